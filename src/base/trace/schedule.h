@@ -63,6 +63,13 @@ struct schedule_sleep {
     struct inside_fault fault; /* If it has a kind, this fault begins instead, and lasts `ns`. */
 };
 
+static inline uint32_t schedule_last_visit(const struct schedule_sleep *s)
+{
+    if (!s->visit)
+        return UINT32_MAX;
+    return s->last > s->visit ? s->last : s->visit;
+}
+
 /* What the processes report about a listed hold or sleep. Each state implies the ones before it. */
 enum schedule_state { SCHEDULE_UNSEEN, SCHEDULE_UNPLACED, SCHEDULE_PLACED, SCHEDULE_HAPPENED };
 

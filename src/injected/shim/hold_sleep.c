@@ -66,20 +66,13 @@ bool sleep_is_mine(const struct schedule_sleep *s)
     return !s->process || s->process == stream.process;
 }
 
-uint32_t sleep_last_visit(const struct schedule_sleep *s)
-{
-    if (!s->visit)
-        return UINT32_MAX;
-    return s->last > s->visit ? s->last : s->visit;
-}
-
 /* The last visit of a line at which the plan lists a sleep; 0: none. */
 static uint32_t listed_until(uint32_t key)
 {
     uint32_t until = 0;
     for (const struct schedule_sleep *s = schedule->sleep; s < schedule->sleep + schedule->sleeps; s++)
-        if (s->key == key && sleep_is_mine(s) && sleep_last_visit(s) > until)
-            until = sleep_last_visit(s);
+        if (s->key == key && sleep_is_mine(s) && schedule_last_visit(s) > until)
+            until = schedule_last_visit(s);
     return until;
 }
 
@@ -231,7 +224,7 @@ struct length {
 
 static bool is_due(const struct schedule_sleep *s, uint32_t key, uint32_t visit)
 {
-    return s->key == key && sleep_is_mine(s) && visit >= s->visit && visit <= sleep_last_visit(s);
+    return s->key == key && sleep_is_mine(s) && visit >= s->visit && visit <= schedule_last_visit(s);
 }
 
 static struct length listed_length(uint32_t key, uint32_t visit)

@@ -45,7 +45,6 @@ struct point;
 extern uint64_t stream_stamp_most; /* stream.c: a wait of more ns always gets a TRACE_TIME */
 void sleeps_begin(void);           /* at the first call of a process */
 bool sleep_is_mine(const struct schedule_sleep *s);
-uint32_t sleep_last_visit(const struct schedule_sleep *s);
 void sleeps_test_begins(const ucontext_t *frame, uintptr_t function);
 bool sleeps_visit(const struct point *p, const struct hold *arrival); /* true: it sleeps, and then comes back */
 bool sleeps_now(const struct point *p, struct hold *h);               /* false: the goroutine cannot sleep here */

@@ -51,6 +51,8 @@ static long answer_put(const struct call *call, const void *answer, size_t size)
 static long settings_answer(const struct call *call)
 {
     struct java_settings settings = {.flags = simulated ? JAVA_IS_SIMULATED : 0};
+    if (schedule)
+        schedule->has_project_lines = true;
     if (schedule && schedule->has_delays) {
         settings.flags |= JAVA_HAS_DELAYS;
         settings.delay_seed = schedule->delay_seed;
@@ -66,7 +68,7 @@ static long steps_answer(const struct call *call)
     size_t room = (size_t)call->arg[2] / sizeof *out;
     for (uint32_t i = 0; schedule && i < schedule->sleeps && room; i++) {
         const struct schedule_sleep *s = &schedule->sleep[i];
-        const struct java_step step = {i, s->key, s->visit ? s->visit : 1, sleep_last_visit(s), s->ns};
+        const struct java_step step = {i, s->key, s->visit ? s->visit : 1, schedule_last_visit(s), s->ns};
         if (!is_listed(s))
             continue;
         if (shim_copy(out++, &step, sizeof step))

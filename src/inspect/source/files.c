@@ -6,6 +6,7 @@
 
 #include "program/owner.h"
 #include "replay/manifest.h"
+#include "source/jvm_files.h"
 #include "store/origin.h"
 #include "trace/record.h"
 #include "util/modified.h"
@@ -28,7 +29,8 @@ bool source_is_native(const char *file)
 /* A failure's message can name any file, such as one with passwords. */
 static bool is_source(const char *file)
 {
-    static const char *const endings[] = {"py", "java", "kt", "scala", "js", "ts", "rb", "erl", "ex", "exs", NULL};
+    static const char *const endings[] = {"py", "java", "kt",  "scala", "groovy", "js",
+                                          "ts", "rb",   "erl", "ex",    "exs",    NULL};
     return source_is_native(file) || has_ending(file, endings);
 }
 
@@ -56,7 +58,8 @@ static bool path_shorten(char *directory)
 /* The top of the repository that contains a directory; without one, of the outermost project; or else the directory. */
 static void project_root(const char *directory, char out[PATH_MAX])
 {
-    static const char *const markers[] = {"go.mod", "Cargo.toml", "pom.xml", "pyproject.toml", ".git"};
+    static const char *const markers[] = {
+        "go.mod", "Cargo.toml", "pom.xml", "settings.gradle", "settings.gradle.kts", "pyproject.toml", ".git"};
     const size_t count = sizeof markers / sizeof *markers;
     char at[PATH_MAX];
     char path[PATH_MAX];
@@ -125,18 +128,6 @@ static bool has_changed(struct store *s, const char *path)
     return stat(path, &status) || modified_after(&status, store_fact_time(s, "started"));
 }
 
-/* A Java frame has only the file's name. The package in the method's name gives its folders. */
-static void java_path(const struct replay_frame *place, const char *sources, char out[PATH_MAX])
-{
-    char package[sizeof place->function];
-    text_copy(place->function, package, sizeof package);
-    for (int names = 0; names < 2; names++)
-        *(strrchr(package, '.') ?: package) = '\0';
-    for (char *dot = package; (dot = strchr(dot, '.'));)
-        *dot = '/';
-    snprintf(out, PATH_MAX, "%s/%s/%s", sources, package, place->file);
-}
-
 static enum source_found path_find(struct store *s, const char *directory, const char *file, char out[PATH_MAX])
 {
     char recorded[PATH_MAX];
@@ -154,21 +145,33 @@ static enum source_found path_find(struct store *s, const char *directory, const
     return source_in_checkout(recorded, out) && !has_changed(s, out) ? SOURCE_IN_CHECKOUT : SOURCE_MISSING;
 }
 
+/* The module in which the JVM ran comes first. Then the file must be in only one module of its project. */
+static bool jvm_project_search(const char *directory, const struct replay_frame *place, char out[PATH_MAX])
+{
+    char root[PATH_MAX];
+    project_root(directory, root);
+    return *directory && strcmp(root, "/") != 0 && jvm_source_find(directory, root, place, out);
+}
+
+static enum source_found jvm_path_find(struct store *s, const char *directory, const struct replay_frame *place,
+                                       char out[PATH_MAX])
+{
+    char here[PATH_MAX];
+    if (origin_is_local(s) && jvm_project_search(directory, place, out))
+        return has_changed(s, out) ? SOURCE_MISSING : SOURCE_AS_RECORDED;
+    const bool is_here = getcwd(here, sizeof here) && jvm_project_search(here, place, out);
+    return is_here && !has_changed(s, out) ? SOURCE_IN_CHECKOUT : SOURCE_MISSING;
+}
+
 enum source_found source_find(struct store *s, uint32_t process, const struct replay_frame *place, char out[PATH_MAX])
 {
-    static const char *const java[] = {"java", NULL};
-    static const char *const java_sources[] = {"src/test/java", "src/main/java"};
+    static const char *const jvm[] = {"java", "kt", "scala", "groovy", NULL};
     char directory[PATH_MAX];
     if (!is_source(place->file))
         return SOURCE_MISSING;
 
     source_directory(s, process, directory);
-    for (size_t i = 0; i < 2 && has_ending(place->file, java); i++) {
-        char file[PATH_MAX];
-        java_path(place, java_sources[i], file);
-        const enum source_found found = path_find(s, directory, file, out);
-        if (found)
-            return found;
-    }
-    return path_find(s, directory, place->file, out);
+    const enum source_found found =
+        has_ending(place->file, jvm) ? jvm_path_find(s, directory, place, out) : SOURCE_MISSING;
+    return found ? found : path_find(s, directory, place->file, out);
 }

@@ -65,7 +65,7 @@ enum claim_evidence diagnosis_delay_evidence(const struct diagnosis *d, size_t i
     const bool has_passed = d->delay[index].without.passed || (!index && d->survives_ns);
 
     /* Earlier releases stored no count. Their shrink had tried to remove each delay too, unless it was stopped. */
-    const bool was_kept = !d->delay[index].without.runs && d->is_complete;
+    const bool was_kept = !d->delay[index].without.runs && d->is_complete && !d->delay[index].sleeps;
     return has_passed || was_kept ? CLAIM_PROVED : CLAIM_POSSIBLE;
 }
 
@@ -155,6 +155,10 @@ static void delays_put(struct json_writer *j, const struct diagnosis *d)
         jw_put_uint(j, "process", delay->process);
         jw_put_known(j, "visit", delay->visit);
         jw_put_uint(j, "ns", delay->ns);
+        if (delay->sleeps)
+            jw_put_uint(j, "sleeps", delay->sleeps);
+        if (*delay->thread)
+            jw_put_string(j, "thread", delay->thread);
         stack_put(j, "stack", &delay->stack);
         frame_put(j, "test_from", &delay->test_from);
         frame_put(j, "test_to", &delay->test_to);
@@ -346,6 +350,8 @@ static void delays_read(const json_t *root, struct diagnosis *d)
         delay->process = (uint32_t)number_get(object, "process");
         delay->visit = (uint32_t)number_get(object, "visit");
         delay->ns = number_get(object, "ns");
+        delay->sleeps = (unsigned)number_get(object, "sleeps");
+        text_copy(jr_text(object, "thread"), delay->thread, sizeof delay->thread);
         stack_read(json_object_get(object, "stack"), &delay->stack);
         frame_read(json_object_get(object, "test_from"), &delay->test_from);
         frame_read(json_object_get(object, "test_to"), &delay->test_to);

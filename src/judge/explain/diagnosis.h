@@ -48,6 +48,8 @@ struct diagnosis_delay {
     struct diagnosis_stack stack;
     struct diagnosis_frame test_from, test_to; /* where the test was when the delay began and ended */
     struct diagnosis_count without;            /* reruns without this delay */
+    unsigned sleeps;                           /* at a Java line: how many the step made; otherwise 0 */
+    char thread[96];                           /* the name of the Java thread that made all of them; may be "" */
 };
 
 /* The last line of the test before which a wait makes it pass. */

@@ -7,6 +7,7 @@
 #include "explain/account.h"
 #include "explain/diagnosis_words.h"
 #include "explain/explain.h"
+#include "explain/java_pause.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -258,16 +259,32 @@ void diagnosis_tell_cause(struct account *a, const struct diagnosis *d)
 
 /* ---- delays and factors ---- */
 
+static struct wording delayed_name(const struct account *a, const struct diagnosis *d,
+                                   const struct diagnosis_delay *delay)
+{
+    if (delay->stack.test.line)
+        return wording_of("%s itself", wording_tester(a));
+    if (*delay->thread)
+        return wording_of("the thread \"%s\"", delay->thread);
+    return delay->sleeps > 1 ? wording_of("threads") : wording_of("a %s", d->is_go ? "goroutine" : "thread");
+}
+
+static struct wording delay_place(const struct diagnosis *d, const struct diagnosis_delay *delay)
+{
+    if (!delay->stack.frames)
+        return wording_hold_place(delay->place);
+    if (java_place_call(delay->place))
+        return wording_of("in %s, after a call of that line", stack_name(d, &delay->stack).text);
+    return wording_of("in %s", stack_name(d, &delay->stack).text);
+}
+
 static void delay_tell(struct account *a, const struct diagnosis *d, size_t index)
 {
     const struct diagnosis_delay *delay = &d->delay[index];
     const struct diagnosis_stack *s = &delay->stack;
-    const struct wording who = s->test.line ? wording_of("%s itself", wording_tester(a))
-                                            : wording_of("a %s", d->is_go ? "goroutine" : "thread");
-    const struct wording where =
-        s->frames ? wording_of("in %s", stack_name(d, s).text) : wording_hold_place(delay->place);
-    say(a, SECTION_CONTINUED, "The reruns delayed %s for %s, %s. (%s)", who.text, wording_duration(delay->ns).text,
-        where.text, claim_evidence_id(diagnosis_delay_evidence(d, index)));
+    say(a, SECTION_CONTINUED, "The reruns delayed %s%s for %s, %s. (%s)", delayed_name(a, d, delay).text,
+        delay->sleeps > 1 ? wording_of(" %u times", delay->sleeps).text : "", wording_duration(delay->ns).text,
+        delay_place(d, delay).text, claim_evidence_id(diagnosis_delay_evidence(d, index)));
     if (!s->frames)
         return;
 
@@ -277,6 +294,9 @@ static void delay_tell(struct account *a, const struct diagnosis *d, size_t inde
             stack_name(d, &d->overtaker).text);
         source_tell(a, EXCERPT_EARLY, &d->overtaker.frame[diagnosis_users_frame(&d->overtaker)], d->overtaker.task);
     }
+    if (!s->test.line && delay->sleeps && delay->test_from.line)
+        say(a, SECTION_CONTINUED, "When that began, %s had reached %s.", wording_tester(a),
+            wording_line(a, &delay->test_from).text);
     if (s->test.line || !delay->test_to.line)
         return;
     if (!delay->test_from.line || diagnosis_is_same_line(&delay->test_from, &delay->test_to))
@@ -289,7 +309,10 @@ static void delay_tell(struct account *a, const struct diagnosis *d, size_t inde
 /* Whether delay_tell would print the same for both, apart from their lengths. */
 static bool is_same_delay(const struct diagnosis_delay *a, const struct diagnosis_delay *b)
 {
-    const bool is_same_task = a->process == b->process && a->stack.task == b->stack.task;
+    const bool is_same_task =
+        a->process == b->process && a->stack.task == b->stack.task && text_is(a->thread, b->thread);
+    if (a->sleeps > 1 || b->sleeps > 1 || java_place_call(a->place) != java_place_call(b->place))
+        return false;
     if (!is_same_task || !a->stack.frames || a->stack.frames != b->stack.frames)
         return false;
     for (size_t i = 0; i < a->stack.frames; i++)
@@ -339,7 +362,9 @@ static void factors_tell(struct account *a, const struct diagnosis *d)
     else if (all.runs)
         say(a, reruns_section(a), "%s %u reruns with another schedule%s failed too.",
             d->delays && diagnosis_delay_evidence(d, 0) == CLAIM_PROVED ? "The delay decides: all" : "All", all.runs,
-            d->factor[FACTOR_RANDOM].runs ? ", other random bytes or another time of day" : "");
+            d->factor[FACTOR_CLOCK].runs    ? ", other random bytes or another time of day"
+            : d->factor[FACTOR_RANDOM].runs ? " or other random bytes"
+                                            : "");
 }
 
 /* Experiments that did not make the test pass, but that rule nothing out. */

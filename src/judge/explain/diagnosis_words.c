@@ -3,6 +3,7 @@
 #include <stdarg.h>
 
 #include "explain/explain.h"
+#include "explain/java_pause.h"
 #include "util/text.h"
 
 struct wording wording_of(const char *format, ...)
@@ -45,6 +46,8 @@ struct wording wording_line(const struct account *a, const struct diagnosis_fram
 /* A place is FILE:LINE, a system call, or a lock function with its caller after '<'. */
 struct wording wording_hold_place(const char *place)
 {
+    if (java_place_call(place))
+        return wording_of("inside %.*s", (int)(strrchr(place, '+') - place), place);
     if (strchr(place, ':'))
         return wording_of("at %s", place);
     return wording_of("before %.*s()", (int)strcspn(place, "<"), place);

@@ -7,6 +7,7 @@
 #include "explain/diagnosis_words.h"
 #include "explain/diagnostic.h"
 #include "explain/explain.h"
+#include "explain/java_pause.h"
 #include "util/text.h"
 
 #define TITLE_COLUMNS 72 /* of 80, after "error: " */
@@ -124,7 +125,7 @@ static bool is_at_start(const struct diagnosis_delay *delay)
 
 static struct wording pause_place(const struct screen *s, const struct diagnosis_delay *delay)
 {
-    if (!delay->stack.frames)
+    if (!delay->stack.frames || java_place_call(delay->place))
         return wording_hold_place(delay->place);
     return wording_of("at %s", line_of(s, shown(&delay->stack)).text);
 }
@@ -137,6 +138,20 @@ static struct wording pause_length(const struct diagnosis *d)
 static size_t other_pauses(const struct diagnosis *d)
 {
     return d->delays - 1 + d->more_delays;
+}
+
+static const char *pause_spot(const struct diagnosis_delay *delay)
+{
+    if (java_place_call(delay->place))
+        return "after a call of this line";
+    return diagnosis_users_frame(&delay->stack) ? "in this call" : "here";
+}
+
+static struct wording pause_actor(const struct screen *s, const struct diagnosis_delay *delay)
+{
+    if (delay->stack.test.line || delay->sleeps < 2 || *delay->thread)
+        return actor(s, &delay->stack, "one");
+    return wording_of("threads");
 }
 
 static void pause_label(const struct screen *s)
@@ -152,8 +167,8 @@ static void pause_label(const struct screen *s)
         stack_label(s, EXCERPT_DELAY, stack, wording_of("this goroutine started late (%s)", length.text));
     else
         stack_label(s, EXCERPT_DELAY, stack,
-                    wording_of("%s paused %s (%s)", actor(s, stack, "one").text,
-                               diagnosis_users_frame(stack) ? "in this call" : "here", length.text));
+                    wording_of("%s paused %s%s (%s)", pause_actor(s, delay).text, pause_spot(delay),
+                               delay->sleeps > 1 ? wording_of(", %u times", delay->sleeps).text : "", length.text));
 }
 
 /* "before this send" */
@@ -163,6 +178,8 @@ static const char *statement_words(const struct screen *s, const struct diagnosi
     const char *arrow = s->found->is_go ? strstr(text, " <- ") : NULL;
     if (diagnosis_users_frame(stack))
         return "in this call";
+    if (java_place_call(s->found->delay[0].place))
+        return "inside this line";
     return arrow && arrow < text + strcspn(text, "/\"") ? "before this send" : "before this line";
 }
 
@@ -249,6 +266,11 @@ static void pause_screen(const struct screen *s)
     else if (!delay->stack.test.line && delay->test_to.line)
         diagnostic_note(s->out, NOTE_DETAIL, "when the pause ended, %s had reached %s", s->tester,
                         line_of(s, &delay->test_to).text);
+    else if (!delay->stack.test.line && delay->sleeps && delay->test_from.line)
+        diagnostic_note(s->out, NOTE_DETAIL, "when the pause began, %s had reached %s", s->tester,
+                        line_of(s, &delay->test_from).text);
+    if (!delay->stack.test.line && *delay->thread)
+        diagnostic_note(s->out, NOTE_DETAIL, "the paused thread is \"%s\"", delay->thread);
 }
 
 static void order_screen(const struct screen *s)

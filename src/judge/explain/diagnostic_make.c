@@ -78,7 +78,9 @@ static void commands_add(struct diagnostic *d, const struct verdict *v, const ch
     text_shell_word(name, run, sizeof run);
     if (d->evidence == CLAIM_POSSIBLE || !replays)
         search_add(d, v, run, replays);
-    if (replays)
+    const struct diagnosis *found = v->account->diagnosis;
+    const bool is_in_java = found && found->delay[0].sleeps; /* gdb would show only the JVM's own frames. */
+    if (replays && !is_in_java)
         replay_add(d, v, run);
     if (d->evidence != CLAIM_POSSIBLE && replays && !d->is_warning)
         command_add(d, "after your fix", "drd verify %s", run);

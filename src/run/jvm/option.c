@@ -10,7 +10,7 @@
 #include "util/textfile.h"
 
 #define AGENT "libdrd_jvm.so"
-#define VARIABLE "JAVA_TOOL_OPTIONS"
+#define LINES_AGENT "drd_lines.jar"
 
 /* The agent reads the file itself, and knows only UTF-8. */
 static bool is_utf16(const char *path)
@@ -55,12 +55,38 @@ bool jvm_agent_enable(const char *path, struct drd_error *e)
     if (strpbrk(agent, "\"=") || strchr(own, '"'))
         return error_set(e, DRD_EXIT_CANNOT, "a JVM cannot load %s %s; use paths without \" and =", agent, own);
 
-    const char *before = getenv(VARIABLE);
+    const char *before = getenv(JVM_VARIABLE);
     if (before && strstr(before, AGENT)) /* A second agent would repeat every mark. */
         return true;
 
     char *options = xasprintf("%s%s\"-agentpath:%s=%s\"", before ? before : "", before ? " " : "", agent, own);
-    const bool is_set = setenv(VARIABLE, options, 1) == 0;
+    const bool is_set = setenv(JVM_VARIABLE, options, 1) == 0;
     free(options);
-    return is_set || error_set_errno(e, DRD_EXIT_CANNOT, VARIABLE);
+    return is_set || error_set_errno(e, DRD_EXIT_CANNOT, JVM_VARIABLE);
+}
+
+static bool has_lines_agent(char *const *words)
+{
+    for (; words && *words; words++)
+        if (strstr(*words, LINES_AGENT))
+            return true;
+    return false;
+}
+
+bool jvm_lines_enable(char *const *command, struct drd_error *e)
+{
+    char jar[PATH_MAX];
+    if (has_lines_agent(command) || has_lines_agent((char *[]){getenv(JVM_VARIABLE), NULL}))
+        return true;
+    if (!installed_find(LINES_AGENT, jar) || strpbrk(jar, "\"="))
+        return error_set(e, DRD_EXIT_CANNOT,
+                         "cannot delay a Java line: " LINES_AGENT
+                         " is missing; install a JDK and ASM, and build DRD again");
+    if (!jvm_agent_enable(NULL, e))
+        return false;
+
+    char *options = xasprintf("%s \"-javaagent:%s\"", getenv(JVM_VARIABLE), jar);
+    const bool is_set = setenv(JVM_VARIABLE, options, 1) == 0;
+    free(options);
+    return is_set || error_set_errno(e, DRD_EXIT_CANNOT, JVM_VARIABLE);
 }

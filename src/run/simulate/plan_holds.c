@@ -14,6 +14,8 @@
 #include "trace/java.h"
 #include "util/alloc.h"
 
+#define FEW_SLEEPS 3
+
 void plan_holds_init(struct schedule_options *options, const struct plan *plan)
 {
     struct schedule_hold *hold = NULL;
@@ -112,6 +114,18 @@ bool plan_holds_check(struct machine *m, struct drd_error *e)
                      "%scheck the line, and build C, C++ and Rust with -g",
                      unplaced->words,
                      strchr(unplaced->words, '/') ? "give a folder only if two files share the name, " : "");
+}
+
+bool plan_step_is_java_sleep(const struct plan_step *s)
+{
+    return s->kind == PLAN_SLEEP && !s->sleep.is_timer && !s->sleep.fault.kind && java_is_place(s->words);
+}
+
+bool plan_is_few_java_sleeps(const struct plan *p)
+{
+    const size_t sleeps = plan_count(p, plan_step_is_java_sleep);
+    const bool has_seed = plan_find(p, PLAN_DELAYS) || plan_find(p, PLAN_HOLDS) || plan_has_inside(p);
+    return sleeps && sleeps <= FEW_SLEEPS && sleeps == plan_delays(p) && !has_seed && !plan_has_faults(p);
 }
 
 long plan_holds_answer_java(struct machine *m, struct task *t)

@@ -16,8 +16,7 @@ static uint32_t process_of(const struct session *s, const struct plan_step *step
     return process ? process : s->test.process;
 }
 
-/* Lists the longest delays of the base plan. Returns how many it has in all. */
-static size_t delays_list(struct session *s)
+size_t delays_list(struct session *s)
 {
     size_t *index = s->delay_step;
     size_t all = 0;
@@ -35,6 +34,16 @@ static size_t delays_list(struct session *s)
     s->result.delays = MIN(all, DIAGNOSIS_DELAYS);
     s->result.more_delays = all - s->result.delays;
     return all;
+}
+
+struct diagnosis_delay *delay_begin(struct session *s, size_t index)
+{
+    const struct plan_step *step = &s->base.step[s->delay_step[index]];
+    struct diagnosis_delay *d = &s->result.delay[index];
+    *d = (struct diagnosis_delay){.process = process_of(s, step), .ns = plan_delay_ns(step)};
+    d->visit = step->kind == PLAN_SLEEP ? step->sleep.visit : 0;
+    text_copy(step->words, d->place, sizeof d->place);
+    return d;
 }
 
 /* ---- holds become sleeps ---- */
@@ -135,6 +144,8 @@ void delays_find(struct session *s)
 void delays_prove(struct session *s)
 {
     for (size_t i = 0; i < s->result.delays; i++) {
+        if (s->result.delay[i].without.runs) /* The reduction has made this rerun. */
+            continue;
         struct rerun r = {.keep = i ? KEPT_NONE : KEPT_UNDELAYED};
         for (size_t k = 0; k < s->base.count; k++)
             if (k != s->delay_step[i])
@@ -231,11 +242,7 @@ void delays_describe(struct session *s)
     }
 
     for (size_t i = 0; i < s->result.delays; i++) {
-        const struct plan_step *step = &s->base.step[s->delay_step[i]];
-        struct diagnosis_delay *d = &s->result.delay[i];
-        *d = (struct diagnosis_delay){.process = process_of(s, step), .ns = plan_delay_ns(step)};
-        d->visit = step->kind == PLAN_SLEEP ? step->sleep.visit : 0;
-        text_copy(step->words, d->place, sizeof d->place);
+        const struct diagnosis_delay *d = delay_begin(s, i);
         if (!review.in || review.in->number != d->process) {
             review_close(&review);
             if (!review_open(&review, &s->subject, s->base_path, d->process))

@@ -100,12 +100,6 @@ static void session_end(struct session *s)
     free(s);
 }
 
-static bool begins(struct session *s, const char *experiment)
-{
-    s->experiment = experiment;
-    return !session_is_over(s);
-}
-
 /* Random bytes may only decide whether a race is lost, as when they choose the leader. But a wait can also change who
  * gets which number. So the wait counts only if the test is seen to read a value before it is written. */
 static void random_race_find(struct session *s)
@@ -124,13 +118,13 @@ static void random_race_find(struct session *s)
  * the race is sought in the failing one alone. */
 static void recorded_experiments_run(struct session *s)
 {
-    if (begins(s, "shared memory"))
+    if (session_begins(s, "shared memory"))
         race_find(s);
-    if (begins(s, "other schedules"))
+    if (session_begins(s, "other schedules"))
         s->result.factor[FACTOR_SCHEDULE] = rerun_confirm(s, NULL, 0);
-    if (begins(s, "a missing wait"))
+    if (session_begins(s, "a missing wait"))
         wait_find(s);
-    if (s->result.delays && begins(s, "the delay"))
+    if (s->result.delays && session_begins(s, "the delay"))
         delays_measure(s);
 }
 
@@ -142,6 +136,11 @@ static void experiments_run(struct session *s)
         const struct plan_step limit = shrink_limit(s->origin.world);
         plan_set(&s->base, &limit);
     }
+    if (s->origin.is_jvm) {
+        jvm_experiments_run(s);
+        return;
+    }
+
     delays_find(s);
     delays_describe(s);
     if (s->options->only_delays)
@@ -154,31 +153,31 @@ static void experiments_run(struct session *s)
         return;
     }
 
-    if (begins(s, "schedule, random bytes and clock"))
+    if (session_begins(s, "schedule, random bytes and clock"))
         factors_vary(s);
-    if (!d->input.kind && s->random_matters && !d->delays && begins(s, "random bytes"))
+    if (!d->input.kind && s->random_matters && !d->delays && session_begins(s, "random bytes"))
         random_find(s);
-    if (d->input.kind == INPUT_RANDOM_BYTES && begins(s, "a missing wait"))
+    if (d->input.kind == INPUT_RANDOM_BYTES && session_begins(s, "a missing wait"))
         random_race_find(s);
 
     /* A wait changes the time of day, and would only hide the cause. */
     const bool is_explained = d->input.kind == INPUT_RANDOM_BYTES || d->input.kind >= INPUT_CLOCK;
-    if (!is_explained && begins(s, "a missing wait"))
+    if (!is_explained && session_begins(s, "a missing wait"))
         wait_find(s);
-    if (!is_explained && begins(s, "timers"))
+    if (!is_explained && session_begins(s, "timers"))
         timer_find(s);
     const bool is_too_slow = d->timer.stack.frames && !s->wait; /* Then much memory changes during the delay. */
-    if (!is_explained && !is_too_slow && begins(s, "shared memory"))
+    if (!is_explained && !is_too_slow && session_begins(s, "shared memory"))
         race_find(s);
 
     const bool has_cause = d->input.kind || s->wait || d->timer.stack.frames || d->race.kind;
-    if (!has_cause && s->random_matters && begins(s, "random bytes"))
+    if (!has_cause && s->random_matters && session_begins(s, "random bytes"))
         random_find(s);
 }
 
 static bool result_store(struct session *s, const char *path)
 {
-    s->result.is_complete = !session_is_over(s);
+    s->result.is_complete = !session_is_over(s) && !(s->origin.is_jvm && s->options->only_delays);
     files_name(s);
     struct store *store = store_open(path, STORE_WRITE, s->e);
     const bool is_stored = store && diagnosis_store(store, &s->result, s->e);

@@ -2,6 +2,7 @@
 #include "diagnose/session.h"
 
 #define FIRST_RUNS 3
+#define JVM_RUNS 2
 #define MORE_RUNS 5 /* A factor may give the same failure several times in a row. */
 #define SEEDS 9001  /* and the following ones */
 
@@ -48,13 +49,15 @@ static int factor_vary(struct session *s, enum diagnosis_factor factor, unsigned
 void factors_vary(struct session *s)
 {
     const struct diagnosis *d = &s->result;
+    const bool is_jvm = s->origin.is_jvm;
     int passing[FACTORS];
     bool has_passed = false;
     for (enum diagnosis_factor f = 0; f < FACTORS; f++) {
-        passing[f] = factor_vary(s, f, 0, FIRST_RUNS);
+        const bool is_skipped = is_jvm && d->delays && f == FACTOR_CLOCK;
+        passing[f] = is_skipped ? -1 : factor_vary(s, f, 0, is_jvm ? JVM_RUNS : FIRST_RUNS);
         has_passed |= passing[f] >= 0;
     }
-    for (enum diagnosis_factor f = 0; f < FACTORS && !has_passed && !d->delays; f++)
+    for (enum diagnosis_factor f = 0; f < FACTORS && !has_passed && !d->delays && !is_jvm; f++)
         passing[f] = factor_vary(s, f, FIRST_RUNS, MORE_RUNS);
 
     /* If any change of the schedule helps, the other factors may help only because they change it too. */

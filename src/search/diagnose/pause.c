@@ -9,6 +9,7 @@
 #include "explore/again.h"
 #include "explore/recurrence.h"
 #include "failure/failure.h"
+#include "simulate/plan_holds.h"
 #include "util/monotonic.h"
 #include "util/text.h"
 
@@ -25,18 +26,6 @@ static void pause_add(struct pause *p, const char *place, uint64_t ns)
     text_copy(place, p->place, sizeof p->place);
 }
 
-void pause_read(struct pause *out, const char *path)
-{
-    struct store *run = store_open(path, STORE_READ, NULL);
-    size_t count = 0;
-    struct run_hold *hold = run ? holds_read(run, &count) : NULL;
-    *out = (struct pause){.kind = run ? PAUSE_NONE : PAUSE_UNKNOWN};
-    for (size_t i = 0; i < count; i++)
-        pause_add(out, hold[i].place, hold[i].ns);
-    free(hold);
-    store_close(run);
-}
-
 static struct pause pause_of_plan(const struct plan *plan)
 {
     struct pause all = {.kind = PAUSE_NONE};
@@ -45,6 +34,25 @@ static struct pause pause_of_plan(const struct plan *plan)
             pause_add(&all, step->words, plan_delay_ns(step));
     }
     return all;
+}
+
+void pause_read(struct pause *out, const char *path)
+{
+    struct store *run = store_open(path, STORE_READ, NULL);
+    size_t count = 0;
+    struct run_hold *hold = run ? holds_read(run, &count) : NULL;
+    *out = (struct pause){.kind = run ? PAUSE_NONE : PAUSE_UNKNOWN};
+    struct plan plan = {0};
+    char *text = run ? store_fact_text(run, "plan") : NULL;
+    if (count && text && plan_read(&plan, text, NULL) && plan_is_few_java_sleeps(&plan))
+        *out = pause_of_plan(&plan); /* A range of visits is one pause. */
+    else
+        for (size_t i = 0; i < count; i++)
+            pause_add(out, hold[i].place, hold[i].ns);
+    plan_fini(&plan);
+    free(text);
+    free(hold);
+    store_close(run);
 }
 
 /* ---- a recording that the simulator does not repeat ---- */
@@ -91,7 +99,7 @@ static void trials_list(struct trials *t, const struct pause *p)
     struct plan *scaled = &t->plan[t->count++];
     *scaled = plan_copy(all);
     plan_delays_scale(scaled, (uint64_t)((double)PAUSE_SHORT_MOST * (double)p->longest / (double)p->ns));
-    if (p->count < 2 || p->count > ALONE_MOST)
+    if (p->count < 2 || p->count > ALONE_MOST || t->from->is_jvm)
         return;
 
     struct plan equal = plan_copy(all);
@@ -207,13 +215,15 @@ bool pause_find(struct pause *out, const char *path, const struct pause_options 
     pause_read(out, path);
     const bool is_read = shrink_origin_read(&from, path, &e);
     const bool is_open = out->kind == PAUSE_UNKNOWN || from.is_recorded || o->reduces_short;
-    const bool is_reduced = is_read && is_open && o->may_simulate && o->seconds && reduce(&from, o, out, &is_whole);
+    const bool is_few = plan_is_few_java_sleeps(&from.plan); /* A reduction would only repeat the run. */
+    const bool is_reduced =
+        is_read && is_open && o->may_simulate && o->seconds && (is_few || reduce(&from, o, out, &is_whole));
 
     if (!is_reduced && from.is_recorded)
         recording_classify(out, path);
     if (is_reduced && out->kind == PAUSE_UNKNOWN)
         shorter_try(out, path, o, deadline);
-    if (out->kind == PAUSE_LONG && !is_whole && out->count > 1)
+    if (out->kind == PAUSE_LONG && !is_whole && !is_few && out->count > 1)
         out->kind = PAUSE_UNKNOWN;
     shrink_origin_fini(&from);
     return is_reduced;

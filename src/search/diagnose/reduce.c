@@ -121,6 +121,16 @@ static void sleeps_add(struct search *x, struct review *review, const struct run
     free(number);
 }
 
+/* These have the numbers of their visits, so they need no replay. */
+static void java_sleeps_add(struct search *x, const struct run_hold *hold, size_t count)
+{
+    for (const struct run_hold *h = hold; h < hold + count; h++) {
+        const struct plan_step step = plan_sleep(h->place, h->hold.visit, MAX(2 * h->ns, SLEEP_LEAST));
+        if (h->kind == HOLD_SLEEP)
+            plan_append(plain_attempt_add(x), &step);
+    }
+}
+
 /* Tries the latest and the longest holds of the failing process, each alone and longer. */
 static void single_holds_add(struct search *x, const struct run_hold *all, size_t count, uint32_t process)
 {
@@ -140,7 +150,9 @@ static void single_holds_add(struct search *x, const struct run_hold *all, size_
 
     struct subject subject = {0};
     struct review review;
-    if (picked && review_open(&review, &subject, x->from->path, process)) {
+    if (x->from->is_jvm)
+        java_sleeps_add(x, chosen, picked);
+    else if (picked && review_open(&review, &subject, x->from->path, process)) {
         sleeps_add(x, &review, chosen, picked);
         review_close(&review);
     }
@@ -332,7 +344,7 @@ static bool simulated_reduce(const struct shrink_origin *from, const struct shri
 {
     if (!shrink(from, o, path, r, e))
         return false;
-    if (r->stopped || r->is_final || plan_has_faults(&r->plan) || o->only_delays)
+    if (r->stopped || r->is_final || plan_has_faults(&r->plan) || o->only_delays || from->is_jvm)
         return true;
 
     const struct delays delays = delays_count(&r->plan);

@@ -29,6 +29,12 @@ bool session_is_over(const struct session *s)
     return s->has_failed || is_late || (o->stop && *o->stop);
 }
 
+bool session_begins(struct session *s, const char *experiment)
+{
+    s->experiment = experiment;
+    return !session_is_over(s);
+}
+
 void rerun_add(struct rerun *r, struct plan_step step)
 {
     const bool replaces = plan_is_setting(&step) && step.kind != PLAN_SLEEP;

@@ -104,7 +104,8 @@ static bool is_flaky_check(const struct second *s)
 {
     const struct triage_result *r = &s->origin.result;
     const bool has_flaky_cause = s->first.delays || s->first.input.kind || s->first.wait.stack.frames;
-    return r->kind == TRIAGE_CHECK && *r->place && s->first.is_complete && has_flaky_cause && !s->origin.is_recorded;
+    return r->kind == TRIAGE_CHECK && *r->place && s->first.is_complete && has_flaky_cause && !s->origin.is_recorded &&
+           !s->origin.is_jvm;
 }
 
 bool diagnose_second_check(const char *path, const char *scratch, const struct diagnose_options *o, struct drd_error *e)

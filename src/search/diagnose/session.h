@@ -77,6 +77,7 @@ struct rerun {
 
 double session_deadline(const struct session *s); /* in monotonic_seconds; 0: none */
 bool session_is_over(const struct session *s);
+bool session_begins(struct session *s, const char *experiment); /* false: it is over */
 /* A rerun with a copy of the base plan. */
 struct rerun rerun_of_base(const struct session *s);
 void rerun_add(struct rerun *r, struct plan_step step);
@@ -106,7 +107,9 @@ struct plan_step test_step_sleep(const struct test *t, const struct test_step *s
 
 /* ---- the experiments, in their order ---- */
 
-void delays_find(struct session *s);     /* delay.c: turns holds into sleeps, and finds how long they must be */
+size_t delays_list(struct session *s); /* delay.c: fills delay_step. Returns how many delays the base plan has. */
+struct diagnosis_delay *delay_begin(struct session *s, size_t index); /* fills result.delay[index] from its step */
+void delays_find(struct session *s);     /* turns holds into sleeps, and finds how long they must be */
 void delays_measure(struct session *s);  /* only the second part of that */
 void delays_describe(struct session *s); /* their stacks, and the test's lines meanwhile; calls test_read */
 void delays_prove(struct session *s);    /* reruns without each of them */
@@ -115,9 +118,10 @@ struct plan_step clock_step(const struct session *s, uint64_t shift); /* makes t
 void random_find(struct session *s);                                  /* random.c */
 /* clock.c. The test passes if the time of day is later by `passing_shift`. */
 void clock_find(struct session *s, uint64_t passing_shift);
-void wait_find(struct session *s);  /* wait.c */
-void timer_find(struct session *s); /* timer.c */
-void race_find(struct session *s);  /* race.c */
+void wait_find(struct session *s);           /* wait.c */
+void timer_find(struct session *s);          /* timer.c */
+void race_find(struct session *s);           /* race.c */
+void jvm_experiments_run(struct session *s); /* jvm.c: in place of that order */
 
 /* ---- names.c ---- */
 

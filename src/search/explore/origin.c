@@ -17,6 +17,7 @@
 #include "store/store.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "waits/java_dump.h"
 
 #define FOLLOW_MARGIN 60    /* seconds of simulated time for a run that follows a recording, plus ten times its length */
 #define FOLLOW_PATIENCE 120 /* seconds of real time for such a run */
@@ -98,6 +99,20 @@ static bool recording_read(struct shrink_origin *o, struct store *s, const char 
     return realpath(path, o->recording) || error_set_errno(e, DRD_EXIT_CANNOT, "it cannot be found");
 }
 
+static bool is_of_jvm(struct store *s)
+{
+    struct store_process *process = NULL;
+    size_t count = 0;
+    const struct store_process *busiest = NULL;
+    store_processes(s, &process, &count, NULL);
+    for (size_t i = 0; i < count; i++)
+        if (!busiest || process[i].events > busiest->events)
+            busiest = &process[i];
+    const bool is_jvm = busiest && busiest->exe && java_is_program(busiest->exe);
+    store_processes_free(process, count);
+    return is_jvm;
+}
+
 static bool origin_read(struct shrink_origin *o, const char *path, bool recorded, struct drd_error *e)
 {
     *o = (struct shrink_origin){0};
@@ -107,6 +122,7 @@ static bool origin_read(struct shrink_origin *o, const char *path, bool recorded
     if (s)
         own_probes_inherit(s);
     o->is_foreign = s && !origin_is_local(s);
+    o->is_jvm = s && is_of_jvm(s);
     recorded = recorded && s && !store_fact(s, "seed", NULL, 0);
     bool good = s && machine_runs(s, e);
     good = s && ((good && (recorded ? recording_read(o, s, path, e) : facts_read(o, s, e))) || error_wrap(e, "%.200s", path));

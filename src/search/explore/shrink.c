@@ -10,6 +10,8 @@
 #include "explain/conclusion.h"
 #include "explore/parting.h"
 #include "explore/recurrence.h"
+#include "store/origin.h"
+#include "store/pack.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 
@@ -208,6 +210,11 @@ static void stages_run(struct shrinker *s)
         stage_run(s, &stages[0]);
         return;
     }
+    if (s->is_lean) {
+        stage_run(s, &stages[0]);
+        shrink_holds_conclude(s);
+        return;
+    }
     if (!s->from->result.is_promise) /* The run ends at a broken promise anyway. */
         tail_run(s);
     if (s->has_workload) {
@@ -262,6 +269,20 @@ static bool origin_try(struct shrinker *s, char *parting, size_t size)
     return false;
 }
 
+static bool origin_adopt(struct shrinker *s)
+{
+    struct store *origin = store_open(s->from->path, STORE_READ, s->e);
+    struct store *copy = origin ? pack_copy(origin, s->path, s->e) : NULL;
+    s->failed = !copy;
+    store_close(copy);
+    store_close(origin);
+    if (!s->failed && !s->from->is_foreign)
+        origin_set(s->path, true);
+    s->outcome = (struct explore_outcome){.result = s->from->result, .world = s->from->world, .is_overdue = s->from->is_overdue};
+    s->events = s->from->result.events;
+    return !s->failed;
+}
+
 static bool count_is_wrong(const struct shrinker *s, struct drd_error *e)
 {
     if (!s->o->count || count_is_there(s->command, s->o->count) || shrink_origin_counts(s->from, s->o->count))
@@ -294,9 +315,10 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
                            .command = command_copy(from->command), .events = UINT64_MAX, .late = SHRINK_LATE};
     s->setting.is_confined = from->is_foreign;
     s->setting.checks = from->result.needs_probes ? CONCLUSION_READS : 0;
-    if (o->only_delays)
-        recurrence_prepare(&s->setting, from);
     s->has_workload = !o->only_delays && shrink_has_workload(from);
+    s->is_lean = from->is_jvm && !plan_has_faults(&from->plan) && !s->has_workload && !o->count;
+    if (o->only_delays || s->is_lean)
+        recurrence_prepare(&s->setting, from);
     if (s->has_workload)
         shrink_workload_prepare(s);
     /* A smaller run takes no longer. But a hang may fall silent long before its limit, and needs that to show its waits. */
@@ -307,11 +329,12 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
     s->pool = wrong ? NULL : explore_pool_create(&s->setting, o->jobs, o->scratch, e);
     s->failed = !s->pool;
     s->best = plan_copy(&from->plan);
-    if (!s->failed && origin_try(s, r->parting, sizeof r->parting)) {
+    const bool is_known = s->is_lean && o->is_fresh;
+    if (!s->failed && (is_known ? origin_adopt(s) : origin_try(s, r->parting, sizeof r->parting))) {
         r->before = (struct shrink_size){s->outcome.result.events, s->outcome.messages, plan_count(&s->best, step_is_fault)};
         if (*r->parting && o->parts)
             o->parts(o->context, r->parting);
-        s->patience = 20 + (unsigned)(10 * (monotonic_seconds() - s->begun));
+        s->patience = is_known ? 0 : 20 + (unsigned)(10 * (monotonic_seconds() - s->begun));
         stages_run(s);
     }
     explore_pool_destroy(s->pool);

@@ -20,6 +20,7 @@ struct shrink_origin {
     uint64_t world;          /* ns that passed in it */
     bool is_recorded;        /* It has a command, but no seed and no plan: see diagnose_reduce. */
     bool is_overdue;         /* A limit of simulated time ended it. */
+    bool is_jvm;             /* Its busiest process is a JVM, so each rerun takes seconds. */
     bool is_foreign;         /* the file is a copy or a download */
 };
 
@@ -40,6 +41,7 @@ struct shrink_options {
     uint64_t seconds;        /* 0: no limit */
     uint64_t repeat_seconds; /* to repeat a recording in the simulator; at most `seconds`. 0: as that */
     bool only_delays;        /* Only the holds and sleeps are reduced, and nothing is found out about them. */
+    bool is_fresh;           /* The origin was just made, so a JVM need not show that it fails again. */
     const char *count;       /* the word of the command before the number of requests, NULL: none */
     const char *scratch;     /* directory for runs on trial */
     const volatile int *stop;

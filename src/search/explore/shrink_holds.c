@@ -4,10 +4,12 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "explain/holds.h"
 #include "explain/inside.h"
 #include "explore/recurrence.h"
+#include "simulate/plan_holds.h"
 #include "util/alloc.h"
 
 #define FENCE_MOST 1024
@@ -230,9 +232,65 @@ static void holds_shorten(struct shrinker *s)
         plan_fini(&trial.plan);
 }
 
+/* ---- sleeps at Java lines: each rerun takes seconds ---- */
+
+/* One range of visits for each place needs one rerun, and the search for the visits that matter needs dozens. */
+static void java_sleeps_merge(struct shrinker *s)
+{
+    struct trial trial = {.plan = plan_without(&s->best, plan_step_is_java_sleep)};
+    const size_t others = trial.plan.count;
+    for (const struct plan_step *step = s->best.step; step < s->best.step + s->best.count; step++) {
+        size_t i = others;
+        if (!plan_step_is_java_sleep(step))
+            continue;
+        while (i < trial.plan.count && (trial.plan.step[i].sleep.key != step->sleep.key ||
+                                        trial.plan.step[i].sleep.process != step->sleep.process))
+            i++;
+        if (i == trial.plan.count) {
+            plan_append(&trial.plan, step);
+            continue;
+        }
+        struct schedule_sleep *range = &trial.plan.step[i].sleep;
+        range->last = MAX(schedule_last_visit(range), schedule_last_visit(&step->sleep));
+        range->visit = MAX(1, MIN(range->visit, step->sleep.visit));
+        range->ns = MAX(range->ns, step->sleep.ns);
+    }
+    if (trial.plan.count < s->best.count)
+        trials_run(s, &trial, 1);
+    else
+        plan_fini(&trial.plan);
+}
+
+/* These reruns are also the proof that the diagnosis needs. */
+static void java_sleeps_prove(struct shrinker *s)
+{
+    while (plan_is_few_java_sleeps(&s->best) && !shrinker_over(s)) {
+        struct trial *trial = xcalloc(s->best.count, sizeof *trial);
+        const size_t passed = s->passed;
+        size_t count = 0;
+        for (size_t i = 0; i < s->best.count; i++) {
+            if (!plan_is_delay(&s->best.step[i]))
+                continue;
+            for (size_t k = 0; k < s->best.count; k++)
+                if (k != i)
+                    plan_append(&trial[count].plan, &s->best.step[k]);
+            count++;
+        }
+        const bool are_needed = trials_run(s, trial, count) == count;
+        free(trial);
+        s->is_proved = are_needed && s->passed - passed == count;
+        if (are_needed)
+            return;
+    }
+}
+
 void shrink_holds(struct shrinker *s)
 {
     s->goal = GOAL_FAILS;
+    if (plan_is_few_java_sleeps(&s->best)) {
+        java_sleeps_prove(s);
+        return;
+    }
     if (plan_find(&s->best, PLAN_INSIDE))
         inside_list(s);
     if (!plan_has_inside(&s->best))
@@ -243,7 +301,11 @@ void shrink_holds(struct shrinker *s)
         holds_list(s);
     if (!plan_has_inside(&s->best)) /* Those faults are all at different places. */
         holds_select(s, true);
-    holds_select(s, false);
+    java_sleeps_merge(s);
+    if (plan_is_few_java_sleeps(&s->best))
+        java_sleeps_prove(s);
+    else
+        holds_select(s, false);
     holds_try_singly(s);
     holds_shorten(s);
 }
@@ -296,17 +358,20 @@ void shrink_holds_conclude(struct shrinker *s)
     struct plan_step *last = NULL;
     char line[SCHEDULE_PLACE] = "";
     s->goal = GOAL_FAILS;
-    holds_select(s, false); /* Other stages may have made a hold unnecessary. */
+    if (!s->is_lean)
+        holds_select(s, false); /* Other stages may have made a hold unnecessary. */
     for (size_t i = 0; i < s->best.count; i++)
         if (plan_is_delay(&s->best.step[i]))
             last = &s->best.step[i];
-    if (!last || shrinker_over(s) || plan_find(&s->best, PLAN_DELAYS) || plan_find(&s->best, PLAN_INSIDE))
+    if (!last || (shrinker_over(s) && !s->is_proved) || plan_find(&s->best, PLAN_DELAYS) ||
+        plan_find(&s->best, PLAN_INSIDE))
         return;
 
     if (is_hold(last) && strchr(last->words, ':') && s->events <= FENCED_EVENTS_MOST)
         other_line_find(s, last, line);
     struct store *run = s->failed ? NULL : store_open(s->path, STORE_WRITE, s->e);
-    s->failed = !run || !store_fact_set(run, HOLDS_NEEDED_FACT, "yes", s->e) ||
+    s->failed = !run ||
+                !store_fact_set(run, HOLDS_NEEDED_FACT, s->is_lean && s->is_proved ? HOLDS_ALL_PROVED : "yes", s->e) ||
                 (*line && !store_fact_set(run, HOLDS_OTHER_FACT, line, s->e));
     store_close(run);
 }

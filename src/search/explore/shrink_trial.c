@@ -70,7 +70,8 @@ uint64_t shrinker_size(const struct shrinker *s, const struct explore_outcome *o
 static bool succeeded(const struct shrinker *s, const struct explore_outcome *out)
 {
     uint64_t size = shrinker_size(s, out);
-    if (!out->done || out->stopped || !(s->o->only_delays ? recurrence_is : shrink_is_same)(s->from, &out->result))
+    if (!out->done || out->stopped ||
+        !(s->o->only_delays || s->is_lean ? recurrence_is : shrink_is_same)(s->from, &out->result))
         return false;
     if (s->from->result.kind == TRIAGE_VIOLATION && out->result.kind != TRIAGE_VIOLATION)
         return false; /* the rule is broken, and nothing came of it */
@@ -110,6 +111,8 @@ static bool trial_make(void *context, size_t which, struct again_job *job)
 static void run_note(struct shrinker *s, const struct explore_outcome *out, const char *path)
 {
     s->tries += !out->stopped;
+    s->passed +=
+        out->done && !out->stopped && out->result.kind != TRIAGE_BROKEN && !triage_kinds[out->result.kind].failure;
     s->last = out;
     s->last_path = path;
 }

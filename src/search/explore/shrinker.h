@@ -44,12 +44,15 @@ struct shrinker {
     unsigned patience;              /* seconds for a trial: a simulation can be busy for ever at one moment of its time */
     const struct explore_outcome *last; /* of the run that ended last; valid until the next one starts */
     const char *last_path;
+    bool is_lean;                   /* It is a JVM without faults, so only its delays are reduced. */
     bool has_workload;              /* shrink_workload reduces its faults */
     bool is_spent;                  /* ... and has run out of trials */
     struct shrink_fault *remaining;
     size_t remainings;
     struct drd_error *e;
     bool failed;
+    size_t passed; /* trials in which nothing failed */
+    bool is_proved; /* The run passed without each delay of the best plan. */
 };
 
 /* ---- shrink_trial.c ---- */

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "trace/java.h"
+
 #define EQUAL 4                   /* the score of two equal marks */
 #define SAME_CALLS 3              /* of two lines that call the same functions */
 #define SIMILAR 2                 /* of two lines without calls and of about one size */
@@ -11,10 +13,21 @@
 #define WINDOW (3 * ANCHOR_REACH) /* lines among which the neighbours are looked for */
 #define PERFECT (EQUAL * (OWN_WEIGHT + 2 * ANCHOR_REACH))
 
+const char *anchor_place_suffix(const char *place)
+{
+    return java_is_place(place) ? strchrnul(strrchr(place, ':'), '+') : place + strlen(place);
+}
+
+bool anchor_is_line_of(const char *line, const char *place)
+{
+    const size_t length = (size_t)(anchor_place_suffix(place) - place);
+    return strlen(line) == length && !memcmp(line, place, length);
+}
+
 bool anchor_place_split(const char *place, char file[SCHEDULE_PLACE], unsigned *line)
 {
     const char *colon = strrchr(place, ':');
-    if (!colon || !colon[1] || colon[1 + strspn(colon + 1, "0123456789")])
+    if (!colon || !colon[1] || colon + 1 + strspn(colon + 1, "0123456789") != anchor_place_suffix(place))
         return false;
     snprintf(file, SCHEDULE_PLACE, "%.*s", (int)(colon - place), place);
     *line = (unsigned)strtoul(colon + 1, NULL, 10);

@@ -19,6 +19,10 @@ struct anchor {
 /* Splits FILE:LINE. False for other places, such as system calls. */
 bool anchor_place_split(const char *place, char file[SCHEDULE_PLACE], unsigned *line);
 
+/* "+2" for Foo.java:12+2, which has the anchor of its line; otherwise "". */
+const char *anchor_place_suffix(const char *place);
+bool anchor_is_line_of(const char *line, const char *place);
+
 /* Describes line number `at` of the outline of `file`. */
 void anchor_make(struct anchor *a, const struct outline *o, const char *file, size_t at);
 

@@ -19,6 +19,7 @@
 
 #define PILOT_RUNS 6
 #define RARE_FACTOR 10 /* a rare failure gets up to this many times the usual runs */
+#define RARE_JVM_FACTOR 4
 #define OTHERS_MOST 8
 
 struct baseline {
@@ -31,6 +32,11 @@ struct baseline {
     struct reruns reruns;
     char *copies; /* directory of the old build's programs */
 };
+
+static unsigned pilot_runs(const struct baseline *b)
+{
+    return case_is_of_jvm(b->subject) ? MIN(PILOT_RUNS, verify_runs(b->subject, b->options)) : PILOT_RUNS;
+}
 
 /* ---- the reduced run ---- */
 
@@ -55,11 +61,12 @@ static void shrink_trial_see(void *context, uint64_t tries, size_t steps)
     o->progress(o->context, "shrinking the run", tries, tries + 2 * steps + 1);
 }
 
-/* The experiments know no overlay, so they are right only if the command itself names the old build. */
+/* The experiments know no overlay, so they are right only if the command itself names the old build. A JVM needs none.
+ */
 static void delays_diagnose(struct baseline *b, const char *reduced)
 {
     const struct diagnose_options o = {.jobs = b->options->jobs, .stop = b->options->stop, .only_delays = true};
-    const bool can_run = !b->reruns.setting.overlay || b->programs.processes == 1;
+    const bool can_run = !b->reruns.setting.overlay || b->programs.processes == 1 || b->origin.is_jvm;
     if (can_run && plan_delays(&b->subject->plan) && diagnose(reduced, &o, &(struct drd_error){0})) {
         struct store *run = store_open(reduced, STORE_READ, NULL);
         if (run)
@@ -175,7 +182,7 @@ static bool threshold_find(struct baseline *b, uint64_t *fails, struct drd_error
     }
     *fails = plan_longest_ns(&c->plan);
     b->reruns.stage = "shortening the delay";
-    return reruns_bisect(&b->reruns, 1, &c->survived, fails, e);
+    return case_is_of_jvm(c) || reruns_bisect(&b->reruns, 1, &c->survived, fails, e);
 }
 
 /* A busy machine delays a thread by 100 ms, so a cure must survive that, and twice the delay that failed. It need not
@@ -193,7 +200,7 @@ static bool delay_choose(struct baseline *b, uint64_t fails, struct tally *pilot
 
         *pilot = (struct tally){0};
         plan_delays_scale(plan, candidate[i]);
-        if (!reruns_range(&b->reruns, 0, PILOT_RUNS, 0, RERUN_ALL, pilot, e))
+        if (!reruns_range(&b->reruns, 0, pilot_runs(b), 0, RERUN_ALL, pilot, e))
             return false;
         if (pilot->same > pilot->unknown)
             break;
@@ -218,8 +225,8 @@ static bool other_note(void *context, const struct explore_outcome *o, const cha
 static bool failures_count(struct baseline *b, struct tally *t, unsigned done, struct drd_error *e)
 {
     struct verify_case *c = b->subject;
-    const unsigned batch = b->options->runs ? b->options->runs : VERIFY_RUNS;
-    const unsigned most = b->options->runs ? batch : RARE_FACTOR * batch;
+    const unsigned batch = verify_runs(c, b->options);
+    const unsigned most = b->options->runs ? batch : (case_is_of_jvm(c) ? RARE_JVM_FACTOR : RARE_FACTOR) * batch;
     b->reruns.stage = "running the old build";
     b->reruns.see = other_note;
     for (unsigned until = batch; until <= most; until += batch) {
@@ -246,7 +253,7 @@ static bool variation_choose(struct baseline *b, struct tally *seeds, struct drd
         return true;
 
     c->variation = VARY_SCHEDULE;
-    if (!reruns_range(&b->reruns, 0, PILOT_RUNS, 0, RERUN_ALL, &schedules, e))
+    if (!reruns_range(&b->reruns, 0, pilot_runs(b), 0, RERUN_ALL, &schedules, e))
         return false;
     if (schedules.same > seeds->same + 1)
         *seeds = schedules;
@@ -264,14 +271,14 @@ static bool provoked_count(struct baseline *b, struct drd_error *e)
     if (plan_delays(&b->subject->plan))
         is_good = threshold_find(b, &fails, e) && delay_choose(b, fails, &t, e);
     else
-        is_good = reruns_range(&b->reruns, 0, PILOT_RUNS, 0, RERUN_ALL, &t, e);
+        is_good = reruns_range(&b->reruns, 0, pilot_runs(b), 0, RERUN_ALL, &t, e);
     if (!is_good || !variation_choose(b, &t, e))
         return false;
 
-    const bool are_too_many = b->options->runs && b->options->runs < PILOT_RUNS;
+    const bool are_too_many = b->options->runs && b->options->runs < pilot_runs(b);
     if (t.unknown || are_too_many)
         return failures_count(b, &(struct tally){0}, 0, e);
-    return failures_count(b, &t, PILOT_RUNS, e);
+    return failures_count(b, &t, pilot_runs(b), e);
 }
 
 /* Without delays and faults, the seed or the clock made the run fail. */
@@ -295,7 +302,7 @@ static bool old_build_measure(struct baseline *b, struct drd_error *e)
     if (!is_repeated)
         return true;
 
-    if (plan_find(&c->plan, PLAN_START) &&
+    if (plan_find(&c->plan, PLAN_START) && !case_is_of_jvm(c) &&
         !fails_again(b, &(struct variant){.clock = -(int64_t)SECOND / 2}, &ignores_clock, e))
         return false;
     c->needs_clock = !ignores_clock;

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "explain/promise.h"
+#include "simulate/plan_holds.h"
 #include "util/text.h"
 
 /* If a change has no effect, the chance that all of N failures fall on the old build is about 2^-N. */
@@ -53,6 +54,11 @@ bool case_is_other(const struct verify_case *c, const struct case_failure *f)
         if (failures_match(f, &c->other[i]))
             return true;
     return false;
+}
+
+bool case_is_of_jvm(const struct verify_case *c)
+{
+    return plan_count(&c->plan, plan_step_is_java_sleep) > 0;
 }
 
 bool case_is_reliable(const struct verify_case *c)

@@ -53,6 +53,8 @@ void case_fini(struct verify_case *c);
 struct case_failure case_failure_make(enum triage_kind kind, const char *fingerprint, const char *title);
 bool case_is_same(const struct verify_case *c, const struct case_failure *f);
 bool case_is_other(const struct verify_case *c, const struct case_failure *f);
+/* A JVM gets fewer runs, and no experiments that the verdict does not need. */
+bool case_is_of_jvm(const struct verify_case *c);
 /* Whether the old build failed so often that as many passing runs are no accident. */
 bool case_is_reliable(const struct verify_case *c);
 

@@ -158,11 +158,22 @@ static bool lines_find(struct check *k, struct drd_error *e)
 
 /* ---- the stages ---- */
 
+unsigned verify_runs(const struct verify_case *c, const struct verify_options *o)
+{
+    if (o->runs)
+        return o->runs;
+    return case_is_of_jvm(c) ? VERIFY_JVM_RUNS : VERIFY_RUNS;
+}
+
+/* The case of the result still has the steps whose lines are gone. */
+static bool is_jvm(const struct check *k)
+{
+    return case_is_of_jvm(&k->result->subject);
+}
+
 static unsigned runs_wanted(const struct check *k)
 {
-    if (k->options->runs)
-        return k->options->runs;
-    return k->subject.runs ? k->subject.runs : VERIFY_RUNS;
+    return k->subject.runs && !k->options->runs ? k->subject.runs : verify_runs(&k->result->subject, k->options);
 }
 
 static enum verify_doubt doubt_of(const struct check *k, const struct tally *t)
@@ -264,7 +275,7 @@ static bool seeds_try(struct check *k, struct drd_error *e)
 
 static unsigned search_runs(const struct check *k)
 {
-    return k->options->runs ? k->options->runs : VERIFY_RUNS;
+    return verify_runs(&k->result->subject, k->options);
 }
 
 static bool search_note(void *context, const char *run, struct drd_error *e)
@@ -301,7 +312,7 @@ static bool search_afresh(struct check *k, struct drd_error *e)
     const struct search_share share = {k->options->scratch, k, search_note, search_keep, search_is_needless};
     struct search_options o = {.setting = k->reruns.setting,
                                .model = has_faults ? &model_default : NULL,
-                               .runs = (uint64_t)SEARCH_FACTOR * search_runs(k),
+                               .runs = (uint64_t)(is_jvm(k) ? 1 : SEARCH_FACTOR) * search_runs(k),
                                .until = TRIAGE_HEALTHY,
                                .share = &share,
                                .jobs = k->options->jobs,
@@ -342,7 +353,7 @@ static bool remains_find(struct check *k, struct drd_error *e)
 {
     struct verify_result *r = k->result;
     const struct plan_step *limit = plan_find(&k->subject.plan, PLAN_LIMIT);
-    if (!r->is_from_run || plan_has_faults(&k->subject.plan) || plan_has_inside(&k->subject.plan))
+    if (!r->is_from_run || is_jvm(k) || plan_has_faults(&k->subject.plan) || plan_has_inside(&k->subject.plan))
         return true;
 
     struct weak_check found;
@@ -400,7 +411,7 @@ static bool survival_measure(struct check *k, struct drd_error *e)
         first = is_sleep ? most : 4000 * MILLISECOND; /* A hold cannot be longer. */
     }
     const bool is_worthwhile = is_cured ? first > delay : r->failed && !r->doubt && first && first < delay;
-    if (!delay || !is_worthwhile || plan_has_inside(&k->subject.plan))
+    if (!delay || !is_worthwhile || is_jvm(k) || plan_has_inside(&k->subject.plan))
         return true;
 
     struct tally t = {0};

@@ -15,6 +15,8 @@
 #include "util/alloc.h"
 #include "util/bytes.h"
 #include "util/text.h"
+#include "verify/java_classes.h"
+#include "verify/java_lines.h"
 
 #define CALL_OPCODE 0xe8
 #define CALL_LENGTH 5
@@ -264,6 +266,25 @@ static void dwarf_read(struct pieces *all, const char *program, const char *file
     close(fd);
 }
 
+/* ---- Java ---- */
+
+struct java_reading {
+    struct pieces all;
+    const char *file;
+};
+
+static void java_stretch_add(void *context, const struct java_stretch *stretch)
+{
+    struct piece *p = piece_add(&((struct java_reading *)context)->all, stretch->function, stretch->line, 0);
+    p->size = stretch->size;
+    p->calls = stretch->calls;
+}
+
+static void java_class_add(void *context, const uint8_t *bytes, size_t size)
+{
+    java_lines_each(bytes, size, ((struct java_reading *)context)->file, java_stretch_add, context);
+}
+
 /* ---- lines ---- */
 
 static int by_place(const void *left, const void *right)
@@ -299,6 +320,17 @@ static size_t line_add(struct outline *o, const struct piece *piece, size_t left
     return used;
 }
 
+/* Frees the pieces. */
+static void outline_make(struct outline *o, struct pieces all)
+{
+    *o = (struct outline){0};
+    if (all.count)
+        qsort(all.piece, all.count, sizeof *all.piece, by_place);
+    for (size_t i = 0; i < all.count;)
+        i += line_add(o, all.piece + i, all.count - i);
+    free(all.piece);
+}
+
 void outline_read(struct outline *o, const char *program, const char *file)
 {
     struct pieces all = {0};
@@ -308,13 +340,14 @@ void outline_read(struct outline *o, const char *program, const char *file)
     else
         dwarf_read(&all, program, file);
     go_close(g);
+    outline_make(o, all);
+}
 
-    *o = (struct outline){0};
-    if (all.count)
-        qsort(all.piece, all.count, sizeof *all.piece, by_place);
-    for (size_t i = 0; i < all.count;)
-        i += line_add(o, all.piece + i, all.count - i);
-    free(all.piece);
+void outline_read_java(struct outline *o, const struct java_classes *classes, const char *file)
+{
+    struct java_reading reading = {.file = file};
+    java_classes_each(classes, file, java_class_add, &reading);
+    outline_make(o, reading.all);
 }
 
 void outline_fini(struct outline *o)

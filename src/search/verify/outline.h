@@ -23,6 +23,8 @@ struct outline {
 
 /* Reads Go's function table, or DWARF. `file` is a base name. The outline is empty if the program has no such file. */
 void outline_read(struct outline *o, const char *program, const char *file);
+struct java_classes;
+void outline_read_java(struct outline *o, const struct java_classes *classes, const char *file);
 void outline_fini(struct outline *o);
 
 /* Finds the base name of the file that defines a function of a Go program. */

@@ -13,8 +13,10 @@
 #include "replay/mapped.h"
 #include "replay/recorded_file.h"
 #include "store/pack.h"
+#include "trace/java.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "waits/java_dump.h"
 
 #define FD_PATH 32
 
@@ -64,6 +66,8 @@ void programs_read(struct programs *p, const char *run)
             if (stream && stream_next(stream, &start, NULL) > 0)
                 mapped_at_start(&start, file_add, &r);
             stream_close(stream);
+            if (process[i].exe && java_is_program(process[i].exe))
+                java_classes_read(&p->classes, r.store, process[i].number);
         }
         store_processes_free(process, p->processes);
     }
@@ -78,6 +82,7 @@ void programs_fini(struct programs *p)
             close(p->file[i].fd);
     }
     free(p->file);
+    java_classes_fini(&p->classes);
     *p = (struct programs){0};
 }
 
@@ -165,10 +170,41 @@ static bool is_system_file(const char *path)
            !strncmp(path, "/bin/", 5);
 }
 
+static bool file_has(const char *path, const uint8_t *bytes, size_t size)
+{
+    uint8_t *found = xmalloc(size + 1);
+    const int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    const bool is_same = fd >= 0 && read(fd, found, size + 1) == (ssize_t)size && !memcmp(found, bytes, size);
+    if (fd >= 0)
+        close(fd);
+    free(found);
+    return is_same;
+}
+
+/* A jar cannot be restored, since the run has only the classes that it loaded. */
+static void class_restore(const struct java_file *f, const char *directory, const char *copies)
+{
+    uint8_t *bytes = java_class_bytes(f);
+    char *path = *f->path == '/' ? xstrdup(f->path) : xasprintf("%s/%s", directory, f->path);
+    if (bytes && pack_path_good(path) && !file_has(path, bytes, f->end)) {
+        char *copy = xasprintf("%s%s", copies, path);
+        parents_make(copy);
+        FILE *out = fopen(copy, "wxe");
+        const bool is_written = out && fwrite(bytes, f->end, 1, out) == 1;
+        if (out && (fclose(out) || !is_written))
+            unlink(copy);
+        free(copy);
+    }
+    free(path);
+    free(bytes);
+}
+
 /* A run from another machine has another libc and shell. Those are not what the user changed, and the old libc may not
  * fit this machine's ld.so. */
 void programs_restore(const struct programs *p, char **command, const char *directory, const char *copies)
 {
+    for (size_t i = 0; i < p->classes.count; i++)
+        class_restore(&p->classes.file[i], directory, copies);
     for (const struct program_file *f = p->file; f < p->file + p->count; f++) {
         if (f->is_here || f->fd < 0 || is_system_file(f->path) || !pack_path_good(f->path))
             continue;
@@ -216,7 +252,7 @@ static bool is_diagnosed(const struct anchor *a, const struct diagnosis *d)
     const char *dot = strrchr(a->function, '.');
     for (size_t i = 0; i < d->delays; i++) {
         const struct diagnosis_stack *stack = &d->delay[i].stack;
-        if (stack->frames && !strcmp(d->delay[i].place, a->place) &&
+        if (stack->frames && anchor_is_line_of(a->place, d->delay[i].place) &&
             strstr(stack->frame[0].function, dot ? dot + 1 : a->function))
             return true;
     }
@@ -245,6 +281,21 @@ static void namesakes_drop(struct verify_case *c, size_t first, const struct dia
     c->anchors = kept;
 }
 
+/* All classes together count as one program. */
+static size_t outlines_count(const struct programs *p, const char *place)
+{
+    return java_is_place(place) ? 1 : p->count;
+}
+
+static void outline_of(struct outline *o, const struct programs *p, size_t index, const char *place, const char *file)
+{
+    char path[FD_PATH];
+    if (java_is_place(place))
+        outline_read_java(o, &p->classes, file);
+    else
+        outline_read(o, fd_path(&p->file[index], path), file);
+}
+
 static void line_anchors_add(const struct programs *p, const char *place, struct verify_case *c)
 {
     char file[SCHEDULE_PLACE];
@@ -252,10 +303,9 @@ static void line_anchors_add(const struct programs *p, const char *place, struct
     if (!anchor_place_split(place, file, &line))
         return;
 
-    for (size_t i = 0; i < p->count; i++) {
-        char path[FD_PATH];
+    for (size_t i = 0; i < outlines_count(p, place); i++) {
         struct outline o;
-        outline_read(&o, fd_path(&p->file[i], path), file);
+        outline_of(&o, p, i, place, file);
         for (size_t at = 0; at < o.count; at++) {
             struct anchor a;
             if (o.line[at].line != line)
@@ -291,11 +341,12 @@ bool programs_anchor_line(const struct programs *p, const char *place, struct an
     return is_unique;
 }
 
-static bool anchor_find_in(const struct anchor *old, const char *program, const char *file, struct anchor *found)
+static bool anchor_find_in(const struct anchor *old, const struct programs *p, size_t index, const char *file,
+                           struct anchor *found)
 {
     struct outline o;
     size_t at;
-    outline_read(&o, program, file);
+    outline_of(&o, p, index, old->place, file);
     const bool is_found = anchor_find(old, &o, &at);
     if (is_found)
         anchor_make(found, &o, file, at);
@@ -309,29 +360,31 @@ bool programs_find_anchor(const struct programs *p, const struct anchor *old, st
     unsigned line;
     if (!anchor_place_split(old->place, file, &line))
         return false;
+    if (java_is_place(old->place))
+        return anchor_find_in(old, p, 0, file, found);
 
     for (size_t i = 0; i < p->count; i++) {
         char path[FD_PATH];
         char home[SCHEDULE_PLACE];
         const char *program = fd_path(&p->file[i], path);
-        if (anchor_find_in(old, program, file, found))
+        if (anchor_find_in(old, p, i, file, found))
             return true;
         const bool has_moved = outline_file_of(program, old->function, home, sizeof home) && strcmp(home, file) != 0;
-        if (has_moved && anchor_find_in(old, program, home, found))
+        if (has_moved && anchor_find_in(old, p, i, home, found))
             return true;
     }
     return false;
 }
 
-static void step_move(struct plan *to, const struct plan_step *step, const char *place)
+static void step_move(struct plan *to, const struct plan_step *step, const char *line)
 {
     struct plan_step *moved = ARRAY_ADD(to->step, to->count);
     *moved = *step;
-    text_copy(place, moved->words, SCHEDULE_PLACE);
+    snprintf(moved->words, sizeof moved->words, "%s%.12s", line, anchor_place_suffix(step->words));
     if (step->kind == PLAN_SLEEP)
-        moved->sleep.key = schedule_key(place);
+        moved->sleep.key = schedule_key(moved->words);
     else
-        moved->hold.key = schedule_key(place);
+        moved->hold.key = schedule_key(moved->words);
 }
 
 static bool is_repeated(const struct place_move *move, size_t at)
@@ -345,8 +398,18 @@ static bool is_repeated(const struct place_move *move, size_t at)
 static bool has_move(const struct place_move *move, size_t count, const char *place)
 {
     for (size_t i = 0; i < count; i++)
-        if (!strcmp(move[i].from, place))
+        if (anchor_is_line_of(move[i].from, place) || text_is(move[i].from, place))
             return true;
+    return false;
+}
+
+/* A place inside a line is named by the calls before it. If the line makes other calls now, the name means another
+ * place. */
+static bool has_lost_call(const struct plan *plan, const struct anchor *old, const struct anchor *found)
+{
+    for (const struct plan_step *s = plan->step; s < plan->step + plan->count; s++)
+        if (plan_is_delay(s) && *anchor_place_suffix(s->words) && anchor_is_line_of(old->place, s->words))
+            return old->mark >> 8 != found->mark >> 8;
     return false;
 }
 
@@ -362,7 +425,7 @@ struct place_move *programs_relocate(const struct programs *p, struct verify_cas
         *m = (struct place_move){0};
         memcpy(m->from, c->anchor[i].place, sizeof m->from);
         memcpy(m->function, c->anchor[i].function, sizeof m->function);
-        if (!programs_find_anchor(p, &c->anchor[i], &found))
+        if (!programs_find_anchor(p, &c->anchor[i], &found) || has_lost_call(&c->plan, &c->anchor[i], &found))
             continue;
         memcpy(m->to, found.place, sizeof m->to);
         memcpy(m->function, found.function, sizeof m->function);
@@ -385,7 +448,7 @@ struct place_move *programs_relocate(const struct programs *p, struct verify_cas
             text_copy(step->words, m->from, sizeof m->from);
         }
         for (size_t i = 0; i < *moves; i++)
-            if (*move[i].to && !strcmp(move[i].from, step->words) && !is_repeated(move, i))
+            if (*move[i].to && anchor_is_line_of(move[i].from, step->words) && !is_repeated(move, i))
                 step_move(&plan, step, move[i].to);
     }
     plan_fini(&c->plan);

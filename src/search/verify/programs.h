@@ -4,6 +4,7 @@
 
 #include "explain/diagnosis.h"
 #include "verify/case.h"
+#include "verify/java_classes.h"
 
 struct programs {
     struct program_file {
@@ -13,6 +14,7 @@ struct programs {
     } *file;
     size_t count;
     size_t processes;
+    struct java_classes classes;
 };
 
 void programs_read(struct programs *p, const char *run);
@@ -21,8 +23,8 @@ void programs_fini(struct programs *p);
 /* For a recording of a test runner: adds the command of the test program that failed. False if none did. */
 bool programs_failed_test(const char *run, struct words *command, char directory[PATH_MAX]);
 
-/* Copies each program that has been replaced to its own path below `copies`, for explore_setting.overlay. A word of
- * `command` that names such a program then names the copy. */
+/* Copies each program or class file that has been replaced to its own path below `copies`, for explore_setting.overlay.
+ * A word of `command` that names such a program then names the copy. */
 void programs_restore(const struct programs *p, char **command, const char *directory, const char *copies);
 
 /* Adds an anchor for each line that the case's plan delays. */

@@ -58,7 +58,7 @@ static const char *function_short(const char *function)
 static const struct place_move *move_find(const struct verify_result *r, const struct plan_step *step)
 {
     for (size_t i = 0; step && i < r->moves; i++)
-        if (!strcmp(r->move[i].to, step->words))
+        if (anchor_is_line_of(r->move[i].to, step->words))
             return &r->move[i];
     return NULL;
 }

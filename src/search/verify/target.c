@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "jvm/option.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -17,13 +18,18 @@ static void variable_set(const char *variable)
     free(name);
 }
 
+static void variable_save(struct target *t, const char *name)
+{
+    const char *value = getenv(name);
+    words_take(&t->restore, value ? xasprintf("%s=%s", name, value) : xstrdup(name));
+}
+
 static void environment_enter(struct target *t)
 {
     for (size_t i = 0; i < t->test->environment.count; i++) {
         const char *variable = t->test->environment.word[i];
         char *name = xstrndup(variable, strcspn(variable, "="));
-        const char *value = getenv(name);
-        words_take(&t->restore, value ? xasprintf("%s=%s", name, value) : xstrdup(name));
+        variable_save(t, name);
         variable_set(variable);
         free(name);
     }
@@ -60,7 +66,10 @@ bool target_open(struct target *t, const struct verify_case *c, const volatile i
 
     t->test = t->tests.test;
     environment_enter(t);
-    return true;
+    if (!case_is_of_jvm(c))
+        return true;
+    variable_save(t, JVM_VARIABLE);
+    return jvm_lines_enable(t->test->command.word, e);
 }
 
 void target_close(struct target *t)

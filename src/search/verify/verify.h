@@ -11,6 +11,7 @@
 #include "verify/programs.h"
 
 #define VERIFY_RUNS 26
+#define VERIFY_JVM_RUNS 6 /* A run of a JVM takes seconds. */
 
 struct verify_options {
     unsigned jobs;
@@ -89,6 +90,7 @@ struct verify_result {
 bool verify_baseline(struct verify_result *r, const char *run, const struct verify_options *o, struct drd_error *e);
 /* Builds and runs `r->subject`, and fills the rest of `r`. */
 bool verify_check(struct verify_result *r, const struct verify_options *o, struct drd_error *e);
+unsigned verify_runs(const struct verify_case *c, const struct verify_options *o); /* of each build, at first */
 struct verify_site verify_site_of(const struct triage_result *failure);
 bool verify_is_old_failure(const struct verify_result *r, const struct case_failure *f, const struct verify_site *site);
 void verify_result_fini(struct verify_result *r);

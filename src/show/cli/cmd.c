@@ -252,6 +252,14 @@ static bool probes_choose(struct drd_error *e)
     return is_right;
 }
 
+/* A search of a plain JVM delays its lines, if DRD has the agent. A test runner adds the agent itself. */
+static void java_lines_choose(const struct cmd_context *c)
+{
+    const bool searches = text_is(c->command->name, "explore") || text_is(c->command->name, "catch");
+    if (searches && c->argc && text_is(text_base_name(c->argv[0]), "java"))
+        jvm_lines_enable(c->argv, &(struct drd_error){0});
+}
+
 static int run(struct cmd_context *c)
 {
     c->json = common.json;
@@ -261,7 +269,10 @@ static int run(struct cmd_context *c)
     secret_filter_standard();
     guard_stdout();
     bool can_run = !(c->command->flags & CMD_DRIVES) || installed_drives(&c->error);
-    int code = can_run && probes_choose(&c->error) ? c->command->run(c) : cmd_failed(c);
+    can_run = can_run && probes_choose(&c->error);
+    if (can_run)
+        java_lines_choose(c);
+    int code = can_run ? c->command->run(c) : cmd_failed(c);
     print_error(&c->error);
     return code;
 }

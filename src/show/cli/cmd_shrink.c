@@ -12,6 +12,7 @@
 #include "diagnose/diagnose.h"
 #include "protocol/protocol.h"
 #include "runner/typed.h"
+#include "simulate/plan_holds.h"
 #include "store/refs.h"
 #include "util/json.h"
 #include "util/monotonic.h"
@@ -207,7 +208,7 @@ static bool model_write(const struct shrink_origin *from, char path[PATH_MAX], c
 }
 
 /* --for limits the reduction and the experiments together. */
-static bool cause_find(const struct shrink_options *o, const char *path, struct shrink_result *r, struct drd_error *e)
+static bool cause_find(const struct shrink_origin *from, const struct shrink_options *o, const char *path, struct shrink_result *r, struct drd_error *e)
 {
     struct telling *t = o->context;
     const double begun = monotonic_seconds();
@@ -216,13 +217,17 @@ static bool cause_find(const struct shrink_options *o, const char *path, struct 
                                              .stop = o->stop,
                                              .progress = tell_experiment,
                                              .context = t};
-    if (r->stopped || r->is_final || (o->seconds && r->seconds >= (double)o->seconds))
+    const bool is_over = r->stopped || r->is_final || (o->seconds && r->seconds >= (double)o->seconds);
+    if (is_over && !(from->is_jvm && plan_is_few_java_sleeps(&r->plan)))
         return true;
+    wanted.only_delays = is_over; /* The run has the stacks of Java's sleeps, so that takes no time. */
+    wanted.seconds = is_over ? 0 : wanted.seconds;
+    wanted.is_brief = o->is_fresh;
     if (!diagnose(path, &wanted, e))
         return false;
 
     const double left = (double)wanted.seconds - (monotonic_seconds() - begun);
-    const bool has_time = !o->seconds || left >= 1;
+    const bool has_time = !is_over && (!o->seconds || left >= 1);
     wanted.seconds = o->seconds && has_time ? (uint64_t)left : 0;
     if (!one_check && has_time && !diagnose_second_check(path, o->scratch, &wanted, e))
         return false;
@@ -265,6 +270,7 @@ static bool shrink_in(struct cmd_context *c, const struct shrink_origin *from, c
                                            .recovery = from->recovery,
                                            .environment = *from->environment ? from->environment : NULL},
                                .count = count,
+                               .is_fresh = newest_file != 0, /* drd catch gives that option. */
                                .scratch = scratch,
                                .stop = cmd_catch_stop(),
                                .stage = tell_stage,
@@ -279,7 +285,7 @@ static bool shrink_in(struct cmd_context *c, const struct shrink_origin *from, c
     o.jobs = jobs ? (unsigned)(jobs < EXPLORE_JOBS ? jobs : EXPLORE_JOBS) : processors_usable();
     bool good = (!duration || duration_read(duration, &o.seconds, &c->error)) &&
                 reduce(from, &o, path, &r, &c->error) && typed_inherit(path, from->path, &c->error) &&
-                cause_find(&o, path, &r, &c->error);
+                cause_find(from, &o, path, &r, &c->error);
     progress_finish(&t.bar);
     if (good && c->json)
         print_json(&t, from, &r, path);

@@ -12,10 +12,12 @@
 #include "cli/plan_file.h"
 #include "cli/run_view.h"
 #include "cli/test_command.h"
+#include "jvm/option.h"
 #include "probe/fault_sites.h"
 #include "runner/output.h"
 #include "runner/typed.h"
 #include "simulate/environment.h"
+#include "simulate/plan_holds.h"
 #include "simulate/simulate.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -197,9 +199,12 @@ static int run(struct cmd_context *c)
     o.output = entry.path;
     o.finds_failed_test = o.keep_failures_only ? output_note_failed_test : NULL;
     struct test_command test = {0};
+    struct drd_error missing = {0};
     ok = ok && test_command_prepare(&test, c->argv, NULL, &c->error);
     if (ok && plan_find(&plan, PLAN_TEST))
         ok = runner_go_select(&test.words, plan_find(&plan, PLAN_TEST)->words, &c->error);
+    if (ok && !like && !follow_run && plan_count(&plan, plan_step_is_java_sleep) && !jvm_lines_enable(test.words.word, &missing))
+        cmd_warn_text(missing.message);
     o.command = test.words.word;
     ok = ok && (!follow_run || follow_load(&s, &c->error)) && simulate_in(test.directory, o, &s, &result, &c->error);
     if (ok && result.kept && test.directory)

@@ -4,6 +4,7 @@
 #include "cli/event_text.h"
 #include "cli/event_words.h"
 #include "trace/names.h"
+#include "trace/java.h"
 #include "util/text.h"
 
 static void put_block(const char *name, struct trace_bytes bytes, FILE *out)
@@ -76,8 +77,11 @@ static void call_details(const struct trace_event *e, FILE *out)
 }
 
 /* The fields of named events, as trace/record.h lists them. */
-static const char *field_name(int32_t code, unsigned field, char spare[16])
+static const char *field_name(const struct trace_event *e, unsigned field, char spare[16])
 {
+    const int32_t code = e->code;
+    if (code == TRACE_HOLD && e->field[0] == HOLD_SLEEP && field == JAVA_STACK_FIELD)
+        return "stack";
     static const char *const name[][8] = {
         [-TRACE_SWITCH] = { "thread", "where the previous stopped" },
         [-TRACE_TIME] = { "ns since last" }, [-TRACE_SIGNAL] = { "signal", "before call", "siginfo" },
@@ -117,7 +121,7 @@ void event_details(const struct trace_event *e, FILE *out)
     }
     for (unsigned i = 0; i < fields_shown(e); i++) {
         char spare[16];
-        const char *name = field_name(e->code, i, spare);
+        const char *name = field_name(e, i, spare);
         if (e->field_bytes[i].data)
             put_field(name, e->field_bytes[i], out);
         else

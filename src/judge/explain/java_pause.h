@@ -1,0 +1,19 @@
+/* A sleep at a Java line. No replay can unwind Java's frames, so the agent has put the stack into the sleep's record.
+ */
+#ifndef DRD_EXPLAIN_JAVA_PAUSE_H
+#define DRD_EXPLAIN_JAVA_PAUSE_H
+
+#include "explain/diagnosis.h"
+
+/* The N of Foo.java:12+N; 0 for other places. The agent skips some calls when it counts, so N means nothing to users.
+ */
+unsigned java_place_call(const char *place);
+
+/* Adds one sleep to a delay that has its place. The delay keeps only what all its sleeps have in common: nobody knows
+ * which of them made the test fail. `stack` is as in struct java_request, or "". */
+void java_pause_add(struct diagnosis_delay *d, const char *stack);
+
+/* Adds the sleeps of the run at the delay's place, from its visit to `last_visit`. */
+void java_pause_read(struct diagnosis_delay *d, uint32_t last_visit, struct store *run);
+
+#endif
