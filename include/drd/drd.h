@@ -28,7 +28,8 @@ enum drd_mark_kind {
     DRD_MARK_APPLY,        /* a: index, b: term (0: not told), c: digest of the state afterwards (0: not told) */
     DRD_MARK_SNAPSHOT,     /* a: last included index, b: its term, c: digest of the state (0: not told) */
     DRD_MARK_CONFIGURATION,/* a: index, text: members */
-    DRD_MARK_NODE,         /* a: this node's number in the protocol, b: 0 or DRD_SAME_CLUSTER, text (optional): its name */
+    DRD_MARK_NODE,         /* a: this node's number in the protocol, b: 0 or DRD_SAME_CLUSTER, c: 0 or DRD_ANY_QUORUM,
+                              text (optional): its name */
     DRD_MARK_TEXT,         /* text: anything */
     DRD_MARK_READ,         /* a: number of the request, text: key */
     DRD_MARK_WRITE,        /* a: number of the request, c: digest of its entry (0: not told), text: key */
@@ -39,7 +40,8 @@ enum drd_mark_kind {
     DRD_MARK_MISMATCH,     /* a: number of the request, b: index (0: none) */
     DRD_MARK_REJECTED,     /* a: number of the request */
     DRD_MARK_GROUP,        /* a: Raft group of this thread's next marks (0: none) */
-    DRD_MARK_STOP          /* the node is shut down, and its process goes on */
+    DRD_MARK_STOP,         /* the node is shut down, and its process goes on */
+    DRD_MARK_UNCHECKED     /* text: why later marks are left out; a: 1 if the earlier marks are incomplete, too */
 };
 
 enum drd_role { DRD_FOLLOWER, DRD_CANDIDATE, DRD_LEADER, DRD_LEARNER };
@@ -144,6 +146,10 @@ static inline void drd_stop(void) { drd_mark(DRD_MARK_STOP, 0, 0, 0, NULL, 0); }
 
 /* Several nodes that restart without their state may be the cluster of the next test. This value in DRD_MARK_NODE rules that out. */
 #define DRD_SAME_CLUSTER 1
+
+/* Without drd_configuration(), DRD assumes that all nodes vote. This value in DRD_MARK_NODE says that some nodes of its
+ * group may not. It needs a drd_group(). */
+#define DRD_ANY_QUORUM 1
 
 /* Several Raft groups between the same processes: this thread's marks belong to this group, from 1 on, until the next call.
  * Call drd_node() once in each group. */

@@ -28,7 +28,7 @@ static const char **cluster_names(const struct verdict *v, size_t cluster, size_
 static size_t cluster_members(const struct verdict *v, size_t cluster)
 {
     size_t count = 0;
-    for (size_t i = 0; i < v->model->nodes; i++)
+    for (size_t i = v->model->cluster[cluster].first_node; i < v->model->cluster[cluster].end_node; i++)
         count += v->model->node[i].cluster == cluster && verdict_member(v, i);
     return count;
 }
@@ -98,11 +98,24 @@ static unsigned parts_unread(const struct verdict *v)
     return has_probed_cluster(v->model) ? PARTS_COMPARED & ~v->raft_seen.parts : 0;
 }
 
+static void unchecked_note(struct verdict *v, const char *why)
+{
+    text_copy(why, v->raft_seen.problem, sizeof v->raft_seen.problem);
+    if (!v->model->nodes && v->gaps) /* The first gap says "no Raft in this run". */
+        snprintf(v->gap[0].text, sizeof v->gap[0].text, "no Raft node was read: %s", v->raft_seen.problem);
+    else
+        verdict_gap_add(v, true, "Raft was not checked to the end: %s", why);
+    if (v->status == VERDICT_NONE)
+        v->status = VERDICT_UNKNOWN;
+}
+
 void verdict_evidence(struct verdict *v, const struct evidence *evidence)
 {
     char words[TEXT_MAX * 2];
     v->evidence = *evidence;
-    v->raft_seen.parts = parts_seen(v);
+    v->raft_seen.parts = evidence->is_all_unchecked ? 0 : parts_seen(v);
+    if (*evidence->unchecked)
+        unchecked_note(v, evidence->unchecked);
     if (v->finding || !v->model->nodes)
         return;
 

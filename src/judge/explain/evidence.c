@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "protocol/mark.h"
 #include "util/text.h"
 
 void raft_seen_add(struct raft_seen *all, const struct raft_seen *more)
@@ -37,10 +38,21 @@ static void evidence_reset(void *context, struct raft_model *model)
     *(struct evidence *)context = (struct evidence){0};
 }
 
+static void unchecked_see(struct evidence *evidence, const struct raft_fact *fact)
+{
+    const bool is_of_all = fact->index == MARK_UNCHECKED_AT_ALL;
+    if (!*evidence->unchecked || (is_of_all && !evidence->is_all_unchecked))
+        text_copy(fact->text && *fact->text ? fact->text : "no reason was given", evidence->unchecked,
+                  sizeof evidence->unchecked);
+    evidence->is_all_unchecked |= is_of_all;
+}
+
 static void evidence_see(void *context, const struct raft_observation *seen)
 {
     struct evidence *evidence = context;
     const struct raft_fact *fact = seen->fact;
+    if (fact_is_unchecked(fact))
+        unchecked_see(evidence, fact);
     if (seen->node < 0 || fact->again)
         return;
 

@@ -10,6 +10,9 @@ struct evidence {
     uint64_t states;    /* those with a digest of the state machine */
     uint64_t responses; /* to clients */
     uint64_t writes;    /* of terms, votes and entries to files */
+
+    char unchecked[280];   /* why marks were left out (DRD_MARK_UNCHECKED); may be "" */
+    bool is_all_unchecked; /* The marks that were written are incomplete, too. */
 };
 
 /* The parts of Raft that a run shows. The rules about a missing part are not checked. */
@@ -28,7 +31,7 @@ struct raft_seen {
     uint64_t causes;   /* a bit for the class of each broken rule that a run was reported for */
     uint64_t others;   /* the same for the other rules that were broken in such a run */
     char guessed[96];  /* the type whose fields were guessed, "raft.Raft"; "": there was no guess */
-    char problem[280]; /* why a Raft that the program seems to have was not read; may be "" */
+    char problem[280]; /* why a Raft that the program seems to have was not read, or not to its end; may be "" */
 };
 
 void raft_seen_add(struct raft_seen *all, const struct raft_seen *more);

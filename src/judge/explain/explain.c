@@ -10,6 +10,7 @@
 #include "explain/states.h"
 #include "autopsy/report.h"
 #include "explain/inside.h"
+#include "explain/mark_stack.h"
 #include "explain/probing.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
@@ -207,8 +208,8 @@ static void gap_node(struct verdict *v, const struct raft_node *n, bool is_live)
 bool verdict_member(const struct verdict *v, size_t node)
 {
     bool any = false;
-    for (size_t i = 0; i < v->model->nodes; i++)
-        any |= v->model->node[i].speaks;
+    for (size_t i = 0; i < v->model->nodes && !any; i++)
+        any = v->model->node[i].speaks;
     return !any || v->model->node[node].speaks;
 }
 
@@ -355,7 +356,7 @@ void verdict_init(struct verdict *v, const struct raft_model *m, const struct st
     for (size_t i = 0; i < m->clusters; i++) {
         const size_t first = v->gaps;
         gap_peers(v, &m->cluster[i]);
-        for (size_t n = 0; n < m->nodes; n++) {
+        for (size_t n = m->cluster[i].first_node; n < m->cluster[i].end_node; n++) {
             if (m->node[n].cluster == i && verdict_member(v, n))
                 gap_node(v, &m->node[n], is_live);
         }
@@ -383,10 +384,20 @@ bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e)
     return good;
 }
 
+static bool java_source(struct verdict *v, struct store *s, const struct raft_witness *at)
+{
+    v->frames = mark_stack_read(s, at->process, at->sequence, v->frame, FRAMES_MAX);
+    if (!v->frames)
+        return false;
+    v->acting = at->sequence;
+    v->site = SITE_OTHER;
+    return true;
+}
+
 bool verdict_source(struct verdict *v, struct store *s, struct drd_error *e)
 {
     const struct raft_break *b = v->cause.rule_break;
-    if ((b && b->unrecorded) || decision_source(v, s) || !b)
+    if ((b && (b->unrecorded || java_source(v, s, &b->at))) || decision_source(v, s) || !b)
         return true;
     if (!replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) ||
         !replay_site_of(s, b->at.process, v->acting, &v->site, e) ||

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "raft/parts.h"
 #include "raft/rule.h"
@@ -84,7 +85,7 @@ static void *element_add(struct raft_model *m, void **array, size_t *count, size
 
 static struct raft_process *process_find(struct raft_model *m, uint32_t number)
 {
-    for (size_t i = m->processes; i-- > 0;) {
+    for (size_t i = 0; i < m->processes; i++) { /* Whole processes precede their members. */
         if (m->process[i].number == number && !*m->process[i].self && !m->process[i].named_group)
             return &m->process[i];
     }
@@ -142,7 +143,7 @@ static bool says_little(const struct raft_fact *fact)
 static struct raft_process *member_find(const struct raft_model *m, const struct raft_fact *fact)
 {
     const char *self = raft_shared_is(&m->shared, fact->process) ? fact->self : "";
-    for (size_t i = 0; i < m->processes; i++) {
+    for (size_t i = m->processes; i-- > 0;) { /* A process may have run thousands of clusters before this one. */
         struct raft_process *p = &m->process[i];
         if (p->number == fact->process && p->named_group == fact->group && !strcmp(p->self, self))
             return p;
@@ -244,7 +245,9 @@ static bool node_init(struct raft_model *m, struct raft_node *n, const struct ra
         settled_init(&c->settled);
         c->group = group;
         c->named_group = p->named_group;
+        c->first_node = (size_t)(n - m->node);
     }
+    m->cluster[n->cluster].end_node = (size_t)(n - m->node) + 1;
     if (protocol)
         m->cluster[n->cluster].protocol = protocol;
     n->complete = true;
@@ -631,6 +634,8 @@ int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
     m->facts++;
     m->messages += message && fact->message->type < RAFT_CLIENT_REQUEST;
     if (m->groups.strangers && raft_groups_is_foreign(&m->groups, fact))
+        return -1;
+    if (fact_is_unchecked(fact))
         return -1;
     struct raft_node *n = node_of(m, fact);
     if (!n && fact->kind == RAFT_FACT_FAULT) /* what `drd fault` was asked to do; the recorder is no node */

@@ -145,6 +145,7 @@ struct raft_cluster {
     uint32_t group;            /* as raft_groups_of has it */
     uint32_t named_group;      /* as raft_fact has it */
     struct raft_dialect stated_dialect; /* by a probe file; its protocol is NULL if there is none */
+    size_t first_node, end_node;        /* Its nodes are in this range of the model's, perhaps among others. */
     char doubt[256];           /* why it may be more than one group; "" if there is no doubt */
 };
 

@@ -8,7 +8,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define MEMBERS_MOST 4096
+#define MEMBERS_MOST UINT16_MAX /* as many as the model has nodes */
 
 bool raft_shared_is(const struct raft_shared *s, uint32_t process)
 {
@@ -34,7 +34,7 @@ static bool is_beside(const struct raft_member *m, const struct raft_fact *fact)
 static void member_add(struct raft_shared *s, const struct raft_fact *fact, const char *id)
 {
     bool has_other = false;
-    for (size_t i = 0; i < s->members; i++) {
+    for (size_t i = s->members; i-- > 0;) {
         const struct raft_member *m = &s->member[i];
         if (!is_beside(m, fact) || strncmp(m->protocol, fact->protocol, sizeof m->protocol - 1) != 0)
             continue;
@@ -50,6 +50,7 @@ static void member_add(struct raft_shared *s, const struct raft_fact *fact, cons
     *m = (struct raft_member){.process = fact->process, .group = fact->group};
     snprintf(m->protocol, sizeof m->protocol, "%s", fact->protocol);
     snprintf(m->id, sizeof m->id, "%s", id);
+    s->has_several_protocols |= strcmp(m->protocol, s->member[0].protocol) != 0;
 }
 
 /* The term that a node shows as its own. 0: none. */
@@ -64,11 +65,12 @@ static uint64_t own_term(const struct raft_fact *fact)
 
 static struct raft_member *member_of(struct raft_shared *s, const struct raft_fact *fact)
 {
-    for (size_t i = 0; i < s->members; i++) {
+    struct raft_member *first = NULL; /* A node may have stated its id in several protocols. */
+    for (size_t i = s->members; i-- > 0 && (!first || s->has_several_protocols);) {
         if (is_beside(&s->member[i], fact) && text_is(s->member[i].id, fact->self))
-            return &s->member[i];
+            first = &s->member[i];
     }
-    return NULL;
+    return first;
 }
 
 static void term_see(struct raft_shared *s, const struct raft_fact *fact, uint64_t term)
@@ -119,7 +121,7 @@ void raft_shared_see(struct raft_shared *s, const struct raft_fact *fact)
 bool raft_shared_mixed(const struct raft_shared *s, uint32_t process)
 {
     const char *protocol = NULL;
-    for (size_t i = 0; i < s->members; i++) {
+    for (size_t i = 0; s->has_several_protocols && i < s->members; i++) {
         if (s->member[i].process != process)
             continue;
         if (protocol && strcmp(protocol, s->member[i].protocol) != 0)
@@ -167,7 +169,7 @@ bool raft_shared_is_same(const struct raft_shared *a, const struct raft_shared *
 
 void raft_shared_copy(struct raft_shared *to, const struct raft_shared *from)
 {
-    *to = (struct raft_shared){0};
+    *to = (struct raft_shared){.has_several_protocols = from->has_several_protocols};
     for (size_t i = 0; i < from->members; i++)
         *ARRAY_ADD(to->member, to->members) = from->member[i];
     for (size_t i = 0; i < from->processes; i++)

@@ -23,7 +23,8 @@ struct raft_shared {
     size_t members;
     uint32_t *process; /* in which more than one node runs */
     size_t processes;
-    uint64_t nobodys; /* facts of such a process that do not say whose they are: not used */
+    bool has_several_protocols; /* among all members */
+    uint64_t nobodys;           /* facts of such a process that do not say whose they are: not used */
     uint32_t nobodys_process;
 };
 

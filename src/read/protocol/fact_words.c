@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "util/text.h"
 
@@ -306,6 +307,10 @@ static void say_incident(const struct raft_fact *f, const char *peer, enum fact_
     case RAFT_FACT_FAULT: say_fault(f, peer, out); break;
     case RAFT_FACT_WRITE_FAILED: sentence_say(out, is_full ? "a write failed: {}" : "fails: {}", say_text(text)); break;
     case RAFT_FACT_TEXT:
+        if (fact_is_unchecked(f)) {
+            sentence_say(out, "Raft is not checked from here on: {}", say_text(text));
+            break;
+        }
         sentence_say(out, is_full ? "states " : "says: {}", say_text(text));
         if (is_full)
             say_quoted(text, out);

@@ -7,6 +7,8 @@
 #include "drd/drd.h"
 #include "protocol/adapter.h"
 #include "protocol/client.h"
+#include "protocol/mark.h"
+#include "protocol/probed.h"
 #include "util/map.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -58,6 +60,8 @@ static void mark_fill(const struct map *names, struct raft_fact *fact, uint64_t 
         break;
     case RAFT_FACT_APPEND: case RAFT_FACT_APPLY: case RAFT_FACT_SNAPSHOT:
         mark_entry(fact, a, b, c);
+        break;
+    case RAFT_FACT_TEXT:
         break;
     default:
         fact->index = a;
@@ -228,6 +232,8 @@ static void mark_node(struct marks *m, struct walk *w, const struct flow_at *at,
     }
     struct raft_fact fact = {.kind = RAFT_FACT_NODE};
     text_copy(by->self, fact.peer, sizeof fact.peer);
+    if (value[2] == DRD_ANY_QUORUM)
+        fact.index = PROBED_DIALECT_STATED | 1u << PROBED_FLAG_custom_quorums;
     mark_emit(w, at, by, &fact);
 }
 
@@ -273,6 +279,10 @@ static void mark(void *state, struct walk *w, const struct trace_event *event, c
         mark_emit(w, at, &by, &(struct raft_fact){.kind = RAFT_FACT_STOP});
     } else if (kind == DRD_MARK_GROUP) {
         map_put(&marks->group, thread_key(at), (void *)((uintptr_t)(uint32_t)value[0] + 1));
+    } else if (kind == DRD_MARK_UNCHECKED) {
+        const enum mark_unchecked extent = value[0] ? MARK_UNCHECKED_AT_ALL : MARK_UNCHECKED_FROM_HERE;
+        struct raft_fact fact = {.kind = RAFT_FACT_TEXT, .index = extent, .text = text};
+        mark_emit(w, at, &(struct author){.group = by.group}, &fact);
     } else if (kind == DRD_MARK_EXPECT) {
         condition_keep(conditions, condition_key(at, &by, value[0]), value[1]);
     } else if (client) {

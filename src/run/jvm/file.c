@@ -37,6 +37,8 @@ static const struct {
     [JVM_COMMIT] = {"commit", 1},
     [JVM_APPLY] = {"apply", 2},
     [JVM_SNAPSHOT] = {"snapshot", 2},
+    [JVM_VOTERS] = {"voters", 1},
+    [JVM_FORCED] = {"forced", 0},
 };
 
 static bool fail(struct parser *p, const char *error)

@@ -44,6 +44,8 @@ enum jvm_word {
     JVM_COMMIT,
     JVM_APPLY,
     JVM_SNAPSHOT,
+    JVM_VOTERS,
+    JVM_FORCED,
     JVM_WORDS
 };
 

@@ -108,7 +108,7 @@ static void put_mark(const struct trace_event *e, int quote, FILE *out)
 {
     static const char *const kind[] = { "?", "term", "vote", "role", "append", "truncate", "commit", "apply", "snapshot",
                                         "configuration", "node", "text", "read", "write", "result",
-                                        "put", "delete", "expect", "mismatch", "rejected", "group", "stop" };
+                                        "put", "delete", "expect", "mismatch", "rejected", "group", "stop", "unchecked" };
     int64_t k = e->field[0] & DRD_MARK_KINDS, node = e->field[0] >> DRD_MARK_NODE_SHIFT;
     fputs("mark ", out);
     if (node > 0 && node <= DRD_MARK_NODE_MOST) /* drd_mark_of() */

@@ -43,7 +43,7 @@ static bool member_holds(void *context, const char *id)
 {
     struct holders *h = context;
     struct raft_model *m = h->step->model;
-    for (size_t i = 0; i < m->nodes; i++) {
+    for (size_t i = h->step->cluster->first_node; i < h->step->cluster->end_node; i++) {
         if (m->node[i].cluster == h->step->node->cluster && !strcmp(m->node[i].id, id))
             return node_holds(h, &m->node[i]);
     }
@@ -62,7 +62,7 @@ static bool majority_holds(struct holders *h)
         return true;
     if (members)
         return members_majority(members->text, member_holds, h);
-    for (size_t i = 0; i < m->nodes; i++) {
+    for (size_t i = h->step->cluster->first_node; i < h->step->cluster->end_node; i++) {
         if (m->node[i].cluster != h->step->node->cluster || !m->node[i].speaks)
             continue;
         all++;
@@ -83,6 +83,13 @@ static bool is_protected(struct step *s, uint64_t index)
             return true;
     }
     return false;
+}
+
+/* DRD_ANY_QUORUM: some of the nodes that were counted may be learners, or no members yet. */
+static bool has_unknown_voters(const struct step *s)
+{
+    const bool is_stated = !s->cluster->protocol && s->cluster->stated_dialect.custom_quorums;
+    return is_stated && !members_at(&s->node->book, s->node->last);
 }
 
 void stated_leader(struct step *s, uint64_t index)
@@ -115,7 +122,7 @@ void stated_leader(struct step *s, uint64_t index)
     break_reason(b, &slot->variant->shown, "has index {} of term {} in its log", say_index(index),
                  say_term(slot->variant->term));
     break_likely(b, settle);
-    b->harmless = h.is_empty;
+    b->harmless = h.is_empty || has_unknown_voters(s);
 }
 
 /* The latest entry that a node appended while it still took itself for the leader, of a later term than it led. */
@@ -220,7 +227,7 @@ static void check_append(struct step *s, struct each *all)
     if (!is_stated_append(s->fact) || s->node->book.exchanges)
         return;
     const struct late *late = remember_late(s, all);
-    for (size_t i = 0; i < m->nodes; i++) {
+    for (size_t i = s->cluster->first_node; i < s->cluster->end_node; i++) {
         struct raft_node *leader = &m->node[i];
         bool led = leader != s->node && leader->cluster == s->node->cluster && leader->leading == e->term && e->term;
         const struct raft_slot *other = led && leader->own_log ? raft_node_slot(leader, e->index) : NULL;
@@ -251,7 +258,7 @@ static void before(struct step *s, void *state)
     if (!slot || slot->earlier || s->fact->is_unordered || s->fact->written || s->fact->durable || s->fact->loaded ||
         n->book.exchanges || !n->term || n->leading == n->term || has_two_leaders(s, n->term))
         return;
-    for (size_t i = 0; i < m->nodes; i++) {
+    for (size_t i = s->cluster->first_node; i < s->cluster->end_node; i++) {
         struct raft_node *leader = &m->node[i];
         bool leads = leader != n && leader->cluster == n->cluster && leader->leading == n->term && leader->own_log;
         const struct raft_slot *other = leads ? raft_node_slot(leader, index) : NULL;
@@ -311,7 +318,7 @@ void stated_follower(struct step *s, uint64_t index)
     struct raft_node *n = s->node;
     const struct raft_slot *slot = raft_node_slot(n, index);
     struct raft_model *m = s->model;
-    for (size_t i = 0; slot && !s->fact->is_unordered && i < m->nodes; i++) {
+    for (size_t i = s->cluster->first_node; slot && !s->fact->is_unordered && i < s->cluster->end_node; i++) {
         struct raft_node *leader = &m->node[i];
         bool leads = leader != n && leader->cluster == n->cluster && leader->leading && leader->leading == n->term;
         const struct raft_slot *other = leads && leader->own_log ? raft_node_slot(leader, index) : NULL;

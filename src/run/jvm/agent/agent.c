@@ -1,4 +1,4 @@
-/* Loads the probe files, and sets breakpoints on their places as classes are loaded. */
+/* Loads the probe files, and handles the JVM's events. */
 #include "jvm/agent/agent.h"
 
 #include <fcntl.h>
@@ -8,9 +8,7 @@
 
 #include <drd/drd.h>
 
-#define BREAKPOINTS_MOST 4096
 #define LOCAL_REFERENCES 256
-#define ACC_BRIDGE 0x0040
 
 #define SHIPPED(FILE) FILE(jraft) FILE(ratis)
 #define INCLUDED(name)                                                                                                 \
@@ -36,18 +34,11 @@ static const struct jvm_place redefinition_places[] = {
     {.class_signature = "Lsun/instrument/InstrumentationImpl;", .method = "redefineClasses"},
 };
 
-struct breakpoint {
-    jmethodID method;
-    struct library *library; /* NULL: a test begins, or classes are redefined */
-    const struct jvm_place *place;
-};
-
 jvmtiEnv *agent_jvmti;
+bool agent_is_unasked;
 static jrawMonitorID monitor;
 static struct library libraries[sizeof shipped / sizeof *shipped];
 static size_t library_count;
-static struct breakpoint breakpoints[BREAKPOINTS_MOST];
-static size_t breakpoint_count;
 
 void agent_lock(void)
 {
@@ -73,8 +64,13 @@ void library_abandon(struct library *l, unsigned line, const char *problem, cons
     jvmtiPhase phase;
     if (JVMTI(GetPhase, &phase) || phase == JVMTI_PHASE_DEAD)
         return;
-    dprintf(STDERR_FILENO, "drd: warning: %s:%u: %s %s; Raft is not checked from here on. Use --jvm-probes FILE\n",
-            l->name, line, problem, name);
+
+    char why[256];
+    snprintf(why, sizeof why, "%s:%u does not fit this version of the library: %s %s", l->name, line, problem, name);
+    drd_mark(DRD_MARK_UNCHECKED, 1, 0, 0, why, DRD_MARK_STRING);
+    if (!agent_is_unasked)
+        dprintf(STDERR_FILENO, "drd: warning: %s:%u: %s %s; Raft is not checked from here on. Use --jvm-probes FILE\n",
+                l->name, line, problem, name);
 }
 
 /* --- hits --- */
@@ -99,24 +95,24 @@ static bool is_redefinition(const struct breakpoint *b)
 
 static void places_run(JNIEnv *jni, jthread thread, jmethodID method, bool is_return, bool has_thrown)
 {
-    const size_t count = __atomic_load_n(&breakpoint_count, __ATOMIC_ACQUIRE);
-    for (const struct breakpoint *b = breakpoints; b < breakpoints + count; b++) {
-        if (b->method != method || (b->place->caller && !is_called_by(thread, b->place->caller)))
+    struct breakpoint b;
+    for (size_t position = 0; breakpoint_next(method, &position, &b);) {
+        if (b.place->caller && !is_called_by(thread, b.place->caller))
             continue;
 
-        struct hit h = {.jni = jni, .thread = thread, .method = method, .library = b->library};
-        if (is_redefinition(b) && is_return) {
+        struct hit h = {.jni = jni, .thread = thread, .method = method, .library = b.library};
+        if (is_redefinition(&b) && is_return) {
             redefinition_end(jni);
-        } else if (is_redefinition(b)) {
+        } else if (is_redefinition(&b)) {
             redefinition_begin(jni, thread);
         } else if (has_thrown) {
             return;
-        } else if (!b->library) {
-            statements_next_test();
-        } else if (b->place->is_after && !is_return) {
+        } else if (!b.library) {
+            nodes_next_test();
+        } else if (b.place->is_after && !is_return) {
             JVMTI(NotifyFramePop, thread, 0);
-        } else if (b->place->is_after == is_return && JNI(&h, PushLocalFrame, LOCAL_REFERENCES) == 0) {
-            statements_run(&h, b->place);
+        } else if (b.place->is_after == is_return && JNI(&h, PushLocalFrame, LOCAL_REFERENCES) == 0) {
+            statements_run(&h, b.place);
             JNI(&h, PopLocalFrame, NULL);
         }
     }
@@ -143,74 +139,6 @@ static void JNICALL on_entry(jvmtiEnv *jvmti, JNIEnv *jni, jthread thread, jmeth
 
 /* --- classes --- */
 
-static bool method_fits(jmethodID method, const struct library *l, const struct jvm_place *place)
-{
-    char *name, *signature;
-    jint modifiers;
-    if (JVMTI(GetMethodModifiers, method, &modifiers) || modifiers & ACC_BRIDGE ||
-        JVMTI(GetMethodName, method, &name, &signature, NULL))
-        return false;
-
-    const size_t parameters = signature_parameters(signature);
-    const bool has_more = place->has_more_parameters && parameters > place->parameters;
-    const bool fits = !strcmp(name, place->method) && (!l || has_more || parameters == place->parameters);
-    agent_release(name);
-    agent_release(signature);
-    return fits;
-}
-
-static bool breakpoint_add(jmethodID method, struct library *l, const struct jvm_place *place)
-{
-    agent_lock();
-    const bool has_room = breakpoint_count < BREAKPOINTS_MOST;
-    if (has_room) {
-        breakpoints[breakpoint_count] = (struct breakpoint){method, l, place};
-        __atomic_store_n(&breakpoint_count, breakpoint_count + 1, __ATOMIC_RELEASE);
-    }
-    agent_unlock();
-
-    const jvmtiError error = has_room ? JVMTI(SetBreakpoint, method, 0) : JVMTI_ERROR_OUT_OF_MEMORY;
-    return error == JVMTI_ERROR_NONE || error == JVMTI_ERROR_DUPLICATE;
-}
-
-bool breakpoint_is_in(jmethodID method)
-{
-    const size_t count = __atomic_load_n(&breakpoint_count, __ATOMIC_ACQUIRE);
-    for (const struct breakpoint *b = breakpoints; b < breakpoints + count; b++) {
-        if (b->method == method)
-            return true;
-    }
-    return false;
-}
-
-/* A method keeps its id when its class is redefined. The id is invalid if the class was unloaded. */
-void breakpoints_restore(jmethodID method)
-{
-    const size_t count = __atomic_load_n(&breakpoint_count, __ATOMIC_ACQUIRE);
-    for (const struct breakpoint *b = breakpoints; b < breakpoints + count; b++) {
-        if (method && b->method != method)
-            continue;
-        const jvmtiError error = JVMTI(SetBreakpoint, b->method, 0);
-        const bool is_lost = error && error != JVMTI_ERROR_DUPLICATE && error != JVMTI_ERROR_INVALID_METHODID;
-        if (is_lost && b->library)
-            library_abandon(b->library, b->place->line, "another agent removed the breakpoint of", b->place->method);
-    }
-}
-
-static void place_bind(jclass class, struct library *l, const struct jvm_place *place)
-{
-    jint count = 0;
-    jmethodID *methods = NULL;
-    bool is_bound = false;
-    JVMTI(GetClassMethods, class, &count, &methods);
-    for (jint i = 0; i < count; i++)
-        is_bound |= method_fits(methods[i], l, place) && breakpoint_add(methods[i], l, place);
-    agent_release(methods);
-
-    if (l && !is_bound && !place->is_optional)
-        library_abandon(l, place->line, "the class has no method with these parameters named", place->method);
-}
-
 static void JNICALL on_class(jvmtiEnv *jvmti, JNIEnv *jni, jthread thread, jclass class)
 {
     (void)jvmti, (void)jni, (void)thread;
@@ -221,16 +149,16 @@ static void JNICALL on_class(jvmtiEnv *jvmti, JNIEnv *jni, jthread thread, jclas
     for (struct library *l = libraries; l < libraries + library_count; l++) {
         for (size_t i = 0; i < l->file.places; i++) {
             if (!strcmp(l->file.place[i].class_signature, signature))
-                place_bind(class, l, &l->file.place[i]);
+                breakpoints_set(class, l, &l->file.place[i]);
         }
     }
     for (size_t i = 0; i < sizeof test_places / sizeof *test_places; i++) {
         if (!strcmp(test_places[i].class_signature, signature))
-            place_bind(class, NULL, &test_places[i]);
+            breakpoints_set(class, NULL, &test_places[i]);
     }
     for (size_t i = 0; i < sizeof redefinition_places / sizeof *redefinition_places; i++) {
         if (!strcmp(redefinition_places[i].class_signature, signature))
-            place_bind(class, NULL, &redefinition_places[i]);
+            breakpoints_set(class, NULL, &redefinition_places[i]);
     }
     agent_release(signature);
 }
@@ -266,29 +194,54 @@ static bool libraries_load(const char *path)
     }
     close(fd);
     snprintf(name, sizeof name, "%s", basename(path));
+    libraries[0].is_users = true;
     return library_add(name, text);
+}
+
+static bool has_property(const char *name)
+{
+    char *value;
+    if (JVMTI(GetSystemProperty, name, &value))
+        return false;
+    agent_release(value);
+    return true;
+}
+
+/* Only one agent can have breakpoints. */
+static jint refusal_report(void)
+{
+    if (agent_is_unasked) {
+        drd_mark(DRD_MARK_UNCHECKED, 1, 0, 0, "the JVM has a debugger, so DRD's agent cannot set breakpoints",
+                 DRD_MARK_STRING);
+        return JNI_OK;
+    }
+    dprintf(STDERR_FILENO, "drd: the JVM refuses breakpoints to the agent of --jvm; run it without a debugger\n");
+    return JNI_ERR;
 }
 
 JNIEXPORT jint JNICALL Agent_OnLoad(JavaVM *vm, char *options, void *reserved)
 {
     (void)reserved;
-    if (!drd_recorded()) /* drd catch also builds and runs tests natively. */
+    if (!drd_recorded() || agent_jvmti) /* drd catch also runs tests natively. A second load would repeat each mark. */
         return JNI_OK;
     if (!libraries_load(options) || (*vm)->GetEnv(vm, (void **)&agent_jvmti, JVMTI_VERSION_1_2) != JNI_OK)
         return JNI_ERR;
+    agent_is_unasked = has_property("drd.test");
 
+    /* A JVM grants these only now, before it is known whether a probed class will be loaded. */
     const jvmtiCapabilities capabilities = {.can_generate_breakpoint_events = 1,
                                             .can_generate_frame_pop_events = 1,
                                             .can_access_local_variables = 1,
-                                            .can_generate_method_entry_events = 1};
+                                            .can_generate_method_entry_events = 1,
+                                            .can_tag_objects = 1,
+                                            .can_get_source_file_name = 1,
+                                            .can_get_line_numbers = 1};
     const jvmtiEventCallbacks callbacks = {
         .ClassPrepare = on_class, .Breakpoint = on_breakpoint, .FramePop = on_return, .MethodEntry = on_entry};
     const jvmtiEvent events[] = {JVMTI_EVENT_CLASS_PREPARE, JVMTI_EVENT_BREAKPOINT, JVMTI_EVENT_FRAME_POP};
-    if (JVMTI(AddCapabilities, &capabilities) || JVMTI(CreateRawMonitor, "drd", &monitor) ||
-        JVMTI(SetEventCallbacks, &callbacks, sizeof callbacks)) {
-        dprintf(STDERR_FILENO, "drd: the JVM refuses breakpoints to the agent of --jvm; run it without a debugger\n");
-        return JNI_ERR;
-    }
+    if (JVMTI(CreateRawMonitor, "drd", &monitor) || JVMTI(AddCapabilities, &capabilities) ||
+        JVMTI(SetEventCallbacks, &callbacks, sizeof callbacks))
+        return refusal_report();
     for (size_t i = 0; i < sizeof events / sizeof *events; i++)
         JVMTI(SetEventNotificationMode, JVMTI_ENABLE, events[i], NULL);
     return JNI_OK;

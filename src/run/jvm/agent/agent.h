@@ -7,7 +7,12 @@
 
 #include "jvm/file.h"
 
+#define STACK_TEXT_MOST 1024
+
 extern jvmtiEnv *agent_jvmti;
+/* `drd catch` runs the test, and the user did not ask for the agent. So the agent prints nothing, and does not report
+ * what a test breaks on purpose. */
+extern bool agent_is_unasked;
 
 #define JVMTI(function, ...) (*agent_jvmti)->function(agent_jvmti, __VA_ARGS__)
 #define JNI(hit, function, ...) (*(hit)->jni)->function((hit)->jni, ##__VA_ARGS__)
@@ -22,7 +27,8 @@ struct resolved {
 struct library {
     const char *name; /* of its file */
     struct jvm_file file;
-    struct resolved resolved[JVM_MEMBERS]; /* for the first class that each member was read from */
+    struct resolved resolved[JVM_MEMBERS]; /* for the latest class that each member was read from */
+    bool is_users;                         /* not a shipped file */
     bool is_abandoned;                     /* A line does not fit, so later marks could be misleading. */
 };
 
@@ -33,6 +39,8 @@ struct hit {
     jmethodID method;
     struct library *library;
     jobject node, entry;
+    jobject receiver[2];         /* `this` and `caller`, once they were read: each read stops all threads */
+    char stack[STACK_TEXT_MOST]; /* "" until a mark needs it */
 };
 
 /* Either part is 0 if the value is of the other kind. */
@@ -40,6 +48,27 @@ struct value {
     jobject object;
     int64_t number;
     bool is_missing; /* A null was on its way, or a call threw an exception. */
+    bool is_null;    /* It is a reference, and not the number 0. */
+};
+
+/* Marks know nodes and groups by numbers. These are digests of the names, so that several JVMs agree on them. */
+struct name {
+    char text[64];
+    uint64_t digest;
+};
+
+/* A node starts. */
+struct start {
+    jobject object;
+    struct name id, group;
+    bool has_term, has_last; /* Its place reports what it has loaded. */
+    uint64_t term, last;
+};
+
+/* A statement with its values. */
+struct report {
+    enum jvm_word word;
+    uint64_t value[3];
 };
 
 /* agent.c */
@@ -48,7 +77,19 @@ void agent_unlock(void);
 void agent_release(void *memory); /* that JVMTI returned */
 void library_abandon(struct library *l, unsigned line, const char *problem, const char *name);
 
-bool breakpoint_is_in(jmethodID method);
+/* breakpoints.c */
+struct breakpoint {
+    jmethodID method;
+    struct library *library; /* NULL: a test begins, or classes are redefined */
+    const struct jvm_place *place;
+    unsigned trial;          /* in which it was set */
+    bool is_of_first_loader; /* of its class */
+};
+
+/* Sets breakpoints on the methods of `class` that fit the place. */
+void breakpoints_set(jclass class, struct library *l, const struct jvm_place *place);
+/* Finds the next breakpoint of a method. `*position` starts at 0. */
+bool breakpoint_next(jmethodID method, size_t *position, struct breakpoint *out);
 void breakpoints_restore(jmethodID method); /* NULL: those of all methods */
 
 /* redefine.c. A thread is at the start or the end of a method that redefines the classes in its argument. */
@@ -57,12 +98,26 @@ void redefinition_end(JNIEnv *jni);
 
 /* value.c */
 struct value value_evaluate(struct hit *h, const struct jvm_expression *x);
-/* Calls a method that every object of this kind has, such as hashCode. */
-struct value value_call(struct hit *h, jobject object, const char *method);
+/* Calls a method without parameters, such as hashCode. The value is missing if the object has no such method. */
+struct value value_call(struct hit *h, jobject object, const char *method, const char *signature);
 size_t signature_parameters(const char *signature);
 
 /* statement.c */
 void statements_run(struct hit *h, const struct jvm_place *place);
-void statements_next_test(void);
+
+/* nodes.c. A life is a number for one node from its start to its next start. 0 is none. */
+jlong life_begin(struct hit *h, const struct start *start);
+jlong life_named(const struct name *group, const struct name *id);
+void life_report(struct hit *h, jlong life, const struct report *report);
+bool nodes_are_running(void);
+void nodes_next_test(void);
+/* The next nodes are new clusters, and the earlier nodes write no more marks. */
+void agent_trial_begins(void);
+unsigned agent_trial(void);
+
+/* stack.c */
+/* Fills `h->stack` with the callers of the place, one per line: "com.example.Foo.bar(Foo.java:12)". */
+void stack_describe(struct hit *h, bool skips_own_class);
+bool stack_is_of_test(struct hit *h);
 
 #endif

@@ -13,8 +13,8 @@ static bool has_breakpoint(jclass class)
     jmethodID *methods = NULL;
     bool is_found = false;
     JVMTI(GetClassMethods, class, &count, &methods);
-    for (jint i = 0; i < count; i++)
-        is_found |= breakpoint_is_in(methods[i]);
+    for (jint i = 0; i < count && !is_found; i++)
+        is_found = breakpoint_next(methods[i], &(size_t){0}, &(struct breakpoint){0});
     agent_release(methods);
     return is_found;
 }
@@ -24,7 +24,8 @@ static bool element_has_breakpoint(struct hit *h, jobject element)
 {
     jint status;
     const bool is_class = JVMTI(GetClassStatus, element, &status) == JVMTI_ERROR_NONE;
-    return has_breakpoint(is_class ? element : value_call(h, element, "getDefinitionClass").object);
+    return has_breakpoint(is_class ? element
+                                   : value_call(h, element, "getDefinitionClass", "()Ljava/lang/Class;").object);
 }
 
 static bool argument_has_breakpoint(struct hit *h)

@@ -45,6 +45,7 @@ static struct value parameter_read(struct hit *h, size_t parameter)
     else
         v.is_missing = JVMTI(GetLocalInt, h->thread, 0, slot, &narrow);
     v.number = wide + narrow;
+    v.is_null = (*type == 'L' || *type == '[') && !v.object;
     agent_release(signature);
     return v;
 }
@@ -125,7 +126,10 @@ static struct value member_read(struct hit *h, jobject object, const struct reso
     case 'B': v.number = (uint8_t)READ(Byte); break;
     case 'Z': v.number = READ(Boolean); break;
     case 'L':
-    case '[': v.object = READ(Object); break;
+    case '[':
+        v.object = READ(Object);
+        v.is_null = !v.object;
+        break;
     default: return missing;
     }
 #undef READ
@@ -135,46 +139,58 @@ static struct value member_read(struct hit *h, jobject object, const struct reso
     return missing;
 }
 
-struct value value_call(struct hit *h, jobject object, const char *method)
+struct value value_call(struct hit *h, jobject object, const char *method, const char *signature)
 {
-    struct resolved r = {0};
-    member_find(h, JNI(h, GetObjectClass, object), (struct jvm_member){method, true}, &r);
+    jclass class = JNI(h, GetObjectClass, object);
+    const struct resolved r = {class, JNI(h, GetMethodID, class, method, signature), signature[strlen("()")]};
+    if (!r.id)
+        JNI(h, ExceptionClear);
     return r.id ? member_read(h, object, &r, true) : missing;
+}
+
+/* The cache follows the latest class, since a trial may load the library again. */
+static struct resolved member_resolve(struct hit *h, jobject object, size_t index)
+{
+    struct resolved *cached = &h->library->resolved[index];
+    agent_lock();
+    struct resolved r = *cached;
+    if (!r.owner || !JNI(h, IsInstanceOf, object, r.owner)) {
+        r = (struct resolved){0};
+        member_find(h, JNI(h, GetObjectClass, object), h->library->file.member[index], &r);
+        if (cached->owner)
+            JNI(h, DeleteGlobalRef, cached->owner);
+        *cached = (struct resolved){r.id ? JNI(h, NewGlobalRef, r.owner) : NULL, r.id, r.type};
+    }
+    agent_unlock();
+    return r;
 }
 
 static struct value member_follow(struct hit *h, jobject object, size_t index, unsigned line)
 {
     const struct jvm_member member = h->library->file.member[index];
-    struct resolved *cached = &h->library->resolved[index];
-    jclass owner = __atomic_load_n(&cached->owner, __ATOMIC_ACQUIRE);
-    if (owner && JNI(h, IsInstanceOf, object, owner))
-        return member_read(h, object, cached, member.is_call);
+    const struct resolved r = member_resolve(h, object, index);
+    if (r.id)
+        return member_read(h, object, &r, member.is_call);
 
-    struct resolved r = {0};
-    member_find(h, JNI(h, GetObjectClass, object), member, &r);
-    if (!r.id) {
-        library_abandon(h->library, line, member.is_call ? "the object has no method" : "the object has no field",
-                        member.name);
-        return missing;
-    }
-
-    agent_lock();
-    if (!cached->owner) {
-        cached->id = r.id;
-        cached->type = r.type;
-        __atomic_store_n(&cached->owner, JNI(h, NewGlobalRef, r.owner), __ATOMIC_RELEASE);
-    }
-    agent_unlock();
-    return member_read(h, object, &r, member.is_call);
+    library_abandon(h->library, line, member.is_call ? "the object has no method" : "the object has no field",
+                    member.name);
+    return missing;
 }
 
 /* --- expressions --- */
+
+static struct value receiver_read(struct hit *h, jint depth)
+{
+    if (!h->receiver[depth] && JVMTI(GetLocalInstance, h->thread, depth, &h->receiver[depth]))
+        return missing;
+    return (struct value){.object = h->receiver[depth]};
+}
 
 static struct value root_read(struct hit *h, const struct jvm_expression *x)
 {
     struct value v = {0};
     if (x->root == JVM_THIS || x->root == JVM_CALLER)
-        v.is_missing = JVMTI(GetLocalInstance, h->thread, x->root == JVM_CALLER, &v.object);
+        v = receiver_read(h, x->root == JVM_CALLER);
     else if (x->root == JVM_PARAMETER)
         v = parameter_read(h, x->parameter);
     else if (x->root == JVM_NODE)
