@@ -26,6 +26,11 @@ for plan in timed untimed; do
     expect 0 "$drd" replay wake-$plan.drd
 done
 
+expect 0 "$drd" simulate --plan timed -o compile.drd -- "$node" libjvm.so compile
+[ "$(cat out)" = 0 ] || wrong "another thread ran during a compilation"
+expect 0 "$drd" simulate --plan untimed -o overtaken.drd -- "$node" libjvm.so compile
+[ "$(cat out)" -gt 0 ] || wrong "an old plan has another order of threads"
+
 expect 0 "$drd" simulate --plan timed -o status.drd -- "$node" libjvm.so status
 grep -q '^SigCgt:.0000000000000004$' out || wrong "the status does not say that SIGQUIT is caught"
 

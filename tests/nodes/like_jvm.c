@@ -1,13 +1,15 @@
 /* Does what the simulator treats differently in a JVM.
- *   like_jvm LIBRARY send|zeros|wake|status
+ *   like_jvm LIBRARY send|zeros|wake|compile|status
  * It first opens LIBRARY, so it counts as a JVM if that is named libjvm.so. */
 #include <fcntl.h>
 #include <linux/futex.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/socket.h>
 #include <sys/syscall.h>
 #include <time.h>
@@ -86,6 +88,39 @@ static void waiters_wake(void)
         CHECK(!pthread_join(thread[i], NULL));
 }
 
+static sem_t requested, compiled, started;
+
+static void *compiler(void *unused)
+{
+    prctl(PR_SET_NAME, "C1 CompilerThread0");
+    while (!sem_wait(&requested))
+        sem_post(&compiled);
+    return unused;
+}
+
+static void *bystander(void *unused)
+{
+    while (!sem_wait(&started))
+        word++;
+    return unused;
+}
+
+/* Prints how often a thread that is ready has run while this one waited for the compiler. */
+static void overtakings_print(void)
+{
+    pthread_t thread;
+    unsigned count = 0;
+    CHECK(!sem_init(&requested, 0, 0) && !sem_init(&compiled, 0, 0) && !sem_init(&started, 0, 0));
+    CHECK(!pthread_create(&thread, NULL, compiler, NULL) && !pthread_create(&thread, NULL, bystander, NULL));
+    for (int i = 0; i < 20; i++) {
+        sleep(1);
+        word = 0;
+        CHECK(!sem_post(&started) && !sem_post(&requested) && !sem_wait(&compiled));
+        count += word;
+    }
+    printf("%u\n", count);
+}
+
 /* As a JDK does before it attaches to a JVM. */
 static void status_print(void)
 {
@@ -104,6 +139,8 @@ int main(int argc, char **argv)
         send_time_print();
     else if (!strcmp(argv[2], "zeros"))
         zeros_write();
+    else if (!strcmp(argv[2], "compile"))
+        overtakings_print();
     else if (!strcmp(argv[2], "status"))
         status_print();
     else

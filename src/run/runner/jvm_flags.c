@@ -34,6 +34,7 @@ void jvm_own_flags(struct words *flags)
         "-XX:+IgnoreUnrecognizedVMOptions", /* Not every JDK has all of these. */
         "-XX:TieredStopAtLevel=1",
         "-XX:-BackgroundCompilation", /* In the simulator, the compiler would run only when a thread waits. */
+        "-XX:CICompilerCount=1",
         "-XX:-UseDynamicNumberOfCompilerThreads", /* It asks for the free memory after each method. */
         "-XX:-UsePerfData",                  /* Its counters read the clock, and a thread samples them every 50 ms. */
         "-Djdk.attach.allowAttachSelf=true", /* Else Mockito starts a second JVM. */
@@ -61,7 +62,8 @@ bool jvm_flag_is_overruled(const char *flag, char *const *options)
     char *own = setting_of(flag);
     for (; options && *options && !is_overruled; options++) {
         char *theirs = setting_of(*options);
-        is_overruled = !strcmp(own, theirs);
+        const bool may_need_two_compilers = !strcmp(own, "CICompilerCount") && !strcmp(theirs, "TieredStopAtLevel");
+        is_overruled = !strcmp(own, theirs) || may_need_two_compilers;
         free(theirs);
     }
     free(own);

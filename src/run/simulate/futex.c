@@ -2,6 +2,7 @@
  * read where it is: nobody else runs. */
 #include "simulate/answer.h"
 #include "simulate/futex.h"
+#include "simulate/jvm.h"
 #include "simulate/machine.h"
 #include "simulate/user.h"
 
@@ -53,6 +54,7 @@ static long wake(struct machine *m, const struct process *p, uint64_t word, uint
     for (struct task *t = m->tasks; t && woken < most; t = t->next)
         if (waits_for(t, p, word, shared) && t->word_bits & bits) {
             t->woken = true;
+            jvm_note_wake(m, t);
             woken++;
             m->changes++;
         }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "simulate/futex.h"
+#include "util/text.h"
 
 /* Encoding, copying and decoding a large message takes longer than a few syncs, and tests rely on that. */
 #define SEND_NS_PER_BYTE 16
@@ -27,6 +28,18 @@ bool jvm_asks(const struct machine *m)
 uint64_t jvm_send_time(const struct machine *m, size_t size)
 {
     return size > LEASE_TEXT && jvm_asks(m) ? size * SEND_NS_PER_BYTE : 0;
+}
+
+void jvm_note_name(struct task *t, const char *name)
+{
+    t->is_compiler = text_starts(name, "C1 CompilerThre") || text_starts(name, "C2 CompilerThre");
+}
+
+/* A test's JVM compiles in the foreground. The compiler runs next, and then the thread that waits for it. Else other
+ * threads would run at each compilation, which they do neither natively nor in a warm JVM. */
+void jvm_note_wake(const struct machine *m, struct task *woken)
+{
+    woken->goes_first = jvm_asks(m) && (woken->is_compiler || m->asking->is_compiler);
 }
 
 void jvm_lease(struct machine *m, const struct task *t)

@@ -382,6 +382,11 @@ static struct task *turn_choose(struct machine *m)
             return ready;
         }
         for (struct task *t = m->tasks; t; t = t->next)
+            if (t->goes_first && t->state == TASK_READY && !fault_is_paused(m, t->process)) {
+                t->goes_first = false;
+                return t;
+            }
+        for (struct task *t = m->tasks; t; t = t->next)
             if (t->state == TASK_READY && !fault_is_paused(m, t->process) && chance_below(&m->turns, ++count) == 0)
                 ready = t;
         m->is_alone = count == 1;

@@ -72,6 +72,8 @@ struct task {
     uint64_t word_shared;  /* the same where other processes have it too, 0: it is this process's alone */
     uint32_t word_bits;
     bool woken;
+    bool is_compiler;      /* of a JVM */
+    bool goes_first;       /* It gets the next turn: jvm_note_wake. */
     uint64_t file_done;    /* when the file call under way has taken its time; 0: not drawn yet; NEVER: it has */
     uint64_t sync_done;    /* the same for a write or msync that a slow disk delays; 0: it is none */
     bool is_stalled;       /* its call has met a stalled disk: disk_wait.c */

@@ -1,6 +1,7 @@
 /* Who and where a process is, its limits, chance. Every machine of this world is the same. */
 #include "simulate/answer.h"
 #include "simulate/interfaces.h"
+#include "simulate/jvm.h"
 #include "simulate/machine.h"
 #include "simulate/plan_holds.h"
 #include "simulate/steps.h"
@@ -93,7 +94,11 @@ static long program_set(struct machine *m, struct task *t)
     char name[16] = "";
     switch (t->arg[0]) {
     case 15: /* PR_SET_NAME */
-        return user_get(m, t, name, t->arg[1], sizeof name) ? (memcpy(t->process->name, name, 15), 0) : -EFAULT;
+        if (!user_get(m, t, name, t->arg[1], sizeof name))
+            return -EFAULT;
+        memcpy(t->process->name, name, 15);
+        jvm_note_name(t, t->process->name);
+        return 0;
     case 16: /* PR_GET_NAME */
         return user_put(m, t, t->arg[1], t->process->name, 16) ? 0 : -EFAULT;
     case 2: /* PR_GET_PDEATHSIG */
