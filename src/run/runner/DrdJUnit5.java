@@ -1,9 +1,11 @@
-// Lists the tests of the JUnit Platform, or runs one, without Maven. maven.c describes the arguments and the output.
+// Lists the tests of the JUnit Platform, or runs one, without the build tool. jvm.c describes the arguments and the
+// output.
 
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringReader;
 import java.lang.reflect.Method;
+import java.lang.reflect.Modifier;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -15,6 +17,7 @@ import org.junit.platform.engine.TestSource;
 import org.junit.platform.engine.discovery.DiscoverySelectors;
 import org.junit.platform.engine.support.descriptor.ClassSource;
 import org.junit.platform.engine.support.descriptor.MethodSource;
+import org.junit.platform.launcher.EngineFilter;
 import org.junit.platform.launcher.Launcher;
 import org.junit.platform.launcher.LauncherDiscoveryRequest;
 import org.junit.platform.launcher.PostDiscoveryFilter;
@@ -49,8 +52,8 @@ public final class DrdJUnit5 extends DrdMain implements TestExecutionListener {
         if (launcher == null) {
             try {
                 Method open = LauncherFactory.class.getMethod("openSession");
-                session = (AutoCloseable) open.invoke(null);
-                launcher = (Launcher) open.getReturnType().getMethod("getLauncher").invoke(session);
+                session = (AutoCloseable)open.invoke(null);
+                launcher = (Launcher)open.getReturnType().getMethod("getLauncher").invoke(session);
             } catch (NoSuchMethodException beforeVersion18) {
                 launcher = LauncherFactory.create();
             }
@@ -97,7 +100,13 @@ public final class DrdJUnit5 extends DrdMain implements TestExecutionListener {
         Properties parameters = new Properties();
         parameters.load(new StringReader(System.getProperty("drd.configurationParameters", "")));
         LauncherDiscoveryRequestBuilder request = LauncherDiscoveryRequestBuilder.request();
-        parameters.forEach((key, value) -> request.configurationParameter((String) key, (String) value));
+        parameters.forEach((key, value) -> request.configurationParameter((String)key, (String)value));
+        if (!setting("engines").isEmpty()) {
+            request.filters(EngineFilter.includeEngines(setting("engines")));
+        }
+        if (!setting("excludedEngines").isEmpty()) {
+            request.filters(EngineFilter.excludeEngines(setting("excludedEngines")));
+        }
         return request;
     }
 
@@ -107,36 +116,41 @@ public final class DrdJUnit5 extends DrdMain implements TestExecutionListener {
 
     // The display names of the test and of its classes, each after a tab.
     private static String displayNames(TestPlan plan, TestIdentifier test) {
-        return "\t" + displayName(test) + plan.getParent(test)
-                .filter(parent -> parent.getSource().filter(ClassSource.class::isInstance).isPresent())
+        return "\t" + displayName(test) +
+            plan.getParent(test)
+                .filter(parent -> parent.getSource().filter(ClassSource.class ::isInstance).isPresent())
                 .map(parent -> displayNames(plan, parent))
                 .orElse("");
     }
 
     // Returns "" for what is no method.
     private static String nameOf(Optional<TestSource> source) {
-        return source.filter(MethodSource.class::isInstance)
-                .map(MethodSource.class::cast)
-                .map(method -> method.getClassName() + "#" + method.getMethodName())
-                .orElse("");
+        return source.filter(MethodSource.class ::isInstance)
+            .map(MethodSource.class ::cast)
+            .map(method -> method.getClassName() + "#" + method.getMethodName())
+            .orElse("");
     }
 
     @Override
-    void list(String groups, String excludedGroups, List<String> classes, PrintWriter out) throws Exception {
+    void list(List<Class<?>> classes, PrintWriter out) throws Exception {
         LauncherDiscoveryRequestBuilder request = request();
-        if (!groups.isEmpty()) {
-            request.filters(TagFilter.includeTags(groups.split(",")));
+        if (!setting("groups").isEmpty()) {
+            request.filters(TagFilter.includeTags(setting("groups")));
         }
-        if (!excludedGroups.isEmpty()) {
-            request.filters(TagFilter.excludeTags(excludedGroups.split(",")));
+        if (!setting("excludedGroups").isEmpty()) {
+            request.filters(TagFilter.excludeTags(setting("excludedGroups")));
         }
-        for (String className : classes) {
-            request.selectors(DiscoverySelectors.selectClass(className));
+        for (Class<?> candidate : classes) {
+            if (!Modifier.isAbstract(candidate.getModifiers())) {
+                request.selectors(DiscoverySelectors.selectClass(candidate));
+            }
         }
         TestPlan plan = launcher().discover(request.build());
         for (TestIdentifier engine : plan.getRoots()) {
             for (TestIdentifier test : plan.getDescendants(engine)) {
-                out.println(nameOf(test.getSource()) + displayNames(plan, test));
+                if (!nameOf(test.getSource()).isEmpty()) {
+                    out.println(nameOf(test.getSource()) + displayNames(plan, test));
+                }
             }
         }
     }

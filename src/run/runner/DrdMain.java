@@ -1,6 +1,8 @@
-// What the main classes of the test frameworks share. maven.c describes the arguments and the output.
+// What the main classes of the test frameworks share. jvm.c describes the arguments and the output.
 
 import java.io.PrintWriter;
+import java.nio.file.Files;
+import java.nio.file.Paths;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -12,7 +14,7 @@ abstract class DrdMain {
     private String skipReason;
 
     // Writes a line CLASS#METHOD for each test.
-    abstract void list(String groups, String excludedGroups, List<String> classes, PrintWriter out) throws Exception;
+    abstract void list(List<Class<?>> classes, PrintWriter out) throws Exception;
 
     // Runs the test, and calls passed, failed or skipped for each of its results.
     abstract void run(Class<?> owner, String method) throws Exception;
@@ -22,6 +24,32 @@ abstract class DrdMain {
 
     static Class<?> load(String name) throws ClassNotFoundException {
         return Class.forName(name, false, Thread.currentThread().getContextClassLoader());
+    }
+
+    // A setting of the build tool.
+    static List<String> setting(String name) {
+        String value = System.getProperty("drd." + name, "").trim();
+        return value.isEmpty() ? new ArrayList<>() : Arrays.asList(value.split("\\s*,\\s*"));
+    }
+
+    // Gradle passes all classes. A helper among them may need a library that is missing at run time.
+    private static List<Class<?>> loadAll(List<String> names, PrintWriter out) {
+        List<Class<?>> classes = new ArrayList<>();
+        for (String name : names) {
+            try {
+                Class<?> candidate = load(name);
+                candidate.getMethods();
+                candidate.getDeclaredMethods();
+                if (!candidate.isAnonymousClass() && !candidate.isLocalClass()) {
+                    classes.add(candidate);
+                }
+            } catch (ClassNotFoundException | LinkageError problem) {
+                if (name.matches(".*Test[^.$]*")) {
+                    out.println("!" + name + "\t" + problem.toString().replaceAll("\\s+", " "));
+                }
+            }
+        }
+        return classes;
     }
 
     final synchronized void passed() {
@@ -70,7 +98,7 @@ abstract class DrdMain {
         int status = 0;
         if (args[0].equals("--list")) {
             try (PrintWriter out = new PrintWriter(args[1], "UTF-8")) {
-                list(args[2], args[3], Arrays.asList(args).subList(4, args.length), out);
+                list(loadAll(Files.readAllLines(Paths.get(args[2])), out), out);
             }
         } else {
             status = report(args[0], args[1]);

@@ -209,7 +209,8 @@ static bool is_report(const FTSENT *file)
     if (strstr(head, is_xml ? "<testsuite" : "\"Action\":\""))
         return is_xml || strstr(head, "\"Package\":\"") || strstr(head, "\"ImportPath\":\"") || file->fts_level == 1;
     if (is_xml)
-        return text_starts(name, "TEST-") || (file->fts_level == 1 && !has_other_root(head));
+        return text_starts(name, "TEST-") || text_is(name, "testng-results.xml") ||
+               (file->fts_level == 1 && !has_other_root(head));
     return file->fts_level == 1 && !strpbrk(head, "}]");
 }
 

@@ -1,5 +1,5 @@
-/* The tests that failed according to a report: the output of `go test`, with or without -json, of gotestsum, pytest or
- * cargo test, or JUnit XML. A test that passed on a retry has failed too. */
+/* The tests that failed according to a report: the output of `go test`, with or without -json, of gotestsum, pytest,
+ * cargo test, Maven or Gradle, or JUnit XML. A test that passed on a retry has failed too. */
 #ifndef DRD_RUNNER_FAILED_H
 #define DRD_RUNNER_FAILED_H
 
@@ -56,5 +56,8 @@ bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length,
 struct plain_lines;
 bool failed_parse_pytest(struct failed_tests *f, const struct plain_lines *l);
 bool failed_parse_cargo(struct failed_tests *f, const struct plain_lines *l);
+/* failed_jvm.c: returns how Maven or Gradle ended. */
+enum failed_build { FAILED_BUILD_UNKNOWN, FAILED_BUILD_PASSED, FAILED_BUILD_FAILED };
+enum failed_build failed_parse_jvm(struct failed_tests *f, const struct plain_lines *l);
 
 #endif

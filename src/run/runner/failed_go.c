@@ -182,17 +182,17 @@ static bool docker_line_read(struct reader *r, const char *line, size_t number)
     return true;
 }
 
-/* Returns whether pytest or Cargo says that all tests passed. */
-static bool other_runners_read(struct failed_tests *f, const char *text, size_t length)
+static enum failed_build other_runners_read(struct failed_tests *f, const char *text, size_t length)
 {
     struct plain_lines l;
     char *copy = memcpy(xmalloc(length + 1), text, length);
     plain_lines_split(&l, copy, length);
     const bool pytest_has_passed = failed_parse_pytest(f, &l);
     const bool cargo_has_passed = failed_parse_cargo(f, &l);
+    const enum failed_build build = failed_parse_jvm(f, &l);
     plain_lines_fini(&l);
     free(copy);
-    return pytest_has_passed || cargo_has_passed;
+    return build == FAILED_BUILD_UNKNOWN && (pytest_has_passed || cargo_has_passed) ? FAILED_BUILD_PASSED : build;
 }
 
 /* "No test failed" needs a report that was read to its end, and shows no sign of a failure. */
@@ -206,9 +206,9 @@ static bool report_check(const struct reader *r, bool has_failure, struct drd_er
         return true;
 
     if (!r->text.has_result && !r->has_package_result && !json_object_size(r->packages))
-        return error_set(
-            e, DRD_EXIT_FATAL,
-            "not a test report; expected the output of go test, gotestsum, pytest or cargo test, or JUnit XML");
+        return error_set(e, DRD_EXIT_FATAL,
+                         "not a test report; expected the output of go test, gotestsum, pytest, cargo test, Maven or "
+                         "Gradle, or JUnit XML");
     if (r->text.sign)
         return error_set(e, DRD_EXIT_FATAL,
                          "line %zu shows a failure, but DRD cannot read which test failed; give the output of go test "
@@ -251,9 +251,12 @@ bool failed_parse_go(struct failed_tests *f, const char *text, size_t length, st
     go_text_fini(&r.text);
 
     const bool may_be_other = f->count == failed_before && !r.has_events && (r.text.sign || !r.text.has_result);
-    if (may_be_other && other_runners_read(f, text, length))
-        r.text.has_result = true;
-    const bool is_read = report_check(&r, f->count > failed_before, e);
+    const enum failed_build other = may_be_other ? other_runners_read(f, text, length) : FAILED_BUILD_UNKNOWN;
+    r.text.has_result = r.text.has_result || other == FAILED_BUILD_PASSED;
+    const bool is_read =
+        other == FAILED_BUILD_FAILED && f->count == failed_before
+            ? error_set(e, DRD_EXIT_FATAL, "the build failed, but its log names no failed test; give the XML reports")
+            : report_check(&r, f->count > failed_before, e);
     json_decref(r.packages);
     return is_read;
 }

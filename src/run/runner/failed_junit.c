@@ -1,4 +1,4 @@
-/* JUnit XML, as gotestsum, nextest, ctest, pytest and Surefire write it. */
+/* JUnit XML, as gotestsum, nextest, ctest, pytest, Surefire and Gradle write it, and TestNG's own XML. */
 #include "runner/failed.h"
 
 #include <ctype.h>
@@ -15,7 +15,8 @@ static const char failure_elements[] = "failure error flakyFailure flakyError re
 
 struct reader {
     struct failed_tests *failed;
-    bool has_suite, is_pytest;
+    bool has_suite, is_pytest, is_testng;
+    char *class;         /* of TestNG */
     bool counts_failure; /* something says that a test failed */
     bool is_in_case, has_failed;
     char *suite, *name; /* of the latest test case */
@@ -78,10 +79,29 @@ static bool is_printed(const char *element)
     return text_is(element, "system-out") || text_is(element, "system-err");
 }
 
+/* TestNG has <class name=...><test-method name=... status=...><exception><full-stacktrace>. */
+static void testng_start(struct reader *r, const char *element, const char **attributes)
+{
+    if (text_is(element, "class")) {
+        free(r->class);
+        r->class = xstrdup(attribute(attributes, "name"));
+    } else if (text_is(element, "test-method") && r->class) {
+        case_begin(r, (const char *[]){"classname", r->class, "name", attribute(attributes, "name"), NULL});
+        r->has_failed =
+            text_is(attribute(attributes, "status"), "FAIL") || text_is(attribute(attributes, "retried"), "true");
+    } else if (text_is(element, "full-stacktrace") && r->has_failed) {
+        failure_begin(r, attributes);
+    }
+}
+
 static void on_start(void *context, const char *element, const char **attributes)
 {
     struct reader *r = context;
-    if (!strcmp(element, "testsuite") || !strcmp(element, "testsuites"))
+    if (text_is(element, "testng-results"))
+        r->is_testng = r->has_suite = true;
+    else if (r->is_testng)
+        testng_start(r, element, attributes);
+    else if (!strcmp(element, "testsuite") || !strcmp(element, "testsuites"))
         suite_begin(r, attributes);
     else if (!strcmp(element, "testcase"))
         case_begin(r, attributes);
@@ -148,13 +168,13 @@ static void case_end(struct reader *r)
 static void on_end(void *context, const char *element)
 {
     struct reader *r = context;
-    if (r->is_in_failure && words_listed(failure_elements, element, strlen(element)))
+    if (r->is_in_failure && (r->is_testng || words_listed(failure_elements, element, strlen(element))))
         failure_end(r);
     if (is_printed(element)) {
         on_text(r, "\n", 1);
         r->is_in_printed = false;
     }
-    if (strcmp(element, "testcase") != 0)
+    if (!text_is(element, r->is_testng ? "test-method" : "testcase"))
         return;
     if (r->is_in_case)
         case_end(r);
@@ -185,6 +205,7 @@ bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length,
                             "the report counts a failure, but names no failed test; check that the tests build");
     XML_ParserFree(parser);
     free(r.suite);
+    free(r.class);
     free(r.name);
     free(r.message);
     free(r.failure.data);

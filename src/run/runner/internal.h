@@ -30,14 +30,18 @@ struct runner {
     bool compiles;
     const char *project_files; /* one of these files shows a project of this runner; blanks are between them */
     char *const *usual_command;
-    const char *error_marks[6]; /* the line of a failed build's output that says why has one of these, the best first */
+    const char *wrapper; /* a script of the project that replaces the first word, if it exists; may be NULL */
+    /* The line of a failed build's output that says why has one of these, the best first. It follows a mark that ends a
+     * line. */
+    const char *error_marks[6];
 };
 
 extern const struct runner runner_go, runner_gotestsum, runner_cargo, runner_nextest, runner_ctest, runner_pytest,
-    runner_maven, runner_make;
+    runner_maven, runner_gradle, runner_make;
 
-const struct runner *runner_of(char *const *command); /* NULL: another command, or none */
-size_t runner_env_length(char *const *command);       /* the number of words of a leading "env NAME=value..." */
+const struct runner *runner_of(char *const *command);      /* NULL: another command, or none */
+bool runner_has_project_file(const struct runner *runner); /* in the current directory */
+size_t runner_env_length(char *const *command);            /* the number of words of a leading "env NAME=value..." */
 
 /* Runs a step of the build. If it fails, the error quotes its output, and the result is empty. */
 bool build_step(const struct build *b, char *const *command, struct native_result *r, struct drd_error *e);

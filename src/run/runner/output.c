@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "runner/gradle_whole.h"
 #include "runner/internal.h"
 #include "store/descriptors.h"
 #include "trace/numbers.h"
@@ -59,6 +60,12 @@ static const struct {
     {"<<< ", "*Time elapsed: *<<< [FE]*!", MEANS_FAILED},
     {"Tests run: ", "*Tests run: [1-9]*", MEANS_RAN},
     {"No tests to run.", "*] No tests to run.", MEANS_NO_TESTS},
+    /* Gradle */
+    {" FAILED", "[!> ]* > * FAILED", MEANS_FAILED},
+    {"BUILD SUCCESSFUL", "BUILD SUCCESSFUL in *", MEANS_SUMMARY},
+    {" actionable task", "[0-9]* actionable task*", MEANS_SUMMARY},
+    {"onfiguration cache", "Con*onfiguration cache *", MEANS_SUMMARY},
+    {"Configuration cache entry", "*", MEANS_SUMMARY},
     /* GoogleTest */
     {"[  FAILED  ] ", "\\[  FAILED  ] *", MEANS_FAILED},
     {"] Running 0 tests", "*", MEANS_NO_TESTS},
@@ -237,7 +244,9 @@ bool output_check_tests_ran(const char *run, char *const *command, struct drd_er
     char status[16] = "";
     struct reading r = {0};
     struct store *s = store_open(run, STORE_READ, NULL);
-    if (s && store_fact(s, "exit_status", status, sizeof status) && !strcmp(status, "0"))
+    const bool has_passed = s && store_fact(s, "exit_status", status, sizeof status) && !strcmp(status, "0");
+    const bool is_idle_gradle = has_passed && gradle_ran_no_test(s);
+    if (has_passed)
         r = run_read(s, NULL);
     store_close(s);
 
@@ -247,6 +256,8 @@ bool output_check_tests_ran(const char *run, char *const *command, struct drd_er
     const bool has_run = r.count[MEANS_FAILED] || r.count[MEANS_RAN] || r.count[MEANS_PASS] > r.count[MEANS_NO_TESTS];
     const bool has_last_word = !r.has_other_ending && !r.has_parent_ending;
     const bool is_empty = has_empty && !has_run && (runner || has_last_word);
+    if (is_idle_gradle && (runner || has_last_word))
+        return error_set(e, DRD_EXIT_NOTHING, "%s", gradle_idle_text(command));
     if (is_empty && r.count[MEANS_CACHED])
         return error_set(e, DRD_EXIT_NOTHING,
                          "no test ran: go test answered from its cache; give drd the go test command itself");

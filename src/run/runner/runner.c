@@ -5,6 +5,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "runner/gradle_whole.h"
 #include "runner/group.h"
 #include "util/alloc.h"
 #include "util/secret.h"
@@ -12,7 +13,8 @@
 #include "util/text.h"
 
 static const struct runner *const runners[] = {
-    &runner_go, &runner_gotestsum, &runner_cargo, &runner_nextest, &runner_maven, &runner_ctest, &runner_pytest,
+    &runner_go,    &runner_gotestsum, &runner_cargo, &runner_nextest,
+    &runner_maven, &runner_gradle,    &runner_ctest, &runner_pytest,
 };
 #define RUNNERS (sizeof runners / sizeof(const struct runner *))
 
@@ -52,8 +54,9 @@ bool runner_compiles(char *const *command)
     return runner && runner->compiles;
 }
 
-static bool has_project_file(const char *list)
+bool runner_has_project_file(const struct runner *runner)
 {
+    const char *list = runner->project_files;
     while (list && *list) {
         const size_t length = strcspn(list, " ");
         char name[NAME_MAX];
@@ -67,9 +70,14 @@ static bool has_project_file(const char *list)
 
 bool runner_guess(struct words *command)
 {
-    for (size_t i = 0; i < RUNNERS && !command->count; i++)
-        if (has_project_file(runners[i]->project_files))
-            words_add_all(command, runners[i]->usual_command);
+    for (size_t i = 0; i < RUNNERS && !command->count; i++) {
+        const struct runner *runner = runners[i];
+        if (!runner_has_project_file(runner))
+            continue;
+        words_add(command,
+                  runner->wrapper && !access(runner->wrapper, X_OK) ? runner->wrapper : *runner->usual_command);
+        words_add_all(command, runner->usual_command + 1);
+    }
     return command->count > 0;
 }
 
@@ -89,7 +97,7 @@ static const char *reason_find(const struct runner *runner, const struct native_
         for (size_t i = 0; i < 2; i++) {
             const char *at = strstr(text[i], *mark);
             if (at)
-                return line_start(text[i], at + (**mark == '\n'));
+                return line_start(text[i], at + (text_ends(*mark, "\n") ? strlen(*mark) : **mark == '\n'));
         }
     }
     const char *first = r->errors + strspn(r->errors, " \t\r\n");
@@ -225,12 +233,14 @@ void tests_finish(struct runner_tests *tests, const struct runner *runner)
 static const char *script_warning(char *const *command)
 {
     const char *program = text_base_name(command[runner_env_length(command)]);
-    if (words_listed("gradle gradlew bazel bazelisk", program, strlen(program)))
-        return "DRD cannot list the tests of Gradle or Bazel: the whole build is one slow test, and tests that a "
-               "daemon "
+    if (words_listed("bazel bazelisk", program, strlen(program)))
+        return "DRD cannot list the tests of Bazel: the whole build is one slow test, and tests that a daemon "
                "runs or a cache answers are not checked; give the command of one test program";
     if (words_listed("make gmake", program, strlen(program)))
         return "the whole make command is one test, and each run includes its build steps; give the test command "
+               "itself to search each test alone";
+    if (gradle_may_run(command) && !text_is(program, "java"))
+        return "if the command starts Gradle, Gradle skips the tests that are up to date; give the gradle command "
                "itself to search each test alone";
     return NULL;
 }
@@ -338,9 +348,12 @@ bool runner_build(const struct runner_request *request, struct runner_tests *out
     for (size_t i = 0; i < length; i++)
         words_add(&b.launcher, request->command[i]);
     b.arguments = request->command + length;
-    const bool is_listed = !b.runner || runner_list(&b, e);
-    if (!b.runner)
-        words_add_all(&build_add(&b, "", typed, b.directory)->command, request->command);
+    bool is_listed = !b.runner || runner_list(&b, e);
+    if (!b.runner) {
+        struct words *whole = &build_add(&b, "", typed, b.directory)->command;
+        words_add_all(whole, request->command);
+        is_listed = is_listed && gradle_command_prepare(whole, e);
+    }
     for (size_t i = 0; !b.runner && request->failed && i < request->failed->count; i++)
         test_report_add(out->test, &request->failed->test[i]);
     out->runner = b.runner ? b.runner->name : NULL;

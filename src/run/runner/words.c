@@ -75,6 +75,17 @@ bool words_listed(const char *list, const char *word, size_t length)
     return false;
 }
 
+char *words_join(char *const *word, const char *separator)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    for (size_t i = 0; word && word[i]; i++)
+        fprintf(out, "%s%s", i ? separator : "", word[i]);
+    fclose(out);
+    return text;
+}
+
 char *words_shell(char *const *word)
 {
     char *text = NULL;

@@ -23,6 +23,8 @@ void words_fini(struct words *w);
 bool words_have(char *const *word, const char *wanted); /* accepts NULL */
 /* Whether the first `length` bytes of `word` are one of the words of `list`, which has blanks between them. */
 bool words_listed(const char *list, const char *word, size_t length);
+/* The words with the separator between them, to be freed. Accepts NULL. */
+char *words_join(char *const *word, const char *separator);
 /* The words as a shell command, to be freed. */
 char *words_shell(char *const *word);
 

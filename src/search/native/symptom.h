@@ -61,7 +61,10 @@ struct sign {
     struct site caller; /* ... and the other. Otherwise the other end of the stack in the project, if it has two. */
     char text[512];
     struct wording wording;
-    uint32_t rival; /* a hash of another message of the test that may be its failure instead; 0: there is none */
+    uint32_t exception; /* a hash of the class of a Java exception; 0: not known */
+    bool is_assertion;  /* That class is of a failed check. */
+    bool lacks_message; /* The report has only that class and the line. */
+    uint32_t rival;     /* a hash of another message of the test that may be its failure instead; 0: there is none */
 };
 
 struct symptom {

@@ -77,8 +77,19 @@ static enum symptom_match leak_match(const struct word_set *reported, const stru
     return shared == reported->count || shared == seen->count ? MATCH_SAME : MATCH_UNSURE;
 }
 
+/* Without a message, only a failed check says enough: any other exception at one line may have many causes. */
+static enum symptom_match bare_match(const struct sign *reported, const struct sign *seen)
+{
+    const bool is_check = reported->is_assertion && seen->is_assertion && reported->at.standing == STANDING_CURRENT;
+    return weaker(sites_match(reported, seen), is_check ? MATCH_SAME : MATCH_UNSURE);
+}
+
 static enum symptom_match content_match(const struct sign *reported, const struct sign *seen)
 {
+    if (reported->exception && seen->exception && reported->exception != seen->exception)
+        return MATCH_NONE;
+    if (reported->lacks_message)
+        return bare_match(reported, seen);
     if (reported->kind != seen->kind)
         return MATCH_NONE;
     switch (reported->kind) {

@@ -2,8 +2,10 @@
 #include <fnmatch.h>
 #include <stdlib.h>
 #include <string.h>
+#include <xxhash.h>
 
 #include "native/symptom_internal.h"
+#include "native/symptom_java.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -16,6 +18,7 @@ static bool is_timeout(const char *message)
                                            "(test timed out)",
                                            "Timeout",
                                            "*TestTimedOutException*",
+                                           "*.ThreadTimeoutException*",
                                            "*TimeoutException: *() timed out after *"};
     for (size_t i = 0; i < sizeof patterns / sizeof *patterns; i++)
         if (!fnmatch(patterns[i], message, 0))
@@ -165,9 +168,39 @@ static void item_read(struct reading *r, const char *output, const struct failur
     reading_add(r, &sign);
 }
 
+static uint32_t class_hash(const char *name)
+{
+    return (uint32_t)XXH3_64bits(name, strlen(name)) | 1;
+}
+
+static bool java_sign_read(struct reading *r, const char *output)
+{
+    struct java_failure f;
+    if (!java_failure_read(r->test, output, r->is_report, &f))
+        return false;
+
+    const struct failure_item *item = &f.item;
+    const struct source_file *source = item->line ? source_of(r, item->file, item->function) : NULL;
+    struct sign sign = {.kind = is_timeout(item->message) ? SIGN_HANG : SIGN_CHECK,
+                        .exception = class_hash(f.exception),
+                        .is_assertion = f.is_assertion, .lacks_message = f.lacks_message};
+    text_copy(item->message, sign.text, sizeof sign.text);
+    if (sign.kind != SIGN_HANG)
+        wording_make(item->message, source ? source->text : NULL, &sign.wording);
+    site_set(&sign.at, item->file, item->line, "");
+    if (source && r->is_report)
+        standing_set(source, output, item->message, &sign.at);
+    caller_set(r, &item->stack, &sign);
+    reading_add(r, &sign);
+    return true;
+}
+
 /* pytest's JUnit report lacks the heading that its output has above a failure. */
 void other_signs_read(struct reading *r, const char *output)
 {
+    if (java_sign_read(r, output))
+        return;
+
     struct failure f;
     const bool lacks_heading = (strstr(output, "\nE   ") || text_starts(output, "E   ")) && !strstr(output, "____ ");
     char *text = xasprintf("%s%s", lacks_heading ? "____ test ____\n" : "", output);

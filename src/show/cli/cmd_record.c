@@ -13,6 +13,7 @@
 #include "cli/run_view.h"
 #include "record/plain.h"
 #include "record/recorder.h"
+#include "runner/gradle_whole.h"
 #include "runner/runner.h"
 #include "store/cpu.h"
 #include "store/passed.h"
@@ -211,6 +212,8 @@ static int run_once(struct cmd_context *c)
                 schedule_kind_name(o.holds.kind), (unsigned long long)o.holds.seed);
     if (!ok && c->error.exit_code != DRD_EXIT_USAGE && (int)c->error.exit_code != 127 && (int)c->error.exit_code != 126)
         run_unrecorded(c, &o, result.cannot_write);
+    if (ok && result.kept && !result.exit_code && gradle_ran_no_test_in(o.output))
+        cmd_warn("%s", gradle_idle_text(c->argv));
     if (ok && result.kept && !output && !strcmp(keep, "failure") && result.exit_code == 0 && !result.has_failed_test)
         put_aside(&o, &result, passing);
     if (ok && result.kept)
@@ -241,6 +244,11 @@ static int run(struct cmd_context *c)
     runner_go_parallel(&command);
     if (chaos || is_series())
         runner_go_flag_add("-count=1"); /* Otherwise go test skips a test that has passed before. */
+
+    if (!gradle_command_prepare(&command, &c->error)) {
+        words_fini(&command);
+        return cmd_failed(c);
+    }
 
     char **typed = c->argv;
     c->argv = command.word;

@@ -12,6 +12,7 @@
 #include "cli/keep_failure.h"
 #include "cli/next.h"
 #include "cli/run_view.h"
+#include "runner/gradle_whole.h"
 #include "runner/output.h"
 #include "store/fruitless.h"
 #include "store/refs.h"
@@ -121,7 +122,8 @@ static bool job_end(struct state *s, int place, struct drd_error *e)
         return !e->exit_code && error_set(e, DRD_EXIT_CANNOT, "the recorder of run %" PRIu64 " died", job->number + 1);
     }
 
-    if (!s->done && !output_check_tests_ran(job->run, s->series->recorder.command, e))
+    const bool may_be_empty = !s->done || gradle_may_run(s->series->recorder.command); /* Gradle remembers a success. */
+    if (may_be_empty && !output_check_tests_ran(job->run, s->series->recorder.command, e))
         return false;
 
     s->done++;

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "runner/gradle_whole.h"
 #include "util/alloc.h"
 
 static void variable_set(const char *variable)
@@ -17,7 +18,7 @@ bool test_command_prepare(struct test_command *t, char *const *typed, const vola
     *t = (struct test_command){0};
     if (!runner_compiles(typed)) {
         words_add_all(&t->words, typed);
-        const bool is_good = runner_go_adopt(&t->words, e);
+        const bool is_good = runner_go_adopt(&t->words, e) && gradle_command_prepare(&t->words, e);
         t->is_built = t->words.count && strcmp(t->words.word[0], typed[0]) != 0;
         return is_good;
     }

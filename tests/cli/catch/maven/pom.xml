@@ -5,6 +5,7 @@
   <version>1</version>
   <packaging>pom</packaging>
   <modules>
+    <module>lease</module>
     <module>log</module>
     <module>vote</module>
   </modules>

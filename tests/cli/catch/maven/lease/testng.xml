@@ -1,0 +1,6 @@
+<suite name="Leases">
+  <parameter name="seconds" value="5"/>
+  <test name="All">
+    <classes><class name="shop.LeaseTest"/></classes>
+  </test>
+</suite>
