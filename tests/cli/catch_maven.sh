@@ -1,5 +1,5 @@
 #!/bin/sh
-# drd catch with Maven: two modules, JUnit 4 and 5, Surefire's settings, and a directory of reports.
+# drd catch with Maven: three modules, JUnit 4, JUnit 5 and TestNG, Surefire's settings, and a directory of reports.
 #   catch_maven.sh BUILD SCRATCH
 # long: Maven downloads its plugins and JUnit
 here=$(cd "$(dirname "$0")" && pwd)
@@ -22,13 +22,16 @@ cat >reports/TEST-shop.VoteTest.xml <<'END'
   <testcase classname="shop.VoteTest" name="startsAtOne"><failure/></testcase>
 </testsuite>
 END
+cat >reports/TEST-TestSuite.xml <<'END'
+<testsuite name="TestSuite"><testcase classname="shop.LeaseTest" name="renews[2](2)"><failure/></testcase></testsuite>
+END
 
 follow 'docs/java.md#Flaky tests' 'target/surefire-reports=>reports --runs 1 --json'
 if grep -q 'ould not be resolved\|ould not transfer' err; then
     echo "Maven cannot download what it needs: $(cat err)"
     exit 77
 fi
-outcomes 'LogTest.compacts=skipped LogTest.hasSettings=passed VoteTest.startsAtOne=always_fails'
+outcomes 'LeaseTest.renews=passed LogTest.compacts=skipped LogTest.hasSettings=passed VoteTest.startsAtOne=always_fails'
 holds '.exit == 1 and (.failures[0].diagnostic | (.title | test("startsAtOne failed: .*the first term")) and .places[0].line == 10)'
 
 follow 'docs/java.md#Raft and hangs' 'mvn test=>mvn test --offline -pl vote' '5min=>800s'

@@ -1,11 +1,12 @@
 /* Fuzz target: what test runners and their users write. The input is read as a report, as Surefire's settings, and as a
- * pattern of go test and of Surefire. Each input is also tried with some bytes changed. */
+ * pattern of go test, Surefire and Gradle. Each input is also tried with some bytes changed. */
 #include <stdint.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "runner/failed.h"
 #include "runner/go_pattern.h"
+#include "runner/jvm.h"
 #include "runner/surefire.h"
 #include "util/alloc.h"
 
@@ -49,6 +50,9 @@ static void patterns_try(const char *data, size_t size)
         abort();
     go_pattern_fini(&pattern);
     surefire_selects(text, "shop.LogTest$Nested", "append");
+    char *setting = xasprintf("requested=%s", text);
+    gradle_selects(&(struct words){&setting, 1, 1}, "shop.LogTest$Nested", "append");
+    free(setting);
     free(text);
 }
 

@@ -77,6 +77,8 @@ void surefire_property_list(struct words *values, const struct words *properties
     for (size_t i = 0;; i++) {
         char numbered[128];
         snprintf(numbered, sizeof numbered, "%s.%zu", key, i);
+        if (!*surefire_property(properties, numbered))
+            snprintf(numbered, sizeof numbered, "%s%zu", key, i);
         const char *value = surefire_property(properties, numbered);
         if (!*value)
             return;

@@ -9,7 +9,7 @@
 /* Reads a file that java.util.Properties has written. Each entry becomes a word, "key=value". */
 void surefire_properties_read(struct words *properties, FILE *in);
 const char *surefire_property(const struct words *properties, const char *key); /* "" if there is none */
-/* Adds the values of KEY.0, KEY.1 and so on. */
+/* Adds the values of KEY.0, KEY.1 and so on. Some lists lack the dot. */
 void surefire_property_list(struct words *values, const struct words *properties, const char *key);
 
 /* Whether the value of -Dtest, such as "Log*Test#append+sync*,!SlowTest", selects this method. Surefire has already

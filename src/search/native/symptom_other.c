@@ -183,7 +183,8 @@ static bool java_sign_read(struct reading *r, const char *output)
     const struct source_file *source = item->line ? source_of(r, item->file, item->function) : NULL;
     struct sign sign = {.kind = is_timeout(item->message) ? SIGN_HANG : SIGN_CHECK,
                         .exception = class_hash(f.exception),
-                        .is_assertion = f.is_assertion, .lacks_message = f.lacks_message};
+                        .is_assertion = f.is_assertion,
+                        .lacks_message = f.lacks_message};
     text_copy(item->message, sign.text, sizeof sign.text);
     if (sign.kind != SIGN_HANG)
         wording_make(item->message, source ? source->text : NULL, &sign.wording);
