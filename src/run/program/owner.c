@@ -91,7 +91,8 @@ static const char rust_task_crates[] =
 static const char jvm_packages[] = "java javax jdk sun scala kotlin";
 static const char jvm_test_packages[] =
     "junit org.junit org.testng org.hamcrest org.assertj org.apache.maven org.gradle worker.org.gradle "
-    "org.opentest4j com.google.common.truth org.mockito org.scalatest com.intellij";
+    "org.opentest4j com.google.common.truth org.mockito org.scalatest com.intellij "
+    "DrdMain DrdJUnit4 DrdJUnit5 DrdTestNG";
 
 /* Returns the length of the word that `name` is or is below, or 0. `ends` has the characters that end a component. */
 static size_t word_find(const char *words, const char *name, const char *ends)
