@@ -159,7 +159,6 @@ const struct runner runner_gradle = {
     .name = "gradle",
     .recognize = gradle_recognize,
     .list = gradle_list,
-    .prefers_recording = true,
     .project_files = PROJECT_FILES,
     .usual_command = (char *const[]){"gradle", "test", NULL},
     .wrapper = "./gradlew",
