@@ -359,6 +359,24 @@ static bool task_try(struct machine *m, struct task *t)
     return true;
 }
 
+/* A random choice would depend on how many choices came before, and so on whether a JVM had to load classes. */
+static struct task *turn_in_order(struct machine *m)
+{
+    struct task *first = NULL;
+    size_t count = 0;
+    for (struct task *t = m->tasks; t; t = t->next) {
+        if (t->state != TASK_READY || fault_is_paused(m, t->process))
+            continue;
+        t->queued = t->queued ? t->queued : ++m->queued;
+        first = first && first->queued < t->queued ? first : t;
+        count++;
+    }
+    m->is_alone = count == 1;
+    if (first)
+        first->queued = 0;
+    return first;
+}
+
 /* Which thread goes on: by chance, among those that can. */
 static struct task *turn_choose(struct machine *m)
 {
@@ -381,6 +399,8 @@ static struct task *turn_choose(struct machine *m)
             m->first = NULL;
             return ready;
         }
+        if (m->orders_turns)
+            return turn_in_order(m);
         for (struct task *t = m->tasks; t; t = t->next)
             if (t->goes_first && t->state == TASK_READY && !fault_is_paused(m, t->process)) {
                 t->goes_first = false;

@@ -81,6 +81,7 @@ struct task {
     struct plan_step **step; /* what the plan wants of the question under way, `steps` of them */
     size_t steps;
     long result;           /* TASK_READY */
+    uint64_t queued;       /* with ordered turns: its place in the queue; 0: it is not in it */
     uint64_t since;        /* it had its turn last, for fairness */
     uint32_t number;       /* of a process that is followed: of the thread in its stream */
     uint64_t began;        /* ... and when its last record was: it has waited since then, 0: no more */
@@ -196,6 +197,8 @@ struct machine {
     bool has_timed_loops; /* by the plan: such turns take extra time */
     bool delays_all_syncs; /* by the plan: disk_wait.c */
     bool lists_interfaces; /* by the plan: interfaces.h */
+    bool orders_turns;     /* by the plan */
+    uint64_t queued;       /* counts the threads that have queued for such a turn */
     bool times_jvm;        /* by the plan: jvm.h */
     bool is_alone;        /* no thread but the running one can go on */
     bool asks_for_waits, touches_pages; /* trace/slow.h */

@@ -347,7 +347,7 @@ static const struct setting {
     {"counter", PLAN_COUNTER, SETTING_WORD, "timed"}, {"polls", PLAN_POLLS, SETTING_WORD, "brief"},
     {"workload", PLAN_WORKLOAD, SETTING_FLAG, NULL}, {"permissions", PLAN_PERMISSIONS, SETTING_FLAG, NULL},
     {"memory", PLAN_MEMORY, SETTING_SIZE, NULL},     {"syncs", PLAN_SYNCS, SETTING_WORD, "all"},
-    {"jvm", PLAN_JVM, SETTING_WORD, "timed"},
+    {"jvm", PLAN_JVM, SETTING_WORD, "timed"},        {"turns", PLAN_TURNS, SETTING_WORD, "ordered"},
 };
 #define SETTINGS (sizeof settings / sizeof *settings)
 

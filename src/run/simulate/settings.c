@@ -26,6 +26,7 @@ void settings_begin(struct machine *m)
     m->box->polls_briefly = plan_find(plan, PLAN_POLLS) != NULL;
     m->workload.is_awaited = plan_find(plan, PLAN_WORKLOAD) != NULL;
     m->delays_all_syncs = plan_find(plan, PLAN_SYNCS) != NULL;
+    m->orders_turns = plan_find(plan, PLAN_TURNS) != NULL;
     m->times_jvm = plan_find(plan, PLAN_JVM) != NULL;
     m->lists_interfaces = plan_find(plan, PLAN_INTERFACES) != NULL;
 

@@ -53,7 +53,8 @@ static struct plan settings_of(uint64_t seed, uint64_t limit)
     struct plan all = {0};
     char *text = search_plan_text(&(struct search_plan){.limit = limit}, seed);
     plan_read(&all, text, &(struct drd_error){0});
-    const struct plan settings = plan_without(&all, is_file_timing);
+    struct plan settings = plan_without(&all, is_file_timing);
+    plan_append(&settings, &(struct plan_step){.kind = PLAN_TURNS});
     plan_fini(&all);
     free(text);
     return settings;

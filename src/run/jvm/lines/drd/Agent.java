@@ -67,6 +67,7 @@ public final class Agent implements ClassFileTransformer {
         Hook.policy = new PlanPolicy(plan);
         Hook.test = Thread.currentThread();
         Computing.isTimed = isSimulated;
+        Computing.begin(plan[2]);
         Chance.begin(plan[2]);
 
         URL jar = Agent.class.getProtectionDomain().getCodeSource().getLocation();

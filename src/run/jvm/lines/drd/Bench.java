@@ -2,7 +2,9 @@ package drd;
 
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Method;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
 
 /** Runs trials, and keeps one trial's remains from failing the next. */
 final class Bench {
@@ -21,6 +23,7 @@ final class Bench {
     private int threadsMost = Integer.MAX_VALUE;
     private boolean isRenewalDue;
 
+    final Set<String> plainFailures = new HashSet<>(); // that have come without any sleep
     boolean renewsAfterFailure;
     boolean renewsAlways;
 
@@ -75,7 +78,7 @@ final class Bench {
             sleep.place.addSleep(sleep);
         }
         Chance.begin(trial.randomSeed);
-        Computing.reset();
+        Computing.begin(trial.randomSeed);
         Shim.trial(trial.scheduleSeed);
     }
 
@@ -112,6 +115,10 @@ final class Bench {
         if (trial.failure == null) {
             longestPass = Math.max(longestPass, System.nanoTime() - began);
             threadsMost = Math.min(threadsMost, Thread.activeCount() + THREADS_MORE);
+        }
+
+        if (trial.failure != null && trial.slept.isEmpty()) {
+            plainFailures.add(trial.failure.name);
         }
 
         settle(trial, test);

@@ -1,20 +1,27 @@
 package drd;
 
+import java.util.SplittableRandom;
+
 /**
  * Simulated time stands still while a thread computes. So this class lets a little time pass after each stretch of
  * work, and more and more time if the thread seems to wait in a loop.
  */
 final class Computing {
+    private static final int YIELDING_ONE_IN = 4;
     private static final int STRETCH = 32_768;  // visits
     private static final int POLL_WEIGHT = 256; // Such a visit counts this many times.
     private static final long VISIT_NS = 10;
     private static final int FRESH_VISITS = 20; // A thread that reaches such a place does not only wait.
     private static final int SWITCHES_MOST = 4; // Threads that take turns are working together.
+    private static final long WAKE_UP_NS = 100_000;
+    private static final int YIELDS_MOST = 2000;
     private static final long NAP_LEAST = Sleep.MS / 2;
     private static final long NAP_MOST = 200 * Sleep.MS;
     private static final ThreadLocal<Loop> LOOPS = new ThreadLocal<>();
 
     static boolean isTimed;
+    private static int yields;
+    private static boolean testYields; // also after it has woken another thread
 
     private static int weight;
     private static int visits;
@@ -40,7 +47,32 @@ final class Computing {
         }
     }
 
-    static void reset() {
+    /**
+     * On a real machine, other threads usually finish their work while the test wakes up. Without this, a test would
+     * lose half of such races, and no sleep could be shown to be the cause.
+     */
+    static void testResumes(boolean hasWaited) {
+        if (isTimed && (hasWaited || testYields && yields++ < YIELDS_MOST)) {
+            Shim.pass(WAKE_UP_NS);
+        }
+    }
+
+    /** Some tests pass only if the threads that they wake are quick, and others only if those are slow. */
+    static boolean yields(long randomSeed) {
+        return randomSeed % YIELDING_ONE_IN == 0;
+    }
+
+    static long seed(SplittableRandom random, boolean yields) {
+        return (long) random.nextInt(1 << 24) * YIELDING_ONE_IN + (yields ? 0 : 1);
+    }
+
+    static void begin(long randomSeed) {
+        testYields = yields(randomSeed);
+        yields = 0;
+        reset();
+    }
+
+    private static void reset() {
         weight = 0;
         visits = 0;
         switches = 0;

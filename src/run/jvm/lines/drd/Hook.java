@@ -51,6 +51,9 @@ public final class Hook {
         boolean isSwitch = thread != lastThread;
         boolean followsOthers = isSwitch || (lastFlags & Place.SYNCHRONIZES) != 0;
         Computing.count(place, thread, isSwitch);
+        if (thread == test && followsOthers) {
+            Computing.testResumes(isSwitch);
+        }
         lastThread = thread;
         lastFlags = place.flags;
         place.visits++;

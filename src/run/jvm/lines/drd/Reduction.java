@@ -12,7 +12,8 @@ import java.util.SplittableRandom;
 final class Reduction {
     private static final int RERUNS_MOST = 36; // to leave sleeps out
     private static final int FEW = 3;          // sleeps
-    private static final int SCHEDULES = 3;
+    private static final int FAILURES_WANTED = 2;
+    private static final int FAILURES_IN_DOUBT = 5;
     private static final long SHORTEST = Sleep.MS / 2;
 
     private final Bench bench;
@@ -125,18 +126,28 @@ final class Reduction {
         }
     }
 
-    /** A new JVM has another schedule. And a failure that needs a certain schedule may not need the sleeps at all. */
+    /**
+     * A new JVM has other times of network and disk. If the failure also comes without sleeps, they may only have
+     * changed who draws which random number. Then they must fail the test with any seed, many times in a row.
+     */
     private boolean isSturdy(List<Sleep> plan) throws BatchEnd, InterruptedException {
         Trial before = best;
-        int passes = 0;
-        for (int i = 0; i < SCHEDULES && passes < 2; i++) {
-            passes += adopts(new Trial(best.randomSeed, random.nextLong(), plan)) ? 0 : 1;
-            if (i == 1 && passes == 0) {
-                break;
+        boolean isDoubtful = bench.plainFailures.contains(failure.name);
+        int wanted = isDoubtful ? FAILURES_IN_DOUBT : FAILURES_WANTED;
+        int spare = isDoubtful ? 0 : 1;
+        while (wanted > 0 && spare >= 0) {
+            long seed = isDoubtful ? Computing.seed(random, Computing.yields(before.randomSeed)) : before.randomSeed;
+            if (adopts(new Trial(seed, random.nextLong(), plan))) {
+                wanted--;
+            } else {
+                spare--;
             }
         }
-        best = passes < 2 ? best : before;
-        return passes < 2;
+        if (wanted > 0 || isDoubtful && !adopts(before.with(plan))) {
+            best = before;
+            return false;
+        }
+        return true;
     }
 
     private boolean strengthen() throws BatchEnd, InterruptedException {

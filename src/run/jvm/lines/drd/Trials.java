@@ -88,7 +88,8 @@ public final class Trials {
     }
 
     private Trial survey() throws BatchEnd, InterruptedException {
-        Trial trial = new Trial(random.nextInt(Integer.MAX_VALUE), random.nextLong(), Collections.emptyList());
+        boolean yields = survey == null ? trials % 2 == 1 : Computing.yields(survey.randomSeed);
+        Trial trial = new Trial(Computing.seed(random, yields), random.nextLong(), Collections.emptyList());
         Survey next = new Survey(trial, options.check);
         trial.survey = next;
         count(trial);
@@ -142,6 +143,7 @@ public final class Trials {
         if (!passesPlainly(false) && !passesPlainly(true)) {
             throw new BatchEnd(BatchEnd.Reason.WORN);
         }
+        bench.plainFailures.clear();
     }
 
     /** Whether the failure would set the exit status. */
