@@ -19,6 +19,7 @@ enum java_operation {
     JAVA_PLACED,   /* A loaded class has the place of the step `value`. */
     JAVA_SLEEP,    /* `value` is the step, or -1. */
     JAVA_CLOCK,    /* answer: the real monotonic clock, ns */
+    JAVA_NOW,      /* answer: the address of the simulator's clock, or 0. A run that reads it does not replay. */
     /* The simulator answers these. They do nothing in a recording. */
     JAVA_SEED,  /* answer: the seed of the program's random numbers */
     JAVA_TRIAL, /* Threads, network and disks follow the seed `value` from now on. */

@@ -86,6 +86,12 @@ static long clock_answer(const struct call *call)
     return answer_put(call, &ns, sizeof ns);
 }
 
+static long now_answer(const struct call *call)
+{
+    const void *address = simulated ? &simulated->now : NULL;
+    return answer_put(call, (const void *)&address, sizeof address);
+}
+
 bool java_answer(const struct call *call, long *result)
 {
     struct java_request request;
@@ -100,6 +106,7 @@ bool java_answer(const struct call *call, long *result)
     case JAVA_PLACED: step_report(request.value, SCHEDULE_PLACED); break;
     case JAVA_SLEEP: break;
     case JAVA_CLOCK: *result = clock_answer(call); break;
+    case JAVA_NOW: *result = now_answer(call); break;
     case JAVA_SEED:
     case JAVA_TRIAL: return !simulated;
     default: *result = -EINVAL; break;

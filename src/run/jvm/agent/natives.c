@@ -19,6 +19,7 @@ JNIEXPORT void JNICALL Java_drd_Shim_sleep(JNIEnv *jni, jclass shim, jstring pla
 JNIEXPORT void JNICALL Java_drd_Shim_pass(JNIEnv *jni, jclass shim, jlong ns);
 JNIEXPORT void JNICALL Java_drd_Shim_trial(JNIEnv *jni, jclass shim, jlong seed);
 JNIEXPORT jlong JNICALL Java_drd_Shim_realNanos(JNIEnv *jni, jclass shim);
+JNIEXPORT jobject JNICALL Java_drd_Shim_clock(JNIEnv *jni, jclass shim);
 
 __attribute__((weak)) void agent_trial_begins(void);
 
@@ -113,4 +114,12 @@ jlong Java_drd_Shim_realNanos(JNIEnv *jni, jclass shim)
         return (jlong)ns;
     clock_gettime(CLOCK_MONOTONIC, &now);
     return (jlong)now.tv_sec * SECOND + now.tv_nsec;
+}
+
+jobject Java_drd_Shim_clock(JNIEnv *jni, jclass shim)
+{
+    void *address = NULL;
+    (void)shim;
+    ask((struct java_request){.operation = JAVA_NOW}, (void *)&address, sizeof address);
+    return address ? (*jni)->NewDirectByteBuffer(jni, address, sizeof(uint64_t)) : NULL;
 }

@@ -63,7 +63,7 @@ final class Computing {
     }
 
     static long seed(SplittableRandom random, boolean yields) {
-        return (long) random.nextInt(1 << 24) * YIELDING_ONE_IN + (yields ? 0 : 1);
+        return (long)random.nextInt(1 << 24) * YIELDING_ONE_IN + (yields ? 0 : 1);
     }
 
     static void begin(long randomSeed) {

@@ -1,5 +1,7 @@
 package drd;
 
+import java.nio.ByteBuffer;
+
 /** Calls to DRD's shim. They are in agent/natives.c, and their results are recorded. */
 final class Shim {
     static final long SIMULATED = 1;
@@ -28,4 +30,7 @@ final class Shim {
     static native void trial(long seed);
 
     static native long realNanos();
+
+    /** The simulated time in ns. Reading it takes no time and leaves no record, so the run does not replay. */
+    static native ByteBuffer clock();
 }

@@ -10,15 +10,39 @@ import java.util.SplittableRandom;
 /** Chooses the sleeps of the next trial. Each style looks for one kind of flaky test, and they take turns. */
 final class Styles {
     private static final int SLEEPS_MOST = 300;
+    private static final int MOMENTS_MOST = 64;
     private static final long GROWS_TO = 256 * Sleep.MS;
-    private static final long MARGIN_LEAST = Sleep.MS / 4;
-    private static final int CHOICES = 3;
+    private static final long GRAIN = Sleep.MS / 100;
+    private static final int CHOICES = 16;
+    private static final int TAIL_CALLS = 4;
+    private static final double[] WEIGHT_AFTER = {1, 4, 9}; // by Survey.After
+    private static final int LEADS = 3;
+
+    private enum Style {
+        TAILS,
+        OVERTAKE,
+        OVERTAKE_POLL,
+        LAG,
+        SLOW_TEST,
+        SCATTER,
+        SCATTER_LONG,
+        STALL,
+        STALL_LONG,
+        LEADS
+    }
+
+    private static final Style[] TURNS = {Style.TAILS,        Style.OVERTAKE,  Style.OVERTAKE_POLL, Style.TAILS,
+                                          Style.LAG,          Style.SLOW_TEST, Style.OVERTAKE_POLL, Style.SCATTER,
+                                          Style.TAILS,        Style.STALL,     Style.OVERTAKE,      Style.OVERTAKE_POLL,
+                                          Style.SCATTER_LONG, Style.LAG,       Style.LEADS,         Style.STALL_LONG};
 
     private final SplittableRandom random;
-    private final Map<Place, Integer> tries = new HashMap<>();
+    private final Map<Style, Map<Place, Integer>> triesByStyle = new HashMap<>();
     private final Map<Place, Sleep> plan = new LinkedHashMap<>();
     private final List<Sleep> leads = new ArrayList<>();
+    private Map<Place, Integer> tries;
     private Survey survey;
+    private int turn;
     private long left; // ns that further sleeps of the plan may take
 
     Styles(SplittableRandom random) {
@@ -30,53 +54,63 @@ final class Styles {
         leads.add(sleep);
     }
 
-    Trial next(Survey latest, int turn, boolean mayBeLong) {
+    Trial next(Survey latest) {
+        Style style = TURNS[turn++ % TURNS.length];
         survey = latest;
+        tries = triesByStyle.computeIfAbsent(style, unused -> new HashMap<>());
         plan.clear();
-        long growsTo = 0;
-        switch (turn % (mayBeLong ? 12 : 4)) {
-        case 0:
-        case 2:
-        case 6:
-            lagBehind();
-            growsTo = GROWS_TO;
-            break;
-        case 1: aim(between(4, 19), false); break;
-        case 3: scatter(between(1, 19)); break;
-        case 4:
-        case 8: aim(between(64, 400), false); break;
-        case 5: slowTest(between(4, 400)); break;
-        case 7: scatter(between(32, 400)); break;
-        case 9: aim(between(100, 1500), true); break;
-        case 10: followLeads(); break;
-        default: aim(between(1500, 8000), true); break;
-        }
-        if (!mayBeLong && turn % 8 == 7) {
-            slowTest(between(1, 19));
+        switch (style) {
+        case TAILS: tails(turn % TURNS.length > 8 ? between(30, 400) : between(4, 19)); break;
+        case OVERTAKE: overtake(between(8, 30)); break;
+        case OVERTAKE_POLL: overtake(between(110, 500)); break;
+        case LAG: lag(); break;
+        case SLOW_TEST: slowTest(between(2, 400)); break;
+        case SCATTER: scatter(between(1, 19)); break;
+        case SCATTER_LONG: scatter(between(32, 400)); break;
+        case STALL: stall(between(100, 1500)); break;
+        case STALL_LONG: stall(between(1500, 8000)); break;
+        default: followLeads(); break;
         }
 
         Trial trial = new Trial(survey.randomSeed, survey.scheduleSeed, new ArrayList<>(plan.values()));
-        trial.growsTo = growsTo;
+        trial.growsTo = style == Style.LAG || style == Style.TAILS && random.nextBoolean() ? GROWS_TO : 0;
         return trial;
     }
 
     /** Each doubling is equally likely. */
     private long between(double leastMs, double mostMs) {
         double ms = leastMs * Math.pow(mostMs / leastMs, random.nextDouble());
-        return Math.max(1, (long)(ms * 100)) * (Sleep.MS / 100);
+        return Math.max(1, (long)(ms * Sleep.MS / GRAIN)) * GRAIN;
     }
 
     private <T> T any(List<T> list) {
         return list.get(random.nextInt(list.size()));
     }
 
-    /** Prefers the end of the list, and places that have had few sleeps. */
-    private Survey.Visit late(List<Survey.Visit> visits) {
+    /** The moments in a random order. Those before a check tend to come first. */
+    private List<Survey.Moment> moments() {
+        Map<Survey.Moment, Double> keys = new HashMap<>();
+        for (Survey.Moment moment : survey.moments) {
+            keys.put(moment, -Math.log(1 - random.nextDouble()) / moment.weight);
+        }
+        List<Survey.Moment> all = new ArrayList<>(survey.moments);
+        all.sort((a, b) -> Double.compare(keys.get(a), keys.get(b)));
+        return all.subList(0, Math.min(all.size(), MOMENTS_MOST));
+    }
+
+    private double promiseOf(Survey.Visit visit) {
+        double weight = WEIGHT_AFTER[visit.after.ordinal()] * (survey.isRare(visit.place) ? 3 : 1);
+        double tried = 1 + tries.getOrDefault(visit.place, 0);
+        return plan.containsKey(visit.place) ? 0 : weight / (tried * tried);
+    }
+
+    /** Prefers the end of the list, and places that have had few sleeps. Returns null if it finds none. */
+    private Survey.Visit choose(List<Survey.Visit> visits, boolean mayBeOfTest) {
         Survey.Visit best = null;
-        for (int i = 0; i < CHOICES; i++) {
-            int distance = (int)Math.pow(visits.size() + 1, random.nextDouble());
-            Survey.Visit visit = visits.get(visits.size() - Math.min(distance, visits.size()));
-            if (best == null || tries.getOrDefault(visit.place, 0) < tries.getOrDefault(best.place, 0)) {
+        for (int i = 0; i < CHOICES && !visits.isEmpty(); i++) {
+            int distance = Math.min((int)Math.pow(visits.size() + 1, random.nextDouble()), visits.size());
+            Survey.Visit visit = i % 2 == 0 ? visits.get(visits.size() - distance) : any(visits);
+            if ((mayBeOfTest || !visit.isOfTest) && promiseOf(visit) > (best == null ? 0 : promiseOf(best))) {
                 best = visit;
             }
         }
@@ -94,49 +128,94 @@ final class Styles {
         }
     }
 
-    /** The test is woken, and reads what another thread has yet to write. Sleeps that the test waits for stay short. */
-    private void lagBehind() {
+    private List<List<Survey.Visit>> byThread(List<Survey.Visit> visits) {
+        Map<Thread, List<Survey.Visit>> lists = new LinkedHashMap<>();
+        for (Survey.Visit visit : visits) {
+            lists.computeIfAbsent(visit.thread, thread -> new ArrayList<>()).add(visit);
+        }
+        return new ArrayList<>(lists.values());
+    }
+
+    /**
+     * A thread wakes the test, and only then finishes its work. Nobody waits for what a thread does after its last
+     * system calls, so all threads can sleep there in one trial.
+     */
+    private void tails(long longest) {
+        left = 2000 * Sleep.MS + 8 * longest;
+        for (Survey.Moment moment : moments()) {
+            for (List<Survey.Visit> visits : byThread(survey.visitsBefore(moment, hasRoom() ? longest : 0))) {
+                visits.removeIf(visit -> visit.after != Survey.After.CALLING);
+                int calls = Math.min(visits.size(), 1 + random.nextInt(TAIL_CALLS));
+                Survey.Visit visit = choose(visits.subList(visits.size() - calls, visits.size()), false);
+                if (visit != null && random.nextInt(4) > 0) {
+                    add(survey.sleepAt(visit.place, visit.number, gapOf(visit, moment) + between(1, 16)));
+                }
+            }
+        }
+    }
+
+    private static long gapOf(Survey.Visit visit, Survey.Moment moment) {
+        return (moment.time - visit.time) / GRAIN * GRAIN;
+    }
+
+    /**
+     * The test reads what another thread has yet to write: threads sleep until just after the test has looked. The
+     * test may wait for some of them, so each sleep also outlasts the later ones.
+     */
+    private void overtake(long longest) {
+        left = 1000 * Sleep.MS + 4 * longest;
+        for (Survey.Moment moment : moments()) {
+            List<Survey.Visit> visits = survey.visitsBefore(moment, longest);
+            List<Survey.Visit> chosen = new ArrayList<>();
+            for (int i = 2 + random.nextInt(6); i > 0; i--) {
+                Survey.Visit visit = choose(visits, false);
+                if (visit != null && !chosen.contains(visit)) {
+                    chosen.add(visit);
+                }
+            }
+            chosen.sort((a, b) -> Long.compare(b.time, a.time));
+            long later = 0;
+            for (int i = 0; i < chosen.size() && later <= longest; i++) {
+                Survey.Visit visit = chosen.get(i);
+                long ns = gapOf(visit, moment) + later + between(0.3, 2);
+                add(survey.sleepAt(visit.place, visit.number, ns));
+                later += ns;
+            }
+        }
+    }
+
+    /** Many threads are a little slow. Those that the test does not wait for fall far behind. */
+    private void lag() {
         left = between(30, 600);
         double longest = 1 << random.nextInt(4);
-        for (int i = 0; i < SLEEPS_MOST && hasRoom();) {
-            List<Survey.Visit> visits = survey.visitsBefore(survey.drawMoment(random), between(2, 200));
-            for (int count = 1 << random.nextInt(6); count > 0; count--, i++) {
-                Survey.Visit visit = visits.isEmpty() ? null : late(visits);
-                if (visit != null && !visit.isOfTest) {
+        for (Survey.Moment moment : moments()) {
+            List<Survey.Visit> visits = survey.visitsBefore(moment, between(2, 200));
+            for (int i = 2 << random.nextInt(4); i > 0; i--) {
+                Survey.Visit visit = choose(visits, false);
+                if (visit != null) {
                     add(survey.sleepAt(visit.place, visit.number, between(longest / 16, longest)));
                 }
             }
         }
     }
 
-    /**
-     * Some threads sleep until just after the test has looked, as when it polls. With `lastsInFull`, they sleep for so
-     * long that a timer may fire.
-     */
-    private void aim(long longest, boolean lastsInFull) {
-        left = lastsInFull ? 2 * longest : 6 * longest;
-        for (int moments = 1 << random.nextInt(4); moments > 0 && hasRoom(); moments--) {
-            Survey.Moment moment = survey.drawMoment(random);
-            Map<Thread, List<Survey.Visit>> byThread = new LinkedHashMap<>();
-            for (Survey.Visit visit : survey.visitsBefore(moment, longest)) {
-                byThread.computeIfAbsent(visit.thread, thread -> new ArrayList<>()).add(visit);
-            }
-            List<List<Survey.Visit>> threads = new ArrayList<>(byThread.values());
-            for (int count = threads.isEmpty() ? 0 : 1 + random.nextInt(threads.size()); count > 0; count--) {
-                List<Survey.Visit> visits = threads.remove(random.nextInt(threads.size()));
-                Survey.Visit visit = random.nextBoolean() ? late(visits) : any(visits);
-                long margin = MARGIN_LEAST + between(0.1, Math.max(1, longest / 4.0 / Sleep.MS));
-                long gap = (moment.time - visit.time) / MARGIN_LEAST * MARGIN_LEAST;
-                add(survey.sleepAt(visit.place, visit.number, lastsInFull ? longest : gap + margin));
+    /** A few threads stand still for so long that a timer fires. A thread that does little is as likely as any. */
+    private void stall(long ns) {
+        left = ns * (1 + random.nextInt(6));
+        for (Survey.Moment moment : moments()) {
+            List<List<Survey.Visit>> threads = byThread(survey.visitsBefore(moment, hasRoom() ? ns : 0));
+            Survey.Visit visit = threads.isEmpty() ? null : choose(any(threads), true);
+            if (visit != null) {
+                add(survey.sleepAt(visit.place, visit.number, ns));
             }
         }
     }
 
     /** Another thread, or a timer, overtakes the test. */
-    private void slowTest(long longest) {
-        left = 8 * longest + 100 * Sleep.MS;
-        for (int i = 0; i < survey.testSteps.size() / 2 + 1 && !survey.testSteps.isEmpty(); i++) {
-            add(new Sleep(any(survey.testSteps), 1, 1, longest));
+    private void slowTest(long ns) {
+        left = 8 * ns + 100 * Sleep.MS;
+        for (int i = 0; i < survey.testSteps.size(); i++) {
+            add(new Sleep(any(survey.testSteps), 1, 1, ns));
         }
     }
 
@@ -158,7 +237,7 @@ final class Styles {
             return;
         }
         left = 1000 * Sleep.MS;
-        for (int i = 0; i < CHOICES; i++) {
+        for (int i = 0; i < LEADS; i++) {
             Sleep lead = any(leads);
             add(survey.sleepAt(lead.place, lead.first, lead.ns << random.nextInt(3)));
         }

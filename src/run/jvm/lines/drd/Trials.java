@@ -13,7 +13,7 @@ import java.util.SplittableRandom;
  * which DRD then tries in a new JVM.
  */
 public final class Trials {
-    private static final int SURVEY_EVERY = 13;   // trials; each survey has new seeds, and so perhaps another leader
+    private static final int SURVEY_EVERY = 17;   // trials; each survey has new seeds, and so perhaps another leader
     private static final int FAILURES_FIRST = 6;  // after which a test that has never passed is given up
     private static final int ATTEMPTS_MOST = 4;   // to reduce one failure
     private static final int PLAIN_PATIENCE = 40; // trials in which a failure without sleeps may get a line
@@ -73,9 +73,8 @@ public final class Trials {
 
     private void run() throws BatchEnd, InterruptedException {
         begin();
-        for (int turn = 0; goesOn();) {
-            boolean mayBeLong = options.check != null || turn % 3 != 0 || options.noteNs == Long.MAX_VALUE;
-            Trial trial = trials % SURVEY_EVERY == 0 ? survey() : count(styles.next(survey, turn++, mayBeLong));
+        while (goesOn()) {
+            Trial trial = trials % SURVEY_EVERY == 0 ? survey() : count(styles.next(survey));
             if (trial.failure != null) {
                 examine(trial);
             }
