@@ -31,6 +31,15 @@ expect 0 "$drd" simulate --plan timed -o compile.drd -- "$node" libjvm.so compil
 expect 0 "$drd" simulate --plan untimed -o overtaken.drd -- "$node" libjvm.so compile
 [ "$(cat out)" -gt 0 ] || wrong "an old plan has another order of threads"
 
+ticks_take() { # PLAN LOOP LEAST MOST: sleeps for 2,000 ticks, which take about 2 s
+    expect 0 "$drd" simulate --plan "$1" -o "$2-$1.drd" -- "$node" libjvm.so "$2"
+    read -r sleeps ms <out
+    [ "$sleeps" -ge "$3" ] && [ "$sleeps" -le "$4" ] && [ "$ms" -lt 2050 ] || wrong "$1, $2: $sleeps sleeps, $ms ms"
+}
+ticks_take timed wheel 180 250
+ticks_take timed count 2000 2000
+ticks_take untimed wheel 1900 2000
+
 expect 0 "$drd" simulate --plan timed -o status.drd -- "$node" libjvm.so status
 grep -q '^SigCgt:.0000000000000004$' out || wrong "the status does not say that SIGQUIT is caught"
 

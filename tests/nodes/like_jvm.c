@@ -1,5 +1,5 @@
 /* Does what the simulator treats differently in a JVM.
- *   like_jvm LIBRARY send|zeros|wake|compile|status
+ *   like_jvm LIBRARY send|zeros|wake|compile|wheel|count|status
  * It first opens LIBRARY, so it counts as a JVM if that is named libjvm.so. */
 #include <fcntl.h>
 #include <linux/futex.h>
@@ -88,6 +88,24 @@ static void waiters_wake(void)
         CHECK(!pthread_join(thread[i], NULL));
 }
 
+static void millisecond_sleep(void)
+{
+    syscall(SYS_futex, &word, FUTEX_WAIT_PRIVATE, 0, &(struct timespec){0, 1000000});
+}
+
+/* Prints how often it has slept, and how long 2,000 ticks took. A wheel does not sleep for a tick that is past. */
+static void ticks_print(int is_wheel)
+{
+    const long began = milliseconds();
+    int sleeps = 0;
+    for (int tick = 1; tick <= 2000; tick++)
+        if (milliseconds() < began + tick || !is_wheel) {
+            millisecond_sleep();
+            sleeps++;
+        }
+    printf("%d %ld\n", sleeps, milliseconds() - began);
+}
+
 static sem_t requested, compiled, started;
 
 static void *compiler(void *unused)
@@ -141,6 +159,8 @@ int main(int argc, char **argv)
         zeros_write();
     else if (!strcmp(argv[2], "compile"))
         overtakings_print();
+    else if (!strcmp(argv[2], "wheel") || !strcmp(argv[2], "count"))
+        ticks_print(!strcmp(argv[2], "wheel"));
     else if (!strcmp(argv[2], "status"))
         status_print();
     else

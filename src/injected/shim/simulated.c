@@ -127,7 +127,11 @@ static void call_give(struct mail *m, const struct call *call)
     case SYS_getsockopt: give(m, (void *)a[4], 4); break;
     case SYS_recvfrom: give(m, (void *)a[5], 4); break;
     case SYS_readv: case SYS_writev: give(m, (void *)a[1], (size_t)(uint32_t)a[2] * sizeof(struct iovec)); break;
-    case SYS_futex: give(m, (void *)a[0], 4); return;
+    case SYS_futex:
+        give(m, (void *)a[0], 4);
+        if ((a[1] & FUTEX_CMD_MASK) == FUTEX_WAIT || (a[1] & FUTEX_CMD_MASK) == FUTEX_WAIT_BITSET)
+            give(m, (void *)a[3], sizeof(struct timespec));
+        return;
     }
     for (int i = 0; call->info && i < 6; i++)
         if (call->info->argument[i] == KIND_PATH)

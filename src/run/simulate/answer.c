@@ -4,6 +4,7 @@
 #include "simulate/disk_wait.h"
 #include "simulate/fault.h"
 #include "simulate/file_time.h"
+#include "simulate/jvm.h"
 #include "simulate/machine.h"
 #include "simulate/socket.h"
 #include "simulate/spin.h"
@@ -107,6 +108,7 @@ long answer(struct machine *m, struct task *t)
 {
     long result;
     m->asking = t;
+    jvm_note_call(t);
     if (t->nr == MAIL_HOLD)
         result = spin_hold_answer(m, t);
     else if (stands(m, t))

@@ -108,6 +108,8 @@ static long wait_word(struct machine *m, struct task *t, int command)
         t->word = (uint64_t)t->arg[0];
         t->word_shared = shared_word(m, t, t->word, (int)t->arg[1]);
         t->word_bits = command == FUTEX_WAIT_BITSET ? (uint32_t)t->arg[5] : ~0u;
+        if (after && after != NEVER && jvm_asks(m))
+            after += ticks_delay(&t->ticks, after);
         return task_times_out(m, t, after) ? -ETIMEDOUT : ANSWER_WAIT;
     }
     return task_times_out(m, t, NEVER) ? -ETIMEDOUT : ANSWER_WAIT;

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "simulate/futex.h"
+#include "trace/numbers.h"
 #include "util/text.h"
 
 /* Encoding, copying and decoding a large message takes longer than a few syncs, and tests rely on that. */
@@ -39,11 +40,34 @@ void jvm_note_name(struct task *t, const char *name)
  * threads would run at each compilation, which they do neither natively nor in a warm JVM. */
 void jvm_note_wake(const struct machine *m, struct task *woken)
 {
-    woken->goes_first = jvm_asks(m) && (woken->is_compiler || m->asking->is_compiler);
+    if (!jvm_asks(m))
+        return;
+    woken->goes_first = woken->is_compiler || m->asking->is_compiler;
+    if (!woken->goes_first) {
+        ticks_note_work(&woken->ticks);
+        ticks_note_work(&m->asking->ticks);
+    }
 }
 
-void jvm_lease(struct machine *m, const struct task *t)
+/* DRD's Java agent lets time pass with clock_nanosleep, and Java's own sleeps are futex waits. */
+void jvm_note_call(struct task *t)
 {
+    if (t->nr != SYS_futex && t->nr != SYS_gettid && t->nr != SYS_clock_nanosleep && t->nr != MAIL_HOLD)
+        ticks_note_work(&t->ticks);
+}
+
+/* Since its last answer, only clock reads and leased calls have taken time, unless it has ended a wait by itself. */
+void jvm_note_reads(const struct machine *m, struct task *t)
+{
+    const struct mailbox *box = m->box;
+    const uint64_t calls = (uint64_t)(box->lease[t->mail].calls + box->waits.instants) * MAILBOX_CALL_COST;
+    if (is_timed(m, t) && t->resumed && !box->waits.sleeps)
+        t->ticks.reads += (box->now - t->resumed - calls) / box->tick;
+}
+
+void jvm_lease(struct machine *m, struct task *t)
+{
+    t->resumed = m->box->now;
     struct lease_threads *threads = &m->box->threads;
     const bool has_waited_in_loop = t->spins_since || t->overdue; /* Only a question ends that state. */
     threads->tid = is_timed(m, t) && !has_waited_in_loop ? t->tid : 0;

@@ -377,6 +377,12 @@ static struct task *turn_in_order(struct machine *m)
     return first;
 }
 
+/* Most threads of a large process wait for a futex. This is what task_try would find, at a fraction of its cost. */
+static bool stays_asleep(const struct machine *m, const struct task *t)
+{
+    return t->word && !t->woken && m->box->now < t->deadline && !t->steps && !(t->pending | t->process->pending);
+}
+
 /* Which thread goes on: by chance, among those that can. */
 static struct task *turn_choose(struct machine *m)
 {
@@ -385,10 +391,10 @@ static struct task *turn_choose(struct machine *m)
         uint64_t count = 0;
         bool again = false;
         for (struct task *t = m->tasks; t && !again; t = t->next) {
-            if (fault_is_paused(m, t->process))
+            if (t->state != TASK_WAITING || stays_asleep(m, t) || fault_is_paused(m, t->process))
                 continue;
             size_t done = t->done;
-            if (t->state == TASK_WAITING && (task_try(m, t) || t->done != done))
+            if (task_try(m, t) || t->done != done)
                 again = true; /* others may have lost or won by it: the list may be another */
         }
         if (again)

@@ -17,6 +17,7 @@
 #include "simulate/memory_limit.h"
 #include "simulate/model_draw.h"
 #include "simulate/plan.h"
+#include "simulate/ticks.h"
 #include "simulate/workload_output.h"
 #include "store/disk_effects.h"
 #include "trace/mailbox.h"
@@ -92,6 +93,8 @@ struct task {
     uint64_t asked;        /* when the question under way began */
     struct lease_want want[LEASE_FILES]; /* what it asked for last, the next one at [wants % LEASE_FILES] */
     uint32_t wants;
+    struct ticks ticks;
+    uint64_t resumed; /* when it got its last answer */
     struct task *vfork_parent;
     struct task *becomes;  /* has asked to be another program: the thread that starts it */
     struct task *was;      /* the other way round */
