@@ -75,11 +75,12 @@ static void *waiter(void *unused)
 static void waiters_wake(void)
 {
     pthread_t thread[4];
-    unsigned other;
+    unsigned other = 7;
     for (int i = 0; i < 4; i++)
         CHECK(!pthread_create(&thread[i], NULL, waiter, NULL));
     sleep(1);
     CHECK(syscall(SYS_gettid) == getpid());
+    CHECK(!syscall(SYS_getcpu, &other, NULL) && !other && syscall(SYS_getcpu, 8, NULL) < 0);
     CHECK(syscall(SYS_futex, &other, FUTEX_WAKE_PRIVATE, 9) == 0);
     CHECK(syscall(SYS_futex, &word, FUTEX_WAKE_PRIVATE, 1) == 1);
     CHECK(syscall(SYS_futex, &word, FUTEX_WAKE_PRIVATE, 9) == 3);

@@ -139,13 +139,25 @@ static HOT long waiters_wake(struct lease_threads *threads, uint64_t word, long 
     return woken;
 }
 
+static bool zero_put(long address)
+{
+    return !address || !shim_copy((void *)address, &(uint32_t){0}, sizeof(uint32_t));
+}
+
 static HOT bool threads_answer(struct lease *l, const struct call *call, long *result)
 {
     struct lease_threads *threads = &simulated->threads;
     const long *a = call->arg;
-    if (!threads->tid || (call->nr == SYS_futex && ((int)a[1] != FUTEX_WAKE_PRIVATE || !a[0])))
+    if (!threads->tid)
         return false;
-    *result = call->nr == SYS_futex ? waiters_wake(threads, (uint64_t)a[0], a[2]) : (long)threads->tid;
+    if (call->nr == SYS_gettid)
+        *result = threads->tid;
+    else if (call->nr == SYS_getcpu && zero_put(a[0]) && zero_put(a[1]))
+        *result = 0;
+    else if (call->nr == SYS_futex && (int)a[1] == FUTEX_WAKE_PRIVATE && a[0])
+        *result = waiters_wake(threads, (uint64_t)a[0], a[2]);
+    else
+        return false;
     spin_asked();
     return note(l, call, *result, NULL, 0);
 }
@@ -223,6 +235,7 @@ HOT bool lease_answers(const struct call *call, long *result)
     case SYS_getrandom: return draws(l, call, result);
     case SYS_epoll_ctl: return watches(l, call, result);
     case SYS_gettid:
+    case SYS_getcpu: /* RocksDB asks for each counter that it raises. */
     case SYS_futex: return threads_answer(l, call, result);
     default: return false;
     }
