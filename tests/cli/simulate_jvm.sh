@@ -26,8 +26,11 @@ for plan in timed untimed; do
     expect 0 "$drd" replay wake-$plan.drd
 done
 
-expect 0 "$drd" simulate --plan timed -o compile.drd -- "$node" libjvm.so compile
-[ "$(cat out)" = 0 ] || wrong "another thread ran during a compilation"
+printf 'jvm timed\nturns ordered\n' >ordered
+for plan in timed ordered; do
+    expect 0 "$drd" simulate --plan $plan -o compile-$plan.drd -- "$node" libjvm.so compile
+    [ "$(cat out)" = 0 ] || wrong "$plan: another thread ran during a compilation"
+done
 expect 0 "$drd" simulate --plan untimed -o overtaken.drd -- "$node" libjvm.so compile
 [ "$(cat out)" -gt 0 ] || wrong "an old plan has another order of threads"
 

@@ -405,13 +405,14 @@ static struct task *turn_choose(struct machine *m)
             m->first = NULL;
             return ready;
         }
-        if (m->orders_turns)
-            return turn_in_order(m);
         for (struct task *t = m->tasks; t; t = t->next)
             if (t->goes_first && t->state == TASK_READY && !fault_is_paused(m, t->process)) {
                 t->goes_first = false;
+                t->queued = 0;
                 return t;
             }
+        if (m->orders_turns)
+            return turn_in_order(m);
         for (struct task *t = m->tasks; t; t = t->next)
             if (t->state == TASK_READY && !fault_is_paused(m, t->process) && chance_below(&m->turns, ++count) == 0)
                 ready = t;
