@@ -15,15 +15,18 @@ final class Styles {
     private static final long GRAIN = Sleep.MS / 100;
     private static final int CHOICES = 16;
     private static final int TAIL_CALLS = 4;
-    private static final double[] WEIGHT_AFTER = {1, 4, 9}; // by Survey.After
+    private static final double[] WEIGHT_AFTER = {1, 4, 9, 9}; // by Survey.After
+    private static final int WORN_ONE_IN = 3;
     private static final int LEADS = 3;
 
     private enum Style {
         TAILS,
+        TAILS_POLL,
         OVERTAKE,
         OVERTAKE_POLL,
         LAG,
         SLOW_TEST,
+        SLOW_CALL,
         SCATTER,
         SCATTER_LONG,
         STALL,
@@ -31,10 +34,11 @@ final class Styles {
         LEADS
     }
 
-    private static final Style[] TURNS = {Style.TAILS,        Style.OVERTAKE,  Style.OVERTAKE_POLL, Style.TAILS,
-                                          Style.LAG,          Style.SLOW_TEST, Style.OVERTAKE_POLL, Style.SCATTER,
-                                          Style.TAILS,        Style.STALL,     Style.OVERTAKE,      Style.OVERTAKE_POLL,
-                                          Style.SCATTER_LONG, Style.LAG,       Style.LEADS,         Style.STALL_LONG};
+    private static final Style[] TURNS = {
+        Style.TAILS,      Style.OVERTAKE,     Style.TAILS_POLL, Style.OVERTAKE_POLL, Style.TAILS,
+        Style.LAG,        Style.SLOW_TEST,    Style.TAILS_POLL, Style.SCATTER,       Style.OVERTAKE_POLL,
+        Style.TAILS,      Style.STALL,        Style.OVERTAKE,   Style.SLOW_CALL,     Style.LEADS,
+        Style.TAILS_POLL, Style.SCATTER_LONG, Style.LAG,        Style.STALL_LONG};
 
     private final SplittableRandom random;
     private final Map<Style, Map<Place, Integer>> triesByStyle = new HashMap<>();
@@ -42,6 +46,7 @@ final class Styles {
     private final List<Sleep> leads = new ArrayList<>();
     private Map<Place, Integer> tries;
     private Survey survey;
+    private boolean hasNewPlace;
     private int turn;
     private long left; // ns that further sleeps of the plan may take
 
@@ -54,13 +59,31 @@ final class Styles {
         leads.add(sleep);
     }
 
+    /** A style that has tried all its places mostly gives up its turn. */
     Trial next(Survey latest) {
-        Style style = TURNS[turn++ % TURNS.length];
         survey = latest;
+        Style style;
+        do {
+            style = TURNS[turn++ % TURNS.length];
+            draw(style);
+        } while (!hasNewPlace && random.nextInt(WORN_ONE_IN) > 0);
+
+        for (Place place : plan.keySet()) {
+            tries.merge(place, 1, Integer::sum);
+        }
+        Trial trial = new Trial(survey.randomSeed, survey.scheduleSeed, new ArrayList<>(plan.values()));
+        trial.growsTo = style == Style.LAG || style == Style.TAILS && random.nextBoolean() ? GROWS_TO : 0;
+        return trial;
+    }
+
+    private void draw(Style style) {
+        hasNewPlace = false;
         tries = triesByStyle.computeIfAbsent(style, unused -> new HashMap<>());
         plan.clear();
         switch (style) {
-        case TAILS: tails(turn % TURNS.length > 8 ? between(30, 400) : between(4, 19)); break;
+        case TAILS: tails(between(4, 19)); break;
+        case TAILS_POLL: tails(between(60, 500)); break;
+        case SLOW_CALL: slowCalls(between(10, 8000)); break;
         case OVERTAKE: overtake(between(8, 30)); break;
         case OVERTAKE_POLL: overtake(between(110, 500)); break;
         case LAG: lag(); break;
@@ -71,10 +94,6 @@ final class Styles {
         case STALL_LONG: stall(between(1500, 8000)); break;
         default: followLeads(); break;
         }
-
-        Trial trial = new Trial(survey.randomSeed, survey.scheduleSeed, new ArrayList<>(plan.values()));
-        trial.growsTo = style == Style.LAG || style == Style.TAILS && random.nextBoolean() ? GROWS_TO : 0;
-        return trial;
     }
 
     /** Each doubling is equally likely. */
@@ -124,7 +143,7 @@ final class Styles {
     private void add(Sleep sleep) {
         if (hasRoom() && plan.putIfAbsent(sleep.place, sleep) == null) {
             left -= sleep.totalNs();
-            tries.merge(sleep.place, 1, Integer::sum);
+            hasNewPlace |= !tries.containsKey(sleep.place);
         }
     }
 
@@ -144,7 +163,8 @@ final class Styles {
         left = 2000 * Sleep.MS + 8 * longest;
         for (Survey.Moment moment : moments()) {
             for (List<Survey.Visit> visits : byThread(survey.visitsBefore(moment, hasRoom() ? longest : 0))) {
-                visits.removeIf(visit -> visit.after != Survey.After.CALLING);
+                boolean wakesLate = random.nextInt(3) == 0;
+                visits.removeIf(visit -> wakesLate ? visit.after != Survey.After.WAITING : !visit.after.isCall());
                 int calls = Math.min(visits.size(), 1 + random.nextInt(TAIL_CALLS));
                 Survey.Visit visit = choose(visits.subList(visits.size() - calls, visits.size()), false);
                 if (visit != null && random.nextInt(4) > 0) {
@@ -219,6 +239,17 @@ final class Styles {
         }
     }
 
+    /** The same, but the test is inside the product. */
+    private void slowCalls(long ns) {
+        left = 8 * ns;
+        for (int i = 0; i < CHOICES && hasRoom(); i++) {
+            Survey.Visit visit = choose(survey.ofTest, true);
+            if (visit != null) {
+                add(survey.sleepAt(visit.place, visit.number, ns));
+            }
+        }
+    }
+
     /** Threads of the product race with each other, at any place. */
     private void scatter(long longest) {
         left = between(300, 1500);
@@ -232,14 +263,11 @@ final class Styles {
     }
 
     private void followLeads() {
-        if (leads.isEmpty()) {
-            slowTest(between(1, 19));
-            return;
-        }
         left = 1000 * Sleep.MS;
-        for (int i = 0; i < LEADS; i++) {
+        for (int i = 0; i < LEADS && !leads.isEmpty(); i++) {
             Sleep lead = any(leads);
             add(survey.sleepAt(lead.place, lead.first, lead.ns << random.nextInt(3)));
+            hasNewPlace = true;
         }
     }
 }

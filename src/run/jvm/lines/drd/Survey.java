@@ -29,6 +29,7 @@ final class Survey {
     final long scheduleSeed;
     final List<Moment> moments = new ArrayList<>();
     final List<Place> testSteps = new ArrayList<>();
+    final List<Visit> ofTest = new ArrayList<>();  // by the test's thread, in the product
     final List<Place> places = new ArrayList<>();  // that were visited
     final List<Place> entered = new ArrayList<>(); // ... right after a synchronization
 
@@ -44,7 +45,12 @@ final class Survey {
     enum After {
         NOTHING,
         SYNCHRONIZING,
-        CALLING // It has made a system call, which it needs in order to wait, or to wake a waiting thread.
+        CALLING, // It has made a system call, which it needs in order to wake a waiting thread.
+        WAITING; // Other threads have run.
+
+        boolean isCall() {
+            return this == CALLING || this == WAITING;
+        }
     }
 
     static final class Visit {
@@ -83,15 +89,14 @@ final class Survey {
 
     void add(Place place, Thread thread, boolean followsOthers) {
         long time = CLOCK.getLong(0);
-        boolean hasCalled = thread != lastThread || time - lastTime >= CALL_NS;
-        boolean mayHavePublished = followsOthers || hasWritten;
+        After after = followsOthers || hasWritten ? After.SYNCHRONIZING : After.NOTHING;
+        after = thread != lastThread ? After.WAITING : time - lastTime >= CALL_NS ? After.CALLING : after;
         lastThread = thread;
         lastTime = time;
         haveOthersRun |= thread != Hook.test;
         if (Hook.isTestStep(place, thread)) {
             addStep(place, time);
-        } else if ((hasCalled || followsOthers || place.visits <= RARE_MOST) && visits.size() < VISITS_MOST) {
-            After after = hasCalled ? After.CALLING : mayHavePublished ? After.SYNCHRONIZING : After.NOTHING;
+        } else if ((after.isCall() || place.visits <= RARE_MOST) && visits.size() < VISITS_MOST) {
             visits.add(new Visit(place, thread, time, after));
         }
         hasWritten = place.has(Place.WRITES);
@@ -126,6 +131,9 @@ final class Survey {
             if (visit.after != After.NOTHING) {
                 distinct.add(visit.place);
             }
+            if (visit.isOfTest && visit.after != After.NOTHING) {
+                ofTest.add(visit);
+            }
         }
         entered.addAll(distinct);
     }
@@ -140,7 +148,7 @@ final class Survey {
                 pending = After.NOTHING;
             }
         }
-        visits.removeIf(visit -> visit.after != After.CALLING && !isRare(visit.place));
+        visits.removeIf(visit -> !visit.after.isCall() && !isRare(visit.place));
         thinOut();
     }
 

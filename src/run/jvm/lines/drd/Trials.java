@@ -17,6 +17,7 @@ public final class Trials {
     private static final int FAILURES_FIRST = 6;  // after which a test that has never passed is given up
     private static final int ATTEMPTS_MOST = 4;   // to reduce one failure
     private static final int PLAIN_PATIENCE = 40; // trials in which a failure without sleeps may get a line
+    private static final int CHECK_EVERY = 3;     // times that a familiar failure comes
     private static final int LEADS = 4;
     private static final int NOTE_PART = 3; // of the time, for failures that seem to need a long pause
 
@@ -26,6 +27,7 @@ public final class Trials {
     private final Bench bench;
     private final Styles styles;
     private final Map<String, Integer> attempts = new HashMap<>();
+    private final Map<String, Integer> skipped = new HashMap<>(); // failures that were not reduced
     private Survey survey;
     private int trials;
     private long warmUp;     // real ns until the second trial
@@ -189,7 +191,9 @@ public final class Trials {
             if (found.slept.isEmpty()) {
                 keepUnreduced(found.failedWith(Collections.emptyList()));
             }
-            recover();
+            if (skipped.merge(found.failure.name, 1, Integer::sum) % CHECK_EVERY == 1) {
+                recover();
+            }
             return;
         }
 
