@@ -15,10 +15,11 @@
 
 #define BATCH_SECONDS 100000000 /* simulated; the JVM watches each trial itself */
 #define SLICE_MOST 60           /* seconds */
-#define SLICE_PART 0.7          /* of a test's share of the time; the rest is for starts, checks and other runs */
-#define OVERTIME 5              /* seconds after the search, in which a failure may still be reduced */
-#define ALONE_MOST 3            /* runs of proposals after one batch */
-#define REFUTALS_MOST 2         /* batches whose proposals for one failure passed alone */
+#define SLICE_FURTHER 10
+#define SLICE_PART 0.7  /* of a test's share of the time; the rest is for starts, checks and other runs */
+#define OVERTIME 5      /* seconds after the search, in which a failure may still be reduced */
+#define ALONE_MOST 3    /* runs of proposals after one batch */
+#define REFUTALS_MOST 2 /* batches whose proposals for one failure passed alone */
 #define REFUTALS_REPORTED 6
 #define LOST_MOST 2 /* batches that ended without a trial */
 
@@ -166,6 +167,17 @@ static void alones_choose(struct work *w)
     text_copy(first->failure, w->out->trials.proposed.failure, BATCH_FAILURE);
 }
 
+/* The test's search then only looks for a second weak check. */
+static bool has_finding(const struct catch *c, size_t test)
+{
+    if (target_symptom(&c->test[test]))
+        return target_failure(c, test) != NULL;
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
+        if (f->test == test && catch_is_finding(c, f) && !f->has_passed && catch_rank(c, f) < CATCH_RANK_NOTE)
+            return true;
+    return false;
+}
+
 static struct batch_options options_of(const struct work *w)
 {
     const struct catch *c = w->catch;
@@ -174,13 +186,14 @@ static struct batch_options options_of(const struct work *w)
     const double all = (double)c->options.seconds;
     const double left = c->options.seconds ? MAX(0, all - c->seconds) : (double)w->job->seconds;
     const double share = c->options.seconds ? SLICE_PART * all * c->options.jobs / (double)c->tests : SLICE_MOST;
-    const double slice = MIN(MIN(share, SLICE_MOST), left);
+    const bool is_further = has_finding(c, w->job->test);
+    const double slice = MIN(MIN(share, is_further ? SLICE_FURTHER : SLICE_MOST), left);
     return (struct batch_options){.seed = w->seed,
                                   .runs = w->job->runs,
                                   .slice = slice,
                                   .limit = MIN(MAX((double)w->job->seconds, 2 * slice), left + OVERTIME),
                                   .hang = hang_seconds(w->test->runner),
-                                  .note_ns = trials->note_ns,
+                                  .note_ns = is_further ? PAUSE_SHORT_MOST : trials->note_ns,
                                   .check = reported ? symptom_check(reported) : NULL,
                                   .known = trials->known,
                                   .knowns = trials->knowns};

@@ -100,8 +100,9 @@ struct catch_failure {
     struct defect_found defect;
     struct pause pause;
     unsigned weighings;
-    uint64_t number; /* of the run, among those of its test */
-    double seconds;  /* that its test had been searched */
+    unsigned batches; /* that its test had had */
+    uint64_t number;  /* of the run, among those of its test */
+    double seconds;   /* that its test had been searched */
     bool is_recorded, is_known, is_shrunk;
     bool is_reduced; /* A batch has found that it needs each of its sleeps. */
     bool is_warning;

@@ -432,7 +432,8 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
 static bool has_each_test_had(const struct catch *c, uint64_t runs)
 {
     for (const struct catch_test *t = c->test; t < c->test + c->tests; t++) {
-        const bool has_had_them = t->is_over || catch_runs(t) >= runs || catch_is_out_of_time(c);
+        const bool has_had_batch = t->trials.batches && t->trials.are_possible && runs <= MANY_RUNS;
+        const bool has_had_them = t->is_over || catch_runs(t) >= runs || has_had_batch || catch_is_out_of_time(c);
         if (!has_had_them || unranked_of(c, t))
             return false;
     }

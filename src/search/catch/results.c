@@ -119,6 +119,8 @@ static bool has_looked_past(const struct catch *c, const struct catch_failure *f
     const uint64_t runs = catch_runs(t) - f->number;
     const double seconds = t->simulated.seconds + t->recorded.seconds - f->seconds;
     const uint64_t enough = t->is_swept ? FURTHER_RUNS_SWEPT : FURTHER_RUNS;
+    if (t->trials.are_possible && t->trials.batches > f->batches)
+        return times == 1 || seconds >= times * FURTHER_SECONDS;
     const bool hides_all = !t->simulated.passes && !t->recorded.passes && !t->skips_simulator && !t->target;
     return hides_all || runs >= times * enough || seconds >= times * (FURTHER_SECONDS + f->seconds);
 }
@@ -227,6 +229,7 @@ static bool failure_add(struct catch *c, const struct job *job, const struct job
                                 .number = catch_runs(t),
                                 .seconds = t->simulated.seconds + t->recorded.seconds,
                                 .is_recorded = job->kind == JOB_RECORD,
+                                .batches = t->trials.batches,
                                 .is_reduced = r->trials.is_reduced,
                                 .is_warning = result->kind == TRIAGE_RULE,
                                 .has_passed = result->kind == TRIAGE_RULE || (result->kind == TRIAGE_VIOLATION &&
