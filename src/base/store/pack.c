@@ -20,6 +20,7 @@
 #include "util/secret.h"
 #include "util/text.h"
 
+#define LARGE_DATA (8 << 20) /* bytes. The JDK's modules would take many seconds at LEVEL. */
 #define LEVEL 9          /* of zstd: packs are made once and carried about */
 #define PIECE (1u << 17) /* bytes written at a time */
 
@@ -138,7 +139,8 @@ static bool object_put(struct store *s, const uint8_t *digest, const void *data,
         return error_set(e, DRD_EXIT_FATAL, "out of memory");
     if (!buffer_reserve(packed, ZSTD_compressBound(size), e))
         return false;
-    size_t n = ZSTD_compressCCtx(s->compressor, packed->data, packed->capacity, data, size, LEVEL);
+    const bool is_large_data = size >= LARGE_DATA && memcmp(data, "\177ELF", 4) != 0;
+    size_t n = ZSTD_compressCCtx(s->compressor, packed->data, packed->capacity, data, size, is_large_data ? 1 : LEVEL);
     if (ZSTD_isError(n))
         return error_set(e, DRD_EXIT_FATAL, "%s: zstd: %s", s->path, ZSTD_getErrorName(n));
     sqlite3_stmt *st = store_prepare(s, "INSERT INTO packed_object VALUES(?1, ?2, ?3)", e);

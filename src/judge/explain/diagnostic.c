@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "explain/explain.h"
+#include "explain/java_pause.h"
 #include "util/text.h"
 
 void diagnostic_title(struct diagnostic *d, enum claim_evidence evidence, const char *format, ...)
@@ -39,7 +40,7 @@ static void function_name(const struct replay_frame *frame, char *out, size_t si
     const struct function_name name = verdict_function_name(frame);
     const char *dot = text_ends(frame->file, ".go") ? strchr(name.text, '.') : NULL;
     const bool has_package = dot && *name.text != '(';
-    text_copy(has_package ? dot + 1 : name.text, out, size);
+    text_copy(has_package ? dot + 1 : java_short_name(name.text, frame->file), out, size);
 }
 
 struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct replay_frame *frame,

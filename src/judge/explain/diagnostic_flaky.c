@@ -30,7 +30,8 @@ __attribute__((format(printf, 3, 4))) static void title(const struct screen *s, 
     vsnprintf(rest, sizeof rest, format, arguments);
     va_end(arguments);
 
-    const char *name = s->account->item ? s->account->item->test : "";
+    const struct failure_item *item = s->account->item;
+    const char *name = item ? java_short_name(item->test, item->file) : "";
     const bool fits = *name && text_columns(name) + 1 + text_columns(rest) <= TITLE_COLUMNS;
     diagnostic_title(s->out, evidence, "%s %s", fits ? name : s->tester, rest);
 }

@@ -1,5 +1,6 @@
 #include "explain/java_pause.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,10 +10,22 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
+#define PACKAGE_LETTERS "abcdefghijklmnopqrstuvwxyz0123456789_"
+
 unsigned java_place_call(const char *place)
 {
     const char *plus = java_is_place(place) ? strchr(strrchr(place, ':'), '+') : NULL;
     return plus ? (unsigned)strtoul(plus + 1, NULL, 10) : 0;
+}
+
+const char *java_short_name(const char *name, const char *file)
+{
+    char place[SCHEDULE_PLACE];
+    snprintf(place, sizeof place, "%.90s:", text_base_name(file));
+    const char *rest = name;
+    while (islower((unsigned char)*rest) && rest[strspn(rest, PACKAGE_LETTERS)] == '.')
+        rest += strspn(rest, PACKAGE_LETTERS) + 1;
+    return java_is_place(place) && isupper((unsigned char)*rest) ? rest : name;
 }
 
 /* "Foo.java:12", and whatever follows. The frame stays empty if the text has no line. */

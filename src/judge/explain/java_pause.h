@@ -9,6 +9,9 @@
  */
 unsigned java_place_call(const char *place);
 
+/* Skips the package of a class: "com.example.Foo.bar" gives "Foo.bar". `file` tells whether the name is a JVM's. */
+const char *java_short_name(const char *name, const char *file);
+
 /* Adds one sleep to a delay that has its place. The delay keeps only what all its sleeps have in common: nobody knows
  * which of them made the test fail. `stack` is as in struct java_request, or "". */
 void java_pause_add(struct diagnosis_delay *d, const char *stack);

@@ -20,8 +20,10 @@
 #include "store/file_cache.h"
 #include "store/hosts.h"
 #include "store/mask.h"
+#include "store/origin.h"
 #include "store/pack.h"
 #include "util/alloc.h"
+#include "util/modified.h"
 #include "util/text.h"
 
 /* A file that a process had mapped. */
@@ -145,6 +147,23 @@ static bool is_replaced_shim(const char *path)
     return !strcmp(text_base_name(path), "libdrd_shim.so");
 }
 
+/* A simulated run has no digests of its data files, such as the JDK's modules. Only a local run may name such a file. */
+static int open_unnoted(struct packing *p, const struct wanted *w)
+{
+    char key[FILE_CACHE_KEY];
+    struct stat status;
+    if (w->id.length || !origin_is_local(p->run) || file_cache_noted(p->run, w->path, key))
+        return -1;
+
+    const int fd = open(w->path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    const bool is_unchanged = fd >= 0 && !fstat(fd, &status) && !modified_after(&status, store_fact_time(p->run, "started"));
+    if (is_unchanged && file_cache_key(fd, "", key) && file_cache_note(p->pack, w->path, key, &(struct drd_error){0}))
+        return fd;
+    if (fd >= 0)
+        close(fd);
+    return -1;
+}
+
 static bool put_file(struct packing *p, const struct wanted *w, struct drd_error *e)
 {
     char id[2 * BUILD_ID_MAX + 1];
@@ -154,6 +173,8 @@ static bool put_file(struct packing *p, const struct wanted *w, struct drd_error
     int fd = here ? recorded_file_open(p->run, w->path, &w->id) : -1;
     if (fd < 0)
         fd = open_packed(p, w->path, id);
+    if (fd < 0)
+        fd = open_unnoted(p, w);
     if (fd < 0 && is_replaced_shim(w->path))
         return true;
     if (fd < 0 && here)

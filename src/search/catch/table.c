@@ -31,6 +31,7 @@ static void pause_print(const struct pause *p, FILE *out)
     text_short_duration(p->ns, length);
     if (p->count > 1) {
         fprintf(out, "%zu pauses of %s in all", p->count, length);
+        place_print(" at ", p->has_other_places ? "" : p->place, out);
         return;
     }
     fprintf(out, "a %spause of %s", p->kind == PAUSE_LONG ? "long " : "", length);

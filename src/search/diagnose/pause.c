@@ -17,6 +17,7 @@
 
 static void pause_add(struct pause *p, const char *place, uint64_t ns)
 {
+    p->has_other_places |= p->count && !text_is(p->place, place);
     p->count++;
     p->ns += ns;
     p->kind = p->ns <= PAUSE_SHORT_MOST ? PAUSE_SHORT : PAUSE_UNKNOWN;

@@ -22,6 +22,7 @@ struct pause {
     uint64_t ns;                /* of all together */
     uint64_t longest;           /* ns */
     char place[SCHEDULE_PLACE]; /* of the longest */
+    bool has_other_places;      /* than that */
     bool has_hung;              /* A recording ran into the limit of the whole test, which no pause comes near. */
 };
 
