@@ -10,6 +10,8 @@
 #include <stdint.h>
 
 #define JAVA_CALL 0x44524402
+/* prctl(JAVA_THROW_CALL, name, its length): an exception of this class was made. The record's output has the name. */
+#define JAVA_THROW_CALL 0x44524403
 #define JAVA_STACK_MOST 4096 /* bytes, with the NUL */
 #define JAVA_STACK_FIELD 5   /* of the TRACE_HOLD of a sleep */
 

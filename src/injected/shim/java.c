@@ -8,7 +8,7 @@
 
 static bool request_read(const struct call *call, struct java_request *request)
 {
-    return !shim_copy(request, (void *)call->arg[3], sizeof *request);
+    return (int)call->arg[0] == JAVA_CALL && !shim_copy(request, (void *)call->arg[3], sizeof *request);
 }
 
 static bool is_listed(const struct schedule_sleep *s)
@@ -95,7 +95,7 @@ static long now_answer(const struct call *call)
 bool java_answer(const struct call *call, long *result)
 {
     struct java_request request;
-    *result = -EFAULT;
+    *result = (int)call->arg[0] == JAVA_THROW_CALL ? 0 : -EFAULT;
     if (!request_read(call, &request))
         return true;
 

@@ -9,7 +9,7 @@
 
 static inline bool java_is_call(const struct call *call)
 {
-    return call->nr == SYS_prctl && (int)call->arg[0] == JAVA_CALL;
+    return call->nr == SYS_prctl && ((int)call->arg[0] == JAVA_CALL || (int)call->arg[0] == JAVA_THROW_CALL);
 }
 
 void java_before_call(const struct call *call);          /* A sleep happens here, before the call's record. */

@@ -129,6 +129,7 @@ static size_t prctl_size(const long a[6], int index)
     case PR_GET_TSC: return 4;
     case PR_GET_TID_ADDRESS: return 8;
     case JAVA_CALL:
+    case JAVA_THROW_CALL:
     case 0x41555856 /* PR_GET_AUXV */: return (size_t)a[2];
     default: return 0;
     }

@@ -371,6 +371,13 @@ static void context_choose(enum excerpt_role role, struct window_line *window, s
         room -= l->is_chosen;
     }
 
+    if (role == EXCERPT_DELAY &&
+        !strcmp(line->text, "}")) { /* Java has code there, but the brace alone says nothing. */
+        line[-1].is_chosen = true;
+        line[*line[1].text ? 1 : 2].is_chosen = true;
+        return;
+    }
+
     struct window_line *previous = previous_find(window, is_main && guard && guard + 1 == line ? guard : line);
     if (previous && room && (is_main || role == EXCERPT_DELAY))
         previous->is_chosen = true;

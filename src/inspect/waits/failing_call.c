@@ -3,7 +3,10 @@
 #include <elfutils/libdwfl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "trace/java.h"
+#include "trace/numbers.h"
 #include "tracer/inspector.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -239,29 +242,73 @@ static bool java_is_printed(const struct failure_item *item, const char *class)
     return is_assertion && item->kind == FAILURE_ASSERTION;
 }
 
+struct throws {
+    const struct failing_test *test;
+    struct failing_call call; /* the first exception that fits the printed failure */
+    char class[JAVA_CLASS_NAME];
+    size_t count; /* of those that fit */
+};
+
+static void throw_see(struct throws *all, const char *class, struct failing_call call)
+{
+    if (!java_is_printed(all->test->item, class) || all->count++)
+        return;
+    all->call = call;
+    text_copy(class, all->class, sizeof all->class);
+}
+
 /* The class is all that tells exceptions apart. If the test has caught others of that class, the call is not known. */
-static struct failing_call java_throw_find(const struct failing_test *t, struct inspector *in, struct candidates *all)
+static struct failing_call throw_choose(const struct throws *all)
+{
+    const struct failure *f = all->test->failure;
+    size_t printed = 0;
+    for (size_t i = 0; i < f->items; i++)
+        printed += *f->item[i].test && java_is_printed(&f->item[i], all->class);
+    return all->count <= printed ? all->call : (struct failing_call){0};
+}
+
+static bool is_prctl(const void *context, int32_t call)
+{
+    (void)context;
+    return call == SYS_prctl;
+}
+
+/* False: the JVM had no agent that notes its exceptions. */
+static bool java_throw_read(const struct failing_test *t, uint32_t process, struct failing_call *out)
+{
+    const uint64_t end = process == t->item->process ? t->item->event : UINT64_MAX;
+    struct throws all = {.test = t};
+    struct trace_event event;
+    struct stream *stream = stream_open(t->store, process, NULL);
+    bool has_notes = false;
+    while (stream && stream_next_wanted(stream, &event, is_prctl, NULL, NULL) > 0 && event.sequence < end) {
+        const struct trace_bytes name = event.output[1];
+        char class[JAVA_CLASS_NAME];
+        if (event.code != SYS_prctl || event.argument[0] != JAVA_THROW_CALL || !name.data)
+            continue;
+        has_notes = true;
+        snprintf(class, sizeof class, "%.*s", (int)MIN(name.length, sizeof class), (const char *)name.data);
+        throw_see(&all, class, (struct failing_call){process, event.sequence, event.thread + 1});
+    }
+    stream_close(stream);
+    *out = throw_choose(&all);
+    return has_notes;
+}
+
+static struct failing_call java_throw_find(const struct failing_test *t, struct inspector *in)
 {
     struct java_layout layout = {0};
+    struct throws all = {.test = t};
     char class[JAVA_CLASS_NAME];
-    char first[JAVA_CLASS_NAME] = "";
     const uint64_t table = symbol_find(in, "libjvm", JAVA_TABLE_SYMBOL);
     inspector_break(in, symbol_find(in, "libjvm", JAVA_THROW_FUNCTION));
     while (in->points && inspector_next_hit(in, in->number == t->item->process ? t->item->event : TRACER_NO_EVENT)) {
         if (!layout.name && !java_layout_read(in, table, &layout))
             return (struct failing_call){0};
         java_thrown_class(in, &layout, class);
-        if (!java_is_printed(t->item, class))
-            continue;
-        candidate_add(all, in, 0);
-        if (!*first)
-            text_copy(class, first, sizeof first);
+        throw_see(&all, class, (struct failing_call){in->number, in->stop->event, inspector_task(in)});
     }
-
-    size_t printed = 0;
-    for (size_t i = 0; i < t->failure->items; i++)
-        printed += *t->failure->item[i].test && java_is_printed(&t->failure->item[i], first);
-    return all->count && all->count <= printed ? all->call[0] : (struct failing_call){0};
+    return throw_choose(&all);
 }
 
 /* ---- all ---- */
@@ -294,6 +341,9 @@ bool failing_call_find(const struct failing_test *t, struct failing_call *out)
         return rust_panic_find(t, out);
 
     const uint32_t process = language == FAILING_JAVA ? java_test_process(t) : t->item->process;
+    if (language == FAILING_JAVA && process && java_throw_read(t, process, out))
+        return true;
+
     struct inspector *in = process ? replay_open(t, process) : NULL;
     if (!in)
         return false;
@@ -304,7 +354,7 @@ bool failing_call_find(const struct failing_test *t, struct failing_call *out)
     else if (language == FAILING_PYTHON && inspector_knows_tasks(in))
         *out = python_raise_find(t, in, &all);
     else if (language == FAILING_JAVA && inspector_knows_tasks(in))
-        *out = java_throw_find(t, in, &all);
+        *out = java_throw_find(t, in);
     const bool is_complete = !inspector_is_lost(in);
     free(all.call);
     inspector_close(in);

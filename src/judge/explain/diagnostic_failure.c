@@ -142,7 +142,8 @@ static void failure_words(const struct account *a, bool has_place, char *out, si
         snprintf(place, sizeof place, " at %s:%u", text_base_name(item->file), item->line);
     const struct store_process *p = store_process_find(a->verdict->process, a->verdict->processes, item->process);
     const char *who = p && !store_process_is_helper(p) ? p->node : "the command";
-    snprintf(out, size, "%s failed%s: %s", *item->test ? java_short_name(item->test, item->file) : who, place, item->message);
+    snprintf(out, size, "%s failed%s: %s", *item->test ? java_short_name(item->test, item->file) : who, place,
+             item->message);
 }
 
 /* The later lines of FAILED say how a node ended, and which of its writes failed. */

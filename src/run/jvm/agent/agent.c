@@ -244,5 +244,6 @@ JNIEXPORT jint JNICALL Agent_OnLoad(JavaVM *vm, char *options, void *reserved)
         return refusal_report();
     for (size_t i = 0; i < sizeof events / sizeof *events; i++)
         JVMTI(SetEventNotificationMode, JVMTI_ENABLE, events[i], NULL);
+    throws_begin(vm);
     return JNI_OK;
 }

@@ -120,4 +120,8 @@ unsigned agent_trial(void);
 void stack_describe(struct hit *h, bool skips_own_class);
 bool stack_is_of_test(struct hit *h);
 
+/* throws.c */
+void throws_begin(JavaVM *vm);
+void throws_end(void);
+
 #endif

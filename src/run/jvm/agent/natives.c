@@ -5,6 +5,7 @@
 #include <sys/prctl.h>
 #include <time.h>
 
+#include "jvm/agent/agent.h"
 #include "trace/java.h"
 #include "trace/schedule.h"
 
@@ -20,8 +21,6 @@ JNIEXPORT void JNICALL Java_drd_Shim_pass(JNIEnv *jni, jclass shim, jlong ns);
 JNIEXPORT void JNICALL Java_drd_Shim_trial(JNIEnv *jni, jclass shim, jlong seed);
 JNIEXPORT jlong JNICALL Java_drd_Shim_realNanos(JNIEnv *jni, jclass shim);
 JNIEXPORT jobject JNICALL Java_drd_Shim_clock(JNIEnv *jni, jclass shim);
-
-__attribute__((weak)) void agent_trial_begins(void);
 
 static bool ask(struct java_request request, void *answer, size_t size)
 {
@@ -100,8 +99,8 @@ void Java_drd_Shim_trial(JNIEnv *jni, jclass shim, jlong seed)
     (void)jni;
     (void)shim;
     ask((struct java_request){.operation = JAVA_TRIAL, .value = seed}, NULL, 0);
-    if (agent_trial_begins)
-        agent_trial_begins();
+    agent_trial_begins();
+    throws_end(); /* The failure of a trial is not explained. */
 }
 
 jlong Java_drd_Shim_realNanos(JNIEnv *jni, jclass shim)
