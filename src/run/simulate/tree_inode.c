@@ -2,6 +2,7 @@
  * up in the order in which files are made, those of the host follow from their names. Sources: stat(2), path_resolution(7). */
 #include "simulate/clock.h"
 #include "simulate/interfaces.h"
+#include "simulate/jvm.h"
 #include "simulate/tree_internal.h"
 
 #include <dirent.h>
@@ -220,6 +221,14 @@ static bool is_run(const char *name)
     return dot && (!dot[4] || dot[4] == '-' || dot[4] == '.');
 }
 
+/* The main class of a JVM's test is in .drd/built. The rest of that store stays hidden. */
+static bool is_hidden(const struct machine *m, const struct inode *d, const char *name)
+{
+    if (text_ends(d->host, "/.drd"))
+        return !text_is(name, "built");
+    return is_run(name) && !(text_is(name, ".drd") && jvm_asks(m));
+}
+
 struct inode *entry_get(struct machine *m, struct inode *d, const char *name)
 {
     bool there;
@@ -227,7 +236,7 @@ struct inode *entry_get(struct machine *m, struct inode *d, const char *name)
     size_t at = entry_place(d, name, &there);
     if (there)
         return d->entry[at].inode;
-    if (!d->host || d->listed || is_run(name))
+    if (!d->host || d->listed || is_hidden(m, d, name))
         return NULL;
     snprintf(path, sizeof path, "%s/%s", !strcmp(d->host, "/") ? "" : d->host, name);
     struct inode *i = host_inode(m, path);
