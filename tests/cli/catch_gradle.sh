@@ -27,6 +27,6 @@ if grep -q 'Could not resolve' err; then
     echo "Gradle cannot download what it needs: $(cat err)"
     exit 77
 fi
-outcomes 'LogTest.hasSettings=passed slow()=unchecked starts=unchecked'
+outcomes 'LogTest.hasSettings=passed slow()=not_checked starts=not_checked'
 [ ! -e log/build/test-results ] || wrong "the test task ran, so Gradle's next build may skip it"
 leave
