@@ -27,6 +27,10 @@ expect 0 "$drd" record -- sh -c './gradlew assemble'
 ! grep -q 'no test' err || wrong "a warning, though no test was asked for"
 
 rm passed
+expect 0 "$drd" record -- sh -c './gradlew test; echo "> Task :log:test UP-TO-DATE"'
+has 'Gradle skipped test tasks' err
+
+rm passed
 expect 5 "$drd" record --runs 2 -- sh -c './gradlew test'
 has 'Gradle ran no test' err
 leave

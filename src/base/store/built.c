@@ -120,6 +120,19 @@ static uint64_t program_delete(int parent, const char *digest)
     return bytes;
 }
 
+/* No process has these files as its program. They are small, so any run of a JVM keeps them. */
+static bool is_for_jvm(int parent, const char *digest)
+{
+    static const char *const names[] = {"DrdMain.class", "rerun.gradle"};
+    char path[PATH_MAX];
+    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
+        snprintf(path, sizeof path, "%s/%s", digest, names[i]);
+        if (!faccessat(parent, path, F_OK, 0))
+            return true;
+    }
+    return false;
+}
+
 uint64_t built_sweep(void)
 {
     char store[PATH_MAX];
@@ -137,7 +150,10 @@ uint64_t built_sweep(void)
     for (const struct dirent *entry; is_known && (entry = readdir(d));) {
         struct stat st;
         const bool is_old = !fstatat(dirfd(d), entry->d_name, &st, 0) && time(NULL) - st.st_mtime > SPARED_SECONDS;
-        if (*entry->d_name != '.' && is_old && !strstr((const char *)programs.data, entry->d_name))
+        const bool is_needed =
+            strstr((const char *)programs.data, entry->d_name) ||
+            (strstr((const char *)programs.data, "/bin/java") && is_for_jvm(dirfd(d), entry->d_name));
+        if (*entry->d_name != '.' && is_old && !is_needed)
             bytes += program_delete(dirfd(d), entry->d_name);
     }
     free(programs.data);

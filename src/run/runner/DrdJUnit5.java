@@ -87,6 +87,11 @@ public final class DrdJUnit5 extends DrdMain implements TestExecutionListener {
 
     @Override
     public void executionFinished(TestIdentifier test, TestExecutionResult result) {
+        // The vintage engine cannot filter some suites of JUnit 3, and runs their other tests too.
+        String finished = nameOf(test.getSource());
+        if (test.getUniqueId().startsWith("[engine:junit-vintage]") && !finished.isEmpty() && !finished.equals(name)) {
+            return;
+        }
         if (result.getStatus() == TestExecutionResult.Status.ABORTED) {
             skipped(result.getThrowable().map(Throwable::getMessage).orElse(""));
         } else if (result.getStatus() == TestExecutionResult.Status.FAILED) {

@@ -108,7 +108,7 @@ static void arguments_read(struct store *run, uint32_t process, struct words *ou
     stream_close(st);
 }
 
-bool gradle_ran_no_test(struct store *run)
+enum gradle_tests gradle_tests_of(struct store *run)
 {
     struct store_process *process = NULL;
     size_t count = 0;
@@ -124,21 +124,5 @@ bool gradle_ran_no_test(struct store *run)
         words_fini(&command);
     }
     store_processes_free(process, count);
-    return is_asked && !has_worker;
-}
-
-bool gradle_ran_no_test_in(const char *run)
-{
-    struct store *s = store_open(run, STORE_READ, NULL);
-    const bool is_idle = s && gradle_ran_no_test(s);
-    store_close(s);
-    return is_idle;
-}
-
-const char *gradle_idle_text(char *const *command)
-{
-    if (runner_of(command))
-        return "no test ran: Gradle found none, or the build skips its test tasks";
-    return "Gradle ran no test inside the run: its tests were up to date, or a daemon ran them; give drd the gradle "
-           "command itself, or add cleanTest and --no-daemon to it";
+    return !is_asked ? GRADLE_NOT_ASKED : has_worker ? GRADLE_RAN_SOME : GRADLE_RAN_NONE;
 }

@@ -9,11 +9,12 @@
  * the daemon and the build cache off in the environment of this process. Other commands stay as they are. */
 bool gradle_command_prepare(struct words *command, struct drd_error *e);
 bool gradle_may_run(char *const *command);
-/* Whether Gradle was asked for tests in the run, and started no JVM for them there. */
-bool gradle_ran_no_test(struct store *run);
-/* The same for the run at this path. False if it cannot be read. */
-bool gradle_ran_no_test_in(const char *run);
-/* What to tell the user then. */
-const char *gradle_idle_text(char *const *command);
+
+enum gradle_tests {
+    GRADLE_NOT_ASKED, /* The run has no command of Gradle that asks for tests. */
+    GRADLE_RAN_NONE,  /* It started no JVM for them inside the run. */
+    GRADLE_RAN_SOME,
+};
+enum gradle_tests gradle_tests_of(struct store *run);
 
 #endif

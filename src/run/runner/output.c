@@ -17,12 +17,13 @@
 
 enum meaning {
     MEANS_NOTHING,
-    MEANS_FAILED,   /* a test, or an attempt of it */
-    MEANS_RAN,      /* a test ran */
-    MEANS_NO_TESTS, /* this program or package ran none */
-    MEANS_CACHED,   /* go test printed an earlier result */
-    MEANS_PASS,     /* the last line of a Go test program, with or without tests */
-    MEANS_SUMMARY,  /* follows MEANS_NO_TESTS, and adds nothing */
+    MEANS_FAILED,     /* a test, or an attempt of it */
+    MEANS_RAN,        /* a test ran */
+    MEANS_NO_TESTS,   /* this program or package ran none */
+    MEANS_CACHED,     /* go test printed an earlier result */
+    MEANS_UP_TO_DATE, /* Gradle skipped a test task */
+    MEANS_PASS,       /* the last line of a Go test program, with or without tests */
+    MEANS_SUMMARY,    /* follows MEANS_NO_TESTS, and adds nothing */
     MEANS_SILENCE,
     MEANINGS
 };
@@ -62,6 +63,11 @@ static const struct {
     {"No tests to run.", "*] No tests to run.", MEANS_NO_TESTS},
     /* Gradle */
     {" FAILED", "[!> ]* > * FAILED", MEANS_FAILED},
+    {":clean", "> Task *", MEANS_NOTHING},
+    {":test UP-TO-DATE", "> Task *", MEANS_UP_TO_DATE},
+    {":test FROM-CACHE", "> Task *", MEANS_UP_TO_DATE},
+    {"Test UP-TO-DATE", "> Task *", MEANS_UP_TO_DATE},
+    {"Test FROM-CACHE", "> Task *", MEANS_UP_TO_DATE},
     {"BUILD SUCCESSFUL", "BUILD SUCCESSFUL in *", MEANS_SUMMARY},
     {" actionable task", "[0-9]* actionable task*", MEANS_SUMMARY},
     {"onfiguration cache", "Con*onfiguration cache *", MEANS_SUMMARY},
@@ -239,13 +245,33 @@ bool output_read(const char *run, struct run_output *out)
     return has_ended;
 }
 
+static const char *gradle_idle_text(char *const *command)
+{
+    if (runner_of(command))
+        return "no test ran: Gradle found none, or the build skips its test tasks";
+    return "Gradle ran no test inside the run: its tests were up to date, or a daemon ran them; give drd the gradle "
+           "command itself, or add cleanTest and --no-daemon to it";
+}
+
+const char *output_gradle_warning(const char *run, char *const *command)
+{
+    struct store *s = store_open(run, STORE_READ, NULL);
+    const enum gradle_tests tests = s ? gradle_tests_of(s) : GRADLE_NOT_ASKED;
+    const bool has_skipped = tests == GRADLE_RAN_SOME && run_read(s, NULL).count[MEANS_UP_TO_DATE];
+    store_close(s);
+    if (has_skipped)
+        return "Gradle skipped test tasks that were up to date; give drd the gradle command itself, or add cleanTest "
+               "to it";
+    return tests == GRADLE_RAN_NONE ? gradle_idle_text(command) : NULL;
+}
+
 bool output_check_tests_ran(const char *run, char *const *command, struct drd_error *e)
 {
     char status[16] = "";
     struct reading r = {0};
     struct store *s = store_open(run, STORE_READ, NULL);
     const bool has_passed = s && store_fact(s, "exit_status", status, sizeof status) && !strcmp(status, "0");
-    const bool is_idle_gradle = has_passed && gradle_ran_no_test(s);
+    const bool is_idle_gradle = has_passed && gradle_tests_of(s) == GRADLE_RAN_NONE;
     if (has_passed)
         r = run_read(s, NULL);
     store_close(s);

@@ -9,6 +9,8 @@
 bool output_note_failed_test(struct store *run);
 /* Fails with DRD_EXIT_NOTHING if the command of the run says that it ran no test. */
 bool output_check_tests_ran(const char *run, char *const *command, struct drd_error *e);
+/* A warning if Gradle left tests out of this run, which has passed; otherwise NULL. */
+const char *output_gradle_warning(const char *run, char *const *command);
 
 struct run_output {
     char *text; /* standard output and standard error, process after process; to be freed */

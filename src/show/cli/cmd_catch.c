@@ -253,9 +253,9 @@ const struct drd_command cmd_catch = {
             "With --failed, says for each test whether it failed as it did in CI.\n"
             "Ctrl-C stops the search and prints the results so far.\n"
             "\n"
-            "CMD is go test, gotestsum, cargo test, cargo nextest run, ctest, pytest or mvn,\n"
-            "with your usual flags. Any other command counts as one test. The default is the\n"
-            "usual command for the project in the current directory.\n"
+            "CMD is go test, gotestsum, cargo test, cargo nextest run, ctest, pytest, mvn or\n"
+            "gradle, with your usual flags. Any other command counts as one test. The default\n"
+            "is the usual command for the project in the current directory.\n"
             "\n"
             "Exit status: 0 no new failure, 1 new failures, 5 CMD selects no test, 125 the\n"
             "tests do not build, or no run could be checked, 130 Ctrl-C.\n",

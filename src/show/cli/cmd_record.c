@@ -14,6 +14,7 @@
 #include "record/plain.h"
 #include "record/recorder.h"
 #include "runner/gradle_whole.h"
+#include "runner/output.h"
 #include "runner/runner.h"
 #include "store/cpu.h"
 #include "store/passed.h"
@@ -212,8 +213,9 @@ static int run_once(struct cmd_context *c)
                 schedule_kind_name(o.holds.kind), (unsigned long long)o.holds.seed);
     if (!ok && c->error.exit_code != DRD_EXIT_USAGE && (int)c->error.exit_code != 127 && (int)c->error.exit_code != 126)
         run_unrecorded(c, &o, result.cannot_write);
-    if (ok && result.kept && !result.exit_code && gradle_ran_no_test_in(o.output))
-        cmd_warn("%s", gradle_idle_text(c->argv));
+    const char *warning = ok && result.kept && !result.exit_code ? output_gradle_warning(o.output, c->argv) : NULL;
+    if (warning)
+        cmd_warn("%s", warning);
     if (ok && result.kept && !output && !strcmp(keep, "failure") && result.exit_code == 0 && !result.has_failed_test)
         put_aside(&o, &result, passing);
     if (ok && result.kept)
