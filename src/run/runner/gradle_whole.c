@@ -115,12 +115,12 @@ enum gradle_tests gradle_tests_of(struct store *run)
     bool is_asked = false;
     bool has_worker = false;
     store_processes(run, &process, &count, NULL);
-    for (size_t i = 0; i < count && !has_worker; i++) {
+    for (size_t i = 0; i < count && !(is_asked && has_worker); i++) {
         struct words command = {0};
         if (!process[i].forked && text_is(text_base_name(process[i].exe), "java"))
             arguments_read(run, process[i].number, &command);
         is_asked = is_asked || asks_for_tests(command.word);
-        has_worker = command.count && strstr(command.word[command.count - 1], "Gradle Test Executor");
+        has_worker = has_worker || (command.count && strstr(command.word[command.count - 1], "Gradle Test Executor"));
         words_fini(&command);
     }
     store_processes_free(process, count);
