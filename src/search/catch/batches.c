@@ -11,6 +11,7 @@
 #include "explore/search_plan.h"
 #include "runner/output.h"
 #include "util/alloc.h"
+#include "util/monotonic.h"
 #include "util/text.h"
 
 #define BATCH_SECONDS 100000000 /* simulated; the JVM watches each trial itself */
@@ -32,7 +33,7 @@ struct work {
     struct words command; /* of the batch */
     struct batch batch;
     const struct proposal *alone[ALONE_MOST];
-    size_t alones;
+    size_t alones, ended;
 };
 
 /* ---- in the worker ---- */
@@ -121,6 +122,7 @@ static enum again_next alone_ended(void *context, size_t index, const struct exp
     const enum triage_kind kind = outcome->result.kind;
     if (!outcome->done || kind == TRIAGE_BROKEN)
         return AGAIN_GO_ON;
+    w->ended++;
     out->tally.runs++;
     out->tally.passes += !triage_kinds[kind].failure;
     if (!triage_kinds[kind].failure && kind != TRIAGE_RULE)
@@ -231,8 +233,10 @@ void batch_job_run(const struct catch *c, const struct job *job, const volatile 
     again.setting.is_familiar = NULL;
     again.make = alone_make;
     again.ended = alone_ended;
+    const double began = monotonic_seconds();
     again_run(&again, w.alones, &e);
-    out->trials.was_tried = w.alones && !*stop;
+    out->trials.alone_seconds = w.ended ? (monotonic_seconds() - began) / (double)w.ended : 0;
+    out->trials.was_tried = w.ended && !*stop;
     text_copy(e.message, out->note, sizeof out->note);
     batch_fini(&w.batch);
     words_fini(&w.command);
@@ -257,6 +261,7 @@ void batch_job_take(struct catch_test *t, const struct job_result *r)
     struct catch_trials *trials = &t->trials;
     const struct batch_known *proposed = &r->trials.proposed;
     trials->batches++;
+    trials->alone_seconds = MAX(trials->alone_seconds, r->trials.alone_seconds);
     trials->lost += !r->tally.runs;
     trials->are_possible = !r->trials.is_unsuited && (trials->lost < LOST_MOST || t->simulated.runs);
     if (r->tally.runs && t->project_lines < PROJECT_LINES_SOME)

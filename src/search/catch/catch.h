@@ -41,8 +41,9 @@ struct catch_natives {
 struct catch_trials {
     bool are_possible;
     unsigned batches;
-    unsigned lost; /* batches that ended without a trial */
-    uint64_t note_ns;
+    unsigned lost;        /* batches that ended without a trial */
+    uint64_t note_ns;     /* the shortest long pause that has failed the test; 0: none has */
+    double alone_seconds; /* that a run in a JVM of its own takes; 0: not known */
     struct batch_known known[BATCH_KNOWN];
     unsigned refutals[BATCH_KNOWN]; /* batches whose proposals for that failure did not fail alone */
     size_t knowns;

@@ -13,7 +13,9 @@
 #define SIMULATED_FIRST 24 /* runs before the first recording */
 #define RECORDED_PART 4    /* recordings get a quarter of the runs and of the time */
 #define BESIDE_TRIALS 10   /* A JVM for one run costs as much as many trials, so such runs get a tenth of the time. */
-#define LEAD_SHARES 3      /* of the time, for a test that is close to a finding */
+#define TRIALS_PER_RECORDING 100
+#define PROOF_RUNS 3  /* the time of this many runs is enough to prove the sleeps of a batch */
+#define LEAD_SHARES 3 /* of the time, for a test that is close to a finding */
 #define NATIVE_RUNS_MOST 40
 #define NATIVE_OVERRUNS 3
 #define NATIVE_PATIENCE 20     /* seconds */
@@ -152,11 +154,13 @@ static struct job check_job(const struct catch *c, const struct catch_failure *f
 
 /* ---- simulations and recordings ---- */
 
-static uint64_t simulated_most(const struct catch *c)
+static uint64_t simulated_most(const struct catch *c, const struct catch_test *t)
 {
     const uint64_t runs = c->options.runs;
     if (catch_has_faults(c))
         return runs;
+    if (t->trials.are_possible)
+        return runs - runs / TRIALS_PER_RECORDING;
     if (runs < RECORDED_PART)
         return runs > 1 ? runs - 1 : runs;
     return runs - runs / RECORDED_PART;
@@ -164,7 +168,7 @@ static uint64_t simulated_most(const struct catch *c)
 
 static bool has_simulated_all(const struct catch *c, const struct catch_test *t)
 {
-    return t->skips_simulator || (c->options.runs && t->searched >= simulated_most(c));
+    return t->skips_simulator || (c->options.runs && t->searched >= simulated_most(c, t));
 }
 
 static bool is_recording_due(const struct catch *c, const struct catch_test *t)
@@ -216,7 +220,7 @@ static uint64_t slice_runs(const struct catch *c, const struct catch_test *t, un
     const double fitting = SLICE_SECONDS * (double)t->searched / most(t->simulated.seconds, 1e-3);
     double runs = most(least((double)t->searched, fitting * width), width);
     if (c->options.runs)
-        runs = least(runs, (double)(simulated_most(c) - t->searched));
+        runs = least(runs, (double)(simulated_most(c, t) - t->searched));
     return (uint64_t)runs;
 }
 
@@ -415,7 +419,7 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
     } else if (job->kind == JOB_ORDER) {
         job->seconds = order_seconds(c, job->test);
     } else if (job->kind == JOB_BATCH) {
-        job->runs = c->options.runs ? simulated_most(c) - t->searched : INT_MAX;
+        job->runs = c->options.runs ? simulated_most(c, t) - t->searched : INT_MAX;
         job->seconds = (uint64_t)patience_of(c, t, t->overruns);
     } else if (job_is_search(job)) {
         job->runs = job->kind == JOB_SIMULATE ? slice_runs(c, t, job->width) : 1;
@@ -469,6 +473,9 @@ static double seconds_to_shrink(const struct catch *c, const struct catch_failur
     if (f->result.kind == TRIAGE_VIOLATION && !catch_has_faults(c))
         seconds =
             least(seconds, c->options.seconds ? (double)c->options.seconds / VIOLATION_SHRINK_PART : EXAMINE_LEAST);
+    const double proof = PROOF_RUNS * c->test[f->test].trials.alone_seconds;
+    if (proof > 0 && is_top && !c->stopped_by) /* Without the proof, the first screen has no line. */
+        return most(most(seconds, proof), SHRINK_LEAST);
     const double runs = match_is_sure(f->match) ? 1 : SHRINK_RUNS_LEAST;
     return seconds >= most(SHRINK_LEAST, runs * f->seconds / (double)f->number) ? seconds : 0;
 }

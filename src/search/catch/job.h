@@ -39,6 +39,7 @@ struct job {
 struct batch_result {
     bool is_unsuited;
     struct batch_known proposed;
+    double alone_seconds;
     bool was_tried, is_repeated, is_reduced;
 };
 

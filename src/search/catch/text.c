@@ -353,10 +353,12 @@ static void raft_print(const struct catch *c, FILE *out)
     struct raft_seen all = {0};
     size_t ran = 0;
     size_t with_nodes = 0;
+    size_t given_up = 0;
     for (const struct catch_test *t = c->test; t < c->test + c->tests; t++) {
         raft_seen_add(&all, &t->raft_seen);
         ran += catch_runs(t) > 0;
         with_nodes += (t->raft_seen.parts & PART_NODES) != 0;
+        given_up += *t->raft_seen.problem != '\0';
     }
     if (!ran || (!with_nodes && (catch_has_faults(c) || (!*all.problem && catch_failed(c)))))
         return;
@@ -380,6 +382,14 @@ static void raft_print(const struct catch *c, FILE *out)
     if (all.parts != PARTS_ALL)
         fprintf(out, "It saw no %s, so it did not check those.\n",
                 raft_parts_words(PARTS_ALL & ~all.parts, "or", words, sizeof words));
+    for (const struct catch_test *t = c->test; t < c->test + c->tests && given_up; t++) {
+        if (!*t->raft_seen.problem || !t->runner->is_jvm)
+            continue;
+        fprintf(out, "In %zu test%s it did not check Raft to the end: ", given_up, plural(given_up));
+        text_plain(t->raft_seen.problem, out);
+        fputs(".\n", out);
+        break;
+    }
     verdict_guess_print(&all, 0, out);
 }
 

@@ -43,15 +43,8 @@ void pause_read(struct pause *out, const char *path)
     size_t count = 0;
     struct run_hold *hold = run ? holds_read(run, &count) : NULL;
     *out = (struct pause){.kind = run ? PAUSE_NONE : PAUSE_UNKNOWN};
-    struct plan plan = {0};
-    char *text = run ? store_fact_text(run, "plan") : NULL;
-    if (count && text && plan_read(&plan, text, NULL) && plan_is_few_java_sleeps(&plan))
-        *out = pause_of_plan(&plan); /* A range of visits is one pause. */
-    else
-        for (size_t i = 0; i < count; i++)
-            pause_add(out, hold[i].place, hold[i].ns);
-    plan_fini(&plan);
-    free(text);
+    for (size_t i = 0; i < count; i++)
+        pause_add(out, hold[i].place, hold[i].ns);
     free(hold);
     store_close(run);
 }

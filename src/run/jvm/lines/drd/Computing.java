@@ -16,6 +16,9 @@ final class Computing {
     private static final long WAKE_UP_NS = 100_000;
     private static final int YIELDS_MOST = 2000;
     private static final long NAP_LEAST = Sleep.MS / 2;
+    private static final long NAP_SHORT = 8 * Sleep.MS;
+    private static final int NAPS_SHORT = 60;
+    private static final long OWED_LEAST = 100_000; // Less is not worth a switch of threads.
     private static final long NAP_MOST = 200 * Sleep.MS;
     private static final ThreadLocal<Loop> LOOPS = new ThreadLocal<>();
 
@@ -23,6 +26,7 @@ final class Computing {
     private static int yields;
     private static boolean testYields; // also after it has woken another thread
 
+    private static long owed; // ns
     private static int weight;
     private static int visits;
     private static int switches;
@@ -30,6 +34,7 @@ final class Computing {
     private static boolean hasFreshPlace;
 
     private static final class Loop {
+        int naps; // in a row
         long nap;
         long wokeAt;
     }
@@ -69,6 +74,7 @@ final class Computing {
     static void begin(long randomSeed) {
         testYields = yields(randomSeed);
         yields = 0;
+        owed = 0;
         reset();
     }
 
@@ -80,18 +86,34 @@ final class Computing {
         hasFreshPlace = false;
     }
 
-    /** A test that fills a log must not run into its time limit. Other threads also count and log while they poll. */
+    /**
+     * A test that fills a log must not run into its time limit, but other threads also count and log while they poll.
+     * The simulator itself times a loop that reads the clock, which may be a timer that is catching up.
+     */
     private static boolean seemsToWait(Thread thread) {
-        boolean polls = (flags & (Place.SYNCHRONIZES | Place.POLLS)) != 0;
+        boolean polls = (flags & (Place.SYNCHRONIZES | Place.POLLS)) != 0 && (flags & Place.READS_CLOCK) == 0;
         boolean isWorkingTest = thread == Hook.test && (flags & Place.WRITES) != 0;
         return polls && !isWorkingTest && !hasFreshPlace && switches <= SWITCHES_MOST;
     }
 
+    /** A loop may also be long and finite, so naps grow long only after many rounds. */
+    private static long napAfter(Loop loop, Thread thread) {
+        if (thread == Hook.test || loop.naps == 0) {
+            return NAP_LEAST;
+        }
+        if (loop.naps < NAPS_SHORT) {
+            return Math.min(NAP_SHORT, 2 * loop.nap);
+        }
+        return Math.min(NAP_MOST, loop.nap + loop.nap / 16);
+    }
+
     private static void stretchEnds(Thread thread) {
-        long work = visits * VISIT_NS;
+        owed += visits * VISIT_NS;
         boolean waits = seemsToWait(thread);
         reset();
         if (!waits) {
+            long work = owed < OWED_LEAST ? 0 : owed;
+            owed -= work;
             Shim.pass(work);
             return;
         }
@@ -101,8 +123,8 @@ final class Computing {
             loop = new Loop();
             LOOPS.set(loop);
         }
-        boolean goesOn = System.nanoTime() - loop.wokeAt < Sleep.MS;
-        loop.nap = goesOn ? Math.min(NAP_MOST, Math.max(NAP_LEAST, loop.nap + loop.nap / 3)) : work;
+        loop.naps = System.nanoTime() - loop.wokeAt < Sleep.MS ? loop.naps + 1 : -1;
+        loop.nap = loop.naps < 0 ? 0 : napAfter(loop, thread);
         Shim.pass(loop.nap);
         loop.wokeAt = System.nanoTime();
     }

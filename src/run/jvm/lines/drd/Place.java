@@ -10,11 +10,12 @@ import java.util.Map;
 public final class Place {
     // What the code between this place and the next one does.
     public static final int SYNCHRONIZES = 1; // It may wake another thread, or wait for one.
-    public static final int POLLS = 2;        // It reads a volatile field, an atomic or a clock.
+    public static final int POLLS = 2;        // It reads a volatile field or an atomic.
     public static final int WRITES = 4;
     public static final int CHECKS = 8; // It calls an assertion.
     public static final int IN_TEST_CODE = 16;
     public static final int BEGINS_TEST = 32;
+    public static final int READS_CLOCK = 64;
 
     static final int ID_BITS = 20;
     static final Place[] BY_ID = new Place[1 << ID_BITS];

@@ -2,7 +2,10 @@ package drd;
 
 import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
@@ -38,9 +41,6 @@ final class Reduction {
             return;
         }
         leaveOut();
-        if (best.plan.size() > 1 && best.plan.size() <= FEW) {
-            mergeIntoOne();
-        }
         if (best.plan.size() > FEW || !strengthen()) {
             return;
         }
@@ -97,7 +97,7 @@ final class Reduction {
             int count = Math.min(parts, plan.size());
             if (leavesOutOneOf(plan, count)) {
                 parts = Math.max(2, parts - 1);
-            } else if (count == plan.size()) {
+            } else if (parts == 2 && mergesIntoOne() || count == plan.size()) {
                 return;
             } else {
                 parts *= 2;
@@ -116,14 +116,25 @@ final class Reduction {
         return false;
     }
 
-    /** Sleeps may only add up, or one may only outlast another. */
-    private void mergeIntoOne() throws BatchEnd, InterruptedException {
-        long total = best.sleptNs();
-        for (Sleep sleep : Trial.planOf(best.suspects())) {
-            if (adopts(Collections.singletonList(survey.sleepAt(sleep.place, sleep.first, total)))) {
-                return;
+    /** Sleeps may only add up, or one may only outlast another. The threads that slept longest get one long sleep. */
+    private boolean mergesIntoOne() throws BatchEnd, InterruptedException {
+        Map<Thread, Long> totals = new LinkedHashMap<>();
+        Map<Thread, Trial.Slept> chief = new HashMap<>();
+        for (Trial.Slept sleep : best.suspects()) {
+            totals.merge(sleep.thread, sleep.ns, Long::sum);
+            chief.putIfAbsent(sleep.thread, sleep);
+        }
+        List<Thread> threads = new ArrayList<>(totals.keySet());
+        threads.sort((a, b) -> Long.compare(totals.get(b), totals.get(a)));
+        long others = best.plan.size() <= FEW ? best.sleptNs() : 0;
+        for (Thread thread : threads.subList(0, Math.min(FEW, threads.size()))) {
+            Trial.Slept sleep = chief.get(thread);
+            long ns = Math.max(others, totals.get(thread) * 3 / 2);
+            if (adopts(Collections.singletonList(new Sleep(sleep.planned.place, sleep.visit, sleep.visit, ns)))) {
+                return true;
             }
         }
+        return false;
     }
 
     /**

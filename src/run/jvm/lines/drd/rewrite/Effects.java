@@ -54,7 +54,7 @@ final class Effects {
             return 0;
         }
         if (call.name.equals("nanoTime") || call.name.equals("currentTimeMillis")) {
-            return Place.POLLS;
+            return Place.READS_CLOCK;
         }
 
         boolean isLibrary = call.owner.startsWith("java/");
