@@ -8,6 +8,7 @@
 #include "failure/go_signal.h"
 #include "failure/logs.h"
 #include "failure/prefix.h"
+#include "util/text.h"
 
 #define BLOCK_LINES 300 /* a block that nothing has ended by then is over */
 #define AGAIN_MOST 4
@@ -266,7 +267,8 @@ static bool read_class(const char *line, bool any, struct match_text *whole, boo
     text += *text != '\0';
     text += strspn(text, " ");
     *is_assertion = ends_with(p, length, "AssertionError") || ends_with(p, length, "AssertionFailedError") ||
-                    ends_with(p, length, "ComparisonFailure") || ends_with(p, length, "failureException");
+                    ends_with(p, length, "ComparisonFailure") || ends_with(p, length, "failureException") ||
+                    (any && text_starts(p, "org.mockito.exceptions.verification."));
     *whole = *is_assertion && *text ? (struct match_text){text, strlen(text)} : (struct match_text){p, strlen(p)};
     return true;
 }
@@ -303,7 +305,9 @@ static bool read_exception(struct said *w, struct voice *v, int output, const ch
         line += strspn(line, " ");
         break;
     }
-    if (!read_class(line, false, &m.message, &is_assertion))
+    /* Below the heading of DRD's own main classes, a class of any name is the exception. */
+    const bool is_announced = text_ends(v->previous, " ms <<< FAILURE!") && memchr(line, '.', name_length(line));
+    if (!read_class(line, is_announced, &m.message, &is_assertion))
         return false;
     enum failure_kind kind = is_assertion ? FAILURE_ASSERTION : FAILURE_EXCEPTION;
     int weight = v->test[0] ? WEIGHT_CLASS + 18 : is_assertion ? WEIGHT_CLASS + 10 : WEIGHT_CLASS;

@@ -163,13 +163,16 @@ public final class DrdJUnit5 extends DrdMain implements TestExecutionListener {
     @Override
     void run(Class<?> owner, String method) throws Exception {
         String wanted = owner.getName() + "#" + method;
-        if (wanted.equals(name) && repetition != null) {
+        if (wanted.equals(name) && !ids.isEmpty()) {
+            if (repetition == null) {
+                repetition = request().selectors(new ArrayList<>(ids)).build();
+            }
             launcher().execute(repetition, this);
             return;
         }
         name = wanted;
+        repetition = null;
         PostDiscoveryFilter only = test -> FilterResult.includedIf(nameOf(test.getSource()).equals(wanted));
         launcher().execute(request().selectors(DiscoverySelectors.selectClass(owner)).filters(only).build(), this);
-        repetition = ids.isEmpty() ? null : request().selectors(new ArrayList<>(ids)).build();
     }
 }

@@ -1,6 +1,7 @@
 // What the main classes of the test frameworks share. jvm.c describes the arguments and the output.
 
 import java.io.PrintWriter;
+import java.io.StringWriter;
 import java.nio.file.Files;
 import java.nio.file.Paths;
 import java.util.ArrayList;
@@ -77,6 +78,21 @@ abstract class DrdMain {
         }
     }
 
+    // Mockito spreads a message over many lines, and may leave its class out. Such a message becomes one line.
+    private static String traceOf(Throwable failure) {
+        StringWriter printed = new StringWriter();
+        failure.printStackTrace(new PrintWriter(printed));
+        String trace = printed.toString();
+        String name = failure.getClass().getName();
+        String head = failure.toString();
+        if (trace.startsWith(name) && !name.startsWith("org.mockito.") || !trace.startsWith(head)) {
+            return trace;
+        }
+        String message = head.startsWith(name + ":") ? head.substring(name.length() + 1) : head;
+        message = message.replaceAll("(?m)^\\s*-> at .*$", "").replaceAll("\\s+", " ").trim();
+        return name + ": " + message + trace.substring(head.length());
+    }
+
     private int report(String className, String method) throws Exception {
         long start = System.currentTimeMillis();
         List<Throwable> found = runOnce(className, method);
@@ -87,9 +103,9 @@ abstract class DrdMain {
             return 0;
         }
         for (Throwable failure : found) {
-            System.out.printf("%s.%s -- Time elapsed: %d ms <<< FAILURE!%n", className, method, elapsed);
-            failure.printStackTrace(System.out);
-            System.out.println();
+            // One write keeps the logs of other threads out of it.
+            System.out.print(String.format("%n%s.%s -- Time elapsed: %d ms <<< FAILURE!%n%s%n", className, method,
+                                           elapsed, traceOf(failure)));
         }
         return found.isEmpty() ? 0 : 1;
     }

@@ -115,7 +115,7 @@ static void short_place_read(const struct runner_test *t, const char *place, str
 static bool is_assertion(const char *class)
 {
     return text_ends(class, "AssertionError") || text_ends(class, "AssertionFailedError") ||
-           text_ends(class, "ComparisonFailure");
+           text_ends(class, "ComparisonFailure") || text_starts(class, "org.mockito.exceptions.verification.");
 }
 
 /* A message ends at the first frame. Tools indent and break its lines differently, so they are joined. */
@@ -127,7 +127,8 @@ static void message_read(const struct plain_lines *l, size_t *at, struct java_fa
     char text[sizeof out->item.message] = "";
     text_append(text, sizeof text, "", unindented(rest + (*rest == ':')));
     for (; *at < l->count && !frame_read(unindented(l->line[*at]), &f); ++*at)
-        text_append(text, sizeof text, text_ends(text, " ") ? "" : " ", unindented(l->line[*at]));
+        if (!text_starts(unindented(l->line[*at]), "-> at ")) /* Mockito names the calls. */
+            text_append(text, sizeof text, text_ends(text, " ") ? "" : " ", unindented(l->line[*at]));
 
     if (!out->is_assertion || !*text)
         text_copy(out->exception, message, sizeof out->item.message);
@@ -150,16 +151,18 @@ static void stack_read(const struct runner_test *t, const struct plain_lines *l,
 
 static bool lines_read(const struct runner_test *t, const struct plain_lines *l, struct java_failure *out)
 {
+    static const char *const mockito_starts[] = {"Wanted but not invoked", "Argument(s) are different", NULL};
     size_t at = 0;
     while (at < l->count && !*unindented(l->line[at]))
         at++;
     const char *line = at < l->count ? unindented(l->line[at]) : "";
     const size_t length = exception_length(line);
-    if (!length || length >= sizeof out->exception)
+    const bool lacks_class = text_starts_any(line, mockito_starts);
+    if ((!length && !lacks_class) || length >= sizeof out->exception)
         return false;
 
     snprintf(out->exception, sizeof out->exception, "%.*s", (int)length, line);
-    out->is_assertion = is_assertion(out->exception);
+    out->is_assertion = lacks_class || is_assertion(out->exception);
     out->item.kind = out->is_assertion ? FAILURE_ASSERTION : FAILURE_EXCEPTION;
     struct frame f;
     const bool has_frame_next = at + 1 < l->count && frame_read(unindented(l->line[at + 1]), &f);

@@ -7,7 +7,7 @@
 #include "runner/runner.h"
 
 struct java_failure {
-    char exception[200]; /* its class */
+    char exception[200]; /* its class; "": the text lacks it */
     bool is_assertion;
     bool lacks_message;       /* Gradle's short format has only the class and the line. */
     struct failure_item item; /* Its stack has the innermost frame of the test's class, and then the test method. */

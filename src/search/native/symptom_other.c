@@ -170,7 +170,7 @@ static void item_read(struct reading *r, const char *output, const struct failur
 
 static uint32_t class_hash(const char *name)
 {
-    return (uint32_t)XXH3_64bits(name, strlen(name)) | 1;
+    return *name ? (uint32_t)XXH3_64bits(name, strlen(name)) | 1 : 0;
 }
 
 static bool java_sign_read(struct reading *r, const char *output)

@@ -61,6 +61,7 @@ static const struct {
     {"like-go-stack-overflow", "", "fatal error: stack overflow", "/home/dev/kv/resolve.go:12"},
     {"like-gomega-plain", "TestCompact", "Expected <int>: 3 to equal <int>: 4", "compact_test.go:22"},
     {"like-gradle-short", "renews()", "org.opentest4j.AssertionFailedError", "LeaseTest.java:31"},
+    {"like-java-mockito", "shop.LogTest.syncs", "Wanted but not invoked: disk.sync();", "LogTest.java:22"},
     {"like-gtest-crash", "Replay.TornTail", "Assertion `size <= left' failed.", "src/log.cc:90"},
     {"like-gtest-death", "WalDeathTest.RefusesBadIndex", "Death test: wal.Append(0, \"x\"), failed to die.",
      "tests/wal_test.cc:44"},

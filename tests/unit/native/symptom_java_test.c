@@ -45,6 +45,18 @@ static void cut_and_indented_stacks_match(void **state)
         MATCH_SAME);
 }
 
+static void mockito_leaves_its_class_out(void **state)
+{
+    (void)state;
+    static const char seen[] =
+        HEADING "org.mockito.exceptions.verification.WantedButNotInvoked: Wanted but not invoked: disk.sync(); "
+                "Actually, there were zero interactions with this mock.\n" IN_TEST;
+    assert_int_equal(match("\nWanted but not invoked:\ndisk.sync();\n-> at shop.Disk.sync(Disk.java:3)\n"
+                           "Actually, there were zero interactions with this mock.\n\n" IN_TEST,
+                           seen, "LogTest.java:40"),
+                     MATCH_SAME);
+}
+
 static void other_failures_do_not_match(void **state)
 {
     (void)state;
@@ -90,6 +102,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(cut_and_indented_stacks_match),
+        cmocka_unit_test(mockito_leaves_its_class_out),
         cmocka_unit_test(other_failures_do_not_match),
         cmocka_unit_test(the_short_format_lacks_the_message),
         cmocka_unit_test(the_line_may_be_inherited_or_in_a_cause),
