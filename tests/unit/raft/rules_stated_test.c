@@ -90,8 +90,11 @@ static void a_follower_that_commits_another_entry(void **state)
     leads(f, 0, 3);
     facts_append(f, 0, false, 2, 3, "b");
     facts_state(f, 1, RAFT_FACT_TERM, 0, 3);
+    facts_state(f, 0, RAFT_FACT_COMMIT, 2, 0);
+    assert_non_null(break_find(f, RAFT_T09));
     facts_state(f, 1, RAFT_FACT_COMMIT, 2, 0);
     assert_non_null(break_find(f, RAFT_T08));
+    assert_null(break_find(f, RAFT_T09)); /* The follower may have acknowledged the leader's entry. */
 }
 
 static void a_follower_that_appends_another_entry(void **state)

@@ -324,6 +324,8 @@ void stated_follower(struct step *s, uint64_t index)
         const struct raft_slot *other = leads && leader->own_log ? raft_node_slot(leader, index) : NULL;
         if (!other || other->variant == slot->variant || other->variant->term == slot->variant->term)
             continue;
+        /* This follower may have acknowledged what it lacks, and then the leader has counted correctly. */
+        break_withdraw(&(struct step){m, leader, s->cluster, s->fact}, RAFT_SPOILS_COMMIT, index);
         struct raft_break *b = break_add(s, RAFT_T08, RAFT_SPOILS_COMMIT, n->term, index, "");
         break_text(b, "beyond",
                    "{} committed index {} with an entry of term {}; {}, leader of term {}, has one of term {} there",

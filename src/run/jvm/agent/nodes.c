@@ -78,12 +78,14 @@ bool nodes_are_running(void)
 /* --- marks --- */
 
 /* The group's mark carries the stack, because the text of the node's mark has a meaning of its own. */
-static void mark(const struct node *n, enum drd_mark_kind kind, const uint64_t value[3], const char *text,
-                 const char *stack)
+static void mark(struct hit *h, const struct node *n, enum drd_mark_kind kind, const uint64_t value[3],
+                 const char *text)
 {
     if (n->cluster->is_unchecked)
         return;
-    drd_mark(DRD_MARK_GROUP, n->cluster->group, 0, 0, stack, DRD_MARK_STRING);
+    if (!*h->stack)
+        stack_describe(h, kind != DRD_MARK_ROLE && kind != DRD_MARK_NODE);
+    drd_mark(DRD_MARK_GROUP, n->cluster->group, 0, 0, h->stack, DRD_MARK_STRING);
     drd_mark(drd_mark_of(n->id, (int)kind), value[0], value[1], value[2], text, DRD_MARK_STRING);
 }
 
@@ -191,7 +193,7 @@ static void running_set(struct node *n, bool is_running)
     n->is_running = is_running;
 }
 
-static void node_start(struct node *n, const struct start *s)
+static void node_start(struct hit *h, struct node *n, const struct start *s)
 {
     struct cluster *c = n->cluster;
     c->test = current_test;
@@ -213,11 +215,11 @@ static void node_start(struct node *n, const struct start *s)
                        .reported_term = s->term};
 
     const uint64_t same_cluster = current_test || agent_is_unasked ? DRD_SAME_CLUSTER : 0;
-    mark(n, DRD_MARK_NODE, (uint64_t[3]){n->id, same_cluster, agent_is_unasked ? DRD_ANY_QUORUM : 0}, s->id.text, NULL);
+    mark(h, n, DRD_MARK_NODE, (uint64_t[3]){n->id, same_cluster, agent_is_unasked ? DRD_ANY_QUORUM : 0}, s->id.text);
     if (s->has_term)
-        mark(n, DRD_MARK_TERM, (uint64_t[3]){s->term}, NULL, NULL);
+        mark(h, n, DRD_MARK_TERM, (uint64_t[3]){s->term}, NULL);
     if (s->has_last)
-        mark(n, DRD_MARK_TRUNCATE, (uint64_t[3]){s->last}, NULL, NULL);
+        mark(h, n, DRD_MARK_TRUNCATE, (uint64_t[3]){s->last}, NULL);
 }
 
 jlong life_begin(struct hit *h, const struct start *start)
@@ -225,7 +227,7 @@ jlong life_begin(struct hit *h, const struct start *start)
     agent_lock();
     struct node *n = node_make(start);
     if (n)
-        node_start(n, start);
+        node_start(h, n, start);
     else
         library_abandon(h->library, h->library->file.id.line, "the agent has no room for the node", start->id.text);
     const jlong life = n ? n->life : 0;
@@ -322,28 +324,24 @@ static void report_mark(struct hit *h, const struct node *n, const struct report
     static const struct {
         enum drd_mark_kind kind;
         enum drd_role role;
-        bool is_decision;
     } marks[JVM_WORDS] = {
-        [JVM_GONE] = {DRD_MARK_STOP, 0, false},
-        [JVM_TERM] = {DRD_MARK_TERM, 0, false},
-        [JVM_VOTE] = {DRD_MARK_VOTE, 0, true},
-        [JVM_LEADER] = {DRD_MARK_ROLE, DRD_LEADER, true},
-        [JVM_CANDIDATE] = {DRD_MARK_ROLE, DRD_CANDIDATE, false},
-        [JVM_FOLLOWER] = {DRD_MARK_ROLE, DRD_FOLLOWER, false},
-        [JVM_APPEND] = {DRD_MARK_APPEND, 0, true},
-        [JVM_TRUNCATE] = {DRD_MARK_TRUNCATE, 0, true},
-        [JVM_COMMIT] = {DRD_MARK_COMMIT, 0, true},
-        [JVM_APPLY] = {DRD_MARK_APPLY, 0, false},
-        [JVM_SNAPSHOT] = {DRD_MARK_SNAPSHOT, 0, false},
+        [JVM_GONE] = {DRD_MARK_STOP, 0},
+        [JVM_TERM] = {DRD_MARK_TERM, 0},
+        [JVM_VOTE] = {DRD_MARK_VOTE, 0},
+        [JVM_LEADER] = {DRD_MARK_ROLE, DRD_LEADER},
+        [JVM_CANDIDATE] = {DRD_MARK_ROLE, DRD_CANDIDATE},
+        [JVM_FOLLOWER] = {DRD_MARK_ROLE, DRD_FOLLOWER},
+        [JVM_APPEND] = {DRD_MARK_APPEND, 0},
+        [JVM_TRUNCATE] = {DRD_MARK_TRUNCATE, 0},
+        [JVM_COMMIT] = {DRD_MARK_COMMIT, 0},
+        [JVM_APPLY] = {DRD_MARK_APPLY, 0},
+        [JVM_SNAPSHOT] = {DRD_MARK_SNAPSHOT, 0},
     };
-    if (!marks[r->word].kind || n->cluster->is_unchecked)
+    if (!marks[r->word].kind)
         return;
 
-    if (marks[r->word].is_decision && !*h->stack)
-        stack_describe(h, r->word != JVM_LEADER);
-    const char *stack = marks[r->word].is_decision ? h->stack : NULL;
     const uint64_t second = r->word == JVM_VOTE ? number_of(r->value[1]) : r->value[1] + marks[r->word].role;
-    mark(n, marks[r->word].kind, (uint64_t[3]){r->value[0], second, r->value[2]}, NULL, stack);
+    mark(h, n, marks[r->word].kind, (uint64_t[3]){r->value[0], second, r->value[2]}, NULL);
 }
 
 void life_report(struct hit *h, jlong life, const struct report *report)
