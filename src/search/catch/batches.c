@@ -91,6 +91,9 @@ static enum again_next batch_ended(void *context, size_t index, const struct exp
     if (outcome->done)
         w->out->raft_seen = result->raft_seen;
     w->out->world = outcome->elapsed;
+    w->out->unchecked = !outcome->done && !outcome->stopped; /* The test starts a 32-bit program, for example. */
+    if (w->out->unchecked)
+        text_copy(outcome->why, w->out->note, sizeof w->out->note);
     return AGAIN_GO_ON;
 }
 
@@ -237,7 +240,8 @@ void batch_job_run(const struct catch *c, const struct job *job, const volatile 
     again_run(&again, w.alones, &e);
     out->trials.alone_seconds = w.ended ? (monotonic_seconds() - began) / (double)w.ended : 0;
     out->trials.was_tried = w.ended && !*stop;
-    text_copy(e.message, out->note, sizeof out->note);
+    if (*e.message)
+        text_copy(e.message, out->note, sizeof out->note);
     batch_fini(&w.batch);
     words_fini(&w.command);
 }
