@@ -84,5 +84,7 @@ fi
 
 if command -v javac >/dev/null && javac -J-XX:TieredStopAtLevel=1 Late.java; then
     fails_at 'call 2' java -Xint -XX:+UseSerialGC Late
+    # DRD's agent notes the exception in the run.
+    [ ! -e "${drd%/*}/libdrd_jvm.so" ] || fails_at 'call 2' java -agentpath:"${drd%/*}/libdrd_jvm.so=" -Xint -XX:+UseSerialGC Late
 fi
 leave

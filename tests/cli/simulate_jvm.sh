@@ -46,6 +46,11 @@ ticks_take untimed wheel 1900 2000
 expect 0 "$drd" simulate --plan timed -o status.drd -- "$node" libjvm.so status
 grep -q '^SigCgt:.0000000000000004$' out || wrong "the status does not say that SIGQUIT is caught"
 
+# A JVM finds its main class in the default store, and nothing else there.
+mkdir -p .drd/built .drd/runs
+expect 0 "$drd" simulate --plan timed -o built.drd -- sh -c 'exec 3<libjvm.so; [ -e .drd/built ] && [ ! -e .drd/runs ]'
+expect 1 "$drd" simulate --plan timed -o hidden.drd -- sh -c '[ -e .drd/built ]'
+
 # A question to a 32-bit loader fails as on a machine without one. Any other use ends the simulation.
 { printf '\177ELF\1\1\1'; head -c 100 /dev/zero; } >ld-linux.so.2
 chmod +x ld-linux.so.2

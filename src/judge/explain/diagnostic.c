@@ -1,5 +1,6 @@
 #include "explain/diagnostic.h"
 
+#include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
@@ -34,13 +35,16 @@ const struct excerpt_line *diagnostic_line(const struct diagnostic *d, const str
     return NULL;
 }
 
-/* The file already says which Go package a function is in. */
+/* The file already says which package, or which outer class of Java, a function is in. */
 static void function_name(const struct replay_frame *frame, char *out, size_t size)
 {
     const struct function_name name = verdict_function_name(frame);
     const char *dot = text_ends(frame->file, ".go") ? strchr(name.text, '.') : NULL;
     const bool has_package = dot && *name.text != '(';
-    text_copy(has_package ? dot + 1 : java_short_name(name.text, frame->file), out, size);
+    const char *shown = has_package ? dot + 1 : java_short_name(name.text, frame->file);
+    const char *inner = shown + strcspn(shown, "$.");
+    const bool is_nested = text_ends(frame->file, ".java") && *inner == '$' && isupper((unsigned char)inner[1]);
+    text_copy(is_nested ? inner + 1 : shown, out, size);
 }
 
 struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct replay_frame *frame,
