@@ -68,7 +68,7 @@ static const struct arrow {
     {"triage", "simulate source guess autopsy explain incident failure diff history raft protocol flow store trace"},
     {"report", "source autopsy explain incident failure diff history raft protocol flow store trace"},
     {"explore",
-     "guess probe diff triage simulate tracer replay program explain incident failure history raft protocol flow "
+     "waits guess probe diff triage simulate tracer replay program explain incident failure history raft protocol flow "
      "store trace"},
     {"prove", "explore triage simulate explain incident failure history raft protocol flow store trace"},
     {"diagnose",
@@ -85,7 +85,7 @@ static const struct arrow {
     {"workload/etcd", "workload protocol"},
     {"workload/nats", "workload"},
     {"jvm", ""},
-    {"jvm/agent", "jvm"},
+    {"jvm/agent", "jvm trace"},
     {"cli", "*"},
     {"packaging", ""}, /* no code */
 };
