@@ -17,7 +17,7 @@
 #define BATCH_SECONDS 100000000 /* simulated; the JVM watches each trial itself */
 #define SLICE_MOST 60           /* seconds */
 #define SLICE_FURTHER 10
-#define SLICE_PART 0.7  /* of a test's share of the time; the rest is for starts, checks and other runs */
+#define SLICE_PART 0.5  /* of a test's share of the time; the rest is for starts, checks and other runs */
 #define OVERTIME 5      /* seconds after the search, in which a failure may still be reduced */
 #define ALONE_MOST 3    /* runs of proposals after one batch */
 #define REFUTALS_MOST 2 /* batches whose proposals for one failure passed alone */
@@ -190,11 +190,14 @@ static struct batch_options options_of(const struct work *w)
     const struct symptom *reported = target_symptom(w->test);
     const double all = (double)c->options.seconds;
     const double left = c->options.seconds ? MAX(0, all - c->seconds) : (double)w->job->seconds;
-    const double share = c->options.seconds ? SLICE_PART * all * c->options.jobs / (double)c->tests : SLICE_MOST;
+    const bool is_shared = c->tests > c->options.jobs;
+    const double part = is_shared ? SLICE_PART : 1;
+    const double share = c->options.seconds ? part * all * c->options.jobs / (double)c->tests : SLICE_MOST;
     const bool is_further = has_finding(c, w->job->test);
     const double slice = MIN(MIN(share, is_further ? SLICE_FURTHER : SLICE_MOST), left);
     return (struct batch_options){.seed = w->seed,
                                   .runs = w->job->runs,
+                                  .ends_if_swept = is_shared && !trials->is_swept && c->options.seconds,
                                   .slice = slice,
                                   .limit = MIN(MAX((double)w->job->seconds, 2 * slice), left + OVERTIME),
                                   .hang = hang_seconds(w->test->runner),
@@ -227,6 +230,7 @@ void batch_job_run(const struct catch *c, const struct job *job, const volatile 
     again.setting.known = c->options.search.known;
     again.setting.is_familiar = is_always_familiar;
     again_run(&again, 1, &e);
+    out->trials.is_swept = w.batch.is_swept;
     out->trials.is_unsuited = w.batch.is_unsuited;
     if (!w.batch.is_unsuited) {
         out->tally = (struct catch_tally){.runs = w.batch.trials, .passes = w.batch.passes};
@@ -265,6 +269,7 @@ void batch_job_take(struct catch_test *t, const struct job_result *r)
     struct catch_trials *trials = &t->trials;
     const struct batch_known *proposed = &r->trials.proposed;
     trials->batches++;
+    trials->is_swept |= r->trials.is_swept;
     trials->alone_seconds = MAX(trials->alone_seconds, r->trials.alone_seconds);
     trials->lost += !r->tally.runs;
     trials->are_possible = !r->trials.is_unsuited && (trials->lost < LOST_MOST || t->simulated.runs);

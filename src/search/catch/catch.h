@@ -40,6 +40,7 @@ struct catch_natives {
 /* What the batches of a JVM test have shown. Their trials count as simulated runs. */
 struct catch_trials {
     bool are_possible;
+    bool is_swept;
     unsigned batches;
     unsigned lost;        /* batches that ended without a trial */
     uint64_t note_ns;     /* the shortest long pause that has failed the test; 0: none has */

@@ -13,6 +13,8 @@
 #define SIMULATED_FIRST 24 /* runs before the first recording */
 #define RECORDED_PART 4    /* recordings get a quarter of the runs and of the time */
 #define BESIDE_TRIALS 10   /* A JVM for one run costs as much as many trials, so such runs get a tenth of the time. */
+#define JVM_SECONDS 2      /* for a native run, at least */
+#define SWEPT_SHARES 8     /* A test whose places have all been tried gets less time. */
 #define TRIALS_PER_RECORDING 100
 #define PROOF_RUNS 3  /* the time of this many runs is enough to prove the sleeps of a batch */
 #define LEAD_SHARES 3 /* of the time, for a test that is close to a finding */
@@ -209,6 +211,8 @@ static double seconds_of(const struct catch *c, const struct catch_test *t)
 {
     const double others = t->checking + (t->target ? t->target->stress.processor : 0);
     const double seconds = catch_has_faults(c) ? t->debt : t->simulated.seconds + t->recorded.seconds + others;
+    if (t->trials.is_swept && t->trials.are_possible)
+        return seconds * SWEPT_SHARES;
     return has_lead(c, t) ? seconds / LEAD_SHARES : seconds;
 }
 
@@ -306,8 +310,8 @@ static bool is_native_due(const struct catch *c, const struct catch_test *t)
         return false;
     if (c->options.seconds && 2 * native_length(t) > (double)c->options.seconds - c->seconds)
         return false;
-    if (t->trials.are_possible && t->native.runs)
-        return t->natives.processor * BESIDE_TRIALS < t->simulated.seconds;
+    if (t->trials.are_possible && t->simulated.runs && (t->native.runs || (!has_failed(c, t) && !t->is_over)))
+        return (t->natives.processor + JVM_SECONDS) * BESIDE_TRIALS < t->simulated.seconds;
     if (t->is_over || !t->native.seconds || (mostly_waits(t) && !has_simulated_all(c, t)))
         return true;
     return 2 * t->native.seconds < t->simulated.seconds + t->recorded.seconds;

@@ -37,7 +37,7 @@ struct job {
 
 /* What came of the failure that a batch proposed. */
 struct batch_result {
-    bool is_unsuited;
+    bool is_unsuited, is_swept;
     struct batch_known proposed;
     double alone_seconds;
     bool was_tried, is_repeated, is_reduced;

@@ -27,13 +27,14 @@ static void seconds_print(double seconds, FILE *out)
         fprintf(out, "%" PRIu64 " min", (whole + 30) / 60);
 }
 
-/* The suite is left out if all tests are in one. */
+/* The suite is left out if all tests are in one. The name of a Java test has its class already. */
 void catch_text_name(const struct catch *c, size_t test, FILE *out)
 {
     const struct runner_test *t = c->test[test].runner;
     bool has_other_suite = false;
     for (size_t i = 0; i < c->tests && !has_other_suite; i++)
-        has_other_suite = strcmp(c->test[i].runner->suite, t->suite) != 0;
+        has_other_suite = strcmp(c->test[i].runner->suite, t->suite) != 0 &&
+                          (!t->is_jvm || text_is(c->test[i].runner->name, t->name));
     text_plain(t->name, out);
     if (has_other_suite && *t->suite && !strstr(t->name, t->suite)) {
         fputs(" of ", out);

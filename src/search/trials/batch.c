@@ -32,6 +32,8 @@ void batch_command(struct words *out, const struct runner_test *test, const stru
     words_take(out, xasprintf("slice=%.0f", o->slice * 1e9));
     words_take(out, xasprintf("limit=%.0f", o->limit * 1e9));
     words_take(out, xasprintf("hang=%.0f", (double)o->hang * 1e9));
+    if (o->ends_if_swept)
+        words_add(out, "sweep=once");
     if (o->note_ns)
         words_take(out, xasprintf("note=%" PRIu64, o->note_ns));
     if (o->check)
@@ -87,6 +89,7 @@ void batch_take(struct batch *b, char *line, bool is_moment)
     b->trials += is_trial;
     b->passes += is_trial && text_is(failure, "-");
     b->is_unsuited |= text_is(kind, "end") && text_is(failure, "UNSUITED");
+    b->is_swept |= text_is(kind, "end") && text_is(failure, "SWEPT");
     if (is_moment && (is_trial || text_is(kind, "rerun"))) {
         plan_fini(&b->at_moment.plan);
         b->at_moment = proposal_read(failure, line);

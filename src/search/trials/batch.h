@@ -5,7 +5,7 @@
  *
  *     trial FAILURE SEED SLEEP...      a trial of the search has ended; `rerun` for an experiment
  *     reduced FAILURE SEED SLEEP...    a proposal that needs each sleep; `found` for another proposal
- *     end DONE|WORN|UNSUITED
+ *     end DONE|SWEPT|WORN|UNSUITED
  *
  * FAILURE is "-", or KIND[@PLACE@PLACE]. SEED is that of a `random` step, and SLEEP is PLACE/FIRST/LAST/NS. */
 #ifndef DRD_TRIALS_BATCH_H
@@ -29,6 +29,7 @@ struct batch_known {
 struct batch_options {
     uint64_t seed;
     uint64_t runs;
+    bool ends_if_swept;
     double slice;      /* real seconds after which no further trial of the search begins */
     double limit;      /* ... and after which the batch ends */
     uint64_t hang;     /* simulated seconds after which a trial has hung */
@@ -47,6 +48,7 @@ struct proposal {
 struct batch {
     uint64_t trials, passes;
     bool is_unsuited;                          /* The test needs a JVM for each run. */
+    bool is_swept;                             /* Many trials have found no place to try for the first time. */
     struct proposal proposal[BATCH_PROPOSALS]; /* the most important first */
     size_t proposals;
     struct proposal at_moment; /* the trial that was running then; its plan may be empty */

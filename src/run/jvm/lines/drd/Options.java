@@ -11,6 +11,7 @@ final class Options {
     long limitNs;
     long hangNs;
     long noteNs = Long.MAX_VALUE;
+    boolean endsIfSwept;
     String check;
     final Map<String, Long> known = new HashMap<>(); // by the name of a failure: the pause that it needs
     final String main;
@@ -31,6 +32,7 @@ final class Options {
             case "limit": limitNs = Long.parseLong(parts[1]); break;
             case "hang": hangNs = Long.parseLong(parts[1]); break;
             case "note": noteNs = Long.parseLong(parts[1]); break;
+            case "sweep": endsIfSwept = true; break;
             case "check": check = parts[1]; break;
             case "known": known.put(parts[1], Long.parseLong(parts[2])); break;
             default: throw new IllegalArgumentException(arguments[i]);

@@ -17,6 +17,7 @@ final class Styles {
     private static final int TAIL_CALLS = 4;
     private static final double[] WEIGHT_AFTER = {1, 4, 9, 9}; // by Survey.After
     private static final int WORN_ONE_IN = 3;
+    private static final int REPEATS_MOST = 40;
     private static final int LEADS = 3;
 
     private enum Style {
@@ -47,6 +48,7 @@ final class Styles {
     private Map<Place, Integer> tries;
     private Survey survey;
     private boolean hasNewPlace;
+    private int repeats; // trials in a row without a new place
     private int turn;
     private long left; // ns that further sleeps of the plan may take
 
@@ -59,6 +61,10 @@ final class Styles {
         leads.add(sleep);
     }
 
+    boolean isSwept() {
+        return repeats > REPEATS_MOST;
+    }
+
     /** A style that has tried all its places mostly gives up its turn. */
     Trial next(Survey latest) {
         survey = latest;
@@ -68,6 +74,7 @@ final class Styles {
             draw(style);
         } while (!hasNewPlace && random.nextInt(WORN_ONE_IN) > 0);
 
+        repeats = hasNewPlace ? 0 : repeats + 1;
         for (Place place : plan.keySet()) {
             tries.merge(place, 1, Integer::sum);
         }

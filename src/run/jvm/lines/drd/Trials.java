@@ -80,6 +80,9 @@ public final class Trials {
             if (trial.failure != null) {
                 examine(trial);
             }
+            if (options.endsIfSwept && styles.isSwept()) {
+                throw new BatchEnd(BatchEnd.Reason.SWEPT);
+            }
         }
     }
 

@@ -12,9 +12,10 @@ public final class TillTest {
     @Test
     public void races() throws InterruptedException {
         Till till = Mockito.spy(new Till());
+        assertEquals("till", till.label());
         till.pay();
         till.paid.await();
-        Thread.sleep(3);
+        Thread.sleep(10);
         assertEquals(1, till.receipts);
     }
 
