@@ -19,7 +19,7 @@ static const struct area {
     {"read", "flow protocol checkout merge failure incident copies"},
     {"inspect", "tracer waits probe guess hook resident source states debugger"},
     {"judge", "raft history diff autopsy explain triage"},
-    {"search", "explore prove diagnose verify native order patch catch workload"},
+    {"search", "explore prove diagnose verify native order patch trials catch workload"},
     {"show", "cli report export packaging"},
 };
 

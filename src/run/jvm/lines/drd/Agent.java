@@ -74,7 +74,7 @@ public final class Agent implements ClassFileTransformer {
         ClassLoader loader = new PrivateLoader(new ZipFile(Paths.get(jar.toURI()).toFile()));
         Object rewriter = Class.forName("drd.rewrite.Rewriter", true, loader).getConstructor().newInstance();
         // The JVM keeps the result of this kind of transformer when Mockito retransforms a class.
-        jvm.addTransformer(new Agent((Rewriting)rewriter, isSimulated), false);
+        jvm.addTransformer(new Agent((Rewriting) rewriter, isSimulated), false);
     }
 
     private static boolean seesHook(ClassLoader loader) {
@@ -94,7 +94,9 @@ public final class Agent implements ClassFileTransformer {
         }
         URL location = domain.getCodeSource().getLocation();
         if (!project.has(name, location)) {
-            return null;
+            return isSimulated && !name.startsWith("drd/") && !(loader instanceof PrivateLoader)
+                ? rewriting.rewriteLoops(bytes)
+                : null;
         }
         String testMethod = Project.isTestCode(name, location) ? project.testMethod : null;
         return rewriting.rewrite(bytes, ProjectLoader.generationOf(loader), testMethod, isSimulated);

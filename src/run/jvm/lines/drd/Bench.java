@@ -22,10 +22,12 @@ final class Bench {
     private long longestPass; // simulated ns
     private int threadsMost = Integer.MAX_VALUE;
     private boolean isRenewalDue;
+    private boolean hasFailed; // with sleeps, since the last renewal
 
     final Set<String> plainFailures = new HashSet<>(); // that have come without any sleep
     boolean renewsAfterFailure;
     boolean renewsAlways;
+    boolean setsUpOnce; // The methods that run once for a class run once for all trials.
 
     private final class TestThread extends Thread {
         List<?> failures;
@@ -39,10 +41,10 @@ final class Bench {
         @Override
         public void run() {
             try {
-                failures = (List<?>)run.invoke(null, options.testClass, options.method);
+                failures = (List<?>) run.invoke(null, options.testClass, options.method);
                 failure = failures == null || failures.isEmpty()
                               ? null
-                              : Failure.of((Throwable)failures.get(0), options.check);
+                              : Failure.of((Throwable) failures.get(0), options.check);
             } catch (InvocationTargetException e) {
                 failure = Failure.of(e.getCause(), options.check);
             } catch (IllegalAccessException e) {
@@ -66,9 +68,15 @@ final class Bench {
         if (Thread.activeCount() > threadsMost || Hook.generation == ProjectLoader.GENERATIONS - 1) {
             throw new BatchEnd(BatchEnd.Reason.WORN);
         }
+        Hook.skipsClassSetUp = setsUpOnce;
         if (isRenewalDue) {
             loader = new ProjectLoader();
+            Hook.skipsClassSetUp = false;
+            if (hasFailed) { // The trial may not have stopped its servers.
+                Hook.abandoned = Thread.getAllStackTraces().keySet();
+            }
             isRenewalDue = false;
+            hasFailed = false;
             Shim.pass(SETTLE_NS);
         }
         for (Place place : Place.all()) {
@@ -123,6 +131,7 @@ final class Bench {
 
         settle(trial, test);
         isRenewalDue = renewsAlways || test.isAlive() || trial.failure != null && renewsAfterFailure;
+        hasFailed |= trial.failure != null && !trial.slept.isEmpty() || !hasEnded;
         Report.trial(trial, counts);
         return trial;
     }

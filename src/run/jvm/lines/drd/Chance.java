@@ -43,7 +43,7 @@ public final class Chance {
     }
 
     private static SplittableRandom next(Place place) {
-        return new SplittableRandom(mix(seed, (long)place.key << 32 | place.draws++));
+        return new SplittableRandom(mix(seed, (long) place.key << 32 | place.draws++));
     }
 
     private static SplittableRandom next(int id) {

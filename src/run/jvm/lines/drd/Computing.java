@@ -10,6 +10,7 @@ final class Computing {
     private static final int YIELDING_ONE_IN = 4;
     private static final int STRETCH = 32_768;  // visits
     private static final int POLL_WEIGHT = 256; // Such a visit counts this many times.
+    private static final int SPIN_WEIGHT = 16;
     private static final long VISIT_NS = 10;
     private static final int FRESH_VISITS = 20; // A thread that reaches such a place does not only wait.
     private static final int SWITCHES_MOST = 4; // Threads that take turns are working together.
@@ -29,6 +30,7 @@ final class Computing {
     private static long owed; // ns
     private static int weight;
     private static int visits;
+    private static int spins;
     private static int switches;
     private static int flags;
     private static boolean hasFreshPlace;
@@ -52,6 +54,15 @@ final class Computing {
         }
     }
 
+    static void spin(Thread thread) {
+        flags |= Place.POLLS;
+        weight += SPIN_WEIGHT;
+        spins++;
+        if (weight >= STRETCH) {
+            stretchEnds(thread);
+        }
+    }
+
     /**
      * On a real machine, other threads usually finish their work while the test wakes up. Without this, a test would
      * lose half of such races, and no sleep could be shown to be the cause.
@@ -68,7 +79,7 @@ final class Computing {
     }
 
     static long seed(SplittableRandom random, boolean yields) {
-        return (long)random.nextInt(1 << 24) * YIELDING_ONE_IN + (yields ? 0 : 1);
+        return (long) random.nextInt(1 << 24) * YIELDING_ONE_IN + (yields ? 0 : 1);
     }
 
     static void begin(long randomSeed) {
@@ -81,6 +92,7 @@ final class Computing {
     private static void reset() {
         weight = 0;
         visits = 0;
+        spins = 0;
         switches = 0;
         flags = 0;
         hasFreshPlace = false;
@@ -97,8 +109,8 @@ final class Computing {
     }
 
     /** A loop may also be long and finite, so naps grow long only after many rounds. */
-    private static long napAfter(Loop loop, Thread thread) {
-        if (thread == Hook.test || loop.naps == 0) {
+    private static long napAfter(Loop loop, boolean staysShort) {
+        if (staysShort || loop.naps == 0) {
             return NAP_LEAST;
         }
         if (loop.naps < NAPS_SHORT) {
@@ -109,7 +121,8 @@ final class Computing {
 
     private static void stretchEnds(Thread thread) {
         owed += visits * VISIT_NS;
-        boolean waits = seemsToWait(thread);
+        boolean isSpin = spins * SPIN_WEIGHT >= STRETCH;
+        boolean waits = isSpin || seemsToWait(thread);
         reset();
         if (!waits) {
             long work = owed < OWED_LEAST ? 0 : owed;
@@ -124,7 +137,7 @@ final class Computing {
             LOOPS.set(loop);
         }
         loop.naps = System.nanoTime() - loop.wokeAt < Sleep.MS ? loop.naps + 1 : -1;
-        loop.nap = loop.naps < 0 ? 0 : napAfter(loop, thread);
+        loop.nap = loop.naps < 0 ? 0 : napAfter(loop, thread == Hook.test && !isSpin);
         Shim.pass(loop.nap);
         loop.wokeAt = System.nanoTime();
     }

@@ -1,5 +1,8 @@
 package drd;
 
+import java.util.Collections;
+import java.util.Set;
+
 /**
  * What the rewritten classes call. DRD runs one thread at a time, so these fields need no lock. A lock would also
  * order the program's threads.
@@ -14,6 +17,9 @@ public final class Hook {
     static Thread test;    // the thread that runs the test method, or will do so
     static long step;      // counts the visits of all places
     static long progress;  // counts the steps that the test has taken
+
+    static Set<Thread> abandoned = Collections.emptySet(); // They end if they run classes of an earlier generation.
+    static boolean skipsClassSetUp;
 
     private static int initializers; // that are running, in all threads
     private static Thread lastThread;
@@ -39,8 +45,11 @@ public final class Hook {
 
     public static void at(int id) {
         if (id >>> Place.ID_BITS != generation) {
-            Shim.pass(Sleep.MS); // A library may catch the error and try again at once.
-            throw ABANDONED;
+            if (abandoned.contains(Thread.currentThread())) {
+                Shim.pass(Sleep.MS); // A library may catch the error and try again at once.
+                throw ABANDONED;
+            }
+            return;
         }
         if (isInitializing()) {
             return;
@@ -67,6 +76,15 @@ public final class Hook {
             progress += isTestStep(place, thread) ? 1 : 0;
         }
         policy.visit(place, thread, followsOthers);
+    }
+
+    /** A library's loop has made another round without any effect. */
+    public static void spins() {
+        Computing.spin(Thread.currentThread());
+    }
+
+    public static boolean skipsClassSetUp() {
+        return skipsClassSetUp;
     }
 
     static boolean isTestStep(Place place, Thread thread) {

@@ -33,11 +33,11 @@ final class PlanPolicy extends Policy {
     @Override
     void add(Place place) {
         for (int i = HEADER; i + STEP <= plan.length; i += STEP) {
-            if ((int)plan[i + 1] == place.key) {
-                int first = (int)Math.min(plan[i + 2], Integer.MAX_VALUE);
-                int last = (int)Math.min(plan[i + 3], Integer.MAX_VALUE);
-                place.addSleep(new Sleep(place, first, last, plan[i + 4], (int)plan[i]));
-                Shim.placed((int)plan[i]);
+            if ((int) plan[i + 1] == place.key) {
+                int first = (int) Math.min(plan[i + 2], Integer.MAX_VALUE);
+                int last = (int) Math.min(plan[i + 3], Integer.MAX_VALUE);
+                place.addSleep(new Sleep(place, first, last, plan[i + 4], (int) plan[i]));
+                Shim.placed((int) plan[i]);
             }
         }
     }

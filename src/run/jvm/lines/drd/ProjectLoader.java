@@ -7,10 +7,7 @@ import java.security.CodeSource;
 import java.security.SecureClassLoader;
 import java.security.cert.Certificate;
 
-/**
- * Loads the project's classes again, which resets their static fields. Libraries stay loaded and compiled. A thread
- * that still runs classes of an earlier generation gets an error at its next place.
- */
+/** Loads the project's classes again, which resets their static fields. Libraries stay loaded and compiled. */
 final class ProjectLoader extends SecureClassLoader {
     static final int GENERATIONS = 1 << Integer.SIZE - 1 - Place.ID_BITS;
 
@@ -28,7 +25,7 @@ final class ProjectLoader extends SecureClassLoader {
     static int generationOf(ClassLoader loader) {
         for (ClassLoader parent = loader; parent != null; parent = parent.getParent()) {
             if (parent instanceof ProjectLoader) {
-                return ((ProjectLoader)parent).generation;
+                return ((ProjectLoader) parent).generation;
             }
         }
         return 0;
@@ -60,7 +57,7 @@ final class ProjectLoader extends SecureClassLoader {
                 }
                 try (InputStream in = resource.openStream()) {
                     byte[] bytes = Agent.readAll(in);
-                    return defineClass(name, bytes, 0, bytes.length, new CodeSource(location, (Certificate[])null));
+                    return defineClass(name, bytes, 0, bytes.length, new CodeSource(location, (Certificate[]) null));
                 }
             } catch (IOException e) {
                 throw new ClassNotFoundException(name, e);

@@ -195,7 +195,7 @@ final class Reduction {
     private List<Sleep> scaled(List<Sleep> plan, long longest, long ns) {
         List<Sleep> all = new ArrayList<>();
         for (Sleep sleep : plan) {
-            all.add(sleep.lasting(Math.max(SHORTEST, (long)((double)sleep.ns * ns / longest) / 10_000 * 10_000)));
+            all.add(sleep.lasting(Math.max(SHORTEST, (long) ((double) sleep.ns * ns / longest) / 10_000 * 10_000)));
         }
         return all;
     }
@@ -228,7 +228,7 @@ final class Reduction {
             return;
         }
         for (long fails = longest; fails > 2 * passes;) {
-            long middle = (long)Math.sqrt((double)fails * passes);
+            long middle = (long) Math.sqrt((double) fails * passes);
             if (adopts(scaled(plan, longest, middle))) {
                 fails = middle;
             } else {

@@ -7,4 +7,7 @@ public interface Rewriting {
      * unless the class belongs to the tests.
      */
     byte[] rewrite(byte[] classFile, int generation, String testMethod, boolean seedsRandom);
+
+    /** The same for a class of a library, which gets a call only in its waiting loops. */
+    byte[] rewriteLoops(byte[] classFile);
 }

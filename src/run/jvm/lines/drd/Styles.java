@@ -106,7 +106,7 @@ final class Styles {
     /** Each doubling is equally likely. */
     private long between(double leastMs, double mostMs) {
         double ms = leastMs * Math.pow(mostMs / leastMs, random.nextDouble());
-        return Math.max(1, (long)(ms * Sleep.MS / GRAIN)) * GRAIN;
+        return Math.max(1, (long) (ms * Sleep.MS / GRAIN)) * GRAIN;
     }
 
     private <T> T any(List<T> list) {
@@ -134,7 +134,7 @@ final class Styles {
     private Survey.Visit choose(List<Survey.Visit> visits, boolean mayBeOfTest) {
         Survey.Visit best = null;
         for (int i = 0; i < CHOICES && !visits.isEmpty(); i++) {
-            int distance = Math.min((int)Math.pow(visits.size() + 1, random.nextDouble()), visits.size());
+            int distance = Math.min((int) Math.pow(visits.size() + 1, random.nextDouble()), visits.size());
             Survey.Visit visit = i % 2 == 0 ? visits.get(visits.size() - distance) : any(visits);
             if ((mayBeOfTest || !visit.isOfTest) && promiseOf(visit) > (best == null ? 0 : promiseOf(best))) {
                 best = visit;
@@ -264,7 +264,7 @@ final class Styles {
         for (int i = 0; i < count && hasRoom() && !survey.places.isEmpty(); i++) {
             boolean isAnywhere = survey.entered.isEmpty() || random.nextBoolean();
             Place place = any(isAnywhere ? survey.places : survey.entered);
-            long ns = between(longest / 4.0 / Sleep.MS, (double)longest / Sleep.MS);
+            long ns = between(longest / 4.0 / Sleep.MS, (double) longest / Sleep.MS);
             add(survey.sleepAt(place, 1 + random.nextInt(survey.visitsOf(place)), ns));
         }
     }

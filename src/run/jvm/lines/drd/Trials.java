@@ -101,7 +101,7 @@ public final class Trials {
         return trial;
     }
 
-    /** The test must pass twice. If it passes only with fresh static fields, each trial gets those. */
+    /** The test must pass twice. It may need to skip the set-up of its class, or fresh static fields. */
     private void begin() throws BatchEnd, InterruptedException {
         Trial failed = null;
         while (survey == null) {
@@ -119,12 +119,19 @@ public final class Trials {
             return;
         }
 
+        bench.plainFailures.clear();
+        bench.setsUpOnce = true;
+        if (passesPlainly(false)) {
+            return;
+        }
+        bench.setsUpOnce = false;
         bench.renewsAlways = true;
         bench.renew();
         if (!passesPlainly(false) && !passesPlainly(true)) {
             unreduced = null;
             throw new BatchEnd(BatchEnd.Reason.UNSUITED);
         }
+        bench.plainFailures.clear();
     }
 
     /** A flaky test may fail by chance, so a second attempt has another schedule. */
@@ -253,7 +260,7 @@ public final class Trials {
     /** The project has ended the JVM in the middle of a trial. */
     private void reportExit() {
         if (Hook.policy instanceof Trial && survey != null && !options.known.containsKey(Failure.ofExit().name)) {
-            Trial trial = (Trial)Hook.policy;
+            Trial trial = (Trial) Hook.policy;
             trial.failure = Failure.ofExit();
             Report.trial(trial, true);
             Report.found(trial.failedWith(Trial.planOf(trial.suspects())), false);

@@ -1,7 +1,11 @@
 package drd.rewrite;
 
 import drd.Place;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.regex.Pattern;
 import org.objectweb.asm.Opcodes;
@@ -22,22 +26,44 @@ final class Effects {
     private static final Pattern CHECKER = Pattern.compile("(assert|verify|expect|check|fail)\\w*");
 
     private final Set<String> volatiles = new HashSet<>();
+    private final Map<String, List<Place>> readers = new HashMap<>(); // of fields whose classes are not loaded yet
+    private final Set<String> loaded = new HashSet<>();
 
-    Effects(ClassNode owner) {
+    synchronized void addClass(ClassNode owner) {
+        loaded.add(owner.name);
         for (FieldNode field : owner.fields) {
-            if ((field.access & Opcodes.ACC_VOLATILE) != 0) {
-                volatiles.add(field.name);
+            String name = owner.name + "." + field.name;
+            List<Place> earlier = readers.remove(name);
+            if ((field.access & Opcodes.ACC_VOLATILE) == 0) {
+                continue;
+            }
+            volatiles.add(name);
+            for (int i = 0; earlier != null && i < earlier.size(); i++) {
+                earlier.get(i).mark(Place.POLLS);
             }
         }
     }
 
-    int of(AbstractInsnNode instruction, MethodNode method) {
+    private synchronized boolean isVolatile(FieldInsnNode field, Place place) {
+        String name = field.owner + "." + field.name;
+        if (!loaded.contains(field.owner) && !field.owner.startsWith("java/")) {
+            readers.putIfAbsent(name, new ArrayList<>());
+            readers.get(name).add(place);
+        }
+        return volatiles.contains(name);
+    }
+
+    void mark(Place place, AbstractInsnNode instruction, MethodNode method) {
+        place.mark(of(instruction, method, place));
+    }
+
+    private int of(AbstractInsnNode instruction, MethodNode method, Place place) {
         int opcode = instruction.getOpcode();
         if (instruction instanceof MethodInsnNode) {
-            return ofCall((MethodInsnNode)instruction);
+            return ofCall((MethodInsnNode) instruction);
         }
         if (instruction instanceof FieldInsnNode) {
-            boolean isVolatile = volatiles.contains(((FieldInsnNode)instruction).name);
+            boolean isVolatile = isVolatile((FieldInsnNode) instruction, place);
             if (!isStore(instruction)) {
                 return isVolatile ? Place.POLLS : 0;
             }
@@ -78,7 +104,7 @@ final class Effects {
         if (!(instruction instanceof MethodInsnNode)) {
             return false;
         }
-        MethodInsnNode call = (MethodInsnNode)instruction;
+        MethodInsnNode call = (MethodInsnNode) instruction;
         boolean isOfValue = call.owner.startsWith("java/lang/") && !WAITER.matcher(call.name).matches();
         return !call.name.equals("<init>") && !isOfValue && !call.owner.endsWith("Logger");
     }

@@ -4,12 +4,14 @@ import drd.Hook;
 import drd.Place;
 import java.util.HashSet;
 import java.util.Set;
+import java.util.regex.Pattern;
 import org.objectweb.asm.Opcodes;
 import org.objectweb.asm.tree.AbstractInsnNode;
 import org.objectweb.asm.tree.ClassNode;
 import org.objectweb.asm.tree.FrameNode;
 import org.objectweb.asm.tree.InsnList;
 import org.objectweb.asm.tree.InsnNode;
+import org.objectweb.asm.tree.JumpInsnNode;
 import org.objectweb.asm.tree.LabelNode;
 import org.objectweb.asm.tree.LdcInsnNode;
 import org.objectweb.asm.tree.LineNumberNode;
@@ -20,6 +22,7 @@ import org.objectweb.asm.tree.TryCatchBlockNode;
 /** Puts the calls of Hook into one method. */
 final class MethodRewriter {
     private static final String HOOK = "drd/Hook";
+    private static final Pattern ONCE_FOR_CLASS = Pattern.compile("/(Before|After)(Class|All);$");
 
     private final ClassNode owner;
     private final MethodNode method;
@@ -89,7 +92,7 @@ final class MethodRewriter {
         boolean beginsLine = false;
         for (AbstractInsnNode instruction : method.instructions.toArray()) {
             if (instruction instanceof LineNumberNode) {
-                line = ((LineNumberNode)instruction).line;
+                line = ((LineNumberNode) instruction).line;
                 calls = 0;
                 beginsLine = true;
             }
@@ -103,7 +106,7 @@ final class MethodRewriter {
                 beginLine(instruction, place);
                 beginsLine = false;
             }
-            place.mark(effects.of(instruction, method));
+            effects.mark(place, instruction, method);
             if (Effects.isCallThatMatters(instruction) && lineGoesOn(instruction)) {
                 place = placeOf(line, ++calls);
                 place.mark(classFlags);
@@ -116,11 +119,39 @@ final class MethodRewriter {
         int line = 0;
         for (AbstractInsnNode instruction : method.instructions.toArray()) {
             if (instruction instanceof LineNumberNode) {
-                line = ((LineNumberNode)instruction).line;
+                line = ((LineNumberNode) instruction).line;
             } else if (RandomCalls.draws(instruction)) {
-                RandomCalls.replace(method.instructions, (MethodInsnNode)instruction, placeOf(line, 0).id);
+                RandomCalls.replace(method.instructions, (MethodInsnNode) instruction, placeOf(line, 0).id);
             }
         }
+    }
+
+    /**
+     * Lets the trials after the first one skip a method that runs once for its class, such as one with @BeforeClass.
+     */
+    void guardClassSetUp() {
+        boolean isOnce = false;
+        for (int i = 0; method.visibleAnnotations != null && i < method.visibleAnnotations.size(); i++) {
+            isOnce |= ONCE_FOR_CLASS.matcher(method.visibleAnnotations.get(i).desc).find();
+        }
+        if (!isOnce || !method.desc.endsWith("V") || (method.access & Opcodes.ACC_STATIC) == 0) {
+            return;
+        }
+        LabelNode body = new LabelNode();
+        InsnList guard = new InsnList();
+        guard.add(hookCall("skipsClassSetUp", "()Z"));
+        guard.add(new JumpInsnNode(Opcodes.IFEQ, body));
+        guard.add(new InsnNode(Opcodes.RETURN));
+        guard.add(body);
+        if (hasFrames()) {
+            guard.add(new FrameNode(Opcodes.F_SAME, 0, null, 0, null));
+        }
+        guard.add(new InsnNode(Opcodes.NOP)); // The body may begin with a frame of its own.
+        method.instructions.insert(guard);
+    }
+
+    private boolean hasFrames() {
+        return (owner.version & 0xffff) >= Opcodes.V1_6;
     }
 
     void markInitializer() {
@@ -135,7 +166,7 @@ final class MethodRewriter {
         code.insert(start);
         code.insert(hookCall("initializerBegins", "()V"));
         code.add(handler);
-        if ((owner.version & 0xffff) >= Opcodes.V1_6) {
+        if (hasFrames()) {
             code.add(new FrameNode(Opcodes.F_FULL, 0, new Object[0], 1, new Object[] {"java/lang/Throwable"}));
         }
         code.add(hookCall("initializerEnds", "()V"));

@@ -23,7 +23,7 @@ final class RandomCalls {
         if (!(instruction instanceof MethodInsnNode)) {
             return false;
         }
-        MethodInsnNode call = (MethodInsnNode)instruction;
+        MethodInsnNode call = (MethodInsnNode) instruction;
         if (call.owner.equals("java/util/Random")) { // A subclass's constructor has no DUP before this call.
             return call.name.equals("<init>") && call.desc.equals("()V") &&
                 call.getPrevious().getOpcode() == Opcodes.DUP;

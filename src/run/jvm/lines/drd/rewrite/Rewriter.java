@@ -14,12 +14,37 @@ public final class Rewriter implements Rewriting {
     private static final int VERSION = 7; // the offset of the major version's low byte
     private static final Pattern FILE_NAME = Pattern.compile("[\\w$.-]{1,80}"); // It must fit a word of a plan.
 
+    private final Effects effects = new Effects();
+
+    /** ASM refuses versions that are newer than itself, although the format has not changed since Java 17. */
+    private static ClassReader readerOf(byte[] classFile) {
+        byte[] readable = classFile.clone();
+        readable[VERSION] = (byte) Math.min(classFile[VERSION] & 0xff, Opcodes.V17);
+        return new ClassReader(readable);
+    }
+
+    private static byte[] bytesOf(ClassWriter writer, byte[] original) {
+        byte[] rewritten = writer.toByteArray();
+        rewritten[VERSION] = original[VERSION];
+        return rewritten;
+    }
+
+    @Override
+    public byte[] rewriteLoops(byte[] classFile) {
+        ClassReader reader = readerOf(classFile);
+        WaitingLoops search = new WaitingLoops(null);
+        reader.accept(search, ClassReader.SKIP_DEBUG | ClassReader.SKIP_FRAMES);
+        if (!search.hasAny) {
+            return null;
+        }
+        ClassWriter writer = new ClassWriter(0);
+        reader.accept(new WaitingLoops(writer), 0);
+        return bytesOf(writer, classFile);
+    }
+
     @Override
     public byte[] rewrite(byte[] classFile, int generation, String testMethod, boolean seedsRandom) {
-        // ASM refuses versions that are newer than itself, although the format has not changed since Java 17.
-        byte[] readable = classFile.clone();
-        readable[VERSION] = (byte)Math.min(classFile[VERSION] & 0xff, Opcodes.V17);
-        ClassReader reader = new ClassReader(readable);
+        ClassReader reader = readerOf(classFile);
         if (reader.getSuperName() == null || reader.getSuperName().contains("/protobuf/")) { // generated messages
             return null;
         }
@@ -29,7 +54,7 @@ public final class Rewriter implements Rewriting {
             return null;
         }
 
-        Effects effects = new Effects(owner);
+        effects.addClass(owner);
         for (MethodNode method : owner.methods) {
             if (method.instructions.size() == 0 || (method.access & Opcodes.ACC_BRIDGE) != 0) {
                 continue;
@@ -41,6 +66,9 @@ public final class Rewriter implements Rewriting {
                 rewriter.addPlaces(effects, testMethod == null ? 0 : Place.IN_TEST_CODE,
                                    method.name.equals(testMethod));
             }
+            if (testMethod != null) {
+                rewriter.guardClassSetUp();
+            }
             if (seedsRandom) {
                 rewriter.seedRandom();
             }
@@ -48,8 +76,6 @@ public final class Rewriter implements Rewriting {
 
         ClassWriter writer = new ClassWriter(reader, 0);
         owner.accept(writer);
-        byte[] rewritten = writer.toByteArray();
-        rewritten[VERSION] = classFile[VERSION];
-        return rewritten;
+        return bytesOf(writer, classFile);
     }
 }
