@@ -8,6 +8,7 @@
 #include "jvm/file.h"
 
 #define STACK_TEXT_MOST 1024
+#define ACC_BRIDGE 0x0040
 
 extern jvmtiEnv *agent_jvmti;
 /* `drd catch` runs the test, and the user did not ask for the agent. So the agent prints nothing, and does not report

@@ -4,7 +4,6 @@
 #include "jvm/agent/agent.h"
 
 #define BREAKPOINTS_MOST 4096
-#define ACC_BRIDGE 0x0040
 
 /* A free element has no method. Elements do not move, since threads release the lock between two of them. */
 static struct breakpoint breakpoints[BREAKPOINTS_MOST];

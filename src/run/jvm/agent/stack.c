@@ -62,10 +62,12 @@ void stack_describe(struct hit *h, bool skips_own_class)
 
     int described = 0;
     for (jint i = 0; i < count && described < FRAMES_DESCRIBED; i++) {
-        if (JVMTI(GetMethodDeclaringClass, frame[i].method, &class))
+        jint modifiers;
+        if (JVMTI(GetMethodDeclaringClass, frame[i].method, &class) ||
+            JVMTI(GetMethodModifiers, frame[i].method, &modifiers))
             return;
         const bool is_skipped = skips_own_class && !described && JNI(h, IsSameObject, class, own);
-        described += !is_skipped && frame_describe(&frame[i], class, h->stack);
+        described += !is_skipped && !(modifiers & ACC_BRIDGE) && frame_describe(&frame[i], class, h->stack);
     }
 }
 
