@@ -9,12 +9,19 @@ command -v mvn >/dev/null && [ -e "$1/drd_lines.jar" ] || { echo "no Maven, JDK 
 export MAVEN_OPTS="${MAVEN_OPTS-} -XX:TieredStopAtLevel=1"
 project trials
 
-"$drd" catch --runs 60 --json -- mvn test >out 2>err
-status=$?
+status=0
+"$drd" catch --runs 60 --json -- mvn test >out 2>err || status=$?
 if grep -q 'ould not be resolved\|ould not transfer' err; then
     echo "Maven cannot download what it needs: $(cat err)"
     exit 77
 fi
 [ $status = 1 ] || wrong "exit status $status"
 outcomes 'TillTest.draws=failed TillTest.failsInTenthTrial=passed TillTest.hasDeadline=failed TillTest.needsFreshStatics=passed TillTest.polls=passed TillTest.races=failed'
+failure() { holds "[.failures[] | select(.test == \"TillTest.$1\")][0] | $2"; }
+failure races '.counts and .diagnostic.evidence == "proved" and .diagnostic.places[0].line == 20'
+failure hasDeadline '.rank == 4 and (.counts | not)'
+failure draws '.counts and .method == "simulated" and (.explanation | test("pause") | not)'
+holds '.tests[] | select(.name == "TillTest.needsFreshStatics") | .simulated.passed == 60'
+holds '.tests[] | select(.name == "TillTest.failsInTenthTrial") | .simulated.runs == .simulated.passed + 1'
+expect 0 "$drd" replay "$(jq -r '[.failures[] | select(.test == "TillTest.races")][0].run' out)"
 leave

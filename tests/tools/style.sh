@@ -1,7 +1,8 @@
 #!/bin/sh
-# Formatter and linter, on all C files but the older ones that .clang-format-ignore lists.
+# Formatter and linter, on all C and Java files but the older ones that .clang-format-ignore lists.
 #   style.sh format            clang-format-19 with .clang-format; `clang-format-19 -i FILE` mends what it finds
 #   style.sh lint BUILD        clang-tidy-19 with .clang-tidy, on what was compiled in the directory BUILD
+#   style.sh java              javac's warnings, on the Java agent
 #   style.sh types             mypy on the Python files in src, with Debian's stubs for gdb
 # Exit code 77: the program is not installed.
 set -eu
@@ -20,7 +21,7 @@ need() {
 case ${1-} in
 format)
     need clang-format-19
-    if ! judged '*.[ch]' | xargs -r clang-format-19 --dry-run -Werror; then
+    if ! { judged '*.[ch]'; judged '*.java'; } | xargs -r clang-format-19 --dry-run -Werror; then
         echo "Format these files with: clang-format-19 -i FILE"
         exit 1
     fi
@@ -38,6 +39,14 @@ lint)
         if grep -qF "/$file\"" "$commands/compile_commands.json"; then echo "$file"; fi
     done | xargs -r -P"$(nproc)" -n8 clang-tidy-19 --quiet --header-filter="/($headers)\$" -p "$commands"
     ;;
+java)
+    need javac
+    [ -e /usr/share/java/asm-tree.jar ] || { echo "skipped: no ASM"; exit 77; }
+    classes=$(mktemp -d)
+    trap 'rm -rf "$classes"' EXIT
+    find src/run/jvm/lines -name '*.java' -exec javac -J-XX:TieredStopAtLevel=1 --release 8 -Xlint:all,-options,-path \
+        -Werror -cp /usr/share/java/asm.jar:/usr/share/java/asm-tree.jar -d "$classes" {} +
+    ;;
 types)
     need /usr/bin/mypy # Debian's, because it finds the stubs of python3-typeshed
     # With these options src/inspect/debugger/gdb.py is the module src.inspect.debugger.gdb, and does not hide gdb.
@@ -45,7 +54,7 @@ types)
         --explicit-package-bases --cache-dir=/dev/null {} +
     ;;
 *)
-    sed -n '2,6s/^# //p' "$0"
+    sed -n '2,7s/^# //p' "$0"
     exit 2
     ;;
 esac

@@ -14,6 +14,8 @@ public final class Chance {
     private static final List<Shared> SHARED = new ArrayList<>();
     private static long seed;
 
+    static boolean hasDrawn;
+
     /** A generator that a static initializer has made, and that later trials use too. */
     private static final class Shared {
         final Random random;
@@ -43,6 +45,7 @@ public final class Chance {
     }
 
     private static SplittableRandom next(Place place) {
+        hasDrawn = true;
         return new SplittableRandom(mix(seed, (long) place.key << 32 | place.draws++));
     }
 

@@ -61,6 +61,10 @@ final class Styles {
         leads.add(sleep);
     }
 
+    boolean isRepeating() {
+        return repeats > 0;
+    }
+
     boolean isSwept() {
         return repeats > REPEATS_MOST;
     }

@@ -76,7 +76,8 @@ public final class Trials {
     private void run() throws BatchEnd, InterruptedException {
         begin();
         while (goesOn()) {
-            Trial trial = trials % SURVEY_EVERY == 0 ? survey() : count(styles.next(survey));
+            int surveyEvery = Chance.hasDrawn && styles.isRepeating() ? 2 : SURVEY_EVERY;
+            Trial trial = trials % surveyEvery == 0 ? survey() : count(styles.next(survey));
             if (trial.failure != null) {
                 examine(trial);
             }

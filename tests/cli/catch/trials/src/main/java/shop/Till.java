@@ -16,8 +16,8 @@ final class Till {
     private void book() {
         int before = receipts;
         paid.countDown();
-        String copy = label() + before;
-        receipts = before + copy.length() / 5; // This belongs before countDown.
+        String copy = label();
+        receipts = before + copy.length() / 4; // This belongs before countDown.
         label();
     }
 
