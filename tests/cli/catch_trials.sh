@@ -19,6 +19,8 @@ fi
 outcomes 'TillTest.draws=failed TillTest.failsInTenthTrial=passed TillTest.hasDeadline=failed TillTest.needsFreshStatics=passed TillTest.polls=passed TillTest.races=failed'
 failure() { holds "[.failures[] | select(.test == \"TillTest.$1\")][0] | $2"; }
 failure races '.counts and .diagnostic.evidence == "proved" and .diagnostic.places[0].line == 20'
+sed -n 's/^    \(error: Till\|    --> Till\)/\1/p' "$here/../../docs/java.md" >shown
+jq -r '.failures[] | select(.test == "TillTest.races") | .explanation' out | head -n 2 | cmp -s - shown || wrong "docs/java.md shows another screen"
 failure hasDeadline '.rank == 4 and (.counts | not)'
 failure draws '.counts and .method == "simulated" and (.explanation | test("pause") | not)'
 holds '.tests[] | select(.name == "TillTest.needsFreshStatics") | .simulated.passed == 60'

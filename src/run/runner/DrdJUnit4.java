@@ -167,14 +167,14 @@ public final class DrdJUnit4 extends DrdMain {
     }
 
     private static junit.framework.Test suiteOf(Class<?> owner) throws ReflectiveOperationException {
-        return (junit.framework.Test)owner.getMethod("suite").invoke(null);
+        return (junit.framework.Test) owner.getMethod("suite").invoke(null);
     }
 
     // JUnit's filter does not reach into the nested suites and decorators of JUnit 3, and would run all their tests.
     private static junit.framework.Test pruned(junit.framework.Test test, String method) throws Exception {
         TestSuite kept = new TestSuite();
         if (test instanceof TestSuite) {
-            for (junit.framework.Test member : Collections.list(((TestSuite)test).tests())) {
+            for (junit.framework.Test member : Collections.list(((TestSuite) test).tests())) {
                 junit.framework.Test rest = pruned(member, method);
                 if (rest.countTestCases() > 0) {
                     kept.addTest(rest);
@@ -185,7 +185,7 @@ public final class DrdJUnit4 extends DrdMain {
         if (test instanceof TestDecorator) {
             Field inner = TestDecorator.class.getDeclaredField("fTest");
             inner.setAccessible(true);
-            inner.set(test, pruned(((TestDecorator)test).getTest(), method));
+            inner.set(test, pruned(((TestDecorator) test).getTest(), method));
             return test;
         }
         JUnit38ClassRunner runner = new JUnit38ClassRunner(test);

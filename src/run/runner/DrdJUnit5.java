@@ -52,8 +52,8 @@ public final class DrdJUnit5 extends DrdMain implements TestExecutionListener {
         if (launcher == null) {
             try {
                 Method open = LauncherFactory.class.getMethod("openSession");
-                session = (AutoCloseable)open.invoke(null);
-                launcher = (Launcher)open.getReturnType().getMethod("getLauncher").invoke(session);
+                session = (AutoCloseable) open.invoke(null);
+                launcher = (Launcher) open.getReturnType().getMethod("getLauncher").invoke(session);
             } catch (NoSuchMethodException beforeVersion18) {
                 launcher = LauncherFactory.create();
             }
@@ -105,7 +105,7 @@ public final class DrdJUnit5 extends DrdMain implements TestExecutionListener {
         Properties parameters = new Properties();
         parameters.load(new StringReader(System.getProperty("drd.configurationParameters", "")));
         LauncherDiscoveryRequestBuilder request = LauncherDiscoveryRequestBuilder.request();
-        parameters.forEach((key, value) -> request.configurationParameter((String)key, (String)value));
+        parameters.forEach((key, value) -> request.configurationParameter((String) key, (String) value));
         if (!setting("engines").isEmpty()) {
             request.filters(EngineFilter.includeEngines(setting("engines")));
         }

@@ -31,7 +31,7 @@ public final class DrdMaven implements MojoExecutionListener {
                 if (method.getName().equals(name) && types.length == argument.length &&
                     (types.length == 0 || types[0] == String.class)) {
                     method.setAccessible(true);
-                    return method.invoke(target, (Object[])argument);
+                    return method.invoke(target, (Object[]) argument);
                 }
             }
         }
@@ -54,8 +54,8 @@ public final class DrdMaven implements MojoExecutionListener {
         throws ReflectiveOperationException {
         Object value = call(call(call(plugin, "getConfiguration"), "getChild", parameter), "getValue");
         if (value == null) {
-            Object inProject = ((Properties)call(project, "getProperties")).get(property);
-            value = ((Properties)call(session, "getUserProperties")).getOrDefault(property, inProject);
+            Object inProject = ((Properties) call(project, "getProperties")).get(property);
+            value = ((Properties) call(session, "getUserProperties")).getOrDefault(property, inProject);
         }
         return "true".equals(value);
     }
@@ -66,7 +66,7 @@ public final class DrdMaven implements MojoExecutionListener {
         if (plugin == null || call(project, "getPlugin", FAILSAFE) != null) {
             return false;
         }
-        for (Object execution : (List<?>)call(plugin, "getExecutions")) {
+        for (Object execution : (List<?>) call(plugin, "getExecutions")) {
             for (String parameter : new String[] {"skip", "skipTests"}) {
                 if ("false".equals(
                         call(call(call(execution, "getConfiguration"), "getChild", parameter), "getValue"))) {
@@ -84,7 +84,7 @@ public final class DrdMaven implements MojoExecutionListener {
         }
         isChecked = true;
         boolean hasModule = false;
-        for (Object project : (List<?>)call(session, "getProjects")) {
+        for (Object project : (List<?>) call(session, "getProjects")) {
             if (!"pom".equals(call(project, "getPackaging"))) {
                 hasModule = true;
                 if (!skipsTests(session, project)) {
@@ -104,7 +104,7 @@ public final class DrdMaven implements MojoExecutionListener {
         if (java == null || java.equals("")) {
             java = call(call(mojo, "getToolchain"), "findTool", "java");
         }
-        return java == null ? System.getProperty("java.home") + "/bin/java" : (String)java;
+        return java == null ? System.getProperty("java.home") + "/bin/java" : (String) java;
     }
 
     public void beforeMojoExecution(MojoExecutionEvent event) throws Exception {

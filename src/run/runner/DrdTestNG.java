@@ -152,7 +152,7 @@ public final class DrdTestNG extends DrdMain {
             testng.setExcludedGroups(String.join(",", setting("excludedGroups")));
         }
         for (String name : setting("listeners")) {
-            testng.addListener((ITestNGListener)load(name).getConstructor().newInstance());
+            testng.addListener((ITestNGListener) load(name).getConstructor().newInstance());
         }
         return testng;
     }
@@ -216,7 +216,7 @@ public final class DrdTestNG extends DrdMain {
 
     private static boolean wasRetried(ITestResult result) throws ReflectiveOperationException {
         try {
-            return (Boolean)ITestResult.class.getMethod("wasRetried").invoke(result);
+            return (Boolean) ITestResult.class.getMethod("wasRetried").invoke(result);
         } catch (NoSuchMethodException beforeVersion7) {
             return false;
         }

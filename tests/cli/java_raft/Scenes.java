@@ -81,7 +81,7 @@ public class Scenes implements Consumer<String> {
     @SuppressWarnings("unchecked")
     private static Consumer<String> loadAgain() throws Exception {
         URL[] classes = {Scenes.class.getProtectionDomain().getCodeSource().getLocation()};
-        return (Consumer<String>)new URLClassLoader(classes, null)
+        return (Consumer<String>) new URLClassLoader(classes, null)
             .loadClass("lab.Scenes")
             .getConstructor()
             .newInstance();
