@@ -125,6 +125,9 @@ final class Bench {
             threadsMost = Math.min(threadsMost, Thread.activeCount() + THREADS_MORE);
         }
 
+        boolean isTimeLimit = trial.failure != null && trial.failure.isTimeLimit && !trial.failure.isAtCheck;
+        trial.isOnlyLate =
+            isTimeLimit && !trial.slept.isEmpty() && 2 * trial.sleptNs() > System.nanoTime() - began - longestPass;
         if (trial.failure != null && trial.slept.isEmpty()) {
             plainFailures.add(trial.failure.name);
         }
@@ -132,7 +135,7 @@ final class Bench {
         settle(trial, test);
         isRenewalDue = renewsAlways || test.isAlive() || trial.failure != null && renewsAfterFailure;
         hasFailed |= trial.failure != null && !trial.slept.isEmpty() || !hasEnded;
-        Report.trial(trial, counts);
+        Report.trial(trial, counts && !trial.isOnlyLate);
         return trial;
     }
 

@@ -1,13 +1,16 @@
 package drd;
 
+import java.util.concurrent.TimeoutException;
+
 /** How a trial failed. Two failures are the same if their names are. */
 final class Failure {
     private static final int CAUSES_MOST = 16;
 
     final String name; // KIND@INNER@OUTER: the exception, and its innermost and outermost lines in the tests' code
     final boolean isAtCheck;
-    final long began;  // Hook.step when the test came to the inner line
-    final long thrown; // ... and to the innermost of all its lines, about
+    boolean isTimeLimit; // The framework has ended the test.
+    final long began;    // Hook.step when the test came to the inner line
+    final long thrown;   // ... and to the innermost of all its lines, about
 
     private Failure(String kind, StackTraceElement[] stack, boolean isAtCheck) {
         Place inner = null;
@@ -37,7 +40,17 @@ final class Failure {
             isAtCheck |= has(cause.getStackTrace(), check);
         }
         named = named == null ? thrown : named;
-        return new Failure(named.getClass().getName(), named.getStackTrace(), isAtCheck);
+        Failure failure = new Failure(named.getClass().getName(), named.getStackTrace(), isAtCheck);
+        failure.isTimeLimit = isTimeLimit(thrown);
+        return failure;
+    }
+
+    private static boolean isTimeLimit(Throwable thrown) {
+        String kind = thrown.getClass().getName();
+        StackTraceElement[] stack = thrown.getStackTrace();
+        boolean isOfJupiter = stack.length > 0 && stack[0].getClassName().startsWith("org.junit.jupiter.engine.");
+        return kind.endsWith(".TestTimedOutException") || kind.endsWith(".ThreadTimeoutException") ||
+            thrown instanceof TimeoutException && isOfJupiter;
     }
 
     static Failure ofHang(Thread test, String check) {

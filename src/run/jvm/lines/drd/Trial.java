@@ -24,6 +24,7 @@ final class Trial extends Policy {
     Failure failure; // null: the test passed
     final List<Slept> slept = new ArrayList<>();
     int sleepers;
+    boolean isOnlyLate; // Its sleeps alone have used up much of the test's time limit, so its failure says nothing.
 
     /** A sleep that has happened, between two values of Hook.step. */
     static final class Slept {

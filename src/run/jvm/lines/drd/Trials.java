@@ -88,8 +88,8 @@ public final class Trials {
     }
 
     private Trial count(Trial trial) throws BatchEnd, InterruptedException {
-        trials++;
-        return bench.run(trial, true);
+        trials += bench.run(trial, true).isOnlyLate ? 0 : 1;
+        return trial;
     }
 
     private Trial survey() throws BatchEnd, InterruptedException {
@@ -176,7 +176,7 @@ public final class Trials {
     private boolean isWorthReducing(Trial trial) {
         long pause = pauseOf(trial);
         long known = options.known.getOrDefault(trial.failure.name, Long.MAX_VALUE);
-        if (known <= Sleep.SHORT_MOST || pause > known / 2) {
+        if (trial.isOnlyLate || known <= Sleep.SHORT_MOST || pause > known / 2) {
             return false;
         }
         if (attempts.getOrDefault(trial.failure.name, 0) >= ATTEMPTS_MOST * (trial.failure.isAtCheck ? 4 : 1)) {
