@@ -141,6 +141,7 @@ struct said {
     struct lines lines[3]; /* by output */
     bool has_names[3];     /* by output: all lines so far begin with who wrote them, "[n1] " */
     struct encoding encoding[3];
+    bool has_java_summary[3]; /* by output: the current lines are a message whose summary was read */
     struct report *report[3];
     struct report_sink sink;
     struct said_source from;

@@ -17,6 +17,9 @@
 #define SURE 84
 #define INDENT 4 /* blanks: logs put fewer between a time and their text */
 
+#define JAVA_HEADING_END " ms <<< FAILURE!" /* DrdMain.java prints both. */
+#define JAVA_SUMMARY "Summary: "
+
 /* ---- setting up ---- */
 
 /* What begins a failure, and may stand in the middle of another's line: two writers share a pipe. */
@@ -273,6 +276,16 @@ static bool read_class(const char *line, bool any, struct match_text *whole, boo
     return true;
 }
 
+/* Below the heading of DRD's own main classes, a class of any name is the exception. Lists of known failures hold
+ * fingerprints from releases that did not know this. */
+static bool is_announced_class(struct voice *v, const char *line)
+{
+    if (!text_ends(v->previous, JAVA_HEADING_END) || !memchr(line, '.', name_length(line)))
+        return false;
+    v->owners->has_changed = true;
+    return !v->owners->is_old;
+}
+
 /* A line that names an exception, with what Java, JavaScript and others put in front. */
 static bool read_exception(struct said *w, struct voice *v, int output, const char *line)
 {
@@ -305,9 +318,7 @@ static bool read_exception(struct said *w, struct voice *v, int output, const ch
         line += strspn(line, " ");
         break;
     }
-    /* Below the heading of DRD's own main classes, a class of any name is the exception. */
-    const bool is_announced = text_ends(v->previous, " ms <<< FAILURE!") && memchr(line, '.', name_length(line));
-    if (!read_class(line, is_announced, &m.message, &is_assertion))
+    if (!read_class(line, is_announced_class(v, line), &m.message, &is_assertion))
         return false;
     enum failure_kind kind = is_assertion ? FAILURE_ASSERTION : FAILURE_EXCEPTION;
     int weight = v->test[0] ? WEIGHT_CLASS + 18 : is_assertion ? WEIGHT_CLASS + 10 : WEIGHT_CLASS;
@@ -577,10 +588,29 @@ static const char *skip_prefix(struct said *w, const char *line, char *name, siz
     return rest ? prefix_skip(rest, other, sizeof other) : prefix_skip(line, name, size);
 }
 
+/* A summary replaces the lines between it and the first frame. Earlier releases printed and read only those lines.
+ * Returns the text to read, or NULL. */
+static const char *java_summary_apply(struct said *w, const char *line)
+{
+    bool *is_replaced = &w->has_java_summary[w->from.output];
+    if (text_starts(line, JAVA_SUMMARY) && text_ends(w->voice->previous, JAVA_HEADING_END)) {
+        w->owners.has_changed = true;
+        *is_replaced = !w->owners.is_old;
+        return *is_replaced ? line + strlen(JAVA_SUMMARY) : NULL;
+    }
+    if (*is_replaced && (text_starts(line, "\tat ") || text_ends(line, JAVA_HEADING_END)))
+        *is_replaced = false;
+    return *is_replaced ? NULL : line;
+}
+
 static void take_line(void *context, const struct lines *lines, const char *line)
 {
     struct said *w = context;
     char name[sizeof w->voice->name], output[LINES_LONGEST];
+    line = java_summary_apply(w, line);
+    if (!line)
+        return;
+
     w->from.event = lines->event;
     w->from.time = lines->time;
     const char *text = prefix_unwrap(line, output, sizeof output, name, sizeof name);
@@ -637,6 +667,7 @@ void said_end(struct said *w)
     survived_sweep(w);
     w->last_words_end = false;
     memset(w->last, 0, sizeof w->last);
+    memset(w->has_java_summary, 0, sizeof w->has_java_summary);
     memset(w->encoding, 0, sizeof w->encoding);
     memset(w->voice, 0, w->voices * sizeof *w->voice);
     w->voice[0].owners = &w->owners;

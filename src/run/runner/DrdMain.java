@@ -78,7 +78,8 @@ abstract class DrdMain {
         }
     }
 
-    // Mockito spreads a message over many lines, and may leave its class out. Such a message becomes one line.
+    // Mockito spreads a message over many lines, and may leave its class out. Such a message gets a summary of one
+    // line. The message itself must stay as Java prints it, because known fingerprints were made from it.
     private static String traceOf(Throwable failure) {
         StringWriter printed = new StringWriter();
         failure.printStackTrace(new PrintWriter(printed));
@@ -90,7 +91,7 @@ abstract class DrdMain {
         }
         String message = head.startsWith(name + ":") ? head.substring(name.length() + 1) : head;
         message = message.replaceAll("(?m)^\\s*-> at .*$", "").replaceAll("\\s+", " ").trim();
-        return name + ": " + message + trace.substring(head.length());
+        return "Summary: " + name + ": " + message + "\n" + trace;
     }
 
     private int report(String className, String method) throws Exception {

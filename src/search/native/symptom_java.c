@@ -8,7 +8,8 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define HEADING_END " <<< FAILURE!\n" /* DrdMain.java */
+#define HEADING_END " <<< FAILURE!\n" /* DrdMain.java prints both. */
+#define SUMMARY "Summary: "
 
 struct frame {
     char class[256], method[128]; /* The class is the outermost one. */
@@ -181,6 +182,17 @@ static bool lines_read(const struct runner_test *t, const struct plain_lines *l,
     return true;
 }
 
+/* A summary replaces the lines between it and the first frame. */
+static char *summary_apply(char *text)
+{
+    if (!text_starts(text, SUMMARY))
+        return text;
+    const char *frames = strstr(text, "\n\tat ");
+    const char *rest = frames ? frames : "";
+    memmove(text + strcspn(text, "\n"), rest, strlen(rest) + 1);
+    return text + strlen(SUMMARY);
+}
+
 bool java_failure_read(const struct runner_test *t, const char *output, bool is_report, struct java_failure *out)
 {
     const char *heading = is_report ? NULL : strstr(output, HEADING_END);
@@ -190,7 +202,8 @@ bool java_failure_read(const struct runner_test *t, const char *output, bool is_
 
     struct plain_lines l;
     char *text = xstrdup(heading ? heading + strlen(HEADING_END) : output);
-    plain_lines_split(&l, text, strlen(text));
+    char *start = summary_apply(text);
+    plain_lines_split(&l, start, strlen(start));
     const bool is_read = lines_read(t, &l, out);
     plain_lines_fini(&l);
     free(text);

@@ -48,9 +48,9 @@ static void cut_and_indented_stacks_match(void **state)
 static void mockito_leaves_its_class_out(void **state)
 {
     (void)state;
-    static const char seen[] =
-        HEADING "org.mockito.exceptions.verification.WantedButNotInvoked: Wanted but not invoked: disk.sync(); "
-                "Actually, there were zero interactions with this mock.\n" IN_TEST;
+    static const char seen[] = HEADING
+        "Summary: org.mockito.exceptions.verification.WantedButNotInvoked: Wanted but not invoked: disk.sync(); "
+        "Actually, there were zero interactions with this mock.\nWanted but not invoked:\ndisk.sync();\n\n" IN_TEST;
     assert_int_equal(match("\nWanted but not invoked:\ndisk.sync();\n-> at shop.Disk.sync(Disk.java:3)\n"
                            "Actually, there were zero interactions with this mock.\n\n" IN_TEST,
                            seen, "LogTest.java:40"),
