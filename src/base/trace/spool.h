@@ -43,7 +43,7 @@
 #define SPOOL_REPEATED_ELEMENTS 7
 #define SPOOL_REPEATED_MOST 16384u /* bytes of such a record, before its result */
 
-/* [SPOOL_ZEROS, count, record]: the record's first bin is empty, and stands for so many zeros. In the spool alone. */
+/* [SPOOL_ZEROS, count, record]: the record's first bin is empty, and means `count` zeros. Only the spool has it. */
 #define SPOOL_ZEROS (-31)
 
 #define SPOOL_PROGRAMS "/programs"

@@ -9,7 +9,7 @@
  */
 unsigned java_place_call(const char *place);
 
-/* Skips the package of a class: "com.example.Foo.bar" gives "Foo.bar". `file` tells whether the name is a JVM's. */
+/* Skips the package of a class: "com.example.Foo.bar" gives "Foo.bar". `file` shows whether the name is a JVM's. */
 const char *java_short_name(const char *name, const char *file);
 
 /* Adds one sleep to a delay that has its place. The delay keeps only what all its sleeps have in common: nobody knows

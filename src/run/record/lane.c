@@ -205,7 +205,7 @@ static bool reserve(struct lanes *l, size_t size, struct drd_error *e)
     return true;
 }
 
-/* A record that the shim has shortened goes to l->whole in full, behind what stands before it, from *from on. */
+/* Appends the bytes from *from up to a shortened record to l->whole, and then that record in full. */
 static const uint8_t *take_shortened(struct lanes *l, struct lane *lane, const uint8_t *p, const uint8_t *end, struct trace_state *state,
                                     struct trace_event *event, const uint8_t **from)
 {

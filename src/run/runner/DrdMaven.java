@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Properties;
 
-// These two stand in for Maven's types during compilation, because the place of Maven's libraries is not known.
+// These two replace Maven's types during compilation, because the place of Maven's libraries is not known.
 interface MojoExecutionListener {}
 
 final class MojoExecutionEvent {}

@@ -189,7 +189,7 @@ static bool fork_list(struct listing *l, struct jvm_fork *f, struct drd_error *e
 {
     if (f->framework == JVM_UNKNOWN_FRAMEWORK) {
         for (size_t i = 0; i < f->classes.count; i++)
-            unsupported_add(l->build, f, f->classes.word[i], "its module has neither JUnit 4 or later nor TestNG");
+            unsupported_add(l->build, f, f->classes.word[i], "its module has neither JUnit (4 or later) nor TestNG");
         return true;
     }
     if (!f->classes.count && !f->has_suites)

@@ -37,7 +37,7 @@ void jvm_own_flags(struct words *flags)
         "-XX:CICompilerCount=1",
         "-XX:-UseDynamicNumberOfCompilerThreads", /* It asks for the free memory after each method. */
         "-XX:-UsePerfData",                  /* Its counters read the clock, and a thread samples them every 50 ms. */
-        "-Djdk.attach.allowAttachSelf=true", /* Else Mockito starts a second JVM. */
+        "-Djdk.attach.allowAttachSelf=true", /* Otherwise Mockito starts a second JVM. */
     };
     agents_add(flags);
     for (size_t i = 0; i < sizeof cheap / sizeof *cheap; i++)

@@ -249,8 +249,8 @@ static const char *gradle_idle_text(char *const *command)
 {
     if (runner_of(command))
         return "no test ran: Gradle found none, or the build skips its test tasks";
-    return "Gradle ran no test inside the run: its tests were up to date, or a daemon ran them; give drd the gradle "
-           "command itself, or add cleanTest and --no-daemon to it";
+    return "Gradle ran no test inside the run: its tests were up to date, or a daemon ran them; pass the gradle "
+           "command directly to drd, or add cleanTest and --no-daemon to it";
 }
 
 const char *output_gradle_warning(const char *run, char *const *command)
@@ -260,7 +260,8 @@ const char *output_gradle_warning(const char *run, char *const *command)
     const bool has_skipped = tests == GRADLE_RAN_SOME && run_read(s, NULL).count[MEANS_UP_TO_DATE];
     store_close(s);
     if (has_skipped)
-        return "Gradle skipped test tasks that were up to date; give drd the gradle command itself, or add cleanTest "
+        return "Gradle skipped test tasks that were up to date; pass the gradle command directly to drd, or add "
+               "cleanTest "
                "to it";
     return tests == GRADLE_RAN_NONE ? gradle_idle_text(command) : NULL;
 }

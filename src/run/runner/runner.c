@@ -240,8 +240,8 @@ static const char *script_warning(char *const *command)
         return "the whole make command is one test, and each run includes its build steps; give the test command "
                "itself to search each test alone";
     if (gradle_may_run(command) && !text_is(program, "java"))
-        return "if the command starts Gradle, Gradle skips the tests that are up to date; give the gradle command "
-               "itself to search each test alone";
+        return "if the command starts Gradle, Gradle skips the tests that are up to date; pass the gradle command "
+               "directly to drd to search each test alone";
     return NULL;
 }
 

@@ -83,7 +83,7 @@ static long exec_impossible(struct machine *m, const char *host, const char *why
     return -ENOEXEC;
 }
 
-/* ldd tries each installed dynamic loader, also the 32-bit one, and goes on if that does not start. RocksDB runs ldd. */
+/* ldd tries each installed dynamic loader, also the 32-bit one, and continues if that does not start. RocksDB runs ldd. */
 static bool is_loader_query(struct machine *m, struct task *t, const char *host, const char *path)
 {
     const char *slash = strrchr(path, '/');

@@ -36,8 +36,8 @@ void jvm_note_name(struct task *t, const char *name)
     t->is_compiler = text_starts(name, "C1 CompilerThre") || text_starts(name, "C2 CompilerThre");
 }
 
-/* A test's JVM compiles in the foreground. The compiler runs next, and then the thread that waits for it. Else other
- * threads would run at each compilation, which they do neither natively nor in a warm JVM. */
+/* A test's JVM compiles in the foreground. The compiler runs next, and then the thread that waits for it. Otherwise
+ * other threads would run at each compilation, which they do neither natively nor in a warm JVM. */
 void jvm_note_wake(const struct machine *m, struct task *woken)
 {
     if (!jvm_asks(m))

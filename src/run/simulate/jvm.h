@@ -6,9 +6,9 @@
 
 /* The thread has opened this file of the host, which may be NULL. A process that opens libjvm.so is a JVM. */
 void jvm_note_open(struct process *p, const char *host);
-/* Does the question under way come from a JVM, and has the plan `jvm timed`? */
+/* Whether the current question comes from a JVM, and the plan has `jvm timed`. */
 bool jvm_asks(const struct machine *m);
-/* How much later these bytes arrive, in ns, if the question under way sends them over a stream. */
+/* How much later these bytes arrive, in ns, if the current question sends them over a stream. */
 uint64_t jvm_send_time(const struct machine *m, size_t size);
 /* These keep the order of threads around a compilation, and the state of ticks.h. */
 void jvm_note_name(struct task *t, const char *name); /* The thread names itself. */

@@ -111,7 +111,7 @@ void content_hold(struct inode *i, uint64_t bytes)
     i->held = held;
 }
 
-/* Zeros behind all data need no memory. Else the logs that many trials leave behind would reach the plan's limit. */
+/* Zeros after all data need no memory. Otherwise the logs of many trials would reach the plan's limit. */
 static bool is_preallocation(const struct machine *m, const struct inode *i, const uint8_t *from, size_t size, uint64_t at)
 {
     return jvm_asks(m) && !i->shared && at >= i->written && !from[0] && !memcmp(from, from + 1, size - 1);

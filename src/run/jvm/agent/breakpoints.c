@@ -102,5 +102,5 @@ void breakpoints_set(jclass class, struct library *l, const struct jvm_place *pl
     agent_release(methods);
 
     if (l && !is_bound && !place->is_optional)
-        library_abandon(l, place->line, "the class has no method with these parameters named", place->method);
+        library_abandon(l, place->line, "the class has no matching method named", place->method);
 }

@@ -26,7 +26,7 @@ static jobject fill_noted(JNIEnv *jni, jobject throwable, jint unused)
     return fill(jni, throwable, unused);
 }
 
-/* The JVM binds the method before JVMTI can tell its name. */
+/* The JVM binds the method before JVMTI knows its name. */
 static void JNICALL on_bind(jvmtiEnv *jvmti, JNIEnv *jni, jthread thread, jmethodID method, void *address, void **bound)
 {
     Dl_info found;
