@@ -102,7 +102,7 @@ struct catch_failure {
     struct defect_found defect;
     struct pause pause;
     unsigned weighings;
-    unsigned batches; /* that its test had had */
+    unsigned batches; /* of its test, when it was found */
     uint64_t number;  /* of the run, among those of its test */
     double seconds;   /* that its test had been searched */
     bool is_recorded, is_known, is_shrunk;

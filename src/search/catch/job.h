@@ -35,7 +35,7 @@ struct job {
     bool explains;    /* JOB_KEEP */
 };
 
-/* What came of the failure that a batch proposed. */
+/* The result of the failure that a batch proposed. */
 struct batch_result {
     bool is_unsuited, is_swept;
     struct batch_known proposed;

@@ -386,7 +386,7 @@ static void raft_print(const struct catch *c, FILE *out)
     for (const struct catch_test *t = c->test; t < c->test + c->tests && given_up; t++) {
         if (!*t->raft_seen.problem || !t->runner->is_jvm)
             continue;
-        fprintf(out, "In %zu test%s it did not check Raft to the end: ", given_up, plural(given_up));
+        fprintf(out, "DRD did not check Raft to the end in %zu test%s: ", given_up, plural(given_up));
         text_plain(t->raft_seen.problem, out);
         fputs(".\n", out);
         break;

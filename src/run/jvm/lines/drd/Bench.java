@@ -6,7 +6,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Runs trials, and keeps one trial's remains from failing the next. */
+/** Runs trials, and keeps one trial's leftover state from failing the next. */
 final class Bench {
     private static final long LOOK_MS = 500; // of simulated time, between looks at the real clock
     private static final long SETTLE_NS = 20 * Sleep.MS;

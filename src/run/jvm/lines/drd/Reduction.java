@@ -9,7 +9,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 
 /**
- * Reduces the sleeps of a failed trial to the few that it needs, at the most telling place, and as short as they can
+ * Reduces the sleeps of a failed trial to the few that it needs, at the last place that works, and as short as they can
  * be.
  */
 final class Reduction {

@@ -1,6 +1,6 @@
 package drd;
 
-/** The way to drd.rewrite, whose classes only Agent's private loader can see. */
+/** The interface to drd.rewrite, whose classes only Agent's private loader can see. */
 public interface Rewriting {
     /**
      * Returns the class file with a call of Hook at each place, or null to leave it as it is. `testMethod` is null

@@ -230,7 +230,7 @@ final class Styles {
         }
     }
 
-    /** A few threads stand still for so long that a timer fires. A thread that does little is as likely as any. */
+    /** A few threads pause for so long that a timer fires. A thread that does little is as likely as any. */
     private void stall(long ns) {
         left = ns * (1 + random.nextInt(6));
         for (Survey.Moment moment : moments()) {

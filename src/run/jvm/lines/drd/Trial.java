@@ -8,7 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** One run of the test: its seeds and sleeps, and what came of them. */
+/** One run of the test: its seeds and sleeps, and its result. */
 final class Trial extends Policy {
     private static final int SLEPT_MOST = 4000;
     private static final int TRAIL_FRAMES = 4;

@@ -17,7 +17,7 @@ public final class Trials {
     private static final int FAILURES_FIRST = 6;  // after which a test that has never passed is given up
     private static final int ATTEMPTS_MOST = 4;   // to reduce one failure
     private static final int PLAIN_PATIENCE = 40; // trials in which a failure without sleeps may get a line
-    private static final int CHECK_EVERY = 3;     // times that a familiar failure comes
+    private static final int CHECK_EVERY = 3;     // failures that are not reduced; then a plain trial must pass
     private static final int LEADS = 4;
     private static final int NOTE_PART = 3; // of the time, for failures that seem to need a long pause
 
