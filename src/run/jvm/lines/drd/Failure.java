@@ -22,12 +22,22 @@ final class Failure {
                 inner = inner == null ? place : inner;
                 outer = place;
             }
-            latest = Math.max(latest, place == null ? 0 : place.lastTestStep);
+            latest = Math.max(latest, place == null ? 0 : lastStepIn(place));
         }
         name = inner == null ? kind : kind + "@" + inner.name + "@" + outer.name;
         this.isAtCheck = isAtCheck;
         began = inner == null || inner.lastTestStep == 0 ? Hook.step : inner.lastTestStep;
         thrown = Math.max(began, latest);
+    }
+
+    /** A check such as assertTrue(log.flush()) fails after the calls of its line. */
+    private static long lastStepIn(Place line) {
+        long latest = line.lastTestStep;
+        Place inside = Place.find(line.name + "+1");
+        for (int calls = 2; inside != null; inside = Place.find(line.name + "+" + calls++)) {
+            latest = Math.max(latest, inside.lastTestStep);
+        }
+        return latest;
     }
 
     /** `check` is the line at which a report says that the test failed; it may be null. */
