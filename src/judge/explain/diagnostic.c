@@ -71,6 +71,7 @@ struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct rep
     vsnprintf(label, sizeof label, format, arguments);
     va_end(arguments);
     const size_t used = strlen(p->label);
+    p->only_names_callers &= !*label;
     snprintf(p->label + used, sizeof p->label - used, "%s%s", used && *label ? "; " : "", label);
     return p;
 }

@@ -43,6 +43,7 @@ struct diagnostic_place {
     size_t lines;
     char label[DIAGNOSTIC_TEXT]; /* what happened at the line; may be "" */
     bool is_context;             /* It is the first to go if the screen is too full. */
+    bool only_names_callers;     /* The label says nothing else. */
 };
 
 /* Notes are drawn in this order. A screen that is too full loses notes of the later kinds first. */

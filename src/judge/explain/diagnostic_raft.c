@@ -129,6 +129,14 @@ static void logs_describe(struct diagnostic *d, const struct verdict *v)
         d->logs = logs;
 }
 
+static void callers_describe(struct diagnostic_place *p, const char *callers)
+{
+    if (!p || !*callers || *p->label)
+        return;
+    snprintf(p->label, sizeof p->label, "called by %.*s", (int)(sizeof p->label - sizeof "called by "), callers);
+    p->only_names_callers = true;
+}
+
 /* A stack at a system call shows where the decision took effect, and not where it was made. */
 static void decision_describe(struct diagnostic *d, const struct verdict *v)
 {
@@ -159,7 +167,7 @@ static void decision_describe(struct diagnostic *d, const struct verdict *v)
     else if (!v->visit.process && v->acting != v->cause.rule_break->at.sequence)
         diagnostic_place(d, place, v->excerpt, "the node acted on its decision here; the bug may be elsewhere");
     else
-        diagnostic_place(d, place, v->excerpt, "%s%s", *callers ? "called by " : "", callers);
+        callers_describe(diagnostic_place(d, place, v->excerpt, "%s", ""), callers);
     if (caller)
         diagnostic_place(d, &caller->place, caller, "called from here");
 }

@@ -262,6 +262,42 @@ static bool context_line_drop(struct diagnostic *d)
     return false;
 }
 
+static size_t rows_count(const struct diagnostic *d)
+{
+    char *text = diagnostic_text(d);
+    size_t rows = 0;
+    for (const char *row = text; *row; row += strcspn(row, "\n") + 1)
+        rows++;
+    free(text);
+    return rows;
+}
+
+/* A line before an `if` is no part of the condition that guards the marked line. */
+static bool starts_before_condition(const struct diagnostic_place *p)
+{
+    if (p->lines < 2 || p->line[1].number >= p->frame.line)
+        return false;
+    const char *second = p->line[1].text + strspn(p->line[1].text, " ");
+    return !strncmp(second, "if ", strlen("if "));
+}
+
+/* The callers of the first place, and then the line before its condition, give way to the logs if those then fit. */
+static bool logs_make_room(struct diagnostic *d)
+{
+    if (!d->logs.nodes || !d->places)
+        return false;
+    struct diagnostic_place *p = d->place;
+    const struct diagnostic_place whole = *p;
+    if (p->only_names_callers)
+        *p->label = '\0';
+    if (rows_count(d) > DIAGNOSTIC_ROWS && starts_before_condition(p))
+        memmove(p->line, p->line + 1, --p->lines * sizeof *p->line);
+    if (rows_count(d) <= DIAGNOSTIC_ROWS)
+        return true;
+    *p = whole;
+    return false;
+}
+
 static bool logs_drop(struct diagnostic *d)
 {
     const bool had_logs = d->logs.nodes > 0;
@@ -285,22 +321,12 @@ static bool last_place_drop(struct diagnostic *d, size_t kept)
 
 static bool least_drop(struct diagnostic *d)
 {
-    return note_drop(d, NOTE_DETAIL, 1) || note_drop(d, NOTE_POSSIBLE, 2) || logs_drop(d) || tighten(d) ||
-           context_place_drop(d) || note_drop(d, NOTE_EVIDENCE, 3) || note_drop(d, NOTE_HELP, 1) ||
+    return note_drop(d, NOTE_DETAIL, 1) || note_drop(d, NOTE_POSSIBLE, 2) || logs_make_room(d) || logs_drop(d) ||
+           tighten(d) || context_place_drop(d) || note_drop(d, NOTE_EVIDENCE, 3) || note_drop(d, NOTE_HELP, 1) ||
            note_drop(d, NOTE_POSSIBLE, 1) || note_drop(d, NOTE_DETAIL, 0) || note_drop(d, NOTE_HARM, 2) ||
            note_drop(d, NOTE_EVIDENCE, 1) || last_place_drop(d, 3) || context_line_drop(d) ||
            note_drop(d, NOTE_RULE, 0) || note_drop(d, NOTE_POSSIBLE, 0) || last_place_drop(d, 1) ||
            note_drop(d, NOTE_HELP, 0) || note_drop(d, NOTE_PROOF, 2) || note_drop(d, NOTE_HARM, 1);
-}
-
-static size_t rows_count(const struct diagnostic *d)
-{
-    char *text = diagnostic_text(d);
-    size_t rows = 0;
-    for (const char *row = text; *row; row += strcspn(row, "\n") + 1)
-        rows++;
-    free(text);
-    return rows;
 }
 
 void diagnostic_fit(struct diagnostic *d)

@@ -19,6 +19,7 @@
 #include "protocol/probed.h"
 #include "report/diff_screen.h"
 #include "store/live.h"
+#include "store/passed.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
@@ -312,6 +313,12 @@ static void print(struct cmd_context *c, struct side side[2], struct diff *d)
     };
     name_side(&side[0], &v.name[0]);
     name_side(&side[1], &v.name[1]);
+    char passed[PATH_MAX];
+    for (int i = 0; i < 2 && !c->json; i++) {
+        if (passed_latest(passed) && text_is(passed, side[i].view.path))
+            v.name[i].run = PASSED_NAME;
+    }
+
     if (c->json) {
         struct json_writer j;
         jw_init(&j, stdout);

@@ -84,6 +84,45 @@ static void namesake_files_are_different_places(void **state)
     assert_null(diagnostic_line(&d, &(struct replay_frame){.file = "/src/a/node.go", .line = 21}));
 }
 
+/* A place of three lines, a table of two logs, and so many notes that the screen has `excess` rows too many. */
+static char *crowded_screen(const char *first, const char *second, size_t excess)
+{
+    d = (struct diagnostic){.title = "a vote", .logs = {.first = 1, .marked = 1, .indexes = 1, .nodes = 2}};
+    struct excerpt x = {.line = {{.number = 8}, {.number = 9}, {.number = 10, .text = "grant()"}}, .lines = 3};
+    text_copy(first, x.line[0].text, EXCERPT_TEXT);
+    text_copy(second, x.line[1].text, EXCERPT_TEXT);
+    const struct replay_frame frame = {.file = "vote.go", .line = 10};
+    diagnostic_place(&d, &frame, &x, "called by step")->only_names_callers = true;
+
+    const size_t rows_without_notes = 10;
+    for (size_t row = rows_without_notes; row < DIAGNOSTIC_ROWS + excess; row += 2)
+        diagnostic_note(&d, NOTE_HARM, "harm %0*zu", row + 1 < DIAGNOSTIC_ROWS + excess ? 77 : 1, row);
+    diagnostic_fit(&d);
+    return diagnostic_text(&d);
+}
+
+static void the_logs_displace_callers_but_no_condition(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *first, *second;
+        size_t excess;
+        bool has_logs, has_callers, has_first;
+    } cases[] = {
+        {"last := 1", "if behind {", 0, true, true, true},   {"last := 1", "if behind {", 1, true, false, true},
+        {"last := 1", "if behind {", 2, true, false, false}, {"last := 1", "if behind {", 3, false, true, true},
+        {"if newer ||", "longer {", 2, false, true, true},
+    };
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        char *text = crowded_screen(cases[i].first, cases[i].second, cases[i].excess);
+        assert_fits(text);
+        assert_int_equal(strstr(text, "terms of the entries") != NULL, cases[i].has_logs);
+        assert_int_equal(strstr(text, "called by") != NULL, cases[i].has_callers);
+        assert_int_equal(strstr(text, cases[i].first) != NULL, cases[i].has_first);
+        free(text);
+    }
+}
+
 /* Words, long names, wide characters and escape sequences. */
 static const char *random_text(unsigned *seed, char *out, size_t most)
 {
@@ -126,6 +165,7 @@ int main(void)
         cmocka_unit_test(the_parts_have_a_fixed_order),
         cmocka_unit_test(a_long_source_line_keeps_its_end),
         cmocka_unit_test(namesake_files_are_different_places),
+        cmocka_unit_test(the_logs_displace_callers_but_no_condition),
         cmocka_unit_test(any_screen_fits_and_keeps_its_first_place),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
