@@ -1,6 +1,6 @@
 #!/bin/sh
 # From a clean checkout to an explained failure, on a bare Debian 12 or 13: installs what is missing (and says what), builds
-# DRD, records three Raft servers of which one commits as Figure 8 of the Raft paper warns, re-drives every process, and
+# DRD, records three Raft servers of which one commits as Figure 8 of the Raft paper warns, replays every process, and
 # explains it.
 #   sh docs/quickstart.sh        BUILD=DIRECTORY puts the build elsewhere than build/
 set -eu
@@ -27,7 +27,7 @@ try() {
 }
 
 say "Packages and build (in $build)"
-packages_need $PACKAGES_BUILD golang-go # Go is for docs/examples/flaky
+packages_need $PACKAGES_BUILD golang-go # Go is for docs/examples
 { cmake -S . -B "$build" &&
     cmake --build "$build" -j"$(nproc)" --target drd raftkv kv_client; } >"$runs/build.log" 2>&1 ||
     { cat "$runs/build.log"; exit 1; }

@@ -21,6 +21,8 @@ for package in libc6-dev libsqlite3-dev libdw-dev; do
     [ -s "$manual/licences/$package" ] || wrong "no licence of $package"
 done
 expect 0 /usr/bin/python3 "$root/tests/tools/manual_check.py" "$manual"
+(cd "$manual" && DEBUGINFOD_URLS='' /usr/bin/python3 "$root/tests/tools/pages_check.py" "$manual" "$static" README.md \
+    'drd catch=>drd catch --jobs 1 --runs 1000') || wrong "the installed README does not work"
 
 # travels RECORDER READER
 travels() {

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The commands of the GitHub and GitLab recipes in docs/many-machines.md work.
+# The commands of the GitHub and GitLab recipes in docs/drd-explore.md work.
 #   explore_engines.sh BUILD SCRATCH
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"

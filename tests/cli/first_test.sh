@@ -1,5 +1,5 @@
 #!/bin/sh
-# The three tests of docs/first-test.md each fail, and are explained in the words of the page.
+# The three tests of docs/examples/kv each fail, and are explained. docs/drd-record.md shows one of them.
 #   first_test.sh BUILD SCRATCH
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
@@ -7,11 +7,22 @@ here=$(cd "$(dirname "$0")" && pwd)
 export DRD_STORE="$scratch/store"
 examples
 
-if command -v go >/dev/null; then follow docs/first-test.md#Go; fi
-cd docs/examples/kv
-follow docs/first-test.md#C
-if /usr/bin/python3 -c 'import sys; sys.exit(sys.version_info[:2] != (3, 11))'; then
-    follow docs/first-test.md#Python 'python3=>/usr/bin/python3'
+# explained PROGRAM PATTERN...
+explained() {
+    "$drd" record -- "$1" >out 2>err && wrong "$1 passed"
+    expect 2 "$drd" explain
+    shift
+    for pattern; do grep -q "$pattern" out || wrong "no line $pattern"; done
+}
+
+if command -v go >/dev/null; then
+    (cd docs/examples/kv/go && go test -c -o "$scratch/kv.test")
+    explained ./kv.test '^FAILED  *TestBothNodesHaveTheValue: kv_test.go:42: the second node has red' \
+        '^ASKED  *kv.test#1 had answered GET / with red'
 fi
-cd "$scratch"
+cc -g -o kv_test docs/examples/kv/kv_test.c
+explained ./kv_test '^FAILED  *kv_test.c:50: Assertion .strcmp(value, "blue") == 0. failed' '^SOURCE  *main .*kv_test.c:50'
+if /usr/bin/python3 -c 'import sys; sys.exit(sys.version_info[:2] != (3, 11))'; then
+    follow 'docs/drd-record.md#' 'python3=>/usr/bin/python3'
+fi
 leave

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The recipe of docs/drd-bisect.md for versions of a program: git bisect run finds the commit that brought a mistake, past
+# The recipe of docs/drd-explain.md for versions of a program: git bisect run finds the commit that brought a mistake, past
 # one that cannot be built. And what drd explain --bisect says of what.
 #   git_bisect.sh BUILD SCRATCH
 # long: a program is built and simulated at each step
@@ -45,8 +45,8 @@ commit "Yet more words"
 commit "The last words"
 
 cd ..
-recipe=$(sed -n "/git bisect run sh -c/,/'\$/{p;/'\$/q}" "$here/../../docs/drd-bisect.md" | sed 's/^ *//')
-[ -n "$recipe" ] || { wrong "no recipe in docs/drd-bisect.md"; leave; }
+recipe=$(sed -n "/git bisect run sh -c/,/'\$/{p;/'\$/q}" "$here/../../docs/drd-explain.md" | sed 's/^ *//')
+[ -n "$recipe" ] || { wrong "no recipe in docs/drd-explain.md"; leave; }
 
 # finds GOOD RECIPE: between GOOD and the last commit it is the sixth.
 finds() {

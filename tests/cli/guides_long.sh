@@ -1,7 +1,7 @@
 #!/bin/sh
-# The commands of the README and of the guides that search a test, or wait for a cluster.
+# The commands of the guides that search a test, or wait for a cluster.
 #   guides_long.sh BUILD SCRATCH
-# long: four searches with their experiments, and a cluster that has no leader for 12 s
+# long: three searches with their experiments, and a cluster that has no leader for 12 s
 here=$(cd "$(dirname "$0")" && pwd)
 for tool in go cargo; do command -v $tool >/dev/null || { echo "no $tool: see tests/lib/packages.sh"; exit 77; }; done
 [ "$(uname -m)" = x86_64 ] || exit 77
@@ -13,11 +13,10 @@ examples
 # The searches count runs, because a time limit would depend on the machine's load. They have one job, because
 # the first of several to fail may show another line.
 counted='drd catch=>drd catch --jobs 1 --runs 1000'
-follow README.md "$counted"
-grep -q 'class="threads of' docs/examples/flaky/flaky.html || wrong "the report lacks the lanes of the README's picture"
-follow docs/flaky-tests.md 'drd explore=>drd explore --jobs 1' 'drd shrink=>drd shrink --jobs 1'
-follow docs/rust.md "$counted"
+follow docs/failed-test.md "$counted"
+grep -q 'class="threads of' docs/examples/flaky/flaky.html || wrong "the report lacks the lanes of the guide's picture"
 
+examples
 cd docs/examples/flaky
 follow docs/agents.md '--for 2min=>--jobs 1 --runs 1000' "drd verify=>sed -i '19{h;d};20G' apply_test.go; drd verify"
 grep -q '^CURED' out || wrong "the agent's fix is not verified"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The flaky Go test of the README, stripped: it is caught, its line is named, and the runs replay.
+# The flaky Go test of docs/failed-test.md, stripped: it is caught, its line is named, and the runs replay.
 #   holds_go.sh BUILD SCRATCH
 # long: it builds a Go test and runs it some fifty times
 root=$(cd "$(dirname "$0")/../.." && pwd)

@@ -1,5 +1,5 @@
 #!/bin/sh
-# drd simulate: what each fault of docs/drd-fault.md does to the processes that it strikes, as they see it themselves.
+# drd simulate: what each fault of docs/faults.md does to the processes that it strikes, as they see it themselves.
 #   simulate_faults.sh BUILD SCRATCH
 build=$(cd "$1" && pwd)
 . "$(dirname "$0")/lib.sh"

@@ -1,5 +1,5 @@
 #!/bin/sh
-# A protocol that DRD does not know, explained by marks alone: a run that is right, one that is wrong; the words of docs/marks.md.
+# A protocol that DRD does not know, explained by marks alone: a run that is right, one that is wrong.
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin
@@ -16,4 +16,5 @@ cat "$run.explained"
 # n2 overwrites what it had applied; whether that is seen before n3 applies another entry, stamps decide: its connections are
 # closed before they are read.
 verdict=$(sed -n 's/: n[12]\( and n[12]\)\{0,1\} applied/: n1 applied/;/^VERDICT/p' "$run.explained")
-grep -qF "$verdict" "$cluster/../../docs/marks.md" || fail "docs/marks.md does not show this verdict: $verdict"
+[ "$verdict" = 'VERDICT    State Machine Safety violated at index 2: n1 applied "pears" (term 1), but n3 applied "plums" (term 2)' ] ||
+    fail "another verdict: $verdict"

@@ -1,5 +1,5 @@
 /* A node of a protocol that DRD has never heard of, and cannot read: scrambled bytes, a connection for every message, nothing
- * on disk. What DRD knows of it, it knows from marks. docs/marks.md explains it; tests/cluster/marked.sh runs it.
+ * on disk. What DRD knows of it, it knows from marks. docs/marks.md explains them; tests/cluster/marked.sh runs it.
  *
  *   marked serve PORT ID COUNT [careless]   a node, at PORT + ID of 127.0.0.1; careless: it votes for anybody
  *   marked ask PORT ID COMMAND              one command for it; prints the answer, waits ten seconds for it

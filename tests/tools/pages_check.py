@@ -5,9 +5,10 @@ commands  of drd take their options: each is asked with --help before its first 
 outputs   of commands on the runs of traces/ are shown as they are: the lines below "$ drd ...", where "..." stands for some
 messages  of docs/troubleshooting.md are in the program
 guides    that README.md lists are followed by a test, and so is README.md
+size      of README.md and docs/*.md stays within WORDS_MOST
 
 pages_check.py SOURCES DRD PAGE[#HEADING] [--headings] ['OLD=>NEW']... follows a guide instead: it runs every command of the page or
-section, with OLD replaced, and compares the lines that are shown. With --headings, the test stands in for the reader's program, so
+section (PAGE# is the text before the first section), with OLD replaced, and compares the lines that are shown. With --headings, the test stands in for the reader's program, so
 only the first word of a line such as "FAILED  ..." counts. The last command's output is left in the files out and err.
 """
 
@@ -17,6 +18,8 @@ import shlex
 import subprocess
 import sys
 from collections.abc import Iterator
+
+WORDS_MOST = 30_000
 
 sources, drd = sys.argv[1:3]
 start = os.getcwd()
@@ -187,8 +190,18 @@ def check_block(page: str, block: list[str]) -> None:
 
 def constant_part(line: str) -> str:
     """The line without what differs between runs: events, durations and spacing."""
-    line = re.sub(r"\S+@\d+|[\d.,]+ ([KM]iB|[mu]?s)\b", "", line.rstrip().removesuffix("..."))
-    return " ".join(line.split())
+    return " ".join(re.sub(r"\S+@\d+|[\d.,]+ ([KM]iB|[mu]?s)\b", "", line).split())
+
+
+def first_missing(shown: list[str], real: list[str]) -> str | None:
+    """The first shown line that the output lacks. "..." stands for any text in a line, and alone for any lines."""
+    text = "".join(constant_part(line) + "\n" for line in real)
+    pattern = r"(?:.*\n)*?"
+    for line in map(constant_part, shown):
+        pattern += r"(?:.*\n)*?" if line == "..." else ".*".join(re.escape(part.strip()) for part in line.split("...")) + r"\n"
+        if not re.match(pattern, text):
+            return line
+    return None
 
 
 def follow_command(command: str, shown: list[str]) -> None:
@@ -200,17 +213,18 @@ def follow_command(command: str, shown: list[str]) -> None:
 
     # The guides are about tests that fail, so drd may report a failure, but no error.
     is_error = said.returncode in (5, 125, 126, 127, 128, 129) if "drd " in command else said.returncode != 0
-    real = iter(constant_part(line) for line in (said.stdout + said.stderr).splitlines())
-    missing = [line for line in map(constant_part, shown) if line and not any(x.startswith(line) for x in real)]
-    if is_error or missing:
-        wrong(f"$ {command}: status {said.returncode}, lines not found: {missing[:1]}\n{said.stdout[:3000]}{said.stderr[:1000]}")
+    missing = first_missing(shown, (said.stdout + said.stderr).splitlines())
+    if is_error or missing is not None:
+        wrong(f"$ {command}: status {said.returncode}, line not found: {missing}\n{said.stdout[:3000]}{said.stderr[:1000]}")
 
 
 def follow(target: str, options: list[str]) -> None:
-    page, _, heading = target.partition("#")
+    page, has_part, heading = target.partition("#")
     markdown = re.sub(r"<!-- source tree -->.*?<!-- end of source tree -->", "", text(page), flags=re.S)
     if heading:
-        markdown = markdown.partition(f"## {heading}\n")[2].partition("\n## ")[0]
+        markdown = markdown.partition(f"## {heading}\n")[2]
+    if has_part:
+        markdown = markdown.partition("\n## ")[0]
 
     steps = [step for block in code(markdown) for step in session(block)]
     if not steps:
@@ -219,7 +233,7 @@ def follow(target: str, options: list[str]) -> None:
         for old, _, new in (option.partition("=>") for option in options if "=>" in option):
             command = command.replace(old, new)
         if "--headings" in options:
-            shown = [line.split()[0] for line in shown if re.match(r"[A-Z]{3}", line)]
+            shown = [part for line in shown if re.match(r"[A-Z]{3}", line) for part in ("...", line.split()[0] + "...")]
         if command.startswith("cd "):
             os.chdir(command[3:])
         else:
@@ -233,6 +247,12 @@ def check_guides() -> None:
     for page in ["README.md", *re.findall(r"\]\((docs/[\w-]+\.md)\)", listed)]:
         if not re.search(rf"\bfollow '?{re.escape(page)}", scripts):
             wrong(f"{page}: no test in tests/cli follows this guide")
+
+
+def check_size() -> None:
+    words = sum(len(text(page).split()) for page in pages() if os.path.dirname(page) in ("", "docs"))
+    if words > WORDS_MOST:
+        wrong(f"README.md and docs/*.md have {words} words, more than {WORDS_MOST}: join or shorten pages")
 
 
 def check_messages() -> None:
@@ -253,7 +273,7 @@ def check_named_options() -> None:
     options = set(re.findall(r"--[a-z-]+", helps))
     for page in pages():
         for option in re.findall(r"`(--[a-z-]+)(?: [A-Z/]+)?`", prose(page)):
-            if page.startswith("docs/drd-") and option not in options:
+            if re.search(r"^#+ drd ", text(page), re.M) and page != "docs/install.md" and option not in options:
                 wrong(f"{page}: no command has the option {option}")
 
 
@@ -264,6 +284,7 @@ if len(sys.argv) > 3:
 check_links()
 check_named_options()
 check_guides()
+check_size()
 for name in pages():
     for lines in code(text(name)):
         check_block(name, lines)

@@ -1,4 +1,4 @@
-/* Faults, and the words for them: what a run file, a plan and the socket of `drd fault` hold (docs/drd-fault.md). */
+/* Faults, and the words for them: what a run file, a plan and the socket of `drd fault` hold (docs/faults.md). */
 #ifndef DRD_STORE_FAULT_H
 #define DRD_STORE_FAULT_H
 

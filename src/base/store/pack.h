@@ -1,4 +1,4 @@
-/* Files that travel in a run: the programs, libraries and symbols that its replay needs (docs/drd-pack.md).
+/* Files that travel in a run: the programs, libraries and symbols that its replay needs (docs/runs.md).
  *
  * Table packed_file says which file stood where, packed_object holds each content once, by its SHA-256. In a run of the store
  * directory that was unpacked the contents are in objects/ beside runs/ instead, for all runs together. A pack comes from

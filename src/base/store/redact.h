@@ -1,4 +1,4 @@
-/* A copy of a run without what its processes were given and gave: contents become digests (docs/drd-pack.md, --redact).
+/* A copy of a run without what its processes were given and gave: contents become digests (docs/runs.md, --redact).
  *
  * The digests are keyed with what only the run itself holds, so that nobody can find a content by trying: equal contents of one run
  * have equal digests, and that is all they tell. */

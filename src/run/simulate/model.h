@@ -1,4 +1,4 @@
-/* The model that faults are drawn from: which, how often, for how long. docs/drd-simulate.md describes its file. */
+/* The model that faults are drawn from: which, how often, for how long. docs/faults.md describes its file. */
 #ifndef DRD_SIMULATE_MODEL_H
 #define DRD_SIMULATE_MODEL_H
 

@@ -3,7 +3,7 @@
  * A plan is text, one step a line, in this order of words; it stands in the run as fact "plan", so that a run can be run again, made
  * smaller and changed:
  *
- *   at 1.250000000 cut n1 n2        a fault (docs/drd-fault.md lists them) at a moment, seconds since the beginning
+ *   at 1.250000000 cut n1 n2        a fault (docs/faults.md lists them) at a moment, seconds since the beginning
  *   event 12@4711 timer +50000000   the decision that process 12 meets at the record 4711 of its stream: its timeout is longer, ns
  *   event 12@4711 draw 7            ... the first integer of the random bytes it is given
  *   event 12@4711 drop              ... the message that it sends there is lost

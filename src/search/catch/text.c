@@ -313,7 +313,7 @@ static void clusterless_print(const struct catch *c, FILE *out)
     for (size_t i = 0; i < c->tests; i++)
         count += c->test[i].lacks_cluster && catch_outcome(c, i) == CATCH_PASSED;
     if (count)
-        fprintf(out, "%s test%s got no faults: DRD found no cluster that it can strike (docs/faults-inside.md).\n",
+        fprintf(out, "%s test%s got no faults: DRD found no cluster that it can strike (docs/faults.md).\n",
                 text_count(count, number, sizeof number), plural(count));
 }
 

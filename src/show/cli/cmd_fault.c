@@ -31,6 +31,6 @@ const struct drd_command cmd_fault = {
             "  resume A...   send SIGCONT\n"
             "\n"
             "Only under drd simulate: cut-one-way, reset, crash, restart, skew, jump, disk,\n"
-            "damage, lose, duplicate, delay and late. See docs/drd-fault.md.\n",
+            "damage, lose, duplicate, delay and late. See docs/faults.md.\n",
     .run = run,
 };

@@ -101,7 +101,7 @@ static bool check_filters(struct log *l)
         return false;
     for (size_t i = 0; i < options.kinds.count; i++)
         if (!trace_code_exists(options.kinds.item[i]))
-            return error_set(&l->c->error, DRD_EXIT_USAGE, "unknown event kind '%s' (docs/drd-log.md lists them)",
+            return error_set(&l->c->error, DRD_EXIT_USAGE, "unknown event kind '%s' (docs/runs.md lists them)",
                              options.kinds.item[i]);
     return bound_parse(l, "from", options.from, &l->from) && bound_parse(l, "to", options.to, &l->to);
 }

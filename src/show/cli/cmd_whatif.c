@@ -146,6 +146,10 @@ static bool from_set(struct whatif *w, uint32_t process, uint64_t sequence, stru
 /* A recording is resumed at the record of the call, and the call is made there. A simulated run makes it where it did before. */
 static bool step_add(struct whatif *w, struct plan_step *s, struct drd_error *e)
 {
+    if (!s->process)
+        return error_set(e, DRD_EXIT_USAGE,
+                         "an event of the node drd cannot be changed; to skip its fault, remove that from the plan, "
+                         "or drop the request of the `drd fault` process");
     if (!*w->origin.recording)
         s->event = question_event(w->view.store, s->process, s->event);
     return from_set(w, s->process, s->event, e) && plan_add(&w->change, s, e);

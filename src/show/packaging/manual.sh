@@ -2,13 +2,11 @@
 # Fits the installed pages to a machine without DRD's source tree:
 # - Lines from "<!-- source tree -->" to "<!-- end of source tree -->" are removed.
 # - A link to a file that is not installed becomes its text.
-# - In an example, a script of DRD's own tests becomes test.sh, which stands for the reader's test.
 #   manual.sh INSTALLED_FOLDER
 set -eu
 cd "$1"
 find . -name '*.md' | while read -r page; do
-    sed -e '/^<!-- source tree -->$/,/^<!-- end of source tree -->$/d' \
-        -e 's|sh tests/cluster/[A-Za-z0-9_/]*\.sh\( build\)\{0,1\}|sh test.sh|g' "$page" |
+    sed '/^<!-- source tree -->$/,/^<!-- end of source tree -->$/d' "$page" |
         awk -v folder="${page%/*}" '
         function is_installed(target) {
             sub(/#.*/, "", target)

@@ -227,7 +227,7 @@ bool man_overview(const char *docs, const char *released, FILE *out)
         put_text(cmd_table[i]->summary, strlen(cmd_table[i]->summary), out);
     }
     fputs(".SH ENVIRONMENT\n", out);
-    bool good = put_table(docs, "drd-help.md", "## Environment", out);
+    bool good = put_table(docs, "scripts.md", "## Environment", out);
     fputs(".SH EXIT STATUS\n", out);
     good = put_table(docs, "scripts.md", "## Exit codes", out) && good;
     fputs(".SH SEE ALSO\n", out);
