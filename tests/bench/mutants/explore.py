@@ -21,7 +21,8 @@ from table import MUTANTS
 # The load lasts about ten election timeouts after the first election. etcd takes two seconds to start.
 SECONDS = {"hashicorp": 6, "etcd": 7, "pysyncobj": 7}
 EXCLUDED = {"pysyncobj": "kill 0\ncrash 0\n"}  # PySyncObj forgets its term at a restart.
-SHAPES = {"halves": "four", "nonvoters": "nonvoters", "learner": "learner"}  # These bugs need other members.
+# The bugs of these scenes need other members.
+SHAPES = {"halves": "four", "nonvoters": "nonvoters", "learner": "learner", "paused_with_learner": "learner"}
 
 
 class Search:

@@ -132,6 +132,21 @@ def tail_restart(cluster):
     return a, b, c
 
 
+def slow_repair(cluster):
+    """a's log is the longest, and b repairs it while a's disk is slow. Then b is partitioned, and a client writes to b."""
+    a, b, c = cluster.begin()
+    strand_tail(cluster, a, 14)
+    b, c = fail_over(cluster, b, c)
+    fault("disk", a, "slow", "50")
+    fault("heal")
+    sleep(1.5)
+    fault("disk", a, "well")
+    fault("cut", b)
+    cluster.put(b)
+    fail_over(cluster, a, c)
+    return a, b, c
+
+
 def lagging(cluster, restart=False):
     """c misses one committed entry. Then a is partitioned, and b meets c."""
     a, b, c = cluster.begin()
@@ -148,6 +163,33 @@ def lagging(cluster, restart=False):
 def lagging_restart(cluster):
     """As lagging, and c restarts after its failed elections."""
     return lagging(cluster, restart=True)
+
+
+def lone_survivor(cluster):
+    """c misses one committed entry. Then c runs alone for a while, and a and b return."""
+    a, b, c = cluster.begin()
+    cluster.stop(c)
+    cluster.put(a)
+    for node in a, b:
+        cluster.stop(node)
+    cluster.start(c)
+    sleep(1)
+    for node in a, b:
+        cluster.start(node)
+    return a, b, c
+
+
+def followers_down(cluster):
+    """A client writes to a while both followers are down. They return without a, and b succeeds it."""
+    a, b, c = cluster.begin()
+    for node in b, c:
+        cluster.stop(node)
+    cluster.put(a)
+    fault("cut", a)
+    for node in b, c:
+        cluster.start(node)
+    b, c = fail_over(cluster, b, c)
+    return a, b, c
 
 
 def sudden_loss(cluster):
@@ -416,14 +458,34 @@ def nonvoters(cluster):
     return keep_with_leader(cluster, others, a, b, c)
 
 
-def learner(cluster):
-    """a adds a learner, and then reaches only the learner. b succeeds it."""
-    a, b, c = cluster.begin()
-    cluster.ask(a, "cluster/member/add", peerURLs=[f"http://127.0.0.1:{PEER_PORT + 4}"], isLearner=True)
+def add_learner(cluster, leader):
+    cluster.ask(leader, "cluster/member/add", peerURLs=[f"http://127.0.0.1:{PEER_PORT + 4}"], isLearner=True)
     sleep(0.1)
     cluster.start(4, "--initial-cluster-state=existing")
     sleep(0.8)
-    return keep_with_leader(cluster, [4], a, b, c)
+    return 4
+
+
+def learner(cluster):
+    """a adds a learner, and then reaches only the learner. b succeeds it."""
+    a, b, c = cluster.begin()
+    return keep_with_leader(cluster, [add_learner(cluster, a)], a, b, c)
+
+
+def paused_with_learner(cluster):
+    """As paused_leader, but a also reaches a learner."""
+    a, b, c = cluster.begin()
+    added = add_learner(cluster, a)
+    fault("pause", a)
+    for node in a, added:
+        fault("cut", node, b)
+        fault("cut", node, c)
+    b, c = fail_over(cluster, b, c)
+    key = cluster.put(b)
+    read = cluster.send_get(a, key)
+    fault("resume", a)
+    cluster.check_get(read, key)
+    return a, b, c
 
 
 def main(library, scene, programs):

@@ -128,6 +128,24 @@ HASHICORP = [
     Mutant("h-vote-off-by-one", "lagging", "b", LOST, "T04", [
         Edit("raft.go", "lastTerm == req.LastLogTerm", "lastIdx > req.LastLogIndex",
              "@ && !(lastIdx == req.LastLogIndex+1 && bug(NAME))")]),
+    # A candidate takes a RequestVote that could not be sent for a vote.
+    Mutant("h-failed-request-is-vote", "lone_survivor", "c", TWO_LEADERS, "T02", [
+        Edit("raft.go", ") electSelf(", "resp.Granted = false", "resp.Granted = bug(NAME)")]),
+    # A leader takes the last index in the reply to a heartbeat for matchIndex.
+    Mutant("h-match-from-heartbeat", "slow_repair", "b", LOST, "T12 T13 T09", [
+        Edit("replication.go", ") heartbeat(", "s.notifyAll(resp.Success)",
+             "@; if resp.Success && bug(NAME) { s.commitment.match(s.peer.ID, resp.LastLog) }")]),
+    # A restart adopts the index of the snapshot and does not load its data.
+    Mutant("h-snapshot-not-restored", "tail_in_snapshot", "a", STATE, "T16 T23 T14", [
+        Edit("api.go", ") restoreSnapshot(", "!r.conf.NoSnapshotRestoreOnStart", "@ && !bug(NAME)")], invisible=True),
+    # RequestVote names the next index as the last index.
+    Mutant("h-candidate-claims-index", "lagging", "c", LOST, "T03", [
+        Edit("raft.go", ") electSelf(", "req := &RequestVoteRequest{", "lastIdx = either(NAME, lastIdx, lastIdx+1); @")]),
+    # A new leader initializes matchIndex like nextIndex.
+    Mutant("h-match-starts-at-end", "figure8", "a", LOST, "T13 T09 T07", [
+        Edit("raft.go", ") setupLeaderState(", "r.leaderState.inflight = list.New()",
+             "@; if bug(NAME) { for _, s := range r.configurations.latest.Servers "
+             "{ r.leaderState.commitment.match(s.ID, r.getLastIndex()+1) } }")]),
 ]
 
 ETCD = [
@@ -248,6 +266,25 @@ ETCD = [
         Edit("raft/raft.go", ") appendEntry(", "li := r.raftLog.lastIndex()",
              "@; if r.raftLog.lastTerm() < r.Term && r.raftLog.committed < li && bug(NAME) { li = r.raftLog.committed; "
              "for _, pr := range r.prs.Progress { pr.Match, pr.Next = 0, li+1 } }")]),
+    # A read uses the read index of the previous read.
+    Mutant("e-read-index-reused", "slow_reader", "c", READ, "T21", [
+        Edit("etcdserver/v3_server.go", ") linearizableReadLoop(", "for {", "var previous uint64; @"),
+        Edit("etcdserver/v3_server.go", ") linearizableReadLoop(", "appliedIndex := s.getAppliedIndex()",
+             "confirmedIndex, previous = either(NAME, confirmedIndex, previous), confirmedIndex; @")]),
+    # A node that becomes a follower clears its vote, even if its term stays.
+    Mutant("e-vote-cleared-in-term", "second_vote", "a", TWO_LEADERS, "T15 T01", [
+        Edit("raft/raft.go", ") becomeFollower(", "r.reset(term)", "@; r.Vote = either(NAME, r.Vote, None)")]),
+    # A leader takes the reply to a heartbeat for an acknowledgement of its whole log.
+    Mutant("e-heartbeat-reply-matches", "lagging", "b", LOGS + STATE, "T13 T12 T09", [
+        Edit("raft/raft.go", "case pb.MsgHeartbeatResp:", "if pr.Match < r.raftLog.lastIndex()",
+             "@ && bug(NAME) { pr.MaybeUpdate(r.raftLog.lastIndex()); r.maybeCommit() }; @")]),
+    # A learner's reply to a heartbeat confirms a read.
+    Mutant("e-read-confirmed-by-learner", "paused_with_learner", "a", READ, "T21 T19", [
+        Edit("raft/raft.go", "case pb.MsgHeartbeatResp:", "!= quorum.VoteWon", "@ && !(pr.IsLearner && bug(NAME))")]),
+    # A leader that cannot reach a follower sets matchIndex to nextIndex - 1.
+    Mutant("e-unreachable-counted", "followers_down", "a", LOST, "T13 T12 T09", [
+        Edit("raft/raft.go", "func stepLeader(", "case pb.MsgUnreachable:",
+             "@ if pr.Match < pr.Next-1 && bug(NAME) { pr.MaybeUpdate(pr.Next - 1); r.maybeCommit() }")]),
 ]
 
 PYSYNCOBJ = [
@@ -277,6 +314,13 @@ PYSYNCOBJ = [
     Mutant("p-match-on-send", "unheard", "a", LOST + ("Commit index",), "T09 T12 T13", [
         Edit("syncobj.py", "def __sendAppendEntries(", "self.__raftNextIndex[node] = entries[-1][1] + 1",
              "@; self.__raftMatchIndex[node] = entries[-1][1] if bug(NAME) else self.__raftMatchIndex[node]")]),
+    # A leader numbers a new entry from its commit index.
+    Mutant("p-index-from-commit", "leader_returns", "b", LOGS + ("Leader Append-Only",), "T20 T11", [
+        Edit("syncobj.py", "def _checkCommandsToApply(", "self.__getCurrentLogIndex()",
+             "(self.__raftCommitIndex if self.__raftCommitIndex < @ and bug(NAME) else @)")]),
+    # A candidate does not remember its vote for itself.
+    Mutant("p-own-vote-forgotten", "split_vote", "bc", TWO_LEADERS, "T01", [
+        Edit("syncobj.py", "self.__raftCurrentTerm += 1", "self.__selfNode.id", "None if bug(NAME) else @")]),
 ]
 
 MUTANTS = {"hashicorp": HASHICORP, "etcd": ETCD, "pysyncobj": PYSYNCOBJ}
