@@ -348,6 +348,7 @@ static const struct setting {
     {"workload", PLAN_WORKLOAD, SETTING_FLAG, NULL}, {"permissions", PLAN_PERMISSIONS, SETTING_FLAG, NULL},
     {"memory", PLAN_MEMORY, SETTING_SIZE, NULL},     {"syncs", PLAN_SYNCS, SETTING_WORD, "all"},
     {"jvm", PLAN_JVM, SETTING_WORD, "timed"},        {"turns", PLAN_TURNS, SETTING_WORD, "ordered"},
+    {"built", PLAN_BUILT, SETTING_WORD, "visible"},
 };
 #define SETTINGS (sizeof settings / sizeof *settings)
 

@@ -43,6 +43,7 @@
  *   counter timed                   ... also one that reads the processor's time stamp counter
  *   polls brief                     ... and a loop that polls a clock runs only a few rounds in each millisecond
  *   jvm timed                       a JVM takes time to send large messages, and gets more leases (jvm.h)
+ *   built visible                   .drd/built can be opened, so a test program from there can start itself again
  *   turns ordered                   of the threads that can run, the one that has waited longest goes first
  *   interfaces listed               the machine also has eth0, and netlink lists the interfaces
  *   inside 7                        faults between the nodes inside a Go process, where this seed says (trace/inside.h)
@@ -79,7 +80,7 @@ enum plan_kind { PLAN_FAULT, PLAN_TIMER, PLAN_DRAW, PLAN_DROP, PLAN_DELAY, PLAN_
                  PLAN_REST, PLAN_CALM, PLAN_STRIKE, PLAN_END, PLAN_HOLDS, PLAN_HOLD,
                  PLAN_SLEEP, PLAN_DELAYS, PLAN_LINES, PLAN_SCHEDULE, PLAN_RANDOM, PLAN_START, PLAN_FILES, PLAN_LOOPS,
                  PLAN_PLACES, PLAN_INTERFACES, PLAN_COUNTER, PLAN_POLLS, PLAN_INSIDE, PLAN_EVENTS, PLAN_SKEWS, PLAN_TEST,
-                 PLAN_WORKLOAD, PLAN_MEMORY, PLAN_PERMISSIONS, PLAN_SYNCS, PLAN_JVM, PLAN_TURNS, PLAN_LIMIT };
+                 PLAN_WORKLOAD, PLAN_MEMORY, PLAN_PERMISSIONS, PLAN_SYNCS, PLAN_JVM, PLAN_TURNS, PLAN_BUILT, PLAN_LIMIT };
 
 struct plan_step {
     enum plan_kind kind;

@@ -28,6 +28,7 @@ void settings_begin(struct machine *m)
     m->delays_all_syncs = plan_find(plan, PLAN_SYNCS) != NULL;
     m->orders_turns = plan_find(plan, PLAN_TURNS) != NULL;
     m->times_jvm = plan_find(plan, PLAN_JVM) != NULL;
+    m->shows_built = plan_find(plan, PLAN_BUILT) != NULL;
     m->lists_interfaces = plan_find(plan, PLAN_INTERFACES) != NULL;
 
     m->schedule = plan_find(plan, PLAN_SCHEDULE);

@@ -221,12 +221,12 @@ static bool is_run(const char *name)
     return dot && (!dot[4] || dot[4] == '-' || dot[4] == '.');
 }
 
-/* The main class of a JVM's test is in .drd/built. The rest of that store stays hidden. */
+/* Test programs, and the main class of a JVM's test, are in .drd/built. The rest of that store stays hidden. */
 static bool is_hidden(const struct machine *m, const struct inode *d, const char *name)
 {
     if (text_ends(d->host, "/.drd"))
         return !text_is(name, "built");
-    return is_run(name) && !(text_is(name, ".drd") && jvm_asks(m));
+    return is_run(name) && !(text_is(name, ".drd") && (m->shows_built || jvm_asks(m)));
 }
 
 struct inode *entry_get(struct machine *m, struct inode *d, const char *name)

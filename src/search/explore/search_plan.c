@@ -51,12 +51,12 @@ static uint64_t clock_start(uint64_t seed)
     return SECOND - 1 - (luck >> 20) % range;
 }
 
-/* The size is the same on every machine, as the result must be. Root ignores permissions natively, so its tests may
+/* The memory is the same on every machine, as the result must be. Root ignores permissions natively, so its tests may
  * rely on that. */
 const char *search_plan_guards(void)
 {
     static char text[64];
-    const int length = snprintf(text, sizeof text, "memory %" PRId64 "G\n", PLAN_MEMORY_USUAL >> 30);
+    const int length = snprintf(text, sizeof text, "built visible\nmemory %" PRId64 "G\n", PLAN_MEMORY_USUAL >> 30);
     if (geteuid())
         snprintf(text + length, sizeof text - (size_t)length, "permissions %u\n", geteuid());
     return text;

@@ -30,6 +30,6 @@ char *search_plan_limit(const char *plan, uint64_t seconds);
 bool search_plan_has(const char *plan, enum plan_kind kind); /* accepts NULL */
 /* Whether a plan has more than the steps of search_plan_text. */
 bool search_plan_is_continued(const char *plan);
-const char *search_plan_guards(void); /* the settings `memory` and `permissions` for a new plan; static storage */
+const char *search_plan_guards(void); /* the settings that every new plan has; static storage */
 
 #endif
