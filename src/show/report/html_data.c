@@ -1,5 +1,4 @@
-/* The scene as JSON: columns, as they pack well. docs/drd-explain.md says that nobody but the page's own script is to read
-   it. */
+/* The scene as JSON: columns, as they pack well. Only the page's own script reads it. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
