@@ -53,6 +53,17 @@ mkdir "parts of drd"
 cp "$1/drd" "$1/drd_loader" "$1/libdrd_shim.so" "parts of drd"
 drd="./parts of drd/drd"
 
+mkdir jre
+ln -s /bin/true jre/java
+finds 0 '^ok  *Java agent  *not built, and not needed' env PATH=/nowhere JAVA_HOME=
+finds 0 '^warn  *Java agent  *libdrd_jvm.so is missing.*Install a JDK' env PATH="$PWD/jre" JAVA_HOME=
+: >"parts of drd/libdrd_jvm.so"
+finds 0 '^warn  *Java agent  *drd_lines.jar is missing.*libasm-java' env PATH=/nowhere JAVA_HOME="$PWD/jre"
+: >"parts of drd/drd_lines.jar"
+finds 0 '^ok  *Java agent  */.*/parts of drd/drd_lines.jar$' env PATH="$PWD/jre"
+cp -Rl "parts of drd" a=b
+finds 0 '^warn  *Java agent  *a JVM cannot load /.*/a=b/drd_lines.jar' env DRD_SHIM="$PWD/a=b/libdrd_shim.so"
+
 # says STATUS LEVEL WORDS: of the loader.
 says() {
     expect "$1" "$drd" doctor

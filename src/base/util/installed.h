@@ -7,6 +7,10 @@
 
 #include "util/error.h"
 
+/* The two agents for a JVM. A build without a JDK has neither, and a build without ASM lacks the second. */
+#define INSTALLED_JVM_AGENT "libdrd_jvm.so"
+#define INSTALLED_LINES_AGENT "drd_lines.jar"
+
 /* Where `name` is; DRD_SHIM, which names one of them, says where all are. False: nowhere. */
 bool installed_find(const char *name, char path[PATH_MAX]);
 

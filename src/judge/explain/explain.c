@@ -14,6 +14,7 @@
 #include "explain/probing.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
+#include "util/installed.h"
 
 #define SHARED_TOLD 5 /* nodes of one process that are told by name */
 
@@ -406,7 +407,7 @@ bool verdict_source(struct verdict *v, struct store *s, struct drd_error *e)
         return false;
 
     /* The stack of a JVM's mark shows DRD's own agent, and no Java method. */
-    if (v->frames && !strcmp(v->frame[0].object, "libdrd_jvm.so")) {
+    if (v->frames && !strcmp(v->frame[0].object, INSTALLED_JVM_AGENT)) {
         v->frames = 0;
         v->frames_note[0] = '\0';
     }

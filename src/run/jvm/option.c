@@ -9,9 +9,6 @@
 #include "util/installed.h"
 #include "util/textfile.h"
 
-#define AGENT "libdrd_jvm.so"
-#define LINES_AGENT "drd_lines.jar"
-
 /* The agent reads the file itself, and knows only UTF-8. */
 static bool is_utf16(const char *path)
 {
@@ -49,14 +46,15 @@ bool jvm_agent_enable(const char *path, struct drd_error *e)
         return false;
     if (path && !realpath(path, own))
         return error_set_errno(e, DRD_EXIT_USAGE, "%s", path);
-    if (!installed_find(AGENT, agent))
+    if (!installed_find(INSTALLED_JVM_AGENT, agent))
         return error_set(e, DRD_EXIT_CANNOT,
-                         AGENT " is missing, because DRD was built without a JDK; install a JDK and build DRD again");
+                         INSTALLED_JVM_AGENT
+                         " is missing, because DRD was built without a JDK; install a JDK and build DRD again");
     if (strpbrk(agent, "\"=") || strchr(own, '"'))
         return error_set(e, DRD_EXIT_CANNOT, "a JVM cannot load %s %s; use paths without \" and =", agent, own);
 
     const char *before = getenv(JVM_VARIABLE);
-    if (before && strstr(before, AGENT)) /* A second agent would repeat every mark. */
+    if (before && strstr(before, INSTALLED_JVM_AGENT)) /* A second agent would repeat every mark. */
         return true;
 
     char *options = xasprintf("%s%s\"-agentpath:%s=%s\"", before ? before : "", before ? " " : "", agent, own);
@@ -68,7 +66,7 @@ bool jvm_agent_enable(const char *path, struct drd_error *e)
 static bool has_lines_agent(char *const *words)
 {
     for (; words && *words; words++)
-        if (strstr(*words, LINES_AGENT))
+        if (strstr(*words, INSTALLED_LINES_AGENT))
             return true;
     return false;
 }
@@ -78,9 +76,9 @@ bool jvm_lines_enable(char *const *command, struct drd_error *e)
     char jar[PATH_MAX];
     if (has_lines_agent(command) || has_lines_agent((char *[]){getenv(JVM_VARIABLE), NULL}))
         return true;
-    if (!installed_find(LINES_AGENT, jar) || strpbrk(jar, "\"="))
+    if (!installed_find(INSTALLED_LINES_AGENT, jar) || strpbrk(jar, "\"="))
         return error_set(e, DRD_EXIT_CANNOT,
-                         "cannot delay a Java line: " LINES_AGENT
+                         "cannot delay a Java line: " INSTALLED_LINES_AGENT
                          " is missing; install a JDK and ASM, and build DRD again");
     if (!jvm_agent_enable(NULL, e))
         return false;

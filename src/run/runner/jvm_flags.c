@@ -7,9 +7,6 @@
 #include "util/installed.h"
 #include "util/text.h"
 
-#define AGENT "libdrd_jvm.so"
-#define LINES_AGENT "drd_lines.jar"
-
 /* A JVM ends the path of an agent at the first "=". */
 static bool agent_find(const char *name, char path[PATH_MAX])
 {
@@ -20,11 +17,12 @@ static void agents_add(struct words *flags)
 {
     char path[PATH_MAX];
     const char *inherited = getenv("JAVA_TOOL_OPTIONS");
-    if (!agent_find(AGENT, path))
+    if (!agent_find(INSTALLED_JVM_AGENT, path))
         return;
-    if (!inherited || !strstr(inherited, AGENT)) /* --jvm puts it there. A second agent would repeat every mark. */
+    if (!inherited ||
+        !strstr(inherited, INSTALLED_JVM_AGENT)) /* --jvm puts it there. A second agent would repeat every mark. */
         words_take(flags, xasprintf("-agentpath:%s=", path));
-    if (agent_find(LINES_AGENT, path))
+    if (agent_find(INSTALLED_LINES_AGENT, path))
         words_take(flags, xasprintf("-javaagent:%s", path));
 }
 

@@ -101,7 +101,8 @@ struct explore_try {
 
 /* Whether delays could reach the project's code. Of several runs, the highest value counts. */
 enum project_lines { PROJECT_LINES_UNTRIED, PROJECT_LINES_NONE, PROJECT_LINES_SOME };
-#define PROJECT_LINES_ADVICE "Build C, C++ and Rust with -g. Java needs DRD's agent; scripts have no such lines."
+#define PROJECT_LINES_ADVICE \
+    "Build C, C++ and Rust with -g. For Java, run drd doctor to check DRD's agent.\nScripts have no such lines."
 
 struct explore_outcome {
     bool done;               /* it was judged: else `why` */

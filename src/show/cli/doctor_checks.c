@@ -367,6 +367,31 @@ static void check_debugger(struct doctor_finding *f)
         doctor_report(f, DOCTOR_WARN, "gdb is not on the PATH, and drd replay --gdb needs it. Install the package gdb");
 }
 
+static bool has_java(void)
+{
+    const char *home = getenv("JAVA_HOME");
+    return is_on_path("java") || (home && *home);
+}
+
+static void check_java(struct doctor_finding *f)
+{
+    char path[PATH_MAX];
+    const char *lack = NULL;
+    if (!installed_find(INSTALLED_JVM_AGENT, path))
+        lack = INSTALLED_JVM_AGENT " is missing, so DRD cannot read Raft state or delay lines in Java";
+    else if (!installed_find(INSTALLED_LINES_AGENT, path))
+        lack = INSTALLED_LINES_AGENT " is missing, so DRD cannot delay lines in Java";
+
+    if (!lack && strpbrk(path, "\"="))
+        doctor_report(f, DOCTOR_WARN, "a JVM cannot load %.500s. Move DRD to a path without \" and =", path);
+    else if (!lack)
+        doctor_report(f, DOCTOR_OK, "%.500s", path);
+    else if (has_java())
+        doctor_report(f, DOCTOR_WARN, "%s. Install a JDK and ASM (libasm-java), run cmake again, and build DRD", lack);
+    else
+        doctor_report(f, DOCTOR_OK, "not built, and not needed: java is not on the PATH");
+}
+
 static const struct check {
     const char *name;
     void (*run)(struct doctor_finding *f);
@@ -383,6 +408,7 @@ static const struct check {
     {"temporary", check_temporary, false},
     {"loader", check_loader, false},
     {"shim", check_shim, false},
+    {"Java agent", check_java, false},
     {"sandbox", check_sandbox, false},
     {"ptrace", check_ptrace, false},
     {"debugger", check_debugger, false},
