@@ -1,11 +1,11 @@
 #!/bin/sh
-# actionlint accepts the release workflow, the action, and the manual's workflows.
+# actionlint accepts DRD's own workflows, the action, and the manual's workflows.
 #   workflows.sh BUILD SCRATCH
 # long: it builds actionlint from its Go module
 root=$(cd "$(dirname "$0")/../.." && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 mkdir -p "$1/tests/bin"
-GOBIN=$1/tests/bin GOFLAGS='' go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.7 ||
+GOBIN=$1/tests/bin GOFLAGS='' GOGC=400 go install github.com/rhysd/actionlint/cmd/actionlint@v1.7.7 ||
     { echo "actionlint needs a current Go and its modules"; exit 77; }
 . "$(dirname "$0")/lib.sh"
 
