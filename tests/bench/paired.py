@@ -31,6 +31,7 @@ INPUTS = {
     "scenes": f"for id in {SCENES}; do drd record -o $id.drd -- sh $S/$id.sh; test -e $id.drd || exit; done",
     "healthy": "for n in 1 2 3; do COMMANDS=2000 drd record -o $n.drd -- sh $W/raftkv.sh || exit; done",
     "simulated": "drd simulate --seed 1 -o a.drd -- sh $S/T07a.sh; test -e a.drd",
+    "example": "cp $T/../docs/examples/raft/* . && go test -c && { drd explore --until failure -- ./raft.test; test $? = 1; }",
     # One command at a time: then the number of messages does not depend on how fast they were recorded.
     **{
         name: f"for r in a b; do {LOAD} WINDOW=1 COMMANDS=20000 drd record -o $r.drd --only {program} -- sh $W/{name}.sh"
@@ -75,6 +76,7 @@ def writing_cells():
 def seeking_cells():
     for name in "raftkv", "libraft":
         yield Cell(f"explore/{name}", f"drd explore --runs 4 --faults -- sh $W/explore_{name}.sh", statuses=(0, 1))
+    yield Cell("catch", "drd catch -j 1 --runs 20 -- ./raft.test", "example", (0, 1))
     yield Cell("shrink", "drd shrink -o small.drd a.drd", "simulated")
     yield Cell("prove", "drd explain --prove --times 2 --no-source a.drd", "simulated", (1,))
     yield Cell("whatif", "drd whatif --from n3@200 --seeds 4 T07a.drd", "scenes", (0, 1))
@@ -82,6 +84,7 @@ def seeking_cells():
 
 def reading_cells():
     yield Cell("explain/scenes", "for run in *.drd; do drd explain --json $run; test $? -le 1 || exit; done", "scenes")
+    yield Cell("explain/example", "drd explain", "example", (1,))
     yield Cell("diff/scenes", "for run in *.drd; do drd diff --json T07a.drd $run; test $? -le 1 || exit; done", "scenes")
     yield Cell("triage/scenes", "drd triage --json --no-source --no-cache .", "scenes", (1,))
     yield Cell("triage/healthy", "drd triage --json --no-source --no-cache .", "healthy")
