@@ -17,7 +17,7 @@ cp "$here"/../../include/drd/drd.h repo/src/drd/
 cp "$1/tests/nodes/kv_client" repo/out/tests/nodes/
 cat >repo/Makefile <<'END'
 out/tests/nodes/raftkv: $(wildcard src/*.[ch]) src/bugs.def
-	$(CC) -O1 -g -Isrc src/*.c -o $@ $(shell pkg-config --cflags --libs libuv)
+	$(CC) -O0 -g -Isrc src/*.c -o $@ $(shell pkg-config --cflags --libs libuv)
 END
 cat >repo/test.sh <<END
 BUG=none WITHIN=60000 sh "$here/../cluster/raftkv/T16a.sh" out

@@ -56,7 +56,9 @@ for library in ${*:-hashicorp etcd nats dragonboat}; do
     cp -r "$sources/$library" .
     printf 'module current\n\ngo 1.26\n' >"$library/go.mod"
     get "$library" "$module" || { echo "cannot download $module: $(tail -n 1 out)" && exit 77; }
-    expect 0 go -C "$library" build -mod=mod -ldflags=-w -o node .
+    # The probed library is optimized as usual. Its dependencies are not, which shortens the build.
+    expect 0 env GOGC=400 go -C "$library" build -mod=mod -gcflags='all=-N -l -dwarf=false' -gcflags=std= -gcflags=.= \
+        -gcflags="${module%@*}/...=-dwarf=false" -ldflags=-w -o node .
     expect 0 "$drd" simulate -o "$library.drd" -- "$library/node"
     says 0 "$library.drd" 'none null 3 true'
     [ "$library" != nats ] || { nats_peers && nats_drops; }

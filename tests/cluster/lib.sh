@@ -59,7 +59,8 @@ finish() {
 # jars_download NAME DIRECTORY: the dependencies of tests/nodes/NAME/pom.xml. Maven's local repository is not safe for two
 # downloads at once.
 jars_download() {
-    flock "$build/tests/maven.lock" mvn -q -B -f "$cluster/../nodes/$1/pom.xml" dependency:copy-dependencies \
+    MAVEN_OPTS="${MAVEN_OPTS-} -XX:TieredStopAtLevel=1" \
+        flock "$build/tests/maven.lock" mvn -q -B -f "$cluster/../nodes/$1/pom.xml" dependency:copy-dependencies \
         -DoutputDirectory="$2" >"$dir/mvn.out" 2>&1 || skip "Maven cannot download the jars: $(grep -m 1 ERROR "$dir/mvn.out")"
 }
 

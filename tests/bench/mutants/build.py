@@ -86,4 +86,4 @@ def build(library, work):
         go_build(work, work / "bin/etcd", ["go.etcd.io/etcd"], CGO_ENABLED="0")
     else:
         node = sorted((ROOT / "tests/nodes/hashicorp").glob("*.go"))
-        go_build(work, work / "bin/hashicorp_kv", node, CGO_ENABLED="1", CGO_CFLAGS=f"-I{ROOT / 'include'}")
+        go_build(work, work / "bin/hashicorp_kv", node, CGO_ENABLED="1", CPATH=str(ROOT / "include"))
