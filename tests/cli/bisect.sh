@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd bisect on runs of traces/: the event after which a check fails, states that cannot be judged, what is refused.
 #   bisect.sh BUILD SCRATCH
+# long: it starts a command at each step of each search
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 cp "$root/traces/T07.drd" "$root/traces/T01.drd" .

@@ -1,6 +1,7 @@
 #!/bin/sh
 # What DRD says about a stuck cluster whose protocol it does not know.
 #   clues.sh BUILD SCRATCH
+# long: it makes a run for each of many cases
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x /usr/bin/python3 ] || exit 77

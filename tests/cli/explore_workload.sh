@@ -2,6 +2,7 @@
 # drd explore with a command that prints a workload's lines: faults wait for ready, and the end of the search says what
 # was not tested.
 #   explore_workload.sh BUILD SCRATCH
+# long: its experiments need many reruns
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A fast path changes no run (src/base/trace/slow.h): with DRD_SLOW, each stream has the same bytes.
 #   fast_paths.sh BUILD SCRATCH      SEEDS (default 4)
+# long: it runs each case with and without a fast path
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A spool that fills while the command runs: processes wait for room or go on unrecorded, and nobody gets SIGBUS.
 #   full_spool.sh BUILD SCRATCH
+# long: it makes a run for each of many cases
 set -eu
 if [ -z "${INSIDE:-}" ]; then
     unshare --mount true 2>/dev/null || exit 77 # only root may

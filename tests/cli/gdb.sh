@@ -1,6 +1,7 @@
 #!/bin/sh
 # The commands of drd in gdb: forward, back, by kind, to messages; breakpoints on the way; the end, faults, another way taken.
 #   gdb.sh BUILD SCRATCH
+# long: it starts gdb for each case
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 source=$here/../nodes/gdb_node.c

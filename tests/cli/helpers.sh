@@ -1,6 +1,7 @@
 #!/bin/sh
 # The place of a failure is outside loggers, assertion helpers and signal handlers, unless the bug is in one of them.
 #   helpers.sh BUILD SCRATCH
+# long: it builds and explains programs in several languages
 sources=$(cd "$(dirname "$0")/helpers" && pwd)
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A lease changes no run (src/base/trace/lease.h): calls at random get the answers that the simulator gives when it is asked for each.
 #   lease.sh BUILD SCRATCH      SEEDS (default 3)
+# long: it runs each case with and without a fast path
 . "$(dirname "$0")/lib.sh"
 build=$1
 

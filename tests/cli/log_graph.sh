@@ -4,6 +4,7 @@
 # tests/cli/graph/ holds what is to be seen. Made anew, read before it is committed:
 #   COLUMNS=100 drd log --graph traces/T01.drd >tests/cli/graph/T01.txt
 #   drd log --graph --ascii --from s0@5560 --to s1@6468 traces/T07.drd >tests/cli/graph/T07.txt
+# long: it draws runs in many ways
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 cp "$root"/traces/T*.drd .

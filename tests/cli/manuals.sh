@@ -1,5 +1,6 @@
 #!/bin/sh
 # Man pages without a complaint; completions asked as shells ask them: all that `drd help --all [NAME]` lists is offered.
+# long: it asks three shells about every command
 . "$(dirname "$0")/lib.sh"
 manuals=$(dirname "$drd")/manuals
 

@@ -2,6 +2,7 @@
 # Ordinary test scripts, with temporary directories, free ports, pids and times: PASSING and drd diff name the one input that
 # really differs, and no secret.
 #   passing_inputs.sh BUILD SCRATCH
+# long: it makes a run for each of many cases
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"
 

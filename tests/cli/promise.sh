@@ -1,6 +1,7 @@
 #!/bin/sh
 # A broken promise is the failure, a failed set-up is not judged, and a node that stops for a good reason has not crashed.
 #   promise.sh BUILD SCRATCH
+# long: it makes a run for each of many cases
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/store" DRD_PAGER='' DEBUGINFOD_URLS='' PATH="$1:$PATH"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # The lanes of drd report: threads, client operations, leaders, failed tests, and the window in which the time axis opens.
 #   report_lanes.sh BUILD SCRATCH
+# long: it draws runs in many ways
 here=$(cd "$(dirname "$0")" && pwd)
 root=$here/../..
 . "$here/lib.sh"

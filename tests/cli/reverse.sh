@@ -1,6 +1,7 @@
 #!/bin/sh
 # gdb finds the write that corrupted a value by a watchpoint and reverse-continue, in C and Rust; --serve.
 #   reverse.sh BUILD SCRATCH
+# long: it starts gdb for each case
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/gdb.inc"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Secrets of the environment stay out of the run and of all output, and a replay that needs one accepts it.
+# long: it makes a run for each of many cases
 . "$(dirname "$0")/lib.sh"
 secret=made-up-secret-4711 other=made-up-license-0815
 

@@ -1,6 +1,7 @@
 #!/bin/sh
 # The guide to workloads, and drd shrink on a workload's run: repairs stay with their faults, and claims need reruns.
 #   shrink_workload.sh BUILD SCRATCH
+# long: its experiments need many reruns
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/guide.inc"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd simulate: nodes that cannot be simulated are named, wrong models and plans are refused at their line.
 #   simulate_bad.sh BUILD SCRATCH
+# long: it makes a run for each of many cases
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Correct use of hashicorp/raft is not accused: the scenes of tests/nodes/scenes/hashicorp_scenes.go.
+# long: it runs clusters of real servers
 set -eu
 . "$(dirname "$0")/lib.sh"
 sources=$cluster/..

@@ -1,6 +1,6 @@
 #!/bin/sh
 # The scenes that hashicorp_lawful.sh leaves out.
-# long: they rarely fail when the quick scenes pass
+# long: they rarely fail when the scenes of hashicorp_lawful.sh pass
 set -eu
 . "$(dirname "$0")/lib.sh"
 sources=$cluster/..

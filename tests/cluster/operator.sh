@@ -1,5 +1,6 @@
 #!/bin/sh
 # What an operator does with healthy clusters of ovsdb and dqlite is not accused: workload/*_operator.sh, simulated.
+# long: it runs clusters of real servers
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

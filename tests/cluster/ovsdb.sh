@@ -1,5 +1,6 @@
 #!/bin/sh
 # workload/ovsdb.sh recorded: every process replays to its end, and explain finds no violation.
+# long: it runs clusters of real servers
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

@@ -1,6 +1,7 @@
 #!/bin/sh
 # workload/pysyncobj.sh recorded: every process replays to its end, and explain finds nothing wrong in what the nodes say. It
 # must have seen them: three nodes, and commits that are compared.
+# long: it runs clusters of real servers
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

@@ -2,6 +2,7 @@
 # A whole cluster in one process (tests/nodes/shared.c): its nodes are told apart, or drd explain says that they share a process. A correct
 # one is never accused.
 #   shared.sh BUILD SCRATCH
+# long: it makes a run for each of many cases
 set -eu
 export DRD_BUILD=${1:-}
 . "$(dirname "$0")/lib.sh"

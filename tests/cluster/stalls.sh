@@ -1,6 +1,7 @@
 #!/bin/sh
 # explain, triage and explore agree about a stall, and report none of a cluster that is idle, slow or still partitioned.
 #   stalls.sh BUILD SCRATCH
+# long: it makes a run for each of many cases
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/../cli/lib.sh"
