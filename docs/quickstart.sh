@@ -6,48 +6,53 @@
 set -eu
 cd "$(dirname "$0")/.."
 . tests/lib/packages.sh
+. tests/lib/build.sh
 
 build=${BUILD:-build}
 runs=$(mktemp -d "${TMPDIR:-/tmp}/drd-quickstart.XXXXXX")
 export DRD_STORE="$runs" DRD_PAGER=cat
 
-# say WORDS...: then the command as one would type it
 say() {
     printf '\n# %s\n' "$*"
 }
 
-# try WANTED-STATUS COMMAND...: show the command, run it, and insist on how it ends
+# try STATUS HEADING COMMAND...: runs the command, and prints its output up to the heading, or all of it if that is "".
+# Any other exit status ends the script.
 try() {
-    wanted=$1
-    shift
+    wanted=$1 heading=$2 status=0
+    shift 2
     echo "\$ $*"
-    status=0
-    "$@" || status=$?
-    [ "$status" -eq "$wanted" ] || { echo "quickstart: this ended with $status, not $wanted"; exit 1; }
+    output=$("$@" 2>&1) || status=$?
+    if [ "$status" -ne "$wanted" ]; then
+        printf '%s\n' "$output" "quickstart: $* exited with status $status, not $wanted"
+        exit 1
+    fi
+    [ -z "$heading" ] || output=$(printf '%s\n' "$output" | sed "/^$heading/,\$d")
+    printf '%s\n' "$output"
 }
 
-say "Packages and build (in $build)"
+say "Install packages, and build DRD in $build"
 packages_need $PACKAGES_BUILD golang-go # Go is for docs/examples
-{ cmake -S . -B "$build" &&
-    cmake --build "$build" -j"$(nproc)" --target drd raftkv kv_client; } >"$runs/build.log" 2>&1 ||
-    { cat "$runs/build.log"; exit 1; }
+build_configure "$build" -DDRD_QUICK_BUILD=ON
+build_targets "$build" drd raftkv kv_client
 build=$(cd "$build" && pwd)
 PATH=$build:$PATH
 export PATH DRD_BUILD="$build"
 
-say "Will it work here?"
-try 0 drd doctor
+say "Check this machine"
+try 0 'System calls' drd doctor
 
-say "A test of three Raft servers fails: their state machines differ. It is recorded while it does."
-try 1 drd record -- sh tests/cluster/raftkv/T07a.sh
+say "Record a test of three Raft servers. It fails, because their state machines differ."
+try 1 '' drd record -- sh tests/cluster/raftkv/T07a.sh
 
-say "What was recorded"
-try 0 drd show
+say "List what was recorded"
+try 0 'EVENTS BY KIND' drd show
 
-say "Every process again, from the recording alone: no network, no disk, no clock"
-try 0 drd replay @
+say "Replay every process from the recording alone: no network, no disk, no clock"
+try 0 '' drd replay @
 
-say "What broke, and where"
-try 1 drd explain @
+say "To use this build and this run in your shell, type:"
+echo "export PATH=\"$build:\$PATH\" DRD_STORE=\"$runs\""
 
-say "The run is in $runs/runs/. Go on with: DRD_STORE=$runs $build/drd log @"
+say "Explain the failure. This is the first screen; the command prints more."
+try 1 VERDICT drd explain @

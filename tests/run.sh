@@ -8,6 +8,7 @@
 set -eu
 cd "$(dirname "$0")/.."
 . tests/lib/packages.sh
+. tests/lib/build.sh
 
 all=
 case ${1-} in
@@ -18,24 +19,12 @@ build=${BUILD:-build}
 jobs=$(nproc)
 began=$(date +%s)
 
-packages_need $PACKAGES_BUILD $PACKAGES_TESTS ${all:+$PACKAGES_LONG $PACKAGES_STYLE}
-
-# step NAME COMMAND...: quiet unless it fails
+# step NAME COMMAND...
 step() {
     name=$1
     shift
-    mkdir -p "$build"
-    "$@" >"$build/step.log" 2>&1 || { cat "$build/step.log"; echo "FAILED: $name"; exit 1; }
-    echo "$name: $(($(date +%s) - began)) s since the beginning"
-}
-
-# configure BUILD OPTION...: where nothing is built yet, for Ninja. There are more than 400 targets, and make starts itself for
-# each: 20 s of a processor in a tree where all is built, against 0.2 s.
-configure() {
-    directory=$1
-    shift
-    [ -e "$directory/CMakeCache.txt" ] || set -- -G Ninja "$@"
-    cmake -S . -B "$directory" "$@"
+    echo "$name ($(($(date +%s) - began)) s since the beginning)"
+    "$@" || { echo "FAILED: $name"; exit 1; }
 }
 
 # tests BUILD OPTION...: runs each test once, and leaves ctest's output in BUILD/tests.log. A failed test is never run again,
@@ -57,24 +46,29 @@ slowest() {
 }
 
 failed=
-targets="all musl_programs archive"
 if [ -z "$all" ] && [ $# -eq 0 ]; then
+    packages_need $PACKAGES_BUILD $PACKAGES_TESTS
     targets=all
     set -- -LE long
+else
+    packages_need $PACKAGES_BUILD $PACKAGES_TESTS $PACKAGES_LONG ${all:+$PACKAGES_STYLE}
+    targets="all static_programs archive"
 fi
-step "Configure $build" configure "$build"
-step "Build in $build" cmake --build "$build" -j"$jobs" --target $targets
+# CI tests the code with the optimizations of a release.
+if [ -n "$all" ]; then quick_build=OFF; else quick_build=ON; fi
+step "Configure $build" build_configure "$build" -DDRD_QUICK_BUILD=$quick_build
+step "Build in $build" build_targets "$build" $targets
 tests "$build" "$@" || failed="$failed tests"
 slowest "$build/tests.log"
 
 if [ -n "$all" ]; then
     # The README's other command. It builds in the same directory, so it cannot run beside the tests.
-    step "Quickstart" env BUILD="$build" sh docs/quickstart.sh
+    step "Quickstart" sh tests/tools/quickstart_check.sh "$build"
 
     # What the sanitizers add to the code makes gcc warn of what is not there: no -Werror from outside.
     unset CFLAGS
-    step "Configure $build-asan" configure "$build-asan" -DDRD_ASAN=ON -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-Og -g1'
-    step "Build with sanitizers in $build-asan" cmake --build "$build-asan" -j"$jobs" --target checked
+    step "Configure $build-asan" build_configure "$build-asan" -DDRD_ASAN=ON -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-Og -g1'
+    step "Build with sanitizers in $build-asan" build_targets "$build-asan" checked
     # Leaks at exit are a finding too; libraries of others are not ours to judge.
     ASAN_OPTIONS=detect_leaks=1 tests "$build-asan" -L 'unit|fuzz|world' -LE style || failed="$failed sanitizers"
 fi

@@ -21,7 +21,7 @@ jobs:
       - name: Build
         run: |
           git config --global --add safe.directory "$PWD"
-          sh -c '. tests/lib/packages.sh && packages_need $PACKAGES_BUILD default-jdk-headless'
+          sh -c '. tests/lib/packages.sh && packages_need $PACKAGES_BUILD $PACKAGES_JAVA'
           cmake -S . -B build -DBUILD_TESTING=OFF
           cmake --build build -j"$(nproc)" --target archive
       # The file exists only if the tag agrees with the version in CMakeLists.txt.
@@ -29,6 +29,7 @@ jobs:
         run: |
           sh docs/install.sh --prefix /opt/drd "build/drd-${GITHUB_REF_NAME#v}-linux-x86_64.tar.gz"
           /opt/drd/bin/drd doctor
+          test -e /opt/drd/lib/x86_64-linux-gnu/drd/drd_lines.jar
           mkdir release
           cp build/drd-*.tar.gz build/drd-*.tar.gz.sha256 docs/install.sh release/
       - uses: actions/upload-artifact@v6

@@ -16,8 +16,8 @@ case $1 in /*) ;; */*) program=$PWD/$1; shift; set -- "$program" "$@" ;; esac
 
 [ "$drd" = none ] || [ -x "$drd" ] || { echo "FAILED $name: no command $drd; build it, or say DRD=..."; exit 1; }
 
-# Those that are linked with musl are a target of their own.
-case $1 in */musl_*) [ -x "$1" ] || { echo "FAILED $name: not built; run cmake --build BUILD --target musl_programs"; exit 1; } ;; esac
+# Those that are linked statically are a target of their own.
+case $1 in */calls/musl_* | */calls/static_*) [ -x "$1" ] || { echo "FAILED $name: not built; run cmake --build BUILD --target static_programs"; exit 1; } ;; esac
 
 # A script for a command says in its second line what it needs.
 for needed in $(sed -n '2s/^# needs: //p' "${2:-/dev/null}" 2>/dev/null); do

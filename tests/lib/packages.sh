@@ -27,13 +27,22 @@ packages_need() {
         $root env DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends $missing >/dev/null
 }
 
+# Looks in the same places as CMakeLists.txt.
+has_jdk() {
+    for javac in "${JAVA_HOME-}/bin/javac" "$(command -v javac)" /usr/lib/jvm/*/bin/javac; do
+        [ ! -x "$javac" ] || return 0
+    done
+    return 1
+}
+
 PACKAGES_BUILD="cmake make gcc libc6-dev pkg-config libsqlite3-dev libzstd-dev libxxhash-dev libuv1-dev libjansson-dev libexpat1-dev
     libdw-dev libelf-dev zlib1g-dev libcmocka-dev libmsgpack-dev libnghttp2-dev nettle-dev libiberty-dev
-    libbz2-dev liblzma-dev"
-# What builds the tests quickly.
-PACKAGES_TESTS="ninja-build"
+    libbz2-dev liblzma-dev ninja-build"
+# The Java agent needs a JDK and ASM. A JDK is large, so the build only uses one that is already installed.
+PACKAGES_JAVA="default-jdk-headless libasm-java"
+if has_jdk; then PACKAGES_BUILD="$PACKAGES_BUILD libasm-java"; fi
 # The programs that the tests record, and what watches a replay.
-PACKAGES_TESTS="$PACKAGES_TESTS libraft-dev openvswitch-common python3-minimal python3-pysyncobj python3-jsonschema strace procps
+PACKAGES_TESTS="libraft-dev openvswitch-common python3 python3-pysyncobj python3-jsonschema strace procps
     libxml2-utils jq gdb git"
 # etcd-server starts a server of its own, which the tests leave alone: `service etcd stop` ends it.
 PACKAGES_TESTS="$PACKAGES_TESTS etcd-server etcd-client golang-etcd-server-dev"
@@ -53,17 +62,15 @@ PACKAGES_TESTS="$PACKAGES_TESTS libdqlite-dev golang-go golang-github-hashicorp-
 PACKAGES_TESTS="$PACKAGES_TESTS golang-github-mattn-go-sqlite3-dev"
 PACKAGES_TESTS="$PACKAGES_TESTS rustc"
 # What reads the man pages, the completions and the package.
-PACKAGES_TESTS="$PACKAGES_TESTS mandoc bash fish zsh file dpkg-dev lintian"
+PACKAGES_TESTS="$PACKAGES_TESTS mandoc bash fish zsh file dpkg-dev"
 # What renders the summaries for a job as GitHub does, and reads the recipes.
 PACKAGES_TESTS="$PACKAGES_TESTS cmark-gfm python3-yaml"
 # What opens runs without DRD.
 PACKAGES_TESTS="$PACKAGES_TESTS sqlite3"
-# What reads the exports.
-PACKAGES_TESTS="$PACKAGES_TESTS tshark graphviz cmark xxd"
-# What looks at the reports of drd report.
-PACKAGES_TESTS="$PACKAGES_TESTS python3 chromium chromium-driver fonts-dejavu-core"
 # Only the long tests need these: a root without libraries, for the archive; Kafka.
-PACKAGES_LONG="busybox-static default-jdk-headless libasm-java maven"
+PACKAGES_LONG="busybox-static $PACKAGES_JAVA maven"
+# What reads the exports, the pages of drd report, and the Debian package.
+PACKAGES_LONG="$PACKAGES_LONG tshark graphviz cmark xxd chromium chromium-driver fonts-dejavu-core lintian"
 # What raft-rs generates its messages with.
 PACKAGES_LONG="$PACKAGES_LONG protobuf-compiler"
 # The test runners of drd catch.

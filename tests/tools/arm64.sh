@@ -10,8 +10,8 @@ cd "$(dirname "$0")/../.."
 . tests/lib/packages.sh
 
 dpkg --add-architecture arm64
-libraries=$(for package in $PACKAGES_BUILD; do case $package in lib*) echo "$package:arm64" ;; esac; done)
-packages_need $PACKAGES_BUILD ninja-build gcc-aarch64-linux-gnu qemu-user $libraries
+libraries=$(for package in $PACKAGES_BUILD; do case $package in lib*-dev) echo "$package:arm64" ;; esac; done)
+packages_need $PACKAGES_BUILD gcc-aarch64-linux-gnu qemu-user $libraries
 
 if [ -z "${DRD-}" ]; then
     cmake -S . -B build -G Ninja -DBUILD_TESTING=OFF >/dev/null

@@ -10,6 +10,11 @@ if(NOT JAVAC OR NOT JAR OR NOT ASM_JAR OR NOT ASM_TREE_JAR)
   return()
 endif()
 
+set(FOR_JAVA_8 --release 8)
+if(EXISTS ${JDK}/lib/tools.jar) # Only JDK 8 has this file, and its javac lacks that option.
+  set(FOR_JAVA_8)
+endif()
+
 file(GLOB_RECURSE JAVA_SOURCES CONFIGURE_DEPENDS *.java)
 set(LINES_JAR ${PROJECT_BINARY_DIR}/drd_lines.jar)
 set(CLASSES ${CMAKE_CURRENT_BINARY_DIR}/classes)
@@ -22,7 +27,7 @@ endif()
 add_custom_command(OUTPUT ${LINES_JAR}
   COMMAND ${CMAKE_COMMAND} -E rm -rf ${CLASSES}
   COMMAND ${CMAKE_COMMAND} -E make_directory ${CLASSES}/private/drd
-  COMMAND ${JAVAC} -J-XX:TieredStopAtLevel=1 --release 8 -Xlint:all,-options,-path
+  COMMAND ${JAVAC} -J-XX:TieredStopAtLevel=1 ${FOR_JAVA_8} -Xlint:all,-options,-path
     -cp ${ASM_JAR}:${ASM_TREE_JAR} -d ${CLASSES} ${JAVA_SOURCES}
   COMMAND ${CMAKE_COMMAND} -E rename ${CLASSES}/drd/rewrite ${CLASSES}/private/drd/rewrite
   COMMAND ${CMAKE_COMMAND} -E chdir ${CLASSES}/private ${CMAKE_COMMAND} -E tar xf ${ASM_JAR} org

@@ -1,0 +1,41 @@
+# shellcheck shell=sh
+# The build steps of tests/run.sh and docs/quickstart.sh, which source this file at the top of the checkout.
+
+# build_configure DIRECTORY [OPTION]...: prints only errors. A directory that is already configured keeps its generator
+# and options, so the two scripts never rebuild each other's work.
+build_configure() (
+    directory=$1
+    shift
+    if [ -e "$directory/CMakeCache.txt" ]; then set --; else set -- -G Ninja "$@"; fi
+    cmake -S . -B "$directory" "$@" >/dev/null
+)
+
+# Keeps one of Ninja's status lines for each tenth of the build, and every other line.
+build_progress() (
+    shown=0
+    while IFS= read -r line; do
+        case $line in
+        '[0/'*) ;;
+        '['[0-9]*/[0-9]*'] '*)
+            steps=${line%%]*}
+            steps=${steps#?}
+            tenths=$((10 * ${steps%/*} / ${steps#*/}))
+            [ "$tenths" -le "$shown" ] || echo "Built ${steps%/*} of ${steps#*/} files"
+            shown=$tenths
+            ;;
+        *) printf '%s\n' "$line" ;;
+        esac
+    done
+)
+
+# build_targets DIRECTORY TARGET...: shows its progress. On a terminal, Ninja updates one line.
+build_targets() (
+    directory=$1
+    shift
+    set -- cmake --build "$directory" -j"$(nproc)" --target "$@"
+    if [ -t 1 ] && [ "${TERM:-dumb}" != dumb ]; then exec "$@"; fi
+
+    rm -f "$directory/build.passed"
+    { NINJA_STATUS='[%f/%t] ' "$@" && : >"$directory/build.passed"; } | build_progress
+    [ -e "$directory/build.passed" ]
+)
