@@ -33,7 +33,7 @@ try() {
 
 say "Install packages, and build DRD in $build"
 packages_need $PACKAGES_BUILD golang-go # Go is for docs/examples
-build_configure "$build" -DDRD_QUICK_BUILD=ON
+build_configure "$build" ON
 build_targets "$build" drd raftkv kv_client
 build=$(cd "$build" && pwd)
 PATH=$build:$PATH

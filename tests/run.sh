@@ -56,7 +56,7 @@ else
 fi
 # CI tests the code with the optimizations of a release.
 if [ -n "$all" ]; then quick_build=OFF; else quick_build=ON; fi
-step "Configure $build" build_configure "$build" -DDRD_QUICK_BUILD=$quick_build
+step "Configure $build" build_configure "$build" $quick_build
 step "Build in $build" build_targets "$build" $targets
 tests "$build" "$@" || failed="$failed tests"
 slowest "$build/tests.log"
@@ -67,7 +67,7 @@ if [ -n "$all" ]; then
 
     # What the sanitizers add to the code makes gcc warn of what is not there: no -Werror from outside.
     unset CFLAGS
-    step "Configure $build-asan" build_configure "$build-asan" -DDRD_ASAN=ON -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-Og -g1'
+    step "Configure $build-asan" build_configure "$build-asan" OFF -DDRD_ASAN=ON -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-Og -g1'
     step "Build with sanitizers in $build-asan" build_targets "$build-asan" checked
     # Leaks at exit are a finding too; libraries of others are not ours to judge.
     ASAN_OPTIONS=detect_leaks=1 tests "$build-asan" -L 'unit|fuzz|world' -LE style || failed="$failed sanitizers"

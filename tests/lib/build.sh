@@ -1,12 +1,12 @@
 # shellcheck shell=sh
 # The build steps of tests/run.sh and docs/quickstart.sh, which source this file at the top of the checkout.
 
-# build_configure DIRECTORY [OPTION]...: prints only errors. A directory that is already configured keeps its generator
-# and options, so the two scripts never rebuild each other's work.
+# build_configure DIRECTORY ON|OFF [OPTION]...: prints only errors. ON or OFF sets DRD_QUICK_BUILD in a new directory.
+# An existing directory keeps that setting and its generator, so the two scripts never rebuild each other's work.
 build_configure() (
-    directory=$1
-    shift
-    if [ -e "$directory/CMakeCache.txt" ]; then set --; else set -- -G Ninja "$@"; fi
+    directory=$1 is_quick=$2
+    shift 2
+    [ -e "$directory/CMakeCache.txt" ] || set -- -G Ninja -DDRD_QUICK_BUILD="$is_quick" "$@"
     cmake -S . -B "$directory" "$@" >/dev/null
 )
 
