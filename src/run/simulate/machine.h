@@ -199,6 +199,7 @@ struct machine {
     uint64_t busy_turns;  /* that ended with a full burst, since the clock last skipped idle time */
     bool has_timed_loops; /* by the plan: such turns take extra time */
     bool shows_built;      /* by the plan: tree_inode.c */
+    enum simulator_version version;
     bool delays_all_syncs; /* by the plan: disk_wait.c */
     bool lists_interfaces; /* by the plan: interfaces.h */
     bool orders_turns;     /* by the plan */

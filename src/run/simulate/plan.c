@@ -348,7 +348,7 @@ static const struct setting {
     {"workload", PLAN_WORKLOAD, SETTING_FLAG, NULL}, {"permissions", PLAN_PERMISSIONS, SETTING_FLAG, NULL},
     {"memory", PLAN_MEMORY, SETTING_SIZE, NULL},     {"syncs", PLAN_SYNCS, SETTING_WORD, "all"},
     {"jvm", PLAN_JVM, SETTING_WORD, "timed"},        {"turns", PLAN_TURNS, SETTING_WORD, "ordered"},
-    {"built", PLAN_BUILT, SETTING_WORD, "visible"},
+    {"built", PLAN_BUILT, SETTING_WORD, "visible"},  {"simulator", PLAN_SIMULATOR, SETTING_SEED, NULL},
 };
 #define SETTINGS (sizeof settings / sizeof *settings)
 
@@ -366,6 +366,9 @@ static bool read_setting(const struct setting *setting, char *rest, struct plan_
     s->kind = setting->kind;
     if (setting->value == SETTING_SIZE && !(word && args_size(word, (uint64_t *)&s->value) && s->value >= MEMORY_LEAST))
         return wrong(e, word, "a size of at least 16M, such as 512M or 3G");
+    if (s->kind == PLAN_SIMULATOR && !(word && number_read(word, &s->value) && (uint64_t)s->value <= SIMULATOR_NEWEST))
+        return error_set(e, DRD_EXIT_USAGE, "%.64s: not a version of this simulator; expected 0 to %d, or use a newer DRD",
+                         word ? word : "(nothing)", SIMULATOR_NEWEST);
     if (setting->value == SETTING_SEED && !(word && number_read(word, &s->value)))
         return wrong(e, word, s->kind == PLAN_EVENTS ? "a number of events" : "a seed");
     if (setting->value == SETTING_TIME && !(word && moment_read(word, (uint64_t *)&s->value)))
@@ -423,7 +426,7 @@ static bool line_read(struct plan *p, char *line, struct drd_error *e)
     else
         ok = wrong(e, word, "a step of a plan; expected at, event, fresh, strike, rest, calm, holds, hold, sleep, longer, delays, "
                             "lines, schedule, random, clock, skews, files, loops, inside, events, test, workload, memory, "
-                            "permissions, limit or end");
+                            "permissions, simulator, limit or end");
     return ok && plan_add(p, &s, e);
 }
 

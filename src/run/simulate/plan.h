@@ -54,6 +54,7 @@
  *   workload                        drawn faults wait for `DRD ready`, and aim at actions (workload_output.h)
  *   memory 3G                       a process that allocates more ends the run (memory_limit.c)
  *   permissions 1000                processes run as this ordinary user (default: 65534), and the permissions of files apply
+ *   simulator 1                     the version of the simulator's behaviour (enum simulator_version); default: 0
  *   limit 120                       a command that still runs after this time has hung
  *
  * An event is named by the number of records that stand in the stream when the process asks: the number of the record of its call,
@@ -76,11 +77,19 @@
 #define PLAN_MEMORY_USUAL (INT64_C(3) << 30) /* for searches. A JVM with -Xmx2g stays below it. */
 #define PLAN_USER_USUAL 65534                /* nobody, whom every /etc/passwd knows */
 
+/* An old plan and seed must give the same run. So all changes of one release to the simulator share a new version. */
+enum simulator_version {
+    SIMULATOR_FIRST,
+    SIMULATOR_LINUX, /* files, sockets and power failures were compared with Linux */
+    SIMULATOR_NEWEST = SIMULATOR_LINUX
+};
+
 enum plan_kind { PLAN_FAULT, PLAN_TIMER, PLAN_DRAW, PLAN_DROP, PLAN_DELAY, PLAN_FAIL, PLAN_CRASH, PLAN_CLOCK, PLAN_READ, PLAN_AFTER, PLAN_FRESH,
                  PLAN_REST, PLAN_CALM, PLAN_STRIKE, PLAN_END, PLAN_HOLDS, PLAN_HOLD,
                  PLAN_SLEEP, PLAN_DELAYS, PLAN_LINES, PLAN_SCHEDULE, PLAN_RANDOM, PLAN_START, PLAN_FILES, PLAN_LOOPS,
                  PLAN_PLACES, PLAN_INTERFACES, PLAN_COUNTER, PLAN_POLLS, PLAN_INSIDE, PLAN_EVENTS, PLAN_SKEWS, PLAN_TEST,
-                 PLAN_WORKLOAD, PLAN_MEMORY, PLAN_PERMISSIONS, PLAN_SYNCS, PLAN_JVM, PLAN_TURNS, PLAN_BUILT, PLAN_LIMIT };
+                 PLAN_WORKLOAD, PLAN_MEMORY, PLAN_PERMISSIONS, PLAN_SYNCS, PLAN_JVM, PLAN_TURNS, PLAN_BUILT,
+                 PLAN_SIMULATOR, PLAN_LIMIT };
 
 struct plan_step {
     enum plan_kind kind;
@@ -90,7 +99,7 @@ struct plan_step {
     uint32_t other;    /* AFTER: process number, and in `value` that of the record that it waits for */
     int64_t value;     /* TIMER, DELAY, CLOCK: ns; DRAW; FAIL: errno; FRESH, STRIKE: seed; REST, CALM: ns of the world at which it ends;
                           DELAYS, SCHEDULE, RANDOM, FILES, INSIDE, SKEWS: seed; EVENTS: their number; START, LIMIT: ns;
-                          MEMORY: bytes; PERMISSIONS: the user, or 0 */
+                          MEMORY: bytes; PERMISSIONS: the user, or 0; SIMULATOR: the version */
     union {
         struct fault fault; /* FAULT */
         char words[200];    /* READ: digits; STRIKE: the node, "" any; TEST: its name */

@@ -55,8 +55,9 @@ static uint64_t clock_start(uint64_t seed)
  * rely on that. */
 const char *search_plan_guards(void)
 {
-    static char text[64];
-    const int length = snprintf(text, sizeof text, "built visible\nmemory %" PRId64 "G\n", PLAN_MEMORY_USUAL >> 30);
+    static char text[96];
+    const int length = snprintf(text, sizeof text, "simulator %d\nbuilt visible\nmemory %" PRId64 "G\n",
+                                SIMULATOR_NEWEST, PLAN_MEMORY_USUAL >> 30);
     if (geteuid())
         snprintf(text + length, sizeof text - (size_t)length, "permissions %u\n", geteuid());
     return text;

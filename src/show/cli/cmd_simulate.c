@@ -179,6 +179,8 @@ static int run(struct cmd_context *c)
     ok = ok && (output || refs_new(&entry, &c->error));
     ok = ok && (!start_directory || directory_enter(entry.path, &c->error));
     ok = ok && (!plan_file || plan_load(&plan, plan_file, &c->error));
+    if (!plan_file)
+        plan_append(&plan, &(struct plan_step){.kind = PLAN_SIMULATOR, .value = SIMULATOR_NEWEST});
     ok = ok && (!model_file || model_file_read(&model, model_file, &c->error));
     ok = ok && (!like || environment_load(&environment, like, &c->error));
     if (environment && start_directory)
