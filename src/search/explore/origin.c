@@ -187,6 +187,8 @@ struct again_job again_job_of(const struct shrink_origin *o, const struct again_
     const struct plan_step fresh = {
         .kind = PLAN_FRESH, .at = c->from, .process = c->process, .event = c->event, .value = (int64_t)c->fresh};
     struct again_job job = {.seed = *o->recording ? c->fresh : o->seed, .process = c->process, .event = c->event};
+    if (*o->recording)
+        plan_append(&job.plan, &(struct plan_step){.kind = PLAN_SIMULATOR, .value = SIMULATOR_NEWEST});
     for (size_t i = 0; i < plan->count; i++)
         if (i + 1 != c->without)
             plan_append(&job.plan, &plan->step[i]);

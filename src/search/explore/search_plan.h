@@ -1,5 +1,5 @@
-/* The steps that a search adds to the run of each new seed. They are in a plan, so that `drd simulate --seed N` alone
- * keeps giving the same run. */
+/* The steps that a search adds to the run of each new seed. They are in a plan, so that an old plan and seed keep
+ * giving the same run. */
 #ifndef DRD_EXPLORE_SEARCH_PLAN_H
 #define DRD_EXPLORE_SEARCH_PLAN_H
 

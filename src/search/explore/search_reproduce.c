@@ -84,6 +84,8 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
     if (g->first.plan && value) {
         snprintf(path, sizeof path, "%.4000s/%s.plan", s->directory, value + 1);
         option_print("--plan", path_below(path, here), out);
+    } else if (!g->first.plan) { /* The run is from an old journal. An empty plan selects its simulator. */
+        option_print("--plan", "/dev/null", out);
     }
     link_path(s, &g->first, path);
     if (!access(path, R_OK) || search_group_run(s, g, path))
