@@ -62,6 +62,7 @@ static bool stands(struct machine *m, struct task *t)
 static long anybody(struct machine *m, struct task *t)
 {
     static long (*const who[])(struct machine *, struct task *, bool *) = {
+        file_errors_answer,
         files_answer, ready_answer, socket_answer, futex_answer, clock_answer, tree_answer, process_answer, signals_answer, pipe_answer,
         disk_answer,  who_answer,   sysv_answer,
     };
@@ -89,7 +90,8 @@ static long answered(struct machine *m, struct task *t)
 {
     struct plan_step *read = t->nr == SYS_read || t->nr == SYS_pread64 ? step_of(t, PLAN_READ) : NULL;
     const enum file_step step = model_aim_step_of(m, t);
-    const bool begins_sync = step == FILE_STEP_SYNC && t->deadline == NEVER;
+    const bool is_sync = m->version >= SIMULATOR_LINUX ? step & FILE_STEP_SYNC : step == FILE_STEP_SYNC;
+    const bool begins_sync = is_sync && t->deadline == NEVER;
     long result = anybody(m, t);
     if (step && (result >= 0 || begins_sync)) /* A sync counts twice, so that faults also come during it. */
         model_aim_step(m);

@@ -13,6 +13,7 @@ long answer(struct machine *m, struct task *t);
 /* The families of calls. `mine`: the call is one of theirs. */
 long clock_answer(struct machine *m, struct task *t, bool *mine);
 long disk_answer(struct machine *m, struct task *t, bool *mine);
+long file_errors_answer(struct machine *m, struct task *t, bool *mine);
 long files_answer(struct machine *m, struct task *t, bool *mine);
 long futex_answer(struct machine *m, struct task *t, bool *mine);
 long pipe_answer(struct machine *m, struct task *t, bool *mine);

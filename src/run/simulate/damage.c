@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "simulate/chance.h"
 #include "simulate/start.h"
@@ -32,12 +33,25 @@ struct candidates {
 /* Logs are often preallocated with zeros, where damage would mean nothing. */
 static uint64_t used_size(const struct inode *i, bool counts_unsynced)
 {
-    uint64_t size = i->shared || i->size < i->written ? i->size : i->written;
-    if (!counts_unsynced && i->dirty && i->durable_size < size)
-        size = i->durable_size;
-    while (size && !i->data[size - 1])
-        size--;
+    const uint64_t end = !counts_unsynced && i->unsynced.is_dirty ? MIN(i->unsynced.size, i->size) : i->size;
+    uint64_t size = 0;
+    for (struct page_walk w = {.rest = {0, end}}; content_next_page(i, &w);) {
+        uint64_t last = MIN(end, (w.number + 1) * FILE_PAGE);
+        while (last > w.number * FILE_PAGE && !i->data[last - 1])
+            last--;
+        if (last > w.number * FILE_PAGE)
+            size = last;
+    }
     return size;
+}
+
+static uint64_t next_used(const struct inode *i, uint64_t from)
+{
+    for (struct page_walk w = {.rest = {from, i->size}}; content_next_page(i, &w);)
+        for (uint64_t at = MAX(from, w.number * FILE_PAGE); at < (w.number + 1) * FILE_PAGE; at++)
+            if (i->data[at])
+                return at;
+    return from;
 }
 
 /* Damage to a pid file would make a script signal the wrong process. */
@@ -131,9 +145,7 @@ static uint64_t file_damage(struct machine *m, uint32_t node, const struct candi
     struct inode *i = file->inode;
     struct chance c;
     chance_init(&c, (uint64_t)f->value, 0x65); /* The place is the same with and without the file's name. */
-    uint64_t at = chance_below(&c, file->size);
-    while (!i->data[at])
-        at++;
+    uint64_t at = next_used(i, chance_below(&c, file->size));
     if (f->has_offset && f->offset < file->size)
         at = f->offset;
 

@@ -3,6 +3,7 @@
 #include "simulate/disk.h"
 #include "simulate/disk_wait.h"
 #include "simulate/machine.h"
+#include "simulate/mappings.h"
 #include "simulate/tree.h"
 #include "simulate/user.h"
 
@@ -11,6 +12,7 @@
 #include <linux/aio_abi.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/uio.h>
 #include <time.h>
 
@@ -21,15 +23,9 @@
 #define SYNC_LEAST (500 * 1000ull)
 #define SYNC_SPREAD (2 * MILLISECOND)
 
-static uint64_t disk_time(const struct machine *m, struct process *p)
+uint64_t disk_time(const struct machine *m, struct process *p)
 {
     return SYNC_LEAST + chance_below(&p->disk, SYNC_SPREAD) + m->node[p->node].disk.slow;
-}
-
-/* Of a disk that does what it is told: one that lies says so too soon. */
-static bool disk_lies(const struct machine *m, const struct task *t)
-{
-    return m->node[t->process->node].disk.lies;
 }
 
 int disk_refuses(const struct machine *m, const struct task *t, bool grows)
@@ -60,7 +56,9 @@ static bool takes_its_time(struct machine *m, struct task *t)
     if (m->follow)
         return false;
     const bool waits = !task_times_out(m, t, t->deadline == NEVER ? disk_time(m, t->process) : 0);
-    if (m->delays_all_syncs)
+    if (m->version >= SIMULATOR_LINUX)
+        disk_wait_blocks_signals(t, waits);
+    else if (m->delays_all_syncs)
         disk_wait_blocks_signals(t, waits && m->node[t->process->node].disk.slow);
     return waits;
 }
@@ -72,11 +70,14 @@ static long sync_file(struct machine *m, struct task *t)
         return -EBADF;
     if (!f->inode)
         return -EINVAL;
+    const bool is_durable = t->nr != SYS_sync_file_range; /* That call flushes neither metadata nor the disk's cache. */
+    if (is_durable && (m->follow || t->deadline == NEVER))
+        t->sync = durable_sync_begin(m, f->inode, t->process->node, WHOLE_FILE);
     if (takes_its_time(m, t))
         return ANSWER_WAIT;
     int error = disk_refuses(m, t, false);
-    if (!error && !disk_lies(m, t) && t->nr != SYS_sync_file_range)
-        tree_sync(m, f->inode, t->process->node);
+    if (!error && is_durable)
+        durable_sync_end(m, f->inode, t->process->node, t->sync);
     return -error;
 }
 
@@ -84,9 +85,18 @@ static long sync_all(struct machine *m, struct task *t)
 {
     if (takes_its_time(m, t))
         return ANSWER_WAIT;
-    if (!disk_lies(m, t))
-        tree_sync_all(m, t->process->node);
-    return 0;
+    const int error = m->version >= SIMULATOR_LINUX && t->nr == SYS_syncfs ? disk_refuses(m, t, false) : 0;
+    if (!error)
+        durable_sync_all(m, t->process->node);
+    return -error;
+}
+
+static long sync_mapping(struct machine *m, struct task *t)
+{
+    const struct span addresses = {(uint64_t)t->arg[0], (uint64_t)t->arg[0] + (uint64_t)t->arg[1]};
+    if (m->version < SIMULATOR_LINUX || !(t->arg[2] & MS_SYNC) || !t->arg[1])
+        return 0;
+    return takes_its_time(m, t) ? ANSWER_WAIT : mappings_sync(m, t->process, addresses);
 }
 
 /* ---- asynchronous ---- */
@@ -97,6 +107,7 @@ struct operation {
     uint64_t context, at;
     uint32_t node;
     struct inode *sync; /* durable when it is done, NULL none */
+    struct sync begun;
     struct io_event event;
     struct file *tells; /* eventfd, NULL none */
 };
@@ -113,8 +124,7 @@ static void operation_done(struct machine *m, void *what)
     uint64_t one = 1;
     m->changes++;
     if (o->sync) {
-        if (!m->node[o->node].disk.lies)
-            tree_sync(m, o->sync, o->node);
+        durable_sync_end(m, o->sync, o->node, o->begun);
         tree_let_go(m, o->sync);
         o->sync = NULL;
     }
@@ -192,8 +202,11 @@ static void operation_queue(struct machine *m, struct task *t, const struct iocb
     struct operation *o = operation_make(m, t->process, (uint64_t)t->arg[0], &event);
     struct file *f = file_of(t, (int32_t)c->aio_fildes);
     bool syncs = c->aio_lio_opcode == IOCB_CMD_FSYNC || c->aio_lio_opcode == IOCB_CMD_FDSYNC;
-    if (f && result >= 0 && (syncs || f->flags & (O_DSYNC | O_SYNC) || c->aio_rw_flags & (RWF_DSYNC | RWF_SYNC)))
+    if (f && result >= 0 && (syncs || f->flags & (O_DSYNC | O_SYNC) || c->aio_rw_flags & (RWF_DSYNC | RWF_SYNC))) {
+        const struct span written = {(uint64_t)c->aio_offset, (uint64_t)c->aio_offset + (uint64_t)result};
         tree_hold(o->sync = f->inode);
+        o->begun = durable_sync_begin(m, f->inode, o->node, syncs || f->flags & O_APPEND ? WHOLE_FILE : written);
+    }
     if (c->aio_flags & IOCB_FLAG_RESFD && (o->tells = file_of(t, (int32_t)c->aio_resfd)))
         o->tells->references++;
     operation_put(m, o);
@@ -279,6 +292,7 @@ long disk_answer(struct machine *m, struct task *t, bool *mine)
     switch (t->nr) {
     case SYS_fsync: case SYS_fdatasync: case SYS_sync_file_range: return sync_file(m, t);
     case SYS_sync: case SYS_syncfs: return sync_all(m, t);
+    case SYS_msync: return sync_mapping(m, t);
     case SYS_io_setup:
         context = RINGS_PLACE + 4096 * contexts++;
         return user_put(m, t, t->arg[1], &context, 8) ? 0 : -EFAULT;

@@ -65,14 +65,23 @@ static bool syncs_too(struct task *t)
     return (f && (f->flags & O_DSYNC || asks_for_sync)) || (t->nr == SYS_msync && t->arg[2] & MS_SYNC);
 }
 
+/* From SIMULATOR_LINUX on, those calls always take the time of a sync. */
 static uint64_t sync_delay(const struct machine *m, const struct task *t)
 {
-    return m->delays_all_syncs ? m->node[t->process->node].disk.slow : 0;
+    return m->delays_all_syncs && m->version < SIMULATOR_LINUX ? m->node[t->process->node].disk.slow : 0;
+}
+
+void disk_wait_until(struct machine *m, struct task *t, uint64_t time)
+{
+    t->sync_done = time;
+    machine_due(m, time, NULL, NULL);
+    disk_wait_blocks_signals(t, true);
 }
 
 bool disk_delays_write(const struct machine *m, const struct task *t, const struct file *f)
 {
-    return m->node[t->process->node].disk.stalls || (sync_delay(m, t) && f->flags & O_DSYNC);
+    const bool syncs_take_time = m->version >= SIMULATOR_LINUX || sync_delay(m, t);
+    return m->node[t->process->node].disk.stalls || (syncs_take_time && f->flags & O_DSYNC);
 }
 
 void disk_wait_blocks_signals(struct task *t, bool waits)
@@ -102,10 +111,8 @@ long disk_wait(struct machine *m, struct task *t)
         t->asked = machine_now(m); /* A sync takes its usual time from now on. */
         disk_wait_blocks_signals(t, false);
     }
-    if (!t->sync_done && sync_delay(m, t) && syncs_too(t)) {
-        t->sync_done = machine_now(m) + sync_delay(m, t);
-        machine_due(m, t->sync_done, NULL, NULL);
-    }
+    if (!t->sync_done && sync_delay(m, t) && syncs_too(t))
+        disk_wait_until(m, t, machine_now(m) + sync_delay(m, t));
     if (!t->sync_done)
         return 0;
 

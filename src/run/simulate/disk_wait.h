@@ -3,6 +3,7 @@
 #define DRD_SIMULATE_DISK_WAIT_H
 
 #include <stdbool.h>
+#include <stdint.h>
 
 struct file;
 struct machine;
@@ -10,6 +11,7 @@ struct task;
 
 /* 0: the call can be answered now. Otherwise ANSWER_WAIT, or MAIL_STALLED once at the beginning of a stall. */
 long disk_wait(struct machine *m, struct task *t);
+void disk_wait_until(struct machine *m, struct task *t, uint64_t time); /* The call is tried again then. */
 bool disk_delays_write(const struct machine *m, const struct task *t, const struct file *f);
 void disk_wait_blocks_signals(struct task *t, bool waits); /* No signal interrupts a wait for a disk. */
 

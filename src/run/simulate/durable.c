@@ -1,65 +1,339 @@
-/* What a loss of power leaves of the files: ext4 with data=ordered, as it is mounted by default (ext4(5)).
- *
- * - What fsync, fdatasync, O_SYNC and O_DSYNC made durable stays. Of pages overwritten since, each is the new one, the old one, or torn at
- *   a sector. Of what was appended, a beginning is there, never bytes that nobody wrote.
- * - Names are changed by a journal, in order: a beginning of what was not committed survives. Every fsync of the node commits it, and
- *   so do five seconds. What a new file contains is written before the rename that puts it in the place of another one.
- *
- * What is lost follows from the seed. Only what processes of a named node do is kept so. */
-#include "simulate/chance.h"
-#include "simulate/tree_internal.h"
+/* The content of a file that is not on the disk yet, and what a power failure does to it. */
+#include "simulate/durable_internal.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <sys/stat.h>
+#include <sys/param.h>
 
+#include "simulate/mappings.h"
 #include "util/alloc.h"
 #include "util/search.h"
 
-#define PAGE 4096u
-#define SECTOR 512u
-#define COMMIT_EVERY (5 * SECOND)
+#define SECTOR UINT64_C(512)
 
-struct change {
-    uint64_t time;
-    struct inode *directory, *before, *now;
-    char *name;
-    bool joined; /* with the next one */
-};
+static const uint8_t zeros[FILE_PAGE];
 
-struct journal {
-    struct change *change;
-    size_t count, capacity;
-};
+/* ---- pages ---- */
 
-/* ---- what the run stores ---- */
-
-static void effect_add(struct machine *m, uint32_t node, struct disk_effect effect)
+static size_t pages_before(const struct file_pages *p, uint64_t number)
 {
+    return COUNT_BEFORE(at, p->count, p->item[at].number < number);
+}
+
+/* Its oldest version, or NULL. */
+static struct page *pages_find(const struct file_pages *p, uint64_t number)
+{
+    const size_t at = pages_before(p, number);
+    return at < p->count && p->item[at].number == number ? &p->item[at] : NULL;
+}
+
+/* Copies the bytes, unless the page has a version of this generation. */
+static void pages_add(struct file_pages *p, uint64_t number, uint64_t generation, const uint8_t *bytes)
+{
+    size_t at = pages_before(p, number);
+    for (; at < p->count && p->item[at].number == number && p->item[at].generation <= generation; at++)
+        if (p->item[at].generation == generation)
+            return;
+    (void)ARRAY_ADD(p->item, p->count);
+    memmove(p->item + at + 1, p->item + at, (p->count - 1 - at) * sizeof *p->item);
+    p->item[at] = (struct page){number, generation, bytes == zeros ? NULL : xmemdup(bytes, FILE_PAGE)};
+}
+
+/* Removes the versions before `generation` of the pages that begin in the span. */
+static void pages_remove(struct file_pages *p, struct span span, uint64_t generation)
+{
+    size_t count = 0;
+    for (size_t k = 0; k < p->count; k++) {
+        const uint64_t at = p->item[k].number * FILE_PAGE;
+        if (at >= span.from && at < span.to && p->item[k].generation < generation)
+            free(p->item[k].data);
+        else
+            p->item[count++] = p->item[k];
+    }
+    p->count = count;
+}
+
+static void pages_cut(struct file_pages *p, uint64_t size)
+{
+    pages_remove(p, (struct span){size, UINT64_MAX}, UINT64_MAX);
+    for (size_t k = pages_before(p, size / FILE_PAGE); k < p->count; k++)
+        if (p->item[k].data)
+            memset(p->item[k].data + size % FILE_PAGE, 0, FILE_PAGE - size % FILE_PAGE);
+}
+
+void file_pages_fini(struct file_pages *p)
+{
+    pages_cut(p, 0);
+    free(p->item);
+    *p = (struct file_pages){0};
+}
+
+static const uint8_t *page_bytes(const struct page *page)
+{
+    return page && page->data ? page->data : zeros;
+}
+
+/* The file's present page. The result is valid until the next call. */
+static const uint8_t *page_now(const struct inode *i, uint64_t number)
+{
+    static uint8_t last[FILE_PAGE];
+    const uint64_t at = number * FILE_PAGE;
+    if (at >= i->size || (!i->shared && at >= i->written))
+        return zeros;
+    if (at + FILE_PAGE <= i->size)
+        return i->data + at;
+    return memcpy(memset(last, 0, sizeof last), i->data + at, i->size - at);
+}
+
+static bool page_is_zero(const uint8_t *bytes)
+{
+    return !memcmp(bytes, zeros, FILE_PAGE);
+}
+
+/* ---- changes ---- */
+
+void durable_done(struct inode *i)
+{
+    struct unsynced *u = &i->unsynced;
+    file_pages_fini(&u->old);
+    file_pages_fini(&u->seen);
+    *u = (struct unsynced){.generation = u->generation, .resized_in = u->generation, .epoch = u->epoch + 1};
+}
+
+/* False: no power failure can undo the change. */
+static bool change_begin(const struct machine *m, uint32_t node, struct inode *i)
+{
+    struct unsynced *u = &i->unsynced;
+    if (m->version >= SIMULATOR_LINUX && node != i->node) /* A node loses only what it did itself. */
+        durable_done(i);
+    if (!node || !S_ISREG(i->mode) || (i->shared && m->version < SIMULATOR_LINUX))
+        return false;
+    if (!u->is_dirty)
+        u->size = i->size;
+    u->is_dirty = true;
+    i->node = node;
+    return true;
+}
+
+/* Later bytes are lost by a smaller size, so they need no old pages. */
+static uint64_t old_pages_end(const struct inode *i)
+{
+    return MIN(i->size, MAX(i->unsynced.size, i->unsynced.syncing_size));
+}
+
+static void write_note(struct machine *m, uint32_t node, struct inode *i, struct span span)
+{
+    struct unsynced *u = &i->unsynced;
+    if (!change_begin(m, node, i))
+        return;
+    journal_overtake_writes(m, i, span);
+    if (m->version >= SIMULATOR_LINUX && span.to > i->size && i->was_named)
+        journal_add_append(m, i);
+    if (u->is_watched) /* stores_find sees this write too. */
+        return;
+    for (uint64_t number = span.from / FILE_PAGE; number * FILE_PAGE < MIN(span.to, old_pages_end(i)); number++)
+        pages_add(&u->old, number, u->generation, page_now(i, number));
+}
+
+void durable_write(struct machine *m, struct inode *i, uint64_t at, uint64_t size)
+{
+    if (m->asking)
+        write_note(m, m->asking->process->node, i, (struct span){at, at + size});
+}
+
+/* No system call shows a store through a mapping, so the pages are compared with copies. */
+static void stores_find(struct inode *i, struct span span)
+{
+    struct unsynced *u = &i->unsynced;
+    for (struct page_walk w = {.rest = span}; u->is_watched && content_next_page(i, &w);) {
+        struct page *seen = pages_find(&u->seen, w.number);
+        const uint8_t *now = page_now(i, w.number);
+        if (!memcmp(now, page_bytes(seen), FILE_PAGE))
+            continue;
+        if (w.number * FILE_PAGE < old_pages_end(i))
+            pages_add(&u->old, w.number, u->generation, page_bytes(seen));
+        if (seen)
+            memcpy(seen->data, now, FILE_PAGE);
+        else
+            pages_add(&u->seen, w.number, 0, now);
+    }
+}
+
+/* Adds the pages that are not all zeros. */
+static void content_copy(const struct inode *i, struct span span, struct file_pages *to)
+{
+    for (struct page_walk w = {.rest = span}; content_next_page(i, &w);)
+        if (!page_is_zero(page_now(i, w.number)))
+            pages_add(to, w.number, 0, page_now(i, w.number));
+}
+
+void durable_map(struct machine *m, struct inode *i)
+{
+    if (m->version < SIMULATOR_LINUX || !i->was_named || !change_begin(m, m->asking->process->node, i))
+        return;
+    if (!i->unsynced.is_watched)
+        content_copy(i, WHOLE_FILE, &i->unsynced.seen);
+    i->unsynced.is_watched = true;
+}
+
+/* The size on the disk grows past appended data that is not there yet. So those pages can be lost as zeros. */
+static void appended_pass(struct inode *i, uint64_t end)
+{
+    struct unsynced *u = &i->unsynced;
+    for (struct page_walk w = {.rest = {roundup(u->size, FILE_PAGE), end}}; content_next_page(i, &w);)
+        if (!page_is_zero(page_now(i, w.number)))
+            pages_add(&u->old, w.number, 0, zeros);
+}
+
+/* Takes the pages of the disk that a truncation frees. */
+static struct file_pages tail_take(struct inode *i, uint64_t size)
+{
+    struct unsynced *u = &i->unsynced;
+    struct file_pages tail = {0};
+    stores_find(i, (struct span){size, i->size});
+    for (size_t k = pages_before(&u->old, size / FILE_PAGE); k < u->old.count; k++)
+        pages_add(&tail, u->old.item[k].number, 0, page_bytes(&u->old.item[k]));
+    content_copy(i, (struct span){size, u->size}, &tail);
+    pages_cut(&u->old, size);
+    pages_cut(&u->seen, size);
+    return tail;
+}
+
+void durable_resize(struct machine *m, struct inode *i, uint64_t size)
+{
+    struct unsynced *u = &i->unsynced;
+    if (!m->asking)
+        return;
+    const uint32_t node = m->asking->process->node;
+    if (m->version < SIMULATOR_LINUX) {
+        write_note(m, node, i, (struct span){MIN(size, i->size), MAX(size, i->size)});
+        return;
+    }
+    if (size == i->size || !change_begin(m, node, i))
+        return;
+
+    struct resize r = {i, u->epoch, MIN(size, u->size), u->size, tail_take(i, size)};
+    journal_overtake_writes(m, i, (struct span){size, UINT64_MAX});
+    appended_pass(i, size);
+    u->size = u->syncing_size = size;
+    u->resized_in = u->generation;
+    if (i->was_named)
+        journal_add_resize(m, r);
+    else
+        file_pages_fini(&r.tail);
+}
+
+/* ---- syncs ---- */
+
+static struct sync flush_begin(struct inode *i, struct span span)
+{
+    span = (struct span){span.from - span.from % FILE_PAGE, roundup(span.to, FILE_PAGE)};
+    stores_find(i, span);
+    i->unsynced.syncing_size = i->size;
+    return (struct sync){i->number, ++i->unsynced.generation, i->size, span};
+}
+
+static void flush_end(struct inode *i, struct sync sync)
+{
+    struct unsynced *u = &i->unsynced;
+    if (!u->is_dirty)
+        return;
+    if (sync.inode != i->number || sync.generation <= u->resized_in) /* What it began with is gone. */
+        sync = flush_begin(i, sync.span);
+
+    if (sync.span.from < sync.size) {
+        appended_pass(i, sync.span.from);
+        u->size = MAX(u->size, MIN(sync.size, sync.span.to));
+    }
+    pages_remove(&u->old, sync.span, sync.generation);
+    u->is_dirty = u->is_watched || u->old.count || u->size != i->size;
+}
+
+struct sync durable_sync_begin(struct machine *m, struct inode *i, uint32_t node, struct span span)
+{
+    return m->version < SIMULATOR_LINUX || m->node[node].disk.lies ? (struct sync){.span = span} : flush_begin(i, span);
+}
+
+void durable_sync_end(struct machine *m, struct inode *i, uint32_t node, struct sync sync)
+{
+    if (m->node[node].disk.lies)
+        return;
+    i->synced_by = node;
+    if (m->version < SIMULATOR_LINUX) {
+        durable_done(i);
+    } else {
+        flush_end(i, sync);
+        journal_commit(m, i->node);
+    }
+    journal_commit(m, node);
+}
+
+void durable_sync(struct machine *m, struct inode *i, uint32_t node, struct span span)
+{
+    durable_sync_end(m, i, node, durable_sync_begin(m, i, node, span));
+}
+
+void durable_write_end(struct machine *m, struct inode *i, uint32_t node, struct span span)
+{
+    if (m->version >= SIMULATOR_LINUX) {
+        durable_sync(m, i, node, span);
+    } else if (!m->node[node].disk.lies) {
+        durable_done(i);
+        i->synced_by = node;
+    }
+}
+
+/* ext4 writes the content before it commits the rename: auto_da_alloc in ext4(5). */
+void durable_replace(struct machine *m, struct inode *i)
+{
+    if (m->version < SIMULATOR_LINUX)
+        durable_done(i);
+    else
+        flush_end(i, flush_begin(i, WHOLE_FILE));
+}
+
+static void below_sync(struct machine *m, struct inode *d, uint32_t node)
+{
+    for (size_t k = 0; k < d->entries; k++) {
+        struct inode *i = d->entry[k].inode;
+        if (i && S_ISDIR(i->mode))
+            below_sync(m, i, node);
+        else if (i && i->unsynced.is_dirty && i->node == node)
+            durable_sync(m, i, node, WHOLE_FILE);
+    }
+}
+
+void durable_sync_all(struct machine *m, uint32_t node)
+{
+    if (m->node[node].disk.lies)
+        return;
+    below_sync(m, m->tree, node);
+    journal_commit(m, node);
+}
+
+/* ---- a power failure ---- */
+
+void durable_note(struct machine *m, uint32_t node, struct inode *i, struct disk_effect effect)
+{
+    if (i)
+        effect.path = (char *)tree_path(m, i);
     effect.time = machine_now(m);
     effect.node = m->node[node].name;
     disk_effects_add(&m->effects, effect);
 }
 
-void durable_note(struct machine *m, uint32_t node, struct inode *i, struct disk_effect effect)
-{
-    effect.path = (char *)tree_path(m, i);
-    effect_add(m, node, effect);
-}
-
 /* Notes the bytes that page_restore is about to change. */
-static void page_note(struct machine *m, struct inode *i, const struct page *page, size_t from, size_t end)
+static void page_note(struct machine *m, struct inode *i, const struct page *page, struct span span)
 {
-    const uint64_t base = page->number * PAGE;
+    const uint8_t *now = page_now(i, page->number), *old = page_bytes(page);
     struct disk_effect range = {.kind = DISK_REVERTED};
-    for (uint64_t at = base + from; at < base + end; at++) {
-        const uint8_t now = i->shared || at < i->written ? i->data[at] : 0;
-        if (now == (page->data ? page->data[at - base] : 0))
+    for (uint64_t at = span.from; at < span.to; at++) {
+        if (now[at % FILE_PAGE] == old[at % FILE_PAGE])
             continue;
         if (!range.path)
             range.path = (char *)tree_path(m, i);
         if (range.to && at - range.to >= DISK_EFFECTS_GAP) {
-            effect_add(m, i->node, range);
+            durable_note(m, i->node, NULL, range);
             range.to = 0;
         }
         if (!range.to)
@@ -67,102 +341,125 @@ static void page_note(struct machine *m, struct inode *i, const struct page *pag
         range.to = at + 1;
     }
     if (range.to)
-        effect_add(m, i->node, range);
+        durable_note(m, i->node, NULL, range);
 }
 
-static void change_note(struct machine *m, uint32_t node, const struct change *c)
+/* Restores the part of the page that lies at or after the file's offset `from`. */
+static void page_restore(struct machine *m, struct inode *i, const struct page *page, uint64_t from)
 {
-    const char *directory = tree_path(m, c->directory);
-    char *path = xasprintf("%s/%s", directory[1] ? directory : "", c->name);
-    effect_add(m, node, (struct disk_effect){.kind = DISK_NAME_UNDONE, .path = path});
-    free(path);
-}
-
-/* ---- content ---- */
-
-static size_t page_place(const struct inode *i, uint64_t number)
-{
-    return COUNT_BEFORE(at, i->pages, i->page[at].number < number);
-}
-
-static void page_keep(struct inode *i, uint64_t number)
-{
-    size_t at = page_place(i, number), size = (size_t)(i->size - number * PAGE < PAGE ? i->size - number * PAGE : PAGE);
-    if (at < i->pages && i->page[at].number == number)
+    const uint64_t at = page->number * FILE_PAGE;
+    const struct span span = {MAX(at, from), MIN(at + FILE_PAGE, i->size)};
+    if (span.from >= span.to)
         return;
-    (void)ARRAY_ADD(i->page, i->pages);
-    memmove(i->page + at + 1, i->page + at, (i->pages - 1 - at) * sizeof *i->page);
-    i->page[at].number = number;
-    i->page[at].data = number * PAGE < i->written ? memcpy(xcalloc(1, PAGE), i->data + number * PAGE, size) : NULL;
-}
-
-void durable_write(struct machine *m, struct inode *i, uint64_t at, uint64_t size)
-{
-    uint32_t node = m->asking ? m->asking->process->node : 0;
-    if (!node || i->shared || !S_ISREG(i->mode))
-        return;
-    if (!i->dirty) {
-        i->dirty = true;
-        i->durable_size = i->size;
-    }
-    i->node = node;
-    for (uint64_t page = at / PAGE; page * PAGE < at + size && page * PAGE < i->durable_size && page * PAGE < i->size; page++)
-        page_keep(i, page);
-}
-
-void durable_done(struct inode *i)
-{
-    for (size_t k = 0; k < i->pages; k++)
-        free(i->page[k].data);
-    free(i->page);
-    i->page = NULL;
-    i->pages = 0;
-    i->dirty = false;
-}
-
-/* The bytes of a page from `from` to `end` get their old content. */
-static void page_restore(struct inode *i, const struct page *page, size_t from, size_t end)
-{
-    const uint64_t at = page->number * PAGE;
+    page_note(m, i, page, span);
+    if (page->data || page_now(i, page->number) != zeros)
+        memcpy(i->data + span.from, page_bytes(page) + (span.from - at), span.to - span.from);
     if (page->data)
-        memcpy(i->data + at + from, page->data + from, end - from);
-    else if (i->shared || at < i->written)
-        memset(i->data + at + from, 0, end - from);
-    if (page->data && at + end > i->written)
-        i->written = at + end;
+        i->written = MAX(i->written, span.to);
 }
 
-/* What is lost of a file. */
+/* The page stays, is lost, or is torn. Each is equally likely. */
+static void page_crash(struct machine *m, struct inode *i, const struct page *page, struct chance *c, bool is_lost)
+{
+    const uint64_t fate = chance_below(c, 3);
+    const uint64_t kept = fate == 1 ? (1 + chance_below(c, FILE_PAGE / SECTOR - 1)) * SECTOR : fate ? FILE_PAGE : 0;
+    page_restore(m, i, page, page->number * FILE_PAGE + (is_lost ? 0 : kept));
+}
+
+static void size_restore(struct machine *m, struct inode *i, uint64_t size)
+{
+    if (size == i->size)
+        return;
+    content_cut(m, i, size);
+    durable_note(m, i->node, i, (struct disk_effect){.kind = DISK_RESIZED, .from = size});
+}
+
+static void appended_crash(struct machine *m, struct inode *i, struct chance *c)
+{
+    const uint64_t durable = i->unsynced.size;
+    if (i->size <= durable)
+        return;
+    const uint64_t more = chance_below(c, howmany(i->size - durable, FILE_PAGE) + 1) * FILE_PAGE;
+    if (durable + more < i->size)
+        size_restore(m, i, more ? (durable + more) / FILE_PAGE * FILE_PAGE : durable);
+}
+
+/* A file that a surviving process has mapped is that process's memory, and stays as it is. */
+static void mapped_settle(struct machine *m, struct inode *i)
+{
+    if (i->shared && mappings_have(m, i))
+        durable_done(i);
+    stores_find(i, WHOLE_FILE);
+    i->unsynced.is_watched = false;
+}
+
+void write_interrupt(struct machine *m, uint32_t node, struct inode *i, struct span span, const uint8_t *bytes)
+{
+    content_load(m, i);
+    write_note(m, node, i, span);
+    content_write(m, i, bytes, span.to - span.from, span.from);
+}
+
+/* The page at the old end of the file may have been rewritten since, so its old versions need that end too. */
+static void old_end_restore(struct inode *i, uint64_t from)
+{
+    const struct file_pages *old = &i->unsynced.old;
+    const size_t offset = from % FILE_PAGE;
+    for (size_t k = pages_before(old, from / FILE_PAGE); k < old->count; k++) {
+        struct page *page = &old->item[k];
+        if (!page->data)
+            page->data = xcalloc(1, FILE_PAGE);
+        memcpy(page->data + offset, page_now(i, page->number) + offset, FILE_PAGE - offset);
+    }
+}
+
+void resize_undo(struct machine *m, const struct resize *r)
+{
+    struct inode *i = r->inode;
+    struct unsynced *u = &i->unsynced;
+    if (r->epoch == u->epoch)
+        mapped_settle(m, i);
+    if (r->epoch != u->epoch || !change_begin(m, i->node, i))
+        return;
+
+    size_restore(m, i, MIN(i->size, r->common));
+    pages_cut(&u->old, i->size);
+    u->size = MIN(u->size, i->size);
+    if (r->size == r->common)
+        return;
+
+    size_restore(m, i, r->size);
+    u->size = r->size;
+    for (size_t k = 0; k < r->tail.count; k++)
+        page_restore(m, i, &r->tail.item[k], r->common);
+    old_end_restore(i, r->common);
+}
+
 static void content_crash(struct machine *m, struct inode *i, struct chance *c)
 {
-    uint64_t size = i->size, durable = i->durable_size;
-    bool cut = size < durable && chance_below(c, 2);
-    i->dirty = false; /* what follows is not a change of the node's */
-    if (size < durable && !cut) {
-        m->asking = NULL;
-        content_cut(m, i, size = durable);
-        durable_note(m, i->node, i, (struct disk_effect){.kind = DISK_RESIZED, .from = size});
-    }
-    for (size_t k = 0; k < i->pages; k++) {
-        uint64_t at = i->page[k].number * PAGE;
-        size_t from = (size_t)chance_below(c, 3) * SECTOR * 4; /* 0: the old one, 4096: the new one */
-        if (from == 2048)
-            from = (size_t)(1 + chance_below(c, PAGE / SECTOR - 1)) * SECTOR;
-        if (i->durable_size > size) /* the end was cut off and came back: as it was */
-            from = 0;
-        if (at < size && from < PAGE && from < size - at) {
-            const size_t end = (size_t)(size - at < PAGE ? size - at : PAGE);
-            page_note(m, i, &i->page[k], from, end);
-            page_restore(i, &i->page[k], from, end);
-        }
-    }
-    if (size > durable) {
-        uint64_t more = chance_below(c, (size - durable + PAGE - 1) / PAGE + 1) * PAGE;
-        if (durable + more < size) {
-            content_cut(m, i, more ? (durable + more) / PAGE * PAGE : durable);
-            durable_note(m, i->node, i, (struct disk_effect){.kind = DISK_RESIZED, .from = i->size});
-        }
-    }
+    const struct unsynced *u = &i->unsynced;
+    mapped_settle(m, i);
+    if (!u->is_dirty)
+        return;
+
+    /* Data is ordered before its size: if an append survives, so does the page in which it began. */
+    appended_crash(m, i, c);
+    const uint64_t end = i->size > u->size ? u->size / FILE_PAGE : howmany(u->size, FILE_PAGE);
+    for (size_t k = 0; k < u->old.count && u->old.item[k].number < end; k++)
+        if (!k || u->old.item[k].number != u->old.item[k - 1].number)
+            page_crash(m, i, &u->old.item[k], c, false);
+    durable_done(i);
+}
+
+/* SIMULATOR_FIRST can mix the contents from before and after a truncation. */
+static void first_content_crash(struct machine *m, struct inode *i, struct chance *c)
+{
+    const struct unsynced *u = &i->unsynced;
+    if (i->size < u->size && !chance_below(c, 2))
+        size_restore(m, i, u->size);
+    for (size_t k = 0; k < u->old.count; k++)
+        page_crash(m, i, &u->old.item[k], c, i->size < u->size);
+    appended_crash(m, i, c);
     durable_done(i);
 }
 
@@ -172,136 +469,19 @@ static void below_crash(struct machine *m, struct inode *d, uint32_t node, struc
         struct inode *i = d->entry[k].inode;
         if (i && S_ISDIR(i->mode))
             below_crash(m, i, node, c);
-        else if (i && i->dirty && i->node == node)
-            content_crash(m, i, c);
+        else if (i && i->unsynced.is_dirty && i->node == node)
+            (m->version < SIMULATOR_LINUX ? first_content_crash : content_crash)(m, i, c);
     }
 }
-
-/* ---- names ---- */
-
-static void change_fini(struct machine *m, struct change *c)
-{
-    if (c->before)
-        tree_let_go(m, c->before);
-    if (c->now)
-        tree_let_go(m, c->now);
-    free(c->name);
-}
-
-/* The oldest `count` are durable. */
-static void journal_commit(struct machine *m, struct journal *j, size_t count)
-{
-    for (size_t i = 0; i < count; i++)
-        change_fini(m, &j->change[i]);
-    j->count -= count;
-    memmove(j->change, j->change + count, j->count * sizeof *j->change);
-}
-
-void durable_name(struct machine *m, const struct process *p, struct inode *d, const char *name, struct inode *now, bool joined)
-{
-    struct journal *j = p->node ? m->node[p->node].journal : NULL;
-    struct inode *before = NULL;
-    for (size_t k = 0; k < d->entries && !before; k++)
-        if (!strcmp(d->entry[k].name, name))
-            before = d->entry[k].inode;
-    if (p->node && !j)
-        j = m->node[p->node].journal = xcalloc(1, sizeof *j);
-    if (j) {
-        ARRAY_GROW(j->change, j->count + 1, j->capacity);
-        if (before)
-            tree_hold(before);
-        if (now)
-            tree_hold(now);
-        j->change[j->count++] = (struct change){machine_now(m), d, before, now, xstrdup(name), joined};
-        size_t old = 0;
-        while (old < j->count && j->change[old].time + COMMIT_EVERY < machine_now(m))
-            old++;
-        journal_commit(m, j, old);
-    }
-    entry_set(d, name, now);
-}
-
-static void change_undo(struct machine *m, struct change *c)
-{
-    if (c->now && S_ISDIR(c->now->mode))
-        directory_remove(m, c->now);
-    else if (c->now && c->now->links)
-        c->now->links--;
-    if (c->before)
-        c->before->links += S_ISDIR(c->before->mode) ? 2 - c->before->links : 1;
-    entry_set(c->directory, c->name, c->before);
-}
-
-static void journal_crash(struct machine *m, uint32_t node, struct chance *c)
-{
-    struct journal *j = m->node[node].journal;
-    size_t first = 0;
-    while (first < j->count && j->change[first].time + COMMIT_EVERY < machine_now(m))
-        first++;
-    size_t kept = first + (size_t)chance_below(c, j->count - first + 1);
-    while (kept && kept < j->count && j->change[kept - 1].joined)
-        kept++;
-    for (size_t i = j->count; i-- > kept;) {
-        if (!j->change[i].joined) /* A rename is noted once, by its new name. */
-            change_note(m, node, &j->change[i]);
-        change_undo(m, &j->change[i]);
-    }
-    journal_commit(m, j, j->count);
-}
-
-/* ---- from outside ---- */
 
 void tree_crash(struct machine *m, uint32_t node)
 {
     struct chance c;
     struct task *asking = m->asking;
     chance_named(m, &c, CHANCE_CRASH, m->node[node].name, "");
-    m->asking = NULL;
-    effect_add(m, node, (struct disk_effect){.kind = DISK_POWER_FAILED});
-    if (m->node[node].journal)
-        journal_crash(m, node, &c);
+    m->asking = NULL; /* No process makes the changes that follow. */
+    durable_note(m, node, NULL, (struct disk_effect){.kind = DISK_POWER_FAILED});
+    journal_crash(m, node, &c);
     below_crash(m, m->tree, node, &c);
     m->asking = asking;
-}
-
-void tree_sync(struct machine *m, struct inode *i, uint32_t node)
-{
-    durable_done(i);
-    i->synced_by = node;
-    if (node && m->node[node].journal)
-        journal_commit(m, m->node[node].journal, m->node[node].journal->count);
-}
-
-static void below_sync(struct inode *d, uint32_t node)
-{
-    for (size_t k = 0; k < d->entries; k++) {
-        struct inode *i = d->entry[k].inode;
-        if (i && S_ISDIR(i->mode)) {
-            below_sync(i, node);
-        } else if (i && i->dirty && i->node == node) {
-            durable_done(i);
-            i->synced_by = node;
-        }
-    }
-}
-
-void tree_sync_all(struct machine *m, uint32_t node)
-{
-    below_sync(m->tree, node);
-    if (m->node[node].journal)
-        journal_commit(m, m->node[node].journal, m->node[node].journal->count);
-}
-
-void durable_fini(struct machine *m)
-{
-    disk_effects_fini(&m->effects);
-    for (uint32_t n = 0; n < MACHINE_NODES; n++) {
-        struct journal *j = m->node[n].journal;
-        if (!j)
-            continue;
-        journal_commit(m, j, j->count);
-        free(j->change);
-        free(j);
-        m->node[n].journal = NULL;
-    }
 }

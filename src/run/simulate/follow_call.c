@@ -177,6 +177,8 @@ static bool write_apply(struct follow *f, struct lane *l, struct task *t, const 
         return true;
     if (!data.data || data.length < n)
         return follow_fail(f, l, event, "the data that it wrote is not in the recording");
+    if (file->inode) /* for the flags of pwritev2 */
+        arguments_take(t, event);
     f->m->deaf = t->process;
     long done = file->kind->write(f->m, t, file, data.data, n, placed ? event->argument[3] : -1);
     f->m->deaf = NULL;
@@ -231,7 +233,7 @@ static bool submit_apply(struct follow *f, struct lane *l, struct task *t, const
         if (writes && file && file->kind->write)
             file->kind->write(f->m, t, file, all.data + at, c.length, (int64_t)c.offset);
         if (file && file->inode && (is_durable || file->flags & (O_DSYNC | O_SYNC) || !writes))
-            tree_sync(f->m, file->inode, t->process->node);
+            durable_sync(f->m, file->inode, t->process->node, WHOLE_FILE);
         if (writes)
             at += c.length;
     }
@@ -398,7 +400,7 @@ static bool call_do(struct follow *f, struct lane *l, struct task *t, const stru
     case SYS_fchmod: case SYS_fchmodat: case SYS_umask: case SYS_utimensat: case SYS_timerfd_settime: case SYS_epoll_ctl: case SYS_listen:
     case SYS_shutdown: case SYS_getsockopt: case SYS_setitimer: case SYS_alarm: case SYS_timer_create: case SYS_timer_settime:
     case SYS_timer_delete: case SYS_setpgid: case SYS_setsid: case SYS_kill: case SYS_tkill: case SYS_tgkill: case SYS_rt_sigqueueinfo:
-    case SYS_fsync: case SYS_fdatasync: case SYS_sync: case SYS_syncfs:
+    case SYS_fsync: case SYS_fdatasync: case SYS_sync: case SYS_syncfs: case SYS_msync:
         return as_it_is(f, t, event), true;
     case SYS_mkdir: case SYS_mkdirat: return name_made(f, l, t, event);
     case SYS_ioctl: return control_apply(f, t, event);

@@ -14,6 +14,7 @@
 #include <sys/types.h>
 
 #include "simulate/chance.h"
+#include "simulate/durable.h"
 #include "simulate/memory_limit.h"
 #include "simulate/model_draw.h"
 #include "simulate/plan.h"
@@ -76,7 +77,8 @@ struct task {
     bool is_compiler;      /* of a JVM */
     bool goes_first;       /* It gets the next turn: jvm_note_wake. */
     uint64_t file_done;    /* when the file call under way has taken its time; 0: not drawn yet; NEVER: it has */
-    uint64_t sync_done;    /* the same for a write or msync that a slow disk delays; 0: it is none */
+    uint64_t sync_done;    /* the same for a write or msync that waits for the disk; 0: it is none */
+    struct sync sync;      /* of the fsync under way */
     bool is_stalled;       /* its call has met a stalled disk: disk_wait.c */
     size_t done;           /* of the question under way: what has been sent of it, and is not sent again */
     struct plan_step **step; /* what the plan wants of the question under way, `steps` of them */
@@ -237,7 +239,7 @@ struct machine {
             bool full, lies, stalls;
             bool is_damaged;     /* The model has chosen it for its minority. */
         } disk;
-        struct journal *journal; /* changes of names that are not durable yet */
+        struct journal *journal; /* durable_journal.c */
     } node[MACHINE_NODES];
     uint32_t nodes; /* [0] is for processes without a name */
     bool cut[MACHINE_NODES][MACHINE_NODES], alone[MACHINE_NODES];

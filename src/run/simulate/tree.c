@@ -10,7 +10,7 @@
 
 #include "trace/numbers.h"
 
-static long tree_seek(struct task *t)
+static long tree_seek(const struct machine *m, struct task *t)
 {
     struct file *f = file_of(t, t->arg[0]);
     if (!f)
@@ -18,6 +18,12 @@ static long tree_seek(struct task *t)
     if (!f->inode)
         return -ESPIPE;
     int64_t base = t->arg[2] == SEEK_CUR ? (int64_t)f->place : t->arg[2] == SEEK_END ? (int64_t)f->inode->size : 0;
+    if (m->version >= SIMULATOR_LINUX && t->arg[2] > SEEK_END) {
+        if ((uint64_t)t->arg[1] >= f->inode->size)
+            return -ENXIO;
+        f->place = t->arg[2] == SEEK_DATA ? (uint64_t)t->arg[1] : f->inode->size;
+    }
+    f->state = NULL; /* tree_list */
     if (t->arg[2] == SEEK_DATA)
         return t->arg[1] < (int64_t)f->inode->size ? t->arg[1] : -ENXIO;
     if (t->arg[2] == SEEK_HOLE)
@@ -59,7 +65,8 @@ static long access_of(struct machine *m, struct task *t, int64_t at, int64_t pat
 {
     struct inode *i;
     const char *text = user_text(m, t, path, 0);
-    long error = text ? tree_find(m, t->process, at, text, true, &i) : -EFAULT;
+    const bool is_of_link = m->version >= SIMULATOR_LINUX && t->nr == SYS_faccessat2 && t->arg[3] & AT_SYMLINK_NOFOLLOW;
+    long error = text ? tree_find(m, t->process, at, text, !is_of_link, &i) : -EFAULT;
     if (error)
         return error;
     return mode & X_OK && !S_ISDIR(i->mode) && !(i->mode & 0111) ? -EACCES : m->user ? permissions_check(m, i, (int)mode & 7) : 0;
@@ -99,6 +106,8 @@ static long directory_change(struct machine *m, struct task *t, struct inode *i,
 
 static long directory_where(struct machine *m, struct task *t)
 {
+    if (m->version >= SIMULATOR_LINUX && t->process->directory && !t->process->directory->links)
+        return -ENOENT;
     const char *path = tree_path(m, t->process->directory);
     size_t n = strlen(path) + 1;
     if ((uint64_t)t->arg[1] < n)
@@ -149,7 +158,7 @@ long tree_answer(struct machine *m, struct task *t, bool *mine)
     case SYS_fstat: return (f = file_of(t, a[0])) ? (stat_file(f, &st), stat_put(m, t, a[1], 0, &st)) : -EBADF;
     case SYS_statx: return statx_of(m, t);
     case SYS_getdents64: return tree_list(m, t);
-    case SYS_lseek: return tree_seek(t);
+    case SYS_lseek: return tree_seek(m, t);
     case SYS_access: return access_of(m, t, AT_FDCWD, a[0], a[1]);
     case SYS_faccessat: case SYS_faccessat2: return access_of(m, t, a[0], a[1], a[2]);
     case SYS_chmod: i = inode_of(m, t, a[0], &error); return mode_set(m, i, a[1], error);

@@ -27,14 +27,12 @@ extern const struct file_kind file_regular, file_directory;
 void tree_lease(const struct machine *m, const struct task *t, const struct file *f, uint32_t wanted,
                 struct lease_file *to);
 void tree_crash(struct machine *m,
-                uint32_t node); /* what its processes wrote and did not make durable is lost or torn */
-void tree_sync(struct machine *m, struct inode *i, uint32_t node); /* durable from now on, with all names of the node */
-bool tree_is_on_disk(const struct inode *i);                       /* It is no device, and not in /proc. */
-void tree_hold(struct inode *i); /* it stays though it has no name any more, until it is let go */
+                uint32_t node);              /* what its processes wrote and did not make durable is lost or torn */
+bool tree_is_on_disk(const struct inode *i); /* It is no device, and not in /proc. */
+void tree_hold(struct inode *i);             /* it stays though it has no name any more, until it is let go */
 void tree_let_go(struct machine *m, struct inode *i);
 /* This name is not there, whatever the machine has: a recording that is gone through is about to make it. */
 void tree_forget(struct machine *m, const struct process *p, int64_t at, const char *path, size_t length);
-void tree_sync_all(struct machine *m, uint32_t node);
 long tree_fallocate(struct machine *m, struct file *f, int64_t mode, int64_t offset, int64_t length);
 
 #endif

@@ -3,6 +3,7 @@
 #include "simulate/disk.h"
 #include "simulate/disk_wait.h"
 #include "simulate/jvm.h"
+#include "simulate/mappings.h"
 #include "simulate/shared_file.h"
 #include "simulate/steps.h"
 #include "simulate/tree_internal.h"
@@ -13,28 +14,53 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
+#include <sys/uio.h>
 #include <unistd.h>
 
 #include "trace/installed_data.h"
+#include "trace/numbers.h"
 #include "util/alloc.h"
+
+#define HEAP_MOST (256u << 20) /* A larger file is kept like a mapped one, because holes cost nothing there. */
 
 static void shared_reserve(struct inode *i, uint64_t size)
 {
     size_t capacity = (size + 4095) & ~4095ul;
     if (ftruncate(i->shared, (off_t)capacity) < 0)
-        abort();
+        out_of_memory(capacity);
     void *at = i->capacity ? mremap(i->data, i->capacity, capacity, MREMAP_MAYMOVE)
                            : mmap(NULL, capacity, PROT_READ | PROT_WRITE, MAP_SHARED, i->shared, 0);
     if (at == MAP_FAILED)
-        abort();
+        out_of_memory(capacity);
     i->data = at;
     i->capacity = capacity;
 }
 
-static void content_reserve(struct inode *i, uint64_t size)
+static bool shared_begin(struct machine *m, struct inode *i)
+{
+    char name[40];
+    snprintf(name, sizeof name, MAPPED_NAME "%llu", (unsigned long long)i->number);
+    int fd = shared_file_create(m->directory, name);
+    if (fd < 0)
+        return false;
+    uint8_t *before = i->data;
+    i->shared = fd;
+    i->capacity = 0;
+    i->data = NULL;
+    shared_reserve(i, i->size ? i->size : 1);
+    if (i->written)
+        memcpy(i->data, before, i->written);
+    free(before);
+    return true;
+}
+
+static void content_reserve(struct machine *m, struct inode *i, uint64_t size)
 {
     if (size <= i->capacity)
         return;
+    if (!i->shared && size > HEAP_MOST && m->version >= SIMULATOR_LINUX)
+        shared_begin(m, i);
     if (i->shared) {
         shared_reserve(i, size);
         return;
@@ -50,20 +76,48 @@ static void content_reserve(struct inode *i, uint64_t size)
     i->capacity = capacity;
 }
 
-/* Before the first change: the host's file stays as it is. */
-static void content_load(struct inode *i)
+/* The next part of a real file that is no hole. It is empty if there is none. */
+static struct span data_find(int fd, uint64_t from, uint64_t size)
+{
+    const off_t data = lseek(fd, (off_t)from, SEEK_DATA);
+    if (data < 0)
+        return (struct span){errno == ENXIO ? size : from, size};
+    const uint64_t hole = (uint64_t)lseek(fd, data, SEEK_HOLE);
+    return (struct span){(uint64_t)data, MIN(hole, size)};
+}
+
+bool content_next_page(const struct inode *i, struct page_walk *w)
+{
+    const uint64_t end = MIN(w->rest.to, i->shared ? i->size : MIN(i->size, i->written));
+    if (i->shared && w->rest.from >= w->data_end && w->rest.from < end) {
+        const struct span data = data_find(i->shared, w->rest.from, end);
+        w->rest.from = data.from;
+        w->data_end = data.to;
+    }
+    if (w->rest.from >= end)
+        return false;
+    w->number = w->rest.from / FILE_PAGE;
+    w->rest.from = (w->number + 1) * FILE_PAGE;
+    return true;
+}
+
+void content_load(struct machine *m, struct inode *i)
 {
     if (i->loaded)
         return;
     i->loaded = true;
-    content_reserve(i, i->size);
+    content_reserve(m, i, i->size);
     i->written = i->size;
     int fd = open(i->host, O_RDONLY | O_CLOEXEC);
-    ssize_t n;
-    for (uint64_t at = 0; fd >= 0 && at < i->size && (n = pread(fd, i->data + at, i->size - at, (off_t)at)) > 0; at += (uint64_t)n)
-        ;
-    if (fd >= 0)
-        close(fd);
+    if (fd < 0)
+        return;
+    for (struct span data = data_find(fd, 0, i->size); data.from < data.to;) {
+        const ssize_t n = pread(fd, i->data + data.from, data.to - data.from, (off_t)data.from);
+        if (n <= 0)
+            break;
+        data = data_find(fd, data.from + (uint64_t)n, i->size);
+    }
+    close(fd);
 }
 
 static long content_read(struct task *t, struct inode *i, uint8_t *to, size_t size, uint64_t at)
@@ -86,6 +140,8 @@ static long content_read(struct task *t, struct inode *i, uint8_t *to, size_t si
         memcpy(to, i->virtual + at, size);
     else if (i->loaded && !i->shared && at >= i->written)
         memset(to, 0, size);
+    else if (i->shared) /* Reading a hole through the mapping would fill it. */
+        return pread(i->shared, to, size, (off_t)at) < 0 ? -EIO : (long)size;
     else if (i->loaded)
         memcpy(to, i->data + at, size);
     else {
@@ -125,9 +181,10 @@ long content_write(struct machine *m, struct inode *i, const uint8_t *from, size
         return -EACCES;
     if (!size)
         return 0;
-    content_load(i);
+    content_load(m, i);
     durable_write(m, i, at, size);
-    content_reserve(i, at + size);
+    content_reserve(m, i, at + size);
+    space_allocate(&i->space, (struct span){at, at + size});
     if (!is_preallocation(m, i, from, size, at)) {
         memcpy(i->data + at, from, size);
         if (at + size > i->written)
@@ -143,11 +200,14 @@ long content_write(struct machine *m, struct inode *i, const uint8_t *from, size
 
 void content_cut(struct machine *m, struct inode *i, uint64_t size)
 {
-    content_load(i);
-    durable_write(m, i, size < i->size ? size : i->size, size < i->size ? i->size - size : size - i->size);
-    content_reserve(i, size);
+    content_load(m, i);
+    durable_resize(m, i, size);
+    content_reserve(m, i, size);
+    if (size <= i->size)
+        space_release(&i->space, (struct span){size, FILE_SIZE_MOST});
     const uint64_t end = i->shared ? i->size : i->written;
-    if (size < end)
+    const int punch = FALLOC_FL_PUNCH_HOLE | FALLOC_FL_KEEP_SIZE;
+    if (size < end && (!i->shared || fallocate(i->shared, punch, (off_t)size, (off_t)(end - size))))
         memset(i->data + size, 0, end - size);
     if (size < end || m->touches_pages)
         i->written = size;
@@ -165,17 +225,49 @@ static long regular_read(struct machine *m, struct task *t, struct file *f, uint
     return n;
 }
 
+/* The flags of the file, with those that pwritev2 adds for one call. io_submit syncs when its operation ends. */
+static uint32_t write_flags(const struct machine *m, const struct task *t, const struct file *f)
+{
+    if (m->version < SIMULATOR_LINUX || !t)
+        return f->flags;
+    if (!tree_is_on_disk(f->inode) || (t->nr == SYS_io_submit && !m->follow))
+        return f->flags & O_APPEND;
+    const int64_t own = t->nr == SYS_pwritev2 ? t->arg[5] : 0;
+    return f->flags | (own & RWF_APPEND ? O_APPEND : 0) | (own & (RWF_DSYNC | RWF_SYNC) ? O_DSYNC : 0);
+}
+
+static int write_error(const struct machine *m, const struct task *t, const struct inode *i, struct span span)
+{
+    if (i->device)
+        return 0;
+    if (span.to > FILE_SIZE_MOST)
+        return EFBIG;
+    return disk_refuses(m, t, m->version < SIMULATOR_LINUX ? span.to > i->size : space_lacks(&i->space, span));
+}
+
 static long regular_write(struct machine *m, struct task *t, struct file *f, const uint8_t *from, size_t size, int64_t at)
 {
-    uint64_t place = f->flags & O_APPEND ? f->inode->size : at < 0 ? f->place : (uint64_t)at;
-    int error = f->inode->device ? 0 : disk_refuses(m, t, place + size > f->inode->size);
-    long n = error ? -error : content_write(m, f->inode, from, size, place);
-    if (n > 0 && at < 0)
-        f->place = place + (uint64_t)n;
-    if (n > 0 && f->flags & (O_DSYNC | O_SYNC) && t && !m->node[t->process->node].disk.lies) {
-        durable_done(f->inode);
-        f->inode->synced_by = t->process->node;
+    const uint32_t flags = write_flags(m, t, f);
+    const uint64_t place = flags & O_APPEND ? f->inode->size : at < 0 ? f->place : (uint64_t)at;
+    const struct span span = {place, place + size};
+    const int error = write_error(m, t, f->inode, span);
+    if (error)
+        return -error;
+
+    /* The bytes appear only when the call returns, because that is when a replay shows them in a mapping. */
+    const bool syncs = t && size && flags & O_SYNC;
+    const bool can_wait = m->version >= SIMULATOR_LINUX && !m->follow && !m->settled;
+    if (syncs && can_wait && !t->sync_done) {
+        disk_wait_until(m, t, machine_now(m) + disk_time(m, t->process));
+        durable_write_begin(m, f->inode, span, from, t->sync_done);
+        return ANSWER_WAIT;
     }
+
+    const long n = content_write(m, f->inode, from, size, place);
+    if (n > 0 && at < 0)
+        f->place = span.to;
+    if (n > 0 && syncs)
+        durable_write_end(m, f->inode, t->process->node, span);
     return n;
 }
 
@@ -220,38 +312,49 @@ long memory_file(struct machine *m, struct task *t)
     return inode_open(m, t, i, O_RDWR | (t->arg[1] & 1 ? O_CLOEXEC : 0));
 }
 
+static void content_zero(struct machine *m, struct inode *i, struct span span)
+{
+    static const uint8_t zeros[FILE_PAGE];
+    content_load(m, i);
+    span.to = MIN(span.to, i->size);
+    for (struct page_walk w = {.rest = span}; content_next_page(i, &w);) {
+        const uint64_t from = MAX(span.from, w.number * FILE_PAGE), to = MIN(span.to, (w.number + 1) * FILE_PAGE);
+        if (memcmp(i->data + from, zeros, to - from) != 0)
+            content_write(m, i, zeros, to - from, from);
+    }
+}
+
 long tree_fallocate(struct machine *m, struct file *f, int64_t mode, int64_t offset, int64_t length)
 {
+    struct inode *i = f->inode;
+    const struct span span = {(uint64_t)offset, (uint64_t)offset + (uint64_t)length};
+    const int zeroing = m->version < SIMULATOR_LINUX ? 0 : FALLOC_FL_PUNCH_HOLE | FALLOC_FL_ZERO_RANGE;
     if (offset < 0 || length <= 0)
         return -EINVAL;
-    if (mode & ~1) /* all but FALLOC_FL_KEEP_SIZE */
+    if (mode & ~(FALLOC_FL_KEEP_SIZE | zeroing))
         return -EOPNOTSUPP;
-    if (!(mode & 1) && (uint64_t)(offset + length) > f->inode->size)
-        content_cut(m, f->inode, (uint64_t)(offset + length));
+    const bool allocates = !(mode & FALLOC_FL_PUNCH_HOLE);
+    const int error = disk_refuses(m, m->asking, allocates && space_lacks(&i->space, span));
+    if (error && m->version >= SIMULATOR_LINUX)
+        return -error;
+
+    if (mode & zeroing)
+        content_zero(m, i, span);
+    if (!(mode & FALLOC_FL_KEEP_SIZE) && span.to > i->size)
+        content_cut(m, i, span.to);
+    if (allocates)
+        space_allocate(&i->space, span);
+    else
+        space_release(&i->space, span);
     return 0;
 }
 
 /* What is mapped shared lives in a file beside the mailbox from then on, which processes and the machine both map. */
 long content_share(struct machine *m, struct inode *i, char *path, size_t size)
 {
-    char name[40];
-    snprintf(name, sizeof name, "tree_map.%llu", (unsigned long long)i->number);
-    snprintf(path, size, MAILBOX_SPOOL_DIR "/%s", name);
-    if (i->shared)
-        return 0;
-    content_load(i);
-    int fd = shared_file_create(m->directory, name);
-    if (fd < 0)
-        return -ENODEV;
-    uint8_t *before = i->data;
-    i->shared = fd;
-    i->capacity = 0;
-    i->data = NULL;
-    shared_reserve(i, i->size ? i->size : 1);
-    if (i->written)
-        memcpy(i->data, before, i->written);
-    free(before);
-    return 0;
+    snprintf(path, size, MAILBOX_SPOOL_DIR "/" MAPPED_NAME "%llu", (unsigned long long)i->number);
+    content_load(m, i);
+    return i->shared || shared_begin(m, i) ? 0 : -ENODEV;
 }
 
 /* For mmap: the file of the host where it shows that one unchanged. */
@@ -267,8 +370,12 @@ long tree_map(struct machine *m, struct task *t)
     const char *host = tree_host(f->inode);
     const bool is_installed = host && !mail->number && f->inode->size >= INSTALLED_DATA_LEAST &&
                               installed_data_has_path(host, t->process->program ? t->process->program : "");
-    if (t->arg[1] && !is_installed)
-        return content_share(m, f->inode, mail->text, sizeof mail->text);
+    if (t->arg[1] && !is_installed) {
+        const long error = content_share(m, f->inode, mail->text, sizeof mail->text);
+        if (!error && mail->number) /* mprotect can make the mapping writable later. */
+            durable_map(m, f->inode);
+        return error;
+    }
     if (host)
         snprintf(mail->text, sizeof mail->text, "%s", host);
     return host ? 0 : 1;
@@ -300,6 +407,8 @@ long size_set(struct machine *m, struct inode *i, int64_t size, long error)
         return error;
     if (!S_ISREG(i->mode) || size < 0)
         return -EINVAL;
+    if ((uint64_t)size > FILE_SIZE_MOST)
+        return -EFBIG;
     content_cut(m, i, (uint64_t)size);
     return 0;
 }

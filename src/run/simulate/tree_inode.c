@@ -56,6 +56,7 @@ void inode_free(struct inode *i)
     } else {
         free(i->data);
     }
+    free(i->space.hole);
     free(i->target);
     free(i);
 }
@@ -169,7 +170,7 @@ static struct inode *host_inode(struct machine *m, const char *path)
     m->next_inode--;
     i->loaded = false;
     permissions_own(m, i, &st);
-    i->size = (uint64_t)st.st_size;
+    i->size = i->space.end = (uint64_t)st.st_size;
     i->modified = i->change = i->access = st.st_mtim;
     if (S_ISDIR(st.st_mode)) /* others make files there meanwhile */
         i->modified = i->change = i->access = (struct timespec){(time_t)(m->box->epoch / SECOND), 0};
@@ -210,6 +211,8 @@ void entry_set(struct inode *d, const char *name, struct inode *i)
         d->entry[at] = (struct entry){xstrdup(name), NULL};
     }
     d->entry[at].inode = i;
+    if (i)
+        i->was_named = true;
     if (i && S_ISDIR(i->mode))
         i->parent = d;
 }

@@ -13,9 +13,10 @@ struct entry {
     struct inode *inode; /* NULL: the host has it, the world does not any more */
 };
 
-struct page {
-    uint64_t number;
-    uint8_t *data; /* 4096 bytes; NULL: zeros that nobody wrote */
+struct space {
+    uint64_t end;      /* Nothing is allocated from here on. */
+    struct span *hole; /* before the end, sorted */
+    size_t holes;
 };
 
 struct inode {
@@ -29,7 +30,7 @@ struct inode {
     uint64_t written;       /* unless `shared`: `data` is zero from here on, and those pages are never touched */
     uint64_t held;          /* bytes of `data` that take memory */
     uint64_t *held_by_all;  /* memory_limit.files */
-    int shared;             /* descriptor of the memory that it is kept in, as processes map it; 0: none does */
+    int shared;             /* descriptor of the memory that it is kept in, if it is mapped or large; 0: none */
     char *target;           /* of a link */
     struct inode *parent;   /* of a directory */
     struct entry *entry;    /* of a directory, sorted by name */
@@ -41,13 +42,11 @@ struct inode {
     void *socket;           /* bound here */
     const char *virtual;    /* text that the world makes up */
     uint32_t device;        /* 1 null, 2 zero, 3 random, 4 full */
-    /* What a loss of power would undo (durable.c). */
-    bool dirty;             /* changed since it was made durable: */
-    uint32_t node;          /* by a process of this node */
+    bool was_named;
+    uint32_t node;          /* the node that last changed it; 0: none did */
     uint32_t synced_by;     /* the node that last synced it; 0: none did */
-    uint64_t durable_size;
-    struct page *page;      /* what stood in the pages that were overwritten, sorted */
-    size_t pages;
+    struct unsynced unsynced;
+    struct space space;
 };
 
 /* ---- tree_inode.c ---- */
@@ -78,6 +77,13 @@ long walk_from(struct machine *m, const struct process *p, int64_t at, const cha
 const char *own_path(struct machine *m, const struct process *p, const char *path); /* what /proc/self/... stands for */
 
 /* ---- tree_content.c ---- */
+struct page_walk {
+    struct span rest;
+    uint64_t number, data_end;
+};
+/* Finds the next page that overlaps `rest`. It may skip pages of zeros, so no result may depend on those. */
+bool content_next_page(const struct inode *i, struct page_walk *w);
+void content_load(struct machine *m, struct inode *i); /* before the first change: the host's file stays as it is */
 long content_write(struct machine *m, struct inode *i, const uint8_t *from, size_t size, uint64_t at);
 void content_hold(struct inode *i, uint64_t bytes); /* sets `held`, at most to `written` */
 void content_cut(struct machine *m, struct inode *i, uint64_t size);
@@ -105,13 +111,9 @@ long permissions_check(struct machine *m, const struct inode *i, int wanted); /*
 long permissions_check_owner(const struct machine *m, const struct inode *i);
 long permissions_check_name(struct machine *m, const struct walk *w); /* for creating, removing or replacing it */
 
-/* ---- durable.c ---- */
-void durable_write(struct machine *m, struct inode *i, uint64_t at, uint64_t size); /* these bytes are about to change */
-void durable_done(struct inode *i);     /* its content is durable */
-/* The name is about to mean another inode. `joined`: it does so together with the next such change. */
-void durable_name(struct machine *m, const struct process *p, struct inode *d, const char *name, struct inode *now, bool joined);
-/* Notes for the run what a fault of the node did to the file. */
-void durable_note(struct machine *m, uint32_t node, struct inode *i, struct disk_effect effect);
-void durable_fini(struct machine *m);
+/* ---- tree_space.c ---- */
+bool space_lacks(const struct space *s, struct span span);
+void space_allocate(struct space *s, struct span span);
+void space_release(struct space *s, struct span span);
 
 #endif

@@ -5,6 +5,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -50,6 +51,8 @@ static long open_path(struct machine *m, struct task *t, int64_t at, const char 
     struct walk w;
     if (!path)
         return -EFAULT;
+    if (flags & O_PATH && m->version >= SIMULATOR_LINUX)
+        flags &= O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW;
     if ((flags & O_TMPFILE) == O_TMPFILE) {
         struct inode *i = inode_create(m, S_IFREG | ((uint32_t)mode & 07777 & ~t->process->umask));
         i->links = 0;
@@ -133,6 +136,16 @@ static long name_make(struct machine *m, struct task *t, int64_t at, const char 
     return 0;
 }
 
+/* It takes three steps, so that no directory has two names while a power failure undoes them. */
+static long names_exchange(struct machine *m, const struct process *p, const struct walk *a, const struct walk *b)
+{
+    durable_name(m, p, b->directory, b->name, NULL, true);
+    durable_name(m, p, a->directory, a->name, b->found, true);
+    durable_name(m, p, b->directory, b->name, a->found, false);
+    a->directory->modified = b->directory->modified = a->found->change = b->found->change = tree_time(m);
+    return 0;
+}
+
 static long name_move(struct machine *m, struct task *t, int64_t at, int64_t from, int64_t to_at, int64_t to, int64_t flags)
 {
     struct walk a, b;
@@ -148,21 +161,23 @@ static long name_move(struct machine *m, struct task *t, int64_t at, int64_t fro
         return error;
     if (!a.name[0] || !b.name[0])
         return -EBUSY;
-    if (flags & 2) /* RENAME_EXCHANGE */
+    if (flags & RENAME_EXCHANGE && (m->version < SIMULATOR_LINUX || !b.found))
         return -EINVAL;
-    if (b.found && flags & 1) /* RENAME_NOREPLACE */
+    if (b.found && flags & RENAME_NOREPLACE)
         return -EEXIST;
     if (b.found == a.found)
         return 0;
     if ((error = permissions_check_name(m, &a)) || (error = permissions_check_name(m, &b)))
         return error;
+    if (flags & RENAME_EXCHANGE)
+        return names_exchange(m, t->process, &a, &b);
     if (b.found && S_ISDIR(b.found->mode) && (!S_ISDIR(a.found->mode) || !directory_empty(m, b.found)))
         return S_ISDIR(a.found->mode) ? -ENOTEMPTY : -EISDIR;
     if (S_ISDIR(a.found->mode))
         directory_list(m, a.found); /* its names stay, whatever the host has at its new place */
     struct inode *replaced = b.found;
     if (replaced && S_ISREG(a.found->mode))
-        durable_done(a.found); /* ext4 writes what replaces a file before it gets the name: auto_da_alloc, ext4(5) */
+        durable_replace(m, a.found);
     durable_name(m, t->process, a.directory, a.name, NULL, true);
     durable_name(m, t->process, b.directory, b.name, a.found, false);
     a.directory->modified = b.directory->modified = a.found->change = tree_time(m);

@@ -118,6 +118,8 @@ long walk_from(struct machine *m, const struct process *p, int64_t at, const cha
 {
     *w = (struct walk){0};
     struct inode *from = p->directory ? p->directory : m->tree;
+    if (!*path && m->version >= SIMULATOR_LINUX)
+        return -ENOENT;
     if (*path != '/' && (int32_t)at != AT_FDCWD) {
         struct file *f = (int32_t)at >= 0 && (int32_t)at < DESCRIPTORS ? p->descriptors->at[(int32_t)at].file : NULL;
         if (!f)

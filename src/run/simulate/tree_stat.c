@@ -92,6 +92,9 @@ long tree_list(struct machine *m, struct task *t)
     directory_list(m, f->inode);
     size_t size = (uint64_t)t->arg[2] > 65536 ? 65536 : (size_t)t->arg[2], used = 0;
     uint8_t *out = machine_scratch(m, size + 1);
+    /* New names move the entries, but a listing must not repeat one. The file's state is the last name that it passed. */
+    while (f->state && f->inode->entry[f->place - 3].name != f->state)
+        f->place++;
     for (; f->place < f->inode->entries + 2; f->place++) {
         const struct entry *e = f->place < 2 ? NULL : &f->inode->entry[f->place - 2];
         if (e && !e->inode)
@@ -111,6 +114,8 @@ long tree_list(struct machine *m, struct task *t)
         memcpy(out + used + 19, name, strlen(name));
         used += length;
     }
+    if (m->version >= SIMULATOR_LINUX && f->place > 2 && f->place - 2 <= f->inode->entries)
+        f->state = f->inode->entry[f->place - 3].name;
     if (!used && f->place < f->inode->entries + 2)
         return -EINVAL;
     return user_put(m, t, t->arg[1], out, used) ? (long)used : -EFAULT;
@@ -120,5 +125,7 @@ long file_system(struct machine *m, struct task *t, int64_t to)
 {
     struct statfs s = {.f_type = 0xef53, .f_bsize = 4096, .f_blocks = 1u << 22, .f_bfree = 1u << 21, .f_bavail = 1u << 21,
                        .f_files = 1u << 20, .f_ffree = 1u << 19, .f_namelen = 255, .f_frsize = 4096};
+    if (m->version >= SIMULATOR_LINUX && m->node[t->process->node].disk.full)
+        s.f_bfree = s.f_bavail = 0;
     return user_put(m, t, to, &s, sizeof s) ? 0 : -EFAULT;
 }

@@ -158,7 +158,7 @@ long who_answer(struct machine *m, struct task *t, bool *mine)
     case SYS_sched_getaffinity: return processors_get(m, t);
     case SYS_getcpu: return processor_get(m, t);
     case SYS_prctl: return (int)t->arg[0] == JAVA_CALL ? plan_holds_answer_java(m, t) : program_set(m, t);
-    case SYS_set_robust_list: case SYS_mlock: case SYS_mlock2: case SYS_munlock: case SYS_mlockall: case SYS_munlockall: case SYS_msync:
+    case SYS_set_robust_list: case SYS_mlock: case SYS_mlock2: case SYS_munlock: case SYS_mlockall: case SYS_munlockall:
     case SYS_membarrier: case SYS_set_mempolicy: case SYS_mbind: case SYS_personality: return 0;
     case SYS_get_mempolicy: return !a[0] || user_put(m, t, a[0], &zero, 4) ? 0 : -EFAULT;
     }

@@ -11,6 +11,7 @@
 #define PAGE 4096u
 #define SEEDS 200
 
+static enum simulator_version version;
 static struct machine *machine;
 static struct process process = {.node = 1}, other = {.node = 2};
 static struct task task = {.process = &process};
@@ -23,6 +24,7 @@ static int begin(void **state)
     machine->box = calloc(1, sizeof *machine->box);
     snprintf(machine->node[1].name, sizeof machine->node[1].name, "a");
     machine->nodes = 3;
+    machine->version = version;
     machine->tree = tree_create(machine);
     machine->asking = &task;
     directory = inode_create(machine, S_IFDIR | 0755);
@@ -91,7 +93,7 @@ static void overwritten_pages_are_old_new_or_torn(void **state)
         snprintf(name, sizeof name, "o%u", (unsigned)seed);
         struct inode *i = made(name);
         pages_write(i, 0, 4, 'o');
-        tree_sync(machine, i, 1);
+        durable_sync(machine, i, 1, WHOLE_FILE);
         pages_write(i, 1, 2, 'n');
         crash(seed);
         assert_int_equal(i->size, 4 * PAGE);
@@ -115,7 +117,7 @@ static void of_what_was_appended_a_beginning_is_there(void **state)
         snprintf(name, sizeof name, "a%u", (unsigned)seed);
         struct inode *i = made(name);
         pages_write(i, 0, 2, 's');
-        tree_sync(machine, i, 1);
+        durable_sync(machine, i, 1, WHOLE_FILE);
         for (int k = 0; k < 4; k++)
             pages_write(i, 2 + (uint64_t)k, 1, 'a' + k);
         crash(seed);
@@ -164,8 +166,8 @@ static void a_rename_is_there_or_not(void **state)
         struct inode *old = made("f"), *new = made("f.new");
         pages_write(old, 0, 1, 'o');
         pages_write(new, 0, 1, 'n');
-        tree_sync(machine, old, 1);
-        tree_sync(machine, new, 1);
+        durable_sync(machine, old, 1, WHOLE_FILE);
+        durable_sync(machine, new, 1, WHOLE_FILE);
         durable_name(machine, &process, directory, "f.new", NULL, true);
         durable_name(machine, &process, directory, "f", new, false);
         inode_unlink(old);
@@ -186,7 +188,7 @@ static void a_sync_commits_and_so_do_five_seconds(void **state)
     (void)state;
     for (uint64_t seed = 0; seed < SEEDS; seed++) {
         struct inode *i = made("s1");
-        tree_sync(machine, i, 1);
+        durable_sync(machine, i, 1, WHOLE_FILE);
         crash(seed);
         assert_true(is_there("s1"));
         made("s2");
@@ -213,6 +215,105 @@ static void another_node_keeps_all(void **state)
     assert_int_equal(i->size, 3 * PAGE);
 }
 
+static void an_append_survives_only_with_earlier_names(void **state)
+{
+    unsigned appended = 0;
+    (void)state;
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        struct inode *log = made("log");
+        durable_sync(machine, log, 1, WHOLE_FILE);
+        made("named");
+        pages_write(log, 0, 1, 'n');
+        crash(seed);
+        assert_true(!log->size || is_there("named"));
+        appended += log->size != 0;
+        forget("log");
+        forget("named");
+    }
+    assert_true(appended > SEEDS / 8);
+}
+
+static void a_node_does_not_lose_what_another_wrote(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < SEEDS; seed++) {
+        struct inode *i = made("f");
+        pages_write(i, 0, 2, 'o');
+        durable_sync(machine, i, 1, WHOLE_FILE);
+        content_cut(machine, i, 0);
+        task.process = &other;
+        pages_write(i, 0, 1, 't');
+        task.process = &process;
+        crash(seed);
+        assert_true(i->size == PAGE && run_of(i, 0, 't') == PAGE);
+        forget("f");
+    }
+}
+
+#define CELL 256u /* Random changes are made of such cells. */
+#define CELLS 64u
+#define STEPS 12u
+#define ABSENT (1u << 31)
+
+static uint32_t cell_bit(const struct inode *i, uint64_t cell)
+{
+    return cell * CELL < i->size ? 1u << i->data[cell * CELL] : ABSENT;
+}
+
+/* `allowed` has a bit for each value that a cell has had since the beginning of its last completed sync. */
+static void changes_draw(struct inode *i, struct chance *c, uint32_t allowed[CELLS])
+{
+    uint32_t since_begun[CELLS] = {0};
+    uint8_t bytes[CELLS * CELL];
+    struct sync sync = {0};
+    for (unsigned step = 1; step <= STEPS; step++) {
+        const uint64_t from = chance_below(c, CELLS) * CELL, to = from + (1 + chance_below(c, CELLS - from / CELL)) * CELL;
+        const uint64_t kind = chance_below(c, 6);
+        if (kind < 2) {
+            content_write(machine, i, memset(bytes, (int)step, sizeof bytes), to - from, from);
+        } else if (kind == 2) {
+            content_cut(machine, i, from);
+        } else if (!sync.inode) {
+            sync = durable_sync_begin(machine, i, 1, kind == 3 ? (struct span){from, to} : WHOLE_FILE);
+            memset(since_begun, 0, sizeof since_begun);
+        } else {
+            durable_sync_end(machine, i, 1, sync);
+            for (uint64_t cell = sync.span.from / CELL; cell < CELLS && cell * CELL < sync.span.to; cell++)
+                allowed[cell] = since_begun[cell];
+            sync.inode = 0;
+        }
+        for (uint64_t cell = 0; cell < CELLS; cell++) {
+            const uint32_t bits = cell_bit(i, cell) == ABSENT ? ABSENT | 1 : cell_bit(i, cell); /* It may become a hole. */
+            allowed[cell] |= bits;
+            since_begun[cell] |= bits;
+        }
+    }
+}
+
+static void random_changes_lose_nothing_that_was_synced(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 0; seed < 20 * SEEDS; seed++) {
+        struct chance c;
+        uint32_t allowed[CELLS];
+        struct inode *i = made("f");
+        pages_write(i, 0, CELLS * CELL / PAGE, STEPS + 1);
+        durable_sync(machine, i, 1, WHOLE_FILE);
+        if (seed % 2)
+            durable_map(machine, i);
+        for (uint64_t cell = 0; cell < CELLS; cell++)
+            allowed[cell] = cell_bit(i, cell);
+
+        chance_init(&c, seed, 0);
+        changes_draw(i, &c, allowed);
+        crash(seed);
+        for (uint64_t cell = 0; cell < CELLS; cell++)
+            if (!(allowed[cell] & cell_bit(i, cell)))
+                fail_msg("seed %u, cell %u: %#x is not in %#x", (unsigned)seed, (unsigned)cell, cell_bit(i, cell), allowed[cell]);
+        forget("f");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -223,5 +324,14 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_sync_commits_and_so_do_five_seconds, begin, end),
         cmocka_unit_test_setup_teardown(another_node_keeps_all, begin, end),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    const struct CMUnitTest newest[] = {
+        cmocka_unit_test_setup_teardown(an_append_survives_only_with_earlier_names, begin, end),
+        cmocka_unit_test_setup_teardown(a_node_does_not_lose_what_another_wrote, begin, end),
+        cmocka_unit_test_setup_teardown(random_changes_lose_nothing_that_was_synced, begin, end),
+    };
+    int failed = 0;
+    for (version = SIMULATOR_FIRST; version <= SIMULATOR_NEWEST; version++)
+        failed += cmocka_run_group_tests(tests, NULL, NULL);
+    version = SIMULATOR_NEWEST;
+    return failed + cmocka_run_group_tests(newest, NULL, NULL);
 }

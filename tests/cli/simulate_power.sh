@@ -1,0 +1,63 @@
+#!/bin/sh
+# A power failure leaves of a file only what ext4 may leave, and each such content sometimes.
+. "$(dirname "$0")/lib.sh"
+rounds=16
+
+# The scenes are in tests/nodes/unsynced.c. An underscore stands for zeros.
+cat >wanted <<'END'
+during_fsync [NEW]
+during_fsync [new]
+during_write [new]
+during_write [old]
+exchange [new]
+exchange [old]
+full [fits_]
+mapped_write [new]
+mapped_write [old]
+msync_part [_b_]
+msync_part [a_b_]
+o_dsync [new]
+rewrite []
+rewrite [longer]
+rewrite [new]
+rwf_sync [new_end]
+rwf_sync [old_end]
+sparse [ol]
+store [OLd]
+store [Old]
+truncated [long]
+truncated [longish]
+END
+scenes=$(cut -d ' ' -f 1 wanted | uniq)
+
+cat >rounds.sh <<'END'
+for round in $(seq "$2"); do
+    mkdir "$round"
+    for scene in $3; do
+        DRD_NODE=$scene "$1" "$scene" "$round/$scene" &
+        files="$files $round/$scene"
+    done
+    wait
+done
+"$1" show $files
+END
+
+{
+    echo 'simulator 1'
+    for start in $(seq 0 2 $((2 * rounds - 2))); do
+        echo "at $start.5 disk during_write slow 10s"
+        echo "at $start.5 disk full full"
+        for scene in $scenes; do
+            echo "at $((start + 2)) crash $scene"
+            echo "at $((start + 2)) disk $scene well"
+        done
+    done
+} >power.plan
+
+expect 0 "$drd" simulate --no-rows --seed 1 --plan power.plan -o power.drd -- \
+    sh rounds.sh "$1/tests/nodes/unsynced" "$rounds" "$scenes"
+! grep Assertion err || wrong "a call had another result"
+LC_ALL=C sort -u out | diff wanted - || wrong "other contents were left"
+expect 0 "$drd" replay power.drd
+
+leave

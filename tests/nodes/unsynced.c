@@ -1,0 +1,203 @@
+/* Changes a file in one way, and waits for a power failure: tests/cli/simulate_power.sh.
+ *
+ *   unsynced SCENE FILE
+ *   unsynced show FILE...    prints each file's content, with one character for each run of equal bytes */
+#undef NDEBUG
+#include <assert.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+#define PAGE 4096L
+
+static const char *path;
+static char other[100];
+
+static long must(long result)
+{
+    assert(result >= 0);
+    return result;
+}
+
+static int file_open(const char *name, int flags)
+{
+    return (int)must(open(name, O_CREAT | O_RDWR | flags, 0600));
+}
+
+static void put(int fd, off_t at, const char *text, int flags)
+{
+    must(pwritev2(fd, &(struct iovec){(void *)text, strlen(text)}, 1, at, flags));
+}
+
+static int synced(const char *name, const char *text)
+{
+    const int fd = file_open(name, 0);
+    put(fd, 0, text, 0);
+    must(fsync(fd));
+    return fd;
+}
+
+static char *map(int fd, int protection)
+{
+    char *at = mmap(NULL, 2 * PAGE, protection, MAP_SHARED, fd, 0);
+    assert(at != MAP_FAILED);
+    return at;
+}
+
+static void o_dsync(void)
+{
+    put(file_open(path, O_DSYNC), 0, "new", 0);
+}
+
+static void rwf_sync(void)
+{
+    const int fd = synced(path, "old");
+    put(fd, 0, "new", 0);
+    put(fd, PAGE, "end", RWF_SYNC);
+}
+
+static void msync_part(void)
+{
+    const int fd = file_open(path, 0);
+    must(ftruncate(fd, 2 * PAGE));
+    char *at = map(fd, PROT_READ | PROT_WRITE);
+    at[0] = 'a';
+    at[PAGE] = 'b';
+    must(msync(at + PAGE, 1, MS_SYNC));
+}
+
+static void store(void)
+{
+    const int fd = synced(path, "old");
+    char *at = map(fd, PROT_READ);
+    must(mprotect(at, PAGE, PROT_READ | PROT_WRITE));
+    at[0] = 'O';
+    must(fdatasync(fd));
+    at[1] = 'L';
+    must(msync(at, PAGE, MS_ASYNC));
+    must(munmap(at, 2 * PAGE));
+}
+
+static void mapped_write(void)
+{
+    const int fd = synced(path, "old");
+    map((int)must(open(path, O_RDONLY)), PROT_READ);
+    put(fd, 0, "new", 0);
+    must(sync_file_range(fd, 0, 0, SYNC_FILE_RANGE_WRITE | SYNC_FILE_RANGE_WAIT_AFTER));
+}
+
+static void rewrite(void)
+{
+    synced(path, "longer");
+    put(file_open(path, O_TRUNC), 0, "new", 0);
+}
+
+/* The sync of another file commits the truncation, but not the append. */
+static void truncated(void)
+{
+    const int fd = synced(path, "longer");
+    must(ftruncate(fd, 4));
+    put(fd, 4, "ish", 0);
+    synced(other, "x");
+}
+
+static void exchange(void)
+{
+    synced(path, "old");
+    synced(other, "new");
+    must(renameat2(AT_FDCWD, other, AT_FDCWD, path, RENAME_EXCHANGE));
+}
+
+static void during_fsync(void)
+{
+    const int fd = synced(path, "old");
+    put(fd, 0, "new", 0);
+    if (must(fork())) {
+        must(fsync(fd));
+    } else {
+        usleep(200);
+        put(fd, 0, "NEW", 0);
+    }
+}
+
+/* The disk has become very slow by the time of the second write. */
+static void during_write(void)
+{
+    synced(path, "old");
+    sleep(1);
+    put(file_open(path, O_SYNC), 0, "new", 0);
+    assert(!"the write has returned");
+}
+
+static void sparse(void)
+{
+    const int fd = synced(path, "old");
+    must(ftruncate(fd, 32L << 30));
+    put(fd, 31L << 30, "far", 0);
+    must(fsync(fd));
+    must(ftruncate(fd, 2));
+    must(syncfs(fd));
+}
+
+static void refused(long result)
+{
+    assert(result < 0 && errno == ENOSPC);
+}
+
+/* The disk is full after the sleep. */
+static void full(void)
+{
+    struct statvfs disk;
+    const int fd = file_open(path, O_SYNC);
+    must(fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, PAGE));
+    sleep(1);
+    refused(fallocate(fd, 0, 0, 2 * PAGE));
+    refused(mkdir(other, 0700));
+    must(ftruncate(fd, 3 * PAGE));
+    refused(pwrite(fd, "hole", 4, PAGE));
+    must(fstatvfs(fd, &disk));
+    assert(!disk.f_bavail);
+    put(fd, 0, "fits", 0);
+}
+
+static void show(const char *name)
+{
+    FILE *in = fopen(name, "r");
+    printf("%s [%s", strrchr(name, '/') + 1, in ? "" : "missing");
+    for (int byte, last = EOF; in && (byte = getc(in)) != EOF; last = byte)
+        if (byte != last)
+            putchar(byte ? byte : '_');
+    puts("]");
+    if (in)
+        fclose(in);
+}
+
+#define SCENE(name) {#name, name}
+
+int main(int argc, char **argv)
+{
+    static const struct {
+        const char *name;
+        void (*play)(void);
+    } scenes[] = {SCENE(o_dsync),      SCENE(rwf_sync),     SCENE(msync_part), SCENE(store),
+                  SCENE(mapped_write), SCENE(rewrite),      SCENE(truncated),  SCENE(exchange),
+                  SCENE(during_fsync), SCENE(during_write), SCENE(sparse),     SCENE(full)};
+    assert(argc >= 3);
+    path = argv[2];
+    snprintf(other, sizeof other, "%s.other", path);
+    for (size_t i = 0; i < sizeof scenes / sizeof *scenes; i++) {
+        if (!strcmp(scenes[i].name, argv[1])) {
+            scenes[i].play();
+            pause();
+        }
+    }
+    for (int i = 2; i < argc; i++)
+        show(argv[i]);
+    return 0;
+}
