@@ -61,7 +61,7 @@ evidence() {
     expect 0 "$drd" explain --no-source --no-passing linked.drd
     if [ "$3" = seen ]; then says '^CAUSE'; else ! grep -q '^CAUSE' out || wrong "$1, $2: a cause is claimed"; fi
 }
-evidence leaderless 'nobody was elected' seen
+evidence leaderless 'nobody was elected' possible # No recorded event shows that the test needed a leader.
 evidence leaderless 'the key is still missing after 12 s' seen
 evidence replaced 'leadership lost' seen
 evidence replaced 'the export timed out' possible

@@ -87,19 +87,6 @@ static bool reports_lost_leader(const char *message)
     return has_word(message, words);
 }
 
-static bool reports_no_leader(const char *message)
-{
-    static const char *const words[] = {"leader",    "elect",     "quorum", "majority",
-                                        "consensus", "agreement", "commit", NULL};
-    return has_word(message, words) || reports_lost_leader(message);
-}
-
-static bool reports_lag(const char *message)
-{
-    static const char *const words[] = {"catch up", "caught up", "behind", "join", "rejoin", "lagg", "replicat", NULL};
-    return has_word(message, words);
-}
-
 /* The message of the test; "" if it gave none. What a node logged last says nothing about what the test checked. */
 static const char *message_of(const struct conclusion *c)
 {
@@ -216,8 +203,6 @@ static bool is_last_loss(const struct conclusion *c, const struct stall_period *
 /* The cluster works as a whole, so only trouble with this member counts. */
 static enum link_kind link_of_member(struct conclusion *c, const struct conclusion_run *run, const struct stall *s)
 {
-    if (reports_lag(message_of(c)))
-        return LINK_MESSAGE;
     const char *node = s->period.member >= 0 ? c->model->node[s->period.member].name : NULL;
     return link_of_requests(c, run, node, s->period.from);
 }
@@ -239,7 +224,7 @@ enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *
 
     if (has_timed_out(c) && c->moment.source != MOMENT_CALL)
         return LINK_TIMEOUT;
-    if (p->kind != STALL_MEMBER && reports_no_leader(message))
+    if (is_loss && reports_lost_leader(message))
         return LINK_MESSAGE;
     if (link_reports_wait(message) || c->moment.wait == MOMENT_WAIT_YES)
         return LINK_WAIT;

@@ -19,7 +19,7 @@ enum link_kind {
     LINK_TIMEOUT, /* The command ran out of time in the stall. */
     LINK_REQUEST, /* The test's last request got no answer, or an error. */
     LINK_WAIT,    /* The test waited in the stall, and gave up. */
-    LINK_MESSAGE, /* The error message is about the leader, or the member, that was missing. */
+    LINK_MESSAGE, /* The error message reports a change of leader, and the leader was lost. */
     LINK_EXIT,    /* The command gave no message, and exited in a long stall that it had not injected. */
 };
 

@@ -25,5 +25,5 @@ put 1 x A
 crash 1
 step 3 campaign
 sleep 7
-echo "FAIL: no leader"
+echo "FAIL: no leader within 7 s"
 exit 1
