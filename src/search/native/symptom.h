@@ -20,6 +20,8 @@ enum symptom_match {
 struct word_set {
     uint32_t hash[WORD_SET_MOST];
     unsigned count;
+    unsigned added;    /* words, with repetitions */
+    uint32_t sequence; /* a hash of those, in their order */
 };
 
 /* A message without its numbers, addresses, paths and ids. */

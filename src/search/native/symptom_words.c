@@ -59,6 +59,8 @@ static bool set_has(const struct word_set *set, uint32_t hash)
 void word_set_add(struct word_set *set, const char *word, size_t length)
 {
     const uint32_t hash = word_hash(word, length);
+    set->added++;
+    set->sequence = set->sequence * 16777619u + hash;
     if (set->count < WORD_SET_MOST && !set_has(set, hash))
         set->hash[set->count++] = hash;
 }
@@ -69,6 +71,15 @@ unsigned word_set_shared(const struct word_set *a, const struct word_set *b)
     for (unsigned i = 0; i < a->count; i++)
         shared += set_has(b, a->hash[i]);
     return shared;
+}
+
+/* "is leader, want follower" is the opposite of "is follower, want leader". A longer list only repeats words. */
+static bool is_reordered(const struct word_set *a, const struct word_set *b)
+{
+    if (a->count != b->count || word_set_shared(a, b) != a->count)
+        return false;
+    return a->added == b->added ? a->sequence != b->sequence
+                                : memcmp(a->hash, b->hash, a->count * sizeof *a->hash) != 0;
 }
 
 static bool has_own_verdict(const struct word_set *set, const struct word_set *other)
@@ -253,6 +264,8 @@ enum symptom_match wording_match(const struct wording *reported, const struct wo
     const struct word_set *b = &seen->prose;
     const unsigned shared = word_set_shared(a, b);
     if (shared == a->count && shared == b->count) {
+        if (is_reordered(a, b) || is_reordered(&reported->data, &seen->data))
+            return MATCH_UNSURE;
         /* A list may be longer in one run. Values that exclude each other may be of two calls of one helper. */
         const unsigned data = word_set_shared(&reported->data, &seen->data);
         return data == reported->data.count || data == seen->data.count ? MATCH_SAME : MATCH_UNSURE;
