@@ -95,6 +95,15 @@ prints n2 'java.io.IOException: closed by the client' '\tat a.Peer.read(Peer.jav
 logs n3 'ERROR cannot send the report'
 finds 0
 
+# The status is of another program, since the log goes on.
+fresh
+for entry in 'INFO exit code 3 of the rotation script' 'ERROR fatal error in a plugin, which is now disabled'; do
+    logs n1 "$entry"
+    second=$((second + 1))
+    logs n1 'INFO compacted the log'
+    finds 0
+done
+
 # Every warning is quoted, unless all peers log it at their start or it follows the final stop signal.
 fresh
 for node in n1 n2 n3; do

@@ -8,7 +8,8 @@
 
 #define AFTERMATH_MOST 8 /* Other threads log on while the process dies. */
 #define AFTERMATH_LONGEST (5 * SECOND)
-#define BURST (2 * SECOND) /* from the first error to the end that it caused */
+#define EXIT_LONGEST SECOND /* one step of the coarsest times in a log */
+#define BURST (2 * SECOND)  /* from the first error to the end that it caused */
 #define SIGNAL_WITHIN (60 * SECOND)
 
 static bool is_later(const struct complaint_place *x, const struct complaint_place *y)
@@ -36,7 +37,22 @@ static bool states_bad_status(const char *message)
     return number && *number != '0' && !strncasecmp(message, "exit", 4);
 }
 
-static bool announces_death(const struct log_tail *entry)
+/* Whether ordinary entries follow, and none of them is about a shutdown. */
+static bool goes_on_after(const struct node_life *life, const struct log_tail *entry)
+{
+    const uint64_t grace = entry->complaint->level >= PROBLEM_ERROR ? EXIT_LONGEST : 0;
+    bool goes_on = false;
+    for (const struct log_tail *later = life->tail; later < entry; later++) {
+        if (later->complaint->words.is_stop)
+            return false;
+        const bool is_ordinary = later->complaint->is_log && later->complaint->level < PROBLEM_ERROR;
+        goes_on |= is_ordinary && later->line->at.time > entry->line->at.time + grace;
+    }
+    return goes_on;
+}
+
+/* A level and a runtime's last words are facts. An author's prose counts only if the log ends with it. */
+static bool announces_death(const struct node_life *life, const struct log_tail *entry)
 {
     /* What the runtimes of Erlang, Java and C print as their last words. */
     static const char *const runtimes[] = {
@@ -49,11 +65,13 @@ static bool announces_death(const struct log_tail *entry)
     struct problem problem;
     problem_read(entry->line->raw, &problem);
     const char *logger_end = strstr(problem.message, ": E");
-    if (problem.level == PROBLEM_FATAL || states_bad_status(logger_end ? logger_end + 2 : problem.message))
+    if (problem.level == PROBLEM_FATAL || (!problem.is_log && text_mentions_any(entry->line->raw, runtimes)))
         return true;
-    if (!problem.is_log)
-        return text_mentions_any(entry->line->raw, runtimes);
-    return problem.level == PROBLEM_ERROR && text_mentions_any(problem.message, errors);
+    if (goes_on_after(life, entry))
+        return false;
+    const bool is_error = problem.is_log && problem.level == PROBLEM_ERROR;
+    return states_bad_status(logger_end ? logger_end + 2 : problem.message) ||
+           (is_error && text_mentions_any(problem.message, errors));
 }
 
 /* Python prints an uncaught exception without its logger, and a C program prints "name: error" as err(3) does. */
@@ -79,7 +97,7 @@ static const struct log_tail *death_find(const struct node_life *life)
     for (const struct log_tail *entry = life->tail; entry < life->tail + life->tails; entry++) {
         if (aftermath > AFTERMATH_MOST || entry->line->at.time + AFTERMATH_LONGEST < life->tail->line->at.time)
             break;
-        if (announces_death(entry) || (!aftermath && is_uncaught(life, entry)))
+        if (announces_death(life, entry) || (!aftermath && is_uncaught(life, entry)))
             return entry;
         aftermath += entry->complaint->is_log && entry->complaint->level < PROBLEM_ERROR;
     }
@@ -96,7 +114,7 @@ static const struct log_tail *reason_find(const struct node_life *life, const st
             break;
         const bool is_background = c->level < PROBLEM_FATAL && (c->words.is_symptom || c->count >= COMPLAINT_REPEATS);
         const bool is_as_grave = c->level >= PROBLEM_ERROR && c->level >= reason->complaint->level;
-        const bool is_earlier_notice = reason->complaint->level < PROBLEM_ERROR && announces_death(entry);
+        const bool is_earlier_notice = reason->complaint->level < PROBLEM_ERROR && announces_death(life, entry);
         const bool is_handled = c->is_log && is_uncaught(life, death);
         if (is_earlier_notice || (is_as_grave && !is_background && !is_handled))
             reason = entry;
