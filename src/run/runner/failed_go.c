@@ -75,17 +75,26 @@ static void event_see(struct reader *r, const json_t *event)
             rows[i].see(log_of(r, package), test);
 }
 
-/* `*at` follows a backslash. Go needs \u only for control characters and "<>&". */
-static char escape_read(char **at)
+/* Decodes the escape at `*from`, which is never shorter than its text. The JSON parser gets the rare ones. */
+static void escape_read(char **from, char **to)
 {
-    static const char letters[] = "n\nt\tr\r";
-    const char letter = *(*at)++;
-    const char *known = strchr("ntr", letter) ? strchr(letters, letter) : NULL;
-    if (letter != 'u' || !text_starts(*at, "00") || strspn(*at, "0123456789abcdefABCDEF") < 4)
-        return known ? known[1] : letter;
-    const long code = strtol((char[]){(*at)[2], (*at)[3], '\0'}, NULL, 16);
-    *at += 4;
-    return code && code < 0x80 ? (char)code : '?';
+    static const char letters[] = "ntrbf";
+    const char letter = (*from)[1];
+    if (letter != 'u' || strspn(*from + 2, "0123456789abcdefABCDEF") < 4) {
+        const char *known = strchr(letters, letter);
+        *(*to)++ = known ? "\n\t\r\b\f"[known - letters] : letter;
+        *from += 2;
+        return;
+    }
+
+    const int one = (int)strlen("\\u0000");
+    const bool is_pair = strchr("dD", (*from)[2]) && strchr("89abAB", (*from)[3]);
+    char quoted[16];
+    snprintf(quoted, sizeof quoted, "\"%.*s\"", is_pair ? 2 * one : one, *from);
+    json_t *text = json_loads(quoted, JSON_DECODE_ANY, NULL);
+    *from += text && is_pair ? 2 * one : one;
+    *to = text ? mempcpy(*to, json_string_value(text), json_string_length(text)) : mempcpy(*to, "?", 1);
+    json_decref(text);
 }
 
 /* Decodes the string after `key` in place, and moves `*at` past it. "": the text at `*at` starts differently. */
@@ -97,8 +106,10 @@ static const char *string_take(char **at, const char *key)
     char *from = start;
     char *to = start;
     while (*from && *from != '"') {
-        const char c = *from++;
-        *to++ = c == '\\' && *from ? escape_read(&from) : c;
+        if (*from == '\\' && from[1])
+            escape_read(&from, &to);
+        else
+            *to++ = *from++;
     }
     *at = from + (*from != '\0');
     *to = '\0';

@@ -143,10 +143,10 @@ static void go_events_tell_output_and_order(void **state)
         "{\"Action\":\"output\",\"Package\":\"p\",\"Output\":\"-test.shuffle 42\\n\"}\n"
         TEST("run", "A") TEST("pause", "A") TEST("run", "B") TEST("run", "B/x") TEST("pass", "B/x") TEST("pass", "B")
         TEST("run", "C") TEST("pause", "C") TEST("run", "D") TEST("pause", "D") TEST("cont", "A") TEST("cont", "C")
-        OUTPUT("A", "    a_test.go:3: \\u003cnil") OUTPUT("C", "other\\n") OUTPUT("A", "\\u003e\\t\\\"x\\\"\\n")
+        OUTPUT("A", "    a_test.go:3: \\u003cnil\\ufffd\\u00e9\\ud83d\\ude00\\ud83d\\/") OUTPUT("C", "other\\n") OUTPUT("A", "\\u003e\\t\\\"x\\\"\\n")
         TEST("fail", "A") TEST("cont", "D") TEST("pass", "C") OUTPUT("C", "panic: test timed out\\n") PACKAGE("fail");
     /* clang-format on */
-    assert_string_equal(entry_in(report, 0), "    a_test.go:3: <nil>\t\"x\"\n|B|C|42");
+    assert_string_equal(entry_in(report, 0), "    a_test.go:3: <nil\ufffd\u00e9\U0001f600?/>\t\"x\"\n|B|C|42");
     assert_string_equal(entry_in(report, 1), "panic: test timed out\n|B A|C|42");
 }
 
