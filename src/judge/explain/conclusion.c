@@ -19,6 +19,7 @@
 #include "incident/incident.h"
 #include "protocol/latency.h"
 #include "simulate/simulate.h"
+#include "source/check_mark.h"
 #include "store/derived.h"
 #include "store/live.h"
 #include "store/redact.h"
@@ -202,9 +203,11 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
     if (c->exit_status) /* one pass is enough for most runs that passed */
         store_reads_again(run->store);
     const unsigned former = (wanted & CONCLUSION_OLD_OWNERS ? FAILURE_OLD_OWNERS : 0) |
-                            (wanted & CONCLUSION_OLD_CHOICE ? FAILURE_OLD_CHOICE : 0);
+                            (wanted & CONCLUSION_OLD_CHOICE ? FAILURE_OLD_CHOICE : 0) |
+                            (wanted & CONCLUSION_OLD_OUTPUT ? FAILURE_OLD_OUTPUT : 0);
     if (!failure_read_by(&c->failure, run->store, run->process, run->processes, former, e))
         return false;
+    c->has_new_marks = !former && check_marks_read(&c->failure, run->store, run->process, run->processes);
     if (c->failure.workload.broken || workload_is_unchecked(&c->failure.workload))
         *c->world_end = '\0'; /* The workload's word counts, and not how the simulation ended. */
     moment_read(c, run);
@@ -242,9 +245,8 @@ static void recovery_find(struct conclusion *c, const struct conclusion_run *run
 static void add_parts(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     struct verdict *v = &c->verdict;
-    if (!v->has_inside_faults)
-        failed_tests_conclude(c, run);
-    else if (!(wanted & CONCLUSION_QUIET))
+    failed_tests_conclude(c, run);
+    if (v->has_inside_faults && !(wanted & CONCLUSION_QUIET))
         inside_conclude(c, run);
     if (!v->has_inside_faults && !(wanted & CONCLUSION_QUIET))
         holds_chain_extend(c, run);
@@ -266,7 +268,11 @@ static bool read_held(struct conclusion *c, const struct conclusion_run *run, un
     *c = (struct conclusion){.is_of_old_release = wanted & CONCLUSION_OLD_MOMENT};
     const bool is_held = store_hold(run->store);
     const bool good = read_all(c, run, wanted, e);
-    return (!is_held || store_commit(run->store, good ? e : NULL)) && good;
+    if ((is_held && !store_commit(run->store, good ? e : NULL)) || !good)
+        return false;
+    if (c->has_new_marks) /* A search keeps runs, and their source may be edited later. */
+        check_marks_store(&c->failure, run->store);
+    return true;
 }
 
 /* Searches classify many runs. They replay a test only if the kind or the fingerprint of its failure may depend on it.
@@ -322,7 +328,7 @@ static void old_release_alias(struct conclusion *c, const struct conclusion_run 
 {
     const struct conclusion_run unobserved = {run->store, run->process, run->processes, NULL};
     struct conclusion old;
-    if (read_held(&old, &unobserved, as_then, NULL)) {
+    if (read_held(&old, &unobserved, as_then | CONCLUSION_OLD_OUTPUT, NULL)) {
         failed_tests_conclude(&old, &unobserved);
         failed_tests_alias(c, &old);
     }
@@ -333,6 +339,8 @@ static void old_release_alias(struct conclusion *c, const struct conclusion_run 
  * named a failure after the test's cleanup, or after a stall that has no link to it. */
 static void old_releases_alias(struct conclusion *c, const struct conclusion_run *run)
 {
+    if (c->failure.has_changed_output && !c->verdict.promise)
+        old_release_alias(c, run, 0);
     if (c->failure.has_changed_choice && !c->verdict.promise && !c->verdict.finding)
         old_release_alias(c, run, CONCLUSION_OLD_CHOICE);
     if (workload_is_present(&c->failure.workload))
@@ -361,6 +369,7 @@ bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c,
     }
     fingerprint_alias_add(c, &unprobed->verdict.fingerprint);
     fingerprint_aliases_add(c, unprobed->aliases);
+    failed_tests_separate(c);
     return true;
 }
 
@@ -374,8 +383,10 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
 {
     struct store *s = run->store;
     bool good = read_probed(c, run, wanted, shortcut, e);
-    if (good && is_settled(c, wanted))
+    if (good && is_settled(c, wanted)) {
+        failed_tests_conclude(c, run);
         return true;
+    }
     if (good && !c->is_familiar && !c->verdict.unchecked && !c->verdict.exhaustion)
         good = hangs_conclude(c, run, wanted, e);
     if (good && c->verdict.exhaustion)

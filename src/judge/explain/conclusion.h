@@ -31,6 +31,7 @@ enum conclusion_part {
     CONCLUSION_UNPROBED = 1 << 10,  /* no replay reads Raft from the nodes: only the test's own result is wanted */
     CONCLUSION_PROBED_IF_FAILED = 1 << 11, /* the same for a run in which nothing failed; it counts as healthy */
     CONCLUSION_OLD_CHOICE = 1 << 12,       /* FAILURE_OLD_CHOICE: for aliases */
+    CONCLUSION_OLD_OUTPUT = 1 << 13,       /* FAILURE_OLD_OUTPUT: likewise */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */
@@ -77,6 +78,7 @@ struct conclusion {
     bool is_of_old_release;      /* CONCLUSION_OLD_MOMENT */
     bool has_unlinked_stall;     /* Earlier releases named the failure after it. */
     bool has_late_crash;         /* A node crashed after the moment. The same holds for that. */
+    bool has_new_marks;          /* The run does not store the marks of its checks yet. */
     bool is_familiar;            /* conclusion_shortcut has said so */
     bool asks_for_wait;          /* A stall has no link, unless moment.wait gives one. */
 };

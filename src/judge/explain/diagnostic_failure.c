@@ -1,4 +1,5 @@
 /* What the first screen says about the failure itself: the check, the crash or the data race, and its message. */
+#include <stdlib.h>
 #include <string.h>
 
 #include "explain/diagnostic.h"
@@ -9,6 +10,7 @@
 #include "explain/reproduce.h"
 #include "explain/states.h"
 #include "program/helper.h"
+#include "explain/failed_tests.h"
 #include "util/text.h"
 
 #define NODE_LINES 3
@@ -189,8 +191,12 @@ void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v)
     if (v->moment.source == MOMENT_UNKNOWN)
         diagnostic_note(d, NOTE_DETAIL,
                         "DRD could not find when the test failed, so it claims no cause from the end of the run");
-    if (v->others && !v->is_after_failure)
-        diagnostic_note(d, NOTE_DETAIL, "the run has %zu other failure%s", v->others, v->others == 1 ? "" : "s");
+    if (v->others && !v->is_after_failure) {
+        char *text = failed_test_text(v->other);
+        diagnostic_note(d, NOTE_DETAIL, "the run has %zu other failure%s %s", v->others,
+                        v->others == 1 ? ":" : "s, such as", text);
+        free(text);
+    }
 }
 
 bool diagnostic_is_crash(const struct verdict *v)

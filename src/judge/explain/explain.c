@@ -6,6 +6,7 @@
 
 #include "explain/clues.h"
 #include "explain/decision.h"
+#include "explain/failed_tests.h"
 #include "explain/promise.h"
 #include "explain/states.h"
 #include "autopsy/report.h"
@@ -385,6 +386,25 @@ bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e)
     return good;
 }
 
+bool verdict_of_cluster(struct verdict *out, const struct verdict *v, size_t cluster, struct store *s)
+{
+    const struct raft_model *m = v->model;
+    const struct raft_finding *first = NULL;
+    for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
+        const bool is_before = !first || (f->seen != first->seen ? f->seen : f->property < first->property);
+        if (f->cluster == cluster && is_before)
+            first = f;
+    }
+    if (!first)
+        return false;
+
+    *out = (struct verdict){.model = m, .process = v->process, .processes = v->processes, .finding = first};
+    out->status = judge(out);
+    cause_find(&out->cause, m, first, NULL);
+    verdict_order(out, s, NULL); /* The run has been read once, so it is not damaged. */
+    return out->status == VERDICT_VIOLATED;
+}
+
 static bool java_source(struct verdict *v, struct store *s, const struct raft_witness *at)
 {
     v->frames = mark_stack_read(s, at->process, at->sequence, v->frame, FRAMES_MAX);
@@ -443,6 +463,8 @@ void verdict_fini(struct verdict *v)
     free(v->proof);
     v->proof = NULL;
     missing_fini(&v->missing);
+    for (size_t i = 0; i < v->others; i++)
+        free(v->other[i].violation);
     free(v->other);
     v->other = NULL;
     v->others = 0;

@@ -82,7 +82,7 @@ struct verdict {
     struct key_difference key_difference; /* if databases differ */
     struct missing_list missing; /* what the run lacks; owned */
     struct account *account; /* owned: what is told of a command that failed (conclusion_read); NULL: not asked for */
-    struct failed_test *other; /* owned (conclusion_read): the failed tests that this verdict does not explain */
+    struct failed_test *other; /* owned (conclusion_read): the failures that this verdict does not explain */
     size_t others;
     struct stalls *stalls; /* owned (conclusion_read); NULL: there is none */
     struct clues *clues; /* owned (conclusion_read); NULL: there are none */
@@ -126,6 +126,10 @@ bool verdict_fingerprint(const struct verdict *v, struct verdict_fingerprint *ou
 /* Where there is more than one break to choose from: leave out those that do not happen before the violation. False: damaged
  * run. */
 bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e);
+
+/* Makes `out` the verdict on another cluster of the run of `v`, with only its status, finding and cause. It owns nothing. False:
+ * that cluster has no certain violation. */
+bool verdict_of_cluster(struct verdict *out, const struct verdict *v, size_t cluster, struct store *s);
 
 /* Re-drive the node to the event of the cause and see where in its program it was. False: damaged run. */
 bool verdict_source(struct verdict *v, struct store *s, struct drd_error *e);

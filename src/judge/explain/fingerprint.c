@@ -153,7 +153,7 @@ struct parts {
     char how[64];   /* "SIGSEGV", "exit 3"; "" where the words tell more */
     char who[160];  /* the test, or the program or command */
     char words[PHRASE_MAX];
-    char where[80]; /* a function; a file and a line where nothing else tells two checks apart */
+    char where[80]; /* a function; a file and a mark or a line where nothing else tells two checks apart */
 };
 
 void fingerprint_command(struct store *s, char *out, size_t size)
@@ -200,6 +200,7 @@ struct subject {
     rule_fn rule;                    /* NULL: the broken rules are no part of the name */
     bool has_timed_out;              /* somebody ended the command */
     bool is_first_version;           /* of this algorithm, which used the whole command line and the cut message */
+    bool is_earlier_version;         /* the first or second, which used line numbers, and no test for Go's timeout */
 };
 
 static struct failure_place place_of(const struct subject *n)
@@ -253,6 +254,8 @@ static void item_parts(struct parts *p, const struct subject *n)
 
     const struct failure_place place = place_of(n);
     where_of(&place, phrase_is_common(p->words), p->where, sizeof p->where);
+    if (n->item->mark && !n->is_earlier_version)
+        snprintf(p->where, sizeof p->where, "%.60s, check %08x", text_base_name(n->item->file), n->item->mark);
 
     const struct failure_race *race = n->is_first_version ? NULL : failure_race(&n->c->failure, n->item);
     if (race)
@@ -326,9 +329,10 @@ static void name_timeout(const struct subject *n, struct parts *p, struct verdic
     char test[sizeof p->who];
     memcpy(test, p->who, sizeof test);
     *p->where = *p->how = *p->who = '\0';
-    if (n->rule)
+    const bool is_of_test = *test && !n->is_earlier_version && failure_is_go_timeout(n->item);
+    if (n->rule && !is_of_test)
         rule_append(n->rule(c->model, false), p->how, sizeof p->how);
-    const char *hang = n->rule && !says_what_for ? fingerprint_before_hang(c) : NULL;
+    const char *hang = n->rule && !is_of_test && !says_what_for ? fingerprint_before_hang(c) : NULL;
     if (!*p->how && hang)
         snprintf(p->how, sizeof p->how, "%s", hang);
 
@@ -350,7 +354,8 @@ static void name_check(const struct subject *n, struct verdict_fingerprint *out)
     if (n->item)
         item_parts(&p, n);
     const bool has_message = n->item && !is_last_line(n->item);
-    if (n->has_timed_out || (has_message && phrase_is_timeout(p.words))) {
+    const bool had_ended = has_message && n->c->failure.is_ended_after_tests && !n->is_earlier_version;
+    if ((n->has_timed_out && !had_ended) || (has_message && phrase_is_timeout(p.words))) {
         name_timeout(n, &p, out);
         return;
     }
@@ -366,16 +371,19 @@ static void name_check(const struct subject *n, struct verdict_fingerprint *out)
 
 typedef void (*name_fn)(const struct subject *n, struct verdict_fingerprint *out);
 
-/* Gives the name, and as aliases the names of the first version, with and without the rules that were added later. */
+/* Gives the name, and as aliases the names of earlier versions, with and without the rules that were added later. */
 static void name_with_aliases(name_fn name, struct subject n, struct verdict_fingerprint *out, char *aliases)
 {
     name(&n, out);
     const struct raft_model *m = n.c->model;
     const bool has_later_rule = n.rule && (fingerprint_old_rule(m, true) != n.rule(m, true) ||
                                            fingerprint_old_rule(m, false) != n.rule(m, false));
+    struct verdict_fingerprint alias;
+    n.is_earlier_version = true;
+    name(&n, &alias);
+    fingerprint_aliases_join(out, aliases, &alias, "");
     n.is_first_version = true;
     for (int i = 0; i <= has_later_rule; i++) {
-        struct verdict_fingerprint alias;
         name(&n, &alias);
         if (strcmp(alias.value, out->value) != 0)
             alias_append(aliases, &alias);
@@ -400,7 +408,7 @@ void fingerprint_test(const struct conclusion *c, const struct conclusion_run *r
                       struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES])
 {
     /* A broken rule may belong to any test of the run. So the name with it is only an alias. */
-    struct subject n = {.c = c, .run = run, .item = item, .rule = cause_rule};
+    struct subject n = {.c = c, .run = run, .item = item->kind || *item->test ? item : NULL, .rule = cause_rule};
     n.has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT && !*item->message;
     struct verdict_fingerprint with_rule;
     name_with_aliases(name_check, n, &with_rule, aliases);

@@ -16,7 +16,7 @@ struct verdict;
 #define FINGERPRINT_ALGORITHM 4 /* raised when the same bug would get another value */
 #define FINGERPRINT_BEFORE 3    /* the one that lists of known failures may still hold */
 
-#define FINGERPRINT_ALIASES 160 /* bytes for a list such as "4:b40729-CHECK 4:d4fbce-CHECK" */
+#define FINGERPRINT_ALIASES 320 /* bytes for a list such as "4:b40729-CHECK 4:d4fbce-CHECK" */
 
 struct verdict_fingerprint {
     int algorithm;  /* 0: there is none */

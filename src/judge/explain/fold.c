@@ -50,7 +50,7 @@ static size_t hanging_indent(const char *heading, const char *line, const char *
     bool has_command = memmem(line, (size_t)(end - line), "drd replay ", strlen("drd replay ")) != NULL;
     const bool applies_patch = text_starts(heading, "PATCH") && *line == ' ';
     if (text_starts(heading, "LOGS") || applies_patch ||
-        ((text_starts(heading, "REPRODUCE") || text_starts(heading, "OTHER TEST")) && has_command))
+        ((text_starts(heading, "REPRODUCE") || text_starts(heading, "OTHER ")) && has_command))
         return 0;
     if (text_starts(heading, "SOURCE") || text_starts(heading, "FAILED"))
         return LABEL_WIDTH;

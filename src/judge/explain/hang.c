@@ -396,7 +396,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     if (is_leak && !c->crashed)
         c->item = s.item;
     struct hangs *all = s.all = c->verdict.hangs = xcalloc(1, sizeof *all);
-    all->is_cut_off = s.has_hung || s.is_asleep || (s.item && text_starts(s.item->message, "panic: test timed out"));
+    all->is_cut_off = s.has_hung || s.is_asleep || (s.item && failure_is_go_timeout(s.item));
     s.time = moment_of(&s);
     if (!hangs_collect(&s, e))
         return false;

@@ -36,13 +36,13 @@ static const struct failure_item *item_of(const struct conclusion *c, const stru
     return NULL;
 }
 
-/* A test program that holds nodes exits with an error if a check fails. */
+/* A test program that holds nodes exits with an error if a check fails, or if a test hangs. */
 static bool reports_failed_check(const struct conclusion *c, const struct store_process *p)
 {
     for (size_t i = 0; i < c->failure.items; i++) {
         const struct failure_item *item = &c->failure.item[i];
-        if (item->process == p->number && *item->test &&
-            (item->kind == FAILURE_ASSERTION || item->kind == FAILURE_RUNNER))
+        const bool is_check = *item->test && (item->kind == FAILURE_ASSERTION || item->kind == FAILURE_RUNNER);
+        if (item->process == p->number && (is_check || failure_is_go_timeout(item)))
             return true;
     }
     return false;

@@ -8,6 +8,7 @@
 #include "explain/data_words.h"
 #include "explain/diagnostic.h"
 #include "explain/exhaustion.h"
+#include "explain/failed_tests.h"
 #include "explain/inside.h"
 #include "explain/promise.h"
 #include "explain/stale_lead.h"
@@ -318,6 +319,26 @@ static void json_fingerprint(struct json_writer *j, const struct verdict *v)
     jw_end(j);
 }
 
+static void json_others(struct json_writer *j, const struct verdict *v)
+{
+    if (!v->others)
+        return;
+
+    jw_put_array(j, "other_failures");
+    for (const struct failed_test *t = v->other; t < v->other + v->others; t++) {
+        char name[FINGERPRINT_NAMES];
+        char *text = failed_test_text(t);
+        snprintf(name, sizeof name, "%d:%s", t->fingerprint.algorithm, t->fingerprint.value);
+        jw_object(j);
+        jw_put_string(j, "fingerprint", name);
+        jw_put_string(j, "text", text);
+        jw_put_text(j, "event", t->event);
+        jw_end(j);
+        free(text);
+    }
+    jw_end(j);
+}
+
 void verdict_json(const struct verdict *v, const struct diagnostic *d, const char *run, struct json_writer *j)
 {
     jw_object(j);
@@ -350,6 +371,7 @@ void verdict_json(const struct verdict *v, const struct diagnostic *d, const cha
     json_also(j, v);
     json_breaks(j, v);
     json_fingerprint(j, v);
+    json_others(j, v);
     json_gaps(j, v);
     missing_json(&v->missing, j);
     verdict_checked_json(v, j);

@@ -483,21 +483,41 @@ static void print_pass(const struct verdict *v, const char *run, const struct ve
     print_rule(v, run, style, out);
 }
 
+/* FAILED has room for only a few tests. */
+static void print_missing_message(const struct account *a, const struct failure_item *item, const struct verdict_style *style,
+                                  FILE *out)
+{
+    char text[1100];
+    account_item(item, text, sizeof text);
+    for (size_t i = 0; a && i < a->lines; i++) {
+        if (text_is(a->line[i].text, text))
+            return;
+    }
+    verdict_label(SECTION_CONTINUED, style, out);
+    text_plain(text, out);
+    fputc('\n', out);
+}
+
 static void print_other_tests(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
     for (size_t i = 0; i < v->others; i++) {
         const struct failed_test *t = &v->other[i];
         if (t->difference)
             continue;
-        verdict_label(SECTION_OTHER_TEST, style, out);
-        text_plain(t->item && *t->item->test ? t->item->test : t->fingerprint.text, out);
-        if (t->item && t->item->line) {
+        const bool is_test = t->item && *t->item->test && !t->violation;
+        char *text = failed_test_text(t);
+        verdict_label(t->violation || t->step ? SECTION_OTHER_BUG : SECTION_OTHER_TEST, style, out);
+        text_plain(is_test ? t->item->test : text, out);
+        free(text);
+        if (is_test && t->item->line) {
             fputs(" at ", out);
             text_plain(text_base_name(t->item->file), out);
             fprintf(out, ":%u", t->item->line);
         }
         fprintf(out, ": fingerprint %d:%s\n", t->fingerprint.algorithm, t->fingerprint.value);
         print_replay(SECTION_CONTINUED, t->event, run, style, out);
+        if (t->item && *t->item->test)
+            print_missing_message(v->account, t->item, style, out);
     }
 }
 

@@ -24,16 +24,24 @@ static const struct triage_run *run_before(const struct triage_group *g, const c
     return NULL;
 }
 
-static bool known_exactly(struct triage *t, const char *word)
+static bool is_current(const struct triage *t, const char *word)
 {
-    bool found = false;
     for (size_t i = 0; i < t->groups; i++) {
-        if (!known_is(word, t->group[i].run[0]->result.fingerprint))
-            continue;
-        t->group[i].known = true;
-        found = true;
+        if (known_is(word, t->group[i].run[0]->result.fingerprint))
+            return true;
     }
-    return found;
+    return false;
+}
+
+static bool is_alias(const struct triage *t, const char *word)
+{
+    for (const struct triage_group *g = t->group; g < t->group + t->groups; g++) {
+        for (size_t i = 0; i < g->runs; i++) {
+            if (known_is_alias(word, g->run[i]->result.aliases))
+                return true;
+        }
+    }
+    return false;
 }
 
 static void line_add(struct triage *t, const char *word, const struct triage_group *taken, size_t covered)
@@ -76,30 +84,46 @@ static bool known_before(struct triage *t, const char *word)
 /* A cause may group runs that had different fingerprints before. It is known if all of them were. A run that looked
  * healthy without probes had none. The runs of a failed check differed only in their command lines, or where a message
  * was cut. */
-static bool known_formerly(const struct triage_group *g, const struct known *k)
+static bool is_known(const struct triage_group *g, const struct known *k)
 {
     for (size_t i = 0; i < g->runs; i++) {
         const struct triage_result *r = &g->run[i]->result;
-        if (r->kind == TRIAGE_CHECK && *r->test && !*r->rule_event && known_has_alias(k, r->aliases))
+        const bool is_plain_check = r->kind == TRIAGE_CHECK && *r->test && !*r->rule_event;
+        if (known_covers(k, r->fingerprint, is_plain_check ? r->aliases : ""))
             return true;
     }
 
     bool is_any_known = false;
     for (size_t i = 0; i < g->runs; i++) {
         const struct triage_result *r = &g->run[i]->result;
-        if (!r->needs_probes && !known_has_alias(k, r->aliases))
+        if (!r->needs_probes && !known_covers(k, r->fingerprint, r->aliases))
             return false;
         is_any_known |= !r->needs_probes;
     }
     return is_any_known;
 }
 
-static void known_word(struct triage *t, const char *word)
+static void word_check(struct triage *t, const char *word, unsigned line)
 {
-    if (known_exactly(t, word) || known_before(t, word))
+    if (is_current(t, word) || known_before(t, word) || is_alias(t, word))
         return;
-    long algorithm = strtol(word, NULL, 10);
-    t->other_algorithm += t->groups && algorithm != FINGERPRINT_ALGORITHM && algorithm != FINGERPRINT_BEFORE;
+
+    const long algorithm = strtol(word, NULL, 10);
+    if (algorithm != FINGERPRINT_ALGORITHM && algorithm != FINGERPRINT_BEFORE) {
+        t->other_algorithm += t->groups > 0;
+    } else if (t->runs > t->count[TRIAGE_BROKEN]) {
+        struct triage_unused *u = ARRAY_ADD(t->unused, t->unuseds);
+        u->line = line;
+        snprintf(u->fingerprint, sizeof u->fingerprint, "%s", word);
+    }
+}
+
+char *triage_unused_text(const struct triage *t, const struct triage_unused *u)
+{
+    const size_t judged = t->runs - t->count[TRIAGE_BROKEN];
+    if (judged == 1)
+        return xasprintf("%s:%u does not match this run", t->baseline, u->line);
+    return xasprintf("%s:%u matches none of these %zu runs", t->baseline, u->line, judged);
 }
 
 bool triage_known(struct triage *t, const char *file, struct drd_error *e)
@@ -107,10 +131,11 @@ bool triage_known(struct triage *t, const char *file, struct drd_error *e)
     struct known k;
     if (!known_read(&k, file, e))
         return false;
+    t->baseline = file;
     for (size_t i = 0; i < k.words; i++)
-        known_word(t, k.word[i]);
+        word_check(t, k.word[i], k.line[i]);
     for (size_t i = 0; i < t->groups; i++)
-        t->group[i].known |= known_formerly(&t->group[i], &k);
+        t->group[i].known |= is_known(&t->group[i], &k);
     known_fini(&k);
     if (t->groups)
         qsort(t->group, t->groups, sizeof *t->group, triage_by_importance);

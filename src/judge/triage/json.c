@@ -112,6 +112,18 @@ static void json_lines(struct json_writer *j, const struct triage *t)
     jw_end(j);
 }
 
+static void json_unused(struct json_writer *j, const struct triage *t)
+{
+    jw_put_array(j, "unused");
+    for (size_t i = 0; i < t->unuseds; i++) {
+        jw_object(j);
+        jw_put_string(j, "fingerprint", t->unused[i].fingerprint);
+        jw_put_uint(j, "line", t->unused[i].line);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
 void triage_json(const struct triage *t, FILE *out)
 {
     struct json_writer j;
@@ -120,6 +132,8 @@ void triage_json(const struct triage *t, FILE *out)
     jw_put_uint(&j, "new", triage_new(t));
     json_counts(&j, t);
     json_lines(&j, t);
+    if (t->baseline)
+        json_unused(&j, t);
     jw_put_array(&j, "groups");
     for (size_t i = 0; i < t->groups; i++)
         json_group(&j, t, &t->group[i]);

@@ -45,6 +45,7 @@ struct judged {
     size_t count;
     struct conclusion *conclusion;
     const struct failure_item *item; /* the message of the failure in `out`; NULL: it has none */
+    bool is_after_tests;             /* That failure is a step of the command that came after its tests. */
     struct triage_result *out;
     const struct triage_watch *watcher; /* NULL: none */
 };
@@ -114,11 +115,8 @@ static void stop_at(struct judged *j, const struct raft_witness *w)
 }
 
 /* The break behind whatever it is. */
-static void tell_cause(struct judged *j)
+static void tell_cause(struct judged *j, const struct raft_break *b)
 {
-    const struct raft_break *b = j->conclusion->verdict.cause.rule_break;
-    if (!b)
-        return;
     sentence_text(&b->says, j->out->cause, sizeof j->out->cause);
     snprintf(j->out->reference, sizeof j->out->reference, "%s, %s", raft_classes[b->class].id,
              raft_classes[b->class].reference);
@@ -138,10 +136,9 @@ static void tell_difference(const struct states_difference *d, struct triage_res
     text_copy(culprit->event, out->event, sizeof out->event);
 }
 
-static void tell_violation(struct judged *j)
+static void tell_verdict(struct judged *j, const struct verdict *v)
 {
     struct triage_result *out = j->out;
-    const struct verdict *v = &j->conclusion->verdict;
     const struct raft_break *b = v->cause.rule_break;
     if (states_are_verdict(v)) {
         tell_difference(v->states->shown[0], out);
@@ -161,11 +158,16 @@ static void tell_violation(struct judged *j)
     free(headline);
     if (b && !cause_is_only_possible(&v->cause, v->finding)) {
         snprintf(out->title, sizeof out->title, "%s", raft_classes[b->class].title);
-        tell_cause(j);
+        tell_cause(j, b);
     } else {
         snprintf(out->title, sizeof out->title, "%s; cause unknown", raft_property_names[v->finding->property].name);
         stop_at(j, verdict_first(v->finding));
     }
+}
+
+static void tell_violation(struct judged *j)
+{
+    tell_verdict(j, &j->conclusion->verdict);
 }
 
 /* The words that name a failure, and the same without what is of this run. */
@@ -224,12 +226,16 @@ static void tell_check(struct judged *j)
     words_of(j, phrase, &said);
     fingerprint_command(j->store, command, sizeof command);
     place_of(item, place, group);
+    const char *when = j->is_after_tests ? " after its tests" : "";
     if (item && *item->test)
         snprintf(out->title, sizeof out->title, "%.100s: %.150s", item->test, *phrase ? phrase : "failed");
+    else if (*when)
+        snprintf(out->title, sizeof out->title, "%.80s exited with status %d%s%s%.120s", command, out->exit_status, when,
+                 *phrase ? ": " : "", phrase);
     else
         snprintf(out->title, sizeof out->title, "%.100s exited with status %d%s%.120s", command, out->exit_status, *phrase ? ": " : "",
                  phrase);
-    snprintf(out->story, sizeof out->story, "%.160s exited with status %d%s%.100s%.200s", out->command, out->exit_status,
+    snprintf(out->story, sizeof out->story, "%.160s exited with status %d%s%s%.100s%.200s", out->command, out->exit_status, when,
              *said ? ": " : "", place, said);
     if (item)
         stop_at_item(j, item);
@@ -272,6 +278,7 @@ static void tell_also(struct judged *j)
         snprintf(out->place, sizeof out->place, "%.255s:%u", told->file, told->line);
     text_copy(told ? told->message : "", out->message, sizeof out->message);
     out->is_data_race = told && told->race;
+    out->is_by_source = told && told->mark && (out->kind == TRIAGE_CHECK || out->kind == TRIAGE_CRASH);
     uint64_t more = c->failure.more;
     for (size_t i = 0; i < c->failure.items; i++) {
         const struct failure_item *item = &c->failure.item[i];
@@ -359,7 +366,7 @@ static void tell_hang(struct judged *j)
 
 static void tell_rule(struct judged *j)
 {
-    tell_cause(j);
+    tell_cause(j, j->conclusion->verdict.cause.rule_break);
     snprintf(j->out->title, sizeof j->out->title, "%s", raft_classes[j->conclusion->verdict.cause.rule_break->class].title);
     snprintf(j->out->story, sizeof j->out->story, "no violation of Raft was seen");
 }
@@ -525,13 +532,22 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
         tell_difference(test->difference, out);
         out->red = first->red;
     }
+    if (test->violation) {
+        out->kind = TRIAGE_VIOLATION;
+        out->red = first->red;
+        out->needs_probes = first->needs_probes;
+        text_copy(first->word, out->word, sizeof out->word);
+        tell_verdict(j, test->violation);
+    }
     if (!test->item)
         return;
 
     j->item = test->item;
     text_copy(test->item->test, out->test, sizeof out->test);
+    j->is_after_tests = test->step && test->step->is_after_tests;
     tell_also(j);
-    tell_check(j);
+    if (!test->violation)
+        tell_check(j);
 }
 
 size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *conclusion,
@@ -547,19 +563,14 @@ size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *
     return 1 + v->others;
 }
 
-static bool is_known(const struct known *k, const char *fingerprint, const char *aliases)
-{
-    return known_has(k, fingerprint) || known_has_alias(k, aliases);
-}
-
 /* Replaces a known failure by the first other one that is new. */
 static void known_skip(struct judged *j, const struct known *k)
 {
     const struct verdict *v = &j->conclusion->verdict;
     const struct triage_result first = *j->out;
-    for (size_t i = 0; i < v->others && is_known(k, j->out->fingerprint, j->out->aliases); i++)
+    for (size_t i = 0; i < v->others && known_covers(k, j->out->fingerprint, j->out->aliases); i++)
         other_tell(j, &first, &v->other[i]);
-    if (is_known(k, j->out->fingerprint, j->out->aliases))
+    if (known_covers(k, j->out->fingerprint, j->out->aliases))
         *j->out = first;
 }
 

@@ -43,11 +43,14 @@ bool known_read(struct known *k, const char *file, struct drd_error *e)
     for (unsigned number = 1; k->text && (line = strsep(&rest, "\n")); number++) {
         line += strspn(line, " \t\r");
         char *word = *line == '#' ? NULL : find_fingerprint(line);
-        if (word)
+        if (word) {
+            k->line = array_add(k->line, k->words, sizeof *k->line);
+            k->line[k->words] = number;
             *ARRAY_ADD(k->word, k->words) = word;
-        else if (*line && *line != '#' && !k->unread++)
+        } else if (*line && *line != '#' && !k->unread++) {
             fprintf(stderr, "drd: %s:%u: expected a fingerprint such as 4:fe1902-T07: the line is skipped\n", file,
                     number);
+        }
     }
     return k->text != NULL;
 }
@@ -55,6 +58,7 @@ bool known_read(struct known *k, const char *file, struct drd_error *e)
 void known_fini(struct known *k)
 {
     free(k->word);
+    free(k->line);
     free(k->text);
     *k = (struct known){0};
 }
@@ -93,4 +97,9 @@ bool known_has_alias(const struct known *k, const char *aliases)
             return true;
     }
     return false;
+}
+
+bool known_covers(const struct known *k, const char *fingerprint, const char *aliases)
+{
+    return k && (known_has(k, fingerprint) || known_has_alias(k, aliases));
 }

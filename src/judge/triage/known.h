@@ -11,6 +11,7 @@
 struct known {
     char *text; /* of the file; the words below stand in it */
     char **word;
+    unsigned *line; /* of each word, if they are of a file */
     size_t words;
     unsigned unread; /* lines without a fingerprint: said on stderr once */
 };
@@ -24,5 +25,7 @@ bool known_has(const struct known *k, const char *fingerprint);
 /* The same for a list of aliases, with blanks between. */
 bool known_is_alias(const char *word, const char *aliases);
 bool known_has_alias(const struct known *k, const char *aliases);
+/* Whether a failure is known, by any of its names. A run is known only if all its failures are. `k` may be NULL. */
+bool known_covers(const struct known *k, const char *fingerprint, const char *aliases);
 
 #endif

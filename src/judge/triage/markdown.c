@@ -126,6 +126,19 @@ static void put_broken(const struct triage *t, FILE *out)
     fputc('\n', out);
 }
 
+static void put_unused(const struct triage *t, FILE *out)
+{
+    if (!t->unuseds)
+        return;
+    fputs("### Unused known failures\n\n", out);
+    for (size_t i = 0; i < t->unuseds; i++) {
+        char *text = triage_unused_text(t, &t->unused[i]);
+        item(t->unused[i].fingerprint, text, false, out);
+        free(text);
+    }
+    fputc('\n', out);
+}
+
 /* Writes a part if it fits into what is left. */
 static bool append(char *text, size_t size, size_t *left, FILE *out)
 {
@@ -172,6 +185,7 @@ void triage_markdown(const struct triage *t, FILE *out)
     while (shown < t->groups && append_part(t, &t->group[shown], NULL, &left, out))
         shown++;
     append_part(t, NULL, put_broken, &left, out);
+    append_part(t, NULL, put_unused, &left, out);
     if (shown < t->groups)
         fprintf(out, "%zu more group%s did not fit; drd triage --json lists all.\n", t->groups - shown,
                 t->groups - shown == 1 ? "" : "s");

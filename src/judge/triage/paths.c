@@ -148,5 +148,6 @@ void triage_fini(struct triage *t)
     free(t->group);
     free(t->run);
     free(t->line);
+    free(t->unused);
     *t = (struct triage){0};
 }

@@ -1,6 +1,7 @@
 /* For people at a terminal: what is new first. */
 #include "triage/triage.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "explain/explain.h"
@@ -143,6 +144,17 @@ static void print_broken(const struct triage *t, const struct verdict_style *sty
         fputc('\n', out);
 }
 
+static void print_unused(const struct triage *t, const struct verdict_style *style, FILE *out)
+{
+    for (size_t i = 0; i < t->unuseds; i++) {
+        char *text = triage_unused_text(t, &t->unused[i]);
+        fprintf(out, "%sUNUSED%s %s  ", style->warn, style->plain, t->unused[i].fingerprint);
+        escape_terminal(text, out);
+        fputs(i + 1 < t->unuseds ? "\n" : "\n\n", out);
+        free(text);
+    }
+}
+
 /* Lines of the baseline to be replaced: an old one may stand for several failures, and hides what becomes known by it next. */
 static void print_lines(const struct triage *t, FILE *out)
 {
@@ -190,5 +202,6 @@ void triage_text(const struct triage *t, const struct verdict_style *style, FILE
     for (size_t i = 0; i < t->groups; i++)
         print_group(t, &t->group[i], style, out);
     print_broken(t, style, out);
+    print_unused(t, style, out);
     print_sum(t, style, out);
 }

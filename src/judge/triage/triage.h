@@ -35,7 +35,7 @@ struct triage_kind_row {
 extern const struct triage_kind_row triage_kinds[TRIAGE_KINDS];
 
 #define TRIAGE_FINGERPRINT 40
-#define TRIAGE_ALIASES 160
+#define TRIAGE_ALIASES 320
 #define TRIAGE_FAILURES 66 /* of one run, at most */
 
 /* What is known of one run. If several of its tests failed, each has a result, and the first is that of the run. */
@@ -76,6 +76,7 @@ struct triage_result {
     bool is_data_race;                    /* the race detector reported the failure */
     bool is_cut_off;                      /* the test did not end; not known if `is_familiar` */
     bool is_familiar;                     /* it was not replayed for its moment and waits, and may lack aliases */
+    bool is_by_source;                    /* its fingerprint depends on the text of its check */
     bool is_other;                        /* it is not the run's first result */
     bool needs_probes;                    /* without probed facts the run has no fingerprint */
     struct raft_seen raft_seen;
@@ -107,6 +108,12 @@ struct triage_line {
     size_t covered; /* groups that it stands for: all but one of them are new */
 };
 
+/* A line of the baseline that matches no failure. */
+struct triage_unused {
+    char fingerprint[TRIAGE_FINGERPRINT];
+    unsigned line;
+};
+
 struct triage {
     struct triage_run *run;
     size_t runs;
@@ -117,6 +124,9 @@ struct triage {
     struct triage_line *line;   /* of the baseline, made by the algorithm before, that name a group */
     size_t lines;
     size_t other_algorithm;     /* lines made by still older ones */
+    const char *baseline;       /* its file, borrowed; NULL: none */
+    struct triage_unused *unused;
+    size_t unuseds;
     bool strict;                /* a rule broken counts as a failure */
     bool all_runs;              /* the text lists all runs of a group */
 };
@@ -196,6 +206,8 @@ int triage_by_importance(const void *a, const void *b); /* of struct triage_grou
 
 /* baseline.c. A baseline: a fingerprint a line, whatever follows a blank is a comment, as are lines that begin with '#'. */
 bool triage_known(struct triage *t, const char *file, struct drd_error *e);
+/* "known.txt:3 matches none of these 40 runs"; to be freed */
+char *triage_unused_text(const struct triage *t, const struct triage_unused *u);
 bool triage_covers(const struct triage_line *line, const struct triage_group *g);
 /* Whether the run is the first of its group in which this test failed. False, too, where its test has no name. */
 bool triage_test_is_first(const struct triage_group *g, size_t run);

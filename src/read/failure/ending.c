@@ -19,7 +19,8 @@ bool endings_init(struct endings *n, const struct store_process *process, size_t
                           calloc(count + 1, sizeof *n->sent),
                           calloc(count + 1, sizeof *n->conduct),
                           false,
-                          false};
+                          false,
+                          NULL};
     for (size_t i = 0; n->status && i < count; i++)
         n->status[i] = process[i].status;
     return n->status && n->sent && n->conduct;

@@ -36,7 +36,7 @@ static bool is_of_interest(const void *go, int32_t call)
     case SYS_writev:
     case SYS_lseek: return true;
     case SYS_read: return go_source_is_open(go);
-    default: return descriptors_wants(call) || is_of_endings(NULL, call);
+    default: return descriptors_wants(call) || is_of_endings(NULL, call) || steps_want(call);
     }
 }
 
@@ -54,6 +54,11 @@ static bool read_process(struct store *s, struct endings *n, size_t which, struc
         go_source_see(go, &event);
         struct trace_bytes text = {0};
         const int output = printed_text(descriptors, &event, &text);
+        const bool is_copied = output && event.code == TRACE_CONTENT;
+        w->output.has_changed |= is_copied;
+        if (is_copied && w->output.is_old)
+            continue;
+        steps_see(n, which, &event, output, text);
         conduct_see(n, which, &event, text);
         if (!output || java_dump_has(&dumpers, &event))
             continue;
@@ -81,14 +86,12 @@ static bool read_endings(struct store *s, struct endings *n, size_t which, struc
     return st && more == 0;
 }
 
-#define GO_CALLS_FACT "go_calls"
-
 static void go_calls_load(struct go_source *go, struct store *s)
 {
     go_source_set_time(go, store_fact_time(s, "started"));
-    if (!store_fact(s, GO_CALLS_FACT, NULL, 0))
+    if (!store_fact(s, FAILURE_GO_CALLS_FACT, NULL, 0))
         return;
-    char *saved = store_fact_text(s, GO_CALLS_FACT);
+    char *saved = store_fact_text(s, FAILURE_GO_CALLS_FACT);
     go_source_load(go, saved);
     free(saved);
 }
@@ -119,10 +122,15 @@ static bool read_items(struct failure *f, struct store *s, struct endings *n, in
         w->harmless_signal = harmless_signal;
         w->owners.is_old = f->former & FAILURE_OLD_OWNERS;
         w->choice.is_old = f->former & FAILURE_OLD_CHOICE;
+        w->output.is_old = f->former & FAILURE_OLD_OUTPUT;
     }
+    n->signs = xcalloc(n->count + 1, sizeof *n->signs);
     f->item = malloc(FAILURE_ITEMS * sizeof *f->item); /* each is written when it is added */
     bool good = w && f->item ? read_all(f, s, n, w, e) : error_set(e, DRD_EXIT_FATAL, "out of memory");
     f->has_changed_owners = good && w->owners.has_changed;
+    f->has_changed_output = good && w->output.has_changed;
+    free(n->signs);
+    n->signs = NULL;
     said_destroy(w);
     return good;
 }
@@ -237,18 +245,19 @@ void failure_read_text(struct failure *f, const char *text)
     said_destroy(w);
 }
 
-bool failure_pin(struct store *s, const struct store_process *process, size_t count, struct drd_error *e)
+bool failure_pin(const struct failure *f, struct store *s, struct drd_error *e)
 {
-    struct failure f;
-    if (!failure_read(&f, s, process, count, e))
-        return false;
-    bool is_stored = !f.go_calls || store_fact_set(s, GO_CALLS_FACT, f.go_calls, e);
+    bool is_stored = !f->go_calls || store_fact_set(s, FAILURE_GO_CALLS_FACT, f->go_calls, e);
     char time[TEXT_MAX];
-    text_number(f.stopped.time, time, sizeof time);
-    if (is_stored && (f.stop == STOP_SERVERS || f.stopped.time))
+    text_number(f->stopped.time, time, sizeof time);
+    if (is_stored && (f->stop == STOP_SERVERS || f->stopped.time))
         is_stored = store_fact_set(s, FAILURE_STOP_FACT, time, e);
-    failure_fini(&f);
     return is_stored;
+}
+
+bool failure_is_go_timeout(const struct failure_item *item)
+{
+    return item->kind == FAILURE_PANIC && text_starts(item->message, "panic: test timed out after ");
 }
 
 bool failure_is_go_test(const struct store_process *p)
@@ -262,6 +271,7 @@ void failure_fini(struct failure *f)
     free(f->go_calls);
     free(f->item);
     free(f->kill_notice);
+    free(f->step);
     free(f->race);
     free(f->leak);
     free(f->panic);

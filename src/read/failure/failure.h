@@ -75,7 +75,14 @@ struct failure_item {
     uint32_t process;       /* who wrote the message ... */
     uint64_t event;         /* ... and its event: sequence number in the stream of `process` */
     unsigned race, panic;   /* 1 + its index in failure.race or failure.panic; 0: it is none */
+    uint32_t mark;          /* of its line, as source/check_mark.h sets it; 0: none */
     struct failure_stack stack;
+};
+
+/* A part of the command that failed beside the failed tests: a step of a script, a build, or the command itself. */
+struct failure_step {
+    struct failure_item item; /* FAILURE_NONE if it printed nothing */
+    bool is_after_tests;
 };
 
 /* A data race. The first access is the one at which it was detected. */
@@ -130,6 +137,7 @@ struct failure_endings {
 enum failure_former {
     FAILURE_OLD_OWNERS = 1, /* They classified frames differently. */
     FAILURE_OLD_CHOICE = 2, /* They took an error that a server survived, or the end of a Go dump, for the failure. */
+    FAILURE_OLD_OUTPUT = 4, /* They missed output that the kernel copied, and blamed a Go test for a later panic. */
 };
 
 /* What SIGTERM or SIGINT from outside has ended. */
@@ -139,7 +147,9 @@ enum failure_stop {
     STOP_CRASH,   /* servers, of which one failed before or while it stopped */
     STOP_TEST,
 };
-#define FAILURE_STOP_FACT "stopped" /* STOP_SERVERS, for a redacted copy: failure.stopped.time */
+#define FAILURE_STOP_FACT "stopped"      /* STOP_SERVERS, for a redacted copy: failure.stopped.time */
+#define FAILURE_GO_CALLS_FACT "go_calls" /* failure_pin always sets it. */
+#define FAILURE_MARKS_FACT "check_marks"
 
 struct failure_event {
     uint32_t process;
@@ -158,6 +168,9 @@ struct failure {
     /* A shell's notice of an intended kill, if it outweighed all items; or NULL. Known fingerprints may be made of it.
      */
     struct failure_item *kill_notice;
+    struct failure_step *step; /* only if a test has failed */
+    size_t steps;
+    bool is_ended_after_tests; /* by a time limit or a signal; that is the last step */
     struct failure_race *race;
     struct failure_leak *leak; /* A report need not be a failure: explain/leak.h */
     size_t leaks;
@@ -171,6 +184,7 @@ struct failure {
     unsigned former;              /* enum failure_former: how the run was read */
     bool has_changed_owners;      /* Earlier releases classified some frame differently. */
     bool has_changed_choice;      /* They may have chosen other items. */
+    bool has_changed_output;      /* FAILURE_OLD_OUTPUT may give other items. */
 };
 
 /* Find it in what the processes of a run wrote. Reads all their output, in constant memory. `process` is the
@@ -195,7 +209,9 @@ bool failure_sounds_wrong(const char *text);
 bool failure_names_leak(const char *text);
 /* Whether the program was built by `go test`. */
 bool failure_is_go_test(const struct store_process *p);
+/* Whether the item is the panic with which -test.timeout ends a Go test program. */
+bool failure_is_go_timeout(const struct failure_item *item);
 /* Stores in a new run what failure_read takes from this machine, so that every machine finds the same failure. */
-bool failure_pin(struct store *s, const struct store_process *process, size_t count, struct drd_error *e);
+bool failure_pin(const struct failure *f, struct store *s, struct drd_error *e);
 
 #endif

@@ -336,6 +336,25 @@ static bool is_of(const char *test, const char *name, size_t length)
     return length && !strncmp(test, name, length) && (!test[length] || test[length] == '/');
 }
 
+/* Parallel tests may hang together. Go lists a test before its subtests, and the first subtest stands for it. */
+void found_running(struct said *w, struct voice *v, const struct match *m)
+{
+    if (!v->open || !m->test.at || !failure_is_go_timeout(&v->open->item))
+        return;
+
+    struct said_failure hung = *v->open;
+    found_text(hung.item.test, sizeof hung.item.test, m->test.at, m->test.length);
+    for (struct said_failure *f = w->found; f < w->found + w->founds; f++) {
+        if (!f->weight || f->item.process != w->from.process || !failure_is_go_timeout(&f->item))
+            continue;
+        if (is_of(hung.item.test, f->item.test, strlen(f->item.test)))
+            memcpy(f->item.test, hung.item.test, sizeof f->item.test);
+        if (is_of(f->item.test, hung.item.test, strlen(hung.item.test)))
+            return;
+    }
+    found_keep(w, &hung);
+}
+
 void found_passed(struct said *w, const char *test, size_t length)
 {
     for (size_t i = 0; i < w->founds; i++) {

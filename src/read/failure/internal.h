@@ -21,7 +21,8 @@ struct endings {
     uint64_t *sent;
     struct failure_conduct *conduct;
     bool has_workload;
-    bool is_live; /* The command is still being recorded. */
+    bool is_live;             /* The command is still being recorded. */
+    struct step_signs *signs; /* of each process, while the output is read */
 };
 bool endings_init(struct endings *n, const struct store_process *process, size_t count);
 void endings_see(struct endings *n, size_t which, const struct trace_event *event);
@@ -33,6 +34,23 @@ void endings_tell(const struct endings *n, struct store *s, struct failure *f);
 /* conduct.c: fills n->conduct. `printed` is what the event printed, if anything. */
 void conduct_see(struct endings *n, size_t which, const struct trace_event *event, struct trace_bytes printed);
 void conduct_see_failures(const struct endings *n, const struct said_failure *found, size_t count);
+
+/* steps.c */
+struct step_signs {
+    int64_t child;         /* the pid of the last child that it waited for */
+    bool has_failed_child; /* That child failed. */
+    bool has_tested_file;  /* since then */
+    uint64_t waited;       /* the event at which it last learned that a child had failed */
+    bool has_complained;   /* on its standard error */
+    bool has_report;       /* A Go test program has reported a failed test. */
+    bool has_summary;      /* It has also reached its end. */
+    bool is_blamed;        /* Its parent is make, and has reported it. */
+};
+bool steps_want(int32_t call);
+void steps_see(struct endings *n, size_t which, const struct trace_event *event, int output,
+               struct trace_bytes printed);
+/* Fills in f->step, after choose_items. */
+void steps_find(struct failure *f, const struct said_failure *found, size_t count, const struct endings *n);
 
 /* stop.c: fills in f->stop and ->stopped, when all else is known. */
 void stop_tell(struct failure *f, struct store *s, const struct endings *n);
@@ -70,6 +88,7 @@ struct voice {
     enum grammar_state state[3]; /* by output */
     unsigned since[3];           /* lines since that state began */
     char test[256];              /* that runs, or is told of */
+    bool has_ended;              /* Its runner has reported that `test` failed. */
     char failed[256];            /* that failed, and nothing is found for it yet */
     char begun[256];             /* that its runner has begun, and not told the end of ... */
     uint64_t begun_at;           /* ... at `order` */
@@ -127,6 +146,9 @@ struct said {
         bool is_old; /* FAILURE_OLD_CHOICE */
         int demoted; /* the highest weight that an item would have had then */
     } choice;
+    struct {
+        bool is_old, has_changed; /* FAILURE_OLD_OUTPUT */
+    } output;
     uint64_t logged;     /* `order` at the last log line */
     bool last_words_end; /* The process has begun a dump, whose lines say nothing. */
     struct retried retried;
@@ -178,6 +200,7 @@ void found_forget(struct said *w, struct said_failure *f);
 void found_add(struct voice *v, const struct match *m, bool replace);
 void found_join(struct voice *v, const char *between, const char *text, size_t length);
 void found_go_on(struct voice *v, const struct match *m); /* a sentence that stands in several lines */
+void found_running(struct said *w, struct voice *v, const struct match *m); /* a Go test, at a timeout */
 void found_frame(struct voice *v, const struct match *m);
 void found_passed(struct said *w, const char *test, size_t length);
 /* `is_end`: the test's name stands below all that it said. */

@@ -3,6 +3,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
+#include "trace/copied.h"
 #include "trace/numbers.h"
 
 /* Nobody saw what went to /dev/null or into a network socket. A Unix socket may lead to a log daemon. */
@@ -16,7 +17,7 @@ static bool is_hidden(const struct open_file *file)
 int printed_text(const struct descriptors *descriptors, const struct trace_event *event, struct trace_bytes *text)
 {
     if (event->call != SYS_write && event->call != SYS_writev)
-        return 0;
+        return copied_output(event, text);
     if (!event->input[1].data || (event->complete && event->result < 0))
         return 0;
 

@@ -110,8 +110,10 @@ static void act_on_test(struct said *w, struct voice *v, unsigned action, const 
     }
     if ((action & DO_FAIL) && m->test.at)
         found_failed(w, v, m, (action & DO_LEAVE) != 0);
-    if ((action & DO_RUN) && m->test.at)
+    if ((action & DO_RUN) && m->test.at) {
         found_text(v->test, sizeof v->test, m->test.at, m->test.length);
+        v->has_ended = action & DO_FAIL;
+    }
 }
 
 static void stand_near(struct voice *v, const struct match *m)
@@ -160,9 +162,21 @@ static bool skips_caller(struct voice *v, const struct grammar_row *g, const str
     return !v->owners->is_old;
 }
 
+/* Go reports a test that panics, and then marks the panic as recovered. Any other panic below a report came later. */
+static void ended_test_leave(struct said *w, struct voice *v, const struct grammar_row *g)
+{
+    const bool is_later_panic = g->next == IN_GO_PANIC && g->kind == FAILURE_PANIC && !strstr(g->pattern, "[recovered");
+    if (!is_later_panic || !v->has_ended || !*v->test)
+        return;
+    w->output.has_changed = true;
+    if (!w->output.is_old)
+        v->test[0] = v->failed[0] = '\0';
+}
+
 static void act(struct said *w, struct voice *v, const struct grammar_row *g, const struct match *m)
 {
     act_on_test(w, v, g->action, m);
+    ended_test_leave(w, v, g);
     retried_see(w, v, g->action, m);
     if (g->action & DO_GO_LINE) {
         go_line_find(w, v, m);
@@ -184,6 +198,8 @@ static void act(struct said *w, struct voice *v, const struct grammar_row *g, co
         found_name(v);
     if (g->action & (DO_ADD | DO_REPLACE))
         found_add(v, m, (g->action & DO_REPLACE) != 0);
+    if (g->in == IN_GO_RUNNING)
+        found_running(w, v, m);
     if ((g->action & DO_JOIN) && m->message.at && !skips_caller(v, g, m))
         found_join(v, ", ", m->message.at, m->message.length);
     stack_see_row(v, g, m);

@@ -7,6 +7,7 @@
 #include "runner/gradle_whole.h"
 #include "runner/internal.h"
 #include "store/descriptors.h"
+#include "trace/copied.h"
 #include "trace/numbers.h"
 #include "util/buffer.h"
 #include "util/text.h"
@@ -114,10 +115,10 @@ static void line_end(struct reading *r, struct line *line)
 }
 
 /* Colors are left out. */
-static void bytes_read(struct reading *r, struct line *line, const struct trace_event *event)
+static void bytes_read(struct reading *r, struct line *line, struct trace_bytes printed)
 {
-    const unsigned char *data = event->input[1].data;
-    for (size_t i = 0; i < event->input[1].length; i++) {
+    const unsigned char *data = printed.data;
+    for (size_t i = 0; i < printed.length; i++) {
         if (data[i] == '\n' || data[i] == '\r') {
             line->is_in_escape = false;
             line_end(r, line);
@@ -130,14 +131,14 @@ static void bytes_read(struct reading *r, struct line *line, const struct trace_
 }
 
 /* Of a very long output, the end is kept. */
-static void bytes_keep(struct buffer *text, const struct trace_event *event)
+static void bytes_keep(struct buffer *text, struct trace_bytes printed)
 {
     if (text->length > TEXT_MOST) {
         memmove(text->data, text->data + text->length - TEXT_MOST / 2, TEXT_MOST / 2);
         text->length = TEXT_MOST / 2;
     }
     const size_t start = text->length;
-    buffer_add(text, event->input[1].data, event->input[1].length);
+    buffer_add(text, printed.data, printed.length);
     for (size_t i = start; i < text->length; i++)
         text->data[i] = text->data[i] ? text->data[i] : ' ';
 }
@@ -148,10 +149,12 @@ static bool is_write(int32_t call)
 }
 
 /* 1 or 2 if the event writes to standard output or standard error; else 0. */
-static int output_of(const struct descriptors *descriptors, const struct trace_event *event)
+static int output_of(const struct descriptors *descriptors, const struct trace_event *event,
+                     struct trace_bytes *printed)
 {
     if (!is_write(event->call) || !event->input[1].data)
-        return 0;
+        return copied_output(event, printed);
+    *printed = event->input[1];
     return descriptors_output(descriptors, descriptors_user(event), event->argument[0]);
 }
 
@@ -175,11 +178,12 @@ static void process_read(struct reading *r, struct store *run, struct descriptor
     struct stream *st = stream_open(run, process, NULL);
     while (st && stream_next_wanted(st, &event, is_of_interest, NULL, NULL) == 1) {
         descriptors_see(descriptors, &event);
-        const int output = output_of(descriptors, &event);
+        struct trace_bytes printed = {0};
+        const int output = output_of(descriptors, &event, &printed);
         if (output && r->text)
-            bytes_keep(r->text, &event);
+            bytes_keep(r->text, printed);
         else if (output)
-            bytes_read(r, &line[output - 1], &event);
+            bytes_read(r, &line[output - 1], printed);
         if (is_wait(event.call) && event.complete && event.result >= 0) {
             has_waited = true;
             r->last = MEANS_SILENCE;

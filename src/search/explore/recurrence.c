@@ -43,12 +43,21 @@ static bool is_same_hang(const struct triage_result *a, const struct triage_resu
     return *a->waits_at && !strcmp(a->waits_at, b->waits_at);
 }
 
+/* The same program prints the same line, also if its source has been edited since, or is not on this machine. */
+static bool is_same_check(const struct triage_result *a, const struct triage_result *b)
+{
+    const bool is_alike = a->kind == b->kind && !*a->rule_event == !*b->rule_event && text_is(a->title, b->title);
+    return (a->is_by_source || b->is_by_source) && is_alike && text_is(a->place, b->place);
+}
+
 bool shrink_is_same(const struct shrink_origin *from, const struct triage_result *r)
 {
     const char *wanted = from->result.fingerprint;
     const char *rule = strchr(r->before, ':');
     const bool has_rule = rule && is_named_by_rule(&from->result) && text_ends(wanted, rule);
     if (from->is_recorded && is_same_hang(&from->result, r))
+        return true;
+    if (!is_named_by_rule(&from->result) && is_same_check(&from->result, r))
         return true;
     return (has_rule || !strcmp(r->fingerprint, wanted)) && keeps_place(from, r);
 }

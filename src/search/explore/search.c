@@ -85,8 +85,7 @@ static bool leads(const struct search *s, const struct search_case *c)
 
 bool search_is_known(const struct search *s, const char *fingerprint, const char *aliases)
 {
-    const struct known *k = s->options.known;
-    return k && (known_has(k, fingerprint) || known_has_alias(k, aliases));
+    return known_covers(s->options.known, fingerprint, aliases);
 }
 
 /* Replays may rename a failure, and then its earlier name is an alias. All hangs at the limit have one earlier name. */

@@ -258,6 +258,8 @@ static int run_bisect(struct cmd_context *c)
     if (!judged_read(&j, c->argc ? c->argv[0] : NULL, 0, &c->error))
         return DRD_EXIT_CANNOT;
     fingerprint_name(&j.conclusion.verdict, found);
+    if (*wanted && strstr(j.conclusion.aliases, wanted)) /* An earlier release gave the failure that name. */
+        memcpy(wanted, found, sizeof wanted);
     int code = bisect_exit(&j.conclusion.verdict, wanted, found);
     bisect_print(&j.conclusion.verdict, code, found);
     judged_fini(&j);

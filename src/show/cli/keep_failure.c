@@ -38,7 +38,7 @@ bool keep_stacks(struct store *run, char *names, struct drd_error *e)
 
     struct conclusion c;
     const struct conclusion_run judged = {.store = run, .process = process, .processes = count};
-    bool is_read = conclusion_read(&c, &judged, CONCLUSION_SOURCE | CONCLUSION_ACCOUNT, e);
+    const bool is_read = conclusion_read(&c, &judged, CONCLUSION_SOURCE | CONCLUSION_ACCOUNT, e);
     if (is_read && names) {
         struct conclusion unprobed;
         if (conclusion_read_unprobed(&unprobed, &c, &judged))
@@ -47,12 +47,11 @@ bool keep_stacks(struct store *run, char *names, struct drd_error *e)
         links_store(&c, run);
     }
     const bool has_shutdown = is_read && names && c.failure.stopped.time; /* Nothing has stored that of a merged run. */
+    const bool is_kept = is_read && (!has_shutdown || failure_pin(&c.failure, run, e));
     if (is_read)
         conclusion_fini(&c);
-    if (has_shutdown)
-        is_read = failure_pin(run, process, count, e);
     store_processes_free(process, count);
-    return is_read;
+    return is_kept;
 }
 
 static void left_out(void *context, const char *line)

@@ -14,6 +14,7 @@
 #include "failure/failure.h"
 #include "protocol/protocol.h"
 #include "record/snapshot.h"
+#include "source/check_mark.h"
 #include "store/redact.h"
 #include "util/large_pages.h"
 #include "util/term.h"
@@ -102,7 +103,12 @@ bool run_view_index(struct run_view *v, struct drd_error *e)
 static bool pin_failure(const struct run_view *v, struct drd_error *e)
 {
     struct store *s = store_open(v->path, STORE_WRITE, e);
-    bool ok = s && failure_pin(s, v->process, v->count, e);
+    struct failure f = {0};
+    bool ok = s && failure_read(&f, s, v->process, v->count, e);
+    if (ok && check_marks_read(&f, s, v->process, v->count))
+        check_marks_store(&f, s);
+    ok = ok && failure_pin(&f, s, e);
+    failure_fini(&f);
     store_close(s);
     return ok;
 }
