@@ -163,13 +163,26 @@ static void connected_note(int fd, uint16_t port)
         cut(fd);
 }
 
+/* getpeername(2) fails once a connection is reset, although its data can still be read. SO_PEERNAME does not, but it
+ * refuses a length beyond that of the address. */
+static uint32_t former_peer(int fd, uint8_t *peer)
+{
+    static const uint32_t lengths[] = {sizeof(struct sockaddr_in6), sizeof(struct sockaddr_in)};
+    for (size_t i = 0; i < sizeof lengths / sizeof *lengths; i++) {
+        uint32_t length = lengths[i];
+        if (!program_socket_option(fd, SO_PEERNAME, peer, &length))
+            return length;
+    }
+    return 0;
+}
+
 static void accepted_note(int fd)
 {
     uint8_t peer[128];
     uint32_t length = sizeof peer;
     descriptors_made(fd);
     if (program_call(SYS_getpeername, fd, (long)peer, (long)&length, 0))
-        length = 0;
+        length = former_peer(fd, peer);
     connection_event(fd, 1, peer, length);
     connected_note(fd, length ? port_of(peer) : 0);
 }

@@ -826,6 +826,7 @@ struct lease *simulated_lease(void);         /* NULL: this thread has none */
 bool lease_answers(const struct call *call, long *result); /* the simulator need not be asked */
 
 long program_call(long nr, long a, long b, long c, long d);
+long program_socket_option(int fd, int name, void *value, uint32_t *length);
 long program_read(int fd, void *buffer, size_t size, uint64_t offset); /* pread(2) into a buffer that all threads use */
 
 /* linker_file.c */

@@ -285,6 +285,12 @@ long program_call(long nr, long a, long b, long c, long d)
     return simulated ? mail_ask_plain(nr, arg) : RAW(nr, a, b, c, d, 0, 0);
 }
 
+long program_socket_option(int fd, int name, void *value, uint32_t *length)
+{
+    const long arg[6] = {fd, SOL_SOCKET, name, (long)value, (long)length};
+    return simulated ? mail_ask_plain(SYS_getsockopt, arg) : RAW(SYS_getsockopt, fd, SOL_SOCKET, name, value, length);
+}
+
 /* The simulator fills the buffer first, and may then let another thread run that fills it too. */
 long program_read(int fd, void *buffer, size_t size, uint64_t offset)
 {

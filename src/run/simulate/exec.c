@@ -6,6 +6,7 @@
 #include "simulate/process.h"
 #include "simulate/settings.h"
 #include "simulate/signals.h"
+#include "simulate/socket.h"
 #include "simulate/start.h"
 #include "simulate/sysv.h"
 #include "simulate/tree.h"
@@ -198,6 +199,7 @@ static long program_attach(struct machine *m, struct task *t)
     process_threads_end(m, p, t);
     const uint32_t node_before = p->node;
     p->node = fault_node(m, task_mail(m, t)->text);
+    sockets_power_on(m, p->node);
     chance_named(m, &p->numbers, CHANCE_NUMBERS, process_who(m, p), p->name);
     chance_named(m, &p->disk, CHANCE_DISK, process_who(m, p), p->name);
     chance_named(m, &c, CHANCE_START, process_who(m, p), p->name);

@@ -113,6 +113,11 @@ static bool file_flows(const struct file *f)
     return f->kind == &file_pipe || f->kind == &file_socket;
 }
 
+static bool file_waits(struct machine *m, struct task *t, const struct file *f, bool reads)
+{
+    return f->kind == &file_socket ? socket_blocks(m, t, f, reads) : file_blocks(f);
+}
+
 /* ---- moving data ---- */
 
 struct transfer {
@@ -171,7 +176,7 @@ static long move_in(struct machine *m, struct task *t, const struct transfer *v,
         return -EFAULT;
     if (n > 0)
         workload_output_read(m, t, data, (size_t)n);
-    return n == -EAGAIN && file_blocks(f) ? ANSWER_WAIT : n;
+    return n == -EAGAIN && file_waits(m, t, f, true) ? ANSWER_WAIT : n;
 }
 
 static long move_out(struct machine *m, struct task *t, const struct transfer *v, int64_t at)
@@ -192,7 +197,7 @@ static long move_out(struct machine *m, struct task *t, const struct transfer *v
     if (n < 0 && n != -EAGAIN)
         return done ? (long)done : n;
     done += n > 0 ? (size_t)n : 0;
-    if (!waits)
+    if (!waits || !file_waits(m, t, f, false))
         return n < 0 && !done ? n : (long)done;
     t->done = done; /* a pipe or a stream takes all of it, as it gets room */
     return ANSWER_WAIT;

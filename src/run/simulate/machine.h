@@ -229,6 +229,7 @@ struct machine {
     struct {
         char name[64];
         bool paused;
+        bool is_off;             /* from a power failure until its next program starts */
         int64_t off;             /* its time of day from the world's, ns */
         struct start *start;     /* how its first program was started, NULL: not known */
         struct start *first;     /* the same, but an exec inside the node does not replace it */

@@ -25,6 +25,7 @@ struct socket *socket_create(struct machine *m, const struct process *p, int fam
     s->owner_pid = p->pid;
     s->end_arrives = NEVER;
     s->references = 1;
+    s->is_strict = sockets_are_strict(m) && family != AF_NETLINK;
     if (type == SOCK_DGRAM)
         chance_named(m, &s->chance, CHANCE_DATAGRAMS, process_who(m, p), "");
     s->next = m->sockets;
@@ -44,12 +45,23 @@ static void socket_free(struct machine *m, struct socket *s)
         rights_release(m, c->rights);
         free(c);
     }
+    free(s->waiting);
     free(s);
+}
+
+long socket_error_take(struct socket *s)
+{
+    const int error = s->error;
+    s->error = 0;
+    return -error;
 }
 
 static long file_read(struct machine *m, struct task *t, struct file *f, uint8_t *to, size_t size, int64_t at)
 {
     (void)t;
+    const struct socket *s = f->state;
+    if (s->is_strict && !size && at < 0)
+        return 0;
     struct taken taken = {.data = to};
     long n = at >= 0 ? -ESPIPE : socket_take(m, f->state, &taken, size, 0);
     rights_release(m, taken.rights);
@@ -61,11 +73,32 @@ static long file_write(struct machine *m, struct task *t, struct file *f, const 
     return at >= 0 ? -ESPIPE : socket_give(m, t, f->state, &(struct given){.data = from, .size = size});
 }
 
+static uint32_t strict_poll(const struct machine *m, const struct socket *s)
+{
+    const uint32_t in = POLLIN | POLLRDNORM, out = POLLOUT | POLLWRNORM;
+    if (s->state == SOCKET_LISTENING)
+        return connection_waits(m, s) ? in : 0;
+    if (s->state == SOCKET_CONNECTING)
+        return 0;
+    uint32_t ready = (s->error ? POLLERR : 0) | (data_is_here(m, s) ? in : 0);
+    if (s->state == SOCKET_FAILED)
+        return ready | in | out | POLLRDHUP | POLLHUP;
+    if (s->state == SOCKET_NEW && s->type != SOCK_DGRAM)
+        ready |= POLLHUP;
+    if (s->no_read || end_is_here(m, s))
+        ready |= in | POLLRDHUP | (s->no_write ? POLLHUP : 0);
+    if (s->type == SOCK_DGRAM)
+        return ready | (s->target && s->target->queued >= WINDOW ? 0 : out);
+    return ready | (s->no_write || stream_room(s) > stream_window(s) / 2 ? out : 0);
+}
+
 static uint32_t file_poll(struct machine *m, struct file *f)
 {
     struct socket *s = f->state;
     uint32_t ready = 0;
     connect_look(m, s);
+    if (s->is_strict)
+        return strict_poll(m, s);
     if (s->state == SOCKET_LISTENING)
         return connection_waits(m, s) ? POLLIN : 0;
     if (s->type == SOCK_DGRAM)
@@ -89,21 +122,32 @@ static uint32_t file_poll(struct machine *m, struct file *f)
     return ready;
 }
 
+static void connection_close(struct machine *m, struct socket *s)
+{
+    struct socket *peer = s->peer;
+    if (socket_is_tcp(s)) {
+        tcp_close(m, s);
+        return;
+    }
+    if (!peer)
+        return;
+    stream_end(m, s);
+    if (s->is_strict) {
+        peer->no_write = true;
+        peer->error = s->first || s->listener ? ECONNRESET : 0;
+        socket_told(m, peer);
+    } else if (s->type != SOCK_DGRAM && (s->first || (s->linger.l_onoff && !s->linger.l_linger))) {
+        peer->reset = true; /* unread data: the peer hears of it as a reset */
+    }
+    peer->peer = s->peer = NULL;
+}
+
 void socket_end(struct machine *m, struct socket *s)
 {
     tree_socket_gone(m, s);
-    stream_end(m, s);
-    if (s->peer) {
-        if (s->type != SOCK_DGRAM && (s->first || (s->linger.l_onoff && !s->linger.l_linger)))
-            s->peer->reset = true; /* unread data: the peer hears of it as a reset */
-        s->peer->peer = NULL;
-        s->peer = NULL;
-    }
-    for (unsigned i = 0; i < s->waits; i++) {
-        struct socket *c = s->waiting[i];
-        c->file = NULL;
-        socket_end(m, c);
-    }
+    connection_close(m, s);
+    connection_dequeue(s);
+    listener_clear(m, s);
     for (struct socket *o = m->sockets; o; o = o->next)
         if (o->target == s)
             o->target = NULL;
@@ -115,7 +159,12 @@ static void file_close(struct machine *m, struct file *f)
 {
     struct socket *s = f->state;
     s->file = NULL;
-    socket_end(m, s);
+    const bool has_address = socket_is_ip(s) && (s->state == SOCKET_LISTENING || s->type == SOCK_DGRAM);
+    s->is_dead = has_address && m->node[s->node].is_off;
+    if (s->is_dead)
+        listener_clear(m, s);
+    else
+        socket_end(m, s);
 }
 
 const struct file_kind file_socket = {"socket", file_read, file_write, file_poll, file_close};
@@ -180,6 +229,10 @@ static long make_pair(struct machine *m, struct task *t)
     }
     s[0]->peer = s[1];
     s[1]->peer = s[0];
+    for (int i = 0; i < 2 && type == SOCK_DGRAM && s[i]->is_strict; i++) { /* Each can connect elsewhere on its own. */
+        s[i]->target = s[i]->peer;
+        s[i]->peer = NULL;
+    }
     return user_put(m, t, t->arg[3], fd, sizeof fd) ? 0 : -EFAULT;
 }
 

@@ -20,6 +20,11 @@ size_t socket_readable(const struct machine *m, const struct file *f); /* bytes 
 void socket_lease(struct machine *m, const struct file *f, uint32_t wanted, struct lease_file *to, uint8_t *text,
                   size_t space);
 
+/* False if a read or a write that cannot go on must fail: it does not block, or the socket's timeout is over. */
+bool socket_blocks(struct machine *m, struct task *t, const struct file *f, bool reads);
+
+void sockets_power_off(struct machine *m, uint32_t node); /* before its processes end */
+void sockets_power_on(struct machine *m, uint32_t node);
 void socket_cut(struct machine *m); /* break what is cut */
 void sockets_fresh(struct machine *m, void (*reseed)(const struct machine *, struct chance *));
 void sockets_reset(struct machine *m, uint32_t a, uint32_t b);

@@ -5,6 +5,8 @@
 
 #include <errno.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
+#include <stdio.h>
 
 bool same_address(const struct sockaddr_storage *a, const struct sockaddr_storage *b)
 {
@@ -30,7 +32,8 @@ struct socket *bound_to(struct machine *m, const struct sockaddr_storage *addres
 static bool port_is_taken(struct machine *m, const struct sockaddr_storage *address, const struct socket *not)
 {
     for (struct socket *s = m->sockets; s; s = s->next)
-        if (s != not && s->bound && s->file && s->type == not->type && s->state != SOCKET_CONNECTED && same_address(&s->local, address))
+        if (s != not && s->bound && s->file && s->type == not->type && same_address(&s->local, address) &&
+            (s->state != SOCKET_CONNECTED || s->is_strict))
             return true;
     return false;
 }
@@ -43,9 +46,9 @@ void port_give(struct machine *m, struct socket *s)
     if (!s->local.ss_family) {
         s->local.ss_family = (sa_family_t)s->family;
         s->local_size = s->family == AF_INET ? sizeof(struct sockaddr_in) : sizeof(struct sockaddr_in6);
-        if (s->family == AF_INET)
+        if (!s->is_strict && s->family == AF_INET)
             in->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-        else
+        else if (!s->is_strict)
             ((struct sockaddr_in6 *)(void *)&s->local)->sin6_addr = (struct in6_addr)IN6ADDR_LOOPBACK_INIT;
     }
     do {
@@ -72,12 +75,56 @@ long address_put(struct machine *m, struct task *t, int64_t to, int64_t length, 
     return 0;
 }
 
+static long bind_ip(struct machine *m, struct socket *s, struct sockaddr_storage *a)
+{
+    const long error = route_check_bind(s, a);
+    if (error)
+        return error;
+    if (s->bound || s->state != SOCKET_NEW)
+        return -EINVAL;
+    a->ss_family = (sa_family_t)s->family;
+    if (route_port(a) && route_is_taken(m, s, a))
+        return -EADDRINUSE;
+    s->local_size = route_convert(a, s->family);
+    s->local = s->requested = *a;
+    s->bound = true;
+    port_give(m, s);
+    return 0;
+}
+
+void address_release(struct socket *s)
+{
+    s->local = s->requested;
+    s->bound = route_port(&s->local) != 0;
+    s->remote_size = 0;
+}
+
+static long bind_unix(struct machine *m, struct task *t, struct socket *s, struct sockaddr_storage *a)
+{
+    const size_t head = offsetof(struct sockaddr_un, sun_path);
+    char *path = (char *)a + head;
+    size_t size = (size_t)t->arg[2];
+    if (a->ss_family != AF_UNIX || size > sizeof(struct sockaddr_un) || s->bound)
+        return -EINVAL;
+    if (size == head) /* "autobind" */
+        size += 1 + (size_t)snprintf(path + 1, 6, "%05x", m->next_port++ & 0xfffff);
+    const long error = *path ? tree_bind(m, t->process, path, s) : port_is_taken(m, a, s) ? -EADDRINUSE : 0;
+    if (error)
+        return error;
+    s->local = *a;
+    s->local_size = (socklen_t)(*path ? head + strlen(path) + 1 : size);
+    s->bound = true;
+    return 0;
+}
+
 long bind_name(struct machine *m, struct task *t, struct socket *s)
 {
     struct sockaddr_storage a;
     long error = address_get(m, t, t->arg[1], t->arg[2], &a);
     if (error)
         return error;
+    if (s->is_strict)
+        return socket_is_ip(s) ? bind_ip(m, s, &a) : bind_unix(m, t, s, &a);
     const char *path = ((struct sockaddr_un *)(void *)&a)->sun_path;
     s->local = a;
     s->local_size = (socklen_t)t->arg[2];
@@ -104,6 +151,8 @@ long peer_name(struct machine *m, struct task *t, struct socket *s)
 {
     connect_look(m, s);
     if (s->state != SOCKET_CONNECTED && !(s->type == SOCK_DGRAM && s->remote_size))
+        return -ENOTCONN;
+    if (socket_is_tcp(s) && tcp_state(m, s) == TCP_CLOSE)
         return -ENOTCONN;
     return address_put(m, t, t->arg[1], t->arg[2], &s->remote, s->remote_size);
 }

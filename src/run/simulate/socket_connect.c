@@ -8,12 +8,15 @@
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "util/alloc.h"
 
 #define CONNECT_TIME (127 * SECOND) /* until a connect that nobody answers fails: tcp_syn_retries, tcp(7) */
+#define BACKLOG_MOST 4096u          /* somaxconn, listen(2) */
 
 /* The connection is made when its answer has come back. */
 void connect_look(struct machine *m, struct socket *s)
@@ -24,7 +27,25 @@ void connect_look(struct machine *m, struct socket *s)
 
 bool connection_waits(const struct machine *m, const struct socket *s)
 {
-    return s->waits && s->waiting_since[0] <= machine_now(m);
+    return s->waits && s->waiting[0]->connected_at <= machine_now(m);
+}
+
+void connection_dequeue(struct socket *c)
+{
+    struct socket *l = c->listener;
+    unsigned at = 0;
+    if (!l)
+        return;
+    while (l->waiting[at] != c)
+        at++;
+    memmove(l->waiting + at, l->waiting + at + 1, (--l->waits - at) * sizeof *l->waiting);
+    c->listener = NULL;
+}
+
+void listener_clear(struct machine *m, struct socket *s)
+{
+    while (s->waits)
+        socket_end(m, s->waiting[0]);
 }
 
 static struct socket *listener_find(struct machine *m, struct task *t, const struct socket *s, const struct sockaddr_storage *a, long *error)
@@ -36,7 +57,7 @@ static struct socket *listener_find(struct machine *m, struct task *t, const str
         return *error = *error ? *error : -ECONNREFUSED, NULL;
     if (l->type != s->type)
         return *error = -EPROTOTYPE, NULL;
-    *error = l->waits < l->backlog && l->waits < 128 ? 0 : -EAGAIN;
+    *error = l->waits < l->backlog ? 0 : -EAGAIN;
     return *error ? NULL : l;
 }
 
@@ -46,15 +67,25 @@ static void connection_make(struct machine *m, struct socket *s, struct socket *
     struct socket *c = xcalloc(1, sizeof *c);
     *c = (struct socket){.next = m->sockets, .family = l->family, .type = l->type, .state = SOCKET_CONNECTED, .node = l->node,
                          .local = s->remote, .local_size = s->remote_size, .remote = s->local, .remote_size = s->local_size,
-                         .peer = s, .end_arrives = NEVER, .owner_pid = l->owner_pid, .references = 1, .latest = there};
+                         .peer = s, .end_arrives = NEVER, .owner_pid = l->owner_pid, .references = 1, .latest = there,
+                         .connected_at = there, .is_strict = s->is_strict, .told_connected = s->is_strict};
+    if (socket_is_tcp(c)) {
+        c->local_size = route_convert(&c->local, c->family);
+        c->remote_size = route_convert(&c->remote, c->family);
+        options_inherit(c, l);
+    } else if (c->is_strict && !l->service) {
+        c->local = s->remote = l->local;
+        c->local_size = s->remote_size = l->local_size;
+    }
     c->chance.state = ~s->chance.state; /* as much by name as the other end's */
     m->sockets = c;
     s->peer = c;
     c->service = l->service;
     if (l->service)
         return;
-    l->waiting[l->waits] = c;
-    l->waiting_since[l->waits++] = there;
+    ARRAY_GROW(l->waiting, l->waits + 1, l->waiting_capacity);
+    l->waiting[l->waits++] = c;
+    c->listener = l;
     if (there > machine_now(m))
         machine_due(m, there, socket_arrives, l);
     else
@@ -77,6 +108,8 @@ static void connect_goes(struct machine *m, struct socket *s, struct socket *l, 
 
 static bool nobody_answers(const struct machine *m, const struct socket *s, const struct socket *l)
 {
+    if (l && socket_is_tcp(s) && (m->node[l->node].is_off || l->waits >= l->backlog))
+        return true;
     return l && l->family != AF_UNIX && (fault_is_held(m, s->node, l->node) || fault_is_held(m, l->node, s->node));
 }
 
@@ -85,9 +118,11 @@ static void connect_again(struct machine *m, void *what)
 {
     struct socket *s = what;
     const struct process *p = machine_process(m, s->owner_pid);
+    if (s->is_strict)
+        connect_look(m, s);
     if (s->state != SOCKET_CONNECTING || s->error != ETIMEDOUT || !p)
         return;
-    struct socket *l = bound_to(m, &s->remote, s->type);
+    struct socket *l = s->is_strict ? route_find(m, s->type, &s->local, &s->remote) : bound_to(m, &s->remote, s->type);
     if (l && fault_is_cut(m, s->node, l->node))
         l = NULL;
     if (!nobody_answers(m, s, l)) {
@@ -96,6 +131,42 @@ static void connect_again(struct machine *m, void *what)
     }
     s->again *= 2;
     machine_due(m, machine_now(m) + s->again, connect_again, s);
+}
+
+static uint64_t connect_time(const struct socket *s)
+{
+    if (!s->is_strict)
+        return CONNECT_TIME;
+    uint64_t time = 0;
+    for (int i = 0; i <= option_value(s, IPPROTO_TCP, TCP_SYNCNT); i++)
+        time += i < 7 ? SECOND << i : 120 * SECOND;
+    return tcp_user_timeout(s) ? MIN(time, tcp_user_timeout(s)) : time;
+}
+
+/* Its first packet got no answer. */
+static void connect_wait(struct machine *m, struct socket *s)
+{
+    s->error = ETIMEDOUT;
+    s->connected_at = machine_now(m) + connect_time(s);
+    s->again = SECOND;
+    machine_due(m, s->connected_at, socket_arrives, s);
+    machine_due(m, machine_now(m) + s->again, connect_again, s);
+}
+
+void connects_reroute(struct machine *m)
+{
+    for (struct socket *s = m->sockets; s; s = s->next) {
+        struct socket *c = s->peer;
+        const bool is_under_way = socket_is_tcp(s) && c && c->listener && c->connected_at > machine_now(m);
+        if (!is_under_way || (tcp_is_answered(m, s) && !fault_is_cut(m, s->node, c->node)))
+            continue;
+        if (fault_is_cut(m, s->node, c->node))
+            s->error = ECONNREFUSED;
+        else
+            connect_wait(m, s);
+        stream_unlink(s);
+        socket_end(m, c);
+    }
 }
 
 /* An address of its own that goes with the other's: an IPv6 socket that talks to IPv4 has one of those, ipv6(7). */
@@ -140,16 +211,102 @@ static long connect_begin(struct machine *m, struct task *t, struct socket *s)
         connect_goes(m, s, l, process_who(m, t->process), (int)-error);
         return ANSWER_WAIT;
     }
-    s->error = ETIMEDOUT;
-    s->connected_at = machine_now(m) + CONNECT_TIME;
-    s->again = SECOND;
-    machine_due(m, s->connected_at, socket_arrives, s);
-    machine_due(m, machine_now(m) + s->again, connect_again, s);
+    connect_wait(m, s);
     return ANSWER_WAIT;
+}
+
+static long connect_unix(struct machine *m, struct task *t, struct socket *s, const struct sockaddr_storage *a)
+{
+    long error = -EINVAL;
+    struct socket *l = a->ss_family == AF_UNIX ? listener_find(m, t, s, a, &error) : NULL;
+    if (!l)
+        return error == -EAGAIN && socket_blocks(m, t, s->file, false) ? ANSWER_WAIT : error;
+    if (s->state != SOCKET_NEW)
+        return s->state == SOCKET_CONNECTED ? -EISCONN : -EINVAL;
+    if (fault_is_cut(m, s->node, l->node))
+        return -ECONNREFUSED;
+    s->remote = *a;
+    s->remote_size = (socklen_t)t->arg[2];
+    s->state = SOCKET_CONNECTED;
+    connect_goes(m, s, l, process_who(m, t->process), 0);
+    return 0;
+}
+
+static void disconnect(struct machine *m, struct socket *s)
+{
+    tcp_close(m, s);
+    listener_clear(m, s);
+    machine_forget(m, s);
+    stream_drop_after(m, s, 0);
+    address_release(s);
+    s->state = SOCKET_NEW;
+    s->tcp = (struct tcp){0};
+    s->no_read = s->no_write = s->told_connected = false;
+    s->error = 0;
+}
+
+static long handshake_begin(struct machine *m, struct task *t, struct socket *s, struct sockaddr_storage *a)
+{
+    const long error = route_choose(s, &s->local, a);
+    if (error)
+        return error;
+    s->remote = *a;
+    s->remote_size = s->local_size = route_convert(a, s->family);
+    port_give(m, s);
+    s->state = SOCKET_CONNECTING;
+
+    struct socket *l = route_find(m, s->type, &s->local, a);
+    inside_socket_claim(m, s, l);
+    if (l && fault_is_cut(m, s->node, l->node))
+        l = NULL;
+    if (nobody_answers(m, s, l))
+        connect_wait(m, s);
+    else
+        connect_goes(m, s, l, process_who(m, t->process), ECONNREFUSED);
+    return 0;
+}
+
+static long connect_tcp(struct machine *m, struct task *t, struct socket *s, struct sockaddr_storage *a)
+{
+    if (a->ss_family == AF_UNSPEC) {
+        disconnect(m, s);
+        return 0;
+    }
+    if (s->told_connected || s->state == SOCKET_LISTENING)
+        return -EISCONN;
+    if (s->state == SOCKET_NEW) {
+        const long error = handshake_begin(m, t, s, a);
+        if (error || !file_blocks(s->file))
+            return error ? error : -EINPROGRESS;
+    }
+
+    connect_look(m, s);
+    if (s->state == SOCKET_CONNECTING)
+        return socket_blocks(m, t, s->file, false) ? ANSWER_WAIT : t->begun ? -EINPROGRESS : -EALREADY;
+    if (tcp_state(m, s) == TCP_CLOSE) {
+        const int error = s->error ? s->error : ECONNABORTED;
+        disconnect(m, s);
+        return -error;
+    }
+    s->told_connected = true;
+    return 0;
+}
+
+static long connect_strictly(struct machine *m, struct task *t, struct socket *s)
+{
+    struct sockaddr_storage a;
+    const long error = address_get(m, t, t->arg[1], t->arg[2], &a);
+    if (error)
+        return error;
+    if (s->type == SOCK_DGRAM)
+        return datagram_connect(m, t, s, &a);
+    return s->family == AF_UNIX ? connect_unix(m, t, s, &a) : connect_tcp(m, t, s, &a);
 }
 
 long connect_call(struct machine *m, struct task *t, struct socket *s)
 {
+    if (s->is_strict)
+        return connect_strictly(m, t, s);
     if (s->state == SOCKET_NEW || (s->state == SOCKET_FAILED && !t->begun)) {
         if (s->state == SOCKET_FAILED)
             s->error = 0;
@@ -178,7 +335,7 @@ long connect_call(struct machine *m, struct task *t, struct socket *s)
 long accept_call(struct machine *m, struct task *t, struct socket *s, int64_t flags)
 {
     if (s->state != SOCKET_LISTENING)
-        return -EINVAL;
+        return s->is_strict && s->type == SOCK_DGRAM ? -EOPNOTSUPP : -EINVAL;
     if (!t->begun)
         inside_socket_claim(m, s, NULL);
     if (!connection_waits(m, s)) {
@@ -186,8 +343,9 @@ long accept_call(struct machine *m, struct task *t, struct socket *s, int64_t fl
         return over ? -EAGAIN : ANSWER_WAIT;
     }
     struct socket *c = s->waiting[0];
-    memmove(s->waiting, s->waiting + 1, --s->waits * sizeof *s->waiting);
-    memmove(s->waiting_since, s->waiting_since + 1, s->waits * sizeof *s->waiting_since);
+    connection_dequeue(c);
+    if (s->is_strict && s->family == AF_UNIX)
+        m->changes++; /* A connect may wait for the room. */
     c->owner_pid = t->process->pid;
     c->node = m->inside && !t->process->node ? s->node : t->process->node;
     if (c->family == AF_UNIX && !c->remote_size) { /* it has no name */
@@ -201,11 +359,18 @@ long accept_call(struct machine *m, struct task *t, struct socket *s, int64_t fl
 long listen_call(struct machine *m, struct task *t, struct socket *s)
 {
     if (s->type == SOCK_DGRAM || s->state > SOCKET_LISTENING)
+        return s->is_strict && s->type == SOCK_DGRAM ? -EOPNOTSUPP : -EINVAL;
+    if (s->is_strict && s->family == AF_UNIX && !s->bound)
         return -EINVAL;
+    if (socket_is_tcp(s) && s->bound && route_is_taken(m, s, &s->local))
+        return -EADDRINUSE;
     port_give(m, s);
     s->state = SOCKET_LISTENING;
     inside_socket_claim(m, s, NULL);
     snprintf(s->who, sizeof s->who, "%s", process_who(m, t->process));
-    s->backlog = t->arg[1] > 0 && t->arg[1] < 128 ? (unsigned)t->arg[1] + 1 : 128;
+    if (s->is_strict)
+        s->backlog = MIN((unsigned)t->arg[1], BACKLOG_MOST) + 1;
+    else
+        s->backlog = t->arg[1] > 0 && t->arg[1] < 128 ? (unsigned)t->arg[1] + 1 : 128;
     return 0;
 }

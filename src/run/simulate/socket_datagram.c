@@ -30,27 +30,126 @@ static bool is_lost(struct machine *m, struct socket *s, const struct socket *ta
 #define LONGEST_4 65507 /* bytes behind the headers of a packet: ip(7), udp(7) */
 #define LONGEST_6 65527
 
+static long deliver(struct machine *m, struct socket *s, struct socket *target, struct given *g)
+{
+    const bool network = s->family != AF_UNIX;
+    m->datagrams |= target && s->node && target->node && s->node != target->node;
+    if (!target || target->is_dead)
+        return (long)g->size;
+    if (!network && target->queued >= WINDOW)
+        return -EAGAIN;
+    if (target->queued >= WINDOW || step_drop(m->asking) || (network && is_lost(m, s, target)))
+        return (long)g->size;
+    send_chunk(m, s, target, g);
+    if (network && m->duplicate && chance_below(&s->chance, 100) < m->duplicate) {
+        struct given again = {.data = g->data, .size = g->size, .from = g->from};
+        send_chunk(m, s, target, &again);
+    }
+    return (long)g->size;
+}
+
+/* Nobody listens there. The answer says so to the next call: udp(7). */
+static void refuse(struct machine *m, struct socket *s)
+{
+    s->error = ECONNREFUSED;
+    socket_told(m, s);
+}
+
+static long udp_give(struct machine *m, struct socket *s, const struct given *g)
+{
+    struct sockaddr_storage from, to = g->to ? *g->to : s->remote;
+    port_give(m, s);
+    if (!g->to && !s->remote_size)
+        return -EDESTADDRREQ;
+    if (s->family == AF_INET && to.ss_family == AF_UNSPEC)
+        to.ss_family = AF_INET;
+    const long error = route_choose(s, &from, &to);
+    if (error)
+        return error;
+    if (s->error || s->no_write)
+        return s->error ? socket_error_take(s) : -EPIPE;
+    struct socket *target = route_find(m, SOCK_DGRAM, &from, &to);
+    if (!target && s->remote_size && route_equal(&to, &s->remote))
+        refuse(m, s);
+    return deliver(m, s, target, &(struct given){.data = g->data, .size = g->size, .from = &from});
+}
+
+static bool accepts_from(const struct socket *target, const struct socket *s)
+{
+    return !target->remote_size || target->target == s;
+}
+
+/* A unix socket that leaves its peer discards what it has not read. `target` may be NULL. */
+static void target_set(struct machine *m, struct socket *s, struct socket *target)
+{
+    struct socket *old = s->target;
+    if (s->remote_size && s->first && (!old || old != target)) {
+        stream_drop_after(m, s, 0);
+        if (old && old != s && old->target == s) {
+            old->error = ECONNRESET;
+            socket_told(m, old);
+        }
+    }
+    s->state = SOCKET_NEW;
+    s->target = target;
+    s->remote_size = target ? target->local_size : 0;
+    if (target)
+        s->remote = target->local;
+}
+
+static long unix_give(struct machine *m, struct task *t, struct socket *s, struct given *g)
+{
+    long error = 0;
+    if (s->error || s->no_write)
+        return s->error ? socket_error_take(s) : -EPIPE;
+    if (!g->to && !s->remote_size)
+        return -ENOTCONN;
+    struct socket *target = g->to ? target_find(m, t, s, g->to, &error) : s->target;
+    if (error)
+        return error;
+    if (!target) {
+        target_set(m, s, NULL);
+        return -ECONNREFUSED;
+    }
+    if (!accepts_from(target, s))
+        return -EPERM;
+    return target->no_read ? -EPIPE : deliver(m, s, target, g);
+}
+
+long datagram_connect(struct machine *m, struct task *t, struct socket *s, struct sockaddr_storage *to)
+{
+    long error = 0;
+    if (s->family == AF_UNIX) {
+        struct socket *target = to->ss_family == AF_UNSPEC ? NULL : target_find(m, t, s, to, &error);
+        if (error || (target && !accepts_from(target, s)))
+            return error ? error : -EPERM;
+        target_set(m, s, target);
+        return 0;
+    }
+    if (to->ss_family == AF_UNSPEC) {
+        address_release(s);
+        return 0;
+    }
+    port_give(m, s);
+    if ((error = route_choose(s, &s->local, to)))
+        return error;
+    s->remote = *to;
+    s->remote_size = s->local_size;
+    return 0;
+}
+
 long datagram_give(struct machine *m, struct task *t, struct socket *s, struct given *g)
 {
     long error;
-    bool network = s->family != AF_UNIX;
-    if (network && g->size > (s->family == AF_INET ? LONGEST_4 : LONGEST_6))
+    if (socket_is_ip(s) && g->size > (s->family == AF_INET ? LONGEST_4 : LONGEST_6))
         return -EMSGSIZE;
+    if (s->is_strict)
+        return socket_is_ip(s) ? udp_give(m, s, g) : unix_give(m, t, s, g);
     struct socket *target = target_find(m, t, s, g->to ? g->to : &s->remote, &error);
     if (error)
         return error;
     port_give(m, s);
-    m->datagrams |= target && s->node && target->node && s->node != target->node;
-    if (!target && !g->to) /* nobody listens there: what comes back says so to the next call, udp(7) */
-        s->error = ECONNREFUSED, socket_told(m, s);
-    if (!network && target->queued >= WINDOW)
-        return -EAGAIN;
-    if (!target || target->queued >= WINDOW || step_drop(m->asking) || (network && is_lost(m, s, target)))
-        return (long)g->size;
-    send_chunk(m, s, target, g);
-    if (network && m->duplicate && chance_below(&s->chance, 100) < m->duplicate) {
-        struct given again = {.data = g->data, .size = g->size};
-        send_chunk(m, s, target, &again);
-    }
-    return (long)g->size;
+    if (!target && !g->to)
+        refuse(m, s);
+    return deliver(m, s, target, g);
 }

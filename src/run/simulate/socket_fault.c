@@ -1,18 +1,25 @@
-/* What faults do to connections: they are cut, held, let go on, reset. */
+/* What faults do to connections: they are cut, held, let go on, reset, or lose their machine. */
 #include "simulate/fault.h"
 #include "simulate/socket_internal.h"
 
-#include <stdlib.h>
+#include <errno.h>
 
+/* A strict socket still has a connection when its peer is gone, until it learns of that. */
+static bool has_connection(const struct machine *m, const struct socket *s)
+{
+    if (s->type == SOCK_DGRAM || s->family == AF_UNIX)
+        return false;
+    const bool is_made = s->state == SOCKET_CONNECTED || (s->state == SOCKET_CONNECTING && !s->error);
+    return s->peer || (s->is_strict && is_made && !s->tcp.is_aborted && !(s->no_write && end_is_here(m, s)));
+}
+
+/* What is on its way is lost. */
 static void connection_break(struct machine *m, struct socket *s)
 {
-    for (struct chunk *c = s->first, *next; c; c = next) { /* what is on its way is lost */
-        next = c->next;
-        rights_release(m, c->rights);
-        free(c);
-    }
-    s->first = NULL;
-    s->queued = 0;
+    if (s->is_strict)
+        tcp_abort(m, s, 0);
+    else
+        stream_drop_after(m, s, 0);
     s->no_read = s->no_write = true;
     s->end_arrives = machine_now(m);
     socket_told(m, s);
@@ -20,31 +27,76 @@ static void connection_break(struct machine *m, struct socket *s)
 
 void socket_cut(struct machine *m)
 {
+    connects_reroute(m);
     for (struct socket *s = m->sockets; s; s = s->next)
-        if (s->peer && s->type != SOCK_DGRAM && s->family != AF_UNIX && fault_is_cut(m, s->node, s->peer->node) && !s->no_write)
+        if (has_connection(m, s) && fault_is_cut(m, s->node, stream_peer_node(s)) && (s->is_strict || !s->no_write))
             connection_break(m, s);
+}
+
+static void connection_hold(struct machine *m, struct socket *s)
+{
+    size_t held = 0;
+    for (struct chunk *c = s->first; c; c = c->next) {
+        if (c->arrives > machine_now(m)) {
+            c->arrives = s->latest = NEVER;
+            held += c->size;
+        }
+    }
+    if (s->end_arrives != NEVER && s->end_arrives > machine_now(m)) {
+        s->end_arrives = NEVER;
+        s->held_end = true;
+    }
+    if (s->is_strict && s->peer)
+        tcp_retransmit(m, s->peer, held);
 }
 
 void sockets_hold(struct machine *m, uint32_t from, uint32_t to)
 {
+    m->held[from][to] = true;
+    connects_reroute(m);
     for (struct socket *s = m->sockets; s; s = s->next) {
-        if (!s->peer || s->type == SOCK_DGRAM || s->family == AF_UNIX || s->node != to || s->peer->node != from)
-            continue;
-        for (struct chunk *c = s->first; c; c = c->next)
-            if (c->arrives > machine_now(m))
-                c->arrives = s->latest = NEVER;
-        if (s->end_arrives != NEVER && s->end_arrives > machine_now(m)) {
-            s->end_arrives = NEVER;
-            s->held_end = true;
-        }
+        if (has_connection(m, s) && s->node == to && stream_peer_node(s) == from)
+            connection_hold(m, s);
+        tcp_watch(m, s);
     }
 }
 
 void sockets_let_go(struct machine *m)
 {
-    for (struct socket *s = m->sockets; s; s = s->next)
+    for (struct socket *s = m->sockets; s; s = s->next) {
         if (s->type != SOCK_DGRAM)
             socket_let_go(m, s);
+        tcp_watch(m, s);
+    }
+}
+
+void sockets_power_off(struct machine *m, uint32_t node)
+{
+    if (!sockets_are_strict(m))
+        return;
+    m->node[node].is_off = true;
+    connects_reroute(m);
+    for (struct socket *s = m->sockets; s; s = s->next) {
+        if (!has_connection(m, s) || stream_peer_node(s) != node)
+            continue;
+        stream_drop_after(m, s, NEVER - 1); /* Nobody will retransmit what a cut has held back. */
+        s->tcp.awaits_reset = false;
+        tcp_watch(m, s);
+    }
+}
+
+void sockets_power_on(struct machine *m, uint32_t node)
+{
+    if (!m->node[node].is_off)
+        return;
+    m->node[node].is_off = false;
+    for (struct socket *s = m->sockets, *next; s; s = next) {
+        next = s->next;
+        if (s->is_dead && s->node == node)
+            socket_end(m, s);
+        else if (s->peer) /* Another process has kept the node's socket open. */
+            tcp_watch(m, s);
+    }
 }
 
 static void datagrams_go_on(struct machine *m, struct socket *s)
@@ -66,6 +118,7 @@ void sockets_go_on(struct machine *m, const struct plan_step *step)
             datagrams_go_on(m, s);
         else
             socket_let_go(m, s);
+        tcp_watch(m, s);
     }
 }
 
@@ -73,9 +126,12 @@ void sockets_go_on(struct machine *m, const struct plan_step *step)
 void sockets_reset(struct machine *m, uint32_t a, uint32_t b)
 {
     for (struct socket *s = m->sockets; s; s = s->next) {
-        if (!s->peer || s->type == SOCK_DGRAM || s->family == AF_UNIX)
+        const bool is_between = (s->node == a && stream_peer_node(s) == b) || (s->node == b && stream_peer_node(s) == a);
+        if (!is_between || !has_connection(m, s))
             continue;
-        if ((s->node == a && s->peer->node == b) || (s->node == b && s->peer->node == a)) {
+        if (s->is_strict) {
+            tcp_abort(m, s, ECONNRESET);
+        } else {
             connection_break(m, s);
             s->reset = true;
         }

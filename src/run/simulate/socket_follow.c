@@ -37,7 +37,7 @@ bool socket_waits(const struct file *f, const struct sockaddr_storage *from)
 bool socket_listens(struct machine *m, const struct sockaddr_storage *a)
 {
     const struct socket *l = bound_to(m, a, SOCK_STREAM);
-    return l && l->state == SOCKET_LISTENING && l->waits < l->backlog && l->waits < 128;
+    return l && l->state == SOCKET_LISTENING && l->waits < l->backlog;
 }
 
 bool socket_would_connect(struct machine *m, struct task *t, const void *address, size_t size)
@@ -75,9 +75,7 @@ long socket_accept(struct machine *m, struct task *t, struct file *f, const stru
         return socket_install(m, t, c, flags);
     }
     c = s->waiting[at];
-    memmove(s->waiting + at, s->waiting + at + 1, (s->waits - at - 1) * sizeof *s->waiting);
-    memmove(s->waiting_since + at, s->waiting_since + at + 1, (s->waits - at - 1) * sizeof *s->waiting_since);
-    s->waits--;
+    connection_dequeue(c);
     c->owner_pid = t->process->pid;
     c->node = t->process->node;
     return socket_install(m, t, c, flags);

@@ -25,9 +25,11 @@ static void room_lease(const struct machine *m, const struct socket *s, struct l
 {
     const struct socket *peer = s->peer;
     if (!peer || peer->service || s->family == AF_UNIX || peer->owner_pid == s->owner_pid || s->no_write || s->reset ||
-        s->error || m->model_messages || peer->queued >= WINDOW)
+        s->error || m->model_messages || !stream_room(s))
         return;
-    to->room = (uint32_t)(WINDOW - peer->queued);
+    if (s->is_strict && (peer->no_read || !tcp_is_answered(m, s))) /* A send starts a timer, or draws a reset. */
+        return;
+    to->room = (uint32_t)stream_room(s);
     to->use |= LEASE_WRITE | LEASE_SEND;
 }
 

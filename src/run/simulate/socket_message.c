@@ -14,7 +14,8 @@
 #include "util/alloc.h"
 
 #define MESSAGE_MOST (1u << 20) /* bytes of one call */
-#define PARTS_MOST 64
+#define BLOCKING_MOST (64u << 20)
+#define PARTS_MOST 1024
 #define CONTROL_MOST 1024
 
 /* What a call wants to send, or has room for. */
@@ -25,6 +26,13 @@ struct message {
     struct sockaddr_storage name;
     bool named;
 };
+
+/* A blocking call must not return a part of its bytes. */
+static size_t size_limit(const struct socket *s, uint64_t size)
+{
+    const size_t most = s->is_strict && file_blocks(s->file) ? BLOCKING_MOST : MESSAGE_MOST;
+    return size < most ? (size_t)size : most;
+}
 
 /* ---- from and to the queue ---- */
 
@@ -38,7 +46,8 @@ static size_t bytes_here(const struct machine *m, const struct socket *s)
 
 size_t socket_waiting(const struct machine *m, const struct socket *s)
 {
-    return s->type == SOCK_STREAM ? bytes_here(m, s) : data_is_here(m, s) ? s->first->size : 0;
+    const bool counts_all = s->type == SOCK_STREAM || (s->is_strict && s->type == SOCK_SEQPACKET);
+    return counts_all ? bytes_here(m, s) : data_is_here(m, s) ? s->first->size : 0;
 }
 
 static long record_take(struct machine *m, struct socket *s, struct taken *taken, size_t size, int flags)
@@ -56,17 +65,64 @@ static long record_take(struct machine *m, struct socket *s, struct taken *taken
     taken->rights = c->rights;
     c->rights = NULL;
     s->first = c->next;
-    s->queued -= c->size;
+    const size_t freed = c->size;
+    s->queued -= freed;
     free(c);
     m->changes++; /* there is room for another one */
     if (s->peer)
         socket_told(m, s->peer);
+    const bool was_full = s->is_strict && s->queued + freed >= WINDOW;
+    for (struct socket *o = m->sockets; was_full && o; o = o->next)
+        if (o->target == s)
+            socket_told(m, o);
     return result;
+}
+
+/* Whether a read with MSG_WAITALL needs more. Linux takes the bytes as they come, so the sender gets room for all. */
+static bool all_await(struct machine *m, struct socket *s, size_t size, int flags)
+{
+    const bool wants_all = flags & MSG_WAITALL && !(flags & MSG_DONTWAIT) && !s->no_read && !end_is_here(m, s);
+    const bool waits = wants_all && bytes_here(m, s) < size && socket_blocks(m, m->asking, s->file, true);
+    if (waits && !s->awaited)
+        socket_told(m, s->peer);
+    s->awaited = waits ? size : 0;
+    return waits;
+}
+
+static long strict_take(struct machine *m, struct socket *s, struct taken *taken, size_t size, int flags)
+{
+    if (s->state == SOCKET_CONNECTING)
+        return -EAGAIN;
+    if (s->type != SOCK_DGRAM && s->state <= SOCKET_LISTENING)
+        return s->family == AF_UNIX && s->type == SOCK_STREAM ? -EINVAL : -ENOTCONN;
+    if (s->type != SOCK_STREAM && s->error)
+        return socket_error_take(s);
+    if (!data_is_here(m, s)) {
+        if (s->type == SOCK_DGRAM)
+            return s->no_read && file_blocks(s->file) && !(flags & MSG_DONTWAIT) ? 0 : -EAGAIN;
+        if (socket_is_tcp(s) && end_is_here(m, s)) /* A later reset does not undo an orderly end. */
+            return 0;
+        return s->state == SOCKET_FAILED || s->no_read || end_is_here(m, s) ? socket_error_take(s) : -EAGAIN;
+    }
+
+    if (s->type == SOCK_STREAM && all_await(m, s, size, flags))
+        return -EAGAIN;
+    const long n = s->type == SOCK_STREAM ? stream_take(m, s, taken, size, flags & MSG_PEEK) : record_take(m, s, taken, size, flags);
+    if (s->type == SOCK_STREAM)
+        taken->size = (size_t)n;
+    const bool has_named_peer = s->family == AF_UNIX && s->type != SOCK_DGRAM && s->remote_size > sizeof(sa_family_t);
+    if (has_named_peer) {
+        taken->from = s->remote;
+        taken->from_size = s->remote_size;
+    }
+    return n;
 }
 
 long socket_take(struct machine *m, struct socket *s, struct taken *taken, size_t size, int flags)
 {
     connect_look(m, s);
+    if (s->is_strict)
+        return strict_take(m, s, taken, size, flags);
     taken->from = s->remote;
     if (s->type != SOCK_DGRAM && s->state != SOCKET_CONNECTED)
         return s->state == SOCKET_CONNECTING ? -EAGAIN : s->error ? -s->error : -ENOTCONN;
@@ -80,11 +136,8 @@ long socket_take(struct machine *m, struct socket *s, struct taken *taken, size_
         taken->size = n > 0 ? (size_t)n : 0;
         return n;
     }
-    if (s->type == SOCK_DGRAM && s->error) {
-        int error = s->error;
-        s->error = 0;
-        return -error;
-    }
+    if (s->type == SOCK_DGRAM && s->error)
+        return socket_error_take(s);
     if (s->reset) {
         s->reset = false;
         return -ECONNRESET;
@@ -98,11 +151,10 @@ long socket_give(struct machine *m, struct task *t, struct socket *s, struct giv
         return netlink_give(m, s, g);
     if (s->type != SOCK_DGRAM)
         return stream_give(m, t, s, g);
-    if (s->error) {
-        int error = s->error;
-        s->error = 0;
-        return -error;
-    }
+    if (s->is_strict)
+        return datagram_give(m, t, s, g);
+    if (s->error)
+        return socket_error_take(s);
     return g->to || s->remote_size || s->paired ? datagram_give(m, t, s, g) : s->family == AF_UNIX ? -ENOTCONN : -EDESTADDRREQ;
 }
 
@@ -112,6 +164,19 @@ static long later(struct machine *m, struct task *t, struct socket *s, int64_t f
     if (!file_blocks(s->file) || flags & MSG_DONTWAIT || task_times_out(m, t, longest ? longest : NEVER))
         return -EAGAIN;
     return ANSWER_WAIT;
+}
+
+bool socket_blocks(struct machine *m, struct task *t, const struct file *f, bool reads)
+{
+    const struct socket *s = f->state;
+    const uint64_t longest = reads ? s->receive_longest : s->send_longest;
+    return file_blocks(f) && !(s->is_strict && longest && task_times_out(m, t, longest));
+}
+
+/* A waiting send is tried after every change in the simulation, and should not copy its data each time. */
+static bool is_still_full(const struct task *t, const struct socket *s)
+{
+    return s->is_strict && t->begun && !s->send_longest && !s->no_write && !stream_room(s);
 }
 
 /* All of it, where the socket blocks: what was sent already is not sent again. */
@@ -136,8 +201,10 @@ static long send_all(struct machine *m, struct task *t, struct socket *s, struct
 
 long send_to(struct machine *m, struct task *t, struct socket *s)
 {
+    if (is_still_full(t, s))
+        return ANSWER_WAIT;
     struct sockaddr_storage to;
-    struct given g = {.size = (uint64_t)t->arg[2] > MESSAGE_MOST ? MESSAGE_MOST : (size_t)t->arg[2], .flags = (int)t->arg[3]};
+    struct given g = {.size = size_limit(s, (uint64_t)t->arg[2]), .flags = (int)t->arg[3]};
     long error = t->arg[4] ? address_get(m, t, t->arg[4], t->arg[5], &to) : 0;
     if (error)
         return error;
@@ -158,7 +225,7 @@ static socklen_t name_size(const struct taken *taken)
 
 long receive_from(struct machine *m, struct task *t, struct socket *s)
 {
-    size_t size = (uint64_t)t->arg[2] > MESSAGE_MOST ? MESSAGE_MOST : (size_t)t->arg[2];
+    size_t size = size_limit(s, (uint64_t)t->arg[2]);
     struct taken taken = {.data = machine_scratch(m, size + 1)};
     long n = socket_take(m, s, &taken, size, (int)t->arg[3]);
     rights_release(m, taken.rights);
@@ -241,18 +308,18 @@ static bool rights_put(struct machine *m, struct task *t, struct msghdr *h, stru
 
 /* ---- sendmsg, recvmsg ---- */
 
-static long message_get(struct machine *m, struct task *t, int64_t address, struct message *g)
+static long message_get(struct machine *m, struct task *t, const struct socket *s, int64_t address, struct message *g)
 {
     struct msghdr *h = &g->head;
     g->size = 0;
     if (!user_get(m, t, h, address, sizeof *h))
         return -EFAULT;
-    if (h->msg_iovlen > PARTS_MOST)
+    if (h->msg_iovlen > (s->is_strict ? PARTS_MOST : 64))
         return -EMSGSIZE;
     if (!user_get(m, t, g->part, (int64_t)(uintptr_t)h->msg_iov, h->msg_iovlen * sizeof *g->part))
         return -EFAULT;
     for (size_t i = 0; i < h->msg_iovlen; i++)
-        g->size = g->part[i].iov_len > MESSAGE_MOST - g->size ? MESSAGE_MOST : g->size + g->part[i].iov_len;
+        g->size = size_limit(s, g->size + size_limit(s, g->part[i].iov_len));
     return 0;
 }
 
@@ -261,7 +328,7 @@ static long message_send(struct machine *m, struct task *t, struct socket *s, in
     struct message g;
     struct given given = {.flags = flags};
     size_t at = 0;
-    long error = message_get(m, t, address, &g);
+    long error = message_get(m, t, s, address, &g);
     if (error)
         return error;
     uint8_t *data = machine_scratch(m, g.size + 1);
@@ -302,7 +369,7 @@ static bool message_scatter(struct machine *m, struct task *t, const struct mess
 static long message_receive(struct machine *m, struct task *t, struct socket *s, int64_t address, int64_t flags)
 {
     struct message g;
-    long error = message_get(m, t, address, &g);
+    long error = message_get(m, t, s, address, &g);
     if (error)
         return error;
     struct msghdr *h = &g.head;
@@ -323,7 +390,7 @@ static long message_receive(struct machine *m, struct task *t, struct socket *s,
 
 long send_message(struct machine *m, struct task *t, struct socket *s)
 {
-    return message_send(m, t, s, t->arg[1], (int)t->arg[2]);
+    return is_still_full(t, s) ? ANSWER_WAIT : message_send(m, t, s, t->arg[1], (int)t->arg[2]);
 }
 
 long receive_message(struct machine *m, struct task *t, struct socket *s)

@@ -7,6 +7,7 @@
 #include "simulate/steps.h"
 
 #include <errno.h>
+#include <netinet/tcp.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -38,6 +39,56 @@ uint64_t delay_between(const struct machine *m, struct socket *a, const struct s
     return delay;
 }
 
+uint32_t stream_peer_node(const struct socket *s)
+{
+    return s->peer ? s->peer->node : s->peer_node;
+}
+
+size_t stream_window(const struct socket *s)
+{
+    const size_t awaited = s->peer ? s->peer->awaited : 0;
+    if (!socket_is_tcp(s))
+        return WINDOW + awaited;
+    const size_t received = s->peer ? (size_t)option_value(s->peer, SOL_SOCKET, SO_RCVBUF) : 0;
+    return (size_t)option_value(s, SOL_SOCKET, SO_SNDBUF) + received + awaited;
+}
+
+size_t stream_room(const struct socket *s)
+{
+    const size_t used = s->peer ? s->peer->queued : s->tcp.unacknowledged, window = stream_window(s);
+    return used < window ? window - used : 0;
+}
+
+void stream_unlink(struct socket *s)
+{
+    struct socket *peer = s->peer;
+    if (!peer)
+        return;
+    s->tcp.is_local = peer->tcp.is_local = s->node == peer->node && s->owner_pid == peer->owner_pid;
+    s->peer_node = peer->node;
+    peer->peer_node = s->node;
+    s->peer = peer->peer = NULL;
+}
+
+void stream_drop_after(struct machine *m, struct socket *s, uint64_t time)
+{
+    struct chunk **at = &s->first;
+    for (s->last = NULL; *at && (*at)->arrives <= time; at = &(*at)->next)
+        s->last = *at;
+    while (*at) {
+        struct chunk *c = *at;
+        *at = c->next;
+        s->queued -= c->size - c->taken;
+        rights_release(m, c->rights);
+        free(c);
+    }
+    if (!s->is_strict)
+        return;
+    s->latest = s->last ? s->last->arrives : 0;
+    s->end_arrives = s->end_arrives > time ? NEVER : s->end_arrives;
+    s->held_end = false;
+}
+
 void send_chunk(struct machine *m, struct socket *from, struct socket *to, struct given *g)
 {
     size_t owed = to->owed < g->size ? to->owed : g->size, size = g->size - owed;
@@ -54,16 +105,20 @@ void send_chunk(struct machine *m, struct socket *from, struct socket *to, struc
         when = begins + work;
     *c = (struct chunk){.arrives = ordered && when < to->latest ? to->latest : when, .from = from->local, .size = size,
                         .from_size = from->family == AF_UNIX && !from->bound ? 0 : from->local_size, .rights = g->rights};
+    if (g->from) {
+        c->from = *g->from;
+        c->from_size = route_convert(&c->from, to->family);
+    }
     g->rights_taken = true;
     memcpy(c->data, g->data + owed, size);
     to->latest = c->arrives;
     to->waits_for = waits ? waits : to->waits_for;
     to->queued += size;
-    struct chunk **at = &to->first;
-    while (*at && (ordered || (*at)->arrives <= c->arrives))
+    struct chunk **at = ordered && to->first ? &to->last->next : &to->first;
+    while (*at && (*at)->arrives <= c->arrives)
         at = &(*at)->next;
     c->next = *at;
-    *at = c;
+    *at = to->last = c;
     if (c->arrives > machine_now(m))
         machine_due(m, c->arrives, socket_arrives, to);
     else
@@ -75,8 +130,8 @@ void send_chunk(struct machine *m, struct socket *from, struct socket *to, struc
 /* What was held goes on its way; the delay is that of one message. */
 void socket_let_go(struct machine *m, struct socket *s)
 {
-    uint32_t from = s->peer ? s->peer->node : s->held_from;
-    if ((!s->peer && !s->held_end) || (s->latest != NEVER && !s->held_end) || s->waits_for || fault_is_held(m, from, s->node))
+    const bool has_held = s->held_end || (s->latest == NEVER && (s->peer || s->is_strict));
+    if (!has_held || s->waits_for || fault_is_held(m, stream_peer_node(s), s->node))
         return;
     uint64_t when = machine_now(m) + (s->peer ? delay_between(m, s->peer, s) : m->network.least), last = 0;
     for (struct chunk *c = s->first; c; c = c->next) {
@@ -90,6 +145,8 @@ void socket_let_go(struct machine *m, struct socket *s)
         s->end_arrives = s->latest > when ? s->latest : when;
     s->held_end = false;
     machine_due(m, s->latest, socket_arrives, s);
+    if (s->is_strict)
+        machine_due(m, s->end_arrives, socket_arrives, s);
 }
 
 bool data_is_here(const struct machine *m, const struct socket *s)
@@ -163,11 +220,53 @@ static long service_take(struct machine *m, struct socket *s, const uint8_t *dat
     return (long)size;
 }
 
+/* The error of a send on a strict socket, or 0. */
+static long send_refusal(struct machine *m, struct task *t, struct socket *s, int flags)
+{
+    const bool reports_error = s->family != AF_UNIX || s->type == SOCK_SEQPACKET;
+    if (s->error && t->done) /* The call returns its count, and the next one gets the error. */
+        return -s->error;
+    const long error = reports_error ? socket_error_take(s) : 0;
+    if (error && error != -EPIPE)
+        return error;
+    if (s->state == SOCKET_CONNECTED && !s->no_write)
+        return 0;
+    if (s->family == AF_UNIX && s->state != SOCKET_CONNECTED)
+        return -ENOTCONN;
+    return s->type == SOCK_SEQPACKET || t->done ? -EPIPE : broken_pipe(m, t, flags);
+}
+
+static long strict_give(struct machine *m, struct task *t, struct socket *s, struct given *g)
+{
+    const bool is_record = s->type == SOCK_SEQPACKET;
+    const long error = send_refusal(m, t, s, g->flags);
+    if (error || (!g->size && !is_record))
+        return error;
+    if (s->peer && s->peer->service)
+        return service_take(m, s->peer, g->data, g->size);
+    if (socket_is_tcp(s) && tcp_is_answered(m, s) && s->peer->no_read && s->peer->no_write && end_is_here(m, s))
+        tcp_abort(m, s->peer, ECONNRESET);
+
+    const size_t room = stream_room(s);
+    if (!room)
+        return -EAGAIN;
+    struct given piece = *g;
+    piece.size = is_record || g->size < room ? g->size : room;
+    if (s->peer && !step_drop(t))
+        send_chunk(m, s, s->peer, &piece);
+    g->rights_taken = piece.rights_taken;
+    if (socket_is_tcp(s))
+        tcp_sent(m, s, piece.size);
+    return (long)piece.size;
+}
+
 long stream_give(struct machine *m, struct task *t, struct socket *s, struct given *g)
 {
     connect_look(m, s);
     if (s->state == SOCKET_CONNECTING)
         return -EAGAIN;
+    if (s->is_strict)
+        return strict_give(m, t, s, g);
     if (s->state != SOCKET_CONNECTED)
         return s->error ? -s->error : broken_pipe(m, t, g->flags);
     if (s->no_write || s->reset || (!s->peer && s->family == AF_UNIX))
@@ -181,7 +280,7 @@ long stream_give(struct machine *m, struct task *t, struct socket *s, struct giv
     }
     if (s->peer->service)
         return service_take(m, s->peer, g->data, g->size);
-    size_t room = m->follow ? SIZE_MAX : s->peer->queued < WINDOW ? WINDOW - s->peer->queued : 0;
+    size_t room = m->follow ? SIZE_MAX : stream_room(s);
     if (!room || (s->type == SOCK_SEQPACKET && room < g->size && s->peer->queued))
         return -EAGAIN;
     struct given piece = *g;
@@ -200,7 +299,7 @@ void stream_end(struct machine *m, struct socket *s)
         return;
     if (peer->waits_for || (s->family != AF_UNIX && fault_is_held(m, s->node, peer->node))) {
         peer->held_end = true;
-        peer->held_from = s->node;
+        peer->peer_node = s->node;
         return;
     }
     uint64_t when = machine_now(m) + delay_between(m, s, peer);
@@ -217,12 +316,22 @@ static long listener_shut(struct machine *m, struct socket *s, int64_t how)
     if (how == SHUT_WR)
         return 0;
     s->state = SOCKET_NEW;
-    while (s->waits) {
-        struct socket *c = s->waiting[--s->waits];
-        socket_end(m, c);
-    }
+    while (s->waits)
+        socket_end(m, s->waiting[s->waits - 1]);
     socket_told(m, s);
     return 0;
+}
+
+/* What the peer of a strict socket notices, apart from the end of the stream. */
+static void shut_tell(struct machine *m, struct socket *s, int64_t how)
+{
+    const bool sends_end = how != SHUT_RD && !s->no_write;
+    if (socket_is_tcp(s) && sends_end && s->end_arrives == NEVER)
+        tcp_sent(m, s, 1);
+    if (s->family == AF_UNIX && s->peer && how != SHUT_WR) {
+        s->peer->no_write = true;
+        socket_told(m, s->peer);
+    }
 }
 
 long shut(struct machine *m, struct socket *s, int64_t how)
@@ -231,8 +340,22 @@ long shut(struct machine *m, struct socket *s, int64_t how)
         return -EINVAL;
     if (s->state == SOCKET_LISTENING)
         return listener_shut(m, s, how);
-    if (s->state != SOCKET_CONNECTED && !(s->type == SOCK_DGRAM && s->remote_size))
+    if (s->is_strict)
+        connect_look(m, s);
+    if (socket_is_tcp(s) && s->state == SOCKET_CONNECTING) {
+        tcp_close(m, s);
+        tcp_abort(m, s, ECONNRESET);
+        s->state = SOCKET_FAILED;
+        return 0;
+    }
+    if (socket_is_tcp(s) && tcp_state(m, s) == TCP_CLOSE)
         return -ENOTCONN;
+    const bool is_connected = s->state == SOCKET_CONNECTED || (s->type == SOCK_DGRAM && s->remote_size);
+    if (!is_connected && !(s->is_strict && s->type == SOCK_DGRAM)) /* Programs wake a reader of datagrams in this way. */
+        return s->is_strict && s->family == AF_UNIX ? 0 : -ENOTCONN;
+    if (s->is_strict)
+        shut_tell(m, s, how);
+    s->told_connected |= s->is_strict;
     if (how == SHUT_RD || how == SHUT_RDWR)
         s->no_read = true;
     if (how == SHUT_WR || how == SHUT_RDWR) {
@@ -240,5 +363,5 @@ long shut(struct machine *m, struct socket *s, int64_t how)
         stream_end(m, s);
     }
     socket_told(m, s);
-    return 0;
+    return is_connected || s->family == AF_UNIX ? 0 : -ENOTCONN;
 }
