@@ -484,9 +484,11 @@ bool lanes_close(struct lanes *l, struct drd_error *e)
             row[count++] = &l->lane[i].row;
             l->lane[i].changed = true;
         }
-    naming_close(row, count);
+    const bool is_named = naming_apply(&l->naming, row, count);
+    if (is_named)
+        naming_close(row, count);
     free(row);
-    return lanes_put_rows(l, e);
+    return is_named ? lanes_put_rows(l, e) : error_set(e, DRD_EXIT_CANNOT, "out of memory");
 }
 
 uint64_t lanes_backlog(const struct lanes *l)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "store/fault.h"
 #include "util/search.h"
 
 struct naming_count {
@@ -12,12 +13,18 @@ struct naming_count {
     uint32_t count;
 };
 
+struct naming_given {
+    uint32_t process;
+    char node[FAULT_NAME];
+};
+
 void naming_fini(struct naming *n)
 {
     for (size_t i = 0; i < n->count; i++)
         free(n->list[i].name);
     free(n->list);
-    *n = (struct naming){NULL, 0};
+    free(n->given);
+    *n = (struct naming){0};
 }
 
 static struct naming_count *find(struct naming *n, const char *name, bool program)
@@ -49,6 +56,32 @@ bool naming_assign(struct naming *n, struct store_process *p, const char *node, 
     bool of_parent = parent && parent->node && !strcmp(parent->node, node);
     p->incarnation = of_parent ? parent->incarnation : ++c->count;
     return (p->node = strdup(node)) != NULL;
+}
+
+void naming_give(struct naming *n, uint32_t process, const char *node)
+{
+    struct naming_given *given = realloc(n->given, (n->givens + 1) * sizeof *given);
+    if (!given)
+        return;
+    n->given = given;
+    given[n->givens].process = process;
+    snprintf(given[n->givens++].node, sizeof given->node, "%s", node);
+}
+
+static struct store_process *row_find(struct store_process **list, size_t count, uint32_t number)
+{
+    const size_t at = COUNT_BEFORE(k, count, list[k]->number < number);
+    return at < count && list[at]->number == number ? list[at] : NULL;
+}
+
+bool naming_apply(struct naming *n, struct store_process **list, size_t count)
+{
+    for (size_t i = 0; i < n->givens; i++) {
+        struct store_process *p = row_find(list, count, n->given[i].process);
+        if (p && store_process_is_helper(p) && !naming_assign(n, p, n->given[i].node, "", row_find(list, count, p->parent)))
+            return false;
+    }
+    return true;
 }
 
 static int by_node(const void *left, const void *right)

@@ -15,9 +15,15 @@
 struct naming {
     struct naming_count *list; /* names met and how often */
     size_t count;
+    struct naming_given *given;
+    size_t givens;
 };
 
 void naming_fini(struct naming *n);
+
+/* The simulator learns the node of a server only when it listens. naming_apply renames the rows, which are in order of number. */
+void naming_give(struct naming *n, uint32_t process, const char *node);
+bool naming_apply(struct naming *n, struct store_process **list, size_t count);
 
 /* Fill p->node and p->incarnation. `node` is DRD_NODE or "", `program` the base name, `parent` NULL where unknown. */
 bool naming_assign(struct naming *n, struct store_process *p, const char *node, const char *program,

@@ -439,6 +439,14 @@ static bool world_fact(void *context, const char *name, const char *value, struc
     return ok;
 }
 
+static void world_name(void *context, uint32_t process, const char *node)
+{
+    struct recorder *r = context;
+    lanes_take(r);
+    naming_give(&r->lanes.naming, process, node);
+    lanes_leave(r);
+}
+
 static bool world_begin(struct recorder *r, struct drd_error *e)
 {
     if (!r->options->world)
@@ -446,7 +454,7 @@ static bool world_begin(struct recorder *r, struct drd_error *e)
     r->directory = open(r->spool.dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (r->directory < 0)
         return error_set_errno(e, DRD_EXIT_CANNOT, "%s", r->spool.dir);
-    const struct recorder_notes notes = {world_fault, world_fact, r};
+    const struct recorder_notes notes = {world_fault, world_fact, world_name, r};
     return r->options->world->begin(r->options->world->context, r->directory, &notes, e);
 }
 

@@ -111,6 +111,7 @@ long answer(struct machine *m, struct task *t)
     long result;
     m->asking = t;
     jvm_note_call(t);
+    servers_note_call(m, t);
     if (t->nr == MAIL_HOLD)
         result = spin_hold_answer(m, t);
     else if (stands(m, t))

@@ -79,7 +79,7 @@ void chance_named(struct machine *m, struct chance *c, enum chance_kind kind, co
 
 const char *process_who(const struct machine *m, const struct process *p)
 {
-    return p->node ? m->node[p->node].name : p->name;
+    return p->node && !servers_have(m, p->node) ? m->node[p->node].name : p->name;
 }
 
 static void reseed(const struct machine *m, struct chance *c)

@@ -1,6 +1,5 @@
 /* execve(2) in the world: which file of the host is started, and the first words of the new program. */
 #include "simulate/chance.h"
-#include "simulate/fault.h"
 #include "simulate/machine.h"
 #include "simulate/pipe.h"
 #include "simulate/process.h"
@@ -198,7 +197,7 @@ static long program_attach(struct machine *m, struct task *t)
     signals_exec(m, p, t);
     process_threads_end(m, p, t);
     const uint32_t node_before = p->node;
-    p->node = fault_node(m, task_mail(m, t)->text);
+    p->node = servers_node_enter(m, p, task_mail(m, t)->text);
     sockets_power_on(m, p->node);
     chance_named(m, &p->numbers, CHANCE_NUMBERS, process_who(m, p), p->name);
     chance_named(m, &p->disk, CHANCE_DISK, process_who(m, p), p->name);

@@ -150,6 +150,9 @@ static bool nodes_find(const struct machine *m, const struct fault *f, uint32_t 
         const bool is_running = runs(m, node[i]);
         if (wants_running && !is_running)
             return error_set(e, DRD_EXIT_FATAL, "node %s is not running", name);
+        const bool ends_it = f->kind == FAULT_KILL || f->kind == FAULT_CRASH;
+        if (ends_it && servers_have(m, node[i]) && !servers_may_kill(m, node[i]))
+            return error_set(e, DRD_EXIT_FATAL, "server %s could not be restarted; give it a DRD_NODE", name);
         if (f->kind == FAULT_DAMAGE && is_running)
             return error_set(e, DRD_EXIT_FATAL, "node %s is running; kill it before you damage its files", name);
         if (f->kind == FAULT_RESTART && is_running)
@@ -211,6 +214,7 @@ bool fault_execute_exactly(struct machine *m, struct fault *f, struct drd_error 
         return false;
     if (f->kind == FAULT_DAMAGE && !damage_do(m, node[0], f, e))
         return false;
+    m->has_struck |= f->nodes || (m->datagrams && (f->kind == FAULT_LOSE || f->kind == FAULT_DUPLICATE));
     note(m, f);
     fault_do(m, f, node);
     return true;

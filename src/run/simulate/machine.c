@@ -669,6 +669,7 @@ bool machine_start(struct machine *m, pid_t pid, const char *program, const char
     if (!m->root) {
         m->root = p;
         steps_begin(m);
+        servers_begin(m);
     }
     /* The process runs already, and asks as soon as it sees its pid. So this is the last write to its mail. */
     __atomic_store_n(&task_mail(m, t)->pid, (uint32_t)pid, __ATOMIC_RELEASE);
@@ -703,6 +704,7 @@ void machine_destroy(struct machine *m)
     processes_destroy(m, m->processes);
     processes_destroy(m, m->gone);
     sockets_end(m);
+    free(m->servers.stream);
     sysv_fini(m);
     tree_destroy(m);
     if (m->box)

@@ -18,6 +18,7 @@
 #include "simulate/memory_limit.h"
 #include "simulate/model_draw.h"
 #include "simulate/plan.h"
+#include "simulate/servers.h"
 #include "simulate/ticks.h"
 #include "simulate/workload_output.h"
 #include "store/disk_effects.h"
@@ -123,11 +124,12 @@ struct process {
     bool continue_untold;
     int status;                  /* as waitpid(2) gives it */
     uint32_t node;               /* network and disk it is on; 0: unnamed, on the first process's */
+    uint32_t named_stream;       /* the last that servers.c has listed */
     uint64_t alarm, alarm_every; /* setitimer(2), NEVER none */
     char name[16];
     struct timer *timers;
     struct chance numbers, disk;
-    struct start *start; /* of the program that is about to begin, NULL none */
+    struct start *start; /* of the program that is about to begin, or may become a node; NULL none */
     int32_t polled;      /* 1 + the descriptor of its last epoll_pwait; 0: none */
     unsigned rests;      /* the plan has it do nothing: so many of its steps at this moment */
     struct process_lines *lines; /* workload_output.c; NULL until it is needed */
@@ -148,6 +150,7 @@ struct machine_options {
     uint64_t seed;
     uint64_t time_limit; /* virtual ns, 0: none */
     bool ends_if_crawling;
+    bool names_servers;  /* even without a model: servers.h */
     uint64_t patience;   /* processor time, ns, that a thread may take without a system call; 0: SPIN_PATIENCE */
     const struct model *model; /* that faults are drawn from, NULL: none are */
     struct follow *follow; /* a recording to go on from, NULL: the world begins anew */
@@ -243,6 +246,8 @@ struct machine {
         struct journal *journal; /* durable_journal.c */
     } node[MACHINE_NODES];
     uint32_t nodes; /* [0] is for processes without a name */
+    struct servers servers;
+    bool has_struck; /* A fault has hit a node. */
     bool cut[MACHINE_NODES][MACHINE_NODES], alone[MACHINE_NODES];
     bool together[MACHINE_NODES][MACHINE_NODES]; /* healed between these two, though one of them is alone */
     bool held[MACHINE_NODES][MACHINE_NODES]; /* cut one way: what is sent waits */

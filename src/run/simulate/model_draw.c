@@ -160,12 +160,27 @@ struct targets {
     size_t alloweds;
 };
 
+static bool kills(enum model_kind kind)
+{
+    const bool damages = kind == MODEL_FLIP || kind == MODEL_TRUNCATE;
+    return damages || kind == MODEL_KILL || kind == MODEL_CRASH || kind == MODEL_KILL_ALL || kind == MODEL_CRASH_ALL;
+}
+
+/* Without a workload, the last running node of a cluster is spared. A run that has only one node is no cluster. */
+static bool has_single_node(const struct machine *m)
+{
+    const uint32_t withdrawn = m->servers.are_named ? 0 : m->servers.nodes;
+    return m->version >= SIMULATOR_LINUX && m->nodes == withdrawn + 2 && !workload_output_applies(&m->workload);
+}
+
 static void targets_find(const struct machine *m, enum model_kind kind, struct targets *t)
 {
     t->runnings = nodes_running(m, t->running);
     t->alloweds = 0;
-    const bool needs_two = needs_peer(kind) || !workload_output_applies(&m->workload);
+    const bool needs_two = needs_peer(kind) || !(workload_output_applies(&m->workload) || has_single_node(m));
     if (needs_two && t->runnings < 2)
+        return;
+    if (has_single_node(m) && kills(kind) && !servers_may_kill(m, m->nodes - 1))
         return;
     for (size_t i = 0; i < t->runnings; i++) {
         if (model_allows(m->options.model, kind, t->running[i]))
@@ -173,14 +188,14 @@ static void targets_find(const struct machine *m, enum model_kind kind, struct t
     }
 }
 
-/* Faults of datagrams need datagrams. Only a workload's run avoids the kinds that have no target: other runs would draw
+/* Faults of datagrams need datagrams. Only a run with a workload or a single node avoids the kinds that have no target: other runs would draw
  * different faults than they did in earlier releases. */
 static uint32_t weight_of(const struct machine *m, const struct model *model, enum model_kind kind)
 {
     const bool needs_datagrams = kind == MODEL_LOSE || kind == MODEL_DUPLICATE;
     if (needs_datagrams && !m->datagrams)
         return 0;
-    if (!m->workload.ready_at)
+    if (!m->workload.ready_at && !has_single_node(m))
         return model->kind[kind].weight;
 
     struct targets t;
@@ -206,7 +221,7 @@ static enum model_kind kind_draw(struct machine *m, const struct model *model)
 enum model_kind model_kind_draw(struct machine *m, const struct model *model)
 {
     const enum model_kind kind = kind_draw(m, model);
-    return kind == MODEL_KINDS && m->workload.ready_at ? kind_draw(m, m->options.model) : kind;
+    return kind == MODEL_KINDS && (m->workload.ready_at || has_single_node(m)) ? kind_draw(m, m->options.model) : kind;
 }
 
 /* The fault is on `target` if that node may get it, and else on any that may. False: there is none. */

@@ -174,6 +174,10 @@ void process_end(struct machine *m, struct process *p, int status)
     refused_end(m, p);
     clock_alarms(m, p);
     descriptors_close(m, p);
+    if (m->version >= SIMULATOR_LINUX) {
+        start_destroy(m, p->start);
+        p->start = NULL;
+    }
     sysv_end(m, p);
     workload_output_forget(p);
     process_threads_end(m, p, NULL);

@@ -52,10 +52,10 @@ void settings_begin(struct machine *m)
 void settings_skew(struct machine *m, uint32_t node)
 {
     const struct plan_step *skews = plan_find(m->options.plan, PLAN_SKEWS);
-    if (!skews || !node || m->node[node].off)
+    if (!skews || node <= m->servers.nodes || m->node[node].off)
         return;
 
-    const uint64_t luck = schedule_draw((uint64_t)skews->value, node, 0);
+    const uint64_t luck = schedule_draw((uint64_t)skews->value, node - m->servers.nodes, 0);
     const uint64_t least = SECOND << (luck >> 1 & 0xff) % SKEW_DOUBLINGS;
     const int64_t size = (int64_t)(least + (luck >> 16) % least);
     m->node[node].off = luck & 1 ? size : -size;

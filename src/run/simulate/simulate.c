@@ -146,6 +146,19 @@ static void facts_of_time(struct simulation *s)
         fact(s, SIMULATE_CHARGED_FACT, xasprintf("%" PRIu64, m->box->charged), &(struct drd_error){0});
 }
 
+static void nodes_report(struct simulation *s)
+{
+    const struct machine *m = s->machine;
+    for (size_t i = 0; i < m->servers.streams; i++)
+        s->notes.name(s->notes.recorder, m->servers.stream[i].stream, m->node[m->servers.stream[i].node].name);
+
+    bool wants_faults = s->options.names_servers;
+    for (int k = 0; s->options.model && k < MODEL_KINDS; k++)
+        wants_faults |= s->options.model->kind[k].weight != 0;
+    if (wants_faults && m->version >= SIMULATOR_LINUX && !m->has_struck && !inside_faults(m))
+        fact(s, SIMULATE_UNSTRUCK_FACT, xstrdup("yes"), &(struct drd_error){0});
+}
+
 static bool run(void *context, struct drd_error *e)
 {
     struct simulation *s = context;
@@ -157,6 +170,7 @@ static bool run(void *context, struct drd_error *e)
         fact_end(s, e->message);
     fact_missed(s);
     facts_of_time(s);
+    nodes_report(s);
     if (s->machine->effects.count)
         fact(s, DISK_EFFECTS_FACT, disk_effects_text(&s->machine->effects), &more);
     if (s->machine->project_lines)
@@ -193,7 +207,7 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
                            .options = {.seed = simulate->seed, .plan = simulate->plan, .model = simulate->model, .overlay = simulate->overlay,
                                        .time_limit = simulate->time_limit, .newest_file = simulate->newest_file,
                                        .patience = simulate->patience, .ends_if_crawling = simulate->ends_if_crawling, .follow = simulate->follow,
-                                       .ignored = options->ignored, .warn = options->warn}};
+                                       .names_servers = simulate->names_servers, .ignored = options->ignored, .warn = options->warn}};
     const struct recorder_world world = {.context = &s, .begin = begin, .start = start, .run = run, .stop = stop, .starts = simulate->follow != NULL, .status = status};
     if (simulate->model && simulate->model->is_from_ready) /* The stored plan must repeat the run without the model. */
         plan_set(simulate->plan, &(struct plan_step){.kind = PLAN_WORKLOAD});

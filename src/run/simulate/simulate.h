@@ -24,6 +24,7 @@ enum simulate_end {
 };
 extern const char *const simulate_end_names[SIMULATE_ENDS];
 
+#define SIMULATE_UNSTRUCK_FACT "unstruck" /* Faults were asked for, and none hit a node. */
 #define SIMULATE_RECOVERY_FACT "recover_within" /* simulate_options.recovery, for the commands that judge the run */
 /* How long the simulation lasted. The last event of a program that never reads the clock may have a much earlier time. */
 #define SIMULATE_ELAPSED_FACT "world_ns"
@@ -40,6 +41,7 @@ struct simulate_options {
     struct follow *follow;     /* a recording that the world goes on from; NULL: it begins anew */
     uint64_t time_limit;       /* ns of the world, 0: none. Beyond it the run ends, result->exit_code is DRD_EXIT_TIMEOUT */
     bool ends_if_crawling;
+    bool names_servers; /* even without a model: servers.h */
     uint64_t patience;         /* ns of processor time that a thread may take without a system call, 0: ten seconds */
     uint64_t recovery;         /* seconds in which the cluster must commit again after its faults; 0: not checked */
     const char *overlay;       /* absolute; a regular file OVERLAY/PATH takes the place of PATH. NULL: none */

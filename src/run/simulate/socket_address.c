@@ -75,7 +75,7 @@ long address_put(struct machine *m, struct task *t, int64_t to, int64_t length, 
     return 0;
 }
 
-static long bind_ip(struct machine *m, struct socket *s, struct sockaddr_storage *a)
+static long bind_ip(struct machine *m, const struct task *t, struct socket *s, struct sockaddr_storage *a)
 {
     const long error = route_check_bind(s, a);
     if (error)
@@ -89,6 +89,8 @@ static long bind_ip(struct machine *m, struct socket *s, struct sockaddr_storage
     s->local = s->requested = *a;
     s->bound = true;
     port_give(m, s);
+    if (s->type == SOCK_DGRAM)
+        servers_note_listener(m, t, s);
     return 0;
 }
 
@@ -124,7 +126,7 @@ long bind_name(struct machine *m, struct task *t, struct socket *s)
     if (error)
         return error;
     if (s->is_strict)
-        return socket_is_ip(s) ? bind_ip(m, s, &a) : bind_unix(m, t, s, &a);
+        return socket_is_ip(s) ? bind_ip(m, t, s, &a) : bind_unix(m, t, s, &a);
     const char *path = ((struct sockaddr_un *)(void *)&a)->sun_path;
     s->local = a;
     s->local_size = (socklen_t)t->arg[2];

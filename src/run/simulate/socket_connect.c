@@ -367,6 +367,7 @@ long listen_call(struct machine *m, struct task *t, struct socket *s)
     port_give(m, s);
     s->state = SOCKET_LISTENING;
     inside_socket_claim(m, s, NULL);
+    servers_note_listener(m, t, s);
     snprintf(s->who, sizeof s->who, "%s", process_who(m, t->process));
     if (s->is_strict)
         s->backlog = MIN((unsigned)t->arg[1], BACKLOG_MOST) + 1;

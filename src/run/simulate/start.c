@@ -97,9 +97,10 @@ static bool node_runs_another(const struct machine *m, const struct process *p)
 void start_take(struct machine *m, struct process *p, bool enters_node)
 {
     struct start *s = p->start;
-    p->start = NULL;
-    if (!s)
+    const bool may_become_node = !p->node && m->servers.are_named;
+    if (!s || may_become_node)
         return;
+    p->start = NULL;
     if (!p->node || (m->node[p->node].start && node_runs_another(m, p))) {
         start_destroy(m, s);
         return;

@@ -114,6 +114,7 @@ struct explore_outcome {
     uint64_t world;          /* ns that passed in the world */
     uint64_t elapsed;        /* the same up to the end of the simulation, and not up to its last event */
     bool missed;             /* a change of its plan came to nothing (docs/drd-simulate.md) */
+    bool is_unstruck;        /* faults were asked for, and none hit a node */
     bool is_unplaced;        /* no program has the line of a hold or sleep; the run is not judged */
     bool has_visits;         /* with `logs_visits`: it passed, and has left its log */
     bool has_crawled;        /* busy loops ended it; the run is not judged */

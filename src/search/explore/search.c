@@ -143,6 +143,10 @@ void search_take(struct search *s, struct search_case *c)
     s->reached |= c->reached;
     if (c->project_lines > s->project_lines)
         s->project_lines = c->project_lines;
+    if (c->kind != TRIAGE_BROKEN) {
+        s->unstruck += c->is_unstruck;
+        s->calm += !strcmp(c->tactic, AIM_CALM);
+    }
     s->done++;
     s->count[c->kind]++;
     s->world += c->world;
@@ -293,6 +297,7 @@ static void case_make(struct search_case *c, const struct search *s, const struc
         text_copy(o->done ? r->note : o->why, c->note, sizeof c->note);
     c->is_promise = r->is_promise;
     c->is_documented = r->is_documented;
+    c->is_unstruck = o->is_unstruck;
     c->lacks_workload = o->lacks_workload;
     c->ready = o->ready;
     c->actions = o->actions.count;
@@ -558,9 +563,16 @@ size_t search_failures(const struct search *s)
     return count;
 }
 
+bool search_struck_nothing(const struct search *s)
+{
+    return s->unstruck && s->unstruck == s->done - s->count[TRIAGE_BROKEN];
+}
+
 int search_exit(const struct search *s)
 {
     if (search_failures(s))
         return DRD_EXIT_DIFFERS;
+    if (search_struck_nothing(s) && s->unstruck > s->calm)
+        return DRD_EXIT_CANNOT;
     return s->count[TRIAGE_BROKEN] == s->done ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }

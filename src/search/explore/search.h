@@ -41,6 +41,7 @@ struct search_case {
     bool is_of_sweep;
     char note[UNJUDGED_TEXT];  /* why it was not judged */
     bool is_promise, is_documented; /* as in struct triage_result */
+    bool is_unstruck;          /* as in struct explore_outcome */
     bool lacks_workload;       /* as in struct explore_outcome */
     uint64_t ready;            /* when its workload said so, ns since the run began; 0: never */
     struct action_count *action; /* owned */
@@ -130,6 +131,8 @@ struct search {
     bool polls_briefly;      /* A run has shown that the command polls, so new seeds get SEARCH_BRIEF_POLLS. */
     bool has_workload;       /* The command says ready, so all plans get SEARCH_WORKLOAD. With `tests`, each has its own. */
     bool lacks_workload;     /* It does not say so even without faults. */
+    uint64_t unstruck;       /* judged runs in which no fault hit a node, although faults were asked for */
+    uint64_t calm;           /* judged runs that were meant to have no fault */
     struct aim aim;
     struct harms harms;
     struct actions actions;
@@ -154,6 +157,7 @@ bool search_open(struct search *s, const struct search_options *o, struct drd_er
 bool search_run(struct search *s, struct drd_error *e);
 void search_close(struct search *s);
 size_t search_failures(const struct search *s); /* that are not known */
+bool search_struck_nothing(const struct search *s);
 int search_exit(const struct search *s);
 bool search_has_found(const struct search *s); /* what `until` asks for */
 

@@ -63,8 +63,8 @@ static bool words_make(const struct explore_setting *s, const struct explore_try
         word[n++] = "--no-loader";
     if (t->may_ease_loops)
         word[n++] = "--end-if-crawling";
-    if (s->faults && !t->tactic)
-        word[n++] = "--faults";
+    if (s->faults)
+        word[n++] = t->tactic ? "--name-servers" : "--faults";
     if (s->model && !t->tactic) {
         word[n++] = "--model";
         word[n++] = s->model;
@@ -389,6 +389,7 @@ static void look_times(struct look *l, struct store *s)
 {
     char text[16];
     const bool is_held = store_hold(s);
+    l->out->is_unstruck = store_fact(s, SIMULATE_UNSTRUCK_FACT, text, sizeof text);
     l->out->missed = store_fact(s, "plan_missed", text, sizeof text);
     if (store_fact(s, SCHEDULE_LINES_FACT, text, sizeof text))
         l->out->project_lines = strcmp(text, "none") ? PROJECT_LINES_SOME : PROJECT_LINES_NONE;

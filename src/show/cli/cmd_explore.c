@@ -217,6 +217,8 @@ static int print_merged(const struct cmd_context *c, const struct merged *m)
     int code = search_exit(&m->search);
     if (shard && !m->search.done)
         code = DRD_EXIT_OK; /* The other shards left it nothing to do. */
+    if (shard && code == DRD_EXIT_CANNOT && search_struck_nothing(&m->search))
+        code = DRD_EXIT_OK; /* Other shards may have had faults: --merge decides. */
     if (m->missing_count && code == DRD_EXIT_OK)
         code = DRD_EXIT_CANNOT;
 
@@ -377,6 +379,6 @@ const struct drd_command cmd_explore = {
             "then --merge. A shard may be killed or repeated: every run counts once.\n"
             "\n"
             "Exit status: 0 no failure, 1 failures found, 5 no test ran, 125 no run could be\n"
-            "checked, or a shard is missing.\n",
+            "checked, no fault hit a node, or a shard is missing.\n",
     .run = run_explore,
 };

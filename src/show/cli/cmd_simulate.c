@@ -24,7 +24,7 @@
 
 static const char *output, *keep = "always", *plan_file, *model_file, *like, *start_directory;
 static const char *follow_run, *follow_event, *overlay, *visit_log;
-static bool faults, no_rows, no_pack, no_mask, no_loader, ends_if_crawling;
+static bool faults, no_rows, no_pack, no_mask, no_loader, ends_if_crawling, names_servers;
 static struct args_list masked;
 static int64_t seed, limit, patience, recovery, newest_file;
 
@@ -57,6 +57,7 @@ static const struct args_option hidden_options[] = {
     {ARGS_FLAG, 0, "no-rows", NULL, "build the tables for drd sql later, when needed", &no_rows},
     {ARGS_FLAG, 0, "no-loader", NULL, "do not store the loader, so that only this build of DRD replays the run", &no_loader},
     {ARGS_FLAG, 0, "end-if-crawling", NULL, "end the run if threads wait in loops all the time", &ends_if_crawling},
+    {ARGS_FLAG, 0, "name-servers", NULL, "name servers by their addresses, as --faults does", &names_servers},
     {0},
 };
 
@@ -167,7 +168,7 @@ static int run(struct cmd_context *c)
     struct model model = model_default;
     char **environment = NULL;
     struct simulate_options s = {.seed = (uint64_t)seed, .plan = &plan, .model = faults || model_file ? &model : NULL,
-                                 .find_sites = fault_sites_find, .ends_if_crawling = ends_if_crawling,
+                                 .find_sites = fault_sites_find, .ends_if_crawling = ends_if_crawling, .names_servers = names_servers,
                                  .time_limit = limit > 0 ? (uint64_t)limit * 1000000000u : 0,
                                  .recovery = recovery > 0 ? (uint64_t)recovery : 0,
                                  .patience = patience > 0 ? (uint64_t)patience * 1000000000u : 0};

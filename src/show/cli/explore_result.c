@@ -185,6 +185,10 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
     if (!found && !s->options.is_shipped && s->project_lines == PROJECT_LINES_NONE)
         puts("DRD could delay no line of the project, so it can miss races between threads.\n" PROJECT_LINES_ADVICE);
     print_unjudged(s);
+    if (!found && search_struck_nothing(s))
+        puts("No fault hit a node, so these runs did not test fault tolerance.\n"
+             "Start the servers in the background on fixed ports, or set DRD_NODE for each.\n"
+             "Keep them running for several seconds, and allow enough runs.");
 }
 
 static void json_group(struct json_writer *j, const struct search *s, const struct search_group *g)
@@ -283,6 +287,7 @@ void explore_result_json(const struct search *s, const struct merged *m, int cod
         jw_string(&j, missing[i]->id);
     jw_end(&j);
     jw_put_bool(&j, "no_project_lines", s->project_lines == PROJECT_LINES_NONE);
+    jw_put_bool(&j, "no_faults", search_struck_nothing(s));
     json_actions(&j, &s->actions);
     json_unjudged(&j, &s->unjudged);
     jw_put_array(&j, "groups");
