@@ -190,6 +190,7 @@ static void call_send(struct slot *s)
     const size_t size = below(10) + (type == SOCK_SEQPACKET); /* Kernels differ in whether an empty record is unread data. */
     if (is_unix && type == SOCK_DGRAM && sent == UNIX_DATAGRAMS)
         return;
+    s->has_connected |= is_unix; /* A later bind would rename the sender of datagrams that wait. */
     if (type == SOCK_DGRAM && below(2)) {
         const struct address a = address_draw(s);
         sent += report("sendto", sendto(s->fd, data, size, 0, &a.any, a.size));

@@ -110,6 +110,8 @@ static long strict_take(struct machine *m, struct socket *s, struct taken *taken
     const long n = s->type == SOCK_STREAM ? stream_take(m, s, taken, size, flags & MSG_PEEK) : record_take(m, s, taken, size, flags);
     if (s->type == SOCK_STREAM)
         taken->size = (size_t)n;
+    if (s->family == AF_UNIX && flags & MSG_WAITALL && (size_t)n < size) /* Linux looks for more, and drops the error. */
+        s->error = 0;
     const bool has_named_peer = s->family == AF_UNIX && s->type != SOCK_DGRAM && s->remote_size > sizeof(sa_family_t);
     if (has_named_peer) {
         taken->from = s->remote;
