@@ -128,6 +128,7 @@ struct thread {
         long nr, argument;        /* its last wait, if that returned 0 */
         uint64_t at, clock;       /* stream.events and stream.clock then */
         uint32_t in_vain;
+        uint32_t deferrals;       /* during these waits in vain: baton.c */
     } woken;
     bool is_refused;              /* the program's own filter has trapped the call under way, and said `refused_data` */
     uint16_t refused_data;
@@ -725,6 +726,7 @@ bool vdso_call(const struct call *call, long *result); /* a clock read that came
 int vdso_clock(int clock, struct timespec *ts); /* the real one */
 uint64_t vdso_coarse_now(void);                 /* CLOCK_MONOTONIC_COARSE in ns: a few instructions */
 extern bool tsc_trapped;
+extern bool tsc_is_decoded; /* "counter" in trace/record.h */
 
 /* arch/: what only one kind of processor has */
 void thread_self_set(const void *slot);        /* of the calling thread; NULL: it is nobody's */
