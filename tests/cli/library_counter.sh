@@ -30,6 +30,32 @@ for command in record simulate; do
     expect 0 "$drd" replay "$command.drd"
 done
 
+# No idiom marks this read. The constant has the same two bytes, and must stay as it is.
+cat >bare.c <<'END'
+#include <stdio.h>
+int main(void)
+{
+    unsigned low;
+    __asm__ volatile("rdtsc" : "=a"(low) : : "edx");
+    printf("%x %u\n", 0x90310f90, low);
+}
+END
+cc -O2 -o in_program bare.c
+cc -O2 -shared -fPIC -o libbare.so bare.c
+cc -o in_library -L. -lbare -Wl,-rpath,"$scratch"
+for program in in_program in_library; do
+    for command in record simulate; do
+        expect 0 "$drd" "$command" -o bare.drd -- "./$program"
+        grep -q '^90310f90 ' out || wrong "$command $program: the constant has changed"
+        expect 0 "$drd" replay bare.drd
+    done
+done
+
+# An old plan keeps the numbers of its events.
+echo 'limit 9' >old.plan
+expect 0 "$drd" simulate --plan old.plan -o old.drd -- ./in_library
+! "$drd" log old.drd | grep -q 'time stamp counter' || wrong "an old plan has a new event"
+
 # A traced process leaves the recording, and must get its instructions back.
 expect 0 "$drd" record -o traced.drd -- strace -o calls ./main
 leave

@@ -25,6 +25,7 @@ void settings_begin(struct machine *m)
     m->inside_events = plan_find(plan, PLAN_EVENTS) ? (uint64_t)plan_find(plan, PLAN_EVENTS)->value : 0;
     m->has_timed_loops = plan_find(plan, PLAN_LOOPS) != NULL;
     m->box->times_counter = plan_find(plan, PLAN_COUNTER) != NULL;
+    m->box->decodes_counter = m->version >= SIMULATOR_LINUX;
     m->box->polls_briefly = plan_find(plan, PLAN_POLLS) != NULL;
     m->workload.is_awaited = plan_find(plan, PLAN_WORKLOAD) != NULL;
     m->delays_all_syncs = plan_find(plan, PLAN_SYNCS) != NULL;

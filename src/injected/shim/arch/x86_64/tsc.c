@@ -34,11 +34,21 @@ static uint8_t *tsc_next(uint8_t *p, const uint8_t *end)
     return p;
 }
 
-/* rdtscp, or rdtsc followed by ret, or with what makes it certain. Two bytes alone occur by chance. */
-static bool code_reads_tsc(uint8_t *p, const uint8_t *end)
+/* The same two bytes also occur inside other instructions. */
+static bool decoder_confirms(const uint8_t *code, const uint8_t *p)
 {
-    for (p = tsc_next(p + 3, end); p; p = tsc_next(p + 1, end)) {
-        if (tsc_instruction(p) == 3 || p[2] == 0xc3 || tsc_is_certain(p))
+    return tsc_is_decoded && instruction_starts_at(code, p);
+}
+
+static bool may_read_tsc(const uint8_t *code, const uint8_t *p)
+{
+    return tsc_instruction(p) == 3 || p[2] == 0xc3 || tsc_is_certain(p) || decoder_confirms(code, p);
+}
+
+static bool code_reads_tsc(uint8_t *code, const uint8_t *end)
+{
+    for (uint8_t *p = tsc_next(code + 3, end); p; p = tsc_next(p + 1, end)) {
+        if (may_read_tsc(code, p))
             return true;
     }
     return false;
@@ -63,13 +73,12 @@ static bool tsc_is_jump_and_xor(const uint8_t *p)
 static uint8_t *go_sites[16];
 static unsigned go_site_count;
 
-static bool code_reads_tsc_beside_go(uint8_t *p, const uint8_t *end)
+static bool code_reads_tsc_beside_go(uint8_t *code, const uint8_t *end)
 {
-    for (p = tsc_next(p + 6, end); p; p = tsc_next(p + 1, end)) {
-        const bool may_read = tsc_instruction(p) == 3 || p[2] == 0xc3 || tsc_is_certain(p);
+    for (uint8_t *p = tsc_next(code + 6, end); p; p = tsc_next(p + 1, end)) {
         if (tsc_is_go(p) && go_site_count < sizeof go_sites / sizeof *go_sites)
             go_sites[go_site_count++] = p;
-        else if (tsc_is_go(p) || (may_read && !tsc_is_jump_and_xor(p)))
+        else if (tsc_is_go(p) || (!tsc_is_jump_and_xor(p) && may_read_tsc(code, p)))
             return true;
     }
     return false;
@@ -87,12 +96,13 @@ static bool site_flip(uint8_t *p)
     return true;
 }
 
-/* Replaces only where chance could not have made the bytes. */
-static bool code_replace_tsc(uint8_t *p, const uint8_t *end)
+/* Replaces only where chance could not have made the bytes. A segment with the file's header has constants too. */
+static bool code_replace_tsc(uint8_t *code, const uint8_t *end)
 {
+    const bool is_all_code = end - code > SELFMAG && memcmp(code, ELFMAG, SELFMAG) != 0;
     bool found = false;
-    for (p = tsc_next(p + 6, end); p; p = tsc_next(p + 1, end))
-        found |= tsc_is_certain(p) && site_flip(p);
+    for (uint8_t *p = tsc_next(code + 6, end); p; p = tsc_next(p + 1, end))
+        found |= (tsc_is_certain(p) || (is_all_code && decoder_confirms(code, p))) && site_flip(p);
     return found;
 }
 
@@ -199,7 +209,7 @@ void tsc_arm(void)
     replaced = search_objects(code_replace_tsc);
 }
 
-static uint8_t *library_sites[512] LARGE;
+static uint8_t *library_sites[4096] LARGE;
 static unsigned library_site_count;
 
 /* Mostly `shl $32, %rdx` follows at once, which settles it. */
@@ -207,7 +217,7 @@ static bool library_reads_tsc_at(const uint8_t *code, const uint8_t *p)
 {
     if (!memcmp(p + tsc_instruction(p), "\x48\xc1\xe2\x20", 4))
         return true;
-    return (tsc_instruction(p) == 3 || tsc_is_certain(p)) && instruction_starts_at(code, p);
+    return (tsc_is_decoded || tsc_instruction(p) == 3 || tsc_is_certain(p)) && instruction_starts_at(code, p);
 }
 
 /* OpenSSL 1.1 mixes the counter into its random numbers, whatever OPENSSL_ia32cap says. */
@@ -219,7 +229,8 @@ void tsc_library_mapped(const char *path, uint8_t *code, const uint8_t *end)
     for (uint8_t *p = tsc_next(code + 3, page_end); p && p < end; p = tsc_next(p + 1, page_end)) {
         if (!library_reads_tsc_at(code, p))
             continue;
-        if (library_site_count == sizeof library_sites / sizeof *library_sites || !site_flip(p))
+        if (library_site_count == (tsc_is_decoded ? sizeof library_sites / sizeof *library_sites : 512) ||
+            !site_flip(p))
             return;
         library_sites[library_site_count++] = p;
         replaced = true;
