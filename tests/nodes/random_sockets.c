@@ -187,7 +187,8 @@ static void call_accept(struct slot *s)
 static void call_send(struct slot *s)
 {
     const char *data = &"abcdefghijklmnopqrstuvwxyz"[below(16)];
-    const size_t size = below(10) + (type == SOCK_SEQPACKET); /* Kernels differ in whether an empty record is unread data. */
+    const size_t size =
+        below(10) + (type == SOCK_SEQPACKET); /* Kernels differ in whether an empty record is unread data. */
     if (is_unix && type == SOCK_DGRAM && sent == UNIX_DATAGRAMS)
         return;
     s->has_connected |= is_unix; /* A later bind would rename the sender of datagrams that wait. */

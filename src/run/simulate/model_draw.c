@@ -188,8 +188,8 @@ static void targets_find(const struct machine *m, enum model_kind kind, struct t
     }
 }
 
-/* Faults of datagrams need datagrams. Only a run with a workload or a single node avoids the kinds that have no target: other runs would draw
- * different faults than they did in earlier releases. */
+/* Faults of datagrams need datagrams. Only a run with a workload or a single node avoids the kinds that have no target:
+ * other runs would draw different faults than they did in earlier releases. */
 static uint32_t weight_of(const struct machine *m, const struct model *model, enum model_kind kind)
 {
     const bool needs_datagrams = kind == MODEL_LOSE || kind == MODEL_DUPLICATE;

@@ -1,5 +1,6 @@
-/* Faults need nodes. If no process has a DRD_NODE, each server becomes a node, and is named by the first fixed address on
- * which it listens: 127.0.0.1:7001. A name alone does not change the run, so a stored plan repeats it without the model. */
+/* Faults need nodes. If no process has a DRD_NODE, each server becomes a node, and is named by the first fixed address
+ * on which it listens: 127.0.0.1:7001. A name alone does not change the run, so a stored plan repeats it without the
+ * model. */
 #ifndef DRD_SIMULATE_SERVERS_H
 #define DRD_SIMULATE_SERVERS_H
 
