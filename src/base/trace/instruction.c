@@ -200,10 +200,20 @@ struct instruction instruction_read(const uint8_t *start)
 
 /* ---- finding the start of an instruction ---- */
 
+/* Linkers fill the gap before a section with zeros. Other forms with 'r' are rare, but real. */
+static size_t padded_length(const uint8_t *p)
+{
+    const size_t gap = 16 - (uintptr_t)p % 16;
+    size_t zeros = 0;
+    while (zeros < gap && !p[zeros])
+        zeros++;
+    return zeros == gap ? gap : instruction_length(p, zeros > 1);
+}
+
 /* Of any INSTRUCTION_MOST consecutive bytes of code, one starts an instruction. So decoding begins at each of them,
  * well before `at`. If some path arrives there and none steps over it, the true path arrives. In data, all paths soon
  * meet an opcode that code does not have. */
-bool instruction_starts_at(const uint8_t *text, const uint8_t *at)
+static bool paths_arrive(const uint8_t *text, const uint8_t *at, bool is_padded)
 {
     enum { FAILS = 0, ARRIVES = 1, STEPS_OVER = 2 };
     const size_t farthest = at - text < LOOK_BACK ? (size_t)(at - text) : LOOK_BACK;
@@ -212,7 +222,7 @@ bool instruction_starts_at(const uint8_t *text, const uint8_t *at)
 
     unsigned seen = FAILS;
     for (size_t distance = 1; distance <= farthest; distance++) {
-        const size_t length = instruction_length(at - distance, true);
+        const size_t length = is_padded ? padded_length(at - distance) : instruction_length(at - distance, true);
         if (!length)
             outcome[distance] = FAILS;
         else
@@ -221,4 +231,14 @@ bool instruction_starts_at(const uint8_t *text, const uint8_t *at)
             seen |= outcome[distance];
     }
     return seen == ARRIVES;
+}
+
+bool instruction_starts_at(const uint8_t *text, const uint8_t *at)
+{
+    return paths_arrive(text, at, false);
+}
+
+bool instruction_starts_in_padded(const uint8_t *text, const uint8_t *at)
+{
+    return paths_arrive(text, at, false) || paths_arrive(text, at, true);
 }

@@ -11,6 +11,8 @@
 
 /* True if an instruction starts at `at`. The memory from `text` to INSTRUCTION_MOST bytes behind `at` is readable. */
 bool instruction_starts_at(const uint8_t *text, const uint8_t *at);
+/* The same, but also shortly after the zeros between two sections. */
+bool instruction_starts_in_padded(const uint8_t *text, const uint8_t *at);
 
 /* Where the processor continues after an instruction. */
 enum flow { FLOW_ON, FLOW_BRANCH, FLOW_JUMP, FLOW_CALL, FLOW_UNKNOWN };

@@ -37,7 +37,7 @@ static uint8_t *tsc_next(uint8_t *p, const uint8_t *end)
 /* The same two bytes also occur inside other instructions. */
 static bool decoder_confirms(const uint8_t *code, const uint8_t *p)
 {
-    return tsc_is_decoded && instruction_starts_at(code, p);
+    return tsc_is_decoded && instruction_starts_in_padded(code, p);
 }
 
 static bool may_read_tsc(const uint8_t *code, const uint8_t *p)
@@ -215,9 +215,9 @@ static unsigned library_site_count;
 /* Mostly `shl $32, %rdx` follows at once, which settles it. */
 static bool library_reads_tsc_at(const uint8_t *code, const uint8_t *p)
 {
-    if (!memcmp(p + tsc_instruction(p), "\x48\xc1\xe2\x20", 4))
+    if (!memcmp(p + tsc_instruction(p), "\x48\xc1\xe2\x20", 4) || decoder_confirms(code, p))
         return true;
-    return (tsc_is_decoded || tsc_instruction(p) == 3 || tsc_is_certain(p)) && instruction_starts_at(code, p);
+    return (tsc_instruction(p) == 3 || tsc_is_certain(p)) && instruction_starts_at(code, p);
 }
 
 /* OpenSSL 1.1 mixes the counter into its random numbers, whatever OPENSSL_ia32cap says. */
