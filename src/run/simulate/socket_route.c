@@ -33,6 +33,11 @@ static bool is_wildcard(struct in6_addr host)
     return is_ipv4(host) ? !host.s6_addr32[3] : IN6_IS_ADDR_UNSPECIFIED(&host);
 }
 
+static bool is_loopback(struct in6_addr host)
+{
+    return is_ipv4(host) ? host.s6_addr[12] == IN_LOOPBACKNET : IN6_IS_ADDR_LOOPBACK(&host);
+}
+
 static struct in6_addr loopback_like(struct in6_addr host)
 {
     return is_ipv4(host) ? mapped(htonl(INADDR_LOOPBACK)) : in6addr_loopback;
@@ -103,6 +108,13 @@ static int precedence(const struct socket *s)
     return !s->is_dead << 2 | !is_wildcard(host_of(&s->local)) << 1 | (s->remote_size != 0);
 }
 
+/* Every address is local here, but a socket without an address of its own answers from the loopback. */
+static bool is_peer(const struct socket *s, const struct sockaddr_storage *from)
+{
+    const bool is_stand_in = is_loopback(host_of(from)) && !is_loopback(host_of(&s->remote));
+    return is_stand_in ? route_port(&s->remote) == route_port(from) : route_equal(&s->remote, from);
+}
+
 struct socket *route_find(const struct machine *m, int type, const struct sockaddr_storage *from,
                           const struct sockaddr_storage *to)
 {
@@ -111,7 +123,7 @@ struct socket *route_find(const struct machine *m, int type, const struct sockad
         const bool receives = type == SOCK_DGRAM ? s->bound : s->state == SOCKET_LISTENING;
         if (!receives || s->type != type || !socket_is_ip(s) || !covers(s, &s->local, to))
             continue;
-        if (type == SOCK_DGRAM && s->remote_size && !route_equal(&s->remote, from))
+        if (type == SOCK_DGRAM && s->remote_size && !is_peer(s, from))
             continue;
         if (!best || precedence(s) > precedence(best))
             best = s;
