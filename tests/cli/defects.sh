@@ -34,7 +34,7 @@ if command -v go >/dev/null; then
     printf 'module queue\n\ngo 1.19\n' >go.mod
     rm table*.cc
     CGO_ENABLED=0 go test -c -o queue.test
-    go_tests queue.test crash TestClosed TestBackground
+    go_tests queue.test crash TestClosed TestBackground TestProse
     go_tests queue.test hang TestBlocked TestRelock
     "$drd" explain TestBlocked.drd >out 2>err || true
     grep -m 1 '| ^' out | grep -q 'it runs the test' || wrong "the first screen does not begin at the test's wait"

@@ -16,7 +16,7 @@ says "^LATER      syncer ($(at synced)) changed it"
 says "^TIMER      A sleep of 2.* ms ended too soon, in test_early"
 says "^PASSES     if the program waits before $(at check)"
 says "It passes with a delay of 1\.. ms there, and fails with 2\(\..\)\? ms"
-says "^RERUNS     The delay decides"
+says "7 of 7 new runs failed with this delay, and 0 of 7 without it\.$"
 expect 2 "$drd" explain --json
 /usr/bin/python3 - "$here/../../docs/schemas/explain.schema.json" "$(line synced)" <<'END' || wrong "the JSON is wrong"
 import json, sys
@@ -24,7 +24,10 @@ import jsonschema
 answer = json.load(open("out"))
 jsonschema.validate(answer, json.load(open(sys.argv[1])))
 diagnosis = answer["failure"]["diagnosis"]
-assert diagnosis["complete"] and diagnosis["wait"]["with"] == {"runs": 4, "passed": 4}
+assert diagnosis["complete"] and diagnosis["wait"]["with"] == {"runs": 7, "passed": 7}
+for claim in diagnosis["wait"], diagnosis["delays"][0]:
+    assert claim["evidence"] == "proved"
+    assert claim["rates"] == {"unchanged": {"runs": 7, "failed": 7}, "changed": {"runs": 7, "failed": 0}, "complete": True}
 assert diagnosis["race"]["late"]["frames"][0]["line"] == int(sys.argv[2])
 END
 

@@ -73,13 +73,22 @@ says "^error: TestBatchIsWhole fails if a goroutine pauses before this send"
 says "^note: the paused function was called at line $(line second)"
 lacks "^STALE"
 
-case="the same pause, if no rerun with it had failed"
-fragile=$("$drd" explain --json | jq -c '[.. | objects | select(has("factors"))][0] | del(.wait, .timer) | .factors[] |= (.passed = .runs)')
-"$1/tests/tools/set_fact" "$(ls "$DRD_STORE"/runs/*.drd | tail -n 1)" diagnosis "$fragile"
-expect 2 "$drd" explain
-says "^DRD found no cause"
-says "^possible: a pause of "
-lacks "fails if a goroutine pauses\|^proved:"
+# unproved CHANGE WORDS: the same pause, with other counts.
+whole=$("$drd" explain --json | jq -c '.failure.diagnosis | del(.wait, .timer, .second_check)')
+set_fact=$1/tests/tools/set_fact
+unproved() {
+    case=$1
+    "$set_fact" "$(ls "$DRD_STORE"/runs/*.drd | tail -n 1)" diagnosis "$(echo "$whole" | jq -c "$1")"
+    expect 2 "$drd" explain
+    says "^DRD found no cause"
+    says "^possible: a pause of .* is needed in this run"
+    says "$2"
+    lacks "fails if a goroutine pauses\|proved\|(seen)"
+}
+unproved '.delays[0].rates = {unchanged: {runs: 12, failed: 1}, changed: {runs: 12, failed: 0}}' "1 of 12 .*, which may be chance"
+unproved '.complete = false | .delays[0].rates = {unchanged: {runs: 3, failed: 3}, changed: {runs: 3, failed: 0}}' \
+    "3 of 3 .* 0 of 3 without it; then the time ran out"
+unproved 'del(.delays[0].rates)' "DRD did not try new seeds" # as earlier releases stored it
 
 with_plan "sleep $(at revoke) 1 0.1" ./t -test.run NobodyVotes
 says "It also failed when line [0-9]* lasted 5 s longer"

@@ -33,16 +33,16 @@ expect 2 "$drd" explain first.drd
 has '^possible: DRD paused threads 2 times'
 ! grep '^proved' out || wrong "a proof without a rerun"
 
-# As drd catch calls it: two reruns drop the needless sleep, and one proves the other.
+# As drd catch calls it: two reruns drop the needless sleep, one keeps the other, and 14 prove it.
 expect 0 "$drd" shrink --jobs 1 --newest-file 9000000000000000000 -o small.drd first.drd
-has ' 3 runs in '
+has ' 17 runs in '
 has '^random 77'
 ! grep 'sleep WorkerTest' out || wrong "a needless sleep is kept"
 expect 2 "$drd" explain small.drd
 has '^error: the program fails if a thread pauses inside this line'
 has '--> Worker.java:16, in Worker.finish'
 has '> 16 | results.set(results.get() + 1);'
-has '^proved: it passes without the pause'
+has '^proved: 7 of 7 new runs failed with the pause, and 0 of 7 without it'
 has 'the paused thread is "worker-1"'
 has 'the program had reached WorkerTest.java:9'
 

@@ -16,7 +16,7 @@ with_plan "sleep $(at first) 1 0.1
 sleep $(at second) 1 0.1" ./t -test.run Idle
 says "^FAILED     TestIdle: $(at one): "
 says "^A second check is flaky too, at $(at two): "
-says "That failure needs a pause of [34][.0-9]* ms at $(at second)"
+says "That run needs a pause of [34][.0-9]* ms at $(at second)"
 says "At line $(line read), the test used a value that changed later"
 
 case="one check repaired"
@@ -43,7 +43,7 @@ lacks "^ALSO"
 
 with_plan "sleep $(at inner) 1 0.1" ./t -test.run Cycle
 says "^error: deadlock"
-says "it fails with a pause of 1[.0-9]* ms at line $(line inner), and passes without it"
+says "7 of 7 new runs failed with a pause at line $(line inner), and 0 of 7 without it"
 
 # The recording has no delay, and the simulator ends a hang in other words.
 case="a recorded hang"

@@ -5,7 +5,7 @@
 enum claim_evidence {
     CLAIM_POSSIBLE, /* anything else, such as an event shortly before the failure */
     CLAIM_SEEN,     /* It is in the recording, and a chain of recorded events links it to the failure. */
-    CLAIM_PROVED,   /* A rerun without it passes. */
+    CLAIM_PROVED,   /* Reruns fail less often without it (util/rates.h), or the text says "in this run". */
 };
 
 /* The same word in text and in JSON. */

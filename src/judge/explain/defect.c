@@ -123,20 +123,29 @@ static bool is_crash(const struct account *a, const struct crash *crash, bool is
 
 /* The product may give up on an error that the test's setup or a long pause has caused: a port is still in use, a
  * folder is gone, a deadline has passed. Rust's threads and tasks also unwrap errors when the test stops their peers.
- */
+ * Only the fixed text of an error value counts, which ends Go's message and follows a colon in Rust's. The author's own
+ * words excuse nothing. */
 static bool follows_outside_error(const struct failure_item *item)
 {
     /* clang-format off */
     static const char *const errors[] = {
-        "already in use", "connection refused", "no such file or directory", "too many open files", NULL};
+        "address already in use", "connection refused", "no such file or directory", "too many open files",
+        "context deadline exceeded", "i/o timeout", NULL};
     static const char *const rust_errors[] = {
-        "SendError", "RecvError", "Disconnected", "Closed", "Cancel", "Poison", "JoinError", "BrokenPipe", "shut down",
-        "shutting down", "Any { .. }", "ConnectionReset", "Elapsed(", NULL};
+        "SendError", "RecvError", "Disconnected", "Closed", "Cancel", "Poison", "JoinError", "BrokenPipe",
+        "Any { .. }", "ConnectionReset", "Elapsed(", NULL};
     /* clang-format on */
     if (!item || item->kind == FAILURE_SANITIZER)
         return false;
-    return text_mentions_any(item->message, errors) || phrase_is_timeout(item->message) ||
-           (item->panic && text_mentions_any(item->message, rust_errors));
+
+    const char *value = strstr(item->message, ": ");
+    for (const char *const *error = errors; *error; error++)
+        if (text_ends(item->message, *error) || (value && strcasestr(value, *error)))
+            return true;
+    for (const char *const *error = rust_errors; item->panic && value && *error; error++)
+        if (strstr(value, *error))
+            return true;
+    return false;
 }
 
 static bool may_have_got_nil(const struct failure_item *item, const struct replay_frame *entry)
@@ -169,7 +178,7 @@ static void crash_classify(const struct inquiry *q)
     const struct failure_ending *killed = &q->c->failure.crash;
     struct crash crash = {.item = account_is_telling(a) ? a->item : NULL};
     crash.process = crash.item ? crash.item->process : killed->process;
-    if (!crash.process || !is_crash(a, &crash, killed->process == crash.process) || follows_outside_error(crash.item))
+    if (!crash.process || !is_crash(a, &crash, killed->process == crash.process))
         return;
     if (crash.item && crash.item->stack.is_raised_by_test_library)
         return;
@@ -178,6 +187,9 @@ static void crash_classify(const struct inquiry *q)
     size_t depth = 0;
     while (depth < crash.frames && party_of(q, crash.process, &crash.frame[depth]) == PARTY_PRODUCT)
         depth++;
+    q->out->has_product_failed |= depth || (crash.item && crash.item->stack.dependency.line);
+    if (follows_outside_error(crash.item))
+        return;
     if (depth < crash.frames && (!depth || may_be_misuse(a, &crash, depth)))
         return;
 
@@ -186,6 +198,21 @@ static void crash_classify(const struct inquiry *q)
         crash.frame[0] = frame_of(&crash.item->stack.dependency);
     if (crash.frame->line && !(crash.item && test_was_over(q, crash.process, crash.item->event)))
         defect_set(q, DEFECT_CRASH, crash.frame);
+}
+
+/* A server or a thread of Rust may panic, and the test then fails a check of its own. A panic after the test's failure
+ * says nothing. */
+static bool has_other_panic(const struct inquiry *q)
+{
+    const struct failure *f = &q->c->failure;
+    const struct failure_item *first = q->c->verdict.account->item;
+    for (const struct failure_item *item = f->item; first && item < f->item + f->items; item++) {
+        const struct replay_frame place = replay_frame_at(item->function, item->file, item->line);
+        const bool is_later = item->process == first->process && item->event >= first->event;
+        if (item->kind == FAILURE_PANIC && !is_later && party_of(q, item->process, &place) == PARTY_PRODUCT)
+            return true;
+    }
+    return false;
 }
 
 /* ---- hangs ---- */
@@ -322,6 +349,7 @@ static void classify(const struct inquiry *q)
     if (!a || !a->failed)
         return;
 
+    q->out->has_product_failed = c->verdict.finding || c->verdict.cause.rule_break || has_other_panic(q);
     const struct failure_race *race = failure_race(&c->failure, a->item);
     if (race)
         race_classify(q, a->item, race);

@@ -15,7 +15,8 @@ enum defect {
 
 struct defect_found {
     enum defect kind;
-    char place[300];     /* "store.go:12", the line to look at; may be "" */
+    char place[300];         /* "store.go:12", the line to look at; may be "" */
+    bool has_product_failed; /* It crashed or broke a rule of Raft, even if the test may have misused it. */
     bool is_lost_wakeup; /* The test waits for good, and nothing waits for a file, the network or another process. */
 };
 

@@ -60,24 +60,43 @@ struct replay_frame diagnosis_place(const struct diagnosis_frame *f)
 
 /* ---- evidence ---- */
 
-enum claim_evidence diagnosis_delay_evidence(const struct diagnosis *d, size_t index)
+enum claim_evidence diagnosis_evidence(struct rates rates)
+{
+    return rates_compare(rates) == RATES_PROVED ? CLAIM_PROVED : CLAIM_POSSIBLE;
+}
+
+bool diagnosis_run_needs_delay(const struct diagnosis *d, size_t index)
 {
     const bool has_passed = d->delay[index].without.passed || (!index && d->survives_ns);
 
     /* Earlier releases stored no count. Their shrink had tried to remove each delay too, unless it was stopped. */
     const bool was_kept = !d->delay[index].without.runs && d->is_complete && !d->delay[index].sleeps;
-    return has_passed || was_kept ? CLAIM_PROVED : CLAIM_POSSIBLE;
+    return has_passed || was_kept;
 }
 
-/* The count without the wait includes the run that failed, so one failure in it means that new seeds alone helped. */
+enum claim_evidence diagnosis_delay_evidence(const struct diagnosis *d, size_t index)
+{
+    return diagnosis_evidence(d->delay[index].rates);
+}
+
+bool diagnosis_proves_delays(const struct diagnosis *d)
+{
+    if (!d || d->more_delays)
+        return false;
+    for (size_t i = 0; i < d->delays; i++)
+        if (diagnosis_delay_evidence(d, i) != CLAIM_PROVED)
+            return false;
+    return d->delays > 0;
+}
+
 enum claim_evidence diagnosis_wait_evidence(const struct diagnosis_wait *w)
 {
-    return w->without.passed + 1 >= w->without.runs ? CLAIM_POSSIBLE : CLAIM_PROVED;
+    return diagnosis_evidence(w->rates);
 }
 
 enum claim_evidence diagnosis_timer_evidence(const struct diagnosis_timer *t)
 {
-    return t->longer_ns ? CLAIM_PROVED : CLAIM_POSSIBLE;
+    return diagnosis_evidence(t->rates);
 }
 
 enum claim_evidence diagnosis_input_evidence(const struct diagnosis_input *input)
@@ -146,6 +165,25 @@ static void count_put(struct json_writer *j, const char *key, struct diagnosis_c
     jw_end(j);
 }
 
+static void rate_put(struct json_writer *j, const char *key, struct rate rate)
+{
+    jw_put_object(j, key);
+    jw_put_uint(j, "runs", rate.runs);
+    jw_put_uint(j, "failed", rate.failed);
+    jw_end(j);
+}
+
+static void rates_put(struct json_writer *j, struct rates rates)
+{
+    if (!rates.with.runs)
+        return;
+    jw_put_object(j, "rates");
+    rate_put(j, "unchanged", rates.with);
+    rate_put(j, "changed", rates.without);
+    jw_put_bool(j, "complete", rates_compare(rates) != RATES_OPEN);
+    jw_end(j);
+}
+
 static void delays_put(struct json_writer *j, const struct diagnosis *d)
 {
     jw_put_array(j, "delays");
@@ -163,6 +201,7 @@ static void delays_put(struct json_writer *j, const struct diagnosis *d)
         frame_put(j, "test_from", &delay->test_from);
         frame_put(j, "test_to", &delay->test_to);
         count_put(j, "without", delay->without);
+        rates_put(j, delay->rates);
         evidence_put(j, diagnosis_delay_evidence(d, (size_t)(delay - d->delay)));
         jw_end(j);
     }
@@ -187,6 +226,7 @@ static void wait_put(struct json_writer *j, const struct diagnosis *d)
             jw_put_bool(j, "during_delay", true);
         count_put(j, "with", d->wait.with);
         count_put(j, "without", d->wait.without);
+        rates_put(j, d->wait.rates);
         if (d->wait.stack.frames)
             evidence_put(j, diagnosis_wait_evidence(&d->wait));
         else
@@ -233,6 +273,7 @@ static void causes_put(struct json_writer *j, const struct diagnosis *d)
         jw_put_uint(j, "ns", d->timer.ns);
         jw_put_uint(j, "longer_ns", d->timer.longer_ns);
         jw_put_text(j, "runs", d->timer.runs);
+        rates_put(j, d->timer.rates);
         evidence_put(j, diagnosis_timer_evidence(&d->timer));
         jw_end(j);
     }
@@ -262,6 +303,7 @@ static void second_put(struct json_writer *j, const struct diagnosis_second *sec
     if (second->read.line)
         jw_put_string(j, "read_evidence", claim_evidence_id(second->read_evidence));
     frame_put(j, "wait", &second->wait);
+    rates_put(j, second->wait_rates);
     jw_end(j);
 }
 
@@ -340,6 +382,20 @@ static struct diagnosis_count count_get(const json_t *object, const char *key)
     return (struct diagnosis_count){(unsigned)number_get(count, "runs"), (unsigned)number_get(count, "passed")};
 }
 
+static struct rate rate_get(const json_t *rates, const char *key)
+{
+    const uint64_t runs = number_get(json_object_get(rates, key), "runs");
+    const uint64_t failed = number_get(json_object_get(rates, key), "failed");
+    return failed <= runs && runs <= RATES_RUNS_MOST ? (struct rate){(unsigned)runs, (unsigned)failed}
+                                                     : (struct rate){0};
+}
+
+static struct rates rates_get(const json_t *object)
+{
+    const json_t *rates = json_object_get(object, "rates");
+    return (struct rates){rate_get(rates, "unchanged"), rate_get(rates, "changed")};
+}
+
 static void delays_read(const json_t *root, struct diagnosis *d)
 {
     const json_t *delays = json_object_get(root, "delays");
@@ -356,6 +412,7 @@ static void delays_read(const json_t *root, struct diagnosis *d)
         frame_read(json_object_get(object, "test_from"), &delay->test_from);
         frame_read(json_object_get(object, "test_to"), &delay->test_to);
         delay->without = count_get(object, "without");
+        delay->rates = rates_get(object);
     }
     d->more_delays = number_get(root, "more_delays");
     stack_read(json_object_get(root, "overtaker"), &d->overtaker);
@@ -371,6 +428,7 @@ static void wait_read(const json_t *root, struct diagnosis *d)
     d->wait.ns = number_get(wait, "ns");
     d->wait.with = count_get(wait, "with");
     d->wait.without = count_get(wait, "without");
+    d->wait.rates = rates_get(wait);
     d->wait.is_during_delay = jr_bool(wait, "during_delay");
     d->wait.is_exhaustive = jr_bool(wait, "exhaustive");
 
@@ -385,10 +443,12 @@ static enum claim_evidence seen_get(const json_t *object, const char *key)
     return strcmp(jr_text(object, key), claim_evidence_id(CLAIM_SEEN)) ? CLAIM_POSSIBLE : CLAIM_SEEN;
 }
 
-static void race_read(const json_t *object, struct diagnosis_race *race)
+/* A race rests on the proof of its wait or delay. Earlier releases took one rerun for that proof. */
+static void race_read(const json_t *object, const struct diagnosis *d, struct diagnosis_race *race)
 {
     race->kind = kind_get(object, race_name, RACE_KINDS);
-    race->evidence = seen_get(object, "evidence");
+    const struct rates proof = race->kind == RACE_READ_TOO_EARLY ? d->wait.rates : d->delay[0].rates;
+    race->evidence = diagnosis_evidence(proof) == CLAIM_PROVED ? seen_get(object, "evidence") : CLAIM_POSSIBLE;
     text_copy(jr_text(object, "variable"), race->variable, sizeof race->variable);
     stack_read(json_object_get(object, "early"), &race->early);
     stack_read(json_object_get(object, "late"), &race->late);
@@ -400,14 +460,15 @@ static void race_read(const json_t *object, struct diagnosis_race *race)
 
 static void causes_read(const json_t *root, struct diagnosis *d)
 {
-    race_read(json_object_get(root, "race"), &d->race);
-    race_read(json_object_get(root, "stale"), &d->stale);
+    race_read(json_object_get(root, "race"), d, &d->race);
+    race_read(json_object_get(root, "stale"), d, &d->stale);
 
     const json_t *timer = json_object_get(root, "timer");
     stack_read(json_object_get(timer, "stack"), &d->timer.stack);
     d->timer.is_sleep = jr_bool(timer, "is_sleep");
     d->timer.ns = number_get(timer, "ns");
     d->timer.longer_ns = number_get(timer, "longer_ns");
+    d->timer.rates = rates_get(timer);
     text_copy(jr_text(timer, "runs"), d->timer.runs, sizeof d->timer.runs);
 
     const json_t *input = json_object_get(root, "input");
@@ -427,6 +488,7 @@ static void second_read(const json_t *object, struct diagnosis_second *second)
     frame_read(json_object_get(object, "read"), &second->read);
     second->read_evidence = seen_get(object, "read_evidence");
     frame_read(json_object_get(object, "wait"), &second->wait);
+    second->wait_rates = rates_get(object);
 }
 
 bool diagnosis_parse(const char *json, struct diagnosis *d)

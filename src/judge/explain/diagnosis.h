@@ -8,6 +8,7 @@
 #include "replay/frames.h"
 #include "trace/schedule.h"
 #include "util/json.h"
+#include "util/rates.h"
 
 #define DIAGNOSIS_FACT "diagnosis"
 #define DIAGNOSIS_FRAMES 6
@@ -47,9 +48,10 @@ struct diagnosis_delay {
     uint64_t ns;
     struct diagnosis_stack stack;
     struct diagnosis_frame test_from, test_to; /* where the test was when the delay began and ended */
-    struct diagnosis_count without;            /* reruns without this delay */
-    unsigned sleeps;                           /* at a Java line: how many the step made; otherwise 0 */
-    char thread[96];                           /* the name of the Java thread that made all of them; may be "" */
+    struct diagnosis_count without;            /* reruns of this run without the delay */
+    struct rates rates;
+    unsigned sleeps; /* at a Java line: how many the step made; otherwise 0 */
+    char thread[96]; /* the name of the Java thread that made all of them; may be "" */
 };
 
 /* The last line of the test before which a wait makes it pass. */
@@ -60,6 +62,7 @@ struct diagnosis_wait {
     bool is_during_delay;         /* The test reached the line after delay[0] had begun. */
     uint64_t ns;
     struct diagnosis_count with, without;
+    struct rates rates; /* The suspect is that the wait is missing. */
 };
 
 /* The test went on waiting after the delay, and a further wait of `ns` did not help. */
@@ -95,6 +98,7 @@ struct diagnosis_timer {
     struct diagnosis_stack stack; /* no frames: none was found */
     bool is_sleep;
     uint64_t ns, longer_ns;
+    struct rates rates;
     char runs[128]; /* the function that the timer called; may be "" */
 };
 
@@ -126,6 +130,7 @@ struct diagnosis_second {
     struct diagnosis_frame read; /* where the test used a value that changed later */
     enum claim_evidence read_evidence;
     struct diagnosis_frame wait; /* The check passes with a wait before this line. */
+    struct rates wait_rates;
 };
 
 struct diagnosis {
@@ -165,10 +170,13 @@ const struct diagnosis_frame *diagnosis_reading_line(const struct diagnosis *d);
 const char *diagnosis_file(const struct diagnosis_frame *f); /* the name to show */
 struct replay_frame diagnosis_place(const struct diagnosis_frame *f);
 
+enum claim_evidence diagnosis_evidence(struct rates rates);
+bool diagnosis_run_needs_delay(const struct diagnosis *d, size_t index); /* This run passed without it. */
+bool diagnosis_proves_delays(const struct diagnosis *d);                 /* all of them; `d` may be NULL */
 enum claim_evidence diagnosis_delay_evidence(const struct diagnosis *d, size_t index);
 enum claim_evidence diagnosis_wait_evidence(const struct diagnosis_wait *w);
 enum claim_evidence diagnosis_timer_evidence(const struct diagnosis_timer *t);
-/* This is about the lines. That the input itself matters is always proved. */
+/* This is about the lines. That the input itself matters in this run is always proved. */
 enum claim_evidence diagnosis_input_evidence(const struct diagnosis_input *input);
 
 /* False if the run has none. */

@@ -22,6 +22,18 @@ __attribute__((format(printf, 3, 4))) static void say(struct account *a, enum se
     va_end(arguments);
 }
 
+static void rates_tell(struct account *a, const struct diagnosis *d, struct rates rates, const char *with,
+                       const char *without)
+{
+    say(a, SECTION_CONTINUED, "%s.", wording_rates(d, rates, with, without).text);
+}
+
+/* Continues "passes if". A proved change may only make the failure rarer. */
+static const char *scope_words(struct rates rates)
+{
+    return diagnosis_evidence(rates) == CLAIM_PROVED && !rates.without.failed ? "" : ", in this run";
+}
+
 static struct wording frame_name(const struct diagnosis *d, const struct diagnosis_frame *f)
 {
     return wording_of("%s (%s:%u)", wording_function(d, f->function).text, diagnosis_file(f), f->line);
@@ -159,8 +171,8 @@ static void timer_tell(struct account *a, const struct diagnosis *d)
 {
     const struct diagnosis_timer *t = &d->timer;
     say(a, SECTION_TIMER, "A %s of %s %sended too soon, in %s. (%s)", t->is_sleep ? "sleep" : "timer",
-        wording_duration(t->ns).text, t->longer_ns ? "" : "may have ", stack_name(d, &t->stack).text,
-        claim_evidence_id(diagnosis_timer_evidence(t)));
+        wording_duration(t->ns).text, diagnosis_timer_evidence(t) == CLAIM_PROVED ? "" : "may have ",
+        stack_name(d, &t->stack).text, claim_evidence_id(diagnosis_timer_evidence(t)));
     stack_tell(a, d, EXCERPT_TIMER, &t->stack);
     if (*t->runs)
         say(a, SECTION_CONTINUED, "It ran %s.", wording_function(d, t->runs).text);
@@ -181,7 +193,7 @@ static void input_tell(struct account *a, const struct diagnosis *d)
         [INPUT_FULL_SECOND] = "A full second began between these two reads of the clock:",
     };
     say(a, d->input.kind >= INPUT_CLOCK ? SECTION_CLOCK : SECTION_RANDOM, "%s (%s)", headline[d->input.kind],
-        claim_evidence_id(diagnosis_input_evidence(&d->input)));
+        diagnosis_input_evidence(&d->input) == CLAIM_PROVED ? "proved in this run" : claim_evidence_id(CLAIM_POSSIBLE));
     for (const struct diagnosis_stack *s = d->input.site; s < d->input.site + d->input.sites; s++) {
         say(a, SECTION_CONTINUED, "%s", stack_name(d, s).text);
         stack_tell(a, d, EXCERPT_INPUT, s);
@@ -195,16 +207,16 @@ static void wait_tell(struct account *a, const struct diagnosis *d)
     const enum claim_evidence evidence = diagnosis_wait_evidence(w);
     const bool is_in_helper = w->stack.test.line && !diagnosis_is_same_line(&w->stack.test, at);
     if (is_in_helper)
-        say(a, SECTION_PASSES, "if %s waits before %s:%u, in the call at %s. (%s)", wording_tester(a),
-            diagnosis_file(at), at->line, wording_line(a, &w->stack.test).text, claim_evidence_id(evidence));
-    else
-        say(a, SECTION_PASSES, "if %s waits before %s. (%s)", wording_tester(a), wording_line(a, at).text,
+        say(a, SECTION_PASSES, "if %s waits before %s:%u, in the call at %s%s. (%s)", wording_tester(a),
+            diagnosis_file(at), at->line, wording_line(a, &w->stack.test).text, scope_words(w->rates),
             claim_evidence_id(evidence));
+    else
+        say(a, SECTION_PASSES, "if %s waits before %s%s. (%s)", wording_tester(a), wording_line(a, at).text,
+            scope_words(w->rates), claim_evidence_id(evidence));
     if (d->race.kind != RACE_READ_TOO_EARLY || !diagnosis_is_same_line(diagnosis_reading_line(d), at))
         source_tell(a, EXCERPT_WAIT, at, 0);
 
-    say(a, SECTION_CONTINUED, "%u of %u reruns passed with the wait, and %u of %u without it%s.", w->with.passed,
-        w->with.runs, w->without.passed, w->without.runs, evidence == CLAIM_POSSIBLE ? ", so this may be random" : "");
+    rates_tell(a, d, w->rates, "without the wait", "with it");
 }
 
 /* A longer sleep of the test is a wait too, at a visit that the search for a wait may not have tried. */
@@ -220,10 +232,12 @@ static void passes_tell(struct account *a, const struct diagnosis *d)
     const bool has_timer = d->timer.stack.frames && d->timer.longer_ns;
     if (has_wait)
         wait_tell(a, d);
-    if (has_timer)
-        say(a, has_wait ? SECTION_CONTINUED : SECTION_PASSES, "%s that %s lasts %s.",
+    if (has_timer) {
+        say(a, has_wait ? SECTION_CONTINUED : SECTION_PASSES, "%s that %s lasts %s%s.",
             has_wait ? "It also passes if" : "if", d->timer.is_sleep ? "sleep" : "timer",
-            wording_duration(d->timer.longer_ns).text);
+            wording_duration(d->timer.longer_ns).text, scope_words(d->timer.rates));
+        rates_tell(a, d, d->timer.rates, "without that change", "with it");
+    }
     if (has_wait || has_timer)
         say(a, SECTION_CONTINUED, "Such a change can also hide a bug in the code under test.");
     if (has_no_wait(d) && d->wait.lines_tried == 1)
@@ -326,10 +340,11 @@ static void threshold_tell(struct account *a, const struct diagnosis *d)
     const struct wording place = wording_hold_place(d->delay[0].place);
     const char *which = d->delays > 1 ? place.text : "there";
     if (d->survives_ns)
-        say(a, SECTION_CONTINUED, "It passes with a delay of %s %s, and fails with %s.",
+        say(a, SECTION_CONTINUED, "It passes with a delay of %s %s, and fails with %s, in this run.",
             wording_duration(d->survives_ns).text, which, wording_duration(d->fails_ns).text);
     else
-        say(a, SECTION_CONTINUED, "Even a delay of %s %s is enough.", wording_duration(d->fails_ns).text, which);
+        say(a, SECTION_CONTINUED, "Even a delay of %s %s is enough in this run.", wording_duration(d->fails_ns).text,
+            which);
     if (d->survives_ns >= DIAGNOSIS_BUSY_NS)
         say(a, SECTION_CONTINUED, "Such a delay needs a slow or busy machine%s.",
             d->is_from_recording ? ", or DRD's own cost while recording" : "");
@@ -360,8 +375,7 @@ static void factors_tell(struct account *a, const struct diagnosis *d)
     if (all.passed)
         say(a, reruns_section(a), "Passed%s: %s.", d->delays ? " despite the delay" : "", text);
     else if (all.runs)
-        say(a, reruns_section(a), "%s %u reruns with another schedule%s failed too.",
-            d->delays && diagnosis_delay_evidence(d, 0) == CLAIM_PROVED ? "The delay decides: all" : "All", all.runs,
+        say(a, reruns_section(a), "All %u reruns with another schedule%s failed too.", all.runs,
             d->factor[FACTOR_CLOCK].runs    ? ", other random bytes or another time of day"
             : d->factor[FACTOR_RANDOM].runs ? " or other random bytes"
                                             : "");
@@ -382,20 +396,23 @@ static void attempts_tell(struct account *a, const struct diagnosis *d)
         say(a, reruns_section(a), "drd shrink was stopped before it had run all experiments.");
 }
 
-static void second_tell(struct account *a, const struct diagnosis_second *second)
+static void second_tell(struct account *a, const struct diagnosis *d)
 {
+    const struct diagnosis_second *second = &d->second;
     say(a, reruns_section(a), "A second check failed in a rerun: %s: %s", second->place, second->message);
     if (second->pauses)
-        say(a, SECTION_CONTINUED, "That failure needs a pause of %s %s%s.", wording_duration(second->pause_ns).text,
+        say(a, SECTION_CONTINUED, "That run needs a pause of %s %s%s.", wording_duration(second->pause_ns).text,
             wording_hold_place(second->pause_place).text, second->pauses > 1 ? ", among others" : "");
     else
         say(a, SECTION_CONTINUED, "That failure needs no pause.");
     if (second->read.line)
         say(a, SECTION_CONTINUED, "At %s, %s used a value that changed later. (%s)",
             wording_line(a, &second->read).text, wording_tester(a), claim_evidence_id(second->read_evidence));
-    if (second->wait.line)
-        say(a, SECTION_CONTINUED, "That check passes if %s waits before %s. (%s)", wording_tester(a),
-            wording_line(a, &second->wait).text, claim_evidence_id(CLAIM_PROVED));
+    if (!second->wait.line)
+        return;
+    say(a, SECTION_CONTINUED, "That check passes if %s waits before %s. (%s)", wording_tester(a),
+        wording_line(a, &second->wait).text, claim_evidence_id(diagnosis_evidence(second->wait_rates)));
+    rates_tell(a, d, second->wait_rates, "without the wait", "with it");
 }
 
 void diagnosis_tell_delays(struct account *a, const struct diagnosis *d)
@@ -406,13 +423,15 @@ void diagnosis_tell_delays(struct account *a, const struct diagnosis *d)
                 wording_duration(d->delay[i].ns).text);
         else
             delay_tell(a, d, i);
+        if (!i || d->delay[i].rates.with.runs)
+            rates_tell(a, d, d->delay[i].rates, "with this delay", "without it");
     }
     if (d->fails_ns)
         threshold_tell(a, d);
     factors_tell(a, d);
     attempts_tell(a, d);
     if (*d->second.place)
-        second_tell(a, &d->second);
+        second_tell(a, d);
 }
 
 void diagnosis_want_excerpts(const struct diagnosis *d, struct excerpts *all)

@@ -63,3 +63,15 @@ const char *wording_variable(const struct diagnosis_race *r)
 {
     return *r->variable ? r->variable : "shared data";
 }
+
+struct wording wording_rates(const struct diagnosis *d, struct rates rates, const char *with, const char *without)
+{
+    const char *const endings[] = {[RATES_OPEN] = d->is_complete ? "; the other runs could not be checked"
+                                                                 : "; then the time ran out",
+                                   [RATES_PROVED] = "",
+                                   [RATES_UNPROVED] = ", which may be chance"};
+    if (!rates.with.runs)
+        return wording_of(d->is_complete ? "DRD did not try new seeds" : "DRD had no time to try new seeds");
+    return wording_of("%u of %u new runs failed %s, and %u of %u %s%s", rates.with.failed, rates.with.runs, with,
+                      rates.without.failed, rates.without.runs, without, endings[rates_compare(rates)]);
+}

@@ -17,7 +17,9 @@ struct wording wording_function(const struct diagnosis *d, const char *function)
 /* "line 72" in the file that the failure names, otherwise "store.go:72". */
 struct wording wording_line(const struct account *a, const struct diagnosis_frame *f);
 struct wording wording_hold_place(const char *place); /* "at store.go:72", or "before read()" */
-const char *wording_tester(const struct account *a);  /* "the test", or "the program" */
+/* "7 of 7 new runs failed with the pause, and 0 of 7 without it", from "with the pause" and "without it". */
+struct wording wording_rates(const struct diagnosis *d, struct rates rates, const char *with, const char *without);
+const char *wording_tester(const struct account *a); /* "the test", or "the program" */
 const char *wording_variable(const struct diagnosis_race *r);
 
 #endif

@@ -8,7 +8,7 @@
  *          | ^ one goroutine paused here for 10 us                             its label
  *
  *     TestOrder failed: entry 2 was applied before entry 1                     notes
- *     proved: with the pause 9 of 9 reruns failed, and without it none
+ *     proved: 7 of 7 new runs failed with the pause, and 0 of 7 without it
  *
  *     stop at the pause:  drd replay 4620ec1 --until t@412 --gdb               commands
  *

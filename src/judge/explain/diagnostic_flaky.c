@@ -360,6 +360,8 @@ static void timer_screen(const struct screen *s)
         stack_label(s, EXCERPT_TIMER, &t->stack,
                     wording_of("it %s after %s", t->is_sleep ? "ended" : "expired", length.text));
     pause_label(s);
+    diagnostic_note(s->out, NOTE_EVIDENCE, "%s",
+                    wording_rates(s->found, t->rates, wording_of("with this %s", kind).text, "with a longer one").text);
 }
 
 static void input_screen(const struct screen *s)
@@ -385,7 +387,7 @@ static void input_screen(const struct screen *s)
         stack_label(s, EXCERPT_INPUT, &input->site[i],
                     wording_of("%s", is_after ? "this reads it again, in the next second" : kinds[input->kind].label));
     }
-    diagnostic_note(s->out, NOTE_EVIDENCE, "%u of %u reruns passed with %s and nothing else changed", other->passed,
+    diagnostic_note(s->out, NOTE_EVIDENCE, "in this run, %u of %u reruns passed with %s alone", other->passed,
                     other->runs, is_clock ? "another time of day" : "other random bytes");
 }
 
@@ -399,13 +401,6 @@ static struct diagnosis_count reruns_count(const struct diagnosis *d)
         all.passed += d->factor[i].passed;
     }
     return all;
-}
-
-/* The pause may only have led to the one schedule that fails, so its line says nothing about the cause. */
-static bool is_fragile(const struct diagnosis *d)
-{
-    const struct diagnosis_count all = reruns_count(d);
-    return d->factor[FACTOR_SCHEDULE].runs > 1 && all.passed == all.runs;
 }
 
 static bool is_on_screen(const struct screen *s, const struct diagnosis_stack *stack)
@@ -431,16 +426,10 @@ static void other_pauses_note(const struct screen *s)
 static void pause_notes(const struct screen *s)
 {
     const struct diagnosis *d = s->found;
-    const struct diagnosis_count all = reruns_count(d);
     const bool is_labelled = is_on_screen(s, &d->delay[0].stack);
     const struct wording pause =
-        is_labelled ? wording_of("the pause") : wording_of("a pause %s", pause_place(s, &d->delay[0]).text);
-    if (all.runs)
-        diagnostic_note(s->out, NOTE_EVIDENCE, "it passes without %s; with it, %u of %u reruns failed", pause.text,
-                        all.runs - all.passed, all.runs);
-    else
-        diagnostic_note(s->out, NOTE_EVIDENCE, "it passes without %s", pause.text);
-
+        is_labelled ? wording_of("with the pause") : wording_of("with a pause %s", pause_place(s, &d->delay[0]).text);
+    diagnostic_note(s->out, NOTE_EVIDENCE, "%s", wording_rates(d, d->delay[0].rates, pause.text, "without it").text);
     other_pauses_note(s);
     if (d->survives_ns >= DIAGNOSIS_BUSY_NS)
         diagnostic_note(s->out, NOTE_DETAIL, "it takes a pause of about %s, as on a slow or busy machine",
@@ -470,8 +459,9 @@ static void wait_notes(const struct screen *s, bool is_cause)
         return;
     }
 
-    diagnostic_note(s->out, NOTE_EVIDENCE, "with a wait before %s, %u of %u reruns passed", line.text,
-                    d->wait.with.passed, d->wait.with.runs);
+    diagnostic_note(
+        s->out, NOTE_EVIDENCE, "%s",
+        wording_rates(d, d->wait.rates, "unchanged", wording_of("with a wait before %s", line.text).text).text);
     if (has_short_sleep(d))
         diagnostic_note(s->out, NOTE_HELP, "the sleep of %s at %s is too short; poll or synchronize instead",
                         wording_duration(d->timer.ns).text, line_of(s, shown(&d->timer.stack)).text);
@@ -489,6 +479,9 @@ static void timer_note(const struct screen *s, bool is_cause)
         diagnostic_note(s->out, NOTE_POSSIBLE,
                         "the %s of %s at %s ends too soon; it ends with the shortest pause that fails", kind,
                         wording_duration(t->ns).text, line.text);
+    else if (!has_timer(s->found))
+        diagnostic_note(s->out, NOTE_POSSIBLE, "in this run, %s passes if the %s of %s at %s lasts %s", s->tester, kind,
+                        wording_duration(t->ns).text, line.text, wording_duration(t->longer_ns).text);
     else if (is_cause)
         diagnostic_note(s->out, NOTE_HELP, "%s passes if the %s lasts %s", s->tester, kind,
                         wording_duration(t->longer_ns).text);
@@ -505,18 +498,36 @@ static void never_note(const struct screen *s)
                         line_of(s, &never->frame).text);
 }
 
+static void unproved_pause_note(const struct screen *s)
+{
+    const struct diagnosis *d = s->found;
+    diagnostic_note(s->out, NOTE_POSSIBLE, "a pause of %s %s%s; %s", pause_length(d).text,
+                    pause_place(s, &d->delay[0]).text, diagnosis_run_needs_delay(d, 0) ? " is needed in this run" : "",
+                    wording_rates(d, d->delay[0].rates, "with it", "without it").text);
+}
+
+/* The pause is not proved, but the runs so far speak for it. */
+static bool is_pause_lead(const struct diagnosis *d)
+{
+    const struct rates r = d->delay[0].rates;
+    const bool is_ahead = r.with.failed > r.without.failed && (!r.without.failed || rates_compare(r) == RATES_OPEN);
+    return diagnosis_run_needs_delay(d, 0) && (is_ahead || !r.with.runs);
+}
+
 /* What the reruns showed, if that is no cause. */
 static void open_notes(const struct screen *s)
 {
     const struct diagnosis *d = s->found;
     const struct diagnosis_count all = reruns_count(d);
     if (d->delays)
-        diagnostic_note(s->out, NOTE_POSSIBLE, "a pause of %s %s; %s", wording_duration(d->delay[0].ns).text,
-                        pause_place(s, &d->delay[0]).text,
-                        has_pause(d) ? "but it may only have changed the schedule" : "no rerun without it passed");
+        unproved_pause_note(s);
+    if (d->delay[0].stack.frames && is_pause_lead(d))
+        stack_label(s, EXCERPT_DELAY, &d->delay[0].stack,
+                    wording_of("possible: %s paused %s", pause_actor(s, d->delay).text, pause_spot(d->delay)));
     if (d->wait.stack.frames)
-        diagnostic_note(s->out, NOTE_POSSIBLE, "a wait is missing before %s; but other seeds alone passed too",
-                        line_of(s, &d->wait.stack.frame[0]).text);
+        diagnostic_note(s->out, NOTE_POSSIBLE, "a wait before %s hides the failure in this run; %s",
+                        line_of(s, &d->wait.stack.frame[0]).text,
+                        wording_rates(d, d->wait.rates, "without it", "with it").text);
     if (d->timer.stack.frames)
         timer_note(s, false);
     if (all.runs)
@@ -530,7 +541,7 @@ static void holds_note(struct diagnostic *d, const struct account_holds *h)
         return;
     const struct wording place = wording_hold_place(h->last[0].place);
     if (h->are_needed)
-        diagnostic_note(d, NOTE_DETAIL, "the failure needs a pause %s%s", place.text,
+        diagnostic_note(d, NOTE_DETAIL, "in this run, the failure needs a pause %s%s", place.text,
                         h->count > 1 ? ", among others" : "");
     else if (h->count == 1)
         diagnostic_note(d, NOTE_POSSIBLE, "DRD paused a thread for %s %s", wording_duration(h->longest).text,
@@ -556,10 +567,20 @@ void diagnostic_add_pause(struct diagnostic *d, const struct verdict *v)
     }
 
     const struct screen s = screen_of(d, a);
-    if (!has_pause(s.found))
+    if (!s.found->delays)
         return;
-    diagnostic_note(d, NOTE_EVIDENCE, "it fails with a pause of %s %s, and passes without it",
-                    pause_length(s.found).text, pause_place(&s, &s.found->delay[0]).text);
+
+    const struct rates rates = s.found->delay[0].rates;
+    const struct wording place = pause_place(&s, &s.found->delay[0]);
+    if (has_pause(s.found))
+        diagnostic_note(
+            d, NOTE_EVIDENCE, "%s",
+            wording_rates(s.found, rates, wording_of("with a pause %s", place.text).text, "without it").text);
+    else if (!rates.with.runs && diagnosis_run_needs_delay(s.found, 0))
+        diagnostic_note(d, NOTE_EVIDENCE, "in this run, it fails only with a pause of %s %s",
+                        pause_length(s.found).text, place.text);
+    else
+        unproved_pause_note(&s);
     other_pauses_note(&s);
     if (has_wait(s.found))
         wait_notes(&s, false);
@@ -581,7 +602,7 @@ enum screen_kind {
 /* A race between other tasks comes before a wait, which would only hide it. */
 static enum screen_kind kind_of(const struct diagnosis *d)
 {
-    const bool is_paused = has_pause(d) && d->delay[0].stack.frames && !is_fragile(d);
+    const bool is_paused = has_pause(d) && d->delay[0].stack.frames;
     if (is_seen(&d->race) && d->race.kind == RACE_READ_TOO_EARLY && !is_seen(&d->stale))
         return SCREEN_EARLY;
     if (d->input.kind && !(has_wait(d) && diagnosis_input_evidence(&d->input) == CLAIM_POSSIBLE))
@@ -594,7 +615,7 @@ static enum screen_kind kind_of(const struct diagnosis *d)
         return SCREEN_TIMER;
     if (has_order(d) && is_paused)
         return SCREEN_ORDER;
-    return has_pause(d) && !is_fragile(d) ? SCREEN_PAUSE : SCREEN_NONE;
+    return has_pause(d) ? SCREEN_PAUSE : SCREEN_NONE;
 }
 
 bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)
@@ -624,7 +645,7 @@ bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)
     if (is_blocked || lacks_check)
         diagnostic_add_waits(d, v);
     never_note(&s);
-    if (has_pause(found) && !is_fragile(found)) {
+    if (has_pause(found)) {
         pause_notes(&s);
         pause_stop(&s);
     }

@@ -66,7 +66,7 @@ static void search_add(struct diagnostic *d, const struct verdict *v, const char
     else if (a->passing.is_before && *a->passing.text)
         command_add(d, "compare with a pass", "drd diff %s %s",
                     text_shell_word(a->passing.run, passing, sizeof passing), run);
-    else if (replays && a->failed && !a->diagnosis)
+    else if (replays && a->failed && !(a->diagnosis && a->diagnosis->is_complete))
         command_add(d, "search for the cause", "drd shrink %s", run);
     else
         command_add(d, "see the whole run", "drd report %s", run);

@@ -119,6 +119,7 @@ static void summarize(struct account *a, const struct conclusion *c, const struc
     struct run_hold *hold = holds_read(run->store, &count);
     struct flow_at failed = c->moment.at;
     h->are_needed = count && store_fact(run->store, HOLDS_NEEDED_FACT, NULL, 0);
+    h->are_proved = h->are_needed && diagnosis_proves_delays(a->diagnosis);
     if (count && !failed.process && a->item && a->item->message[0]) {
         failed = (struct flow_at){.process = a->item->process, .sequence = a->item->event, .time = UINT64_MAX};
         stream_time(run->store, failed.process, failed.sequence, &failed.time, NULL);
@@ -178,8 +179,8 @@ static void needed_tell(struct account *a)
 {
     const struct account_holds *h = &a->holds;
     char *places = places_text(h->last, h->lasts);
-    SAY(a, SECTION_HOLDS, h->event[0], "Fails when %s delayed %s%s%s.", h->count == 1 ? "a thread is" : "threads are",
-        places, *h->other ? ", while another runs " : "", h->other);
+    SAY(a, SECTION_HOLDS, h->event[0], "Fails when %s delayed %s%s%s%s.", h->count == 1 ? "a thread is" : "threads are",
+        places, *h->other ? ", while another runs " : "", h->other, h->are_proved ? "" : ", in this run");
     free(places);
 }
 
@@ -230,7 +231,7 @@ void holds_json(const struct account_holds *h, struct json_writer *j)
     jw_put_uint(j, "count", h->count);
     jw_put_uint(j, "longest_ns", h->longest);
     jw_put_bool(j, "needed", h->are_needed);
-    jw_put_string(j, "evidence", claim_evidence_id(h->are_needed ? CLAIM_PROVED : CLAIM_POSSIBLE));
+    jw_put_string(j, "evidence", claim_evidence_id(h->are_proved ? CLAIM_PROVED : CLAIM_POSSIBLE));
     jw_put_bool(j, "may_cause_timeout", h->may_cause_timeout);
     jw_put_text(j, "other", h->other);
     jw_put_array(j, "last");

@@ -35,6 +35,7 @@ struct account_holds {
     char event[HOLDS_SHOWN][96];
     size_t lasts, places; /* `places` counts up to HOLDS_SHOWN + 1 */
     bool are_needed;
+    bool are_proved; /* by a comparison on new seeds */
     bool may_cause_timeout;
     char other[SCHEDULE_PLACE];
 };

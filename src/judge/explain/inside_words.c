@@ -173,7 +173,7 @@ void inside_print(const struct verdict *v, const struct verdict_style *style, FI
     if (!v->fingerprint.algorithm || r->faults < 2)
         return;
     verdict_label(SECTION_CONTINUED, style, out);
-    fputs(r->are_needed ? "Without any one of them, the failure did not occur.\n"
+    fputs(r->are_needed ? "Without any one of them, the failure did not occur in this run.\n"
                         : "drd shrink finds those that matter.\n",
           out);
 }

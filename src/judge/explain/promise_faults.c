@@ -116,10 +116,10 @@ static bool needed_add(const struct promise_inquiry *q)
     }
 
     if (count == 1)
-        promise_lead_add(q->promise, CLAIM_PROVED, "", "reruns show that the failure needs this fault:");
+        promise_lead_add(q->promise, CLAIM_PROVED, "", "in this run, the failure needs this fault:");
     else if (count)
         promise_lead_add(q->promise, CLAIM_PROVED, "",
-                         "reruns show that the failure needs each of these %zu faults:", count);
+                         "in this run, the failure needs each of these %zu faults:", count);
     for (size_t i = 0; i < count && i < NEEDED_SHOWN; i++) {
         char time[TEXT_MAX];
         const struct incident *fault = fault_story_find(&q->story, needed[i].time, needed[i].words);
@@ -143,9 +143,9 @@ bool promise_add_needed_faults(const struct promise_inquiry *q)
         return p->is_reduced = true;
     if (inside && inside->faults) {
         p->is_reduced = inside->are_needed;
-        promise_lead_add(
-            p, inside->are_needed ? CLAIM_PROVED : CLAIM_POSSIBLE, "", "%s %zu fault%s inside the process (see FAULTS)",
-            inside->are_needed ? "the failure needs" : "DRD injected", inside->faults, inside->faults == 1 ? "" : "s");
+        promise_lead_add(p, CLAIM_POSSIBLE, "", "%s %zu fault%s inside the process (see FAULTS)",
+                         inside->are_needed ? "in this run, the failure needs" : "DRD injected", inside->faults,
+                         inside->faults == 1 ? "" : "s");
         return true;
     }
 

@@ -3,6 +3,7 @@
 #include "catch/job.h"
 
 #include "catch/target.h"
+#include "util/rates.h"
 
 #define SLICE_SECONDS 5
 #define FEW_RUNS 3 /* that each test gets before one gets MANY_RUNS */
@@ -16,8 +17,11 @@
 #define JVM_SECONDS 2      /* for a native run, at least */
 #define SWEPT_SHARES 8     /* A test whose places have all been tried gets less time. */
 #define TRIALS_PER_RECORDING 100
-#define PROOF_RUNS 3  /* the time of this many runs is enough to prove the sleeps of a batch */
-#define LEAD_SHARES 3 /* of the time, for a test that is close to a finding */
+#define PROOF_RUNS                                                                                                     \
+    (PROOF_RUNS_LEAST + 2 * RATES_RUNS_LEAST) /* that it takes to reduce and prove the sleeps of a batch */
+#define PROOF_RUNS_LEAST 3                    /* to reduce them */
+#define PROOF_SECONDS 60                      /* by which more runs than those may exceed the time limit */
+#define LEAD_SHARES 3                         /* of the time, for a test that is close to a finding */
 #define NATIVE_RUNS_MOST 40
 #define NATIVE_OVERRUNS 3
 #define NATIVE_PATIENCE 20     /* seconds */
@@ -477,7 +481,8 @@ static double seconds_to_shrink(const struct catch *c, const struct catch_failur
     if (f->result.kind == TRIAGE_VIOLATION && !catch_has_faults(c))
         seconds =
             least(seconds, c->options.seconds ? (double)c->options.seconds / VIOLATION_SHRINK_PART : EXAMINE_LEAST);
-    const double proof = PROOF_RUNS * c->test[f->test].trials.alone_seconds;
+    const double run = c->test[f->test].trials.alone_seconds;
+    const double proof = most(PROOF_RUNS_LEAST * run, PROOF_RUNS * run <= PROOF_SECONDS ? PROOF_RUNS * run : 0);
     if (proof > 0 && is_top && !c->stopped_by) /* Without the proof, the first screen has no line. */
         return most(most(seconds, proof), SHRINK_LEAST);
     const double runs = match_is_sure(f->match) ? 1 : SHRINK_RUNS_LEAST;

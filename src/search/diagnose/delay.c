@@ -141,18 +141,40 @@ void delays_find(struct session *s)
 
 /* ---- whether ---- */
 
+static struct plan plan_without_delay(const struct session *s, size_t index)
+{
+    struct plan plan = {0};
+    for (size_t i = 0; i < s->base.count; i++)
+        if (i != s->delay_step[index])
+            plan_append(&plan, &s->base.step[i]);
+    return plan;
+}
+
+static void delay_compare(struct session *s, size_t index)
+{
+    struct plan cured = plan_without_delay(s, index);
+    s->result.delay[index].rates = compare_with(s, &cured);
+    plan_fini(&cured);
+}
+
 void delays_prove(struct session *s)
 {
     for (size_t i = 0; i < s->result.delays; i++) {
         if (s->result.delay[i].without.runs) /* The reduction has made this rerun. */
             continue;
-        struct rerun r = {.keep = i ? KEPT_NONE : KEPT_UNDELAYED};
-        for (size_t k = 0; k < s->base.count; k++)
-            if (k != s->delay_step[i])
-                plan_append(&r.plan, &s->base.step[k]);
+        struct rerun r = {.plan = plan_without_delay(s, i), .keep = i ? KEPT_NONE : KEPT_UNDELAYED};
         rerun_run(s, &r);
         s->result.delay[i].without = rerun_tally(&r, 1);
     }
+    const bool is_side_issue = s->options->is_brief && session_is_about_raft(s); /* The cause is a node's decision. */
+    if (s->result.delays && !is_side_issue)
+        delay_compare(s, 0);
+}
+
+void delays_prove_others(struct session *s)
+{
+    for (size_t i = 1; i < s->result.delays && diagnosis_delay_evidence(&s->result, 0) == CLAIM_PROVED; i++)
+        delay_compare(s, i);
 }
 
 /* ---- where ---- */

@@ -6,6 +6,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "explain/defect.h"
 #include "failure/failure.h"
 #include "replay/allowance.h"
 #include "util/alloc.h"
@@ -120,12 +121,28 @@ static void recorded_experiments_run(struct session *s)
 {
     if (session_begins(s, "shared memory"))
         race_find(s);
-    if (session_begins(s, "other schedules"))
-        s->result.factor[FACTOR_SCHEDULE] = rerun_confirm(s, NULL, 0);
     if (session_begins(s, "a missing wait"))
         wait_find(s);
     if (s->result.delays && session_begins(s, "the delay"))
         delays_measure(s);
+}
+
+/* A program may be its own test, with assertions in its main thread and in the file of its main function. */
+static bool is_own_check(const struct diagnosis_stack *failed)
+{
+    if (!failed->frames)
+        return false;
+    const struct diagnosis_frame *outermost = &failed->frame[failed->frames - 1];
+    const char *name = outermost->function;
+    const bool is_main = text_is(name, "main") || text_is(name, "main.main") || text_ends(name, "::main");
+    return is_main && text_is(outermost->file, failed->frame[0].file);
+}
+
+static bool has_product_failed(const struct session *s)
+{
+    struct defect_found defect;
+    defect_read(&defect, s->base_path);
+    return defect.has_product_failed && !(defect.kind == DEFECT_CRASH && is_own_check(&s->test.stack));
 }
 
 static void experiments_run(struct session *s)
@@ -146,8 +163,10 @@ static void experiments_run(struct session *s)
     if (s->options->only_delays)
         return;
     delays_prove(s);
-    if (s->origin.result.kind == TRIAGE_VIOLATION || s->origin.result.kind == TRIAGE_RULE)
+    if (session_is_about_raft(s))
         return;
+
+    s->has_product_failed = has_product_failed(s);
     if (s->origin.is_recorded) {
         recorded_experiments_run(s);
         return;
@@ -199,6 +218,8 @@ bool diagnose(const char *path, const struct diagnose_options *o, struct drd_err
     if (is_done && !plan_has_faults(&s->base)) { /* `drd explain --prove` tests the cause of such a failure. */
         const double outer = allowance_deadline_set(session_deadline(s));
         experiments_run(s);
+        if (session_begins(s, "the other delays"))
+            delays_prove_others(s);
         allowance_deadline_set(outer);
         is_done = !s->has_failed && result_store(s, path);
     }

@@ -14,7 +14,7 @@ struct diagnose_options {
     uint64_t seconds;         /* 0: no limit */
     const volatile int *stop; /* may be NULL */
     bool only_delays;         /* find only the delays that the failure needs, and how long they must be */
-    bool is_brief;            /* for a JVM: only prove the delays */
+    bool is_brief;            /* for a JVM, only prove the delays; for a bug in Raft, not even that */
     void (*progress)(void *context, const char *experiment, unsigned runs); /* may be NULL */
     void *context;
 };

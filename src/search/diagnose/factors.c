@@ -48,6 +48,9 @@ static int factor_vary(struct session *s, enum diagnosis_factor factor, unsigned
 
 void factors_vary(struct session *s)
 {
+    if (compare_always_failed(s)) /* Those runs varied all factors. */
+        return;
+
     const struct diagnosis *d = &s->result;
     const bool is_jvm = s->origin.is_jvm;
     int passing[FACTORS];

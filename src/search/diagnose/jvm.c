@@ -34,13 +34,8 @@ void jvm_experiments_run(struct session *s)
         return;
 
     delays_prove(s);
-    if (s->options->is_brief || s->origin.result.kind == TRIAGE_VIOLATION || s->origin.result.kind == TRIAGE_RULE)
+    if (s->options->is_brief || s->origin.is_recorded || session_is_about_raft(s))
         return;
-    if (s->origin.is_recorded) {
-        if (session_begins(s, "other schedules"))
-            d->factor[FACTOR_SCHEDULE] = rerun_confirm(s, NULL, 0);
-        return;
-    }
 
     if (session_begins(s, "schedule and random numbers"))
         factors_vary(s);

@@ -29,6 +29,11 @@ bool session_is_over(const struct session *s)
     return s->has_failed || is_late || (o->stop && *o->stop);
 }
 
+bool session_is_about_raft(const struct session *s)
+{
+    return s->origin.result.kind == TRIAGE_VIOLATION || s->origin.result.kind == TRIAGE_RULE;
+}
+
 bool session_begins(struct session *s, const char *experiment)
 {
     s->experiment = experiment;
@@ -61,7 +66,8 @@ static enum rerun_result result_of(const struct session *s, const struct explore
 static bool rerun_make(void *context, size_t job, struct again_job *out)
 {
     const struct batch *b = context;
-    *out = (struct again_job){.seed = b->session->origin.seed, .plan = plan_copy(&b->rerun[job].plan)};
+    const struct rerun *r = &b->rerun[job];
+    *out = (struct again_job){.seed = r->seed ? r->seed : b->session->origin.seed, .plan = plan_copy(&r->plan)};
     return true;
 }
 
@@ -108,7 +114,7 @@ static void batch_run(struct session *s, struct rerun *r, size_t count)
 static void limit_lower(struct session *s, const struct rerun *r)
 {
     struct plan_step *limit = plan_find(&s->base, PLAN_LIMIT);
-    if (s->has_hung && limit && r->result == RERUN_PASSED)
+    if (s->has_hung && limit && r->result == RERUN_PASSED && !r->seed)
         limit->value = MIN(limit->value, shrink_limit(r->length).value);
 }
 

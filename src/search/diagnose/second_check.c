@@ -91,8 +91,10 @@ static void summarize(const struct weak_check *check, const struct diagnosis *ow
     if (own->delays == 1 && own->fails_ns && own->fails_ns < out->pause_ns)
         out->pause_ns = own->fails_ns;
 
-    if (own->wait.stack.frames && diagnosis_wait_evidence(&own->wait) == CLAIM_PROVED)
+    if (own->wait.stack.frames && diagnosis_wait_evidence(&own->wait) == CLAIM_PROVED) {
         out->wait = own->wait.stack.frame[0];
+        out->wait_rates = own->wait.rates;
+    }
     if (own->race.kind == RACE_READ_TOO_EARLY)
         out->read = *diagnosis_reading_line(own);
     else if (own->race.kind == RACE_LATE_WRITE)

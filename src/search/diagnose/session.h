@@ -9,7 +9,7 @@
 #include "util/units.h"
 
 #define MICROSECOND UINT64_C(1000)
-#define CONFIRMATIONS 3 /* reruns with other seeds that a finding has to pass */
+#define CONFIRMATIONS 3 /* reruns with other seeds that a change has to pass before it is compared */
 
 /* The test begins one of its lines. */
 struct test_step {
@@ -34,6 +34,8 @@ struct test {
 /* The files of the reruns that are kept for a replay. */
 enum kept_run { KEPT_NONE, KEPT_BASE, KEPT_TRIAL, KEPT_UNDELAYED, KEPT_PASSING, KEPT_FAILING, KEPT_RUNS };
 
+enum rerun_result { RERUN_UNKNOWN, RERUN_PASSED, RERUN_SAME_FAILURE, RERUN_OTHER_FAILURE };
+
 struct session {
     const struct diagnose_options *options;
     struct shrink_origin origin;
@@ -48,6 +50,9 @@ struct session {
     size_t delay_step[DIAGNOSIS_DELAYS]; /* for each of result.delay, its index in the plan */
     uint64_t delay_begins, delay_ends;   /* the first beginning and the last end; both 0 without delays */
     uint64_t begins[DIAGNOSIS_DELAYS];   /* of each of result.delay */
+
+    enum rerun_result control[RATES_RUNS_MOST]; /* of the base plan with new seeds; all comparisons share them */
+    bool has_product_failed;                    /* A wait in the test would only hide that. */
 
     char other_place[SCHEDULE_PLACE]; /* HOLDS_OTHER_FACT */
 
@@ -65,10 +70,9 @@ struct session {
 
 /* ---- rerun.c ---- */
 
-enum rerun_result { RERUN_UNKNOWN, RERUN_PASSED, RERUN_SAME_FAILURE, RERUN_OTHER_FAILURE };
-
 struct rerun {
     struct plan plan;
+    uint64_t seed; /* 0: the origin's */
     enum kept_run keep;
     enum rerun_result result;
     uint64_t length; /* of the run */
@@ -77,6 +81,7 @@ struct rerun {
 
 double session_deadline(const struct session *s); /* in monotonic_seconds; 0: none */
 bool session_is_over(const struct session *s);
+bool session_is_about_raft(const struct session *s);            /* The failure is a violation or a broken rule. */
 bool session_begins(struct session *s, const char *experiment); /* false: it is over */
 /* A rerun with a copy of the base plan. */
 struct rerun rerun_of_base(const struct session *s);
@@ -92,6 +97,12 @@ void kept_move(struct session *s, enum kept_run from, enum kept_run to);
 /* Reruns with a step and other seeds from the time `from` on, so that the run up to there stays the same. `step` may be
  * NULL. */
 struct diagnosis_count rerun_confirm(struct session *s, const struct plan_step *step, uint64_t from);
+
+/* ---- compare.c: the source of every proof. The base plan must not change afterwards. ---- */
+
+struct rates compare_with(struct session *s, const struct plan *cured);
+struct rates compare_with_step(struct session *s, const struct plan_step *cure);
+bool compare_always_failed(const struct session *s); /* with the delays, whatever the seed */
 
 /* ---- test_steps.c ---- */
 
@@ -112,7 +123,7 @@ struct diagnosis_delay *delay_begin(struct session *s, size_t index); /* fills r
 void delays_find(struct session *s);     /* turns holds into sleeps, and finds how long they must be */
 void delays_measure(struct session *s);  /* only the second part of that */
 void delays_describe(struct session *s); /* their stacks, and the test's lines meanwhile; calls test_read */
-void delays_prove(struct session *s);    /* reruns without each of them */
+void delays_prove(struct session *s);    /* reruns without each of them, and compares the longest */
 void factors_vary(struct session *s);    /* factors.c */
 struct plan_step clock_step(const struct session *s, uint64_t shift); /* makes the time of day later */
 void random_find(struct session *s);                                  /* random.c */
@@ -122,6 +133,7 @@ void wait_find(struct session *s);           /* wait.c */
 void timer_find(struct session *s);          /* timer.c */
 void race_find(struct session *s);           /* race.c */
 void jvm_experiments_run(struct session *s); /* jvm.c: in place of that order */
+void delays_prove_others(struct session *s); /* delay.c: last, because the first screen does not need it */
 
 /* ---- names.c ---- */
 

@@ -180,6 +180,8 @@ static void candidates_list(struct search *x)
         if (!review_name(&review, &t->trace, t->task, &c.stack))
             continue;
         const bool is_test = c.stack.test.line != 0;
+        if (is_test && s->has_product_failed)
+            continue;
         if (is_test && t->ends >= x->last_of_test.timer.ends)
             x->last_of_test = c;
 
@@ -221,11 +223,6 @@ static void candidate_take(struct session *s, const struct candidate *c, uint64_
     memcpy(t->runs, c->timer.callback, sizeof t->runs);
 }
 
-static bool fails_with_new_seeds(struct session *s, uint64_t from)
-{
-    return rerun_confirm(s, NULL, from).passed < CONFIRMATIONS && !session_is_over(s);
-}
-
 static void candidate_try(struct session *s, const struct candidate *c, uint64_t extra)
 {
     const struct plan_step step = step_longer(c, extra);
@@ -236,9 +233,12 @@ static void candidate_try(struct session *s, const struct candidate *c, uint64_t
     const uint64_t from = MAX(s->delay_begins, c->timer.ends - c->timer.ns) + MICROSECOND;
     if (rerun_confirm(s, &step, from).passed < CONFIRMATIONS)
         return;
-    const bool confirms_wait = s->wait && !s->result.factor[FACTOR_SCHEDULE].passed; /* New seeds alone did not help. */
-    if (confirms_wait || sets_threshold(s, c) || fails_with_new_seeds(s, from))
-        candidate_take(s, c, c->timer.ns + extra);
+
+    const struct rates rates = compare_with_step(s, &step);
+    if (rates.with.runs && !rates.with.failed && !sets_threshold(s, c)) /* New seeds alone help too. */
+        return;
+    candidate_take(s, c, c->timer.ns + extra);
+    s->result.timer.rates = rates;
 }
 
 /* A test that waits for something stops waiting when it comes: its timeout does not expire, or it polls less often. A

@@ -84,6 +84,11 @@ static bool passes(struct search *x, size_t index)
     return result == RERUN_PASSED;
 }
 
+static struct diagnosis_count count_of(struct rate r)
+{
+    return (struct diagnosis_count){r.runs, r.runs - r.failed};
+}
+
 /* Any change can make a run pass by chance. */
 static bool confirm(struct search *x, size_t index)
 {
@@ -91,8 +96,7 @@ static bool confirm(struct search *x, size_t index)
     const struct test_step *step = x->candidate[index];
     const struct plan_step sleep = test_step_sleep(&s->test, step, x->ns);
     const uint64_t from = MAX(step->time, s->delay_begins);
-    const struct diagnosis_count with = rerun_confirm(s, &sleep, from);
-    if (with.passed < CONFIRMATIONS) {
+    if (rerun_confirm(s, &sleep, from).passed < CONFIRMATIONS) {
         x->refuted++;
         return false;
     }
@@ -102,9 +106,9 @@ static bool confirm(struct search *x, size_t index)
     test_step_stack(&s->test, step, &w->stack);
     w->ns = x->ns;
     w->is_during_delay = s->result.delays && step->time > s->begins[0];
-    w->with = (struct diagnosis_count){with.runs + 1, with.passed + 1};
-    w->without = rerun_confirm(s, NULL, from);
-    w->without.runs++;
+    w->rates = compare_with_step(s, &sleep);
+    w->with = count_of(w->rates.without);
+    w->without = count_of(w->rates.with);
     return true;
 }
 
@@ -208,6 +212,9 @@ static void long_wait_search(struct search *x)
 
 void wait_find(struct session *s)
 {
+    if (s->has_product_failed)
+        return;
+
     struct search x = {.session = s, .ns = (s->delay_ends - s->delay_begins) * 5 / 4 + MARGIN};
     struct diagnosis *d = &s->result;
     const bool is_test_slow = d->delays == 1 && d->delay[0].stack.test.line; /* Then a wait is unlikely to help. */

@@ -14,6 +14,7 @@
 #include "explore/shrink_suspects.h"
 #include "explore/shrink_vary.h"
 #include "store/disk_effects.h"
+#include "util/rates.h"
 #include "util/alloc.h"
 
 /* Costs are counted in events, so that the result does not depend on the machine. The budget is 40 to 52 s. */
@@ -304,10 +305,7 @@ static double coincidence(const struct odds *o, unsigned reruns)
         trials++;
         failures += t->has_failed;
     }
-    double probability = 1;
-    for (unsigned i = 0; i < failures; i++)
-        probability *= (double)(trials - i) / (trials + reruns - i);
-    return probability;
+    return rates_p_value((struct rates){{trials, failures}, {reruns, 0}});
 }
 
 /* A rare failure passes most reruns, with or without the fault. So a fault without a link to the lost value needs many.

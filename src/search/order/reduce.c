@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "explore/ddmin.h"
+#include "util/rates.h"
 #include "util/alloc.h"
 
 #define TRIES_MOST 200
@@ -135,10 +136,7 @@ static bool reduce(struct inquiry *q)
 /* Fisher's exact test, for a subject that never failed alone. */
 static double chance_of(const struct order *o)
 {
-    double chance = 1;
-    for (unsigned i = 0; i < o->with.failures; i++)
-        chance *= (double)(o->with.runs - i) / (o->with.runs + o->alone.runs - i);
-    return chance - EPSILON;
+    return rates_p_value((struct rates){{o->with.runs, o->with.failures}, {o->alone.runs, 0}}) - EPSILON;
 }
 
 static void count_add(struct order_count *count, enum answer answer)

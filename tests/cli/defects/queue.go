@@ -35,6 +35,8 @@ func (q *Queue) Start() { go q.Last() }
 
 func (q *Queue) Expire() { go func() { panic("context deadline exceeded") }() }
 
+func (q *Queue) Tune() { go func() { panic("the timeout after connection refused is not set") }() } // TestProse
+
 func (q *Queue) Report() { go q.report() }
 
 func (q *Queue) report() { q.Logf("%d items", len(q.items)) }

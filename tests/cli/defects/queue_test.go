@@ -78,6 +78,11 @@ func TestDeadline(t *testing.T) {
 	pause()
 }
 
+func TestProse(t *testing.T) {
+	New().Tune()
+	pause()
+}
+
 func TestOwnWait(t *testing.T) { <-make(chan bool) }
 
 func TestBlockedByMock(t *testing.T) {

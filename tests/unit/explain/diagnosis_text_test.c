@@ -9,7 +9,8 @@
 static struct diagnosis_delay delay_of(uint64_t task, unsigned line, uint64_t ns)
 {
     const struct diagnosis_frame frame = {.function = "kv.(*node).apply", .file = "node.go", .line = line};
-    return (struct diagnosis_delay){.ns = ns, .stack = {.frame = {frame}, .frames = 1, .task = task}};
+    return (struct diagnosis_delay){
+        .ns = ns, .stack = {.frame = {frame}, .frames = 1, .task = task}, .rates = {{7, 7}, {7, 0}}};
 }
 
 static void second_line_is(struct diagnosis_delay second, const char *wanted)
@@ -21,10 +22,11 @@ static void second_line_is(struct diagnosis_delay second, const char *wanted)
     struct excerpts excerpts = {0};
     a->excerpts = &excerpts;
     diagnosis_tell_delays(a, &d);
-    assert_int_equal(a->lines, 2);
+    assert_int_equal(a->lines, 4);
     assert_string_equal(a->line[0].text,
                         "The reruns delayed a goroutine for 760 us, in (*node).apply (node.go:35). (proved)");
-    assert_string_equal(a->line[1].text, wanted);
+    assert_string_equal(a->line[1].text, "7 of 7 new runs failed with this delay, and 0 of 7 without it.");
+    assert_string_equal(a->line[2].text, wanted);
     excerpts_fini(&excerpts);
     free(a);
 }
