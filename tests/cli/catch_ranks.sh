@@ -17,6 +17,7 @@ has 'TestNap  *fails after a pause of [0-9.]* ms at queue_test.go' table
 has 'TestDeadline  *fails after a long pause of' table
 [ "$(grep -c '^error' out)" = 2 ] || wrong "not two screens"
 ! grep -q '^FAILED  *TestDeadline' out || wrong "a note is called a failure"
+has '^ALSO SEEN  *TestDeadline: queue_test.go:[0-9]*: the queue stayed empty'
 has '^SKIPPED  *TestBroker: .*BROKER is not set'
 has '^PASSED  *TestSteady in 60 runs, and 10 without DRD$'
 has '^drd: looking for the cause in TestNap, for up to' err

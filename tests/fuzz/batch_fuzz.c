@@ -11,13 +11,14 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct batch b = {0};
     char words[BATCH_FAILURE];
+    char place[BATCH_FAILURE];
     char *text = xasprintf("%.*s", (int)size, (const char *)data);
     for (char *rest = text; rest;)
         batch_take(&b, strsep(&rest, "\n"), b.trials == 1);
     if (b.passes > b.trials)
         abort();
     for (const struct proposal *p = b.proposal; p < b.proposal + b.proposals; p++) {
-        batch_failure_words(p->failure, words, sizeof words);
+        batch_failure_split(p->failure, words, place);
         proposal_is_shown(p, words);
         free(plan_text(&p->plan));
     }

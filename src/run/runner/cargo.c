@@ -184,7 +184,7 @@ static bool program_add(struct build *b, const struct capture *c, struct drd_err
     for (size_t i = 0; is_good && !is_whole && !b->request->is_whole && i < names.count; i++)
         if (build_wants(b, suite, names.word[i]))
             test_add(b, c, suite, names.word[i], words_have(ignored.word, names.word[i]));
-    const bool needs_group = b->request->failed && !is_whole && first < b->tests->count;
+    const bool needs_group = !is_whole && first < b->tests->count;
     struct group *group = needs_group ? group_of(b, c, &names) : NULL;
     for (size_t i = first; i < b->tests->count; i++)
         b->tests->test[i].group = group;

@@ -81,26 +81,12 @@ static const char *place_read(const char *text, struct test_end *out)
 
 /* ---- a Go test program that exited with status 0 ---- */
 
-/* The name in "--- PASS: NAME (0.00s)", up to the blank. */
-static const char *go_result(const char *line, const char *marker)
+static bool is_go_result(const char *line, const char *marker)
 {
-    const char *at = strstr(line, marker);
-    return at && text_ends(line, "s)") ? at + strlen(marker) : NULL;
+    return strstr(line, marker) && text_ends(line, "s)");
 }
 
-/* The results of subtests follow the result of their parent. */
-static bool go_has_subtests(const struct plain_lines *l, size_t at, const char *name)
-{
-    const size_t length = strcspn(name, " ");
-    for (size_t i = at + 1; i < l->count; i++) {
-        const char *next = go_result(l->line[i], "--- PASS: ");
-        next = next ? next : go_result(l->line[i], "--- SKIP: ");
-        if (next)
-            return !strncmp(next, name, length) && next[length] == '/';
-    }
-    return false;
-}
-
+/* A test that passed has run its own body, even if all its subtests were skipped. */
 static void go_success_read(const struct plain_lines *l, struct test_end *out)
 {
     size_t passed = 0;
@@ -110,9 +96,8 @@ static void go_success_read(const struct plain_lines *l, struct test_end *out)
     const char *logged = NULL;
     for (size_t i = 0; i < l->count; i++) {
         const char *line = l->line[i];
-        const char *name = go_result(line, "--- PASS: ");
-        passed += name && !go_has_subtests(l, i, name);
-        skipped += go_result(line, "--- SKIP: ") != NULL;
+        passed += is_go_result(line, "--- PASS: ");
+        skipped += is_go_result(line, "--- SKIP: ");
         endings += text_ends(line, "PASS") || text_ends(line, "FAIL");
         warnings += text_ends(line, "testing: warning: no tests to run");
         logged = !skipped && *line == ' ' && place_read(line, NULL) ? line : logged;

@@ -375,12 +375,12 @@ static bool program_add(struct build *b, const struct go_command *typed, const c
     for (size_t i = 0; is_good && !is_whole && i < s.name.count; i++)
         if (build_wants(b, package, s.name.word[i]))
             command_with(&capture_add_test(b, c, package, s.name.word[i])->command, &c->command, s.pattern.word[i]);
-    const bool needs_group = b->request->failed && !is_whole && first < b->tests->count;
+    const bool needs_group = !is_whole && first < b->tests->count;
     struct group *group = needs_group ? group_of(b, typed, package, c, &s) : NULL;
     for (size_t i = first; i < b->tests->count; i++) {
         go_test_finish(&b->tests->test[i]);
         b->tests->test[i].group = group;
-        if (group)
+        if (group && b->request->failed)
             go_test_narrow(b, &b->tests->test[i]);
     }
     words_fini(&s.name);

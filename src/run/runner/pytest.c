@@ -153,7 +153,7 @@ static void tests_add(struct build *b, const json_t *listing)
     struct words environment = {0};
     json_t *added = json_object();
     options_collect(b, listing, &options);
-    struct group *group = b->request->failed ? group_of(b, listing, &options) : NULL;
+    struct group *group = group_of(b, listing, &options);
     words_add_json(&options, json_object_get(listing, "overrides"));
     words_add_json(&environment, json_object_get(listing, "environment"));
 

@@ -30,7 +30,7 @@ struct runner_test {
     const struct failed_test **report;
     size_t reports;
     struct words subtests; /* "TestSuite/Open": the command runs only these. Empty: it runs the whole test. */
-    struct group *group;   /* the tests that share its process; NULL: it has its own, or is from no report */
+    struct group *group;   /* the tests that share its process; NULL: it has its own */
 
     /* For ending.h: */
     const struct runner *runner; /* NULL: the test is a command that DRD does not know */

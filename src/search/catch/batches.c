@@ -234,6 +234,7 @@ void batch_job_run(const struct catch *c, const struct job *job, const volatile 
     out->trials.is_unsuited = w.batch.is_unsuited;
     if (!w.batch.is_unsuited) {
         out->tally = (struct catch_tally){.runs = w.batch.trials, .passes = w.batch.passes};
+        out->trials.failed = w.batch.failed;
         alones_choose(&w);
     }
 
@@ -269,6 +270,8 @@ void batch_job_take(struct catch_test *t, const struct job_result *r)
     struct catch_trials *trials = &t->trials;
     const struct batch_known *proposed = &r->trials.proposed;
     trials->batches++;
+    for (size_t i = 0; i < r->trials.failed.count; i++)
+        batch_failures_add(&trials->failed, r->trials.failed.name[i]);
     trials->is_swept |= r->trials.is_swept;
     trials->alone_seconds = MAX(trials->alone_seconds, r->trials.alone_seconds);
     trials->lost += !r->tally.runs;
@@ -287,12 +290,4 @@ void batch_job_take(struct catch_test *t, const struct job_result *r)
     } else if (++trials->refutals[index] >= (target_symptom(t) ? REFUTALS_REPORTED : REFUTALS_MOST)) {
         trials->known[index].ns = 0;
     }
-}
-
-const char *batch_unrepeated(const struct catch_test *t)
-{
-    for (size_t i = 0; i < t->trials.knowns; i++)
-        if (t->trials.refutals[i])
-            return t->trials.known[i].failure;
-    return NULL;
 }

@@ -29,12 +29,13 @@ struct catch_tally {
 /* What runs without DRD have shown, besides their tally. */
 struct catch_natives {
     struct tally failed;
-    double slowest;       /* seconds, of those that passed */
-    double processor;     /* seconds, of all */
-    uint64_t memory;      /* bytes, of the largest process */
-    unsigned overruns;    /* runs that were stopped before any had passed */
-    struct trial overrun; /* the shortest of them */
-    bool is_over;         /* The test cannot be started, or skips itself. */
+    double slowest;           /* seconds, of those that passed */
+    double processor;         /* seconds, of all */
+    uint64_t memory;          /* bytes, of the largest process */
+    unsigned overruns;        /* runs that were stopped before any had passed */
+    struct trial overrun;     /* the shortest of them */
+    bool is_over;             /* The test cannot be started, or skips itself. */
+    unsigned passes_in_order; /* It always failed alone, and passed so often after the earlier tests of its process. */
 };
 
 /* What the batches of a JVM test have shown. Their trials count as simulated runs. */
@@ -48,6 +49,7 @@ struct catch_trials {
     struct batch_known known[BATCH_KNOWN];
     unsigned refutals[BATCH_KNOWN]; /* batches whose proposals for that failure did not fail alone */
     size_t knowns;
+    struct batch_failures failed;
 };
 
 struct catch_test {
@@ -206,6 +208,23 @@ bool catch_is_top(const struct catch *c, const struct catch_failure *f); /* It g
 /* Lists the findings that are done, the most important first. The list ends with NULL, and is to be freed. */
 const struct catch_failure **catch_findings(const struct catch *c);
 
+/* ---- seen.c ---- */
+
+struct catch_seen {
+    char place[BATCH_FAILURE]; /* may be "" */
+    char text[512];
+    bool has_lines; /* as in catch_has_lines */
+};
+
+struct catch_seen_list {
+    struct catch_seen *item; /* to be freed */
+    size_t count;
+};
+
+struct catch_seen catch_seen_of(const struct catch_failure *f);
+struct catch_seen_list catch_seen_list(const struct catch *c, size_t test); /* once for each line */
+void catch_seen_print(const struct catch_seen *seen, FILE *out);            /* the rest of a line */
+
 /* ---- outcome.c ---- */
 
 /* The worst comes first. */
@@ -223,9 +242,10 @@ enum catch_outcome {
 extern const char *const catch_outcome_ids[CATCH_OUTCOMES];
 
 enum catch_outcome catch_outcome(const struct catch *c, size_t test);
-uint64_t catch_runs(const struct catch_test *t); /* simulated and recorded */
-size_t catch_failed(const struct catch *c);      /* tests */
-size_t catch_new(const struct catch *c);         /* findings that are done and set the exit status */
+uint64_t catch_runs(const struct catch_test *t);   /* simulated and recorded */
+uint64_t catch_passes(const struct catch_test *t); /* of those */
+size_t catch_failed(const struct catch *c);        /* tests */
+size_t catch_new(const struct catch *c);           /* findings that are done and set the exit status */
 int catch_exit(const struct catch *c);
 
 /* ---- text.c, table.c, formats.c: these only write to `out` ---- */
@@ -234,7 +254,7 @@ struct verdict_style;
 void catch_text_start(const struct catch *c, FILE *out);
 void catch_text_name(const struct catch *c, size_t test, FILE *out);
 void catch_text_rate(const struct catch *c, const struct catch_failure *f, FILE *out); /* It failed without DRD. */
-/* Whether the failure is printed by itself. A note has only its line in the table. */
+/* Whether the failure is printed by itself. A note has only its rows at the end. */
 bool catch_has_lines(const struct catch *c, const struct catch_failure *f);
 void catch_text_failure(const struct catch *c, const struct catch_failure *f, bool has_screen,
                         const struct verdict_style *style, FILE *out);

@@ -65,6 +65,20 @@ static void json_native_failures(struct json_writer *j, const struct catch_nativ
     jw_end(j);
 }
 
+static void json_seen(struct json_writer *j, const struct catch *c, size_t test)
+{
+    const struct catch_seen_list all = catch_seen_list(c, test);
+    jw_put_array(j, "seen_failures");
+    for (const struct catch_seen *seen = all.item; seen < all.item + all.count; seen++) {
+        jw_object(j);
+        jw_put_text(j, "text", seen->text);
+        jw_put_text(j, "place", seen->place);
+        jw_end(j);
+    }
+    jw_end(j);
+    free(all.item);
+}
+
 static void json_test(struct json_writer *j, const struct catch *c, size_t index)
 {
     const struct catch_test *t = &c->test[index];
@@ -77,6 +91,7 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     json_tally(j, "recorded", &t->recorded);
     json_tally(j, "native", &t->native);
     json_native_failures(j, &t->natives);
+    json_seen(j, c, index);
     target_json(c, index, j);
     jw_put_string(j, "note", t->note);
     jw_put_bool(j, "no_project_lines", t->project_lines == PROJECT_LINES_NONE);

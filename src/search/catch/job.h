@@ -39,6 +39,7 @@ struct job {
 struct batch_result {
     bool is_unsuited, is_swept;
     struct batch_known proposed;
+    struct batch_failures failed;
     double alone_seconds;
     bool was_tried, is_repeated, is_reduced;
 };
@@ -92,7 +93,6 @@ uint64_t job_own_limit(const struct runner_test *test);
 
 void batch_job_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
 void batch_job_take(struct catch_test *t, const struct job_result *r);
-const char *batch_unrepeated(const struct catch_test *t); /* a failure that only batches showed; NULL: there is none */
 
 /* ---- novelty.c ---- */
 

@@ -2,11 +2,15 @@
 #include "catch/job.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <sys/param.h>
 
 #include "catch/repetition.h"
 #include "catch/target.h"
+#include "runner/group.h"
+#include "util/alloc.h"
 #include "util/monotonic.h"
+#include "util/rates.h"
 
 #define HANG_MARGIN 20 /* seconds */
 #define SLICE_SECONDS 2
@@ -31,6 +35,7 @@ void natives_add(struct catch_test *t, const struct catch_natives *more)
     to->memory = MAX(to->memory, more->memory);
     to->processor += more->processor;
     to->overruns += more->overruns;
+    to->passes_in_order += more->passes_in_order;
     to->is_over |= more->is_over;
 
     /* A quick pass shows that the runs which were stopped before it had hung. */
@@ -86,6 +91,52 @@ static bool one_run(const struct catch_test *t, double patience, const volatile 
     return true;
 }
 
+static bool passes_with(const struct runner_test *t, const struct group_plan *plan, const char *scratch, double seconds,
+                        const volatile int *stop)
+{
+    struct group_command command;
+    struct native_result r;
+    struct group_result result = {.ending = TEST_NOT_FOUND};
+    const bool is_made = group_command_make(t, plan, scratch, &command);
+    const struct native_command native = {.word = command.word.word,
+                                          .directory = t->directory,
+                                          .environment = command.environment.word,
+                                          .seconds = seconds,
+                                          .is_merged = true,
+                                          .stop = stop};
+    if (is_made && seconds > 0 && native_run(&native, &r, NULL)) {
+        group_result_read(t, plan, scratch, &r, &result);
+        native_result_fini(&r);
+    }
+    const bool has_passed = result.ending == TEST_PASSED;
+    group_result_fini(&result);
+    group_command_fini(&command);
+    return has_passed;
+}
+
+/* DRD runs a test alone, but its runner promises an order. Returns how many runs in that order have proved that the
+ * test needs it, or 0. */
+static unsigned order_prove(const struct catch *c, size_t test, unsigned failures, double deadline,
+                            const volatile int *stop)
+{
+    const struct runner_test *t = c->test[test].runner;
+    const size_t subject = t->group ? group_find(t->group, t->name) : GROUP_NONE;
+    if (subject == GROUP_NONE || !subject || failures < CONFIRM_SLOW_RUNS)
+        return 0;
+
+    char scratch[PATH_MAX];
+    size_t *earlier = xcalloc(subject, sizeof *earlier);
+    for (size_t i = 0; i < subject; i++)
+        earlier[i] = i;
+    job_path(c, test, "", scratch);
+    const struct group_plan plan = {.other = earlier, .others = subject, .subject = subject};
+    struct rates rates = {.with = {failures, failures}};
+    while (rates_compare(rates) == RATES_OPEN && passes_with(t, &plan, scratch, deadline - monotonic_seconds(), stop))
+        rates.without.runs++;
+    free(earlier);
+    return rates_compare(rates) == RATES_PROVED ? rates.without.runs : 0;
+}
+
 void natives_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out)
 {
     const struct catch_test *t = &c->test[job->test];
@@ -100,4 +151,9 @@ void natives_run(const struct catch *c, const struct job *job, const volatile in
     const struct trial_usage used = trial_usage();
     out->natives.processor = used.seconds;
     out->natives.memory = used.bytes;
+
+    const bool has_passed = t->native.passes || out->tally.passes;
+    if (job->kind == JOB_CONFIRM && !has_passed && !t->target)
+        out->natives.passes_in_order =
+            order_prove(c, job->test, (unsigned)(t->native.runs + out->tally.runs), began + (double)job->seconds, stop);
 }

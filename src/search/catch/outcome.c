@@ -18,6 +18,11 @@ uint64_t catch_runs(const struct catch_test *t)
     return t->simulated.runs + t->recorded.runs;
 }
 
+uint64_t catch_passes(const struct catch_test *t)
+{
+    return t->simulated.passes + t->recorded.passes;
+}
+
 static enum catch_outcome failure_outcome(const struct catch *c, const struct catch_failure *f)
 {
     if (f->is_known)
@@ -31,7 +36,7 @@ static enum catch_outcome outcome_without_failure(const struct catch_test *t)
 {
     if (t->is_skipped)
         return CATCH_SKIPPED;
-    if (catch_runs(t))
+    if (catch_passes(t))
         return CATCH_PASSED;
     return t->note ? CATCH_NOT_CHECKED : CATCH_NOT_RUN;
 }
@@ -65,19 +70,32 @@ size_t catch_new(const struct catch *c)
     return count;
 }
 
+/* Its runs failed, but none of them became a finding, and nothing shows that the test can pass. */
+static bool has_only_failed(const struct catch *c, size_t test)
+{
+    const struct catch_test *t = &c->test[test];
+    const bool can_pass = t->native.passes || t->natives.passes_in_order || catch_has_faults(c);
+    return catch_runs(t) && !can_pass && catch_outcome(c, test) == CATCH_NOT_CHECKED;
+}
+
 int catch_exit(const struct catch *c)
 {
     if (c->stopped_by == SIGINT)
         return 128 + SIGINT;
     if (catch_new(c))
         return DRD_EXIT_DIFFERS;
+    for (size_t i = 0; i < c->tests; i++) {
+        if (has_only_failed(c, i))
+            return DRD_EXIT_CANNOT;
+    }
 
     /* The other shards may have all the tests that can run. */
     size_t excused = 0;
     for (size_t i = 0; i < c->tests; i++) {
-        if (catch_runs(&c->test[i]) && !c->test[i].is_skipped)
+        if (catch_runs(&c->test[i]) && !c->test[i].is_skipped && catch_outcome(c, i) != CATCH_NOT_CHECKED)
             return DRD_EXIT_OK;
-        excused += c->options.shards && (c->test[i].is_skipped || c->test[i].runner->is_unsupported);
+        const struct catch_test *t = &c->test[i];
+        excused += c->options.shards && (t->is_skipped || t->natives.passes_in_order || t->runner->is_unsupported);
     }
     return excused < c->tests ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }

@@ -139,11 +139,21 @@ static bool ends_search(const struct catch *c, const struct catch_failure *f)
     return !may_hide && has_looked_past(c, f);
 }
 
+static bool is_of_raft(const struct catch_failure *f)
+{
+    return f->is_warning || f->result.kind == TRIAGE_VIOLATION;
+}
+
 static void test_settle(struct catch *c, size_t test)
 {
     struct catch_test *t = &c->test[test];
     const bool is_explained =
         (t->is_repeat_red && !target_symptom(t)) || (t->target && order_is_found(&t->target->order));
+    for (struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->test == test && t->natives.passes_in_order && f->stage <= CATCH_RANKED && !is_of_raft(f))
+            f->stage = CATCH_DROPPED;
+    }
+    t->is_excluded |= t->natives.passes_in_order > 0;
     t->is_over = t->is_skipped || t->is_excluded || is_explained || has_had_enough(c, t);
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
         t->is_over |= f->test == test && ends_search(c, f);
@@ -444,8 +454,18 @@ void results_close(struct catch *c)
         if (adds_nothing(c, f, true))
             f->stage = CATCH_DROPPED;
     }
-    for (size_t i = 0; i < c->tests; i++)
+    for (size_t i = 0; i < c->tests; i++) {
+        struct catch_test *t = &c->test[i];
+        if (t->natives.passes_in_order) {
+            note_take(t, xasprintf("it fails alone, but passed %u of %u native runs after the tests before it",
+                                   t->natives.passes_in_order, t->natives.passes_in_order));
+            continue;
+        }
         native_findings_add(c, i);
+        if (catch_runs(t) && catch_outcome(c, i) == CATCH_NOT_RUN)
+            note_set(t, catch_has_faults(c) ? "no run passed under faults"
+                                            : "no run passed, and DRD could not repeat a failure; raise --for");
+    }
 }
 
 void results_put_top_last(struct catch *c)

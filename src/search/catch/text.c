@@ -8,6 +8,7 @@
 #include "catch/target.h"
 #include "explain/explain.h"
 #include "explain/fold.h"
+#include "runner/group.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -95,20 +96,9 @@ static void headline_print(const struct catch *c, const struct catch_failure *f,
 static void natives_print(const struct catch *c, const struct catch_failure *f, FILE *out)
 {
     const struct catch_test *t = &c->test[f->test];
-    const struct tally *failed = &t->natives.failed;
-    fprintf(out, "%-10s ", "");
-    symptom_print(&f->symptom, out);
-    fputc('\n', out);
     if (f->needs_others) {
         order_print(&t->target->order, out);
         return;
-    }
-    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++) {
-        if (match_is_sure(k->match) || !catch_is_like_native(c, f, k) || text_is(k->symptom.place, f->symptom.place))
-            continue;
-        fprintf(out, "%-10s ", "");
-        symptom_print(&k->symptom, out);
-        fputc('\n', out);
     }
     fprintf(out, "%-10s DRD did not get this failure in its %" PRIu64 " run%s.%s\n", "", catch_runs(t),
             plural(catch_runs(t)),
@@ -134,6 +124,12 @@ static void folded_end(struct folded *f, size_t width, FILE *out)
     free(f->text);
 }
 
+static bool may_need_others(const struct catch *c, size_t test)
+{
+    const struct runner_test *t = c->test[test].runner;
+    return !c->test[test].target && (t->group ? group_find(t->group, t->name) != 0 : t->is_jvm && c->tests > 1);
+}
+
 bool catch_has_lines(const struct catch *c, const struct catch_failure *f)
 {
     return f->is_known || f->is_warning || (catch_counts(c, f) && !target_excludes(c, f)) ||
@@ -151,6 +147,13 @@ void catch_text_failure(const struct catch *c, const struct catch_failure *f, bo
     fprintf(first.out, "%s%-10s%s ", is_failure ? style->bad : style->warn, label, style->plain);
     headline_print(c, f, first.out);
     fputc('\n', first.out);
+    if (!has_screen || !*f->diagnostic->title) {
+        const struct catch_seen seen = catch_seen_of(f);
+        fprintf(first.out, "%-10s ", "");
+        catch_seen_print(&seen, first.out);
+    }
+    if (catch_is_constant(c, f) && may_need_others(c, f->test))
+        fprintf(first.out, "%-10s DRD ran this test alone. If it passes in its suite, it needs another test.\n", "");
     if (f->is_native)
         natives_print(c, f, first.out);
     folded_end(&first, style->width, out);
@@ -195,8 +198,6 @@ static void suspect_print(const struct catch *c, size_t test, FILE *out)
         fprintf(out, " and %" PRIu64 " recording%s", t->recorded.passes, plural(t->recorded.passes));
     if (t->native.runs + t->recorded.passes < CATCH_NATIVE_RUNS)
         fputs(". That is too few to blame DRD", out);
-    fprintf(out, "\n%-10s ", "");
-    text_plain(f->result.title, out);
     if (f->stage == CATCH_DONE)
         fprintf(out, "\n%-10s for more, run drd explain %s", "", f->run.id);
 }
@@ -209,16 +210,11 @@ static uint64_t unrepeated_trials(const struct catch_test *t)
 
 static void unrepeated_print(const struct catch_test *t, FILE *out)
 {
-    char words[BATCH_FAILURE];
-    const uint64_t count = unrepeated_trials(t);
-    if (!count)
-        return;
-    fprintf(out, "; %" PRIu64 " trial%s failed, but DRD could not repeat that", count, plural(count));
-    if (!batch_unrepeated(t))
-        return;
-    batch_failure_words(batch_unrepeated(t), words, sizeof words);
-    fputs(": ", out);
-    text_plain(words, out);
+    const uint64_t count = catch_runs(t) - catch_passes(t);
+    if (unrepeated_trials(t))
+        fprintf(out, "; %" PRIu64 " trial%s failed, but DRD could not repeat that", count, plural(count));
+    else if (count)
+        fprintf(out, "; %" PRIu64 " run%s failed without a new finding", count, plural(count));
 }
 
 static void row_print(const struct catch *c, size_t test, enum catch_outcome outcome, FILE *out)
@@ -229,7 +225,7 @@ static void row_print(const struct catch *c, size_t test, enum catch_outcome out
     if (outcome == CATCH_SIMULATOR_ONLY) {
         suspect_print(c, test, out);
     } else if (outcome == CATCH_PASSED) {
-        const uint64_t runs = catch_runs(t) - unrepeated_trials(t);
+        const uint64_t runs = catch_passes(t);
         fprintf(out, " in %s run%s", text_count(runs, number, sizeof number), plural(runs));
         if (t->native.passes)
             fprintf(out, ", and %" PRIu64 " without DRD", t->native.passes);
@@ -271,7 +267,7 @@ static void passed_print(const struct catch *c, bool has_others, FILE *out)
     uint64_t fewest = UINT64_MAX;
     uint64_t most = 0;
     for (size_t i = 0; i < c->tests; i++) {
-        const uint64_t runs = catch_runs(&c->test[i]) - unrepeated_trials(&c->test[i]);
+        const uint64_t runs = catch_passes(&c->test[i]);
         if (catch_outcome(c, i) != CATCH_PASSED || c->test[i].lacks_cluster)
             continue;
         count++;
@@ -328,6 +324,23 @@ static void repeats_print(const struct catch *c, FILE *out)
         fputs(", like ", out);
         catch_text_name(c, f->test, out);
         fprintf(out, " (%s)\n", f->result.fingerprint);
+    }
+}
+
+/* The failures that have no lines of their own. */
+static void seen_print(const struct catch *c, FILE *out)
+{
+    for (size_t i = 0; i < c->tests; i++) {
+        const struct catch_seen_list all = catch_seen_list(c, i);
+        for (const struct catch_seen *seen = all.item; seen < all.item + all.count; seen++) {
+            if (seen->has_lines)
+                continue;
+            fprintf(out, "%-10s ", "ALSO SEEN");
+            catch_text_name(c, i, out);
+            fputs(": ", out);
+            catch_seen_print(seen, out);
+        }
+        free(all.item);
     }
 }
 
@@ -434,6 +447,7 @@ void catch_text_tests(const struct catch *c, size_t width, size_t rows, FILE *ou
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++)
         count[kinds[i].outcome] = rows_print(c, kinds[i].outcome, kinds[i].label, rows, labelled.out);
     repeats_print(c, labelled.out);
+    seen_print(c, labelled.out);
     if (!catch_has_faults(c))
         hidden_print(c, labelled.out);
     folded_end(&labelled, width, out);

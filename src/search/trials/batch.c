@@ -88,6 +88,8 @@ void batch_take(struct batch *b, char *line, bool is_moment)
     const bool is_reduced = text_is(kind, "reduced");
     b->trials += is_trial;
     b->passes += is_trial && text_is(failure, "-");
+    if (is_trial && !text_is(failure, "-"))
+        batch_failures_add(&b->failed, failure);
     b->is_unsuited |= text_is(kind, "end") && text_is(failure, "UNSUITED");
     b->is_swept |= text_is(kind, "end") && text_is(failure, "SWEPT");
     if (is_moment && (is_trial || text_is(kind, "rerun"))) {
@@ -159,13 +161,22 @@ bool proposal_is_shown(const struct proposal *p, const char *output)
     return is_shown;
 }
 
-void batch_failure_words(const char *failure, char *out, size_t size)
+void batch_failures_add(struct batch_failures *all, const char *failure)
+{
+    for (size_t i = 0; i < all->count; i++)
+        if (text_is(all->name[i], failure))
+            return;
+    if (all->count < BATCH_KNOWN)
+        text_copy(failure, all->name[all->count++], BATCH_FAILURE);
+}
+
+void batch_failure_split(const char *failure, char kind[BATCH_FAILURE], char place[BATCH_FAILURE])
 {
     char *copy = xstrdup(failure);
     char *rest = copy;
-    const char *kind = strsep(&rest, "@");
-    const char *place = strsep(&rest, "@");
-    const char *dot = strrchr(kind, '.');
-    snprintf(out, size, "%s%s%s", dot ? dot + 1 : kind, place ? " at " : "", place ? place : "");
+    const char *class = strsep(&rest, "@");
+    const char *dot = text_is(class, BATCH_EXIT) ? NULL : strrchr(class, '.');
+    text_copy(dot ? dot + 1 : class, kind, BATCH_FAILURE);
+    text_copy(rest ? strsep(&rest, "@") : "", place, BATCH_FAILURE);
     free(copy);
 }

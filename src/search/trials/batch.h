@@ -45,7 +45,14 @@ struct proposal {
     struct plan plan; /* a `random` step, and the sleeps */
 };
 
+/* The first different failures of trials. */
+struct batch_failures {
+    char name[BATCH_KNOWN][BATCH_FAILURE];
+    size_t count;
+};
+
 struct batch {
+    struct batch_failures failed;
     uint64_t trials, passes;
     bool is_unsuited;                          /* The test needs a JVM for each run. */
     bool is_swept;                             /* Many trials have found no place to try for the first time. */
@@ -65,7 +72,8 @@ void batch_fini(struct batch *b);
 
 /* Whether the output of a run shows the exception and the lines of this failure. */
 bool proposal_is_shown(const struct proposal *p, const char *output);
-/* Such as "AssertionError at LogTest.java:40". */
-void batch_failure_words(const char *failure, char *out, size_t size);
+void batch_failures_add(struct batch_failures *all, const char *failure);
+/* Such as "AssertionError" and "LogTest.java:40". The place may be "". */
+void batch_failure_split(const char *failure, char kind[BATCH_FAILURE], char place[BATCH_FAILURE]);
 
 #endif

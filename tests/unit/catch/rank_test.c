@@ -143,6 +143,39 @@ static void three_fingerprints_get_a_screen(void **state)
     catch_fini(&c);
 }
 
+static void a_test_without_a_passing_run_has_not_passed(void **state)
+{
+    (void)state;
+    static const struct runner_test runner = {0};
+    struct catch c = catch_of_one_test();
+    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.runner = &runner, .simulated = {1, 0, 30}};
+    results_close(&c);
+    assert_int_equal(catch_outcome(&c, 0), CATCH_PASSED);
+    assert_int_equal(catch_outcome(&c, 1), CATCH_NOT_CHECKED);
+    assert_int_equal(catch_exit(&c), DRD_EXIT_CANNOT);
+    catch_fini(&c);
+}
+
+static void each_failed_line_is_listed_once(void **state)
+{
+    (void)state;
+    static const char *const place[] = {"A.java:7", "A.java:9", "A.java:20", "A.java:31"};
+    struct catch c = catch_of_one_test();
+    failure_add(&c, PAUSE_LONG, place[0]);
+    failure_add(&c, PAUSE_LONG, place[1]);
+    native_failure_add(&c, place[2]);
+    batch_failures_add(&c.test->trials.failed, "java.lang.AssertionError@A.java:7");
+    batch_failures_add(&c.test->trials.failed, "java.io.IOException@A.java:31");
+    results_close(&c);
+    const struct catch_seen_list all = catch_seen_list(&c, 0);
+    assert_int_equal(all.count, 4);
+    for (size_t i = 0; i < 4; i++)
+        assert_string_equal(all.item[i].place, place[i]);
+    assert_string_equal(all.item[3].text, "IOException");
+    free(all.item);
+    catch_fini(&c);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -153,6 +186,8 @@ int main(void)
         cmocka_unit_test(a_deadline_that_the_cost_of_work_outlasts_is_no_finding),
         cmocka_unit_test(a_test_keeps_one_note),
         cmocka_unit_test(three_fingerprints_get_a_screen),
+        cmocka_unit_test(a_test_without_a_passing_run_has_not_passed),
+        cmocka_unit_test(each_failed_line_is_listed_once),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -25,12 +25,12 @@ static const char *ending_of(const struct runner_test *t, int status, const char
     return text;
 }
 
-static void go_skips_if_no_subtest_ran(void **state)
+static void go_skips_if_no_test_passed(void **state)
 {
     (void)state;
     assert_string_equal(ending_of(&go, 0, "    a_test.go:4: no server\n--- SKIP: A (0.00s)\nPASS\n"),
                         "skipped|a_test.go:4|no server");
-    assert_string_equal(ending_of(&go, 0, "--- PASS: A (0.00s)\n    --- SKIP: A/b (0.00s)\nPASS\n"), "skipped||");
+    assert_string_equal(ending_of(&go, 0, "--- PASS: A (0.00s)\n    --- SKIP: A/b (0.00s)\nPASS\n"), "passed||");
     assert_string_equal(ending_of(&go, 0, "--- PASS: A (0s)\n    --- PASS: A/b (0s)\n    --- SKIP: A/bc (0s)\nPASS\n"),
                         "passed||");
     assert_string_equal(ending_of(&go, 0, "no newlinePASS\nbye\n"), "passed||");
@@ -103,7 +103,7 @@ static void a_native_run_has_no_flag_of_drd(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(go_skips_if_no_subtest_ran),      cmocka_unit_test(other_runners_skip),
+        cmocka_unit_test(go_skips_if_no_test_passed),      cmocka_unit_test(other_runners_skip),
         cmocka_unit_test(a_script_may_check_more),         cmocka_unit_test(the_runner_has_its_own_limit),
         cmocka_unit_test(a_native_run_has_no_flag_of_drd),
     };

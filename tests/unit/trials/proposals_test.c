@@ -66,12 +66,14 @@ static void another_line_is_another_failure(void **state)
 {
     (void)state;
     const struct proposal p = {.failure = FAILURE};
-    char words[100];
+    char kind[BATCH_FAILURE];
+    char place[BATCH_FAILURE];
     assert_true(proposal_is_shown(&p, "java.lang.AssertionError\n at a.b(Waits.java:7)\n at a.c(LogTest.java:40)\n"));
     assert_false(proposal_is_shown(&p, "java.lang.AssertionError\n at a.b(Waits.java:7)\n at a.c(LogTest.java:401)\n"));
     assert_false(proposal_is_shown(&p, "java.io.IOException\n at a.b(Waits.java:7)\n at a.c(LogTest.java:40)\n"));
-    batch_failure_words(FAILURE, words, sizeof words);
-    assert_string_equal(words, "AssertionError at Waits.java:7");
+    batch_failure_split(FAILURE, kind, place);
+    assert_string_equal(kind, "AssertionError");
+    assert_string_equal(place, "Waits.java:7");
 }
 
 int main(void)
