@@ -1,17 +1,29 @@
 #include "store/causal.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
 
 #include "store/connection.h"
 #include "store/descriptors.h"
+#include "store/writes.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/map.h"
 
 #define BUCKETS 4096 /* connections open at one time are hundreds */
 #define LEFT_MOST 4096
+#define RIVALS_MOST 16 /* clients that connect to a unix socket within the error of the stamps */
 
-/* One direction of a TCP connection. */
+enum way_kind {
+    WAY_TCP,
+    WAY_LOCAL, /* a pipe, a FIFO or a unix socket: each write is read once, and there may be several writers */
+    WAY_UDP,   /* A datagram may arrive twice or never, so only its content counts. */
+};
+
+/* One direction of a connection, or all that is sent to one address. */
 struct way {
     struct way *next;
     uint64_t key; /* of the connection; the lowest bit differs between its two ways */
@@ -23,13 +35,24 @@ struct way {
     bool unseen;      /* bytes arrived that nobody sent: the sender is not recorded */
     bool is_left;     /* in causal.left */
     unsigned unclear; /* sends whose result is not known yet: anything may arrive */
+    enum way_kind kind;
+    struct writes writes;
+    bool is_only_counted; /* `writes` is not kept: this is TCP, or some content was not seen */
 };
 
-/* An open file, which is an end of a TCP connection if it has ways. */
+/* An open file. Either way may be NULL. */
 struct end {
     struct open_file file;
     struct way *out, *in;
     bool unclear; /* counted in out->unclear */
+    struct write_part part;
+    uint64_t listener, number; /* of an accepted unix socket, until its first bytes; else 0 */
+};
+
+/* The clients of a unix socket have no addresses, but they are accepted in the order in which they connect. */
+struct listener {
+    uint64_t ends[2]; /* by enum connection_role */
+    bool has_listened;
 };
 
 struct causal {
@@ -39,6 +62,8 @@ struct causal {
      * later, by the times of its stream. The latest; NULL: none. */
     struct way *left[LEFT_MOST];
     size_t lefts;
+    struct map listeners; /* by connection_key */
+    struct map fifos;     /* the keys of those that the run has made */
 };
 
 /* ---- ways ---- */
@@ -51,19 +76,24 @@ static struct way **way_place(struct causal *c, uint64_t key)
     return at;
 }
 
-static struct way *way_use(struct causal *c, uint64_t key, bool sends)
+static const struct way *way_find(const struct causal *c, uint64_t key)
+{
+    return *way_place((struct causal *)c, key);
+}
+
+static struct way *way_use(struct causal *c, uint64_t key, enum way_kind kind, bool sends)
 {
     struct way **at = way_place(c, key);
     if (!*at) {
-        *at = xcalloc(1, sizeof **at);
-        (*at)->key = key;
+        *at = xmalloc(sizeof **at);
+        **at = (struct way){.key = key, .kind = kind, .is_only_counted = kind == WAY_TCP};
     }
-    if (!(*at)->users && sends) /* another connection between the same ports */
+    if (!(*at)->users && sends && kind == WAY_TCP) /* another connection between the same ports */
         (*at)->sent = (*at)->received = 0;
     (*at)->users++;
     if (sends) {
         (*at)->senders++;
-        (*at)->unseen = false;
+        (*at)->unseen &= kind != WAY_TCP;
     }
     return *at;
 }
@@ -72,6 +102,7 @@ static void way_free(struct causal *c, struct way *way)
 {
     struct way **at = way_place(c, way->key);
     *at = way->next;
+    writes_fini(&way->writes);
     free(way);
 }
 
@@ -93,18 +124,22 @@ static void way_leave(struct causal *c, struct way *way)
         way_free(c, before);
 }
 
-/* ---- ends ---- */
-
-/* NULL: the descriptor is no end of a connection. */
-static struct end *end_find(const struct causal *c, const struct trace_event *event, int64_t fd)
+static void way_forget_writes(struct way *way)
 {
-    struct end *end = (struct end *)descriptors_get(c->descriptors, descriptors_user(event), fd);
-    return end && end->out ? end : NULL;
+    way->is_only_counted = true;
+    way->unseen |= way->kind == WAY_UDP;
+    writes_fini(&way->writes);
 }
 
-static void end_close(void *context, struct open_file *file)
+/* ---- ends ---- */
+
+static struct end *end_find(const struct causal *c, const struct trace_event *event, int64_t fd)
 {
-    struct end *end = (struct end *)file;
+    return (struct end *)descriptors_get(c->descriptors, descriptors_user(event), fd);
+}
+
+static void end_close_out(struct causal *c, struct end *end)
+{
     if (!end->out)
         return;
 
@@ -113,10 +148,27 @@ static void end_close(void *context, struct open_file *file)
     if (end->unclear && end->out->is_link) /* The sender was killed in a send: nobody must wait for those bytes. */
         end->out->sent = INT64_MAX;
     end->out->senders--;
-    way_leave(context, end->out);
-    way_leave(context, end->in);
-    end->out = end->in = NULL;
+    way_leave(c, end->out);
+    end->out = NULL;
     end->unclear = false;
+}
+
+static void end_close(void *context, struct open_file *file)
+{
+    struct end *end = (struct end *)file;
+    end_close_out(context, end);
+    if (end->in)
+        way_leave(context, end->in);
+    end->in = NULL;
+    end->listener = 0;
+}
+
+/* A key of 0 leaves that way out. */
+static void end_open(struct causal *c, struct end *end, enum way_kind kind, uint64_t out, uint64_t in)
+{
+    end_close(c, &end->file);
+    end->out = out ? way_use(c, out, kind, true) : NULL;
+    end->in = in ? way_use(c, in, kind, false) : NULL;
 }
 
 struct causal *causal_create(void)
@@ -144,28 +196,90 @@ void causal_destroy(struct causal *c)
     for (unsigned i = 0; i < LEFT_MOST; i++)
         if (c->left[i])
             way_free(c, c->left[i]);
+    map_free(&c->listeners);
+    map_fini(&c->fifos);
     free(c);
 }
 
-/* ---- events ---- */
+/* ---- how ends find each other ---- */
+
+static enum way_kind datagram_kind(const struct end *end)
+{
+    return end->file.family == AF_UNIX ? WAY_LOCAL : WAY_UDP;
+}
+
+static void datagram_bind(struct causal *c, struct end *end, struct trace_bytes address)
+{
+    const uint64_t key = end && end->file.is_datagram && !end->in ? connection_inbox_key(address) : 0;
+    if (key)
+        end->in = way_use(c, key, datagram_kind(end), false);
+}
+
+static void datagram_aim(struct causal *c, struct end *end, struct trace_bytes address)
+{
+    const uint64_t key = connection_inbox_key(address);
+    if (!key)
+        return;
+    end_close_out(c, end);
+    end->out = way_use(c, key, datagram_kind(end), true);
+}
+
+static void apply_unix_connection(struct causal *c, struct end *end, uint64_t key, int64_t role)
+{
+    struct listener *l = map_get(&c->listeners, key);
+    if (!l) {
+        l = xcalloc(1, sizeof *l);
+        map_put(&c->listeners, key, l);
+    }
+    if (role == CONNECTION_LISTENING) {
+        if (l->has_listened) /* The clients that waited for the previous listener are gone. */
+            l->ends[CONNECTION_ACCEPTED] = l->ends[CONNECTION_CONNECTED];
+        l->has_listened = true;
+        return;
+    }
+
+    const bool is_accepted = role != CONNECTION_CONNECTED;
+    end->number = l->ends[is_accepted]++;
+    const uint64_t out = map_pair_key(key, end->number) ^ is_accepted;
+    end_open(c, end, WAY_LOCAL, out, out ^ 1);
+    end->listener = is_accepted ? key : 0;
+}
+
+/* The stamps may have put two connects in the wrong order. Returns the way of the client that sent these first bytes,
+ * if it is not the expected client; else NULL. */
+static const struct way *rival_find(const struct causal *c, const struct end *end, struct trace_bytes data)
+{
+    for (uint64_t i = 0; end->listener && data.data && i <= 2 * RIVALS_MOST; i++) {
+        const uint64_t number = i % 2 ? end->number - (i + 1) / 2 : end->number + i / 2;
+        const struct way *way = way_find(c, map_pair_key(end->listener, number));
+        if (way && !way->received && writes_hold(&way->writes, &end->part, data))
+            return i ? way : NULL;
+    }
+    return NULL;
+}
 
 static void apply_connection(struct causal *c, const struct trace_event *event)
 {
     uint8_t address[CONNECTION_ADDRESS];
     const int64_t role = event->field[CONNECTION_ROLE];
-    if (role == CONNECTION_LISTENING || !connection_address(event->field_bytes[CONNECTION_LOCAL], address))
-        return;
     const uint64_t key = connection_key(event);
-    struct end *end = (struct end *)descriptors_get(c->descriptors, descriptors_user(event), event->field[CONNECTION_FD]);
+    struct end *end = end_find(c, event, event->field[CONNECTION_FD]);
     if (!key || !end)
         return;
 
-    const uint64_t out = key ^ (role != CONNECTION_CONNECTED);
-    end_close(c, &end->file); /* A datagram socket can connect again. */
-    end->out = way_use(c, out, true);
-    end->in = way_use(c, out ^ 1, false);
-    end->in->expected = (uint64_t)event->field[CONNECTION_EXPECTED];
-    end->out->is_link = event->field[CONNECTION_LINK] != 0;
+    if (end->file.is_datagram) {
+        datagram_bind(c, end, event->field_bytes[CONNECTION_LOCAL]);
+        datagram_aim(c, end, event->field_bytes[CONNECTION_PEER]);
+    } else if (!connection_address(event->field_bytes[CONNECTION_LOCAL], address)) {
+        apply_unix_connection(c, end, key, role);
+    } else if (role != CONNECTION_LISTENING) {
+        const uint64_t out = key ^ (role != CONNECTION_CONNECTED);
+        end_close(c, &end->file);
+        end->out = way_use(c, out, WAY_TCP, true);
+        end->in = way_use(c, out ^ 1, WAY_TCP, false);
+        end->in->expected = (uint64_t)event->field[CONNECTION_EXPECTED];
+        end->out->is_link = event->field[CONNECTION_LINK] != 0;
+    }
 }
 
 static uint32_t number_at(struct trace_bytes bytes, size_t at)
@@ -175,6 +289,62 @@ static uint32_t number_at(struct trace_bytes bytes, size_t at)
         memcpy(&number, bytes.data + at, sizeof number);
     return number;
 }
+
+static void apply_pair(struct causal *c, const struct trace_event *event, struct trace_bytes numbers)
+{
+    struct end *first = end_find(c, event, number_at(numbers, 0));
+    struct end *second = end_find(c, event, number_at(numbers, sizeof(uint32_t)));
+    if (!first || !second || first == second)
+        return;
+
+    const uint64_t forth = map_pair_key(first->file.id, second->file.id);
+    const uint64_t back = first->file.pipe ? 0 : forth ^ 1;
+    end_open(c, first, WAY_LOCAL, back, forth);
+    end_open(c, second, WAY_LOCAL, forth, back);
+}
+
+/* Processes reach a FIFO by different paths, so only its base name counts. FIFOs of one name share a way. */
+static uint64_t fifo_key(const char *path, size_t length)
+{
+    const char *slash = memrchr(path, '/', length);
+    const char *name = slash ? slash + 1 : path;
+    return map_key(name, strnlen(name, length - (size_t)(name - path)));
+}
+
+static void apply_mknod(struct causal *c, struct trace_bytes path, int64_t mode)
+{
+    if (path.data && S_ISFIFO(mode))
+        map_put(&c->fifos, fifo_key((const char *)path.data, path.length), c);
+}
+
+static void apply_open(struct causal *c, struct end *end)
+{
+    if (!end || !c->fifos.count)
+        return;
+    const uint64_t key = fifo_key(end->file.path, strlen(end->file.path));
+    const int64_t access = end->file.flags & O_ACCMODE;
+    if (map_get(&c->fifos, key))
+        end_open(c, end, WAY_LOCAL, access == O_RDONLY ? 0 : key, access == O_WRONLY ? 0 : key);
+}
+
+static void apply_opening(struct causal *c, const struct trace_event *event)
+{
+    switch (event->code) {
+    case SYS_pipe:
+    case SYS_pipe2: apply_pair(c, event, event->output[0]); break;
+    case SYS_socketpair: apply_pair(c, event, event->output[3]); break;
+    case SYS_bind: datagram_bind(c, end_find(c, event, event->argument[0]), event->input[1]); break;
+    case SYS_getsockname: datagram_bind(c, end_find(c, event, event->argument[0]), event->output[1]); break;
+    case SYS_mknod: apply_mknod(c, event->input[0], event->argument[1]); break;
+    case SYS_mknodat: apply_mknod(c, event->input[1], event->argument[2]); break;
+    case SYS_open:
+    case SYS_openat:
+    case SYS_openat2: apply_open(c, end_find(c, event, event->result)); break;
+    default: break;
+    }
+}
+
+/* ---- bytes ---- */
 
 /* A call of several messages at a time returns how many: see SPECIAL_MMSG_IN, SPECIAL_MMSG_OUT. */
 static uint64_t messages_moved(const struct trace_event *event)
@@ -214,6 +384,31 @@ static int64_t target_of(const struct trace_event *event)
     return index < 0 ? -1 : event->argument[index];
 }
 
+/* The record of recvmsg has the data at its end. `data` is NULL if the record does not have it in one piece. */
+static struct trace_bytes bytes_received(const struct trace_event *event)
+{
+    const struct trace_bytes out = event->output[1];
+    const size_t length = (size_t)event->result;
+    const bool is_plain = event->call != SYS_recvmmsg && call_puts_to(event->call) < 0;
+    if (!is_plain || !out.data || out.length < length)
+        return (struct trace_bytes){.data = NULL};
+    return (struct trace_bytes){out.data + out.length - length, length};
+}
+
+static enum causal_answer ask_by_content(const struct causal *c, const struct end *end, const struct trace_event *event)
+{
+    const struct way *in = end->in;
+    const struct trace_bytes data = bytes_received(event);
+    if (rival_find(c, end, data)) /* The expected client may yet send the same. */
+        return in->sent ? CAUSAL_READY : CAUSAL_UNKNOWN;
+
+    if (in->kind == WAY_LOCAL && in->received + bytes_moved(event) > in->sent)
+        return in->senders || in->sent ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
+    if (in->is_only_counted || !data.data || writes_hold(&in->writes, &end->part, data))
+        return CAUSAL_READY;
+    return in->sent ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
+}
+
 enum causal_answer causal_ask(const struct causal *c, const struct trace_event *event)
 {
     const uint64_t moved = bytes_moved(event);
@@ -221,7 +416,11 @@ enum causal_answer causal_ask(const struct causal *c, const struct trace_event *
     if (source < 0)
         return CAUSAL_READY;
     const struct end *end = end_find(c, event, source);
-    if (!end || end->in->unclear || end->in->unseen || end->in->received + moved <= end->in->sent)
+    if (!end || !end->in || end->in->unclear || end->in->unseen)
+        return CAUSAL_READY;
+    if (end->in->kind != WAY_TCP)
+        return ask_by_content(c, end, event);
+    if (end->in->received + moved <= end->in->sent)
         return CAUSAL_READY;
     const bool has_sender_left = end->in->is_link && !end->in->senders;
     if (end->in->received + moved <= end->in->expected && !has_sender_left)
@@ -229,11 +428,34 @@ enum causal_answer causal_ask(const struct causal *c, const struct trace_event *
     return end->in->senders ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
 }
 
+/* A call that blocks has its data in the record of its start. */
+static void write_keep(struct end *end, const struct trace_event *event)
+{
+    struct way *out = end->out;
+    const struct trace_bytes given = event->input[1];
+    const size_t length = event->complete ? bytes_moved(event) : given.length;
+    if (out->is_only_counted || !length || (end->unclear && !given.data))
+        return;
+
+    const bool is_plain = event->call != SYS_sendmmsg && source_of(event) < 0;
+    if (!is_plain || !given.data || given.length < length) {
+        way_forget_writes(out);
+        return;
+    }
+    const bool has_all = writes_add(&out->writes, (struct trace_bytes){given.data, length});
+    if (!has_all && out->kind != WAY_UDP)
+        way_forget_writes(out);
+}
+
 static void apply_send(struct causal *c, const struct trace_event *event, int64_t target)
 {
     struct end *end = end_find(c, event, target);
-    if (!end)
+    if (end && end->file.is_datagram && event->call == SYS_sendto)
+        datagram_aim(c, end, event->input[4]);
+    if (!end || !end->out)
         return;
+    end->listener = 0;
+    write_keep(end, event);
     end->out->sent += bytes_moved(event);
     if (end->unclear == !event->complete)
         return;
@@ -244,16 +466,39 @@ static void apply_send(struct causal *c, const struct trace_event *event, int64_
         end->out->unclear--;
 }
 
+static void write_take(struct end *end, struct trace_bytes data)
+{
+    struct way *in = end->in;
+    if (in->is_only_counted)
+        return;
+    const bool is_found = in->kind == WAY_UDP ? writes_hold(&in->writes, &end->part, data)
+                                              : writes_take(&in->writes, &end->part, data);
+    if (end->file.is_datagram)
+        end->part.length = 0;
+    if (!is_found || !data.data)
+        way_forget_writes(in);
+}
+
 static void apply_receive(struct causal *c, const struct trace_event *event, int64_t source)
 {
     struct end *end = end_find(c, event, source);
-    if (!end)
+    if (!end || !end->in)
         return;
-    end->in->received += bytes_moved(event);
-    if (end->in->sent >= end->in->received)
+    const struct trace_bytes data = bytes_received(event);
+    const struct way *rival = rival_find(c, end, data);
+    if (rival)
+        end_open(c, end, WAY_LOCAL, rival->key ^ 1, rival->key);
+    end->listener = 0;
+
+    struct way *in = end->in;
+    if (!in)
         return;
-    end->in->sent = end->in->received; /* sent by somebody unseen; what comes next is counted from here */
-    end->in->unseen = !end->in->senders;
+    write_take(end, data);
+    in->received += bytes_moved(event);
+    if (in->sent >= in->received || in->kind == WAY_UDP || (in->kind == WAY_LOCAL && in->unclear))
+        return;
+    in->sent = in->received; /* sent by somebody unseen; what comes next is counted from here */
+    in->unseen = !in->senders || in->kind == WAY_LOCAL;
 }
 
 void causal_apply(struct causal *c, const struct trace_event *event)
@@ -263,6 +508,8 @@ void causal_apply(struct causal *c, const struct trace_event *event)
         apply_connection(c, event);
     if (event->call < 0)
         return;
+    if (event->complete && event->result >= 0)
+        apply_opening(c, event);
 
     const int64_t target = target_of(event), source = event->complete && event->result > 0 ? source_of(event) : -1;
     if (target >= 0)

@@ -1,7 +1,7 @@
 /* What cannot have happened yet: bytes received before they were sent, a child waited for before it ended.
  *
  * The stamps of two processes are exact only to a fraction of a millisecond. Where they would put a receive before its
- * send, the counts of bytes that went each way of a TCP connection put it right. What passed unseen (sent by an unrecorded
+ * send, the bytes that went through a socket, a pipe or a FIFO put it right. What passed unseen (sent by an unrecorded
  * program, inherited in a way not followed) only makes this weaker: the timeline waits for a bounded time, and for what a
  * program that is not recorded sent, once a connection. */
 #ifndef DRD_STORE_CAUSAL_H

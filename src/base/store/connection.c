@@ -71,3 +71,11 @@ uint64_t connection_key(const struct trace_event *event)
         memcpy(address[1], address[0], 16);
     return XXH3_64bits_withSeed(address, sizeof address, host);
 }
+
+uint64_t connection_inbox_key(struct trace_bytes sockaddr)
+{
+    uint8_t address[CONNECTION_ADDRESS];
+    if (!connection_address(sockaddr, address))
+        return unix_key(sockaddr, 0);
+    return address[16] || address[17] ? XXH3_64bits(address + 16, 2) : 0;
+}
