@@ -307,20 +307,36 @@ static void operations_are_named(void **state)
     }
 }
 
+static void members_by_port_or_id(void **state)
+{
+    (void)state;
+    struct hashicorp_names names = {0};
+    hashicorp_spelling_add(&names, "localhost:1", 11, HASHICORP_CONFIGURED);
+    hashicorp_spelling_add(&names, "east:2", 12, HASHICORP_CONFIGURED);
+    hashicorp_spelling_add(&names, "west:2", 13, HASHICORP_CONFIGURED);
+    hashicorp_spelling_add(&names, "10.0.0.4:4", 14, HASHICORP_CONFIGURED);
+#define FIND(address, id) hashicorp_spelling_find(&names, address, id, HASHICORP_CONFIGURED)
+    assert_string_equal(FIND("[::1]:1", 0), "localhost:1");
+    assert_null(FIND("127.0.0.1:1", 99));
+    assert_null(FIND("10.0.0.3:2", 0));
+    assert_string_equal(FIND("10.0.0.3:2", 13), "west:2");
+    assert_null(FIND("10.0.0.5:4", 0));
+    assert_string_equal(FIND("0.0.0.0:4", 0), "10.0.0.4:4");
+    assert_string_equal(FIND("10.0.0.5:9", 14), "10.0.0.4:4"); /* behind a proxy */
+    hashicorp_spelling_add(&names, "10.0.0.4:4", 14, HASHICORP_ANNOUNCED);
+    assert_null(FIND("10.0.0.6:9", 14)); /* of the next cluster */
+    hashicorp_names_fini(&names);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(election),
-        cmocka_unit_test(snapshot),
-        cmocka_unit_test(other_versions),
-        cmocka_unit_test(behind_greetings),
-        cmocka_unit_test(consul),
-        cmocka_unit_test(in_pieces),
-        cmocka_unit_test(foreign),
-        cmocka_unit_test(boltdb),
-        cmocka_unit_test(raft_wal),
-        cmocka_unit_test(long_commands),
-        cmocka_unit_test(operations_are_named),
+        cmocka_unit_test(election),         cmocka_unit_test(members_by_port_or_id),
+        cmocka_unit_test(snapshot),         cmocka_unit_test(other_versions),
+        cmocka_unit_test(behind_greetings), cmocka_unit_test(consul),
+        cmocka_unit_test(in_pieces),        cmocka_unit_test(foreign),
+        cmocka_unit_test(boltdb),           cmocka_unit_test(raft_wal),
+        cmocka_unit_test(long_commands),    cmocka_unit_test(operations_are_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

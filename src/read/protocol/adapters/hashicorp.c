@@ -199,6 +199,13 @@ static void name_of(const msgpack_object *map, const char *key, char out[RAFT_NO
         address_name(out, address, length);
 }
 
+static uint64_t id_of(const msgpack_object *map)
+{
+    const uint8_t *id;
+    size_t length;
+    return mp_bytes(mp_get(map, "ID"), &id, &length) && length ? map_key(id, length) : 0;
+}
+
 /* The process at the other end of a connection. 0: it is not recorded. */
 static uint32_t peer_process(const struct way *way)
 {
@@ -208,7 +215,8 @@ static uint32_t peer_process(const struct way *way)
 }
 
 /* Who sends the message and who gets it, and what that says of the process. */
-static void introduce(struct walk *w, struct way *way, const struct flow_at *at, struct raft_message *m, bool asks)
+static void introduce(struct walk *w, struct way *way, const struct flow_at *at, uint64_t id, struct raft_message *m,
+                      bool asks)
 {
     char listener[RAFT_NODE_NAME] = "";
     const bool is_sent = way->direction == FLOW_SENT;
@@ -219,14 +227,20 @@ static void introduce(struct walk *w, struct way *way, const struct flow_at *at,
     listener_name(way, listener);
     if (!asks && !*m->from)
         memcpy(m->from, listener, sizeof listener);
-    if (asks)
-        memcpy(m->to, listener, sizeof listener);
-    hashicorp_own_address(w, at->process, is_sent ? m->from : m->to);
+    hashicorp_address_match(w, m->from, id, true);
     const uint32_t peer = peer_process(way);
     const bool is_inside = peer == at->process && !walk_is_lone(w, at->process);
+    /* If messages have ids, the answer will say which member listens at an unknown address. */
+    if (asks && (hashicorp_address_match(w, listener, 0, false) || !id || is_inside)) {
+        memcpy(m->to, listener, sizeof listener);
+        hashicorp_address_used(w, listener);
+    }
+    hashicorp_own_address(w, at->process, is_sent ? m->from : m->to);
     hashicorp_name_of(w, is_inside ? 0 : is_sent ? at->process : peer, m->from, is_sent && *announced);
     if (!is_sent && m->type == RAFT_REQUEST_VOTE)
         hashicorp_vote_asked(w, at->process, m->term, announced, m->from);
+    if (!asks && id)
+        hashicorp_address_answers(w, listener, m->from);
     hashicorp_name(w, m->to);
     if (*m->from)
         memcpy(way->sender, m->from, sizeof way->sender);
@@ -257,7 +271,7 @@ static void ask(struct hashicorp_unanswered **memory, enum hashicorp_request typ
 }
 
 void hashicorp_request(struct walk *w, struct way *way, const struct flow_at *at, struct hashicorp_unanswered **memory,
-                       enum hashicorp_request type, struct raft_message *m)
+                       enum hashicorp_request type, uint64_t id, struct raft_message *m)
 {
     bool append = type == HASHICORP_APPEND_ENTRIES;
     m->type = kinds[type].type;
@@ -266,7 +280,7 @@ void hashicorp_request(struct walk *w, struct way *way, const struct flow_at *at
     m->queued = append || type == HASHICORP_INSTALL_SNAPSHOT;
     m->commit_only = append && !m->prev_index && !m->entries; /* a heartbeat: it has its term and nothing else */
     snprintf(m->name, sizeof m->name, "%s", m->commit_only ? "heartbeat" : kinds[type].name);
-    introduce(w, way, at, m, true);
+    introduce(w, way, at, id, m, true);
     ask(memory, type, m);
 }
 
@@ -333,7 +347,7 @@ static bool request_message(struct walk *w, struct way *way, const struct flow_a
     name_of(map, type == HASHICORP_REQUEST_VOTE ? "Candidate" : "Leader", m->from);
     if (!requests[type](w, map, m))
         return false;
-    hashicorp_request(w, way, at, (struct hashicorp_unanswered **)&way->memory, type, m);
+    hashicorp_request(w, way, at, (struct hashicorp_unanswered **)&way->memory, type, id_of(map), m);
     return true;
 }
 
@@ -350,14 +364,14 @@ static bool answered_by(struct hashicorp_unanswered *u, struct asked *asked)
 }
 
 void hashicorp_answer(struct walk *w, struct way *way, const struct flow_at *at, struct hashicorp_unanswered *u,
-                      enum hashicorp_request type, struct raft_message *m)
+                      enum hashicorp_request type, uint64_t id, struct raft_message *m)
 {
     struct asked asked = {.type = (uint8_t)type};
     answered_by(u, &asked);
     m->type = kinds[asked.type].result;
     m->pre_vote = asked.type == HASHICORP_REQUEST_PRE_VOTE;
     snprintf(m->name, sizeof m->name, "%sResponse", kinds[asked.type].name);
-    introduce(w, way, at, m, false);
+    introduce(w, way, at, id, m, false);
     m->asked = asked.term;
     if (m->type == RAFT_APPEND_ENTRIES_RESULT && !m->success)
         m->prev_index = asked.last;
@@ -390,7 +404,7 @@ static void answer_message(struct walk *w, struct way *way, const struct flow_at
     m->success = mp_true(map, "Granted") || mp_true(map, "Success");
     m->match = mp_number(map, "LastLog");
     name_of(map, "Addr", m->from);
-    hashicorp_answer(w, way, at, asked_here ? way->other->memory : NULL, guess(map), m);
+    hashicorp_answer(w, way, at, asked_here ? way->other->memory : NULL, guess(map), id_of(map), m);
     if (map->type == MSGPACK_OBJECT_MAP)
         return;
     m->type = RAFT_OTHER;

@@ -18,6 +18,8 @@ struct hashicorp_names {
     struct map addresses, servers, seats, directories, requests;
     struct map processes;
     uint64_t clock; /* orders what processes do */
+    struct hashicorp_spelling *spelling;
+    size_t spellings;
 };
 
 struct hashicorp_server {
@@ -30,6 +32,13 @@ struct hashicorp_server {
 
 /* The text for RAFT_FACT_CONFIGURATION, malloc'ed; NULL without servers. Reorders the servers. */
 char *hashicorp_configuration(struct walk *w, struct hashicorp_server *servers, size_t count);
+/* A message gives this address and id (0: none) for its sender, or a connection leads to the address. Returns false if
+ * the address belongs to no known server, while some member has not been heard yet. */
+bool hashicorp_address_match(struct walk *w, const char *address, uint64_t id, bool is_announced);
+/* A fact names the server at this address. */
+void hashicorp_address_used(struct walk *w, const char *address);
+/* The server `name` has answered at this address. */
+void hashicorp_address_answers(struct walk *w, const char *address, const char *name);
 /* Replaces an address by the name of its server. */
 void hashicorp_name(struct walk *w, char address[RAFT_NODE_NAME]);
 /* The process has its store in this directory. `resumes`: it found a term there. */
@@ -43,6 +52,19 @@ void hashicorp_vote_asked(struct walk *w, uint32_t process, uint64_t term, const
 /* Replaces the address in a vote that the process wrote (`is_new`) or read. */
 void hashicorp_vote_name(struct walk *w, uint32_t process, uint64_t term, bool is_new, char address[RAFT_NODE_NAME]);
 void hashicorp_names_fini(struct hashicorp_names *names);
+
+/* --- hashicorp_spelling.c --- */
+
+enum { HASHICORP_CONFIGURED = 1, HASHICORP_ANNOUNCED = 2 }; /* where a server was named */
+
+void hashicorp_spelling_add(struct hashicorp_names *names, const char *name, uint64_t id, unsigned source);
+/* The name under which `source` knows the server with this address and id (0: unknown). NULL: it is not certain. */
+const char *hashicorp_spelling_find(const struct hashicorp_names *names, const char *address, uint64_t id,
+                                    unsigned source);
+bool hashicorp_is_spelled(const struct hashicorp_names *names, const char *name); /* It was added. */
+bool hashicorp_has_unheard_member(const struct hashicorp_names *names);
+bool hashicorp_is_local(const char *address); /* a loopback or wildcard address */
+bool hashicorp_is_loopback(const char *address);
 
 /* --- entries --- */
 
@@ -96,13 +118,14 @@ enum hashicorp_request {
 struct hashicorp_unanswered; /* requests that wait for their answers, which come in their order; free() lets it go */
 
 /* What all requests have in common, once their fields are in `m`; and all answers, with `success` in it and as `match`
- * the follower's last index. `type` counts where the request was not seen. */
+ * the follower's last index. `type` counts where the request was not seen. `id` is the digest of the sender's id; 0:
+ * none. */
 void hashicorp_request(struct walk *w, struct way *way, const struct flow_at *at, struct hashicorp_unanswered **memory,
-                       enum hashicorp_request type, struct raft_message *m);
+                       enum hashicorp_request type, uint64_t id, struct raft_message *m);
 /* Call it before the process's message is reported. Adds what the process's files say at that moment. */
 void hashicorp_sends(struct hashicorp *state, struct walk *w, const struct flow_at *at, struct raft_message *m);
 void hashicorp_answer(struct walk *w, struct way *way, const struct flow_at *at, struct hashicorp_unanswered *memory,
-                      enum hashicorp_request type, struct raft_message *m);
+                      enum hashicorp_request type, uint64_t id, struct raft_message *m);
 
 /* hashicorp_grpc.c */
 bool hashicorp_call(void *state, struct walk *w, struct way *way, struct http2_call *call, const uint8_t *bytes,

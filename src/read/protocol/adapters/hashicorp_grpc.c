@@ -145,6 +145,15 @@ static bool answer_read(const struct method *method, const uint8_t *bytes, size_
     return !b.bad;
 }
 
+/* The digest of the id in a message's header; 0: it has none. */
+static uint64_t id_of(const uint8_t *bytes, size_t length)
+{
+    size_t header_length = 0, id_length = 0;
+    const uint8_t *head = pb_find(bytes, length, 1, &header_length);
+    const uint8_t *id = head ? pb_find(head, header_length, 2, &id_length) : NULL;
+    return id && id_length ? map_key(id, id_length) : 0;
+}
+
 bool hashicorp_call(void *state, struct walk *w, struct way *way, struct http2_call *call, const uint8_t *bytes,
                     size_t length, const struct flow_at *at, char name[32])
 {
@@ -160,9 +169,10 @@ bool hashicorp_call(void *state, struct walk *w, struct way *way, struct http2_c
     bool told = good && (call->answer || m.term ||
                          method->type == HASHICORP_TIMEOUT_NOW); /* else: a piece of a snapshot's state */
     if (told && call->answer)
-        hashicorp_answer(w, way, at, call->memory, method->type, &m);
+        hashicorp_answer(w, way, at, call->memory, method->type, id_of(bytes, length), &m);
     else if (told)
-        hashicorp_request(w, way, at, (struct hashicorp_unanswered **)&call->memory, method->type, &m);
+        hashicorp_request(w, way, at, (struct hashicorp_unanswered **)&call->memory, method->type, id_of(bytes, length),
+                          &m);
     if (told && way->direction == FLOW_SENT)
         hashicorp_sends(state, w, at, &m);
     if (told)

@@ -1,7 +1,8 @@
 /* hashicorp/raft: one name for a server, even if its address changes.
  *
  * Votes and messages identify a server by its address, but the library counts servers by their ids. A server keeps the
- * first address that the run shows as its name. A new address belongs to a known server in two cases:
+ * first address that the run shows as its name. A new address belongs to a known server in three cases:
+ * - It is another way to write the server's address (hashicorp_spelling.c).
  * - A configuration differs from a known one only in the address of that server's id (AddVoter with a known id).
  * - A process resumes from that server's data directory and uses an address that no configuration has had.
  * A process with one data directory is one server, whatever address it announces. It may announce a loopback address,
@@ -54,6 +55,7 @@ void hashicorp_names_fini(struct hashicorp_names *names)
             free(all[i]->slot[k].value);
         map_fini(all[i]);
     }
+    free(names->spelling);
 }
 
 void hashicorp_name(struct walk *w, char address[RAFT_NODE_NAME])
@@ -63,12 +65,43 @@ void hashicorp_name(struct walk *w, char address[RAFT_NODE_NAME])
         text_copy(name, address, RAFT_NODE_NAME);
 }
 
-/* --- data directories --- */
-
-static bool is_loopback(const char *address)
+bool hashicorp_address_match(struct walk *w, const char *address, uint64_t id, bool is_announced)
 {
-    return text_starts(address, "127.") || text_starts(address, "[::1]") || text_starts(address, "localhost:");
+    struct hashicorp_names *names = names_of(w);
+    const uint64_t key = map_text_key(address);
+    if (!*address)
+        return true;
+
+    const char *name = map_get(&names->addresses, key);
+    if (!name && !hashicorp_is_spelled(names, address)) { /* Facts may have used this name already. */
+        name = hashicorp_spelling_find(names, address, id, HASHICORP_CONFIGURED);
+        const char *used = name ? NULL : hashicorp_spelling_find(names, address, 0, HASHICORP_ANNOUNCED);
+        if (used && hashicorp_is_local(used) && hashicorp_is_local(address))
+            name = used;
+        if (name)
+            name_put(&names->addresses, key, name);
+    }
+    if (is_announced)
+        hashicorp_spelling_add(names, name ? name : address, id, HASHICORP_ANNOUNCED);
+    return name || hashicorp_is_spelled(names, address) || !hashicorp_has_unheard_member(names);
 }
+
+void hashicorp_address_used(struct walk *w, const char *address)
+{
+    struct hashicorp_names *names = names_of(w);
+    if (*address && !map_get(&names->addresses, map_text_key(address)))
+        hashicorp_spelling_add(names, address, 0, HASHICORP_ANNOUNCED);
+}
+
+void hashicorp_address_answers(struct walk *w, const char *address, const char *name)
+{
+    struct hashicorp_names *names = names_of(w);
+    const bool is_new = *address && !text_is(address, name) && !map_get(&names->addresses, map_text_key(address));
+    if (is_new && map_get(&names->addresses, map_text_key(name)))
+        name_put(&names->addresses, map_text_key(address), name);
+}
+
+/* --- data directories --- */
 
 void hashicorp_directory_used(struct walk *w, uint32_t process, uint64_t directory, bool resumes)
 {
@@ -103,7 +136,7 @@ static bool is_in_use(const struct hashicorp_names *names, const char *name, uin
 /* Each host has its own loopback addresses, so such an address belongs to whoever announced it last. */
 static bool is_free(const char *address, const char *owner)
 {
-    return !owner || (is_loopback(address) && !is_loopback(owner));
+    return !owner || (hashicorp_is_loopback(address) && !hashicorp_is_loopback(owner));
 }
 
 void hashicorp_own_address(struct walk *w, uint32_t process, const char *address)
@@ -178,10 +211,12 @@ void hashicorp_vote_asked(struct walk *w, uint32_t process, uint64_t term, const
 void hashicorp_vote_name(struct walk *w, uint32_t process, uint64_t term, bool is_new, char address[RAFT_NODE_NAME])
 {
     struct hashicorp_names *names = names_of(w);
-    if (is_new) /* A process that votes before its first message votes for itself. */
+    struct server_process *p = is_new ? lone_server(names, process) : NULL;
+    if (!walk_is_stored(w))
+        hashicorp_address_match(w, address, 0, is_new);
+    if (p && !p->asked_term) /* A process that votes before it is asked votes for itself. */
         hashicorp_own_address(w, process, address);
 
-    struct server_process *p = is_new ? lone_server(names, process) : NULL;
     const uint64_t key = map_text_key(address);
     const char *name = p ? map_get(&names->requests, request_key(process, term, address)) : NULL;
     const bool is_unasked = p && p->active && term > p->asked_term;
@@ -225,6 +260,8 @@ static void server_add(struct hashicorp_names *names, struct hashicorp_server *s
     const char *name = count > 1 ? map_get(&names->seats, seat_key(all, server)) : NULL;
     if (!name)
         name = map_get(&names->addresses, map_text_key(server->address));
+    if (!name && !hashicorp_is_spelled(names, server->address))
+        name = hashicorp_spelling_find(names, server->address, server->id, HASHICORP_ANNOUNCED);
     if (!name || is_taken(servers, count, name))
         name = server->address;
 
@@ -237,6 +274,7 @@ static void server_add(struct hashicorp_names *names, struct hashicorp_server *s
     memcpy(server->name, unique, sizeof unique);
     name_put(&names->servers, server_key(server), server->name);
     name_put(&names->addresses, map_text_key(server->address), server->name);
+    hashicorp_spelling_add(names, server->name, server->id, HASHICORP_CONFIGURED);
 }
 
 static int by_name(const void *left, const void *right)
