@@ -29,6 +29,27 @@ shows '[.cause.class, .cause.frames[0].line]' "[\"T01\",$grant]"
 
 scene behind
 shows '[.cause.class, .cause.certainty]' '["T04","known"]'
+jq -r '"4:" + .fingerprint.value' out >known.txt
+
+scene boasts
+shows '[.verdict.status, .cause.class, .rule_breaks]' '["violated","T03",[]]'
+expect 1 "$drd" simulate -o failed.drd -- sh -c './course boasts; exit 1'
+expect 0 "$drd" triage --known known.txt failed.drd # Earlier releases blamed the voter.
+
+scene unsampled
+is_lawful
+expect 0 "$drd" probe --guess unsampled.drd
+grep -q '^ *leader  *2$' out || wrong "the role of the first samples is taken for a follower's"
+
+# The messages show the leaders if the file has no role, and show that a role is wrong.
+sed 's/^\( *leader  *\)2$/\10/' out >wrong.probes
+sed '/^ *\(role\|candidate\|leader\) /d' out >roleless.probes
+"$drd" explain --json --no-passing --probes wrong.probes unsampled.drd >out 2>err || true
+is_lawful
+shows '.not_seen | any(contains("the guessed role is wrong"))' true
+scene rivals
+"$drd" explain --json --no-passing --probes roleless.probes rivals.drd >out 2>err || true
+shows '[.verdict.status, .cause.class]' '["violated","T01"]'
 
 scene groups
 is_lawful

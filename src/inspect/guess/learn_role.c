@@ -12,7 +12,8 @@ struct deeds {
     bool has_new_entry, has_created_entry;
     bool has_new_commit, has_decided_commit;
     bool has_own_vote;
-    bool is_new; /* A restarted node is not: it may load its role. */
+    bool is_new;            /* A restarted node is not: it may load its role. */
+    bool is_found_standing; /* Its first sample comes after it has begun the first election. */
 };
 
 /* The highest numbers that each cluster has shown. */
@@ -39,7 +40,9 @@ static struct deeds deeds_of(const struct learning *l, const struct sample *x, s
                       .has_new_entry = has_longer_list || has_later_end,
                       .has_new_commit = rise_of(s, x, l->commit) > 0,
                       .has_own_vote = l->out->vote && of(s, x, l->out->vote) == of(s, x, l->out->id)};
-    d.is_new = !x->previous && term == of(s, l->origin, l->term);
+    const bool is_first = !x->previous && term == of(s, l->origin, l->term);
+    d.is_found_standing = is_first && term > 0 && d.has_own_vote;
+    d.is_new = is_first && !d.is_found_standing;
     d.is_first_in_term = record_set(&r->term, x, term) && d.has_new_term;
     d.has_decided_commit = record_set(&r->commit, x, of(s, x, l->commit)) && d.has_new_commit;
     d.has_created_entry = d.has_new_entry && record_set(&r->last, x, term); /* the first entry of its term */
@@ -70,7 +73,8 @@ static int64_t candidate_find(const struct learning *l, const struct layout_fiel
     struct records r = {0};
     EACH_SAMPLE (l->s, x) {
         const struct deeds d = deeds_of(l, x, &r);
-        const bool stands = d.has_new_term || (d.has_own_vote && x->previous && of(l->s, x->previous, f) == follower);
+        const bool has_followed = x->previous && of(l->s, x->previous, f) == follower;
+        const bool stands = d.has_new_term || d.is_found_standing || (d.has_own_vote && has_followed);
         const bool is_loaded = x->previous && !rise_of(l->s, x, f) && of(l->s, x, f) == of(l->s, x->first, f);
         if (of(l->s, x, f) != follower && !is_loaded)
             tally_add(&candidates, of(l->s, x, f), stands - d.has_new_entry - d.has_decided_commit);
@@ -133,6 +137,14 @@ static bool is_confirmed(const struct learning *l, const struct layout_field *f,
     return entries > 1 && terms > 1 && !others;
 }
 
+/* The value that behaved like the leader's is called after another role of the paper. Then neither can be trusted. */
+static bool is_misnamed(const struct learning *l)
+{
+    char name[LEARNED_VALUE];
+    learned_value_write(l->s, l->leader, name);
+    return strcasestr(name, "follower") || strcasestr(name, "candidate");
+}
+
 static bool values_learn(struct learning *l, const struct layout_field *f)
 {
     const bool is_flag = f->kind == FIELD_BOOL;
@@ -143,6 +155,8 @@ static bool values_learn(struct learning *l, const struct layout_field *f)
     const int64_t candidate = is_flag ? MISSING : candidate_find(l, f, follower);
     l->leader = is_flag ? 1 : leader_find(l, f, follower, candidate);
     if (l->leader == MISSING || values > ROLES_MOST || (!f->cost[MEANS_ROLE] && !is_confirmed(l, f, candidate)))
+        return false;
+    if (is_misnamed(l))
         return false;
 
     l->out->role = f;

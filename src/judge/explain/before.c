@@ -186,7 +186,7 @@ static bool may_reach_unseen(const struct before *b, const struct event_clock *c
 }
 
 /* What is not known to be apart counts as before: a run without message ids chooses by order alone. */
-static bool precedes(const struct before *b, const struct raft_witness *at, const struct raft_finding *f)
+static bool is_traced(const struct before *b, const struct raft_witness *at, const struct raft_finding *f)
 {
     const struct event_clock *cause = before_find(b, at);
     for (size_t i = 0; i < f->sides; i++) {
@@ -200,14 +200,27 @@ static bool precedes(const struct before *b, const struct raft_witness *at, cons
     return f->sides == 0;
 }
 
-bool cause_order(struct store *s, const struct raft_model *m, const struct raft_finding *f, bool *out, struct drd_error *e)
+/* No other node learned anything from this one through a connection. It may use pipes, datagrams or a proxy. */
+static bool talks_unseen(const struct before *b, size_t node)
+{
+    for (size_t i = 0; i < b->model->nodes; i++) {
+        if (i != node && clocks_of(&b->clocks, i)[node])
+            return false;
+    }
+    return !b->model->messages || b->model->relays.count;
+}
+
+bool cause_order(struct store *s, const struct raft_model *m, const struct raft_finding *f, bool *traced, bool *precedes,
+                 struct drd_error *e)
 {
     struct before b;
     before_init(&b, m, f);
     const struct walk_listener listener = {.context = &b, .fact = step, .bytes = bytes_pass, .message = message_read, .freed = line_free};
     bool good = protocol_walk_all(s, &listener, e);
-    for (size_t i = 0; good && i < m->breaks; i++)
-        out[i] = precedes(&b, &m->rule_break[i].at, f);
+    for (size_t i = 0; good && i < m->breaks; i++) {
+        traced[i] = is_traced(&b, &m->rule_break[i].at, f);
+        precedes[i] = traced[i] || talks_unseen(&b, m->rule_break[i].at.node);
+    }
     before_fini(&b);
     return good;
 }

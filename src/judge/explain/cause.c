@@ -256,12 +256,22 @@ static enum link link_of(const struct raft_model *m, const struct raft_finding *
     return !b->harmless || has_consequence(m, b) ? LINK_TRACED : LINK_POSSIBLE;
 }
 
+/* The logs matched again before the violation. A state machine or a client may still show what they held meanwhile. */
+static bool is_mended(const struct raft_finding *f, const struct raft_break *b)
+{
+    if (!b->mending.order || b->mending.order >= f->order)
+        return false;
+    return !b->mending.doubted || (about_log(f) && f->index > b->mending.doubted);
+}
+
 static const struct raft_break *earliest(const struct raft_model *m, const struct raft_finding *f, const bool *precedes,
-                                         enum link link)
+                                         enum link link, bool skips_mended)
 {
     const struct raft_break *first = NULL;
     for (size_t i = 0; i < m->breaks; i++) {
         const struct raft_break *b = &m->rule_break[i];
+        if (f && skips_mended && is_mended(f, b))
+            continue;
         bool fits = !f || (link_of(m, f, b) == link && (!precedes || precedes[i]));
         if (fits && (!first || is_earlier(b, first)))
             first = b;
@@ -309,15 +319,22 @@ static void judge(struct cause *c, const struct raft_model *m, const struct raft
         doubt_add(c, &why);
 }
 
+const struct raft_break *cause_former(const struct raft_model *m, const struct raft_finding *f, const bool *precedes)
+{
+    const struct raft_break *traced = earliest(m, f, precedes, LINK_TRACED, false);
+    return traced ? traced : earliest(m, f, precedes, LINK_POSSIBLE, false);
+}
+
 void cause_find(struct cause *c, const struct raft_model *m, const struct raft_finding *f, const bool *precedes)
 {
     *c = (struct cause){.rule_break = f ? NULL : cause_rule(m, false)};
     if (!c->rule_break && !f)
         c->rule_break = first_latent(m);
     if (!c->rule_break)
-        c->rule_break = earliest(m, f, precedes, LINK_TRACED);
+        c->rule_break = earliest(m, f, precedes, LINK_TRACED, true);
     if (!c->rule_break)
-        c->rule_break = earliest(m, f, precedes, LINK_POSSIBLE);
+        c->rule_break = earliest(m, f, precedes, LINK_POSSIBLE, true);
+    c->former = f ? cause_former(m, f, precedes) : c->rule_break;
     if (!c->rule_break)
         return;
     judge(c, m, f);

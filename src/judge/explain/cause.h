@@ -37,6 +37,7 @@ struct chain_step {
 
 struct cause {
     const struct raft_break *rule_break; /* NULL: unknown */
+    const struct raft_break *former;     /* the cause by cause_former, for an alias; NULL: unknown */
     enum certainty certainty;
     enum claim_evidence evidence; /* that the break caused the violation; CLAIM_POSSIBLE if either is missing */
     struct sentence settle; /* what would make a likely cause known; empty: nothing is open */
@@ -47,6 +48,8 @@ struct cause {
 /* The cause of a finding; without one (NULL) the first break of the run, as what it is. `precedes` says of each break
  * whether it happens before an event of the finding (cause_order); NULL: that is not known. */
 void cause_find(struct cause *c, const struct raft_model *m, const struct raft_finding *f, const bool *precedes);
+/* The cause if no log had ever matched again, as earlier releases assumed. NULL: unknown. */
+const struct raft_break *cause_former(const struct raft_model *m, const struct raft_finding *f, const bool *precedes);
 /* A broken rule came before the violation `f`, and no recorded events link the two. It must not be called the cause. */
 bool cause_is_only_possible(const struct cause *c, const struct raft_finding *f);
 /* The first broken rule that is certain, and spoils something if it is to explain a harm. What is only likely, and did none, may be a
@@ -56,8 +59,10 @@ const struct raft_break *cause_rule(const struct raft_model *m, bool harmful);
 void cause_drop_harmless(struct raft_model *m);
 /* Removes the reads that were confirmed wrongly and were not stale. They would distract from the failure of a run. */
 void cause_drop_lucky_reads(struct raft_model *m);
-/* before.c: walk the run once more and fill in out[m->breaks]. False: damaged run. */
-bool cause_order(struct store *s, const struct raft_model *m, const struct raft_finding *f, bool *out, struct drd_error *e);
+/* before.c: walks the run once more, and fills in two flags for each break. `traced`: messages or connections lead from
+ * it to the finding. `precedes`: they do, or its node talks in other ways. False: damaged run. */
+bool cause_order(struct store *s, const struct raft_model *m, const struct raft_finding *f, bool *traced, bool *precedes,
+                 struct drd_error *e);
 /* Whether the violation depends on what the break spoiled. */
 bool cause_depends(const struct raft_model *m, const struct raft_finding *f, const struct raft_break *b);
 /* inputs.c: add to the steps what the recording knows beside Raft: the draw behind a timer, the clock or file read by an

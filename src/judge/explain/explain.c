@@ -130,7 +130,7 @@ struct raft_model *explain_model_read(const struct raft_reading *reading, struct
     if (!m)
         return NULL;
 
-    if (!is_told(m) && !only_marked_digests_differ(m))
+    if ((!is_told(m) && !only_marked_digests_differ(m)) || m->has_wrong_roles)
         raft_model_pardon(m);
     if (reading->unread)
         unread_pardon(m, reading->unread);
@@ -165,6 +165,8 @@ static void gap_run(struct verdict *v, const char *state)
         verdict_gap_add(v, true, "no Raft in this run that can be attributed to a node");
     else if (v->model->nodes == 0)
         verdict_gap_add(v, true, "no Raft in this run: DRD recognized no Raft message, log file or instrumentation");
+    if (v->model->has_wrong_roles)
+        verdict_gap_add(v, true, "the guessed role is wrong: no node that sent AppendEntries had the leader's value");
     if (!strcmp(state, VERDICT_LIVE))
         verdict_gap_add(v, true, "the run is still being recorded, so its later events were not checked");
     else if (*state && strcmp(state, "complete") != 0)
@@ -193,6 +195,8 @@ static void gap_peers(struct verdict *v, const struct raft_cluster *c)
                             "the node with id \"%s\" is not recorded: only its messages to the other nodes are known",
                             c->peer[i].id);
     }
+    if (c->unmatched[0])
+        verdict_gap_add(v, false, "majorities: DRD could not tell which node is the member \"%s\"", c->unmatched);
     if (c->doubt[0])
         verdict_gap_add(v, true, "%s: this may be more than one cluster; record them separately", c->doubt);
 }
@@ -377,11 +381,14 @@ bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e)
     if (protocol && !strcmp(protocol, PROBED_PROTOCOL)) /* Probed nodes may share their events, so order alone decides. */
         return true;
     bool *precedes = xcalloc(v->model->breaks, sizeof *precedes);
-    bool good = cause_order(s, v->model, v->finding, precedes, e);
+    bool *traced = xcalloc(v->model->breaks, sizeof *traced);
+    bool good = cause_order(s, v->model, v->finding, traced, precedes, e);
     if (good) {
         cause_find(&v->cause, v->model, v->finding, precedes);
+        v->cause.former = cause_former(v->model, v->finding, traced);
         cause_bound(v);
     }
+    free(traced);
     free(precedes);
     return good;
 }

@@ -87,15 +87,29 @@ static bool sole_voter_alias(const struct verdict *v, struct verdict_fingerprint
     return true;
 }
 
+static bool is_same_mistake(const struct raft_break *a, const struct raft_break *b)
+{
+    return a && b ? a->class == b->class && strcmp(a->shape, b->shape) == 0 : a == b;
+}
+
 bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint *out)
 {
     const struct raft_break *cause = v->cause.rule_break;
+    if (v->finding && !is_same_mistake(cause, v->cause.former)) {
+        struct verdict former = *v;
+        former.cause.rule_break = v->cause.former;
+        return fingerprint_raft(&former, out);
+    }
     if (!cause)
         return false;
 
     if (cause->former_shape) {
         struct raft_break former = {.class = cause->class, .shape = cause->former_shape, .at = cause->at};
         return fingerprint_raft_by(v, &former, out);
+    }
+    if (cause->class == RAFT_T03 && strcmp(cause->shape, "overstated") == 0) {
+        struct raft_break as_vote = {.class = RAFT_T04, .shape = "behind", .at = cause->at};
+        return fingerprint_raft_by(v, &as_vote, out);
     }
     if (cause->class == RAFT_T12 && strcmp(cause->shape, "refused") == 0) {
         struct raft_break as_minority = {.class = RAFT_T09, .shape = "minority", .at = cause->at};

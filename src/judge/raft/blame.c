@@ -155,6 +155,7 @@ static void seat_commit(struct blame *b, struct step *s, struct blame_seat *seat
     count_majority(&(struct counting){s, b, e});
     if (!e->majority && (fact_is_probed(s->fact) || !b->model->messages))
         count_holders(s, b, e);
+    e->alone &= e->count < e->voters; /* An entry on every server is safe (section 5.4.2). */
 }
 
 static bool node_did(const struct blame *b, enum blame_kind kind, const struct raft_variant *v, uint16_t node)
@@ -441,11 +442,14 @@ static void majorities_forget(struct blame *b)
     }
 }
 
-/* Probes and marks may show a commit without any of the acknowledgements that led to it. */
+/* Probes and marks may show a commit without any of the acknowledgements that led to it. Those of an unmatched member
+ * cannot be counted. */
 static void majorities_doubt(struct blame *b)
 {
-    for (struct blame_event *e = b->event; e < b->event + b->events; e++)
-        e->is_uncounted = e->kind == BLAME_COMMITTED && !e->majority;
+    for (struct blame_event *e = b->event; e < b->event + b->events; e++) {
+        if (e->kind == BLAME_COMMITTED && !e->majority)
+            e->is_uncounted = !b->model->messages || *b->model->cluster[b->model->node[e->at.node].cluster].unmatched;
+    }
 }
 
 bool blame_run(struct blame *b, struct store *s, const struct store_process *process, size_t processes, uint64_t index,
@@ -458,7 +462,7 @@ bool blame_run(struct blame *b, struct store *s, const struct store_process *pro
     b->order = 0;
     if (store_is_autopsy(s))
         majorities_forget(b);
-    if (b->model && !b->model->messages)
+    if (b->model)
         majorities_doubt(b);
     bool good = b->model && (!b->events || protocol_walk(s, feed_client, b, e));
     if (!good)

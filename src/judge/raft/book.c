@@ -122,6 +122,7 @@ static void configuration_put(struct step *s, uint64_t index, const char *text, 
     bool may_be_older = how == RAFT_HOW_SENT || (s->fact->loaded && index <= s->node->snapshot); /* read after the log */
     if (!text || configuration_known(b, index, text) || (may_be_older && configuration_insert(s, index, text)))
         return;
+    s->cluster->has_member_change |= index > 1;
     configurations_cut(b, index ? index - 1 : 0);
     if (b->configurations == CONFIGURATIONS_MAX)
         configurations_drop_oldest(b);

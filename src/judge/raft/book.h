@@ -120,6 +120,8 @@ const struct raft_members *members_at(const struct raft_book *b, uint64_t index)
 bool members_next(const char **at, char id[RAFT_NODE_NAME], bool *votes);
 /* Whether those for which has() is true are a majority of the voters, of both sides if it is joint. */
 bool members_majority(const char *text, bool (*has)(void *context, const char *id), void *context);
+/* Whether has() is true for every voter. */
+bool members_all(const char *text, bool (*has)(void *context, const char *id), void *context);
 /* A configuration other than `in_force` that the node knows or had known, or one side of a joint one, by which it would be
  * a majority: then that one was used. NULL: there is none. */
 const struct raft_members *members_other(const struct raft_book *b, const struct raft_members *in_force,

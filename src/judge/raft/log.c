@@ -29,6 +29,12 @@ struct raft_slot *raft_node_slot(struct raft_node *n, uint64_t index)
     return slot && slot->variant ? slot : NULL;
 }
 
+uint64_t node_former_term(struct raft_node *n, uint64_t index)
+{
+    const uint64_t *term = pages_find(&n->former, index);
+    return term ? *term : 0;
+}
+
 struct raft_variant *raft_cluster_entries(struct raft_cluster *c, uint64_t index)
 {
     struct raft_variant **head = pages_find(&c->entries, index);

@@ -51,6 +51,17 @@ bool members_majority(const char *text, bool (*has)(void *context, const char *i
     return all && 2 * with > voters;
 }
 
+bool members_all(const char *text, bool (*has)(void *context, const char *id), void *context)
+{
+    char id[RAFT_NODE_NAME];
+    bool votes;
+    while (members_next(&text, id, &votes)) {
+        if (votes && !has(context, id))
+            return false;
+    }
+    return true;
+}
+
 /* One side of a joint configuration is enough for those who forget the other. */
 static bool side_majority(const char *text, bool (*has)(void *context, const char *id), void *context)
 {

@@ -49,6 +49,7 @@ void raft_model_destroy(struct raft_model *m)
     for (size_t i = 0; i < m->nodes; i++) {
         pending_drop(&m->node[i]);
         pages_fini(&m->node[i].log);
+        pages_fini(&m->node[i].former);
         book_fini(&m->node[i].book);
     }
     for (size_t i = 0; i < m->clusters; i++)
@@ -120,6 +121,9 @@ void raft_model_processes(struct raft_model *m, const struct store_process *proc
         const struct store_process *p = &process[i];
         raft_model_process(m, p->number, p->node ? p->node : "", p->incarnation, p->start, p->end, p->complete);
         raft_model_status(m, p->number, p->status);
+        struct raft_process *child = p->forked ? process_find(m, p->number) : NULL;
+        if (child)
+            child->forked_from = p->parent;
     }
 }
 
@@ -207,7 +211,7 @@ static bool cluster_ended(struct raft_model *m, size_t cluster, const struct raf
         const struct raft_process *other = &m->process[i];
         if (other->node < 0 || m->node[other->node].cluster != cluster)
             continue;
-        if (!other->end || other->end > p->start)
+        if (!other->end || other->end > p->start || other->number == p->forked_from) /* Its stamps may lag. */
             return false;
     }
     return true;
@@ -253,30 +257,33 @@ static bool node_init(struct raft_model *m, struct raft_node *n, const struct ra
     n->complete = true;
     memcpy(n->name, p->name, sizeof n->name);
     pages_init(&n->log, sizeof(struct raft_slot));
+    pages_init(&n->former, sizeof(uint64_t));
     return true;
 }
 
 static void slot_restart(void *context, uint64_t index, void *cell)
 {
     struct raft_slot *slot = cell;
-    uint64_t *last = context;
+    struct raft_node *n = context;
+    if (slot->variant && !n->disk)
+        *(uint64_t *)pages_make(&n->former, index) = slot->variant->term;
     if (!slot->variant || !slot->durable) {
         memset(slot, 0, sizeof *slot);
         return;
     }
     slot->committed.how = RAFT_HOW_NONE;
     slot->earlier = true;
-    if (index > *last)
-        *last = index;
+    if (index > n->last)
+        n->last = index;
 }
 
 /* A new incarnation: what is volatile is gone (Figure 2, State), what was seen on disk should be there, and what was only
  * inferred may be or not. */
 static void node_restart(struct raft_node *n)
 {
-    uint64_t last = n->base;
-    pages_each(&n->log, slot_restart, &last);
-    n->last = last;
+    pages_keep(&n->former, n->base, UINT64_MAX);
+    n->last = n->base;
+    pages_each(&n->log, slot_restart, n);
     n->commit = n->applied = n->commit_term = 0;
     n->role = 0;
     n->role_term = 0;
@@ -454,6 +461,7 @@ static void fact_role(struct step *s)
         s->node->role = s->fact->role;
         s->node->role_term = s->fact->term;
     }
+    s->cluster->states_roles |= s->fact->role != 0;
     if (s->fact->role != 2)
         return;
     term_led(s, s->fact->term, RAFT_HOW_STATED);
@@ -618,13 +626,6 @@ static void step_again(struct step *s)
         slot_synced(s, slot);
 }
 
-static void unchecked_message_note(struct step *s)
-{
-    const struct raft_message *m = s->fact->message;
-    if (s->fact->kind == RAFT_FACT_RECEIVED && m->type == RAFT_REQUEST_VOTE && !m->pre_vote && m->id)
-        s->node->shown_request = (struct raft_letter){.term = m->term, .index = m->prev_index, .log_term = m->prev_term};
-}
-
 int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
 {
     bool message = fact->kind == RAFT_FACT_SENT || fact->kind == RAFT_FACT_RECEIVED;
@@ -645,7 +646,7 @@ int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
         return -1;
     struct step s = {.model = m, .node = n, .cluster = &m->cluster[n->cluster], .fact = fact};
     if (message && fact->message->type < RAFT_CLIENT_REQUEST && s.cluster->stated_dialect.unchecked_messages) {
-        unchecked_message_note(&s);
+        guessed_message_see(&s);
         return (int)(n - m->node);
     }
     rules_before(&s);
@@ -708,6 +709,7 @@ void raft_model_finish(struct raft_model *m)
         for (size_t t = 0; t < m->cluster[i].terms; t++)
             term_finish(m, i, &m->cluster[i].term[t]);
     }
+    guessed_roles_check(m);
     rules_finish(m);
     short_names_fini(&m->short_names);
     short_names_init(&m->short_names, m);

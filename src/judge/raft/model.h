@@ -18,6 +18,7 @@
 #include "raft/dialect.h"
 #include "raft/groups.h"
 #include "raft/pages.h"
+#include "raft/relays.h"
 #include "raft/settled.h"
 #include "raft/shared.h"
 #include "raft/short_names.h"
@@ -95,10 +96,12 @@ struct raft_node {
     uint64_t snapshot;         /* last index that a snapshot stands for; 0 none */
     uint64_t compacted;        /* the highest that a snapshot ever stood for, whatever the log file begins with now */
     struct pages log;          /* of struct raft_slot */
+    struct pages former;       /* of uint64_t: the terms of the entries that only marks showed before a restart */
     struct raft_pending *pending;
     size_t pending_count;
     struct raft_book book;
-    struct raft_letter shown_request; /* with unchecked messages: the latest RequestVote of which both ends were seen */
+    struct raft_letter shown_request; /* with unchecked messages: its latest RequestVote that arrived */
+    bool is_request_paired;           /* both ends of that request were seen */
 };
 
 struct raft_vote {
@@ -121,6 +124,7 @@ struct raft_term {
     size_t leaders;
     struct raft_vote *vote;
     size_t votes;
+    size_t sender; /* with unchecked messages: 1 + the first node that sent AppendEntries; 0: none did */
 };
 
 /* An id of the protocol that was heard of. */
@@ -147,12 +151,16 @@ struct raft_cluster {
     struct raft_dialect stated_dialect; /* by a probe file; its protocol is NULL if there is none */
     size_t first_node, end_node;        /* Its nodes are in this range of the model's, perhaps among others. */
     char doubt[256];           /* why it may be more than one group; "" if there is no doubt */
+    bool states_roles;              /* A node has stated another role than follower. */
+    bool has_member_change;         /* A configuration after index 1 was seen. */
+    char unmatched[RAFT_NODE_NAME]; /* a voter that may be one of the nodes under another name; "": none */
 };
 
 struct raft_process {
     uint32_t number;
     char name[RAFT_NODE_NAME];
     uint32_t incarnation;
+    uint32_t forked_from; /* 0: it began with a program of its own */
     uint64_t start, end;
     bool complete;
     int status; /* as waitpid(2) gives it; -1: unknown, or not ended */
@@ -187,6 +195,7 @@ struct raft_model {
     size_t keeps;
     struct raft_shared shared; /* processes that hold several nodes; set before the run is read */
     struct raft_groups groups; /* which nodes are one cluster; the same */
+    struct raft_relays relays; /* processes whose facts are left out; the same */
     struct client_conflict *conflict; /* found by an earlier reading of the run; the same. The model frees them */
     size_t conflicts;
     uint64_t tail;             /* committed entries that stay in the log of a node; the caller may change it, too */
@@ -211,6 +220,7 @@ struct raft_model {
     uint64_t messages;         /* facts that are messages */
     uint64_t late;             /* facts of an incarnation that came after facts of the next one: not used */
     bool unjudged;             /* set after its creation: the state alone is wanted, no rule is looked at */
+    bool has_wrong_roles;      /* The messages contradict the guessed field for the role. */
     bool is_full;              /* too many nodes or processes: steps are ignored from then on */
 };
 

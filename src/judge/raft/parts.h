@@ -31,6 +31,8 @@ void log_put(struct step *s, struct raft_variant *v, enum raft_how how, bool exa
 void slot_synced(struct step *s, struct raft_slot *slot);
 /* Whether the fact at hand writes the slot's index a second time, to a file in which that deletes all later entries. */
 bool slot_is_written_again(const struct step *s, const struct raft_slot *slot);
+/* The term of the entry that the node last stated at this index in an earlier life; 0: none. */
+uint64_t node_former_term(struct raft_node *n, uint64_t index);
 void log_cut(struct raft_node *n, uint64_t last); /* nothing after `last` remains */
 void log_restart(struct raft_node *n, uint64_t base); /* forget all; what comes begins after `base` */
 void log_snapshot(struct step *s, uint64_t index, uint64_t term, enum raft_how how);
@@ -78,6 +80,10 @@ bool leader_committed_own(struct step *s); /* any index of an entry of its term 
 /* A new leader may commit before it sends anything. If the node at hand did, this marks it as the leader of its term. */
 void leader_infer(struct step *s);
 bool node_is_alone(const struct raft_node *n); /* it is the only voter of its latest configuration */
+
+/* guessed.c */
+void guessed_message_see(struct step *s);
+void guessed_roles_check(struct raft_model *m); /* after the last fact */
 
 /* message.c */
 void message_sent(struct step *s);

@@ -11,6 +11,7 @@
 struct layout {
     struct raft_shared shared;
     struct raft_groups groups;
+    struct raft_relays relays;
     struct raft_keep keep[RAFT_KEEPS];
     size_t keeps;
 };
@@ -19,6 +20,7 @@ struct pass {
     const struct raft_reading *reading;
     struct raft_model *model;
     struct layout *learned; /* NULL if the layout is known already */
+    struct map beginnings;  /* for raft_relays_see */
 };
 
 void raft_read_fact(struct raft_model *model, const struct raft_observer *observer, size_t observers,
@@ -38,11 +40,14 @@ static void pass_fact(void *context, const struct raft_fact *fact)
     const struct raft_reading *r = pass->reading;
     if (r->accepts && !r->accepts(r->accepts_context, fact))
         return;
+    if (raft_relays_has(&pass->model->relays, fact->process))
+        return;
 
     raft_read_fact(pass->model, r->observer, r->observers, fact);
     if (pass->learned) {
         raft_shared_see(&pass->learned->shared, fact);
         raft_groups_see(&pass->learned->groups, fact);
+        raft_relays_see(&pass->learned->relays, &pass->beginnings, fact);
     }
 }
 
@@ -56,6 +61,7 @@ static struct raft_model *model_begin(const struct raft_reading *r, const struct
         raft_groups_copy(&m->groups, &known->groups);
         memcpy(m->keep, known->keep, sizeof m->keep);
         m->keeps = known->keeps;
+        m->relays = known->relays;
     }
     if (r->keep.last) {
         m->keeps -= m->keeps == RAFT_KEEPS;
@@ -74,8 +80,10 @@ static struct raft_model *pass_run(const struct raft_reading *r, const struct la
                                    struct drd_error *e)
 {
     struct pass pass = {.reading = r, .model = model_begin(r, known), .learned = learned};
-    bool is_read = r->unread && learned ? protocol_walk_unread(r->store, pass_fact, &pass, r->unread, r->latencies, e)
-                                        : protocol_walk(r->store, pass_fact, &pass, e);
+    const bool is_first = learned && !learned->relays.count;
+    bool is_read = r->unread && is_first ? protocol_walk_unread(r->store, pass_fact, &pass, r->unread, r->latencies, e)
+                                         : protocol_walk(r->store, pass_fact, &pass, e);
+    map_free(&pass.beginnings);
     if (!is_read || !raft_model_is_whole(pass.model, e)) {
         raft_model_destroy(pass.model);
         return NULL;
@@ -118,12 +126,12 @@ static void probed_node_see(void *shared, const struct raft_fact *fact)
 static struct raft_model *pass_first(const struct raft_reading *r, struct layout *layout, bool *is_final,
                                      struct drd_error *e)
 {
-    struct layout expected = {0};
+    struct layout expected = {.relays = layout->relays};
     if (!slow_is_chosen(getenv(SLOW_VARIABLE), "layout"))
         probed_nodes_tell(r->store, r->process, r->processes, probed_node_see, &expected.shared);
 
     const bool is_expected = expected.shared.processes != 0;
-    struct raft_model *m = pass_run(r, is_expected ? &expected : NULL, layout, e);
+    struct raft_model *m = pass_run(r, is_expected || expected.relays.count ? &expected : NULL, layout, e);
     *is_final = is_expected ? raft_shared_is_same(&expected.shared, &layout->shared) : !layout->shared.processes;
     raft_shared_fini(&expected.shared);
     return m;
@@ -133,6 +141,13 @@ static struct raft_model *read_with_layout(const struct raft_reading *r, struct 
 {
     bool is_final;
     struct raft_model *m = pass_first(r, layout, &is_final, e);
+    if (m && layout->relays.count) { /* That pass took them for nodes. */
+        raft_model_destroy(m);
+        raft_groups_fini(&layout->groups);
+        raft_shared_fini(&layout->shared);
+        *layout = (struct layout){.relays = layout->relays};
+        m = pass_first(r, layout, &is_final, e);
+    }
     if (!m || !groups_decide(r, layout, m, e)) {
         raft_model_destroy(m);
         return NULL;
@@ -148,7 +163,8 @@ static struct raft_model *read_with_layout(const struct raft_reading *r, struct 
 struct raft_model *raft_read(const struct raft_reading *r, struct drd_error *e)
 {
     if (r->like) {
-        const struct layout borrowed = {.shared = r->like->shared, .groups = r->like->groups};
+        const struct layout borrowed = {
+            .shared = r->like->shared, .groups = r->like->groups, .relays = r->like->relays};
         struct raft_model *m = pass_run(r, &borrowed, NULL, e);
         if (m) { /* A part of the facts may lack nodes, which would number the others differently. */
             short_names_fini(&m->short_names);

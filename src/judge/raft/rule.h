@@ -49,6 +49,14 @@ struct raft_reason {
     struct sentence says; /* without the node in front: "granted its vote to s2 in term 4" */
 };
 
+/* Whether the logs have got over a break (rules/mended.c). */
+struct raft_mending {
+    uint64_t end;                   /* of the cluster's longest log when the node last did it */
+    uint64_t lost_index, lost_term; /* the last entry that the node deleted by it; 0: none */
+    uint64_t order;                 /* of the fact from which the logs matched again; 0: they do not */
+    uint64_t doubted;               /* The break may still have harmed entries up to this index; 0: none. */
+};
+
 struct raft_break {
     enum raft_class class;
     struct raft_witness at;     /* the decision: node and event */
@@ -62,6 +70,7 @@ struct raft_break {
     enum raft_class other;      /* a second class that fits the same events, for `other_why`; RAFT_T00: none */
     const char *other_why;      /* a constant string */
     uint64_t horizon;           /* the highest term in the cluster when the node last did it */
+    bool assumes_voters;        /* the configuration was not known, so all servers were counted */
     bool is_latent;             /* its harm would show as a violation, so it is no part of another failure's name */
     uint64_t last;              /* it spoils no index after this one; 0: there is no such bound */
     bool harmless;              /* by itself it takes back nothing that others rely on: told where a violation rests on it */
@@ -75,6 +84,7 @@ struct raft_break {
                                    `index`) while it was not healed */
     struct raft_witness healed; /* from here on it cannot hurt any more: the write reached the disk after all, the majority
                                    came; how is RAFT_HOW_NONE while it can */
+    struct raft_mending mending;
 };
 
 struct step;
@@ -132,6 +142,9 @@ void break_withdraw(struct step *s, enum raft_spoils spoils, uint64_t index);
 
 /* Remove the breaks of a class at one event, because a better explanation of that event was found. */
 void break_retract(struct step *s, enum raft_class class, const struct raft_witness *at);
+
+/* rules/mended.c: the node at hand does, or repeats, what the break says. */
+void mending_begin(struct step *s, struct raft_break *b);
 
 /* For the model. */
 void rules_init(struct raft_model *m);

@@ -1,5 +1,5 @@
 // A Raft with the handlers, connections and storage of a university course. It has no timers: the argument names a
-// scene, which moves the nodes step by step. Only the scenes `twice`, `behind` and `second` switch on a bug.
+// scene, which moves the nodes step by step. Only `twice`, `rivals`, `behind`, `boasts` and `second` switch on a bug.
 package main
 
 import (
@@ -69,6 +69,7 @@ type Raft struct {
 }
 
 var loadedState = follower
+var boast = 0 // is added to the last index in RequestVote
 
 //go:noinline
 func Make(peers []*ClientEnd, me int, p *Persister) *Raft {
@@ -136,7 +137,7 @@ func (rf *Raft) change(f func()) {
 func (rf *Raft) stand(voter int) {
 	rf.change(func() { rf.currentTerm, rf.votedFor, rf.state = rf.currentTerm+1, rf.me, candidate; rf.persist() })
 	last, reply := len(rf.log)-1, &VoteReply{}
-	rf.peers[voter].Call("Raft.RequestVote", &VoteArgs{rf.currentTerm, rf.me, last, rf.log[last].Term}, reply)
+	rf.peers[voter].Call("Raft.RequestVote", &VoteArgs{rf.currentTerm, rf.me, last + boast, rf.log[last].Term}, reply)
 	if reply.VoteGranted {
 		rf.change(func() { rf.state = leader })
 	}
@@ -173,6 +174,8 @@ func (rf *Raft) handle(method string, args, reply interface{}) {
 
 type group [3]*Raft
 
+var isSampledAtStart = true
+
 func empty() *Persister { return &Persister{0, -1, []Entry{{}}} }
 
 func (g *group) start(me int, p *Persister) {
@@ -182,7 +185,9 @@ func (g *group) start(me int, p *Persister) {
 		ends = append(ends, &ClientEnd{func(method string, args, reply interface{}) { g[to].handle(method, args, reply) }})
 	}
 	g[me] = Make(ends, me, p)
-	g[me].change(func() {})
+	if isSampledAtStart {
+		g[me].change(func() {})
+	}
 }
 
 func newGroup() *group {
@@ -341,6 +346,11 @@ func main() {
 		g := newGroup()
 		twice(g)
 		g[0].write("a", 1)
+	case "rivals":
+		g := newGroup()
+		twice(g)
+		g[0].replicate(1)
+		g[2].replicate(1)
 	case "behind":
 		g := newGroup()
 		g[0].stand(1)
@@ -349,6 +359,21 @@ func main() {
 		g[1].careless = true
 		g[2].stand(1)
 		g[2].write("c", 1)
+	case "boasts":
+		g := newGroup()
+		g[0].stand(1)
+		g[0].write("a", 2)
+		g[0].write("b", 1)
+		boast = 5
+		g[2].stand(1)
+		g[2].write("c", 1)
+	case "unsampled": // Two nodes are candidates when they are first seen. One of them loses.
+		isSampledAtStart = false
+		g := newGroup()
+		g[0].stand(1)
+		g[2].stand(1)
+		g[0].write("a", 2)
+		g[0].write("b", 1)
 	case "groups":
 		groups(newGroup(), newGroup())
 	case "second":

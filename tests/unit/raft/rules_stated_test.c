@@ -1,6 +1,7 @@
 /* What a leader may commit and a follower append, where marks are all that is known (T07, T08, T09, T11). */
 #include <stdio.h>
 
+#include "explain/cause.h"
 #include "lib/breaks.h"
 #include "raft/parts.h"
 
@@ -201,6 +202,91 @@ static void an_entry_that_continues_a_snapshot(void **state)
     breaks_none(f);
 }
 
+static void of_an_earlier_term_on_every_server(void **state)
+{
+    struct facts *f = *state;
+    leads(f, 0, 2);
+    facts_append(f, 0, false, 2, 2, "a");
+    leads(f, 0, 4);
+    facts_append(f, 1, false, 2, 2, "a");
+    facts_append(f, 2, false, 2, 2, "a");
+    facts_state(f, 0, RAFT_FACT_COMMIT, 2, 0);
+    breaks_none(f);
+}
+
+/* s0 restarts, deletes indexes 2 and 3 of term 2, and votes. Its leader has an entry of `term` at index 2. */
+static void deletes_after_a_restart(struct facts *f, uint64_t term)
+{
+    facts_append(f, 0, false, 2, 2, "a");
+    facts_append(f, 0, false, 3, 2, "b");
+    facts_append(f, 1, false, 2, term, "a");
+    leads(f, 1, 4);
+    facts_restart(f, 0);
+    facts_state(f, 0, RAFT_FACT_TERM, 0, 4);
+    facts_state(f, 0, RAFT_FACT_TRUNCATE, 1, 0);
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_VOTE, .term = 5, .peer = "1"});
+}
+
+static void a_conflict_after_a_restart(void **state)
+{
+    deletes_after_a_restart(*state, 3);
+    breaks_none(*state);
+}
+
+static void no_conflict_after_a_restart(void **state)
+{
+    deletes_after_a_restart(*state, 2);
+    assert_non_null(break_find(*state, RAFT_T14));
+}
+
+static void all_append(struct facts *f, uint64_t index, uint64_t term)
+{
+    for (unsigned node = 0; node < 3; node++)
+        facts_append(f, node, false, index, term, "same");
+}
+
+/* s1 deletes index 2 for no reason, and gets it back in `term`. */
+static void deletes_and_recovers(struct facts *f, uint64_t term)
+{
+    leads(f, 0, 2);
+    facts_state(f, 1, RAFT_FACT_TERM, 0, 2);
+    all_append(f, 2, 2);
+    facts_state(f, 1, RAFT_FACT_TRUNCATE, 1, 0);
+    leads(f, 0, term);
+    facts_state(f, 1, RAFT_FACT_TERM, 0, term);
+    all_append(f, 2, 2);
+    all_append(f, 3, term);
+    facts_state(f, 0, RAFT_FACT_COMMIT, 3, 0);
+}
+
+/* The index of the break that would be the cause of a violation at `index`; 0: none would. */
+static uint64_t blamed_for(struct facts *f, uint64_t index)
+{
+    const struct raft_finding violation = {
+        .property = RAFT_STATE_MACHINE_SAFETY, .index = index, .order = f->model->facts + 1};
+    struct cause cause;
+    cause_find(&cause, f->model, &violation, NULL);
+    assert_ptr_equal(cause.former, break_find(f, RAFT_T10));
+    return cause.rule_break ? cause.rule_break->index : 0;
+}
+
+static void a_deletion_that_has_healed(void **state)
+{
+    struct facts *f = *state;
+    deletes_and_recovers(f, 2);
+    assert_int_equal(blamed_for(f, 2), 0);
+    all_append(f, 4, 2);
+    facts_state(f, 1, RAFT_FACT_TRUNCATE, 3, 0);
+    assert_int_equal(blamed_for(f, 4), 4);
+}
+
+static void a_deletion_that_lasted_through_an_election(void **state)
+{
+    deletes_and_recovers(*state, 3);
+    assert_int_equal(blamed_for(*state, 2), 2);
+    assert_int_equal(blamed_for(*state, 4), 0);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, facts_teardown)
 
 int main(void)
@@ -210,6 +296,11 @@ int main(void)
         TEST(held_by_the_leader_alone),
         cmocka_unit_test(the_first_entry_held_by_the_leader_alone),
         TEST(of_an_earlier_term),
+        TEST(of_an_earlier_term_on_every_server),
+        TEST(a_conflict_after_a_restart),
+        TEST(no_conflict_after_a_restart),
+        TEST(a_deletion_that_has_healed),
+        TEST(a_deletion_that_lasted_through_an_election),
         TEST(of_an_earlier_term_with_one_of_its_own),
         TEST(a_follower_that_commits_another_entry),
         TEST(a_follower_that_appends_another_entry),

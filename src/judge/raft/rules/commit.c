@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "protocol/probed.h"
 #include "raft/rules/commit.h"
@@ -181,11 +182,25 @@ static bool is_protected(struct step *s, uint64_t index)
     return false;
 }
 
+/* Whoever is elected next has an entry that every server stores (section 5.4.2). */
+static bool is_on_every_server(struct step *s, uint64_t index)
+{
+    const struct raft_members *members = members_at(&s->node->book, s->node->last);
+    struct count c = {.node = s->node, .index = index, .term = s->node->leading, .self = true};
+    if (members)
+        return members_all(members->text, count_includes, &c);
+    for (size_t i = 0; i < s->cluster->peers; i++) {
+        if (!count_includes(&c, s->cluster->peer[i].id))
+            return false;
+    }
+    return true;
+}
+
 /* T07: an entry of an earlier term, with no entry of the leader's own term on a majority, whatever was counted. */
 bool commit_check_earlier_term(struct step *s, uint64_t index, bool majority)
 {
     const struct raft_slot *slot = raft_node_slot(s->node, index);
-    if (!slot || slot->variant->term >= s->node->leading || is_protected(s, index))
+    if (!slot || slot->variant->term >= s->node->leading || is_protected(s, index) || is_on_every_server(s, index))
         return false;
     struct raft_break *b = commit_broken(s, RAFT_T07, index);
     const char *by = majority ? acknowledger(s, count_completed(s->node, index)) : "";
@@ -331,6 +346,20 @@ static void check_leader(struct step *s, struct commits *c, uint64_t index)
     own->raised[0] = s->model->facts;
 }
 
+/* A node may keep its commit index, or its state machine, in a file that DRD does not read (dissertation, 3.8). */
+static bool may_remember(struct step *s, const struct commits *c, uint64_t index)
+{
+    const uint64_t *remembered = each_at(&c->remembered, (size_t)(s->node - s->model->node));
+    const struct raft_slot *slot = raft_node_slot(s->node, index);
+    if (!remembered || index > *remembered)
+        return false;
+    for (const struct raft_variant *v = raft_cluster_entries(s->cluster, index); slot && v; v = v->next) {
+        if (v->term != slot->variant->term && v->committed.how != RAFT_HOW_NONE)
+            return false;
+    }
+    return true;
+}
+
 /* Called when the model knows the fact: a leader may show by it that it leads. */
 static void check_commit(struct step *s, struct commits *c)
 {
@@ -338,7 +367,7 @@ static void check_commit(struct step *s, struct commits *c)
     const struct raft_node *n = s->node;
     bool leader = node_leads(n) || states_that_it_leads(n) ||
                   (s->fact->kind == RAFT_FACT_SENT && n->leading && s->fact->message->term == n->leading);
-    if (index <= c->known)
+    if (index <= c->known || may_remember(s, c, index))
         return;
     if (leader && is_inherited(s, index))
         check_inherited(s, index);
@@ -348,7 +377,22 @@ static void check_commit(struct step *s, struct commits *c)
         check_follower(s, index);
 }
 
-/* A leader that is deposed may have committed what it told nobody: when it leads again, it need not count anew. */
+/* The highest index that the node may have committed as leader, even if it told nobody. */
+static uint64_t could_commit(struct step *s)
+{
+    const struct raft_node *n = s->node;
+    uint64_t could = members_committed_alone(s->node, members_at(&n->book, n->last));
+    for (size_t i = 0; i < n->book.exchanges; i++) {
+        struct count on = {.node = n, .index = n->book.exchange[i].acknowledged.index, .term = n->leading, .self = true};
+        const struct raft_slot *slot = raft_node_slot(s->node, on.index);
+        bool known, is_own = slot && slot->variant->term == n->leading;
+        if (on.index > could && (is_own ? count_is_majority(s, &on, &known) : is_on_every_server(s, on.index)))
+            could = on.index;
+    }
+    return could;
+}
+
+/* When a deposed leader leads again, it need not count anew. */
 static void lead_ends(struct step *s, struct commits *c)
 {
     const struct raft_fact *f = s->fact;
@@ -356,17 +400,11 @@ static void lead_ends(struct step *s, struct commits *c)
     uint64_t term = f->message ? f->message->term : f->term;
     bool is_later = n->leading && term > n->leading && n->leading >= n->bound && step_tells_term(s) &&
                     !(f->message && f->message->pre_vote);
-    struct committer *own = is_later ? each_of(s, &c->committer, sizeof *own) : NULL;
-    uint64_t alone = own ? members_committed_alone(s->node, members_at(&n->book, n->last)) : 0;
-    if (own && alone > own->could)
-        own->could = alone;
-    for (size_t i = 0; own && i < n->book.exchanges; i++) {
-        struct count on = {.node = n, .index = n->book.exchange[i].acknowledged.index, .term = n->leading, .self = true};
-        const struct raft_slot *slot = raft_node_slot(s->node, on.index);
-        bool known, is_own = slot && slot->variant->term == n->leading;
-        if (on.index > own->could && is_own && count_is_majority(s, &on, &known))
-            own->could = on.index;
-    }
+    if (!is_later)
+        return;
+    struct committer *own = each_of(s, &c->committer, sizeof *own);
+    const uint64_t could = could_commit(s);
+    own->could = MAX(own->could, could);
 }
 
 static void lower_heard(struct step *s, struct commits *c)
@@ -503,14 +541,24 @@ static void after(struct step *s, void *state)
         check_commit(s, c);
 }
 
+static void restart(struct step *s, void *state)
+{
+    struct commits *c = state;
+    const struct committer *own = each_of(s, &c->committer, sizeof *own);
+    uint64_t *remembered = each_of(s, &c->remembered, sizeof *remembered);
+    const uint64_t known = known_commit(s), could = s->node->leading ? could_commit(s) : 0;
+    *remembered = MAX(MAX(*remembered, known), MAX(own->could, could));
+}
+
 static void fini(void *state)
 {
     struct commits *c = state;
     each_fini(&c->doubts);
     each_fini(&c->stored);
+    each_fini(&c->remembered);
 }
 
 const struct raft_rules rules_commit = {
     .name = "commit", .size = sizeof(struct commits), .each = sizeof(struct committer), .before = before, .after = after,
-    .forgets = true, .fini = fini,
+    .restart = restart, .forgets = true, .fini = fini,
 };

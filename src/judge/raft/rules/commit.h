@@ -20,6 +20,7 @@ struct commits {
     struct each committer;     /* struct committer */
     struct each doubts;        /* rules/doubt.h */
     struct each stored;        /* uint64_t: the highest commit index that the node wrote to a file, in any life */
+    struct each remembered;    /* uint64_t: the highest commit index that the node may have known in an earlier life */
     uint64_t known;            /* the commit index that the node may have known before the fact at hand */
     bool counts_too_few;       /* a leader committed when no response could have misled it */
     bool heartbeats_unbounded; /* a heartbeat's commit index exceeded what its receiver had responded to */

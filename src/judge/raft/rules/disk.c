@@ -132,7 +132,7 @@ static void check_append_result(struct step *s, struct disk *d, const struct raf
 static void check_snapshot_result(struct step *s, struct disk *d, const struct raft_message *m)
 {
     const struct raft_slot *slot = raft_node_slot(s->node, m->match);
-    if (!m->success || !m->match || !s->node->disk || d->snapshot >= m->match ||
+    if (!m->success || !m->match || !s->node->disk || d->snapshot >= m->match || s->node->snapshot > m->match ||
         (slot && slot->durable && !d->compacted.index))
         return;
     snapshot_not_durable(s, d, m, m->match);

@@ -10,8 +10,9 @@
 #define DOUBTS 4
 
 struct doubt {
-    uint64_t index; /* 0: none */
-    char who[512];  /* ids, as in a configuration */
+    uint64_t index;      /* 0: none */
+    uint64_t term, last; /* of the leader, if a configuration was known; else 0 */
+    char who[512];       /* ids, as in a configuration */
 };
 
 struct doubted {
@@ -26,6 +27,8 @@ void doubt_keep(struct step *s, struct each *doubts, uint64_t index, bool (*has)
     struct doubt *d = &of->doubt[0];
     size_t length = (size_t)snprintf(d->who, sizeof d->who, "%s", s->node->id);
     d->index = index;
+    d->term = members_at(&s->node->book, index) ? s->node->leading : 0;
+    d->last = s->node->last;
     for (size_t i = 0; i < s->node->book.exchanges; i++) {
         const char *id = s->node->book.exchange[i].id;
         if (has(context, id) && length + strlen(id) + 2 < sizeof d->who)
@@ -46,11 +49,30 @@ static bool is_over(const struct raft_book *b, struct doubt *d, const struct raf
     return is_majority;
 }
 
+/* A leader whose log is not seen may have counted by a configuration that it had not sent yet. */
+static void unsent_settle(struct step *s, struct doubt *d)
+{
+    const struct raft_members *next = members_at(&s->node->book, UINT64_MAX);
+    if (!next || next->index <= d->last)
+        return;
+    const bool fits = d->term == s->node->leading && members_majority(next->text, had, d->who);
+    for (size_t i = 0; fits && i < s->model->breaks; i++) {
+        struct raft_break *b = &s->model->rule_break[i];
+        b->harmless |=
+            &s->model->node[b->at.node] == s->node && b->spoils == RAFT_SPOILS_COMMIT && b->index == d->index;
+    }
+    d->index = 0;
+}
+
 void doubts_settle(struct step *s, struct each *doubts)
 {
     struct doubted *of = each_at(doubts, (size_t)(s->node - s->model->node));
     for (size_t i = 0; of && i < DOUBTS; i++) {
         struct doubt *d = &of->doubt[i];
+        if (d->index && d->term) {
+            unsent_settle(s, d);
+            continue;
+        }
         const struct raft_members *m = d->index ? members_at(&s->node->book, d->index) : NULL;
         if (m && is_over(&s->node->book, d, m))
             break_withdraw(s, RAFT_SPOILS_COMMIT, d->index);

@@ -16,7 +16,8 @@ bool entry_is_founding(struct step *s, uint64_t index);
 /* As members_other, without the partial configurations from which a new cluster is built: those were never in force. */
 const struct raft_members *quorum_other(struct step *s, const struct raft_members *force,
                                         bool (*has)(void *context, const char *id), void *context);
-/* If quorums need not be majorities, the break is reported only as the likely cause of a violation. Accepts NULL. */
+/* For a break that counted a majority. If quorums need not be majorities, it is reported only as the likely cause of a
+ * violation. Accepts NULL. */
 void quorum_doubt(const struct step *s, struct raft_break *b);
 
 /* accept.c: in place of a peer, marks the T06 break of a node that accepted a message of an old term. */

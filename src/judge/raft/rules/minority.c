@@ -201,6 +201,8 @@ void minority_report(struct step *s, struct commits *all, uint64_t index)
         return;
     if (entry_is_founding(s, index) || commit_check_earlier_term(s, index, false))
         return;
+    if (!members_at(book, index) || !s->node->own_log)
+        doubt_keep(s, &all->doubts, index, count_includes, &c);
     if (other && is_plausible(s, all, index, force, other)) {
         quorum_doubt(s, report_members(s, index, force, other));
         return;
@@ -211,7 +213,6 @@ void minority_report(struct step *s, struct commits *all, uint64_t index)
     if (members_at(book, index))
         return;
 
-    doubt_keep(s, &all->doubts, index, count_includes, &c);
     break_likely(b, "the configuration of the cluster was not seen: all known servers were assumed to be voters; "
                     "record the cluster from its start, or instrument its configuration");
 }

@@ -271,6 +271,20 @@ static uint64_t stated_end(const struct disk *d)
     return has_more ? d->ended : d->committed;
 }
 
+/* Whether a leader has another entry at this index than the node had before its restart. The node must then delete it
+ * (Figure 2, AppendEntries receiver 3). */
+static bool conflicts_with_leader(struct step *s, const struct disk *d, uint64_t index)
+{
+    const uint64_t had = node_former_term(s->node, index);
+    if (index <= d->committed || s->node->term <= had)
+        return false;
+    for (const struct raft_variant *v = raft_cluster_entries(s->cluster, index); had && v; v = v->next) {
+        if (v->term != had && v->led.how != RAFT_HOW_NONE && v->led_term >= s->node->term)
+            return true;
+    }
+    return false;
+}
+
 void restart_states_log(struct step *s, struct disk *d)
 {
     const struct raft_fact *f = s->fact;
@@ -282,7 +296,8 @@ void restart_states_log(struct step *s, struct disk *d)
             d->cut.index = f->kind == RAFT_FACT_APPEND ? f->entry.index : f->index;
         return;
     }
-    if (f->kind == RAFT_FACT_TRUNCATE && !was_told && !d->rewritten && f->index < stated_end(d))
+    if (f->kind == RAFT_FACT_TRUNCATE && !was_told && !d->rewritten && f->index < stated_end(d) &&
+        !conflicts_with_leader(s, d, f->index + 1))
         d->cut = (struct place){f->index, 0, step_witness(s, RAFT_HOW_STATED, true)};
 }
 

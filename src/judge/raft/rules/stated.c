@@ -32,7 +32,7 @@ static bool node_holds(struct holders *h, struct raft_node *n)
         h->is_empty = true;
     else if (!n->own_log || n->disk)
         h->unknown = true;
-    if (h->index <= n->base)
+    if (h->index <= n->base || node_former_term(n, h->index) == h->entry->term) /* It need not state its log again. */
         return true;
     /* of the same term it is the entry that it was sent, whatever it made of that: it has acknowledged it */
     bool holds = slot && slot->variant->term == h->entry->term;
@@ -71,6 +71,21 @@ static bool majority_holds(struct holders *h)
     return 2 * with > all;
 }
 
+/* Whoever is elected next has an entry that every server stores (section 5.4.2). */
+static bool all_hold(struct holders *h)
+{
+    const struct step *s = h->step;
+    const struct raft_members *members = members_at(&s->node->book, s->node->last);
+    if (members)
+        return members_all(members->text, member_holds, h);
+    for (size_t i = s->cluster->first_node; i < s->cluster->end_node; i++) {
+        struct raft_node *n = &s->model->node[i];
+        if (n->cluster == s->node->cluster && n->speaks && !node_holds(h, n))
+            return false;
+    }
+    return true;
+}
+
 /* An entry of the leader's own term on a majority protects all before it (section 5.4.2). */
 static bool is_protected(struct step *s, uint64_t index)
 {
@@ -92,15 +107,33 @@ static bool has_unknown_voters(const struct step *s)
     return is_stated && !members_at(&s->node->book, s->node->last);
 }
 
+/* An entry of the leader's term is on a majority, so what the leader committed too early is committed now. */
+static void early_commits_mend(struct step *s, const struct raft_variant *entry)
+{
+    struct holders h = {.step = s, .index = entry->index, .entry = entry};
+    if (!s->model->breaks || entry->term != s->node->leading || !majority_holds(&h))
+        return;
+    for (size_t i = 0; i < s->model->breaks; i++) {
+        struct raft_break *b = &s->model->rule_break[i];
+        const bool is_own = &s->model->node[b->at.node] == s->node && b->term == entry->term;
+        const bool is_early = (b->class == RAFT_T07 || b->class == RAFT_T09) && b->index <= entry->index;
+        if (is_own && is_early && !b->mending.order)
+            b->mending.order = s->model->facts;
+    }
+}
+
 void stated_leader(struct step *s, uint64_t index)
 {
     struct raft_node *n = s->node;
     const struct raft_slot *slot = raft_node_slot(n, index);
-    if (!slot || s->fact->is_unordered || s->fact->written || s->fact->durable || is_protected(s, index))
+    if (!slot || s->fact->is_unordered || s->fact->written || s->fact->durable)
+        return;
+    early_commits_mend(s, slot->variant);
+    if (is_protected(s, index))
         return;
     struct holders h = {.step = s, .index = index, .entry = slot->variant};
     bool majority = majority_holds(&h);
-    if (h.unknown)
+    if (h.unknown || all_hold(&h))
         return;
     struct holders before = {.step = s, .index = index, .entry = slot->variant, .until = n->leading_since};
     if (slot->variant->term < n->leading && majority_holds(&before))
@@ -123,6 +156,7 @@ void stated_leader(struct step *s, uint64_t index)
                  say_term(slot->variant->term));
     break_likely(b, settle);
     b->harmless = h.is_empty || has_unknown_voters(s);
+    b->assumes_voters = !members_at(&n->book, n->last);
 }
 
 /* The latest entry that a node appended while it still took itself for the leader, of a later term than it led. */

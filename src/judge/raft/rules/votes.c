@@ -212,10 +212,39 @@ static bool may_be_seen_late(const struct step *s, uint64_t term)
 }
 
 /* Whether the request that the voter got names this end of a log. A program may count its entries from 0. */
-static bool is_shown_request(const struct step *s, uint64_t term, const struct position *its)
+static bool is_shown_request(const struct raft_node *candidate, uint64_t term, const struct position *its)
 {
-    const struct raft_letter *r = &s->node->shown_request;
-    return r->term == term && r->log_term == its->term && (r->index == its->last || r->index + 1 == its->last);
+    const struct raft_letter *r = &candidate->shown_request;
+    const bool names_index = r->index == its->last || r->index + 1 == its->last;
+    return candidate->is_request_paired && r->term == term && r->log_term == its->term && names_index;
+}
+
+/* The candidate's log, `its`, is behind the voter's, `own`. If its request was not, the voter judged rightly: reports T03
+ * for the candidate, and returns true. */
+static bool check_overstated(struct step *candidate, struct votes *votes, uint64_t term, const struct position *its,
+                             const struct position *own, const struct raft_witness *voted)
+{
+    const struct raft_node *n = candidate->node;
+    const struct raft_letter *r = &n->shown_request;
+    const struct vote_cast *stood = vote_cast_find(voter_of(candidate, votes), term, n->id, NULL, false);
+    if (!stood || r->term != term || is_behind(r->index, r->log_term, own->last, own->term))
+        return false;
+
+    struct raft_break *b = break_add(candidate, RAFT_T03, RAFT_SPOILS_ELECTION, term, its->last, "overstated");
+    if (!b)
+        return true;
+    b->at = stood->at;
+    break_text(b, "overstated",
+               "{} asked for votes in term {} with lastLogIndex {} and lastLogTerm {}, but its log ends at index {} of "
+               "term {}",
+               say_subject(n->name), say_term(term), say_index(r->index), say_term(r->log_term), say_index(its->last),
+               say_term(its->term));
+    break_reason(b, voted, "believes the request and votes for {}; its own log ends at index {} of term {}",
+                 say_node(n->name), say_index(own->last), say_term(own->term));
+    break_likely(b, "the fields of the request were guessed from their names");
+    if (r->log_term == its->term && r->index == its->last + 1)
+        break_or(b, RAFT_T04, "the request may hold the length of the log, which the voter compared wrongly");
+    return true;
 }
 
 /* False: nothing is known of the candidate's log. */
@@ -233,8 +262,12 @@ static bool check_up_to_date(struct step *s, struct votes *votes, struct voter *
     if (!log_end(s->node, &own.last, &own.term) || !is_behind(its.last, its.term, own.last, own.term) ||
         leads_already(s, candidate, term) || may_be_seen_late(s, term))
         return true;
+    struct step of = {s->model, step_node(s, candidate), s->cluster, s->fact};
+    const struct raft_witness voted = step_witness(s, RAFT_HOW_STATED, true);
+    if (!asked && check_overstated(&of, votes, term, &its, &own, &voted))
+        return true;
     voted_behind(s, asked, term, candidate, &its);
-    struct raft_break *b = asked || is_shown_request(s, term, &its) ? NULL : break_open(s, RAFT_T04, RAFT_SPOILS_ELECTION, candidate);
+    struct raft_break *b = asked || is_shown_request(of.node, term, &its) ? NULL : break_open(s, RAFT_T04, RAFT_SPOILS_ELECTION, candidate);
     if (b && b->at.order == s->model->facts)
         break_likely(b, "the candidate's request was not seen: its log was taken from the candidate's own marks, "
                         "because DRD cannot read its messages");
@@ -267,7 +300,10 @@ static void check_began_empty(struct step *s, struct votes *votes)
     for (size_t i = 0; i < s->model->nodes; i++) {
         struct voter *v = s->model->node[i].cluster == n->cluster ? each_at(&votes->voter, i) : NULL;
         const struct vote_cast *c = v ? vote_cast_find(v, n->leading, n->id, NULL, false) : NULL;
-        if (c && c->own_last_term)
+        if (!c || !c->own_last_term)
+            continue;
+        const struct position empty = {0}, own = {c->own_last, c->own_last_term};
+        if (!check_overstated(s, votes, c->term, &empty, &own, &c->at))
             voted_for_empty(s, i, c);
     }
 }
@@ -307,6 +343,13 @@ static bool is_decision(const struct step *s, struct voter *v, uint64_t term, co
     return asked_find(v, candidate, term) != NULL;
 }
 
+/* A restarted node need not state its log again. The model then knows only the part that it has applied. */
+static bool may_have_longer_log(struct raft_node *n)
+{
+    const struct raft_slot *end = raft_node_slot(n, n->last);
+    return end && !end->witness.exact && node_former_term(n, n->last + 1);
+}
+
 static void stood(struct step *s, struct voter *v, uint64_t term)
 {
     if (term == v->stood_term)
@@ -314,7 +357,7 @@ static void stood(struct step *s, struct voter *v, uint64_t term)
     v->stood_term = term;
     v->stood_before = v->stood;
     v->stood = s->model->facts;
-    if (!log_end(s->node, &v->stood_last, &v->stood_last_term))
+    if (!log_end(s->node, &v->stood_last, &v->stood_last_term) || may_have_longer_log(s->node))
         v->stood_last_term = 0;
 }
 
