@@ -1,0 +1,92 @@
+"""check.py BUILD FIRST COUNT: simulates the correct Raft with these seeds, in the current directory.
+
+Fails if DRD reports anything, if DRD did not read Raft, or if a freedom was never taken. Keeps the runs that fail.
+DRD in the environment names another drd.
+"""
+
+import collections
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+from pathlib import Path
+
+SETUPS = [
+    ("tcp", "messages,files"),
+    ("tcp", "messages"),
+    ("tcp", "marks,messages,files"),
+    ("tcp", "marks,messages"),
+    ("tcp", "marks"),
+    ("udp", "marks"),
+    ("unix", "marks"),
+    ("unix", "messages,files"),
+    ("pipes", "marks"),
+    ("memory", "marks"),
+]
+MILLISECONDS = "6000"
+
+# All faults that Raft tolerates. Those that are not named keep their default weights.
+FAULTS = """from 500ms
+until 4500ms
+every 400ms
+messages 32
+cut 6 600ms
+cut-one-way 2 600ms
+pause 3 400ms
+disk-slow 2 500ms
+disk-stall 1 500ms
+"""
+KILLS = "kill 3 300ms\ncrash 4 300ms\nkill-all 1 200ms\ncrash-all 1 200ms\n"
+NO_KILLS = "kill 0\ncrash 0\n"
+
+
+def complaints_of(report):
+    """Returns what DRD holds against the run."""
+    found = [f"{b['class']} {b['event']} {b['text']}" for b in [report["cause"], *report["rule_breaks"]] if b and b.get("class")]
+    if report["verdict"]["status"] != "none":
+        found.insert(0, report["verdict"].get("text") or report["not_seen"][0])
+    return found
+
+
+def try_seed(drd, program, seed):
+    """Returns the freedoms taken, and the complaints."""
+    transport, shown = SETUPS[seed % len(SETUPS)]
+    folder = Path(f"seed{seed}")
+    shutil.rmtree(folder, ignore_errors=True)
+    folder.mkdir()
+    (folder / "faults").write_text(FAULTS + (NO_KILLS if transport == "pipes" else KILLS))
+
+    def run(*arguments):
+        return subprocess.run([drd, *arguments], cwd=folder, capture_output=True, text=True, check=False)
+
+    faults = [] if transport == "memory" else ["--model", "faults"]
+    ran = run("simulate", "--seed", str(seed), *faults, "-o", "run.drd", "--", program, str(seed), transport, shown, MILLISECONDS)
+    explained = run("explain", "--json", "--no-source", "run.drd")
+    complaints = complaints_of(json.loads(explained.stdout))
+    if ran.returncode or (explained.returncode and not complaints):
+        complaints.append(f"the run failed: {ran.stderr}")
+    for complaint in complaints:
+        print(f"seed {seed}, {transport}, {shown}: {complaint}", flush=True)
+    if not complaints:
+        shutil.rmtree(folder)
+    return set(re.findall(r"^took (\w+)$", ran.stdout, re.M)), complaints
+
+
+def main():
+    build, first, count = Path(sys.argv[1]).resolve(), int(sys.argv[2]), int(sys.argv[3])
+    freedoms = re.findall(r"^FREEDOM\((\w+)\)", Path(__file__).with_name("freedoms.def").read_text(), re.M)
+    taken = collections.Counter()
+    alarms = 0
+    for seed in range(first, first + count):
+        took, complaints = try_seed(os.environ.get("DRD", build / "drd"), build / "tests/nodes/lawful", seed)
+        taken.update(took)
+        alarms += bool(complaints)
+    print("runs that took each freedom:", ", ".join(f"{name} {taken[name]}" for name in freedoms))
+    print(f"{alarms} of {count} runs had a false alarm or were not checked")
+    return alarms > 0 or not all(taken[name] for name in freedoms)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
