@@ -90,7 +90,7 @@ bool known_is_alias(const char *word, const char *aliases)
     return false;
 }
 
-bool known_has_alias(const struct known *k, const char *aliases)
+static bool known_has_alias(const struct known *k, const char *aliases)
 {
     for (size_t i = 0; i < k->words; i++) {
         if (known_is_alias(k->word[i], aliases))

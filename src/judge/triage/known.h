@@ -24,7 +24,6 @@ bool known_is(const char *word, const char *fingerprint);
 bool known_has(const struct known *k, const char *fingerprint);
 /* The same for a list of aliases, with blanks between. */
 bool known_is_alias(const char *word, const char *aliases);
-bool known_has_alias(const struct known *k, const char *aliases);
 /* Whether a failure is known, by any of its names. A run is known only if all its failures are. `k` may be NULL. */
 bool known_covers(const struct known *k, const char *fingerprint, const char *aliases);
 

@@ -217,8 +217,7 @@ static void suspect_clear(struct catch *c, struct catch_failure *recorded)
 
 static bool is_known(const struct catch *c, const struct triage_result *result)
 {
-    const struct known *known = c->options.search.known;
-    return known && (known_has(known, result->fingerprint) || known_has_alias(known, result->aliases));
+    return known_covers(c->options.search.known, result->fingerprint, result->aliases);
 }
 
 static bool failure_add(struct catch *c, const struct job *job, const struct job_result *r, struct drd_error *e)

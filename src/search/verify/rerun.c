@@ -7,6 +7,7 @@
 #include "explain/holds.h"
 #include "explore/again.h"
 #include "explore/search_plan.h"
+#include "triage/known.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
@@ -90,9 +91,25 @@ static struct plan plan_make(const struct verify_case *c, const struct variant *
 
 /* ---- one that has ended ---- */
 
+/* An earlier release may have saved the case, when this failure had another name. */
+static const struct case_failure *renamed_find(const struct verify_case *c, const struct triage_result *result)
+{
+    for (size_t i = 0; i <= c->others; i++) {
+        const struct case_failure *saved = i ? &c->other[i - 1] : &c->failure;
+        if (known_is_alias(saved->fingerprint, result->aliases))
+            return saved;
+    }
+    return NULL;
+}
+
 struct case_failure rerun_failure(const struct verify_case *c, const struct triage_result *result)
 {
     const struct case_failure f = case_failure_make(result->kind, result->fingerprint, result->title);
+    const bool is_stranger = f.kind == TRIAGE_CHECK && !case_is_same(c, &f) && !case_is_other(c, &f);
+    const struct case_failure *renamed = is_stranger ? renamed_find(c, result) : NULL;
+    if (renamed)
+        return *renamed;
+
     const bool is_failure = triage_kinds[f.kind].failure || case_is_same(c, &f);
     return is_failure ? f : (struct case_failure){.kind = TRIAGE_HEALTHY};
 }
