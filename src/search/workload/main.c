@@ -16,6 +16,7 @@ static const struct args_option options[] = {
     {ARGS_INT, 0, "nodes", "N", "start N nodes (default: 1, 3 or 5 at random)", &nodes},
     {ARGS_CHOICE, 0, "profile", "process|power|damage", "check the promises that hold under these faults", &profile},
     {ARGS_STRING, 0, "actions", "NAME,...", "do only these actions (default: a random half)", &actions},
+    {ARGS_FLAG, 0, "keepalive", NULL, "let clients notice that a server has lost power", &tcp_keeps_alive},
     {0},
 };
 

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -23,6 +24,21 @@ static bool connect_finish(int fd, const struct sockaddr_in *address, uint64_t d
     return !problem || error_set_errno(e, DRD_EXIT_CANNOT, "cannot connect");
 }
 
+bool tcp_keeps_alive;
+
+/* A machine that loses power closes nothing. A client that only waits, such as a watch, must notice that long before a
+ * check blames the server. Linux's retransmissions could take minutes. */
+static void silence_limit(int fd)
+{
+    const int on = 1;
+    const int probe_seconds = 1;
+    const int limit_ms = 3000;
+    setsockopt(fd, SOL_SOCKET, SO_KEEPALIVE, &on, sizeof on);
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPIDLE, &probe_seconds, sizeof probe_seconds);
+    setsockopt(fd, IPPROTO_TCP, TCP_KEEPINTVL, &probe_seconds, sizeof probe_seconds);
+    setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &limit_ms, sizeof limit_ms);
+}
+
 int tcp_connect(uint16_t port, uint64_t deadline, struct drd_error *e)
 {
     const struct sockaddr_in address = {
@@ -30,6 +46,8 @@ int tcp_connect(uint16_t port, uint64_t deadline, struct drd_error *e)
     const int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         workload_unchecked("cannot create a socket");
+    if (tcp_keeps_alive)
+        silence_limit(fd);
     if (connect_finish(fd, &address, deadline, e))
         return fd;
     close(fd);

@@ -96,5 +96,6 @@ int tcp_connect(uint16_t port, uint64_t deadline, struct drd_error *e); /* a non
 bool tcp_send(int fd, const void *data, size_t size, uint64_t deadline, struct drd_error *e);
 /* Returns the number of bytes; 0 at the deadline; -1 if the connection has ended. `e` says which. */
 long tcp_receive(int fd, void *data, size_t size, uint64_t deadline, struct drd_error *e);
+extern bool tcp_keeps_alive; /* An option, because its calls would change the runs of older commands. */
 
 #endif

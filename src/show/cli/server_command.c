@@ -77,7 +77,7 @@ bool server_command_make(struct server_command *c, const struct server_request *
     if (!part_find("drd_workload", workload, e) || !part_find(model, c->model, e))
         return false;
 
-    const char *const start[] = {workload, s->name, "--server", program, "--profile", profile};
+    const char *const start[] = {workload, s->name, "--keepalive", "--server", program, "--profile", profile};
     for (size_t i = 0; i < sizeof start / sizeof *start; i++)
         words_add(&c->words, start[i]);
     if (r->nodes)

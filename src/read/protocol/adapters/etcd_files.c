@@ -148,6 +148,8 @@ static bool is_segment_name(const char *path)
  * again behind its first records. */
 bool etcd_file_mine(const struct flow_write *content)
 {
+    if (text_ends(content->file->path, ".wal.broken")) /* wal.Repair's copy of a torn segment, which is never read */
+        return false;
     if (content->offset)
         return content->length >= 8 && is_segment_name(content->file->path) && etcd_record_length(content->data);
     size_t size = content->length >= 16 ? etcd_record_length(content->data) : 0;
