@@ -16,8 +16,6 @@ void settings_begin(struct machine *m)
     const struct plan *plan = m->options.plan;
     const struct plan_step *start = plan_find(plan, PLAN_START);
     const struct plan_step *limit = plan_find(plan, PLAN_LIMIT);
-    const struct plan_step *version = plan_find(plan, PLAN_SIMULATOR);
-    m->version = version ? (enum simulator_version)version->value : SIMULATOR_FIRST;
     if (start && !m->options.follow) /* A resumed recording has its own time of day. */
         m->box->epoch += (uint64_t)start->value;
     m->limit = limit ? (uint64_t)limit->value : 0;

@@ -69,7 +69,10 @@ struct inode *tree_create(struct machine *m)
     made_file(m, d, "mounts", "/dev/root / ext4 rw 0 0\n", 0);
     made_file(m, made_directory(m, d, "net"), "tcp", "  sl  local_address rem_address   st\n", 0);
     made_file(m, made_directory(m, d, "self"), "status", status_text, 0);
-    made_file(m, made_directory(m, made_directory(m, d, "sys"), "kernel"), "cap_last_cap", "40\n", 0);
+    d = made_directory(m, d, "sys");
+    made_file(m, made_directory(m, d, "kernel"), "cap_last_cap", "40\n", 0);
+    if (m->version >= SIMULATOR_LINUX) /* Go takes its backlog from this file. */
+        made_file(m, made_directory(m, made_directory(m, d, "net"), "core"), "somaxconn", "4096\n", 0);
     struct inode *cpu = made_directory(m, made_directory(m, made_directory(m, made_directory(m, root, "sys"), "devices"), "system"), "cpu");
     made_file(m, cpu, "possible", "0\n", 0);
     made_file(m, cpu, "online", "0\n", 0);
