@@ -130,9 +130,12 @@ static bool witness_as_good(const struct raft_witness *w, const struct raft_witn
 
 void entry_shown(struct step *s, struct raft_variant *v, const struct raft_witness *w)
 {
-    if (!witness_better(w, &v->shown))
+    const bool is_better = witness_better(w, &v->shown);
+    if (!is_better && !v->is_withdrawn)
         return;
-    v->shown = *w;
+    v->is_withdrawn = false;
+    if (is_better)
+        v->shown = *w;
     raft_properties_check(s->model, &(struct raft_change){.kind = RAFT_CHANGE_SHOWN, .cluster = s->node->cluster,
                                                           .witness = *w, .variant = v});
 }

@@ -261,12 +261,23 @@ static bool node_init(struct raft_model *m, struct raft_node *n, const struct ra
     return true;
 }
 
+/* A sole voter needs no votes, so it may lose its term together with its entries, and lead that term again. */
+static void unsynced_withdraw(const struct raft_node *n, struct raft_variant *v)
+{
+    if (!node_is_alone(n) || v->offered || v->committed.how != RAFT_HOW_NONE)
+        return;
+    v->is_withdrawn = true;
+    v->linked.how = RAFT_HOW_NONE;
+}
+
 static void slot_restart(void *context, uint64_t index, void *cell)
 {
     struct raft_slot *slot = cell;
     struct raft_node *n = context;
     if (slot->variant && !n->disk)
         *(uint64_t *)pages_make(&n->former, index) = slot->variant->term;
+    if (slot->variant && !slot->durable)
+        unsynced_withdraw(n, slot->variant);
     if (!slot->variant || !slot->durable) {
         memset(slot, 0, sizeof *slot);
         return;

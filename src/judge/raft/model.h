@@ -32,6 +32,7 @@ struct raft_variant {
     uint64_t second_digest; /* marks and messages of one node tell of the same entries */
     const char *second_protocol;
     bool offered;           /* a message that a leader sent or a follower received carries it */
+    bool is_withdrawn;      /* a sole voter restarted before it synced or sent the entry, and no log has shown it since */
     bool revived;           /* it was settled, and came up again: words and some of the events are lost */
     char type, text[48];
     struct raft_witness shown;     /* first log seen to hold it */

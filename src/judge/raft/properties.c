@@ -47,12 +47,22 @@ static struct raft_finding *finding_find(struct raft_model *m, enum raft_propert
     return NULL;
 }
 
-/* The finding of this property at this place, made if it is new. NULL: enough of them are kept. */
+static bool cluster_has_finding(const struct raft_model *m, enum raft_property property, size_t cluster)
+{
+    for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
+        if (f->property == property && f->cluster == cluster)
+            return true;
+    }
+    return false;
+}
+
+/* The finding of this property at this place, made if it is new. NULL: enough of them are kept. Each cluster keeps its
+ * first, which is a failure of its own. */
 static struct raft_finding *finding_make(struct raft_model *m, enum raft_property property,
                                          const struct raft_change *change, uint64_t index, uint64_t term)
 {
     struct raft_finding *f = finding_find(m, property, change->cluster, index, term);
-    if (f || m->found[property]++ >= FINDINGS_KEPT)
+    if (f || (m->found[property]++ >= FINDINGS_KEPT && cluster_has_finding(m, property, change->cluster)))
         return f;
     f = ARRAY_ADD(m->finding, m->findings);
     *f = (struct raft_finding){.property = property, .cluster = change->cluster, .index = index, .term = term,
@@ -293,7 +303,7 @@ static void check_log_matching_entry(struct raft_model *m, const struct raft_cha
     struct raft_variant *v = change->variant;
     struct raft_variant *other = raft_cluster_entries(&m->cluster[change->cluster], v->index);
     for (; other; other = other->next) {
-        if (other->term != v->term || !raft_entries_differ(v, &v->shown, other, &other->shown))
+        if (other->term != v->term || other->is_withdrawn || !raft_entries_differ(v, &v->shown, other, &other->shown))
             continue;
         struct raft_finding *f = finding_make(m, RAFT_LOG_MATCHING, change, v->index, v->term);
         if (!f)

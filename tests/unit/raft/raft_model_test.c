@@ -370,6 +370,35 @@ static void same_index_and_term_with_other_content(void **state)
     assert_int_equal(found->term, 2);
 }
 
+static void sole_voter_may_lose_only_an_unsynced_entry(void **state)
+{
+    struct facts *f = *state;
+    facts_name(f);
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .text = "0"});
+    facts_append(f, 0, false, 4, 2, "a");
+    facts_restart(f, 0);
+    facts_append(f, 0, true, 4, 2, "b");
+    assert_null(facts_finding(f, RAFT_LOG_MATCHING));
+    facts_restart(f, 0);
+    facts_append(f, 0, true, 4, 2, "c");
+    assert_non_null(facts_finding(f, RAFT_LOG_MATCHING));
+}
+
+static void many_findings_hide_no_other_cluster(void **state)
+{
+    struct facts *f = *state;
+    f->tell = other_protocol;
+    f->context = f;
+    for (unsigned first = 0; first <= 3; first += 3) {
+        facts_appended(f, first, first + 1, 1, 0, 0, HEARTBEAT, 0);
+        for (uint64_t index = 1; index <= 20; index++) {
+            facts_append(f, first, true, index, 1, "a");
+            facts_append(f, first + 1, true, index, 1, "b");
+        }
+    }
+    assert_int_equal(f->model->finding[f->model->findings - 1].cluster, 1);
+}
+
 static void same_entry_after_different_ones(void **state)
 {
     struct facts *f = *state;
@@ -535,6 +564,7 @@ int main(void)
         T(leader_deletes_from_its_log), T(deposed_leader_may_delete), T(marks_alone), T(applied_in_different_terms),
         T(same_entries_other_state), T(node_contradicts_its_earlier_life), T(snapshot_of_another_history), T(term_goes_back),
         T(applied_before_it_is_written),
+        T(sole_voter_may_lose_only_an_unsynced_entry), T(many_findings_hide_no_other_cluster),
         T(long_logs_stay_small),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
