@@ -20,7 +20,7 @@
 enum way_kind {
     WAY_TCP,
     WAY_LOCAL, /* a pipe, a FIFO or a unix socket: each write is read once, and there may be several writers */
-    WAY_UDP,   /* A datagram may arrive twice or never, so only its content counts. */
+    WAY_UDP,   /* A datagram may arrive twice or never, so its content is kept when it is read. */
 };
 
 /* One direction of a connection, or all that is sent to one address. */
@@ -62,6 +62,7 @@ struct causal {
      * later, by the times of its stream. The latest; NULL: none. */
     struct way *left[LEFT_MOST];
     size_t lefts;
+    bool has_faults; /* They may duplicate datagrams. */
     struct map listeners; /* by connection_key */
     struct map fifos;     /* the keys of those that the run has made */
 };
@@ -404,8 +405,10 @@ static enum causal_answer ask_by_content(const struct causal *c, const struct en
 
     if (in->kind == WAY_LOCAL && in->received + bytes_moved(event) > in->sent)
         return in->senders || in->sent ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
-    if (in->is_only_counted || !data.data || writes_hold(&in->writes, &end->part, data))
+    if (in->is_only_counted || !data.data)
         return CAUSAL_READY;
+    if (writes_hold(&in->writes, &end->part, data)) /* A datagram may equal an earlier one. */
+        return in->received + data.length <= in->sent || c->has_faults ? CAUSAL_READY : CAUSAL_UNKNOWN;
     return in->sent ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
 }
 
@@ -495,15 +498,17 @@ static void apply_receive(struct causal *c, const struct trace_event *event, int
         return;
     write_take(end, data);
     in->received += bytes_moved(event);
-    if (in->sent >= in->received || in->kind == WAY_UDP || (in->kind == WAY_LOCAL && in->unclear))
+    if (in->sent >= in->received || (in->kind != WAY_TCP && in->unclear))
         return;
     in->sent = in->received; /* sent by somebody unseen; what comes next is counted from here */
-    in->unseen = !in->senders || in->kind == WAY_LOCAL;
+    if (in->kind != WAY_UDP)
+        in->unseen = !in->senders || in->kind == WAY_LOCAL;
 }
 
 void causal_apply(struct causal *c, const struct trace_event *event)
 {
     descriptors_see(c->descriptors, event);
+    c->has_faults |= event->code == TRACE_FAULT;
     if (event->code == TRACE_CONNECTION)
         apply_connection(c, event);
     if (event->call < 0)

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "raft/parts.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -115,11 +116,36 @@ static bool configuration_insert(struct step *s, uint64_t index, const char *tex
     return true;
 }
 
+/* The fact at hand is the configuration of the snapshot that the node has just written or marked. */
+static bool is_of_snapshot(const struct step *s)
+{
+    const struct raft_fact *f = s->fact;
+    if (f->kind != RAFT_FACT_CONFIGURATION || f->loaded || f->deferred || fact_is_probed(f))
+        return false;
+    return s->node->book.follows_snapshot && f->index && f->index <= s->node->snapshot;
+}
+
+/* A later configuration stays only if its entry follows the snapshot in the log (Figure 13, receiver 6 and 7). */
+static void configurations_discard(struct raft_node *n, uint64_t index)
+{
+    const struct raft_members *latest = members_at(&n->book, UINT64_MAX);
+    if (!latest)
+        return;
+    const bool may_be_in_log = latest->index <= n->last || node_former_term(n, latest->index) || !n->own_log;
+    const bool may_be_coming = n->pending_count && !n->book.heard.snapshot;
+    if (latest->index <= n->snapshot || !(may_be_in_log || may_be_coming))
+        configurations_cut(&n->book, index);
+}
+
 /* A configuration in the log: it takes the place of those at and after its index. */
 static void configuration_put(struct step *s, uint64_t index, const char *text, enum raft_how how)
 {
     struct raft_book *b = &s->node->book;
     bool may_be_older = how == RAFT_HOW_SENT || (s->fact->loaded && index <= s->node->snapshot); /* read after the log */
+    if (text && is_of_snapshot(s)) {
+        configurations_discard(s->node, index);
+        may_be_older = true;
+    }
     if (!text || configuration_known(b, index, text) || (may_be_older && configuration_insert(s, index, text)))
         return;
     s->cluster->has_member_change |= index > 1;
@@ -156,6 +182,9 @@ static void configuration_of_snapshot(struct step *s, const struct raft_message 
     const struct raft_entry *e = m->entries ? &m->entry[0] : NULL;
     if (!e || m->prev_index <= s->node->commit || (b->verified.how != RAFT_HOW_NONE && m->prev_index <= b->may_commit))
         return;
+    const struct raft_members *covered = members_at(b, m->prev_index);
+    if (e->members && e->index && covered && !fact_is_probed(s->fact) && covered->index > e->index) /* That entry was never committed. */
+        configurations_cut(b, e->index);
     size_t before = b->configurations;
     const struct raft_members *last = before ? &b->members[before - 1] : NULL;
     if (last && last->index >= e->index)
@@ -369,6 +398,7 @@ void book_step(struct step *s)
     default:
         break;
     }
+    b->follows_snapshot = f->kind == RAFT_FACT_SNAPSHOT;
 }
 
 void book_restart(struct raft_book *b)

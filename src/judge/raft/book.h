@@ -93,6 +93,7 @@ struct raft_book {
     uint64_t offered;            /* the highest index that a snapshot, or AppendEntries without a gap, brought */
     struct raft_announcement announced[RAFT_ANNOUNCEMENTS]; /* latest first */
     uint64_t transferred;        /* the term for which a TimeoutNow asked it to stand; 0: none did */
+    bool follows_snapshot;       /* its latest fact was a snapshot */
     uint64_t fell;               /* order of the fact at which its term last went back; 0: never */
 };
 
@@ -115,6 +116,8 @@ void book_fini(struct raft_book *b);
 
 /* The configuration in force at a node: the latest in its log up to `index`. NULL: none is known. */
 const struct raft_members *members_at(const struct raft_book *b, uint64_t index);
+/* Whether the configuration at this index is known. A restarted node may have a later one in a log that is not seen. */
+bool members_are_known(const struct raft_node *n, uint64_t index);
 /* Ids of a configuration, one after the other: copies the next into `id` and says whether it votes. `at` starts at the
  * text and is moved on; false: no more. A "|" between old and new is given as id "|". */
 bool members_next(const char **at, char id[RAFT_NODE_NAME], bool *votes);

@@ -14,6 +14,13 @@ const struct raft_members *members_at(const struct raft_book *b, uint64_t index)
     return NULL;
 }
 
+bool members_are_known(const struct raft_node *n, uint64_t index)
+{
+    const struct raft_members *m = members_at(&n->book, index);
+    const bool has_unseen_log = n->incarnation > 1 && !n->own_log;
+    return m && !(has_unseen_log && m->installed);
+}
+
 bool members_next(const char **at, char id[RAFT_NODE_NAME], bool *votes)
 {
     const char *p = *at + strspn(*at, " ");

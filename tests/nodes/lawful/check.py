@@ -45,13 +45,13 @@ NO_KILLS = "kill 0\ncrash 0\n"
 def complaints_of(report):
     """Returns what DRD holds against the run."""
     found = [f"{b['class']} {b['event']} {b['text']}" for b in [report["cause"], *report["rule_breaks"]] if b and b.get("class")]
-    if report["verdict"]["status"] != "none":
-        found.insert(0, report["verdict"].get("text") or report["not_seen"][0])
+    if report["verdict"]["status"] == "violated":
+        found.insert(0, report["verdict"]["text"])
     return found
 
 
 def try_seed(drd, program, seed):
-    """Returns the freedoms taken, and the complaints."""
+    """Returns the freedoms taken, the complaints, and whether Raft was fully checked."""
     transport, shown = SETUPS[seed % len(SETUPS)]
     folder = Path(f"seed{seed}")
     shutil.rmtree(folder, ignore_errors=True)
@@ -64,28 +64,31 @@ def try_seed(drd, program, seed):
     faults = [] if transport == "memory" else ["--model", "faults"]
     ran = run("simulate", "--seed", str(seed), *faults, "-o", "run.drd", "--", program, str(seed), transport, shown, MILLISECONDS)
     explained = run("explain", "--json", "--no-source", "run.drd")
-    complaints = complaints_of(json.loads(explained.stdout))
-    if ran.returncode or (explained.returncode and not complaints):
+    report = json.loads(explained.stdout)
+    complaints = complaints_of(report)
+    if ran.returncode or (explained.returncode == 1 and not complaints):
         complaints.append(f"the run failed: {ran.stderr}")
     for complaint in complaints:
         print(f"seed {seed}, {transport}, {shown}: {complaint}", flush=True)
     if not complaints:
         shutil.rmtree(folder)
-    return set(re.findall(r"^took (\w+)$", ran.stdout, re.M)), complaints
+    return set(re.findall(r"^took (\w+)$", ran.stdout, re.M)), complaints, report["verdict"]["status"] != "unknown"
 
 
 def main():
     build, first, count = Path(sys.argv[1]).resolve(), int(sys.argv[2]), int(sys.argv[3])
     freedoms = re.findall(r"^FREEDOM\((\w+)\)", Path(__file__).with_name("freedoms.def").read_text(), re.M)
     taken = collections.Counter()
-    alarms = 0
+    alarms = unchecked = 0
     for seed in range(first, first + count):
-        took, complaints = try_seed(os.environ.get("DRD", build / "drd"), build / "tests/nodes/lawful", seed)
+        took, complaints, is_checked = try_seed(os.environ.get("DRD", build / "drd"), build / "tests/nodes/lawful", seed)
         taken.update(took)
         alarms += bool(complaints)
+        unchecked += not is_checked
     print("runs that took each freedom:", ", ".join(f"{name} {taken[name]}" for name in freedoms))
-    print(f"{alarms} of {count} runs had a false alarm or were not checked")
-    return alarms > 0 or not all(taken[name] for name in freedoms)
+    print(f"{alarms} of {count} runs had a false alarm; {unchecked} were not fully checked")
+    # Faults may keep a rare cluster from committing anything.
+    return alarms > 0 or unchecked > count // 50 or not all(taken[name] for name in freedoms)
 
 
 if __name__ == "__main__":

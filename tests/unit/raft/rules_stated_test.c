@@ -239,6 +239,17 @@ static void no_conflict_after_a_restart(void **state)
     assert_non_null(break_find(*state, RAFT_T14));
 }
 
+static void a_configuration_that_a_snapshot_discards(void **state)
+{
+    struct facts *f = *state;
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .index = 1, .text = "0 1 2"});
+    facts_append(f, 0, false, 2, 2, "never committed");
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .index = 2, .text = "0 2"});
+    facts_state(f, 0, RAFT_FACT_SNAPSHOT, 5, 3);
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_CONFIGURATION, .index = 1, .text = "0 1 2"});
+    assert_string_equal(members_at(&f->model->node[0].book, 5)->text, "0 1 2");
+}
+
 static void all_append(struct facts *f, uint64_t index, uint64_t term)
 {
     for (unsigned node = 0; node < 3; node++)
@@ -299,6 +310,7 @@ int main(void)
         TEST(of_an_earlier_term_on_every_server),
         TEST(a_conflict_after_a_restart),
         TEST(no_conflict_after_a_restart),
+        TEST(a_configuration_that_a_snapshot_discards),
         TEST(a_deletion_that_has_healed),
         TEST(a_deletion_that_lasted_through_an_election),
         TEST(of_an_earlier_term_with_one_of_its_own),

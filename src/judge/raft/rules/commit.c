@@ -209,6 +209,8 @@ bool commit_check_earlier_term(struct step *s, uint64_t index, bool majority)
                say_subject(s->node->name), say_term(s->node->leading), say_index(index), say_term(slot->variant->term),
                say_text(majority ? "by counting replicas" : "without counting"),
                say_text(by[0] ? ", after an acknowledgement from " : ""), say_node(by));
+    if (b)
+        b->assumes_voters = !members_are_known(s->node, s->node->last);
     if (b && !majority) {
         b->at = step_witness(s, RAFT_HOW_COMMITTED, true); /* no acknowledgement led to it */
         quorum_doubt(s, b);

@@ -104,10 +104,12 @@ static bool faults_seen(const struct raft_model *m)
     return false;
 }
 
-/* Where one fault follows another, most of the time is spent in pauses that no leader made. */
+/* Where one fault follows another, most of the time is spent in pauses that no leader made. A slow disk also
+ * delays the request that shows a timeout, so the margin of hearing() is doubled. */
 static bool surely_heard(const struct step *s, const struct hearers *t, uint64_t silence)
 {
-    return t->patience && (silence <= 4 * frequent_pause(&t->pauses) || !faults_seen(s->model));
+    const bool is_short = silence <= 4 * frequent_pause(&t->pauses) && silence <= t->patience / 4;
+    return t->patience && (is_short || !faults_seen(s->model));
 }
 
 /* How long after AppendEntries nobody can be out of patience. Election timeouts are drawn, the longest about twice the
@@ -302,7 +304,7 @@ static void check_standing(struct step *s, const struct raft_message *m)
             return;
         learner |= strcmp(id, m->from) == 0;
     }
-    if (!learner || may_have_applied_change(s->node, members))
+    if (!learner || !members_are_known(s->node, last) || may_have_applied_change(s->node, members))
         return;
     /* Its vote may be needed to commit its own demotion. hashicorp/raft lets it stand during any change. */
     if (members > s->node->book.members && members->index > s->node->commit)

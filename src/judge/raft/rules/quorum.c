@@ -27,7 +27,7 @@ const struct raft_members *quorum_other(struct step *s, const struct raft_member
 void quorum_doubt(const struct step *s, struct raft_break *b)
 {
     if (b)
-        b->assumes_voters = !members_at(&s->node->book, b->index ? b->index : UINT64_MAX);
+        b->assumes_voters = !members_are_known(s->node, b->index ? b->index : UINT64_MAX);
     if (!b || !step_dialect(s)->custom_quorums)
         return;
 
