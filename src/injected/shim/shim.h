@@ -747,7 +747,7 @@ void cpuid_library_mapped(const char *path, const struct call *call, long at);
 bool cpuid_handle(ucontext_t *frame); /* false: the fault has another cause */
 void cpuid_disarm(void);
 void tsc_library_mapped(const char *path, uint8_t *code, const uint8_t *end);
-void tsc_disarm(void); /* restores the libraries */
+void tsc_disarm(void); /* restores the libraries, and ends the trap */
 #else
 #define cpuid_arm() ((void)0)
 #define cpuid_library_mapped(path, call, at) ((void)0)

@@ -40,15 +40,35 @@ static bool decoder_confirms(const uint8_t *code, const uint8_t *p)
     return tsc_is_decoded && instruction_starts_in_padded(code, p);
 }
 
-static bool may_read_tsc(const uint8_t *code, const uint8_t *p)
+/* A segment with the file's header has constants too. */
+static bool is_all_code(const uint8_t *code)
 {
-    return tsc_instruction(p) == 3 || p[2] == 0xc3 || tsc_is_certain(p) || decoder_confirms(code, p);
+    return memcmp(code, ELFMAG, SELFMAG) != 0;
+}
+
+static uint8_t *library_sites[4096] LARGE;
+static unsigned library_site_count;
+
+static unsigned listed_site_count; /* including those that are not replaced yet */
+
+/* The trap makes each clock read a system call, and every static glibc has an rdtsc in its adaptive mutexes. So a site
+ * that only the decoder finds is listed, to be replaced like a library's. False: the site needs the trap. */
+static bool site_list(const uint8_t *code, uint8_t *p)
+{
+    if (tsc_instruction(p) == 3 || p[2] == 0xc3 || tsc_is_certain(p))
+        return false;
+    if (!decoder_confirms(code, p))
+        return true;
+    if (!is_all_code(code) || listed_site_count == sizeof library_sites / sizeof *library_sites)
+        return false;
+    library_sites[listed_site_count++] = p;
+    return true;
 }
 
 static bool code_reads_tsc(uint8_t *code, const uint8_t *end)
 {
     for (uint8_t *p = tsc_next(code + 3, end); p; p = tsc_next(p + 1, end)) {
-        if (may_read_tsc(code, p))
+        if (!site_list(code, p))
             return true;
     }
     return false;
@@ -78,7 +98,7 @@ static bool code_reads_tsc_beside_go(uint8_t *code, const uint8_t *end)
     for (uint8_t *p = tsc_next(code + 6, end); p; p = tsc_next(p + 1, end)) {
         if (tsc_is_go(p) && go_site_count < sizeof go_sites / sizeof *go_sites)
             go_sites[go_site_count++] = p;
-        else if (tsc_is_go(p) || (!tsc_is_jump_and_xor(p) && may_read_tsc(code, p)))
+        else if (tsc_is_go(p) || (!tsc_is_jump_and_xor(p) && !site_list(code, p)))
             return true;
     }
     return false;
@@ -96,13 +116,12 @@ static bool site_flip(uint8_t *p)
     return true;
 }
 
-/* Replaces only where chance could not have made the bytes. A segment with the file's header has constants too. */
+/* Replaces only where chance could not have made the bytes. */
 static bool code_replace_tsc(uint8_t *code, const uint8_t *end)
 {
-    const bool is_all_code = end - code > SELFMAG && memcmp(code, ELFMAG, SELFMAG) != 0;
     bool found = false;
     for (uint8_t *p = tsc_next(code + 6, end); p; p = tsc_next(p + 1, end))
-        found |= (tsc_is_certain(p) || (is_all_code && decoder_confirms(code, p))) && site_flip(p);
+        found |= (tsc_is_certain(p) || (is_all_code(code) && decoder_confirms(code, p))) && site_flip(p);
     return found;
 }
 
@@ -190,15 +209,28 @@ static bool trap_works(void)
     return works;
 }
 
+static void listed_sites_replace(void)
+{
+    for (; library_site_count < listed_site_count; library_site_count++)
+        replaced |= site_flip(library_sites[library_site_count]);
+}
+
 void tsc_arm(void)
 {
+    listed_site_count = library_site_count;
     /* Go reads the clock more often than it makes system calls, and the counter hardly ever. */
     if (loader_has_go && !search_objects(code_reads_tsc_beside_go)) {
         for (unsigned i = 0; i < go_site_count; i++)
             replaced |= site_flip(go_sites[i]);
+        listed_sites_replace();
         return;
     }
-    if (!search_objects(code_reads_tsc) || RAW(SYS_prctl, PR_SET_TSC, PR_TSC_SIGSEGV))
+    listed_site_count = library_site_count;
+    if (!search_objects(code_reads_tsc)) {
+        listed_sites_replace();
+        return;
+    }
+    if (RAW(SYS_prctl, PR_SET_TSC, PR_TSC_SIGSEGV))
         return;
     tsc_trapped = true;
     is_armed = trap_works();
@@ -208,9 +240,6 @@ void tsc_arm(void)
     tsc_trapped = false;
     replaced = search_objects(code_replace_tsc);
 }
-
-static uint8_t *library_sites[4096] LARGE;
-static unsigned library_site_count;
 
 /* Mostly `shl $32, %rdx` follows at once, which settles it. */
 static bool library_reads_tsc_at(const uint8_t *code, const uint8_t *p)
@@ -240,6 +269,8 @@ void tsc_library_mapped(const char *path, uint8_t *code, const uint8_t *end)
 void tsc_disarm(void)
 {
     uint8_t code[3];
+    if (is_armed && !is_forbidden)
+        RAW(SYS_prctl, PR_SET_TSC, PR_TSC_ENABLE);
     for (unsigned i = 0; i < library_site_count; i++) {
         if (!shim_copy(code, library_sites[i], sizeof code) && tsc_replaced(code))
             site_flip(library_sites[i]);
