@@ -96,9 +96,10 @@ static bool is_known(const struct triage_group *g, const struct known *k)
     bool is_any_known = false;
     for (size_t i = 0; i < g->runs; i++) {
         const struct triage_result *r = &g->run[i]->result;
-        if (!r->needs_probes && !known_covers(k, r->fingerprint, r->aliases))
+        const bool is_covered = known_covers(k, r->fingerprint, r->aliases);
+        if (!r->needs_probes && !is_covered)
             return false;
-        is_any_known |= !r->needs_probes;
+        is_any_known |= is_covered;
     }
     return is_any_known;
 }
