@@ -64,6 +64,10 @@ if command -v go >/dev/null; then
     is '.stalls[0] | [.evidence, .link]' '["seen","wait"]'
     fails_at 'call 12' ./late.test -test.run FailsAfterScene
     is '.stalls[0] | [.evidence, .link]' '["possible",null]'
+    fails_at 'call 13' ./late.test -test.run PollsInScene
+    is '.stalls[0] | [.evidence, .link]' '["seen","wait"]'
+    fails_at 'call 13' ./late.test -test.run SleepsInScene
+    is '.stalls[0] | [.evidence, .link]' '["possible",null]'
 
     fails_at 'call 2' ./late.test -test.run 'Fatal|Helper|Silent'
 

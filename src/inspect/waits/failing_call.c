@@ -11,10 +11,13 @@
 #include "util/alloc.h"
 #include "util/text.h"
 #include "waits/java_dump.h"
+#include "util/units.h"
 #include "waits/java_throw.h"
 #include "waits/panics.h"
 
 #define SECONDS_MOST 60
+#define POLLS_LEAST 3
+#define POLLS_WITHIN (10 * SECOND)
 #define GO_FAIL "testing.(*common).Fail"
 #define GO_PANIC "runtime.gopanic"
 #define PYTHON_UNWIND "PyTraceBack_Here" /* CPython calls it for each frame that an exception reaches. */
@@ -361,6 +364,23 @@ bool failing_call_find(const struct failing_test *t, struct failing_call *out)
     return is_complete;
 }
 
+static struct stack_trace goroutine_trace(struct inspector *in, uint64_t task)
+{
+    struct stack_trace trace = {0};
+    if (inspector_task(in) == task) {
+        inspector_trace(in, false, &trace);
+        return trace;
+    }
+
+    struct goroutine *g;
+    for (size_t i = goroutines_read(&in->runtime, tracer_memory(in->tracer), &g); i-- > 0;) {
+        if (g[i].id == task)
+            stack_trace_go(in->go, tracer_memory(in->tracer), g[i].place, &trace);
+    }
+    free(g);
+    return trace;
+}
+
 static size_t task_frames(struct inspector *in, uint64_t task, const struct stack_frame **frame)
 {
     if (!in->go) {
@@ -371,17 +391,53 @@ static size_t task_frames(struct inspector *in, uint64_t task, const struct stac
         }
         return 0;
     }
-    if (inspector_task(in) == task)
-        return inspector_frames(in, false, frame);
-
-    struct goroutine *g;
-    struct stack_trace trace = {0};
-    for (size_t i = goroutines_read(&in->runtime, tracer_memory(in->tracer), &g); i-- > 0;) {
-        if (g[i].id == task)
-            stack_trace_go(in->go, tracer_memory(in->tracer), g[i].place, &trace);
-    }
-    free(g);
+    const struct stack_trace trace = goroutine_trace(in, task);
     return inspector_name(in, &trace, frame);
+}
+
+/* Runs on to the task's failure. False: it did not come. */
+static bool failure_trace(const struct failing_test *t, struct inspector *in, uint64_t task, struct stack_trace *out)
+{
+    if (!inspector_run_to(in, task, inspector_go_function(in, GO_FAIL), TRACER_NO_EVENT))
+        return false;
+    const struct stack_frame *frame;
+    inspector_trace(in, false, out);
+    const size_t frames = inspector_name(in, out, &frame);
+    return fit_of(t->item, frame, frames) & FITS_LINE;
+}
+
+/* Whether the function that fails is now in a loop, as one that polls is. A test function goes on to other checks after
+ * a loop, so there the failing line must precede the present one. */
+static bool go_is_polling(const struct failing_test *t, struct inspector *in, uint64_t task)
+{
+    const uint64_t now = inspector_now(in);
+    struct stack_trace waiting = goroutine_trace(in, task);
+    struct stack_trace failed;
+    if (!waiting.depth || !failure_trace(t, in, task, &failed))
+        return false;
+
+    uint64_t caller = 0;
+    while (waiting.depth > 1 && failed.depth > 1 && waiting.pc[waiting.depth - 1] == failed.pc[failed.depth - 1]) {
+        caller = waiting.pc[--waiting.depth];
+        failed.depth--;
+    }
+    const uint64_t call = waiting.pc[waiting.depth - 1];
+    const struct stack_frame *frame;
+    size_t frames = inspector_frames_at(in, failed.pc[failed.depth - 1], &frame);
+    if (!caller || waiting.depth < 2 || !(fit_of(t->item, frame, frames) & FITS_LINE))
+        return false;
+    frames = inspector_frames_at(in, call, &frame);
+    const bool is_test_function = text_is(inspector_go_name(in, caller), "testing.tRunner");
+    if (!frames || (is_test_function && frame[frames - 1].frame.line < t->item->line))
+        return false;
+
+    const uint64_t end = in->stop->event + 1;
+    unsigned rounds = 0;
+    const bool is_back = inspector_goto(in, inspector_event_at(in, now - MIN(now, POLLS_WITHIN)));
+    inspector_break(in, call + 1);
+    while (is_back && rounds < POLLS_LEAST && inspector_next_hit(in, end))
+        rounds += inspector_task(in) == task;
+    return rounds == POLLS_LEAST;
 }
 
 bool failing_line_was_running(const struct failing_test *t, uint64_t task, uint64_t time)
@@ -397,7 +453,8 @@ bool failing_line_was_running(const struct failing_test *t, uint64_t task, uint6
     const uint64_t next = time > in->begin ? inspector_event_at(in, time - in->begin) : 0;
     const bool is_there = next && inspector_knows_tasks(in) && inspector_goto(in, next - 1);
     const size_t frames = is_there ? task_frames(in, task, &frame) : 0;
-    const bool was_running = fit_of(t->item, frame, frames) & FITS_LINE;
+    const bool was_running =
+        fit_of(t->item, frame, frames) & FITS_LINE || (frames && in->go && go_is_polling(t, in, task));
     inspector_close(in);
     return was_running;
 }

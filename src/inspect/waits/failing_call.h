@@ -26,7 +26,8 @@ struct failing_call {
 enum failing_language failing_language(const struct failing_test *t);
 /* False if the process could not be replayed far enough. */
 bool failing_call_find(const struct failing_test *t, struct failing_call *out);
-/* Whether the task was already in the line of the failure at this time, in ns. */
+/* Whether the task was already in the line of the failure at this time, in ns; in Go, also in a loop of that function.
+ */
 bool failing_line_was_running(const struct failing_test *t, uint64_t task, uint64_t time);
 /* Whether a Go test in this process had failed before the event, or had ended and removed its temporary folders. The
  * failure that the package testing records for a panic does not count. It needs no `t->item`. */

@@ -64,6 +64,28 @@ func TestFailsAfterScene(t *testing.T) {
 	t.Fatal("got 3 rows, want 4")
 }
 
+func awaitRows(t *testing.T) {
+	for i := 0; i < 20; i++ {
+		time.Sleep(50 * time.Millisecond)
+	}
+	t.Fatal("got 3 rows, want 4")
+}
+
+func TestPollsInScene(t *testing.T) {
+	runScene(t, false)
+	awaitRows(t)
+}
+
+func checkRows(t *testing.T) {
+	time.Sleep(time.Second)
+	t.Fatal("got 3 rows, want 4")
+}
+
+func TestSleepsInScene(t *testing.T) {
+	runScene(t, false)
+	checkRows(t)
+}
+
 func first(rows []int) int {
 	return rows[0]
 }
