@@ -57,36 +57,6 @@ static void wait_for_trylock(void)
     ZERO(pthread_join(t, NULL));
 }
 
-static void *counts_tries(void *tries)
-{
-    for (int taken = 0; taken < 5; ++*(int *)tries) {
-        usleep(100);
-        if (pthread_mutex_trylock(&lock))
-            continue;
-        done = ++taken == 5;
-        pthread_mutex_unlock(&lock);
-    }
-    return NULL;
-}
-
-/* A write to a device may block, so it lets the other thread run, but always under the lock. */
-static void write_under_lock(void)
-{
-    const int device = open("/dev/null", O_WRONLY);
-    int tries = 0;
-    done = false;
-    pthread_t t = start(counts_tries, &tries);
-    for (bool seen = false; !seen;) {
-        pthread_mutex_lock(&lock);
-        seen = write(device, "x", 1) != 1 || done;
-        pthread_mutex_unlock(&lock);
-        for (volatile int i = 0; i < 10000; i++)
-            ;
-    }
-    ZERO(pthread_join(t, NULL));
-    FACT(tries < 20000);
-}
-
 static void *sleeps(void *unused)
 {
     for (int i = 0; i < 20; i++)
@@ -130,7 +100,6 @@ int main(void)
     wait_with_lock(1);
     wait_with_lock(3);
     wait_for_trylock();
-    write_under_lock();
     wait_by_clock(CLOCK_MONOTONIC);
     wait_by_clock(CLOCK_REALTIME);
     wait_by_clock(CLOCK_THREAD_CPUTIME_ID);

@@ -105,13 +105,11 @@ static void turn_await(uint32_t ticket)
     }
 }
 
-static HOT uint32_t ticket_draw(void)
+HOT void baton_acquire(void)
 {
-    return __atomic_fetch_add(&baton_next, 1, __ATOMIC_SEQ_CST);
-}
-
-static HOT void turn_begin(uint32_t ticket)
-{
+    if (baton_is_open || simulated || self.keeps_turn)
+        return;
+    uint32_t ticket = __atomic_fetch_add(&baton_next, 1, __ATOMIC_SEQ_CST);
     self.ticket = ticket;
     if (__atomic_load_n(&baton_serving, __ATOMIC_ACQUIRE) != ticket)
         turn_await(ticket);
@@ -120,12 +118,6 @@ static HOT void turn_begin(uint32_t ticket)
         stream.thread = self.number;
         stream_put(TRACE_SWITCH, 1, (int64_t)self.number);
     }
-}
-
-HOT void baton_acquire(void)
-{
-    if (!baton_is_open && !simulated && !self.keeps_turn)
-        turn_begin(ticket_draw());
 }
 
 bool baton_wanted(void)
@@ -183,11 +175,18 @@ HOT void baton_release_to_wait(const struct call *call)
     const bool is_same_wait = self.woken.nr == call->nr && self.woken.argument == call->arg[0];
     const bool did_nothing = stream.events - self.woken.at <= records_of_a_wait && stream.clock == self.woken.clock;
     self.woken.in_vain = is_same_wait && did_nothing ? self.woken.in_vain + 1 : 0;
-    if (!self.woken.in_vain)
-        self.woken.deferrals = 0;
     if (self.woken.in_vain >= STARVES_AFTER && steps_saved < STEPS_SAVED_MOST)
         steps_saved += STEPS_FOR_STARVING;
     baton_release();
+}
+
+HOT void baton_acquire_after_wait(const struct call *call, long result)
+{
+    baton_acquire();
+    self.woken.nr = result == 0 ? call->nr : -1;
+    self.woken.argument = call->arg[0];
+    self.woken.at = stream.events;
+    self.woken.clock = stream.clock;
 }
 
 static bool steps_spend(uint32_t steps)
@@ -211,68 +210,20 @@ static bool should_delay_switch(void)
     return self.turn_points % (baton_is_asked() ? POINTS_ASKED : POINTS) == 0;
 }
 
-/* The thread gives way after fewer than `calls` calls, and then some steps. False: it cannot afford them. */
-static bool steps_begin(uint32_t calls)
+void baton_turn_point(void)
 {
     static uint64_t luck = 1;
     luck = luck * 6364136223846793005u + 1442695040888963407u;
     const uint32_t steps = 1 + (uint32_t)(luck >> 32) % (1u << (1 + (luck >> 20) % STEPS_LOG));
-    if (!steps_spend(steps))
-        return false;
+    if (!should_delay_switch() || !steps_spend(steps)) {
+        baton_yield();
+        return;
+    }
     self.step_count = 0;
-    self.step_calls = (uint32_t)(luck >> 60) % calls;
+    self.step_calls = (luck >> 60) % STEPS_CALLS;
     self.step_goal = steps;
     self.long_way |= LONG_WAY_STEPS;
     long_way_clear(LONG_WAY_TURN_ENDS);
-    return true;
-}
-
-void baton_turn_point(void)
-{
-    if (!should_delay_switch() || !steps_begin(STEPS_CALLS))
-        baton_yield();
-}
-
-/* If the call under the lock releases the baton, a starving thread always gets it there, and never asks for it. So it sometimes
- * defers to the thread that returns from that call, which gives way again some steps later. An idle thread looks the same, so
- * this becomes rarer: n times in n * n waits. */
-#define RETURN_TIME 50000 /* ns for the other thread to return, if both share a processor */
-
-static uint32_t deferred_ticket OFTEN; /* 0: no thread has deferred */
-
-static bool should_defer(void)
-{
-    if (baton_is_open || simulated || self.keeps_turn || process_vfork_child || stream.thread == self.number)
-        return false;
-    return self.woken.in_vain >= STARVES_AFTER + self.woken.deferrals * self.woken.deferrals;
-}
-
-static void turn_defer(void)
-{
-    uint32_t ticket = self.ticket = ticket_draw();
-    self.woken.deferrals++;
-    turn_await(ticket);
-    if (!baton_wanted())
-        RAW(SYS_nanosleep, &(struct timespec){.tv_nsec = RETURN_TIME}, 0);
-    if (baton_wanted()) {
-        deferred_ticket = ticket = ticket_draw();
-        baton_release();
-    }
-    turn_begin(ticket);
-}
-
-HOT void baton_acquire_after_wait(const struct call *call, long result)
-{
-    if (RARELY(self.woken.in_vain >= STARVES_AFTER) && result == 0 && should_defer())
-        turn_defer();
-    else
-        baton_acquire();
-    if (RARELY(deferred_ticket == baton_serving + 1) && baton_may_yield())
-        steps_begin(1);
-    self.woken.nr = result == 0 ? call->nr : -1;
-    self.woken.argument = call->arg[0];
-    self.woken.at = stream.events;
-    self.woken.clock = stream.clock;
 }
 
 void baton_open(void)

@@ -128,7 +128,6 @@ struct thread {
         long nr, argument;        /* its last wait, if that returned 0 */
         uint64_t at, clock;       /* stream.events and stream.clock then */
         uint32_t in_vain;
-        uint32_t deferrals;       /* during these waits in vain: baton.c */
     } woken;
     bool is_refused;              /* the program's own filter has trapped the call under way, and said `refused_data` */
     uint16_t refused_data;
