@@ -257,20 +257,20 @@ static enum link link_of(const struct raft_model *m, const struct raft_finding *
 }
 
 /* The logs matched again before the violation. A state machine or a client may still show what they held meanwhile. */
-static bool is_mended(const struct raft_finding *f, const struct raft_break *b)
+static bool is_repaired(const struct raft_finding *f, const struct raft_break *b)
 {
-    if (!b->mending.order || b->mending.order >= f->order)
+    if (!b->repair.order || b->repair.order >= f->order)
         return false;
-    return !b->mending.doubted || (about_log(f) && f->index > b->mending.doubted);
+    return !b->repair.doubted || (about_log(f) && f->index > b->repair.doubted);
 }
 
 static const struct raft_break *earliest(const struct raft_model *m, const struct raft_finding *f, const bool *precedes,
-                                         enum link link, bool skips_mended)
+                                         enum link link, bool skips_repaired)
 {
     const struct raft_break *first = NULL;
     for (size_t i = 0; i < m->breaks; i++) {
         const struct raft_break *b = &m->rule_break[i];
-        if (f && skips_mended && is_mended(f, b))
+        if (f && skips_repaired && is_repaired(f, b))
             continue;
         bool fits = !f || (link_of(m, f, b) == link && (!precedes || precedes[i]));
         if (fits && (!first || is_earlier(b, first)))

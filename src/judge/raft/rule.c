@@ -167,9 +167,9 @@ static void break_recycle(struct step *s, enum raft_class class, enum raft_spoil
     if (same < BREAKS_ALIKE)
         return;
     size_t gone = healed < m->breaks ? healed : second;
-    struct raft_mending *kept = &m->rule_break[first].mending; /* The first break stands for those that are dropped. */
-    if (m->rule_break[gone].mending.doubted > kept->doubted)
-        kept->doubted = m->rule_break[gone].mending.doubted;
+    struct raft_repair *kept = &m->rule_break[first].repair; /* The first break stands for those that are dropped. */
+    if (m->rule_break[gone].repair.doubted > kept->doubted)
+        kept->doubted = m->rule_break[gone].repair.doubted;
     memmove(&m->rule_break[gone], &m->rule_break[gone + 1], (m->breaks - gone - 1) * sizeof *m->rule_break);
     m->breaks--;
 }
@@ -219,8 +219,8 @@ struct raft_break *break_add(struct step *s, enum raft_class class, enum raft_sp
                              const char *peer)
 {
     struct raft_break *b = break_same(s, class, spoils, term, peer);
-    if (b && !b->mending.order && (spoils != RAFT_SPOILS_COMMIT || b->index >= index)) {
-        mending_begin(s, b);
+    if (b && !b->repair.order && (spoils != RAFT_SPOILS_COMMIT || b->index >= index)) {
+        repair_begin(s, b);
         b->count++;
         b->horizon = highest_term(s, term);
         return NULL;
@@ -233,7 +233,7 @@ struct raft_break *break_add(struct step *s, enum raft_class class, enum raft_sp
                              .shape = "", .spoils = spoils, .term = term, .index = index, .count = 1,
                              .horizon = highest_term(s, term), .settled = settled_has(&s->cluster->settled, index)};
     memcpy(b->peer, peer, strnlen(peer, sizeof b->peer - 1));
-    mending_begin(s, b);
+    repair_begin(s, b);
     return b;
 }
 

@@ -49,8 +49,8 @@ struct raft_reason {
     struct sentence says; /* without the node in front: "granted its vote to s2 in term 4" */
 };
 
-/* Whether the logs have got over a break (rules/mended.c). */
-struct raft_mending {
+/* Whether the logs have recovered from a break (rules/repaired.c). */
+struct raft_repair {
     uint64_t end;                   /* of the cluster's longest log when the node last did it */
     uint64_t lost_index, lost_term; /* the last entry that the node deleted by it; 0: none */
     uint64_t order;                 /* of the fact from which the logs matched again; 0: they do not */
@@ -84,7 +84,7 @@ struct raft_break {
                                    `index`) while it was not healed */
     struct raft_witness healed; /* from here on it cannot hurt any more: the write reached the disk after all, the majority
                                    came; how is RAFT_HOW_NONE while it can */
-    struct raft_mending mending;
+    struct raft_repair repair;
 };
 
 struct step;
@@ -143,8 +143,8 @@ void break_withdraw(struct step *s, enum raft_spoils spoils, uint64_t index);
 /* Remove the breaks of a class at one event, because a better explanation of that event was found. */
 void break_retract(struct step *s, enum raft_class class, const struct raft_witness *at);
 
-/* rules/mended.c: the node at hand does, or repeats, what the break says. */
-void mending_begin(struct step *s, struct raft_break *b);
+/* rules/repaired.c: this step's node commits the break, or repeats it. */
+void repair_begin(struct step *s, struct raft_break *b);
 
 /* For the model. */
 void rules_init(struct raft_model *m);

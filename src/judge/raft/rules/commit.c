@@ -394,7 +394,7 @@ static uint64_t could_commit(struct step *s)
     return could;
 }
 
-/* When a deposed leader leads again, it need not count anew. */
+/* When a deposed leader leads again, it need not count again. */
 static void lead_ends(struct step *s, struct commits *c)
 {
     const struct raft_fact *f = s->fact;

@@ -108,7 +108,7 @@ static bool has_unknown_voters(const struct step *s)
 }
 
 /* An entry of the leader's term is on a majority, so what the leader committed too early is committed now. */
-static void early_commits_mend(struct step *s, const struct raft_variant *entry)
+static void early_commits_repair(struct step *s, const struct raft_variant *entry)
 {
     struct holders h = {.step = s, .index = entry->index, .entry = entry};
     if (!s->model->breaks || entry->term != s->node->leading || !majority_holds(&h))
@@ -117,8 +117,8 @@ static void early_commits_mend(struct step *s, const struct raft_variant *entry)
         struct raft_break *b = &s->model->rule_break[i];
         const bool is_own = &s->model->node[b->at.node] == s->node && b->term == entry->term;
         const bool is_early = (b->class == RAFT_T07 || b->class == RAFT_T09) && b->index <= entry->index;
-        if (is_own && is_early && !b->mending.order)
-            b->mending.order = s->model->facts;
+        if (is_own && is_early && !b->repair.order)
+            b->repair.order = s->model->facts;
     }
 }
 
@@ -128,7 +128,7 @@ void stated_leader(struct step *s, uint64_t index)
     const struct raft_slot *slot = raft_node_slot(n, index);
     if (!slot || s->fact->is_unordered || s->fact->written || s->fact->durable)
         return;
-    early_commits_mend(s, slot->variant);
+    early_commits_repair(s, slot->variant);
     if (is_protected(s, index))
         return;
     struct holders h = {.step = s, .index = index, .entry = slot->variant};

@@ -1,21 +1,21 @@
-/* A log that matches again has got over a break (Log Matching, section 5.3). The break is still reported, but it is not
- * the cause of what goes wrong later. */
+/* A log that matches again has recovered from a break (Log Matching, section 5.3). The break is still reported, but it
+ * is not the cause of what goes wrong later. */
 #include "raft/rules/families.h"
 
-void mending_begin(struct step *s, struct raft_break *b)
+void repair_begin(struct step *s, struct raft_break *b)
 {
-    struct raft_mending *mending = &b->mending;
+    struct raft_repair *repair = &b->repair;
     for (size_t i = s->cluster->first_node; i < s->cluster->end_node; i++) {
         const struct raft_node *n = &s->model->node[i];
-        if (n->cluster == b->cluster && n->last > mending->end)
-            mending->end = n->last;
+        if (n->cluster == b->cluster && n->last > repair->end)
+            repair->end = n->last;
     }
 
     const struct raft_slot *last = raft_node_slot(s->node, s->node->last);
     const bool deletes = b->class == RAFT_T10 && s->fact->kind == RAFT_FACT_TRUNCATE;
-    if (deletes && last && s->node->last > mending->lost_index) {
-        mending->lost_index = s->node->last;
-        mending->lost_term = last->variant->term;
+    if (deletes && last && s->node->last > repair->lost_index) {
+        repair->lost_index = s->node->last;
+        repair->lost_term = last->variant->term;
     }
 }
 
@@ -28,8 +28,8 @@ static const struct raft_slot *slot_stored(struct raft_node *n, uint64_t index)
 /* The node has the deleted entries again, and took part in no election without them. */
 static bool is_restored(struct raft_node *n, const struct raft_break *b)
 {
-    const struct raft_slot *slot = slot_stored(n, b->mending.lost_index);
-    const bool is_back = slot && slot->variant->term == b->mending.lost_term && slot->witness.order > b->at.order;
+    const struct raft_slot *slot = slot_stored(n, b->repair.lost_index);
+    const bool is_back = slot && slot->variant->term == b->repair.lost_term && slot->witness.order > b->at.order;
     return is_back && n->term == b->term && n->process == b->at.process;
 }
 
@@ -47,16 +47,16 @@ static bool is_matched(const struct step *s, struct raft_node *n, uint64_t index
     return false;
 }
 
-static void mend(const struct step *s, struct raft_break *b)
+static void repair_check(const struct step *s, struct raft_break *b)
 {
     struct raft_node *n = &s->model->node[b->at.node];
-    const uint64_t affected = b->index > b->mending.end ? b->index : b->mending.end;
+    const uint64_t affected = b->index > b->repair.end ? b->index : b->repair.end;
     const uint64_t later = affected < n->base ? n->base + 1 : affected + 1;
     if (is_restored(n, b)) {
-        b->mending.order = s->model->facts;
+        b->repair.order = s->model->facts;
     } else if (is_matched(s, n, later)) {
-        b->mending.order = s->model->facts;
-        b->mending.doubted = later;
+        b->repair.order = s->model->facts;
+        b->repair.doubted = later;
     }
 }
 
@@ -68,10 +68,10 @@ static void after(struct step *s, void *state)
     for (size_t i = 0; i < s->model->breaks; i++) {
         struct raft_break *b = &s->model->rule_break[i];
         const bool is_of_log = b->spoils == RAFT_SPOILS_LOG || b->spoils == RAFT_SPOILS_ACK;
-        const bool is_open = !b->mending.order && b->healed.how == RAFT_HOW_NONE;
+        const bool is_open = !b->repair.order && b->healed.how == RAFT_HOW_NONE;
         if (is_of_log && is_open && b->cluster == s->node->cluster)
-            mend(s, b);
+            repair_check(s, b);
     }
 }
 
-const struct raft_rules rules_mended = {.name = "mended", .after = after};
+const struct raft_rules rules_repaired = {.name = "repaired", .after = after};
