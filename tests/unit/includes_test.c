@@ -15,7 +15,7 @@ static const struct area {
 } areas[] = {
     {"base", "util trace store"},
     {"injected", "shim loader preload compat"},
-    {"run", "program record replay simulate runner jvm"},
+    {"run", "program record replay simulate results runner jvm"},
     {"read", "flow protocol checkout merge failure incident copies"},
     {"inspect", "tracer waits probe guess hook resident source states debugger"},
     {"judge", "raft history diff autopsy explain triage"},
@@ -36,7 +36,8 @@ static const struct arrow {
     {"compat", "trace"},
     {"hook", "trace"},
     {"store", "trace"},
-    {"runner", "store trace"},
+    {"results", ""},
+    {"runner", "results store trace"},
     {"record", "store trace"},
     {"program", "store trace"},
     {"replay", "program store trace"},
@@ -57,7 +58,7 @@ static const struct arrow {
     {"guess", "probe tracer replay program protocol flow store trace"},
     {"resident", "hook probe tracer replay program protocol trace"},
     {"states", "checkout probe tracer replay program protocol flow store trace"},
-    {"failure", "program store trace"},
+    {"failure", "results program store trace"},
     {"debugger", "waits tracer failure replay program store trace"},
     {"incident", "failure flow store trace"},
     {"source", "probe tracer failure replay program store trace"},
@@ -138,6 +139,8 @@ static bool allowed(const char *from, const char *to)
     if (!strcmp(b->from, "util"))
         return strcmp(a->from, "shim") && strcmp(a->from, "loader") && strcmp(a->from, "preload") &&
                strcmp(a->from, "compat") && strcmp(a->from, "hook") != 0; /* They have no libc, so no util either. */
+    if (!strcmp(b->from, "results") && (listed(a->to, "failure") || listed(a->to, "runner")))
+        return true;
     bool is_inner = strchr(b->from, '/');
     return (!strcmp(a->to, "*") && !is_inner) || listed(a->to, b->from);
 }

@@ -9,7 +9,7 @@
 #include <zlib.h>
 
 #include "failure/log_time.h"
-#include "failure/prefix.h"
+#include "results/prefix.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

@@ -2,7 +2,7 @@
 #ifndef DRD_AUTOPSY_LOG_FILES_H
 #define DRD_AUTOPSY_LOG_FILES_H
 
-#include "failure/lines.h"
+#include "results/lines.h"
 
 struct log_file {
     char *path;

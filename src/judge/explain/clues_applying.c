@@ -7,8 +7,8 @@
 
 #include "explain/clue_search.h"
 #include "failure/apply_stack.h"
-#include "failure/lines.h"
 #include "raft/applying.h"
+#include "results/lines.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"

@@ -4,7 +4,7 @@
 
 #include <stdbool.h>
 
-#include "failure/match.h"
+#include "results/match.h"
 
 /* Is this line a frame, innermost first? `previous` is the line before it: Go and Rust put the function there. */
 bool frame_read(const char *line, const char *previous, struct match *out);

@@ -2,14 +2,14 @@
 #ifndef DRD_FAILURE_INTERNAL_H
 #define DRD_FAILURE_INTERNAL_H
 
-#include "failure/encoding.h"
 #include "failure/failure.h"
 #include "failure/frames.h"
 #include "failure/grammar.h"
-#include "failure/lines.h"
-#include "failure/match.h"
 #include "failure/report.h"
 #include "failure/said.h"
+#include "results/encoding.h"
+#include "results/lines.h"
+#include "results/match.h"
 
 #define SIGNALLED 128 /* and the signal: how a shell says that a command was killed */
 

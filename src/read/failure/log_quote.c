@@ -5,8 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "failure/lines.h"
 #include "failure/problem.h"
+#include "results/lines.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

@@ -5,7 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "failure/match.h"
+#include "results/match.h"
+#include "results/prefix.h"
 
 #define LEVEL_WITHIN 120 /* bytes of a line in which its level stands */
 
@@ -110,40 +111,6 @@ static bool read_fields(const char *line, struct log_line *out)
 
 /* ---- a time, a level, and text ---- */
 
-static const char *skip_number(const char *p, size_t digits)
-{
-    size_t length = strspn(p, "0123456789");
-    return length == digits ? p + length : NULL;
-}
-
-/* "2026-12-23T13:25:14.252Z ", "2026/12/23 13:25:35 ", "Dec 23 13:28:37 ", "13:28:37.123 ", "[2026-12-23 ...": behind
- * it; NULL: none. */
-static const char *skip_time(const char *p)
-{
-    static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
-    char month[4] = {0};
-    const char *clock = p + (*p == '[' || *p == '(');
-    bool is_date =
-        strspn(clock, "0123456789") == 4 && clock[4] && strchr("-/.", clock[4]) && isdigit((unsigned char)clock[5]);
-    if (is_date) {
-        clock += strspn(clock, "0123456789-/.");
-        if (*clock != 'T' && *clock != ' ' && *clock != '_')
-            return NULL;
-        clock++;
-    } else if (strlen(clock) >= 15 && memcpy(month, clock, 3) && strstr(months, month) && clock[3] == ' ') {
-        clock += 4 + strspn(clock + 4, " 0123456789");
-        clock -= 2;
-        while (clock > p && isdigit((unsigned char)clock[-1]))
-            clock--;
-    }
-    const char *rest = skip_number(clock, 2);
-    if (!rest || *rest != ':' || !(rest = skip_number(rest + 1, 2)) || *rest != ':' || !skip_number(rest + 1, 2))
-        return NULL;
-    rest += 3;
-    rest += strspn(rest, "0123456789.,Z+:-");
-    return rest;
-}
-
 static bool is_edge(char c)
 {
     return !isalnum((unsigned char)c) && c != '_' && c != '/' && c != '-';
@@ -204,7 +171,8 @@ static void take_text(const char *text, struct log_line *out)
 static bool read_glog(const char *line, struct log_line *out)
 {
     struct match m;
-    if (!*line || !strchr("IWEF", *line) || !skip_number(line + 1, 4) || !match_line("%W %W %N %F:%L] {%A}", line, &m))
+    if (!*line || !strchr("IWEF", *line) || strspn(line + 1, "0123456789") != 4 ||
+        !match_line("%W %W %N %F:%L] {%A}", line, &m))
         return false;
     out->level = *line == 'F' ? LOG_FATAL : *line == 'E' ? LOG_ERROR : LOG_HARMLESS;
     out->is_warning = *line == 'W';
@@ -262,19 +230,9 @@ static const char *capnslog_level(const char *letter, struct log_line *out)
     return letter + 4;
 }
 
-const char *log_behind_time(const char *line)
-{
-    const char *rest = skip_time(line);
-    if (rest && *line == '[' && *rest == ']')
-        rest++;
-    if (!rest || (*rest && *rest != ' '))
-        return NULL;
-    return rest + (*rest == ' ');
-}
-
 static enum log_level read_line(const char *line, bool reads_all, struct log_line *out)
 {
-    const char *inner = log_behind_time(line); /* CI puts a time in front of a log's own */
+    const char *inner = prefix_skip_time(line); /* CI puts a time in front of a log's own */
     if (inner && read_line(inner, reads_all, out) != LOG_NONE && out->level != LOG_UNKNOWN)
         return out->level;
     *out = (struct log_line){.level = LOG_NONE, .reads_all = reads_all};
@@ -283,7 +241,7 @@ static enum log_level read_line(const char *line, bool reads_all, struct log_lin
         return out->level;
     const char *start =
         *line == '[' && strstr(line, "] ") && !isdigit((unsigned char)line[1]) ? strstr(line, "] ") + 2 : line;
-    const char *rest = skip_time(start); /* "[n1] 2026/12/23 ...": Go's log.New has a prefix */
+    const char *rest = prefix_time_end(start); /* "[n1] 2026/12/23 ...": Go's log.New has a prefix */
     if (!rest)
         return LOG_NONE;
     const char *text = rest[0] == ' ' && rest[1] && !strncmp(rest + 2, " | ", 3) ? capnslog_level(rest + 1, out) : NULL;

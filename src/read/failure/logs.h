@@ -27,7 +27,5 @@ struct log_line {
 enum log_level log_read(const char *line, struct log_line *out);
 /* The same, but also with the message of a harmless line. */
 enum log_level log_read_all(const char *line, struct log_line *out);
-/* Behind a time and one blank, with the blanks that follow; NULL: the line begins with no time. */
-const char *log_behind_time(const char *line);
 
 #endif

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "failure/lines.h"
+#include "results/lines.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

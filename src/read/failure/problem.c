@@ -8,6 +8,7 @@
 #include "failure/go_signal.h"
 #include "failure/internal.h"
 #include "failure/logs.h"
+#include "results/prefix.h"
 
 #define DIGITS "0123456789"
 #define LEVEL_WITHIN 5 /* words */
@@ -41,7 +42,7 @@ static const char *skip_prefix(const char *line)
         return text + digits + 3;
 
     text += strspn(text, "abcdefghijklmnopqrstuvwxyz");
-    return log_behind_time(text) ? text : line;
+    return prefix_skip_time(text) ? text : line;
 }
 
 /* Redis: "4711:M 25 Dec 2026 10:00:00.123 # text", where '#' marks a warning. */

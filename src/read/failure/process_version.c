@@ -5,8 +5,8 @@
 #include <string.h>
 #include <zlib.h>
 
-#include "failure/lines.h"
 #include "program/go_release.h"
+#include "results/lines.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"

@@ -7,7 +7,7 @@
 #include "failure/frames.h"
 #include "failure/go_signal.h"
 #include "failure/logs.h"
-#include "failure/prefix.h"
+#include "results/prefix.h"
 #include "util/text.h"
 
 #define BLOCK_LINES 300 /* a block that nothing has ended by then is over */
@@ -490,7 +490,7 @@ static void read_text(struct said *w, struct voice *v, int output, const char *l
 /* A time in front of each line, as CI puts there, and behind it what a test or a program wrote. */
 static bool read_stamped(struct said *w, struct voice *v, int output, const char *line)
 {
-    const char *rest = log_behind_time(line);
+    const char *rest = prefix_skip_time(line);
     if (!rest || (v->in_traceback && !v->is_stamped))
         return false;
     bool was_in_traceback = v->in_traceback;
@@ -505,7 +505,7 @@ static bool read_stamped(struct said *w, struct voice *v, int output, const char
 static const char *without_stamp(struct voice *v, const char *line)
 {
     struct log_line log;
-    const char *rest = log_behind_time(line);
+    const char *rest = prefix_skip_time(line);
     if (!rest) {
         v->has_stamps = v->has_stamps && !*line;
         return line;
@@ -552,7 +552,7 @@ static void read_plain(struct said *w, struct voice *v, int output, const char *
 void said_line(struct said *w, struct voice *v, int output, const char *line, const char *whole)
 {
     const bool is_collector = line != whole;
-    const char *rest = log_behind_time(line);
+    const char *rest = prefix_skip_time(line);
     v->told++;
     v->lines++;
     v->stamps += rest != NULL;
@@ -594,14 +594,22 @@ struct voice *said_voice(struct said *w, const char *name)
     return oldest;
 }
 
+static bool is_level(const char *name)
+{
+    struct log_line log;
+    char line[80];
+    snprintf(line, sizeof line, "[%.60s] text", name);
+    return log_read(line, &log) != LOG_NONE;
+}
+
 /* Without what stands in front of it; `name` is who wrote it. */
 static const char *skip_prefix(struct said *w, const char *line, char *name, size_t size)
 {
     bool *has_names = &w->has_names[w->from.output];
     const char *rest = *has_names ? prefix_bracket(line, name, size) : NULL;
     char other[sizeof w->voice->name];
-    *has_names = rest != NULL;
-    return rest ? prefix_skip(rest, other, sizeof other) : prefix_skip(line, name, size);
+    *has_names = rest && !is_level(name);
+    return *has_names ? prefix_skip(rest, other, sizeof other) : prefix_skip(line, name, size);
 }
 
 /* A summary replaces the lines between it and the first frame. Earlier releases printed and read only those lines.

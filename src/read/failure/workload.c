@@ -5,8 +5,8 @@
 #include <sys/wait.h>
 
 #include "failure/command.h"
-#include "failure/lines.h"
 #include "failure/printed.h"
+#include "results/lines.h"
 #include "store/redact.h"
 #include "store/workload_index.h"
 #include "trace/numbers.h"

@@ -8,9 +8,9 @@
 #include <sys/wait.h>
 
 #include "failure/apply_stack.h"
-#include "failure/lines.h"
 #include "failure/nested_error.h"
 #include "incident/collector.h"
+#include "results/lines.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

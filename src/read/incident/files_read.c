@@ -4,9 +4,9 @@
 #include <string.h>
 #include <strings.h>
 
-#include "failure/lines.h"
 #include "incident/exits.h"
 #include "incident/tracked_file.h"
+#include "results/lines.h"
 #include "trace/numbers.h"
 #include "util/text.h"
 

@@ -8,8 +8,8 @@
 #include <sys/epoll.h>
 #include <sys/socket.h>
 
-#include "failure/lines.h"
 #include "incident/collector.h"
+#include "results/lines.h"
 #include "store/connection.h"
 #include "trace/numbers.h"
 #include "trace/sizes.h"

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "failure/lines.h"
 #include "failure/log_entry.h"
 #include "failure/problem.h"
 #include "incident/collector.h"
+#include "results/lines.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"

@@ -3,8 +3,8 @@
 
 #include <string.h>
 
-#include "failure/match.h"
 #include "lib/check.h"
+#include "results/match.h"
 
 static const struct {
     const char *line;

@@ -1,8 +1,14 @@
 /* What collectors of logs and CI systems put in front of each line that a program wrote. */
-#ifndef DRD_FAILURE_PREFIX_H
-#define DRD_FAILURE_PREFIX_H
+#ifndef DRD_RESULTS_PREFIX_H
+#define DRD_RESULTS_PREFIX_H
 
 #include <stddef.h>
+
+/* The end of "2026-12-23T13:25:14.252Z", "2026/12/23 13:25:35", "Dec 23 13:28:37" or "[13:28:37.123". NULL: the text
+ * begins with no time. */
+const char *prefix_time_end(const char *p);
+/* The rest of a line after such a time and one blank, or NULL. */
+const char *prefix_skip_time(const char *line);
 
 /* Behind all of it; `name` is who wrote the line, "" where that is not said. */
 const char *prefix_skip(const char *line, char *name, size_t size);

@@ -1,6 +1,6 @@
 /* Bytes into lines as a person saw them: without colours, without what a carriage return wrote over. */
-#ifndef DRD_FAILURE_LINES_H
-#define DRD_FAILURE_LINES_H
+#ifndef DRD_RESULTS_LINES_H
+#define DRD_RESULTS_LINES_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "failure/encoding.h"
+#include "results/encoding.h"
 
 #include <stdbool.h>
 #include <stdlib.h>

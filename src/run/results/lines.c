@@ -1,4 +1,4 @@
-#include "failure/lines.h"
+#include "results/lines.h"
 
 #include <string.h>
 

@@ -1,4 +1,4 @@
-#include "failure/match.h"
+#include "results/match.h"
 
 #include <ctype.h>
 #include <string.h>

@@ -7,8 +7,8 @@
  * All else stands for itself, and so does a mark behind %. A pattern is for a whole line without blanks at its end.
  * Captures of text are as short as they can be; %T, %f and %P are never empty. Work is bounded: a line that takes too
  * many tries does not match. */
-#ifndef DRD_FAILURE_MATCH_H
-#define DRD_FAILURE_MATCH_H
+#ifndef DRD_RESULTS_MATCH_H
+#define DRD_RESULTS_MATCH_H
 
 #include <stdbool.h>
 #include <stddef.h>

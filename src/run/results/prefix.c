@@ -1,4 +1,4 @@
-#include "failure/prefix.h"
+#include "results/prefix.h"
 
 #include <ctype.h>
 #include <stdbool.h>
@@ -8,10 +8,51 @@
 
 #include <jansson.h>
 
-#include "failure/lines.h"
-#include "failure/logs.h"
+#include "results/lines.h"
 
 #define LAYERS 4 /* a collector may pass on what another has collected */
+
+static const char *skip_number(const char *p, size_t digits)
+{
+    size_t length = strspn(p, "0123456789");
+    return length == digits ? p + length : NULL;
+}
+
+const char *prefix_time_end(const char *p)
+{
+    static const char months[] = "JanFebMarAprMayJunJulAugSepOctNovDec";
+    char month[4] = {0};
+    const char *clock = p + (*p == '[' || *p == '(');
+    bool is_date =
+        strspn(clock, "0123456789") == 4 && clock[4] && strchr("-/.", clock[4]) && isdigit((unsigned char)clock[5]);
+    if (is_date) {
+        clock += strspn(clock, "0123456789-/.");
+        if (*clock != 'T' && *clock != ' ' && *clock != '_')
+            return NULL;
+        clock++;
+    } else if (strlen(clock) >= 15 && memcpy(month, clock, 3) && strstr(months, month) && clock[3] == ' ') {
+        clock += 4 + strspn(clock + 4, " 0123456789");
+        clock -= 2;
+        while (clock > p && isdigit((unsigned char)clock[-1]))
+            clock--;
+    }
+    const char *rest = skip_number(clock, 2);
+    if (!rest || *rest != ':' || !(rest = skip_number(rest + 1, 2)) || *rest != ':' || !skip_number(rest + 1, 2))
+        return NULL;
+    rest += 3;
+    rest += strspn(rest, "0123456789.,Z+:-");
+    return rest;
+}
+
+const char *prefix_skip_time(const char *line)
+{
+    const char *rest = prefix_time_end(line);
+    if (rest && *line == '[' && *rest == ']')
+        rest++;
+    if (!rest || (*rest && *rest != ' '))
+        return NULL;
+    return rest + (*rest == ' ');
+}
 
 static void take_name(char *name, size_t size, const char *from, size_t length)
 {
@@ -67,7 +108,7 @@ static const char *skip_priority(const char *line)
         return NULL;
     const char *rest = line + digits + 2;
     if (digits > 1 || line[1] > '7')
-        return log_behind_time(rest) || !strncmp(rest, "1 ", 2) ? rest : NULL;
+        return prefix_skip_time(rest) || !strncmp(rest, "1 ", 2) ? rest : NULL;
     bool is_text = !*rest || (rest[0] == ' ' && rest[1] != ' ');
     return is_text ? NULL : rest;
 }
@@ -75,7 +116,7 @@ static const char *skip_priority(const char *line)
 /* The times that journalctl writes beside the usual ones: "[ 1234.567890] ", "Thu 2026-12-24 10:00:01 UTC ". */
 static const char *skip_time(const char *line)
 {
-    const char *rest = log_behind_time(line);
+    const char *rest = prefix_skip_time(line);
     if (rest)
         return rest;
     const char *end = *line == '[' ? skip_word(line + 1 + strspn(line + 1, " "), ".") : NULL;
@@ -83,7 +124,7 @@ static const char *skip_time(const char *line)
         return end + 2;
     bool has_day =
         isupper((unsigned char)*line) && strlen(line) > 4 && line[3] == ' ' && isdigit((unsigned char)line[4]);
-    rest = has_day ? log_behind_time(line + 4) : NULL;
+    rest = has_day ? prefix_skip_time(line + 4) : NULL;
     end = rest ? skip_word(rest, "+-") : NULL; /* the zone */
     return end && *end == ' ' ? end + 1 : NULL;
 }
@@ -107,7 +148,7 @@ static const char *skip_tag(const char *p, char *name, size_t size)
 /* RFC 5424, behind the priority: "1 2026-12-24T10:00:01.123Z host kv 4112 - - text" */
 static const char *skip_syslog(const char *line, char *name, size_t size)
 {
-    const char *p = strncmp(line, "1 ", 2) ? NULL : log_behind_time(line + 2);
+    const char *p = strncmp(line, "1 ", 2) ? NULL : prefix_skip_time(line + 2);
     const char *program = NULL;
     for (int word = 0; p && word < 4; word++) {
         if (word == 1)
@@ -175,7 +216,6 @@ const char *prefix_bracket(const char *line, char *name, size_t size)
 {
     static const char *const verdicts[] = {"ok",   "pass",    "passed", "fail", "failed",
                                            "skip", "skipped", "run",    "done", "exception"};
-    struct log_line log;
     const char *end = *line == '[' && isalnum((unsigned char)line[1]) ? skip_word(line + 1, "._-#") : NULL;
     if (!end || *end != ']' || (end[1] && end[1] != ' '))
         return NULL;
@@ -184,9 +224,7 @@ const char *prefix_bracket(const char *line, char *name, size_t size)
         if (!strcasecmp(name, verdicts[i]))
             return NULL;
     }
-    char level[80];
-    snprintf(level, sizeof level, "[%.60s] text", name);
-    return log_read(level, &log) == LOG_NONE ? end + 1 + (end[1] == ' ') : NULL;
+    return end + 1 + (end[1] == ' ');
 }
 
 const char *prefix_unwrap(const char *line, char *out, size_t out_size, char *name, size_t size)

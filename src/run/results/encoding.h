@@ -1,6 +1,6 @@
 /* Windows' tools, and what is sent on from them, write UTF-16: here it becomes UTF-8. */
-#ifndef DRD_FAILURE_ENCODING_H
-#define DRD_FAILURE_ENCODING_H
+#ifndef DRD_RESULTS_ENCODING_H
+#define DRD_RESULTS_ENCODING_H
 
 #include <stddef.h>
 #include <stdint.h>
