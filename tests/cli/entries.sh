@@ -17,15 +17,11 @@ scene() { run 'DRD_NODE=n1 ./node serve & ./node "$@" "GET /stop"; wait; echo "F
 
 scene 'order4 is there' 'PUT /order45' 'PUT /order4?late' 'GET /order4'
 says 'possible: The last entry about "order4" is 3 .term 2., "put order4"'
-says 'asked for it with "PUT /order4.late", and got HTTP 500 "deposed"'
 says 'n1 appended entry 3 at .* committed in the later term 3'
 omits 'CAUSE|order45"'
 
-scene 'wrong value' 'PUT /order4?lost' 'GET /order4'
+scene 'order4 is missing' 'PUT /order4?lost' 'GET /order4'
 says 'about "order4" .* overwritten: one of term 4'
-
-scene 'service is gone' 'PUT /service?lease=1234605616436508552' 'GET /service?expired'
-says 'about "service" is 3 .term 2., "revoke 1122334455667788". No client had asked for it'
 
 # The history is ordinary, or is of another key, or is too long.
 scene 'order4 is wrong' 'PUT /order4' 'PUT /order5?late' 'PUT /order4' 'GET /order5'

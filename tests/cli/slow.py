@@ -49,10 +49,6 @@ def obey(home, request):
             fcntl.flock(lock, fcntl.LOCK_EX)
     elif b"late" in request:
         time.sleep(1.1)
-    elif words[0] == b"DECLARE":
-        write(home + "/catalog", words[1] + b"\n")
-    elif words[0] == b"STORE":
-        write(home + "/" + words[1].decode(), words[2])
     with busy:
         return not (b"lost" in request or words[0] == b"NOTE")
 
@@ -164,21 +160,8 @@ def waits(port):
     poller.recv(4096)
 
 
-def holder(replicas, path, content):
-    nodes = [dial(start(name)) for name in ("n1", "n2", "n3")]
-    for number, node in enumerate(nodes):
-        ask(node, b"DECLARE orders\n")
-        if number < replicas:
-            ask(node, f"STORE {path.format(number)} {content}\n".encode())
-    stop("n1")
-    ask(nodes[1], b"PUBLISH orders invoice-7\n")
-    finish("no message is taken")
-
-
 if sys.argv[1] == "serve":
     serve(sys.argv[2])
-elif sys.argv[1] == "holder":
-    holder(int(sys.argv[2]), *sys.argv[3:])
 else:
     globals()[sys.argv[1]](int(sys.argv[2]) if len(sys.argv) > 2 else start("n1"))
     finish()

@@ -1,5 +1,5 @@
 #!/bin/sh
-# SLOW, and data that only a stopped node held.
+# SLOW: the slowest request, and what its server did meanwhile.
 #   slow.sh BUILD SCRATCH
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
@@ -18,9 +18,6 @@ says() { grep -qE "$1" out || wrong "no '$1'"; }
 omits() { ! grep -qE "$1" out || wrong "'$1'"; }
 
 for name in copy lost waits; do record $name $name; done
-record partition holder 1 orders-0/segment data
-record queue holder 1 'queues/q{}x/name' orders
-record replicas holder 3 'queues/q{}x/name' orders
 
 # Only the server is recorded, and nothing fails.
 mkfifo port
@@ -54,12 +51,4 @@ says 'SLOW n1 did not answer SET key lost in'
 # A busy machine can make any other request slow.
 explain waits.drd
 omits 'answer (POST /first|GET /next|GET /kv/a|NOTE|a request on [^ ]*, from [^"]*"late")'
-
-explain partition.drd
-says 'POSSIBLE Only n1 had "orders", .* in [^ ]*orders-0/segment\. n2 and n3 wrote and read no such file'
-says 'n1 was killed'
-explain queue.drd
-says 'POSSIBLE Only n1 had "orders", .* in [^ ]*q0x/name'
-explain replicas.drd
-omits 'Only n1'
 exit $failed

@@ -271,32 +271,6 @@ EOT
 says 'exited with status 1: {failed_to_start_child,log,bad_record}'
 says '^FILES  *n1 failed after it read .*/001.wal.*record failed CRC check'
 
-# A node deletes the data that the failure names. Deleting an old segment is routine.
-for victim in orders/2.seg events/2.seg; do
-    mkdir -p queues/orders queues/events
-    export victim
-    scene "deleted-${victim%/*}" <<'EOT'
-DRD_NODE=n1 /usr/bin/python3 -S -c 'import os
-for name in "orders/1.seg", "orders/2.seg", "events/1.seg", "events/2.seg": open("queues/" + name, "w").write("1")
-os.write(2, b"2026/01/01 00:00:00 [INFO] dropping the unassigned queue orders\n")
-for name in "orders/1.seg", os.environ["victim"]: os.unlink("queues/" + name)'
-sleep 1; fail "the queue orders is empty"
-EOT
-    case $victim in
-    orders/*) says 'n1 itself deleted its data in .*/queues/orders at .*, and logged "dropping the unassigned' ;;
-    *) never 'itself deleted' ;;
-    esac
-done
-
-# A change log whose table remains is no loss, and "queue" is no name.
-scene merged <<'EOT'
-DRD_NODE=n1 /usr/bin/python3 -S -c 'import os
-for name in "orders.table", "orders.changes", "durable_queue.dat": open("queues/" + name, "w").write("1")
-for name in "orders.changes", "durable_queue.dat": os.unlink("queues/" + name)'
-sleep 1; fail "the queue orders is empty"
-EOT
-never 'itself deleted'
-
 # An intact file is no lead if the error is about something else, and a node that was stopped did not fail.
 printf '%0100d' 1 >03.seg
 scene intact <<'EOT'

@@ -18,7 +18,6 @@
 #include "util/text.h"
 
 #define OTHERS_NAMED 10
-#define EVENTS_MOST 3000000 /* what is read once more in a few seconds */
 
 void account_name_event(const struct conclusion_run *run, uint32_t process, uint64_t sequence, char *out, size_t size)
 {
@@ -426,17 +425,9 @@ void account_add_timeline(struct account *a, const struct conclusion_run *run, c
     key_events_choose(&a->timeline, &in);
 }
 
-bool account_reads_again(const struct conclusion_run *run)
-{
-    uint64_t events = 0;
-    for (size_t i = 0; i < run->processes; i++)
-        events += run->process[i].events;
-    return events <= EVENTS_MOST && store_has(run->store, STORE_STREAMS);
-}
-
 static struct observed *observe(const struct account *a, const struct conclusion *c, const struct conclusion_run *run)
 {
-    if (!account_reads_again(run))
+    if (!store_has(run->store, STORE_STREAMS))
         return NULL;
     const struct flow_at printed = {.process = a->item->process, .sequence = a->item->event};
     const struct flow_at *until = is_at_call(a, c) ? &c->moment.at : &printed;

@@ -84,8 +84,6 @@ struct account {
     size_t lines;
 };
 
-/* False: the run is too large to be read once more, or its bytes are gone. Its account tells of no answers. */
-bool account_reads_again(const struct conclusion_run *run);
 /* `wanted`: enum conclusion_part. With CONCLUSION_SOURCE the process is re-driven to the event where its stack tells
  * more than its words. */
 struct account *account_make(struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
@@ -121,6 +119,6 @@ void account_add_race(struct account *a);
 void account_race_json(const struct account *a, struct json_writer *j); /* the key "race" of an open object */
 void account_ask(struct account *a, const struct conclusion *c, const struct observed *o);
 void account_compare(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
-                     const struct observed *o); /* o: NULL, the run is too large */
+                     const struct observed *o); /* o: NULL, the run has no bytes */
 
 #endif

@@ -186,9 +186,7 @@ static void trouble_search(struct conclusion *c, const struct conclusion_run *ru
         clues_add_scheme(&s);
         clues_add_likely(&s, run);
         usages_add(&s);
-        clues_add_holder(&s, run);
         clues_add_entries(&s, run);
-        clues_add_deleted(&s, run);
         clues_add_announced(&s, run);
         clues_add_addresses(&s);
         clues_add_peers(&s);
@@ -218,11 +216,8 @@ struct clues *clues_find(struct conclusion *c, const struct conclusion_run *run)
                      store_processes_begin(run->process, run->processes));
     if (!c->verdict.finding)
         slow_explain(c, run, all);
-    /* Beside a violation or a working leader, a few log lines are not worth another pass over a large run. */
-    const bool is_optional = c->verdict.finding ? !c->verdict.finding->is_of_databases : !has_symptom && had_leader(c);
-    const bool is_affordable = !is_optional || c->incidents || account_reads_again(run);
     /* Without a test, nothing says whether the servers work. Raft may not show it either. */
-    if (is_affordable && (has_symptom || has_no_test(c, run)))
+    if (has_symptom || has_no_test(c, run))
         trouble_search(c, run, has_symptom, all);
     for (size_t i = 0; i < CLUE_SECTIONS; i++)
         member_ids_resolve(&all->section[i], c->model);

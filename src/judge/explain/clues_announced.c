@@ -5,6 +5,7 @@
 
 #include "explain/clue_search.h"
 #include "protocol/walk.h"
+#include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -175,7 +176,7 @@ void clues_add_announced(const struct clue_search *s, const struct conclusion_ru
         return;
 
     struct announcements all = {s, run, xcalloc(s->incidents->servers + 1, sizeof *all.of)};
-    if (s->conclusion->model->clusters && account_reads_again(run))
+    if (s->conclusion->model->clusters && store_has(run->store, STORE_STREAMS))
         protocol_walk_all(run->store, &(struct walk_listener){.context = &all, .announced = on_announced}, NULL);
     for (size_t i = 0; i < s->incidents->servers; i++)
         settings_read(&s->incidents->server[i], &all.of[i]);

@@ -101,7 +101,7 @@ static uint64_t progress_until(const struct conclusion *c, const struct conclusi
  * known yet: everybody may be. */
 static bool needs_roles(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
-    if (!(wanted & CONCLUSION_ACCOUNT) || !account_reads_again(run))
+    if (!(wanted & CONCLUSION_ACCOUNT) || !store_has(run->store, STORE_STREAMS))
         return false;
     bool *member = memset(xmalloc(run->processes + 1), true, run->processes);
     const long crashed = ends_crash(&c->failure.endings, run->process, run->processes, member, conclusion_is_red(c));
@@ -445,7 +445,7 @@ const struct incidents *conclusion_incidents(struct conclusion *c, const struct 
 const struct observed *conclusion_requests(struct conclusion *c, const struct conclusion_run *run)
 {
     const struct flow_at *at = &c->moment.at;
-    if (!c->requests && account_reads_again(run))
+    if (!c->requests && store_has(run->store, STORE_STREAMS))
         c->requests = observed_read(run->store, run->process, run->processes, at->process, at->sequence);
     if (c->requests)
         c->requests->incidents = conclusion_incidents(c, run);

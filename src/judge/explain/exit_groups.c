@@ -7,6 +7,7 @@
 #include "explain/account.h"
 #include "explain/conclusion.h"
 #include "raft/applying.h"
+#include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
@@ -214,7 +215,7 @@ struct exit_groups *exit_groups_find(const struct account *a, const struct concl
         if (only ? x->process == only : !is_test(a, x))
             exit_add(all, x, group_key(run, x));
     }
-    if (!only && a->verdict->model->clusters && !a->verdict->finding && account_reads_again(run))
+    if (!only && a->verdict->model->clusters && !a->verdict->finding && store_has(run->store, STORE_STREAMS))
         entries_find(all, run);
     return all;
 }

@@ -54,7 +54,6 @@ static const struct field {
     {"path", FIELD(text), FORM_PATH, NULL},
     {"id", FIELD(text), FORM_ID, NULL},
     {"detail", FIELD(detail), FORM_TEXT, "detail"},
-    {"path_detail", FIELD(detail), FORM_PATH, NULL},
     {"other_id", FIELD(detail), FORM_ID, NULL},
     {"call", FIELD(call), FORM_TEXT, "call"},
     {"from", FIELD(from), FORM_MOMENT, "from_ns"},

@@ -26,7 +26,6 @@ static void see_event(struct collector *c, const struct trace_event *event)
     output_see(c, p, event);
     network_see(c, p, event);
     files_see(c, p, event);
-    deletions_see_directory(c, p, event);
     exits_see(c, p, event);
     flow_event(c->flow, event);
     usage_see(c, p, event);
@@ -97,7 +96,6 @@ static void finish(struct collector *c, struct store *s, bool may_have_teardown,
     network_finish(c);
     settings_finish(c, all);
     output_finish(c, all);
-    deletions_finish(c, all);
     files_finish(c);
     exits_finish(c, all);
     records_finish(c, all);
@@ -166,7 +164,6 @@ void incidents_free(struct incidents *all)
         return;
     free(all->exit);
     free(all->usage);
-    free(all->deletion);
     for (size_t i = 0; i < all->servers; i++)
         incident_settings_free(all->server[i].setting, all->server[i].settings);
     free(all->server);

@@ -115,7 +115,6 @@ struct collector {
     struct bound_socket socket[COLLECTOR_SOCKETS];
     uint64_t sockets;
     struct map files;               /* struct tracked_file, by path */
-    struct map deletions;           /* struct deletion, by node and path without numbers */
     struct map removed_directories; /* a set, with the same keys */
     struct complaints *complaints;
     struct work *work; /* NULL: nobody asked for it */
@@ -200,11 +199,6 @@ struct exit_file;
 void files_describe_error(struct collector *c, const struct store_process *p, const struct incident *error,
                           struct exit_file *out);
 void files_finish(struct collector *c);
-
-/* deletions.c */
-void deletions_see(struct collector *c, const struct tracked_file *f, const struct flow_at *at); /* by its owner */
-void deletions_see_directory(struct collector *c, const struct store_process *p, const struct trace_event *event);
-void deletions_finish(struct collector *c, struct incidents *all); /* before files_finish */
 
 /* data_file.c. A data file passes both tests. */
 bool data_file_has_name(const char *path, const char *program);

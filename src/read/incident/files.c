@@ -278,8 +278,6 @@ static void on_removed(void *context, const char *path, const struct flow_at *at
     f->is_removed = true;
     f->writer = NULL;
     const bool is_by_owner = see_change(c, f, INCIDENT_FILE_REMOVED, at);
-    if (is_by_owner)
-        deletions_see(c, f, at);
     f->is_changed_by_other = false; /* A later file at this path has a history of its own. */
     f->first_write = f->failed_write = (struct flow_at){0};
     f->error = 0;

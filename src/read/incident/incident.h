@@ -158,8 +158,6 @@ struct incidents {
     size_t exits;
     struct usage *usage; /* incident/usage.h */
     size_t usages;
-    struct deletion *deletion; /* incident/deletions.h */
-    size_t deletions;
     struct incident_server *server; /* by their start */
     size_t servers;
     struct complaints *complaints; /* may be NULL; the source is the number of a server's first process */

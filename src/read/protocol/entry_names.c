@@ -3,7 +3,6 @@
 #include <ctype.h>
 #include <endian.h>
 #include <inttypes.h>
-#include <nettle/base64.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -17,7 +16,6 @@
 #define DECIMAL_LONGEST 20
 #define UUID_LENGTH 36
 #define SEARCHED_MOST 16384 /* bytes of one entry */
-#define BASE64_LONGEST 256
 
 static _Thread_local struct entry_names *watched;
 
@@ -70,7 +68,7 @@ uint64_t entry_names_add(struct entry_names *all, const char *word, size_t lengt
 
 /* ---- words ---- */
 
-static void plain_words_each(const char *bytes, size_t length, entry_word_fn each, void *context)
+void entry_words_each(const char *bytes, size_t length, entry_word_fn each, void *context)
 {
     for (size_t i = 0; i < length; i++) {
         const size_t begin = i;
@@ -80,45 +78,6 @@ static void plain_words_each(const char *bytes, size_t length, entry_word_fn eac
         if (i > begin && !is_member_name)
             each(context, bytes + begin, i - begin);
     }
-}
-
-/* Calls `each` for the texts that are quoted in base64. */
-static void decoded_each(const char *bytes, size_t length, entry_word_fn each, void *context)
-{
-    for (size_t i = 0; i < length; i++) {
-        const char *end = bytes[i] == '"' ? memchr(bytes + i + 1, '"', length - i - 1) : NULL;
-        const size_t size = end ? (size_t)(end - bytes) - i - 1 : 0;
-        char text[BASE64_LONGEST];
-        size_t decoded = 0, printable = 0;
-        struct base64_decode_ctx decoder;
-        if (!size || size % 4 || size > sizeof text)
-            continue;
-
-        base64_decode_init(&decoder);
-        if (!base64_decode_update(&decoder, &decoded, (uint8_t *)text, size, bytes + i + 1))
-            continue;
-        while (printable < decoded && isprint((unsigned char)text[printable]))
-            printable++;
-        if (decoded && printable == decoded)
-            each(context, text, decoded);
-    }
-}
-
-struct word_visitor {
-    entry_word_fn each;
-    void *context;
-};
-
-static void decoded_split(void *context, const char *text, size_t length)
-{
-    const struct word_visitor *v = context;
-    plain_words_each(text, length, v->each, v->context);
-}
-
-void entry_words_each(const char *bytes, size_t length, entry_word_fn each, void *context)
-{
-    decoded_each(bytes, length, decoded_split, &(struct word_visitor){each, context});
-    plain_words_each(bytes, length, each, context);
 }
 
 /* ---- searching ---- */
@@ -164,24 +123,6 @@ static uint64_t names_in(const struct entry_names *all, const char *bytes, size_
             found |= UINT64_C(1) << i;
     }
     return found;
-}
-
-struct request_search {
-    const struct entry_names *all;
-    uint64_t found;
-};
-
-static void decoded_search(void *context, const char *text, size_t length)
-{
-    struct request_search *s = context;
-    s->found |= names_in(s->all, text, length);
-}
-
-uint64_t entry_names_in_request(const struct entry_names *all, const char *bytes, size_t length)
-{
-    struct request_search s = {all, names_in(all, bytes, length)};
-    decoded_each(bytes, length, decoded_search, &s);
-    return s.found;
 }
 
 /* ---- entries ---- */

@@ -1,4 +1,4 @@
-/* Finds names, such as keys and the ids of leases, sessions and members, in log entries and in requests.
+/* Finds names, such as keys and the ids of leases, sessions and members, in log entries.
  *
  * A fact has only a digest and the start of its entry. So the adapters show each whole entry to the names that the
  * thread watches. A set of names is a bit mask. */
@@ -33,11 +33,9 @@ struct entry_names {
 uint64_t entry_names_add(struct entry_names *all, const char *word, size_t length);
 bool entry_name_is_id(const char *word, size_t length); /* a UUID or a long number */
 
-/* Calls `each` for the words of these bytes, and for those in their base64. The member names of JSON are left out. */
+/* Calls `each` for the words of these bytes. The member names of JSON are left out. */
 typedef void (*entry_word_fn)(void *context, const char *word, size_t length);
 void entry_words_each(const char *bytes, size_t length, entry_word_fn each, void *context);
-
-uint64_t entry_names_in_request(const struct entry_names *all, const char *bytes, size_t length);
 
 /* Later walks of this thread search their entries for these names. NULL ends that. */
 void entry_names_watch(struct entry_names *all);

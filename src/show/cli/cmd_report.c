@@ -14,6 +14,7 @@
 #include "cli/show.h"
 #include "explain/conclusion.h"
 #include "report/html.h"
+#include "store/redact.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
@@ -74,7 +75,7 @@ static bool side_open(struct side *s, struct report_run *run, const char *word, 
     const struct verdict *v = run->verdict;
     const struct conclusion_run whole = {.store = s->view.store, .process = s->view.process, .processes = s->view.count};
     const bool needs_incidents = !v->finding && (v->account->failed || v->stalls || !run->scene.lanes);
-    if (needs_incidents || (!v->autopsy && account_reads_again(&whole)))
+    if (needs_incidents || (!v->autopsy && store_has(whole.store, STORE_STREAMS)))
         run->incidents = conclusion_incidents(&s->conclusion, &whole);
     return true;
 }

@@ -33,8 +33,6 @@ static void handle(int client, const char *method, const char *key, const char *
     const int fails = !strcmp(fate, "late") || !strcmp(fate, "lost");
     if (!strcmp(method, "PUT"))
         append("put", key);
-    if (!strcmp(fate, "expired"))
-        append("revoke", "1122334455667788");
     if (!fails)
         drd_commit(last);
     dprintf(client, "HTTP/1.1 %s\r\n\r\n%s", fails ? "500 Error" : "200 OK", fails ? "deposed" : "done");
@@ -65,8 +63,6 @@ static int serve(void)
         if (!strcmp(key, "stop"))
             return unlink(address.sun_path);
         handle(client, method, key, fate);
-        if (!strncmp(fate, "lease=", strlen("lease=")))
-            sleep(2);
     }
 }
 

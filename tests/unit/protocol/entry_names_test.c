@@ -21,6 +21,15 @@ static struct entry_names *names_create(void)
     return all;
 }
 
+static uint64_t names_held(struct entry_names *all, const char *content, size_t length)
+{
+    struct raft_entry entry = {0};
+    entry_names_watch(all);
+    entry_content(&entry, 'c', content, length);
+    entry_names_watch(NULL);
+    return entry_names_of(all, &entry);
+}
+
 static void names_have_several_forms(void **state)
 {
     static const struct {
@@ -29,7 +38,7 @@ static void names_have_several_forms(void **state)
     } cases[] = {
         {"PUT /kv/service?x", KEY},
         {"PUT /kv/services", 0},
-        {"{\"key\": \"c2VydmljZQ==\", \"lease\": \"1234605616436508552\"}", KEY | LEASE},
+        {"{\"key\": \"service\", \"lease\": \"1234605616436508552\"}", KEY | LEASE},
         {"{\"service\": 1}", 0},
         {"\x0a\x07serviceB", KEY},
         {"\x08\x88\xef\x99\xab\xc5\xe8\x8c\x91\x11", LEASE},
@@ -39,7 +48,7 @@ static void names_have_several_forms(void **state)
     struct entry_names *all = names_create();
     (void)state;
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++)
-        assert_int_equal(entry_names_in_request(all, cases[i].bytes, strlen(cases[i].bytes)), cases[i].names);
+        assert_int_equal(names_held(all, cases[i].bytes, strlen(cases[i].bytes)), cases[i].names);
     free(all);
 }
 
@@ -77,7 +86,7 @@ static void random_bytes_are_safe(void **state)
             bytes[i] = alphabet[(size_t)rand_r(&seed) % sizeof alphabet];
         all->count = 2;
         entry_words_each(bytes, length, word_add, all);
-        assert_int_equal(entry_names_in_request(all, bytes, length) & (KEY | LEASE), 0);
+        assert_int_equal(names_held(all, bytes, length) & (KEY | LEASE), 0);
         free(bytes);
     }
     free(all);
