@@ -3,12 +3,12 @@
 #include <string.h>
 
 #include "autopsy/check.h"
-#include "autopsy/log_series.h"
+#include "log/series.h"
 #include "autopsy/server_log.h"
-#include "failure/log_entry.h"
-#include "failure/log_quote.h"
-#include "failure/log_time.h"
-#include "failure/rare_lines.h"
+#include "log/entry.h"
+#include "log/quote.h"
+#include "log/time.h"
+#include "log/rare_lines.h"
 #include "incident/setting_pairs.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);

@@ -16,7 +16,7 @@ static const struct area {
     {"base", "util trace store"},
     {"injected", "shim loader preload compat"},
     {"run", "program record replay simulate results runner jvm"},
-    {"read", "flow protocol checkout merge failure incident copies"},
+    {"read", "flow protocol checkout merge log failure incident copies"},
     {"inspect", "tracer waits probe guess hook resident source states debugger"},
     {"judge", "raft history diff autopsy explain triage"},
     {"search", "explore prove diagnose verify native order patch trials catch workload"},
@@ -58,7 +58,8 @@ static const struct arrow {
     {"guess", "probe tracer replay program protocol flow store trace"},
     {"resident", "hook probe tracer replay program protocol trace"},
     {"states", "checkout probe tracer replay program protocol flow store trace"},
-    {"failure", "results program store trace"},
+    {"log", "results"},
+    {"failure", "log results program store trace"},
     {"debugger", "waits tracer failure replay program store trace"},
     {"incident", "failure flow store trace"},
     {"source", "probe tracer failure replay program store trace"},
@@ -139,6 +140,8 @@ static bool allowed(const char *from, const char *to)
     if (!strcmp(b->from, "util"))
         return strcmp(a->from, "shim") && strcmp(a->from, "loader") && strcmp(a->from, "preload") &&
                strcmp(a->from, "compat") && strcmp(a->from, "hook") != 0; /* They have no libc, so no util either. */
+    if (!strcmp(b->from, "log") && listed(a->to, "failure"))
+        return true;
     if (!strcmp(b->from, "results") && (listed(a->to, "failure") || listed(a->to, "runner")))
         return true;
     bool is_inner = strchr(b->from, '/');

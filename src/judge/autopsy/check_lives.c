@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "failure/log_compare.h"
-#include "failure/log_quote.h"
-#include "failure/rare_lines.h"
+#include "log/compare.h"
+#include "log/quote.h"
+#include "log/rare_lines.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"

@@ -7,10 +7,10 @@
 #include <sys/stat.h>
 
 #include "autopsy/log_files.h"
-#include "autopsy/log_series.h"
+#include "log/series.h"
 #include "autopsy/node_logs.h"
 #include "autopsy/tree.h"
-#include "failure/log_entry.h"
+#include "log/entry.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
@@ -210,7 +210,7 @@ static uint64_t comparable_nodes(const struct autopsy *a)
 static bool logs_check(struct autopsy *a, struct node_logs *logs, struct drd_error *e)
 {
     struct tree tree = {0};
-    life_ends_find(logs);
+    life_ends_find(&logs->complaints, logs->life);
     exits_take(a, logs);
     check_servers(a);
     check_lives(a, logs);

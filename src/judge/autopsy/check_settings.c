@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "failure/log_quote.h"
+#include "log/quote.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"

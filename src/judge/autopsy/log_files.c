@@ -8,7 +8,7 @@
 #include <sys/stat.h>
 #include <zlib.h>
 
-#include "failure/log_time.h"
+#include "log/time.h"
 #include "results/prefix.h"
 #include "util/alloc.h"
 #include "util/text.h"

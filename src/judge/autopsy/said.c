@@ -4,10 +4,10 @@
 #include <sys/param.h>
 #include <time.h>
 
-#include "failure/log_compare.h"
-#include "failure/log_digest.h"
-#include "failure/log_phases.h"
-#include "failure/rare_lines.h"
+#include "log/compare.h"
+#include "log/digest.h"
+#include "log/phases.h"
+#include "log/rare_lines.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"

@@ -6,7 +6,7 @@
 #include <stdint.h>
 
 #include "failure/apply_stack.h"
-#include "failure/version_line.h"
+#include "log/version_line.h"
 
 #define SERVER_LOG_ADDRESSES 8
 

@@ -12,7 +12,7 @@
 #include "explain/exit_groups.h"
 #include "explain/observed.h"
 #include "explain/panics.h"
-#include "failure/problem.h"
+#include "log/problem.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"

@@ -6,11 +6,11 @@
 #include <sys/param.h>
 
 #include "explain/clue_search.h"
-#include "failure/log_compare.h"
-#include "failure/log_digest.h"
-#include "failure/log_mentions.h"
-#include "failure/log_quote.h"
-#include "failure/rare_lines.h"
+#include "log/compare.h"
+#include "log/digest.h"
+#include "log/mentions.h"
+#include "log/quote.h"
+#include "log/rare_lines.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"

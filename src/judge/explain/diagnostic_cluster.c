@@ -11,7 +11,7 @@
 #include "explain/reproduce.h"
 #include "explain/stale_lead.h"
 #include "explain/states.h"
-#include "failure/log_quote.h"
+#include "log/quote.h"
 #include "history/http_reads.h"
 #include "util/text.h"
 

@@ -9,7 +9,7 @@
 #include <sys/wait.h>
 
 #include "failure/failure.h"
-#include "failure/logs.h"
+#include "log/line.h"
 #include "store/descriptors.h"
 #include "store/store.h"
 #include "trace/numbers.h"

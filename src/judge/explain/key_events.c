@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "explain/sections.h"
-#include "failure/problem.h"
+#include "log/problem.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"

@@ -4,7 +4,7 @@
 
 #include "explain/activity_reasons.h"
 #include "explain/slow.h"
-#include "failure/rare_lines.h"
+#include "log/rare_lines.h"
 #include "util/text.h"
 #include "util/units.h"
 

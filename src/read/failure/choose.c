@@ -1,5 +1,6 @@
 /* Of all that was found, one item for each failure, the one to tell first in front. */
 #include "failure/internal.h"
+#include "log/words.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -79,9 +80,9 @@ static int weigh(const struct said_failure *f, const struct failure *failure, in
         return weight;
     bool was_killed = is_known && WIFSIGNALED(status) && WTERMSIG(status) == SIGKILL;
     bool had_fault = is_known && WIFSIGNALED(status) && is_fault(WTERMSIG(status)) &&
-                     (f->is_log || !failure_sounds_wrong(f->item.message));
+                     (f->is_log || !log_sounds_wrong(f->item.message));
     bool has_aborted = is_known && WIFSIGNALED(status) && WTERMSIG(status) == SIGABRT;
-    bool is_harmless = has_aborted && !failure_sounds_wrong(f->item.message) && found_is_progress(f->item.message);
+    bool is_harmless = has_aborted && !log_sounds_wrong(f->item.message) && found_is_progress(f->item.message);
     return was_killed || had_fault || is_harmless ? 0 : ended_well ? 1 : weight + 4 * is_command;
 }
 
@@ -155,7 +156,7 @@ static bool is_better(const struct failure_item *known, const struct said_failur
 {
     bool may_be_log = f->is_go && f->weight == WEIGHT_GO_LINE;
     return f->item.message[0] && f->item.kind == known->kind && f->item.process == known->process &&
-           !failure_sounds_wrong(known->message) && (may_be_log || failure_sounds_wrong(f->item.message));
+           !log_sounds_wrong(known->message) && (may_be_log || log_sounds_wrong(f->item.message));
 }
 
 /* What a Go test said around its subtests, of which one failed: it fails with that one, and says nothing of it. */

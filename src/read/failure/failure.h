@@ -203,8 +203,6 @@ const struct failure_panic *failure_next_panic(const struct failure *f, const st
                                                const struct failure_panic *after);
 /* Whether it can be the panic that a replay has found in this thread, at this line. */
 bool failure_panic_is(const struct failure_panic *panic, uint32_t tid, const char *file, unsigned line);
-/* Whether a message has words that people use when something is wrong. */
-bool failure_sounds_wrong(const char *text);
 /* Whether a message says that goroutines were leaked. */
 bool failure_names_leak(const char *text);
 /* Whether the program was built by `go test`. */

@@ -6,7 +6,8 @@
 #include <string.h>
 
 #include "failure/go_source.h"
-#include "failure/logs.h"
+#include "log/line.h"
+#include "log/words.h"
 
 #define WEIGHT_REASON 88     /* the source says that the test failed there */
 #define WEIGHT_BLOCK 86      /* of an assertion library: it writes nothing but reasons */
@@ -114,7 +115,7 @@ static int rate(const struct said_failure *before, const struct said_failure *f)
     const bool has_gone_back = before && item->line < before->item.line && !strcmp(item->file, before->item.file);
     const bool is_test_file = length > 8 && !strcmp(item->file + length - 8, "_test.go");
     int telling = 0;
-    if (failure_sounds_wrong(item->message))
+    if (log_sounds_wrong(item->message))
         telling += SOUNDS_WRONG;
     if (is_test_file)
         telling += IN_TEST_FILE;

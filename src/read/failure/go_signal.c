@@ -5,24 +5,11 @@
 #include <string.h>
 
 #include "failure/internal.h"
+#include "log/words.h"
 #include "util/text.h"
 
 #define WEIGHT_FAULT 86 /* as "fatal error:" */
 #define WEIGHT_SENT 8   /* A test asks for a dump after its own message. */
-
-bool go_signal_begins_dump(const char *line)
-{
-    static const char *const headings[] = {"SIGABRT: abort",
-                                           "SIGSEGV: segmentation violation",
-                                           "SIGBUS: bus error",
-                                           "SIGFPE: floating-point exception",
-                                           "SIGILL: illegal instruction",
-                                           "SIGTRAP: trace trap",
-                                           "SIGSYS: bad system call",
-                                           "SIGQUIT: quit",
-                                           NULL};
-    return *line == 'S' && text_starts_any(line, headings);
-}
 
 /* The goroutines were anywhere when another process sent the signal, so their frames are not the failure's. */
 static void sent_see(struct said *w, struct voice *v)
@@ -40,14 +27,14 @@ bool go_signal_read(struct said *w, struct voice *v, const char *line)
     struct match m = {.message = {line, strlen(line)}};
     if (w->choice.is_old)
         return false;
-    if (go_signal_begins_dump(line)) {
+    if (log_begins_go_dump(line)) {
         w->choice.demoted = WEIGHT_MOST;
         v->near.line = 0;
         found_begin(w, v, FAILURE_ABORT, WEIGHT_FAULT, &m);
         return true;
     }
 
-    const bool follows_heading = v->open && v->told == 1 && go_signal_begins_dump(v->open->item.message);
+    const bool follows_heading = v->open && v->told == 1 && log_begins_go_dump(v->open->item.message);
     if (!follows_heading || !text_starts(line, "PC="))
         return false;
     if (strstr(line, " sigcode=0"))

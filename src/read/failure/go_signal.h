@@ -7,7 +7,6 @@
 struct said;
 struct voice;
 
-bool go_signal_begins_dump(const char *line); /* "SIGABRT: abort" */
 /* Returns whether the line belongs to the heading of a dump. */
 bool go_signal_read(struct said *w, struct voice *v, const char *line);
 

@@ -208,7 +208,6 @@ void found_failed(struct said *w, struct voice *v, const struct match *m, bool i
 void found_name(struct voice *v);                        /* its message is the name of its test */
 bool found_announced(struct voice *v, const char *line); /* what stands below a message that ends with ':' */
 void found_place(struct failure_item *item, const struct match *m);
-bool found_is_tally(const char *text); /* "2 tests, 1 failure": how many failed, not why */
 
 /* stack.c: the frames of a failure, for those who look past its innermost frame. */
 void stack_add_caller(struct voice *v, const struct match *m);  /* of the open failure */

@@ -1,5 +1,6 @@
 /* What a process said last, where no grammar knows a better line. */
 #include "failure/internal.h"
+#include "log/words.h"
 
 #include <ctype.h>
 #include <string.h>
@@ -8,60 +9,6 @@
 #define WRONG 1   /* what it adds to the weight of a last line that it sounds wrong ... */
 #define NEWS 2    /* ... and that none like it came before */
 #define RECENT 60 /* lines: text that is older is not the last word */
-#define TALLY_WORD 16
-
-/* Words that people use when something is wrong. */
-bool failure_sounds_wrong(const char *text)
-{
-    static const char *const words[] = {
-        "want",      "expect",     " got",   "fail",       "error",    " not ",     "n't ",     "timeout", "timed out",
-        "mismatch",  "unexpected", "should", "must ",      "lost ",    "missing",   "invalid",  "cannot",  "unable",
-        "refused",   "exceeded",   "too ",   "!=",         "differ",   "wrong",     "killed",   "no such", "no space",
-        "no leader", "never ",     "violat", "stale",      "denied",   "already",   "corrupt",  "illegal", "abort",
-        "overflow",  "unknown",    "broken", "impossible", "conflict", "not found", "undefined"};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strcasestr(text, words[i]))
-            return true;
-    }
-    return false;
-}
-
-/* All its words are those of sums: "67% tests passed, 1 tests failed out of 3". */
-bool found_is_tally(const char *text)
-{
-    static const char words[] =
-        " a all and are assertion assertions been case cases check checks completed done error errors example examples "
-        "expected fail failed failing fails failure failures file files finished following had has ignored in is m min "
-        "ms no of ok "
-        "on out pass passed passes passing pending properties property ran result results run s sec seconds skip "
-        "skipped "
-        "some spec specs success successes suite suites summary target targets task tasks test tests testsuite the "
-        "there "
-        "time timeout todo took total unexpected unsuccessful was were with xfail ";
-    size_t counted = 0;
-    while (*text) {
-        char word[TALLY_WORD + 3] = " ";
-        size_t length = 0;
-        if (!isalpha((unsigned char)*text)) {
-            if (*text & 0x80 || strchr("\"'`=/<>{}", *text))
-                return false; /* something is quoted, or named */
-            text++;
-            continue;
-        }
-        while (isalpha((unsigned char)text[length]))
-            length++;
-        if (length > TALLY_WORD)
-            return false;
-        for (size_t i = 0; i < length; i++)
-            word[1 + i] = (char)tolower((unsigned char)text[i]);
-        word[1 + length] = ' ';
-        if (!strstr(words, word))
-            return false;
-        text += length;
-        counted++;
-    }
-    return counted > 0;
-}
 
 /* What is left of a line without numbers and names: lines of one kind have one shape. */
 static uint64_t shape_of(const char *text)
@@ -132,7 +79,7 @@ void last_add(struct said *w, int output, bool is_log, const struct match *m)
     least->is_log = is_log;
     keep(w, least, m);
     least->shape = shape;
-    least->sounds_wrong = failure_sounds_wrong(least->found.item.message);
+    least->sounds_wrong = log_sounds_wrong(least->found.item.message);
 }
 
 /* Standard error says more than standard output, and text more than a log. Of a process what sounds wrong and was said
@@ -140,11 +87,11 @@ void last_add(struct said *w, int output, bool is_log, const struct match *m)
 static int weigh(const struct said *w, int which, const struct last_line *l, bool is_last)
 {
     static const int base[] = {12, 8, 5};
-    if (found_is_tally(l->found.item.message))
+    if (log_is_tally(l->found.item.message))
         return 1;
     bool is_recent = which == 1 || l->found.order + RECENT >= w->order;
     int weight = base[which] - (which == 2 && l->is_log ? 4 : 0);
-    return weight + (is_recent ? NEWS * !is_last + WRONG * failure_sounds_wrong(l->found.item.message) : -!is_last);
+    return weight + (is_recent ? NEWS * !is_last + WRONG * log_sounds_wrong(l->found.item.message) : -!is_last);
 }
 
 struct said_failure *last_choose(struct said *w)

@@ -2,7 +2,7 @@
 #ifndef DRD_FAILURE_PROCESS_VERSION_H
 #define DRD_FAILURE_PROCESS_VERSION_H
 
-#include "failure/version_line.h"
+#include "log/version_line.h"
 #include "program/build_id.h"
 #include "store/store.h"
 

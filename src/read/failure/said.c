@@ -6,7 +6,7 @@
 
 #include "failure/frames.h"
 #include "failure/go_signal.h"
-#include "failure/logs.h"
+#include "log/line.h"
 #include "results/prefix.h"
 #include "util/text.h"
 

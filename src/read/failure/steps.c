@@ -10,6 +10,7 @@
 #include <sys/param.h>
 #include <sys/wait.h>
 
+#include "log/words.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -144,7 +145,7 @@ static const struct said_failure *closing_words_of(const struct tree *t, const s
     for (const struct said_failure *f = t->found; f < t->found + t->founds && f->weight; f++) {
         const bool is_late = f->item.process == s->last->number && f->item.event > s->signs->waited;
         const bool is_trace = *f->item.message == '+'; /* of set -x */
-        if (is_late && !is_trace && !*f->item.test && !found_is_tally(f->item.message))
+        if (is_late && !is_trace && !*f->item.test && !log_is_tally(f->item.message))
             return f;
     }
     return NULL;

@@ -9,7 +9,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "failure/logs.h"
+#include "log/line.h"
 #include "failure/printed.h"
 #include "store/connection.h"
 #include "store/redact.h"

@@ -5,7 +5,7 @@
 #include <sys/param.h>
 #include <sys/wait.h>
 
-#include "failure/problem.h"
+#include "log/problem.h"
 #include "util/text.h"
 #include "util/units.h"
 

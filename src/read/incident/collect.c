@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "failure/complaints.h"
+#include "log/complaints.h"
 #include "incident/collector.h"
 #include "incident/work.h"
 #include "store/live.h"

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "failure/log_entry.h"
-#include "failure/problem.h"
+#include "log/entry.h"
+#include "log/problem.h"
 #include "incident/collector.h"
 #include "results/lines.h"
 #include "trace/numbers.h"

@@ -1,7 +1,7 @@
 /* Questions about collected incidents. */
 #include <string.h>
 
-#include "failure/problem.h"
+#include "log/problem.h"
 #include "incident/incident.h"
 
 #define LAST_GUESS UINT64_C(500000000) /* INCIDENT_LAST_WORDS for a line that is not marked as an error */

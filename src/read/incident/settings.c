@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "failure/complaints.h"
+#include "log/complaints.h"
 #include "incident/collector.h"
 #include "incident/setting_pairs.h"
 #include "util/alloc.h"

@@ -3,7 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "failure/logs.h"
+#include "log/line.h"
+#include "log/words.h"
 #include "native/symptom_internal.h"
 #include "runner/plain_lines.h"
 #include "util/alloc.h"
@@ -265,7 +266,7 @@ static enum rank rank_of(struct reading *r, const char *test, struct known_logs 
         if (line && memmem(line, strcspn(line, "\n"), ".Log", strlen(".Log")) && known->count < QUERIES_MOST)
             known->site[known->count++] = b->at;
     }
-    const bool is_wrong = failure_sounds_wrong(m.flat) || failure_names_leak(m.flat);
+    const bool is_wrong = log_sounds_wrong(m.flat) || failure_names_leak(m.flat);
     free(m.text);
 
     b->may_be_log = role == ROLE_FAILURE_OR_STALE && !is_wrong;

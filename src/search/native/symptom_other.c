@@ -4,6 +4,7 @@
 #include <string.h>
 #include <xxhash.h>
 
+#include "log/words.h"
 #include "native/symptom_internal.h"
 #include "native/symptom_java.h"
 #include "util/alloc.h"
@@ -138,7 +139,7 @@ static bool says_nothing(const struct reading *r, const char *output, const stru
         return false;
     if (strstr(output, "--- FAIL: ")) /* symptom_go.c has found no failure among the messages of this Go test. */
         return is_only_log(item) || strstr(output, heading);
-    const bool is_harmless = item->kind == FAILURE_LAST_LINE && !failure_sounds_wrong(item->message);
+    const bool is_harmless = item->kind == FAILURE_LAST_LINE && !log_sounds_wrong(item->message);
     return is_harmless || (!item->line && phrase_is_common(phrase));
 }
 

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "failure/logs.h"
+#include "log/line.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

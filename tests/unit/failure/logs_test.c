@@ -1,5 +1,5 @@
 /* Lines of logs as libraries write them, and the patterns of the grammar. */
-#include "failure/logs.h"
+#include "log/line.h"
 
 #include <string.h>
 

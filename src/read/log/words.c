@@ -1,0 +1,220 @@
+#include "log/words.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "util/alloc.h"
+#include "util/map.h"
+#include "util/text.h"
+
+#define TEMPLATE_WORDS 24
+#define OPENING_WORDS 4
+#define ENDING_WORDS 3
+#define TALLY_WORD 16
+
+/* Every stall has these consequences, whatever its cause. */
+static const char *const symptoms[] = {"no cluster leader",
+                                       "no leader",
+                                       "no known leader",
+                                       "not the leader",
+                                       "leader not",
+                                       "leadership",
+                                       "election",
+                                       "connection refused",
+                                       "connection reset",
+                                       "broken pipe",
+                                       "unexpected eof",
+                                       "unexpectedly",
+                                       "eof",
+                                       "timed out",
+                                       "timeout",
+                                       "deadline exceeded",
+                                       "canceled",
+                                       "cancelled",
+                                       "failed to contact",
+                                       "closed",
+                                       "took too long",
+                                       "inactivity",
+                                       "cannot open channel",
+                                       "failed to dial",
+                                       "error trying to connect",
+                                       "refused=",
+                                       "failed to heartbeat",
+                                       "tcp streaming connection",
+
+                                       NULL};
+
+static const char *const causes[] = {
+    "mismatch",  "conflict",       "certificate",   "x509",         "tls:",       "handshake",    "invalid",
+    "unknown",   "unsupported",    "incompatib",    "denied",       "permission", "not allowed",  "not permitted",
+    "unauthor",  "authentication", "authorization", "forbidden",    "no space",   "exceed",       "too large",
+    "too many",  "too big",        "too old",       "too new",      "corrupt",    "checksum",     "differ",
+    "expect",    "duplicate",      "already",       "in use",       "not found",  "no such",      "not match",
+    "not exist", "not part of",    "not in ",       "not a member", "wrong",      "illegal",      "decrypt",
+    "encrypt",   "cookie",         "skew",          "drift",        "quota",      "alarm",        "been removed",
+    "read-only", "out of ",        "resolve",       "misrouted",    "reject",     "refus",        "inconsisten",
+    "malformed", "missing",        "must ",         "ignor",        "same ",      "insufficient", "not enough",
+    NULL};
+
+static const char *const damages[] = {
+    "corrupt",      "damaged",      "orphan",           " torn ",      "checksum mismatch",
+    "crc mismatch", "bad checksum", "invalid checksum", "data loss",   "lost data",
+    "data lost",    "was lost",     "were lost",        "inconsisten", NULL};
+
+static const char *const doubts[] = {" not ", " no ", "n't ",    "waiting", "skip",
+                                     "retry", "drop", "unreach", "lost",    NULL};
+
+static const char *const changes[] = {
+    "remov",  "delet",           "compact",      "truncat",       "purg",         "evict", "expiring", "has expired",
+    "revok",  "discard",         "transfer",     "stepping down", "stepped down", "demot", "promot",   "upgrad",
+    "migrat", "reload",          "rolling back", " forc",         "disabl",       "pause", "overload", "throttl",
+    " stall", "updating config", "updated",      "newer term",    " down ",       NULL};
+
+static const char *const rejections[] = {"reject", "refusing", "refused to", "denied", "skip", "ignor",
+                                         "fail",   "cannot",   "could not",  "unable", NULL};
+
+static const char *const chatter[] = {
+    "vote ",           "voteresp",    "requestvote",    "candidate",      "follower",   "elect",
+    "became leader",   "lost leader", "changed leader", "leader state",   "connect",    "became active",
+    "became inactive", "pipelin",     "previous log",   "previous entry", "older logs", NULL};
+
+static const char *const leaders[] = {"elected leader", "leader elected", "became leader", "election won",
+                                      "is leader",      "new leader",     "leader state",  NULL};
+
+static const char *const signals[] = {"sigterm",
+                                      "sigint",
+                                      "signal=terminated",
+                                      "signal=interrupt",
+                                      "caught signal: terminated",
+                                      "caught signal: interrupt",
+                                      "signal 15",
+                                      "terminated signal",
+                                      "interrupt signal",
+                                      "signal; shutting down",
+                                      NULL};
+
+static const char *const stops[] = {"shutting down", "initiating shutdown", "shutdown triggered", NULL};
+
+/* Blanks out each occurrence. Returns whether there was one. */
+static bool strike(char *text, const char *const *phrases)
+{
+    bool has_any = false;
+    for (; *phrases; phrases++) {
+        for (char *p = text; (p = strstr(p, *phrases)); has_any = true)
+            memset(p, ' ', strlen(*phrases));
+    }
+    return has_any;
+}
+
+struct log_words log_words_read(const char *message)
+{
+    char *text = xasprintf(" %s ", message);
+    for (char *p = text; *p; p++)
+        *p = (char)tolower((unsigned char)*p);
+
+    struct log_words words = {.is_change = text_mentions_any(text, changes),
+                              .names_leader = text_mentions_any(text, leaders),
+                              .is_signal = text_mentions_any(text, signals)};
+    for (size_t i = 0; words.is_change && changes[i]; i++)
+        words.changes |= (uint64_t)(strstr(text, changes[i]) != NULL) << i;
+    words.is_rejection = text_mentions_any(text, rejections);
+    words.is_stop = words.is_signal || text_mentions_any(text, stops);
+    words.is_change &= !words.is_stop;
+    words.is_chatter = !words.is_change && text_mentions_any(text, chatter);
+    words.is_damage = text_mentions_any(text, damages);
+    const bool has_symptom = strike(text, symptoms);
+    words.is_specific = strike(text, causes);
+    words.is_symptom = has_symptom && !words.is_specific;
+    words.has_doubt = strike(text, doubts);
+    free(text);
+    return words;
+}
+
+struct log_template log_template_read(const char *text)
+{
+    static const char separators[] = " \t\"'=,:;()[]{}";
+    uint64_t word[TEMPLATE_WORDS];
+    uint64_t last[ENDING_WORDS] = {0};
+    size_t words = 0;
+    while (*(text += strspn(text, separators))) {
+        const size_t length = strcspn(text, separators);
+        if (strcspn(text, "0123456789/") >= length) {
+            memmove(last, last + 1, sizeof last - sizeof *last);
+            last[ENDING_WORDS - 1] = map_key(text, length);
+            if (words < TEMPLATE_WORDS)
+                word[words++] = last[ENDING_WORDS - 1];
+        }
+        text += length;
+    }
+    return (struct log_template){.shape = map_key(word, words * sizeof *word),
+                                 .opening = map_key(word, MIN(words, OPENING_WORDS) * sizeof *word),
+                                 .ending = map_key(last, sizeof last)};
+}
+
+bool log_sounds_wrong(const char *text)
+{
+    static const char *const words[] = {
+        "want",      "expect",     " got",   "fail",       "error",    " not ",     "n't ",     "timeout", "timed out",
+        "mismatch",  "unexpected", "should", "must ",      "lost ",    "missing",   "invalid",  "cannot",  "unable",
+        "refused",   "exceeded",   "too ",   "!=",         "differ",   "wrong",     "killed",   "no such", "no space",
+        "no leader", "never ",     "violat", "stale",      "denied",   "already",   "corrupt",  "illegal", "abort",
+        "overflow",  "unknown",    "broken", "impossible", "conflict", "not found", "undefined"};
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        if (strcasestr(text, words[i]))
+            return true;
+    }
+    return false;
+}
+
+/* All its words are those of sums: "67% tests passed, 1 tests failed out of 3". */
+bool log_is_tally(const char *text)
+{
+    static const char words[] =
+        " a all and are assertion assertions been case cases check checks completed done error errors example examples "
+        "expected fail failed failing fails failure failures file files finished following had has ignored in is m min "
+        "ms no of ok "
+        "on out pass passed passes passing pending properties property ran result results run s sec seconds skip "
+        "skipped "
+        "some spec specs success successes suite suites summary target targets task tasks test tests testsuite the "
+        "there "
+        "time timeout todo took total unexpected unsuccessful was were with xfail ";
+    size_t counted = 0;
+    while (*text) {
+        char word[TALLY_WORD + 3] = " ";
+        size_t length = 0;
+        if (!isalpha((unsigned char)*text)) {
+            if (*text & 0x80 || strchr("\"'`=/<>{}", *text))
+                return false; /* something is quoted, or named */
+            text++;
+            continue;
+        }
+        while (isalpha((unsigned char)text[length]))
+            length++;
+        if (length > TALLY_WORD)
+            return false;
+        for (size_t i = 0; i < length; i++)
+            word[1 + i] = (char)tolower((unsigned char)text[i]);
+        word[1 + length] = ' ';
+        if (!strstr(words, word))
+            return false;
+        text += length;
+        counted++;
+    }
+    return counted > 0;
+}
+
+bool log_begins_go_dump(const char *line)
+{
+    static const char *const headings[] = {"SIGABRT: abort",
+                                           "SIGSEGV: segmentation violation",
+                                           "SIGBUS: bus error",
+                                           "SIGFPE: floating-point exception",
+                                           "SIGILL: illegal instruction",
+                                           "SIGTRAP: trace trap",
+                                           "SIGSYS: bad system call",
+                                           "SIGQUIT: quit",
+                                           NULL};
+    return *line == 'S' && text_starts_any(line, headings);
+}
