@@ -67,9 +67,7 @@ struct search_entry {
     char *plan;
     struct explore_feature fresh[8]; /* what it showed, and when */
     size_t moments;
-    uint64_t events, world;
     uint64_t ready;          /* The model's period counts from this time. */
-    bool is_settled;         /* A run that went on from it was the same run. */
     uint64_t tries;          /* runs that went on from it */
     size_t root;             /* the first entry with this seed; all that go on from it have the seed too */
     uint64_t root_tries;     /* of a root: runs that went on from any of these */
@@ -127,7 +125,6 @@ struct search {
     uint64_t done, started, next_seed, continued, resumed; /* `resumed`: of `done`, those of the journal */
     uint64_t *finished;      /* with a range: the seeds of the journal, sorted. Parallel jobs leave gaps. */
     size_t finished_count;
-    bool needs_holds;        /* Without faults, holds or delays, a continued run has repeated its parent. */
     bool polls_briefly;      /* A run has shown that the command polls, so new seeds get SEARCH_BRIEF_POLLS. */
     bool has_workload;       /* The command says ready, so all plans get SEARCH_WORKLOAD. With `tests`, each has its own. */
     bool lacks_workload;     /* It does not say so even without faults. */

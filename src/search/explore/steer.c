@@ -22,6 +22,7 @@
 #define CANDIDATES 64
 #define PROBED_EVERY 7 /* Probing doubles the cost of a run. A prime meets all kinds of runs. */
 #define INSPECTED_FAILURES 8
+#define PLAIN_SEEDS 8 /* in a row. As many seeds with holds follow, one for each mix of search_plan.c. */
 /* How much more often such a situation may be gone on from, as a power of two: one from which nobody knows what is wanting; a rule was
  * broken; logs fork; a committed entry can be lost. */
 static const unsigned often[EXPLORE_DEEP + 1] = {0, 5, 8, 9};
@@ -50,25 +51,6 @@ static void moments_take(struct search_entry *n, const struct search_case *c, bo
     }
 }
 
-static bool has_holds(const char *text)
-{
-    return search_plan_has(text, PLAN_HOLDS) || search_plan_has(text, PLAN_DELAYS);
-}
-
-/* New seeds change nothing in a program that has no choice left. Go draws its own random numbers from a seed that it
- * takes at its start, so only holds and delays make another run of a cluster in one process. */
-static void repeat_note(struct search *s, const struct search_case *c)
-{
-    if (s->options.setting.faults || !c->events || c->is_of_sweep)
-        return;
-    for (struct search_entry *n = s->entry; n < s->entry + s->entries; n++) {
-        if (n->seed != c->seed || n->events != c->events || n->world != c->world)
-            continue;
-        n->is_settled = true;
-        s->needs_holds |= !has_holds(n->plan);
-    }
-}
-
 /* Earlier runs had faults at other times, so nothing may be continued from them. */
 void search_learn_workload(struct search *s)
 {
@@ -89,7 +71,6 @@ void search_learn(struct search *s, const struct search_case *c)
 
     s->lacks_workload |= c->lacks_workload;
     inside_learn(s, c);
-    repeat_note(s, c);
     s->polls_briefly |= search_plan_has(c->plan, PLAN_POLLS);
     s->aim.has_transfers |= (c->reached & REACH_TRANSFER) != 0;
     aim_learn_timeout(&s->aim, c->election_timeout);
@@ -97,12 +78,12 @@ void search_learn(struct search *s, const struct search_case *c)
     harms_learn(&s->harms, c->seed, c->played, c->exposure, c->exposures);
     if (c->harm_rule)
         harms_note_ended(&s->harms, c->harm_rule);
-    if (!c->fresh_count || s->entries == ENTRIES_MOST || c->shape == CLUSTER_STRUCK)
+    if (!s->options.setting.faults || !c->fresh_count || s->entries == ENTRIES_MOST || c->shape == CLUSTER_STRUCK)
         return;
     struct search_entry *more = xrealloc(s->entry, (s->entries + 1) * sizeof *more);
     s->entry = more;
     struct search_entry *n = &more[s->entries];
-    *n = (struct search_entry){.seed = c->seed, .plan = c->plan ? xstrdup(c->plan) : NULL, .events = c->events, .world = c->world, .ready = c->ready};
+    *n = (struct search_entry){.seed = c->seed, .plan = c->plan ? xstrdup(c->plan) : NULL, .ready = c->ready};
     moments_take(n, c, true);
     moments_take(n, c, false);
     if (!n->moments)
@@ -154,8 +135,6 @@ struct choice {
 
 static void choice_compare(const struct search *s, struct choice *best, struct search_entry *n, const struct explore_feature *f)
 {
-    if (n->is_settled || (s->needs_holds && !has_holds(n->plan)))
-        return;
     uint64_t rank = rank_of(s, n, f);
     if (!best->entry || rank < best->rank)
         *best = (struct choice){n, rank, f};
@@ -281,6 +260,20 @@ static bool is_turn_to_continue(const struct search *s)
     return s->has_workload ? s->started % AIM_ROUND == 0 : (s->started - s->aimed - s->sweep_runs) % 2 == 0;
 }
 
+/* A seed alone changes the elections of a Raft, and holds double the cost of its run. Other programs need holds: in 8
+ * runs, plain seeds found 1 of 20 flaky tests, and holds found 11. With faults, most seeds are plain anyway. */
+static bool is_plain(const struct search *s, uint64_t seed)
+{
+    const struct search_options *o = &s->options;
+    const bool may_choose = o->holds && text_is(o->holds, "mixed") && !o->has_range;
+    if (!may_choose || o->setting.faults || o->check)
+        return false;
+
+    const bool has_raft = s->seen.count > 0;
+    const uint64_t distance = seed - search_first_seed(o);
+    return !distance || (has_raft && distance / search_stride(o) / PLAIN_SEEDS % 2 == 0);
+}
+
 static bool try_choose(struct search *s, struct explore_try *t, char **plan, struct sweep_try *sweep)
 {
     const struct search_options *o = &s->options;
@@ -308,7 +301,8 @@ static bool try_choose(struct search *s, struct explore_try *t, char **plan, str
     char *inside = inside_steps(s, t->seed);
     /* A search with faults names places by the base names in its census of calls. */
     const struct search_plan standard = {
-        .has_paths = !o->setting.faults && !inside, .holds = o->holds, .has_faults = o->setting.faults, .limit = limit_of(s), .inside = inside,
+        .has_paths = !o->setting.faults && !inside, .holds = is_plain(s, t->seed) ? "none" : o->holds,
+        .has_faults = o->setting.faults, .limit = limit_of(s), .inside = inside,
         .polls_briefly = s->polls_briefly, .has_workload = s->has_workload};
     t->plan = *plan = o->holds ? search_plan_text(&standard, t->seed) : NULL;
     free(inside);

@@ -92,31 +92,47 @@ static void nobody_is_struck_late(void **state)
     search_close(&s);
 }
 
-/* A run that went on from another and was the same run shows that further ones would be, too. */
-static void a_repeated_parent_is_left(void **state)
+/* One letter for each run: p is a plain seed, and h has holds or delays. */
+static void runs_check(struct search_options options, bool has_raft, const char *expected)
 {
-    struct search s = {.next_seed = 1, .options = {.runs = 1000}};
-    struct explore_feature seen[] = {{0x1230, SECOND, "n1"}};
-    const struct search_case parent = {.seed = 41, .events = 700, .world = 2 * SECOND, .fresh = seen, .fresh_count = 1};
-    const struct search_case repeat = {.seed = 41, .events = 700, .world = 2 * SECOND};
-    (void)state;
-    assert_true(search_is_new(&s, seen[0].hash));
-    search_learn(&s, &parent);
-    for (int i = 0; i < 20; i++) {
+    const uint64_t first = search_first_seed(&options) + options.shard_index;
+    struct search s = {.next_seed = first, .options = options};
+    char kinds[32] = "";
+    for (size_t i = 0; expected[i]; i++) {
         struct explore_try t;
         char *plan;
         assert_true(search_next(&s, &t, &plan, &(struct sweep_try){0}));
-        if (plan)
-            search_learn(&s, &repeat);
+        assert_int_equal(t.seed, first + i * search_stride(&options));
+        kinds[i] = strstr(plan, "holds ") || strstr(plan, "delays ") ? 'h' : 'p';
         free(plan);
+        if (has_raft)
+            search_is_new(&s, 4);
     }
-    assert_int_equal(s.continued, 1);
+    assert_string_equal(kinds, expected);
     search_close(&s);
+}
+
+static void a_search_begins_with_plain_seeds(void **state)
+{
+    (void)state;
+    runs_check((struct search_options){.holds = "mixed"}, true, "pppppppphhhhhhhhpp");
+    runs_check((struct search_options){.holds = "mixed", .first = 1003}, true, "pppppppphh");
+    runs_check((struct search_options){.holds = "mixed", .shards = 3}, true, "pppppppphh");
+    runs_check((struct search_options){.holds = "mixed", .first = 1003}, false, "phhh");
+}
+
+static void holds_that_were_asked_for_do_not_wait(void **state)
+{
+    (void)state;
+    runs_check((struct search_options){.holds = "short"}, true, "hhhh");
+    runs_check((struct search_options){.holds = "mixed", .check = "x_test.go:26"}, true, "phhh");
+    runs_check((struct search_options){.holds = "mixed", .has_range = true, .from = 2, .to = 5}, true, "hhhh");
 }
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(the_worst_stands_for_its_group), cmocka_unit_test(what_is_near_comes_first),
-                                       cmocka_unit_test(nobody_is_struck_late), cmocka_unit_test(a_repeated_parent_is_left)};
+                                       cmocka_unit_test(nobody_is_struck_late), cmocka_unit_test(a_search_begins_with_plain_seeds),
+                                       cmocka_unit_test(holds_that_were_asked_for_do_not_wait)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
