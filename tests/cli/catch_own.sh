@@ -28,6 +28,32 @@ has '^note: DRD guessed the fields of ledger.member'
 ! grep -q '^ALSO SEEN' out || wrong "names a second bug"
 has '^FAILED  *TestRivalsAgain, like TestRivals'
 [ "$(xmllint --xpath 'count(//testcase[failure])' catch.xml)" = 2 ] || wrong "catch.xml: $(cat catch.xml)"
+[ "$(grep -c '^error' out)" = 1 ] || wrong "more than one screen"
+# The screen was printed before the run was packed.
+event=$(sed -n 's/.*drd replay \(.*\) --gdb$/\1/p' out)
+expect 1 "$drd" explain
+has "drd replay .*--until ${event##* } --gdb"
+
+# A violation is stored and printed while the search goes on, and survives SIGKILL.
+DRD_STORE=$scratch/killed
+BUG=vote "$drd" catch -j 1 --for 5min -- go test -run 'TestRivals$' >early 2>&1 &
+search=$!
+for _ in $(seq 1200); do
+    ! grep -q '^KEPT' early || break
+    sleep 0.1
+done
+"$drd" gc >out
+spared=$(find "$DRD_STORE" -maxdepth 1 -name 'catch-*')
+kill -KILL "$search"
+wait "$search" || true
+has '^error\[T01\]' early
+[ -n "$spared" ] || wrong "gc removed the directory of a running search"
+expect 0 "$drd" gc
+[ ! -e "$spared" ] || wrong "gc left $spared"
+run=$(awk '/^KEPT/ { print $2 }' early)
+expect 0 "$drd" ls
+has "$run"
+DRD_STORE=$scratch/kept
 
 # A broken rule is a warning, until a run shows its harm.
 expect 0 env BUG=cut "$drd" catch -j 1 --runs 2 --json -- go test -run 'TestDuplicate$'

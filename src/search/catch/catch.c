@@ -7,6 +7,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "catch/scratch.h"
 #include "catch/target.h"
 #include "guess/series.h"
 #include "util/alloc.h"
@@ -86,25 +87,12 @@ static void work(void *context, int place, void *result)
     job_run(p->catch, &p->job[place], result);
 }
 
-static bool run_move_to_store(struct catch_failure *f, struct drd_error *e)
-{
-    struct refs_entry kept;
-    if (!refs_new(&kept, e))
-        return false;
-    if (rename(f->run.path, kept.path))
-        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot keep a run as %s", kept.path);
-    f->run = kept;
-    return true;
-}
-
 static bool job_start(struct pool *p, struct job job, uint64_t taken, struct drd_error *e)
 {
     struct catch *c = p->catch;
     const int place = workers_place(p->workers);
     for (unsigned slot = 0; (unsigned)__builtin_popcountll(job.slots) < job.width; slot++)
         job.slots |= ~taken & (uint64_t)1 << slot;
-    if (job.kind == JOB_KEEP && !c->failure[job.failure].is_native && !run_move_to_store(&c->failure[job.failure], e))
-        return false;
 
     const uint64_t seconds = job.seconds + (job.kind == JOB_RECORD ? 0 : GRACE_SECONDS);
     p->job[place] = job;
@@ -187,21 +175,10 @@ static bool jobs_run(struct pool *p, struct drd_error *e)
     }
 }
 
-/* The directory is in the store, so that its runs can be renamed. */
-static bool scratch_make(struct catch *c, struct drd_error *e)
-{
-    char store[PATH_MAX];
-    char path[PATH_MAX];
-    struct refs_entry any;
-    if (!refs_new(&any, e) || refs_directory(store, e) < 1) /* refs_new makes the store. */
-        return false;
-    snprintf(path, sizeof path, "%.4000s/catch", store);
-    return temporary_tree_create(path, c->scratch, e);
-}
-
 bool catch_run(struct catch *c, struct drd_error *e)
 {
-    if (!scratch_make(c, e))
+    const int lock = catch_scratch_create(c->scratch, e);
+    if (lock < 0)
         return false;
 
     /* Tests often share a directory. A simulated run must not see what a native one is writing there, or has left. */
@@ -215,8 +192,9 @@ bool catch_run(struct catch *c, struct drd_error *e)
     guess_series_begin(c->scratch);
     const bool is_good = p.workers && jobs_run(&p, e);
     workers_destroy(p.workers);
-    results_put_top_last(c);
+    results_tidy_store(c);
     guess_series_end();
+    close(lock);
     temporary_tree_remove(c->scratch);
     return is_good;
 }

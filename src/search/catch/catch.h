@@ -87,6 +87,7 @@ enum catch_stage {
     CATCH_WEIGH,   /* Is it a defect of the product, and how long a pause does it need? */
     CATCH_RANKED,  /* It waits while the search goes on, and is then shrunk. */
     CATCH_DROPPED, /* Another finding says the same, or more. */
+    CATCH_SHOW,    /* A violation is printed at once. It is never shrunk, because its screen names events of its run. */
     CATCH_KEEP,
     CATCH_PATCH, /* Does a sleep in the source fail it without DRD? */
     CATCH_DONE,
@@ -110,14 +111,15 @@ struct catch_failure {
     bool is_recorded, is_known, is_shrunk;
     bool is_reduced; /* A batch has found that it needs each of its sleeps. */
     bool is_warning;
-    bool is_native;        /* Only runs without DRD showed it, so it has no run and no result. */
-    bool needs_others;     /* It is native, and the order of its test's target names them. */
-    bool has_passed;       /* the test itself noticed nothing */
-    bool is_suspect;       /* the test failed in all simulated runs, and in no other */
-    bool has_screen;       /* from CATCH_PATCH on */
-    struct refs_entry run; /* in the store from CATCH_PATCH on */
-    uint64_t bytes;
-    struct diagnostic *diagnostic; /* NULL before CATCH_PATCH; its title is "" if the run was not explained */
+    bool is_native;                /* Only runs without DRD showed it, so it has no run and no result. */
+    bool needs_others;             /* It is native, and the order of its test's target names them. */
+    bool has_passed;               /* the test itself noticed nothing */
+    bool is_suspect;               /* the test failed in all simulated runs, and in no other */
+    bool has_screen;               /* once it has a diagnostic */
+    bool is_reported;              /* `found` was called */
+    struct refs_entry run;         /* in the store */
+    uint64_t bytes;                /* 0 until the run is packed */
+    struct diagnostic *diagnostic; /* NULL until it is shown or kept; its title is "" if the run was not explained */
 };
 
 struct catch_options {
@@ -131,7 +133,7 @@ struct catch_options {
     bool is_strict;                  /* notes set the exit status too */
     const volatile int *stop;        /* becomes the number of a signal */
     void (*finish)(const char *run); /* makes a run self-contained; called in a worker */
-    void (*found)(void *context, const struct catch_failure *f);                     /* at CATCH_DONE */
+    void (*found)(void *context, const struct catch_failure *f);                     /* once for each */
     void (*examine)(void *context, const struct catch_failure *f, uint64_t seconds); /* before its experiments */
     void (*progress)(void *context);
     void *context;

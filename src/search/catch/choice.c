@@ -38,7 +38,6 @@
 #define PATCH_REPORTED 60 /* seconds; a large project takes that long to build */
 #define PATCH_MOST 90
 #define SHRINK_RUNS_LEAST 10
-#define VIOLATION_SHRINK_PART 12 /* of the time limit */
 
 static double least(double a, double b)
 {
@@ -103,7 +102,7 @@ bool job_is_late(const struct catch *c, const struct job *job)
 {
     const struct catch_test *t = &c->test[job->test];
     if (c->stopped_by)
-        return job->kind != JOB_KEEP && job->seconds;
+        return job->kind != JOB_KEEP && job->kind != JOB_SHOW && job->seconds;
     if (!job_is_search(job) || !catch_is_out_of_time(c))
         return false;
 
@@ -460,8 +459,7 @@ static bool is_worth_experiments(const struct catch *c, const struct catch_failu
     return catch_counts(c, f) && !is_aside && !f->is_warning && !f->is_suspect && !catch_is_constant(c, f);
 }
 
-/* The top findings share the time that is left, and the others get what those do not use. The run of a violation shows
- * its cause already, so it is shrunk only if that takes little. */
+/* The top findings share the time that is left, and the others get what those do not use. */
 static double seconds_to_shrink(const struct catch *c, const struct catch_failure *f)
 {
     size_t waiting = 0;
@@ -478,9 +476,6 @@ static double seconds_to_shrink(const struct catch *c, const struct catch_failur
     double seconds = (seconds_left(c) - keeping) / (double)(c->options.seconds ? rivals : 1);
     if (c->options.seconds && !has_each_test_had(c, UINT64_MAX))
         seconds = least(seconds, seconds_after_search(c));
-    if (f->result.kind == TRIAGE_VIOLATION && !catch_has_faults(c))
-        seconds =
-            least(seconds, c->options.seconds ? (double)c->options.seconds / VIOLATION_SHRINK_PART : EXAMINE_LEAST);
     const double run = c->test[f->test].trials.alone_seconds;
     const double proof = most(PROOF_RUNS_LEAST * run, PROOF_RUNS * run <= PROOF_SECONDS ? PROOF_RUNS * run : 0);
     if (proof > 0 && is_top && !c->stopped_by) /* Without the proof, the first screen has no line. */
@@ -544,7 +539,21 @@ static bool examination_choose(const struct catch *c, const struct job_room *roo
     return true;
 }
 
+static bool violation_choose(const struct catch *c, struct job *job)
+{
+    for (size_t i = 0; i < c->failures; i++) {
+        const struct catch_failure *f = &c->failure[i];
+        if (f->stage == CATCH_SHOW && !c->test[f->test].is_busy) {
+            *job = (struct job){.kind = JOB_SHOW, .test = f->test, .failure = i, .seconds = PATIENCE_MOST, .width = 1};
+            return true;
+        }
+    }
+    return false;
+}
+
 bool job_choose(const struct catch *c, const struct job_room *room, struct job *job)
 {
-    return (room->slots && examination_choose(c, room, job)) || search_choose(c, room, job);
+    if (room->slots && (violation_choose(c, job) || examination_choose(c, room, job)))
+        return true;
+    return search_choose(c, room, job);
 }

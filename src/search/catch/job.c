@@ -405,14 +405,28 @@ static void pause_refresh(const char *path, struct pause *pause)
     free(d);
 }
 
+static void command_store(const struct catch *c, const struct catch_failure *f)
+{
+    const struct runner_test *test = c->test[f->test].runner;
+    if (c->runner && typed_write(f->run.path, c->options.command, test, NULL))
+        typed_shorten(f->run.path, test->command.word, NULL);
+}
+
+static void show(const struct catch *c, const struct job *job, struct job_result *out)
+{
+    const struct catch_failure *f = &c->failure[job->failure];
+    command_store(c, f);
+    diagnostic_read(&out->diagnostic, f->run.path, f->run.id);
+}
+
 static void keep(const struct catch *c, const struct job *job, struct job_result *out)
 {
     struct catch_failure f = c->failure[job->failure];
     const struct runner_test *test = c->test[job->test].runner;
     if (f.is_native)
         return;
-    if (c->runner && typed_write(f.run.path, c->options.command, test, NULL))
-        typed_shorten(f.run.path, test->command.word, NULL);
+    if (!f.is_reported)
+        command_store(c, &f);
     if (f.is_recorded && !f.has_passed)
         passing_keep(c, job->test);
     c->options.finish(f.run.path);
@@ -422,7 +436,7 @@ static void keep(const struct catch *c, const struct job *job, struct job_result
     pause_refresh(f.run.path, &out->pause);
     if (job->explains || (f.is_recorded && f.is_shrunk))
         result_refresh(&f, &out->result);
-    if (!job->explains)
+    if (!job->explains || f.is_reported)
         return;
     diagnostic_read(&out->diagnostic, f.run.path, f.run.id);
     out->may_patch = !f.has_passed && patch_is_possible(test, f.run.path);
@@ -454,15 +468,18 @@ static void stop_now(int signal)
 void job_run(const struct catch *c, const struct job *job, struct job_result *out)
 {
     static void (*const work[])(const struct catch *, const struct job *, struct job_result *) = {
-        [JOB_SIMULATE] = simulate,     [JOB_RECORD] = record, [JOB_NATIVE] = run_natively,
-        [JOB_CONFIRM] = run_natively,  [JOB_WEIGH] = weigh,   [JOB_CONTROL] = simulate,
-        [JOB_SHRINK] = shrink_run,     [JOB_KEEP] = keep,     [JOB_STRESS] = stress,
-        [JOB_ORDER] = run_with_others, [JOB_PATCH] = patch,   [JOB_BATCH] = search_in_batch,
+        [JOB_SIMULATE] = simulate,   [JOB_RECORD] = record,
+        [JOB_NATIVE] = run_natively, [JOB_CONFIRM] = run_natively,
+        [JOB_WEIGH] = weigh,         [JOB_CONTROL] = simulate,
+        [JOB_SHRINK] = shrink_run,   [JOB_KEEP] = keep,
+        [JOB_STRESS] = stress,       [JOB_ORDER] = run_with_others,
+        [JOB_PATCH] = patch,         [JOB_BATCH] = search_in_batch,
+        [JOB_SHOW] = show,
     };
     char directory[PATH_MAX];
     job_path(c, job->test, "", directory);
     mkdir(directory, 0700);
-    if (job->kind != JOB_KEEP)
+    if (job->kind != JOB_KEEP && job->kind != JOB_SHOW)
         sigaction(SIGTERM, &(struct sigaction){.sa_handler = stop_now}, NULL);
     work[job->kind](c, job, out);
     out->is_done = true;

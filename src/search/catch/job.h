@@ -19,6 +19,7 @@ enum job_kind {
     JOB_CONTROL,
     JOB_WEIGH,
     JOB_SHRINK,
+    JOB_SHOW,
     JOB_KEEP,
     JOB_PATCH,
 };
@@ -122,7 +123,8 @@ uint64_t order_seconds(const struct catch *c, size_t test);
 bool results_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e);
 /* Ends the search: adds the failures that only native runs showed, and drops the notes that add nothing. */
 void results_close(struct catch *c);
-void results_put_top_last(struct catch *c); /* in the store, so that `@` names its run */
+/* Deletes the runs of dropped failures, and makes `@` name the top finding's run. */
+void results_tidy_store(struct catch *c);
 
 /* ---- choice.c ---- */
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "catch/target.h"
 #include "store/tags.h"
@@ -111,9 +112,12 @@ static bool has_had_enough(const struct catch *c, const struct catch_test *t)
 }
 
 /* A test with one weak check often has two, and one message can have two causes. So the search goes on for a while,
- * unless no run has come past the failure. */
+ * unless no run has come past the failure. A violation is no weak check, and its run shows its cause. */
 static bool has_looked_past(const struct catch *c, const struct catch_failure *f)
 {
+    if (f->result.kind == TRIAGE_VIOLATION)
+        return true;
+
     const struct catch_test *t = &c->test[f->test];
     const unsigned times = catch_may_be_stall(c, f) ? STALL_TIMES : 1;
     const uint64_t runs = catch_runs(t) - f->number;
@@ -171,6 +175,8 @@ static void failure_advance(struct catch *c, struct catch_failure *f, enum catch
     const bool blames_simulator = fails_only_simulated && !is_violation && !catch_fails_natively(c, f);
     if (f->is_warning)
         f->stage = f->is_known ? CATCH_DROPPED : CATCH_RANKED;
+    else if (is_violation && !f->is_known)
+        f->stage = CATCH_SHOW;
     else if (from <= CATCH_CONFIRM && f->result.red && !passes_outside && !t->simulated.passes)
         f->stage = CATCH_CONFIRM;
     else if (from <= CATCH_CONTROL && blames_simulator)
@@ -178,7 +184,7 @@ static void failure_advance(struct catch *c, struct catch_failure *f, enum catch
     else if (f->is_known)
         f->stage = CATCH_KEEP;
     else
-        f->stage = from <= CATCH_WEIGH && !is_violation && !catch_has_faults(c) ? CATCH_WEIGH : CATCH_RANKED;
+        f->stage = from <= CATCH_WEIGH && !catch_has_faults(c) ? CATCH_WEIGH : CATCH_RANKED;
 
     if (from == CATCH_WEIGH && blames_simulator && t->simulated.runs >= SUSPECT_LEAST)
         f->is_suspect = t->skips_simulator = true;
@@ -248,15 +254,17 @@ static bool failure_add(struct catch *c, const struct job *job, const struct job
 
     char found[PATH_MAX];
     job_path(c, job->test, JOB_FOUND, found);
-    snprintf(f->run.path, sizeof f->run.path, "%.4000s/%zu.run", c->scratch, c->failures);
+    if (!refs_new(&f->run, e))
+        return false;
     return !rename(found, f->run.path) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", f->run.path);
 }
 
 static void failure_report(struct catch *c, struct catch_failure *f)
 {
-    f->stage = CATCH_DONE;
-    if (c->options.found)
+    f->stage = f->stage == CATCH_SHOW ? CATCH_KEEP : CATCH_DONE;
+    if (c->options.found && !f->is_reported)
         c->options.found(c->options.context, f);
+    f->is_reported = true;
 }
 
 static void tag_set(const struct catch_failure *f)
@@ -268,6 +276,13 @@ static void tag_set(const struct catch_failure *f)
         tags_set(tag, f->run.path, true, NULL);
 }
 
+static void diagnostic_take(const struct catch *c, struct catch_failure *f, const struct job_result *r)
+{
+    tag_set(f);
+    f->diagnostic = xmemdup(&r->diagnostic, sizeof r->diagnostic);
+    f->has_screen = *r->diagnostic.title && catch_is_top(c, f);
+}
+
 static void kept_take(struct catch *c, struct catch_failure *f, const struct job_result *r)
 {
     struct stat st;
@@ -276,9 +291,8 @@ static void kept_take(struct catch *c, struct catch_failure *f, const struct job
         f->result = r->result;
     f->is_known |= is_known(c, &f->result);
     f->bytes = stat(f->run.path, &st) ? 0 : (uint64_t)st.st_size;
-    tag_set(f);
-    f->diagnostic = xmemdup(&r->diagnostic, sizeof r->diagnostic);
-    f->has_screen = *r->diagnostic.title && catch_is_top(c, f);
+    if (!f->is_reported)
+        diagnostic_take(c, f, r);
     if (r->is_done) /* The order must not change between the choice of a top finding and its screen. */
         f->pause = r->pause;
     if (f->has_screen && r->may_patch && !target_excludes(c, f))
@@ -306,6 +320,9 @@ static void failure_take(struct catch *c, const struct job *job, const struct jo
     } else if (job->kind == JOB_SHRINK) {
         f->is_shrunk |= r->is_shrunk;
         f->stage = CATCH_KEEP;
+    } else if (job->kind == JOB_SHOW) {
+        diagnostic_take(c, f, r);
+        failure_report(c, f);
     } else if (job->kind == JOB_PATCH) {
         f->patch = r->patch;
         failure_report(c, f);
@@ -467,8 +484,13 @@ void results_close(struct catch *c)
     }
 }
 
-void results_put_top_last(struct catch *c)
+void results_tidy_store(struct catch *c)
 {
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->stage == CATCH_DROPPED && !f->is_native)
+            unlink(f->run.path);
+    }
+
     const struct catch_failure **all = catch_findings(c);
     size_t first = 0;
     while (all[first] && all[first]->is_native)

@@ -164,9 +164,11 @@ void catch_text_failure(const struct catch *c, const struct catch_failure *f, bo
     struct folded last;
     folded_begin(&last);
     patch_print(&f->patch, last.out);
-    if (!f->is_native)
-        fprintf(last.out, "%s%-10s%s %s (%s), fingerprint %s; for more, run drd explain %s\n", style->strong, "KEPT",
-                style->plain, f->run.id, text_size(f->bytes, size, sizeof size), f->result.fingerprint, f->run.id);
+    if (!f->is_native) {
+        fprintf(last.out, "%s%-10s%s %s", style->strong, "KEPT", style->plain, f->run.id);
+        fprintf(last.out, " (%s)", f->bytes ? text_size(f->bytes, size, sizeof size) : "as found");
+        fprintf(last.out, ", fingerprint %s; for more, run drd explain %s\n", f->result.fingerprint, f->run.id);
+    }
     fputc('\n', last.out);
     folded_end(&last, style->width, out);
 }

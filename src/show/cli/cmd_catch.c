@@ -248,7 +248,7 @@ const struct drd_command cmd_catch = {
     .options = options,
     .help = "Builds the tests of CMD once, and runs each test alone, many times, with delayed\n"
             "threads. Checks the rules of Raft in every run, also if the test passes. Keeps\n"
-            "one small, self-contained run for each failure, and explains the top three.\n"
+            "one self-contained run for each failure, and explains the top three.\n"
             "Ends with a table that ranks all findings. Those of rank 4 are only notes.\n"
             "With --failed, says for each test whether it failed as it did in CI.\n"
             "Ctrl-C stops the search and prints the results so far.\n"

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "catch/scratch.h"
 #include "patch/shelf.h"
 #include "record/sweep.h"
 #include "store/built.h"
@@ -121,8 +122,10 @@ static int run_gc(struct cmd_context *c)
     }
     if (!options.keep.count)
         limits.runs = DEFAULT_RUNS;
-    if (!options.dry_run)
+    if (!options.dry_run) {
         sweep_all(&sweep);
+        catch_scratch_sweep();
+    }
     if (!keep_judge(&limits, time(NULL), &run, &count, &c->error))
         return cmd_failed(c);
     bool good = collect(c, run, count, &t);

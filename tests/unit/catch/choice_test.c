@@ -190,18 +190,19 @@ static void a_note_gets_no_experiments(void **state)
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SHRINK);
 }
 
-static void a_violation_is_shrunk_only_if_its_runs_are_short(void **state)
+static void a_violation_is_shown_before_the_search_goes_on(void **state)
 {
     (void)state;
-    struct catch_test test[] = {searched(32, 2)};
-    struct catch_failure failure = ranked(0, PAUSE_UNKNOWN, "a");
-    struct catch c = catch_of(test, 1);
+    struct catch_test test[] = {searched(2, 2), searched(0, 0)};
+    struct catch_failure failure = {.stage = CATCH_SHOW, .result.kind = TRIAGE_VIOLATION};
+    struct catch c = catch_of(test, 2);
     struct job job;
-    failure.result.kind = TRIAGE_VIOLATION;
     c.failure = &failure;
     c.failures = 1;
-    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SHRINK && job.seconds == 25);
-    failure.seconds = 20;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SHOW);
+    c.stopped_by = SIGINT;
+    assert_false(job_is_late(&c, &job));
+    failure.stage = CATCH_KEEP;
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_KEEP);
 }
 
@@ -233,7 +234,7 @@ int main(void)
         cmocka_unit_test(a_recording_that_may_hang_does_not_delay_a_failure),
         cmocka_unit_test(experiments_wait_for_the_search_and_share_a_budget),
         cmocka_unit_test(a_note_gets_no_experiments),
-        cmocka_unit_test(a_violation_is_shrunk_only_if_its_runs_are_short),
+        cmocka_unit_test(a_violation_is_shown_before_the_search_goes_on),
         cmocka_unit_test(a_test_with_a_warning_gets_more_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
