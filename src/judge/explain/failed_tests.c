@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 
 #include "explain/leak.h"
+#include "results/results.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -60,16 +61,17 @@ static bool is_same_message(const struct failure_item *a, const struct failure_i
 static double duration_of(const struct trace_event *event, const char *test, size_t length)
 {
     const struct trace_bytes text = event->input[1];
-    if (event->call != SYS_write || !text.data)
+    if (event->call != SYS_write || !text.data || !memmem(text.data, text.length, test, length))
         return -1;
 
-    char heading[sizeof((struct failure_item *)0)->test + 16];
-    char number[16] = "-1";
-    const size_t size = (size_t)snprintf(heading, sizeof heading, "--- FAIL: %.*s (", (int)length, test);
-    const uint8_t *at = memmem(text.data, text.length, heading, size);
-    if (at)
-        memcpy(number, at + size, MIN(sizeof number - 1, (size_t)(text.data + text.length - at) - size));
-    return strtod(number, NULL) * SECOND;
+    struct results all;
+    char *name = xstrndup(test, length);
+    results_parse(&all, (const char *)text.data, text.length);
+    const struct result *failed = results_find(&all, name, TEST_FAILED);
+    const double duration = failed ? failed->seconds * SECOND : -1;
+    results_fini(&all);
+    free(name);
+    return duration;
 }
 
 /* When a Go test, or the parent of a subtest, began. 0: it has not ended, or that is not known. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/alloc.h"
 #include "util/utf16.h"
 
 #define SAMPLE 64 /* bytes that tell the encoding */
@@ -55,16 +56,15 @@ void encoding_feed(struct encoding *c, const void *data, size_t length, encoding
     }
     const bool is_big = c->order == ENCODING_BIG;
     const size_t whole = c->rest + length;
-    uint8_t *all = malloc(whole + 1);
-    if (!all)
-        return;
+    uint8_t *all = xmalloc(whole + 1);
     memcpy(all, c->cut, c->rest);
     memcpy(all + c->rest, data, length);
     c->rest = cut_length(all, whole, is_big);
     char *text = utf16_text(all, whole - c->rest, is_big);
     memcpy(c->cut, all + whole - c->rest, c->rest);
-    if (text)
-        each(context, text, strlen(text));
+    if (!text)
+        out_of_memory(whole);
+    each(context, text, strlen(text));
     free(text);
     free(all);
 }

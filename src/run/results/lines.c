@@ -1,7 +1,9 @@
 #include "results/lines.h"
 
+#include <stdlib.h>
 #include <string.h>
 
+#include "util/alloc.h"
 #include "util/text.h"
 
 #define ESCAPE 27
@@ -46,7 +48,7 @@ void lines_clean(char *text)
             *out++ = *p++;
             continue;
         }
-        size_t length = text_utf8((const unsigned char *)p, strlen(p) < 4 ? strlen(p) : 4);
+        size_t length = text_utf8((const unsigned char *)p, strnlen(p, 4));
         if (*p == ESCAPE) {
             p = skip_escape(p);
         } else if (length == 3 && !memcmp(p, "\xef\xbb\xbf", 3)) { /* a byte order mark */
@@ -116,4 +118,34 @@ void lines_end(struct lines *l, lines_fn each, void *context)
     if (l->length)
         end_line(l, each, context);
     *l = (struct lines){.length = 0};
+}
+
+struct lines_list lines_split(const char *text, size_t length, bool keeps_empty)
+{
+    struct lines_list l = {.text = xmalloc(length + 1)};
+    char *to = l.text;
+    for (size_t i = 0; i < length; i++) {
+        const bool is_crlf = text[i] == '\r' && i + 1 < length && text[i + 1] == '\n';
+        if (text[i] == '\xef' && length - i >= 3 && !memcmp(text + i, "\ufffd", 3)) {
+            *to++ = '?'; /* JSON and web pages have U+FFFD for a byte that lines_clean replaces. */
+            i += 2;
+        } else if (text[i] && !is_crlf) {
+            *to++ = text[i];
+        }
+    }
+    *to = '\0';
+
+    for (char *rest = l.text; rest && *rest;) {
+        char *line = strsep(&rest, "\r\n");
+        lines_clean(line);
+        if (*line || keeps_empty)
+            *ARRAY_ADD(l.line, l.count) = line;
+    }
+    return l;
+}
+
+void lines_list_fini(struct lines_list *l)
+{
+    free((void *)l->line);
+    free(l->text);
 }

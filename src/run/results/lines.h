@@ -26,4 +26,14 @@ void lines_end(struct lines *l, lines_fn each, void *context);
 /* In place: no escape sequences and control characters but tabs, only UTF-8, no blanks at the end. */
 void lines_clean(char *text);
 
+/* The clean lines of a whole text, of any length. LF, CR or both end a line, since a saved log may have each. */
+struct lines_list {
+    char *text;
+    char **line;
+    size_t count;
+};
+
+struct lines_list lines_split(const char *text, size_t length, bool keeps_empty);
+void lines_list_fini(struct lines_list *l);
+
 #endif

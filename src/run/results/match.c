@@ -24,6 +24,8 @@ static bool may_hold(char kind, char c)
     case 'F': return !is_blank(c) && !strchr("\"'`()<>[]{},;|", c);
     case 'U':
     case 'W': return !is_blank(c);
+    case 'D': return isdigit((unsigned char)c) || c == '.';
+    case 'C':
     case 'N':
     case 'L': return isdigit((unsigned char)c) != 0;
     default: return true;
@@ -59,11 +61,24 @@ static void keep(struct match *m, char kind, const char *at, size_t length)
         m->line = m->line * 10 + (unsigned)(at[i] - '0');
 }
 
+static size_t id_length(const char *at)
+{
+    const size_t name = strcspn(at, " [");
+    if (at[name] != '[')
+        return name;
+    const char *closing = strstr(at + name, "] ");
+    return closing ? (size_t)(closing + 1 - at) : strlen(at);
+}
+
 static bool is_allowed(char kind, const char *at, size_t length)
 {
     if (kind == 'F')
         return length && is_file(at, length);
-    return length || kind == 'A';
+    if (kind == 'E')
+        return !length || is_blank(*at);
+    if (kind == 'I')
+        return length && length == id_length(at);
+    return length ? kind != 'C' || *at != '0' : kind == 'A';
 }
 
 static bool match_here(const char *pattern, const char *line, struct match *m, unsigned *tries);
@@ -99,7 +114,7 @@ static bool match_here(const char *pattern, const char *line, struct match *m, u
             return false;
         switch (*pattern) {
         case '%':
-            if (!ispunct((unsigned char)pattern[1]))
+            if (isalpha((unsigned char)pattern[1]))
                 return match_capture(pattern, line, m, tries);
             if (*line++ != *++pattern)
                 return false;

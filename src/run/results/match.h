@@ -1,12 +1,13 @@
 /* Patterns for lines that programs write, as data: a row of a grammar names the parts of a line by what they are.
  *
- *   %T test    %U the same without blanks    %f function    %F file without blanks    %P path, any text    %L line
- * number %A any text, also none    %W text without blanks    %N digits    {...} what is between is the message a blank:
- * one or more blanks    ~ any number of blanks, also none
+ *   %T test    %U the same without blanks    %f function    %F file without blanks    %P path, any text
+ *   %L line number    %N digits    %C a count above 0    %D digits and dots    %W text without blanks
+ *   %A any text, also none    %E further words, also none    %I a word that may end with "[any text]"
+ *   {...} the message    a blank: one or more blanks    ~ any number of blanks, also none
  *
- * All else stands for itself, and so does a mark behind %. A pattern is for a whole line without blanks at its end.
- * Captures of text are as short as they can be; %T, %f and %P are never empty. Work is bounded: a line that takes too
- * many tries does not match. */
+ * All else stands for itself, and so does a mark or blank after %. A pattern is for a whole line without blanks at its
+ * end. Captures of text are as short as they can be; %T, %f and %P are never empty. Work is bounded: a line that takes
+ * too many tries does not match. */
 #ifndef DRD_RESULTS_MATCH_H
 #define DRD_RESULTS_MATCH_H
 

@@ -1,5 +1,6 @@
 #include "runner/ending.h"
 
+#include <regex.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,6 +9,7 @@
 #include "runner/internal.h"
 #include "runner/output.h"
 #include "util/alloc.h"
+#include "util/secret.h"
 #include "util/temporary.h"
 #include "util/text.h"
 
@@ -15,6 +17,8 @@
 #define QUICK_SECONDS 0.5 /* A run this short is cheap to repeat. */
 #define SHORT_EVENTS 4000 /* A Go test program that skips its test makes a few hundred. */
 #define REPEAT_SECONDS 3
+#define PYTEST_USAGE 4
+#define PYTEST_NO_TESTS 5
 
 static bool hides_skips(const struct runner_test *t)
 {
@@ -29,6 +33,87 @@ static bool hides_skips(const struct runner_test *t)
 static bool is_left_out(const struct test_end *end)
 {
     return end->ending == TEST_SKIPPED || end->ending == TEST_NOT_FOUND;
+}
+
+/* ---- what the output says ---- */
+
+static void ending_set(struct test_end *out, enum test_ending ending, const char *text)
+{
+    out->ending = ending;
+    text_copy(text, out->text, sizeof out->text);
+}
+
+static void skip_set(struct test_end *out, const struct results *r, const char *default_reason)
+{
+    ending_set(out, TEST_SKIPPED, *r->skip_reason ? r->skip_reason : default_reason);
+    text_copy(r->skip_place, out->place, sizeof out->place);
+}
+
+/* A test that passed has run its own body, even if all its subtests were skipped. */
+static void go_success_read(const struct results *r, struct test_end *out)
+{
+    if (results_find(r, NULL, TEST_PASSED))
+        return;
+
+    if (results_find(r, NULL, TEST_SKIPPED)) {
+        skip_set(out, r, "");
+    } else if (!r->tally.verdicts) {
+        out->ending = TEST_SKIPPED;
+        snprintf(out->text, sizeof out->text, "the program exited without running the test%s%s",
+                 *r->last_line ? ": " : "", r->last_line);
+    } else if (r->tally.empty_programs >= r->tally.verdicts) {
+        ending_set(out, TEST_NOT_FOUND, "the program has no test that matches the pattern");
+    }
+}
+
+static void success_read(const struct runner_test *t, const struct results *r, struct test_end *out)
+{
+    /* A script may go on with checks of its own. */
+    const bool is_script = !t->runner || t->runner == &runner_ctest;
+    if (r->tally.shows & SHOWS_RAN || (is_script && !(r->tally.last & SHOWS_LEFT_OUT)))
+        return;
+
+    if (r->tally.shows & SHOWS_SKIPPED)
+        skip_set(out, r,
+                 r->tally.shows & SHOWS_CTEST ? "ctest skipped it because of its exit status or its output" : "");
+    else if (r->tally.shows & SHOWS_NO_TESTS && !(r->tally.shows & SHOWS_BEGAN))
+        ending_set(out, TEST_NOT_FOUND, "the program ran no test");
+}
+
+/* ctest applies SKIP_REGULAR_EXPRESSION to the whole output, whatever the exit status. */
+static bool skip_pattern_matches(const struct runner_test *t, const char *output)
+{
+    bool matches = false;
+    for (size_t i = 0; !matches && i < t->skip_patterns.count; i++) {
+        regex_t pattern;
+        if (regcomp(&pattern, t->skip_patterns.word[i], REG_EXTENDED | REG_NOSUB))
+            continue;
+        matches = !regexec(&pattern, output, 0, NULL, 0);
+        regfree(&pattern);
+    }
+    return matches;
+}
+
+void runner_ending_read(const struct runner_test *t, int status, char *output, struct test_end *out)
+{
+    const bool is_skipped = skip_pattern_matches(t, output);
+    struct results r;
+    secret_hide(output, strlen(output)); /* A secret that is cut would pass the filter of DRD's output. */
+    results_parse(&r, output, strlen(output));
+
+    const bool lacks_test = status == PYTEST_NO_TESTS || (status == PYTEST_USAGE && r.tally.shows & SHOWS_WRONG_ID);
+    *out = (struct test_end){.ending = TEST_PASSED};
+    if (is_skipped)
+        skip_set(out, &r, "its output matches SKIP_REGULAR_EXPRESSION");
+    else if (t->runner == &runner_pytest && lacks_test)
+        ending_set(out, TEST_NOT_FOUND, "pytest did not find the test again; its id may change between runs");
+    else if (status)
+        out->ending = TEST_FAILED;
+    else if (t->is_go)
+        go_success_read(&r, out);
+    else
+        success_read(t, &r, out);
+    results_fini(&r);
 }
 
 /* ---- without DRD ---- */

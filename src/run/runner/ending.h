@@ -2,9 +2,8 @@
 #ifndef DRD_RUNNER_ENDING_H
 #define DRD_RUNNER_ENDING_H
 
+#include "results/results.h"
 #include "runner/runner.h"
-
-enum test_ending { TEST_PASSED, TEST_FAILED, TEST_SKIPPED, TEST_NOT_FOUND, TEST_STOPPED };
 
 struct test_end {
     enum test_ending ending;
@@ -30,7 +29,7 @@ bool runner_test_run(const struct runner_test *t, double seconds, const volatile
  * first short passing run of a Go test is repeated once with -test.v. */
 bool runner_test_was_left_out(const struct runner_test *t, const char *run, struct test_end *out);
 
-/* ending_text.c: the ending according to the exit status and the output. It changes `output`. */
+/* The ending according to the exit status and the output. It changes `output`. */
 void runner_ending_read(const struct runner_test *t, int status, char *output, struct test_end *out);
 
 #endif

@@ -6,16 +6,15 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "results/encoding.h"
 #include "runner/words.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
 #include "util/secret.h"
 #include "util/text.h"
-#include "util/utf16.h"
 
 #define REPORT_GIB 1
 #define HEAD_BYTES 8192
-#define OUTPUT_PART ((size_t)1 << 20) /* bytes that are kept of the beginning of a test's output, and of its end */
 #define OUTPUTS_MOST ((size_t)256 << 20)
 #define NAMES_MOST 1000000
 
@@ -24,23 +23,6 @@ struct failed_test *failed_add(struct failed_tests *f, const char *suite, const 
     struct failed_test *t = ARRAY_ADD(f->test, f->count);
     *t = (struct failed_test){.suite = xstrdup(suite), .name = xstrdup(name)};
     return t;
-}
-
-void failed_output_add(struct buffer *output, const char *text, size_t length)
-{
-    buffer_add(output, text, length < OUTPUT_PART ? length : OUTPUT_PART);
-    if (output->length < 3 * OUTPUT_PART)
-        return;
-
-    char *all = (char *)output->data;
-    char *head_end = memrchr(all, '\n', OUTPUT_PART);
-    char *tail = all + output->length - OUTPUT_PART;
-    char *tail_start = memchr(tail, '\n', OUTPUT_PART);
-    head_end = head_end ? head_end : all;
-    tail = tail_start ? tail_start : tail;
-    const size_t kept = (size_t)(all + output->length - tail);
-    memmove(head_end, tail, kept);
-    output->length = (size_t)(head_end - all) + kept;
 }
 
 void failed_output_set(struct failed_tests *f, struct failed_test *t, const struct buffer *output,
@@ -113,32 +95,31 @@ bool failed_has_suite(const struct failed_tests *f, const char *suite)
     return false;
 }
 
-static bool text_parse(struct failed_tests *f, const char *text, size_t length, struct drd_error *e)
+struct parsing {
+    struct failed_tests *failed;
+    struct drd_error *error;
+    bool is_read;
+};
+
+static void text_parse(void *context, const char *text, size_t length)
 {
-    while (length && *text && strchr(" \t\r\n", *text)) {
-        text++;
-        length--;
-    }
-    if (!length)
-        return error_set(e, DRD_EXIT_FATAL, "the report is empty; check that the tests ran");
-    return *text == '<' ? failed_parse_junit(f, text, length, e) : failed_parse_go(f, text, length, e);
+    struct parsing *p = context;
+    size_t start = length >= 3 && !memcmp(text, "\xef\xbb\xbf", 3) ? 3 : 0;
+    while (start < length && isspace((unsigned char)text[start]))
+        start++;
+    if (start == length)
+        error_set(p->error, DRD_EXIT_FATAL, "the report is empty; check that the tests ran");
+    else if (text[start] == '<')
+        p->is_read = failed_parse_junit(p->failed, text + start, length - start, p->error);
+    else
+        p->is_read = failed_parse_log(p->failed, text, length, p->error);
 }
 
 bool failed_parse(struct failed_tests *f, const char *data, size_t length, struct drd_error *e)
 {
-    if (length >= 3 && !memcmp(data, "\xef\xbb\xbf", 3))
-        return text_parse(f, data + 3, length - 3, e);
-    const bool is_big = length >= 2 && !memcmp(data, "\xfe\xff", 2);
-    const bool is_little = length >= 2 && !memcmp(data, "\xff\xfe", 2);
-    if (!is_big && !is_little)
-        return text_parse(f, data, length, e);
-
-    char *text = utf16_text((const uint8_t *)data + 2, length - 2, is_big);
-    if (!text)
-        out_of_memory(length);
-    const bool is_read = text_parse(f, text, strlen(text), e);
-    free(text);
-    return is_read;
+    struct parsing p = {f, e, false};
+    encoding_feed(&(struct encoding){0}, data, length, text_parse, &p);
+    return p.is_read;
 }
 
 static bool stream_read(struct buffer *data, FILE *in, struct drd_error *e)

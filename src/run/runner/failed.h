@@ -5,8 +5,8 @@
 
 #include <stddef.h>
 
+#include "results/results.h"
 #include "runner/words.h"
-#include "util/buffer.h"
 #include "util/error.h"
 
 struct failed_test {
@@ -29,6 +29,8 @@ struct failed_tests {
 bool failed_read(struct failed_tests *f, const char *path, struct drd_error *e);
 /* The same for the bytes of a report. The error does not name the file. */
 bool failed_parse(struct failed_tests *f, const char *data, size_t length, struct drd_error *e);
+/* The same for the output of a Go test program that is known to have failed. */
+void failed_parse_go_run(struct failed_tests *f, const char *output);
 struct failed_test *failed_add(struct failed_tests *f, const char *suite, const char *name);
 void failed_fini(struct failed_tests *f);
 
@@ -41,23 +43,14 @@ bool failed_is(const struct failed_test *t, const char *suite, const char *name)
 
 /* ---- for the readers of reports ---- */
 
-/* Long output loses its middle. */
-void failed_output_add(struct buffer *output, const char *text, size_t length);
 /* `more` may be NULL. */
 void failed_output_set(struct failed_tests *f, struct failed_test *t, const struct buffer *output,
                        const struct buffer *more);
 /* Whether one more test may list this many others. A report with thousands of failures lists them for the first. */
 bool failed_may_list(struct failed_tests *f, size_t names);
 
-/* failed_go.c, failed_junit.c: `text` is UTF-8 without a byte order mark. */
-bool failed_parse_go(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);
+/* failed_log.c, failed_junit.c: `text` is UTF-8 without a byte order mark. */
+bool failed_parse_log(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);
 bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length, struct drd_error *e);
-/* failed_pytest.c, failed_cargo.c: they return whether the lines end with their runner's summary of a success. */
-struct plain_lines;
-bool failed_parse_pytest(struct failed_tests *f, const struct plain_lines *l);
-bool failed_parse_cargo(struct failed_tests *f, const struct plain_lines *l);
-/* failed_jvm.c: returns how Maven or Gradle ended. */
-enum failed_build { FAILED_BUILD_UNKNOWN, FAILED_BUILD_PASSED, FAILED_BUILD_FAILED };
-enum failed_build failed_parse_jvm(struct failed_tests *f, const struct plain_lines *l);
 
 #endif

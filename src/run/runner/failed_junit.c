@@ -115,7 +115,7 @@ static void on_text(void *context, const char *text, int length)
 {
     struct reader *r = context;
     if (r->is_in_failure || r->is_in_printed)
-        failed_output_add(r->is_in_failure ? &r->failure : &r->printed, text, (size_t)length);
+        results_output_add(r->is_in_failure ? &r->failure : &r->printed, text, (size_t)length);
 }
 
 static bool is_blank(const struct buffer *b)
@@ -130,8 +130,8 @@ static bool is_blank(const struct buffer *b)
 static void failure_end(struct reader *r)
 {
     if (is_blank(&r->failure))
-        failed_output_add(&r->failure, r->message, strlen(r->message));
-    failed_output_add(&r->failure, "\n", 1);
+        results_output_add(&r->failure, r->message, strlen(r->message));
+    results_output_add(&r->failure, "\n", 1);
     failed_output_set(r->failed, failed_add(r->failed, r->suite, r->name), &r->failure, NULL);
     r->is_in_failure = false;
 }

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "util/alloc.h"
-#include "util/text.h"
 
 #define NAMES_MOST (1u << 20) /* bytes; Linux usually allows twice that for all arguments */
 
@@ -33,47 +32,32 @@ static bool cargo_command(const struct group *g, const struct group_plan *p, con
     return bytes < NAMES_MOST;
 }
 
-/* The harness prints the output of the failed tests at its end, each below a heading. */
-static char *section_copy(const char *output, const char *name)
-{
-    char *heading = xasprintf("\n---- %s stdout ----\n", name);
-    const char *at = strstr(output, heading);
-    free(heading);
-    if (!at)
-        return xstrdup("");
-    const char *end = strstr(at + 1, "\n---- ") ?: strstr(at, "\nfailures:\n") ?: strchr(at, '\0');
-    return xstrndup(at + 1, (size_t)(end - at - 1));
-}
-
-/* A result is "test NAME ... ok". With one thread, the harness prints its first part before the test starts. */
 static void cargo_read(const struct group *g, const struct group_plan *p, const char *scratch,
                        const struct native_result *r, struct group_result *out)
 {
     (void)scratch;
-    char *text = xstrdup(r->output);
+    struct results all;
+    struct buffer output = {0};
     size_t running = GROUP_NONE;
-    for (char *rest = text, *line; (line = strsep(&rest, "\n")) && strcmp(line, "failures:") != 0;) {
-        char *dots = text_starts(line, "test ") ? strstr(line, " ... ") : NULL;
-        if (dots) {
-            char *name = line + strlen("test ");
-            name[strcspn(name, " ")] = '\0';
-            running = group_find(g, name);
-            line = dots + strlen(" ... ");
-        }
-        const bool is_result = text_ends(line, "ok") || text_ends(line, "FAILED") || text_starts(line, "ignored");
-        if (running == GROUP_NONE || !is_result)
+    results_parse_program(&all, r->output);
+    for (size_t i = 0; i < all.program[BY_CARGO]->tests; i++) {
+        const struct result *t = all.program[BY_CARGO]->test[i];
+        const size_t index = group_find(g, t->name);
+        running = t->ended ? GROUP_NONE : index;
+        if (index == GROUP_NONE || !t->ended)
             continue;
         if (p->parallel > 1 || out->ending == TEST_NOT_FOUND)
-            out->test[running].relation = p->parallel > 1 ? GROUP_BESIDE : GROUP_BEFORE;
-        if (running == p->subject)
-            out->ending = text_ends(line, "ok") ? TEST_PASSED : text_ends(line, "FAILED") ? TEST_FAILED : TEST_SKIPPED;
-        running = GROUP_NONE;
+            out->test[index].relation = p->parallel > 1 ? GROUP_BESIDE : GROUP_BEFORE;
+        if (index == p->subject) {
+            out->ending = t->ending;
+            output = t->output;
+        }
     }
-    free(text);
+    out->output = xstrndup(output.length ? (const char *)output.data : "", output.length);
+    results_fini(&all);
 
     out->is_parallel = true;
     out->last_seconds = p->others > 1 ? 0 : r->seconds; /* The harness prints no times. */
-    out->output = section_copy(r->output, p->subject == GROUP_NONE ? "" : g->test[p->subject].name);
     if (running != p->subject)
         out->blocker = running;
     else if (running != GROUP_NONE && r->is_stopped)

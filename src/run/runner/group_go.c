@@ -135,191 +135,110 @@ static bool is_sibling(const char *name, const struct words *subtests)
 
 void group_siblings_add(struct group *g, const struct words *subtests, const char *output)
 {
-    static const char marker[] = "=== RUN   ";
-    for (const char *at = output; (at = strstr(at, marker));) {
-        at += strlen(marker);
-        char *name = xstrndup(at, strcspn(at, " \r\n"));
+    struct results all;
+    results_parse_program(&all, output);
+    for (size_t i = 0; i < all.program[BY_GO]->tests; i++) {
+        const char *name = all.program[BY_GO]->test[i]->name;
         if (is_sibling(name, subtests) && group_find(g, name) == GROUP_NONE)
             group_add(g, name, "", NULL);
-        free(name);
     }
+    results_fini(&all);
 }
 
 /* ---- the output of -test.v ---- */
 
-enum state { UNSEEN, RUNNING, PAUSED, ENDED };
-
 struct reading {
     const struct group *group;
-    size_t subject;
+    const char *name; /* of the subject; "": there is none */
     struct group_result *result;
-    enum state *state;
-    size_t speaker; /* the test that the latest marker named */
-    size_t latest;  /* the test that began or continued last */
+    const struct result *subject; /* its first failed round, or else its last round */
+    const struct result *blocker;
+    size_t last_began; /* the line at which the subject last began */
     unsigned passes;
-    bool has_failed, is_skipped, is_in_race, has_crashed, owns_crash;
-    double sequential_seconds; /* of the tests that have ended */
     struct buffer output;
 };
 
-/* The top-level test that follows the marker in this line. A test may have left its last line open before it. */
-static size_t marker_read(const struct reading *r, const char *line, const char *marker, bool *is_top)
+static void subject_see(struct reading *r, const struct result *t)
 {
-    const char *at = strstr(line, marker);
-    if (!at)
-        return GROUP_NONE;
-    at += strlen(marker);
-    at += strspn(at, " ");
-    const size_t length = strcspn(at, "/ ");
-    char *name = xstrndup(at, length);
-    const size_t test = group_find(r->group, name);
-    free(name);
-    *is_top = at[length] != '/';
-    return test;
-}
-
-static void start_note(struct reading *r, size_t test)
-{
-    r->state[test] = RUNNING;
-    r->latest = test;
-    if (test == r->subject && !r->has_failed)
-        r->output.length = 0; /* It passed in the round before. */
-    if (test != r->subject)
-        return;
-    for (size_t i = 0; i < r->group->count; i++)
-        if (r->state[i] != UNSEEN && !r->result->test[i].relation)
-            r->result->test[i].relation = GROUP_BEFORE;
-}
-
-static void end_note(struct reading *r, size_t test, const char *line)
-{
-    const char *time = strrchr(line, '(');
-    struct group_outcome *outcome = &r->result->test[test];
-    r->state[test] = ENDED;
-    outcome->seconds = time ? strtod(time + 1, NULL) : 0;
-    r->sequential_seconds += outcome->relation == GROUP_BESIDE ? 0 : outcome->seconds;
-    if (test != r->subject)
-        return;
-    r->passes += strstr(line, "--- PASS: ") != NULL;
-    r->has_failed = r->has_failed || strstr(line, "--- FAIL: ");
-    r->is_skipped = r->is_skipped || strstr(line, "--- SKIP: ");
-}
-
-static void markers_read(struct reading *r, const char *line)
-{
-    enum { RUN, PAUSE, CONT, NAME };
-    static const char *const markers[] = {
-        [RUN] = "=== RUN ", [PAUSE] = "=== PAUSE ", [CONT] = "=== CONT ", [NAME] = "=== NAME ",
-        "--- PASS: ",       "--- FAIL: ",           "--- SKIP: "};
-    for (size_t m = 0; m < sizeof markers / sizeof *markers; m++) {
-        bool is_top = false;
-        const size_t test = marker_read(r, line, markers[m], &is_top);
-        if (test == GROUP_NONE)
-            continue;
-        r->speaker = test;
-        const size_t sibling = is_top || m > PAUSE ? GROUP_NONE : group_find(r->group, strrchr(line, ' ') + 1);
-        if (sibling != GROUP_NONE)
-            r->result->test[sibling].relation = m == PAUSE ? GROUP_BESIDE : GROUP_BEFORE;
-        if (!is_top || m == NAME)
-            return;
-        if (m == RUN || m == CONT) {
-            const size_t kept = r->output.length;
-            start_note(r, test);
-            r->output.length = m == CONT ? kept : r->output.length;
-        } else if (m == PAUSE) {
-            r->state[test] = PAUSED;
-            r->result->test[test].relation = GROUP_BESIDE;
-        } else {
-            end_note(r, test, line);
+    if (text_is(t->name, r->name)) {
+        r->passes += t->ending == TEST_PASSED;
+        r->last_began = t->began ? t->began : r->last_began;
+        if (!r->subject || r->subject->ending != TEST_FAILED) {
+            r->subject = t;
+            r->output.length = 0;
         }
+    }
+    if (t->output.length && is_within(t->name, r->name, strlen(r->name)))
+        buffer_add(&r->output, t->output.data, t->output.length);
+}
+
+/* The test that crashed comes first, then one that was running, and then the latest. */
+static bool blocks_more(const struct result *a, const struct result *b)
+{
+    if (a->has_crashed != b->has_crashed)
+        return a->has_crashed;
+    if ((a->ending == TEST_STOPPED) != (b->ending == TEST_STOPPED))
+        return a->ending == TEST_STOPPED;
+    return a->began > b->began;
+}
+
+static void member_see(struct reading *r, const struct result *t)
+{
+    const size_t index = group_find(r->group, t->name);
+    if (index == GROUP_NONE)
         return;
+
+    /* Parallel tests run after all sequential tests, so they affect a sequential subject only in its next round. */
+    const bool is_subtest = strchr(t->name, '/');
+    struct group_outcome *outcome = &r->result->test[index];
+    if (t->is_parallel && (is_subtest || r->result->is_parallel))
+        outcome->relation = GROUP_BESIDE;
+    else if (t->is_parallel || is_subtest || t->began <= r->last_began)
+        outcome->relation = GROUP_BEFORE;
+    if (is_subtest)
+        return;
+
+    if (t->ended) {
+        outcome->seconds = t->seconds;
+        r->result->last_seconds -= t->is_parallel ? 0 : t->seconds;
     }
-}
-
-static bool is_subject_running(const struct reading *r)
-{
-    return r->subject != GROUP_NONE && r->state[r->subject] == RUNNING;
-}
-
-/* A test that panics is reported as failed just before the panic. Any other crash hits the tests that are running. */
-static void crash_note(struct reading *r, const char *line)
-{
-    const bool follows_result = r->speaker != GROUP_NONE && r->state[r->speaker] == ENDED;
-    const bool is_reported = follows_result && strstr(line, "[recovered");
-    r->has_crashed = true;
-    r->owns_crash = is_reported ? r->speaker == r->subject : is_subject_running(r);
-    if (is_reported)
-        r->latest = r->speaker;
-}
-
-static void line_read(struct reading *r, const char *line)
-{
-    static const char *const crashes[] = {"panic: ", "fatal error: ", "SIGQUIT: quit", NULL};
-    if (!r->has_crashed && text_starts_any(line, crashes))
-        crash_note(r, line);
-    if (strstr(line, "=== RUN ")) /* A test has only printed such words. */
-        r->has_crashed = false;
-    if (!r->has_crashed)
-        markers_read(r, line);
-
-    r->is_in_race = r->is_in_race || (!strcmp(line, "WARNING: DATA RACE") && is_subject_running(r));
-    if (r->has_crashed ? r->owns_crash : r->speaker == r->subject || r->is_in_race) {
-        buffer_add(&r->output, line, strlen(line));
-        buffer_add(&r->output, "\n", 1);
-    }
-    r->is_in_race = r->is_in_race && !text_starts(line, "==========");
-}
-
-static size_t blocker_find(const struct reading *r)
-{
-    if (r->latest != GROUP_NONE && (r->state[r->latest] == RUNNING || r->has_crashed))
-        return r->latest;
-    for (size_t i = 0; i < r->group->count; i++)
-        if (r->state[i] == RUNNING)
-            return i;
-    return r->latest;
+    if (!r->blocker || blocks_more(t, r->blocker))
+        r->blocker = t;
 }
 
 static enum test_ending ending_of(const struct reading *r, const struct group_plan *p, bool is_stopped)
 {
-    if (r->has_failed)
-        return TEST_FAILED;
-    if (is_subject_running(r) && is_stopped)
-        return TEST_STOPPED;
-    if (is_subject_running(r) && (!r->has_crashed || r->owns_crash))
-        return TEST_FAILED;
-    if (r->is_skipped)
-        return TEST_SKIPPED;
-    return r->passes && r->passes >= p->rounds ? TEST_PASSED : TEST_NOT_FOUND;
+    if (!r->subject || (r->subject->ending == TEST_PASSED && r->passes < p->rounds))
+        return TEST_NOT_FOUND;
+    if (r->subject->ending != TEST_STOPPED || is_stopped)
+        return r->subject->ending;
+    const bool has_other_crashed = r->blocker && r->blocker->has_crashed && !r->subject->has_crashed;
+    return has_other_crashed ? TEST_NOT_FOUND : TEST_FAILED;
 }
 
 static void go_read(const struct group *g, const struct group_plan *p, const char *scratch,
                     const struct native_result *native, struct group_result *out)
 {
     (void)scratch;
-    struct reading r = {.group = g,
-                        .subject = p->subject,
-                        .result = out,
-                        .state = xcalloc(g->count, sizeof *r.state),
-                        .speaker = GROUP_NONE,
-                        .latest = GROUP_NONE};
-    char *text = xstrdup(native->output);
-    for (char *rest = text, *line; (line = strsep(&rest, "\n"));)
-        line_read(&r, line);
+    struct results all;
+    struct reading r = {.group = g, .name = p->subject == GROUP_NONE ? "" : g->test[p->subject].name, .result = out};
+    results_parse_program(&all, native->output);
+    const struct results_program *program = all.program[BY_GO];
+    for (size_t i = 0; i < program->tests; i++)
+        subject_see(&r, program->test[i]);
+    if (r.subject && r.subject->has_crashed)
+        buffer_add(&r.output, program->crash.data, program->crash.length);
     buffer_add(&r.output, "", 1);
     out->output = (char *)r.output.data;
-    out->ending = ending_of(&r, p, native->is_stopped);
-    out->last_seconds = native->seconds - r.sequential_seconds;
-    if (out->ending == TEST_NOT_FOUND && blocker_find(&r) != p->subject)
-        out->blocker = blocker_find(&r);
 
-    /* Parallel tests run after all sequential tests, so they affect a sequential subject only in its next round. */
-    out->is_parallel = p->subject != GROUP_NONE && out->test[p->subject].relation == GROUP_BESIDE;
-    for (size_t i = 0; !out->is_parallel && i < g->count; i++)
-        if (out->test[i].relation == GROUP_BESIDE && !strchr(g->test[i].name, '/'))
-            out->test[i].relation = GROUP_BEFORE;
-    free(r.state);
-    free(text);
+    out->is_parallel = r.subject && r.subject->is_parallel;
+    out->last_seconds = native->seconds;
+    for (size_t i = 0; i < program->tests; i++)
+        member_see(&r, program->test[i]);
+    out->ending = ending_of(&r, p, native->is_stopped);
+    if (out->ending == TEST_NOT_FOUND && r.blocker && !text_is(r.blocker->name, r.name))
+        out->blocker = group_find(g, r.blocker->name);
+    results_fini(&all);
 }
 
 const struct group_kind group_go = {.has_threads = true, .command = go_command, .read = go_read, .typed = go_typed};

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "runner/failed_go_text.h"
+#include "runner/failed.h"
 #include "runner/output.h"
 #include "util/alloc.h"
 #include "util/secret.h"
@@ -62,7 +62,7 @@ static void go_output_read(struct reading *r, const char *output)
 {
     const struct failed_test *test[REPORTS_MOST];
     struct failed_tests failed = {0};
-    go_text_read(&failed, output);
+    failed_parse_go_run(&failed, output);
     const size_t count = failed.count < REPORTS_MOST ? failed.count : REPORTS_MOST;
     for (size_t i = 0; i < count; i++)
         test[i] = &failed.test[i];

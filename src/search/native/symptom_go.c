@@ -6,7 +6,7 @@
 #include "log/line.h"
 #include "log/words.h"
 #include "native/symptom_internal.h"
-#include "runner/plain_lines.h"
+#include "results/lines.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -113,7 +113,7 @@ static bool continues(const struct block *b, const char *heading, const char *li
     return !*b->first && (is_heading ? other.is_bare : !indent);
 }
 
-static bool block_next(const struct plain_lines *l, size_t *at, struct block *b)
+static bool block_next(const struct lines_list *l, size_t *at, struct block *b)
 {
     while (*at < l->count && !heading_read(l->line[*at], b))
         ++*at;
@@ -304,7 +304,7 @@ static void choice_update(struct choice *c, const struct block *b)
     }
 }
 
-static struct choice choose(struct reading *r, const char *test, const struct plain_lines *l)
+static struct choice choose(struct reading *r, const char *test, const struct lines_list *l)
 {
     struct known_logs *known = xcalloc(1, sizeof *known);
     struct choice c = {0};
@@ -405,9 +405,7 @@ static void later_hang_read(struct reading *r, const struct failed_test *t)
 /* Returns whether the test shows a failure. Its messages below the rank `least` do not count. */
 static bool test_read(struct reading *r, const struct failed_test *t, enum rank least)
 {
-    struct plain_lines l;
-    char *copy = xstrdup(t->output);
-    plain_lines_split(&l, copy, strlen(copy));
+    struct lines_list l = lines_split(t->output, strlen(t->output), false);
     const struct choice c = choose(r, t->name, &l);
     const char *leak = strstr(t->output, "goleak: ");
     const bool has_race = strstr(t->output, "WARNING: DATA RACE") || strstr(t->output, "race detected during exec");
@@ -425,8 +423,7 @@ static bool test_read(struct reading *r, const struct failed_test *t, enum rank 
         sign_add(r, t->name, &c.rival, TRUST_ALTERNATIVE, 0);
     if (has_check && r->is_report)
         later_hang_read(r, t);
-    plain_lines_fini(&l);
-    free(copy);
+    lines_list_fini(&l);
     return has_race || has_crashed || has_check || leak;
 }
 

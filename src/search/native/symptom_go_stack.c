@@ -6,7 +6,7 @@
 #include "failure/frames.h"
 #include "native/symptom_internal.h"
 #include "program/helper.h"
-#include "runner/plain_lines.h"
+#include "results/lines.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -66,7 +66,7 @@ static bool names_test(const char *function, const char *test)
 }
 
 /* Reads the goroutine whose heading is line `*at`. A pasted stack may have blanks in place of its tabs. */
-static struct goroutine goroutine_read(const struct plain_lines *l, size_t *at, const char *test)
+static struct goroutine goroutine_read(const struct lines_list *l, size_t *at, const char *test)
 {
     struct goroutine g = {0};
     struct frame_owners owners = {0};
@@ -129,7 +129,7 @@ static void sites_set(struct reading *r, const struct goroutine *g, struct sign 
 /* ---- hangs ---- */
 
 /* A dump has all tests that ran in parallel. A subtest's closure or function need not have the test's name. */
-static void hang_read(struct reading *r, const char *test, const struct plain_lines *l, size_t at, struct sign *sign)
+static void hang_read(struct reading *r, const char *test, const struct lines_list *l, size_t at, struct sign *sign)
 {
     struct goroutine waiting = {0};
     size_t tests = 0;
@@ -150,7 +150,7 @@ static void hang_read(struct reading *r, const char *test, const struct plain_li
 
 /* ---- panics ---- */
 
-static void panic_read(struct reading *r, const struct plain_lines *l, size_t at, struct sign *sign)
+static void panic_read(struct reading *r, const struct lines_list *l, size_t at, struct sign *sign)
 {
     char *recovered = strstr(sign->text, " [recovered");
     if (recovered)
@@ -175,9 +175,7 @@ bool go_crash_read(struct reading *r, const char *test, const char *output)
     static const char *const hangs[] = {"panic: test timed out", "fatal error: all goroutines are asleep",
                                         "SIGQUIT: ", NULL};
     static const char *const crashes[] = {"panic: ", "fatal error: ", "SIGSEGV: ", "SIGABRT: ", NULL};
-    struct plain_lines l;
-    char *copy = xstrdup(output);
-    plain_lines_split(&l, copy, strlen(copy));
+    struct lines_list l = lines_split(output, strlen(output), false);
     size_t at = 0;
     while (at < l.count && !text_starts_any(l.line[at], hangs) && !text_starts_any(l.line[at], crashes))
         at++;
@@ -193,8 +191,7 @@ bool go_crash_read(struct reading *r, const char *test, const char *output)
         r->out->is_stopped = !r->is_report && text_starts(l.line[at], "SIGQUIT: ");
         reading_add(r, &sign);
     }
-    plain_lines_fini(&l);
-    free(copy);
+    lines_list_fini(&l);
     return has_crashed;
 }
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "runner/plain_lines.h"
+#include "results/lines.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -74,7 +74,7 @@ static bool is_test_method(const struct frame *f, const char *method)
 }
 
 /* Reads the frames of one exception, from line `*at` on. An inherited test has its frames in another class. */
-static void frames_read(const struct runner_test *t, const struct plain_lines *l, size_t *at, struct failure_stack *out)
+static void frames_read(const struct runner_test *t, const struct lines_list *l, size_t *at, struct failure_stack *out)
 {
     const char *method = t->command.word[t->command.count - 1];
     const size_t first = *at;
@@ -120,7 +120,7 @@ static bool is_assertion(const char *class)
 }
 
 /* A message ends at the first frame. Tools indent and break its lines differently, so they are joined. */
-static void message_read(const struct plain_lines *l, size_t *at, struct java_failure *out)
+static void message_read(const struct lines_list *l, size_t *at, struct java_failure *out)
 {
     struct frame f;
     char *message = out->item.message;
@@ -137,7 +137,7 @@ static void message_read(const struct plain_lines *l, size_t *at, struct java_fa
 }
 
 /* A check in another thread reaches the test as a cause. */
-static void stack_read(const struct runner_test *t, const struct plain_lines *l, size_t at, struct failure_stack *out)
+static void stack_read(const struct runner_test *t, const struct lines_list *l, size_t at, struct failure_stack *out)
 {
     while (at < l->count && !out->frames) {
         frames_read(t, l, &at, out);
@@ -150,7 +150,7 @@ static void stack_read(const struct runner_test *t, const struct plain_lines *l,
     }
 }
 
-static bool lines_read(const struct runner_test *t, const struct plain_lines *l, struct java_failure *out)
+static bool lines_read(const struct runner_test *t, const struct lines_list *l, struct java_failure *out)
 {
     static const char *const mockito_starts[] = {"Wanted but not invoked", "Argument(s) are different", NULL};
     size_t at = 0;
@@ -200,12 +200,11 @@ bool java_failure_read(const struct runner_test *t, const char *output, bool is_
     if (!t->is_jvm || (!is_report && !heading))
         return false;
 
-    struct plain_lines l;
     char *text = xstrdup(heading ? heading + strlen(HEADING_END) : output);
     char *start = summary_apply(text);
-    plain_lines_split(&l, start, strlen(start));
+    struct lines_list l = lines_split(start, strlen(start), false);
     const bool is_read = lines_read(t, &l, out);
-    plain_lines_fini(&l);
+    lines_list_fini(&l);
     free(text);
     return is_read;
 }

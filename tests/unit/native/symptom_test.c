@@ -376,6 +376,20 @@ static void a_killed_test_is_known_by_the_line_at_which_it_waits(void **state)
     free(s);
 }
 
+static void json_replaces_bytes_that_are_no_text(void **state)
+{
+    (void)state;
+    struct symptom reported, seen;
+    const char *report = "{\"Action\":\"run\",\"Package\":\"p\",\"Test\":\"TestZ\"}\n"
+                         "{\"Action\":\"output\",\"Package\":\"p\",\"Test\":\"TestZ\",\"Output\":"
+                         "\"    z_test.go:9: the key lo\\ufffdst\\u0001 \\ufffd\\ufffd is \\u003cnil\\u003e\\n\"}\n"
+                         "{\"Action\":\"fail\",\"Package\":\"p\",\"Test\":\"TestZ\"}\n";
+    const char *output = "--- FAIL: TestZ (0s)\n    z_test.go:9: the key lo\377st\001 \376\375 is <nil>\n";
+    assert_true(pair_read(report, output, &reported, &seen));
+    assert_string_equal(reported.text, seen.text);
+    assert_true(symptom_is_same(&reported, &seen));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -385,6 +399,7 @@ int main(void)
         cmocka_unit_test(a_name_alone_is_no_symptom),
         cmocka_unit_test(a_caller_may_declare_a_hang),
         cmocka_unit_test(damaged_outputs_and_sources_are_read),
+        cmocka_unit_test(json_replaces_bytes_that_are_no_text),
     };
     return cmocka_run_group_tests(tests, sources_write, sources_remove);
 }

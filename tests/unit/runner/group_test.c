@@ -1,4 +1,4 @@
-/* What the output of several Go tests in one process says about one of them, and the patterns that select them. */
+/* What the output of several tests in one process says about one of them, and the patterns that select them. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,7 +12,7 @@ static struct group_result result_of(const char *output, bool is_stopped)
 {
     struct runner_tests tests = {0};
     struct group_result result;
-    struct group *g = group_make(&tests, &group_go);
+    struct group *g = group_make(&tests, strstr(output, " ... ") ? &group_cargo : &group_go);
     group_add(g, "TestOpen", "", NULL);
     group_add(g, "TestClose", "", NULL);
     group_add(g, "TestRead", "", NULL);
@@ -87,6 +87,37 @@ static void names_become_a_pattern(void **state)
     words_fini(&names);
 }
 
+static void a_data_race_reaches_each_test_that_it_fails(void **state)
+{
+    (void)state;
+    struct group_result r =
+        result_of("=== RUN   TestRead\n=== RUN   TestClose\nWARNING: DATA RACE\n  a.go:7\n==========\n"
+                  "of close\nok  \tchild\t1s\n=== NAME  TestRead\n"
+                  "    testing.go:1: race detected during execution of test\n--- FAIL: TestRead (0s)\n",
+                  false);
+    assert_int_equal(r.ending, TEST_FAILED);
+    assert_non_null(strstr(r.output, "a.go:7"));
+    assert_null(strstr(r.output, "of close"));
+    group_result_fini(&r);
+}
+
+static void output_may_precede_the_result_of_a_rust_test(void **state)
+{
+    (void)state;
+    struct group_result r = result_of("test TestOpen ... opened\nok\ntest TestRead ... read\nFAILED\n\nfailures:\n\n"
+                                      "---- TestRead stdout ----\nlost\n\nfailures:\n    TestRead\n",
+                                      false);
+    assert_int_equal(r.ending, TEST_FAILED);
+    assert_int_equal(r.test[OPEN].relation, GROUP_BEFORE);
+    assert_string_equal(r.output, "---- TestRead stdout ----\nlost\n");
+    group_result_fini(&r);
+
+    r = result_of("test TestOpen ... ok\ntest TestClose ... ", true);
+    assert_int_equal(r.ending, TEST_NOT_FOUND);
+    assert_int_equal(r.blocker, CLOSE);
+    group_result_fini(&r);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -95,6 +126,8 @@ int main(void)
         cmocka_unit_test(a_goroutine_that_was_left_behind_fails_the_running_test),
         cmocka_unit_test(a_test_that_hangs_blocks_only_later_ones),
         cmocka_unit_test(names_become_a_pattern),
+        cmocka_unit_test(a_data_race_reaches_each_test_that_it_fails),
+        cmocka_unit_test(output_may_precede_the_result_of_a_rust_test),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

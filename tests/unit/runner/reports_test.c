@@ -220,10 +220,10 @@ static void long_output_loses_its_middle(void **state)
 {
     (void)state;
     struct buffer output = {0};
-    failed_output_add(&output, "first\n", 6);
+    results_output_add(&output, "first\n", 6);
     for (int i = 0; i < 1000000; i++)
-        failed_output_add(&output, "a line of a log\n", 16);
-    failed_output_add(&output, "last\n", 5);
+        results_output_add(&output, "a line of a log\n", 16);
+    results_output_add(&output, "last\n", 5);
     assert_true(output.length < 4 << 20);
     assert_memory_equal(output.data, "first\na line", 12);
     assert_memory_equal(output.data + output.length - 9, "log\nlast\n", 9);
@@ -239,6 +239,26 @@ static void suites_may_be_abbreviated(void **state)
     assert_false(failed_has(&f, "example.com/draft", "TestA"));
     assert_false(failed_has(&f, "example.com/raft", "TestAB"));
     failed_fini(&f);
+}
+
+static void a_line_of_a_test_ends_no_package(void **state)
+{
+    (void)state;
+    assert_string_equal(failed_in("=== RUN   A\nFAIL after 5s\n--- PASS: A (0s)\n--- FAIL: B (0s)\n"
+                                  "    b_test.go:3: FAIL again 1s\nFAIL\tp\t1s\n"),
+                        "p:B");
+}
+
+static void pytest_sections_find_their_modules(void **state)
+{
+    (void)state;
+    const char *report =
+        "=== FAILURES ===\n___ test_x ___\nE   one\n___ test_x ___\nE   two\n=== PASSES ===\n___ test_y ___\n"
+        "=== short test summary info ===\nFAILED a.py::test_x - a\ttab\nFAILED b.py::test_x\n";
+    assert_string_equal(failed_in(report), "a:test_x b:test_x");
+    assert_string_equal(entry_in(report, 1), "___ test_x ___\nE   two\n|||");
+    assert_string_equal(failed_in("a.py::test_x[1] log [n1] ERROR lost\nPASSED\n1 passed in 1s\n"), "");
+    assert_non_null(strstr(failed_in("1 failed, 1 passed, 2 rerun in 1s\n"), "not a test report"));
 }
 
 int main(void)
@@ -261,6 +281,8 @@ int main(void)
         cmocka_unit_test(pytest_text_names_tests),
         cmocka_unit_test(cargo_text_names_tests),
         cmocka_unit_test(long_output_loses_its_middle),
+        cmocka_unit_test(a_line_of_a_test_ends_no_package),
+        cmocka_unit_test(pytest_sections_find_their_modules),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
