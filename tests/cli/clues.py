@@ -119,7 +119,6 @@ def test(scene):
         for node in nodes:
             node.tell("log 2024-05-01T10:00:00Z INFO opened the archive")
             node.tell("log 2024-05-01T10:00:00Z WARN dropping an orphaned table")
-        n1.tell("log 2024-05-01T10:00:00Z INFO imported the archive")
         for _ in range(11):
             n1.tell("log 2024-05-01T10:00:01Z ERROR no such key in the ring")
             time.sleep(0.5)

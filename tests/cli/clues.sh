@@ -34,7 +34,7 @@ omits 'CAUSE|ready to serve|served request'
 
 # The onset is within the start-up, and far from the failure. Every node reports damage at its start.
 explain onset.drd
-says 'possible: n1 logs "imported the archive"'
+says 'possible: n1 logs "no such key in the ring" 11 times'
 says 'possible: n1, n2 and n3 log "dropping an orphaned table"'
 omits 'opened the archive'
 

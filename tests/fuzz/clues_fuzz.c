@@ -8,8 +8,8 @@
 #include "log/entry.h"
 #include "log/quote.h"
 #include "log/time.h"
-#include "log/rare_lines.h"
 #include "incident/setting_pairs.h"
+#include "log/digest.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -44,16 +44,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         log_entry_feed(&entry, &all, line, &problem, (struct log_entry_origin){.at.time = log_time_read(line)});
     }
     log_entry_end(&entry, &all);
-    for (size_t i = 0; i < all.count; i++)
-        complaint_weight(&all.item[i]);
 
-    struct rare_line line;
     complaints_add_source(&all, (struct complaint_source){.node = "n1"});
-    if (rare_lines_find(&all, (struct rare_query){.until = UINT64_MAX, .moment = 1}, &line, 1)) {
-        log_quote_shorten(line.text, 40);
-        if (strlen(line.text) > 40)
+    const struct log_digest digest = log_digest_make(&all, NULL, 0, LOG_DIGEST_END);
+    for (size_t i = 0; i < digest.count; i++) {
+        char quote[COMPLAINT_TEXT];
+        log_quote(digest.row[i].line->raw, quote, sizeof quote);
+        log_quote_shorten(quote, 40);
+        if (strlen(quote) > 40 || !digest.row[i].count)
             abort();
     }
+    free(digest.row);
     complaints_fini(&all);
     free(text);
     return 0;

@@ -5,9 +5,7 @@
 #include <sys/param.h>
 
 #include "log/compare.h"
-#include "log/quote.h"
-#include "log/rare_lines.h"
-#include "util/alloc.h"
+#include "log/digest.h"
 #include "util/text.h"
 #include "util/units.h"
 
@@ -17,7 +15,6 @@
 #define SHORT_LIFE (60 * SECOND)
 #define LOOP_STARTS 4
 #define ENDS_SHOWN 3 /* of one log */
-#define RARE_ASKED 64
 #define RARE_SHOWN 2
 #define LAST_LINES 3
 #define LAST_WITHIN SECOND
@@ -137,36 +134,21 @@ static void exits_report(struct autopsy *a)
 
 /* ---- restarts ---- */
 
-static int by_line(const void *left, const void *right)
-{
-    const struct rare_line *x = left;
-    const struct rare_line *y = right;
-    return (x->at.sequence > y->at.sequence) - (x->at.sequence < y->at.sequence);
-}
-
-/* Quotes the rarest lines of a period in their order. "" if all are usual. */
+/* Quotes the first unusual lines of a period. "" if there are none. */
 static const char *say_rare(struct autopsy *a, struct node_logs *logs, const char *node, uint64_t from, uint64_t until)
 {
-    const struct rare_query query = {.node = node, .from = from, .until = until};
-    struct rare_line *line = xcalloc(RARE_ASKED, sizeof *line);
-    const size_t found = rare_lines_find(&logs->complaints, query, line, RARE_ASKED);
-    size_t count = 0;
-    for (size_t i = 0; i < found && count < RARE_SHOWN; i++) {
-        const struct rare_line *l = &line[i];
-        const bool is_common = l->peers > 1 && l->nodes == l->peers;
-        if (l->weight >= RARE_FAINT && !l->is_routine && !l->is_symptom && !is_common &&
-            !map_get(&logs->quoted, l->shape))
-            line[count++] = *l;
-    }
-    qsort(line, count, sizeof *line, by_line);
-
+    const struct log_digest d = log_digest_make(&logs->complaints, node, from, until);
     const char *text = "";
-    for (size_t i = 0; i < count; i++) {
-        log_quote_shorten(line[i].text, QUOTE_LONGEST);
-        text = say(a, "%s%s\"%s\"", text, !i ? "" : i + 1 < count ? ", " : " and ", line[i].text);
-        map_put(&logs->quoted, line[i].shape, logs);
+    size_t count = 0;
+    for (const struct log_row *row = d.row; row < d.row + d.count && count < RARE_SHOWN; row++) {
+        const bool is_rare = row->is_shown && row->kind <= LOG_ROW_RARE && row->complaint->count < COMPLAINT_REPEATS;
+        if (!is_rare || map_get(&logs->quoted, row->complaint->template.shape))
+            continue;
+        const char *quote = say_quote(a, logs, &(struct log_tail){row->complaint, row->line}, QUOTE_LONGEST);
+        text = say(a, "%s%s\"%s\"", text, count ? " and " : "", quote);
+        count++;
     }
-    free(line);
+    free(d.row);
     return text;
 }
 

@@ -1,5 +1,4 @@
 /* Reads what the nodes logged: the files that were given as logs, or else the logs in the data directories. */
-#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -17,7 +16,6 @@
 
 #define LINE_TIME (100 * MILLISECOND) /* between two lines of a log that states no times */
 #define LIVES_MOST 256                /* of one log */
-#define NUMBER_LEAST 100              /* a smaller index is in many lines by chance */
 
 struct output {
     struct autopsy *autopsy;
@@ -29,7 +27,6 @@ struct output {
     bool is_in_banner;
     struct log_entry entry;
     uint64_t line;
-    char difference[TEXT_MAX]; /* the index or the revision at which nodes differ; "": there is none */
     char room[LINES_LONGEST + 1];
 };
 
@@ -68,16 +65,6 @@ static void life_follow(struct output *o, const char *line, const struct problem
     o->logs.end = MAX(o->logs.end, o->series.time);
 }
 
-static bool names_number(const char *text, const char *number)
-{
-    for (const char *p = text; (p = strstr(p, number)); p++) {
-        const bool begins = p == text || strchr(" =:(", p[-1]);
-        if (begins && !isalnum((unsigned char)p[strlen(number)]))
-            return true;
-    }
-    return false;
-}
-
 static void see_line(void *context, const struct lines *lines, const char *whole)
 {
     struct output *o = context;
@@ -95,8 +82,6 @@ static void see_line(void *context, const struct lines *lines, const char *whole
     else if (begins_entry)
         o->series.time += LINE_TIME;
     life_follow(o, line, &problem);
-    if (*o->difference && !o->logs.difference && names_number(problem.message, o->difference))
-        o->logs.difference = o->series.time;
 
     const struct log_entry_origin origin = {.source = (uint32_t)o->logs.complaints.sources - 1,
                                             .at = {(uint32_t)o->logs.files - 1, ++o->line, o->series.time},
@@ -118,7 +103,13 @@ static bool file_read(struct output *o, const struct log_file *f)
     *ARRAY_ADD(o->logs.file, o->logs.files) =
         (struct node_log){say(o->autopsy, "%s", text_base_name(f->path)), o->node, f->first != 0};
     o->line = 0;
-    return log_file_read(f->path, see_line, o);
+    bool is_cut = false;
+    const bool good = log_file_read(f->path, see_line, o, &is_cut);
+    const char *name = o->logs.file[o->logs.files - 1].name;
+    if (good && is_cut && o->line)
+        finding_add(o->autopsy, (struct finding){.kind = FINDING_UNREAD, .node = o->node, .file = name},
+                    "%s of %s is too large, so DRD read only a part of it.", name, o->autopsy->disk[o->node].name);
+    return good;
 }
 
 static bool node_read(struct output *o, const struct autopsy_input *logs, size_t count, struct drd_error *e)
@@ -133,6 +124,10 @@ static bool node_read(struct output *o, const struct autopsy_input *logs, size_t
     if (!are_given && d->home)
         log_files_find(&files, d->home, d->name);
     log_files_sort(&files);
+    if (files.left_out)
+        finding_add(o->autopsy, (struct finding){.kind = FINDING_UNREAD, .node = o->node},
+                    "DRD did not read %zu of the log files of %s. Choose the files with --log.", files.left_out,
+                    d->name);
 
     bool good = true;
     o->series = (struct log_series){0};
@@ -143,15 +138,6 @@ static bool node_read(struct output *o, const struct autopsy_input *logs, size_t
     }
     log_files_fini(&files);
     return good;
-}
-
-static void difference_find(const struct autopsy *a, char out[TEXT_MAX])
-{
-    for (const struct finding *f = a->finding; f < a->finding + a->findings && !*out; f++) {
-        const uint64_t number = f->first ? f->first : f->revision;
-        if (finding_kinds[f->kind].heading && number >= NUMBER_LEAST)
-            snprintf(out, TEXT_MAX, "%" PRIu64, number);
-    }
 }
 
 /* Without a log, a directory of an unknown format counts only if a peer of that kind has files with the same names. */
@@ -231,7 +217,6 @@ bool autopsy_read_logs(struct autopsy *a, const struct autopsy_input *logs, size
     struct output *o = xcalloc(1, sizeof *o);
     bool good = true;
     o->autopsy = a;
-    difference_find(a, o->difference);
     for (; good && o->node < a->disks; o->node++)
         good = node_read(o, logs, count, e);
     good = good && logs_check(a, &o->logs, e);

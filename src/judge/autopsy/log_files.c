@@ -14,7 +14,6 @@
 #include "util/text.h"
 
 #define FILES_MOST 16         /* that are read of one directory; the latest count */
-#define PROBED_MOST 256       /* files of one directory */
 #define READ_MOST (64u << 20) /* bytes at the end of a log */
 #define UNPACKED_MOST (4 * (size_t)READ_MOST)
 #define PIECE 65536
@@ -33,7 +32,7 @@ const char *log_file_line(const char *line, char room[LINES_LONGEST + 1], uint64
 }
 
 /* Reads at most `most` bytes. Kafka and RocksDB call their data "*.log", so a file that is no text has no lines. */
-static bool lines_read(gzFile in, size_t most, lines_fn each, void *context)
+static bool lines_read(gzFile in, size_t most, lines_fn each, void *context, bool *is_cut)
 {
     struct lines *lines = xcalloc(1, sizeof *lines);
     char *piece = xmalloc(PIECE);
@@ -44,6 +43,7 @@ static bool lines_read(gzFile in, size_t most, lines_fn each, void *context)
         lines_feed(lines, piece, (size_t)length, 0, 0, each, context);
     }
     const int error = errno;
+    *is_cut |= length > 0 && !gzeof(in);
     lines_end(lines, each, context);
     free(piece);
     free(lines);
@@ -55,7 +55,7 @@ static bool lines_read(gzFile in, size_t most, lines_fn each, void *context)
     return status != Z_ERRNO;
 }
 
-bool log_file_read(const char *path, lines_fn each, void *context)
+bool log_file_read(const char *path, lines_fn each, void *context, bool *is_cut)
 {
     struct stat st;
     gzFile in = gzopen(path, "rbe");
@@ -64,9 +64,10 @@ bool log_file_read(const char *path, lines_fn each, void *context)
     if (!stat(path, &st) && st.st_size > READ_MOST && gzdirect(in)) {
         gzrewind(in); /* zlib seeks in a plain file only after it has read from the file */
         gzgetc(in);
+        *is_cut = true;
         gzseek(in, st.st_size - READ_MOST, SEEK_SET);
     }
-    return lines_read(in, UNPACKED_MOST, each, context);
+    return lines_read(in, UNPACKED_MOST, each, context, is_cut);
 }
 
 static void see_time(void *context, const struct lines *lines, const char *line)
@@ -85,7 +86,7 @@ void log_files_add(struct log_files *all, const char *path)
     struct log_file f = {.path = xstrdup(path), .given = all->count};
     gzFile in = !stat(path, &st) && S_ISREG(st.st_mode) ? gzopen(path, "rbe") : NULL; /* a pipe is read only once */
     if (in)
-        lines_read(in, PIECE, see_time, &f);
+        lines_read(in, PIECE, see_time, &f, &(bool){false});
     *ARRAY_ADD(all->item, all->count) = f;
 }
 
@@ -131,8 +132,10 @@ static void oldest_drop(struct log_files *all)
         return;
     const size_t excess = all->count - FILES_MOST;
     qsort(all->item, all->count, sizeof *all->item, by_time);
-    for (size_t i = 0; i < excess; i++)
+    for (size_t i = 0; i < excess; i++) {
+        all->left_out += all->item[i].is_text;
         free(all->item[i].path);
+    }
     memmove(all->item, all->item + excess, FILES_MOST * sizeof *all->item);
     all->count = FILES_MOST;
 }
@@ -148,7 +151,7 @@ void log_files_find(struct log_files *all, const char *root, const char *node)
     glob_t found = {0};
     char *pattern = xasprintf("%s/{,log/,logs/}*.{log,out,err}{,.gz,[-.][0-9]*}", escaped);
     glob(pattern, GLOB_BRACE, NULL, &found);
-    for (size_t i = 0; i < found.gl_pathc && i < PROBED_MOST; i++) {
+    for (size_t i = 0; i < found.gl_pathc; i++) {
         struct stat st;
         if (stat(found.gl_pathv[i], &st) || !S_ISREG(st.st_mode))
             continue;

@@ -16,6 +16,7 @@ struct log_file {
 struct log_files {
     struct log_file *item;
     size_t count;
+    size_t left_out; /* by log_files_find, because there were too many */
 };
 
 void log_files_add(struct log_files *all, const char *path);
@@ -25,8 +26,9 @@ void log_files_find(struct log_files *all, const char *root, const char *node);
 void log_files_sort(struct log_files *all);
 void log_files_fini(struct log_files *all);
 
-/* Calls `each` for the lines at the end of the file. False: the file cannot be read, and errno says why. */
-bool log_file_read(const char *path, lines_fn each, void *context);
+/* Calls `each` for the lines of the file, and sets *is_cut if they are too many. False: the file cannot be read, and
+ * errno says why. */
+bool log_file_read(const char *path, lines_fn each, void *context, bool *is_cut);
 
 /* The line that the server wrote, without what journald, Docker or Kubernetes put around it. It may be in `room`. Sets
  * *time as log_time_read does. */

@@ -17,9 +17,8 @@ struct node_logs {
         bool has_times; /* else a time only counts the lines */
     } *file;
     size_t files;
-    uint64_t end;        /* the time of the last line */
-    uint64_t difference; /* the time of the first line that names the place at which the nodes differ; 0: none does */
-    struct map quoted;   /* the shapes that a finding quotes already */
+    uint64_t end;      /* the time of the last line */
+    struct map quoted; /* the shapes that a finding quotes already */
 };
 
 /* check_lives.c. The first sets disk.exit, which check_servers uses. */

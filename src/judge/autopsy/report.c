@@ -220,7 +220,7 @@ static void findings_print(struct printer *p, const struct autopsy_table *t, boo
     size_t same = 0;
     for (size_t i = 0; i < t->rows; i++) {
         const char *kind = autopsy_cell(t, i, "kind");
-        if (!problems && (kind_of(kind) == FINDING_WARNING || kind_of(kind) == FINDING_MORE_WARNING)) {
+        if (!problems && kind_of(kind) >= FINDING_SAID && kind_of(kind) <= FINDING_MORE_WARNING) {
             i += warnings_print(p, t, i) - 1;
             continue;
         }

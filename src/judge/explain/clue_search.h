@@ -7,7 +7,6 @@
 #include "incident/incident.h"
 
 #define CLUE_NODES 64
-#define CLUE_MOMENTS 16
 
 struct clue_search {
     struct conclusion *conclusion;
@@ -35,9 +34,6 @@ const struct incident *clue_address_owner(const struct clue_search *s, const str
 /* "--expect=5", "expect = 5", "EXPECT=5". The caller frees it. */
 char *clue_setting_text(const struct incident_setting *setting);
 
-/* The times at which the trouble began, for the log lines near them. Returns their number, which is at least 1. */
-size_t clue_moments(const struct clue_search *s, const struct conclusion_run *run, uint64_t out[CLUE_MOMENTS]);
-
 /* Whether the versions of two nodes say all about their programs, so that the paths do not matter. If `other` is
  * `node`, the question is about its previous start. */
 bool clue_versions_are_compared(const struct clue_search *s, size_t node, size_t other);
@@ -46,7 +42,7 @@ void clue_versions_free(struct clue_versions *all); /* accepts NULL */
 void clues_add_versions(struct clue_search *s, const struct conclusion_run *run); /* before clues_add_peers */
 void clues_add_applying(const struct clue_search *s, const struct conclusion_run *run);
 void clues_add_scheme(const struct clue_search *s);
-void clues_add_said(struct clue_search *s, const struct conclusion_run *run);
+void clues_add_said(struct clue_search *s);
 void clues_add_crash(const struct clue_search *s, const struct conclusion_run *run);
 void clues_add_likely(const struct clue_search *s, const struct conclusion_run *run);
 void clues_add_entries(const struct clue_search *s, const struct conclusion_run *run);

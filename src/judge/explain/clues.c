@@ -127,13 +127,13 @@ static bool had_leader(const struct conclusion *c)
 }
 
 /* A command that is the only server may also be a test with its servers inside. Its log is worth reading either way. */
-static void lone_server_quote(const struct clue_search *s, const struct conclusion_run *run)
+static void lone_server_quote(const struct clue_search *s)
 {
     struct clue_search lone = *s;
     if (s->nodes || s->incidents->servers != 1 || is_test_program(s, s->incidents->server))
         return;
     lone.node[lone.nodes++] = s->incidents->server;
-    clues_add_said(&lone, run);
+    clues_add_said(&lone);
 }
 
 /* A node may run out of something without holding up Raft. Other nodes have then often the same trouble. */
@@ -178,8 +178,9 @@ static void trouble_search(struct conclusion *c, const struct conclusion_run *ru
     /* Raft explains how databases came to differ, but not why one node applied an entry differently. */
     if (is_unexplained || is_applied_differently(&c->verdict))
         clues_add_versions(&s, run);
-    clues_add_said(&s, run);
-    lone_server_quote(&s, run);
+    clues_add_said(&s);
+    lone_server_quote(&s);
+    out->incidents_left_out = s.incidents->left_out;
     if (is_unexplained) {
         clues_add_crash(&s, run);
         clues_add_applying(&s, run);
@@ -199,7 +200,7 @@ static void trouble_search(struct conclusion *c, const struct conclusion_run *ru
     for (size_t i = 0; !has_symptom && !shows_symptom && i < CLUE_SECTIONS; i++) {
         if (i != CLUE_SLOW)
             reasons_fini(&out->section[i]);
-        out->versions = out->warnings = 0;
+        out->versions = out->leads = out->strong_lines = out->hidden[i] = 0;
     }
 }
 
@@ -223,8 +224,10 @@ struct clues *clues_find(struct conclusion *c, const struct conclusion_run *run)
         member_ids_resolve(&all->section[i], c->model);
     for (size_t i = 0; c->verdict.stalls && i < c->verdict.stalls->count; i++)
         member_ids_resolve(&c->verdict.stalls->item[i].cause, c->model);
-    if (clues_show_trouble(all) || all->section[CLUE_SLOW].count || all->warnings)
-        return all;
+    for (size_t i = 0; i < CLUE_SECTIONS; i++) {
+        if (all->section[i].count || all->incidents_left_out)
+            return all;
+    }
     clues_free(all);
     return NULL;
 }
@@ -232,7 +235,8 @@ struct clues *clues_find(struct conclusion *c, const struct conclusion_run *run)
 bool clues_show_trouble(const struct clues *all)
 {
     for (size_t i = 0; all && i < CLUE_SECTIONS; i++) {
-        if (i != CLUE_SLOW && i != CLUE_WARNINGS && all->section[i].count)
+        const size_t count = i == CLUE_SAID ? all->leads : all->section[i].count;
+        if (i != CLUE_SLOW && i != CLUE_WARNINGS && count)
             return true;
     }
     return false;
@@ -245,23 +249,38 @@ void clues_free(struct clues *all)
     free(all);
 }
 
+/* The same list without its last lines. It owns nothing. */
+static struct reasons without_last(struct reasons all, size_t lines)
+{
+    while (lines)
+        lines -= !all.item[--all.count].continues;
+    return all;
+}
+
 void clues_print_said(const struct clues *all, const struct verdict_style *style, FILE *out)
 {
     if (!all)
         return;
-    reasons_print(&all->section[CLUE_SAID], SECTION_SAID, STALL_LINES, style, out);
 
-    struct reasons shown = all->section[CLUE_WARNINGS];
-    struct reason_line line = {0};
-    size_t lines = 0;
-    while ((!style->is_short || lines < all->warnings_chosen) && reasons_next_line(&shown, &line))
-        lines++;
-    shown.count = line.end;
-    reasons_print(&shown, all->section[CLUE_SAID].count ? SECTION_CONTINUED : SECTION_SAID, lines, style, out);
-    if (lines < all->warnings) {
-        verdict_label(SECTION_CONTINUED, style, out);
-        fprintf(out, "and %zu more (%s)\n", all->warnings - lines,
-                style->is_short ? "drd explain -v" : "drd log --grep");
+    enum section heading = SECTION_SAID;
+    for (size_t i = CLUE_SAID; i <= CLUE_WARNINGS; i++) {
+        const struct reasons shown = without_last(all->section[i], style->is_short ? all->hidden[i] : 0);
+        reasons_print(&shown, heading, SIZE_MAX, style, out);
+        heading = shown.count ? SECTION_CONTINUED : heading;
+    }
+    const size_t hidden = all->hidden[CLUE_SAID] + all->hidden[CLUE_WARNINGS];
+    if (style->is_short && hidden && heading == SECTION_CONTINUED) {
+        verdict_label(heading, style, out);
+        fprintf(out, "and %zu more (drd explain -v)\n", hidden);
+    }
+    if (all->templates_left_out) {
+        verdict_label(SECTION_NOTE, style, out);
+        fprintf(out, "DRD left out %zu kinds of log lines (see drd log --grep).\n", all->templates_left_out);
+    }
+    if (all->incidents_left_out) {
+        verdict_label(SECTION_NOTE, style, out);
+        fprintf(out, "The clues leave out %zu observations of this long run, such as early errors (see drd log).\n",
+                all->incidents_left_out);
     }
 }
 
@@ -285,4 +304,6 @@ void clues_json(const struct clues *all, struct json_writer *j)
         reasons_json(&all->section[i], clue_names[i].evidence, j);
     }
     jw_end(j);
+    if (all->templates_left_out || all->incidents_left_out)
+        jw_put_uint(j, "clues_left_out", all->templates_left_out + all->incidents_left_out);
 }

@@ -70,7 +70,8 @@ static void said_describe(struct diagnostic *d, const struct verdict *v, size_t 
     struct reasons renamed;
     size_t count = 0;
     clue_shorten(v, CLUE_SAID, &renamed);
-    for (struct reason_line line = {0}; count < end && reasons_next_line(&renamed, &line); count++) {
+    for (struct reason_line line = {0}; count < MIN(end, v->clues->leads) && reasons_next_line(&renamed, &line);
+         count++) {
         if (count >= first)
             diagnostic_note(d, NOTE_POSSIBLE, "%s", line.text);
     }

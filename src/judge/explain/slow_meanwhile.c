@@ -1,10 +1,12 @@
 /* What the servers did and logged while a request waited. */
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "explain/activity_reasons.h"
 #include "explain/slow.h"
-#include "log/rare_lines.h"
+#include "log/digest.h"
+#include "log/quote.h"
 #include "util/text.h"
 #include "util/units.h"
 
@@ -307,20 +309,20 @@ bool slow_add_work(const struct slow_request *s, struct reasons *out)
 void slow_add_log_lines(const struct slow_request *s, struct reasons *out)
 {
     const char *node = s->server->node;
-    const struct rare_query query = {.node = node,
-                                     .from = s->request.from - MIN(s->request.from, LOG_SLACK),
-                                     .until = s->request.until + LOG_SLACK,
-                                     .moment = s->request.from};
-    struct rare_line line[LOG_LINES];
-    const size_t count = rare_lines_find(s->conclusion->incidents->complaints, query, line, LOG_LINES);
-    for (const struct rare_line *l = line; l < line + count; l++) {
-        /* The ranking takes the first seconds for start-up, but this server was answering already. */
-        if (l->weight < RARE_WORTH && (l->count > 1 || l->at.time > s->request.until))
+    const uint64_t from = s->request.from > LOG_SLACK ? s->request.from - LOG_SLACK : 1;
+    const struct log_digest d =
+        log_digest_make(s->conclusion->incidents->complaints, node, from, s->request.until + LOG_SLACK);
+    for (const struct log_row *row = d.row; row < d.row + d.count; row++) {
+        if (row->rank >= LOG_LINES || !row->is_shown)
             continue;
+        char text[COMPLAINT_TEXT];
+        const struct complaint_place *at = &row->line->at;
+        log_quote(row->line->raw, text, sizeof text);
         reasons_add(out, (struct reason){.kind = REASON_SAID,
-                                         .at = {l->at.process, l->at.sequence, l->at.time, 0},
+                                         .at = {at->process, at->sequence, at->time, 0},
                                          .nodes = reasons_names(out, &node, 1),
-                                         .text = l->text,
-                                         .from = l->at.time});
+                                         .text = text,
+                                         .from = at->time});
     }
+    free(d.row);
 }

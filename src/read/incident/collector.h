@@ -106,6 +106,7 @@ struct collector {
     const struct trace_event *event; /* the current one */
 
     struct record_ring ring[INCIDENT_KINDS];
+    size_t left_out;    /* uses of files and usages for which there was no room */
     struct map open;    /* records that repeats are folded into, by key */
     uint64_t disturbed; /* ns: the latest fault or signal */
     struct teardown teardown;

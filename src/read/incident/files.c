@@ -45,8 +45,12 @@ void tracked_file_release(struct tracked_file *f)
 static struct tracked_file *track_path(struct collector *c, const char *path)
 {
     struct tracked_file *f = map_get(&c->files, map_text_key(path));
-    if (f || c->files.count >= FILES_MOST || files_is_system(path))
+    if (f || files_is_system(path))
         return f;
+    if (c->files.count >= FILES_MOST) {
+        c->left_out++;
+        return NULL;
+    }
 
     f = xmalloc(sizeof *f);
     *f = (struct tracked_file){.path = xstrdup(path), .references = 1};

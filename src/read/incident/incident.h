@@ -154,6 +154,7 @@ struct complaints;
 struct incidents {
     struct incident *item; /* by at.time */
     size_t count;
+    size_t left_out;        /* records and uses of files for which there was no room */
     struct node_exit *exit; /* incident/exits.h; by their time */
     size_t exits;
     struct usage *usage; /* incident/usage.h */

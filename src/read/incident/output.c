@@ -222,6 +222,7 @@ void output_finish(struct collector *c, const struct incidents *all)
                               (struct complaint_source){.number = life->first->number,
                                                         .node = v->process->node,
                                                         .program = map_text_key(text_base_name(v->program)),
-                                                        .start = life->first->start});
+                                                        .start = life->first->start,
+                                                        .stop = life->signal.at.time});
     }
 }

@@ -159,11 +159,13 @@ static void keep(const struct collector *c, struct record *r, struct incidents *
 void records_finish(struct collector *c, struct incidents *all)
 {
     for (size_t kind = 0; kind < INCIDENT_KINDS; kind++) {
+        all->left_out += c->ring[kind].added > INCIDENTS_KEPT ? c->ring[kind].added - INCIDENTS_KEPT : 0;
         for (size_t i = 0; i < INCIDENTS_KEPT && c->ring[kind].record[i]; i++) {
             keep(c, c->ring[kind].record[i], all);
             free(c->ring[kind].record[i]);
         }
     }
+    all->left_out += c->left_out;
     map_fini(&c->open);
     if (all->count)
         qsort(all->item, all->count, sizeof *all->item, by_time);

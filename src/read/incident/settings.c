@@ -296,7 +296,7 @@ void settings_finish(struct collector *c, struct incidents *all)
 {
     for (const struct life *life = c->life; life < c->life + c->lives; life++) {
         const bool is_server = life->accepts_others || !store_process_is_helper(life->main);
-        if (life->has_started && is_server && life->first->start < all->end && all->servers < INCIDENTS_KEPT)
+        if (life->has_started && is_server && life->first->start < all->end)
             server_add(c, life, all);
     }
     for (const struct life *life = c->life; !all->servers && life < c->life + c->lives; life++) {

@@ -259,8 +259,10 @@ struct usage *usage_slot(struct collector *c, enum usage_kind kind, const struct
         if (c->usage[i].process == p && c->usage[i].kind == kind)
             return &c->usage[i];
     }
-    if (c->usages == USAGES_MOST)
+    if (c->usages == USAGES_MOST) {
+        c->left_out++;
         return NULL;
+    }
     struct usage *u = ARRAY_ADD(c->usage, c->usages);
     *u = (struct usage){.kind = kind, .process = p};
     return u;

@@ -102,6 +102,7 @@ static void templates_evict(struct complaints *all)
         all->item[kept] = all->item[i];
         index_put(all, kept++);
     }
+    all->evicted += all->count - kept;
     all->count = kept;
     free(rank);
 }
@@ -133,7 +134,6 @@ void complaints_see(struct complaints *all, uint32_t source, const char *line, c
     const uintptr_t known = (uintptr_t)map_get(&all->index, key_of(&fresh));
     if (!known) {
         fresh.words = log_words_read(problem->message);
-        fresh.complains = fresh.level || (problem->is_log && (fresh.words.is_specific || fresh.words.has_doubt));
         *ARRAY_ADD(all->item, all->count) = fresh;
         index_put(all, all->count - 1);
     }
@@ -187,18 +187,17 @@ bool complaint_lasts(const struct complaint *c, uint64_t end)
     return c->series_count > 1 && span >= SECOND && c->last.time + MAX(pause, 2 * SECOND) >= end;
 }
 
-int complaint_weight(const struct complaint *c)
+uint64_t complaint_lines_in(const struct complaint *c, uint64_t from, uint64_t until,
+                            const struct complaint_line **first)
 {
-    static const int by_level[] = {
-        [PROBLEM_NONE] = 5, [PROBLEM_SUSPECT] = 22, [PROBLEM_WARNING] = 30, [PROBLEM_ERROR] = 45, [PROBLEM_FATAL] = 70};
-    int weight = by_level[c->level];
-    if (c->count >= COMPLAINT_REPEATS)
-        weight += 12;
-    else if (c->words.is_chatter && c->level < PROBLEM_ERROR)
-        weight -= 25;
-    if (c->words.is_specific || (c->words.is_damage && c->level >= PROBLEM_WARNING))
-        weight += 35;
-    else if (c->words.is_change && c->level >= PROBLEM_ERROR && !c->words.is_symptom)
-        weight += 25;
-    return c->words.is_symptom ? weight - 20 : weight;
+    size_t begin = 0;
+    while (begin < c->lines && c->line[begin].at.time < from)
+        begin++;
+    size_t end = begin;
+    while (end < c->lines && c->line[end].at.time <= until)
+        end++;
+    *first = c->line + begin;
+
+    const size_t gap = c->lines / 4; /* where lines_trim removes lines */
+    return end - begin + (begin < gap && gap < end ? c->count - c->lines : 0);
 }

@@ -30,6 +30,7 @@ struct complaint_source {
     size_t node_number; /* complaints_add_source sets it */
     uint64_t program;   /* equal for peers */
     uint64_t start;
+    uint64_t stop; /* when it was sent a signal to end it; 0: not known */
 };
 
 struct complaint {
@@ -38,7 +39,6 @@ struct complaint {
     struct log_words words;
     enum problem_level level; /* PROBLEM_NONE: the level is harmless */
     bool is_log;              /* see struct problem */
-    bool complains;           /* its level or its words report a problem */
     bool is_of_shutdown;      /* the source had received a stop signal */
     uint64_t count;
     struct complaint_place first, last;
@@ -57,6 +57,7 @@ struct complaints {
     struct map index;  /* by source and shape: 1 + the index */
     uint64_t seen;     /* lines */
     size_t bytes;      /* of all lines */
+    size_t evicted;    /* templates */
     unsigned halvings; /* of the number of lines that a template may keep */
     struct complaint_source *source;
     size_t sources;
@@ -73,10 +74,8 @@ void complaints_fini(struct complaints *all);
 const struct complaint_line *complaint_series(const struct complaint *c);
 /* Whether that series went on until `end`. */
 bool complaint_lasts(const struct complaint *c, uint64_t end);
-
-/* How much a complaint says about a cause, by its level, its words and its repeats. From COMPLAINT_WORTH on it is worth
- * a line. */
-int complaint_weight(const struct complaint *c);
-#define COMPLAINT_WORTH 45
+/* Sets *first to the first line of a period that was kept. Returns the number of lines from there to its last one. */
+uint64_t complaint_lines_in(const struct complaint *c, uint64_t from, uint64_t until,
+                            const struct complaint_line **first);
 
 #endif

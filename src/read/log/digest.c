@@ -1,31 +1,40 @@
 #include "log/digest.h"
 
 #include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 
 #include "log/phases.h"
 #include "util/alloc.h"
-#include "util/units.h"
 
-#define LOG_END_BONUS 1000 /* above all other weights */
-#define LASTING_BONUS 30
-#define ALARM_BONUS 30
-#define SAME_MOMENT SECOND
-
-struct topic {
-    struct log_digest_item item;
-    const struct log_life *life; /* of item.line */
-    uint64_t nodes;              /* a bit for each */
-    int weight;
-};
+/* A short report has about one screen of log lines. */
+#define WARNINGS_SHOWN 18
+#define HARMLESS_SHOWN 5
+#define VARIANTS_SHOWN 2 /* Further templates with the same first words only get the room that is left. */
 
 struct digest {
     struct log_phases phases;
-    uint64_t *starters; /* for each of phases.item: the nodes that logged its template in a healthy start */
-    uint64_t *signal;   /* for each of phases.life: when it logged its stop signal, or 0 */
-    struct topic *topic;
-    size_t topics;
+    uint64_t from, until;
+    uint64_t end;        /* `until`, or the time that LOG_DIGEST_END stands for */
+    struct map starters; /* by shape: the nodes that logged it in a healthy start */
+    struct map lines;    /* by opening_key: their number */
+    struct map rows;     /* by shape */
+    struct log_digest out;
 };
+
+/* The number that a map holds for a key. It begins as 0. */
+static uint64_t *number_at(struct map *m, uint64_t key)
+{
+    uint64_t *number = map_get(m, key);
+    if (!number)
+        map_put(m, key, number = xcalloc(1, sizeof *number));
+    return number;
+}
+
+static uint64_t opening_key(const struct log_phase *p)
+{
+    return p->complaint->template.opening + p->life->source->node_number;
+}
 
 static uint64_t node_bit(const struct log_life *life)
 {
@@ -41,189 +50,199 @@ static bool is_in_healthy_start(const struct log_phase *p)
     return p->complaint->first.time <= p->life->ready && p->complaint->level <= worst;
 }
 
-static void starters_find(struct digest *d)
-{
-    struct map first = {0}; /* by shape: where the nodes are collected */
-    for (size_t i = 0; i < d->phases.count; i++) {
-        const struct log_phase *p = &d->phases.item[i];
-        uint64_t *nodes = map_get(&first, p->complaint->template.shape);
-        if (!nodes)
-            map_put(&first, p->complaint->template.shape, nodes = &d->starters[i]);
-        *nodes |= is_in_healthy_start(p) ? node_bit(p->life) : 0;
-    }
-    for (size_t i = 0; i < d->phases.count; i++)
-        d->starters[i] = *(uint64_t *)map_get(&first, d->phases.item[i].complaint->template.shape);
-    map_fini(&first);
-}
-
-static bool have_all_peers(const struct digest *d, const struct log_life *life, uint64_t nodes)
+static bool is_in_every_start(struct digest *d, const struct log_phase *p)
 {
     uint64_t peers = 0;
     for (const struct log_life *l = d->phases.life; l < d->phases.life + d->phases.lives; l++)
-        peers |= l->last && l->source->program == life->source->program ? node_bit(l) : 0;
-    return peers != node_bit(life) && !(peers & ~nodes);
+        peers |= l->last && l->source->program == p->life->source->program ? node_bit(l) : 0;
+    return peers != node_bit(p->life) && !(peers & ~*number_at(&d->starters, p->complaint->template.shape));
 }
 
-static bool is_last_life(const struct digest *d, const struct log_life *life)
+static bool is_in_shutdown(const struct log_phase *p)
 {
-    for (const struct log_life *l = d->phases.life; l < d->phases.life + d->phases.lives; l++) {
-        if (l->source->node_number == life->source->node_number && l->last && l->first > life->last)
-            return false;
-    }
-    return true;
-}
-
-/* A recording may lack the signal itself, if it came from outside. */
-static void signals_find(struct digest *d)
-{
-    for (const struct log_phase *p = d->phases.item; p < d->phases.item + d->phases.count; p++) {
-        if (p->complaint->words.is_signal && p->complaint->last.time >= p->life->stop)
-            d->signal[p->life - d->phases.life] = p->complaint->last.time;
-    }
-}
-
-static bool is_in_shutdown(const struct digest *d, const struct log_phase *p)
-{
-    const uint64_t signal = d->signal[p->life - d->phases.life];
-    const bool follows_signal = p->complaint->is_of_shutdown || (signal && p->complaint->first.time > signal);
+    const bool follows_signal = p->complaint->is_of_shutdown || p->complaint->first.time >= p->life->signal;
     return follows_signal && p->complaint->level < PROBLEM_FATAL;
 }
 
-/* The number of routine lines with which a complaint begins. */
-static size_t routine_count(const struct digest *d, const struct log_phase *p)
+/* Servers complain about their own shutdown, and about that of their peers. */
+static bool is_in_teardown(const struct digest *d, const struct log_phase *p)
+{
+    const bool is_late = p->complaint->first.time >= d->end && p->life->stop != LOG_PHASE_NEVER;
+    return p->life->is_latest && (is_in_shutdown(p) || (is_late && p->complaint->level < PROBLEM_FATAL));
+}
+
+static bool is_new(struct digest *d, const struct log_phase *p)
+{
+    if (p->complaint->is_of_shutdown || p->complaint->first.time > p->life->stop)
+        return false;
+    const bool is_after_start = p->complaint->first.time > p->life->ready;
+    return (is_after_start || p->is_new || (d->from && p->life->is_first)) && !is_in_every_start(d, p);
+}
+
+/* The time from which the lines of a complaint count. LOG_PHASE_NEVER: none does. */
+static uint64_t routine_end(struct digest *d, const struct log_phase *p)
+{
+    if (is_in_teardown(d, p))
+        return LOG_PHASE_NEVER;
+    if (!p->complaint->level)
+        return is_new(d, p) ? 0 : LOG_PHASE_NEVER;
+    if (p->is_new || p->complaint->words.is_damage)
+        return 0;
+    return is_in_healthy_start(p) && is_in_every_start(d, p) ? p->life->ready + 1 : 0;
+}
+
+/* ---- rows ---- */
+
+/* An operator stops the servers one after the other, and each may have complained until its own stop. */
+static bool lasts(const struct digest *d, const struct log_phase *p)
 {
     const struct complaint *c = p->complaint;
-    if (is_in_shutdown(d, p) && is_last_life(d, p->life))
-        return c->lines;
-    if (p->is_new || c->words.is_damage)
-        return 0;
-    if (!is_in_healthy_start(p) || !have_all_peers(d, p->life, d->starters[p - d->phases.item]))
-        return 0;
-
-    size_t count = 0;
-    while (count < c->lines && c->line[count].at.time <= p->life->ready)
-        count++;
-    /* A complaint with many lines keeps only the first quarter and the latest, so a later count would be wrong. */
-    const bool is_exact = c->lines == c->count || count < c->lines / 4 || count == c->lines;
-    return is_exact ? count : 0;
+    const uint64_t onset = complaint_series(c)->at.time;
+    const bool is_in_period = onset >= d->from && onset <= d->until;
+    const bool is_repeated_warning = c->level && c->series_count >= COMPLAINT_REPEATS;
+    const uint64_t end = d->until == LOG_DIGEST_END ? p->life->last : d->until;
+    const uint64_t stop = MIN(p->life->stop, p->life->source->stop ?: LOG_PHASE_NEVER);
+    return is_repeated_warning && is_in_period && p->life->is_latest && complaint_lasts(c, MIN(end, stop));
 }
 
-/* ---- topics ---- */
-
-static void topic_add(const struct digest *d, struct topic *t, const struct log_phase *p, size_t routine)
+static enum log_row_kind kind_of(struct digest *d, const struct log_phase *p)
 {
     const struct complaint *c = p->complaint;
-    if (!t->life || c->line[routine].at.time < t->item.line->at.time) {
-        t->life = p->life;
-        t->item.complaint = c;
-        t->item.line = &c->line[routine];
-    }
-    if (!(t->nodes & node_bit(p->life)))
-        t->item.node[t->item.nodes++] = p->life->source->node;
-    t->nodes |= node_bit(p->life);
-    t->item.count += c->count - routine;
-    t->item.lasts |= c->series_count >= COMPLAINT_REPEATS && complaint_lasts(c, MIN(p->life->last, p->life->stop)) &&
-                     is_last_life(d, p->life);
-    const int weight = complaint_weight(c) + (log_phase_is_alarming(p) ? ALARM_BONUS : 0);
-    t->weight = MAX(t->weight, weight / (is_in_shutdown(d, p) ? 4 : 1));
+    if (!c->level)
+        return *number_at(&d->lines, opening_key(p)) < COMPLAINT_REPEATS ? LOG_ROW_RARE : LOG_ROW_FREQUENT;
+    if (lasts(d, p))
+        return LOG_ROW_LASTING;
+    if (is_in_shutdown(p) || (c->words.is_symptom && c->level < PROBLEM_FATAL))
+        return LOG_ROW_USUAL;
+    if (c->level >= PROBLEM_ERROR)
+        return LOG_ROW_ERROR;
+    const bool is_alarming = p->is_new || c->words.is_damage;
+    return c->last.time > p->life->ready || is_alarming ? LOG_ROW_WARNING : LOG_ROW_USUAL;
 }
 
-static void topics_collect(struct digest *d, bool (*is_wanted)(const void *, const struct complaint *),
-                           const void *context)
+static void node_add(struct log_row *row, const char *node)
 {
-    struct map by_shape = {0};
-    struct {
-        struct topic *topic;
-        uint64_t time;
-    } end[LOG_DIGEST_NODES] = {0}; /* of each node's log */
-    for (const struct log_phase *p = d->phases.item; p < d->phases.item + d->phases.count; p++) {
-        const struct complaint *c = p->complaint;
-        const size_t routine = c->level && is_wanted(context, c) ? routine_count(d, p) : c->lines;
-        if (routine == c->lines)
-            continue;
-        struct topic *t = map_get(&by_shape, c->template.shape);
-        if (!t)
-            map_put(&by_shape, c->template.shape, t = &d->topic[d->topics++]);
-        topic_add(d, t, p, routine);
-
-        const size_t node = p->life->source->node_number % LOG_DIGEST_NODES;
-        if (c->last.time >= end[node].time) {
-            end[node].topic = t;
-            end[node].time = c->last.time;
-        }
-    }
-    map_fini(&by_shape);
-
-    for (struct topic *t = d->topic; t < d->topic + d->topics; t++)
-        t->weight += t->item.lasts ? LASTING_BONUS : 0;
-    for (size_t i = 0; i < LOG_DIGEST_NODES; i++) {
-        if (end[i].topic)
-            end[i].topic->weight += LOG_END_BONUS;
-    }
+    size_t i = 0;
+    while (i < row->nodes && strcmp(row->node[i], node) != 0)
+        i++;
+    if (i == row->nodes && i < LOG_DIGEST_NODES)
+        row->node[row->nodes++] = node;
 }
 
-/* ---- the choice ---- */
-
-/* How much less a topic adds once another is chosen. */
-static int overlap(const struct topic *a, const struct topic *b)
+/* Lasting warnings must come first, because their rows begin at the onset and leave out earlier series. */
+static void row_add(struct digest *d, const struct log_phase *p)
 {
-    const struct log_template *x = &a->item.complaint->template;
-    const struct log_template *y = &b->item.complaint->template;
-    const uint64_t from = MIN(a->item.line->at.time, b->item.line->at.time);
-    const uint64_t to = MAX(a->item.line->at.time, b->item.line->at.time);
-    return 2 * (a->nodes == b->nodes) + 3 * (a->life == b->life) + 5 * (to - from < SAME_MOMENT) +
-           15 * (x->opening == y->opening) + 10 * (x->ending == y->ending);
+    const struct complaint *c = p->complaint;
+    const enum log_row_kind kind = kind_of(d, p);
+    struct log_row *row = map_get(&d->rows, c->template.shape);
+    const bool joins_lasting = row && row->kind == LOG_ROW_LASTING && kind != LOG_ROW_LASTING;
+    const uint64_t routine = routine_end(d, p);
+    const uint64_t from = joins_lasting ? row->line->at.time : d->from;
+    const struct complaint_line *line;
+    uint64_t count = complaint_lines_in(c, MAX(from, routine), d->until, &line);
+    if (!count)
+        return;
+
+    if (kind == LOG_ROW_LASTING) {
+        line = complaint_series(c);
+        count = c->series_count;
+    }
+    if (!row) {
+        map_put(&d->rows, c->template.shape, row = &d->out.row[d->out.count++]);
+        row->kind = kind;
+    }
+    if (!row->line || line->at.time < row->line->at.time) {
+        row->complaint = c;
+        row->line = line;
+    }
+    row->kind = MIN(row->kind, kind);
+    row->count += count;
+    node_add(row, p->life->source->node);
 }
+
+/* ---- their order ---- */
 
 static int by_time(const void *left, const void *right)
 {
-    const struct complaint_place *a = &((const struct log_digest_item *)left)->line->at;
-    const struct complaint_place *b = &((const struct log_digest_item *)right)->line->at;
-    if (a->time != b->time)
-        return a->time > b->time ? 1 : -1;
-    if (a->process != b->process)
-        return a->process > b->process ? 1 : -1;
-    return (a->sequence > b->sequence) - (a->sequence < b->sequence);
+    const struct log_row *a = left;
+    const struct log_row *b = right;
+    if (a->line->at.time != b->line->at.time)
+        return a->line->at.time > b->line->at.time ? 1 : -1;
+    return (a->complaint > b->complaint) - (a->complaint < b->complaint);
 }
 
-/* Removes the heaviest topic. Among equals that is the earliest, which is the head of a burst. */
-static struct log_digest_item best_take(struct digest *d)
+static int by_rank(const void *left, const void *right)
 {
-    struct topic *best = d->topic;
-    for (struct topic *t = d->topic; t < d->topic + d->topics; t++) {
-        if (t->weight > best->weight || (t->weight == best->weight && by_time(&t->item, &best->item) < 0))
-            best = t;
+    const struct log_row *a = left;
+    const struct log_row *b = right;
+    if (a->kind != b->kind)
+        return a->kind > b->kind ? 1 : -1;
+    if (a->distance != b->distance)
+        return a->distance > b->distance ? 1 : -1;
+    return by_time(a, b);
+}
+
+static uint64_t time_between(uint64_t a, uint64_t b)
+{
+    return MAX(a, b) - MIN(a, b);
+}
+
+static void rows_rank(struct log_digest *out, uint64_t end)
+{
+    struct log_row *const last = out->row + out->count;
+    for (struct log_row *row = out->row; row < last; row++) {
+        row->distance = time_between(row->line->at.time, end);
+        for (const struct log_row *other = out->row; other < last && other->kind == LOG_ROW_LASTING; other++)
+            row->distance = MIN(row->distance, time_between(row->line->at.time, other->line->at.time));
     }
-    const struct topic taken = *best;
-    *best = d->topic[--d->topics];
-    for (struct topic *t = d->topic; t < d->topic + d->topics; t++)
-        t->weight -= overlap(t, &taken);
-    return taken.item;
+    qsort(out->row, out->count, sizeof *out->row, by_rank);
+
+    struct map variants = {0};
+    size_t warnings = WARNINGS_SHOWN;
+    size_t harmless = HARMLESS_SHOWN;
+    for (struct log_row *row = out->row; row < last; row++) {
+        size_t *room = row->kind == LOG_ROW_RARE ? &harmless : &warnings;
+        const uint64_t variant = (*number_at(&variants, row->complaint->template.opening))++;
+        row->rank = (size_t)(row - out->row);
+        row->is_shown = *room && variant < VARIANTS_SHOWN && row->kind != LOG_ROW_FREQUENT;
+        *room -= row->is_shown;
+    }
+    map_free(&variants);
+    for (struct log_row *row = out->row; row < last && warnings; row++) {
+        if (row->is_shown || !row->complaint->level)
+            continue;
+        row->is_shown = true;
+        warnings--;
+    }
 }
 
-struct log_digest log_digest_make(const struct complaints *all,
-                                  bool (*is_wanted)(const void *context, const struct complaint *c),
-                                  const void *context)
+struct log_digest log_digest_make(const struct complaints *all, const char *node, uint64_t from, uint64_t until)
 {
-    struct digest d = {.starters = xcalloc(all->count + 1, sizeof *d.starters),
-                       .signal = xcalloc(all->sources + 1, sizeof *d.signal),
-                       .topic = xcalloc(all->count + 1, sizeof *d.topic)};
-    log_phases_find(&d.phases, all);
-    starters_find(&d);
-    signals_find(&d);
-    topics_collect(&d, is_wanted, context);
+    struct digest d = {.from = from, .until = until, .out.row = xcalloc(all ? all->count + 1 : 1, sizeof *d.out.row)};
+    if (!all)
+        return d.out;
 
-    struct log_digest out = {
-        .chosen = MIN(d.topics, LOG_DIGEST_SHOWN), .count = MIN(d.topics, LOG_DIGEST_MOST), .total = d.topics};
-    out.item = xcalloc(out.count + 1, sizeof *out.item);
-    for (size_t i = 0; i < out.count; i++)
-        out.item[i] = best_take(&d);
-    qsort(out.item, out.chosen, sizeof *out.item, by_time);
-    qsort(out.item + out.chosen, out.count - out.chosen, sizeof *out.item, by_time);
+    log_phases_find(&d.phases, all);
+    d.end = until == LOG_DIGEST_END ? d.phases.end : until + 1;
+    for (const struct log_phase *p = d.phases.item; p < d.phases.item + d.phases.count; p++) {
+        *number_at(&d.starters, p->complaint->template.shape) |= is_in_healthy_start(p) ? node_bit(p->life) : 0;
+        *number_at(&d.lines, opening_key(p)) += p->complaint->count;
+    }
+    for (int lasting = 1; lasting >= 0; lasting--) {
+        for (const struct log_phase *p = d.phases.item; p < d.phases.item + d.phases.count; p++) {
+            if (lasts(&d, p) == lasting && (!node || !strcmp(node, p->life->source->node)))
+                row_add(&d, p);
+        }
+    }
+    rows_rank(&d.out, d.end);
+    const size_t kept = MIN(d.out.count, LOG_DIGEST_MOST);
+    d.out.left_out = all->evicted + d.out.count - kept;
+    d.out.count = kept;
+    qsort(d.out.row, d.out.count, sizeof *d.out.row, by_time);
 
     log_phases_fini(&d.phases);
-    free(d.starters);
-    free(d.signal);
-    free(d.topic);
-    return out;
+    map_free(&d.starters);
+    map_free(&d.lines);
+    map_fini(&d.rows);
+    return d.out;
 }

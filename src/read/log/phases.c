@@ -11,6 +11,7 @@
 #define SILENT_START (60 * SECOND) /* a server that logs nothing for so long has no start-up in its log */
 #define FIRST_ELECTION (15 * SECOND)
 #define SHUTDOWN_LONGEST (10 * SECOND)
+#define STOP_GAP (5 * SECOND)
 
 static int by_life_and_time(const void *left, const void *right)
 {
@@ -62,6 +63,8 @@ static void life_read(struct log_life *life, const struct log_phase *from, const
             life->stop = MIN(life->stop, c->first.time);
         else if (c->words.is_stop && c->last.time + SHUTDOWN_LONGEST >= life->last)
             life->stop = MIN(life->stop, c->last.time);
+        if (c->words.is_signal && c->last.time >= life->stop)
+            life->signal = c->last.time;
     }
 }
 
@@ -84,28 +87,40 @@ static uint64_t template_key(const struct log_phase *p)
 
 static void new_templates_mark(struct log_phases *all)
 {
-    struct map first_life = {0}; /* by 1 + the node's number */
-    struct map known = {0};      /* the templates of those lives */
-    for (struct log_life *life = all->life; life < all->life + all->lives; life++) {
-        const struct log_life *first = map_get(&first_life, 1 + life->source->node_number);
-        if (life->last && (!first || life->first < first->first))
-            map_put(&first_life, 1 + life->source->node_number, life);
-    }
+    struct map known = {0}; /* the templates of the first lives */
     for (struct log_phase *p = all->item; p < all->item + all->count; p++) {
-        if (!p->life->last || p->life == map_get(&first_life, 1 + p->life->source->node_number))
+        if (p->life->is_first)
             map_put(&known, template_key(p), p);
     }
     for (struct log_phase *p = all->item; p < all->item + all->count; p++)
         p->is_new = p->complaint->first.time <= p->life->ready && !map_get(&known, template_key(p));
-    map_fini(&first_life);
     map_fini(&known);
 }
 
-bool log_phase_is_alarming(const struct log_phase *p)
+static void lives_order(struct log_phases *all)
 {
-    const struct complaint *c = p->complaint;
-    const bool is_usual = c->words.is_symptom || c->words.is_chatter;
-    return c->level >= PROBLEM_WARNING && (c->words.is_damage || (p->is_new && !is_usual));
+    for (struct log_life *life = all->life; life < all->life + all->lives; life++) {
+        life->is_first = life->is_latest = true;
+        for (const struct log_life *other = all->life; other < all->life + all->lives; other++) {
+            if (!other->last || other->source->node_number != life->source->node_number)
+                continue;
+            life->is_first &= other->first >= life->first;
+            life->is_latest &= other->first <= life->last;
+        }
+        all->end = MAX(all->end, life->last + 1);
+    }
+}
+
+/* An operator stops one node after another. */
+static void end_find(struct log_phases *all)
+{
+    for (uint64_t before = 0; before != all->end;) {
+        before = all->end;
+        for (const struct log_life *life = all->life; life < all->life + all->lives; life++) {
+            if (life->is_latest && life->last + STOP_GAP >= all->end)
+                all->end = MIN(all->end, life->stop);
+        }
+    }
 }
 
 void log_phases_find(struct log_phases *out, const struct complaints *all)
@@ -115,8 +130,8 @@ void log_phases_find(struct log_phases *out, const struct complaints *all)
                                .lives = all->sources,
                                .item = xcalloc(all->count + 1, sizeof *out->item)};
     for (size_t i = 0; i < all->sources; i++) {
-        out->life[i] =
-            (struct log_life){.source = &all->source[i], .elected = LOG_PHASE_NEVER, .stop = LOG_PHASE_NEVER};
+        out->life[i] = (struct log_life){
+            .source = &all->source[i], .elected = LOG_PHASE_NEVER, .stop = LOG_PHASE_NEVER, .signal = LOG_PHASE_NEVER};
         map_put(&by_number, all->source[i].number, &out->life[i]);
     }
     for (size_t i = 0; i < all->count; i++) {
@@ -133,6 +148,8 @@ void log_phases_find(struct log_phases *out, const struct complaints *all)
         life_read(&out->life[out->item[from].life - out->life], out->item + from, out->item + end);
     }
     start_ups_cut(out);
+    lives_order(out);
+    end_find(out);
     new_templates_mark(out);
 }
 

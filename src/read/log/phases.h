@@ -8,10 +8,12 @@
 
 struct log_life {
     const struct complaint_source *source;
-    uint64_t first, last; /* times of its lines; `last` is 0 if it has none */
-    uint64_t elected;     /* the first line of its start-up that names a leader, or LOG_PHASE_NEVER */
-    uint64_t ready;       /* the last line of its start-up */
-    uint64_t stop;        /* the first line of its shutdown, or LOG_PHASE_NEVER */
+    uint64_t first, last;     /* times of its lines; `last` is 0 if it has none */
+    uint64_t elected;         /* the first line of its start-up that names a leader, or LOG_PHASE_NEVER */
+    uint64_t ready;           /* the last line of its start-up */
+    uint64_t stop;            /* the first line of its shutdown, or LOG_PHASE_NEVER */
+    uint64_t signal;          /* the line in which it reports its stop signal, or LOG_PHASE_NEVER */
+    bool is_first, is_latest; /* of its node */
 };
 
 /* One complaint. */
@@ -26,12 +28,10 @@ struct log_phases {
     size_t lives;
     struct log_phase *item; /* by life, and then by the time of the first line; only of known sources */
     size_t count;
+    uint64_t end; /* when the cluster was stopped for good, or else just after the last line */
 };
 
 void log_phases_find(struct log_phases *out, const struct complaints *all);
 void log_phases_fini(struct log_phases *p);
-
-/* Whether a warning is unusual even if every peer logs it: it reports damage, or it is new at a restart. */
-bool log_phase_is_alarming(const struct log_phase *p);
 
 #endif

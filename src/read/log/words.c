@@ -11,7 +11,6 @@
 
 #define TEMPLATE_WORDS 24
 #define OPENING_WORDS 4
-#define ENDING_WORDS 3
 #define TALLY_WORD 16
 
 /* Every stall has these consequences, whatever its cause. */
@@ -63,23 +62,6 @@ static const char *const damages[] = {
     "crc mismatch", "bad checksum", "invalid checksum", "data loss",   "lost data",
     "data lost",    "was lost",     "were lost",        "inconsisten", NULL};
 
-static const char *const doubts[] = {" not ", " no ", "n't ",    "waiting", "skip",
-                                     "retry", "drop", "unreach", "lost",    NULL};
-
-static const char *const changes[] = {
-    "remov",  "delet",           "compact",      "truncat",       "purg",         "evict", "expiring", "has expired",
-    "revok",  "discard",         "transfer",     "stepping down", "stepped down", "demot", "promot",   "upgrad",
-    "migrat", "reload",          "rolling back", " forc",         "disabl",       "pause", "overload", "throttl",
-    " stall", "updating config", "updated",      "newer term",    " down ",       NULL};
-
-static const char *const rejections[] = {"reject", "refusing", "refused to", "denied", "skip", "ignor",
-                                         "fail",   "cannot",   "could not",  "unable", NULL};
-
-static const char *const chatter[] = {
-    "vote ",           "voteresp",    "requestvote",    "candidate",      "follower",   "elect",
-    "became leader",   "lost leader", "changed leader", "leader state",   "connect",    "became active",
-    "became inactive", "pipelin",     "previous log",   "previous entry", "older logs", NULL};
-
 static const char *const leaders[] = {"elected leader", "leader elected", "became leader", "election won",
                                       "is leader",      "new leader",     "leader state",  NULL};
 
@@ -114,20 +96,12 @@ struct log_words log_words_read(const char *message)
     for (char *p = text; *p; p++)
         *p = (char)tolower((unsigned char)*p);
 
-    struct log_words words = {.is_change = text_mentions_any(text, changes),
-                              .names_leader = text_mentions_any(text, leaders),
+    struct log_words words = {.names_leader = text_mentions_any(text, leaders),
                               .is_signal = text_mentions_any(text, signals)};
-    for (size_t i = 0; words.is_change && changes[i]; i++)
-        words.changes |= (uint64_t)(strstr(text, changes[i]) != NULL) << i;
-    words.is_rejection = text_mentions_any(text, rejections);
     words.is_stop = words.is_signal || text_mentions_any(text, stops);
-    words.is_change &= !words.is_stop;
-    words.is_chatter = !words.is_change && text_mentions_any(text, chatter);
     words.is_damage = text_mentions_any(text, damages);
     const bool has_symptom = strike(text, symptoms);
-    words.is_specific = strike(text, causes);
-    words.is_symptom = has_symptom && !words.is_specific;
-    words.has_doubt = strike(text, doubts);
+    words.is_symptom = has_symptom && !text_mentions_any(text, causes);
     free(text);
     return words;
 }
@@ -136,21 +110,15 @@ struct log_template log_template_read(const char *text)
 {
     static const char separators[] = " \t\"'=,:;()[]{}";
     uint64_t word[TEMPLATE_WORDS];
-    uint64_t last[ENDING_WORDS] = {0};
     size_t words = 0;
-    while (*(text += strspn(text, separators))) {
+    while (words < TEMPLATE_WORDS && *(text += strspn(text, separators))) {
         const size_t length = strcspn(text, separators);
-        if (strcspn(text, "0123456789/") >= length) {
-            memmove(last, last + 1, sizeof last - sizeof *last);
-            last[ENDING_WORDS - 1] = map_key(text, length);
-            if (words < TEMPLATE_WORDS)
-                word[words++] = last[ENDING_WORDS - 1];
-        }
+        if (strcspn(text, "0123456789/") >= length)
+            word[words++] = map_key(text, length);
         text += length;
     }
     return (struct log_template){.shape = map_key(word, words * sizeof *word),
-                                 .opening = map_key(word, MIN(words, OPENING_WORDS) * sizeof *word),
-                                 .ending = map_key(last, sizeof last)};
+                                 .opening = map_key(word, MIN(words, OPENING_WORDS) * sizeof *word)};
 }
 
 bool log_sounds_wrong(const char *text)

@@ -9,19 +9,12 @@
 struct log_template {
     uint64_t shape;   /* of all of them */
     uint64_t opening; /* equal for templates that differ only in a later word, such as a key's name */
-    uint64_t ending;  /* equal for templates that end with the same error */
 };
 
-/* These are hints for a ranking, and no facts. */
+/* These are hints, and no facts. */
 struct log_words {
-    bool is_specific;  /* it names a cause, such as a mismatch or a limit */
-    bool is_damage;    /* it reports damaged or lost data */
-    bool is_symptom;   /* it only reports a timeout, a broken connection or a missing leader */
-    bool has_doubt;    /* "not", "waiting", "retry" */
-    bool is_change;    /* something was removed, replaced or switched */
-    uint64_t changes;  /* a bit for each kind of change that it names */
-    bool is_rejection; /* an operation was refused or skipped */
-    bool is_chatter;   /* a usual step of an election or a connection */
+    bool is_damage;  /* it reports damaged or lost data */
+    bool is_symptom; /* it only reports a timeout, a broken connection or a missing leader */
     bool names_leader;
     bool is_stop;   /* the server begins to shut down */
     bool is_signal; /* because of a stop signal */

@@ -1,4 +1,4 @@
-/* From the lines of logs to entries, and from entries to the rare lines near a moment. */
+/* From the lines of logs to entries, and from entries to their digest. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,17 +7,16 @@
 #include "log/entry.h"
 #include "log/quote.h"
 #include "log/time.h"
-#include "log/rare_lines.h"
 #include "lib/check.h"
+#include "log/digest.h"
 #include "util/units.h"
 
 #define NODES 3
-#define ASKED 8
 #define MS(n) ((uint64_t)(n) * MILLISECOND)
 
 static const char *const names[NODES] = {"n1", "n2", "n3"};
 static struct complaints all;
-static struct rare_line found[ASKED];
+static struct log_digest digest;
 
 static void say(uint32_t node, uint64_t time, const char *text)
 {
@@ -48,61 +47,55 @@ static int cluster_stop(void **state)
 {
     (void)state;
     complaints_fini(&all);
+    free(digest.row);
+    digest.row = NULL;
     return 0;
 }
 
-/* Returns how many lines are worth quoting. */
-static size_t find(uint64_t moment)
+static size_t find(const char *node, uint64_t from, uint64_t until)
 {
-    size_t count = rare_lines_find(&all, (struct rare_query){.until = UINT64_MAX, .moment = moment}, found, ASKED);
-    while (count && found[count - 1].weight < RARE_WORTH)
-        count--;
-    return count;
+    free(digest.row);
+    digest = log_digest_make(&all, node, from, until);
+    return digest.count;
 }
 
-static void start_up_and_shutdown_are_not_rare(void **state)
+static const char *ranked(size_t rank)
+{
+    for (size_t i = 0; i < digest.count; i++) {
+        if (digest.row[i].rank == rank && digest.row[i].is_shown)
+            return digest.row[i].line->raw;
+    }
+    return "";
+}
+
+static void start_up_and_shutdown_are_routine(void **state)
 {
     (void)state;
     say(0, MS(5000), "[info] caught SIGTERM");
     say(0, MS(5001), "[info] flushing the tables");
-    assert_int_equal(find(MS(5001)), 1);
-    assert_string_equal(found[0].text, "caught SIGTERM");
-    assert_int_equal(find(MS(200)), 0);
+    say(0, MS(5002), "[warn] a request was left");
+    assert_int_equal(find(NULL, 0, LOG_DIGEST_END), 0);
+    say(0, MS(5003), "[fatal] the table is gone");
+    assert_int_equal(find(NULL, 0, LOG_DIGEST_END), 1);
 }
 
-static void one_harmless_line_beats_frequent_and_distant_lines(void **state)
+static void rows_are_ranked_by_kind_and_by_nearness_to_the_onset(void **state)
 {
     (void)state;
     for (unsigned i = 0; i < 100; i++)
         say(i % NODES, MS(2000 + 1000 * i), "[info] served 7 requests");
-    say(0, MS(10000), "[info] rotated the audit file");
+    say(0, MS(10000), "[warn] cannot renew the lease");
     say(1, MS(59500), "[info] switched to maintenance mode");
-    say(2, MS(60000), "[error] dial 10.0.0.2:80: connection refused");
-    assert_int_equal(find(MS(60000)), 1);
-    assert_string_equal(found[0].text, "switched to maintenance mode");
-    assert_string_equal(found[0].node, "n2");
-    assert_true(found[0].count == 1 && found[0].nodes == 1 && found[0].peers == NODES);
-}
-
-static void a_warning_with_a_word_of_the_failure_is_first(void **state)
-{
-    (void)state;
-    say(0, MS(9000), "[warn] cannot renew the lease");
-    say(1, MS(20000), "[error] checksum mismatch in the audit file");
-    const struct rare_query query = {.until = UINT64_MAX, .moment = MS(20000), .about = "the lease is gone"};
-    rare_lines_find(&all, query, found, ASKED);
-    assert_string_equal(found[0].text, "cannot renew the lease");
-    assert_true(found[0].is_about && !found[1].is_about);
-}
-
-static void the_head_of_a_burst_beats_a_rarer_detail(void **state)
-{
-    (void)state;
-    for (unsigned i = 1; i <= 4; i++)
-        say(0, MS(5000 * i), "[warn] one round of the loop took 1830 ms");
-    say(0, MS(20001), "[warn] disk: 0 reads, 112 writes");
-    assert_true(find(MS(20001)) >= 1);
-    assert_string_equal(found[0].text, "one round of the loop took 1830 ms");
+    for (unsigned i = 0; i < 100; i++)
+        say(2, MS(60000 + 1000 * i), "[warn] the ring lacks a key");
+    say(0, MS(120000), "[info] rotated the audit file");
+    assert_int_equal(find(NULL, 0, MS(160000)), 5);
+    assert_string_equal(ranked(0), "[warn] the ring lacks a key");
+    assert_string_equal(ranked(1), "[warn] cannot renew the lease");
+    assert_string_equal(ranked(2), "[info] switched to maintenance mode");
+    assert_string_equal(ranked(4), "");
+    assert_true(digest.row[0].count == 100 && digest.row[0].nodes == NODES);
+    assert_true(digest.row[3].count == 100 && digest.row[3].kind == LOG_ROW_LASTING);
 }
 
 static void a_shortened_line_keeps_the_fields_that_differ(void **state)
@@ -125,8 +118,8 @@ static void a_line_of_all_nodes_is_rare_after_the_start_up(void **state)
     (void)state;
     for (uint32_t node = 0; node < NODES; node++)
         say(node, MS(3000), "[info] dropped revisions before 6");
-    assert_int_equal(find(MS(3200)), 1);
-    assert_int_equal(found[0].nodes, NODES);
+    assert_int_equal(find(NULL, 0, MS(3200)), 1);
+    assert_int_equal(digest.row->nodes, NODES);
 }
 
 static void a_line_with_changing_names_is_not_rare(void **state)
@@ -137,17 +130,20 @@ static void a_line_with_changing_names_is_not_rare(void **state)
         snprintf(line, sizeof line, "[info] stored a value for key-%c", 'a' + i);
         say(0, MS(2000 + 1000 * i), line);
     }
-    assert_int_equal(find(MS(20000)), 0);
+    assert_int_equal(find(NULL, 0, LOG_DIGEST_END), 26);
+    assert_string_equal(ranked(0), "");
 }
 
-static void the_nearest_line_of_a_template_is_quoted(void **state)
+static void a_period_has_only_its_own_lines(void **state)
 {
     (void)state;
     say(0, MS(10000), "[info] compacted up to 10");
     say(0, MS(50000), "[info] compacted up to 20");
     say(0, MS(90000), "[info] compacted up to 30");
-    assert_int_equal(find(MS(50100)), 1);
-    assert_string_equal(found[0].text, "compacted up to 20");
+    assert_int_equal(find("n2", MS(49000), MS(51000)), 0);
+    assert_int_equal(find("n1", MS(49000), MS(51000)), 1);
+    assert_int_equal(digest.row->count, 1);
+    assert_string_equal(digest.row->line->raw, "[info] compacted up to 20");
 }
 
 static void a_long_log_keeps_its_first_and_last_lines_in_bounded_memory(void **state)
@@ -165,9 +161,10 @@ static void a_long_log_keeps_its_first_and_last_lines_in_bounded_memory(void **s
     }
     say(0, MS(30000000), "[info] switched to maintenance mode");
     assert_true(all.count <= 16384 && all.bytes < 17u << 20);
-    assert_int_equal(find(MS(30000000)), 2);
-    assert_string_equal(found[0].text, "cluster id mismatch");
-    assert_string_equal(found[1].text, "switched to maintenance mode");
+    assert_int_equal(find(NULL, 0, LOG_DIGEST_END), LOG_DIGEST_MOST);
+    assert_int_equal(digest.count + digest.left_out, 20002);
+    assert_string_equal(ranked(0), "[error] cluster id mismatch");
+    assert_string_equal(ranked(1), "[info] switched to maintenance mode");
 }
 
 static void a_complaint_that_returns_begins_a_new_series(void **state)
@@ -263,60 +260,19 @@ static void times_of_logs(void **state)
     assert_int_equal(log_time_read("[main] INFO a"), 0);
 }
 
-static void the_answer_to_the_failed_request_is_no_symptom(void **state)
-{
-    (void)state;
-    say(0, MS(9000), "[error] PUT /kv/cart7: leadership lost");
-    say(1, MS(9000), "[error] GET /kv/cart8: timeout");
-    assert_int_equal(find(MS(9000)), 0);
-
-    const struct rare_query query = {.until = UINT64_MAX, .moment = MS(9000), .about = "CART7 has the wrong value"};
-    assert_true(rare_lines_find(&all, query, found, ASKED) > 1);
-    assert_string_equal(found[0].text, "PUT /kv/cart7: leadership lost");
-    assert_true(found[0].weight >= RARE_STRONG && found[1].weight < RARE_WORTH);
-}
-
-static void a_fatal_line_finds_its_number_in_another_base(void **state)
-{
-    (void)state;
-    say(0, MS(4000), "[info] received image 0x2000002be");
-    say(0, MS(8900), "[info] rotated the audit file");
-    say(0, MS(9000), "[fatal] epoch is older than 8589935294");
-    assert_int_equal(find(MS(9000)), 3);
-    assert_string_equal(found[1].text, "received image 0x2000002be");
-}
-
-static void a_rejected_change_leads_to_its_success(void **state)
-{
-    (void)state;
-    struct rare_query query = {.node = "n1", .until = UINT64_MAX, .attempt = "rejecting the removal of node77"};
-    say(0, MS(4000), "[info] removed node78");
-    say(0, MS(5000), "[info] skipped removing node77");
-    say(0, MS(6000), "[info] promoted node77");
-    assert_int_equal(rare_lines_find(&all, query, found, ASKED), 0);
-    say(0, MS(7000), "[info] removed node77");
-    assert_int_equal(rare_lines_find(&all, query, found, ASKED), 1);
-    assert_string_equal(found[0].text, "removed node77");
-}
-
 #define IN_CLUSTER(test) cmocka_unit_test_setup_teardown(test, cluster_start, cluster_stop)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        IN_CLUSTER(start_up_and_shutdown_are_not_rare),
-        IN_CLUSTER(one_harmless_line_beats_frequent_and_distant_lines),
-        IN_CLUSTER(a_warning_with_a_word_of_the_failure_is_first),
-        IN_CLUSTER(the_head_of_a_burst_beats_a_rarer_detail),
+        IN_CLUSTER(start_up_and_shutdown_are_routine),
+        IN_CLUSTER(rows_are_ranked_by_kind_and_by_nearness_to_the_onset),
         IN_CLUSTER(a_shortened_line_keeps_the_fields_that_differ),
         IN_CLUSTER(a_line_of_all_nodes_is_rare_after_the_start_up),
         IN_CLUSTER(a_line_with_changing_names_is_not_rare),
-        IN_CLUSTER(the_nearest_line_of_a_template_is_quoted),
+        IN_CLUSTER(a_period_has_only_its_own_lines),
         IN_CLUSTER(a_long_log_keeps_its_first_and_last_lines_in_bounded_memory),
         IN_CLUSTER(a_complaint_that_returns_begins_a_new_series),
-        IN_CLUSTER(the_answer_to_the_failed_request_is_no_symptom),
-        IN_CLUSTER(a_fatal_line_finds_its_number_in_another_base),
-        IN_CLUSTER(a_rejected_change_leads_to_its_success),
         IN_CLUSTER(entries_keep_their_cause),
         cmocka_unit_test(a_short_quote_keeps_the_error),
         cmocka_unit_test(shortening_stays_in_bounds),
