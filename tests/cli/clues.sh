@@ -43,7 +43,7 @@ says 'n2 logs "[^"]*certificate has expired" 4 times'
 says 'n3 logs "[^"]*key is too short" 4 times'
 
 explain quits.drd
-says 'n2 exited with status 3: the directory belongs to another member'
+says 'n2 exited with status 3 The last lines of n2: .* starting . the directory belongs to another member'
 
 # A start script survives an error of its own, and becomes the server.
 cat >start.sh <<'EOT'

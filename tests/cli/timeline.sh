@@ -183,7 +183,7 @@ fail "n1 is gone"
 EOT
 says '^FAILED .*n1 exited with status 1: load 01.seg: short read'
 says '^FILES  *While n1 was down, truncate truncated .*/01.seg to 60 bytes'
-never 'print more'
+never ': *-v *print more'
 
 # A configuration file counts only if its content changed.
 scene configured <<'EOT'

@@ -6,6 +6,7 @@
 #include "log/series.h"
 #include "autopsy/server_log.h"
 #include "log/entry.h"
+#include "log/last_lines.h"
 #include "log/quote.h"
 #include "log/time.h"
 #include "incident/setting_pairs.h"
@@ -36,14 +37,21 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct complaints all = {0};
     struct server_log log = {0};
     struct log_entry entry = {0};
+    struct last_lines last = {0};
     for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
         struct problem problem;
         server_log_see(&log, line);
         problem_read(line, &problem);
         log_series_see(&series, line, &problem);
+        last_lines_add(&last, line, &problem, (struct complaint_place){0});
         log_entry_feed(&entry, &all, line, &problem, (struct log_entry_origin){.at.time = log_time_read(line)});
     }
     log_entry_end(&entry, &all);
+    for (size_t i = 0; i < last.count; i++) {
+        char quote[80];
+        last_line_quote(&last.line[i], quote, sizeof quote);
+    }
+    last_lines_fini(&last);
 
     complaints_add_source(&all, (struct complaint_source){.node = "n1"});
     const struct log_digest digest = log_digest_make(&all, NULL, 0, LOG_DIGEST_END);

@@ -12,12 +12,14 @@
 #include "explain/exit_groups.h"
 #include "explain/observed.h"
 #include "explain/panics.h"
+#include "log/last_lines.h"
 #include "log/problem.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
 #define OTHERS_NAMED 10
+#define LAST_LINES 8 /* of a node that exited; half as many for its further kinds of exits */
 
 void account_name_event(const struct conclusion_run *run, uint32_t process, uint64_t sequence, char *out, size_t size)
 {
@@ -144,9 +146,23 @@ static const struct store_process *find_failed_node(const struct account *a, con
     return NULL;
 }
 
+static void tell_last_lines(struct account *a, const struct conclusion_run *run, const struct store_process *p,
+                            const struct last_line *first, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        char event[96];
+        account_name_event(run, first[i].at.process, first[i].at.sequence, event, sizeof event);
+        struct account_line *l = account_add_line(a, SECTION_CONTINUED, event);
+        if (!l)
+            return;
+        l->writer = p;
+        last_line_quote(&first[i], stpcpy(l->text, "| "), INCIDENT_TEXT);
+    }
+}
+
 /* `how` is the sentence about the end, and `x` has the reason. Without `x`, the incidents may have one. */
-static void tell_end(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
-                     const struct store_process *p, int status, const char *how, const struct node_exit *x)
+static void tell_end(struct account *a, const struct conclusion_run *run, const struct store_process *p, int status,
+                     const char *how, const struct node_exit *x)
 {
     char event[96], said[sizeof a->line->text / 2] = "";
     const struct incident *error = incidents_last_error(a->incidents, p);
@@ -158,12 +174,17 @@ static void tell_end(struct account *a, const struct conclusion *c, const struct
         a->quoted = error;
     if (is_quoted)
         at = x ? x->said : error->last;
-    if (!is_quoted)
-        ends_last_line(run->store, p, p == c->crashed ? ENDS_ERRORS_FIRST : ENDS_NOT_HARMLESS, said, INCIDENT_TEXT);
-    else if (x)
+
+    const struct last_line *last = NULL;
+    const bool is_read_to_end = x || p->end <= a->incidents->end;
+    const size_t most = x && x != a->exits->item->first ? LAST_LINES / 2 : LAST_LINES;
+    const size_t lines = is_read_to_end ? incidents_last_lines(a->incidents, p, p->end, most, &last) : 0;
+    if (is_quoted && x)
         exit_message_text(x, said, sizeof said);
-    else
+    else if (is_quoted)
         text_copy(error->text, said, sizeof said);
+    else if (lines == 1)
+        last_line_quote(last, said, INCIDENT_TEXT);
 
     const char *message = a->item ? a->item->message : "";
     const bool is_of_node = x && a->item && a->item->process != a->failure->command.process && a->exits->count == 1;
@@ -176,11 +197,13 @@ static void tell_end(struct account *a, const struct conclusion *c, const struct
     const char *between = is_sudden && !is_quoted ? "; its last line was: " : ": ";
     if (l)
         snprintf(l->text, sizeof l->text, "%s%s%s", how, *said ? between : "", said);
+    if (lines > 1 && !is_failed_test(a, p))
+        tell_last_lines(a, run, p, last, lines);
 }
 
 /* The first exit often explains the later ones, so each kind of exit gets a line. `node` may be NULL. */
-static void tell_exits(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
-                       const struct store_process *node, int status)
+static void tell_exits(struct account *a, const struct conclusion_run *run, const struct store_process *node,
+                       int status)
 {
     char how[400], end[96];
     if (node && !exit_groups_have(a->exits, node)) {
@@ -188,7 +211,7 @@ static void tell_exits(struct account *a, const struct conclusion *c, const stru
                                               .status = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status)};
         describe_end(&ending, 0, end, sizeof end);
         snprintf(how, sizeof how, "%.100s %s", node->node, end);
-        tell_end(a, c, run, node, status, how, NULL);
+        tell_end(a, run, node, status, how, NULL);
     }
 
     size_t hidden = a->exits->exits;
@@ -200,7 +223,7 @@ static void tell_exits(struct account *a, const struct conclusion *c, const stru
         if (is_command && g->first->process != node && !*g->first->root) /* The lines above say the same. */
             continue;
         exit_group_text(a->exits, g, how, sizeof how);
-        tell_end(a, c, run, g->first->process, g->first->status, how, g->first);
+        tell_end(a, run, g->first->process, g->first->status, how, g->first);
     }
     struct account_line *l = hidden ? account_add_line(a, SECTION_CONTINUED, "") : NULL;
     if (l)
@@ -277,7 +300,7 @@ static void tell_failure(struct account *a, const struct conclusion *c, const st
     a->exits =
         restarts_nodes && !node ? xcalloc(1, sizeof *a->exits) : exit_groups_find(a, run, restarts_nodes ? node : NULL);
     if (!c->verdict.exhaustion)
-        tell_exits(a, c, run, node, status);
+        tell_exits(a, run, node, status);
     tell_others(a, run);
     tell_disk(a, run);
     account_add_source(a);

@@ -49,8 +49,9 @@ struct account_passing {
 struct account_line {
     enum section section;
     char text[1100];
-    char event[96];                /* "" none */
-    const struct excerpt *excerpt; /* shown below the text, which may be empty; NULL: none */
+    char event[96];                     /* "" none */
+    const struct excerpt *excerpt;      /* shown below the text, which may be empty; NULL: none */
+    const struct store_process *writer; /* if the text is one of its last lines; otherwise NULL */
 };
 
 struct account {

@@ -1,17 +1,24 @@
 #include "explain/diagnostic_exit.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "explain/exit_groups.h"
 #include "explain/explain.h"
 #include "explain/link.h"
+#include "log/quote.h"
 #include "util/text.h"
 #include "util/units.h"
 
 #define RESTART_PAUSE (2 * SECOND) /* of a supervisor, whose own life goes on */
 #define STARTUP (30 * SECOND)
 #define AT_ONCE (2 * SECOND) /* from the read of a file to the message of the exit */
+#define ROWS_AFTER 6         /* for the heading of the last lines, "DRD found no cause" and the commands */
+#define LEAD_ROWS 5
+#define QUOTE_ROWS_LEAST 4
+#define TWO_ROWS 140 /* bytes that fit two rows, if no word is very long */
 
 static bool names_node(const char *message, const char *node)
 {
@@ -111,5 +118,45 @@ void diagnostic_from_exit(struct diagnostic *d, const struct account *a)
     } else if (!is_by_node && *latest->last->message) { /* A node's own message has a title with its source line. */
         exit_loop_text(latest, text, sizeof text);
         diagnostic_title(d, CLAIM_POSSIBLE, "%s", text);
+    }
+}
+
+/* Beside a fatal error, the possible causes matter more than the lines before it. */
+static size_t quote_rows(const struct diagnostic *d, const struct account *a)
+{
+    const bool has_reason = a->quoted && a->quoted->severity == INCIDENT_FATAL;
+    size_t used = ROWS_AFTER + (has_reason ? LEAD_ROWS : 0);
+    char *text = diagnostic_text(d);
+    for (const char *p = text; *p; p++)
+        used += *p == '\n';
+    free(text);
+    const size_t rows = DIAGNOSTIC_ROWS - MIN(used, DIAGNOSTIC_ROWS);
+    return MAX(rows, QUOTE_ROWS_LEAST);
+}
+
+void diagnostic_add_last_lines(struct diagnostic *d, const struct account *a)
+{
+    size_t first = 0;
+    while (first < a->lines && !a->line[first].writer)
+        first++;
+    size_t end = first;
+    while (end < a->lines && a->line[end].writer)
+        end++;
+    if (first == end)
+        return;
+
+    /* Each line gets one row, and the latest long lines get the spare rows. */
+    const size_t rows = quote_rows(d, a);
+    first = MAX(first, end - MIN(end, rows));
+    size_t wide = end;
+    for (size_t spare = rows - (end - first); spare && wide > first;)
+        spare -= strlen(a->line[--wide].text) > DIAGNOSTIC_COLUMNS;
+
+    diagnostic_note(d, NOTE_HARM, "The last lines of %s:", a->line[first].writer->node);
+    for (size_t i = first; i < end; i++) {
+        char text[sizeof a->line->text];
+        text_copy(a->line[i].text, text, sizeof text);
+        log_quote_shorten(text, i < wide ? DIAGNOSTIC_COLUMNS : TWO_ROWS);
+        diagnostic_note(d, NOTE_HARM, "%s", text);
     }
 }

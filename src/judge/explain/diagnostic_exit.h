@@ -10,5 +10,7 @@ struct account;
 void diagnostic_from_exit(struct diagnostic *d, const struct account *a);
 /* Adds the lines of FILES as notes. */
 void diagnostic_add_files(struct diagnostic *d, const struct account *a, enum diagnostic_note_kind kind);
+/* Quotes the last lines of the first node that exited, as far as the screen has room. */
+void diagnostic_add_last_lines(struct diagnostic *d, const struct account *a);
 
 #endif

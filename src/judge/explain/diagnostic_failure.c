@@ -155,7 +155,7 @@ static void nodes_describe(struct diagnostic *d, const struct verdict *v)
     size_t count = 0;
     for (size_t i = 1; i < a->lines && !a->line[i].section && count < NODE_LINES; i++) {
         const bool may_be_unnamed = a->exits && a->exits->exits > 1 && !v->others && *a->line[i].event;
-        if (!event_is_of_node(v, a->line[i].event) && !may_be_unnamed)
+        if (a->line[i].writer || (!event_is_of_node(v, a->line[i].event) && !may_be_unnamed))
             continue;
         diagnostic_note(d, NOTE_HARM, "%s", a->line[i].text);
         count++;
@@ -188,6 +188,8 @@ void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v)
         nodes_describe(d, v);
     else if (a->item && *a->item->test)
         diagnostic_note(d, NOTE_HARM, "%s failed: %s", a->item->test, a->item->message);
+    if (!is_about_raft)
+        diagnostic_add_last_lines(d, a);
     if (v->moment.source == MOMENT_UNKNOWN)
         diagnostic_note(d, NOTE_DETAIL,
                         "DRD could not find when the test failed, so it claims no cause from the end of the run");

@@ -9,8 +9,6 @@
 #include <sys/wait.h>
 
 #include "failure/failure.h"
-#include "log/line.h"
-#include "store/descriptors.h"
 #include "store/store.h"
 #include "trace/numbers.h"
 #include "util/text.h"
@@ -177,45 +175,6 @@ void ends_words(struct store *s, const struct store_process *p, char *out, size_
         }
     }
     stream_close(st);
-}
-
-static bool is_write(int32_t call)
-{
-    return call == SYS_write || call == SYS_writev;
-}
-
-static bool is_of_output(const void *context, int32_t call)
-{
-    (void)context;
-    return is_write(call) || descriptors_wants(call);
-}
-
-/* The whole stream is read, because a logger copies or opens its descriptor at the start. */
-void ends_last_line(struct store *s, const struct store_process *p, enum ends_choice choice, char *out, size_t size)
-{
-    struct trace_event event;
-    struct log_line log;
-    char said[512];
-    int best = 0;
-    *out = '\0';
-    struct descriptors *descriptors = descriptors_create(NULL);
-    struct stream *st = stream_open(s, p->number, NULL);
-    while (st && stream_next_wanted(st, &event, is_of_output, NULL, NULL) == 1) {
-        descriptors_see(descriptors, &event);
-        const bool is_near_end = event.sequence + WORDS_RECORDS >= p->events;
-        if (!is_near_end || !is_write(event.call) || !event.input[1].data)
-            continue;
-
-        const int output = descriptors_output(descriptors, descriptors_user(&event), event.argument[0]);
-        if (!output || !line_of(event.input[1], said, sizeof said))
-            continue;
-        if (choice == ENDS_NOT_HARMLESS ? log_read(said, &log) != LOG_HARMLESS : output >= best) {
-            snprintf(out, size, "%s", said);
-            best = output;
-        }
-    }
-    stream_close(st);
-    descriptors_destroy(descriptors);
 }
 
 /* --- environment --- */

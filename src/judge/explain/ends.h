@@ -24,13 +24,6 @@ void ends_status(int status, char *out, size_t size);
  * made from it, so it must not begin to read copies of these descriptors. */
 void ends_words(struct store *s, const struct store_process *p, char *out, size_t size);
 
-enum ends_choice {
-    ENDS_ERRORS_FIRST, /* any line of standard error, or else of standard output */
-    ENDS_NOT_HARMLESS, /* a line of either, unless it logs something harmless */
-};
-/* The last such line, also if it went through a copy of the descriptor; "" if there is none near the process's end. */
-void ends_last_line(struct store *s, const struct store_process *p, enum ends_choice choice, char *out, size_t size);
-
 /* The value of the first of these variables that the environment of the recorded command had; "" if it had none. */
 void ends_environment(struct store *s, const char *const *names, char *out, size_t size);
 

@@ -5,8 +5,8 @@
 #include <sys/wait.h>
 
 #include "explain/conclusion.h"
-#include "explain/ends.h"
 #include "incident/incident.h"
+#include "log/last_lines.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -38,7 +38,8 @@ static char *node_end_words(struct conclusion *c, const struct conclusion_run *r
         return xstrdup("");
 
     char how[64];
-    char line[INCIDENT_TEXT];
+    char line[INCIDENT_TEXT] = "";
+    const struct last_line *last;
     const struct incident *error = incidents_last_error(all, end->process);
     char signal[TEXT_MAX];
     if (WIFSIGNALED(end->status))
@@ -47,8 +48,8 @@ static char *node_end_words(struct conclusion *c, const struct conclusion_run *r
         snprintf(how, sizeof how, "exited with status %d", WEXITSTATUS(end->status));
     if (error)
         text_copy(error->text, line, sizeof line);
-    else
-        ends_last_line(run->store, end->process, ENDS_ERRORS_FIRST, line, sizeof line);
+    else if (incidents_last_lines(all, end->process, INCIDENT_NEVER, 1, &last))
+        last_line_quote(last, line, sizeof line);
     return xasprintf("%s %s%s%s; ", end->process->node, how, *line ? ": " : "", line);
 }
 

@@ -122,6 +122,7 @@ static struct incidents *collect(struct store *s, const struct store_process *pr
     struct flow_handler handler = {.context = c};
     network_attach(&handler);
     files_attach(&handler);
+    c->last_lines = &all->last_lines;
     c->complaints = all->complaints = xcalloc(1, sizeof *all->complaints);
     c->process = process;
     c->processes = processes;
@@ -167,9 +168,7 @@ void incidents_free(struct incidents *all)
     for (size_t i = 0; i < all->servers; i++)
         incident_settings_free(all->server[i].setting, all->server[i].settings);
     free(all->server);
-    if (all->complaints)
-        complaints_fini(all->complaints);
-    free(all->complaints);
+    output_free(all);
     free(all->item);
     free(all);
 }

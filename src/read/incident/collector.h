@@ -106,9 +106,10 @@ struct collector {
     const struct trace_event *event; /* the current one */
 
     struct record_ring ring[INCIDENT_KINDS];
-    size_t left_out;    /* uses of files and usages for which there was no room */
-    struct map open;    /* records that repeats are folded into, by key */
-    uint64_t disturbed; /* ns: the latest fault or signal */
+    size_t left_out;        /* uses of files and usages for which there was no room */
+    struct map *last_lines; /* of the result */
+    struct map open;        /* records that repeats are folded into, by key */
+    uint64_t disturbed;     /* ns: the latest fault or signal */
     struct teardown teardown;
 
     struct sent_signal *unaddressed; /* signals to a process group, or to an unknown pidfd */
@@ -247,6 +248,7 @@ void incident_settings_free(struct incident_setting *item, size_t count);
 /* output.c */
 void output_see(struct collector *c, const struct store_process *p, const struct trace_event *event);
 void output_end(struct collector *c, const struct store_process *p);
+void output_free(struct incidents *all);
 void output_finish(struct collector *c, const struct incidents *all); /* after settings_finish */
 
 #endif

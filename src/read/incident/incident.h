@@ -10,6 +10,7 @@
 #include "flow/flow.h"
 #include "store/fault.h"
 #include "store/store.h"
+#include "util/map.h"
 
 #define INCIDENTS_KEPT 1024
 #define INCIDENT_TEXT 400
@@ -150,6 +151,7 @@ struct incident_server {
 };
 
 struct complaints;
+struct last_line;
 
 struct incidents {
     struct incident *item; /* by at.time */
@@ -162,6 +164,7 @@ struct incidents {
     struct incident_server *server; /* by their start */
     size_t servers;
     struct complaints *complaints; /* may be NULL; the source is the number of a server's first process */
+    struct map last_lines;         /* struct last_lines, by life */
     uint64_t end;                  /* ns: the limit that was given, or the start of the teardown, or the last event */
     bool has_teardown;             /* the test stopped all servers at `end`; what followed is left out */
     struct incident sync;          /* the longest sync of a server, however short; `count` 0: there was none */
@@ -191,6 +194,10 @@ const struct incident *incidents_end_of(const struct incidents *all, const struc
 /* The line in which the process, or another process of its incarnation, gave the reason for its end. That is seldom its
  * last line. NULL: it gave none. */
 const struct incident *incidents_last_error(const struct incidents *all, const struct store_process *p);
+/* The last lines that a server and its children wrote to their outputs and log files, up to the time `until`. Returns
+ * their number, and sets *first to the oldest. Only the last lines before `end` are kept (log/last_lines.h). */
+size_t incidents_last_lines(const struct incidents *all, const struct store_process *p, uint64_t until, size_t most,
+                            const struct last_line **first);
 /* Whether a line may give the reason for the end of the process, and does so better than `best`, which may be NULL. */
 bool incident_is_better_reason(const struct incident *i, const struct incident *best, const struct store_process *p);
 /* Why the node was down at that time, else the latest pause or fault that was in force for it. NULL: there is none. */

@@ -7,6 +7,7 @@
 #include "log/entry.h"
 #include "log/problem.h"
 #include "incident/collector.h"
+#include "log/last_lines.h"
 #include "results/lines.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -101,6 +102,29 @@ static void see_complaint(const struct line_source *from, const struct lines *li
     log_entry_feed(entry, from->collector->complaints, line, problem, origin);
 }
 
+static uint64_t life_key(const struct store_process *p)
+{
+    return shape_mix(map_text_key(p->node), p->incarnation);
+}
+
+/* A start script reads the output of programs such as date, which is no message. */
+static void see_last_line(const struct line_source *from, const struct lines *lines, const char *line,
+                          const struct problem *problem)
+{
+    const struct store_process *p = from->process;
+    const struct process_state *state = collector_state(from->collector, p);
+    const bool is_data_file = from->file && !files_is_log(from->file) && !text_ends(from->file->path, ".log");
+    const bool is_tool = p != state->life->main && !p->status && !state->listens;
+    const bool is_data = is_data_file || (is_tool && lines == &state->output->lines[1]);
+    if (!collector_is_server(from->collector, p) || (is_data && !problem->is_log))
+        return;
+
+    struct last_lines *last = map_get(from->collector->last_lines, life_key(p));
+    if (!last)
+        map_put(from->collector->last_lines, life_key(p), last = xcalloc(1, sizeof *last));
+    last_lines_add(last, line, problem, (struct complaint_place){p->number, lines->event, lines->time});
+}
+
 static void see_possible_reason(const struct line_source *from, const struct lines *lines, const char *line,
                                 const struct problem *problem)
 {
@@ -122,6 +146,7 @@ static void see_line(void *context, const struct lines *lines, const char *line)
     struct collector *c = from->collector;
     struct problem problem;
     problem_read(line, &problem);
+    see_last_line(from, lines, line, &problem);
     if (!c->is_past_end)
         see_complaint(from, lines, line, &problem);
     if (problem.level != PROBLEM_NONE && strlen(line) > LINE_SHORT) {
@@ -225,4 +250,30 @@ void output_finish(struct collector *c, const struct incidents *all)
                                                         .start = life->first->start,
                                                         .stop = life->signal.at.time});
     }
+}
+
+void output_free(struct incidents *all)
+{
+    for (size_t i = 0; i < all->last_lines.capacity; i++) {
+        if (all->last_lines.slot[i].value)
+            last_lines_fini(all->last_lines.slot[i].value);
+    }
+    map_free(&all->last_lines);
+    if (all->complaints)
+        complaints_fini(all->complaints);
+    free(all->complaints);
+}
+
+size_t incidents_last_lines(const struct incidents *all, const struct store_process *p, uint64_t until, size_t most,
+                            const struct last_line **first)
+{
+    const struct last_lines *last = map_get(&all->last_lines, life_key(p));
+    size_t end = last ? last->count : 0;
+    while (end && last->line[end - 1].at.time > until)
+        end--;
+    size_t begin = end;
+    while (begin && end - begin < most && last->line[begin - 1].at.time >= p->start)
+        begin--;
+    *first = last ? last->line + begin : NULL;
+    return end - begin;
 }
