@@ -61,7 +61,7 @@ static const struct arrow {
     {"log", "results"},
     {"failure", "log results program store trace"},
     {"debugger", "waits tracer failure replay program store trace"},
-    {"incident", "failure flow store trace"},
+    {"incident", "failure protocol flow store trace"},
     {"source", "probe tracer failure replay program store trace"},
     {"explain",
      "guess states source probe waits autopsy diff history raft protocol flow incident copies failure replay simulate "

@@ -448,13 +448,10 @@ void account_add_timeline(struct account *a, const struct conclusion_run *run, c
     key_events_choose(&a->timeline, &in);
 }
 
-static struct observed *observe(const struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+static const struct observed *observe(const struct account *a, struct conclusion *c, const struct conclusion_run *run)
 {
-    if (!store_has(run->store, STORE_STREAMS))
-        return NULL;
     const struct flow_at printed = {.process = a->item->process, .sequence = a->item->event};
-    const struct flow_at *until = is_at_call(a, c) ? &c->moment.at : &printed;
-    return observed_read(run->store, run->process, run->processes, until->process, until->sequence);
+    return conclusion_requests(c, run, is_at_call(a, c) ? &c->moment.at : &printed);
 }
 
 /* The connections of a node that crashed are no questions of the test. */
@@ -465,12 +462,10 @@ static bool is_by_server(const struct account *a, const struct conclusion_run *r
            !a->item->test[0];
 }
 
-/* What the command asked last, and what was different when it passed: that takes another pass over the run. */
-static void compare(struct account *a, const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+/* What the command asked last, and what was different when it passed. */
+static void compare(struct account *a, struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
-    struct observed *o = a->item && a->item->process ? observe(a, c, run) : NULL;
-    if (o)
-        o->incidents = a->incidents;
+    const struct observed *o = a->item && a->item->process ? observe(a, c, run) : NULL;
     if (o && !is_by_server(a, run))
         account_ask(a, c, o);
     if (wanted & CONCLUSION_PASSING)
@@ -478,7 +473,6 @@ static void compare(struct account *a, const struct conclusion *c, const struct 
     if (!a->passing.run[0])
         account_add_timeline(a, run, NULL);
     tell_failure(a, c, run);
-    observed_free(o);
 }
 
 struct account *account_make(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)

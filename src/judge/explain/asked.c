@@ -86,7 +86,7 @@ static void tell(struct account *a, const struct observed *o, const struct obser
     if (server || !x->is_refused)
         snprintf(answer->node, sizeof answer->node, "%s", server ? server->node : "a process that was not recorded");
     else
-        memcpy(answer->node, x->address, sizeof answer->node);
+        text_copy(x->address, answer->node, sizeof answer->node);
     if (is_seen || client)
         event_name(is_seen ? server : client, is_seen ? x->answered.sequence : at->sequence, answer->event,
                    sizeof answer->event);

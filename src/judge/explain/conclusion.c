@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/clues.h"
 #include "autopsy/report.h"
+#include "explain/clues.h"
 #include "explain/ends.h"
 #include "explain/exhaustion.h"
 #include "explain/failed_tests.h"
@@ -16,6 +16,7 @@
 #include "explain/promise.h"
 #include "explain/stale_lead.h"
 #include "explain/states.h"
+#include "history/http_reads.h"
 #include "incident/incident.h"
 #include "protocol/latency.h"
 #include "simulate/simulate.h"
@@ -419,11 +420,38 @@ void conclusion_fini(struct conclusion *c)
     raft_progress_fini(&c->progress);
     roles_fini(&c->roles);
     incidents_free(c->incidents);
-    observed_free(c->requests);
+    observed_free(c->requests[0]);
+    observed_free(c->requests[1]);
     if (c->latencies)
         latencies_fini(c->latencies);
     free(c->latencies);
     *c = (struct conclusion){0};
+}
+
+static bool is_same_event(const struct flow_at *a, const struct flow_at *b)
+{
+    return a->process == b->process && a->sequence == b->sequence;
+}
+
+static struct exchange_listener *requests_begin(struct conclusion *c, const struct conclusion_run *run,
+                                                const struct flow_at *until)
+{
+    struct observed **o = &c->requests[!is_same_event(until, &c->moment.at)];
+    observed_free(*o);
+    *o = observed_create(run->store, run->process, run->processes, until);
+    (*o)->history = o == c->requests ? http_history_create(c->progress.until) : NULL;
+    return &(*o)->listener;
+}
+
+struct exchange_listener *conclusion_listen(struct conclusion *c, const struct conclusion_run *run)
+{
+    if (c->incidents || !conclusion_is_red(c))
+        return NULL;
+    struct exchange_listener *first = requests_begin(c, run, &c->moment.at);
+    const struct failure_item *item = c->failure.items ? c->failure.item : NULL;
+    if (item && item->process && !c->moment.at.process)
+        first->next = requests_begin(c, run, &(struct flow_at){.process = item->process, .sequence = item->event});
+    return first;
 }
 
 const struct incidents *conclusion_incidents(struct conclusion *c, const struct conclusion_run *run)
@@ -434,7 +462,7 @@ const struct incidents *conclusion_incidents(struct conclusion *c, const struct 
     /* A workload reports a broken promise at once, so all that came before may matter. */
     if (!c->incidents)
         c->incidents = incidents_read(run->store, run->process, run->processes, end.process ? &end : NULL,
-                                      !c->failure.workload.broken, NULL);
+                                      !c->failure.workload.broken, conclusion_listen(c, run));
     if (!c->incidents) {
         c->incidents = xcalloc(1, sizeof *c->incidents);
         c->incidents->end = c->end;
@@ -442,14 +470,15 @@ const struct incidents *conclusion_incidents(struct conclusion *c, const struct 
     return c->incidents;
 }
 
-const struct observed *conclusion_requests(struct conclusion *c, const struct conclusion_run *run)
+const struct observed *conclusion_requests(struct conclusion *c, const struct conclusion_run *run,
+                                           const struct flow_at *until)
 {
-    const struct flow_at *at = &c->moment.at;
-    if (!c->requests && store_has(run->store, STORE_STREAMS))
-        c->requests = observed_read(run->store, run->process, run->processes, at->process, at->sequence);
-    if (c->requests)
-        c->requests->incidents = conclusion_incidents(c, run);
-    return c->requests;
+    const struct incidents *incidents = conclusion_incidents(c, run);
+    struct observed **o = &c->requests[!is_same_event(until, &c->moment.at)];
+    if (!*o || !(*o)->listener.is_done || !is_same_event(until, &(*o)->listener.until))
+        incidents_free(incidents_read(run->store, run->process, run->processes, until->process ? until : NULL, false,
+                                      requests_begin(c, run, until)));
+    return observed_finish(*o, incidents);
 }
 
 bool conclusion_is_red(const struct conclusion *c)

@@ -71,16 +71,16 @@ struct conclusion {
     char world_end[400];               /* why a simulation could not go on: all processes wait, or one spins; else "" */
     char aliases[FINGERPRINT_ALIASES]; /* fingerprint_alias_add */
     struct raft_progress progress;
-    struct roles roles;          /* for the account */
-    struct latencies *latencies; /* NULL without CONCLUSION_ACCOUNT */
-    struct incidents *incidents; /* NULL until conclusion_incidents has read them */
-    struct observed *requests;   /* NULL until conclusion_requests has read them */
-    bool is_of_old_release;      /* CONCLUSION_OLD_MOMENT */
-    bool has_unlinked_stall;     /* Earlier releases named the failure after it. */
-    bool has_late_crash;         /* A node crashed after the moment. The same holds for that. */
-    bool has_new_marks;          /* The run does not store the marks of its checks yet. */
-    bool is_familiar;            /* conclusion_shortcut has said so */
-    bool asks_for_wait;          /* A stall has no link, unless moment.wait gives one. */
+    struct roles roles;           /* for the account */
+    struct latencies *latencies;  /* NULL without CONCLUSION_ACCOUNT */
+    struct incidents *incidents;  /* NULL until conclusion_incidents has read them */
+    struct observed *requests[2]; /* up to the moment, and up to another event; may be NULL */
+    bool is_of_old_release;       /* CONCLUSION_OLD_MOMENT */
+    bool has_unlinked_stall;      /* Earlier releases named the failure after it. */
+    bool has_late_crash;          /* A node crashed after the moment. The same holds for that. */
+    bool has_new_marks;           /* The run does not store the marks of its checks yet. */
+    bool is_familiar;             /* conclusion_shortcut has said so */
+    bool asks_for_wait;           /* A stall has no link, unless moment.wait gives one. */
 };
 
 /* An incomplete verdict is completed by a replay with probes (probing.h), unless derived_hide was called. False: the
@@ -104,8 +104,11 @@ bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c,
 /* What happened to processes, connections and files, up to the failure or the test's teardown. The first call reads
  * the run once more. Never NULL: a run that cannot be read has no incidents. */
 const struct incidents *conclusion_incidents(struct conclusion *c, const struct conclusion_run *run);
-/* The last requests before the failure. The first call reads the run once more. NULL: the run is too large for that. */
-const struct observed *conclusion_requests(struct conclusion *c, const struct conclusion_run *run);
+/* The listeners for the walk that first reads the incidents, so that it collects the requests too. */
+struct exchange_listener *conclusion_listen(struct conclusion *c, const struct conclusion_run *run);
+/* The requests up to an event. An event that this walk did not expect takes another. NULL: the run has no streams. */
+const struct observed *conclusion_requests(struct conclusion *c, const struct conclusion_run *run,
+                                           const struct flow_at *until);
 
 /* Whether the recorded command failed. */
 bool conclusion_is_red(const struct conclusion *c);

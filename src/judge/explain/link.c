@@ -139,7 +139,7 @@ static bool is_awaited(const struct observed *o, const struct observed_exchange 
 static enum link_kind link_of_requests(struct conclusion *c, const struct conclusion_run *run, const char *node,
                                        uint64_t from)
 {
-    const struct observed *o = holds_nodes(c) ? NULL : conclusion_requests(c, run);
+    const struct observed *o = holds_nodes(c) ? NULL : conclusion_requests(c, run, &c->moment.at);
     const struct observed_exchange *last = o ? &o->exchange[0] : NULL;
     if (!last || !is_request(last) || !goes_to(o, last, node))
         return LINK_NONE;

@@ -1,37 +1,18 @@
 #include "explain/observed.h"
 
-#include <arpa/inet.h>
 #include <ctype.h>
-#include <errno.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include <xxhash.h>
 
-#include "flow/flow_lookup.h"
-#include "trace/numbers.h"
+#include "history/http_reads.h"
 #include "util/alloc.h"
-#include "util/bytes.h"
 #include "util/text.h"
 
 #define REQUESTS_MOST 20000
-#define OPEN 256   /* connections on which a request may go on */
-#define SERVERS 64 /* addresses on which nodes have answered */
-
-/* What only the reading needs. */
-struct reading {
-    struct observed *o;
-    struct {
-        uint64_t connection;
-        size_t request; /* + 1; 0: none goes on */
-    } open[OPEN];
-    struct {
-        char address[FLOW_ADDRESS_MAX];
-        uint32_t process;
-    } server[SERVERS];
-    size_t servers;
-};
 
 /* ---- words ---- */
 
@@ -106,28 +87,18 @@ const char *observed_node(const struct observed *o, uint32_t number)
 
 /* ---- what clients are told ---- */
 
-static struct observed_exchange *find_exchange(struct observed *o, uint64_t connection, uint32_t client)
+static size_t head_copy(const struct buffer *head, char out[OBSERVED_HEARD + 1])
 {
-    struct observed_exchange *oldest = &o->exchange[0];
-    for (size_t i = 0; i < OBSERVED_EXCHANGES; i++) {
-        struct observed_exchange *x = &o->exchange[i];
-        if (connection && x->connection == connection)
-            return x;
-        if (x->asked.time < oldest->asked.time)
-            oldest = x;
-    }
-    *oldest = (struct observed_exchange){.connection = connection, .client = client};
-    return oldest;
+    const size_t length = MIN(head->length, OBSERVED_HEARD);
+    if (length)
+        memcpy(out, head->data, length);
+    out[length] = '\0';
+    return length;
 }
 
-static void append(char *to, size_t *used, const uint8_t *data, size_t length)
+static uint64_t time_of(const struct observed_exchange *x)
 {
-    size_t room = OBSERVED_HEARD - *used;
-    length = length < room ? length : room;
-    if (data)
-        memcpy(to + *used, data, length);
-    *used += data ? length : 0;
-    to[*used] = '\0';
+    return x->is_answered ? x->arrived.time : x->asked.time;
 }
 
 /* Nodes are clients of each other: whoever has a name and is not the one that failed does not ask for the test. */
@@ -139,54 +110,33 @@ static bool is_client(const struct observed *o, uint32_t process)
     return process == o->client || (p && store_process_is_helper(p));
 }
 
-/* Who has answered at this address before. 0: nobody. */
-static uint32_t find_server(const struct reading *r, const struct flow_address *address)
+/* An exchange replaces the previous one of its connection. A refusal is outdated by another try, or by an answer. */
+static void client_see(struct observed *o, const struct exchange *x)
 {
-    char text[FLOW_ADDRESS_MAX];
-    flow_address_text(address, text, sizeof text);
-    for (size_t i = 0; i < r->servers; i++) {
-        if (!strcmp(r->server[i].address, text))
-            return r->server[i].process;
+    const uint64_t time = x->end == EXCHANGE_ANSWERED ? x->last.time : x->asked.time;
+    struct observed_exchange *oldest = o->exchange;
+    for (struct observed_exchange *kept = o->exchange; kept < o->exchange + OBSERVED_EXCHANGES; kept++) {
+        const bool is_same = kept->is_refused ? x->end != EXCHANGE_OPEN && text_is(kept->address, x->address)
+                                              : kept->connection && kept->connection == x->connection;
+        if (is_same && (!kept->is_refused || kept->asked.time <= time))
+            *kept = (struct observed_exchange){0};
+        oldest = time_of(kept) < time_of(oldest) ? kept : oldest;
     }
-    return 0;
-}
-
-static void forget_refused(struct reading *r, const struct flow_end *end);
-
-static void see_client(struct reading *r, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
-                       const struct flow_at *at)
-{
-    struct observed_exchange *x = find_exchange(r->o, end->connection->id, end->opened.process);
-    const struct flow_end *server = end->connection->end[FLOW_ACCEPTED];
-    if (server)
-        x->server = server->opened.process;
-    else if (!x->server)
-        x->server = find_server(r, &end->peer);
-    if (!x->server && !x->address[0])
-        flow_address_text(&end->peer, x->address, sizeof x->address);
-    if (way == FLOW_SENT) {
-        if (x->is_answered || !x->sent_length) {
-            x->sent_length = x->heard_length = 0;
-            x->is_answered = false;
-            x->asked = *at;
-            x->request_offset = end->offset[FLOW_SENT];
-            x->answer_offset = UINT64_MAX;
-        }
-        append(x->sent, &x->sent_length, data, length);
+    if (time < time_of(oldest))
         return;
-    }
 
-    /* Bytes that the server sent before it read the request, such as a greeting, are no answer to it. */
-    const bool is_ordered = server && x->sent_length && x->answer_offset > end->offset[FLOW_RECEIVED];
-    const uint64_t early = is_ordered ? x->answer_offset - end->offset[FLOW_RECEIVED] : 0;
-    if (early >= length)
-        return;
-    data = data ? data + early : NULL;
-    length -= early;
-    append(x->heard, &x->heard_length, data, length);
-    x->is_answered = true;
-    x->arrived = *at;
-    forget_refused(r, end);
+    *oldest = (struct observed_exchange){.connection = x->connection,
+                                         .client = x->client,
+                                         .server = x->server,
+                                         .is_answered = x->end == EXCHANGE_ANSWERED,
+                                         .is_refused = x->end == EXCHANGE_REFUSED,
+                                         .asked = x->asked,
+                                         .arrived = x->last,
+                                         .answered = x->served,
+                                         .abandoned = x->abandoned};
+    oldest->sent_length = head_copy(&x->request, oldest->sent);
+    oldest->heard_length = head_copy(&x->answer, oldest->heard);
+    text_copy(x->address, oldest->address, sizeof oldest->address);
 }
 
 /* ---- what nodes are asked ---- */
@@ -210,203 +160,64 @@ static void describe_request(struct observed_request *q, const char *text, size_
     q->key = XXH3_64bits(text, length);
 }
 
-static void see_server(struct reading *r, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
-                       const struct flow_at *at)
+static void server_see(struct observed *o, const struct exchange *x)
 {
-    struct observed *o = r->o;
-    const uint64_t id = end->connection->id;
-    for (struct observed_exchange *x = o->exchange; x < o->exchange + OBSERVED_EXCHANGES; x++) {
-        if (x->connection != id)
-            continue;
-        if (way == FLOW_SENT)
-            x->answered = *at;
-        else if (x->answer_offset == UINT64_MAX && end->offset[FLOW_RECEIVED] + length > x->request_offset)
-            x->answer_offset = end->offset[FLOW_SENT];
-    }
-    bool is_open = r->open[id % OPEN].connection == id && r->open[id % OPEN].request;
-    if (way == FLOW_SENT || !data || !length || o->requests == REQUESTS_MOST) {
-        r->open[id % OPEN].request = 0;
-        return;
-    }
-    if (!is_open) {
-        *ARRAY_ADD(o->request, o->requests) = (struct observed_request){.server = end->opened.process, .at = *at};
-        r->open[id % OPEN].connection = id;
-        r->open[id % OPEN].request = o->requests;
-    }
-    struct observed_request *q = &o->request[r->open[id % OPEN].request - 1];
     char text[OBSERVED_HEARD + 1];
-    size_t used = length < OBSERVED_HEARD ? length : OBSERVED_HEARD;
-    memcpy(text, data, used);
-    text[used] = '\0';
-    if (!is_open) {
-        describe_request(q, text, used);
+    if (o->history)
+        http_history_add(o->history, x);
+    if (!x->request.length || o->requests == REQUESTS_MOST)
         return;
-    }
-    size_t known = strlen(q->text); /* a body that comes by itself */
-    if (known && known + 8 < sizeof q->text) {
-        memcpy(q->text + known, ": ", 3);
-        put_line(text, used, q->text, sizeof q->text);
-    }
-    q->key ^= XXH3_64bits(text, used);
-}
-
-static void see_bytes(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
-                      const struct flow_at *at)
-{
-    struct reading *r = context;
-    if (!end->connection)
-        return;
-    if (end->side == FLOW_ACCEPTED)
-        see_server(r, end, way, data, length, at);
-    else if (is_client(r->o, end->opened.process))
-        see_client(r, end, way, data, length, at);
-}
-
-static void see_opened(void *context, struct flow_connection *c, struct flow_end *end)
-{
-    struct reading *r = context;
-    char address[FLOW_ADDRESS_MAX];
-    if (end->side != FLOW_ACCEPTED)
-        return;
-    for (size_t i = 0; i < OBSERVED_EXCHANGES; i++) { /* it was asked before it had accepted */
-        if (r->o->exchange[i].connection == c->id)
-            r->o->exchange[i].server = end->opened.process;
-    }
-    flow_address_text(&end->local, address, sizeof address);
-    for (size_t i = 0; i < r->servers; i++) {
-        if (!strcmp(r->server[i].address, address)) {
-            r->server[i].process = end->opened.process;
-            return;
-        }
-    }
-    if (r->servers == SERVERS)
-        return;
-    memcpy(r->server[r->servers].address, address, sizeof address);
-    r->server[r->servers++].process = end->opened.process;
-}
-
-static void see_closed(void *context, struct flow_end *end, const struct flow_at *at)
-{
-    struct reading *r = context;
-    const struct flow_end *server = end->connection ? end->connection->end[FLOW_ACCEPTED] : NULL;
-    if (!end->connection || end->side != FLOW_CONNECTED || (server && server->closed))
-        return;
-    for (struct observed_exchange *x = r->o->exchange; x < r->o->exchange + OBSERVED_EXCHANGES; x++)
-        if (x->connection == end->connection->id)
-            x->abandoned = at->time;
-}
-
-/* ---- connections that came to nothing ---- */
-
-static void refused(struct reading *r, const struct flow_address *to, const struct trace_event *event)
-{
-    char address[FLOW_ADDRESS_MAX];
-    struct observed_exchange *x = NULL;
-    flow_address_text(to, address, sizeof address);
-    for (size_t i = 0; i < OBSERVED_EXCHANGES && !x; i++) { /* who waits for a server asks again and again */
-        if (r->o->exchange[i].is_refused && !strncmp(r->o->exchange[i].address, address, sizeof x->address - 1))
-            x = &r->o->exchange[i];
-    }
-    if (!x)
-        x = find_exchange(r->o, 0, event->process);
-    x->server = find_server(r, to);
-    x->is_refused = true;
-    x->asked = flow_at(event);
-    snprintf(x->address, sizeof x->address, "%.63s", address);
-}
-
-/* It answers after all. */
-static void forget_refused(struct reading *r, const struct flow_end *end)
-{
-    char address[FLOW_ADDRESS_MAX];
-    flow_address_text(&end->peer, address, sizeof address);
-    for (size_t i = 0; i < OBSERVED_EXCHANGES; i++) {
-        struct observed_exchange *x = &r->o->exchange[i];
-        if (x->is_refused && !strncmp(x->address, address, sizeof x->address - 1))
-            *x = (struct observed_exchange){.connection = 0};
-    }
-}
-
-static void see_connect(struct reading *r, const struct flow *flow, const struct trace_event *event)
-{
-    const struct trace_bytes address = flow_lookup_input(flow, event, 1);
-    if (event->result != -ECONNREFUSED || !address.data || address.length > FLOW_ADDRESS_MAX)
-        return;
-
-    struct flow_address to = {.length = (uint8_t)address.length};
-    memcpy(to.bytes, address.data, address.length);
-    refused(r, &to, event);
-}
-
-/* A connect that did not wait has its result in the option SO_ERROR. */
-static void see_option(struct reading *r, const struct flow *flow, const struct trace_event *event)
-{
-    const struct flow_end *end = flow_lookup(flow, event->process, event->argument[0]).end;
-    if (end && event->output[3].length == sizeof(int32_t) && le32(event->output[3].data) == ECONNREFUSED)
-        refused(r, &end->peer, event);
+    struct observed_request *q = ARRAY_ADD(o->request, o->requests);
+    *q = (struct observed_request){.server = x->server, .at = x->asked};
+    describe_request(q, text, head_copy(&x->request, text));
 }
 
 /* ---- reading ---- */
 
-static void see_event(struct reading *r, struct flow *flow, const struct trace_event *event)
+static void exchange_see(void *o, const struct exchange *x)
 {
-    if (event->code == SYS_connect && is_client(r->o, event->process))
-        see_connect(r, flow, event);
-    if (event->code == SYS_getsockopt && is_client(r->o, event->process))
-        see_option(r, flow, event);
-    if (flow_wants(event->code))
-        flow_event(flow, event);
+    if (x->side == FLOW_ACCEPTED)
+        server_see(o, x);
+    else if (is_client(o, x->client))
+        client_see(o, x);
 }
 
 static int latest_first(const void *a, const void *b)
 {
-    const struct observed_exchange *x = a, *y = b;
-    uint64_t one = x->is_answered ? x->arrived.time : x->asked.time;
-    uint64_t other = y->is_answered ? y->arrived.time : y->asked.time;
-    return one < other ? 1 : one > other ? -1 : 0;
+    return (time_of(a) < time_of(b)) - (time_of(a) > time_of(b));
 }
 
-static bool read_all(struct reading *r, uint64_t sequence)
+static int earliest_first(const void *a, const void *b)
 {
-    const struct flow_handler handler = {.context = r, .bytes = see_bytes, .opened = see_opened, .closed = see_closed};
-    struct flow *flow = flow_create(&handler);
-    struct timeline *t = timeline_open(r->o->store, NULL);
-    struct trace_event event;
-    int more = t ? 0 : -1;
-    while (t && (more = timeline_next(t, &event, NULL)) == 1) {
-        r->o->until = event.time;
-        if (r->o->client && event.process == r->o->client && event.sequence >= sequence) {
-            r->o->thread = event.thread;
-            break;
-        }
-        see_event(r, flow, &event);
-    }
-    timeline_close(t);
-    flow_destroy(flow);
-    return more >= 0;
+    const struct observed_request *x = a, *y = b;
+    return (x->at.time > y->at.time) - (x->at.time < y->at.time);
 }
 
-struct observed *observed_read(struct store *s, const struct store_process *process, size_t processes, uint32_t client,
-                               uint64_t sequence)
+struct observed *observed_create(struct store *s, const struct store_process *process, size_t processes,
+                                 const struct flow_at *until)
 {
-    struct observed *o = xcalloc(1, sizeof *o);
-    struct reading *r = xcalloc(1, sizeof *r);
-    *o = (struct observed){.store = s, .process = process, .processes = processes, .client = client};
-    r->o = o;
-    bool good = read_all(r, sequence);
-    free(r);
-    if (!good) {
-        observed_free(o);
-        return NULL;
-    }
-    qsort(o->exchange, OBSERVED_EXCHANGES, sizeof *o->exchange, latest_first);
+    struct observed *o = xmalloc(sizeof *o);
+    *o = (struct observed){.store = s, .process = process, .processes = processes, .client = until->process};
+    o->listener = (struct exchange_listener){.see = exchange_see, .context = o, .until = *until};
     return o;
+}
+
+const struct observed *observed_finish(struct observed *o, const struct incidents *incidents)
+{
+    o->incidents = incidents;
+    o->until = o->listener.until.time;
+    o->thread = o->listener.until.thread;
+    qsort(o->exchange, OBSERVED_EXCHANGES, sizeof *o->exchange, latest_first);
+    if (o->requests)
+        qsort(o->request, o->requests, sizeof *o->request, earliest_first);
+    return o->listener.is_done ? o : NULL;
 }
 
 void observed_free(struct observed *o)
 {
     if (!o)
         return;
+    http_history_destroy(o->history);
     free(o->request);
     free(o);
 }

@@ -1,9 +1,10 @@
-/* The requests that the clients of a run sent to its nodes, and the answers. They are read once, in causal order, up to
- * the failure. This works for any protocol, because bytes are only compared and quoted. */
+/* The requests that the clients of a run sent to its nodes, and the answers. The walk that reads the incidents collects
+ * them. This works for any protocol, because bytes are only compared and quoted. */
 #ifndef DRD_EXPLAIN_OBSERVED_H
 #define DRD_EXPLAIN_OBSERVED_H
 
 #include "incident/incident.h"
+#include "protocol/exchange.h"
 
 #define OBSERVED_EXCHANGES 8 /* answers that are remembered, of different connections */
 #define OBSERVED_HEARD 2048  /* bytes of an answer that are looked at */
@@ -16,9 +17,7 @@ struct observed_exchange {
     char sent[OBSERVED_HEARD + 1], heard[OBSERVED_HEARD + 1];
     size_t sent_length, heard_length;
     bool is_answered, is_refused;
-    uint64_t request_offset; /* of the request in the client's bytes */
-    uint64_t answer_offset;  /* what the server had sent when it read the request; UINT64_MAX: it has not read it */
-    char address[64];        /* of a connection that was refused or not accepted */
+    char address[FLOW_ADDRESS_MAX];          /* of the server */
     struct flow_at asked, arrived, answered; /* answered: the server's event; process 0: not seen */
     uint64_t abandoned; /* ns: when the client closed the connection before the server did; 0: it did not */
 };
@@ -41,12 +40,16 @@ struct observed {
     struct observed_exchange exchange[OBSERVED_EXCHANGES]; /* the latest first */
     struct observed_request *request;
     size_t requests;
-    const struct incidents *incidents; /* of the same run; the caller sets and owns it */
+    const struct incidents *incidents; /* of the same run; not owned */
+    struct http_history *history;      /* owned; may be NULL */
+    struct exchange_listener listener; /* for incidents_read */
 };
 
-/* Up to event `sequence` of process `client`; client 0: to the end. NULL: damaged run. */
-struct observed *observed_read(struct store *s, const struct store_process *process, size_t processes, uint32_t client,
-                               uint64_t sequence);
+/* Up to this event; process 0: to the end. */
+struct observed *observed_create(struct store *s, const struct store_process *process, size_t processes,
+                                 const struct flow_at *until);
+/* Call it after the walk. NULL: the walk did not get that far. */
+const struct observed *observed_finish(struct observed *o, const struct incidents *incidents);
 void observed_free(struct observed *o); /* accepts NULL */
 
 const struct store_process *observed_process(const struct observed *o, uint32_t number);

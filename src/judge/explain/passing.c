@@ -24,6 +24,7 @@ struct pair {
     size_t count;
     struct inputs *inputs;
     struct incidents *incidents; /* of the passing run */
+    struct observed *requests;   /* likewise */
     struct diff_run run[2];      /* [0] passed */
     bool is_read[2];
     bool diverges_at_first_election;
@@ -43,8 +44,9 @@ static bool pair_open(struct pair *p, const char *path, const struct account *a,
         both[1].last_sequence = a->item->event;
     }
     p->inputs = inputs_are_few(both) ? inputs_create(both, NULL) : NULL;
+    p->requests = observed_create(p->store, p->process, p->count, &(struct flow_at){0});
     if (p->inputs)
-        p->incidents = incidents_read(p->store, p->process, p->count, NULL, true, NULL);
+        p->incidents = incidents_read(p->store, p->process, p->count, NULL, true, &p->requests->listener);
     return p->inputs != NULL;
 }
 
@@ -55,6 +57,7 @@ static void pair_close(struct pair *p)
             diff_run_fini(&p->run[i]);
     }
     inputs_destroy(p->inputs);
+    observed_free(p->requests);
     incidents_free(p->incidents);
     store_processes_free(p->process, p->count);
     store_close(p->store);
@@ -144,9 +147,7 @@ static void compare_inputs(const struct inputs *inputs, enum inputs_rank worst, 
 static void compare_all(const struct account *a, const struct conclusion *c, const struct conclusion_run *run,
                         struct pair *p, const struct observed *failed, struct differed *d)
 {
-    struct observed *passed = failed && p->incidents ? observed_read(p->store, p->process, p->count, 0, 0) : NULL;
-    if (passed)
-        passed->incidents = p->incidents;
+    const struct observed *passed = failed && p->incidents ? observed_finish(p->requests, p->incidents) : NULL;
     if (passed)
         differed_outside(failed, passed, d);
     if (!*d->text)
@@ -173,7 +174,6 @@ static void compare_all(const struct account *a, const struct conclusion *c, con
         if (rest->kind == INPUTS_DREW)
             text_copy("only random numbers differed from the passing run", d->text, sizeof d->text);
     }
-    observed_free(passed);
 }
 
 void account_compare(struct account *a, const struct conclusion *c, const struct conclusion_run *run,

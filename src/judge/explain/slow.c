@@ -237,8 +237,9 @@ static struct work_period *work_read(struct slow_request *candidate, size_t coun
         work[i].until = candidate[i].request.until;
         candidate[i].work = &work[i];
     }
-    struct incidents *all = incidents_read_work(run->store, run->process, run->processes,
-                                                c->moment.at.process ? &c->moment.at : NULL, work, count);
+    struct incidents *all =
+        incidents_read_work(run->store, run->process, run->processes, c->moment.at.process ? &c->moment.at : NULL, work,
+                            count, conclusion_listen(c, run));
     if (c->incidents)
         incidents_free(all);
     else

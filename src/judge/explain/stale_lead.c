@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/observed.h"
 #include "history/http_reads.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -14,7 +15,8 @@ void stale_lead_find(struct conclusion *c, const struct conclusion_run *run)
     struct stale_read found;
     const bool is_unexplained = c->kind == CONCLUSION_CHECK && !c->verdict.finding;
     const bool has_cluster = c->model->nodes || c->verdict.is_unread || c->verdict.has_library;
-    if (is_unexplained && has_cluster && http_stale_read_find(run->store, c->progress.until, &found))
+    const struct observed *o = is_unexplained && has_cluster ? conclusion_requests(c, run, &c->moment.at) : NULL;
+    if (o && http_history_check(o->history, &found))
         c->verdict.stale_read = xmemdup(&found, sizeof found);
 }
 

@@ -8,8 +8,8 @@
 
 #include "util/alloc.h"
 #include "util/map.h"
+#include "util/text.h"
 
-#define MESSAGE_MOST 4096 /* bytes that are looked at */
 #define WORDS_MOST 48
 #define CALLS_KEPT 4096
 #define READS_CHECKED 64 /* the last ones before the failure */
@@ -30,16 +30,8 @@ struct call {
     struct http_quote quote;
 };
 
-/* A request and its answer, as far as they have come. */
-struct exchange {
-    char text[2][MESSAGE_MOST + 1]; /* by enum flow_way */
-    size_t length[2];
-    uint64_t begin;
-    struct flow_at answered;
-};
-
 struct http_history {
-    struct map open; /* exchanges, by connection */
+    uint64_t until;
     struct call *call;
     size_t calls; /* The array is a ring. */
 };
@@ -69,7 +61,7 @@ static void word_add(struct words *w, const void *text, size_t length)
 /* Consul and etcd answer in base64. */
 static void decoded_add(struct words *w, const char *text, size_t length)
 {
-    uint8_t decoded[MESSAGE_MOST];
+    uint8_t decoded[EXCHANGE_HEAD];
     size_t size = 0;
     struct base64_decode_ctx decoder;
     base64_decode_init(&decoder);
@@ -176,88 +168,42 @@ static uint32_t form_of(unsigned status, const char *body)
     return form;
 }
 
-static void exchange_finish(struct http_history *h, struct exchange *x)
+void http_history_add(struct http_history *h, const struct exchange *x)
 {
+    static const char *const starts[] = {"GET /", "PUT /", "POST /", "PATCH /", "DELETE /", NULL};
     static const char separators[] = " \t\r\n\"',:{}[]&";
-    char method[8], target[256];
-    struct call c = {.begin = x->begin, .end = x->length[FLOW_SENT] ? x->answered.time : NEVER};
-    if (sscanf(x->text[FLOW_RECEIVED], "%7s %255s", method, target) == 2 && *target == '/') {
-        const char *status = strchr(x->text[FLOW_SENT], ' ');
-        const char *sent = body_of(x->text[FLOW_RECEIVED]);
-        c.quote.status = status ? (unsigned)strtoul(status, NULL, 10) : 0;
-        const char *answer = body_of(x->text[FLOW_SENT]);
-        target_read(&c, method, target);
-        words_add(&c, c.kind == CALL_READ ? answer : sent, separators);
-        c.answer_form = form_of(c.quote.status, answer);
-        c.quote.answered = x->answered;
-        snprintf(c.quote.request, sizeof c.quote.request, "%s %.60s", method, target);
-        snprintf(c.quote.value, sizeof c.quote.value, "%.70s", c.kind == CALL_READ ? answer : sent);
-        h->call = h->call ? h->call : xcalloc(CALLS_KEPT, sizeof *h->call);
-        h->call[h->calls++ % CALLS_KEPT] = c;
-    }
-    free(x);
+    char method[8], target[256], request[EXCHANGE_HEAD + 1], response[EXCHANGE_HEAD + 1];
+    const char *text = x->request.length && x->asked.time <= h->until ? (const char *)x->request.data : "";
+    if (!text_starts_any(text, starts) || sscanf(text, "%7s %255s", method, target) != 2)
+        return;
+
+    const bool is_answered = x->answer.length && x->answered.time <= h->until;
+    struct call c = {.begin = x->asked.time, .end = is_answered ? x->answered.time : NEVER};
+    text_copy(text, request, sizeof request);
+    text_copy(is_answered ? (const char *)x->answer.data : "", response, sizeof response);
+    const char *sent = body_of(request);
+    const char *answer = body_of(response);
+    c.quote.status = (unsigned)strtoul(response + strcspn(response, " "), NULL, 10);
+    target_read(&c, method, target);
+    words_add(&c, c.kind == CALL_READ ? answer : sent, separators);
+    c.answer_form = form_of(c.quote.status, answer);
+    c.quote.answered = x->answered;
+    snprintf(c.quote.request, sizeof c.quote.request, "%s %.60s", method, target);
+    snprintf(c.quote.value, sizeof c.quote.value, "%.70s", c.kind == CALL_READ ? answer : sent);
+    h->call = h->call ? h->call : xcalloc(CALLS_KEPT, sizeof *h->call);
+    h->call[h->calls++ % CALLS_KEPT] = c;
 }
 
-static bool is_request(const uint8_t *data, size_t length)
+struct http_history *http_history_create(uint64_t until)
 {
-    static const char *const starts[] = {"GET /", "PUT /", "POST /", "PATCH /", "DELETE /"};
-    for (size_t i = 0; i < sizeof starts / sizeof *starts; i++) {
-        if (length >= strlen(starts[i]) && !memcmp(data, starts[i], strlen(starts[i])))
-            return true;
-    }
-    return false;
-}
-
-struct http_history *http_history_create(void)
-{
-    return xcalloc(1, sizeof(struct http_history));
-}
-
-static void connection_end(struct http_history *h, uint64_t connection)
-{
-    struct exchange *x = map_remove(&h->open, connection);
-    if (x)
-        exchange_finish(h, x);
-}
-
-static void connections_end(struct http_history *h)
-{
-    for (size_t i = 0; i < h->open.capacity; i++) {
-        if (h->open.slot[i].value)
-            exchange_finish(h, h->open.slot[i].value);
-    }
-    map_fini(&h->open);
-    h->open = (struct map){0};
+    return xmemdup(&(struct http_history){.until = until}, sizeof(struct http_history));
 }
 
 void http_history_destroy(struct http_history *h)
 {
-    connections_end(h);
-    free(h->call);
+    if (h)
+        free(h->call);
     free(h);
-}
-
-void http_history_see(struct http_history *h, uint64_t connection, enum flow_way way, const uint8_t *data,
-                      size_t length, const struct flow_at *at)
-{
-    static const char interim[] = "HTTP/1.1 100 ";
-    if (!data || (way == FLOW_SENT && length >= strlen(interim) && !memcmp(data, interim, strlen(interim))))
-        return;
-    if (way == FLOW_RECEIVED && is_request(data, length)) {
-        connection_end(h, connection);
-        struct exchange *new = xcalloc(1, sizeof *new);
-        new->begin = at->time;
-        map_put(&h->open, connection, new);
-    }
-
-    struct exchange *x = map_get(&h->open, connection);
-    if (!x)
-        return;
-    if (way == FLOW_SENT && !x->length[way])
-        x->answered = *at;
-    const size_t taken = length < MESSAGE_MOST - x->length[way] ? length : MESSAGE_MOST - x->length[way];
-    memcpy(x->text[way] + x->length[way], data, taken);
-    x->length[way] += taken;
 }
 
 /* ---- the check ---- */
@@ -335,7 +281,6 @@ static int by_begin(const void *a, const void *b)
 
 bool http_history_check(struct http_history *h, struct stale_read *out)
 {
-    connections_end(h);
     h->calls = h->calls < CALLS_KEPT ? h->calls : CALLS_KEPT;
     if (!h->calls)
         return false;
@@ -352,38 +297,4 @@ bool http_history_check(struct http_history *h, struct stale_read *out)
         }
     }
     return false;
-}
-
-/* ---- a run ---- */
-
-static void bytes_see(void *history, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
-                      const struct flow_at *at)
-{
-    if (end->connection && end->side == FLOW_ACCEPTED)
-        http_history_see(history, end->connection->id, way, data, length, at);
-}
-
-static void closed_see(void *history, struct flow_end *end, const struct flow_at *at)
-{
-    (void)at;
-    if (end->connection && end->side == FLOW_ACCEPTED)
-        connection_end(history, end->connection->id);
-}
-
-bool http_stale_read_find(struct store *s, uint64_t until, struct stale_read *out)
-{
-    struct http_history *h = http_history_create();
-    const struct flow_handler handler = {.context = h, .bytes = bytes_see, .closed = closed_see};
-    struct flow *flow = flow_create(&handler);
-    struct timeline *t = timeline_open(s, NULL);
-    struct trace_event event;
-    while (t && timeline_next(t, &event, NULL) == 1 && event.time <= until) {
-        if (flow_wants(event.code))
-            flow_event(flow, &event);
-    }
-    timeline_close(t);
-    flow_destroy(flow);
-    const bool is_found = http_history_check(h, out);
-    http_history_destroy(h);
-    return is_found;
 }

@@ -4,8 +4,7 @@
 #ifndef DRD_HISTORY_HTTP_READS_H
 #define DRD_HISTORY_HTTP_READS_H
 
-#include "flow/flow.h"
-#include "store/store.h"
+#include "protocol/exchange.h"
 
 #define HTTP_QUOTE 72
 
@@ -21,15 +20,10 @@ struct stale_read {
 };
 
 struct http_history;
-struct http_history *http_history_create(void);
+struct http_history *http_history_create(uint64_t until); /* ns: what follows does not count */
 void http_history_destroy(struct http_history *h);
-/* The bytes that a server received and sent, in the order of time. */
-void http_history_see(struct http_history *h, uint64_t connection, enum flow_way way, const uint8_t *data,
-                      size_t length, const struct flow_at *at);
+void http_history_add(struct http_history *h, const struct exchange *x); /* a server's view */
 /* The latest stale read. */
 bool http_history_check(struct http_history *h, struct stale_read *out);
-
-/* The same for the plain HTTP of a run, up to a time. */
-bool http_stale_read_find(struct store *s, uint64_t until, struct stale_read *out);
 
 #endif

@@ -36,19 +36,23 @@ static void see_event(struct collector *c, const struct trace_event *event)
 }
 
 /* Sets *end to the time at which the reading stopped. */
-static bool read_events(struct collector *c, struct store *s, const struct flow_at *until, uint64_t *end,
-                        struct drd_error *e)
+static bool read_events(struct collector *c, struct store *s, const struct flow_at *until, uint64_t *end)
 {
     struct trace_event event;
-    struct timeline *t = timeline_open(s, e);
+    struct timeline *t = timeline_open(s, NULL);
     int more = t ? 0 : -1;
-    while (t && (more = timeline_next(t, &event, e)) == 1) {
+    while (t && (more = timeline_next(t, &event, NULL)) == 1) {
         if (event.time > *end)
             *end = event.time;
+        const struct flow_at at = flow_at(&event);
+        if (at.process)
+            exchanges_see_event(&c->exchanges, &at);
         if (until && event.process == until->process && event.sequence >= until->sequence)
             break;
         see_event(c, &event);
     }
+    if (!more)
+        exchanges_see_event(&c->exchanges, &(struct flow_at){.time = *end});
     timeline_close(t);
     c->event = NULL;
     return more >= 0;
@@ -84,6 +88,7 @@ static void finish(struct collector *c, struct store *s, bool may_have_teardown,
         output_end(c, &c->process[i]);
     blocked_finish(c, s, all->end);
     flow_destroy(c->flow);
+    exchanges_fini(&c->exchanges);
 
     all->has_teardown = may_have_teardown && teardown_is_confirmed(c, all->end);
     if (all->has_teardown)
@@ -110,7 +115,7 @@ static void finish(struct collector *c, struct store *s, bool may_have_teardown,
 
 static struct incidents *collect(struct store *s, const struct store_process *process, size_t processes,
                                  const struct flow_at *until, bool may_have_teardown, struct work_period *period,
-                                 size_t periods, struct drd_error *e)
+                                 size_t periods, struct exchange_listener *listener)
 {
     struct incidents *all = xcalloc(1, sizeof *all);
     if (!store_has(s, STORE_STREAMS)) {
@@ -124,6 +129,7 @@ static struct incidents *collect(struct store *s, const struct store_process *pr
     files_attach(&handler);
     c->last_lines = &all->last_lines;
     c->complaints = all->complaints = xcalloc(1, sizeof *all->complaints);
+    c->exchanges.listener = listener;
     c->process = process;
     c->processes = processes;
     if (periods)
@@ -131,7 +137,7 @@ static struct incidents *collect(struct store *s, const struct store_process *pr
     c->flow = flow_create(&handler);
     lives_init(c);
 
-    const bool good = read_events(c, s, until, &all->end, e);
+    const bool good = read_events(c, s, until, &all->end);
     /* A hung server has no events, but a snapshot of a live run shows it until the cut. */
     const bool reaches_cut = !until && store_fact(s, LIVE_COPY_FACT, NULL, 0);
     for (size_t i = 0; reaches_cut && i < processes; i++)
@@ -148,15 +154,17 @@ static struct incidents *collect(struct store *s, const struct store_process *pr
 }
 
 struct incidents *incidents_read(struct store *s, const struct store_process *process, size_t processes,
-                                 const struct flow_at *until, bool may_have_teardown, struct drd_error *e)
+                                 const struct flow_at *until, bool may_have_teardown,
+                                 struct exchange_listener *listener)
 {
-    return collect(s, process, processes, until, may_have_teardown, NULL, 0, e);
+    return collect(s, process, processes, until, may_have_teardown, NULL, 0, listener);
 }
 
 struct incidents *incidents_read_work(struct store *s, const struct store_process *process, size_t processes,
-                                      const struct flow_at *until, struct work_period *period, size_t periods)
+                                      const struct flow_at *until, struct work_period *period, size_t periods,
+                                      struct exchange_listener *listener)
 {
-    return collect(s, process, processes, until, true, period, periods, NULL);
+    return collect(s, process, processes, until, true, period, periods, listener);
 }
 
 void incidents_free(struct incidents *all)

@@ -2,9 +2,10 @@
 #ifndef DRD_INCIDENT_COLLECTOR_H
 #define DRD_INCIDENT_COLLECTOR_H
 
+#include "flow/flow_lookup.h"
 #include "incident/incident.h"
 #include "incident/usage.h"
-#include "flow/flow_lookup.h"
+#include "protocol/exchange.h"
 #include "util/map.h"
 
 #define MILLISECONDS(n) ((uint64_t)(n) * 1000000u)
@@ -103,6 +104,7 @@ struct collector {
     size_t lives;
     struct map by_pid; /* the last process that had the pid */
     struct flow *flow;
+    struct exchanges exchanges;
     const struct trace_event *event; /* the current one */
 
     struct record_ring ring[INCIDENT_KINDS];

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/epoll.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #include "incident/collector.h"
@@ -17,6 +18,7 @@
 #include "util/map.h"
 
 #define HTTP_LOOKED_AT 2048
+#define TARGET_MOST 95
 #define UPLOAD_LARGE 65536
 #define TLS_ALERT 0x15
 #define TLS_HANDSHAKE 0x16
@@ -31,7 +33,6 @@ struct connection {
     bool is_lost;
     bool has_ended[2]; /* for each side */
     bool has_poll_error;
-    char request[96]; /* the latest HTTP request: "GET /health" */
 };
 
 static struct connection *connection_of(struct flow_connection *connection)
@@ -186,6 +187,10 @@ static void see_bind(struct collector *c, const struct store_process *p, const s
 
 static void see_refusal(struct collector *c, const struct store_process *p, int error, const char *address)
 {
+    /* Fingerprints depend on a client's last request, and count only the refusals that it asked for. */
+    const struct flow_at at = flow_at(c->event);
+    if (error == ECONNREFUSED && (c->event->call == SYS_connect || c->event->call == SYS_getsockopt))
+        exchanges_see_refusal(&c->exchanges, address, &at);
     if (!collector_is_server(c, p) && p->start > c->teardown.begin)
         teardown_cancel(c);
     if (*address)
@@ -421,6 +426,7 @@ static void on_opened(void *context, struct flow_connection *pair, struct flow_e
     char address[FLOW_ADDRESS_MAX];
     const struct store_process *client = owner_of(c, pair->end[FLOW_CONNECTED]);
     const struct store_process *server = owner_of(c, pair->end[FLOW_ACCEPTED]);
+    exchanges_see_open(&c->exchanges, end);
     if (!client || !server)
         return;
 
@@ -443,20 +449,6 @@ static void on_opened(void *context, struct flow_connection *pair, struct flow_e
 
 /* ---- HTTP ---- */
 
-static void see_request(struct connection *connection, const uint8_t *data, size_t length)
-{
-    size_t method = 0;
-    while (method < length && method < 8 && isupper(data[method]))
-        method++;
-    if (method < 3 || method + 2 > length || memcmp(data + method, " /", 2) != 0)
-        return;
-
-    size_t end = method + 1;
-    while (end < length && end + 1 < sizeof connection->request && isgraph(data[end]) && data[end] != '?')
-        end++;
-    snprintf(connection->request, sizeof connection->request, "%.*s", (int)end, (const char *)data);
-}
-
 /* The first line of the body if it is short text, else the reason phrase. */
 static void response_text(const char *response, char *out, size_t size)
 {
@@ -474,8 +466,8 @@ static void response_text(const char *response, char *out, size_t size)
     lines_clean(out);
 }
 
-static void see_response(struct collector *c, struct flow_end *end, const uint8_t *data, size_t length,
-                         const struct flow_at *at)
+static void see_response(struct collector *c, struct flow_end *end, const struct buffer *request, const uint8_t *data,
+                         size_t length, const struct flow_at *at)
 {
     char response[HTTP_LOOKED_AT];
     if (length < 14 || memcmp(data, "HTTP/1.", 7) != 0 || (data[9] != '4' && data[9] != '5'))
@@ -496,7 +488,8 @@ static void see_response(struct collector *c, struct flow_end *end, const uint8_
     i->status = status;
     i->shape = (uint64_t)status;
     response_text(response, i->text, sizeof i->text);
-    snprintf(i->detail, sizeof i->detail, "%s", connection_of(end->connection)->request);
+    const size_t target = exchange_http_target(request->data, MIN(request->length, TARGET_MOST));
+    snprintf(i->detail, sizeof i->detail, "%.*s", (int)target, target ? (const char *)request->data : "");
 }
 
 static void see_upload(struct collector *c, struct connection *connection, size_t length, const struct flow_at *at)
@@ -520,8 +513,7 @@ static void on_bytes(void *context, struct flow_end *end, enum flow_way way, con
 {
     struct collector *c = context;
     struct connection *connection = connection_of(end->connection);
-    if (data && end->side == FLOW_ACCEPTED && way == FLOW_RECEIVED)
-        see_request(connection, data, length);
+    const struct exchange *x = exchanges_see_bytes(&c->exchanges, end, way, data, length, at);
     if (end->side == FLOW_ACCEPTED && way == FLOW_RECEIVED)
         see_upload(c, connection, length, at);
     else if (end->side == FLOW_ACCEPTED)
@@ -536,14 +528,19 @@ static void on_bytes(void *context, struct flow_end *end, enum flow_way way, con
 
     const struct store_process *p = owner_of(c, end);
     if (p && data && end->side == FLOW_ACCEPTED)
-        see_response(c, end, data, length, at);
+        see_response(c, end, &x->request, data, length, at);
     else if (p && store_process_is_helper(p) && !collector_state(c, p)->life->accepts)
         teardown_cancel(c);
 }
 
+static void on_closed(void *context, struct flow_end *end, const struct flow_at *at)
+{
+    exchanges_see_close(&((struct collector *)context)->exchanges, end, at);
+}
+
 static void on_freed(void *context, struct flow_connection *connection)
 {
-    (void)context;
+    exchanges_see_free(&((struct collector *)context)->exchanges, connection);
     free(connection->user);
 }
 
@@ -551,6 +548,7 @@ void network_attach(struct flow_handler *handler)
 {
     handler->opened = on_opened;
     handler->bytes = on_bytes;
+    handler->closed = on_closed;
     handler->freed = on_freed;
 }
 

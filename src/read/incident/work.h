@@ -28,6 +28,7 @@ struct work_period {
 
 /* The same as incidents_read, which also fills the periods. */
 struct incidents *incidents_read_work(struct store *s, const struct store_process *process, size_t processes,
-                                      const struct flow_at *until, struct work_period *period, size_t periods);
+                                      const struct flow_at *until, struct work_period *period, size_t periods,
+                                      struct exchange_listener *listener);
 
 #endif

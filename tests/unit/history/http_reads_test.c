@@ -9,30 +9,31 @@
 
 #include "history/http_reads.h"
 
-struct exchange {
+struct call {
     const char *request, *body;
     unsigned status;
     const char *answer;
-    uint64_t duration; /* Each exchange begins 10 after the one before. */
+    uint64_t duration; /* Each call begins 10 after the one before. */
 };
 
-static bool has_stale_read(const struct exchange *x, struct stale_read *out)
+static bool has_stale_read(const struct call *x, struct stale_read *out)
 {
-    struct http_history *h = http_history_create();
-    char text[400];
+    struct http_history *h = http_history_create(UINT64_MAX);
+    char request[400], answer[400];
     for (uint64_t i = 0; x[i].request; i++) {
-        int length = snprintf(text, sizeof text, "%s HTTP/1.1\r\nHost: a\r\n\r\n%s", x[i].request, x[i].body);
-        http_history_see(h, i, FLOW_RECEIVED, (uint8_t *)text, (size_t)length, &(struct flow_at){.time = 10 * i});
-        length = snprintf(text, sizeof text, "HTTP/1.1 %u OK\r\n\r\n%s", x[i].status, x[i].answer);
-        http_history_see(h, i, FLOW_SENT, (uint8_t *)text, (size_t)length,
-                         &(struct flow_at){.sequence = i, .time = 10 * i + x[i].duration});
+        snprintf(request, sizeof request, "%s HTTP/1.1\r\nHost: a\r\n\r\n%s", x[i].request, x[i].body);
+        snprintf(answer, sizeof answer, "HTTP/1.1 %u OK\r\n\r\n%s", x[i].status, x[i].answer);
+        http_history_add(h, &(struct exchange){.asked.time = 10 * i,
+                                               .answered = {.sequence = i, .time = 10 * i + x[i].duration},
+                                               .request = {(uint8_t *)request, strlen(request), 0},
+                                               .answer = {(uint8_t *)answer, strlen(answer), 0}});
     }
     const bool is_found = http_history_check(h, out);
     http_history_destroy(h);
     return is_found;
 }
 
-#define STALE(...) has_stale_read((const struct exchange[]){__VA_ARGS__, {0}}, &found)
+#define STALE(...) has_stale_read((const struct call[]){__VA_ARGS__, {0}}, &found)
 #define PUT(value) {"PUT /kv/color", value, 204, "", 1}
 #define GET(value) {"GET /kv/color", "", 200, value, 1}
 
