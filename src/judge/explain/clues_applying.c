@@ -15,7 +15,6 @@
 #include "util/text.h"
 
 #define CRASHES_MOST 16
-#define ENDS_READ 64
 #define LAST_EVENTS 20000 /* Go prints a stack in many small writes. */
 #define ENTRIES_QUOTED 3
 #define MESSAGE_SIZE 512
@@ -111,17 +110,21 @@ static void crashes_find(struct crashes *all, const struct clue_search *s, const
 {
     const struct conclusion *c = s->conclusion;
     bool *member = conclusion_members(c, run->process, run->processes);
-    for (size_t i = 0, read = 0; i < run->processes && all->count < CRASHES_MOST && read < ENDS_READ; i++) {
+    for (size_t i = 0; i < run->processes; i++) {
         const struct store_process *p = &run->process[i];
         const int status = c->failure.endings.status[i];
         if (!member[i] || status <= 0 || !(WIFEXITED(status) || trace_is_crash(status)))
             continue;
 
-        read++;
-        struct crash *crash = &all->crash[all->count];
-        *crash = (struct crash){.process = p};
-        if (stack_read(crash, run->store))
-            all->applying[all->count++] = question_make(all, crash, c->model);
+        struct crash crash = {.process = p};
+        if (!stack_read(&crash, run->store))
+            continue;
+        if (all->count == CRASHES_MOST) { /* The first crashes and the latest one stay. */
+            all->count--;
+            s->out->incidents_left_out++;
+        }
+        all->crash[all->count] = crash;
+        all->applying[all->count++] = question_make(all, &crash, c->model);
     }
     free(member);
 }

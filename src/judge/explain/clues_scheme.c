@@ -6,7 +6,6 @@
 #include "util/alloc.h"
 
 #define FAILED_LEAST 3
-#define CONNECTIONS_MOST 256
 
 static bool has_url(const struct incident_server *node, bool is_tls, const char *address)
 {
@@ -81,14 +80,13 @@ static bool explains_stall(const struct clue_search *s, const char *const *serve
 
 static void scheme_report(const struct clue_search *s, bool is_tls)
 {
-    const char *client[CONNECTIONS_MOST];
-    const char *server[CONNECTIONS_MOST];
+    const char *client[INCIDENTS_KEPT];
+    const char *server[INCIDENTS_KEPT];
     const struct incident *shown = NULL;
     size_t count = 0;
     uint64_t connections = 0;
     bool has_link = false;
-    for (const struct incident *i = NULL;
-         count < CONNECTIONS_MOST && (i = incidents_next(s->incidents, i, INCIDENT_CONNECTED, NULL));) {
+    for (const struct incident *i = NULL; (i = incidents_next(s->incidents, i, INCIDENT_CONNECTED, NULL));) {
         if (!is_mismatch(s, i, is_tls))
             continue;
         if (!shown || (!has_link && clue_is_in_linked_stall(s, i)))
