@@ -129,6 +129,9 @@ struct lines_list lines_split(const char *text, size_t length, bool keeps_empty)
         if (text[i] == '\xef' && length - i >= 3 && !memcmp(text + i, "\ufffd", 3)) {
             *to++ = '?'; /* JSON and web pages have U+FFFD for a byte that lines_clean replaces. */
             i += 2;
+        } else if (text[i] == '\xc2' && length - i >= 2 && text[i + 1] == '\xa0') {
+            *to++ = ' '; /* Text from a web page has no-break spaces. */
+            i++;
         } else if (text[i] && !is_crlf) {
             *to++ = text[i];
         }

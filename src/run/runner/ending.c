@@ -97,9 +97,10 @@ static bool skip_pattern_matches(const struct runner_test *t, const char *output
 void runner_ending_read(const struct runner_test *t, int status, char *output, struct test_end *out)
 {
     const bool is_skipped = skip_pattern_matches(t, output);
-    struct results r;
+    struct results r = {0};
     secret_hide(output, strlen(output)); /* A secret that is cut would pass the filter of DRD's output. */
-    results_parse(&r, output, strlen(output));
+    if (is_skipped || !status || status == PYTEST_USAGE)
+        results_parse(&r, output, strlen(output));
 
     const bool lacks_test = status == PYTEST_NO_TESTS || (status == PYTEST_USAGE && r.tally.shows & SHOWS_WRONG_ID);
     *out = (struct test_end){.ending = TEST_PASSED};

@@ -69,6 +69,7 @@ static void logs_change_the_lines(void **state)
     (void)state;
     assert_string_equal(failed_in("\033[1;31m--- FAIL: A (0s)\033[m\r\033[31mFAIL\tp\t1s\033[0K\rok  \tq\t1s\r"),
                         "p:A");
+    assert_string_equal(failed_in("---\u00a0FAIL: A (0s)\nFAIL\u00a0 \u00a0p\u00a0 1s\n"), "p:A");
     assert_string_equal(failed_in("[10:00:01] dots...--- FAIL: A (0s)\n[10:00:01] FAIL    p   0.3s\n"), "p:A");
     assert_string_equal(failed_in("ci-1 | {\n"
                                   "ci-1 | " TEST("run", "A") "ci-1 | " TEST("fail", "A") "ci-1 | " PACKAGE("fail")),
