@@ -1,5 +1,6 @@
 #!/bin/sh
 # A search does not replay a failure that it has seen, unless a replay has renamed that failure.
+# long: it replays a deadlock twelve times
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"
 
@@ -56,6 +57,14 @@ search 0 slow --known known
 
 search 1 deadlock
 [ "$replayed" = 3 ] && [ "$(echo "$names" | grep -o DEADLOCK | wc -l)" = 3 ] || wrong "a deadlock was missed: $names"
+
+# Later runs of a deadlock are not kept, and get its name without a replay.
+expect 1 "$drd" explore --runs 11 --jobs 1 --chaos none --json -- ./late deadlock
+jq -e '.groups | length == 1 and .[0].count == 11' out >/dev/null || wrong "not one group"
+fingerprint=$(jq -r '.groups[0].fingerprint' out)
+[ "$(jq -r .text "$DRD_STORE"/explore/*/journal | uniq -c | awk '{ print $1 }' | xargs)" = "9 2" ] || wrong "not 9 replays"
+expect 1 "$drd" triage --no-source @
+grep -q "$fingerprint" out || wrong "triage has another fingerprint than $fingerprint"
 
 export DRD_SLOW=familiar
 search 1 slow

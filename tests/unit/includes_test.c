@@ -71,7 +71,7 @@ static const struct arrow {
     {"report", "source autopsy explain incident failure diff history raft protocol flow store trace"},
     {"explore",
      "waits guess probe diff triage simulate tracer replay program explain incident failure history raft protocol flow "
-     "store trace"},
+     "runner store trace"},
     {"prove", "explore triage simulate explain incident failure history raft protocol flow store trace"},
     {"diagnose",
      "source runner record explore triage simulate tracer replay program explain incident failure history raft "

@@ -16,6 +16,7 @@
 
 #define PARALLEL_LEAST 4
 #define LIST_SECONDS 60
+#define COUNT_FLAGS "-test.count --test.count"
 #define RUN_FLAGS "-test.run --test.run"
 
 unsigned runner_parallel(void)
@@ -231,6 +232,23 @@ bool runner_go_select(struct words *command, const char *test, struct drd_error 
     free(flag);
     words_fini(command);
     *command = selected;
+    return true;
+}
+
+bool runner_go_repeat(struct words *out, char *const *command, unsigned count, uint64_t seconds)
+{
+    const char *own_count = words_value(command, COUNT_FLAGS);
+    const double timeout = seconds_of(words_value(command, "-test.timeout --test.timeout"));
+    const bool takes_flags = !command[1] || *command[1] == '-';
+    const bool conflicts = (own_count && !text_is(own_count, "1")) || (timeout > 0 && timeout < (double)seconds);
+    if (!takes_flags || conflicts || !is_test_program(command[0]))
+        return false;
+
+    words_fini(out);
+    words_add(out, command[0]);
+    words_take(out, xasprintf("-test.count=%u", count));
+    words_add(out, "-test.failfast");
+    words_add_except(out, command + 1, "", COUNT_FLAGS);
     return true;
 }
 

@@ -89,6 +89,9 @@ bool runner_go_list(char *const *command, const char *directory, struct words *n
 bool runner_go_split(struct runner_tests *tests);
 /* Makes the command run only this test. It fails if that is no Go test program. */
 bool runner_go_select(struct words *command, const char *test, struct drd_error *e);
+/* Sets `out` to a command that runs the tests `count` times, until one fails. False: it is no Go test program, repeats
+ * its tests already, or would stop itself within `seconds`. */
+bool runner_go_repeat(struct words *out, char *const *command, unsigned count, uint64_t seconds);
 /* How many tests run side by side. */
 unsigned runner_parallel(void);
 

@@ -57,6 +57,7 @@ struct catch_test {
     struct catch_tally simulated, recorded, native;
     struct catch_natives natives;
     struct catch_trials trials;
+    char unconfirmed[512];       /* the words of go_batch_unconfirmed */
     struct catch_target *target; /* NULL: the test is from no report */
     uint64_t searched;           /* simulated runs in its journal, including those that could not be checked */
     uint64_t recordings;         /* likewise */

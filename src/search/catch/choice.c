@@ -159,7 +159,7 @@ static struct job check_job(const struct catch *c, const struct catch_failure *f
 
 /* ---- simulations and recordings ---- */
 
-static uint64_t simulated_most(const struct catch *c, const struct catch_test *t)
+uint64_t catch_simulated_most(const struct catch *c, const struct catch_test *t)
 {
     const uint64_t runs = c->options.runs;
     if (catch_has_faults(c))
@@ -173,7 +173,7 @@ static uint64_t simulated_most(const struct catch *c, const struct catch_test *t
 
 static bool has_simulated_all(const struct catch *c, const struct catch_test *t)
 {
-    return t->skips_simulator || (c->options.runs && t->searched >= simulated_most(c, t));
+    return t->skips_simulator || (c->options.runs && t->searched >= catch_simulated_most(c, t));
 }
 
 static bool is_recording_due(const struct catch *c, const struct catch_test *t)
@@ -227,7 +227,7 @@ static uint64_t slice_runs(const struct catch *c, const struct catch_test *t, un
     const double fitting = SLICE_SECONDS * (double)t->searched / most(t->simulated.seconds, 1e-3);
     double runs = most(least((double)t->searched, fitting * width), width);
     if (c->options.runs)
-        runs = least(runs, (double)(simulated_most(c, t) - t->searched));
+        runs = least(runs, (double)(catch_simulated_most(c, t) - t->searched));
     return (uint64_t)runs;
 }
 
@@ -426,7 +426,7 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
     } else if (job->kind == JOB_ORDER) {
         job->seconds = order_seconds(c, job->test);
     } else if (job->kind == JOB_BATCH) {
-        job->runs = c->options.runs ? simulated_most(c, t) - t->searched : INT_MAX;
+        job->runs = c->options.runs ? catch_simulated_most(c, t) - t->searched : INT_MAX;
         job->seconds = (uint64_t)patience_of(c, t, t->overruns);
     } else if (job_is_search(job)) {
         job->runs = job->kind == JOB_SIMULATE ? slice_runs(c, t, job->width) : 1;

@@ -142,6 +142,8 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     o.until = TRIAGE_HEALTHY;
     o.share = &share;
     o.resume = true;
+    o.batches_until = c->options.runs ? catch_simulated_most(c, t) : UINT64_MAX; /* A batch may exceed the slice. */
+    o.omits_causes = true;
     o.stop = &stop;
     sweep_aim(c, job->test, &o);
 
@@ -164,6 +166,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
                          s.search.inside.test->shape != CLUSTER_SEPARATE;
     out->project_lines = s.search.project_lines;
     out->raft_seen = s.search.raft_seen;
+    go_batch_unconfirmed(&s.search, out->unconfirmed, sizeof out->unconfirmed);
     out->is_swept = s.search.is_swept;
     out->unchecked += !is_good;
     text_copy(is_good ? s.search.note : e.message, out->note, sizeof out->note);

@@ -69,6 +69,7 @@ struct job_result {
     struct test_end end;
     struct catch_natives natives;
     struct batch_result trials;
+    char unconfirmed[512];
     struct stress stress;
     struct order order;
     struct patch patch;
@@ -138,6 +139,7 @@ bool job_choose(const struct catch *c, const struct job_room *room, struct job *
 bool job_is_search(const struct job *job);
 bool job_is_late(const struct catch *c, const struct job *job); /* It is to be stopped. */
 bool job_is_native_search(const struct job *job);               /* Simulations of its test may go on meanwhile. */
+uint64_t catch_simulated_most(const struct catch *c, const struct catch_test *t); /* of --runs */
 bool job_needs_machine(const struct job *job);
 bool catch_is_out_of_time(const struct catch *c); /* or stopped */
 

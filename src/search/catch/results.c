@@ -59,6 +59,8 @@ static void simulations_take(struct catch_test *t, const struct job_result *r)
     t->searched += r->tally.runs + r->unchecked;
     t->world += r->world;
     t->is_swept = r->is_swept;
+    if (r->is_done)
+        text_copy(r->unconfirmed, t->unconfirmed, sizeof t->unconfirmed);
     t->debt += inside_debt(r->tally.seconds, (double)r->new_states / (double)(r->tally.runs ? r->tally.runs : 1));
     if (r->project_lines > t->project_lines)
         t->project_lines = r->project_lines;

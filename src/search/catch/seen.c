@@ -67,6 +67,8 @@ struct catch_seen_list catch_seen_list(const struct catch *c, size_t test)
         batch_failure_split(t->trials.failed.name[i], seen.text, seen.place);
         seen_add(&all, &seen);
     }
+    if (*t->unconfirmed)
+        *ARRAY_ADD(all.item, all.count) = seen_of("", t->unconfirmed);
     return all;
 }
 

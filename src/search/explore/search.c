@@ -11,6 +11,7 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "explain/conclusion.h"
 #include "explore/limit.h"
 #include "explore/search_plan.h"
 #include "protocol/protocol.h"
@@ -39,8 +40,7 @@ bool search_has_seen(const struct search *s, const char *fingerprint)
     return group_find(s, fingerprint);
 }
 
-/* "4:fe1902-T07" without its algorithm. */
-static const char *fingerprint_value(const struct search_case *c)
+const char *search_fingerprint_value(const struct search_case *c)
 {
     const char *colon = strchr(c->fingerprint, ':');
     return colon ? colon + 1 : c->fingerprint;
@@ -88,17 +88,37 @@ bool search_is_known(const struct search *s, const char *fingerprint, const char
     return known_covers(s->options.known, fingerprint, aliases);
 }
 
-/* Replays may rename a failure, and then its earlier name is an alias. All hangs at the limit have one earlier name. */
+size_t search_groups_named(const struct search *s, const char *fingerprint, const struct search_group **first)
+{
+    size_t count = 0;
+    for (size_t i = s->groups; i-- > 0;) {
+        const struct search_case *c = &s->group[i].first;
+        if (text_is(c->fingerprint, fingerprint) || known_is_alias(fingerprint, c->aliases)) {
+            *first = &s->group[i];
+            count++;
+        }
+    }
+    return count;
+}
+
+/* Replays may rename a failure, and then its earlier name is an alias. All hangs at the limit have one earlier name.
+ * Such runs are replayed for as long as they may be kept, or if their replays have given different names. */
 static bool is_familiar(void *context, const char *fingerprint, bool is_overdue)
 {
     const struct search *s = context;
-    const struct search_group *g = group_find(s, fingerprint);
-    if (search_is_known(s, fingerprint, "") || (g && g->known))
+    const struct search_options *o = &s->options;
+    const struct search_group *same = group_find(s, fingerprint);
+    const struct search_group *g = NULL;
+    if (search_is_known(s, fingerprint, "") || (same && same->known))
         return true;
-    for (size_t i = 0; i < s->groups; i++)
-        if (&s->group[i] != g && known_is_alias(fingerprint, s->group[i].first.aliases))
-            return false;
-    return g && !is_overdue && g->count % REPLAYED_EVERY != 0;
+    if (search_groups_named(s, fingerprint, &g) != 1 || g->count % REPLAYED_EVERY == 0)
+        return false;
+    if (same && !is_overdue)
+        return true;
+
+    const bool needs_each_name = o->has_range || o->shards || o->keep_all || g->known;
+    const bool doubts_limit = is_overdue && !s->longest_pass; /* Only a deadlock counts then (limit.c). */
+    return g->count > SEARCH_KEPT && !needs_each_name && !doubts_limit;
 }
 
 /* The plan of a group's first and least cases is theirs. */
@@ -128,11 +148,18 @@ static void group_take(struct search *s, struct search_case *c)
         memcpy(g->run[lead ? 0 : g->kept], c->run, sizeof c->run);
     g->kept += *c->run && g->kept < SEARCH_KEPT;
     if (*c->run && !*g->tag)
-        snprintf(g->tag, sizeof g->tag, "explore-%s", fingerprint_value(c));
+        snprintf(g->tag, sizeof g->tag, "explore-%s", search_fingerprint_value(c));
 }
 
 void search_take(struct search *s, struct search_case *c)
 {
+    const uint64_t runs = go_batch_learn(s, c);
+    if (!runs) {
+        s->started -= c->trials;
+        search_case_fini(c);
+        return;
+    }
+
     if (*c->fingerprint)
         group_take(s, c);
     if (c->kind == TRIAGE_BROKEN && *c->note)
@@ -147,11 +174,11 @@ void search_take(struct search *s, struct search_case *c)
         s->unstruck += c->is_unstruck;
         s->calm += !strcmp(c->tactic, AIM_CALM);
     }
-    s->done++;
-    s->count[c->kind]++;
+    s->done += runs;
+    s->count[c->kind] += runs;
     s->world += c->world;
     if (c->kind == TRIAGE_HEALTHY || c->kind == TRIAGE_RULE)
-        s->longest_pass = MAX(s->longest_pass, MAX(c->world, c->elapsed));
+        s->longest_pass = MAX(s->longest_pass, MAX(c->world, c->elapsed) / runs);
     search_case_fini(c);
 }
 
@@ -171,7 +198,7 @@ void search_take_recorded(struct search *s, struct search_case *c)
 {
     for (size_t i = 0; i < c->fresh_count; i++)
         search_is_new(s, c->fresh[i].hash);
-    s->started++;
+    s->started += MAX(c->trials, 1);
     s->aimed += *c->tactic != 0;
     s->sweep_runs += c->is_of_sweep;
     if (!strcmp(c->tactic, AIM_CALM))
@@ -200,7 +227,7 @@ bool search_tag_run(const struct search *s, const struct search_case *c, const c
     if (!*c->fingerprint || !leads(s, c))
         return true;
     char tag[64];
-    snprintf(tag, sizeof tag, "explore-%s", fingerprint_value(c));
+    snprintf(tag, sizeof tag, "explore-%s", search_fingerprint_value(c));
     search_link_run(s, c, run);
     return tags_set(tag, run, true, e);
 }
@@ -230,7 +257,7 @@ bool search_save_plan(const struct search *s, const struct search_case *c, struc
     if (!c->plan || !*c->fingerprint || !leads(s, c))
         return true;
     char path[PATH_MAX];
-    snprintf(path, sizeof path, "%.4000s/%s.plan", s->directory, fingerprint_value(c));
+    snprintf(path, sizeof path, "%.4000s/%s.plan", s->directory, search_fingerprint_value(c));
     return textfile_write(path, c->plan) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write to %s", s->directory);
 }
 
@@ -268,6 +295,20 @@ static void breaks_note(struct search_case *c, const struct explore_outcome *o, 
             *ARRAY_ADD(c->opening, c->openings) = o->openings.opening[i];
 }
 
+/* A run that was not replayed gets the name that replays have given to its like. */
+static void name_inherit(struct search_case *c, const struct search *s)
+{
+    const struct search_group *g = group_find(s, c->fingerprint);
+    if (!g && search_groups_named(s, c->fingerprint, &g)) {
+        c->kind = g->first.kind;
+        text_copy(g->first.fingerprint, c->fingerprint, sizeof c->fingerprint);
+        text_copy(g->first.fingerprint_text, c->fingerprint_text, sizeof c->fingerprint_text);
+        text_copy(g->first.title, c->title, sizeof c->title);
+    }
+    if (g)
+        text_copy(g->first.aliases, c->aliases, sizeof c->aliases);
+}
+
 static void case_make(struct search_case *c, const struct search *s, const struct explore_outcome *o)
 {
     const struct triage_result *r = &o->result;
@@ -280,9 +321,10 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     c->kind = o->done ? r->kind : TRIAGE_BROKEN;
     snprintf(c->fingerprint, sizeof c->fingerprint, "%s", r->fingerprint);
     snprintf(c->fingerprint_text, sizeof c->fingerprint_text, "%s", r->fingerprint_text);
-    const struct search_group *same = r->is_familiar ? group_find(s, r->fingerprint) : NULL;
-    snprintf(c->aliases, sizeof c->aliases, "%s", same ? same->first.aliases : r->aliases);
+    snprintf(c->aliases, sizeof c->aliases, "%s", r->aliases);
     snprintf(c->title, sizeof c->title, "%s", r->title);
+    if (r->is_familiar)
+        name_inherit(c, s);
     snprintf(c->story, sizeof c->story, "%s", r->story);
     snprintf(c->cause, sizeof c->cause, "%s", r->cause);
     snprintf(c->reference, sizeof c->reference, "%s", r->reference);
@@ -312,10 +354,20 @@ static bool give_up(const struct search *s, struct drd_error *e)
     return error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", s->note);
 }
 
+static bool case_commit(struct search *s, struct search_case *c, struct drd_error *e)
+{
+    if (!journal_write(s, c))
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", s->journal_path);
+    search_take(s, c);
+    return true;
+}
+
 static bool ended(struct search *s, const char *path, const struct explore_outcome *o, struct search_case *c,
                   struct drd_error *e)
 {
     case_make(c, s, o);
+    if (c->trials)
+        return go_batch_review(s, c, o, path, e) && case_commit(s, c, e);
     raft_seen_add(&s->raft_seen, &o->result.raft_seen);
     if (c->kind == TRIAGE_BROKEN)
         text_copy(c->note, s->note, sizeof s->note);
@@ -330,10 +382,7 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
         return false;
     fresh_note(s, c, o);
     stall_targets_add(&s->aim.stalls, &o->census, c->seed, c->plan);
-    if (!journal_write(s, c))
-        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", s->journal_path);
-    search_take(s, c);
-    return true;
+    return case_commit(s, c, e);
 }
 
 /* ---- all of them ---- */
@@ -364,6 +413,7 @@ struct running {
     struct explore_try try;
     struct sweep_try sweep;
     struct search_case result; /* owns the plan */
+    struct words command;      /* of a batch */
 };
 
 static bool start(struct search *s, struct explore_pool *pool, struct running *running, bool *more, struct drd_error *e)
@@ -372,10 +422,23 @@ static bool start(struct search *s, struct explore_pool *pool, struct running *r
         struct explore_try *t = &running[place].try;
         struct search_case *c = &running[place].result;
         char *plan;
+        const char *holds = s->options.holds;
+        const bool confirms = s->started < s->batches.confirms_until && go_batch_unconfirmed(s, NULL, 0);
+        s->options.holds = confirms && !s->options.has_range ? "none" : holds;
         *more = search_next(s, t, &plan, &running[place].sweep);
+        s->options.holds = holds;
+        if (s->options.omits_causes)
+            t->checks &= ~(unsigned)CONCLUSION_WAITS;
         t->may_ease_loops = *more && t->plan;
         *c = (struct search_case){.seed = t->seed, .plan = plan, .is_of_sweep = running[place].sweep.kind, .harm_rule = t->harm_rule};
         text_copy(t->tactic ? t->tactic : "", c->tactic, sizeof c->tactic);
+        if (go_batch_has_replaced(s, c)) {
+            s->sweep.uncounted++; /* The sweep keeps its turns. */
+            s->started--;
+            search_case_fini(c);
+            continue;
+        }
+        go_batch_make(s, c, t, &running[place].command);
         if (*more && !explore_pool_start(pool, place, t, e))
             return false;
     }
@@ -445,7 +508,7 @@ static bool finish(struct search *s, struct explore_pool *pool, int place, struc
     if (r->try.seeks_workload && (o->needs_workload || s->has_workload))
         return start_with_workload(s, pool, place, r, e);
 
-    const enum limit_verdict verdict = limit_review(s, o, r->result.plan);
+    const enum limit_verdict verdict = r->result.trials ? LIMIT_IS_FAIR : limit_review(s, o, r->result.plan);
     if (verdict == LIMIT_IS_SHORT)
         return start_again(s, pool, place, r, e);
     if (verdict == LIMIT_IS_DOUBTFUL)
@@ -476,15 +539,17 @@ bool search_run(struct search *s, struct drd_error *e)
         int place = good ? explore_pool_wait(pool, LOOK_MS) : -1;
         if (place >= 0 && !*s->options.stop) { /* The signal that stops the search may have ended the run too. */
             good = finish(s, pool, place, &running[place], e);
-            more |= running[place].sweep.kind != SWEEP_NONE || running[place].try.seeks_workload; /* It may not have counted. */
+            more = true; /* The try may not have counted. */
         }
         s->real = monotonic_seconds() - begun;
         if (good && s->options.progress)
             s->options.progress(s->options.context);
     }
     explore_pool_destroy(pool);
-    for (size_t i = 0; i < EXPLORE_JOBS; i++)
+    for (size_t i = 0; i < EXPLORE_JOBS; i++) {
         search_case_fini(&running[i].result);
+        words_fini(&running[i].command);
+    }
     s->real = monotonic_seconds() - begun;
     s->processor = processor_seconds() - used;
     return good;
@@ -493,13 +558,13 @@ bool search_run(struct search *s, struct drd_error *e)
 /* ---- beginning and end ---- */
 
 /* An exploration is named by what it runs: to go on with it, the same words are given again. */
-static uint64_t name_of(const struct search_options *o)
+uint32_t search_name(const struct search_options *o)
 {
     uint64_t hash = XXH3_64bits_withSeed(o->setting.model ? o->setting.model : "",
                                          o->setting.model ? strlen(o->setting.model) : 0, o->setting.faults);
     for (char *const *word = o->setting.command; *word; word++)
         hash = XXH3_64bits_withSeed(*word, strlen(*word), hash);
-    return hash;
+    return (uint32_t)(hash >> 32);
 }
 
 bool search_make_directory(struct search *s, struct drd_error *e)
@@ -513,7 +578,7 @@ bool search_make_directory(struct search *s, struct drd_error *e)
     snprintf(s->directory, PATH_MAX, "%.4000s/explore", store);
     if (mkdir(s->directory, 0700) && errno != EEXIST)
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", s->directory);
-    snprintf(s->directory, PATH_MAX, "%.4000s/explore/%08" PRIx64, store, name_of(&s->options) >> 32);
+    snprintf(s->directory, PATH_MAX, "%.4000s/explore/%08" PRIx32, store, search_name(&s->options));
     if (mkdir(s->directory, 0700) && errno != EEXIST)
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", s->directory);
     return true;
@@ -543,6 +608,7 @@ void search_close(struct search *s)
     for (size_t i = 0; i < s->entries; i++)
         free(s->entry[i].plan);
     free(s->group);
+    free(s->batches.failed);
     free(s->entry);
     map_fini(&s->seen);
     free(s->finished);

@@ -9,6 +9,7 @@
 
 #include "explore/aim.h"
 #include "explore/explore.h"
+#include "explore/go_batch.h"
 #include "explore/sweep.h"
 #include "explore/unjudged.h"
 #include "triage/known.h"
@@ -39,6 +40,7 @@ struct search_case {
     unsigned reached;          /* enum reach_goal */
     enum project_lines project_lines;
     bool is_of_sweep;
+    uint64_t trials;           /* of a batch; 0: it is one run */
     char note[UNJUDGED_TEXT];  /* why it was not judged */
     bool is_promise, is_documented; /* as in struct triage_result */
     bool is_unstruck;          /* as in struct explore_outcome */
@@ -106,6 +108,8 @@ struct search_options {
     const char *check;       /* "x_test.go:26": the sweep aims at this check; NULL: at the end of the test */
     uint64_t shorter_than;   /* ns; `check` has failed with pauses this long, so only much shorter ones are news */
     bool sweeps_at_once;     /* only sweep runs until the sweep is exhausted, and no random runs before them */
+    bool omits_causes;       /* Nobody reads the causes of the groups, so no run is replayed for them. */
+    uint64_t batches_until;  /* the last run that may be in a batch; 0 unless the caller reports go_batch_unconfirmed */
     bool keep_all, resume;
     const volatile int *stop; /* becomes nonzero: come to an end */
     bool (*accept)(void *context, const char *run, struct drd_error *e); /* NULL, or may refuse the first run */
@@ -136,6 +140,7 @@ struct search {
     struct unjudged unjudged;
     struct inside_search inside;
     struct sweep sweep;
+    struct go_batches batches;
     bool is_swept;           /* Every planned sleep of at least one passing run has been tried. */
     uint64_t aimed, sweep_runs; /* of `started` */
     unsigned reached;        /* by any run (enum reach_goal) */
@@ -168,6 +173,10 @@ bool search_group_run(const struct search *s, const struct search_group *g, char
 bool search_make_directory(struct search *s, struct drd_error *e); /* .drd/explore/NAME */
 bool search_is_known(const struct search *s, const char *fingerprint, const char *aliases);
 bool search_has_seen(const struct search *s, const char *fingerprint);
+/* Counts the groups that have this fingerprint, or had it before their replays, and gives the first. */
+size_t search_groups_named(const struct search *s, const char *fingerprint, const struct search_group **first);
+const char *search_fingerprint_value(const struct search_case *c); /* "4:fe1902-T07" without its algorithm */
+uint32_t search_name(const struct search_options *o);
 bool search_wants_run(const struct search *s, const struct search_case *c);
 /* These two do nothing unless the case is going to describe its group. */
 bool search_save_plan(const struct search *s, const struct search_case *c, struct drd_error *e);

@@ -139,6 +139,7 @@ static bool options_read(struct search_options *o, struct drd_error *e)
     if (!until_read(o, e) || !shard_read(o, e))
         return false;
     o->runs = runs ? (uint64_t)runs : duration || seeds ? 0 : RUNS_STANDARD;
+    o->batches_until = o->runs ? o->runs : UINT64_MAX;
     o->first = (uint64_t)first;
     /* Holds make a run of etcd or nats-server cost two to four times as much. */
     o->holds = seeds || server.program ? "delays" : "mixed";

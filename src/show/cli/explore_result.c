@@ -185,6 +185,9 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
     if (!found && !s->options.is_shipped && s->project_lines == PROJECT_LINES_NONE)
         puts("DRD could delay no line of the project, so it can miss races between threads.\n" PROJECT_LINES_ADVICE);
     print_unjudged(s);
+    char unconfirmed[PATH_MAX];
+    if (go_batch_unconfirmed(s, unconfirmed, sizeof unconfirmed))
+        print_row("ALSO SEEN", unconfirmed, "");
     if (!found && search_struck_nothing(s))
         puts("No fault hit a node, so these runs did not test fault tolerance.\n"
              "Start the servers in the background on fixed ports, or set DRD_NODE for each.\n"
@@ -290,6 +293,9 @@ void explore_result_json(const struct search *s, const struct merged *m, int cod
     jw_put_bool(&j, "no_faults", search_struck_nothing(s));
     json_actions(&j, &s->actions);
     json_unjudged(&j, &s->unjudged);
+    char words[PATH_MAX];
+    jw_put_string(&j, "unconfirmed", go_batch_unconfirmed(s, words, sizeof words) ? words : NULL);
+    jw_put_uint(&j, "batched", s->batches.trials);
     jw_put_array(&j, "groups");
     for (size_t i = 0; i < s->groups; i++)
         json_group(&j, s, &s->group[i]);
