@@ -176,6 +176,25 @@ static bool is_aimed(uint64_t number, uint64_t rounds)
     return rounds < EARLY_ROUNDS ? number % 4 != 1 : number % 2 == 0;
 }
 
+/* A search that makes no calm run aims no run, and so has no use for a census. */
+uint64_t aim_start_census(struct aim *a, const struct model *model, uint64_t number, const char *tactic)
+{
+    const bool is_due = a->may_stall && a->next_calm && number >= a->next_census;
+    const bool is_unsuitable = tactic && (!strcmp(tactic, AIM_CALM) || !strcmp(tactic, AIM_STALL));
+    if (!is_due || is_unsuitable || !model->kind[MODEL_CUT].weight)
+        return 0;
+
+    a->next_census = number + CENSUS_EVERY;
+    return CENSUS_TIMEOUTS * election_timeout(a, model);
+}
+
+void aim_learn_census(struct aim *a, const struct call_census *census, uint64_t seed, const char *plan)
+{
+    if (census->is_postponed)
+        a->next_census = 0;
+    stall_targets_add(&a->stalls, census, seed, plan);
+}
+
 static bool stall_next(struct aim *a, const struct model *model, struct chance *chance, struct aim_run *run)
 {
     const uint64_t timeout = election_timeout(a, model);
@@ -205,10 +224,6 @@ static bool tactic_next(struct aim *a, const struct model *model, uint64_t numbe
     const struct model shifted = model_at(model, target);
     char *plan = tactic_plan(&tactics[tactic], o, target->plan, &shifted, election_timeout(a, model), chance);
     *run = (struct aim_run){tactics[tactic].name, target->seed, plan, .after = o->time};
-    if (a->may_stall && number >= a->next_census) {
-        a->next_census = number + CENSUS_EVERY;
-        run->census_until = o->time + CENSUS_TIMEOUTS * election_timeout(a, model);
-    }
     a->started[tactic]++;
     seed_spend(a, &tactics[tactic], target->seed);
     if (needs_new_seed(a, &tactics[tactic]) && a->started[tactic] % SCHEDULES)

@@ -39,10 +39,9 @@ struct aim {
 struct aim_run {
     const char *tactic;
     uint64_t seed;
-    char *plan;            /* the caller frees it */
-    uint64_t after;        /* its own openings come after this time */
-    uint64_t census_until; /* Its calls from `after` to this time are listed; 0: none. */
-    uint64_t harm_rule;    /* at which it is aimed (harm.h); 0: none */
+    char *plan;         /* the caller frees it */
+    uint64_t after;     /* its own openings come after this time */
+    uint64_t harm_rule; /* at which it is aimed (harm.h); 0: none */
 };
 
 /* Decides whether run `number` of the search, counted from 1, is an aimed run, and which. */
@@ -54,6 +53,9 @@ bool aim_next_of_workload(struct aim *a, const struct model *model, uint64_t num
  * does. `ready` is when its workload said so, or 0. */
 void aim_learn(struct aim *a, const struct model *model, const char *tactic, uint64_t seed, const char *plan,
                uint64_t ready, const struct opening *opening, size_t openings);
+/* Returns the length in ns of the census that run `number` gets, or 0. `tactic` is NULL if the run is not aimed. */
+uint64_t aim_start_census(struct aim *a, const struct model *model, uint64_t number, const char *tactic);
+void aim_learn_census(struct aim *a, const struct call_census *census, uint64_t seed, const char *plan);
 void aim_forget_targets(struct aim *a);
 /* Notes that run `number` of this search was a calm run. */
 void aim_note_calm(struct aim *a, uint64_t number);

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "program/owner.h"
 #include "tracer/inspector.h"
@@ -113,9 +114,16 @@ static void process_replay(struct count *c, uint64_t until)
                 f->listed[role]->calls = f->visits < CENSUS_OFTEN ? f->calls : CENSUS_OFTEN;
 }
 
-void call_census_take(struct call_census *out, const char *path, const struct opening_finder *finder, uint64_t from,
-                      uint64_t until)
+void call_census_take(struct call_census *out, const char *path, const struct opening_finder *finder, uint64_t after,
+                      uint64_t length)
 {
+    const uint64_t change = opening_finder_leader_change(finder, after);
+    out->is_postponed = !change;
+    if (!change)
+        return;
+
+    const uint64_t from = change - MIN(change - after, length / 3);
+    const uint64_t until = from + length;
     struct store_process *all = NULL;
     size_t count = 0;
     struct store *s = store_open(path, STORE_READ, NULL);

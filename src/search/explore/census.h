@@ -23,10 +23,12 @@ struct census_call {
 struct call_census {
     struct census_call call[CENSUS_CALLS];
     size_t count;
+    bool is_postponed; /* The run had no change of leader. */
 };
 
-/* `finder` has seen the run. The period is in ns since the run began. Nodes that cannot be replayed are left out. */
-void call_census_take(struct call_census *out, const char *path, const struct opening_finder *finder, uint64_t from,
-                      uint64_t until);
+/* The period lasts `length` ns, around the first change of leader after the time `after`. `finder` has seen the run.
+ * Nodes that cannot be replayed are left out. */
+void call_census_take(struct call_census *out, const char *path, const struct opening_finder *finder, uint64_t after,
+                      uint64_t length);
 
 #endif

@@ -85,7 +85,7 @@ struct explore_try {
     const char *tactic;      /* of an aimed run, which gets no faults from the model; NULL for other runs */
     uint64_t aimed_at;       /* its openings come after this time */
     uint64_t harm_rule;      /* at which it is aimed (harm.h); 0: none */
-    uint64_t census_until;   /* its calls from `aimed_at` to this time are listed; 0: none */
+    uint64_t census_length;  /* ns around a change of leader in which its calls are listed; 0: none */
     unsigned checks;         /* CONCLUSION_READS and CONCLUSION_WAITS, in addition to those of the setting */
     bool may_ease_loops;     /* its plan may get sleeps for busy loops (busy_loop.h) */
     bool may_shorten_polls;  /* its plan may get `polls brief` */

@@ -400,6 +400,14 @@ const char *opening_finder_leader(const struct opening_finder *f, uint64_t time)
     return NULL;
 }
 
+uint64_t opening_finder_leader_change(const struct opening_finder *f, uint64_t after)
+{
+    for (size_t i = 1; i < f->reigns; i++)
+        if (f->reign[i].since > f->begun + after && !text_is(f->reign[i].leader, f->reign[i - 1].leader))
+            return f->reign[i].since - f->begun;
+    return 0;
+}
+
 void opening_finder_see_break(struct opening_finder *f, uint32_t process, uint64_t order)
 {
     const struct store_process *p = store_process_find(f->process, f->processes, process);

@@ -59,6 +59,8 @@ void opening_finder_begin(struct opening_finder *f, const struct store_process *
 void opening_finder_see(struct opening_finder *f, const struct raft_fact *fact);
 /* After the last fact: the node that led at this time since the run began, or was about to win. NULL: none. */
 const char *opening_finder_leader(const struct opening_finder *f, uint64_t time);
+/* After the last fact: when another node first replaced a leader after this time. 0: never. */
+uint64_t opening_finder_leader_change(const struct opening_finder *f, uint64_t after);
 /* After the last fact: the process broke a rule at the fact with this index. */
 void opening_finder_see_break(struct opening_finder *f, uint32_t process, uint64_t order);
 

@@ -279,10 +279,10 @@ static void fresh_note(struct search *s, struct search_case *c, const struct exp
             c->fresh[i].time = EXPLORE_LATE; /* what comes after the failure leads to no other one, and no fault precedes ready */
 }
 
-/* A later run can repeat a workload's run up to a broken rule, since the run has stored the faults that its model drew. */
+/* A later run can repeat a run up to a broken rule or a call, since the run has stored the faults that its model drew. */
 static void breaks_note(struct search_case *c, const struct explore_outcome *o, const char *path)
 {
-    if (!o->done || c->harm_rule || !o->exposures.count)
+    if (!o->done || c->harm_rule || (!o->exposures.count && !o->census.count))
         return;
     struct store *run = store_open(path, STORE_READ, NULL);
     c->played = run ? store_fact_text(run, "plan") : NULL;
@@ -381,7 +381,7 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
     if (!search_save_plan(s, c, e) || !keep(s, path, c, e))
         return false;
     fresh_note(s, c, o);
-    stall_targets_add(&s->aim.stalls, &o->census, c->seed, c->plan);
+    aim_learn_census(&s->aim, &o->census, c->seed, *c->tactic ? c->plan : c->played);
     return case_commit(s, c, e);
 }
 

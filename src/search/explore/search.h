@@ -50,7 +50,7 @@ struct search_case {
     size_t actions;
     struct exposure *exposure; /* owned */
     size_t exposures;
-    char *played;              /* owned; with exposures or openings: its plan with the faults that the model drew */
+    char *played;              /* owned; with exposures or a census: its plan with the faults that the model drew */
     uint64_t harm_rule;        /* at which it was aimed (harm.h); 0: none */
 };
 

@@ -217,11 +217,14 @@ uint64_t search_planned_runs(const struct search_options *o)
     return all / search_stride(o) + (o->shard_index < all % search_stride(o));
 }
 
+static bool may_aim(const struct search *s)
+{
+    return s->options.model && !s->options.has_range && !inside_is_wanted(s);
+}
+
 static bool aim_choose(struct search *s, struct chance *c, struct aim_run *run)
 {
     const struct model *model = s->options.model;
-    if (!model)
-        return false;
     if (!s->has_workload)
         return aim_next(&s->aim, model, s->started, c, run);
     return harms_next(&s->harms, model, s->started, c, run) || aim_next_of_workload(&s->aim, model, s->started, c, run);
@@ -246,8 +249,7 @@ static bool aim_at(struct search *s, struct chance *c, struct explore_try *t, ch
     if (text_is(run.tactic, AIM_CALM))
         run.plan = calm_settings_add(s, &run);
     *plan = search_plan_limit(run.plan, limit_of(s));
-    *t = (struct explore_try){.seed = run.seed, .plan = *plan, .tactic = run.tactic, .aimed_at = run.after,
-                              .census_until = run.census_until, .harm_rule = run.harm_rule};
+    *t = (struct explore_try){.seed = run.seed, .plan = *plan, .tactic = run.tactic, .aimed_at = run.after, .harm_rule = run.harm_rule};
     free(run.plan);
     s->aimed++;
     s->continued++;
@@ -292,7 +294,7 @@ static bool try_choose(struct search *s, struct explore_try *t, char **plan, str
         return true;
     }
     const bool is_steered = !o->has_range && !inside_is_wanted(s);
-    if (is_steered && aim_at(s, &c, t, plan))
+    if (may_aim(s) && aim_at(s, &c, t, plan))
         return true;
     if (is_steered && s->entries && is_turn_to_continue(s) && go_on_from(s, &c, t, plan))
         return true;
@@ -348,6 +350,8 @@ bool search_next(struct search *s, struct explore_try *t, char **plan, struct sw
 
     t->may_shorten_polls = t->plan && !s->done && !sweep->kind && !s->options.has_range && !s->options.shards;
     search_checks_choose(s, t);
+    if (may_aim(s))
+        t->census_length = aim_start_census(&s->aim, s->options.model, s->started, t->tactic);
     if (!sweep->kind)
         workload_doubts_set(s, t);
     return true;

@@ -453,8 +453,8 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
     triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);
     coverage_destroy(l.coverage);
     out->reached = l.reach.goals;
-    if (t->census_until && out->result.kind >= TRIAGE_RULE)
-        call_census_take(&out->census, path, l.finder, t->aimed_at, t->census_until);
+    if (t->census_length && out->result.kind >= TRIAGE_RULE)
+        call_census_take(&out->census, path, l.finder, MAX(t->aimed_at, out->ready + s->first_strike), t->census_length);
     opening_finder_destroy(l.finder);
     look_times(&l, run);
     exposure_finder_fini(&l.exposures);

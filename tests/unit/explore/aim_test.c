@@ -175,6 +175,8 @@ static void a_transfer_is_no_timeout(void **state)
     assert_int_equal(found.election_timeout, TIMEOUT);
     assert_string_equal(opening_finder_leader(f, 16 * MS), "n1");
     assert_string_equal(opening_finder_leader(f, 17 * MS), "n2");
+    assert_int_equal(opening_finder_leader_change(f, 0), 17 * MS);
+    assert_int_equal(opening_finder_leader_change(f, 18 * MS), 0);
     opening_finder_destroy(f);
 }
 
@@ -198,7 +200,7 @@ static void each_call_is_stalled_once_and_short_samples_change_nothing(void **st
     static struct call_census census = {{{"raft.go:10", 2, 1, 2000 * MS, 1, "n2", true},
                                          {"raft.go:20", 3, 7, 2000 * MS, CENSUS_OFTEN, "n2", false},
                                          {"raft.go:30", 3, 1, 29900 * MS, 1, "n2", false}},
-                                        3};
+                                        .count = 3};
     struct aim aim = {.next_calm = UINT64_MAX};
     const uint64_t samples[] = {5 * MS, TIMEOUT, 4 * MS, TIMEOUT};
     for (size_t i = 0; i < 4; i++)
@@ -220,6 +222,25 @@ static void each_call_is_stalled_once_and_short_samples_change_nothing(void **st
         free(run.plan);
     }
     assert_true(played[0] == 1 && played[1] == 1); /* The third comes too late for an election. */
+    aim_fini(&aim);
+}
+
+static void a_census_waits_for_a_change_of_leader(void **state)
+{
+    (void)state;
+    static struct call_census census = {.is_postponed = true};
+    struct aim aim = {.may_stall = true};
+    aim_note_calm(&aim, 2);
+    assert_false(aim_start_census(&aim, &model_default, 2, AIM_CALM));
+    assert_true(aim_start_census(&aim, &model_default, 3, "isolate-leader"));
+    assert_false(aim_start_census(&aim, &model_default, 4, NULL));
+
+    aim_learn_census(&aim, &census, 7, "");
+    assert_false(aim_start_census(&aim, &model_default, 5, AIM_STALL));
+    assert_true(aim_start_census(&aim, &model_default, 6, NULL));
+    census.is_postponed = false;
+    aim_learn_census(&aim, &census, 8, "");
+    assert_false(aim_start_census(&aim, &model_default, 7, NULL));
     aim_fini(&aim);
 }
 
@@ -353,6 +374,7 @@ int main(void)
                                        cmocka_unit_test(a_follower_is_a_rival),
                                        cmocka_unit_test(broken_rules_are_openings),
                                        cmocka_unit_test(a_transfer_is_no_timeout),
+                                       cmocka_unit_test(a_census_waits_for_a_change_of_leader),
                                        cmocka_unit_test(each_call_is_stalled_once_and_short_samples_change_nothing),
                                        cmocka_unit_test(a_conflicting_log_is_away_for_most_of_the_period),
                                        cmocka_unit_test(work_piles_up_with_new_seeds),
