@@ -82,6 +82,14 @@ says '^1 run, 1 failure'
 expect 1 "$drd" explore --until T15 --runs 2 --jobs 1 -- sh "$scenario" "$build"
 says '^2 runs, 1 failure'
 
+# An older journal has continued runs, and a time and a node for each cluster state.
+expect 0 env DRD_STORE="$scratch/older" "$drd" explore --runs 1 -- true
+older=$(echo "$scratch"/older/explore/*/journal)
+echo '{"case":2,"seed":1,"plan":"fresh 1.5 7","kind":"healthy","new":[["a4",900,"n1"],["b3","9223372036854775807"]]}' >>"$older"
+expect 0 env DRD_STORE="$scratch/older" "$drd" explore --resume --runs 3 --json -- true
+jq -e '[.runs, .resumed, .continued, .situations] == [3, 2, 1, 2]' out >/dev/null || wrong "the older journal was misread"
+[ "$(jq .seed "$older" | xargs)" = "1 1 2" ] || wrong "the resumed search did not take the next seed"
+
 # Bad words.
 for bad in "--seeds 5" "--seeds 5..3" "--seeds 5..x" "--seeds -1..2" "--for soon" "--for 0" "--jobs -1" "--seeds 1..2 --runs 3"; do
     # shellcheck disable=SC2086

@@ -199,8 +199,7 @@ static bool is_recording_due(const struct catch *c, const struct catch_test *t)
     return t->recordings || waits < t->simulated.seconds;
 }
 
-/* A test that has failed natively is close to a finding with a run. So is one in which a node broke a rule: its search
- * goes on from that moment (explore/steer.c). */
+/* A test that has failed natively is close to a finding with a run. So is one in which a node broke a rule. */
 static bool has_lead(const struct catch *c, const struct catch_test *t)
 {
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {

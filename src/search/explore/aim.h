@@ -12,7 +12,7 @@
 #define AIM_CALM "calm"   /* in place of a tactic's name: the run without faults */
 #define AIM_STALL "stall" /* the same: a goroutine sleeps across an election */
 #define AIM_TIMEOUTS 15
-#define AIM_ROUND 12 /* runs of a workload: one calm run, two tactics, one continued run, and new seeds */
+#define AIM_ROUND 12 /* runs of a workload: one calm run, two tactics, and new seeds */
 
 /* An opening, and the run that showed it. */
 struct aim_target {

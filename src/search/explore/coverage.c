@@ -1,5 +1,5 @@
-/* Which situations a run went through: what a node became or was struck by, in what company, after which fault. Situations
- * are the same whichever node it is. A run that shows a new one is worth going on from (steer.c). */
+/* The cluster states that a run reached: a change of one node, with the states of the others and the last fault. The nodes'
+ * names do not matter. A search counts the states, and with faults it prefers the tests that reach new ones (inside_debt). */
 #include "explore/explore.h"
 
 #include <stdlib.h>
@@ -26,7 +26,7 @@ struct member {
 };
 
 struct coverage {
-    struct explore_feature *out;
+    uint64_t *out;
     size_t *count;
     struct member member[NODES];
     unsigned members;
@@ -34,13 +34,9 @@ struct coverage {
     const struct store_process *process;
     size_t processes;
     uint64_t fault;  /* hash of the last one's kind */
-    uint64_t begun;  /* the first process did */
-    uint64_t struck; /* the last one was, since `begun` */
-    uint64_t *when;  /* of each fact so far */
-    size_t facts;
 };
 
-struct coverage *coverage_create(struct explore_feature *out, size_t *count)
+struct coverage *coverage_create(uint64_t *out, size_t *count)
 {
     struct coverage *c = xcalloc(1, sizeof *c);
     c->out = out;
@@ -56,31 +52,25 @@ void coverage_tell_apart(struct coverage *c)
 
 void coverage_destroy(struct coverage *c)
 {
-    free(c->when);
     free(c);
 }
 
 void coverage_begin(void *context, const struct store_process *process, size_t count)
 {
     struct coverage *c = context;
-    free(c->when);
     *c = (struct coverage){.out = c->out, .count = c->count, .tells_apart = c->tells_apart, .process = process, .processes = count};
     *c->count = 0;
-    c->begun = store_processes_begin(process, count);
 }
 
-static void add(struct coverage *c, const uint64_t *what, size_t words, uint64_t time, unsigned deep, const char *node)
+/* Journals hold these hashes, so `tag` stays in their two lowest bits. */
+static void add(struct coverage *c, const uint64_t *what, size_t words, unsigned tag)
 {
-    uint64_t hash = (XXH3_64bits(what, words * sizeof *what) & ~(uint64_t)EXPLORE_DEEP) | deep;
+    const uint64_t hash = (XXH3_64bits(what, words * sizeof *what) & ~(uint64_t)3) | tag;
     for (size_t i = 0; i < *c->count; i++)
-        if (c->out[i].hash == hash)
+        if (c->out[i] == hash)
             return;
-    if (*c->count == EXPLORE_FEATURES)
-        return;
-    struct explore_feature *f = &c->out[(*c->count)++];
-    *f = (struct explore_feature){.hash = hash, .time = time > c->begun ? time - c->begun : 0};
-    if (node && strlen(node) < sizeof f->node)
-        strcpy(f->node, node);
+    if (*c->count < EXPLORE_FEATURES)
+        c->out[(*c->count)++] = hash;
 }
 
 /* NULL: no node of Raft, as far as one knows. Those show themselves by what they say, write or state of Raft: `shown`. */
@@ -121,13 +111,13 @@ static uint64_t company(const struct coverage *c, const struct member *m)
 
 enum situation { CHANGED = 1, STARTED, STRUCK, REPLACED, COMMITTED, REFUSED, FAILED, BROKE, FORKED, ENDANGERED };
 
-static void situation(struct coverage *c, enum situation what, uint64_t more, const struct member *m, uint64_t time)
+static void situation(struct coverage *c, enum situation what, uint64_t more, const struct member *m)
 {
     const uint64_t words[] = {what, more, m->role, company(c, m), c->fault};
-    add(c, words, sizeof words / sizeof *words, time, what >= BROKE ? 1 + what - BROKE : 0, m->name);
+    add(c, words, sizeof words / sizeof *words, what >= BROKE ? 1 + what - BROKE : 0);
 }
 
-static void change(struct coverage *c, struct member *m, uint8_t role, uint64_t term, uint64_t time)
+static void change(struct coverage *c, struct member *m, uint8_t role, uint64_t term)
 {
     uint64_t steps = term > m->term ? (term - m->term > 1 ? 2 : 1) : 0, was = m->role;
     if (role == m->role && term <= m->term)
@@ -135,47 +125,47 @@ static void change(struct coverage *c, struct member *m, uint8_t role, uint64_t 
     m->role = role;
     if (term > m->term)
         m->term = term;
-    situation(c, CHANGED, was * 3 + steps, m, time);
+    situation(c, CHANGED, was * 3 + steps, m);
 }
 
-static void sent(struct coverage *c, struct member *m, const struct raft_message *r, uint64_t time)
+static void sent(struct coverage *c, struct member *m, const struct raft_message *r)
 {
     if (r->type == RAFT_REQUEST_VOTE && !r->pre_vote)
-        change(c, m, CANDIDATE, r->term, time);
+        change(c, m, CANDIDATE, r->term);
     else if (r->type == RAFT_APPEND_ENTRIES || r->type == RAFT_INSTALL_SNAPSHOT)
-        change(c, m, LEADER, r->term, time);
+        change(c, m, LEADER, r->term);
     else if (r->type == RAFT_APPEND_ENTRIES_RESULT)
-        change(c, m, FOLLOWER, r->term, time);
+        change(c, m, FOLLOWER, r->term);
     if ((r->type == RAFT_APPEND_ENTRIES_RESULT || r->type == RAFT_REQUEST_VOTE_RESULT) && !r->success)
-        situation(c, REFUSED, (uint64_t)r->type, m, time);
+        situation(c, REFUSED, (uint64_t)r->type, m);
     if (r->type == RAFT_INSTALL_SNAPSHOT)
-        situation(c, REFUSED, (uint64_t)r->type, m, time);
+        situation(c, REFUSED, (uint64_t)r->type, m);
 }
 
-static void append(struct coverage *c, struct member *m, const struct raft_entry *e, uint64_t time)
+static void append(struct coverage *c, struct member *m, const struct raft_entry *e)
 {
     if (e->index <= m->last && e->term != m->last_term)
-        situation(c, REPLACED, e->index <= m->commit, m, time);
+        situation(c, REPLACED, e->index <= m->commit, m);
     if (e->type == 'm')
-        situation(c, REPLACED, 2, m, time);
+        situation(c, REPLACED, 2, m);
     for (unsigned i = 0; i < c->members && m->role == LEADER; i++)
         if (c->member[i].last >= e->index && c->member[i].last_term < e->term) {
-            situation(c, FORKED, 0, m, time); /* two logs go on from one place: one of them will have to yield */
+            situation(c, FORKED, 0, m); /* two logs go on from one place: one of them will have to yield */
             break;
         }
     m->last = e->index;
     m->last_term = e->term;
 }
 
-static void commit(struct coverage *c, struct member *m, uint64_t index, uint64_t time)
+static void commit(struct coverage *c, struct member *m, uint64_t index)
 {
     if (index <= m->commit)
         return;
     m->commit = index;
-    situation(c, COMMITTED, m->last_term < m->term, m, time);
+    situation(c, COMMITTED, m->last_term < m->term, m);
     for (unsigned i = 0; i < c->members && m->role == LEADER && m->last_term < m->term; i++)
         if (c->member[i].last_term > m->last_term) {
-            situation(c, ENDANGERED, 0, m, time); /* somebody has a better log without that entry, and can be elected */
+            situation(c, ENDANGERED, 0, m); /* somebody has a better log without that entry, and can be elected */
             break;
         }
 }
@@ -184,60 +174,52 @@ static void role_stated(struct coverage *c, struct member *m, const struct raft_
 {
     static const uint8_t roles[] = {FOLLOWER, CANDIDATE, LEADER, FOLLOWER};
     if (f->role >= 0 && f->role < 4)
-        change(c, m, roles[f->role], f->term, f->time);
+        change(c, m, roles[f->role], f->term);
 }
 
 /* By `drd fault`, or the world: not by a node. */
 static void struck(struct coverage *c, const struct raft_fact *f)
 {
     static const struct member nobody;
-    c->struck = f->time > c->begun ? f->time - c->begun : 0;
     c->fault = f->text ? XXH3_64bits(f->text, strcspn(f->text, " ")) : 1;
-    situation(c, STRUCK, c->fault, &nobody, f->time);
+    situation(c, STRUCK, c->fault, &nobody);
 }
-
 
 void coverage_fact(void *context, const struct raft_fact *f)
 {
     struct coverage *c = context;
-    *ARRAY_ADD(c->when, c->facts) = f->time;
     if (f->kind == RAFT_FACT_FAULT)
         struck(c, f);
     struct member *m = member_of(c, f, f->kind != RAFT_FACT_FAULT && f->kind != RAFT_FACT_START);
     if (!m || f->kind == RAFT_FACT_FAULT)
         return;
     if (f->kind == RAFT_FACT_SENT && f->message)
-        sent(c, m, f->message, f->time);
+        sent(c, m, f->message);
     else if (f->kind == RAFT_FACT_ROLE)
         role_stated(c, m, f);
     else if (f->kind == RAFT_FACT_TERM && f->term > m->term)
-        change(c, m, m->role == LEADER ? FOLLOWER : m->role, f->term, f->time);
+        change(c, m, m->role == LEADER ? FOLLOWER : m->role, f->term);
     else if (f->kind == RAFT_FACT_APPEND && !f->again)
-        append(c, m, &f->entry, f->time);
+        append(c, m, &f->entry);
     else if (f->kind == RAFT_FACT_TRUNCATE && f->index < m->last)
-        situation(c, REPLACED, f->index < m->commit ? 1 : 3, m, f->time);
+        situation(c, REPLACED, f->index < m->commit ? 1 : 3, m);
     else if (f->kind == RAFT_FACT_COMMIT)
-        commit(c, m, f->index, f->time);
+        commit(c, m, f->index);
     else if (f->kind == RAFT_FACT_APPLY)
-        commit(c, m, f->entry.index, f->time);
+        commit(c, m, f->entry.index);
     else if (f->kind == RAFT_FACT_START) {
-        situation(c, STARTED, m->role, m, f->time);
+        situation(c, STARTED, m->role, m);
         m->role = FOLLOWER;
     } else if (f->kind == RAFT_FACT_WRITE_FAILED)
-        situation(c, FAILED, 0, m, f->time);
+        situation(c, FAILED, 0, m);
 }
 
-void coverage_end(void *context, const struct raft_model *model, uint64_t end)
+void coverage_end(void *context, const struct raft_model *model)
 {
     struct coverage *c = context;
-    (void)end;
     for (size_t i = 0; i < model->breaks; i++) {
         const struct raft_break *b = &model->rule_break[i];
         const uint64_t words[] = {BROKE, (uint64_t)b->class, b->likely, i < 8 ? i : 8};
-        add(c, words, sizeof words / sizeof *words, b->at.order < c->facts ? c->when[b->at.order] : c->begun, 1,
-            model->node[b->at.node].name);
+        add(c, words, sizeof words / sizeof *words, 1);
     }
-    for (size_t i = 0; c->struck && i < *c->count; i++)
-        if (c->out[i].time > c->struck)
-            c->out[i].time = EXPLORE_LATE;
 }

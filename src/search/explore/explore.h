@@ -24,17 +24,6 @@
 #define EXPLORE_JOBS WORKERS_MOST
 #define EXPLORE_FEATURES 512 /* of one run that are told; a run has some dozen */
 
-/* A combination of roles, terms, faults and breaks that a run went through, as a hash, and when first (ns since
- * the run began; EXPLORE_LATE: after the last fault, where other chance changes little). The last bits of the hash, EXPLORE_DEEP, say
- * how little is wanting from there to a failure: 0 unknown. */
-#define EXPLORE_NAME 24
-struct explore_feature {
-    uint64_t hash, time;
-    char node[EXPLORE_NAME]; /* whose situation it is; "": nobody's, or its name is too long */
-};
-#define EXPLORE_DEEP 3u
-#define EXPLORE_LATE INT64_MAX
-
 /* A broken rule: which decision of which class, as a number, at which event, and when (ns since the run began). */
 #define EXPLORE_BREAKS 64
 #define EXPLORE_TERMS 64
@@ -45,12 +34,12 @@ struct explore_break {
 
 /* ---- coverage.c ---- */
 struct coverage;
-struct coverage *coverage_create(struct explore_feature *out, size_t *count); /* fills out[EXPLORE_FEATURES] */
+struct coverage *coverage_create(uint64_t *out, size_t *count); /* fills out[EXPLORE_FEATURES] */
 void coverage_tell_apart(struct coverage *c); /* the nodes that share a process */
 void coverage_destroy(struct coverage *c);
 void coverage_begin(void *context, const struct store_process *process, size_t count);
 void coverage_fact(void *context, const struct raft_fact *fact);
-void coverage_end(void *context, const struct raft_model *model, uint64_t end);
+void coverage_end(void *context, const struct raft_model *model);
 
 /* ---- try.c ---- */
 struct explore_setting {
@@ -142,7 +131,7 @@ struct explore_outcome {
     struct call_census census;
     unsigned reached;        /* enum reach_goal */
     size_t features;
-    struct explore_feature feature[EXPLORE_FEATURES];
+    uint64_t feature[EXPLORE_FEATURES]; /* hashes of the cluster states that it reached */
 };
 
 /* The number of a broken rule and of the node that broke it. */

@@ -33,19 +33,12 @@ static const char *text_at(const json_t *list, size_t index)
     return text ? text : "";
 }
 
+/* Each cluster state is a list that begins with its hash. Older journals have more items in it. */
 static void fresh_read(struct search_case *c, const json_t *line)
 {
     const json_t *list = json_object_get(line, "new");
-    size_t count = json_array_size(list);
-    c->fresh = count && count <= EXPLORE_FEATURES ? xcalloc(count, sizeof *c->fresh) : NULL;
-    for (size_t i = 0; c->fresh && i < count; i++) {
-        const json_t *pair = json_array_get(list, i);
-        const char *hash = json_string_value(json_array_get(pair, 0));
-        const char *node = json_string_value(json_array_get(pair, 2));
-        c->fresh[i] = (struct explore_feature){.hash = hash ? strtoull(hash, NULL, 16) : 0, .time = number_in(json_array_get(pair, 1))};
-        snprintf(c->fresh[i].node, sizeof c->fresh[i].node, "%s", node ? node : "");
-        c->fresh_count = i + 1;
-    }
+    for (size_t i = 0; i < json_array_size(list) && i < EXPLORE_FEATURES; i++)
+        *ARRAY_ADD(c->fresh, c->fresh_count) = strtoull(text_at(json_array_get(list, i), 0), NULL, 16);
 }
 
 /* Each opening is a list: time, traits, and the names of the three sides. */
@@ -291,12 +284,9 @@ bool journal_write(struct search *s, const struct search_case *c)
     workload_write(&j, c);
     jw_put_array(&j, "new");
     for (size_t i = 0; i < c->fresh_count; i++) {
-        snprintf(hash, sizeof hash, "%016" PRIx64, c->fresh[i].hash);
+        snprintf(hash, sizeof hash, "%016" PRIx64, c->fresh[i]);
         jw_array(&j);
         jw_string(&j, hash);
-        jw_uint(&j, c->fresh[i].time);
-        if (*c->fresh[i].node)
-            jw_string(&j, c->fresh[i].node);
         jw_end(&j);
     }
     jw_end(&j);

@@ -197,7 +197,7 @@ static void note_seed(struct search *s, uint64_t seed)
 void search_take_recorded(struct search *s, struct search_case *c)
 {
     for (size_t i = 0; i < c->fresh_count; i++)
-        search_is_new(s, c->fresh[i].hash);
+        search_is_new(s, c->fresh[i]);
     s->started += MAX(c->trials, 1);
     s->aimed += *c->tactic != 0;
     s->sweep_runs += c->is_of_sweep;
@@ -265,18 +265,13 @@ static void fresh_note(struct search *s, struct search_case *c, const struct exp
 {
     if (*c->tactic) {
         c->election_timeout = o->openings.election_timeout; /* Random faults distort it too much. */
-        /* Random faults cannot continue an aimed run, so its situations must stay new for the other runs. */
         c->openings = c->kind < TRIAGE_RULE ? 0 : o->openings.count;
         c->opening = xmemdup(o->openings.opening, sizeof o->openings.opening);
-        return;
     }
     c->fresh = xmalloc(o->features * sizeof *c->fresh);
     for (size_t i = 0; i < o->features; i++)
-        if (search_is_new(s, o->feature[i].hash))
+        if (search_is_new(s, o->feature[i]))
             c->fresh[c->fresh_count++] = o->feature[i];
-    for (size_t i = 0; i < c->fresh_count; i++)
-        if ((o->violated && c->fresh[i].time >= o->violated) || c->fresh[i].time < c->ready)
-            c->fresh[i].time = EXPLORE_LATE; /* what comes after the failure leads to no other one, and no fault precedes ready */
 }
 
 /* A later run can repeat a run up to a broken rule or a call, since the run has stored the faults that its model drew. */
@@ -605,11 +600,8 @@ void search_close(struct search *s)
 {
     for (size_t i = 0; i < s->groups; i++)
         free(s->group[i].first.plan);
-    for (size_t i = 0; i < s->entries; i++)
-        free(s->entry[i].plan);
     free(s->group);
     free(s->batches.failed);
-    free(s->entry);
     map_fini(&s->seen);
     free(s->finished);
     aim_fini(&s->aim);

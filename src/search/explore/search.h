@@ -31,7 +31,7 @@ struct search_case {
     char run[REFS_ID + 1];   /* id of the kept run, "" */
     uint64_t events, world, elapsed;
     enum cluster_shape shape;
-    struct explore_feature *fresh; /* situations nobody was in before; owned */
+    uint64_t *fresh;         /* cluster states that no earlier run reached; owned */
     size_t fresh_count;
     char tactic[32];         /* of an aimed run; "" for other runs */
     struct opening *opening; /* of an aimed run; owned */
@@ -63,18 +63,6 @@ struct search_group {
     bool known;                      /* no failure, therefore */
 };
 
-/* A case that showed something new. */
-struct search_entry {
-    uint64_t seed;
-    char *plan;
-    struct explore_feature fresh[8]; /* what it showed, and when */
-    size_t moments;
-    uint64_t ready;          /* The model's period counts from this time. */
-    uint64_t tries;          /* runs that went on from it */
-    size_t root;             /* the first entry with this seed; all that go on from it have the seed too */
-    uint64_t root_tries;     /* of a root: runs that went on from any of these */
-};
-
 /* What a shard does differently from a whole search (explore/shard.c). */
 struct search_share {
     const char *directory; /* for the journal and the plans, instead of the store */
@@ -88,7 +76,7 @@ struct search_options {
     struct explore_setting setting;
     char *const *typed;      /* the command for REPRODUCE, if it is a test runner's; NULL: that of the setting */
     const struct model *model; /* that the setting names; NULL: no run is aimed */
-    bool has_range;          /* run exactly the seeds `from` to `to`, and continue none */
+    bool has_range;          /* run exactly the seeds `from` to `to`, and aim no faults */
     uint64_t from, to;
     uint64_t runs;           /* 0: no limit */
     uint64_t seconds;        /* 0: no limit */
@@ -123,9 +111,7 @@ struct search {
     FILE *journal;
     struct search_group *group;
     size_t groups;
-    struct search_entry *entry;
-    size_t entries;
-    struct map seen;         /* by situation: the number of runs that showed it */
+    struct map seen;         /* the set of cluster states that runs have reached */
     uint64_t done, started, next_seed, continued, resumed; /* `resumed`: of `done`, those of the journal */
     uint64_t *finished;      /* with a range: the seeds of the journal, sorted. Parallel jobs leave gaps. */
     size_t finished_count;
@@ -185,11 +171,11 @@ void search_take(struct search *s, struct search_case *c);
 void search_take_recorded(struct search *s, struct search_case *c); /* also counts its start and its situations */
 void search_case_fini(struct search_case *c);
 
-/* ---- steer.c ---- */
+/* ---- policy.c ---- */
 uint64_t search_first_seed(const struct search_options *o); /* of the whole search */
 uint64_t search_stride(const struct search_options *o);     /* between two seeds of one shard */
 uint64_t search_planned_runs(const struct search_options *o); /* of this shard; UINT64_MAX: no limit */
-bool search_is_new(struct search *s, uint64_t situation);  /* and from now on it is not */
+bool search_is_new(struct search *s, uint64_t state);      /* and from now on it is not */
 void search_learn(struct search *s, const struct search_case *c);
 void search_learn_workload(struct search *s); /* The command says ready. */
 void search_learn_foreign(struct search *s, struct search_case *c); /* a case of another shard */

@@ -315,7 +315,8 @@ static void look_end(void *context, const struct raft_model *model, uint64_t end
         look_break(l, model, b);
         opening_finder_see_break(l->finder, b->at.process, b->at.order);
     }
-    coverage_end(l->coverage, model, end);
+    (void)end;
+    coverage_end(l->coverage, model);
 }
 
 static bool look_is_familiar(void *context, const char *fingerprint)

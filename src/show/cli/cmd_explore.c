@@ -36,7 +36,7 @@ static const struct args_option options[] = {
     {ARGS_STRING, 0, "server", "PROGRAM", "test the promises of this etcd or nats-server", &server.program},
     {ARGS_CHOICE, 0, "profile", SERVER_PROFILES, "with --server, the kind of faults (default: process)", &server.profile},
     {ARGS_INT, 0, "nodes", "N", "with --server, start N nodes (default: 1, 3 or 5)", &server.nodes},
-    {ARGS_STRING, 's', "seeds", "FROM..TO", "run exactly these seeds, and continue none of them", &seeds},
+    {ARGS_STRING, 's', "seeds", "FROM..TO", "run exactly these seeds, and aim no faults", &seeds},
     {ARGS_INT, 'n', "runs", "N", "stop after N runs (default: 1000, unless --seeds or --for is given)", &runs},
     {ARGS_STRING, 't', "for", "DURATION", "stop after this time, such as 90s, 10min or 2h", &duration},
     {ARGS_STRING, 'u', "until", "WHAT",
@@ -365,10 +365,9 @@ const struct drd_command cmd_explore = {
     .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES | CMD_PROBES,
     .options = options,
     .hidden = hidden_options,
-    .help = "Simulates CMD many times and explains each run. Runs that reach a new cluster\n"
-            "state are continued with new seeds. Most early runs with faults aim them by\n"
-            "the nodes' roles and logs. Ctrl-C stops the search and prints the results so\n"
-            "far; --resume continues it.\n"
+    .help = "Simulates CMD many times and explains each run. Most early runs with faults\n"
+            "aim them by the nodes' roles and logs. Ctrl-C stops the search and prints the\n"
+            "results so far; --resume continues it.\n"
             "\n"
             "With --server, DRD starts a cluster of that program, and runs clients and an\n"
             "operator against it. The words after -- are flags for each server.\n"

@@ -29,7 +29,7 @@ static void faults_check(const char *text, const struct model *model)
     assert_true(plan_read(&plan, text, NULL));
     assert_non_null(plan_find(&plan, PLAN_WORKLOAD));
     for (const struct plan_step *step = plan.step; step < plan.step + plan.count; step++)
-        if (step->kind == PLAN_FAULT || step->kind == PLAN_STRIKE)
+        if (step->kind == PLAN_FAULT)
             assert_in_range(step->at, READY, READY + model->until + model->kind[MODEL_CUT].lasts + SECOND);
     plan_fini(&plan);
 }
@@ -42,12 +42,10 @@ static void most_runs_get_a_new_seed(void **state)
     (void)state;
     for (uint64_t i = 0; i < RUNS; i++) {
         struct explore_try t;
-        struct explore_feature feature = {4 * (i + 1), READY + 1, "n1"};
-        struct search_case c = {.ready = READY, .fresh = &feature, .opening = &opening};
+        struct search_case c = {.ready = READY, .opening = &opening};
         assert_true(search_next(&s, &t, &c.plan, &(struct sweep_try){0}));
         faults_check(c.plan, &model_default);
         c.seed = t.seed;
-        c.fresh_count = !t.tactic;
         c.openings = t.tactic && !strcmp(t.tactic, AIM_CALM);
         snprintf(c.tactic, sizeof c.tactic, "%s", t.tactic ? t.tactic : "");
         search_learn(&s, &c);
@@ -57,7 +55,7 @@ static void most_runs_get_a_new_seed(void **state)
         assert_true(before < 4);
         map_put(&uses, t.seed, (void *)(before + 1));
     }
-    assert_int_equal(uses.count, RUNS * 3 / 4);
+    assert_int_equal(uses.count, RUNS * 5 / 6);
     assert_int_equal(s.aimed, RUNS / 4);
     map_fini(&uses);
     search_close(&s);
