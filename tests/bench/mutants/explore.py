@@ -53,7 +53,11 @@ class Search:
 
     def fails_without_bug(self, group):
         run = self.store / "control.drd"
-        self.call("none", "simulate", "--no-rows", "-o", run, *shlex.split(group["reproduce"])[2:])
+        words = shlex.split(group["reproduce"])[2:]
+        if "--environment" in words:  # It would set MUTANT again.
+            at = words.index("--environment")
+            del words[at:at + 2]
+        self.call("none", "simulate", "--no-rows", "-o", run, *words)
         status = self.call("none", "triage", "--no-source", "--no-cache", run).returncode
         run.unlink()
         return status != 0
