@@ -11,7 +11,6 @@
 #include "util/alloc.h"
 
 #define FIELD_WORDS 3 /* of a string, or of an Option */
-#define SECONDS_MOST 30
 
 /* The hit that reported the fact. */
 struct report {
@@ -326,7 +325,9 @@ void source_change(const struct nodes *n, const struct probe_decision *d, const 
                    struct stack *out, struct probe_stop *stop)
 {
     const struct report report = report_find(n, d, fact);
-    const struct tracer_options options = {fact->process, .is_implicit = true, .longest = SECONDS_MOST};
+    const struct tracer_options options = {
+        fact->process, .is_implicit = true,
+        .allowance = allowance_begin("the deciding line", n->run->process, n->run->processes)};
     struct drd_error ignored = {0};
     struct watcher w = {&report, .kind = fact->kind};
     if (report.visit.number)

@@ -12,7 +12,6 @@
 #define EVENTS_BEFORE 200 /* from where calls are searched for the node's address */
 #define EVENTS_AFTER 50   /* The decision may follow the event that led to it. */
 #define CALLS_MOST 5000
-#define SECONDS_MOST 10
 #define NODES_MOST TRACER_WATCHPOINTS
 #define NAMED_FRAMES 2
 
@@ -397,7 +396,8 @@ void source_watch(const struct probe_request *r, const struct probe_decision *d,
 #endif
     static const enum meaning fields[] = {
         [PROBE_VOTED] = MEANS_VOTE, [PROBE_LED] = MEANS_ROLE, [PROBE_COMMITTED] = MEANS_COMMIT};
-    const struct tracer_options options = {d->process, .is_implicit = true, .longest = SECONDS_MOST};
+    const struct tracer_options options = {d->process, .is_implicit = true,
+                                           .allowance = allowance_begin("the deciding line", r->process, r->processes)};
     struct drd_error ignored = {0};
     struct inspector *in = NULL;
     if (d->kind <= PROBE_COMMITTED)

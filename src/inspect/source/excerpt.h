@@ -104,8 +104,7 @@ const char *excerpt_values_text(const struct excerpt_line *line, char out[EXCERP
 
 /* ---- reading.c ---- */
 
-/* Reads the lines and values that the wanted excerpts lack, and stores them in the run. The replays take ten seconds at
- * most. */
+/* Reads the lines and values that the wanted excerpts lack, and stores them in the run. */
 void excerpts_complete(struct excerpts *all, struct store *s, const struct store_process *process, size_t processes);
 /* The same for a caller whose inspector is open, without storing. It moves the inspector and clears its points. */
 void excerpts_complete_with(struct excerpts *all, struct inspector *in);

@@ -11,12 +11,9 @@
 #include "store/mask.h"
 #include "store/redact.h"
 #include "util/alloc.h"
-#include "util/monotonic.h"
 #include "util/secret.h"
 #include "util/text.h"
 #include "util/textfile.h"
-
-#define REPLAY_SECONDS 10
 
 /* Secrets are masked first, since the cut at the end of a long line could leave a part of one. */
 static void lines_read(struct excerpt *x, struct store *s)
@@ -104,20 +101,19 @@ void excerpts_complete_with(struct excerpts *all, struct inspector *in)
 
 void excerpts_complete(struct excerpts *all, struct store *s, const struct store_process *process, size_t processes)
 {
-    const struct allowance allowance = allowance_begin(REPLAY_SECONDS);
+    struct allowance allowance = allowance_begin("the values of variables", process, processes);
     if (!store_has(s, STORE_STREAMS))
         return;
 
     all_lines_read(all, s);
     for (const struct store_process *p = process; p < process + processes; p++) {
-        const unsigned left = allowance_left(&allowance, monotonic_ns());
         size_t first = 0;
         while (first < all->count && !needs_replay(all->item[first], p->number))
             first++;
-        if (first == all->count || !p->number || !left)
+        if (first == all->count || !p->number || allowance_is_spent(&allowance, 0))
             continue;
 
-        const struct tracer_options options = {.process = p->number, .is_implicit = true, .longest = left};
+        const struct tracer_options options = {.process = p->number, .is_implicit = true, .allowance = allowance};
         struct drd_error ignored = {0};
         struct inspector *in = inspector_open(s, process, processes, &options, &ignored);
         if (in)

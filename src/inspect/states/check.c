@@ -9,7 +9,6 @@
 #include "states/cursor.h"
 #include "store/derived.h"
 #include "util/alloc.h"
-#include "util/monotonic.h"
 #include "util/text.h"
 
 #define REPORT_FACT "states"
@@ -488,7 +487,7 @@ struct states_report *states_check(const struct states_request *r)
 
     report = xcalloc(1, sizeof *report);
     report->is_explained = r->explains;
-    struct check c = {r, report, .deadline = monotonic_ns() + r->seconds * UINT64_C(1000000000)};
+    struct check c = {r, report, .allowance = r->allowance};
     check_run(&c);
     if (!c.is_cut_short)
         report_store(report, r->run.store, stamp);

@@ -137,7 +137,7 @@ struct check {
     const struct states_request *request;
     struct states_report *report;
     struct probe_file *file; /* with `state` sections; may be NULL */
-    uint64_t deadline;
+    struct allowance allowance;
     bool is_listing; /* the first replay of each process, which finds the replicas and their moments */
     bool is_cut_short, is_interrupted;
     struct arena arena;

@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "util/alloc.h"
-#include "util/monotonic.h"
 #include "util/text.h"
 
 #define PAGE 4096
@@ -66,11 +65,12 @@ static struct binary *binary_get(struct cursor *c)
     return b;
 }
 
-static bool is_late(struct check *check)
+static bool is_late(struct check *check, const struct inspector *in)
 {
-    if (check->is_interrupted || monotonic_ns() < check->deadline)
+    const uint64_t reading = in ? allowance_used_by(tracer_pid(in->tracer)) : 0;
+    if (check->is_interrupted || !allowance_is_spent(&check->allowance, reading))
         return check->is_interrupted;
-    check_gap(check, STATES_TOO_SLOW, check->request->seconds, "");
+    check_gap(check, STATES_TOO_SLOW, check->allowance.limit / 1000000000, "");
     check->is_cut_short = true;
     return true;
 }
@@ -79,7 +79,7 @@ static void failure_note(struct cursor *c, const char *why)
 {
     char detail[STATES_PATH];
     snprintf(detail, sizeof detail, "%.40s: %.190s", c->process->node, why);
-    if (!is_late(c->check))
+    if (!is_late(c->check, c->in))
         check_gap(c->check, STATES_NO_REPLAY, 0, detail);
     c->check->is_cut_short = true;
 }
@@ -105,13 +105,13 @@ struct cursor *cursor_open(struct check *check, const struct store_process *proc
 {
     const struct probe_request *run = &check->request->run;
     struct drd_error e = {0};
-    if (is_late(check))
+    if (is_late(check, NULL))
         return NULL;
 
     struct cursor *c = xcalloc(1, sizeof *c);
-    const unsigned left = (unsigned)((check->deadline - monotonic_ns()) / 1000000000) + 2;
-    const struct tracer_options options = {process->number, run->is_implicit,          .goes_back = goes_back,
-                                           .longest = left, .progress = progress_pass, .context = c};
+    const struct tracer_options options = {process->number,           run->is_implicit,
+                                           .goes_back = goes_back,    .allowance = check->allowance,
+                                           .progress = progress_pass, .context = c};
     *c = (struct cursor){check, process, .page = xcalloc(PAGES, sizeof *c->page), .age = 1};
     c->in = inspector_open(run->store, run->process, run->processes, &options, &e);
     if (!c->in) {
@@ -159,7 +159,7 @@ static void move_end(struct cursor *c)
 bool cursor_move(struct cursor *c)
 {
     struct inspector *in = c->in;
-    if (c->has_failed || is_late(c->check))
+    if (c->has_failed || is_late(c->check, c->in))
         return false;
 
     const bool may_diverge = inspector_arm(in) && in->is_altered;
@@ -172,7 +172,7 @@ bool cursor_move(struct cursor *c)
 
 bool cursor_return(struct cursor *c, size_t bookmark)
 {
-    c->has_failed = is_late(c->check);
+    c->has_failed = is_late(c->check, c->in);
     if (c->has_failed)
         return false;
     inspector_return(c->in, bookmark);

@@ -4,6 +4,7 @@
 #define DRD_STATES_STATES_H
 
 #include "probe/probe.h"
+#include "replay/allowance.h"
 #include "util/json.h"
 
 #define STATES_PATH 240
@@ -116,9 +117,9 @@ struct states_report {
 
 struct states_request {
     struct probe_request run; /* `text` is the user's probe file, or NULL */
-    unsigned seconds;         /* the limit for all replays */
-    bool explains;            /* Also finds the cause, and whether the snapshot function is a stub. */
-    bool rehearses;           /* Also tries another clock and a restore in replays. */
+    struct allowance allowance;
+    bool explains;  /* Also finds the cause, and whether the snapshot function is a stub. */
+    bool rehearses; /* Also tries another clock and a restore in replays. */
     /* Whether the user knows this kind already. The first other kinds are explained. May be NULL. */
     bool (*is_known)(const void *context, const struct states_difference *d);
     const void *context;

@@ -6,7 +6,6 @@
 #include <signal.h>
 #include <sys/user.h>
 
-#include "replay/allowance.h"
 #include "replay/session.h"
 #include "tracer/tracer.h"
 #include "trace/preemption.h"
@@ -349,7 +348,6 @@ struct tracer {
     struct replay_file *file;
     struct replay_file *fresh; /* the headers of the group before anything ran */
     struct stream_index index;
-    struct allowance allowance; /* options.longest */
 
     pid_t pid;
     int memory;

@@ -433,7 +433,6 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
 
     struct tracer *t = xmalloc(sizeof *t);
     *t = (struct tracer){.options = *options, .process = &processes[index], .memory = -1};
-    t->allowance = allowance_begin(options->longest);
     t->wanted = xcalloc(count, sizeof *t->wanted);
     t->wanted[index] = true;
     const struct replay_options replay = {

@@ -15,6 +15,7 @@
 
 #include <sys/types.h>
 
+#include "replay/allowance.h"
 #include "replay/manifest.h"
 #include "store/store.h"
 #include "trace/spool.h"
@@ -33,8 +34,8 @@ struct tracer_options {
     /* Breakpoints may be hooks, which are much faster. The caller only goes forwards by tracer_continue, and only looks
      * at the thread that hits. It gets no thread pointer, and cannot read the process after its last hit. */
     bool uses_hooks;
-    unsigned patience; /* seconds without an event or a hit until the replay counts as hung; 0: 30 */
-    unsigned longest;  /* seconds from tracer_open after which every move fails; 0: no limit */
+    unsigned patience;          /* seconds without an event or a hit until the replay counts as hung; 0: 30 */
+    struct allowance allowance; /* When it is spent, every move fails. */
     void (*progress)(void *context, uint64_t events); /* ten times a second; may be NULL */
     void (*notice)(void *context, const char *line);  /* a warning; may be NULL */
     /* For debuggers: asked 20 times a second whether to pause. If set, SIGINT pauses too. Otherwise SIGINT is an error.

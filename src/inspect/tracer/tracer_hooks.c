@@ -226,10 +226,12 @@ static bool hit_await(struct hook_mailbox *m)
 }
 
 /* A process that was killed while it computed never ends by itself. */
-static bool is_stuck(const struct tracer *t, uint64_t idle_ns)
+static bool is_stuck(const struct tracer *t, struct silence *silence)
 {
     const unsigned patience = t->options.patience ? t->options.patience : TRACER_PATIENCE;
-    return idle_ns > (tracee_events(t) >= t->index.records ? 1 : patience) * UINT64_C(1000000000);
+    const uint64_t events = tracee_events(t);
+    return silence_is_hang(silence, events, (events >= t->index.records ? 1 : patience) * UINT64_C(1000000000), &t->pid,
+                           1);
 }
 
 static bool tick(struct tracer *t, uint64_t now, struct drd_error *e)
@@ -246,9 +248,9 @@ enum hooks_outcome hooks_await(struct tracer *t, uint64_t until, struct drd_erro
 {
     if (t->is_over)
         return HOOKS_STOPPED;
-    uint64_t events = tracee_events(t);
-    uint64_t moved = monotonic_ns();
-    if (moved >= t->next_tick && !tick(t, moved, e))
+    struct silence silence = {0};
+    const uint64_t began = monotonic_ns();
+    if (began >= t->next_tick && !tick(t, began, e))
         return HOOKS_FAILED;
     __atomic_store_n(&t->file->until, until, __ATOMIC_RELEASE);
     process_resume(t);
@@ -259,10 +261,7 @@ enum hooks_outcome hooks_await(struct tracer *t, uint64_t until, struct drd_erro
             return end_take(t, until);
         if (now >= t->next_tick && !tick(t, now, e))
             return HOOKS_FAILED;
-        if (tracee_events(t) != events)
-            moved = now;
-        events = tracee_events(t);
-        if (is_stuck(t, now - moved))
+        if (is_stuck(t, &silence))
             return HOOKS_GAVE_UP;
     }
     return tracee_events(t) > until ? end_take(t, until) : HOOKS_CALLED;

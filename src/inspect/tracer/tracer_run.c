@@ -24,8 +24,9 @@ struct run {
     bool must_stop;   /* at the next arrival, with `forced_reason` */
     enum tracer_reason forced_reason;
     uint64_t tick;
-    uint64_t events, moved, moved_processor; /* the last progress */
-    uint64_t step_began;                     /* processor time, if this step is measured */
+    uint64_t events, moved_processor; /* the last progress */
+    struct silence silence;
+    uint64_t step_began; /* processor time, if this step is measured */
 };
 
 /* The functions that handle a stop return true if the run is over. */
@@ -491,20 +492,20 @@ static bool fail(struct run *r, enum drd_exit code, const char *what)
     return true;
 }
 
-static bool check_progress(struct run *r, uint64_t now)
+static bool check_progress(struct run *r)
 {
     struct tracer *t = r->t;
     const uint64_t events = tracee_events(t);
-    if (allowance_is_spent(&t->allowance, now, tracee_processor_time(t)))
+    if (allowance_is_spent(&t->options.allowance, tracee_processor_time(t)))
         return fail(r, DRD_EXIT_CANNOT, "took too long, and was stopped");
     if (events != r->events || !r->moved_processor) {
         r->events = events;
-        r->moved = now;
         r->moved_processor = tracee_processor_time(t);
         return false;
     }
 
-    const bool is_hung = now - r->moved > (t->options.patience ? t->options.patience : TRACER_PATIENCE) * 1000000000ull;
+    const uint64_t patience = (t->options.patience ? t->options.patience : TRACER_PATIENCE) * 1000000000ull;
+    const bool is_hung = silence_is_hang(&r->silence, events, patience, &t->pid, 1);
     const bool was_killed = events >= t->index.records && !trace_is_crash(t->process->status);
     const uint64_t used = tracee_processor_time(t) - r->moved_processor;
     const bool has_missed = t->search.phase == SEARCH_DETOURS && used > preemption_patience(t->search.record->time);
@@ -537,7 +538,7 @@ static bool at_tick(struct run *r, uint64_t now)
     r->wants_event |= r->is_pausing || checkpoint_is_due(t);
     if (r->wants_event)
         until_set(r);
-    return check_progress(r, now);
+    return check_progress(r);
 }
 
 /* ---- the loop ---- */

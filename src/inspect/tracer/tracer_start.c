@@ -29,14 +29,6 @@ static void group_reset(struct tracer *t)
     t->search = (struct search){0};
 }
 
-static uint64_t group_events(const struct replay *r)
-{
-    uint64_t sum = 0;
-    for (size_t i = 0; i < r->slot->group->members; i++)
-        sum += __atomic_load_n(&r->header[r->slot->group->member[i]]->events, __ATOMIC_RELAXED);
-    return sum;
-}
-
 /* In a replay no parent waits for its children, so the ancestors of a forked process may end before it begins. */
 static bool group_has_ended(const struct replay *r)
 {
@@ -50,7 +42,8 @@ static bool group_has_ended(const struct replay *r)
 static bool await_shim(struct tracer *t, struct drd_error *e)
 {
     const uint64_t patience = (t->options.patience ? t->options.patience : TRACER_PATIENCE) * 1000000000ull;
-    uint64_t events = 0, moved = monotonic_ns(), pause = POLL_FIRST;
+    uint64_t pause = POLL_FIRST;
+    t->replay->slot->silence = (struct silence){0};
     while (__atomic_load_n(&t->file->state, __ATOMIC_ACQUIRE) != REPLAY_STOPPED) {
         if (group_has_ended(t->replay))
             return session_explain_start(t->replay, e);
@@ -59,11 +52,8 @@ static bool await_shim(struct tracer *t, struct drd_error *e)
             return error_set(e, (enum drd_exit)(128 + t->signal_taken), "interrupted by SIG%s",
                              sigabbrev_np(t->signal_taken));
 
-        const uint64_t now = monotonic_ns();
-        if (group_events(t->replay) != events)
-            moved = now;
-        events = group_events(t->replay);
-        if (now - moved > patience || allowance_is_spent(&t->allowance, now, session_processor_time(t->replay)))
+        if (session_slot_hangs(t->replay, t->replay->slot, patience) ||
+            allowance_is_spent(&t->options.allowance, session_processor_time(t->replay)))
             return error_set(e, DRD_EXIT_CANNOT, "the replay did not reach the start of %s in time", t->process->node);
         if (pause < POLL_MOST)
             pause += pause / 4;

@@ -15,7 +15,6 @@
 #include "waits/java_throw.h"
 #include "waits/panics.h"
 
-#define SECONDS_MOST 60
 #define POLLS_LEAST 3
 #define POLLS_WITHIN (10 * SECOND)
 #define GO_FAIL "testing.(*common).Fail"
@@ -331,7 +330,10 @@ enum failing_language failing_language(const struct failing_test *t)
 
 static struct inspector *replay_open(const struct failing_test *t, uint32_t process)
 {
-    const struct tracer_options options = {.process = process, .is_implicit = true, .longest = SECONDS_MOST};
+    const struct tracer_options options = {.process = process,
+                                           .is_implicit = true,
+                                           .allowance =
+                                               allowance_begin("when the test failed", t->process, t->processes)};
     struct drd_error ignored = {0};
     return inspector_open(t->store, t->process, t->processes, &options, &ignored);
 }

@@ -13,7 +13,6 @@
 #include "util/text.h"
 
 #define PANICS_MOST 256
-#define SECONDS_MOST 30
 #define PAYLOAD_WORDS 5
 #define MESSAGE_MOST 65536
 
@@ -252,7 +251,8 @@ struct panics panics_read(struct store *s, const struct store_process *processes
     char key[32];
     snprintf(key, sizeof key, "panics_%u", process);
     if (!panics_load(&all, s, key) && may_replay) {
-        const struct tracer_options options = {.process = process, .is_implicit = true, .longest = SECONDS_MOST};
+        const struct tracer_options options = {
+            .process = process, .is_implicit = true, .allowance = allowance_begin("the panics", processes, count)};
         struct drd_error ignored = {0};
         struct tracer *t = tracer_open(s, processes, count, &options, &ignored);
         const bool is_complete = t && panics_trace(&all, t);

@@ -214,14 +214,26 @@ static bool tasks_inspect(struct inspection *in, struct store *s, struct drd_err
     return true;
 }
 
+/* An idle server has goroutines that offer a send in a select. Finding the users of their channels took three replays
+ * of each etcd member, and showed nothing. */
+static bool seems_to_work(const struct inspection *in)
+{
+    for (size_t i = 0; i < in->tasks; i++) {
+        const enum wait_kind kind = in->task[i].waiter.kind;
+        if (in->task[i].watches && (kind == WAIT_SEND || wait_is_for_lock(kind)))
+            return false;
+    }
+    return in->out->is_go && in->out->is_unsuspected;
+}
+
 bool waits_inspect(struct waits *w, struct store *s, const struct store_process *processes, size_t count,
-                   unsigned seconds, struct drd_error *e)
+                   const struct allowance *allowance, struct drd_error *e)
 {
     struct drd_error failure = {0};
-    const struct tracer_options options = {.process = w->process, .is_implicit = true, .longest = seconds};
+    const struct tracer_options options = {.process = w->process, .is_implicit = true, .allowance = *allowance};
     struct inspection in = {.out = w, .tracer = tracer_open(s, processes, count, &options, &failure)};
     bool is_listed = in.tracer && tasks_inspect(&in, s, &failure);
-    bool is_complete = is_listed && watches_scan(&in, &failure);
+    bool is_complete = is_listed && (seems_to_work(&in) || watches_scan(&in, &failure));
     if (is_listed) {
         watches_link(&in);
         tasks_fold(&in);

@@ -3,6 +3,7 @@
 #ifndef DRD_WAITS_WAITS_H
 #define DRD_WAITS_WAITS_H
 
+#include "replay/allowance.h"
 #include "replay/frames.h"
 
 #define WAIT_FRAMES 4
@@ -87,6 +88,7 @@ struct waits {
     bool is_leak;             /* The process reports leaked goroutines at the event. */
     const uint64_t *reported; /* only for waits_inspect: the ids in that report, if it has any */
     size_t reports;
+    bool is_unsuspected;   /* only for waits_inspect: no timeout and no stall points to this process */
     struct waiter *waiter; /* those in the program's own code, and all holders */
     size_t waiters;
     char note[256]; /* why something is missing; "" if the result is complete */
@@ -99,11 +101,11 @@ static inline bool wait_is_for_lock(enum wait_kind kind)
 
 /* What the run has stored for the process. False if there is nothing. */
 bool waits_load(struct waits *w, struct store *s, uint32_t process);
-/* Takes `w` with process, event, time and what is known of a leak. Replays the process up to the event, for `seconds`
- * at most, and stores the result. If it cannot, there are no waiters and the note says why. False only if it was
+/* Takes `w` with process, event, time and what is known of a leak. Replays the process up to the event,
+ * and stores the result. If it cannot, there are no waiters and the note says why. False only if it was
  * interrupted or the run is damaged. */
 bool waits_inspect(struct waits *w, struct store *s, const struct store_process *processes, size_t count,
-                   unsigned seconds, struct drd_error *e);
+                   const struct allowance *allowance, struct drd_error *e);
 /* Adds those that are in the program's own code or are waited for, and counts equal ones as one. */
 void waits_fold(struct waits *w, const struct waiter *all, size_t count);
 void waits_store(const struct waits *w, struct store *s);

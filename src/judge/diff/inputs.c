@@ -338,17 +338,7 @@ void inputs_hide_secrets(const struct inputs *in, char *text, size_t size)
     free(hidden);
 }
 
-bool inputs_are_few(const struct inputs_run run[2])
+bool inputs_are_recorded(const struct inputs_run run[2])
 {
-    uint64_t events = 0;
-    for (int side = 0; side < 2; side++) {
-        for (size_t i = 0; i < run[side].processes; i++)
-            events += run[side].process[i].events;
-    }
-    return events <= INPUTS_EVENTS_MOST;
-}
-
-bool inputs_are_cheap(const struct inputs_run run[2])
-{
-    return store_has(run[0].store, STORE_STREAMS) && store_has(run[1].store, STORE_STREAMS) && inputs_are_few(run);
+    return store_has(run[0].store, STORE_STREAMS) && store_has(run[1].store, STORE_STREAMS);
 }

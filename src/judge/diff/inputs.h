@@ -6,7 +6,6 @@
 
 #include "store/store.h"
 
-#define INPUTS_EVENTS_MOST 3000000 /* of both runs: what can be read in a few seconds */
 #define INPUTS_QUOTED 128
 #define INPUTS_TEXT 640
 
@@ -66,7 +65,6 @@ void inputs_text(const struct inputs_difference *d, const char *const name[2], c
 bool inputs_same_output(const struct inputs *in, const char *a, const char *b);
 void inputs_hide_secrets(const struct inputs *in, char *text, size_t size);
 
-bool inputs_are_few(const struct inputs_run run[2]);   /* at most INPUTS_EVENTS_MOST events */
-bool inputs_are_cheap(const struct inputs_run run[2]); /* They are few, and neither run is redacted. */
+bool inputs_are_recorded(const struct inputs_run run[2]); /* Neither run is redacted. */
 
 #endif

@@ -383,6 +383,8 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
                              const struct conclusion_shortcut *shortcut, struct drd_error *e)
 {
     struct store *s = run->store;
+    char of_other_runs[ALLOWANCE_TEXT];
+    allowance_cuts_take(of_other_runs);
     bool good = read_probed(c, run, wanted, shortcut, e);
     if (good && is_settled(c, wanted)) {
         failed_tests_conclude(c, run);
@@ -407,6 +409,7 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         states_conclude(c, run, wanted);
     if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))
         places_conclude(&c->verdict, run, wanted & CONCLUSION_SOURCE);
+    allowance_cuts_take(c->verdict.cut_short);
     if (!good)
         conclusion_fini(c);
     return good;

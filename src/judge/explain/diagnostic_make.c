@@ -151,6 +151,8 @@ bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *
     memset(d, 0, sizeof *d);
     if (v->autopsy)
         return false;
+    if (*v->cut_short)
+        diagnostic_note(d, NOTE_DETAIL, "%s", v->cut_short);
     if (*v->raft_seen.guessed && (v->finding || v->cause.rule_break))
         guess_describe(d, v, run);
     missing_describe(d, v);

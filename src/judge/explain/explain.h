@@ -19,6 +19,7 @@
 #include "protocol/unread.h"
 #include "raft/properties.h"
 #include "raft/read.h"
+#include "replay/allowance.h"
 #include "replay/frames.h"
 #include "replay/site.h"
 #include "store/store.h"
@@ -76,6 +77,7 @@ struct verdict {
     bool has_short_names; /* for verdict_node and verdict_event; explain/names.c sets it in a copy */
     struct verdict_gap gap[VERDICT_GAPS];
     size_t gaps;
+    char cut_short[ALLOWANCE_TEXT]; /* what the limit of replays has left out; "" if nothing */
     struct evidence evidence;
     struct raft_seen raft_seen;
     struct history_counts history;        /* what the check of the client histories covered */

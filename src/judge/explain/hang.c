@@ -18,13 +18,10 @@
 #include "store/redact.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
-#include "util/monotonic.h"
 #include "util/text.h"
 
-#define SECONDS_MOST 30 /* for all replays of one run */
 #define SECOND 1000000000u
 #define TEARDOWN_MOST (3ull * SECOND) /* from the signal of a timeout to the end of the command */
-#define STREAMS_MOST 64               /* that are read to choose the processes */
 
 struct search {
     struct conclusion *c;
@@ -158,7 +155,7 @@ static bool stop_choose(const struct search *s, const struct store_process *p, b
 }
 
 /* A stored result that was cut short is replaced, if a replay gets at least as far. */
-static bool waits_complete(const struct search *s, struct hang *h, bool is_reporter, struct drd_error *e)
+static bool waits_complete(struct search *s, struct hang *h, bool is_reporter, struct drd_error *e)
 {
     const struct conclusion_run *run = s->run;
     struct waits fresh;
@@ -171,13 +168,13 @@ static bool waits_complete(const struct search *s, struct hang *h, bool is_repor
         fresh.reported = s->leak->goroutine;
         fresh.reports = s->leak->goroutines;
     }
-    const unsigned seconds = allowance_left(&s->allowance, monotonic_ns());
-    if (!seconds) {
+    fresh.is_unsuspected = !is_reporter && !s->is_timeout && !s->stall;
+    if (allowance_is_spent(&s->allowance, 0)) {
         s->all->is_incomplete = true;
         return true;
     }
 
-    const bool is_done = waits_inspect(&fresh, run->store, run->process, run->processes, seconds, e);
+    const bool is_done = waits_inspect(&fresh, run->store, run->process, run->processes, &s->allowance, e);
     if (is_done && (fresh.waiters || !*fresh.note || !h->waits.process)) {
         waits_fini(&h->waits);
         h->waits = fresh;
@@ -223,12 +220,11 @@ static bool hang_add(struct search *s, const struct store_process *p, bool may_r
 /* The process that reported the failure comes first, then the nodes, then the others. */
 static bool hangs_collect(struct search *s, struct drd_error *e)
 {
-    s->allowance = allowance_begin(SECONDS_MOST);
+    s->allowance = allowance_begin("who waits for whom", s->run->process, s->run->processes);
     const bool has_streams = store_has(s->run->store, STORE_STREAMS);
     const bool looks_at_all = s->stall || (s->is_timeout && !s->is_explained);
-    size_t read = 0;
     for (int rank = 0; rank < 3; rank++) {
-        for (size_t i = 0; i < s->run->processes && s->all->count < HANG_PROCESSES && read < STREAMS_MOST; i++) {
+        for (size_t i = 0; i < s->run->processes; i++) {
             const struct store_process *p = &s->run->process[i];
             bool is_reporter = s->item && s->item->process == p->number;
             if (rank != (is_reporter ? 0 : 1 + store_process_is_helper(p)) || is_runner(p) || has_forked_jvm(s, i))
@@ -239,7 +235,6 @@ static bool hangs_collect(struct search *s, struct drd_error *e)
                 continue;
             if (has_streams && !is_reporter && !was_alive(s, i))
                 continue;
-            read += has_streams;
             if (!hang_add(s, p, has_streams, e))
                 return false;
         }
@@ -396,6 +391,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     if (is_leak && !c->crashed)
         c->item = s.item;
     struct hangs *all = s.all = c->verdict.hangs = xcalloc(1, sizeof *all);
+    all->item = xcalloc(run->processes + 1, sizeof *all->item);
     all->is_cut_off = s.has_hung || s.is_asleep || (s.item && failure_is_go_timeout(s.item));
     s.time = moment_of(&s);
     if (!hangs_collect(&s, e))
@@ -409,7 +405,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
         if (!all->deadlock || is_more_telling(&h->deadlock, &all->deadlock->deadlock))
             all->deadlock = h;
     }
-    all->is_incomplete &= s.wants_reporter;
+    all->is_incomplete &= s.wants_reporter; /* The waits of the other processes change no fingerprint. */
     forsaken_find(all);
     hangs_say(all);
 
@@ -455,5 +451,6 @@ void hangs_free(struct hangs *all)
     for (size_t i = 0; all && i < all->lines; i++)
         free(all->line[i].text);
     free(all ? all->line : NULL);
+    free(all ? all->item : NULL);
     free(all);
 }

@@ -10,7 +10,6 @@
 #include "source/excerpt.h"
 #include "util/json.h"
 
-#define HANG_PROCESSES 8
 #define DEADLOCK_MEMBERS 16
 
 struct conclusion;
@@ -52,7 +51,7 @@ struct hang_line {
 };
 
 struct hangs {
-    struct hang item[HANG_PROCESSES];
+    struct hang *item;
     size_t count;
     const struct hang *deadlock;   /* the one with the earliest deadlock, or NULL */
     const struct hang *blocked;    /* has `forsaken`; NULL if there is none, or a deadlock */

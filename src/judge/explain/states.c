@@ -12,8 +12,7 @@
 #include "util/term.h"
 #include "util/text.h"
 
-#define SECONDS_IF_ASKED 300
-#define SECONDS_FOR_A_LEAD 20
+#define ALLOWANCES_IF_ASKED 5 /* The user then waits for this answer, and not for a lead. */
 
 static struct {
     bool (*is_known)(const void *context, const char *fingerprint);
@@ -106,10 +105,12 @@ static struct states_report *report_get(const struct conclusion_run *run, unsign
 {
     struct own_probes own;
     own_probes_find(run->store, &own);
+    struct allowance allowance = allowance_begin("the nodes' data", run->process, run->processes);
+    allowance.limit *= is_asked ? ALLOWANCES_IF_ASKED : 1;
     const struct states_request request = {
         {run->store, run->process, run->processes, own.name, own.text,
          .progress = wanted & CONCLUSION_QUIET ? NULL : bar_step, .is_implicit = true},
-        is_asked ? SECONDS_IF_ASKED : SECONDS_FOR_A_LEAD,
+        allowance,
         .explains = wanted & CONCLUSION_SOURCE,
         .rehearses = states_option_is_carried(run->store),
         .is_known = is_known,

@@ -301,6 +301,8 @@ static void json_gaps(struct json_writer *j, const struct verdict *v)
     jw_put_array(j, "not_seen");
     for (size_t i = 0; i < v->gaps; i++)
         jw_string(j, v->gap[i].text);
+    if (*v->cut_short)
+        jw_string(j, v->cut_short);
     jw_end(j);
 }
 

@@ -553,6 +553,10 @@ static void print_all(const struct verdict *v, const char *run, const struct ver
         print_fingerprint(v, style, out);
     print_other_tests(v, run, style, out);
     places_print_note(v, style, out);
+    if (*v->cut_short) {
+        verdict_label(SECTION_NOTE, style, out);
+        fprintf(out, "%s.\n", v->cut_short);
+    }
 }
 
 void verdict_print(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)

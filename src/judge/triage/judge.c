@@ -479,7 +479,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     j->item = c->item;
     out->exit_status = c->exit_status;
     out->red = conclusion_is_red(c) && (!c->verdict.has_inside_faults || c->verdict.promise);
-    out->is_provisional = c->verdict.hangs && c->verdict.hangs->is_incomplete;
+    out->is_provisional = *c->verdict.cut_short || (c->verdict.hangs && c->verdict.hangs->is_incomplete);
     out->is_familiar = c->is_familiar;
     note_gap(j);
     if (is_cut_short(j))

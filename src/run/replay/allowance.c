@@ -1,5 +1,8 @@
 #include "replay/allowance.h"
 
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <sys/resource.h>
 #include <time.h>
@@ -8,9 +11,19 @@
 #include "util/monotonic.h"
 #include "util/units.h"
 
-#define STRETCH_MOST 6
+/* A plain replay takes at most as long as its recording, and about 4 s per million events of etcd. A question may take
+ * several replays. */
+#define LIMIT_LEAST (60 * SECOND)
+#define LIMIT_PER_LENGTH 4
+#define LIMIT_PER_EVENT (20 * SECOND / 1000000)
+#define CHOSEN_MOST 1e6 /* seconds */
 
 static double users_deadline;
+
+static struct {
+    char questions[ALLOWANCE_TEXT / 2];
+    uint64_t limit;
+} cuts;
 
 double allowance_deadline_set(double deadline)
 {
@@ -41,32 +54,75 @@ static uint64_t used_by_ended_children(void)
            (uint64_t)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) * 1000;
 }
 
-struct allowance allowance_begin(unsigned seconds)
+/* 0: the variable is not set, or is invalid. */
+static uint64_t chosen_limit(void)
 {
-    return (struct allowance){.limit = seconds * SECOND,
-                              .began = monotonic_ns(),
+    char *end;
+    const double seconds = strtod(getenv(ALLOWANCE_VARIABLE) ?: "", &end);
+    return !*end && seconds > 0 && seconds <= CHOSEN_MOST ? (uint64_t)(seconds * SECOND) : 0;
+}
+
+bool allowance_variable_check(struct drd_error *e)
+{
+    const char *text = getenv(ALLOWANCE_VARIABLE);
+    if (!text || !*text || chosen_limit())
+        return true;
+    return error_set(e, DRD_EXIT_USAGE, ALLOWANCE_VARIABLE " expects seconds above 0 and up to %.0f, such as 600",
+                     CHOSEN_MOST);
+}
+
+static uint64_t limit_of_run(const struct store_process *process, size_t processes)
+{
+    uint64_t length = 0;
+    uint64_t events = 0;
+    for (size_t i = 0; i < processes; i++) {
+        if (process[i].end > process[i].start)
+            length = MAX(length, process[i].end - process[i].start);
+        events += process[i].events;
+    }
+    return (LIMIT_LEAST + LIMIT_PER_LENGTH * length + LIMIT_PER_EVENT * events) / SECOND * SECOND;
+}
+
+struct allowance allowance_begin(const char *question, const struct store_process *process, size_t processes)
+{
+    return (struct allowance){.question = question,
+                              .limit = chosen_limit() ?: limit_of_run(process, processes),
                               .processor = allowance_used_by(getpid()),
                               .children = used_by_ended_children()};
 }
 
-/* On an idle machine, drd or the replayed process runs nearly all the time. Half of the limit leaves room for waits. */
-bool allowance_is_spent(struct allowance *a, uint64_t now, uint64_t reading)
+static void cut_note(const struct allowance *a)
 {
-    a->replayed += reading > a->latest ? reading - a->latest : 0;
-    a->latest = reading;
-    if (allowance_is_overdue())
-        return true;
-    if (!a->limit || now <= a->began + a->limit)
-        return false;
-
-    const uint64_t used = allowance_used_by(getpid()) - a->processor + a->replayed;
-    return used >= a->limit / 2 || now > a->began + STRETCH_MOST * a->limit;
+    const size_t used = strlen(cuts.questions);
+    if (!strstr(cuts.questions, a->question))
+        snprintf(cuts.questions + used, sizeof cuts.questions - used, "%s%s", used ? ", " : "", a->question);
+    cuts.limit = a->limit;
 }
 
-unsigned allowance_left(const struct allowance *a, uint64_t now)
+bool allowance_is_spent(struct allowance *a, uint64_t reading)
 {
-    const uint64_t used = allowance_used_by(getpid()) - a->processor + used_by_ended_children() - a->children;
-    const uint64_t elapsed = now - a->began;
-    const uint64_t spent = MAX(MIN(elapsed, 2 * used), elapsed / STRETCH_MOST);
-    return spent < a->limit && !allowance_is_overdue() ? (unsigned)((a->limit - spent + SECOND - 1) / SECOND) : 0;
+    if (allowance_is_overdue())
+        return true;
+    if (!a->limit)
+        return false;
+
+    /* The readings lack earlier replays. The children's time lacks the processes that drd has not waited for. */
+    a->replayed += reading > a->latest ? reading - a->latest : 0;
+    a->latest = reading;
+    const uint64_t by_children = used_by_ended_children() - a->children + reading;
+    if (allowance_used_by(getpid()) - a->processor + MAX(a->replayed, by_children) < a->limit)
+        return false;
+    cut_note(a);
+    return true;
+}
+
+void allowance_cuts_take(char out[ALLOWANCE_TEXT])
+{
+    *out = '\0';
+    if (*cuts.questions)
+        snprintf(out, ALLOWANCE_TEXT,
+                 "DRD did not finish reading %s: replays reached their limit of %g s of processor time; "
+                 "set " ALLOWANCE_VARIABLE " to more seconds",
+                 cuts.questions, (double)cuts.limit / SECOND);
+    *cuts.questions = '\0';
 }

@@ -1,33 +1,41 @@
-/* The time limit of a replay. It stretches on a busy machine, so that the load does not decide what DRD can show. */
+/* The one limit of the replays that answer a question, such as who holds a lock. It counts processor time, so the load
+ * on the machine changes no answer. It grows with the run, so a long run gets the same answer as a short one. */
 #ifndef DRD_REPLAY_ALLOWANCE_H
 #define DRD_REPLAY_ALLOWANCE_H
 
-#include <stdbool.h>
-#include <stdint.h>
 #include <sys/types.h>
 
+#include "store/store.h"
+
+#define ALLOWANCE_VARIABLE "DRD_REPLAY_LIMIT" /* seconds */
+#define ALLOWANCE_TEXT 320
+
+/* All zeros is no limit. A copy shares the limit with the replays that have ended since allowance_begin. */
 struct allowance {
-    uint64_t limit;     /* ns; 0: none */
-    uint64_t began;     /* CLOCK_MONOTONIC */
-    uint64_t processor; /* ns that drd had used by then */
-    uint64_t children;  /* ns that its ended children had used by then */
-    uint64_t replayed;  /* ns of all replayed processes so far */
-    uint64_t latest;    /* the latest reading of them */
+    const char *question; /* what is missing without the replays: "the values of variables" */
+    uint64_t limit;       /* ns */
+    uint64_t processor;   /* ns that drd had used at the beginning */
+    uint64_t children;    /* ns that its ended children had used by then */
+    uint64_t replayed;    /* ns: the sum of all increases of the reading */
+    uint64_t latest;      /* the latest reading */
 };
 
-struct allowance allowance_begin(unsigned seconds);
+/* False, with a usage error, if ALLOWANCE_VARIABLE is set and is no positive number. */
+bool allowance_variable_check(struct drd_error *e);
 
-/* The user's time limit does not stretch. From this time on, in monotonic_seconds, every allowance is spent, also in
+struct allowance allowance_begin(const char *question, const struct store_process *process, size_t processes);
+
+/* `reading` is the processor time of the replayed processes that still run, in ns. It drops when one ends, or a
+ * checkpoint replaces it. A spent allowance is noted for allowance_cuts_take. */
+bool allowance_is_spent(struct allowance *a, uint64_t reading);
+
+/* Writes a sentence about the questions that the limit has cut short since the previous call, or "". */
+void allowance_cuts_take(char out[ALLOWANCE_TEXT]);
+
+/* The user's time limit is in real time. From this time on, in monotonic_seconds, every allowance is spent, also in
  * the workers that are forked meanwhile. 0 removes the deadline. Returns the previous one. */
 double allowance_deadline_set(double deadline);
 bool allowance_is_overdue(void); /* The deadline has passed. */
-
-/* `reading`: the processor time of the replayed processes, in ns. It drops when one ends, or a checkpoint replaces it.
- */
-bool allowance_is_spent(struct allowance *a, uint64_t now, uint64_t reading);
-
-/* For replays that share a limit, one after another: the seconds that the next one gets. 0: none are left. */
-unsigned allowance_left(const struct allowance *a, uint64_t now);
 
 /* The processor time of a process, in ns. 0: it is gone. */
 uint64_t allowance_used_by(pid_t pid);

@@ -13,7 +13,6 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define LONGEST 10 /* seconds that a process may take to its event */
 
 bool stack_read(const struct stack_process *p, uint64_t address, void *to, size_t size)
 {
@@ -58,8 +57,7 @@ static void note_outcome(struct stack *s, const struct replay_result *result)
     case REPLAY_AT_EVENT:
         break;
     case REPLAY_HUNG:
-        snprintf(s->note, sizeof s->note, "the replay did not reach the event within %d s: it is at event %llu",
-                 LONGEST, events);
+        snprintf(s->note, sizeof s->note, "the replay did not reach the event in time: it is at event %llu", events);
         break;
     case REPLAY_DIFFERS: case REPLAY_DIED:
         snprintf(s->note, sizeof s->note, "the replay diverged at event %llu: %.160s", events,
@@ -82,7 +80,8 @@ static bool drive(struct stack *s, struct drd_error *e)
     bool *wanted = xcalloc(s->count + 1, sizeof *wanted);
     wanted[target] = true;
     struct replay_options options = {
-        .wanted = wanted, .until_process = s->number, .until = s->sequence, .jobs = 1, .longest = LONGEST,
+        .wanted = wanted, .until_process = s->number, .until = s->sequence, .jobs = 1,
+        .allowance = allowance_begin("the stack", s->process, s->count),
         .at_event = on_event, .is_implicit = true, .context = s,
     };
     struct replay *r = s->replay = replay_create(s->store, s->process, s->count, &options, &failure);

@@ -309,8 +309,6 @@ static void group_start(struct replay *r, struct slot *slot)
     *slot = (struct slot){ .group = &r->plan.group[r->next_group++] };
     if (!group_stage(r, slot, &failure) || !session_launch(r, slot, &failure))
         group_fail(r, slot, &failure);
-    else
-        slot->moved = monotonic_ns();
 }
 
 static void note_end(struct replay *r, const struct slot *slot, pid_t pid, int status)
@@ -353,14 +351,21 @@ static uint64_t group_patience(const struct replay *r, const struct slot *slot)
     return (at_end && seconds > PATIENCE_AT_END ? PATIENCE_AT_END : seconds) * 1000000000ull;
 }
 
+bool session_slot_hangs(const struct replay *r, struct slot *slot, uint64_t patience)
+{
+    const size_t members = slot->group->members;
+    pid_t *pid = xcalloc(members, sizeof *pid);
+    for (size_t k = 0; k < members; k++)
+        pid[k] = (pid_t)r->header[slot->group->member[k]]->pid;
+    slot->events = group_events(r, slot);
+    const bool hangs = silence_is_hang(&slot->silence, slot->events, patience, pid, members);
+    free(pid);
+    return hangs;
+}
+
 static void group_watch(struct replay *r, struct slot *slot)
 {
-    uint64_t now = monotonic_ns();
-    uint64_t events = group_events(r, slot);
-    if (events != slot->events) {
-        slot->events = events;
-        slot->moved = now;
-    } else if (now - slot->moved > group_patience(r, slot) && !slot->hung) {
+    if (!slot->hung && session_slot_hangs(r, slot, group_patience(r, slot))) {
         slot->hung = true;
         kill(-slot->leader, SIGKILL);
     }
@@ -443,7 +448,7 @@ uint64_t session_processor_time(const struct replay *r)
 static bool took_too_long(struct replay *r, struct allowance *allowance)
 {
     const bool is_limited = allowance->limit || allowance_is_overdue();
-    if (!is_limited || !allowance_is_spent(allowance, monotonic_ns(), session_processor_time(r)))
+    if (!is_limited || !allowance_is_spent(allowance, session_processor_time(r)))
         return false;
     for (size_t k = 0; k < r->slots; k++)
         r->slot[k].hung = true;
@@ -452,7 +457,7 @@ static bool took_too_long(struct replay *r, struct allowance *allowance)
 
 static bool drive(struct replay *r, struct drd_error *e)
 {
-    struct allowance allowance = allowance_begin(r->options.longest);
+    struct allowance allowance = r->options.allowance;
     while (step(r)) {
         const struct timespec tick = { .tv_nsec = r->options.other_build ? TICK_OTHER_BUILD
                                                   : r->options.at_event ? TICK_TO_EVENT : TICK };

@@ -16,6 +16,7 @@
 #include <stdio.h>
 #include <sys/types.h>
 
+#include "replay/allowance.h"
 #include "store/store.h"
 #include "trace/spool.h"
 
@@ -62,7 +63,7 @@ struct replay_options {
      * anything else differs, too, but then the replay ends. NULL: the recorded program */
     const char *other_build;
     bool (*departs)(void *context, const struct replay_file *file);
-    unsigned longest;        /* seconds after which whatever still runs counts as hung; 0: no such limit */
+    struct allowance allowance; /* When it is spent, whatever still runs counts as hung. */
 };
 
 struct replay;

@@ -10,6 +10,7 @@
 #include "replay/plan.h"
 #include "replay/replay.h"
 #include "replay/root.h"
+#include "replay/silence.h"
 #include "replay/stage.h"
 #include "util/monotonic.h"
 
@@ -18,7 +19,7 @@ struct slot {
     const struct replay_plan_group *group; /* NULL: free */
     pid_t leader;                   /* also the number of its process group */
     uint64_t events;                /* consumed by all members when last looked at */
-    uint64_t moved;                 /* ns: when that last changed */
+    struct silence silence;
     bool hung;
 };
 
@@ -94,5 +95,7 @@ bool session_scan(struct replay *r, size_t index, uint64_t *fork_end, struct drd
 bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e);
 
 uint64_t session_processor_time(const struct replay *r); /* ns, of the processes that run now */
+/* Updates slot->events. True: the group has made no progress for `patience` ns (replay/silence.h). */
+bool session_slot_hangs(const struct replay *r, struct slot *slot, uint64_t patience);
 
 #endif

@@ -9,7 +9,6 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define REPLAY_SECONDS 120 /* for all that one review does */
 #define FUNCTION_LINES_MOST 4000
 
 /* ---- opening and closing ---- */
@@ -39,11 +38,13 @@ static bool run_has_paths(struct store *s)
 bool review_open(struct review *r, struct subject *subject, const char *path, uint32_t process)
 {
     /* The user has chosen to execute this command, so the replay is not implicit. */
-    const struct tracer_options options = {.process = process, .goes_back = true, .longest = REPLAY_SECONDS};
     struct drd_error ignored = {0};
     *r = (struct review){.subject = subject, .lines = &subject->lines, .store = store_open(path, STORE_READ, &ignored)};
-    if (r->store && !allowance_is_overdue() && store_processes(r->store, &r->process, &r->processes, &ignored))
+    if (r->store && !allowance_is_overdue() && store_processes(r->store, &r->process, &r->processes, &ignored)) {
+        const struct allowance allowance = allowance_begin("a rerun", r->process, r->processes);
+        const struct tracer_options options = {.process = process, .goes_back = true, .allowance = allowance};
         r->in = inspector_open(r->store, r->process, r->processes, &options, &ignored);
+    }
     if (r->in)
         inspector_read_times(r->in);
     if (!r->in || !r->in->events || !inspector_knows_tasks(r->in)) {

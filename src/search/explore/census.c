@@ -11,7 +11,6 @@
 #include "util/text.h"
 
 #define PROCESSES_MOST 7
-#define SECONDS_MOST 60 /* for one replay */
 
 struct function {
     uint64_t entry;
@@ -142,7 +141,8 @@ void call_census_take(struct call_census *out, const char *path, const struct op
             continue;
         go_close(go);
 
-        const struct tracer_options options = {.process = p->number, .is_implicit = true, .longest = SECONDS_MOST};
+        const struct tracer_options options = {
+            .process = p->number, .is_implicit = true, .allowance = allowance_begin("the lines that ran", all, count)};
         struct count c = {out, finder, p, from, .in = inspector_open(s, all, count, &options, NULL)};
         if (c.in && c.in->go)
             process_replay(&c, until);

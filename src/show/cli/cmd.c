@@ -11,6 +11,7 @@
 #include "explain/explain.h"
 #include "jvm/option.h"
 #include "probe/probe.h"
+#include "replay/allowance.h"
 #include "replay/confine.h"
 #include "store/own_probes.h"
 #include "store/states_option.h"
@@ -269,7 +270,7 @@ static int run(struct cmd_context *c)
     secret_filter_standard();
     guard_stdout();
     bool can_run = !(c->command->flags & CMD_DRIVES) || installed_drives(&c->error);
-    can_run = can_run && probes_choose(&c->error);
+    can_run = can_run && allowance_variable_check(&c->error) && probes_choose(&c->error);
     if (can_run)
         java_lines_choose(c);
     int code = can_run ? c->command->run(c) : cmd_failed(c);

@@ -25,7 +25,6 @@
 #include "util/text.h"
 
 #define SCREEN 60 /* lines */
-#define CHECKED_EVENTS_MOST 1000000 /* Checking a larger run would make diff much slower. */
 
 static struct {
     bool stat, exit_code;
@@ -117,14 +116,10 @@ static void side_prepare(struct side *s, bool is_for_people)
 {
     const struct conclusion_run run = {s->view.store, s->view.process, s->view.count, NULL};
     struct drd_error ignored = {0}; /* Reading the run meets any damage again. */
-    uint64_t events = 0;
-    for (size_t i = 0; i < run.processes; i++)
-        events += run.process[i].events;
-    const bool is_small = events <= CHECKED_EVENTS_MOST;
-    if (!is_for_people || !is_small)
-        run_view_probe(&s->view);
-    if (is_for_people && (is_small || probed_has_nodes(run.store, run.process, run.processes)))
+    if (is_for_people)
         s->is_checked = conclusion_read(&s->conclusion, &run, 0, &ignored);
+    else
+        run_view_probe(&s->view);
     if (s->is_checked)
         diff_screen_seek(&s->conclusion.verdict, s->sought);
 }
@@ -327,7 +322,7 @@ static void print(struct cmd_context *c, struct side side[2], struct diff *d)
         diff_print_stat(&v, stdout);
     } else {
         const struct inputs_run run[2] = {inputs_run_of(&side[0]), inputs_run_of(&side[1])};
-        struct inputs *inputs = d->lanes && inputs_are_cheap(run) ? inputs_create(run, NULL) : NULL;
+        struct inputs *inputs = d->lanes && inputs_are_recorded(run) ? inputs_create(run, NULL) : NULL;
         v.inputs = inputs;
         if (d->first.any)
             print_first_screen(side, &v);

@@ -149,7 +149,7 @@ static struct inputs *sides_inputs(const struct side side[2])
     struct inputs_run run[2];
     for (int i = 0; i < 2; i++)
         run[i] = (struct inputs_run){.store = side[i].view.store, .process = side[i].view.process, .processes = side[i].view.count};
-    return inputs_are_cheap(run) ? inputs_create(run, NULL) : NULL;
+    return inputs_are_recorded(run) ? inputs_create(run, NULL) : NULL;
 }
 
 static bool sides_compare(struct side side[2], struct report *r, struct diff *d, struct drd_error *e)

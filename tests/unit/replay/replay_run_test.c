@@ -194,7 +194,8 @@ static void one_hangs(void **state)
 static void all_take_too_long(void **state)
 {
     (void)state;
-    base = (struct replay_options){ .patience = 60, .jobs = 2, .longest = 1 };
+    base = (struct replay_options){ .patience = 60, .jobs = 2, .allowance = allowance_begin("all", NULL, 0) };
+    base.allowance.limit = 1;
     struct outcome o = replay_two("hang", "hang", NULL);
     base = usual;
     assert_true(o.ok);
