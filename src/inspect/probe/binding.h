@@ -43,6 +43,7 @@ struct binding {
     struct life *abandoned;  /* groups and tests that are no longer checked; an empty group stands for all */
     size_t abandonments;
     bool is_leaving;
+    bool has_idle_places; /* probe/idle.h */
 };
 
 /* bind.c. Fills n->now, whose `file` stays NULL if no file is for the program. False: the file does not fit. */
@@ -53,6 +54,7 @@ bool binding_is_node_type(const struct binding *b, const struct type *t);
 
 /* nodes.c */
 void action_init(struct action *a, struct nodes *n, struct hit *h);
+bool statement_is_active(const struct nodes *n, enum probe_mode mode, const struct statement *s);
 bool place_execute(struct action *a, const struct bound_place *p);
 bool action_failed(const struct action *a, unsigned line, const char *what, struct drd_error *e);
 void watch_set(struct action *a, struct bound_place *w, struct value field);

@@ -323,6 +323,15 @@ const struct expr *expr_subject(const struct expr *x)
     return is_shifted || x->op == OP_DEREF || x->op == OP_TYPE ? x->operand[0] : x;
 }
 
+bool expr_has_name(const struct expr *x, const char *name)
+{
+    for (size_t i = 0; x && i < 3; i++) {
+        if (expr_has_name(x->operand[i], name))
+            return true;
+    }
+    return x && x->op == OP_NAME && !strcmp(x->text, name);
+}
+
 /* ---- evaluation ---- */
 
 bool expr_number(const struct expr *x, struct reader *r, const struct expr_scope *scope, uint64_t *number)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "probe/borrows.h"
+#include "probe/idle.h"
 #include "probe/resident.h"
 #include "probe/statements.h"
 #include "util/alloc.h"
@@ -198,7 +199,7 @@ static bool execute(struct action *a, const struct statement *s, void *context)
     }
 }
 
-static bool is_active(const struct nodes *n, enum probe_mode mode, const struct statement *s)
+bool statement_is_active(const struct nodes *n, enum probe_mode mode, const struct statement *s)
 {
     if (n->now->disabled & probe_word_check(s->word))
         return false;
@@ -274,7 +275,7 @@ bool place_execute(struct action *a, const struct bound_place *p)
         const struct statement *s = &p->block->statement[i];
         const bool is_helping = s->word == WORD_of || (s->word == WORD_sample && a->mode == PROBE_APPLIES);
         const bool has_node = a->life && (!a->life->is_gone || s->word == WORD_deleted);
-        const bool may_run = (is_helping || is_active(a->nodes, a->mode, s)) && (!needs_node(s) || has_node);
+        const bool may_run = (is_helping || statement_is_active(a->nodes, a->mode, s)) && (!needs_node(s) || has_node);
         if ((may_run || is_dry) && !statement_each(a, s, execute, NULL) && !is_dispensable(a, s))
             return false;
         a->failed = NULL;
@@ -384,6 +385,7 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
     } else if (!place_hit(&a, p, e)) {
         return SESSION_FAIL;
     }
+    idle_places_update(n, h->session);
     return n->now->is_leaving ? SESSION_LEAVE : SESSION_GO_ON;
 }
 
@@ -394,7 +396,7 @@ static bool is_place_active(const struct nodes *n, const struct bound_place *p)
     const bool is_needed = p->kind != PLACE_CODE;
     for (size_t i = 0; !is_needed && i < p->block->statements; i++) {
         const struct statement *s = &p->block->statement[i];
-        if (s->word != WORD_of && is_active(n, n->now->mode, s))
+        if (s->word != WORD_of && statement_is_active(n, n->now->mode, s))
             return true;
     }
     const bool finds_nodes = (!n->now->has_births && p == n->now->place) || n->now->nodes_move;

@@ -47,7 +47,9 @@ struct life {
     size_t entries, room;
     struct buffer raw_log; /* the bytes of `log` at the last sample */
     uint64_t raw_first, raw_count;
-    uint64_t raw_led; /* the term that it led then; else 0 */
+    uint64_t raw_led;         /* the term that it led then; else 0 */
+    size_t partial_samples;   /* since all of a long log was read */
+    uint64_t lowest_received; /* the lowest index that a recent AppendEntries could write; 0: none */
     bool has_log_sample;
     uint64_t log_end; /* the index of `last` */
     size_t campaign;  /* the number of the fact from which it has only stood for elections; 0: it has done more */
@@ -110,7 +112,8 @@ struct nodes {
     void (*sampled)(void *context, struct action *a);
     void *context;
     enum decision watched;
-    bool may_be_resident; /* There are no callbacks, and only one process is wanted. */
+    bool skips_idle_places; /* probe/idle.h */
+    bool may_be_resident;   /* There are no callbacks, and only one process is wanted. */
 
     /* Results. */
     struct life **life;

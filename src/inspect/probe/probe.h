@@ -73,7 +73,7 @@ enum probe_place {
 };
 struct probe_stop {
     enum probe_place place;
-    uint32_t process;          /* 0: the run had the stack already */
+    uint32_t process;          /* 0: the run has the stack, but not its visit */
     struct tracer_visit visit; /* at which the stack was taken. Without a probe file its number is 0. */
     uint64_t returns_to;       /* Not 0: the visit is a call, and the stack was taken at its return to this address. */
     /* The stack at the decision's event is no substitute: it is that of a transport, or the fact was probed and has no
@@ -84,7 +84,7 @@ struct probe_stop {
  * event, or its answer. Returns the number of frames; 0 if neither a probe file nor a watchpoint finds one. */
 size_t probe_decision_frames(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out,
                              struct probe_stop *stop);
-/* The same for a debugger, which needs the visit. This always replays. */
+/* The same for a debugger, which needs the visit. This replays if the run has only the stack. */
 size_t probe_decision_visit(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out,
                             struct probe_stop *stop);
 

@@ -119,20 +119,22 @@ bool rust_ring_element(struct reader *r, struct value ring, int64_t index, struc
     return true;
 }
 
-bool list_bytes_read(struct reader *r, struct value list, struct value first, size_t count, uint8_t *out)
+bool list_bytes_read(struct reader *r, struct value list, struct value first, size_t from, size_t count, uint8_t *out)
 {
     struct ring at;
     if (!count || !value_settle(r, list, &list))
         return !count;
     const uint64_t size = first.type->size;
     if (list.type->kind != TYPE_MAP)
-        return reader_read(r, first.address, out, count * size);
+        return reader_read(r, first.address + from * size, out, (count - from) * size);
     if (!ring_read(r, list, &at) || at.head > at.capacity)
         return false;
 
     const uint64_t before_end = at.capacity - at.head < count ? at.capacity - at.head : count;
-    return reader_read(r, first.address, out, before_end * size) &&
-           reader_read(r, at.start, out + before_end * size, (count - before_end) * size);
+    if (from > before_end)
+        return reader_read(r, at.start + (from - before_end) * size, out, (count - from) * size);
+    return reader_read(r, first.address + from * size, out, (before_end - from) * size) &&
+           reader_read(r, at.start, out + (before_end - from) * size, (count - before_end) * size);
 }
 
 struct value list_element(struct reader *r, struct value list, struct value first, size_t index)

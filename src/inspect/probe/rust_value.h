@@ -21,8 +21,9 @@ bool rust_type_name(struct reader *r, struct value v, struct value *out);
 
 /* Element `index` of a VecDeque; -1 is the last. */
 bool rust_ring_element(struct reader *r, struct value ring, int64_t index, struct value *out);
-/* Copies the `count` elements of a list, which begin with `first`. Only those of a VecDeque may not be adjacent. */
-bool list_bytes_read(struct reader *r, struct value list, struct value first, size_t count, uint8_t *out);
+/* Copies the elements of a list from index `from` on. It has `count` elements, which begin with `first`. Only those of
+ * a VecDeque may not be adjacent. */
+bool list_bytes_read(struct reader *r, struct value list, struct value first, size_t from, size_t count, uint8_t *out);
 struct value list_element(struct reader *r, struct value list, struct value first, size_t index);
 
 #endif

@@ -14,6 +14,8 @@
 
 #define MISNUMBERED "the guess does not follow a snapshot; correct `log` and `snapshot` in the probe file"
 #define LONG_LIST 512
+#define TAIL_MARGIN 16 /* committed entries that each sample reads again */
+#define WHOLE_COST 64  /* entries per sample, on average, for reading all of a long log now and then */
 
 struct sample {
     uint64_t term, commit, since, vote_term, last, last_term;
@@ -316,6 +318,23 @@ static bool holds_index(const struct life *l, uint64_t index)
     return index > l->snapshot && at < l->entries && l->log[at].index == index;
 }
 
+/* How many elements at the start of a long list are not read again. Reading all at each change is quadratic. Only a bug
+ * rewrites a committed entry, and mostly after an election or a message about that entry. Any other rewrite shows at
+ * the next whole reading. */
+static size_t settled_count(struct action *a, const struct sample *now, const struct raw_list *list)
+{
+    struct life *l = a->life;
+    const uint64_t end = MIN(MIN(l->commit, now->commit), l->lowest_received ?: UINT64_MAX);
+    const bool has_only_grown = list->first == l->raw_first && list->count >= l->raw_count;
+    const bool is_steady = has_only_grown && now->first_fact == a->nodes->facts && l->raw_count >= LONG_LIST;
+    const bool is_due = ++l->partial_samples > list->count / WHOLE_COST || a->hit->reader->is_uncached;
+    if (is_steady && !is_due && end > list->first + TAIL_MARGIN)
+        return MIN(end - list->first, l->raw_count) - TAIL_MARGIN;
+    if (is_due)
+        l->partial_samples = l->lowest_received = 0;
+    return 0;
+}
+
 /* Reads the list in one piece, and looks only at the elements from the first one whose bytes differ. */
 static bool log_sample(struct action *a, const struct statement *s, void *context)
 {
@@ -334,10 +353,11 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     if (count && is_long_and_idle(a, now, first, count, list_element(r, list, element, count - 1)))
         return true;
     const size_t size = count ? element.type->size : 1;
-    uint8_t *raw = count <= LIST_MOST ? reader_allocate(r, count * size) : NULL;
-    if (!raw || !list_bytes_read(r, list, element, count, raw))
+    const size_t skipped = settled_count(a, now, &(struct raw_list){NULL, first, count});
+    uint8_t *raw = count <= LIST_MOST ? reader_allocate(r, (count - skipped) * size) : NULL;
+    if (!raw || !list_bytes_read(r, list, element, skipped, count, raw))
         return reader_fails(r, PROBLEM_UNREADABLE, NULL);
-    if (is_misnumbered(a, &(struct raw_list){raw, first, count}, now->commit)) {
+    if (!skipped && is_misnumbered(a, &(struct raw_list){raw, first, count}, now->commit)) {
         action_abandon(a, now->first_fact, MISNUMBERED);
         return true;
     }
@@ -347,9 +367,9 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     l->has_log_sample = true;
     unseen_snapshot_report(a, now, first - 1);
 
-    size_t same = 0;
+    size_t same = skipped;
     while (first == l->raw_first && same < count && (same + 1) * size <= l->raw_log.length &&
-           !memcmp(raw + same * size, l->raw_log.data + same * size, size))
+           !memcmp(raw + (same - skipped) * size, l->raw_log.data + same * size, size))
         same++;
     for (size_t i = same; i < count; i++) {
         if (!action_entry_read(a, list_element(r, list, element, i), first + i, &entry))
@@ -368,9 +388,9 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     l->raw_first = first;
     l->raw_count = count;
     l->raw_led = l->role == LEADER ? l->term : 0;
-    l->raw_log.length = 0;
+    l->raw_log.length = skipped * size;
     if (count)
-        buffer_add(&l->raw_log, raw, count * size);
+        buffer_add(&l->raw_log, raw, (count - skipped) * size);
     return true;
 }
 

@@ -15,6 +15,7 @@ struct point {
     struct site *site; /* NULL: a return address, or a watchpoint */
     bool is_after;
     void *cookie; /* NULL: a return address */
+    bool is_off;
 };
 
 /* A call whose return is awaited. Go moves stacks, so its depth is counted from the top of the stack. */
@@ -39,7 +40,9 @@ struct session {
     struct point *point;
     struct tracer_point *place; /* of each point */
     size_t points, places;
+    size_t *armed; /* the index of each point that the tracer has */
     bool has_changed;
+    bool has_switched;
     uint64_t until;
     struct map returns; /* addresses that have a point: 1 + the number of calls that will return there */
     struct map calls;   /* by task */
@@ -67,7 +70,7 @@ static void point_add(struct session *s, struct point point, struct tracer_point
 
 void session_add(struct session *s, struct site *site, bool is_after, void *cookie)
 {
-    point_add(s, (struct point){site, is_after, cookie}, (struct tracer_point){.address = site->address});
+    point_add(s, (struct point){site, is_after, .cookie = cookie}, (struct tracer_point){.address = site->address});
 }
 
 void session_watch(struct session *s, struct value v, void *cookie)
@@ -84,6 +87,18 @@ void session_watch(struct session *s, struct value v, void *cookie)
         }
     }
     point_add(s, (struct point){.cookie = cookie}, place);
+}
+
+/* Only hooks can mute a return address. So it is switched off until a call needs it again. */
+void session_switch(struct session *s, const void *cookie, bool is_on)
+{
+    for (size_t i = 0; i < s->points; i++) {
+        if (s->point[i].cookie == cookie)
+            s->point[i].is_off = !is_on;
+        else if (!s->point[i].cookie)
+            s->point[i].is_off = (uintptr_t)map_get(&s->returns, s->place[i].address) == 1;
+    }
+    s->has_changed = s->has_switched = true;
 }
 
 void session_until(struct session *s, uint64_t event)
@@ -151,6 +166,13 @@ static void returns_count(struct session *s, uint64_t address, int change)
         point_add(s, (struct point){0}, (struct tracer_point){.address = address});
     else
         tracer_mute(s->tracer, address, !awaited);
+
+    for (size_t i = 0; s->has_switched && i < s->points; i++) {
+        if (!s->point[i].cookie && s->point[i].is_off && s->place[i].address == address) {
+            s->point[i].is_off = false;
+            s->has_changed = true;
+        }
+    }
 }
 
 static void calls_set(struct session *s, uint64_t task, struct call *first)
@@ -258,8 +280,8 @@ static enum session_next stop_handle(struct session *s, const struct store_proce
     reader_reset(&s->reader);
     enum session_next next = map_get(&s->returns, registers[RIP]) ? call_end(s, &h, e) : SESSION_GO_ON;
     for (size_t i = 0; !next && i < stop->hits; i++) {
-        const struct point point = s->point[stop->hit[i]];
-        const struct tracer_point place = s->place[stop->hit[i]];
+        const struct point point = s->point[s->armed[stop->hit[i]]];
+        const struct tracer_point place = s->place[s->armed[stop->hit[i]]];
         if (s->client->counts_visits && place.address != h.visit.point.address) /* Points may share an address. */
             h.visit = visit_count(&s->visits, place, stop);
         h.site = point.site;
@@ -277,9 +299,22 @@ static enum session_next stop_handle(struct session *s, const struct store_proce
 
 static bool points_update(struct session *s, struct drd_error *e)
 {
-    const bool has_changed = s->has_changed;
+    if (!s->has_changed)
+        return true;
+
+    struct tracer_point *place = xcalloc(s->points + 1, sizeof *place);
+    size_t count = 0;
+    free(s->armed);
+    s->armed = xcalloc(s->points + 1, sizeof *s->armed);
+    for (size_t i = 0; i < s->points; i++) {
+        s->armed[count] = i;
+        place[count] = s->place[i];
+        count += !s->point[i].is_off;
+    }
     s->has_changed = false;
-    return !has_changed || tracer_set_points(s->tracer, s->place, s->places, e);
+    const bool is_set = tracer_set_points(s->tracer, place, count, e);
+    free(place);
+    return is_set;
 }
 
 static bool trace(struct session *s, const struct store_process *p, struct drd_error *e)
@@ -339,6 +374,9 @@ static void process_forget(struct session *s)
     reader_reset(&s->reader);
     free(s->point);
     free(s->place);
+    free(s->armed);
+    s->armed = NULL;
+    s->has_switched = false;
     s->point = NULL;
     s->place = NULL;
     s->points = s->places = 0;

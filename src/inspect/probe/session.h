@@ -75,6 +75,8 @@ bool session_step(struct session *s, const struct tracer_stop *stop); /* False: 
 void session_add(struct session *s, struct site *site, bool is_after, void *cookie);
 /* Watches writes to a value of at most 8 bytes, instead of what this cookie watched before. */
 void session_watch(struct session *s, struct value v, void *cookie);
+/* Switches the sites with this cookie on or off. A process with hooks is replayed again without them. */
+void session_switch(struct session *s, const void *cookie, bool is_on);
 /* Leaves the process at this event. */
 void session_until(struct session *s, uint64_t event);
 

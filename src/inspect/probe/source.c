@@ -3,6 +3,7 @@
  * the run's table of frames, under a negative event number. */
 #include "probe/source.h"
 
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,6 +12,7 @@
 #include "protocol/probed.h"
 #include "store/own_probes.h"
 #include "store/redact.h"
+#include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -239,6 +241,7 @@ static void file_search(const struct nodes *files, const struct store_process *p
 
     struct nodes deciding = *files;
     deciding.decided = decided;
+    deciding.skips_idle_places = !slow_is_chosen(getenv(SLOW_VARIABLE), "idle");
     deciding.watched = (enum decision)d->kind;
     if (!s->stack->frames && !d->has_only_message)
         nodes_replay(&deciding, p, s);
@@ -319,12 +322,43 @@ static uint64_t kept_key(const struct probe_decision *d, enum probe_place place)
     return *d->id ? map_key(part, sizeof part) | UINT64_C(1) << 63 : event_key(d);
 }
 
+#define STOP_FACT "decision_stop"
+
+static bool stop_write(struct store *store, const void *search)
+{
+    const struct search *s = search;
+    const struct tracer_visit *v = &s->stop.visit;
+    char *text = xasprintf("%" PRIx64 " %x %x %x %x %" PRIx64 " %" PRIx64 " %" PRIx64 " %zx %" PRIx64,
+                           s->stack->sequence, s->wanted->process, s->stop.process, v->point.kind, v->point.length,
+                           v->point.address, v->pc, v->event, v->number, s->stop.returns_to);
+    const bool is_written = store_fact_set(store, STOP_FACT, text, NULL);
+    free(text);
+    return is_written;
+}
+
+/* The run has the visit of the latest stack that was stored. */
+static void stop_read(struct search *s)
+{
+    char text[256] = "";
+    char *at = text;
+    uint64_t n[10];
+    store_fact(s->stack->store, STOP_FACT, text, sizeof text);
+    for (size_t i = 0; i < sizeof n / sizeof *n; i++)
+        n[i] = strtoull(at, &at, 16);
+    if (n[0] != s->stack->sequence || n[1] != s->wanted->process || n[3] > TRACER_ACCESS || n[4] > sizeof(uint64_t))
+        return;
+    s->stop.process = (uint32_t)n[2];
+    s->stop.visit = (struct tracer_visit){{(enum tracer_point_kind)n[3], (unsigned)n[4], n[5]}, n[6], n[7], n[8]};
+    s->stop.returns_to = n[9];
+}
+
 static bool kept_find(struct search *s)
 {
     for (enum probe_place place = 0; place < PROBE_PLACES; place++) {
         s->stack->sequence = kept_key(s->wanted, place);
         if (kept_read(s->stack)) {
             s->stop.place = place;
+            stop_read(s);
             return true;
         }
     }
@@ -342,6 +376,7 @@ size_t probe_decision_frames(const struct probe_request *r, const struct probe_d
     if (s.stack->frames) {
         s.stack->sequence = kept_key(d, s.stop.place);
         kept_write(s.stack);
+        kept_change(r->store, stop_write, &s);
     } else { /* Earlier releases kept every stack under this key, and the program may be gone. */
         s.stack->sequence = event_key(d);
         s.stop = (struct probe_stop){0};
@@ -354,6 +389,10 @@ size_t probe_decision_visit(const struct probe_request *r, const struct probe_de
                             struct probe_stop *stop)
 {
     struct search s = search_begin(r, d);
-    replay_for(r, &s);
+    if (!kept_find(&s) || !s.stop.visit.number) {
+        free(s.stack);
+        s = search_begin(r, d);
+        replay_for(r, &s);
+    }
     return search_end(&s, out, stop);
 }

@@ -508,6 +508,8 @@ static bool message_report(struct action *a, const struct statement *s)
         life_peer_add(a->life, peer);
     if (is_sent)
         action_sent(a, &m);
+    if (!is_sent && m.type == RAFT_APPEND_ENTRIES && m.prev_index < (a->life->lowest_received ?: UINT64_MAX))
+        a->life->lowest_received = m.prev_index + 1;
     if (is_sent && m.term > a->life->sent_term)
         a->life->sent_term = m.term;
     if (!is_sent && a->hit->reader->read && is_forged(a, &m)) {

@@ -98,7 +98,14 @@ void *(memset)(void *to, int byte, size_t size)
 int memcmp(const void *a, const void *b, size_t size)
 {
     const unsigned char *x = a, *y = b;
-    for (size_t i = 0; i < size; i++) {
+    size_t i = 0;
+    for (; i + sizeof(__m128i) <= size; i += sizeof(__m128i)) {
+        const __m128i equal =
+            _mm_cmpeq_epi8(_mm_loadu_si128((const void *)(x + i)), _mm_loadu_si128((const void *)(y + i)));
+        if (_mm_movemask_epi8(equal) != 0xffff)
+            break;
+    }
+    for (; i < size; i++) {
         if (x[i] != y[i])
             return x[i] - y[i];
     }
