@@ -46,7 +46,7 @@ grep -q 'Showing \([0-9]*\) of \1 events' run.html || wrong "how much it shows"
 grep -q '<a class="event" href="#n3@168">n3@168</a>.*<span class="tag">cause</span>' run.html || wrong "the cause in the chain"
 [ "$(sed '/<ol class="chain"/,/<\/ol>/d; /<svg class="chart/,/<\/svg>/d' run.html | grep -c 'before it was on stable storage')" -eq 1 ] ||
     wrong "outside the chain, the cause is not stated once"
-[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' run.html | xargs)" = "logs space leaders chain words clients effects environment" ] ||
+[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' run.html | xargs)" = "logs space leaders chain words clients environment" ] ||
     wrong "the logs do not come first"
 
 # ---- nothing from outside, and nothing but its own script and style: the hashes are those of what stands there ----

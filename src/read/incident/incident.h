@@ -197,8 +197,9 @@ const struct incident *incidents_end_of(const struct incidents *all, const struc
 /* The line in which the process, or another process of its incarnation, gave the reason for its end. That is seldom its
  * last line. NULL: it gave none. */
 const struct incident *incidents_last_error(const struct incidents *all, const struct store_process *p);
-/* The last lines that a server and its children wrote to their outputs and log files, up to the time `until`. Returns
- * their number, and sets *first to the oldest. Only the last lines before `end` are kept (log/last_lines.h). */
+/* The last lines that a server and its children wrote to their outputs and log files; those of the children up to the
+ * time `until`. Returns their number, and sets *first to the oldest. Only the last lines before `end` are kept
+ * (log/last_lines.h). */
 size_t incidents_last_lines(const struct incidents *all, const struct store_process *p, uint64_t until, size_t most,
                             const struct last_line **first);
 /* Whether a line may give the reason for the end of the process, and does so better than `best`, which may be NULL. */

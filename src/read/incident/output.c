@@ -269,7 +269,8 @@ size_t incidents_last_lines(const struct incidents *all, const struct store_proc
 {
     const struct last_lines *last = map_get(&all->last_lines, life_key(p));
     size_t end = last ? last->count : 0;
-    while (end && last->line[end - 1].at.time > until)
+    /* The walk delays an event that follows a later event of another process. So a line may seem to follow the exit. */
+    while (end && last->line[end - 1].at.time > until && last->line[end - 1].at.process != p->number)
         end--;
     size_t begin = end;
     while (begin && end - begin < most && last->line[begin - 1].at.time >= p->start)
