@@ -32,6 +32,9 @@ INPUTS = {
     "healthy": "for n in 1 2 3; do COMMANDS=2000 drd record -o $n.drd -- sh $W/raftkv.sh || exit; done",
     "simulated": "drd simulate --seed 1 -o a.drd -- sh $S/T07a.sh; test -e a.drd",
     "example": "cp $T/../docs/examples/raft/* . && go test -c && { drd explore --until failure -- ./raft.test; test $? = 1; }",
+    "long_source": "sh $T/lib/long_raft.sh 10000",
+    "long": "sh $T/lib/long_raft.sh 10000 && { drd record -o a.drd -- ./raft.test; test $? = 1; }",
+    "etcd": "FAILS=yes COMMANDS=500 drd record -o a.drd -- sh $W/etcd_load.sh; test $? = 1",
     # One command at a time: then the number of messages does not depend on how fast they were recorded.
     **{
         name: f"for r in a b; do {LOAD} WINDOW=1 COMMANDS=20000 drd record -o $r.drd --only {program} -- sh $W/{name}.sh"
@@ -48,6 +51,7 @@ class Cell:
     inputs: str = ""  # of INPUTS: copied anew for each round, since drd keeps in a run what it has found
     statuses: tuple[int, ...] = (0,)
     figures: tuple[str, ...] = ()  # NAME=NUMBER in what it prints, compared in place of its times
+    before: str = ""  # a command that runs first, and is not timed
 
 
 def writing_cells():
@@ -60,6 +64,7 @@ def writing_cells():
     ):
         command = f"{LOAD} WINDOW={window} COMMANDS={count} drd record -o a.drd --only {program} -- sh $W/{name}.sh"
         yield Cell(f"record/{name}/{window}", command, figures=("rate",))
+    yield Cell("record/long", "drd record -o a.drd -- ./raft.test", "long_source", (0, 1))
     yield Cell("record/starts", "drd record -o a.drd -- sh -c 'for i in $(seq 500); do /bin/true; done'")
     script = "for i in $(seq 50); do date | sed s/a/b/ | grep -c . >n; cat n; bash -c :; mkdir d; rm -r d; done"
     yield Cell("record/script", f"drd record -o a.drd -- sh -c '{script}'")
@@ -85,6 +90,10 @@ def seeking_cells():
 def reading_cells():
     yield Cell("explain/scenes", "for run in *.drd; do drd explain --json $run; test $? -le 1 || exit; done", "scenes")
     yield Cell("explain/example", "drd explain", "example", (1,))
+    yield Cell("explain/long", "drd explain a.drd", "long", (1,))
+    yield Cell("replay/etcd", "drd replay a.drd", "etcd")
+    yield Cell("explain/etcd", "drd explain a.drd", "etcd")
+    yield Cell("explain/etcd/second", "drd explain a.drd", "etcd", before="drd explain a.drd")
     yield Cell("diff/scenes", "for run in *.drd; do drd diff --json T07a.drd $run; test $? -le 1 || exit; done", "scenes")
     yield Cell("triage/scenes", "drd triage --json --no-source --no-cache .", "scenes", (1,))
     yield Cell("triage/healthy", "drd triage --json --no-source --no-cache .", "healthy")
@@ -136,6 +145,7 @@ class Side:
     def prepare(self, inputs):
         work = self.home / "work"
         shutil.rmtree(work, ignore_errors=True)
+        shutil.rmtree(self.home / ".cache/drd/triage", ignore_errors=True)
         work.mkdir()
         if inputs and (self.home / inputs).exists():
             shutil.copytree(self.home / inputs, work, dirs_exist_ok=True)
@@ -148,6 +158,8 @@ class Side:
     def measure(self, cell):
         """Figures by name, of which less is better."""
         work = self.prepare(cell.inputs)
+        if cell.before:
+            self.run(cell.before, work, cell.statuses)
         processor, wall = processor_seconds(), time.monotonic()
         said = self.run(cell.command, work, cell.statuses)
         if not cell.figures:

@@ -358,6 +358,7 @@ struct tracer {
     bool is_dead;
     bool is_pausing;    /* as soon as possible */
     uint64_t next_tick; /* CLOCK_MONOTONIC */
+    bool was_stopped;   /* by a signal, by its limit, or because it hung */
     int signal_taken;   /* one that was sent to drd */
     uint64_t stops;
     uint64_t stop_cost; /* ns of the process's processor time for one stop */

@@ -424,6 +424,13 @@ static bool start(struct tracer *t, struct drd_error *e)
     return !t->awaits_hooks || hooks_begin(t, e);
 }
 
+static bool any_failed;
+
+bool tracer_any_failed(void)
+{
+    return any_failed;
+}
+
 struct tracer *tracer_open(struct store *s, const struct store_process *processes, size_t count,
                            const struct tracer_options *options, struct drd_error *e)
 {
@@ -449,6 +456,7 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
     t->replay = replay_create(s, processes, count, &replay, e);
     if (t->replay && session_begin(t->replay, e) && stage(t, index, e) && start(t, e))
         return t;
+    any_failed = true;
     tracer_close(t);
     return NULL;
 }
@@ -457,6 +465,7 @@ void tracer_close(struct tracer *t)
 {
     if (!t)
         return;
+    any_failed |= t->signal_taken || t->was_stopped;
     if (t->replay)
         session_end(t->replay);
     replay_destroy(t->replay);

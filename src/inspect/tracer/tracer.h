@@ -120,6 +120,10 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
                            const struct tracer_options *options, struct drd_error *e);
 void tracer_close(struct tracer *t); /* accepts NULL */
 
+/* Whether a tracer of this process could not be opened, hung, or got a signal. Most callers go on without their result,
+ * which a later command may get. */
+bool tracer_any_failed(void);
+
 /* False on arm64 and for runs of format 2. There a thread in a call shows registers inside DRD's code, which has
  * unwind tables, and `call` is -1. tracer_reverse and tracer_step_back fail, and arm64 has no watchpoints. */
 bool tracer_hides_shim(const struct tracer *t);

@@ -487,7 +487,7 @@ static bool fail(struct run *r, enum drd_exit code, const char *what)
 {
     char event[128];
     event_name(r->t->process, tracee_events(r->t), event, sizeof event);
-    r->has_failed = true;
+    r->has_failed = r->t->was_stopped = true;
     error_set(r->error, code, "the replay %s at %s", what, event);
     return true;
 }
@@ -525,7 +525,7 @@ static bool at_tick(struct run *r, uint64_t now)
     const int signo = t->signal_taken;
     t->signal_taken = 0;
     if (signo && (signo != SIGINT || !o->wants_pause)) {
-        r->has_failed = true;
+        r->has_failed = t->was_stopped = true;
         error_set(r->error, (enum drd_exit)(128 + signo), "interrupted by SIG%s", sigabbrev_np(signo));
         return true;
     }

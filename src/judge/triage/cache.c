@@ -271,6 +271,52 @@ void triage_cache_put(const char *cache, const struct triage_key *key, const str
         entry_write(cache, content, fast, result, count);
 }
 
+/* --- texts: a checksum, then the text --- */
+
+static bool text_path(const char *run, const char *question, char cache[PATH_MAX], char out[PATH_MAX])
+{
+    struct triage_key key;
+    triage_key_fast(&key, run);
+    if (!*key.fast || !triage_cache_default(cache))
+        return false;
+    key_text(key.fast, 'p', XXH3_128bits_withSeed(question, strlen(question), XXH3_64bits(key.fast, strlen(key.fast))));
+    return entry_path(cache, key.fast, out);
+}
+
+char *triage_cache_get_text(const char *run, const char *question)
+{
+    char cache[PATH_MAX], path[PATH_MAX];
+    FILE *in = text_path(run, question, cache, path) ? fopen(path, "re") : NULL;
+    if (!in)
+        return NULL;
+
+    uint64_t checksum;
+    char *text = NULL;
+    size_t room = 0;
+    const bool is_read = fread(&checksum, sizeof checksum, 1, in) && getdelim(&text, &room, '\0', in) > 0;
+    note_use(fileno(in));
+    fclose(in);
+    if (is_read && checksum == XXH3_64bits(text, strlen(text)))
+        return text;
+    free(text);
+    return NULL;
+}
+
+void triage_cache_put_text(const char *run, const char *question, const char *text)
+{
+    char cache[PATH_MAX], path[PATH_MAX], draft[PATH_MAX];
+    const int fd = text_path(run, question, cache, path) ? draft_open(cache, draft) : -1;
+    if (fd < 0)
+        return;
+
+    const size_t size = strlen(text);
+    const uint64_t checksum = XXH3_64bits(text, size);
+    const bool is_written = write(fd, &checksum, sizeof checksum) > 0 && write(fd, text, size) == (ssize_t)size;
+    if (close(fd) || !is_written || rename(draft, path))
+        unlink(draft);
+    triage_cache_prune(cache, time(NULL), TRIAGE_CACHE_NAMES);
+}
+
 bool triage_cache_default(char out[PATH_MAX])
 {
     const char *xdg = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");

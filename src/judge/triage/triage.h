@@ -196,6 +196,9 @@ void triage_cache_prune(const char *cache, int64_t now, size_t most);
 #define TRIAGE_CACHE_NAMES 20000 /* 80 MB at most */
 /* "$XDG_CACHE_HOME/drd/triage", "~/.cache/drd/triage"; false: neither is set. */
 bool triage_cache_default(char out[PATH_MAX]);
+/* The answer to a question about the run at this path, in the default cache. The caller frees it. NULL: there is none. */
+char *triage_cache_get_text(const char *run, const char *question);
+void triage_cache_put_text(const char *run, const char *question, const char *text);
 
 /* markdown.c: explains the smallest run of the first new groups, for triage_markdown. That replays them. */
 void triage_screens_read(struct triage *t);

@@ -121,8 +121,7 @@ void allowance_cuts_take(char out[ALLOWANCE_TEXT])
     *out = '\0';
     if (*cuts.questions)
         snprintf(out, ALLOWANCE_TEXT,
-                 "DRD did not finish reading %s: replays reached their limit of %g s of processor time; "
-                 "set " ALLOWANCE_VARIABLE " to more seconds",
-                 cuts.questions, (double)cuts.limit / SECOND);
+                 ALLOWANCE_VARIABLE " (%g s of processor time) was reached, so DRD did not finish reading %s",
+                 (double)cuts.limit / SECOND, cuts.questions);
     *cuts.questions = '\0';
 }

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "cli/explain_answer.h"
 #include "cli/explain_lanes.h"
 #include "cli/proof_progress.h"
 #include "cli/run_view.h"
@@ -60,7 +61,8 @@ static const struct args_option rows[] = {
     { 0 },
 };
 
-static void print_verdict(const struct cmd_context *c, const struct run_view *v, struct verdict *verdict)
+/* False: the text says that this machine lacks a file for a replay. */
+static bool print_verdict(const struct cmd_context *c, const struct run_view *v, struct verdict *verdict, FILE *out)
 {
     char id[REFS_ID + 1];
     const char *name = refs_name(v->path, id);
@@ -80,13 +82,14 @@ static void print_verdict(const struct cmd_context *c, const struct run_view *v,
     if (!c->json && wanted && explain_lanes_init(&drawing, verdict, (size_t)term_width(), c->color, ascii || !term_utf8()))
         verdict->beside = &drawing.beside;
     if (!c->json) {
-        verdict_print(verdict, name, &style, stdout);
+        verdict_print(verdict, name, &style, out);
         verdict->beside = NULL;
-        return;
+        return !*obstacle.message;
     }
     struct json_writer j;
-    jw_init(&j, stdout);
+    jw_init(&j, out);
     verdict_json(verdict, style.diagnostic, name, &j);
+    return true;
 }
 
 static int verdict_exit(const struct verdict *verdict)
@@ -119,12 +122,9 @@ static void judged_fini(struct judged *j)
     run_view_close(&j->v);
 }
 
-/* On failure nothing needs to be closed. */
-static bool judged_read(struct judged *j, const char *name, unsigned wanted, struct drd_error *e)
+/* Takes an open run, and closes it on failure. */
+static bool judged_conclude(struct judged *j, unsigned wanted, struct drd_error *e)
 {
-    *j = (struct judged){ 0 };
-    if (!run_view_open(&j->v, name, e))
-        return false;
     struct conclusion_run run = { .store = j->v.store, .process = j->v.process, .processes = j->v.count };
     bool good = !prove_it || run_view_index(&j->v, e);
     run.store = j->v.store; /* Indexing opens the run again. */
@@ -134,6 +134,13 @@ static bool judged_read(struct judged *j, const char *name, unsigned wanted, str
     if (!good)
         run_view_close(&j->v);
     return good;
+}
+
+/* On failure nothing needs to be closed. */
+static bool judged_read(struct judged *j, const char *name, struct drd_error *e)
+{
+    *j = (struct judged){ 0 };
+    return run_view_open(&j->v, name, e) && judged_conclude(j, 0, e);
 }
 
 /* ---- the proof ---- */
@@ -208,7 +215,7 @@ static bool wanted_fingerprint(char out[FINGERPRINT_NAME], struct drd_error *e)
         snprintf(out, FINGERPRINT_NAME, "%s", same);
         return true;
     }
-    if (!judged_read(&j, same, 0, e))
+    if (!judged_read(&j, same, e))
         return false;
     fingerprint_name(&j.conclusion.verdict, out);
     judged_fini(&j);
@@ -255,7 +262,7 @@ static int run_bisect(struct cmd_context *c)
     char wanted[FINGERPRINT_NAME] = "", found[FINGERPRINT_NAME];
     if (same && !wanted_fingerprint(wanted, &c->error))
         return c->error.exit_code == DRD_EXIT_USAGE ? DRD_EXIT_USAGE : DRD_EXIT_FATAL; /* ends the search */
-    if (!judged_read(&j, c->argc ? c->argv[0] : NULL, 0, &c->error))
+    if (!judged_read(&j, c->argc ? c->argv[0] : NULL, &c->error))
         return DRD_EXIT_CANNOT;
     fingerprint_name(&j.conclusion.verdict, found);
     if (*wanted && strstr(j.conclusion.aliases, wanted)) /* An earlier release gave the failure that name. */
@@ -280,9 +287,54 @@ static void verdict_keep(struct judged *j, const struct triage_result *result, s
     triage_cache_put(cache, &key, result, count);
 }
 
+static char *question_make(const struct cmd_context *c, const struct run_view *v)
+{
+    char options[128];
+    snprintf(options, sizeof options, "%d%d%d%d%d%d%d%d %s %d%d %d %zu", verbose, no_source, no_probes, no_passing,
+             any_failure, ascii, c->json, c->color, lanes, term_screen(), term_utf8(), term_width(), verdict_width());
+    return prove_it || known ? NULL : explain_question(v, options);
+}
+
+/* Prints the answer, caches it, and closes the run. Returns the exit code. */
+static int answer_find(struct cmd_context *c, struct judged *j)
+{
+    unsigned wanted = CONCLUSION_INPUTS | CONCLUSION_ACCOUNT;
+    wanted |= c->json ? CONCLUSION_UNSHOWN : 0;
+    wanted |= (no_source ? 0 : CONCLUSION_SOURCE | CONCLUSION_READS) | (no_passing ? 0 : CONCLUSION_PASSING);
+    if (!judged_conclude(j, wanted, &c->error))
+        return cmd_failed(c);
+    if (prove_it && !judged_prove(j, &c->error)) {
+        judged_fini(j);
+        return cmd_failed(c);
+    }
+
+    struct verdict *v = &j->conclusion.verdict;
+    char *text = NULL;
+    size_t length;
+    FILE *out = xopen_memstream(&text, &length);
+    const bool is_final = print_verdict(c, &j->v, v, out) && explain_answer_is_final(v);
+    fclose(out);
+    fwrite(text, 1, length, stdout);
+
+    const int code = any_failure ? failure_exit(&j->conclusion) : verdict_exit(v);
+    char *question = is_final ? question_make(c, &j->v) : NULL; /* The passing run may have been probed meanwhile. */
+    char *path = xstrdup(j->v.path);
+    const struct conclusion_run run = { .store = j->v.store, .process = j->v.process, .processes = j->v.count };
+    struct triage_result *result = xcalloc(TRIAGE_FAILURES, sizeof *result);
+    triage_judge_read(path, &run, &j->conclusion, result);
+    verdict_keep(j, result, triage_judge_others(&run, &j->conclusion, result));
+    if (question)
+        explain_answer_store(path, question, text, code);
+    free(result);
+    free(path);
+    free(question);
+    free(text);
+    return code;
+}
+
 static int run_explain(struct cmd_context *c)
 {
-    struct judged j;
+    struct judged j = { 0 };
     if (same && !bisect) {
         error_set(&c->error, DRD_EXIT_USAGE, "--same requires --bisect");
         return cmd_failed(c);
@@ -293,22 +345,16 @@ static int run_explain(struct cmd_context *c)
         return run_bisect(c);
     if (!c->argc && !fruitless_check(&c->error))
         return cmd_failed(c);
-    unsigned wanted = CONCLUSION_INPUTS | CONCLUSION_ACCOUNT;
-    wanted |= c->json ? CONCLUSION_UNSHOWN : 0;
-    wanted |= (no_source ? 0 : CONCLUSION_SOURCE | CONCLUSION_READS) | (no_passing ? 0 : CONCLUSION_PASSING);
-    if (!judged_read(&j, c->argc ? c->argv[0] : NULL, wanted, &c->error))
+    if (!run_view_open(&j.v, c->argc ? c->argv[0] : NULL, &c->error))
         return cmd_failed(c);
-    if (prove_it && !judged_prove(&j, &c->error)) {
-        judged_fini(&j);
-        return cmd_failed(c);
-    }
-    print_verdict(c, &j.v, &j.conclusion.verdict);
-    int code = any_failure ? failure_exit(&j.conclusion) : verdict_exit(&j.conclusion.verdict);
-    const struct conclusion_run run = { .store = j.v.store, .process = j.v.process, .processes = j.v.count };
-    struct triage_result *result = xcalloc(TRIAGE_FAILURES, sizeof *result);
-    triage_judge_read(j.v.path, &run, &j.conclusion, result);
-    verdict_keep(&j, result, triage_judge_others(&run, &j.conclusion, result));
-    free(result);
+
+    int code;
+    char *question = question_make(c, &j.v);
+    if (question && explain_answer_print(j.v.path, question, &code))
+        run_view_close(&j.v);
+    else
+        code = answer_find(c, &j);
+    free(question);
     return code;
 }
 

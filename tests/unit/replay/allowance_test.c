@@ -35,7 +35,9 @@ static void replays_share_it_and_cuts_are_named_once(void **state)
     assert_true(allowance_is_spent(&values, 11 * SECOND));
 
     allowance_cuts_take(cuts);
-    assert_non_null(strstr(cuts, "did not finish reading the stack, the values: replays reached their limit of 60 s"));
+    assert_string_equal(
+        cuts,
+        "DRD_REPLAY_LIMIT (60 s of processor time) was reached, so DRD did not finish reading the stack, the values");
     allowance_cuts_take(cuts);
     assert_string_equal(cuts, "");
 }

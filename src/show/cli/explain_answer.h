@@ -1,0 +1,22 @@
+/* The answer of `drd explain` for a long run, cached so that the same question does not read the run again. It is in
+ * the user's cache and not in the run, because it names this machine's files, and a run may come from a stranger. */
+#ifndef DRD_CLI_EXPLAIN_ANSWER_H
+#define DRD_CLI_EXPLAIN_ANSWER_H
+
+#include "cli/run_view.h"
+
+struct verdict;
+
+/* Describes what the answer depends on, besides the run's file and the build of DRD. `options` are the command's own.
+ * The caller frees the result. NULL: the answer is not worth caching. */
+char *explain_question(const struct run_view *v, const char *options);
+
+/* False if another attempt may find more: with more time, with source files or with debug symbols. */
+bool explain_answer_is_final(const struct verdict *v);
+
+/* Prints the cached answer. False: there is none. */
+bool explain_answer_print(const char *path, const char *question, int *exit_code);
+/* The run must be closed, because a change of its file discards the answer. */
+void explain_answer_store(const char *path, const char *question, const char *text, int exit_code);
+
+#endif
