@@ -8,8 +8,8 @@
 #include "util/monotonic.h"
 #include "util/units.h"
 
-#define BRIEF (200 * MILLISECOND) /* Most silences are shorter, and a script may have thousands of processes to ask.   \
-                                   */
+/* Most silences are shorter, and a script may have thousands of processes to ask. */
+#define BRIEF (200 * MILLISECOND)
 
 static bool thread_can_run(const char *stat_path)
 {
