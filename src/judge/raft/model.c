@@ -70,6 +70,7 @@ void raft_model_destroy(struct raft_model *m)
 struct raft_witness step_witness(const struct step *s, enum raft_how how, bool exact)
 {
     return (struct raft_witness){.sequence = s->fact->sequence, .order = s->model->facts, .process = s->fact->process,
+                                 .part = s->fact->part,
                                  .node = (uint16_t)(s->node - s->model->node), .how = (uint8_t)how, .exact = exact};
 }
 

@@ -33,6 +33,7 @@ struct raft_witness {
     uint8_t how;       /* enum raft_how; RAFT_HOW_NONE: there is no such event */
     bool exact;        /* shows the content, not only the term */
     bool inferred;     /* the event is seen, but which entry it speaks of is inferred */
+    uint32_t part;     /* as raft_fact has it */
 };
 bool raft_witness_seen(const struct raft_witness *w);
 

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <zstd.h>
 
+#include "protocol/fact_parts.h"
 #include "store/redact.h"
 #include "trace/msgpack.h"
 #include "util/alloc.h"
@@ -403,16 +404,19 @@ static bool has_table(struct store *s)
     return found;
 }
 
-struct by_clock {
+struct teller {
     raft_fact_fn fn;
     void *context;
+    bool is_by_clock;
+    struct fact_parts parts;
 };
 
-static void pass_unordered(void *context, const struct raft_fact *told)
+static void kept_tell(void *context, const struct raft_fact *told)
 {
-    const struct by_clock *to = context;
+    struct teller *to = context;
     struct raft_fact fact = *told;
-    fact.is_unordered = true;
+    fact.is_unordered |= to->is_by_clock;
+    fact_part_set(&to->parts, &fact);
     to->fn(to->context, &fact);
 }
 
@@ -425,9 +429,6 @@ bool facts_walk(struct store *s, raft_fact_fn fn, void *context, struct drd_erro
                          store_path(s), version, FACTS_VERSION);
     if (!has_table(s))
         return error_set(e, DRD_EXIT_FATAL, "%s: damaged: it was redacted, and has no facts", store_path(s));
-    struct by_clock by_clock = {fn, context};
-    int number = version[0] - '0';
-    if (store_fact(s, FACTS_ORDER, NULL, 0))
-        return walk_blocks(s, number, fn, context, e);
-    return walk_blocks(s, number, pass_unordered, &by_clock, e);
+    struct teller teller = {fn, context, .is_by_clock = !store_fact(s, FACTS_ORDER, NULL, 0)};
+    return walk_blocks(s, version[0] - '0', kept_tell, &teller, e);
 }

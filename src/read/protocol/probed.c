@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "protocol/fact_parts.h"
 #include "protocol/facts.h"
 #include "util/map.h"
 #include "protocol/transit.h"
@@ -21,6 +22,7 @@ struct probed {
     struct derived *records;
     struct map replaced;   /* by process */
     struct transit flying; /* by content: struct copies */
+    struct fact_parts parts;
     uint64_t messages;
     const struct trace_event *event;
     raft_fact_fn fn;
@@ -95,6 +97,7 @@ static void fact_place(void *context, const struct raft_fact *stored)
     fact.process = p->event->process;
     fact.sequence = p->event->sequence;
     fact.time = p->event->time;
+    fact_part_set(&p->parts, &fact);
     if (p->fn)
         p->fn(p->context, &fact);
 }

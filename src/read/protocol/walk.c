@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/fact_parts.h"
 #include "protocol/facts.h"
 #include "protocol/http2.h"
 #include "util/map.h"
@@ -61,6 +62,7 @@ struct file_state {
 struct walk {
     struct walk_listener on;
     struct flow *flow;
+    struct fact_parts parts;
     struct probed *probed; /* NULL: the run has no probed facts */
     struct derived *plain_text; /* protocol/plain_text.h; may be NULL */
     bool is_damaged;            /* the plain text is */
@@ -100,6 +102,7 @@ void walk_fact(struct walk *w, const struct protocol_adapter *a, const struct fl
     fact->protocol = a->name;
     bool is_replaced = w->probed && fact->kind != RAFT_FACT_START && fact->kind != RAFT_FACT_FAULT &&
                        probed_replaces(w->probed, at->process);
+    fact_part_set(&w->parts, fact);
     if (w->on.fact && !is_replaced)
         w->on.fact(w->on.context, fact);
 }
