@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "protocol/probed.h"
+#include "protocol/walk.h"
 #include "raft/outage.h"
 #include "trace/slow.h"
 
@@ -51,6 +52,12 @@ static void pass_fact(void *context, const struct raft_fact *fact)
     }
 }
 
+static bool pass_event(void *context, const struct trace_event *event)
+{
+    const struct pass *pass = context;
+    return pass->reading->event(pass->reading->event_context, event);
+}
+
 static struct raft_model *model_begin(const struct raft_reading *r, const struct layout *known)
 {
     struct raft_model *m = raft_model_create();
@@ -80,9 +87,10 @@ static struct raft_model *pass_run(const struct raft_reading *r, const struct la
                                    struct drd_error *e)
 {
     struct pass pass = {.reading = r, .model = model_begin(r, known), .learned = learned};
+    const struct walk_listener listener = {&pass, pass_fact, .event = r->event ? pass_event : NULL};
     const bool is_first = learned && !learned->relays.count;
     bool is_read = r->unread && is_first ? protocol_walk_unread(r->store, pass_fact, &pass, r->unread, r->latencies, e)
-                                         : protocol_walk(r->store, pass_fact, &pass, e);
+                                         : protocol_walk_all(r->store, &listener, e);
     map_free(&pass.beginnings);
     if (!is_read || !raft_model_is_whole(pass.model, e)) {
         raft_model_destroy(pass.model);

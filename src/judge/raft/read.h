@@ -41,6 +41,9 @@ struct raft_reading {
     /* Leaves out the facts for which it returns false. Needs `like`. */
     bool (*accepts)(void *context, const struct raft_fact *fact);
     void *accepts_context;
+    /* Gets each event after its facts, and ends the pass by returning false. Needs `like`, and a run with contents. */
+    bool (*event)(void *context, const struct trace_event *event);
+    void *event_context;
 };
 
 /* Returns the finished model, or NULL if the run is damaged. */

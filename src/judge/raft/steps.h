@@ -80,8 +80,12 @@ void steps_destroy(struct steps *s); /* accepts NULL */
 /* Joins any raft_read. At a reset the steps begin again, so `fn` needs an observer of its own to forget them. */
 struct raft_observer steps_observer(struct steps *s);
 void steps_finish(struct steps *s); /* after the last fact */
+/* For an observer that comes after this one: a node's present state, and the first fact of the step that the fact at
+ * hand has joined. That is NULL if the fact shows nothing new. */
+struct step_state steps_state(const struct steps *s, int node);
+const struct step_at *steps_owner(const struct steps *s);
 
-/* Reads all steps in a pass that builds no model. False if the run is damaged. */
+/* Reads all steps in a pass of their own. False if the run is damaged. */
 bool steps_read(struct store *store, const struct raft_model *finished, step_fn fn, void *context, struct drd_error *e);
 
 /* Whether the step changed the node's role, term, vote, log, members or one of its indexes. */

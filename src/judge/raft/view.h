@@ -20,7 +20,7 @@ struct raft_view_node {
     enum raft_view_role role;
     uint64_t term, vote_term;
     char vote[RAFT_NODE_NAME]; /* in vote_term */
-    uint64_t commit, applied, snapshot;
+    uint64_t commit, applied;
     uint64_t last, last_term;   /* of the log, as far as it is known; last_term 0: not known */
     uint64_t shown, shown_term; /* the same, by entries that it wrote or stated itself */
     uint64_t offered;           /* commit index that the latest AppendEntries received brought */
@@ -65,7 +65,5 @@ void raft_view_begin(struct raft_view *v, const struct raft_fact *fact);
 /* Each fact of the run. What a message that is sent shows was so before; what one that is received causes comes after.
  */
 void raft_view_fact(struct raft_view *v, const struct raft_fact *fact);
-/* The same for one node that the caller keeps. Returns one bit for each raft_view_kind that happened. */
-unsigned raft_view_node_fact(struct raft_view_node *node, uint32_t incarnation, const struct raft_fact *fact);
 
 #endif

@@ -17,7 +17,7 @@
 #define ENTRY_LEAST 6         /* bytes of an entry: its count is believed so far as they are there */
 
 /* What gets a member there must be written and read here; then raise FACTS_VERSION. */
-_Static_assert(sizeof(struct raft_entry) == 88 && sizeof(struct raft_message) == 600 && sizeof(struct raft_fact) == 336,
+_Static_assert(sizeof(struct raft_entry) == 88 && sizeof(struct raft_message) == 600 && sizeof(struct raft_fact) == 344,
                "facts.c has to know all members of a fact");
 
 struct facts_writer {

@@ -870,6 +870,8 @@ bool protocol_walk_all(struct store *s, const struct walk_listener *listener, st
     while (more > 0 && (more = timeline_next(t, &event, e)) > 0)
         if (!walk_step(w, &event))
             more = error_set(e, DRD_EXIT_FATAL, "%s: damaged: its probed facts or plain text cannot be read", store_path(s)) - 1;
+        else if (listener->event && !listener->event(listener->context, &event))
+            more = 0;
     timeline_close(t);
     walk_destroy(w);
     return more == 0;

@@ -32,6 +32,8 @@ struct walk_listener {
     void (*synced)(void *context, struct flow_file *file, uint64_t number, const struct flow_at *at);
     void (*file_freed)(void *context, struct flow_file *file);
     void (*file_read)(void *context, const char *path, struct trace_bytes bytes, const struct flow_at *at);
+    /* Only in protocol_walk_all: each event, after its facts. False ends the walk. */
+    bool (*event)(void *context, const struct trace_event *event);
 };
 
 struct walk *walk_create(const struct walk_listener *listener);

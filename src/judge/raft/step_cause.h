@@ -1,0 +1,13 @@
+/* Whether Raft lets a step cause a later fact of its node. */
+#ifndef DRD_RAFT_STEP_CAUSE_H
+#define DRD_RAFT_STEP_CAUSE_H
+
+#include "raft/steps.h"
+
+/* Whether a message has the type and the receiver of an answer to this request. */
+bool step_is_answer(const struct step_message *request, enum raft_type type, uint64_t term, const char *to);
+/* `changes` are the STEP_CHANGE bits of the fact, and `now` is the state after it. */
+bool step_may_cause(const struct raft_step *step, const struct raft_fact *f, unsigned changes,
+                    const struct step_state *now);
+
+#endif

@@ -1,0 +1,21 @@
+/* Follows the state that steps show of one node, and says what each fact changed. */
+#ifndef DRD_RAFT_STEP_STATE_H
+#define DRD_RAFT_STEP_STATE_H
+
+#include "raft/steps.h"
+
+#define STEP_ROLE_CHANGES                                                                                              \
+    (STEP_CHANGE(RAFT_VIEW_FOLLOWER) | STEP_CHANGE(RAFT_VIEW_CANDIDATE) | STEP_CHANGE(RAFT_VIEW_LEADER))
+
+/* One life of a node. It begins zeroed, because a restarted node may have forgotten anything. */
+struct step_life {
+    struct step_state state;
+    uint64_t stood;    /* the latest term in which it voted for itself */
+    uint64_t followed; /* the latest term in which it answered a leader */
+    uint64_t members;  /* a hash of its configuration */
+};
+
+/* `node` has taken the fact in. Returns STEP_CHANGE bits. */
+unsigned step_life_update(struct step_life *life, struct raft_node *node, const struct raft_fact *fact);
+
+#endif
