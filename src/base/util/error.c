@@ -43,6 +43,6 @@ bool error_wrap(struct drd_error *e, const char *format, ...)
     int n = vsnprintf(e->message, sizeof e->message, format, ap);
     va_end(ap);
     if (n >= 0 && (size_t)n < sizeof e->message)
-        snprintf(e->message + n, sizeof e->message - (size_t)n, ": %s", inner);
+        snprintf(e->message + n, sizeof e->message - (size_t)n, ": %.*s", (int)sizeof inner - 3, inner);
     return false;
 }
