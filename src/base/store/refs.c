@@ -336,13 +336,16 @@ bool refs_resolve(const char *reference, char path[PATH_MAX], struct drd_error *
     return ok;
 }
 
-/* The '@' in front of the digits that end `text`, NULL if it does not end so. */
+/* The '@' in front of the "4711" or "4711.2" that ends `text`, NULL if it does not end so. */
 static const char *at_number(const char *text)
 {
     const char *at = strrchr(text, '@');
-    if (!at || !at[1] || at[1 + strspn(at + 1, "0123456789")])
+    const char *end = at ? at + 1 + strspn(at + 1, "0123456789") : NULL;
+    if (!at || end == at + 1)
         return NULL;
-    return at;
+    if (*end == '.' && end[1])
+        end += 1 + strspn(end + 1, "0123456789");
+    return *end ? NULL : at;
 }
 
 static bool is_file(const char *text, const char *end)

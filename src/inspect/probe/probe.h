@@ -87,5 +87,8 @@ size_t probe_decision_frames(const struct probe_request *r, const struct probe_d
 /* The same for a debugger, which needs the visit. This replays if the run has only the stack. */
 size_t probe_decision_visit(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out,
                             struct probe_stop *stop);
+/* The stack and the visit of the probed fact that `d` names: the write that it shows, or else the probe's place. */
+size_t probe_fact_frames(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out,
+                         struct probe_stop *stop);
 
 #endif

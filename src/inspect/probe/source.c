@@ -26,6 +26,7 @@ struct search {
     uint64_t previous;  /* the value of the previous decision */
     uint64_t shrunk_at; /* the event, plus 1, before which the log's length last fell */
     bool has_file;
+    bool wants_only_fact;
     uint64_t facts;              /* seen so far in the walk */
     struct raft_message message; /* that the event shows; its type is RAFT_NONE if there is none */
     bool is_answered;            /* The node received that message. */
@@ -236,8 +237,10 @@ static void file_search(const struct nodes *files, const struct store_process *p
     const struct shown_fact fact = *d->id ? shown_fact_find(store, d) : (struct shown_fact){0};
     const bool is_state = fact.process && fact.kind != RAFT_FACT_SENT && fact.kind != RAFT_FACT_RECEIVED;
     const bool begins_with_fact = is_state && (fact.is_lost || !names_decision(files->file[0], d));
-    if (begins_with_fact)
+    if (begins_with_fact || s->wants_only_fact)
         source_change(files, d, &fact, s->stack, &s->stop);
+    if (s->wants_only_fact)
+        return;
 
     struct nodes deciding = *files;
     deciding.decided = decided;
@@ -394,5 +397,14 @@ size_t probe_decision_visit(const struct probe_request *r, const struct probe_de
         s = search_begin(r, d);
         replay_for(r, &s);
     }
+    return search_end(&s, out, stop);
+}
+
+size_t probe_fact_frames(const struct probe_request *r, const struct probe_decision *d, struct replay_frame *out,
+                         struct probe_stop *stop)
+{
+    struct search s = search_begin(r, d);
+    s.wants_only_fact = true;
+    replay_for(r, &s);
     return search_end(&s, out, stop);
 }

@@ -21,7 +21,7 @@ bool step_is_answer(const struct step_message *request, enum raft_type type, uin
     }
 }
 
-static bool is_soon(const struct raft_step *step, const struct raft_fact *f)
+bool step_is_soon(const struct raft_step *step, const struct raft_fact *f)
 {
     return f->time <= step->end.time + PAUSE_NS;
 }
@@ -67,7 +67,7 @@ static bool may_cause_replication(const struct raft_step *step, const struct raf
     if (HAS(step->changes, APPEND) || HAS(step->changes, COMMIT))
         return true;
     if (is_acknowledgement(in) && !m->entries && m->type == RAFT_APPEND_ENTRIES)
-        return HAS(changes, COMMIT);
+        return HAS(changes, COMMIT) || (is_from_peer && !m->queued);
     return is_from_peer;
 }
 
@@ -113,10 +113,10 @@ static bool may_cause_election_change(const struct raft_step *step, unsigned cha
 static bool may_cause_append(const struct raft_step *step, const struct raft_fact *f, const struct step_state *now)
 {
     if (now->role != RAFT_VIEW_IS_LEADER)
-        return step->kind == STEP_OTHER && !step->sents && is_soon(step, f);
+        return step->kind == STEP_OTHER && !step->sents && step_is_soon(step, f);
     if (HAS(step->changes, LEADER))
-        return !step->first_appended && (f->entry.type == 'n' || is_soon(step, f));
-    return step->kind == STEP_REQUEST && !step->sents && !HAS(step->changes, COMMIT) && is_soon(step, f);
+        return !step->first_appended && (f->entry.type == 'n' || step_is_soon(step, f));
+    return step->kind == STEP_REQUEST && !step->sents && !HAS(step->changes, COMMIT) && step_is_soon(step, f);
 }
 
 /* Probes and files show a change late, so the time does not matter if the message accounts for the change. */
@@ -130,12 +130,12 @@ static bool may_cause_change(const struct raft_step *step, const struct raft_fac
     case RAFT_FACT_APPEND: return may_cause_append(step, f, now);
     case RAFT_FACT_TRUNCATE: return installs || (in->type == RAFT_APPEND_ENTRIES && !in->commit_only && !step->sents);
     case RAFT_FACT_SNAPSHOT:
-        return installs ? in->prev_index == f->index : step->kind == STEP_OTHER && is_soon(step, f);
-    case RAFT_FACT_CONFIGURATION: return step->changes && is_soon(step, f);
+        return installs ? in->prev_index == f->index : step->kind == STEP_OTHER && step_is_soon(step, f);
+    case RAFT_FACT_CONFIGURATION: return step->changes && step_is_soon(step, f);
     case RAFT_FACT_COMMIT:
     case RAFT_FACT_APPLY:
         if (!HAS(changes, COMMIT))
-            return has_progress && is_soon(step, f);
+            return has_progress && step_is_soon(step, f);
         if (in->type == RAFT_APPEND_ENTRIES)
             return in->commit >= now->commit;
         return installs || (is_acknowledgement(in) && in->match >= now->commit);
@@ -148,5 +148,5 @@ bool step_may_cause(const struct raft_step *step, const struct raft_fact *f, uns
 {
     if (!f->message)
         return may_cause_change(step, f, changes, now);
-    return step->sents < STEP_SENT_MAX && is_soon(step, f) && may_cause_message(step, f->message, changes);
+    return step->sents < STEP_SENT_MAX && step_is_soon(step, f) && may_cause_message(step, f->message, changes);
 }

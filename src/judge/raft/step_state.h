@@ -4,9 +4,6 @@
 
 #include "raft/steps.h"
 
-#define STEP_ROLE_CHANGES                                                                                              \
-    (STEP_CHANGE(RAFT_VIEW_FOLLOWER) | STEP_CHANGE(RAFT_VIEW_CANDIDATE) | STEP_CHANGE(RAFT_VIEW_LEADER))
-
 /* One life of a node. It begins zeroed, because a restarted node may have forgotten anything. */
 struct step_life {
     struct step_state state;

@@ -249,7 +249,7 @@ const char *step_text(const struct step_names *n, const struct raft_step *step, 
     const struct step_message *in = &step->received;
     char text[STEP_TEXT_SIZE];
     *out = '\0';
-    if (step->kind == STEP_START && step->after.term)
+    if (step->kind == STEP_START && (step->after.term || step->after.last))
         add(out, "starts as %s", step_state_text(&step->after, text));
     else if (step->kind == STEP_START || step->kind == STEP_STOP)
         add(out, step->kind == STEP_START ? "starts" : "is shut down");

@@ -23,6 +23,7 @@ struct open_step {
 struct stepper {
     struct step_life life;
     uint32_t incarnation;
+    bool has_sample;  /* It has shown its term, or what probes read after the term. */
     uint64_t latest;  /* the number of its latest step; 0: none */
     uint64_t in_hand; /* the step that got its latest fact */
 };
@@ -51,6 +52,7 @@ struct arrival {
     struct step_at at;
     struct step_state before;
     unsigned changes;
+    bool reads_messages;
 };
 
 static struct open_step *open_find(const struct steps *s, uint64_t number)
@@ -169,14 +171,16 @@ static uint64_t carrier_find(const struct steps *s, const struct arrival *a)
     return 0;
 }
 
-/* Whether the fact shows the state that a node starts with. */
-static bool is_start_state(const struct raft_step *start, const struct arrival *a)
+/* Whether the fact shows the state that a node starts with. If messages are read, a follower's log cannot have grown
+ * without one. */
+static bool is_start_state(const struct raft_step *start, const struct stepper *n, const struct arrival *a)
 {
-    const bool is_new_term = a->changes & STEP_ROLE_CHANGES && a->fact->kind == RAFT_FACT_TERM && a->before.term;
-    const bool stands = a->fact->kind == RAFT_FACT_ROLE && a->fact->role != RAFT_VIEW_IS_FOLLOWER;
-    if (a->fact->loaded)
-        return true;
-    return !a->fact->message && !is_new_term && !stands && a->at.sequence == start->end.sequence;
+    const struct raft_fact *f = a->fact;
+    if (f->loaded || f->message)
+        return f->loaded;
+    if (f->written || (f->kind == RAFT_FACT_TERM && n->has_sample) || (f->kind == RAFT_FACT_ROLE && f->role))
+        return false;
+    return a->at.sequence == start->end.sequence || (a->reads_messages && step_is_soon(start, f));
 }
 
 static uint64_t cause_find(const struct steps *s, const struct arrival *a)
@@ -184,7 +188,7 @@ static uint64_t cause_find(const struct steps *s, const struct arrival *a)
     const struct stepper *n = &s->node[a->node];
     const struct open_step *in_hand = open_find(s, n->in_hand), *latest = open_find(s, n->latest);
     if (latest && latest->step.kind == STEP_START)
-        return is_start_state(&latest->step, a) ? n->latest : 0;
+        return is_start_state(&latest->step, n, a) ? n->latest : 0;
 
     const bool follower_appends = a->fact->kind == RAFT_FACT_APPEND && n->life.state.role != RAFT_VIEW_IS_LEADER;
     const uint64_t carrier = follower_appends ? carrier_find(s, a) : 0;
@@ -259,16 +263,21 @@ static uint64_t first_new_index(const struct raft_step *step, const struct arriv
 static void append_add(struct raft_step *step, const struct arrival *a)
 {
     const uint64_t first = first_new_index(step, a);
-    const struct raft_slot *slot = first ? raft_node_slot(a->model_node, first) : NULL;
-    if (!slot)
+    if (!first || first > a->model_node->last)
         return;
     step->changes |= STEP_CHANGE(RAFT_VIEW_APPEND);
     step->last_appended = a->model_node->last;
-    if (step->first_appended && step->first_appended < first)
-        return;
+    if (!step->first_appended || first < step->first_appended)
+        step->first_appended = first;
+}
 
-    const struct raft_variant *v = slot->variant;
-    step->first_appended = first;
+/* A mark has only a digest, and a later fact may show the content. */
+static void entry_update(struct raft_step *step, const struct arrival *a)
+{
+    const struct raft_slot *slot = raft_node_slot(a->model_node, step->first_appended);
+    const struct raft_variant *v = slot ? slot->variant : NULL;
+    if (!v || (step->entry.index == v->index && (*step->entry.text || step->entry.term != v->term)))
+        return;
     step->entry = (struct raft_entry){v->index, v->term, v->digest, .type = v->type};
     memcpy(step->entry.text, v->text, sizeof step->entry.text);
 }
@@ -278,6 +287,8 @@ static void changes_add(struct raft_step *step, const struct arrival *a)
     step->changes |= a->changes & ~STEP_CHANGE(RAFT_VIEW_APPEND);
     if (a->changes & STEP_CHANGE(RAFT_VIEW_APPEND))
         append_add(step, a);
+    if (step->first_appended)
+        entry_update(step, a);
     if (a->changes & STEP_CHANGE(RAFT_VIEW_TRUNCATE))
         step->kept = a->fact->kind == RAFT_FACT_APPEND ? a->fact->entry.index - 1 : a->model_node->last;
     if (a->changes & STEP_CHANGE(RAFT_VIEW_MEMBERS))
@@ -363,13 +374,14 @@ static void fact_see(void *context, const struct raft_observation *seen)
         *n = (struct stepper){.incarnation = model_node->incarnation};
 
     const struct step_at at = {f->process, f->part, f->thread, f->sequence, f->time, seen->model->facts};
-    struct arrival a = {f, seen->node, model_node, at, .before = n->life.state};
+    struct arrival a = {f, seen->node, model_node, at, n->life.state, .reads_messages = seen->model->messages != 0};
     uint64_t number = f->kind == RAFT_FACT_SENT ? answer_pair(s, &a) : 0;
     a.changes = step_life_update(&n->life, model_node, f);
     if (!number)
         number = step_choose(s, &a, is_new_life);
     if (number)
         fact_add(s, number, &a);
+    n->has_sample |= f->kind == RAFT_FACT_TERM || f->kind == RAFT_FACT_COMMIT || f->kind == RAFT_FACT_CONFIGURATION;
 }
 
 static void steps_reset(void *context, struct raft_model *model)

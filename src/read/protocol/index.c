@@ -205,14 +205,14 @@ static void on_closed(void *context, struct flow_end *end, const struct flow_at 
 }
 
 /* What a message says, in the words of the paper. -1: nothing of the kind. */
-static struct index_said said_of(const struct raft_message *m)
+struct index_said index_said_of(const struct raft_message *m)
 {
     struct index_said said = {.type = m->type, .term = m->term ? (int64_t)m->term : -1, .log_index = -1, .entries = -1,
                               .commit = -1, .success = -1};
     switch (m->type) {
     case RAFT_APPEND_ENTRIES:
         said.entries = (int64_t)m->entries;
-        said.log_index = (int64_t)(m->entries ? m->entry[m->entries - 1].index : m->prev_index);
+        said.log_index = (int64_t)(m->entries && m->entry ? m->entry[m->entries - 1].index : m->prev_index + m->entries);
         said.commit = (int64_t)m->commit;
         break;
     case RAFT_REQUEST_VOTE: case RAFT_TIMEOUT_NOW: case RAFT_INSTALL_SNAPSHOT:
@@ -243,7 +243,7 @@ static void on_fact(void *context, const struct raft_fact *fact)
         index_step(x, INSERT_FAULT);
     }
     if (fact->message && x->saids < SAID_MAX)
-        x->said[x->saids++] = said_of(fact->message);
+        x->said[x->saids++] = index_said_of(fact->message);
 }
 
 static void bind_known(struct index *x, int column, int64_t value)

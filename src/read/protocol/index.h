@@ -23,6 +23,7 @@ struct index_said { /* -1: the message says nothing of it */
     enum raft_type type;
     int64_t term, log_index, entries, commit, success;
 };
+struct index_said index_said_of(const struct raft_message *m);
 
 struct index_part { /* the end of a message in a direction, or of what one call received */
     uint64_t end, length, sequence, time;

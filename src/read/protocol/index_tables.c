@@ -44,6 +44,18 @@ static const char tables[] =
 #define EVENT(process, sequence) process ".node || '@' || (" process ".event_base + " sequence ")"
 #define SECONDS(us) "(" us ") / 1e6"
 
+#define MESSAGES \
+    " CASE WHEN m.sent IS NULL THEN " EVENT("r", "m.received") " ELSE " EVENT("s", "m.sent") " END AS event," \
+    " ifnull(s.node, r.node) AS node, " SECONDS("ifnull(m.time, m.delay)") " AS time," \
+    " s.node AS sender, r.node AS receiver, ifnull(n.type, n.text) AS type, m.term AS term, m.log_index AS log_index," \
+    " m.entries AS entries, m.commit_index AS commit_index, m.success AS success," \
+    " " EVENT("r", "m.received") " AS received_event, " SECONDS("ifnull(m.time, 0) + m.delay") " AS received_time," \
+    " m.length AS length, n.text AS name, m.connection AS connection, m.rowid AS id," \
+    " m.sender AS sender_process, m.sent AS sender_sequence," \
+    " m.receiver AS receiver_process, m.received AS receiver_sequence" \
+    " FROM message_row m LEFT JOIN name n ON n.id = m.name LEFT JOIN process s ON s.number = m.sender" \
+    " LEFT JOIN process r ON r.number = m.receiver"
+
 /* The first columns of all of them are event, node and time. */
 static const char views[] =
     "CREATE VIEW $node AS SELECT node, incarnation, (start_time - began) / 1e9 AS started,"
@@ -53,17 +65,7 @@ static const char views[] =
     " exe AS program, pid, events, number AS process"
     " FROM process, (SELECT min(start_time) AS began FROM process) WHERE number > 0;"
 
-    "CREATE VIEW $message AS SELECT"
-    " CASE WHEN m.sent IS NULL THEN " EVENT("r", "m.received") " ELSE " EVENT("s", "m.sent") " END AS event,"
-    " ifnull(s.node, r.node) AS node, " SECONDS("ifnull(m.time, m.delay)") " AS time,"
-    " s.node AS sender, r.node AS receiver, ifnull(n.type, n.text) AS type, m.term AS term, m.log_index AS log_index,"
-    " m.entries AS entries, m.commit_index AS commit_index, m.success AS success,"
-    " " EVENT("r", "m.received") " AS received_event, " SECONDS("ifnull(m.time, 0) + m.delay") " AS received_time,"
-    " m.length AS length, n.text AS name, m.connection AS connection, m.rowid AS id,"
-    " m.sender AS sender_process, m.sent AS sender_sequence,"
-    " m.receiver AS receiver_process, m.received AS receiver_sequence"
-    " FROM message_row m LEFT JOIN name n ON n.id = m.name LEFT JOIN process s ON s.number = m.sender"
-    " LEFT JOIN process r ON r.number = m.receiver;"
+    "CREATE VIEW $message AS SELECT" MESSAGES ";"
 
     "CREATE VIEW $timer AS SELECT " EVENT("p", "t.sequence") " AS event, p.node AS node, " SECONDS("t.time") " AS time,"
     " n.text AS kind, " SECONDS("t.deadline") " AS deadline, t.expired AS expired,"
@@ -185,4 +187,12 @@ bool index_tables_prepare(sqlite3 *db, sqlite3_stmt *statement[INDEX_STATEMENTS]
 bool index_tables_old(sqlite3 *db)
 {
     return rows_register(db) && execute(db, blocks, "") && execute(db, views, "temp.");
+}
+
+bool index_tables_add_probed(sqlite3 *db)
+{
+    return execute(db,
+                   "CREATE TABLE $probed_message AS SELECT" MESSAGES " WHERE 0; DROP VIEW IF EXISTS $message;"
+                   "CREATE VIEW $message AS SELECT" MESSAGES " UNION ALL SELECT * FROM probed_message",
+                   "temp.");
 }

@@ -41,5 +41,7 @@ bool index_tables_prepare(sqlite3 *db, sqlite3_stmt *statement[INDEX_STATEMENTS]
 
 /* Views of this connection alone on the blocks of a redacted run of before (rows.h), by the names of today. */
 bool index_tables_old(sqlite3 *db);
+/* For this connection alone, `message` also shows the rows of a new, empty table `probed_message`. */
+bool index_tables_add_probed(sqlite3 *db);
 
 #endif

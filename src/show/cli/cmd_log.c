@@ -1,4 +1,4 @@
-/* drd log: the events of a run as lines, in causal order. */
+/* drd log: the story of a run, or its events, in causal order. */
 #include "cli/cmd.h"
 
 #include <fnmatch.h>
@@ -8,15 +8,23 @@
 #include <string.h>
 
 #include "cli/event_text.h"
+#include "cli/event_words.h"
 #include "cli/log_facts.h"
 #include "cli/log_graph.h"
+#include "cli/log_kinds.h"
+#include "cli/log_story.h"
 #include "cli/node_names.h"
 #include "cli/run_view.h"
+#include "failure/printed.h"
+#include "protocol/probed.h"
 #include "raft/view_nodes.h"
 #include "replay/symbols.h"
+#include "store/redact.h"
+#include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/guard.h"
 #include "util/term.h"
+#include "util/text.h"
 
 #define QUOTE 48
 
@@ -29,22 +37,14 @@ static struct {
 static const struct args_option rows[] = {
     { ARGS_LIST, 'n', "node", "NAME", "show only this node (repeatable)", &options.nodes },
     { ARGS_LIST, 'k', "kind", "PATTERN",
-      "show only this kind, such as recvfrom, 'send*' or signal (repeatable)", &options.kinds },
+      "show only this kind, such as leader, step or 'send*' (repeatable)", &options.kinds },
     { ARGS_STRING, 0, "from", "WHEN", "start at an event (n2@4711) or a time in seconds", &options.from },
     { ARGS_STRING, 0, "to", "WHEN", "stop after an event or at a time", &options.to },
     { ARGS_STRING, 'g', "grep", "TEXT", "show only events whose line or data contain TEXT", &options.grep },
-    { ARGS_FLAG, 'a', "all", NULL, "include clock reads, time stamps and thread switches", &options.all },
+    { ARGS_FLAG, 'a', "all", NULL, "print every event, such as system calls", &options.all },
     { ARGS_FLAG, 0, "graph", NULL, "draw a lane per node, and messages as arrows", &options.graph },
     { ARGS_FLAG, 0, "ascii", NULL, "draw the graph with ASCII characters", &options.ascii },
     { 0 },
-};
-
-/* One end of the range: an event, or a moment. */
-struct bound {
-    bool given, is_event;
-    uint32_t process;
-    uint64_t sequence;
-    uint64_t time;
 };
 
 struct log {
@@ -52,17 +52,22 @@ struct log {
     struct run_view view;
     struct symbols *symbols;
     struct log_facts *facts;
-    struct named_node *named; /* for --graph: one for each --node */
-    struct bound from, to;
+    struct named_node *named; /* one for each --node */
+    struct step_view steps;   /* not open unless it is needed */
+    struct descriptors *descriptors;
+    unsigned step_kinds;      /* cli/log_kinds.h */
+    bool has_event_kinds;
+    struct log_bound from, to;
     bool started;
-    int width;           /* of the column of event names */
+    struct log_style style;
+    FILE *out;
     uint64_t shown;
     FILE *line;          /* the line being made, in memory */
     char *text;
     size_t size;
 };
 
-static bool bound_parse(struct log *l, const char *option, const char *text, struct bound *out)
+static bool bound_parse(struct log *l, const char *option, const char *text, struct log_bound *out)
 {
     struct drd_error *e = &l->c->error;
     if (!text)
@@ -70,22 +75,18 @@ static bool bound_parse(struct log *l, const char *option, const char *text, str
     out->given = true;
     if (strchr(text, '@')) {
         out->is_event = true;
-        return named_event_find(l->view.store, text, &out->process, &out->sequence, e);
+        return named_step_find(l->view.store, text, &out->at, e);
     }
     double seconds;
     if (!args_duration(text, &seconds) || seconds > 1e9)
         return error_set(e, DRD_EXIT_USAGE, "--%s expects an event such as n2@4711 or seconds such as 12.5, not '%s'", option,
                          text);
-    out->time = l->view.begin + (uint64_t)(seconds * 1e9);
+    out->at.time = l->view.begin + (uint64_t)(seconds * 1e9);
     return true;
 }
 
-/* A graph can select the nodes inside a process, since they have lanes. Lines are the events of a whole process. */
 static bool nodes_resolve(struct log *l)
 {
-    if (!options.graph)
-        return named_nodes_to_processes(l->view.store, l->view.process, l->view.count, &options.nodes, &l->c->error);
-
     l->named = xcalloc(options.nodes.count + 1, sizeof *l->named);
     for (size_t i = 0; i < options.nodes.count; i++) {
         if (!named_node_find(l->view.store, options.nodes.item[i], &l->named[i], &l->c->error))
@@ -95,21 +96,35 @@ static bool nodes_resolve(struct log *l)
     return true;
 }
 
+/* A pattern that matches a kind of event selects only events. A word for both, such as "truncate", selects both, except
+ * in JSON and in a graph. */
+static bool kind_parse(struct log *l, const char *pattern)
+{
+    const bool is_of_events = trace_code_exists(pattern);
+    const bool selects_only_events = l->c->json || options.graph || strpbrk(pattern, "*?[");
+    const unsigned kinds = is_of_events && selects_only_events ? 0 : log_kinds_named(pattern);
+    l->has_event_kinds |= is_of_events;
+    l->step_kinds |= kinds;
+    if (kinds && options.graph)
+        return error_set(&l->c->error, DRD_EXIT_USAGE, "--kind %s selects steps; leave out --graph", pattern);
+    return is_of_events || kinds ||
+           error_set(&l->c->error, DRD_EXIT_USAGE, "unknown event kind '%s' (docs/runs.md lists them)", pattern);
+}
+
 static bool check_filters(struct log *l)
 {
     if (!nodes_resolve(l))
         return false;
     for (size_t i = 0; i < options.kinds.count; i++)
-        if (!trace_code_exists(options.kinds.item[i]))
-            return error_set(&l->c->error, DRD_EXIT_USAGE, "unknown event kind '%s' (docs/runs.md lists them)",
-                             options.kinds.item[i]);
+        if (!kind_parse(l, options.kinds.item[i]))
+            return false;
     return bound_parse(l, "from", options.from, &l->from) && bound_parse(l, "to", options.to, &l->to);
 }
 
 static bool node_selected(const struct log *l, const struct store_process *p)
 {
     for (size_t i = 0; i < options.nodes.count; i++)
-        if (!strcmp(l->named ? l->named[i].process : options.nodes.item[i], p->node))
+        if (!strcmp(l->named[i].process, p->node))
             return true;
     return !options.nodes.count;
 }
@@ -128,15 +143,15 @@ static bool kind_selected(int32_t code)
     return !options.kinds.count && (options.all || !is_noise(code));
 }
 
-static bool bound_is(const struct bound *b, const struct trace_event *e)
+static bool bound_is(const struct log_bound *b, const struct trace_event *e)
 {
-    return b->is_event && b->process == e->process && b->sequence == e->sequence;
+    return b->is_event && b->at.process == e->process && b->at.sequence == e->sequence;
 }
 
 static bool before_range(struct log *l, const struct trace_event *e)
 {
     if (!l->started)
-        l->started = !l->from.given || (l->from.is_event ? bound_is(&l->from, e) : e->time >= l->from.time);
+        l->started = !l->from.given || (l->from.is_event ? bound_is(&l->from, e) : e->time >= l->from.at.time);
     return !l->started;
 }
 
@@ -144,16 +159,14 @@ static bool before_range(struct log *l, const struct trace_event *e)
 static void make_line(struct log *l, const struct store_process *p, const struct trace_event *e)
 {
     char name[128];
-    bool color = l->c->color;
-    uint64_t ns = run_view_since(&l->view, e->time);
+    struct trace_bytes printed;
+    const bool is_whole = !l->c->json && printed_text(l->descriptors, e, &printed);
     event_name(p, e->sequence, name, sizeof name);
     rewind(l->line);
-    fprintf(l->line, "%s%-*s%s %s%8" PRIu64 ".%03" PRIu64 " s%s  ", term_code(color, TERM_NAME), l->width, name,
-            term_code(color, TERM_PLAIN), term_code(color, TERM_FAINT), ns / 1000000000, ns / 1000000 % 1000,
-            term_code(color, TERM_PLAIN));
+    log_row_begin(&l->style, name, run_view_since(&l->view, e->time), l->line);
     if (e->thread)
         fprintf(l->line, "[%" PRIu32 "] ", e->thread);
-    event_line(e, QUOTE, l->line);
+    event_line(e, is_whole ? WORDS_QUOTE : QUOTE, l->line);
     putc('\0', l->line);
     fflush(l->line);
 }
@@ -161,7 +174,7 @@ static void make_line(struct log *l, const struct store_process *p, const struct
 static void print_json(struct log *l, const struct store_process *p, const struct trace_event *e)
 {
     struct json_writer j;
-    jw_init(&j, stdout);
+    jw_init(&j, l->out);
     jw_object(&j);
     event_json(p, e, l->view.begin, &j);
     jw_end(&j);
@@ -193,6 +206,33 @@ static bool event_matches(const struct log *l, const struct trace_event *e)
     return strstr(l->text, options.grep) || bytes_match(e->input, 6) || bytes_match(e->output, 6);
 }
 
+/* The row of a long write has only its start, so the lines that --grep has found follow it. */
+static void print_found_lines(const struct log *l, const struct store_process *p, const struct trace_event *e)
+{
+    char name[128], quoted[WORDS_QUOTE];
+    struct trace_bytes text = e->input[1];
+    const bool is_printed = printed_text(l->descriptors, e, &text);
+    const struct open_file *file = descriptors_get(l->descriptors, descriptors_user(e), e->argument[0]);
+    const bool is_to_file = e->call == SYS_write && file && file->kind == OPEN_FILE && text.data;
+    if ((!is_printed && !is_to_file) || memchr(text.data, 0, text.length))
+        return;
+    if (text_ends(text_quote(text.data, text.length, quoted, sizeof quoted), "\"") && strstr(l->text, quoted))
+        return;
+
+    size_t found = 0;
+    char *lines = xstrndup((const char *)text.data, text.length);
+    event_name(p, e->sequence, name, sizeof name);
+    for (char *rest = lines, *line; (line = strsep(&rest, "\n")) != NULL;) {
+        if (!strstr(line, options.grep))
+            continue;
+        fputs(found ? "\n" : "  ", l->out);
+        if (found++)
+            log_row_begin(&l->style, name, run_view_since(&l->view, e->time), l->out);
+        fprintf(l->out, "| %s", line);
+    }
+    free(lines);
+}
+
 static void show_event(struct log *l, struct trace_event *e, const char *meaning)
 {
     const struct store_process *p = run_view_process(&l->view, e->process);
@@ -206,10 +246,48 @@ static void show_event(struct log *l, struct trace_event *e, const char *meaning
     if (options.grep && !event_matches(l, e))
         return;
     l->shown++;
-    if (l->c->json)
+    if (l->c->json) {
         print_json(l, p, e);
-    else
-        puts(l->text);
+        return;
+    }
+    fputs(l->text, l->out);
+    if (options.grep && (!*meaning || !strstr(meaning, options.grep)))
+        print_found_lines(l, p, e);
+    putc('\n', l->out);
+}
+
+static bool is_at(const struct log_bound *b, const struct step_at *at)
+{
+    return b->is_event && b->at.process == at->process && b->at.sequence == at->sequence;
+}
+
+static void show_probed_fact(void *context, int node, const struct step_at *at, const char *text)
+{
+    struct log *l = context;
+    const bool is_early = is_at(&l->from, at) && at->part < l->from.at.part;
+    const bool is_late = is_at(&l->to, at) && l->to.at.part && at->part > l->to.at.part;
+    char name[STEP_NAME_SIZE];
+    if (!l->started || is_early || is_late || options.kinds.count || (options.grep && !strstr(text, options.grep)))
+        return;
+    if (!step_view_selects(&l->steps, l->named, options.nodes.count, at->process, node))
+        return;
+    l->shown++;
+    log_row_begin(&l->style, step_name(&l->steps.names, node, at, name), run_view_since(&l->view, at->time), l->out);
+    fprintf(l->out, "%s\n", text);
+}
+
+/* Needs every event. */
+static void take_event(void *context, const struct trace_event *event, FILE *out)
+{
+    struct log *l = context;
+    const bool is_in_range = !before_range(l, event);
+    struct trace_event named = *event;
+    l->out = out;
+    if (descriptors_wants(event->code))
+        descriptors_see(l->descriptors, event);
+    const char *meaning = log_facts_event(l->facts, event);
+    if (is_in_range)
+        show_event(l, &named, meaning);
 }
 
 /* Names are at most this wide: node, '@', and the digits of the largest number. */
@@ -231,11 +309,9 @@ static bool walk(struct log *l)
     struct timeline *t = timeline_open(l->view.store, &l->c->error);
     int more = -1;
     while (t && (more = timeline_next(t, &event, &l->c->error)) > 0) {
-        if (l->to.given && !l->to.is_event && event.time > l->to.time)
+        if (l->to.given && !l->to.is_event && event.time > l->to.at.time)
             break;
-        const char *meaning = log_facts_event(l->facts, &event);
-        if (!before_range(l, &event))
-            show_event(l, &event, meaning);
+        take_event(l, &event, stdout);
         if (bound_is(&l->to, &event) || ferror(stdout))
             break;
     }
@@ -248,7 +324,7 @@ static enum graph_want graph_want(void *context, const struct trace_event *event
 {
     struct log *l = context;
     const struct store_process *p = run_view_process(&l->view, event->process);
-    if (l->to.given && !l->to.is_event && event->time > l->to.time) {
+    if (l->to.given && !l->to.is_event && event->time > l->to.at.time) {
         *stop = true;
         return GRAPH_SKIP;
     }
@@ -266,6 +342,57 @@ static bool walk_graph(struct log *l)
     bool good = log_graph(&g, stdout, &l->c->error);
     l->shown = g.shown;
     return good;
+}
+
+static bool steps_open(struct log *l, bool wants_cause)
+{
+    if (l->steps.run)
+        return true;
+    if (!step_view_open(&l->steps, &l->view, wants_cause, &l->c->error))
+        return false;
+    const int longest = step_view_name_width(&l->steps);
+    l->style.width = longest > l->style.width ? longest : l->style.width;
+    return true;
+}
+
+static bool events_begin(struct log *l)
+{
+    if (!l->c->json && view_is_one_process(l->view.process, l->view.count))
+        run_view_probe(&l->view);
+    const bool has_probed_rows = !l->c->json && probed_has_nodes(l->view.store, l->view.process, l->view.count);
+    if (has_probed_rows && !steps_open(l, false))
+        return false;
+    l->facts = log_facts_create(l->view.store, l->view.process, l->view.count);
+    if (has_probed_rows)
+        log_facts_split(l->facts, &l->steps.names, show_probed_fact, l);
+    for (size_t i = 0; i < options.nodes.count; i++)
+        if (!text_is(l->named[i].node, l->named[i].process))
+            cmd_warn("%s shares the process %s with other nodes; the events of all of them are selected",
+                     l->named[i].node, l->named[i].process);
+    return true;
+}
+
+static bool tell_story(struct log *l)
+{
+    if (!steps_open(l, !l->c->json) || (l->has_event_kinds && !events_begin(l)))
+        return false;
+    const struct log_story story = {&l->steps, l->style, l->c->json, l->named, options.nodes.count, l->from, l->to,
+                                    l->step_kinds, options.grep, l->has_event_kinds ? take_event : NULL, l};
+    return log_story_print(&story, &l->shown, &l->c->error);
+}
+
+static bool print_log(struct log *l)
+{
+    /* The facts of a redacted run are stored apart from its events, so their rows cannot be merged. */
+    const bool can_merge = !l->has_event_kinds || !store_has(l->view.store, STORE_FACTS);
+    const bool wants_events = options.all || l->c->json || options.kinds.count;
+    if (options.graph)
+        return walk_graph(l);
+    if (l->step_kinds ? can_merge : !wants_events && !options.grep)
+        return tell_story(l);
+    if (!events_begin(l) || !walk(l))
+        return false;
+    return l->shown || wants_events || tell_story(l); /* The text may be from a step, or from a line of several writes. */
 }
 
 static int report(struct log *l, bool ok)
@@ -296,29 +423,31 @@ static int run_log(struct cmd_context *c)
     if (options.graph && view_is_one_process(l.view.process, l.view.count))
         run_view_probe(&l.view);
     l.line = xopen_memstream(&l.text, &l.size);
-    l.width = name_width(&l.view);
+    l.style = (struct log_style){name_width(&l.view), c->color};
+    l.descriptors = descriptors_create(NULL);
     l.symbols = symbols_create(l.view.store);
-    l.facts = log_facts_create(l.view.store, l.view.process, l.view.count);
-    bool ok = check_filters(&l) && (options.graph ? walk_graph(&l) : walk(&l));
+    bool ok = check_filters(&l) && print_log(&l);
     fclose(l.line);
     free(l.text);
     free(l.named);
     symbols_destroy(l.symbols);
     log_facts_destroy(l.facts);
+    descriptors_destroy(l.descriptors);
+    step_view_close(&l.steps);
     run_view_close(&l.view);
     return report(&l, ok);
 }
 
 const struct drd_command cmd_log = {
     .name = "log",
-    .summary = "print the events of a run in causal order",
+    .summary = "print what the cluster did, step by step",
     .positional = "[RUN[@EVENT]]",
     .max = 1,
     .flags = CMD_PAGER | CMD_JSON,
     .options = rows,
-    .help = "Prints one line per event: its name, the time since the start, and what\n"
-            "happened. Causes come before their effects. Clock reads, time stamps and thread\n"
-            "switches appear only with --all or --kind.\n"
+    .help = "Prints the Raft steps of the nodes, their starts and exits, faults, and lines\n"
+            "that they printed. Causes come before their effects, and repeats fold into one\n"
+            "row. --all, --json, --grep and --kind reach every event, such as system calls.\n"
             "\n"
             "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
             "default) or @~1 (the run before it). Append an event to start there: @@n2@4711.\n",

@@ -57,6 +57,7 @@ struct job {
     uint64_t total; /* events */
     wordexp_t words; /* of --gdb-args */
     struct gdb_answers *answers;
+    struct step_at until;
 };
 
 static bool debugs(void)
@@ -76,8 +77,10 @@ static bool want_node(struct job *job, const char *node, struct drd_error *e)
 
 static bool want_event(struct job *job, const char *event, struct drd_error *e)
 {
-    if (!named_event_find(job->store, event, &job->replay.until_process, &job->replay.until, e))
+    if (!named_step_find(job->store, event, &job->until, e))
         return false;
+    job->replay.until_process = job->until.process;
+    job->replay.until = job->until.sequence;
     for (size_t i = 0; i < job->count; i++)
         job->wanted[i] |= job->process[i].number == job->replay.until_process;
     return true;
@@ -148,9 +151,12 @@ static bool debug(struct job *job, bool has_event, struct drd_error *e)
         debugger.client = DEBUGGER_DELVE;
     struct debugger_decision decision;
     const struct conclusion_run run = {job->store, job->process, job->count, NULL};
-    if (has_event)
+    const struct run_view view = {.store = job->store, .process = job->process, .count = job->count};
+    if (job->until.part && !replay_step_aim(&view, &job->until, &debugger, &decision, e))
+        return false;
+    if (has_event && !job->until.part)
         replay_decision_aim(&run, &debugger, &decision);
-    else if (!option.nodes.count)
+    else if (!has_event && !option.nodes.count)
         replay_decision_suggest(&run, debugger.process);
     job->answers = gdb_answers_create(job->store, job->process, job->count, debugger.process);
     return debugger_run(job->store, job->process, job->count, &debugger, e);

@@ -8,6 +8,7 @@
 #include "cli/event_text.h"
 #include "cli/node_names.h"
 #include "cli/show.h"
+#include "cli/step_moment.h"
 #include "replay/symbols.h"
 #include "util/alloc.h"
 #include "util/guard.h"
@@ -19,8 +20,15 @@ static struct {
 
 static const struct args_option rows[] = {
     { ARGS_FLAG, 'a', "all", NULL, "also list processes that are not named nodes", &options.all },
-    { ARGS_FLAG, 'f', "frames", NULL, "replay to the event and print the stack", &options.frames },
+    { ARGS_FLAG, 'f', "frames", NULL, "replay to the step or event and print the stack", &options.frames },
     { 0 },
+};
+
+/* The cluster at the event. A run that is damaged elsewhere has none, and its event is still printed. */
+struct surroundings {
+    struct step_view view;
+    struct step_moment moment;
+    bool is_read;
 };
 
 static bool show_run(struct cmd_context *c, struct run_view *v)
@@ -50,17 +58,34 @@ static void print_event(struct cmd_context *c, const struct run_view *v, const s
 }
 
 static void json_event(const struct run_view *v, const struct store_process *p, const struct trace_event *e,
-                       const struct show_frames *frames)
+                       const struct show_frames *frames, const struct surroundings *around)
 {
     struct json_writer j;
     jw_document(&j, stdout, "drd.event/1");
     event_json(p, e, v->begin, &j);
     if (frames)
         show_frames_json(frames, &j);
+    if (around->is_read)
+        show_moment_json(&around->moment, &around->view, &j);
     jw_end(&j);
 }
 
-static bool say_event(struct cmd_context *c, const struct run_view *v, const struct store_process *p, struct trace_event *e)
+static void print_among(struct cmd_context *c, const struct run_view *v, const struct trace_event *e,
+                        const struct show_frames *frames, const struct surroundings *around)
+{
+    const bool has_step = around->is_read && around->moment.has_step;
+    if (has_step) {
+        show_step_print(&around->moment, &around->view, c->color);
+        show_cluster_print(&around->moment, &around->view, c->color);
+        putchar('\n');
+    }
+    print_event(c, v, run_view_process(v, e->process), e, frames);
+    if (around->is_read && !has_step)
+        show_cluster_print(&around->moment, &around->view, c->color);
+}
+
+static bool report_event(struct cmd_context *c, const struct run_view *v, const struct store_process *p, struct trace_event *e,
+                      const struct surroundings *around)
 {
     struct show_frames *frames = options.frames ? show_frames_read(v, p, e->sequence, &c->error) : NULL;
     if (options.frames && !frames)
@@ -69,21 +94,18 @@ static bool say_event(struct cmd_context *c, const struct run_view *v, const str
     e->process = p->number;
     symbols_name_callback(symbols, e);
     if (c->json)
-        json_event(v, p, e, frames);
+        json_event(v, p, e, frames, around);
     else
-        print_event(c, v, p, e, frames);
+        print_among(c, v, e, frames, around);
     symbols_destroy(symbols);
     free(frames);
     return true;
 }
 
-static bool show_event(struct cmd_context *c, struct run_view *v)
+static bool show_event(struct cmd_context *c, struct run_view *v, uint32_t number, uint64_t sequence,
+                       const struct surroundings *around)
 {
-    uint32_t number;
-    uint64_t sequence;
     struct trace_event event;
-    if (!named_event_find(v->store, v->event, &number, &sequence, &c->error))
-        return false;
     const struct store_process *p = run_view_process(v, number);
     struct stream *st = p ? stream_open(v->store, number, &c->error) : NULL;
     int found = st ? stream_seek(st, sequence, &c->error) : -1;
@@ -91,9 +113,53 @@ static bool show_event(struct cmd_context *c, struct run_view *v)
         found = stream_next(st, &event, &c->error);
     if (found == 0)
         error_set(&c->error, DRD_EXIT_FATAL, "no such event: %s", v->event);
-    bool said = found > 0 && say_event(c, v, p, &event);
+    bool said = found > 0 && report_event(c, v, p, &event, around);
     stream_close(st);
     return said;
+}
+
+/* Such a step is between two events, so no system call is printed. */
+static void show_probed_step(const struct cmd_context *c, const struct step_moment *m, const struct step_view *v)
+{
+    struct show_frames *frames = options.frames ? show_frames_of_step(m, v) : NULL;
+    if (c->json) {
+        struct json_writer j;
+        jw_document(&j, stdout, "drd.event/1");
+        step_event_json(v, m->node, &m->at, &j);
+        if (frames)
+            show_frames_json(frames, &j);
+        show_moment_json(m, v, &j);
+        jw_end(&j);
+    } else {
+        show_step_print(m, v, c->color);
+        show_cluster_print(m, v, c->color);
+        if (frames) {
+            putchar('\n');
+            show_frames_print(frames);
+        }
+    }
+    free(frames);
+}
+
+static bool show_named(struct cmd_context *c, struct run_view *v)
+{
+    struct step_at at;
+    struct drd_error ignored = {0};
+    struct surroundings around = {0};
+    if (!named_step_find(v->store, v->event, &at, &c->error))
+        return false;
+
+    struct drd_error *e = at.part ? &c->error : &ignored;
+    around.is_read =
+        step_view_open(&around.view, v, !c->json, e) && step_moment_read(&around.moment, &around.view, &at, e);
+    bool ok = around.is_read || !at.part;
+    if (around.is_read && around.moment.is_probed)
+        show_probed_step(c, &around.moment, &around.view);
+    else if (ok)
+        ok = show_event(c, v, at.process, at.sequence, &around);
+    step_moment_fini(&around.moment);
+    step_view_close(&around.view);
+    return ok;
 }
 
 static int run_show(struct cmd_context *c)
@@ -106,20 +172,21 @@ static int run_show(struct cmd_context *c)
     bool ok = true;
     if (options.frames && !*v.event)
         ok = error_set(&c->error, DRD_EXIT_USAGE, "--frames expects an event, as in RUN@n2@4711");
-    ok = ok && (*v.event ? show_event(c, &v) : run_view_index(&v, &c->error) && show_run(c, &v));
+    ok = ok && (*v.event ? show_named(c, &v) : run_view_index(&v, &c->error) && show_run(c, &v));
     run_view_close(&v);
     return ok ? DRD_EXIT_OK : cmd_failed(c);
 }
 
 const struct drd_command cmd_show = {
     .name = "show",
-    .summary = "summarize a run, or print one event in full",
+    .summary = "summarize a run, or print one step or event in full",
     .positional = "[RUN[@EVENT]]",
     .max = 1,
     .flags = CMD_PAGER | CMD_JSON,
     .options = rows,
     .help = "For a run, prints its nodes and their restarts, its duration, counts of events\n"
-            "and Raft messages, and anything that was not recorded. For an event, prints all\n"
+            "and Raft messages, and anything that was not recorded. For a step of drd log,\n"
+            "prints its messages and the state of every node. For an event, also prints all\n"
             "recorded data.\n"
             "\n"
             "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"

@@ -8,6 +8,7 @@
 #include "cli/run_view.h"
 #include "cli/sql_guard.h"
 #include "cli/sql_print.h"
+#include "cli/sql_steps.h"
 #include "util/textfile.h"
 
 static bool csv;
@@ -22,7 +23,7 @@ static const char tables[] =
     "SELECT m.name AS \"table\", group_concat(c.name, ', ') AS columns FROM"
     " (SELECT name FROM sqlite_master UNION SELECT name FROM sqlite_temp_master) m, pragma_table_info(m.name) c"
     " WHERE m.name IN ('node', 'message', 'timer', 'draw', 'mark', 'durable_write', 'sync', 'fault', 'connection', "
-    "'fact', 'disk', 'member', 'entry', 'finding')"
+    "'step', 'fact', 'disk', 'member', 'entry', 'finding')"
     " GROUP BY 1 ORDER BY 1";
 
 /* ---- the query ---- */
@@ -102,7 +103,7 @@ static int run(struct cmd_context *c)
         return cmd_failed(c);
     }
     run_view_decrypt(&v);
-    bool ok = run_view_rows(&v, &c->error);
+    bool ok = run_view_rows(&v, &c->error) && sql_steps_add(&v, query, &c->error);
     if (ok && !query)
         ok = run_statements(c, store_database(v.store), tables);
     else if (ok) {
@@ -116,7 +117,7 @@ static int run(struct cmd_context *c)
 
 const struct drd_command cmd_sql = {
     .name = "sql",
-    .summary = "query a run's messages, timers, marks and writes with SQL",
+    .summary = "query a run's steps, messages, timers and writes with SQL",
     .positional = "[RUN] [QUERY]",
     .min = 0,
     .max = 2,

@@ -18,6 +18,9 @@ struct log_facts {
     char author[RAFT_NODE_NAME + 32]; /* of the previous fact of the event at hand */
     char *text;                       /* of the event at hand: `length` bytes, and a zero behind them */
     size_t length, capacity;
+    const struct step_names *names;
+    log_fact_fn probed;
+    void *context;
 };
 
 static void add(struct log_facts *f, const char *text)
@@ -43,6 +46,17 @@ static void author_add(struct log_facts *f, const struct raft_fact *fact, bool i
     memcpy(f->author, author, sizeof author);
 }
 
+static void probed_report(const struct log_facts *f, const struct raft_fact *fact)
+{
+    const int node = raft_model_node(f->names->model, fact);
+    const struct step_at at = {fact->process, fact->part, fact->thread, fact->sequence, .time = fact->time};
+    struct sentence says;
+    char text[SENTENCE_MAX];
+    sentence_begin(&says);
+    fact_say(fact, step_id_name(f->names, node, fact_peer(fact)), FACT_FULL, &says);
+    f->probed(f->context, node, &at, sentence_text(&says, text, sizeof text));
+}
+
 static void on_fact(void *context, const struct raft_fact *fact)
 {
     struct log_facts *f = context;
@@ -52,6 +66,10 @@ static void on_fact(void *context, const struct raft_fact *fact)
     /* A start and a fault are events that say so themselves; what was written is told again when it is durable. */
     if (fact->kind == RAFT_FACT_START || fact->kind == RAFT_FACT_FAULT || fact->kind == RAFT_FACT_TEXT || fact->again)
         return;
+    if (f->probed && fact_is_probed(fact)) {
+        probed_report(f, fact);
+        return;
+    }
     struct sentence says;
     char text[SENTENCE_MAX];
     if (f->length)
@@ -72,6 +90,13 @@ struct log_facts *log_facts_create(struct store *s, const struct store_process *
     f->walk = walk_create(&listener);
     walk_attach(f->walk, s);
     return f;
+}
+
+void log_facts_split(struct log_facts *f, const struct step_names *names, log_fact_fn probed, void *context)
+{
+    f->names = names;
+    f->probed = probed;
+    f->context = context;
 }
 
 void log_facts_destroy(struct log_facts *f)

@@ -9,6 +9,7 @@
 #include "util/text.h"
 
 #define KNOWN_SIZE 300
+#define PART_DIGITS 9
 
 static const struct store_process *process_named(const struct store_process *process, size_t processes,
                                                  const char *name)
@@ -87,7 +88,8 @@ bool named_node_find(struct store *s, const char *name, struct named_node *out, 
     return is_found;
 }
 
-bool named_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence, struct drd_error *e)
+static bool whole_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence,
+                             struct drd_error *e)
 {
     const char *at = strrchr(name, '@');
     struct drd_error first = {0};
@@ -108,6 +110,30 @@ bool named_event_find(struct store *s, const char *name, uint32_t *process, uint
     const bool is_found = event_find(s, long_name, process, sequence, e);
     free(long_name);
     return is_found;
+}
+
+bool named_step_find(struct store *s, const char *name, struct step_at *out, struct drd_error *e)
+{
+    const char *at = strrchr(name, '@');
+    const char *dot = at ? strchr(at, '.') : NULL;
+    const size_t digits = dot ? strspn(dot + 1, "0123456789") : 0;
+    const bool has_part = digits && digits <= PART_DIGITS && !dot[1 + digits];
+    *out = (struct step_at){.part = has_part ? (uint32_t)strtoul(dot + 1, NULL, 10) : 0};
+
+    char *event = out->part ? xstrndup(name, (size_t)(dot - name)) : xstrdup(name);
+    const bool is_found = whole_event_find(s, event, &out->process, &out->sequence, e);
+    free(event);
+    return is_found;
+}
+
+bool named_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence, struct drd_error *e)
+{
+    struct step_at at;
+    if (!named_step_find(s, name, &at, e))
+        return false;
+    *process = at.process;
+    *sequence = at.sequence;
+    return true;
 }
 
 bool named_nodes_to_processes(struct store *s, const struct store_process *process, size_t processes,

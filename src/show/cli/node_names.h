@@ -4,6 +4,7 @@
 #define DRD_CLI_NODE_NAMES_H
 
 #include "protocol/protocol.h"
+#include "raft/steps.h"
 #include "store/store.h"
 #include "util/args.h"
 
@@ -17,7 +18,9 @@ struct named_node {
 
 /* If there is no such node, `e` lists the nodes of the run. */
 bool named_node_find(struct store *s, const char *name, struct named_node *out, struct drd_error *e);
-/* As event_find, for any name of the node. */
+/* As event_find, for any name of the node, and for a step: "n3@412.17". It does not check that the part exists. */
+bool named_step_find(struct store *s, const char *name, struct step_at *out, struct drd_error *e);
+/* The same for a command that works on system calls. A step stands for its event. */
 bool named_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence, struct drd_error *e);
 /* For commands that select whole processes: replaces each name by the name of its process in `process`, and warns if
  * that has other nodes too. */

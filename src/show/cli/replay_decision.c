@@ -4,10 +4,12 @@
 #include <unistd.h>
 
 #include "cli/cmd.h"
+#include "cli/step_moment.h"
 #include "explain/decision.h"
 #include "explain/names.h"
 #include "explain/probing.h"
 #include "protocol/probed.h"
+#include "util/alloc.h"
 #include "util/text.h"
 
 /* Reading a large run takes long, and only probed nodes need it. A read-only run cannot keep its probed facts. */
@@ -61,6 +63,34 @@ void replay_decision_aim(const struct conclusion_run *run, struct debugger_optio
         options->decision = decision;
     }
     conclusion_fini(&c);
+}
+
+static bool moment_aim(const struct step_moment *m, const struct step_view *v, struct debugger_decision *decision)
+{
+    struct replay_frame *frame = xcalloc(FRAMES_MAX, sizeof *frame);
+    struct probe_stop stop = {0};
+    const bool is_found = step_moment_frames(m, v, frame, &stop) && stop.visit.number;
+    decision->visit = stop.visit;
+    decision->place = frame[0];
+    snprintf(decision->text, sizeof decision->text, "%s: %.800s", step_node_name(&v->names, m->node), m->fact);
+    free(frame);
+    return is_found;
+}
+
+bool replay_step_aim(const struct run_view *run, const struct step_at *at, struct debugger_options *options,
+                     struct debugger_decision *decision, struct drd_error *e)
+{
+    struct step_view view;
+    struct step_moment moment = {0};
+    bool ok = step_view_open(&view, run, false, e) && step_moment_read(&moment, &view, at, e);
+    if (ok && moment.is_probed) {
+        options->decision = decision;
+        ok = moment_aim(&moment, &view, decision) ||
+             error_set(e, DRD_EXIT_FATAL, "no replay came to this step; run drd replay to check the run");
+    }
+    step_moment_fini(&moment);
+    step_view_close(&view);
+    return ok;
 }
 
 void replay_decision_suggest(const struct conclusion_run *run, uint32_t process)

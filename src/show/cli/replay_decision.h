@@ -3,6 +3,7 @@
 #ifndef DRD_CLI_REPLAY_DECISION_H
 #define DRD_CLI_REPLAY_DECISION_H
 
+#include "cli/step_view.h"
 #include "debugger/debugger.h"
 #include "explain/conclusion.h"
 
@@ -11,5 +12,8 @@ void replay_decision_aim(const struct conclusion_run *run, struct debugger_optio
                          struct debugger_decision *decision);
 /* Prints which event to name, if the process has such a decision. */
 void replay_decision_suggest(const struct conclusion_run *run, uint32_t process);
+/* Makes the debugger stop at a step, which may be between two events. */
+bool replay_step_aim(const struct run_view *run, const struct step_at *at, struct debugger_options *options,
+                     struct debugger_decision *decision, struct drd_error *e);
 
 #endif

@@ -195,7 +195,7 @@ void show_understood(struct run_view *v, uint64_t *read, uint64_t *all)
 }
 
 /* The process that this one became by execve, NULL if it did not. */
-static const struct store_process *successor(const struct run_view *v, const struct store_process *p)
+const struct store_process *show_successor(const struct run_view *v, const struct store_process *p)
 {
     for (size_t i = 0; i < v->count; i++)
         if (v->process[i].parent == p->number && v->process[i].same_pid)
@@ -206,7 +206,7 @@ static const struct store_process *successor(const struct run_view *v, const str
 const char *show_status(const struct run_view *v, const struct store_process *p, char out[SHOW_STATUS])
 {
     char signal[TEXT_MAX];
-    const struct store_process *next = successor(v, p);
+    const struct store_process *next = show_successor(v, p);
     if (!p->number)
         snprintf(out, SHOW_STATUS, "the recorder");
     else if (next)

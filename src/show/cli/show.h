@@ -34,12 +34,16 @@ bool show_message_types(struct run_view *v, void (*each)(void *, const char *, u
 
 /* "exit 0", "killed by SIGKILL", "became ls", "unknown" */
 const char *show_status(const struct run_view *v, const struct store_process *p, char out[SHOW_STATUS]);
+const struct store_process *show_successor(const struct run_view *v, const struct store_process *p); /* after execve */
 uint64_t show_file_size(const char *path);
 
 /* The stack behind an event; NULL only for a damaged run. Free with free(3). */
 struct show_frames;
+struct step_moment;
+struct step_view;
 struct show_frames *show_frames_read(const struct run_view *v, const struct store_process *p, uint64_t sequence,
                                      struct drd_error *e);
+struct show_frames *show_frames_of_step(const struct step_moment *m, const struct step_view *v);
 void show_frames_print(const struct show_frames *f);
 void show_frames_json(const struct show_frames *f, struct json_writer *j); /* members "frames", "frames_note", "acting" */
 

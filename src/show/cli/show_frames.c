@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/show.h"
+#include "cli/step_moment.h"
 #include "replay/frames.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -29,6 +30,16 @@ struct show_frames *show_frames_read(const struct run_view *v, const struct stor
     }
     free(f);
     return NULL;
+}
+
+struct show_frames *show_frames_of_step(const struct step_moment *m, const struct step_view *v)
+{
+    struct show_frames *f = xcalloc(1, sizeof *f);
+    struct probe_stop stop;
+    f->count = step_moment_frames(m, v, f->frame, &stop);
+    if (!f->count)
+        text_copy("unknown: no replay came to this step; drd replay checks the run", f->note, sizeof f->note);
+    return f;
 }
 
 static void print_frame(const struct replay_frame *f)
