@@ -44,6 +44,18 @@ explain T04.drd
 shows '^Result: State Machine Safety violated' '^    n1  *1  2  2  \. '
 ! grep -q 'drd replay' screen || wrong "a replay is offered although the programs are missing"
 
+# ---- a terminal gets the first screen and the chain ----
+terminal() {
+    DRD_PAGER='cat -' NO_COLOR=1 script -qec "stty cols 80; '$drd' explain $*" /dev/null </dev/null | tr -d '\r' >out
+    grep -o '^[A-Z]\{4,\}' out | xargs
+}
+for pager in '' --no-pager; do
+    [ "$(terminal $pager T04.drd)" = CHAIN ] || wrong "a terminal gets other sections than the chain"
+    head -n "$(wc -l <screen)" out | cmp -s - screen || wrong "a terminal gets another first screen"
+    tail -n 1 out | grep -q -e ' -v' || wrong "nothing points to -v"
+done
+terminal -v T04.drd | grep -q 'VERDICT.*CHAIN.*EVENTS' || wrong "-v lacks sections"
+
 # ---- a deadlock ----
 cc -g -pthread -o threads "$here/deadlocks/threads.c"
 simulate deadlock ./threads order
@@ -65,13 +77,32 @@ cc -g -o crash crash.c
 simulate crash sh -c 'DRD_NODE=n1 ./crash'
 shows '^error: n1 crashed with SIGSEGV in term_of$' 'return last->term; .*last = NULL'
 simulate check sh -c 'echo "FAIL: 3 columns, want 4" >&2; exit 1'
-shows '^error: .*3 columns, want 4' '^DRD found no cause\.$' '^search for the cause: *drd shrink check.drd$'
+shows '^error: .*3 columns, want 4' '^DRD found no cause\. It read no Raft in this run\.$' '^search for the cause: *drd shrink check.drd$'
 ! grep -q '^\(seen\|proved\):' screen || wrong "evidence without a cause"
 ! grep -q '^VERDICT' sections || wrong "a verdict on Raft for a run without Raft"
 [ "$("$drd" explain --json check.drd | jq -c .diagnostic.evidence)" = null ] || wrong "JSON has evidence without a cause"
 expect 0 "$drd" simulate -o passed.drd -- true
 expect 2 "$drd" explain passed.drd
 ! grep -q '^\(error\|warning\)' out || wrong "a diagnostic for a run that passed"
+terminal passed.drd | grep -q VERDICT || wrong "a terminal gets no verdict"
+
+# ---- a test logs the warnings of its nodes; those that last to the failure are leads ----
+simulate logs sh -c 'say() { for i in 1 2 3 4 5 6; do echo "10:00:0$i.000 ERROR $1"; sleep 1; done; }
+    say "node1 has a stale lease"; say "node2 cannot find entry 50"; echo "FAIL: 50 is not 52"; exit 1'
+shows '^possible: .*cannot find entry 50" 6 times'
+! grep -q 'stale lease' screen || wrong "a warning that has ended"
+
+# ---- the line of the test, far below the failure ----
+cat >deep.c <<'END'
+#include <assert.h>
+static void walk(int depth) { assert(depth < 9); }
+static void descend(int depth) { depth < 9 ? descend(depth + 1) : walk(depth); }
+static void test_depth(void) { descend(0); }
+int main(void) { test_depth(); }
+END
+cc -g -o deep deep.c
+simulate deep ./deep
+shows '^The test was at deep.c:4\.$'
 
 # ---- catch, the CI summaries, JSON and the report draw the same diagnostic ----
 expect 1 "$drd" catch -j 1 --runs 3 --markdown catch.md -- ./threads order

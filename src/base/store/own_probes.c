@@ -23,6 +23,11 @@ bool own_probes_choose(const char *path, struct drd_error *e)
     return chosen.text != NULL;
 }
 
+bool own_probes_is_chosen(void)
+{
+    return chosen.text && !is_inherited;
+}
+
 static bool has_file(const char *directory, const char *name)
 {
     char *path = xasprintf("%s/%s", directory, name);

@@ -19,7 +19,8 @@ struct own_probes {
 
 /* This process then uses the file for all runs that it makes or judges. */
 bool own_probes_choose(const char *path, struct drd_error *e);
-/* The same with the file that a run carries, unless one was chosen. For commands that make runs from a run. */
+bool own_probes_is_chosen(void);
+/* Chooses the file that a run carries, unless one was chosen. For commands that make runs from a run. */
 void own_probes_inherit(struct store *s);
 
 /* The chosen file; else the one that the run carries; else the project's, which is looked for in the current directory

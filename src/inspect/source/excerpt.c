@@ -118,6 +118,11 @@ static void excerpt_write(struct json_writer *j, const struct excerpt *x)
         place_put(j, &x->caller);
         jw_end(j);
     }
+    if (x->test.line) {
+        jw_put_object(j, "test");
+        place_put(j, &x->test);
+        jw_end(j);
+    }
     jw_put_array(j, "lines");
     for (size_t i = 0; i < x->lines; i++)
         line_write(j, &x->line[i]);
@@ -215,6 +220,7 @@ static void excerpt_read(const json_t *object, struct excerpts *all)
     x->has_replayed = json_is_true(json_object_get(object, "replayed"));
     place_read(object, &x->place);
     place_read(json_object_get(object, "caller"), &x->caller);
+    place_read(json_object_get(object, "test"), &x->test);
     for (; x->lines < json_array_size(lines) && x->lines < EXCERPT_LINES; x->lines++)
         line_read(json_array_get(lines, x->lines), &x->line[x->lines]);
 }

@@ -71,6 +71,7 @@ struct excerpt {
     struct excerpt_line line[EXCERPT_LINES]; /* ascending, perhaps with gaps; one is that of `place` */
     size_t lines;                            /* 0: the source was not found */
     struct replay_frame caller;              /* of a failure, in the user's code; its line is 0 if there is none */
+    struct replay_frame test;                /* of a failure: the frame of the test's own function; likewise */
     const struct excerpt *called_by;         /* the excerpt of `caller`; may be NULL */
     bool is_from_checkout;                   /* The file was found at another path, and may be another version. */
     bool has_replayed;

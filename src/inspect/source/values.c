@@ -1,3 +1,4 @@
+#include "program/test_names.h"
 #include "source/values.h"
 
 #include <stdlib.h>
@@ -135,6 +136,15 @@ static bool is_users(const struct stack_frame *f)
     return f->frame.line && stack_frame_is_own(f) && !owner_is_library(f->owner);
 }
 
+/* `f` is the frame of the failure. */
+static void test_find(struct excerpt *x, const struct stack_frame *f, const struct stack_frame *end)
+{
+    const char *test = x->visit.report ? x->visit.report->test : "";
+    while (f < end && !(is_users(f) && function_is_test(f->frame.function, test)))
+        f++;
+    x->test = f < end ? f->frame : (struct replay_frame){0};
+}
+
 /* Whether the running task's stack has the excerpt's line. If so, the excerpt learns what the stack says about it. */
 static bool stack_match(struct pass *p, struct excerpt *x)
 {
@@ -148,6 +158,8 @@ static bool stack_match(struct pass *p, struct excerpt *x)
         return false;
 
     x->place = f->frame;
+    if (x->role == EXCERPT_FAILURE)
+        test_find(x, f, end);
     do
         f++;
     while (f < end && !is_users(f));

@@ -76,8 +76,9 @@ struct account {
     struct replay_frame skipped[ACCOUNT_FRAMES]; /* helpers and signal handlers above frame[0], outermost first */
     size_t skips;                                /* how many there were; may exceed ACCOUNT_FRAMES */
     bool has_faulted;                            /* The processor stopped the program in frame[0]. */
-    struct excerpt_visit visit;                  /* to the line of the failure */
-    struct excerpts *excerpts;                   /* of the verdict */
+    struct flow_at crash;       /* a panic or a fatal signal outside the tests' own code; `process` 0: there is none */
+    struct excerpt_visit visit; /* to the line of the failure */
+    struct excerpts *excerpts;  /* of the verdict */
     struct account_answer answer[ACCOUNT_ANSWERS];
     size_t answers;
     struct account_passing passing;
@@ -107,7 +108,7 @@ struct account_line *account_add_line(struct account *a, enum section section, c
 /* Shows the source of a place below the last line. `visit` may be NULL. */
 void account_add_excerpt(struct account *a, enum excerpt_role role, const struct replay_frame *place,
                          const struct excerpt_visit *visit);
-/* account_source.c. The first function sets `frame` and `visit`, and the second adds their lines. */
+/* account_source.c. The first function sets `frame`, `visit` and `crash`, and the second adds their lines. */
 void account_find_source(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
                          bool may_replay);
 void account_add_source(struct account *a);

@@ -9,6 +9,7 @@
 #include "explain/panics.h"
 #include "program/helper.h"
 #include "program/owner.h"
+#include "source/test_code.h"
 #include "store/redact.h"
 #include "util/text.h"
 
@@ -159,6 +160,39 @@ static void add_fault(struct account *a, const struct conclusion *c, const struc
         a->visit = (struct excerpt_visit){p->number, .event = event};
 }
 
+/* A test also panics or aborts when one of its own checks fails. */
+static bool is_raised_by_test(const struct account *a, struct store *s, uint32_t process)
+{
+    const struct failure_item *item = a->item && a->item->process == process ? a->item : NULL;
+    if (item && (item->stack.is_raised_by_test_library || failure_is_go_timeout(item)))
+        return true;
+    if (item && item->stack.dependency.line)
+        return false;
+
+    struct replay_frame place = a->frames ? a->frame[0] : (struct replay_frame){0};
+    if (item && item->line)
+        place = replay_frame_at(item->function, item->file, item->line);
+    return place.line && source_is_of_tests(s, process, &place);
+}
+
+static void crash_find(struct account *a, const struct conclusion_run *run)
+{
+    const struct failure_ending *killed = &a->failure->crash;
+    const struct failure_item *item = account_is_telling(a) ? a->item : NULL;
+    struct flow_at at = {.process = killed->process, .sequence = killed->event};
+    if (item && (item->kind == FAILURE_PANIC || item->panic || item->process == killed->process))
+        at = (struct flow_at){.process = item->process, .sequence = item->event};
+    if (!at.process || is_raised_by_test(a, run->store, at.process))
+        return;
+
+    const struct moment *moment = &a->verdict->moment;
+    if (moment_is_known(moment) && moment->at.process == at.process)
+        at = moment->at;
+    else
+        stream_time(run->store, at.process, at.sequence, &at.time, NULL);
+    a->crash = at;
+}
+
 void account_find_source(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
                          bool may_replay)
 {
@@ -171,6 +205,7 @@ void account_find_source(struct account *a, const struct conclusion *c, const st
     if (!panics_choose(a, run, may_replay) && a->item && may_replay)
         add_source(a, run);
     helpers_conclude(a);
+    crash_find(a, run);
 }
 
 static void skipped_add(struct account *a)

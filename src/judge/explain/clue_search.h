@@ -42,6 +42,7 @@ void clue_versions_free(struct clue_versions *all); /* accepts NULL */
 void clues_add_versions(struct clue_search *s, const struct conclusion_run *run); /* before clues_add_peers */
 void clues_add_applying(const struct clue_search *s, const struct conclusion_run *run);
 void clues_add_scheme(const struct clue_search *s);
+void clues_add_test_said(const struct clue_search *s); /* for a test with all nodes inside it */
 void clues_add_said(struct clue_search *s);
 void clues_add_crash(const struct clue_search *s, const struct conclusion_run *run);
 void clues_add_likely(const struct clue_search *s, const struct conclusion_run *run);

@@ -130,8 +130,12 @@ static bool had_leader(const struct conclusion *c)
 static void lone_server_quote(const struct clue_search *s)
 {
     struct clue_search lone = *s;
-    if (s->nodes || s->incidents->servers != 1 || is_test_program(s, s->incidents->server))
+    if (s->nodes)
         return;
+    if (s->incidents->servers != 1 || is_test_program(s, s->incidents->server)) {
+        clues_add_test_said(s);
+        return;
+    }
     lone.node[lone.nodes++] = s->incidents->server;
     clues_add_said(&lone);
 }

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "explain/clue_search.h"
+#include "explain/diagnostic.h"
 #include "log/compare.h"
 #include "log/digest.h"
 #include "util/alloc.h"
@@ -104,7 +105,7 @@ static enum clue_section section_of(const struct log_row *row)
 static bool row_report(const struct clue_search *s, struct log_row *row, size_t longest)
 {
     struct reasons *out = &s->out->section[section_of(row)];
-    const struct complaints *all = s->incidents->complaints;
+    const struct complaints *all = s->nodes ? s->incidents->complaints : s->incidents->warnings;
     const struct complaint_place *at = &row->line->at;
     char text[COMPLAINT_TEXT];
     log_compare_quote(all, row->complaint, row->line->raw, text, longest);
@@ -160,7 +161,7 @@ static void leads_report(const struct clue_search *s, struct log_digest *d)
         s->out->leads++;
         s->out->strong_lines += !clue_has_stall_cause(s);
     }
-    if (has_cause)
+    if (has_cause || diagnostic_stuck_process(v)) /* The first screen has the lines of that node instead. */
         return;
 
     leads_move(s, d, LEADS_MOST - 1, LOG_ROW_WARNING, false);
@@ -193,6 +194,24 @@ static struct log_digest nodes_digest(const struct clue_search *s)
     const struct log_digest d = log_digest_make(&of_nodes, NULL, 0, s->incidents->end - 1);
     free(of_nodes.source);
     return d;
+}
+
+/* A test provokes warnings on purpose, and so did the tests before it. So only those count that last to its failure. */
+void clues_add_test_said(const struct clue_search *s)
+{
+    const struct verdict *v = &s->conclusion->verdict;
+    const uint32_t number = v->account->item ? v->account->item->process : s->conclusion->failure.command.process;
+    const struct store_process *p = store_process_find(v->process, v->processes, number);
+    if (!p || !v->account->failed || !s->incidents->warnings)
+        return;
+
+    struct complaints of_test = *s->incidents->warnings;
+    of_test.source = &(struct complaint_source){.number = number, .node = p->node, .start = p->start};
+    of_test.sources = 1;
+    struct log_digest d = log_digest_make(&of_test, NULL, 0, s->incidents->end - 1);
+    leads_move(s, &d, LEADS_MOST, LOG_ROW_LASTING, false);
+    s->out->strong_lines = s->out->leads;
+    free(d.row);
 }
 
 void clues_add_said(struct clue_search *s)

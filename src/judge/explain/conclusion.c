@@ -10,6 +10,7 @@
 #include "explain/failed_tests.h"
 #include "explain/holds.h"
 #include "explain/inside.h"
+#include "explain/last_steps.h"
 #include "explain/observed.h"
 #include "explain/places.h"
 #include "explain/probing.h"
@@ -149,8 +150,12 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         c->latencies = reading.latencies = xmalloc(sizeof *c->latencies);
         *c->latencies = (struct latencies){.end = end_of(c, run), .until = c->progress.until};
     }
-    if (needs_roles(c, run, wanted))
+    struct last_steps *last_steps = NULL;
+    if (needs_roles(c, run, wanted)) {
+        last_steps = last_steps_create(c->progress.until);
         observer[reading.observers++] = roles_observer(&c->roles);
+        observer[reading.observers++] = last_steps_observer(last_steps);
+    }
     if (run->observer)
         observer[reading.observers++] = *run->observer;
 
@@ -171,7 +176,9 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         c->has_tls = unread.has_tls;
         verdict_unread(&c->verdict, &unread);
         verdict_evidence(&c->verdict, &evidence);
+        last_steps_finish(last_steps, c->model);
     }
+    c->verdict.last_steps = last_steps;
     unread_fini(&unread);
     return c->model != NULL;
 }

@@ -134,6 +134,18 @@ static void place_json(const struct diagnostic_place *p, struct json_writer *j)
     jw_end(j);
 }
 
+static void fact_json(const struct diagnostic_fact *f, struct json_writer *j)
+{
+    static const char *const kinds[FACT_KINDS] = {"step", "state", "progress", "wait", "line"};
+    jw_object(j);
+    jw_put_string(j, "kind", kinds[f->kind]);
+    jw_put_string(j, "name", f->name);
+    jw_put_string(j, "text", f->text);
+    jw_put_uint(j, "count", f->count);
+    jw_put_text(j, "mark", f->mark);
+    jw_end(j);
+}
+
 void diagnostic_json(const struct diagnostic *d, struct json_writer *j)
 {
     static const char *const kinds[NOTE_KINDS] = {"harm", "evidence", "evidence", "rule", "possible", "help", "detail"};
@@ -155,6 +167,13 @@ void diagnostic_json(const struct diagnostic *d, struct json_writer *j)
         jw_end(j);
     }
     jw_end(j);
+
+    if (d->facts) {
+        jw_put_array(j, "facts");
+        for (size_t i = 0; i < d->facts; i++)
+            fact_json(&d->fact[i], j);
+        jw_end(j);
+    }
 
     jw_put_array(j, "commands");
     for (const struct diagnostic_command *command = d->command; command < d->command + d->commands; command++) {

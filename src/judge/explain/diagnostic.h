@@ -26,7 +26,10 @@
 
 #define DIAGNOSTIC_PLACES 4
 #define DIAGNOSTIC_NOTES 16
-#define DIAGNOSTIC_COMMANDS 2
+#define DIAGNOSTIC_COMMANDS 3
+#define DIAGNOSTIC_FACTS 16
+#define DIAGNOSTIC_FACTS_HEADING "Last seen:"
+#define DIAGNOSTIC_MARK 32
 #define DIAGNOSTIC_LOGS 5
 #define DIAGNOSTIC_TEXT 600
 #define DIAGNOSTIC_COLUMNS 80
@@ -43,6 +46,7 @@ struct diagnostic_place {
     size_t lines;
     char label[DIAGNOSTIC_TEXT]; /* what happened at the line; may be "" */
     bool is_context;             /* It is the first to go if the screen is too full. */
+    bool is_test;                /* The test was here. As context it keeps its first row. */
     bool only_names_callers;     /* The label says nothing else. */
 };
 
@@ -74,6 +78,21 @@ struct diagnostic_logs {
     } log[DIAGNOSTIC_LOGS];
 };
 
+enum diagnostic_fact_kind { FACT_STEP, FACT_STATE, FACT_PROGRESS, FACT_WAIT, FACT_LINE, FACT_KINDS };
+
+/* A screen that is too full loses facts in this order, and the oldest step first. */
+enum diagnostic_need { NEED_SPARE, NEED_USEFUL, NEED_IMPORTANT, NEED_KEY };
+
+/* What a node did before the failure, or how it was then. */
+struct diagnostic_fact {
+    enum diagnostic_fact_kind kind;
+    enum diagnostic_need need;
+    char name[128]; /* of the step, or else of the node */
+    char text[DIAGNOSTIC_TEXT];
+    uint64_t count;             /* of equal steps, from this one on */
+    char mark[DIAGNOSTIC_MARK]; /* "T17"; may be "" */
+};
+
 struct diagnostic_command {
     char label[32];
     char text[2 * PATH_MAX]; /* quoted for a shell */
@@ -88,11 +107,14 @@ struct diagnostic {
     size_t places;
     struct diagnostic_note note[DIAGNOSTIC_NOTES];
     size_t notes;
+    struct diagnostic_fact fact[DIAGNOSTIC_FACTS]; /* in the order of their kinds */
+    size_t facts;
     struct diagnostic_logs logs;
     const char *stop_label; /* a constant: "stop at the pause"; NULL: the replay stops at the failure */
     char stop_event[96];    /* where that replay stops */
     struct diagnostic_command command[DIAGNOSTIC_COMMANDS];
     size_t commands;
+    bool offers_step; /* The last command shows one of the steps. */
     bool names_nodes; /* It uses the short names of nodes. */
     bool is_tight;    /* Places are drawn without blank rows between them. */
 };
@@ -109,6 +131,7 @@ char *diagnostic_text(const struct diagnostic *d);        /* 80 columns, without
 void diagnostic_fit(struct diagnostic *d);                /* removes what matters least, until it has DIAGNOSTIC_ROWS */
 const char *diagnostic_level(const struct diagnostic *d); /* "error" or "warning" */
 const char *diagnostic_prefix(const struct diagnostic *d, enum diagnostic_note_kind kind); /* "help"; may be "" */
+char *diagnostic_fact_suffix(const struct diagnostic_fact *f); /* " (3 times) <-- T17"; to be freed */
 
 /* Returns the source line of a place, or NULL if the screen does not show it. Accepts NULL for `d`. */
 const struct excerpt_line *diagnostic_line(const struct diagnostic *d, const struct replay_frame *place);
@@ -147,6 +170,10 @@ void diagnostic_add_outage(struct diagnostic *d, const struct verdict *v); /* be
 void diagnostic_add_versions(struct diagnostic *d, const struct verdict *v);
 void diagnostic_add_leads(struct diagnostic *d, const struct verdict *v);
 void diagnostic_add_announced(struct diagnostic *d, const struct verdict *v); /* the lead that stays beside a cause */
+/* diagnostic_steps.c: the facts about a node that crashed, exited or made no progress. */
+void diagnostic_add_facts(struct diagnostic *d, const struct verdict *v);
+/* The process of the node that made no progress, if it has one to itself; or NULL. This needs no account. */
+const struct store_process *diagnostic_stuck_process(const struct verdict *v);
 /* diagnostic_failure.c: a data race; and the failure itself, which is the title if no cause is known. */
 bool diagnostic_from_race(struct diagnostic *d, const struct verdict *v);
 void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v);

@@ -7,6 +7,7 @@
 
 #include "explain/exit_groups.h"
 #include "explain/explain.h"
+#include "explain/last_steps.h"
 #include "explain/link.h"
 #include "log/quote.h"
 #include "util/text.h"
@@ -18,6 +19,7 @@
 #define ROWS_AFTER 6         /* for the heading of the last lines, "DRD found no cause" and the commands */
 #define LEAD_ROWS 5
 #define QUOTE_ROWS_LEAST 4
+#define ROWS_BEFORE_PANIC 3
 #define TWO_ROWS 140 /* bytes that fit two rows, if no word is very long */
 
 static bool names_node(const char *message, const char *node)
@@ -134,19 +136,30 @@ static size_t quote_rows(const struct diagnostic *d, const struct account *a)
     return MAX(rows, QUOTE_ROWS_LEAST);
 }
 
+/* The screen has the panic's message and place already, and needs the room for the node's steps. */
+static bool begins_quoted_panic(const struct account *a, const struct account_line *line)
+{
+    const uint32_t process = line->writer->number;
+    const bool is_quoted = a->crash.process == process && account_is_telling(a) && a->item->process == process;
+    if (!is_quoted || last_steps_latest(a->verdict->last_steps, process) < 0)
+        return false;
+    return *a->item->message && strstr(line->text, a->item->message);
+}
+
 void diagnostic_add_last_lines(struct diagnostic *d, const struct account *a)
 {
     size_t first = 0;
     while (first < a->lines && !a->line[first].writer)
         first++;
     size_t end = first;
-    while (end < a->lines && a->line[end].writer)
+    while (end < a->lines && a->line[end].writer && !begins_quoted_panic(a, &a->line[end]))
         end++;
     if (first == end)
         return;
 
     /* Each line gets one row, and the latest long lines get the spare rows. */
-    const size_t rows = quote_rows(d, a);
+    const bool ends_at_panic = end < a->lines && a->line[end].writer;
+    const size_t rows = ends_at_panic ? ROWS_BEFORE_PANIC : quote_rows(d, a);
     first = MAX(first, end - MIN(end, rows));
     size_t wide = end;
     for (size_t spare = rows - (end - first); spare && wide > first;)

@@ -10,6 +10,7 @@
 #include "explain/reproduce.h"
 #include "explain/states.h"
 #include "program/helper.h"
+#include "program/test_names.h"
 #include "explain/failed_tests.h"
 #include "util/text.h"
 
@@ -89,9 +90,33 @@ static bool place_describe(struct diagnostic *d, const struct verdict *v, bool h
     const bool is_shown = diagnostic_place(d, has_source ? &x->place : &frame, x, "%s", label);
     if (a->skips)
         context_describe(d, a->skipped, excerpt_find(v, EXCERPT_FAILURE, a->skipped->line), helper_label);
-    if (x)
+    if (x && x->test.line != x->place.line) /* The caller of a test is its runner. */
         context_describe(d, &x->caller, x->called_by, "called from here");
     return is_shown;
+}
+
+/* The failure may be in a helper or in the product, which the test calls in many places. */
+static void test_line_describe(struct diagnostic *d, const struct verdict *v)
+{
+    const struct account *a = v->account;
+    const struct replay_frame place = failure_place(a);
+    const struct excerpt *x = excerpt_find(v, EXCERPT_FAILURE, place.line);
+    struct replay_frame test = x ? x->test : (struct replay_frame){0};
+    if (!test.line && a->item && function_is_test(a->item->stack.test.function, a->item->test))
+        test = replay_frame_at(a->item->stack.test.function, a->item->stack.test.file, a->item->stack.test.line);
+    if (!test.line || test.line == place.line)
+        return;
+
+    for (struct diagnostic_place *p = d->place; p < d->place + d->places; p++) {
+        if (p->frame.line == test.line && text_is(text_base_name(p->frame.file), text_base_name(test.file))) {
+            p->is_test = true;
+            return;
+        }
+    }
+    if (d->evidence == CLAIM_POSSIBLE)
+        diagnostic_note(d, NOTE_HARM, "The test was at %s:%u.", text_base_name(test.file), test.line);
+    else
+        diagnostic_note(d, NOTE_DETAIL, "the test was at %s:%u", text_base_name(test.file), test.line);
 }
 
 /* The process that died of a signal without an error message of its own. NULL: there is none. */
@@ -114,6 +139,16 @@ static const struct store_process *wordless_node(const struct account *a)
     return p && !store_process_is_helper(p) ? p : NULL;
 }
 
+/* The sentence about the exit of a node whose last lines follow it; NULL if there is none. */
+static const char *exit_before_lines(const struct account *a, const struct store_process *node)
+{
+    for (size_t i = 1; node && i < a->lines; i++) {
+        if (a->line[i].writer)
+            return a->line[i].writer == node ? a->line[i - 1].text : NULL;
+    }
+    return NULL;
+}
+
 static bool is_panic(const struct account *a)
 {
     return a->item && a->item->kind == FAILURE_PANIC && a->failure->command.end != FAILURE_END_TIMEOUT;
@@ -134,6 +169,10 @@ static void failure_words(const struct account *a, bool has_place, char *out, si
         return;
     }
 
+    if (exit_before_lines(a, wordless_node(a))) {
+        text_copy(exit_before_lines(a, wordless_node(a)), out, size);
+        return;
+    }
     if (wordless_node(a)) {
         snprintf(out, size, "%s ended; its last line was: %s", wordless_node(a)->node, item->message);
         return;
@@ -157,7 +196,8 @@ static void nodes_describe(struct diagnostic *d, const struct verdict *v)
         const bool may_be_unnamed = a->exits && a->exits->exits > 1 && !v->others && *a->line[i].event;
         if (a->line[i].writer || (!event_is_of_node(v, a->line[i].event) && !may_be_unnamed))
             continue;
-        diagnostic_note(d, NOTE_HARM, "%s", a->line[i].text);
+        if (!text_is(d->title, a->line[i].text))
+            diagnostic_note(d, NOTE_HARM, "%s", a->line[i].text);
         count++;
     }
 }
@@ -184,6 +224,7 @@ void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v)
         diagnostic_note(d, NOTE_HARM, "%s", words);
     else
         diagnostic_title(d, CLAIM_POSSIBLE, "%s", words);
+    test_line_describe(d, v);
     if (!silent_crash(a))
         nodes_describe(d, v);
     else if (a->item && *a->item->test)

@@ -7,6 +7,7 @@
 #include "explain/diagnosis_words.h"
 #include "explain/diagnostic.h"
 #include "explain/explain.h"
+#include "explain/helpers.h"
 #include "explain/java_pause.h"
 #include "util/text.h"
 
@@ -599,19 +600,27 @@ enum screen_kind {
     SCREEN_PAUSE
 };
 
+/* The product has found its own state to be wrong. A nil or an index out of range may come from a test that is early.
+ */
+static bool has_product_given_up(const struct account *a)
+{
+    return a->crash.process && !helpers_is_accident(a);
+}
+
 /* A race between other tasks comes before a wait, which would only hide it. */
-static enum screen_kind kind_of(const struct diagnosis *d)
+static enum screen_kind kind_of(const struct diagnosis *d, bool may_blame_test)
 {
     const bool is_paused = has_pause(d) && d->delay[0].stack.frames;
-    if (is_seen(&d->race) && d->race.kind == RACE_READ_TOO_EARLY && !is_seen(&d->stale))
+    const bool is_early = is_seen(&d->race) && d->race.kind == RACE_READ_TOO_EARLY && !is_seen(&d->stale);
+    if (is_early && may_blame_test)
         return SCREEN_EARLY;
     if (d->input.kind && !(has_wait(d) && diagnosis_input_evidence(&d->input) == CLAIM_POSSIBLE))
         return SCREEN_INPUT;
     if (is_seen(&d->stale) && is_paused)
         return SCREEN_STALE;
-    if (has_wait(d) && !(is_paused && is_overtaken(d)))
+    if (may_blame_test && has_wait(d) && !(is_paused && is_overtaken(d)))
         return SCREEN_WAIT;
-    if (has_timer(d))
+    if (has_timer(d) && (may_blame_test || !has_short_sleep(d)))
         return SCREEN_TIMER;
     if (has_order(d) && is_paused)
         return SCREEN_ORDER;
@@ -634,7 +643,7 @@ bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v)
 
     const struct diagnosis *found = a->diagnosis;
     const struct screen s = screen_of(d, a);
-    const enum screen_kind kind = kind_of(found);
+    const enum screen_kind kind = kind_of(found, !has_product_given_up(a));
     fill[kind](&s);
     if (kind == SCREEN_NONE)
         return false;

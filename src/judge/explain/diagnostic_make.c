@@ -72,6 +72,23 @@ static void search_add(struct diagnostic *d, const struct verdict *v, const char
         command_add(d, "see the whole run", "drd report %s", run);
 }
 
+/* The step of a broken rule comes before the crash that followed it. */
+static void step_add(struct diagnostic *d, const char *run)
+{
+    const struct diagnostic_fact *best = NULL;
+    for (const struct diagnostic_fact *f = d->fact; f < d->fact + d->facts && f->kind == FACT_STEP; f++) {
+        if (!best || (!*best->mark && f->need >= best->need))
+            best = f;
+    }
+    if (!best)
+        return;
+
+    char step[PATH_MAX], word[PATH_MAX];
+    snprintf(step, sizeof step, "%s@%s", run, best->name);
+    command_add(d, "see the step", "drd show %s", text_shell_word(step, word, sizeof word));
+    d->offers_step = true;
+}
+
 static void commands_add(struct diagnostic *d, const struct verdict *v, const char *name, bool replays)
 {
     char run[PATH_MAX];
@@ -86,6 +103,7 @@ static void commands_add(struct diagnostic *d, const struct verdict *v, const ch
         command_add(d, "after your fix", "drd verify %s", run);
     if (!d->commands)
         command_add(d, "see the whole run", "drd report %s", run);
+    step_add(d, name);
 }
 
 static void missing_describe(struct diagnostic *d, const struct verdict *v)
@@ -119,6 +137,29 @@ static void ids_describe(struct diagnostic *d, const struct verdict *v)
     reasons_fini(&ids);
 }
 
+/* NULL if DRD has read the messages. */
+static const char *unread_words(const struct verdict *v)
+{
+    if (v->model->messages)
+        return NULL;
+    return v->model->nodes ? "read no Raft messages in this run" : "read no Raft in this run";
+}
+
+static void no_cause_describe(struct diagnostic *d, const struct verdict *v)
+{
+    const char *beyond = d->places && diagnostic_is_crash(v) ? " beyond this line" : "";
+    if (unread_words(v))
+        diagnostic_note(d, NOTE_HARM, "DRD found no cause%s. It %s.", beyond, unread_words(v));
+    else
+        diagnostic_note(d, NOTE_HARM, "DRD found no cause%s.", beyond);
+    diagnostic_add_waits(d, v);
+}
+
+static bool seems_to_have_raft(const struct verdict *v)
+{
+    return v->has_library || v->is_unread || *v->raft_seen.problem;
+}
+
 /* False: there is no failure, and nothing to warn of. */
 static bool failure_describe(struct diagnostic *d, const struct verdict *v)
 {
@@ -133,11 +174,11 @@ static bool failure_describe(struct diagnostic *d, const struct verdict *v)
     if (found && *found->second.place)
         diagnostic_note(d, NOTE_HARM, "A second check is flaky too, at %s: %s", found->second.place,
                         found->second.message);
-    if (d->evidence == CLAIM_POSSIBLE && !v->finding && !states_are_verdict(v)) {
-        diagnostic_note(d, NOTE_HARM, "DRD found no cause%s.",
-                        d->places && diagnostic_is_crash(v) ? " beyond this line" : "");
-        diagnostic_add_waits(d, v);
-    }
+    if (d->evidence == CLAIM_POSSIBLE && !v->finding && !states_are_verdict(v))
+        no_cause_describe(d, v);
+    else if (unread_words(v) && seems_to_have_raft(v))
+        diagnostic_note(d, NOTE_DETAIL, "DRD %s", unread_words(v));
+    diagnostic_add_facts(d, v);
     diagnostic_add_versions(d, v);
     if (d->evidence == CLAIM_POSSIBLE)
         diagnostic_add_leads(d, v);
@@ -161,7 +202,7 @@ bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *
 
     diagnostic_add_refusals(d, v);
     char legend[DIAGNOSTIC_COLUMNS - sizeof "note:"];
-    if (d->names_nodes && verdict_names_legend(v, legend, sizeof legend))
+    if (d->names_nodes && !d->facts && verdict_names_legend(v, legend, sizeof legend))
         diagnostic_note(d, NOTE_DETAIL, "%s", legend);
     commands_add(d, v, run, replays);
     diagnostic_drop_repeats(d);

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "explain/diagnostic.h"
 #include "explain/explain.h"
@@ -12,7 +13,8 @@
 
 #define TEXT_ROWS 3       /* of a title, a label or a note; the sections have the whole text */
 #define TEXT_ROWS_TIGHT 2 /* of a label or a note */
-#define CONTINUED 2       /* columns before the later rows of a note without a prefix */
+#define NAME_COLUMNS 40
+#define CONTINUED 2 /* columns before the later rows of a note without a prefix */
 
 /* One drawing. */
 struct canvas {
@@ -156,6 +158,43 @@ static void logs_print(const struct canvas *c)
     }
 }
 
+char *diagnostic_fact_suffix(const struct diagnostic_fact *f)
+{
+    char times[TEXT_MAX + sizeof " ( times)"] = "", count[TEXT_MAX];
+    if (f->count > 1)
+        snprintf(times, sizeof times, " (%s times)", text_count(f->count, count, sizeof count));
+    return xasprintf("%s%s%s", times, *f->mark ? "  <-- " : "", f->mark);
+}
+
+/* A long text is cut before its suffix, which matters more. */
+static void fact_print(const struct canvas *c, const struct diagnostic_fact *f, size_t name_width)
+{
+    char margin[NAME_COLUMNS + sizeof "    "];
+    const size_t column = (size_t)snprintf(margin, sizeof margin, "%*s", (int)name_width + 4, "");
+    char *name = text_visible(f->name, strlen(f->name), name_width);
+    char *text = text_visible(f->text, strlen(f->text), 2 * (c->style.width - column) - strlen(f->mark));
+    char *suffix = diagnostic_fact_suffix(f);
+    char *whole = xasprintf("%s%s%s", f->kind == FACT_LINE ? "| " : "", text, suffix);
+    fprintf(c->out, "%s%c %s%*s", *f->mark ? c->style.strong : "", *f->mark ? '>' : ' ', name,
+            (int)(name_width + 2 - text_columns(name)), "");
+    rows_print(c, whole, column, margin, TEXT_ROWS);
+    fprintf(c->out, "%s\n", *f->mark ? c->style.plain : "");
+    free(whole);
+    free(suffix);
+    free(text);
+    free(name);
+}
+
+static void facts_print(const struct canvas *c)
+{
+    const struct diagnostic_fact *end = c->d->fact + c->d->facts;
+    size_t width[2] = {0}; /* of the names of nodes, and of steps */
+    for (const struct diagnostic_fact *f = c->d->fact; f < end; f++)
+        width[f->kind == FACT_STEP] = MAX(width[f->kind == FACT_STEP], text_columns(f->name));
+    for (const struct diagnostic_fact *f = c->d->fact; f < end; f++)
+        fact_print(c, f, MIN(width[f->kind == FACT_STEP], MIN(NAME_COLUMNS, c->style.width / 2)));
+}
+
 /* A command is never wrapped, since it is copied. */
 static void commands_print(const struct canvas *c)
 {
@@ -205,6 +244,8 @@ void diagnostic_print(const struct diagnostic *d, const struct verdict_style *st
         if (is_last_harm && d->logs.nodes)
             logs_print(&c);
     }
+    fputs(d->facts ? DIAGNOSTIC_FACTS_HEADING "\n" : "", out);
+    facts_print(&c);
     fputs(d->commands ? "\n" : "", out);
     commands_print(&c);
 }
@@ -239,10 +280,17 @@ static bool note_drop(struct diagnostic *d, enum diagnostic_note_kind kind, size
 static bool context_place_drop(struct diagnostic *d)
 {
     for (size_t i = d->places; i-- > 0;) {
-        if (d->place[i].is_context) {
-            memmove(&d->place[i], &d->place[i + 1], (--d->places - i) * sizeof *d->place);
-            return true;
+        struct diagnostic_place *p = &d->place[i];
+        if (!p->is_context)
+            continue;
+        if (p->is_test) {
+            p->is_context = false;
+            p->lines = 0;
+            *p->label = '\0';
+        } else {
+            memmove(p, p + 1, (--d->places - i) * sizeof *p);
         }
+        return true;
     }
     return false;
 }
@@ -319,6 +367,34 @@ static bool last_place_drop(struct diagnostic *d, size_t kept)
     return has_more;
 }
 
+/* The command that shows a step goes with the last step. */
+static bool fact_drop(struct diagnostic *d, enum diagnostic_need need)
+{
+    size_t i = 0;
+    while (i < d->facts && d->fact[i].need != need)
+        i++;
+    if (i == d->facts)
+        return false;
+
+    memmove(&d->fact[i], &d->fact[i + 1], (--d->facts - i) * sizeof *d->fact);
+    if (!d->facts || d->fact->kind != FACT_STEP) {
+        d->commands -= d->offers_step;
+        d->offers_step = false;
+    }
+    return true;
+}
+
+/* Facts make way for the failure's own words, and for what DRD knows or suspects about its cause. */
+static bool facts_shorten(struct diagnostic *d)
+{
+    if (!d->facts)
+        return false;
+    return fact_drop(d, NEED_SPARE) || note_drop(d, NOTE_DETAIL, 1) || context_place_drop(d) || logs_drop(d) ||
+           note_drop(d, NOTE_RULE, 0) || (d->places > 1 && tighten(d)) || fact_drop(d, NEED_USEFUL) ||
+           note_drop(d, NOTE_POSSIBLE, 2) || context_line_drop(d) || fact_drop(d, NEED_IMPORTANT) || tighten(d) ||
+           note_drop(d, NOTE_DETAIL, 0) || note_drop(d, NOTE_EVIDENCE, 3) || fact_drop(d, NEED_KEY);
+}
+
 static bool least_drop(struct diagnostic *d)
 {
     return note_drop(d, NOTE_DETAIL, 1) || note_drop(d, NOTE_POSSIBLE, 2) || logs_make_room(d) || logs_drop(d) ||
@@ -331,6 +407,6 @@ static bool least_drop(struct diagnostic *d)
 
 void diagnostic_fit(struct diagnostic *d)
 {
-    while (rows_count(d) > DIAGNOSTIC_ROWS && least_drop(d))
+    while (rows_count(d) > DIAGNOSTIC_ROWS && (facts_shorten(d) || least_drop(d)))
         continue;
 }

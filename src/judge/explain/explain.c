@@ -11,6 +11,7 @@
 #include "explain/states.h"
 #include "autopsy/report.h"
 #include "explain/inside.h"
+#include "explain/last_steps.h"
 #include "explain/mark_stack.h"
 #include "explain/probing.h"
 #include "protocol/probed.h"
@@ -491,6 +492,8 @@ void verdict_fini(struct verdict *v)
     v->clues = NULL;
     stalls_free(v->stalls);
     v->stalls = NULL;
+    last_steps_free(v->last_steps);
+    v->last_steps = NULL;
     hangs_free(v->hangs);
     v->hangs = NULL;
     account_free(v->account);

@@ -90,6 +90,7 @@ struct verdict {
     struct clues *clues; /* owned (conclusion_read); NULL: there are none */
     struct compared_states *states; /* owned (conclusion_read); NULL: the nodes' data were not compared */
     struct stale_read *stale_read; /* owned (conclusion_read); NULL: there is no such lead */
+    struct last_steps *last_steps; /* owned (conclusion_read); NULL: nothing failed, or no account is wanted */
     struct hangs *hangs; /* owned (conclusion_read); NULL: nothing hung */
     struct promise *promise; /* owned (conclusion_read); NULL: no workload reported a broken promise */
     char *unchecked; /* owned (conclusion_read): why the workload checked nothing; NULL: it did, or there is none */
@@ -150,6 +151,7 @@ struct verdict_style {
     bool redacted; /* the run does not replay */
     const char *obstacle; /* why it does not replay here, or "" */
     bool is_short;        /* if another question was answered, Raft's safety gets one line */
+    bool is_brief;        /* after a first screen, only the chain and the proof are printed */
     bool never_here;      /* it would not as a pack either */
     const struct diagnostic *diagnostic; /* printed before the sections, which do not repeat its source; may be NULL */
     size_t width;  /* of the terminal; 0: it goes elsewhere, and lines are as long as they are */

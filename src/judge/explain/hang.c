@@ -9,6 +9,7 @@
 #include <sys/wait.h>
 
 #include "explain/conclusion.h"
+#include "explain/diagnostic.h"
 #include "explain/inside.h"
 #include "explain/leak.h"
 #include "explain/panics.h"
@@ -35,7 +36,8 @@ struct search {
     bool is_explained;                /* A stall with another cause explains the failure. */
     bool wants_reporter, wants_nodes; /* to be inspected although nothing points to a hang */
     struct stall *stall;
-    uint64_t time; /* ns: the moment that is shown */
+    const struct store_process *stuck; /* The first screen shows where it waits; may be NULL. */
+    uint64_t time;                     /* ns: the moment that is shown */
     struct allowance allowance;
 };
 
@@ -151,7 +153,7 @@ static bool stop_choose(const struct search *s, const struct store_process *p, b
 
     /* A call that never returned has no event, so the stream does not show what a single thread waits for. */
     const bool may_be_the_hang = is_awaited(s, p, is_reporter) && !text_starts(p->exe ? p->exe : "", "/usr/bin/");
-    return end && (has_threads || last_call == SYS_futex || may_be_the_hang);
+    return end && (has_threads || last_call == SYS_futex || may_be_the_hang || p == s->stuck);
 }
 
 /* A stored result that was cut short is replaced, if a replay gets at least as far. */
@@ -394,6 +396,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     all->item = xcalloc(run->processes + 1, sizeof *all->item);
     all->is_cut_off = s.has_hung || s.is_asleep || (s.item && failure_is_go_timeout(s.item));
     s.time = moment_of(&s);
+    s.stuck = wanted & CONCLUSION_SOURCE ? diagnostic_stuck_process(&c->verdict) : NULL;
     if (!hangs_collect(&s, e))
         return false;
     for (struct hang *h = all->item; h < all->item + all->count; h++) {

@@ -559,6 +559,26 @@ static void print_all(const struct verdict *v, const char *run, const struct ver
     }
 }
 
+/* Without its RULE above it, the chain of an unrelated rule would seem to explain the failure. */
+static void print_brief(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    const bool has_chain = v->cause.steps && b && b->class == style->diagnostic->class;
+    if (has_chain)
+        verdict_chain_print(v, style, out);
+    proof_print(v, run, style, out);
+    fprintf(out, "%s%sFor all sections, add -v.%s\n", has_chain || v->proof ? "\n" : "", style->faint, style->plain);
+}
+
+static void print_sections(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
+{
+    const bool asks_for_states = v->states && v->states->is_asked; /* The answer may be that nothing differs, and why. */
+    if (style->is_brief && style->diagnostic && !asks_for_states)
+        print_brief(v, run, style, out);
+    else
+        print_all(v, run, style, out);
+}
+
 void verdict_print(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out)
 {
     char *text = NULL;
@@ -568,11 +588,11 @@ void verdict_print(const struct verdict *v, const char *run, const struct verdic
         fputc('\n', out);
     }
     if (!style->width) {
-        print_all(v, run, style, out);
+        print_sections(v, run, style, out);
         return;
     }
     FILE *whole = xopen_memstream(&text, &length);
-    print_all(v, run, style, whole);
+    print_sections(v, run, style, whole);
     fclose(whole);
     verdict_fold(text, style->width, out);
     free(text);

@@ -60,6 +60,7 @@ struct failure_stack {
     struct failure_place frame[FAILURE_FRAMES];
     size_t frames;
     struct failure_place dependency; /* the innermost frame of a dependency above them that is no logger */
+    struct failure_place test;       /* the test's function, or else the outermost frame in the tests' code */
     bool is_raised_by_test_library;  /* A frame above them is of a test runner, an assertion library or a mock. */
 };
 

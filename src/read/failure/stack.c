@@ -6,6 +6,7 @@
 #include "failure/frames.h"
 #include "program/helper.h"
 #include "program/owner.h"
+#include "program/test_names.h"
 #include "util/text.h"
 
 static struct failure_place place_of(const struct match *m)
@@ -30,9 +31,16 @@ static bool has_no_nil_argument(const char *call)
 void stack_add_caller(struct voice *v, const struct match *m)
 {
     struct failure_stack *stack = &v->open->item.stack;
-    if (v->open->has_whole_stack || stack->frames == FAILURE_FRAMES)
+    if (v->open->has_whole_stack)
         return;
-    stack->frame[stack->frames] = place_of(m);
+
+    const struct failure_place place = place_of(m);
+    const bool has_test = stack->frames && function_is_test(stack->test.function, v->open->item.test);
+    if (!has_test && name_is_of_tests(place.file, place.function))
+        stack->test = place;
+    if (stack->frames == FAILURE_FRAMES)
+        return;
+    stack->frame[stack->frames] = place;
     stack->frame[stack->frames++].has_no_nil_argument = has_no_nil_argument(v->previous);
 }
 
@@ -63,6 +71,10 @@ void stack_add_callee(struct voice *v, const struct match *m)
     stack->frame[0] = place_of(m);
     if (!m->function.at)
         text_copy(v->defined, stack->frame[0].function, sizeof stack->frame->function);
+    if (stack->frames == 1)
+        stack->test.line = 0;
+    if (!stack->test.line && name_is_of_tests(stack->frame->file, stack->frame->function))
+        stack->test = stack->frame[0];
 }
 
 static bool is_pytest(enum grammar_state state)

@@ -41,9 +41,10 @@ struct thread_call {
     bool was_entered;
     uint64_t limit; /* ns that the begun call may wait; NO_LIMIT */
     struct flow_at at;
-    char *target;    /* the path or address in its arguments; NULL: none */
-    uint64_t known;  /* ns: the time of its latest event that is no time stamp */
-    bool has_waited; /* since `known`; the simulator writes no stamp after a wait */
+    char *target;     /* the path or address in its arguments; NULL: none */
+    uint64_t known;   /* ns: the time of its latest event that is no time stamp */
+    bool has_waited;  /* since `known`; the simulator writes no stamp after a wait */
+    bool has_written; /* since the recorder last interrupted it */
     struct processor_time used;
 };
 
@@ -336,6 +337,7 @@ static void see_thread(struct collector *c, const struct store_process *p, struc
         return;
     }
     if (event->code >= 0 && event->complete) {
+        t->has_written |= event->result > 0 && call_puts_to(event->call) >= 0;
         see_return(c, p, t, event);
     } else if (event->call >= 0) {
         call_begin(c, t, event);
@@ -348,6 +350,23 @@ static void see_thread(struct collector *c, const struct store_process *p, struc
         t->has_waited &= event->time == t->known;
     }
     t->known = event->time;
+}
+
+/* A busy thread is interrupted too. It writes its results in between, and that ends a series. */
+static void see_interrupt(struct collector *c, const struct store_process *p, struct thread_call *t,
+                          const struct trace_event *event)
+{
+    const struct flow_at at = flow_at(event);
+    const uint64_t key = records_key(c, INCIDENT_INTERRUPTED, p, event->thread);
+    struct incident *series = t->has_written ? records_find(c, key) : NULL;
+    if (series && series->last.time >= series->at.time + WAIT_SHORTEST) {
+        records_close(c, key, at.time);
+    } else if (series) { /* Many short series would push the long ones out. */
+        series->at = series->last = at;
+        series->count = 0;
+    }
+    records_fold(c, INCIDENT_INTERRUPTED, p, key, &at);
+    t->has_written = false;
 }
 
 static uint64_t shortest_begun_limit(const struct process_calls *calls)
@@ -452,8 +471,7 @@ void blocked_see(struct collector *c, const struct store_process *p, const struc
     } else if (event->code >= 0 && event->complete && call_syncs(event->call)) {
         see_sync(c, calls, event);
     } else if (event->code == TRACE_INTERRUPTED && collector_is_server(c, p)) {
-        const struct flow_at at = flow_at(event);
-        records_fold(c, INCIDENT_INTERRUPTED, p, records_key(c, INCIDENT_INTERRUPTED, p, event->thread), &at);
+        see_interrupt(c, p, &calls->thread[event->thread], event);
     }
 }
 

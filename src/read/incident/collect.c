@@ -128,6 +128,7 @@ static struct incidents *collect(struct store *s, const struct store_process *pr
     network_attach(&handler);
     files_attach(&handler);
     c->last_lines = &all->last_lines;
+    c->warnings = all->warnings = xcalloc(1, sizeof *all->warnings);
     c->complaints = all->complaints = xcalloc(1, sizeof *all->complaints);
     c->exchanges.listener = listener;
     c->process = process;

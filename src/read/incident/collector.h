@@ -120,7 +120,7 @@ struct collector {
     uint64_t sockets;
     struct map files;               /* struct tracked_file, by path */
     struct map removed_directories; /* a set, with the same keys */
-    struct complaints *complaints;
+    struct complaints *complaints, *warnings;
     struct work *work; /* NULL: nobody asked for it */
     struct usage *usage;
     size_t usages;

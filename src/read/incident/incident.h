@@ -164,6 +164,7 @@ struct incidents {
     struct incident_server *server; /* by their start */
     size_t servers;
     struct complaints *complaints; /* may be NULL; the source is the number of a server's first process */
+    struct complaints *warnings;   /* the same for the warnings that unnamed processes log; it lists no sources */
     struct map last_lines;         /* struct last_lines, by life */
     uint64_t end;                  /* ns: the limit that was given, or the start of the teardown, or the last event */
     bool has_teardown;             /* the test stopped all servers at `end`; what followed is left out */

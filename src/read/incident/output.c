@@ -89,12 +89,15 @@ static void see_complaint(const struct line_source *from, const struct lines *li
                           const struct problem *problem)
 {
     const struct process_state *state = collector_state(from->collector, from->process);
+    const struct complaint_place at = {from->process->number, lines->event, lines->time};
+    if (store_process_is_helper(from->process) && problem->is_log && problem->level >= PROBLEM_WARNING)
+        complaints_see(from->collector->warnings, at.process, line, problem, at, false);
     if (!collector_is_server(from->collector, from->process))
         return;
 
     struct log_entry *entry = &state->output->entry[lines - state->output->lines];
     const struct log_entry_origin origin = {.source = state->life->first->number,
-                                            .at = {from->process->number, lines->event, lines->time},
+                                            .at = at,
                                             .is_of_shutdown = state->life->signal.number,
                                             .may_be_data = from->file || from->process != state->life->main};
     if (from->file && !problem->is_log && !entry->length)
@@ -262,6 +265,9 @@ void output_free(struct incidents *all)
     if (all->complaints)
         complaints_fini(all->complaints);
     free(all->complaints);
+    if (all->warnings)
+        complaints_fini(all->warnings);
+    free(all->warnings);
 }
 
 size_t incidents_last_lines(const struct incidents *all, const struct store_process *p, uint64_t until, size_t most,

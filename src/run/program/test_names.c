@@ -55,3 +55,22 @@ bool name_is_of_tests(const char *path, const char *function)
     const bool is_in_module = strstr(function, "::tests::") || strstr(function, "::test::");
     return is_in_module || helper_kind(path, function) == HELPER_MOCK;
 }
+
+bool function_is_test(const char *function, const char *test)
+{
+    if (!*test)
+        return text_starts(function, "test_");
+
+    /* "TestVote/late", "tests/test_a.py::test_vote[3]", "VoteTest.late()" and "late(VoteTest)" */
+    const char *end = test + strcspn(test, strstr(test, "::") ? "[( " : "/[( ");
+    const char *name = end;
+    while (name > test && !strchr(".:#", name[-1]))
+        name--;
+    const size_t length = (size_t)(end - name);
+    for (const char *at = function; length && (at = memmem(at, strlen(at), name, length)); at++) {
+        const bool begins = at == function || strchr(".:$", at[-1]);
+        if (begins && (!at[length] || strchr(".$", at[length]) || text_starts(at + length, "::{")))
+            return true;
+    }
+    return false;
+}

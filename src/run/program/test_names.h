@@ -9,5 +9,7 @@
 bool name_is_of_tests(const char *path, const char *function);
 /* It looks at all folders of the path. */
 bool folders_are_of_tests(const char *path);
+/* Whether the function is this test, or a closure in it. `test` is as its runner calls it; "" stands for any test. */
+bool function_is_test(const char *function, const char *test);
 
 #endif

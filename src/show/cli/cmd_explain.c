@@ -24,6 +24,7 @@
 #include "store/derived.h"
 #include "store/fruitless.h"
 #include "store/machine.h"
+#include "store/own_probes.h"
 #include "store/redact.h"
 #include "util/installed.h"
 #include "util/alloc.h"
@@ -56,7 +57,7 @@ static const struct args_option rows[] = {
     { ARGS_FLAG, 0, "no-probes", NULL, "do not replay the nodes to read their Raft state or TLS keys", &no_probes },
     { ARGS_CHOICE, 0, "lanes", "auto|always|never",
       "draw the nodes beside the chain (default: auto, on terminals of 100 columns or more)", &lanes },
-    { ARGS_FLAG, 'v', "verbose", NULL, "also print all warnings in the logs, and what was checked of Raft", &verbose },
+    { ARGS_FLAG, 'v', "verbose", NULL, "print all sections, all warnings in the logs, and what was checked of Raft", &verbose },
     { ARGS_FLAG, 0, "ascii", NULL, "draw lanes with ASCII characters", &ascii },
     { 0 },
 };
@@ -73,6 +74,7 @@ static bool print_verdict(const struct cmd_context *c, const struct run_view *v,
     struct verdict_style style = cmd_style(c);
     style.diagnostic = diagnostic_make(&diagnostic, verdict, name, replays) ? &diagnostic : NULL;
     style.is_short = !verbose;
+    style.is_brief = !verbose && term_screen() && !own_probes_is_chosen(); /* NOT SEEN has the problems of that file. */
     style.redacted = redact_is(v->store);
     style.obstacle = obstacle.message;
     style.never_here = !installed_drives(NULL) || !machine_runs(v->store, NULL);
@@ -290,8 +292,9 @@ static void verdict_keep(struct judged *j, const struct triage_result *result, s
 static char *question_make(const struct cmd_context *c, const struct run_view *v)
 {
     char options[128];
-    snprintf(options, sizeof options, "%d%d%d%d%d%d%d%d %s %d%d %d %zu", verbose, no_source, no_probes, no_passing,
-             any_failure, ascii, c->json, c->color, lanes, term_screen(), term_utf8(), term_width(), verdict_width());
+    snprintf(options, sizeof options, "%d%d%d%d%d%d%d%d %s %d%d%d %d %zu", verbose, no_source, no_probes, no_passing,
+             any_failure, ascii, c->json, c->color, lanes, own_probes_is_chosen(), term_screen(), term_utf8(),
+             term_width(), verdict_width());
     return prove_it || known ? NULL : explain_question(v, options);
 }
 

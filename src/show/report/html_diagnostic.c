@@ -1,4 +1,6 @@
 /* The top of the page: the first screen of `drd explain`, below its title. */
+#include <stdlib.h>
+
 #include "explain/diagnostic.h"
 #include "report/html.h"
 
@@ -34,6 +36,26 @@ static void put_notes(const struct diagnostic *d, FILE *out)
     fputs("</ul>\n", out);
 }
 
+static void put_facts(const struct diagnostic *d, FILE *out)
+{
+    if (!d->facts)
+        return;
+
+    fputs("<ul class=\"outcome\">\n<li><strong>" DIAGNOSTIC_FACTS_HEADING "</strong></li>\n", out);
+    for (const struct diagnostic_fact *f = d->fact; f < d->fact + d->facts; f++) {
+        char *suffix = diagnostic_fact_suffix(f);
+        fputs("<li><code>", out);
+        html_put(out, f->name);
+        fputs(f->kind == FACT_LINE ? "</code> printed: " : "</code> ", out);
+        html_put(out, f->text);
+        fputs("<strong>", out);
+        html_put(out, suffix);
+        fputs("</strong></li>\n", out);
+        free(suffix);
+    }
+    fputs("</ul>\n", out);
+}
+
 void report_command(const char *label, const char *command, size_t number, FILE *out)
 {
     fprintf(out, "<div class=\"reproduce\"><span class=\"label\">%s</span><code id=\"command%zu\">", label, number);
@@ -48,6 +70,7 @@ void report_diagnostic(size_t run, const struct diagnostic *d, FILE *out)
     for (size_t i = 0; i < d->places; i++)
         put_place(&d->place[i], out);
     put_notes(d, out);
+    put_facts(d, out);
     for (size_t i = 0; i < d->commands; i++)
         report_command(d->command[i].label, d->command[i].text, run * DIAGNOSTIC_COMMANDS + i, out);
 }

@@ -22,8 +22,21 @@ static void names_of_products(void **state)
         assert_false(name_is_of_tests(paths[i], "raft.step"));
 }
 
+static void a_function_is_the_test_that_its_runner_names(void **state)
+{
+    (void)state;
+    assert_true(function_is_test("example.com/kv.TestVote.func1", "TestVote/late_reply"));
+    assert_true(function_is_test("kv::tests::vote::{{closure}}", "tests::vote"));
+    assert_true(function_is_test("kv.VoteTest.lambda$late$0", "late(kv.VoteTest)"));
+    assert_true(function_is_test("test_vote", "tests/test_kv.py::test_vote[3]"));
+    assert_false(function_is_test("kv.TestVoteTwice", "TestVote"));
+    assert_false(function_is_test("kv::vote::grant", "tests::vote"));
+    assert_false(function_is_test("munit_test_runner_exec", ""));
+}
+
 int main(void)
 {
-    const struct CMUnitTest tests[] = {cmocka_unit_test(names_of_tests), cmocka_unit_test(names_of_products)};
+    const struct CMUnitTest tests[] = {cmocka_unit_test(a_function_is_the_test_that_its_runner_names),
+                                       cmocka_unit_test(names_of_tests), cmocka_unit_test(names_of_products)};
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
