@@ -37,6 +37,8 @@ struct raft_dialect {
     bool stores_vote_with_term;
     /* A node that starts reports its snapshot and every entry that it loads, so it lacks the entries after those. */
     bool reports_loaded_log;
+    /* A leader stores that it has won, and leads the same term again after a restart. */
+    bool resumes_leading;
 };
 
 /* Returns the dialect of a protocol. An unknown protocol, or NULL, has no flag set. */

@@ -26,7 +26,8 @@
     FLAG(commits_configuration)                                                                                        \
     FLAG(custom_quorums)                                                                                               \
     FLAG(unchecked_messages)                                                                                           \
-    FLAG(reports_loaded_log)
+    FLAG(reports_loaded_log)                                                                                           \
+    FLAG(resumes_leading)
 #define PROBED_FLAG_NUMBER(name) PROBED_FLAG_##name,
 enum probed_flag { PROBED_DIALECT_FLAGS(PROBED_FLAG_NUMBER) };
 #define PROBED_DIALECT_STATED (1u << 31)

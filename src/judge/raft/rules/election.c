@@ -378,7 +378,8 @@ void election_check(struct step *s, struct votes *votes, struct voter *v, uint64
     if (term <= v->led)
         return;
     if (s->node->book.trigger.at.how == RAFT_HOW_NONE) {
-        claim_add(s, votes, term);
+        if (v->stood_term || !step_dialect(s)->resumes_leading)
+            claim_add(s, votes, term);
     } else if (s->node->id[0]) { /* else there is no name to find it by among the voters */
         const struct raft_members *members = configuration(s);
         if (!is_elected(&e, members) && !stayed_leader(&e))
