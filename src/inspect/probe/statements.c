@@ -450,7 +450,8 @@ static bool is_forged(const struct action *a, const struct raft_message *m)
         if (!is_here)
             return false;
     }
-    return highest && m->term > highest;
+    const bool sees_senders = highest || (a->file->is_shipped && *m->from); /* A user's file may lack `send`. */
+    return sees_senders && m->term > highest;
 }
 
 bool life_is_locked(struct action *a, const struct life *l)
