@@ -21,7 +21,7 @@
 #define NOTES_FACT "probes_notes"
 #define DIGEST_SIZE 32
 #define FILE_QUESTION 0x70726f626500 /* for memo_key */
-#define ENGINE_VERSION 4             /* Raise it when the same file gives other facts. */
+#define ENGINE_VERSION 5             /* Raise it when the same file gives other facts. */
 
 size_t probe_files_load(const struct probe_request *r, struct probe_file *file[FILES_MOST], struct drd_error *e)
 {

@@ -140,6 +140,40 @@ static bool rejoins(const struct lives *all, const struct life *l, const struct 
     return false;
 }
 
+/* A node that was made together with the previous life, and has been idle so far, goes on after the restart. */
+static bool has_late_peer(const struct lives *all, size_t i, const struct life *previous, size_t generation)
+{
+    for (size_t k = i + 1; k < all->count; k++) {
+        const struct life *late = all->life[k];
+        const bool is_as_old = late->process == previous->process && late->made <= previous->born + 1;
+        const bool is_peer = is_as_old && late->made < all->life[i]->made && lives_are_related(late, previous);
+        if (is_peer && latest_life(all, generation, late->id, i) == all->count)
+            return true;
+    }
+    return false;
+}
+
+/* Nodes that show no more facts may only be idle. Those that start after them are no cluster if none of them leads. */
+static bool waits_for_old_leader(const struct lives *all, size_t i)
+{
+    for (size_t k = i; k < all->count; k++) {
+        const struct life *l = all->life[k];
+        if (lives_are_related(l, all->life[i]) && (l->led || !l->has_leader_waiting))
+            return false;
+    }
+    return true;
+}
+
+/* Nodes without a term or an entry have nothing to lose. */
+static bool is_unused(const struct lives *all, size_t generation, size_t end)
+{
+    for (size_t k = generation; k < end; k++) {
+        if (all->generation[k] == generation && (all->life[k]->term || all->life[k]->has_had_entries))
+            return false;
+    }
+    return true;
+}
+
 /* A new generation gets the index of its first life. */
 static size_t generation_find(const struct lives *all, size_t i)
 {
@@ -154,7 +188,12 @@ static size_t generation_find(const struct lives *all, size_t i)
     const size_t previous = latest_life(all, generation, l->id, i);
     if (previous == all->count || !is_empty_after(l, all->life[previous]) || rejoins(all, l, all->life[previous]))
         return generation;
-    return life_is_elsewhere(l, all->life[previous]) || begins_generation(all, i, generation) ? i : generation;
+    if (life_is_elsewhere(l, all->life[previous]))
+        return i;
+    if (is_unused(all, generation, i) || has_late_peer(all, i, all->life[previous], generation) ||
+        waits_for_old_leader(all, i))
+        return generation;
+    return begins_generation(all, i, generation) ? i : generation;
 }
 
 uint32_t clusters_assign(struct life **life, size_t count)

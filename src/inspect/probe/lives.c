@@ -114,6 +114,21 @@ static bool is_same_node(const struct life *l, const struct life *earlier)
     return text_is(l->id, earlier->id) && (has_same_store || !life_is_elsewhere(l, earlier));
 }
 
+static bool has_leader_waiting(const struct nodes *n, const struct life *l)
+{
+    const struct life *previous = NULL, *leader = NULL;
+    for (size_t i = 0; i < n->lives && n->life[i] != l; i++) {
+        const struct life *other = n->life[i];
+        if (other->process != l->process || !lives_are_related(other, l))
+            continue;
+        if (text_is(other->id, l->id))
+            previous = other;
+        else if (other->had_leader_value && !other->is_stopped && !other->is_gone)
+            leader = other;
+    }
+    return previous && leader && previous->is_stopped && previous->term == leader->term;
+}
+
 /* An earlier life of the same node in this process has ended, even if its goroutines still run. */
 bool life_identify(struct action *a)
 {
@@ -129,6 +144,7 @@ bool life_identify(struct action *a)
             l->replaced = n->facts + 1;
         l->is_gone = l->replaced || (l->address == a->life->address && !n->now->nodes_move);
     }
+    a->life->has_leader_waiting = has_leader_waiting(n, a->life);
     for (size_t i = 0; i < n->now->abandonments; i++)
         a->life->is_gone |= is_covered(a->life, &n->now->abandoned[i]);
     return own_field_watch(a);
@@ -147,6 +163,7 @@ bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_s
     a->life->type = type ? type : b->native_type;
     a->life->creator = is_set_up ? 0 : a->hit->task;
     a->life->is_constructed = a->hit->is_after;
+    a->life->made = a->nodes->facts + 1;
     a->life->maker = a->hit->task;
     if (!node_each(a, WORD_lock, birth_fill, NULL))
         return false;
@@ -269,6 +286,10 @@ bool life_find(struct action *a, const struct bound_place *p)
     uint64_t address;
     const struct statement *first = p->block->statement;
     if (!r->read || (first && first->word == WORD_born)) /* The variable may lie where a part of a dead node lay. */
+        return true;
+    /* A variable may have the type of a node's part and lie elsewhere. The node would then seem to have moved. */
+    const bool names_its_node = first && first->word == WORD_of && !first->condition;
+    if (names_its_node && b->nodes_move && b->has_births)
         return true;
     const bool is_known = hit_find(a->hit, r, b->file->node_type ? name : b->file->node_name, &v) &&
                           (p->kind == PLACE_UNLOCK ? value_copy(r, v, 0, &address, 8) : value_identity(r, v, &address));

@@ -58,6 +58,8 @@ struct life {
     uint64_t first_term, born, first_vote, last;
     char (*peer)[RAFT_NODE_NAME]; /* named as members, or in messages */
     size_t peers;
+    uint64_t made;           /* 1 + the moment at which its struct appeared. It may be `born` much later. */
+    bool has_leader_waiting; /* It replaces a node that was shut down, and whose leader was not. */
     uint32_t group;
 };
 
@@ -158,6 +160,7 @@ struct action {
         struct value value;
     } local[8];
     size_t locals;
+    uint64_t keeper;                  /* the address that `with` has named; 0: the task keeps the values of `let` */
     const struct statement *defining; /* the `let` of the node whose value is being computed */
     struct expr_scope scope;
     unsigned disabled;              /* of enum probe_check */

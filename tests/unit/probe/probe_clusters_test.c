@@ -28,11 +28,51 @@ static void a_group_with_lower_terms_is_new(void **state)
     assert_false(returns_to_its_group(1));
 }
 
+/* Leader a shows no fact after moment 20. At moment 30, its follower b starts again without its state. */
+static uint32_t clusters_after_restart(struct life again, struct life *third)
+{
+    struct life leader = {&first, .id = "a", .term = 1, .first_term = 1, .made = 1, .born = 1, .last = 20};
+    struct life old = {&first, .id = "b", .term = 1, .first_term = 1, .made = 1, .born = 5, .last = 19};
+    again.process = &first;
+    *again.id = 'b';
+    again.first_term = 1;
+    again.made = again.born = again.last = 30;
+    return clusters_assign((struct life *[]){&leader, &old, &again, third}, third ? 4 : 3);
+}
+
+static void an_idle_peer_keeps_the_cluster_together(void **state)
+{
+    struct life idle = {&first, .id = "c", .made = 1, .born = 40, .last = 41};
+    struct life newcomer = {&first, .id = "c", .made = 25, .born = 40, .last = 41};
+    (void)state;
+    assert_int_equal(clusters_after_restart((struct life){0}, &idle), 1);
+    assert_int_equal(clusters_after_restart((struct life){0}, &newcomer), 2);
+}
+
+static void a_silent_leader_keeps_its_follower(void **state)
+{
+    (void)state;
+    assert_int_equal(clusters_after_restart((struct life){.has_leader_waiting = true}, NULL), 1);
+    assert_int_equal(clusters_after_restart((struct life){.has_leader_waiting = true, .led = 1}, NULL), 2);
+    assert_int_equal(clusters_after_restart((struct life){0}, NULL), 2);
+}
+
+static void an_unused_node_is_no_cluster(void **state)
+{
+    struct life unused = {&first, .id = "a", .first_term = 1, .born = 1, .last = 2};
+    struct life again = {&first, .id = "a", .term = 1, .first_term = 1, .born = 3, .last = 4};
+    (void)state;
+    assert_int_equal(clusters_assign((struct life *[]){&unused, &again}, 2), 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_removed_server_is_added_again),
         cmocka_unit_test(a_group_with_lower_terms_is_new),
+        cmocka_unit_test(an_idle_peer_keeps_the_cluster_together),
+        cmocka_unit_test(a_silent_leader_keeps_its_follower),
+        cmocka_unit_test(an_unused_node_is_no_cluster),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
