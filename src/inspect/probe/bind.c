@@ -101,7 +101,7 @@ enum probe_check probe_word_check(enum probe_word word)
 
 static bool is_helper(enum probe_word word)
 {
-    return word == WORD_let || word == WORD_of || word == WORD_sample;
+    return word == WORD_let || word == WORD_of || word == WORD_with || word == WORD_sample;
 }
 
 /* A place that only keeps values or samples serves the messages, whose rules need each change in its order. */

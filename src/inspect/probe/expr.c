@@ -472,6 +472,8 @@ static bool eval_slice(const struct expr *x, struct reader *r, const struct expr
         if (x->operand[i + 1] && !expr_number(x->operand[i + 1], r, scope, &bound[i]))
             return false;
     }
+    if (of.type && of.type->is_rust) /* such as an array in a MaybeUninit */
+        of = value_unwrapped(of);
     if (value_is_text(of) && !value_bytes(r, of, &text, &length))
         return false;
     const bool is_bounded_pointer = of.type && of.type->kind == TYPE_POINTER && x->operand[2];
@@ -627,6 +629,11 @@ bool expr_equals(struct value left, const struct expr *x, struct reader *r, cons
     return true;
 }
 
+static bool is_missing(enum problem problem)
+{
+    return problem == PROBLEM_NAME || problem == PROBLEM_FIELD || problem == PROBLEM_RANGE;
+}
+
 bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out)
 {
     struct value a;
@@ -643,7 +650,7 @@ bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *
     case OP_EITHER:
         if (expr_eval(x->operand[0], r, scope, out))
             return true;
-        return (r->problem == PROBLEM_NAME || r->problem == PROBLEM_FIELD) && expr_eval(x->operand[1], r, scope, out);
+        return is_missing(r->problem) && expr_eval(x->operand[1], r, scope, out);
     default: break;
     }
     if (!expr_eval(x->operand[0], r, scope, &a))

@@ -35,6 +35,7 @@
     WORD(born, 1, 1, false, true)                                                                                      \
     WORD(copy, 2, 2, false, true)                                                                                      \
     WORD(of, 1, 1, false, true)                                                                                        \
+    WORD(with, 1, 1, false, true)                                                                                      \
     WORD(let, 1, 1, true, true)                                                                                        \
     WORD(sample, 0, 0, false, true)                                                                                    \
     WORD(append, 1, 1, false, true)                                                                                    \

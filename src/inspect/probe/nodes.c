@@ -28,9 +28,9 @@ void nodes_note(struct nodes *n, const char *format, ...)
         buffer_add(&n->notes, line, length);
 }
 
-static uint64_t let_key(uint64_t task, const char *name)
+static uint64_t let_key(const struct action *a, const char *name)
 {
-    return map_text_key(name) + task;
+    return map_text_key(name) + (a->keeper ? a->keeper : a->hit->task);
 }
 
 /* A `let` under `node` names an expression, which may use the names above it. */
@@ -71,7 +71,7 @@ static bool name_find(void *context, struct reader *r, const char *name, struct 
     }
     if (hit_find(a->hit, r, name, out))
         return true;
-    const struct kept_value *k = map_get(&a->nodes->now->lets, let_key(a->hit->task, name));
+    const struct kept_value *k = map_get(&a->nodes->now->lets, let_key(a, name));
     if (k)
         *out = (struct value){k->type, .bytes = k->bytes};
     return r->problem == PROBLEM_NAME && k;
@@ -173,12 +173,13 @@ static bool execute(struct action *a, const struct statement *s, void *context)
             return false;
         a->life = r->read ? life_owning(a->nodes->now, number) : a->life;
         return !r->read || life_return(a, number);
+    case WORD_with: return identity(a, s->value[0], r->read ? &a->keeper : &number);
     case WORD_let:
         if (!expr_eval(s->value[0], r, &a->scope, &v))
             return !a->life && r->read && r->problem == PROBLEM_NAME; /* It needs the node, and the hit has none. */
-        if (!map_get(lets, let_key(a->hit->task, s->name)))
-            map_put(lets, let_key(a->hit->task, s->name), xcalloc(1, sizeof(struct kept_value)));
-        kept_value_set(map_get(lets, let_key(a->hit->task, s->name)), r, v);
+        if (!map_get(lets, let_key(a, s->name)))
+            map_put(lets, let_key(a, s->name), xcalloc(1, sizeof(struct kept_value)));
+        kept_value_set(map_get(lets, let_key(a, s->name)), r, v);
         return true;
     case WORD_read:
     case WORD_write:
@@ -209,7 +210,7 @@ bool statement_is_active(const struct nodes *n, enum probe_mode mode, const stru
         return true;
     if (s->word == WORD_born || s->word == WORD_gone || s->word == WORD_abandon || s->word == WORD_copy)
         return true;
-    if (s->word == WORD_let)
+    if (s->word == WORD_let || s->word == WORD_with)
         return mode != PROBE_APPLIES;
     const bool is_of_client = s->word == WORD_read || s->word == WORD_write || s->word == WORD_done;
     return mode == PROBE_ALL || (mode == PROBE_APPLIES && (s->word == WORD_apply || is_of_client));
@@ -232,6 +233,7 @@ static bool needs_node(const struct statement *s)
     switch (s->word) {
     case WORD_born:
     case WORD_of:
+    case WORD_with:
     case WORD_copy:
     case WORD_abandon: return false;
     case WORD_let: return s->list != NULL;

@@ -196,9 +196,11 @@ void resolve_place(struct program *p, const char *place, const char *package, co
     } else {
         if (p->go && p->go->table.version >= PCLNTAB_1_18) /* Older versions pass arguments differently. */
             resolve_go_function(p, name, place[length] ? place + length : NULL, package, caller, out);
-        if (out->count == before && !place[length] && !caller) {
+        if (out->count == before && !(p->go && place[length]) && !caller) {
             program_read_dwarf(p);
             resolve_dwarf_function(p, name, out);
+            for (size_t i = before; place[length] && i < out->count; i++)
+                dwarf_parameters_rename(&out->site[i], place + length);
         }
     }
     free(name);

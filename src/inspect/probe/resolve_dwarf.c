@@ -379,8 +379,8 @@ void resolve_dwarf_function(struct program *p, const char *pattern, struct sites
 void dwarf_parameters_rename(struct site *site, const char *signature)
 {
     Dwarf_Attribute attribute;
-    Dwarf_Die origin, child;
-    if (!site->inlined.addr ||
+    Dwarf_Die origin = site->function, child;
+    if (site->inlined.addr &&
         !dwarf_formref_die(dwarf_attr(&site->inlined, DW_AT_abstract_origin, &attribute), &origin))
         return;
 
