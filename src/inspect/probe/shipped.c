@@ -7,6 +7,7 @@
     FILE(nats, "nats")                                                                                                 \
     FILE(dragonboat, "dragonboat")                                                                                     \
     FILE(raft_rs, "raft-rs")                                                                                           \
+    FILE(openraft_0_10, "openraft-0.10")                                                                               \
     FILE(openraft, "openraft")
 
 #define INCLUDED(symbol, name)                                                                                         \
