@@ -105,6 +105,8 @@ void *walk_state(struct walk *w, const struct protocol_adapter *a);
 void walk_fact(struct walk *w, const struct protocol_adapter *a, const struct flow_at *at, struct raft_fact *fact);
 /* Tell a message: SENT or RECEIVED by the way it went. Fills in `length` and, where `m` says nothing, from and to. */
 void walk_message(struct walk *w, struct way *way, const struct flow_at *at, struct raft_message *m, size_t length);
+/* The id of the node at the other end; "" if it is not known. */
+const char *walk_peer(struct walk *w, const struct way *way);
 /* A message of gRPC: the adapters are asked whose it is. False: nobody's. */
 bool walk_call(struct walk *w, struct way *way, struct http2_call *call, const uint8_t *bytes, size_t length,
                const struct flow_at *at, char name[32]);

@@ -235,12 +235,19 @@ static bool has_waited(struct way *way, const struct flow_at *at)
     return is_first || way->begun != at->sequence;
 }
 
+const char *walk_peer(struct walk *w, const struct way *way)
+{
+    if (*way->sender && way->direction != FLOW_SENT)
+        return way->sender;
+    return way->end ? peer_name(w, way->end) : "";
+}
+
 void walk_message(struct walk *w, struct way *way, const struct flow_at *at, struct raft_message *m, size_t length)
 {
     bool sent = way->direction == FLOW_SENT;
     struct name *node = map_get(&w->nodes, at->process);
     const char *own = node ? node->text : "";
-    const char *other = *way->sender && !sent ? way->sender : way->end ? peer_name(w, way->end) : "";
+    const char *other = walk_peer(w, way);
     struct raft_fact fact = {.kind = sent ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .term = m->term, .message = m};
     const char *self = sent ? m->from : m->to; /* where the message itself says it */
     if (!*self && way->end)

@@ -88,6 +88,41 @@ static void libraft_wire(void **state)
     assert_true(results.match >= 2);
 }
 
+static void pre_vote_note(void *is_pre_vote, const struct raft_fact *f)
+{
+    if (f->message)
+        *(bool *)is_pre_vote = f->message->pre_vote;
+}
+
+/* Early versions send a reply of two words, without flags. */
+static void libraft_pre_vote_without_flag(void **state)
+{
+    static const struct {
+        uint64_t flags, reply_term;
+        bool is_pre_vote;
+    } rows[] = {{2, 1, true}, {0, 1, true}, {0, 2, false}};
+    bool is_pre_vote = false;
+    struct walk_listener listener = {.context = &is_pre_vote, .fact = pre_vote_note};
+    struct walk *w = walk_create(&listener);
+    struct way *in = walk_test_way(w, FLOW_RECEIVED), *out = walk_test_way(w, FLOW_SENT);
+    const struct flow_at at = {.process = 1};
+    const uint64_t hello[] = {1, 7, 8, 'a'};
+    (void)state;
+    walk_way_bytes(w, in, (const uint8_t *)hello, sizeof hello, &at);
+    walk_way_bytes(w, out, (const uint8_t *)hello, sizeof hello, &at);
+    *in->sender = 0; /* `out` has no address, so neither direction names the peer. */
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const uint64_t request[] = {3, 40, 2, 7, 1, 1, rows[i].flags}, reply[] = {4, 16, rows[i].reply_term, 1};
+        walk_way_bytes(w, in, (const uint8_t *)request, sizeof request, &at);
+        is_pre_vote = !rows[i].is_pre_vote;
+        walk_way_bytes(w, out, (const uint8_t *)reply, sizeof reply, &at);
+        assert_int_equal(is_pre_vote, rows[i].is_pre_vote);
+    }
+    walk_test_way_free(in);
+    walk_test_way_free(out);
+    walk_destroy(w);
+}
+
 static void libraft_snapshot(void **state)
 {
     (void)state;
@@ -430,7 +465,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(ovsdb_wire), cmocka_unit_test(ovsdb_election), cmocka_unit_test(ovsdb_log),
-        cmocka_unit_test(ovsdb_pieces), cmocka_unit_test(libraft_wire), cmocka_unit_test(libraft_snapshot),
+        cmocka_unit_test(ovsdb_pieces), cmocka_unit_test(libraft_wire),
+        cmocka_unit_test(libraft_pre_vote_without_flag), cmocka_unit_test(libraft_snapshot),
         cmocka_unit_test(libraft_segment), cmocka_unit_test(libraft_metadata),
         cmocka_unit_test(libraft_loaded), cmocka_unit_test(libraft_truncated_at_once), cmocka_unit_test(libraft_loaded_in_part), cmocka_unit_test(ovsdb_loaded), cmocka_unit_test(libraft_pieces),
         cmocka_unit_test(cluster_ids),

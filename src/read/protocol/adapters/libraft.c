@@ -9,6 +9,7 @@
 
 #include "protocol/adapters/libraft.h"
 #include "util/alloc.h"
+#include "util/map.h"
 #include "util/text.h"
 
 enum message_type { APPEND_ENTRIES = 1, APPEND_ENTRIES_RESULT, REQUEST_VOTE, REQUEST_VOTE_RESULT, INSTALL_SNAPSHOT, TIMEOUT_NOW };
@@ -265,6 +266,30 @@ static bool decode(struct walk *w, const uint8_t *h, uint64_t type, size_t size,
     }
 }
 
+/* The latest RequestVote of a candidate that asks for pre-votes, as one process saw it. */
+struct ballot {
+    uint64_t term;
+    bool is_pre_vote;
+};
+
+/* In early versions, a reply does not say that it answers a pre-vote. The real request may be there before that reply, but
+ * a real vote has the term of its request. */
+static void ballot_follow(struct map *all, uint32_t process, const char *peer, bool is_sent, struct raft_message *m)
+{
+    const bool is_request = m->type == RAFT_REQUEST_VOTE;
+    const uint64_t part[] = {process, is_request == is_sent, map_text_key(peer)};
+    const uint64_t key = map_key(part, sizeof part);
+    struct ballot *latest = map_get(all, key);
+    if (!latest && m->pre_vote) {
+        latest = xcalloc(1, sizeof *latest);
+        map_put(all, key, latest);
+    }
+    if (latest && is_request)
+        *latest = (struct ballot){m->term, m->pre_vote};
+    else if (latest)
+        m->pre_vote = latest->is_pre_vote || (m->success && m->term < latest->term);
+}
+
 /* go-dqlite speaks TLS with other nodes. What its own one says to them, and they to it, passes inside of the process: by a socketpair, and
  * to where the own one listens, "@dqlite-ID". Its id; "": it is no such connection. */
 static void relayed_for(const struct way *way, char id[RAFT_NODE_NAME])
@@ -309,7 +334,6 @@ static bool message(void *state, struct walk *w, struct way *way, const uint8_t 
         [REQUEST_VOTE] = {RAFT_REQUEST_VOTE, "RequestVote"}, [REQUEST_VOTE_RESULT] = {RAFT_REQUEST_VOTE_RESULT, "RequestVoteResult"},
         [INSTALL_SNAPSHOT] = {RAFT_INSTALL_SNAPSHOT, "InstallSnapshot"}, [TIMEOUT_NOW] = {RAFT_TIMEOUT_NOW, "TimeoutNow"},
     };
-    (void)state;
     /* Only a relay adds TLS, and the messages were read where it got them. */
     if (!way->messages && way->is_decrypted) {
         way->kept[PASSES_ON] = true;
@@ -324,6 +348,9 @@ static bool message(void *state, struct walk *w, struct way *way, const uint8_t 
     memcpy(m.name, types[type].name, sizeof m.name);
     memcpy(name, types[type].name, sizeof types->name);
     bool good = decode(w, bytes + PREAMBLE, type, size, bytes + PREAMBLE + size, length - PREAMBLE - size, &m);
+    const bool lacks_flags = type == REQUEST_VOTE_RESULT && size < 24;
+    if (good && !way->kept[PASSES_ON] && (type == REQUEST_VOTE || lacks_flags))
+        ballot_follow(libraft_ballots(state), at->process, walk_peer(w, way), way->direction == FLOW_SENT, &m);
     if (good && !way->kept[PASSES_ON])
         walk_message(w, way, at, &m, whole);
     message_entries_free(&m);

@@ -22,6 +22,7 @@ void libraft_entry(struct walk *w, struct raft_entry *entry, const uint8_t *head
 
 void *libraft_store_create(void);
 void libraft_store_destroy(void *state);
+struct map *libraft_ballots(void *state); /* for libraft.c; the values are freed with the state */
 bool libraft_file_mine(const struct flow_write *content);
 void *libraft_file_create(void *state, const char *path);
 void libraft_file_destroy(void *file);

@@ -42,7 +42,13 @@ struct directory {
 
 struct state {
     struct map directories; /* by key of the path */
+    struct map ballots;
 };
+
+struct map *libraft_ballots(void *state)
+{
+    return &((struct state *)state)->ballots;
+}
 
 void *libraft_store_create(void)
 {
@@ -52,10 +58,10 @@ void *libraft_store_create(void)
 void libraft_store_destroy(void *pointer)
 {
     struct state *s = pointer;
-    for (size_t i = 0; s && i < s->directories.capacity; i++)
-        free(s->directories.slot[i].value);
-    if (s)
-        map_fini(&s->directories);
+    if (!s)
+        return;
+    map_free(&s->directories);
+    map_free(&s->ballots);
     free(s);
 }
 
