@@ -77,6 +77,9 @@ enum probe_check probe_word_check(enum probe_word word)
     case WORD_append:
     case WORD_holds:
     case WORD_truncate:
+    case WORD_refused:
+    case WORD_lacks:
+    case WORD_ends:
     case WORD_snapshot: return CHECK_LOG;
     case WORD_members:
     case WORD_since: return CHECK_MEMBERS;

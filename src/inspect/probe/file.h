@@ -41,6 +41,9 @@
     WORD(append, 1, 1, false, true)                                                                                    \
     WORD(holds, 3, 3, false, true)                                                                                     \
     WORD(truncate, 1, 1, false, true)                                                                                  \
+    WORD(refused, 2, 2, false, true)                                                                                   \
+    WORD(lacks, 1, 1, false, true)                                                                                     \
+    WORD(ends, 1, 1, false, true)                                                                                      \
     WORD(apply, 2, 2, false, true)                                                                                     \
     WORD(send, 0, 0, false, true)                                                                                      \
     WORD(receive, 0, 0, false, true)                                                                                   \

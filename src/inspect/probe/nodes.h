@@ -50,6 +50,7 @@ struct life {
     uint64_t raw_led;         /* the term that it led then; else 0 */
     size_t partial_samples;   /* since all of a long log was read */
     uint64_t lowest_received; /* the lowest index that a recent AppendEntries could write; 0: none */
+    uint64_t expected;        /* the commit index in its latest message, if that is a heartbeat; else 0 */
     bool has_log_sample;
     uint64_t log_end; /* the index of `last` */
     size_t campaign;  /* the number of the fact from which it has only stood for elections; 0: it has done more */

@@ -396,6 +396,26 @@ static bool holds_report(struct action *a, const struct statement *s)
     return true;
 }
 
+static uint64_t last_known(const struct life *l)
+{
+    return l->entries ? l->log[l->entries - 1].index : l->snapshot;
+}
+
+static void range_report(struct action *a, enum raft_fact_kind kind, uint64_t first, uint64_t last)
+{
+    if (first && first <= last)
+        action_fact(a, (struct raft_fact){.kind = kind, .index = first, .entry = {.index = last, .type = '?'}});
+}
+
+/* The end of a log is news only if it lies before an entry that the node had, or that its leader counts on. */
+static void end_report(struct action *a, uint64_t last)
+{
+    struct life *l = a->life;
+    range_report(a, RAFT_FACT_MISSING, last + 1, MAX(l->entries ? last_known(l) : 0, l->expected));
+    l->expected = 0;
+    action_truncate(a, last);
+}
+
 /* The value is a list of entries, one entry, or nil. */
 static bool entries_read(struct action *a, const struct expr *x, struct raft_entry **entry, size_t *count)
 {
@@ -511,6 +531,8 @@ static bool message_report(struct action *a, const struct statement *s)
         action_sent(a, &m);
     if (!is_sent && m.type == RAFT_APPEND_ENTRIES && m.prev_index < (a->life->lowest_received ?: UINT64_MAX))
         a->life->lowest_received = m.prev_index + 1;
+    if (!is_sent)
+        a->life->expected = m.commit_only && m.term >= a->life->term ? m.commit : 0;
     if (is_sent && m.term > a->life->sent_term)
         a->life->sent_term = m.term;
     if (!is_sent && a->hit->reader->read && is_forged(a, &m)) {
@@ -597,6 +619,13 @@ bool action_report(struct action *a, const struct statement *s, void *context)
         action_vote_clear(a, second);
     if (s->word == WORD_truncate)
         action_truncate(a, first);
+    if (s->word ==
+        WORD_refused) /* An inner store may have accepted some of them, and a retry of those shows nothing. */
+        range_report(a, RAFT_FACT_REFUSED, MAX(first, last_known(a->life) + 1), second);
+    if (s->word == WORD_lacks)
+        range_report(a, RAFT_FACT_MISSING, first, first);
+    if (s->word == WORD_ends)
+        end_report(a, first);
     if (s->word == WORD_snapshot && first > a->life->snapshot)
         action_snapshot(a, first, s->value[1] ? second : log_committed_term(a, first));
     if (s->word == WORD_apply) {

@@ -340,3 +340,21 @@ void cause_find(struct cause *c, const struct raft_model *m, const struct raft_f
     judge(c, m, f);
     chain_build(c, m, f);
 }
+
+void cause_find_crash(struct cause *c, const struct raft_model *m, uint32_t process)
+{
+    const struct raft_break *found = NULL;
+    for (size_t i = 0; i < m->breaks; i++) {
+        const struct raft_break *b = &m->rule_break[i];
+        const bool is_in_hand = b->in_hand.how != RAFT_HOW_NONE && b->in_hand.process == process;
+        if (is_in_hand && (!found || b->in_hand.order > found->in_hand.order))
+            found = b;
+    }
+    if (!found)
+        return;
+
+    *c = (struct cause){.rule_break = found, .former = c->former, .explains_crash = true};
+    judge(c, m, NULL);
+    c->evidence = CLAIM_SEEN;
+    chain_build(c, m, NULL);
+}

@@ -39,7 +39,8 @@ struct cause {
     const struct raft_break *rule_break; /* NULL: unknown */
     const struct raft_break *former;     /* the cause by cause_former, for an alias; NULL: unknown */
     enum certainty certainty;
-    enum claim_evidence evidence; /* that the break caused the violation; CLAIM_POSSIBLE if either is missing */
+    enum claim_evidence evidence; /* that the break caused the violation or the crash; else CLAIM_POSSIBLE */
+    bool explains_crash;          /* There is no violation, and a node crashed in the step at rule_break->in_hand. */
     struct sentence settle; /* what would make a likely cause known; empty: nothing is open */
     struct chain_step step[CHAIN_STEPS];
     size_t steps;
@@ -48,6 +49,8 @@ struct cause {
 /* The cause of a finding; without one (NULL) the first break of the run, as what it is. `precedes` says of each break
  * whether it happens before an event of the finding (cause_order); NULL: that is not known. */
 void cause_find(struct cause *c, const struct raft_model *m, const struct raft_finding *f, const bool *precedes);
+/* Makes a break the cause if a node of this process, which crashed, had its effect in hand. */
+void cause_find_crash(struct cause *c, const struct raft_model *m, uint32_t process);
 /* The cause if no log had ever matched again, as earlier releases assumed. NULL: unknown. */
 const struct raft_break *cause_former(const struct raft_model *m, const struct raft_finding *f, const bool *precedes);
 /* A broken rule came before the violation `f`, and no recorded events link the two. It must not be called the cause. */

@@ -105,11 +105,26 @@ static const char *stall_headline(const struct verdict *v, const struct stall *s
     return out;
 }
 
+static void loop_stop_set(struct diagnostic *d, const struct verdict *v, const struct stall_period *p)
+{
+    const struct flow_at *at = &p->loop.at;
+    if (!p->loop.rounds || p->member < 0)
+        return;
+    const struct raft_witness step = {.sequence = at->sequence,
+                                      .process = at->process,
+                                      .node = (uint16_t)p->member,
+                                      .how = RAFT_HOW_HEARD,
+                                      .part = p->loop.part};
+    d->stop_label = "stop at the last refusal";
+    verdict_short_event(v, &step, d->stop_event, sizeof d->stop_event);
+}
+
 static void stall_describe(struct diagnostic *d, const struct verdict *v, const struct stall *s)
 {
     char headline[REASON_TEXT];
     d->class = s->class;
     d->names_nodes = true;
+    loop_stop_set(d, v, &s->period);
     const bool has_lines = reasons_describe(d, v, &s->cause, s->evidence, REASONS_MOST);
     if (*d->title)
         diagnostic_note(d, NOTE_HARM, "%s", stall_headline(v, s, headline));
@@ -208,7 +223,8 @@ void diagnostic_add_versions(struct diagnostic *d, const struct verdict *v)
 
 static bool cluster_describe(struct diagnostic *d, const struct verdict *v)
 {
-    const bool has_stall = v->stalls && v->stalls->count && !v->stalls->is_brief;
+    const bool has_stall =
+        v->stalls && v->stalls->count && !v->stalls->is_brief && !stall_is_unfounded(v->stalls->item, v->model);
     const bool has_failed = v->account->failed || stalls_failure(v->stalls);
     const struct stall *s = has_stall && v->stalls->item[0].evidence != CLAIM_POSSIBLE ? v->stalls->item : NULL;
     if (s && (has_failed || s->period.is_open)) {
@@ -275,7 +291,7 @@ void diagnostic_add_outage(struct diagnostic *d, const struct verdict *v)
 {
     char headline[REASON_TEXT];
     char cause[REASON_TEXT];
-    if (!v->stalls)
+    if (!v->stalls || stall_is_unfounded(v->stalls->item, v->model))
         return;
     stall_lead(v, v->stalls->item, false, cause);
     diagnostic_note(d, NOTE_HARM, "At the end: %s%s%s", stall_headline(v, v->stalls->item, headline), *cause ? " " : "",
@@ -291,6 +307,7 @@ static void stall_leads(struct diagnostic *d, const struct verdict *v)
         const bool is_loss = s->period.kind == STALL_LEADER_LOST;
         if (s->evidence != CLAIM_POSSIBLE || (i && !is_loss))
             continue;
+        loop_stop_set(d, v, &s->period);
         diagnostic_note(d, NOTE_POSSIBLE, "%s", stall_headline(v, s, text));
         if (*stall_lead(v, s, is_loss, text))
             diagnostic_note(d, NOTE_POSSIBLE, "%s", text);

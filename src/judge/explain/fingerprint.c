@@ -15,6 +15,7 @@
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
 
@@ -27,6 +28,7 @@
 #include "explain/waited.h"
 #include "failure/node_list.h"
 #include "simulate/simulate.h"
+#include "util/alloc.h"
 #include "util/text.h"
 
 void fingerprint_make(const char *text, const char *suffix, struct verdict_fingerprint *out)
@@ -473,7 +475,7 @@ static void name_violation(struct conclusion *c, const struct conclusion_run *ru
     fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
 }
 
-void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run)
+static void name_by_kind(struct conclusion *c, const struct conclusion_run *run)
 {
     if (c->verdict.promise) {
         promise_fingerprint(c->verdict.promise, &c->verdict.fingerprint);
@@ -500,6 +502,36 @@ void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run
     case CONCLUSION_HEALTHY:
         break;
     }
+}
+
+/* Earlier releases did not see what a store accepts and returns, nor a stall in which no time passes. */
+static void name_without_later_checks(struct conclusion *c, const struct conclusion_run *run)
+{
+    struct raft_model model = *c->model;
+    model.rule_break = NULL;
+    model.breaks = 0;
+    for (size_t i = 0; i < c->model->breaks; i++) {
+        if (!text_starts(c->model->rule_break[i].shape, "store-"))
+            *ARRAY_ADD(model.rule_break, model.breaks) = c->model->rule_break[i];
+    }
+
+    const struct stall *stall = c->kind == CONCLUSION_HANG ? stalls_failure(c->verdict.stalls) : NULL;
+    const bool is_timeless = stall && stall->period.is_timeless;
+    if (is_timeless || model.breaks < c->model->breaks) {
+        struct conclusion former = *c;
+        former.verdict.model = former.model = &model;
+        former.kind = is_timeless ? CONCLUSION_CHECK : c->kind;
+        cause_find(&former.verdict.cause, &model, former.verdict.finding, NULL);
+        name_by_kind(&former, run);
+        fingerprint_aliases_join(&c->verdict.fingerprint, c->aliases, &former.verdict.fingerprint, former.aliases);
+    }
+    free(model.rule_break);
+}
+
+void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run)
+{
+    name_by_kind(c, run);
+    name_without_later_checks(c, run);
 }
 
 bool verdict_fingerprint(const struct verdict *v, struct verdict_fingerprint *out)

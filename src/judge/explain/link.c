@@ -23,6 +23,7 @@ static const struct {
     [LINK_REQUEST] = {"request", "the test's last request failed during the stall"},
     [LINK_WAIT] = {"wait", "the test waited in vain during the stall"},
     [LINK_MESSAGE] = {"message", "the test's error message reports such trouble"},
+    [LINK_REPEAT] = {"repeat", "the exchange was still repeating in the test's process when the test failed"},
     [LINK_EXIT] = {"exit", "the command exited without a message during the stall"},
 };
 
@@ -183,6 +184,20 @@ static enum link_kind link_of_stored(const char *stored, const struct stall *s)
     return LINK_NONE;
 }
 
+/* ---- crashes ---- */
+
+static bool is_check(const struct failure_item *item)
+{
+    return item->kind == FAILURE_ASSERTION || item->kind == FAILURE_RUNNER;
+}
+
+void link_crash(struct conclusion *c)
+{
+    struct verdict *v = &c->verdict;
+    if (c->kind == CONCLUSION_CRASH && c->crashed && !v->finding && !v->exhaustion && !v->is_after_failure)
+        cause_find_crash(&v->cause, c->model, c->crashed->number);
+}
+
 /* ---- all ---- */
 
 /* An operator or a CI system that stops the command has given up waiting too. */
@@ -207,6 +222,15 @@ static enum link_kind link_of_member(struct conclusion *c, const struct conclusi
     return link_of_requests(c, run, node, s->period.from);
 }
 
+/* A test that ticks its nodes by hand waits without a clock. But it may just not have ticked a leader that is in
+ * office, and a panic is no sign that it gave up. */
+static bool is_driven_in_vain(const struct conclusion *c, const struct stall_period *p)
+{
+    const bool may_have_leader = p->kind == STALL_NO_LEADER && p->reign.term && p->reign_end == UINT64_MAX;
+    const struct failure_item *item = c->failure.items ? c->failure.item : NULL;
+    return p->loop.rounds && !may_have_leader && item && is_check(item) && p->loop.at.process == c->moment.at.process;
+}
+
 enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s)
 {
     const struct stall_period *p = &s->period;
@@ -228,6 +252,8 @@ enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *
         return LINK_MESSAGE;
     if (link_reports_wait(message) || c->moment.wait == MOMENT_WAIT_YES)
         return LINK_WAIT;
+    if (is_driven_in_vain(c, p))
+        return LINK_REPEAT;
 
     const enum link_kind link =
         p->kind == STALL_MEMBER ? link_of_member(c, run, s) : link_of_requests(c, run, NULL, is_loss ? p->to : p->from);

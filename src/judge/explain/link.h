@@ -20,12 +20,16 @@ enum link_kind {
     LINK_REQUEST, /* The test's last request got no answer, or an error. */
     LINK_WAIT,    /* The test waited in the stall, and gave up. */
     LINK_MESSAGE, /* The error message reports a change of leader, and the leader was lost. */
+    LINK_REPEAT,  /* Nodes in the test's own process were repeating a refused request when it failed. */
     LINK_EXIT,    /* The command gave no message, and exited in a long stall that it had not injected. */
 };
 
 enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s);
 /* The same for a node that was held up from this time until the failure. */
 enum link_kind link_of_node(struct conclusion *c, const struct conclusion_run *run, const char *node, uint64_t from);
+
+/* Finds the broken rule whose effect a node was handling when it crashed. */
+void link_crash(struct conclusion *c);
 
 /* Whether a message says that somebody waited in vain. */
 bool link_reports_wait(const char *message);

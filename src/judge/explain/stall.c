@@ -150,6 +150,15 @@ bool stall_explain(const struct stall_inquiry *q)
     return true;
 }
 
+/* A leader that is not seen may still work, and a new term or two may be its own. */
+bool stall_is_unfounded(const struct stall *s, const struct raft_model *m)
+{
+    const struct stall_period *p = &s->period;
+    const bool has_lost_leader = p->leader_is_down || p->reign.is_end_stated;
+    const bool is_shown = s->class || has_lost_leader || p->elections.count >= STALL_ELECTIONS;
+    return p->kind == STALL_NO_LEADER && !m->messages && !is_shown;
+}
+
 bool stall_may_be_deadlock(const struct stall *s)
 {
     switch (s->class) {
@@ -364,7 +373,7 @@ static void suspect_failure(struct search *s)
     for (size_t i = s->periods.count; i-- > 0;) {
         const struct stall_period *p = &s->periods.period[i];
         if (p->is_open && is_recent(s, p))
-            suspect_add(s, p, ran_out_of_time || is_lasting(p) || p->kind == STALL_MEMBER);
+            suspect_add(s, p, ran_out_of_time || is_lasting(p) || p->kind == STALL_MEMBER || p->loop.rounds);
     }
 
     for (size_t i = s->periods.count; i-- > 0;) {
@@ -418,13 +427,16 @@ static void suspects_link(struct search *s)
         const bool is_handover = is_unforced(&x->stall) && x->stall.period.next.term;
         /* Tests of an own Raft cut their network all the time, and a guess does not see that. */
         const bool is_guessed = *s->conclusion->verdict.raft_seen.guessed;
-        x->is_confirmed = x->stall.link || !(is_handover || is_guessed);
+        x->is_confirmed =
+            x->stall.link || !(is_handover || is_guessed || stall_is_unfounded(&x->stall, s->conclusion->model));
     }
 }
 
 /* Lower is more important. A node that founded its own cluster has no leader there, but that is not the news. */
 static unsigned rank_of_kind(const struct stall *stall)
 {
+    if (stall->is_failure && stall->period.is_timeless)
+        return STALL_KINDS;
     if (stall->is_failure)
         return stall->class == RAFT_L13 ? 0 : 1 + stall->period.kind;
     if (stall->period.is_open && stall->period.kind != STALL_MEMBER)

@@ -54,6 +54,9 @@ void stall_fini(struct stall *s);
 /* The stall that makes the run a hang. NULL if there is none; accepts NULL. */
 const struct stall *stalls_failure(const struct stalls *all);
 
+/* Whether it says that there was no leader, although no message was read and the other facts do not show that. */
+bool stall_is_unfounded(const struct stall *s, const struct raft_model *m);
+
 /* A deadlocked node falls silent. Other causes need no replay, which takes seconds for a large server. */
 bool stall_may_be_deadlock(const struct stall *s);
 /* Puts the deadlock in front of the cause, and gives the stall its class. */

@@ -36,7 +36,10 @@ static void add_no_leader(const struct stall_inquiry *q)
 void stall_add_period(const struct stall_inquiry *q)
 {
     const struct stall_period *p = &q->stall->period;
-    if (p->kind == STALL_NO_LEADER)
+    if (p->is_timeless)
+        stall_add_headline(q, REASON_NOT_ELECTED, .at = p->loop.at, .node = stall_name(q, p->member),
+                           .count = p->loop.rounds);
+    else if (p->kind == STALL_NO_LEADER)
         add_no_leader(q);
     else if (p->kind == STALL_UNSTABLE)
         stall_add_headline(q, REASON_UNSTABLE, .count = p->losses, .duration = p->to - p->from, .term = p->first_term,

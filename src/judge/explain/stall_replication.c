@@ -5,8 +5,6 @@
 
 #include "explain/stall_inquiry.h"
 
-#define MANY_REJECTIONS 10
-
 /* What is wrong with one follower. */
 struct lag {
     enum raft_class class; /* as a stall of that member; RAFT_T00: nothing was found */
@@ -59,6 +57,10 @@ static void add_snapshots(const struct stall_inquiry *q, const struct stall_memb
     const struct stall_link *back = link_from(q, m);
     stall_add(q, REASON_SNAPSHOTS, .at = sent->first, .node = stall_name(q, leader), .peer = m->name,
               .count = sent->count, .index = sent->named.index, .term = sent->named.term);
+    if (q->stall->period.is_timeless && q->stall->period.loop.is_snapshot) {
+        stall_add_more(q, REASON_SNAPSHOTS_REFUSED, .node = m->name, .count = q->stall->period.loop.rounds);
+        return;
+    }
     if (back->sent[TRAFFIC_REJECTED].count >= STALL_REPEATS) {
         add_rejections(q, m);
         return;
@@ -119,7 +121,8 @@ static struct lag add_lag(const struct stall_inquiry *q, const struct stall_memb
     const struct stall_obstacle o = stall_obstacle_between(q, leader, m, w);
     const bool answers = link->received[TRAFFIC_ANSWER].last.time >= stall_window_middle(w);
     const struct stall_tally *rejected = &link_from(q, m)->sent[TRAFFIC_REJECTED];
-    const bool keeps_rejecting = rejected->count >= STALL_REPEATS && rejected->last.time >= stall_window_middle(w);
+    const bool is_recent = rejected->last.time >= stall_window_middle(w) || q->stall->period.is_timeless;
+    const bool keeps_rejecting = rejected->count >= STALL_REPEATS && is_recent;
     const size_t first = q->stall->cause.count;
 
     struct lag lag = {.class = RAFT_L12};
@@ -129,6 +132,8 @@ static struct lag add_lag(const struct stall_inquiry *q, const struct stall_memb
         lag.class = RAFT_L15;
     } else if (keeps_rejecting && !stall_obstacle_is_disk(&o)) {
         add_rejections(q, m);
+        if (rejected->named.index && link->match >= rejected->named.index)
+            stall_add(q, REASON_HAD_ACKNOWLEDGED, .node = m->name, .peer = stall_name(q, leader), .index = link->match);
         lag.class = RAFT_L14;
     } else if (o.kind && (!answers || !stall_obstacle_blocks(&o))) {
         stall_add_obstacle(q, &o);
@@ -337,7 +342,10 @@ static void add_member(const struct stall_inquiry *q, const struct stall_member 
         return;
     }
 
-    if (p->member < 0 || !p->held || m->identity == IDENTITY_FOREIGN)
+    if (p->is_timeless)
+        stall_add_headline(q, REASON_REPEATING, .at = p->loop.at, .node = m->name, .peer = leader,
+                           .count = p->loop.rounds);
+    else if (p->member < 0 || !p->held || m->identity == IDENTITY_FOREIGN)
         stall_add_headline(q, REASON_NOT_JOINED, .node = m->name, .duration = duration);
     else if (p->held < p->index && state->last.index != p->index)
         stall_add_headline(q, REASON_BEHIND, .node = m->name, .duration = duration, .index = p->held);
@@ -380,7 +388,7 @@ struct stall_outcome stall_explain_member(const struct stall_inquiry *q)
 
     const struct lag lag = add_lag(q, &m);
     const bool is_injected = reasons_are_injected(&q->stall->cause, 0);
-    const bool repeats = link_from(q, &m)->sent[TRAFFIC_REJECTED].count >= MANY_REJECTIONS;
+    const bool repeats = link_from(q, &m)->sent[TRAFFIC_REJECTED].count >= STALL_ROUNDS;
     /* Tests add members that they never start. */
     q->stall->is_failure &= m.identity != IDENTITY_NOBODY && (p->to - p->from >= STALL_LASTING || repeats);
     return (struct stall_outcome){lag.class != RAFT_T00 && (!is_injected || lag.is_disk), lag.class, lag.shape,

@@ -18,6 +18,9 @@ struct blame_seat {
     uint32_t incarnation;
     bool unsure; /* it was started again: what is not seen yet may be there */
     bool committed, applied;
+    bool is_refused; /* by its store, which has not accepted it since: the node can have it only in memory */
+    struct raft_witness refusal;
+    uint64_t refusal_time;
 };
 
 void blame_init(struct blame *b, struct raft_model *model, uint64_t index)
@@ -54,7 +57,7 @@ static struct blame_event *event_add(struct blame *b, struct step *s, enum blame
     ARRAY_GROW(b->event, b->events + 1, b->capacity);
     struct blame_event *e = &b->event[b->events++];
     *e = (struct blame_event){.kind = kind, .variant = v, .at = step_witness(s, how ? how->how : RAFT_HOW_STATED, true),
-                              .time = s->fact->time};
+                              .time = s->fact->time, .shown_by = s->fact->kind};
     e->at.order = b->order;
     e->at.inferred = how && how->inferred;
     return e;
@@ -186,6 +189,15 @@ static bool seat_refill(struct blame *b, const struct step *s, struct blame_seat
     return true;
 }
 
+/* A refusal is reported only if the node goes on as if it had the entry. */
+static void refusal_add(struct blame *b, struct step *s, struct blame_seat *seat, const struct raft_variant *v)
+{
+    struct blame_event *e = event_add(b, s, BLAME_LOST, v, NULL);
+    if (e)
+        *e = (struct blame_event){BLAME_LOST, v, seat->refusal, seat->refusal_time, .shown_by = RAFT_FACT_REFUSED};
+    seat->held = v;
+}
+
 static void seat_hold(struct blame *b, struct step *s, struct blame_seat *seat, const struct raft_slot *slot)
 {
     if (slot->variant != seat->held && (seat->held || !seat_refill(b, s, seat, slot))) {
@@ -194,8 +206,12 @@ static void seat_hold(struct blame *b, struct step *s, struct blame_seat *seat, 
             if (lost)
                 lost->by = slot->variant;
         }
-        event_add(b, s, BLAME_HELD, slot->variant, &slot->witness);
-        *seat = (struct blame_seat){.held = slot->variant, .incarnation = seat->incarnation};
+        if (seat->is_refused)
+            refusal_add(b, s, seat, slot->variant);
+        else
+            event_add(b, s, BLAME_HELD, slot->variant, &slot->witness);
+        seat->held = slot->variant;
+        seat->committed = seat->applied = false;
     }
     seat->unsure = false;
     if (!seat->committed && slot->committed.how != RAFT_HOW_NONE)
@@ -206,10 +222,28 @@ static void seat_hold(struct blame *b, struct step *s, struct blame_seat *seat, 
     }
 }
 
+static bool fact_covers(const struct raft_fact *f, enum raft_fact_kind kind, uint64_t index)
+{
+    return f->kind == kind && f->index <= index && index <= f->entry.index;
+}
+
+static void seat_refusal_follow(const struct blame *b, const struct step *s, struct blame_seat *seat)
+{
+    const struct raft_fact *f = s->fact;
+    if (fact_covers(f, RAFT_FACT_REFUSED, b->index)) {
+        seat->is_refused = true;
+        seat->refusal = step_witness(s, RAFT_HOW_STATED, true);
+        seat->refusal_time = f->time;
+    } else if (fact_covers(f, RAFT_FACT_APPEND, b->index) || s->node->snapshot >= b->index) {
+        seat->is_refused = false;
+    }
+}
+
 /* The place is empty: below the base the log was compacted, above its end it was cut. */
 static void seat_empty(struct blame *b, struct step *s, struct blame_seat *seat)
 {
-    if (!seat->held || seat->unsure || b->index <= s->node->base || b->index <= s->node->last)
+    const bool is_cut = !seat->unsure && b->index > s->node->base && b->index > s->node->last;
+    if (!seat->held || !(is_cut || fact_covers(s->fact, RAFT_FACT_MISSING, b->index)))
         return;
     event_add(b, s, BLAME_LOST, seat->held, NULL);
     *seat = (struct blame_seat){.incarnation = seat->incarnation};
@@ -224,6 +258,7 @@ static void look_seat(struct blame *b, struct step *s)
     seat->incarnation = s->node->incarnation;
     if (s->node->last > b->last)
         b->last = s->node->last;
+    seat_refusal_follow(b, s, seat);
     if (slot)
         seat_hold(b, s, seat, slot);
     else
@@ -291,8 +326,14 @@ static void look_received(struct blame *b, struct step *s, const struct raft_var
 
 static void look_message(struct blame *b, struct step *s)
 {
-    const struct blame_seat *seat = &b->seat[s->node - b->model->node];
-    if (!seat->held || !is_acknowledgement(b, s->fact))
+    struct blame_seat *seat = &b->seat[s->node - b->model->node];
+    if (!is_acknowledgement(b, s->fact))
+        return;
+    struct raft_node *leader = seat->is_refused && !seat->held ? step_node(s, s->fact->message->to) : NULL;
+    const struct raft_slot *offered = leader ? raft_node_slot(leader, b->index) : NULL;
+    if (offered)
+        refusal_add(b, s, seat, offered->variant);
+    if (!seat->held)
         return;
     if (s->fact->kind == RAFT_FACT_SENT)
         look_sent(b, s, seat->held);
@@ -472,7 +513,7 @@ bool blame_run(struct blame *b, struct store *s, const struct store_process *pro
 
 const struct raft_variant *blame_holds(const struct blame *b, size_t node)
 {
-    return node < b->seats && !b->seat[node].unsure ? b->seat[node].held : NULL;
+    return node < b->seats && !b->seat[node].unsure && !b->seat[node].is_refused ? b->seat[node].held : NULL;
 }
 
 const char *blame_name(const struct blame *b, size_t cluster, const char *id)

@@ -32,6 +32,7 @@ struct blame_event {
     bool majority;                 /* they are one */
     bool is_uncounted;             /* The run shows no messages, so acknowledgements could not be seen. */
     bool is_by_logs;               /* Too few acknowledgements were seen, so the logs that held the entry are counted. */
+    enum raft_fact_kind shown_by;  /* the kind of the fact */
     bool alone;                    /* no entry of the leader's own term could be committed with it (section 5.4.2) */
 };
 

@@ -511,6 +511,16 @@ static void fact_truncate(struct step *s)
     log_cut(n, s->fact->index);
 }
 
+/* The node did not decide to delete these entries, so no property is checked. */
+static void fact_missing(struct step *s)
+{
+    struct raft_slot *slot = raft_node_slot(s->node, s->fact->index);
+    if (s->fact->index && s->fact->entry.index >= s->node->last)
+        log_cut(s->node, s->fact->index - 1);
+    else if (slot)
+        *slot = (struct raft_slot){0};
+}
+
 /* What the new file lacks is on stable storage no more. What the node has in memory is another matter. */
 static void fact_rewritten(struct step *s)
 {
@@ -627,6 +637,8 @@ static void (*const fact_handlers[])(struct step *s) = {
     [RAFT_FACT_WRITE_FAILED] = fact_incident,
     [RAFT_FACT_TEXT] = NULL,
     [RAFT_FACT_STOP] = fact_incident,
+    [RAFT_FACT_REFUSED] = NULL,
+    [RAFT_FACT_MISSING] = fact_missing,
 };
 
 /* What was told when it was written is on stable storage now. An entry that was replaced meanwhile is of no interest. */

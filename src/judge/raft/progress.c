@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/map.h"
 
 #define ROLE_CANDIDATE 1
 #define ROLE_LEADER 2
@@ -15,6 +16,7 @@ struct sight {
     const struct raft_node *node;
     struct progress_cluster *cluster;
     struct progress_member *member;
+    const struct raft_model *model;
 };
 
 bool raft_fact_is_candidacy(const struct raft_fact *fact, const struct raft_node *node, uint64_t *top_term)
@@ -259,6 +261,114 @@ static void see_sent(const struct sight *s)
     }
 }
 
+/* ---- exchanges that repeat ---- */
+
+static void loop_count(const struct sight *s, struct progress_loop *loop)
+{
+    loop->phase = LOOP_IDLE;
+    loop->last = s->cluster->messages;
+    if (!loop->rounds++)
+        loop->first = loop->last;
+}
+
+/* NULL unless the member with this id has refused the leader of this term. */
+static struct progress_loop *loop_with(const struct sight *s, const char *id, uint64_t term)
+{
+    for (struct progress_member *m = s->cluster->member; m < s->cluster->member + s->cluster->members; m++) {
+        if (m->refusing.since && m->refusing.epoch == term && !strcmp(s->model->node[m->node].id, id))
+            return &m->refusing;
+    }
+    return NULL;
+}
+
+static void see_request(const struct sight *s, const struct raft_message *m)
+{
+    const bool is_snapshot = m->type == RAFT_INSTALL_SNAPSHOT;
+    if (s->fact->kind == RAFT_FACT_RECEIVED) {
+        s->member->request =
+            (struct progress_request){raft_fact_at(s->fact), s->fact->part, m->prev_index, is_snapshot};
+        return;
+    }
+    struct progress_loop *loop = loop_with(s, m->to, m->term);
+    if (loop && loop->phase == LOOP_IDLE && loop->index == m->prev_index && loop->is_snapshot == is_snapshot)
+        loop->phase = LOOP_ASKED;
+}
+
+/* A leader that tries a lower index, or turns to a snapshot, still searches. Requests that it sends between two rounds
+ * may succeed without bringing the member any further. */
+static void see_result_sent(const struct sight *s, const struct raft_message *m)
+{
+    const struct progress_request *request = &s->member->request;
+    struct progress_loop *loop = &s->member->refusing;
+    const bool is_same_kind = request->is_snapshot == loop->is_snapshot;
+    const bool is_same = is_same_kind && request->index == loop->index;
+    if (m->success) {
+        const bool answers_it = is_same_kind && request->index >= loop->index && m->match >= loop->index;
+        if (answers_it)
+            *loop = (struct progress_loop){0};
+        return;
+    }
+
+    const bool is_next_try = request->is_snapshot ? !is_same : is_same_kind && request->index < loop->index;
+    if (!loop->since || loop->epoch != m->term || is_next_try)
+        *loop = (struct progress_loop){LOOP_ASKED, .epoch = m->term, .index = request->index,
+                                       .is_snapshot = request->is_snapshot, .since = request->at.time};
+    else if (!is_same)
+        return;
+    loop->at = request->at;
+    loop->part = request->part;
+    if (loop->phase == LOOP_ASKED)
+        loop->phase = LOOP_REFUSED;
+}
+
+/* A node that cannot win may ask for ever beside a working leader. */
+static void see_ballot(const struct sight *s, const struct raft_message *m)
+{
+    struct progress_loop *loop = &s->member->standing;
+    if (!loop->since || loop->epoch != s->cluster->leader_messages)
+        *loop = (struct progress_loop){.epoch = s->cluster->leader_messages, .since = s->fact->time};
+    if (m->type == RAFT_REQUEST_VOTE) {
+        /* A candidate may get a refusal before it has asked all voters, so its requests to one voter count. */
+        const uint64_t voter = map_text_key(m->to);
+        if (!loop->rounds || loop->voter == voter)
+            loop->phase = LOOP_ASKED;
+    } else if (!m->success && loop->phase == LOOP_ASKED) {
+        loop->voter = loop->rounds ? loop->voter : map_text_key(m->from);
+        loop->at = raft_fact_at(s->fact);
+        loop->part = s->fact->part;
+        loop_count(s, loop);
+    }
+}
+
+static void see_exchange(const struct sight *s, const struct raft_message *m)
+{
+    const bool is_sent = s->fact->kind == RAFT_FACT_SENT;
+    const bool is_result = m->type == RAFT_APPEND_ENTRIES_RESULT || m->type == RAFT_INSTALL_SNAPSHOT_RESULT;
+    const struct progress_reign *r = reign_current(s->cluster);
+    const bool is_of_leader = r && !r->end && (r->leader == s->member->node || raft_message_is_from_leader(m));
+    s->cluster->messages += is_sent;
+    s->cluster->leader_messages += is_of_leader;
+
+    if (raft_message_is_from_leader(m) && !m->commit_only) {
+        see_request(s, m);
+    } else if (is_result && is_sent) {
+        see_result_sent(s, m);
+    } else if (is_result && !m->success) {
+        struct progress_loop *loop = loop_with(s, m->from, m->term);
+        if (loop && loop->phase == LOOP_REFUSED)
+            loop_count(s, loop);
+    } else if (m->type == (is_sent ? RAFT_REQUEST_VOTE : RAFT_REQUEST_VOTE_RESULT)) {
+        see_ballot(s, m);
+    }
+}
+
+static void see_log_end(const struct sight *s)
+{
+    if (s->member->log_end != s->node->last)
+        s->member->refusing = (struct progress_loop){0};
+    s->member->log_end = s->node->last;
+}
+
 /* ---- the observer ---- */
 
 static void sight_init(struct sight *s, struct raft_progress *p, const struct raft_observation *seen)
@@ -275,7 +385,7 @@ static void sight_init(struct sight *s, struct raft_progress *p, const struct ra
         *ARRAY_ADD(c->member, c->members) = (struct progress_member){.node = seen->node, .first = now};
         p->place[node] = c->members;
     }
-    *s = (struct sight){seen->fact, &seen->model->node[node], c, &c->member[p->place[node] - 1]};
+    *s = (struct sight){seen->fact, &seen->model->node[node], c, &c->member[p->place[node] - 1], seen->model};
 
     if (!c->first)
         c->first = now;
@@ -323,6 +433,9 @@ static void progress_see(void *context, const struct raft_observation *seen)
     if (raft_fact_is_candidacy(fact, s.node, &s.cluster->top_term))
         see_candidacy(&s);
     see_step_down(&s);
+    see_log_end(&s);
+    if (fact->message && fact->message->type <= RAFT_OTHER)
+        see_exchange(&s, fact->message);
 
     const uint64_t commit = seen->model->cluster[seen->cluster].committed;
     if (commit > s.cluster->commit)

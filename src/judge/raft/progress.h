@@ -40,6 +40,21 @@ struct progress_wait {
     uint64_t index;
 };
 
+/* A request that is refused again and again. A round counts when the asker has received the refusal, so neither a burst
+ * of requests nor a lost answer adds rounds. It needs no clock. */
+struct progress_loop {
+    enum { LOOP_IDLE, LOOP_ASKED, LOOP_REFUSED } phase;
+    uint64_t rounds;
+    uint64_t epoch; /* The loop ends when this changes: the leader's term, or for votes `leader_messages`. */
+    uint64_t index; /* that the request names */
+    uint64_t voter; /* a key of the id of the first node that refused its vote */
+    bool is_snapshot;
+    uint64_t since;       /* its first request */
+    uint64_t first, last; /* the cluster's `messages` at its first and its latest round */
+    struct flow_at at;    /* the start of the step that last refused it; for votes, the arrival of that refusal */
+    uint32_t part;        /* of that fact */
+};
+
 struct progress_member {
     int node;
     uint32_t incarnation;
@@ -47,12 +62,22 @@ struct progress_member {
     uint64_t held;           /* the highest index that it acknowledged or committed */
     uint64_t behind_since;   /* it lacks committed entries, and has appended none since */
     uint64_t answered;       /* its latest answer to the leader, or its latest message as leader */
+    uint64_t log_end;
+    struct progress_request {
+        struct flow_at at;
+        uint32_t part;
+        uint64_t index;
+        bool is_snapshot;
+    } request;                     /* the latest one of a leader that names an entry */
+    struct progress_loop refusing; /* It refuses the leader. */
+    struct progress_loop standing; /* Others refuse it their votes. */
 };
 
 struct progress_cluster {
     uint64_t first, last; /* facts */
     uint64_t commit, commit_time;
     uint64_t top_term;
+    uint64_t messages, leader_messages;   /* all that were sent; those from or to a leader in office */
     uint64_t members_index, members_time; /* the latest configuration, and when it was first seen */
     struct progress_elections elections;  /* before the first leader */
     struct progress_reign *reign;

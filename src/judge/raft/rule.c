@@ -221,6 +221,7 @@ struct raft_break *break_add(struct step *s, enum raft_class class, enum raft_sp
     struct raft_break *b = break_same(s, class, spoils, term, peer);
     if (b && !b->repair.order && (spoils != RAFT_SPOILS_COMMIT || b->index >= index)) {
         repair_begin(s, b);
+        in_hand_begin(s, b);
         b->count++;
         b->horizon = highest_term(s, term);
         return NULL;
@@ -234,6 +235,7 @@ struct raft_break *break_add(struct step *s, enum raft_class class, enum raft_sp
                              .horizon = highest_term(s, term), .settled = settled_has(&s->cluster->settled, index)};
     memcpy(b->peer, peer, strnlen(peer, sizeof b->peer - 1));
     repair_begin(s, b);
+    in_hand_begin(s, b);
     return b;
 }
 

@@ -85,6 +85,8 @@ struct raft_break {
     struct raft_witness healed; /* from here on it cannot hurt any more: the write reached the disk after all, the majority
                                    came; how is RAFT_HOW_NONE while it can */
     struct raft_repair repair;
+    uint64_t request;            /* a key of the leader's latest request that showed it; 0: none did */
+    struct raft_witness in_hand; /* A node met its effect here, and has not finished that step (rules/in_hand.c). */
 };
 
 struct step;
@@ -145,6 +147,9 @@ void break_retract(struct step *s, enum raft_class class, const struct raft_witn
 
 /* rules/repaired.c: this step's node commits the break, or repeats it. */
 void repair_begin(struct step *s, struct raft_break *b);
+
+/* rules/in_hand.c: the same. */
+void in_hand_begin(const struct step *s, struct raft_break *b);
 
 /* For the model. */
 void rules_init(struct raft_model *m);

@@ -434,6 +434,49 @@ static void find_members(const struct search *s)
     find_absent_members(s, p);
 }
 
+/* ---- exchanges that repeat ---- */
+
+/* Messages are the clock. A loop has ended if the cluster has gone on without it for longer than it lasted. */
+static bool loop_goes_on(const struct search *s, const struct progress_loop *loop, int node)
+{
+    const bool is_recent = s->progress->messages - loop->last <= loop->last - loop->first;
+    return loop->rounds >= STALL_ROUNDS && is_recent && loop->since <= s->end && may_be_running(s, node);
+}
+
+/* The clock may have shown the same stall. */
+static void loop_add(const struct search *s, struct stall_period p, const struct progress_loop *loop, int node)
+{
+    for (size_t i = 0; i < s->out->count; i++) {
+        struct stall_period *known = &s->out->period[i];
+        const bool is_same = known->cluster == s->cluster && known->kind == p.kind && known->is_open;
+        if (is_same && (p.kind != STALL_MEMBER || known->member == node)) {
+            known->loop = known->loop.rounds ? known->loop : *loop;
+            return;
+        }
+    }
+    p.loop = *loop;
+    p.is_timeless = true;
+    p.member = node;
+    memcpy(p.member_id, s->model->node[node].id, sizeof p.member_id);
+    period_add(s, p, loop->since, s->end, 0);
+}
+
+static void find_loops(const struct search *s, const struct progress_member *m)
+{
+    struct stall_period p = {.kind = STALL_NO_LEADER, .cluster = s->cluster};
+    if (s->progress->reigns)
+        p = period_of(s, STALL_NO_LEADER, s->progress->reigns - 1);
+    if (m->standing.epoch == s->progress->leader_messages && loop_goes_on(s, &m->standing, m->node))
+        loop_add(s, p, &m->standing, m->node);
+
+    const bool is_in_office = p.reign.term == m->refusing.epoch && p.reign_end == UINT64_MAX && p.reign.leader >= 0;
+    p.kind = STALL_MEMBER;
+    p.index = s->progress->commit;
+    p.held = m->held;
+    if (is_in_office && loop_goes_on(s, &m->refusing, m->node))
+        loop_add(s, p, &m->refusing, m->node);
+}
+
 /* ---- all ---- */
 
 static void find_in_cluster(struct search *s)
@@ -509,5 +552,7 @@ void stall_periods_find(struct stall_periods *out, const struct raft_progress *p
             continue;
         s.end = stall_cluster_end(progress, model, i, end);
         find_in_cluster(&s);
+        for (size_t m = 0; m < s.progress->members; m++)
+            find_loops(&s, &s.progress->member[m]);
     }
 }

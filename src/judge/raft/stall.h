@@ -9,6 +9,7 @@
 #define STALL_BRIEF (PROGRESS_SECOND / 25)  /* but a cluster in one test process may have a lease of 50 ms */
 #define STALL_LASTING (5 * PROGRESS_SECOND) /* longer than an election takes with usual timeouts */
 #define STALL_ELECTIONS 3                   /* this many failed elections, or lost leaders, are no accident */
+#define STALL_ROUNDS 10 /* A correct leader repeats a refused request only while its follower is briefly busy. */
 
 enum stall_kind {
     STALL_NO_LEADER,
@@ -41,6 +42,9 @@ struct stall_period {
     int member;                          /* STALL_MEMBER: the node, or -1 if no node has `member_id` */
     char member_id[RAFT_NODE_NAME];
     uint64_t held; /* STALL_MEMBER: the highest index that it acknowledged or committed */
+
+    struct progress_loop loop; /* of `member`, if it went on until the end; else it has no rounds */
+    bool is_timeless;          /* Only the loop makes it a stall: too little time has passed. */
 };
 
 struct stall_periods {

@@ -270,6 +270,12 @@ static void say_state(const struct raft_fact *f, const char *peer, enum fact_len
                      term);
         break;
     case RAFT_FACT_CONFIGURATION: say_members(f, length, out); break;
+    case RAFT_FACT_REFUSED:
+    case RAFT_FACT_MISSING:
+        sentence_say(out, f->kind == RAFT_FACT_REFUSED ? "fails to store index {}" : "lacks index {}", index);
+        if (f->entry.index > f->index)
+            sentence_say(out, " to {}", say_index(f->entry.index));
+        return;
     default: return;
     }
     if (is_full)

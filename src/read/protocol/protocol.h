@@ -61,6 +61,8 @@ enum raft_fact_kind {
     RAFT_FACT_WRITE_FAILED, /* a write, fsync or the like of a file of the protocol failed: `text` "fsync log: EIO" */
     RAFT_FACT_TEXT,         /* `text`: free words of a mark; no rule depends on it */
     RAFT_FACT_STOP,         /* the node was shut down inside its process; it is down until its next START */
+    RAFT_FACT_REFUSED,      /* its store returned an error when it was given the entries from `index` to entry.index */
+    RAFT_FACT_MISSING,      /* it looked for the entries from `index` to entry.index in its log, and did not get them */
 };
 
 /* Values are digests. Two digests are reserved. */

@@ -130,6 +130,10 @@ static void say_lost(const struct blame_report *r, const struct blame_line *l, F
     verdict_entry(l->event->by, entry, sizeof entry);
     if (l->event->by)
         fprintf(out, "%s: replaced by %s", l->node, entry);
+    else if (l->event->shown_by == RAFT_FACT_REFUSED)
+        fprintf(out, "%s: its store refused it", l->node);
+    else if (l->event->shown_by == RAFT_FACT_MISSING)
+        fprintf(out, "%s: it is missing from its log", l->node);
     else
         fprintf(out, "%s: its log ends before it", l->node);
 }

@@ -571,6 +571,90 @@ static void member_rejects(struct stage *s)
     }
 }
 
+/* The clock stands still from here on. s2 has index 1, and the others have many more. */
+static void tick_by_hand(struct stage *s)
+{
+    s->now = END;
+    write_entry(s, 06);
+    for (int i = 0; i < 2 * STALL_ROUNDS; i++)
+        write_entry(s, 02);
+}
+
+static void try_after(struct stage *s, uint64_t previous)
+{
+    facts_sent(&s->facts, 0, 2, 1, previous, 1, HEARTBEAT, s->commit);
+    facts_received(&s->facts, 0, 2, 1, previous, 1, HEARTBEAT, s->commit);
+}
+
+static void member_rejects_in_no_time(struct stage *s)
+{
+    tick_by_hand(s);
+    for (int i = 0; i < STALL_ROUNDS; i++) {
+        try_after(s, 1);
+        answer(s, RAFT_APPEND_ENTRIES_RESULT, 2, 0, 1, false, 0);
+    }
+}
+
+static void member_accepts_at_last(struct stage *s)
+{
+    member_rejects_in_no_time(s);
+    replicate(s, 0, 2, 1, 1, HEARTBEAT);
+}
+
+static void rejections_end_in_partition(struct stage *s)
+{
+    member_rejects_in_no_time(s);
+    for (int i = 0; i < STALL_ROUNDS; i++)
+        write_entry(s, 02);
+}
+
+static void leader_backtracks(struct stage *s)
+{
+    tick_by_hand(s);
+    for (uint64_t previous = s->last; previous > 1; previous--) {
+        try_after(s, previous);
+        answer(s, RAFT_APPEND_ENTRIES_RESULT, 2, 0, 1, false, 1);
+    }
+}
+
+static void rejections_arrive_at_once(struct stage *s)
+{
+    tick_by_hand(s);
+    for (int i = 0; i < 2 * STALL_ROUNDS; i++)
+        try_after(s, 5);
+    for (int i = 0; i < 2 * STALL_ROUNDS; i++)
+        answer(s, RAFT_APPEND_ENTRIES_RESULT, 2, 0, 1, false, 1);
+}
+
+static void snapshot_is_refused_in_no_time(struct stage *s)
+{
+    tick_by_hand(s);
+    for (int i = 0; i < STALL_ROUNDS; i++) {
+        facts_snapshot_sent(&s->facts, 0, 2, 1, 5, 1);
+        facts_snapshot_received(&s->facts, 0, 2, 1, 5, 1);
+        answer(s, RAFT_INSTALL_SNAPSHOT_RESULT, 2, 0, 1, false, 0);
+    }
+}
+
+static void votes_are_refused_in_no_time(struct stage *s)
+{
+    tick_by_hand(s);
+    for (uint64_t term = 2; term < 2 + STALL_ROUNDS; term++) {
+        ask_vote(s, 2, 1, term, 1);
+        answer(s, RAFT_REQUEST_VOTE_RESULT, 1, 2, term, false, 0);
+    }
+}
+
+static void votes_are_refused_beside_a_leader(struct stage *s)
+{
+    tick_by_hand(s);
+    for (uint64_t term = 2; term < 2 + STALL_ROUNDS; term++) {
+        write_entry(s, 02);
+        ask_vote(s, 2, 1, term, 1);
+        answer(s, RAFT_REQUEST_VOTE_RESULT, 1, 2, 1, false, 0);
+    }
+}
+
 static void snapshot_loop(struct stage *s)
 {
     healthy_start(s);
@@ -969,6 +1053,17 @@ static const struct {
     {member_does_not_pull, STALL_MEMBER, RAFT_L12, "not sent", {"s2 did not ask s0 for entries in that time"}},
     {pulls_are_not_read, STALL_MEMBER, RAFT_L12, "not read", {"s2 asked s0 for entries", "s0 did not read"}},
     {member_rejects, STALL_MEMBER, RAFT_L14, "gap", {"followed index 2 (term 1). The log of s2 ends at index 1"}},
+    {member_rejects_in_no_time,
+     STALL_MEMBER,
+     RAFT_L14,
+     "rejected",
+     {"in 10 round trips", "followed index 1", "s2 had acknowledged index 1"}},
+    {snapshot_is_refused_in_no_time, STALL_MEMBER, RAFT_L15, "rejected", {"for index 5", "s2 refused 10 of them"}},
+    {votes_are_refused_in_no_time,
+     STALL_NO_LEADER,
+     RAFT_L02,
+     "log",
+     {"in 10 elections", "s1 refused s2 its vote 10 times"}},
     {snapshot_loop, STALL_MEMBER, RAFT_L15, "compacted", {"another snapshot instead of entries"}},
     {handshakes_fail,
      STALL_MEMBER,
@@ -1262,6 +1357,11 @@ static void a_working_cluster_has_no_stall(void **state)
 {
     void (*const scenes[])(struct stage *) = {idle,
                                               quiescent,
+                                              member_accepts_at_last,
+                                              rejections_end_in_partition,
+                                              leader_backtracks,
+                                              rejections_arrive_at_once,
+                                              votes_are_refused_beside_a_leader,
                                               one_follower_down,
                                               slow_teardown,
                                               transfer_before_shutdown,
@@ -1439,6 +1539,17 @@ static void the_phrases_in_old_fingerprints_stay(void **state)
     phrase_is(idle, "");
 }
 
+static void one_new_term_without_messages_shows_no_outage(void **state)
+{
+    struct raft_model unread = {0}, read = {.messages = 1};
+    struct stall s = {.period = {STALL_NO_LEADER, .elections.count = 1}};
+    (void)state;
+    assert_true(stall_is_unfounded(&s, &unread));
+    assert_false(stall_is_unfounded(&s, &read));
+    s.period.leader_is_down = true;
+    assert_false(stall_is_unfounded(&s, &unread));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1449,6 +1560,7 @@ int main(void)
         cmocka_unit_test(a_leader_that_waits_for_its_disk_is_found),
         cmocka_unit_test(a_member_with_another_cluster_id_is_found),
         cmocka_unit_test(servers_that_each_bootstrapped_are_found),
+        cmocka_unit_test(one_new_term_without_messages_shows_no_outage),
         cmocka_unit_test(a_working_cluster_has_no_stall),
         cmocka_unit_test(a_step_down_may_be_part_of_a_shutdown),
         cmocka_unit_test(an_unseen_step_down_has_only_bounds),

@@ -12,7 +12,8 @@ void repair_begin(struct step *s, struct raft_break *b)
     }
 
     const struct raft_slot *last = raft_node_slot(s->node, s->node->last);
-    const bool deletes = b->class == RAFT_T10 && s->fact->kind == RAFT_FACT_TRUNCATE;
+    const bool deletes =
+        (b->class == RAFT_T10 && s->fact->kind == RAFT_FACT_TRUNCATE) || s->fact->kind == RAFT_FACT_MISSING;
     if (deletes && last && s->node->last > repair->lost_index) {
         repair->lost_index = s->node->last;
         repair->lost_term = last->variant->term;
