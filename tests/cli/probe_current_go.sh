@@ -29,6 +29,14 @@ get() {
     return 1
 }
 
+# loses LIBRARY SCENE STATUS INDEX WANTED: the class, its link to the failure, and how many nodes hold the index at the end.
+loses() {
+    expect "$3" "$drd" simulate -o "$2.drd" -- "$1/node" "$2"
+    got=$("$drd" explain --json --no-passing --no-source "$2.drd" | jq -r '"\(.cause.class) \(.cause.evidence)"')
+    got="$got $("$drd" blame --json "$2.drd" "$4" | jq '.entries[0].at_the_end | length')"
+    [ "$got" = "$5" ] || wrong "$2: $got; wanted $5"
+}
+
 # A new leader sends its list of peers as an entry. That is no snapshot.
 nats_peers() {
     expect 0 "$drd" log --all --grep 'appends a configuration' nats.drd
@@ -62,10 +70,13 @@ for library in ${*:-hashicorp etcd nats dragonboat}; do
     expect 0 "$drd" simulate -o "$library.drd" -- "$library/node"
     says 0 "$library.drd" 'none null 3 true'
     [ "$library" != nats ] || { nats_peers && nats_drops; }
+    [ "$library" != hashicorp ] || loses hashicorp hole 2 5 'T05 seen 1'
     [ "$library" = etcd ] || continue
 
     [ "$(jq .checked.client_operations out)" = 1 ] || wrong "etcd's read was not seen"
     expect 0 "$drd" simulate -o forgets.drd -- etcd/node forgets
     says 1 forgets.drd 'violated T15 3 true'
+    loses etcd wiped 2 3 'T14 seen 1'
+    loses etcd shrinks 1 3 'T10 null 1'
 done
 leave

@@ -64,7 +64,7 @@ static enum section print_heads(const struct verdict *v, const struct verdict_st
 static bool is_cause(const struct verdict *v, const struct chain_step *step)
 {
     const struct raft_witness *at = &v->cause.rule_break->at;
-    return v->cause.steps > 1 && step->at.process == at->process && step->at.sequence == at->sequence;
+    return v->cause.steps > 1 && step->at.process == at->process && step->at.sequence == at->sequence && step->at.part == at->part;
 }
 
 /* The event says who acts, unless the node shares its process. A fault inside the process is an act of DRD. */
@@ -109,7 +109,7 @@ void verdict_chain_print(const struct verdict *v, const struct verdict_style *st
 void verdict_cause_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
     const struct raft_break *b = v->cause.rule_break;
-    verdict_label(v->finding ? SECTION_CAUSE : SECTION_RULE, style, out);
+    verdict_label(v->finding || v->cause.explains_crash ? SECTION_CAUSE : SECTION_RULE, style, out);
     if (!b && v->finding && v->finding->is_from_start) {
         fprintf(out, "unknown: it happened before the recording began\n");
         return;

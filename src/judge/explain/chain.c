@@ -28,13 +28,18 @@ struct draft {
     bool is_outcome_told; /* the step of the cause says who elected the node (stood_by_mistake) */
 };
 
-/* One step an event: of two, the one of higher rank says more. */
+static bool is_same_step(const struct raft_witness *a, const struct raft_witness *b)
+{
+    return a->process == b->process && a->sequence == b->sequence && a->part == b->part;
+}
+
+/* One step an event, or a part of one: of two, the one of higher rank says more. */
 static void draft_sentence(struct draft *d, enum rank rank, const struct raft_witness *at, const struct sentence *says)
 {
     size_t i = 0;
     if (at->how == RAFT_HOW_NONE)
         return;
-    while (i < d->rows && (d->row[i].step.at.process != at->process || d->row[i].step.at.sequence != at->sequence))
+    while (i < d->rows && !is_same_step(&d->row[i].step.at, at))
         i++;
     if (i == DRAFT_STEPS || (i < d->rows && d->row[i].rank >= rank))
         return;
@@ -59,7 +64,7 @@ static void draft_said(struct draft *d, enum rank rank, const struct raft_witnes
 static void draft_timer(struct draft *d, const struct raft_witness *at)
 {
     for (size_t i = 0; i < d->rows; i++) {
-        if (d->row[i].step.at.process == at->process && d->row[i].step.at.sequence == at->sequence)
+        if (is_same_step(&d->row[i].step.at, at))
             d->row[i].step.timer = d->row[i].rank == RANK_ELECTION;
     }
 }
@@ -89,7 +94,7 @@ static void draft_merge(struct draft *d)
     bool said = is_same_said(d->cause, d->finding);
     for (size_t i = 0; i + 1 < d->rows; i++) {
         struct chain_step *cause = &d->row[i].step, *next = &d->row[i + 1].step;
-        bool at_once = next->at.sequence - cause->at.sequence <= AT_ONCE;
+        bool at_once = d->finding && next->at.node == cause->at.node && next->at.sequence - cause->at.sequence <= AT_ONCE;
         if (d->row[i].rank != RANK_CAUSE || d->row[i + 1].rank != RANK_VIOLATION || cause->at.process != next->at.process ||
             (!said && !at_once))
             continue;
@@ -360,7 +365,7 @@ static bool says_all(const struct draft *d, const struct raft_term *t, const str
 static bool stood_by_mistake(struct draft *d, const struct raft_vote *own, uint64_t term, const struct sentence *voters)
 {
     struct chain_step *cause = &d->row[0].step; /* it comes first, until all are there */
-    if (own->witness.process != cause->at.process || own->witness.sequence != cause->at.sequence)
+    if (!is_same_step(&own->witness, &cause->at))
         return false;
     if (!sentence_is_empty(voters) && !d->is_outcome_told) /* several entries may be of that term */
         sentence_say(&cause->says, "; it becomes candidate of term {}{}", say_term(term), say_sentence(voters));
@@ -574,6 +579,9 @@ void chain_build(struct cause *c, const struct raft_model *m, const struct raft_
         draft_companions(&d);
         draft_violation(&d, f);
     }
+    if (c->explains_crash && b->in_hand.order != b->at.order)
+        draft_add(&d, RANK_VIOLATION, &b->in_hand,
+                  b->request ? "gets that message, and crashes" : "does not find an acknowledged entry, and crashes");
     if (b->class == RAFT_T14 || b->class == RAFT_T15 || b->class == RAFT_T25)
         draft_restart(&d, b);
     if (b->class == RAFT_T03 || b->class == RAFT_T05)
@@ -595,7 +603,7 @@ static void make_room(struct cause *c)
     const struct raft_witness *cause = &c->rule_break->at;
     if (c->steps < CHAIN_STEPS)
         return;
-    const size_t lost = c->step[0].at.process == cause->process && c->step[0].at.sequence == cause->sequence;
+    const size_t lost = is_same_step(&c->step[0].at, cause);
     c->steps--;
     memmove(&c->step[lost], &c->step[lost + 1], (c->steps - lost) * sizeof *c->step);
 }
@@ -611,6 +619,7 @@ void chain_insert(struct cause *c, uint32_t process, uint64_t event, int node, c
     struct raft_witness witness = c->step[at].at;
     witness.process = process;
     witness.sequence = event;
+    witness.part = 0;
     witness.node = node < 0 ? witness.node : (uint16_t)node;
     memmove(&c->step[at + 1], &c->step[at], (c->steps++ - at) * sizeof *c->step);
     c->step[at] = (struct chain_step){

@@ -31,6 +31,9 @@ static bool decision_of(const struct raft_break *b, struct probe_decision *d)
     d->is_second = b->class == RAFT_T01 || b->class == RAFT_T18;
     d->is_lowered = !strcmp(b->shape, "lowered");
     d->is_in_memory = b->class != RAFT_T05;
+    /* Neither a wrong request nor an entry that is found missing is a change of the node's log. */
+    if ((b->request && (b->class == RAFT_T11 || b->class == RAFT_T17)) || text_is(b->shape, "store-lost"))
+        return false;
     if (b->spoils == RAFT_SPOILS_ELECTION && b->class != RAFT_T03)
         d->kind = is_election ? PROBE_LED : PROBE_VOTED;
     else if (b->spoils == RAFT_SPOILS_COMMIT)

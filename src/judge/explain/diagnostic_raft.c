@@ -178,6 +178,12 @@ static void evidence_describe(struct diagnostic *d, const struct verdict *v)
     if (d->evidence == CLAIM_PROVED && v->proof) {
         proof_words(v->proof, text, sizeof text);
         diagnostic_note(d, NOTE_EVIDENCE, "%s", text);
+    } else if (v->cause.explains_crash) {
+        const struct raft_break *b = v->cause.rule_break;
+        verdict_short_event(v, &b->in_hand, text, sizeof text);
+        diagnostic_note(
+            d, NOTE_EVIDENCE, "%s crashed %s, at %s", verdict_short_name(v, v->model->node[b->in_hand.node].name),
+            b->request ? "while it handled this message" : "when it did not find an acknowledged entry", text);
     } else if (v->finding && !v->key_difference.entry.entry.index) {
         diagnostic_note(d, NOTE_EVIDENCE, "recorded events link this decision to the violation");
     }
@@ -285,6 +291,8 @@ bool diagnostic_from_raft(struct diagnostic *d, const struct verdict *v)
         outage_describe(d, v);
     } else if (v->finding) {
         violation_describe(d, v);
+    } else if (v->cause.explains_crash) {
+        break_describe(d, v, v->cause.evidence);
     } else if (is_rule_finding(v)) {
         d->is_warning = !v->inside;
         break_describe(d, v, CLAIM_SEEN);

@@ -246,5 +246,6 @@ void conclusion_judge(struct conclusion *c, const struct conclusion_run *run, un
     refusals_conclude(c, run);
     former_names_keep(c, run);
     name_give(c, run);
+    link_crash(c);
     fingerprint_restore(c, run->store);
 }

@@ -1,5 +1,6 @@
 // Three nodes of etcd's library write, change their leader and read. With the argument "forgets", node 2 is restarted
-// without its vote, and votes again in the same term.
+// without its vote, and votes again in the same term. With "wiped", the leader's next heartbeat reaches it instead.
+// With "shrinks", its store drops an entry while it runs.
 package main
 
 import (
@@ -48,7 +49,17 @@ func main() {
 	deliver(3)
 	nodes[1].Propose([]byte("x=1"))
 	deliver(3)
-	if len(os.Args) > 1 {
+	switch os.Args[len(os.Args)-1] {
+	case "wiped":
+		start(2)
+		nodes[1].Tick()
+		deliver(3)
+	case "shrinks":
+		first, _ := disks[2].Entries(2, 3, 999)
+		disks[2].Append(first)
+		nodes[2].Campaign()
+		log.Fatal("the check failed")
+	case "forgets":
 		start(2)
 		nodes[3].Campaign()
 		deliver(1)

@@ -4,6 +4,7 @@ package main
 import (
 	"fmt"
 	"io"
+	"os"
 	"time"
 
 	"github.com/hashicorp/raft"
@@ -16,6 +17,10 @@ func must(err error) {
 }
 
 func main() {
+	if len(os.Args) > 1 {
+		hole()
+		return
+	}
 	var first *raft.Raft
 	for i := range 3 {
 		transport, err := raft.NewTCPTransport("127.0.0.1:0", nil, 2, time.Second, io.Discard)
