@@ -46,7 +46,7 @@ expect 0 "$drd" replay packed.drd
 
 # Stacks are read through the files that the replay has brought.
 for run in dynamic deleted packed; do
-    event=$("$drd" log $run.drd | awk '/^(dynamic|deleted)#.* getpid/ { print $1; exit }')
+    event=$("$drd" log --all $run.drd | awk '/^(dynamic|deleted)#.* getpid/ { print $1; exit }')
     stack_has $run.drd "$event" 'main.*program.c:5'
 done
 

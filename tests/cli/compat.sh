@@ -57,7 +57,7 @@ explains() {
 
 # The line of the cause is stored in the run. For any other event, the stack is read in a replay.
 has_stack_of_first_send() {
-    event=$("$drd" log "$1" | awk '/^n1@.* (write|sendto)/ { print $1; exit }')
+    event=$("$drd" log --all "$1" | awk '/^n1@.* (write|sendto)/ { print $1; exit }')
     stack_has "$1" "$event" "$2"
 }
 

@@ -29,7 +29,7 @@ says "^=> *$fails:" '[-]1$' "^=> *$((fails + 2)):"
 grep -q 'Delve is too old' out || says '"TestTerm"'
 
 # At any other event, gdb selects the program's own frame.
-last=$("$drd" log go.drd --node "${event%@*}" | sed -n '$s/ .*//p')
+last=$("$drd" log --grep @ go.drd --node "${event%@*}" | sed -n '$s/ .*//p')
 debug "go.drd@$last"
 says '^#[1-9].* main.main '
 

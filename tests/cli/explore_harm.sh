@@ -16,7 +16,7 @@ jq -r '.[1].plan' runs | grep -q "^at [0-9.]* crash $node\$" || wrong "$node has
 
 # Up to that fault, the node does the same in both runs.
 for i in 0 1; do
-    "$drd" log "$(jq -r ".[$i].run" runs)" --node "$node" --to "$(jq '.[0].exposures[-1][1] / 1e9 - 1e-6' runs)" >events.$i
+    "$drd" log --grep @ "$(jq -r ".[$i].run" runs)" --node "$node" --to "$(jq '.[0].exposures[-1][1] / 1e9 - 1e-6' runs)" >events.$i
 done
 [ -s events.0 ] && cmp -s events.0 events.1 || wrong "the runs differ before the fault"
 leave

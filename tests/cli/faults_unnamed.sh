@@ -9,19 +9,19 @@ printf 'vary 0\nuntil 9s\nkill 100 100ms\n' >kills.model
 
 expect 0 "$drd" simulate --model kills.model -o run.drd -- sh -c "$server & sleep 10"
 [ "$(faults_of | grep -c "restart.*$name")" -ge 2 ] || wrong "the server was not restarted twice: $(faults_of)"
-expect 0 "$drd" log --node $name run.drd
+expect 0 "$drd" log --all --node $name run.drd
 [ "$(grep -c "^$name@.* listen " out)" -ge 3 ] || wrong "the restarted servers do not have the name"
 expect 0 "$drd" show "run.drd@$name@3"
 expect 0 "$drd" replay run.drd
 
 run_fact run.drd plan >stored.plan
 expect 0 "$drd" simulate --plan stored.plan -o again.drd -- sh -c "$server & sleep 10"
-[ "$("$drd" log run.drd)" = "$("$drd" log again.drd)" ] || wrong "the stored plan gives another run"
+[ "$("$drd" log --all run.drd)" = "$("$drd" log --all again.drd)" ] || wrong "the stored plan gives another run"
 
 # A test that names a node has chosen its nodes.
 expect 0 "$drd" simulate --model kills.model -o run.drd -- sh -c "$server & sleep 0.1; DRD_NODE=n1 sleep 99 & sleep 10"
 faults_of | grep -q 'kill.*n1' || wrong "a single node got no fault"
-! "$drd" log run.drd | grep -q "^$name" || wrong "a helper became a node"
+! "$drd" log --all run.drd | grep -q "^$name" || wrong "a helper became a node"
 
 # The command would end with a program in the foreground.
 for command in "$server" "timeout 99 $server" "DRD_NODE=n1 $server"; do

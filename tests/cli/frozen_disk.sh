@@ -64,5 +64,5 @@ DRD_NODE=n "$drd" record -o left.drd -- sh -c '"$0" disk alone >left.out &
     until [ -s left.out ] && grep -q ") D " /proc/$!/stat; do sleep 0.02; done' "$node" 2>err || wrong "left: not recorded"
 thaw
 wait_for sh -c "! grep -q ') [DRS] ' /proc/$(cat left.out)/stat"
-"$drd" log left.drd | grep -q 'mkdir.*\.\.\.' || wrong "left: the stalled call is missing"
+"$drd" log --all left.drd | grep -q 'mkdir.*\.\.\.' || wrong "left: the stalled call is missing"
 leave

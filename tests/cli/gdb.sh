@@ -10,7 +10,7 @@ node=$1/tests/nodes/gdb_node
 
 # numbered RUN: its events have the numbers that stand below. On a busy machine a stamp of the time may have one, too.
 numbered() {
-    "$drd" log "$1" --node node | awk '{ split($1, event, "@"); if (event[2] != NR - 1) exit 1 }'
+    "$drd" log --grep @ "$1" --node node | awk '{ split($1, event, "@"); if (event[2] != NR - 1) exit 1 }'
 }
 
 for how in exit kill crash; do
@@ -44,7 +44,7 @@ says '^node@18  mark term 1' '= 7$' '^node@26  getrandom' '= 10$' '^node@27  wri
 # without a breakpoint of its own no event is missed: one after another they are those of the log
 debug exit.drd:node@2 drd-next drd-next drd-next drd-next drd-next drd-next drd-next drd-next drd-next drd-next
 sed -n 's/^node@\([0-9]*\) .*/\1/p' out >seen
-"$drd" log exit.drd --node node --from node@2 | sed -n 's/^node@\([0-9]*\) .*/\1/p' | head -n 11 | cmp - seen || wrong "other events than drd log has"
+"$drd" log --grep @ exit.drd --node node --from node@2 | sed -n 's/^node@\([0-9]*\) .*/\1/p' | head -n 11 | cmp - seen || wrong "other events than drd log has"
 
 # a breakpoint of the user's on the way, with a condition; it stays when going back, and so does its number of hits
 debug exit.drd:node@2 'break step if number == 6' 'drd-goto 40' drd-event 'print number' 'drd-goto 40' 'drd-goto 3' continue \

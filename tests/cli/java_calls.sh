@@ -31,7 +31,7 @@ simulate 'random 77\ndelays 3\nlonger Foo.java:1 1 0.1\nsleep Foo.java:12+2 2.. 
 says out '^flags 3 delays 3 seed 77 steps 1'
 [ "$(grep -c 'others ran' out)" -eq 2 ] || wrong "not two sleeps"
 replays
-expect 0 "$drd" log run.drd
+expect 0 "$drd" log --all run.drd
 [ "$(grep -c 'sleep for 10.* at .*Foo.java:12+2' out)" -eq 2 ] || wrong "the log lacks the sleeps"
 
 simulate 'sleep Foo.java:12+2 4 0.01\nsleep Bar.java:3 every 0.01'

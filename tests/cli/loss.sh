@@ -82,7 +82,7 @@ lose cut "$damage" "pad:log:9000 put:log sync:log ack then read:log cut:log:0"
 is '.kind == "damaged" and .evidence == "seen" and .copies[0].end == "truncated"'
 says "first harm was at 2.000 s: a fault flipped a bit in n1's n1/log"
 event=$(jq -r '.promise.loss.copies[0].ended.event' json)
-"$drd" log --node n1 cut.drd | grep -q "^$event .*ftruncate" || wrong "$event is not the truncation"
+"$drd" log --all --node n1 cut.drd | grep -q "^$event .*ftruncate" || wrong "$event is not the truncation"
 expect 1 "$drd" explain cut.drd
 grep -q -- "--until $event" out || wrong "the first screen does not stop at $event"
 grep -q '^COPIES .*"val-7-000123;" was in 1 file' out || wrong "no section COPIES"

@@ -31,7 +31,7 @@ wait $outer || true
 rm -rf spool/*
 expect 0 "$drd" merge --force -o all.drd stopped.drd killed.drd
 grep -q 'killed.drd: its recorder was killed' err || wrong "no warning"
-expect 0 "$drd" log --node killed all.drd
+expect 0 "$drd" log --all --node killed all.drd
 grep -q 'the last words' out || wrong "the events before the kill are lost"
 expect 0 "$drd" fsck all.drd
 expect 0 "$drd" replay all.drd

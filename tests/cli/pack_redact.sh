@@ -41,8 +41,8 @@ for name in T07 T16; do cp $name.r.drd theirs.d/$name.drd; done
 "$drd" triage --json theirs.d | grep -o '"fingerprint":"[^"]*"' | sort >theirs
 [ -s ours ] || wrong "no fingerprint"
 cmp -s ours theirs || wrong "other fingerprints"
-expect 0 "$drd" log T07.r.drd
-[ "$("$drd" log T07.drd | wc -l)" -eq "$(wc -l <out)" ] || wrong "other events"
+expect 0 "$drd" log --all T07.r.drd
+[ "$("$drd" log --all T07.drd | wc -l)" -eq "$(wc -l <out)" ] || wrong "other events"
 expect 1 "$drd" explain T07.r.drd
 grep -q '^REPRODUCE  *from the original run' out || wrong "a line that cannot work is given to reproduce it"
 refuse 125 "drd: T07.r.drd was redacted: the inputs of its processes were removed*" "$drd" replay T07.r.drd

@@ -81,7 +81,20 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     expect 1 "$drd" diff etcd.drd forgets.drd
     grep -q '^FIRST  *n2, elections' out || wrong "diff does not name the node that voted"
     expect 0 "$drd" log etcd.drd
-    grep -q 'node 1: .*sends RequestVote to 2' out || wrong "log does not name the nodes"
+    step=$(awk '/^n2@.* gets RequestVote for term . from n1; votes for n1/ { print $1; exit }' out)
+    expect 0 "$drd" show --json --frames "etcd.drd@$step"
+    jq -e '.step.after.vote == "n1" and (.frames[0].function | endswith(".Step"))' out >/dev/null || wrong "no stack at $step"
+    sent=$(jq -r .step.received.sent_event out)
+    expect 0 "$drd" show --frames "etcd.drd@$sent"
+    grep -q '\.campaign ' out || wrong "$sent has the stack of another message"
+    expect 0 "$drd" sql --csv etcd.drd "SELECT m.event, m.type FROM message m JOIN step s ON s.event = received_event WHERE s.event = '$step'"
+    grep -q "^$sent,RequestVote" out || wrong "the message has no row"
+    expect 0 "$drd" log --from "$step" --to "$step" etcd.drd
+    [ "$(cut -d ' ' -f 1 out)" = "$step" ] || wrong "log has other steps than $step"
+    expect 0 "$drd" replay etcd.drd --until "$step" --gdb --gdb-args -batch
+    grep -q '^n2: receives RequestVote from n1' err || wrong "gdb does not stop at $step"
+    expect 0 "$drd" log --grep RequestVote etcd.drd
+    [ "$(wc -L <out)" -lt 200 ] || wrong "several messages are in one line"
     expect 0 "$drd" log --from library#1/2@5 etcd.drd
     expect 0 "$drd" report --no-source -o page.html hashicorp.drd
     [ "$(grep -o 'x=1 (applied)' page.html | wc -l)" -eq 3 ] || wrong "the report lacks the log of a node"

@@ -50,7 +50,7 @@ sent() {
     rm -f run.drd
     expect 0 "$drd" "$1" -o run.drd -- ./relay "$2"
     expect 0 "$drd" replay run.drd
-    "$drd" log run.drd | grep -o 'sends [^;]*'
+    "$drd" log --all run.drd | grep -o 'sends [^;]*'
 }
 
 sent record write >wanted

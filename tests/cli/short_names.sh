@@ -57,9 +57,9 @@ for name in n2 n1/127.0.0.1:4001; do
     expect 0 "$drd" replay addresses.drd --node "$name" --until "$name@2"
     refuse 5 "drd: n1 had written no file*" "$drd" checkout "addresses.drd@$name@2" files
 done
-expect 0 "$drd" log numbers.drd --node n2 --from n2@1 --to n10@2
-grep -q "n2 shares the process nodes#1" err || wrong "log does not say that it shows the whole process"
-expect 0 "$drd" log long.drd --node n4
+expect 0 "$drd" log --all numbers.drd --node n2 --from n2@1 --to n10@2
+grep -q "nodes#1/2 shares the process nodes#1" err || wrong "log does not say that it shows the whole process"
+expect 0 "$drd" log --all long.drd --node n4
 [ "$(cut -d @ -f 1 out | grep -v '^ ' | sort -u)" = server-in-the-east ] || wrong "log shows other nodes than n4"
 expect 0 "$drd" diff long.drd:n4 long.drd:server-in-the-east
 refuse 129 "drd: diff cannot tell n7 from the other nodes of nodes#1*" "$drd" diff long.drd:n4 numbers.drd:n7

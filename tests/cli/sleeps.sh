@@ -40,7 +40,7 @@ says err 'that visit never came'
 
 export GODEBUG=clobberfree=1
 simulate 0 "sleep $(at sum) every 0.005" ./t -test.run Registers
-[ "$("$drd" log run.drd | grep -c ' sleep for 5')" -eq 24 ] || wrong "not one sleep for each element"
+[ "$("$drd" log --all run.drd | grep -c ' sleep for 5')" -eq 24 ] || wrong "not one sleep for each element"
 expect 0 "$drd" replay run.drd
 unset GODEBUG
 if command -v gdb >/dev/null; then
@@ -65,7 +65,7 @@ expect 1 "$drd" record --chaos --seed 25 --until-failure --runs 1000 -- ./t -tes
 expect 0 "$drd" replay @
 
 simulate 0 'holds short 2\nlines all' ./t -test.run Ticks
-"$drd" log run.drd | grep -m1 'hold for\|a test begins' >out || true
+"$drd" log --all run.drd | grep -m1 'hold for\|a test begins' >out || true
 says out 'a test begins'
 
 # ---- A run that never ends is a hang.

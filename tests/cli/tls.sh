@@ -26,7 +26,7 @@ expect 0 "$search" redacted.drd clearword firsthalf secondhalf
 is_read run.drd
 expect 1 "$search" run.drd clearword
 expect 0 "$search" run.drd firsthalf secondhalf
-expect 0 "$drd" log --node n2 run.drd
+expect 0 "$drd" log --all --node n2 run.drd
 grep -q 'n2@.* recvfrom .*AppendEntries' out || wrong "the log shows no message at the socket event"
 expect 0 "$drd" export --format pcapng run.drd
 [ ! -s err ] && ! grep -q clearword out || wrong "the capture is not that of the wire"

@@ -52,7 +52,7 @@ prints '^150 events' events held.drd n@1
 # A checkpoint that became due just before a hold once moved the stop to the thread that ran during the hold.
 echo "sleep traced_node.c:$(grep -n '/\* pays \*/' "$source" | cut -d: -f1) 20 0.01" >plan
 "$drd" simulate --plan plan -o slept.drd -- env DRD_NODE=n "$node" locks >/dev/null 2>err
-prints '^the same stop' late slept.drd "$("$drd" log slept.drd | sed -n 's/ .* for 10.00 ms at .*//p')"
+prints '^the same stop' late slept.drd "$("$drd" log --all slept.drd | sed -n 's/ .* for 10.00 ms at .*//p')"
 
 prints '^1[0-9][0-9] moves back, 0 inexact' back maps.drd n@20 "$visit"
 prints '^1[0-9][0-9] moves back, 0 inexact' back turns.drd n@20 "w$(address visited)"

@@ -17,7 +17,7 @@ expect 1 "$drd" simulate --seed 1 -o base.drd -- sh "$scene" "$build"
 expect 1 "$drd" explain --json base.drd
 cause=$(python3 -c 'import json; print(json.load(open("out"))["cause"]["event"])')
 # what n1 did at the cause was to read n3's acknowledgement; n3's last send of it before then:
-at=$("$drd" log base.drd --no-pager --node n1 --from "$cause" --to "$cause" | awk '{ print $2 }')
+at=$("$drd" log --all base.drd --no-pager --node n1 --from "$cause" --to "$cause" | awk '{ print $2 }')
 ack=$("$drd" log base.drd --no-pager --node n3 --kind write --to "$at" | awk '/ 64 bytes/ { event = $1 } END { print event }')
 [ -n "$ack" ] || wrong "no acknowledgement of n3 before $cause at $at"
 
@@ -53,7 +53,7 @@ grep -q 'the change was not applied' out || wrong "a change that cannot be made 
 expect 0 "$build/tests/tools/same" base.drd same-0.drd
 
 # the acknowledgement waits until n1 has told a client how far it is: it commits later, and wrongly all the same
-answer=$("$drd" log base.drd --no-pager --node n1 --from "$cause" | awk '/write .* "1 STAT/ { print $1; exit }')
+answer=$("$drd" log --all base.drd --no-pager --node n1 --from "$cause" | awk '/write .* "1 STAT/ { print $1; exit }')
 expect 1 "$drd" whatif --before "$answer" "$cause" -o . base.drd
 grep -q "^CHANGE     $answer before $cause" out || wrong "before: $(cat out)"
 grep -q '^CHANGED    1 of 1 violated, 1 with the same fingerprint' out || wrong "before: $(cat out)"
@@ -66,7 +66,7 @@ late=$("$drd" log changed-0.drd --no-pager --node n1 --kind mark | awk '/mark co
 over=rm#1@3 # what the script does last is to remove its directory
 expect 0 "$drd" whatif --before "$over" "$cause" --json base.drd
 grep -q '"changes": *\["'"$over before $cause"'"\]' out || wrong "before: $(cat out)"
-saved=$("$drd" log base.drd --no-pager --node n3 --to "$ack" | awk '/ fdatasync / { event = $1 } END { print event }')
+saved=$("$drd" log --all base.drd --no-pager --node n3 --to "$ack" | awk '/ fdatasync / { event = $1 } END { print event }')
 expect 1 "$drd" whatif --before "$over" "$saved" base.drd
 if grep -q 'was not applied' out; then wrong "what n3 does does not wait: $(cat out)"; fi
 # ... and where it had happened before, there is no change

@@ -17,7 +17,7 @@ END
 
 # event RUN NODE PATTERN: the first such event in the log
 event() {
-    "$drd" log "$1" --node "$2" | awk -v pattern="$3" '$0 ~ pattern { print $1; exit }'
+    "$drd" log --all "$1" --node "$2" | awk -v pattern="$3" '$0 ~ pattern { print $1; exit }'
 }
 
 # whatif RUN VIOLATED OPTION...: two leaders are elected without the change. VIOLATED is 1 if that also happens with it.

@@ -237,8 +237,13 @@ static void file_search(const struct nodes *files, const struct store_process *p
     const struct shown_fact fact = *d->id ? shown_fact_find(store, d) : (struct shown_fact){0};
     const bool is_state = fact.process && fact.kind != RAFT_FACT_SENT && fact.kind != RAFT_FACT_RECEIVED;
     const bool begins_with_fact = is_state && (fact.is_lost || !names_decision(files->file[0], d));
-    if (begins_with_fact || s->wants_only_fact)
+    /* Many messages leave between two events, so only the fact tells which of them was wrong. */
+    const bool is_wrong_message =
+        fact.sends_entries && (d->has_only_message || d->kind == PROBE_CHANGED_LOG) && files->file[0]->is_shipped;
+    if (begins_with_fact || is_wrong_message || s->wants_only_fact)
         source_change(files, d, &fact, s->stack, &s->stop);
+    if (is_wrong_message)
+        s->stop.place = PROBE_AT_DECISION;
     if (s->wants_only_fact)
         return;
 

@@ -11,9 +11,10 @@ struct shown_fact {
     uint32_t process; /* 0: there is none */
     uint64_t event;
     enum raft_fact_kind kind;
-    uint64_t key;  /* shown_fact_key */
-    size_t number; /* from 1, among the node's facts with this key at this event */
-    bool is_lost;  /* It shows the change that a restart lost. */
+    uint64_t key;       /* shown_fact_key */
+    size_t number;      /* from 1, among the node's facts with this key at this event */
+    bool is_lost;       /* It shows the change that a restart lost. */
+    bool sends_entries; /* It is the sending of an AppendEntries. */
 };
 
 /* source.c. Fills in the stack of the thread that has the hit. */

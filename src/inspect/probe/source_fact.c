@@ -62,6 +62,7 @@ static void fact_see(void *context, const struct raft_fact *f)
         map_fini(&c->equal);
     c->event = f->sequence;
     struct shown_fact shown = {f->process, f->sequence, f->kind, shown_fact_key(f), .is_lost = is_lost_change(d, f)};
+    shown.sends_entries = f->kind == RAFT_FACT_SENT && f->message->type == RAFT_APPEND_ENTRIES;
     shown.number = (uintptr_t)map_get(&c->equal, shown.key) + 1;
     map_put(&c->equal, shown.key, (void *)shown.number);
 

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -130,4 +131,14 @@ bool verdict_names_legend(const struct verdict *v, char *out, size_t size)
     free(visible);
     free(text);
     return true;
+}
+
+void verdict_step_name(const struct verdict *v, const struct raft_witness *w, char *name, size_t size)
+{
+    const struct raft_model *m = v->model;
+    const char *protocol = w->part && w->node < m->nodes ? m->cluster[m->node[w->node].cluster].protocol : NULL;
+    if (!protocol || !text_is(protocol, PROBED_PROTOCOL))
+        return;
+    verdict_short_event(v, w, name, size);
+    snprintf(name + strlen(name), size - strlen(name), ".%u", (unsigned)w->part);
 }

@@ -10,6 +10,8 @@
 const char *verdict_short_name(const struct verdict *v, const char *name);
 /* "n0@4711": the event of a witness, under the name of its node. */
 void verdict_short_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size);
+/* If the witness is between two events, replaces the name of its event by its own: "n0@4711.12". */
+void verdict_step_name(const struct verdict *v, const struct raft_witness *w, char *name, size_t size);
 /* Renames the nodes of a sentence. An event is renamed only if its process is a node. */
 struct sentence verdict_short_sentence(const struct verdict *v, const struct sentence *s);
 /* Makes a renamed copy, for reasons_next_line. The caller frees it with reasons_fini. */

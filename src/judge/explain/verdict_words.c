@@ -27,6 +27,8 @@ void verdict_event(const struct verdict *v, const struct raft_witness *w, char *
         event_name(p, w->sequence, out, size);
     else
         snprintf(out, size, "%s@%" PRIu64, v->model->node[w->node].name, w->sequence);
+    if (v->has_short_names)
+        verdict_step_name(v, w, out, size);
 }
 
 const char *verdict_node(const struct verdict *v, const struct raft_side *side, const struct raft_witness *w)

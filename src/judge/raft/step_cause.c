@@ -68,7 +68,7 @@ static bool may_cause_replication(const struct raft_step *step, const struct raf
         return true;
     if (is_acknowledgement(in) && !m->entries && m->type == RAFT_APPEND_ENTRIES)
         return HAS(changes, COMMIT) || (is_from_peer && !m->queued);
-    return is_from_peer;
+    return is_from_peer && !(m->queued && in->type == RAFT_OTHER); /* Another thread sends such heartbeats. */
 }
 
 static bool may_cause_message(const struct raft_step *step, const struct raft_message *m, unsigned changes)
@@ -112,6 +112,9 @@ static bool may_cause_election_change(const struct raft_step *step, unsigned cha
 
 static bool may_cause_append(const struct raft_step *step, const struct raft_fact *f, const struct step_state *now)
 {
+    /* A new leader may write its first entry before a message shows its role. */
+    if (now->role == RAFT_VIEW_IS_CANDIDATE && step->received.type == RAFT_REQUEST_VOTE_RESULT)
+        return step->received.success && f->entry.term == now->term;
     if (now->role != RAFT_VIEW_IS_LEADER)
         return step->kind == STEP_OTHER && !step->sents && step_is_soon(step, f);
     if (HAS(step->changes, LEADER))

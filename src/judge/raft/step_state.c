@@ -4,14 +4,25 @@
 
 static enum raft_view_role role_of(const struct step_life *life, const struct raft_node *n, uint64_t term)
 {
-    const bool is_stated = term && n->role_term == term;
-    const bool has_stepped_down = is_stated && n->role != RAFT_VIEW_IS_CANDIDATE && n->role != RAFT_VIEW_IS_LEADER;
-    if (!term || has_stepped_down)
+    if (!term || life->stepped_down == term)
         return RAFT_VIEW_IS_FOLLOWER;
     if (n->leading == term)
         return RAFT_VIEW_IS_LEADER;
-    return (is_stated || life->stood == term) && life->followed != term ? RAFT_VIEW_IS_CANDIDATE
-                                                                        : RAFT_VIEW_IS_FOLLOWER;
+    return life->stood == term && life->followed != term ? RAFT_VIEW_IS_CANDIDATE : RAFT_VIEW_IS_FOLLOWER;
+}
+
+/* Some sources report only who leads, so a later vote for itself makes a reported follower a candidate. */
+static void reported_role_see(struct step_life *life, const struct raft_node *n, const struct raft_fact *f)
+{
+    const bool is_reported_follower = n->role_term && n->role == RAFT_VIEW_IS_FOLLOWER;
+    if (is_reported_follower && f->kind == RAFT_FACT_APPEND && f->entry.term == life->stood)
+        life->stood = 0;
+    if (f->kind != RAFT_FACT_ROLE)
+        return;
+
+    const bool follows = f->role != RAFT_VIEW_IS_CANDIDATE && f->role != RAFT_VIEW_IS_LEADER;
+    life->stepped_down = follows && n->leading == f->term ? f->term : 0;
+    life->stood = f->role == RAFT_VIEW_IS_CANDIDATE ? f->term : 0;
 }
 
 /* The candidate for whom the fact shows a vote in this term, or "". */
@@ -44,6 +55,7 @@ static unsigned election_update(struct step_life *life, const struct raft_node *
     if (*vote && !f->loaded && (asks_for_votes || text_is(vote, n->id)))
         life->stood = term;
 
+    reported_role_see(life, n, f);
     const enum raft_view_role role = role_of(life, n, term);
     if (role != s->role || term != s->term)
         changes |= STEP_CHANGE(RAFT_VIEW_FOLLOWER + role);

@@ -231,8 +231,8 @@ static void changes_add(char *out, const struct step_names *n, const struct raft
     }
     if (HAS(step, MEMBERS))
         members_add(out, n, step);
-    if (HAS(step, COMMIT))
-        add(out, "; commits %" PRIu64, step->after.commit);
+    if (HAS(step, COMMIT)) /* Without a message as its cause, the step only shows an earlier commit. */
+        add(out, "; %s %" PRIu64, step->kind == STEP_MESSAGE ? "commits" : "has committed", step->after.commit);
     if (HAS(step, APPLY))
         add(out, "; applies %" PRIu64, step->after.applied);
 }

@@ -273,15 +273,18 @@ static void fact_see(void *context, const struct raft_observation *seen)
     const struct log_story *s = t->story;
     const struct step_at *owner = steps_owner(t->steps);
     ends_add(t, seen->fact->time);
+    if (bound_compare(&s->from, seen->fact) >= 0)
+        range_begin(t, owner ? owner->order : seen->model->facts);
+    if (owner && owner->order < t->first_order && !bound_compare(&s->from, seen->fact))
+        t->first_order = owner->order;
+    if (bound_compare(&s->to, seen->fact) > 0)
+        range_end(t, t->order);
+    incident_add(t, seen->fact);
+
     t->order = seen->model->facts;
     t->event_has_row |= owner != NULL;
-    if (bound_compare(&s->from, seen->fact) >= 0)
-        range_begin(t, owner ? owner->order : t->order);
-    if (bound_compare(&s->to, seen->fact) > 0)
-        range_end(t, t->order - 1);
     if (owner && s->view->cause && s->view->cause->at.order == t->order)
         t->cause_order = owner->order;
-    incident_add(t, seen->fact);
     if (s->to.at.part && !bound_compare(&s->to, seen->fact))
         range_end(t, t->order);
 }

@@ -55,6 +55,16 @@ static void message_print(const struct step_moment *m, const struct step_names *
     entries_print(m, message);
 }
 
+static void state_print(const struct step_names *n, const struct raft_step *step, const char *label,
+                        const struct step_state *state)
+{
+    char text[STEP_TEXT_SIZE];
+    printf(LABEL "%s", label, step_state_text(state, text));
+    if (step->changes & STEP_CHANGE(RAFT_VIEW_VOTE) && *state->vote)
+        printf(", voted for %s", step_id_name(n, step->node, state->vote));
+    putchar('\n');
+}
+
 static void cause_print(const struct step_view *v)
 {
     const struct sentence says = verdict_short_sentence(&v->conclusion->verdict, &v->cause->says);
@@ -77,8 +87,8 @@ void show_step_print(const struct step_moment *m, const struct step_view *v, boo
     if (step->received.type)
         message_print(m, n, &step->received, step->sender, &step->sent_at);
     if (step->changes) {
-        printf(LABEL "%s\n", "before", step_state_text(&step->before, text));
-        printf(LABEL "%s\n", "after", step_state_text(&step->after, text));
+        state_print(n, step, "before", &step->before);
+        state_print(n, step, "after", &step->after);
     }
     for (size_t i = 0; i < step->sents; i++)
         message_print(m, n, &step->sent[i], m->arrival[i].node, &m->arrival[i].at);

@@ -73,6 +73,8 @@ static void put_events(const struct scene *s, struct texts *t, struct json_write
     jw_put_object(j, "events");
     EVENT_COLUMN("lane", e->lane == SCENE_OUTSIDE ? -1 : e->lane);
     EVENT_COLUMN("number", event_number(s, e));
+    EVENT_COLUMN("part", e->part);
+    EVENT_COLUMN("step", e->step ? text_number(t, (uint32_t)(uintptr_t)map_get(&s->step_texts, e->step) - 1) : 0);
     EVENT_COLUMN("time", e->time > s->begin ? (e->time - s->begin) / 1000 : 0);
     EVENT_COLUMN("kind", e->kind);
     EVENT_COLUMN("group", e->group);
@@ -217,7 +219,7 @@ static int64_t last_event(const struct scene *s)
     return (int64_t)s->drawn - 1;
 }
 
-/* Where the page lands: the event that completes the violation; without one, the break of a rule, or the end. */
+/* Where the page lands: the event that completes the violation; without one, the harm, the break of a rule, or the end. */
 static int64_t landing(const struct scene *s)
 {
     const struct verdict *v = s->verdict;
@@ -227,6 +229,8 @@ static int64_t landing(const struct scene *s)
         if (side->witnesses && (!last || side->witness[0].order > last->order))
             last = &side->witness[0];
     }
+    if (s->harm_order && place_before(s, s->harm_order) >= 0)
+        return place_before(s, s->harm_order);
     if (!last && v->cause.rule_break)
         last = &v->cause.rule_break->at;
     return last ? witness_place(s, last) : last_event(s);

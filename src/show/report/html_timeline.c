@@ -136,7 +136,8 @@ static void mark_steps(struct chart *c)
             continue;
 
         const struct raft_break *b = v->cause.rule_break;
-        const bool is_cause = b && b->at.process == step->at.process && b->at.sequence == step->at.sequence;
+        const bool is_cause = b && b->at.process == step->at.process && b->at.sequence == step->at.sequence &&
+                              b->at.part == step->at.part;
         struct timeline_mark *m = mark_add(c, is_cause ? "mark failure" : "mark", n + 1, s->event[event].time);
         sentence_text(&step->says, m->title, sizeof m->title);
         m->lanes = 1U << lane_of(c, v->model->node[step->at.node].name);
@@ -236,6 +237,9 @@ static void choose_window(struct chart *c)
         from = MIN(from, stall_begin(&stalls->item[n]));
         to = MAX(to, stalls->item[n].period.to);
     }
+
+    if (c->run->verdict->promise && c->run->scene.harm.time)
+        from = MIN(from, c->run->scene.harm.time);
 
     const uint64_t begin = test_begin(c);
     const bool is_moment = from >= to;

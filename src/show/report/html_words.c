@@ -5,6 +5,7 @@
 
 #include "autopsy/report.h"
 #include "explain/diagnostic.h"
+#include "explain/names.h"
 #include "explain/stall.h"
 #include "explain/promise.h"
 #include "explain/states.h"
@@ -30,6 +31,7 @@ void report_link(const struct report *r, size_t run, const struct raft_witness *
 {
     char name[RAFT_NODE_NAME + 64];
     event_of(r, run, at->process, at->sequence, name, sizeof name);
+    verdict_step_name(r->run[run].verdict, at, name, sizeof name);
     fputs("<a class=\"event\" href=\"#", out);
     html_printf(out, "%s%s", r->runs > 1 ? run ? "B:" : "A:" : "", name);
     fputs("\">", out);

@@ -5,6 +5,7 @@
 
 #include <xxhash.h>
 
+#include "raft/step_words.h"
 #include "util/alloc.h"
 #include "util/search.h"
 
@@ -88,6 +89,7 @@ static void anchors_find(struct scene *s, const struct verdict *v)
         anchor_add(s, m->finding[i].order);
     for (size_t i = 0; i < m->breaks && i < BREAKS_ANCHORED; i++)
         anchor_add(s, m->rule_break[i].at.order);
+    anchor_add(s, s->harm_order);
     if (!s->anchors)
         anchor_add(s, m->facts ? m->facts : 1);
     qsort(s->anchor, s->anchors, sizeof *s->anchor, by_value);
@@ -265,18 +267,6 @@ static uint8_t lane_find(struct scene_walk *w, const struct raft_fact *f)
 
 /* --- states --- */
 
-/* What it says of itself, else what it was seen to do. */
-static int role_of(const struct raft_node *n)
-{
-    if (n->role_term && n->role_term >= n->leading && n->role_term >= n->bound)
-        return n->role;
-    if (n->leading && n->leading >= n->bound)
-        return 2;
-    if (n->id[0] && n->vote_term == n->term && n->term && !strcmp(n->vote, n->id) && n->bound <= n->term)
-        return 1;
-    return n->bound ? 0 : -1;
-}
-
 static void state_take(struct scene_walk *w, struct scene_lane *lane, struct scene_event *event)
 {
     struct scene *s = w->scene;
@@ -285,10 +275,12 @@ static void state_take(struct scene_walk *w, struct scene_lane *lane, struct sce
     const struct raft_node *n = &w->model->node[lane->node];
     struct scene_state now;
     memset(&now, 0, sizeof now);
-    now = (struct scene_state){.role = role_of(n), .term = n->term > n->bound ? n->term : n->bound, .commit = n->commit,
+    const struct step_state shown = steps_state(w->steps, lane->node);
+    now = (struct scene_state){.role = shown.term ? (int)shown.role : -1, .term = shown.term, .commit = n->commit,
                                .applied = n->applied, .last = n->last, .snapshot = n->snapshot, .incarnation = n->incarnation};
-    if (n->vote_term == now.term)
-        snprintf(now.vote, sizeof now.vote, "%s", n->vote[0] ? scene_peer(w, n->vote) : "");
+    if (n->role > SCENE_ROLE_LEADER && n->role_term == shown.term) /* a learner */
+        now.role = n->role;
+    snprintf(now.vote, sizeof now.vote, "%s", scene_peer(w, shown.vote));
     const struct scene_state *last = lane->last_state != SCENE_NONE ? &s->state[lane->last_state] : NULL;
     bool same = last && last->role == now.role && last->term == now.term && last->commit == now.commit &&
                 last->applied == now.applied && last->last == now.last && last->snapshot == now.snapshot &&
@@ -338,7 +330,7 @@ static void event_make(struct scene_walk *w, const struct raft_fact *f, uint8_t 
     struct scene *s = w->scene;
     const struct scene_event event = {
         .order = w->order, .last = w->order, .sequence = f->sequence, .time = f->time, .process = f->process, .lane = lane, .kind = look->kind,
-        .group = look->group, .state = SCENE_NONE, .place = SCENE_NONE, .rank = 1,
+        .group = look->group, .state = SCENE_NONE, .place = SCENE_NONE, .rank = 1, .part = f->part,
         .tick = lane < SCENE_LANES ? s->lane[lane].tick : 0,
     };
     w->current = scene_event_add(s, &event);
@@ -371,6 +363,11 @@ static void event_take(struct scene_walk *w, const struct raft_fact *f, uint8_t 
         return;
     struct scene_event *event = &s->event[w->current];
     event->last = w->order;
+    if (w->step && !event->step) {
+        event->step = w->step;
+        event->part = f->part;
+        map_put(&s->step_texts, w->step, (void *)1);
+    }
     event_words(w, event, f, look->kind > event->kind);
     if (look->kind > event->kind) {
         event->kind = look->kind;
@@ -406,6 +403,7 @@ static void event_begin(struct scene_walk *w, const struct raft_fact *f, uint8_t
     w->lane = lane;
     w->current = SCENE_NONE;
     w->tolds = 0;
+    w->step = 0;
     w->scene->seen++;
     if (lane < SCENE_LANES)
         w->scene->lane[lane].tick = clocks_tick(&w->clocks, lane)[lane];
@@ -426,8 +424,12 @@ static void step(void *context, const struct raft_observation *seen)
     uint8_t lane = lane_find(w, f);
     if (lane == NO_LANE)
         return;
-    if (f->process != w->last_process || f->sequence != w->last_sequence || lane != w->lane || !s->seen)
+    const struct step_at *owner = steps_owner(w->steps);
+    const bool is_other_step = f->part && owner && w->step && owner->order != w->step;
+    if (f->process != w->last_process || f->sequence != w->last_sequence || lane != w->lane || !s->seen || is_other_step)
         event_begin(w, f, lane);
+    if (owner)
+        w->step = owner->order;
     struct scene_look look = scene_look(w, f, lane < SCENE_LANES ? &s->lane[lane] : NULL);
     event_take(w, f, lane, &look);
     if (f->message && lane < SCENE_LANES)
@@ -441,6 +443,17 @@ static void step(void *context, const struct raft_observation *seen)
     violation_step(w, lane);
 }
 
+static void step_keep(void *context, const struct raft_step *step)
+{
+    struct scene *s = context;
+    const struct step_names names = {s->verdict->model, s->process, s->processes};
+    char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE], row[STEP_NAME_SIZE + STEP_TEXT_SIZE];
+    if (!map_get(&s->step_texts, step->at.order))
+        return;
+    snprintf(row, sizeof row, "%s %s", step_name(&names, step->node, &step->at, name), step_text(&names, step, text));
+    map_put(&s->step_texts, step->at.order, (void *)((uintptr_t)scene_keep(s, row) + 1));
+}
+
 static void cone_find(struct scene_walk *w)
 {
     struct scene *s = w->scene;
@@ -452,7 +465,7 @@ static void cone_find(struct scene_walk *w)
 
 static void walk_init(struct scene_walk *w, struct scene *s)
 {
-    *w = (struct scene_walk){.scene = s, .current = SCENE_NONE,
+    *w = (struct scene_walk){.scene = s, .current = SCENE_NONE, .steps = steps_create(step_keep, s),
                              .has_past = s->verdict->finding || s->verdict->cause.rule_break};
     clocks_init(&w->clocks, SCENE_LANES, SCENE_LANES);
     scene_log_init(s);
@@ -461,6 +474,7 @@ static void walk_init(struct scene_walk *w, struct scene *s)
 static void walk_fini(struct scene_walk *w)
 {
     raft_model_destroy(w->model);
+    steps_destroy(w->steps);
     scene_messages_fini(w);
     map_fini(&w->lane_of);
     clocks_fini(&w->clocks);
@@ -626,15 +640,17 @@ bool scene_init(struct scene *s, const struct verdict *v, struct store *store, c
 {
     struct scene_walk w = {.scene = NULL};
     *s = (struct scene){.verdict = v, .process = process, .processes = processes, .begin = begin};
+    scene_harm_find(s, store);
     anchors_find(s, v);
     s->near = near_find(s, v->model->facts);
     lanes_init(s);
     walk_init(&w, s);
-    const struct raft_observer observer = {&w, walk_begin, step};
-    const struct raft_reading reading = {store, process, processes, &observer, 1, .skip_rules = true, .like = v->model};
+    const struct raft_observer observer[] = {steps_observer(w.steps), {&w, walk_begin, step}};
+    const struct raft_reading reading = {store, process, processes, observer, 2, .skip_rules = true, .like = v->model};
     w.model = raft_read(&reading, e);
     bool good = w.model != NULL;
     if (good) {
+        steps_finish(w.steps);
         scene_messages_finish(&w);
         scene_log_finish(s);
         cone_find(&w);
@@ -664,5 +680,6 @@ void scene_fini(struct scene *s)
     free(s->log.variant);
     map_fini(&s->log.numbers);
     map_fini(&s->texts);
+    map_fini(&s->step_texts);
     *s = (struct scene){.lanes = 0};
 }

@@ -51,6 +51,8 @@ struct scene_event {
     uint64_t order, last;        /* of its first and its last fact */
     uint64_t sequence, time;
     uint64_t tick;               /* events of its lane so far: what happens before it */
+    uint64_t step;               /* the order of the first fact of its step; 0: it has none */
+    uint32_t part;               /* of its first fact */
     uint64_t cost;               /* what is drawn is cheap */
     uint32_t process, text, state, place; /* place: among the drawn ones; SCENE_NONE: it is not */
     uint8_t lane, kind, group;
@@ -153,6 +155,9 @@ struct scene {
     char *text;                  /* strings one after the other, by offset; 0 is "" */
     size_t text_size, text_capacity;
     struct map texts;
+    struct map step_texts;       /* by scene_event.step: the offset of its name and words, plus 1 */
+    struct flow_at harm;         /* without a violation: where the page opens. Its time is 0 if there is none. */
+    uint64_t harm_order;         /* of the last fact up to there */
     uint32_t *by_name;           /* the drawn events by process and sequence */
     uint64_t *anchor;            /* orders that explain names, ascending */
     size_t anchors;
@@ -190,6 +195,8 @@ void scene_name_values(const struct scene *s, struct client_conflict *conflict);
 struct scene_walk {
     struct scene *scene;
     struct raft_model *model;    /* filled a second time */
+    struct steps *steps;
+    uint64_t step;               /* of the event at hand */
     struct transit flying;       /* to struct flying (scene_messages.c) */
     struct map lane_of;          /* process number to its lane + 1 */
     struct clocks clocks;        /* by lane */
@@ -217,6 +224,8 @@ struct scene_look scene_look(const struct scene_walk *w, const struct raft_fact 
 void scene_words(const struct scene_walk *w, const struct raft_fact *f, char *out, size_t size);
 void scene_label(const struct scene_walk *w, const struct raft_fact *f, char *out, size_t size);
 const char *scene_peer(const struct scene_walk *w, const char *id); /* the node with this id, else the id */
+/* scene_harm.c */
+void scene_harm_find(struct scene *s, struct store *store);
 /* scene_messages.c */
 void scene_message_passes(struct scene_walk *w, const struct raft_fact *f, uint8_t lane, const struct scene_look *look);
 void scene_messages_finish(struct scene_walk *w);

@@ -69,15 +69,18 @@ static void says(const char *words, int status, const char *wanted)
 static void log_prints_lines(void **state)
 {
     (void)state;
-    says("log a.drd", 0, "n1@1        0.000 s  write 1, 6 bytes -> 6  \"hello\\n\"\n"
+    says("log a.drd", 0, "n1@1        0.000 s  | hello\n"
+                         "n1@2        2.000 s  exits with status 0\n"
+                         "n2@2        3.000 s  is killed by signal 9\n");
+    says("log -g @ a.drd", 0, "n1@1        0.000 s  write 1, 6 bytes -> 6  \"hello\\n\"\n"
                          "n1@2        0.000 s  end with status 0\n"
                          "n2@1        1.000 s  recvfrom 7 -> EAGAIN\n"
                          "n2@2        1.000 s  unhandled call 450 -> 0\n");
     says("log --node n2 --kind 'recv*' a.drd", 0, "n2@1        1.000 s  recvfrom 7 -> EAGAIN\n");
     says("log -g hello a.drd", 0, "n1@1        0.000 s  write 1, 6 bytes -> 6  \"hello\\n\"\n");
-    says("log --to n1@1 a.drd", 0, "n1@1        0.000 s  write 1, 6 bytes -> 6  \"hello\\n\"\n");
+    says("log -g @ --to n1@1 a.drd", 0, "n1@1        0.000 s  write 1, 6 bytes -> 6  \"hello\\n\"\n");
     says("log --from 0.5 --to 2s --kind recvfrom a.drd", 0, "n2@1        1.000 s  recvfrom 7 -> EAGAIN\n");
-    says("log a.drd@n2@2", 0, "n2@2        1.000 s  unhandled call 450 -> 0\n");
+    says("log --all a.drd@n2@2", 0, "n2@2        1.000 s  unhandled call 450 -> 0\n");
     says("log --kind time --node n1 a.drd", 0, "n1@0        0.000 s  time +10.000 s\n");
 }
 

@@ -104,7 +104,21 @@ class Run {
     return this.told = { events, messages: sent };
   }
   termClass(term) { return "t" + (this.termColors.has(term) ? this.termColors.get(term) : 7); }
-  name(e) { const lane = this.events.lane[e]; return (lane < 0 ? "drd" : this.lanes[lane].name) + "@" + this.events.number[e]; }
+  name(e) {
+    const lane = this.events.lane[e], part = this.events.part[e];
+    return (lane < 0 ? "drd" : this.lanes[lane].name) + "@" + this.events.number[e] + (part ? "." + part : "");
+  }
+  /* The latest steps up to the cursor, each with its first event. Heartbeats are left out unless they are drawn. */
+  stepsBefore(cursor, most, wanted) {
+    const found = new Map();
+    for (let e = cursor; e >= 0; e--) {
+      const step = this.events.step[e];
+      if (!step || (e < cursor && !wanted[this.events.group[e]])) continue;
+      if (found.size === most && !found.has(step)) break;
+      found.set(step, e);
+    }
+    return [...found].map(([step, event]) => ({ event, text: this.texts[step] })).sort((a, b) => a.event - b.event);
+  }
   text(e) { return this.texts[this.events.text[e]]; }
   kind(e) { return this.kinds[this.events.kind[e]]; }
   termAt(e) { const s = this.events.state[e]; return s < 0 || this.lanes[this.events.lane[e]].client ? 0 : this.states.term[s]; }
@@ -131,9 +145,19 @@ class Run {
     const inner = this.lanes.findIndex((l, i) => l.host === node && this.laneEvents[i].some((e) => this.events.number[e] === number));
     return inner >= 0 ? inner : this.lanes.findIndex((l) => l.host === node);
   }
+  /* The nodes of one process number the parts of an event together. */
+  findPart(node, number, part) {
+    const { events, lanes } = this;
+    for (let e = this.count - 1; e >= 0; e--) {
+      const lane = lanes[events.lane[e]], isOfNode = lane && (lane.name === node || lane.host === node);
+      if (isOfNode && events.number[e] === number && events.part[e] <= part) return { event: e, exact: true };
+    }
+    return null;
+  }
   find(name) {
     const at = name.lastIndexOf("@");
-    const number = Number(name.slice(at + 1));
+    const [number, part] = name.slice(at + 1).split(".").map(Number);
+    if (part) return this.findPart(name.slice(0, at), number, part) || this.find(name.slice(0, at + 1) + number);
     const lane = this.laneOf(name.slice(0, at), number);
     if (at < 0 || !Number.isInteger(number)) return null;
     if (lane < 0) {
@@ -854,6 +878,7 @@ class App {
     const list = el("dl");
     const put = (name, value) => { const dd = el("dd"); dd.append(value); list.append(el("dt", "", name), dd); };
     put("time", (run.events.time[e] / 1e6).toFixed(6) + " s");
+    if (run.events.step[e]) put("step", run.texts[run.events.step[e]]);
     if (run.stepOf.has(e)) put("chain", "step " + (run.stepOf.get(e) + 1));
     if (!run.events.cone[e]) put("order", "not before the violation");
     for (const m of run.byEvent[e]) {
@@ -865,6 +890,19 @@ class App {
     }
     this.panel.append(list, ...this.runs.map((r, i) => this.stateTable(r, this.views[i].cursor, true)));
     if (this.grid.states) this.grid.states.replaceChildren(...this.runs.map((r, i) => this.stateTable(r, cursors[i])));
+    if (this.grid.states && this.runs.length === 1) this.grid.states.append(this.stepList(run, e));
+  }
+  stepList(run, cursor) {
+    const list = el("ul", "last-steps");
+    list.setAttribute("aria-label", "The last steps up to the cursor");
+    for (const { event, text } of run.stepsBefore(cursor, 5, this.wanted)) {
+      const row = el("li", run.events.step[event] === run.events.step[cursor] ? "present" : "");
+      const link = this.link(run, event), [name] = text.match(/^.*?@[\d.]+/) || [""];
+      link.textContent = name;
+      row.append(link, document.createTextNode(text.slice(name.length)));
+      list.append(row);
+    }
+    return list;
   }
   stateTable(run, cursor, small) {
     const table = el("table", small ? "small" : ""), head = el("tr");
@@ -887,11 +925,11 @@ class App {
       tr.append(th);
       if (!small) tr.append(place);
       const cell = (text, cls) => tr.append(el("td", cls || "", s < 0 ? "?" : text));
-      cell(st.term[s], s < 0 ? "" : run.termClass(st.term[s]));
+      cell(st.term[s] || "–", s < 0 ? "" : run.termClass(st.term[s]));
       cell(st.vote[s] || "–");
-      cell(st.last[s]);
-      cell(st.commit[s]);
-      cell(st.applied[s]);
+      cell(st.last[s] || "–");
+      cell(st.commit[s] || "–");
+      cell(st.applied[s] || "–");
       body.append(tr);
     });
     table.append(thead, body);
