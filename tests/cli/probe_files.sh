@@ -92,7 +92,7 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     expect 0 "$drd" log --from "$step" --to "$step" etcd.drd
     [ "$(cut -d ' ' -f 1 out)" = "$step" ] || wrong "log has other steps than $step"
     expect 0 "$drd" replay etcd.drd --until "$step" --gdb --gdb-args -batch
-    grep -q '^n2: receives RequestVote from n1' err || wrong "gdb does not stop at $step"
+    grep -q '^n2: receives RequestVote from n1' out || wrong "gdb does not stop at $step"
     expect 0 "$drd" log --grep RequestVote etcd.drd
     [ "$(wc -L <out)" -lt 200 ] || wrong "several messages are in one line"
     expect 0 "$drd" log --from library#1/2@5 etcd.drd

@@ -41,13 +41,20 @@ static bool show_run(struct cmd_context *c, struct run_view *v)
 }
 
 static void print_event(struct cmd_context *c, const struct run_view *v, const struct store_process *p,
-                        const struct trace_event *e, const struct show_frames *frames)
+                        const struct trace_event *e, const struct show_frames *frames, const struct surroundings *around)
 {
+    const bool has_step = around->is_read && around->moment.has_step;
     char name[128];
     uint64_t ns = run_view_since(v, e->time);
     event_name(p, e->sequence, name, sizeof name);
     printf("%s%s%s  ", term_code(c->color, TERM_NAME), name, term_code(c->color, TERM_PLAIN));
     event_line(e, 0, stdout);
+    if (has_step) {
+        fputs("\n\nstep ", stdout);
+        show_step_print(&around->moment, &around->view, c->color);
+        show_cluster_print(&around->moment, &around->view, c->color);
+        printf("\nevent %s", name);
+    }
     printf("\n  %-16s %s, incarnation %" PRIu32 ": %s, process %" PRIu32 ", pid %d, thread %" PRIu32 "\n", "node", p->node,
            p->incarnation, p->exe ? p->exe : "?", p->number, p->pid, e->thread);
     printf("  %-16s %" PRIu64 ".%09" PRIu64 " s after the run began\n", "time", ns / 1000000000, ns % 1000000000);
@@ -55,6 +62,8 @@ static void print_event(struct cmd_context *c, const struct run_view *v, const s
     event_details(e, stdout);
     if (frames)
         show_frames_print(frames);
+    if (around->is_read && !has_step)
+        show_cluster_print(&around->moment, &around->view, c->color);
 }
 
 static void json_event(const struct run_view *v, const struct store_process *p, const struct trace_event *e,
@@ -70,20 +79,6 @@ static void json_event(const struct run_view *v, const struct store_process *p, 
     jw_end(&j);
 }
 
-static void print_among(struct cmd_context *c, const struct run_view *v, const struct trace_event *e,
-                        const struct show_frames *frames, const struct surroundings *around)
-{
-    const bool has_step = around->is_read && around->moment.has_step;
-    if (has_step) {
-        show_step_print(&around->moment, &around->view, c->color);
-        show_cluster_print(&around->moment, &around->view, c->color);
-        putchar('\n');
-    }
-    print_event(c, v, run_view_process(v, e->process), e, frames);
-    if (around->is_read && !has_step)
-        show_cluster_print(&around->moment, &around->view, c->color);
-}
-
 static bool report_event(struct cmd_context *c, const struct run_view *v, const struct store_process *p, struct trace_event *e,
                       const struct surroundings *around)
 {
@@ -96,7 +91,7 @@ static bool report_event(struct cmd_context *c, const struct run_view *v, const 
     if (c->json)
         json_event(v, p, e, frames, around);
     else
-        print_among(c, v, e, frames, around);
+        print_event(c, v, p, e, frames, around);
     symbols_destroy(symbols);
     free(frames);
     return true;

@@ -678,8 +678,7 @@ class Grid {
       td.textContent = flags & 4 ? "in a snapshot" : "·";
       return;
     }
-    const [, term, type, text, digest] = run.log.entries[entry];
-    const words = type === "m" ? "members" : type === "n" ? "no-op" : run.texts[text] || (digest ? "#" + digest : "entry");
+    const term = run.log.entries[entry][1], words = this.entryWords(run, entry);
     td.className = run.termClass(term) + (flags & 1 ? " committed" : "") + (flags & 2 ? " applied" : "") + (run.log.event[change] === cursor ? " fresh" : "");
     const mark = flags & 2 ? "●" : flags & 1 ? "✓" : "";
     if (mark) {
@@ -691,6 +690,18 @@ class Grid {
     }
     td.append(el("span", "term", term), document.createTextNode(" " + words));
     td.title = "index " + this.rows[row].index + ", term " + term + ": " + words;
+    if (this.rows[row].index === run.log.divergent) this.addReplaced(run, td, column, change);
+  }
+  entryWords(run, entry) {
+    const [, , type, text, digest] = run.log.entries[entry];
+    return type === "m" ? "members" : type === "n" ? "no-op" : run.texts[text] || (digest ? "#" + digest : "entry");
+  }
+  /* The logs may agree again when the violation shows, because one of its entries was overwritten. */
+  addReplaced(run, td, column, change) {
+    const { log } = run, term = (i) => log.entries[log.entry[i]][1];
+    const isOther = (i) => i < change && log.row[i] === log.row[change] && log.entry[i] >= 0 && log.entry[i] !== log.entry[change];
+    const old = this.changes[column].filter(isOther).pop();
+    if (old !== undefined) td.append(el("div", "", "was " + term(old) + " " + this.entryWords(run, log.entry[old])));
   }
   markRows(now) {
     const finding = new Set(this.runs.map((r) => r.log.divergent));
