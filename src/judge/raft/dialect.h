@@ -39,6 +39,8 @@ struct raft_dialect {
     bool reports_loaded_log;
     /* A leader stores that it has won, and leads the same term again after a restart. */
     bool resumes_leading;
+    /* A follower disregards RequestVote during a lease. The election timeouts do not show how long that is. */
+    bool leases_leader;
 };
 
 /* Returns the dialect of a protocol. An unknown protocol, or NULL, has no flag set. */

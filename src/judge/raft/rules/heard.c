@@ -153,6 +153,8 @@ static bool is_that_leader(const struct step *s, const struct hearer *p, const c
 
 static void disrupted(struct step *s, const struct disruption *d, bool certain, const struct raft_witness *again)
 {
+    if (step_dialect(s)->leases_leader)
+        return;
     struct raft_break *b = break_add(s, RAFT_T22, RAFT_SPOILS_NOTHING, d->term, 0, d->from);
     if (!b)
         return;
