@@ -1,6 +1,7 @@
 #!/bin/sh
 # The shipped probe files fit the latest raft-rs, and the latest openraft 0.9. A release that no longer fits fails here.
 #   probe_current_rust.sh BUILD SCRATCH [LIBRARY]...
+# The library openraft-0.10 takes another minute to build, and is tested only if it is named.
 # long: it downloads and builds two libraries
 sources=$(cd "$(dirname "$0")/../nodes/current" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
@@ -10,6 +11,20 @@ minor=$(cargo --version 2>/dev/null | cut -d . -f 2)
 export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$1/cargo}"
 . "$(dirname "$0")/lib.sh"
 shift 2
+
+# Both ends of each message are read alike, or they would not be paired.
+messages_check() {
+    expect 0 "$drd" sql "$1" "select 'kinds=' || count(distinct type) from message where received_event is not null and event is not null"
+    grep -q "kinds=$2" out || wrong "$1: $(cat out)"
+    expect 0 "$drd" sql "$1" "select 'unsent=' || count(*) from step where sender is not null and sent_event is null"
+    grep -q 'unsent=0' out || wrong "$1: $(cat out)"
+}
+
+emptied_follower_check() {
+    expect 0 "$drd" simulate -o emptied.drd -- "$1/node" empty
+    expect 0 "$drd" explain --json --no-passing --no-source emptied.drd
+    [ "$(jq .checked.nodes out)" = 3 ] || wrong "$1: the emptied follower has left its cluster"
+}
 
 for library in ${*:-raft-rs openraft}; do
     cp -r "$sources/$library" .
@@ -21,5 +36,9 @@ for library in ${*:-raft-rs openraft}; do
     got=$(jq -r '[.verdict.status, .cause.class, .checked.nodes] | map(tostring) | join(" ")' out)
     [ "$got" = 'none null 3' ] || wrong "$library: $got"
     ! grep -q '\.probes:' out || wrong "$library: $(jq -r '.not_seen[0]' out)"
+    case $library in
+    openraft) messages_check "$library.drd" 4 ;;
+    openraft-0.10) messages_check "$library.drd" 6; emptied_follower_check "$library" ;;
+    esac
 done
 leave
