@@ -221,6 +221,10 @@ static void changes_add(char *out, const struct step_names *n, const struct raft
     election_add(out, n, step);
     if (HAS(step, SNAPSHOT))
         add(out, "; has a snapshot up to %" PRIu64, step->after.snapshot);
+    if (step->refused)
+        add(out, "; fails to store %" PRIu64, step->refused);
+    if (step->missing)
+        add(out, "; lacks index %" PRIu64, step->missing);
     if (HAS(step, TRUNCATE))
         add(out, "; deletes its log after %" PRIu64, step->kept);
     if (HAS(step, APPEND)) {

@@ -295,6 +295,11 @@ static void changes_add(struct raft_step *step, const struct arrival *a)
         text_copy(a->fact->text, step->members, sizeof step->members);
 }
 
+static bool is_store_failure(const struct raft_fact *f)
+{
+    return f->kind == RAFT_FACT_REFUSED || f->kind == RAFT_FACT_MISSING;
+}
+
 static void fact_add(struct steps *s, uint64_t number, const struct arrival *a)
 {
     struct stepper *n = &s->node[a->node];
@@ -304,7 +309,9 @@ static void fact_add(struct steps *s, uint64_t number, const struct arrival *a)
         receipt_add(s, o, a);
     if (a->fact->kind == RAFT_FACT_SENT)
         sending_add(s, step, a);
-    if (step->kind != STEP_START && !a->fact->loaded)
+    if (is_store_failure(a->fact))
+        *(a->fact->kind == RAFT_FACT_REFUSED ? &step->refused : &step->missing) = a->fact->index;
+    else if (step->kind != STEP_START && !a->fact->loaded)
         changes_add(step, a);
     if (a->changes || number == n->latest)
         step->after = n->life.state;
@@ -321,7 +328,7 @@ static bool is_of_steps(const struct raft_fact *f)
 {
     if (f->message) /* A node may be the client of another. */
         return f->message->type != (f->kind == RAFT_FACT_SENT ? RAFT_CLIENT_REQUEST : RAFT_CLIENT_RESULT);
-    return !f->again && (f->kind <= RAFT_FACT_START || f->kind == RAFT_FACT_STOP);
+    return !f->again && (f->kind <= RAFT_FACT_START || f->kind == RAFT_FACT_STOP || is_store_failure(f));
 }
 
 static uint64_t answer_pair(struct steps *s, const struct arrival *a)
@@ -350,6 +357,11 @@ static uint64_t step_choose(struct steps *s, const struct arrival *a, bool is_ne
         return step_begin(s, a, STEP_STOP);
     if (is_new_life && (f->loaded || f->kind == RAFT_FACT_START || f->kind == RAFT_FACT_NODE))
         return step_begin(s, a, STEP_START);
+    if (is_store_failure(f)) {
+        const uint64_t in_hand = s->node[a->node].in_hand;
+        const struct open_step *o = open_find(s, in_hand);
+        return o && !o->step.sents ? in_hand : step_begin(s, a, STEP_OTHER);
+    }
     if (!f->message && !a->changes)
         return 0;
     const uint64_t cause = cause_find(s, a);
@@ -443,5 +455,5 @@ bool steps_read(struct store *store, const struct raft_model *finished, step_fn 
 
 bool step_has_change(const struct raft_step *step)
 {
-    return step->changes != 0;
+    return step->changes || step->refused || step->missing;
 }

@@ -64,6 +64,7 @@ struct raft_step {
     unsigned changes;                       /* STEP_CHANGE bits */
     uint64_t first_appended, last_appended; /* indexes; 0: none */
     uint64_t kept;                          /* with RAFT_VIEW_TRUNCATE: the last index that stayed */
+    uint64_t refused, missing;              /* the first index that its store refused, or lacked; 0: none */
     struct raft_entry entry;                /* the first that it appended, without `members` */
     char members[128];                      /* with RAFT_VIEW_MEMBERS, as in RAFT_FACT_CONFIGURATION */
 
