@@ -77,6 +77,9 @@ for library in ${*:-hashicorp etcd nats dragonboat}; do
     expect 0 "$drd" simulate -o forgets.drd -- etcd/node forgets
     says 1 forgets.drd 'violated T15 3 true'
     loses etcd wiped 2 3 'T14 seen 1'
+    "$drd" log wiped.drd | grep -q 'gets heartbeat.*lacks index 2' || wrong "the heartbeat's step does not show the loss"
     loses etcd shrinks 1 3 'T10 null 1'
+    echo 4:05451e-CHECK >known.txt # from before the rule
+    expect 0 "$drd" triage --known known.txt shrinks.drd
 done
 leave

@@ -117,6 +117,7 @@ static void loop_stop_set(struct diagnostic *d, const struct verdict *v, const s
                                       .part = p->loop.part};
     d->stop_label = "stop at the last refusal";
     verdict_short_event(v, &step, d->stop_event, sizeof d->stop_event);
+    verdict_step_name(v, &step, d->stop_event, sizeof d->stop_event);
 }
 
 static void stall_describe(struct diagnostic *d, const struct verdict *v, const struct stall *s)

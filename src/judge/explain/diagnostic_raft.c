@@ -181,6 +181,7 @@ static void evidence_describe(struct diagnostic *d, const struct verdict *v)
     } else if (v->cause.explains_crash) {
         const struct raft_break *b = v->cause.rule_break;
         verdict_short_event(v, &b->in_hand, text, sizeof text);
+        verdict_step_name(v, &b->in_hand, text, sizeof text);
         diagnostic_note(
             d, NOTE_EVIDENCE, "%s crashed %s, at %s", verdict_short_name(v, v->model->node[b->in_hand.node].name),
             b->request ? "while it handled this message" : "when it did not find an acknowledged entry", text);

@@ -58,7 +58,8 @@ func main() {
 		first, _ := disks[2].Entries(2, 3, 999)
 		disks[2].Append(first)
 		nodes[2].Campaign()
-		log.Fatal("the check failed")
+		os.Stdout.WriteString("--- FAIL: TestLogs (0.00s)\n    logs_test.go:9: the logs differ\nFAIL\n")
+		os.Exit(1)
 	case "forgets":
 		start(2)
 		nodes[3].Campaign()
