@@ -228,7 +228,8 @@ static bool is_driven_in_vain(const struct conclusion *c, const struct stall_per
 {
     const bool may_have_leader = p->kind == STALL_NO_LEADER && p->reign.term && p->reign_end == UINT64_MAX;
     const struct failure_item *item = c->failure.items ? c->failure.item : NULL;
-    return p->loop.rounds && !may_have_leader && item && is_check(item) && p->loop.at.process == c->moment.at.process;
+    const bool repeats = p->loop.rounds && !p->is_ignored;
+    return repeats && !may_have_leader && item && is_check(item) && p->loop.at.process == c->moment.at.process;
 }
 
 enum link_kind link_of_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s)

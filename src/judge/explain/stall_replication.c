@@ -113,15 +113,23 @@ static enum raft_class add_unseen_lag(const struct stall_inquiry *q, const struc
     return RAFT_L12;
 }
 
+static void add_ignored_rejection(const struct stall_inquiry *q, const struct stall_member *m)
+{
+    const struct stall_period *p = &q->stall->period;
+    stall_add(q, REASON_REJECTION_IGNORED, .at = p->loop.at, .node = m->name, .peer = stall_name(q, p->reign.leader),
+              .index = p->loop.index, .from = p->loop.at.time);
+}
+
 static struct lag add_lag(const struct stall_inquiry *q, const struct stall_member *m)
 {
-    const int leader = q->stall->period.reign.leader;
+    const struct stall_period *p = &q->stall->period;
+    const int leader = p->reign.leader;
     const struct stall_window w = stall_evidence_window(q);
     const struct stall_link *link = link_to(q, m);
     const struct stall_obstacle o = stall_obstacle_between(q, leader, m, w);
     const bool answers = link->received[TRAFFIC_ANSWER].last.time >= stall_window_middle(w);
     const struct stall_tally *rejected = &link_from(q, m)->sent[TRAFFIC_REJECTED];
-    const bool is_recent = rejected->last.time >= stall_window_middle(w) || q->stall->period.is_timeless;
+    const bool is_recent = rejected->last.time >= stall_window_middle(w) || (p->is_timeless && !p->is_ignored);
     const bool keeps_rejecting = rejected->count >= STALL_REPEATS && is_recent;
     const size_t first = q->stall->cause.count;
 
@@ -139,12 +147,16 @@ static struct lag add_lag(const struct stall_inquiry *q, const struct stall_memb
         stall_add_obstacle(q, &o);
         lag.class = o.kind == OBSTACLE_OTHER_CLUSTER ? RAFT_L13 : RAFT_L12;
         lag.is_disk = stall_obstacle_is_disk(&o);
+    } else if (p->is_ignored && p->is_timeless) {
+        add_ignored_rejection(q, m);
     } else if (!q->stall->period.reign.spoke) {
         lag.class = add_unseen_lag(q, m);
     } else if (answers) {
         add_no_entries(q, m);
         stall_add_compaction(q, m, first);
     } else if (!stall_add_unasked(q, leader, m, stall_window_middle(w))) {
+        if (p->is_ignored)
+            add_ignored_rejection(q, m);
         stall_add_silence(q, leader, m, TRAFFIC_HEARTBEAT);
     }
     lag.shape = lag.class ? reasons_shape(&q->stall->cause, first) : SHAPE_UNSEEN;
@@ -342,7 +354,9 @@ static void add_member(const struct stall_inquiry *q, const struct stall_member 
         return;
     }
 
-    if (p->is_timeless)
+    if (p->is_timeless && p->is_ignored)
+        stall_add_headline(q, REASON_NOT_FOLLOWING, .node = m->name, .duration = duration);
+    else if (p->is_timeless)
         stall_add_headline(q, REASON_REPEATING, .at = p->loop.at, .node = m->name, .peer = leader,
                            .count = p->loop.rounds);
     else if (p->member < 0 || !p->held || m->identity == IDENTITY_FOREIGN)
@@ -383,8 +397,8 @@ struct stall_outcome stall_explain_member(const struct stall_inquiry *q)
 
     p->from = MAX(p->from, q->evidence->from);
     add_member(q, &m);
-    if (members && *m.id && !lists(members, m.id))
-        return explain_non_member(q, &m);
+    if (members && *m.id && !lists(members, m.id)) /* A leader owes a removed node no retry. */
+        return p->is_timeless && p->is_ignored ? (struct stall_outcome){.is_stall = false} : explain_non_member(q, &m);
 
     const struct lag lag = add_lag(q, &m);
     const bool is_injected = reasons_are_injected(&q->stall->cause, 0);

@@ -436,11 +436,29 @@ static void find_members(const struct search *s)
 
 /* ---- exchanges that repeat ---- */
 
+/* The teardown may begin with this node. */
+static bool runs_until_end(const struct search *s, int node)
+{
+    return may_be_running(s, node) || stall_node_process(s->model, node, s->end - 1);
+}
+
 /* Messages are the clock. A loop has ended if the cluster has gone on without it for longer than it lasted. */
 static bool loop_goes_on(const struct search *s, const struct progress_loop *loop, int node)
 {
     const bool is_recent = s->progress->messages - loop->last <= loop->last - loop->first;
-    return loop->rounds >= STALL_ROUNDS && is_recent && loop->since <= s->end && may_be_running(s, node);
+    return loop->rounds >= STALL_ROUNDS && is_recent && loop->since <= s->end && runs_until_end(s, node);
+}
+
+/* A leader retries after a rejection (Figure 2, Leaders). It needs no timeout for that, so half of the usual time is
+ * enough. */
+static bool loop_is_ignored(const struct search *s, const struct progress_member *m, int leader)
+{
+    const struct progress_loop *loop = &m->refusing;
+    const struct raft_exchange *x = book_find(&s->model->node[leader].book, s->model->node[m->node].id);
+    if (!loop->rounds || loop->is_snapshot || !x || !runs_until_end(s, m->node))
+        return false;
+    const bool is_last_request = x->append_sent.index == loop->index && x->append_sent.at.order < x->refused.at.order;
+    return is_last_request && !x->result_got.success && x->refused.time + STALL_SHORTEST / 2 < s->end;
 }
 
 /* The clock may have shown the same stall. */
@@ -451,6 +469,7 @@ static void loop_add(const struct search *s, struct stall_period p, const struct
         const bool is_same = known->cluster == s->cluster && known->kind == p.kind && known->is_open;
         if (is_same && (p.kind != STALL_MEMBER || known->member == node)) {
             known->loop = known->loop.rounds ? known->loop : *loop;
+            known->is_ignored = p.is_ignored;
             return;
         }
     }
@@ -473,7 +492,8 @@ static void find_loops(const struct search *s, const struct progress_member *m)
     p.kind = STALL_MEMBER;
     p.index = s->progress->commit;
     p.held = m->held;
-    if (is_in_office && loop_goes_on(s, &m->refusing, m->node))
+    p.is_ignored = is_in_office && loop_is_ignored(s, m, p.reign.leader);
+    if (p.is_ignored || (is_in_office && loop_goes_on(s, &m->refusing, m->node)))
         loop_add(s, p, &m->refusing, m->node);
 }
 

@@ -44,7 +44,8 @@ struct stall_period {
     uint64_t held; /* STALL_MEMBER: the highest index that it acknowledged or committed */
 
     struct progress_loop loop; /* of `member`, if it went on until the end; else it has no rounds */
-    bool is_timeless;          /* Only the loop makes it a stall: too little time has passed. */
+    bool is_ignored;  /* Instead of going on, the loop ended with a refusal after which the leader sent nothing. */
+    bool is_timeless; /* Only the loop makes it a stall: too little time has passed. */
 };
 
 struct stall_periods {

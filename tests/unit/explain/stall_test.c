@@ -595,6 +595,20 @@ static void member_rejects_in_no_time(struct stage *s)
     }
 }
 
+static void rejection_is_ignored(struct stage *s)
+{
+    healthy_start(s);
+    beat(s, 0, 1, 06, END - 800);
+    try_after(s, 1);
+    answer(s, RAFT_APPEND_ENTRIES_RESULT, 2, 0, 1, false, 0);
+}
+
+static void retry_is_lost(struct stage *s)
+{
+    rejection_is_ignored(s);
+    facts_sent(&s->facts, 0, 2, 1, 0, 0, ENTRIES({1, "x"}), s->commit);
+}
+
 static void member_accepts_at_last(struct stage *s)
 {
     member_rejects_in_no_time(s);
@@ -1064,6 +1078,7 @@ static const struct {
      RAFT_L02,
      "log",
      {"in 10 elections", "s1 refused s2 its vote 10 times"}},
+    {rejection_is_ignored, STALL_MEMBER, RAFT_L12, "", {"after index 1", "s0 received the rejection, and never tried"}},
     {snapshot_loop, STALL_MEMBER, RAFT_L15, "compacted", {"another snapshot instead of entries"}},
     {handshakes_fail,
      STALL_MEMBER,
@@ -1360,6 +1375,7 @@ static void a_working_cluster_has_no_stall(void **state)
                                               member_accepts_at_last,
                                               rejections_end_in_partition,
                                               leader_backtracks,
+                                              retry_is_lost,
                                               rejections_arrive_at_once,
                                               votes_are_refused_beside_a_leader,
                                               one_follower_down,
