@@ -67,6 +67,9 @@ static unsigned election_update(struct step_life *life, const struct raft_node *
 static unsigned log_update(struct step_state *s, struct raft_node *n, const struct raft_fact *f)
 {
     const struct raft_slot *slot = raft_node_slot(n, n->last);
+    if (!s->last && slot && slot->earlier) /* The model expects this log after a restart, but the files may be gone. */
+        return 0;
+
     const uint64_t last_term = slot ? slot->variant->term : 0;
     const bool has_other_term = last_term && s->last_term && last_term != s->last_term;
     const bool is_cut = n->last < s->last || (n->last == s->last && has_other_term);
