@@ -47,6 +47,7 @@ struct diagnostic_place {
     char label[DIAGNOSTIC_TEXT]; /* what happened at the line; may be "" */
     bool is_context;             /* It is the first to go if the screen is too full. */
     bool is_test;                /* The test was here. As context it keeps its first row. */
+    bool is_folded;              /* It has no lines, and its label is in its first row. */
     bool only_names_callers;     /* The label says nothing else. */
 };
 

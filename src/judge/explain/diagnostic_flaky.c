@@ -608,19 +608,19 @@ static bool has_product_given_up(const struct account *a)
 }
 
 /* A race between other tasks comes before a wait, which would only hide it. */
-static enum screen_kind kind_of(const struct diagnosis *d, bool may_blame_test)
+static enum screen_kind kind_of(const struct diagnosis *d, bool may_wait_cure)
 {
     const bool is_paused = has_pause(d) && d->delay[0].stack.frames;
     const bool is_early = is_seen(&d->race) && d->race.kind == RACE_READ_TOO_EARLY && !is_seen(&d->stale);
-    if (is_early && may_blame_test)
+    if (is_early && may_wait_cure)
         return SCREEN_EARLY;
     if (d->input.kind && !(has_wait(d) && diagnosis_input_evidence(&d->input) == CLAIM_POSSIBLE))
         return SCREEN_INPUT;
     if (is_seen(&d->stale) && is_paused)
         return SCREEN_STALE;
-    if (may_blame_test && has_wait(d) && !(is_paused && is_overtaken(d)))
+    if (may_wait_cure && has_wait(d) && !(is_paused && is_overtaken(d)))
         return SCREEN_WAIT;
-    if (has_timer(d) && (may_blame_test || !has_short_sleep(d)))
+    if (may_wait_cure && has_timer(d))
         return SCREEN_TIMER;
     if (has_order(d) && is_paused)
         return SCREEN_ORDER;

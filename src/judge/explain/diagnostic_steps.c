@@ -101,13 +101,28 @@ static void kept_add(struct screen *s, const struct node_steps *n)
         const enum diagnostic_need need = age ? NEED_SPARE : NEED_IMPORTANT;
         if (rare) {
             const bool is_key = !age && n->refusals && step_refuses_entries(&rare->step);
-            row_add(s, &rare->step, rare->count, is_key ? NEED_KEY : need, "");
+            const bool is_restart = rare->step.kind == STEP_START && rare->step.at.order > n->first;
+            row_add(s, &rare->step, rare->count, is_key ? NEED_KEY : is_restart ? NEED_IMPORTANT : need, "");
             f[RANK_RARE] = kept_before(n, RANK_RARE, rare->latest);
         }
         if (entries) {
             row_add(s, &entries->step, entries->count, need, "");
             f[RANK_ENTRIES] = kept_before(n, RANK_ENTRIES, entries->latest);
         }
+    }
+}
+
+/* What the leader did about the node's latest refusal, which may be nothing. */
+static void reaction_add(struct screen *s, int leader, int node)
+{
+    const struct node_steps *l = last_steps_of(s->all, leader);
+    const struct folded_step *f = kept_before(l, RANK_RARE, UINT64_MAX);
+    for (; f; f = kept_before(l, RANK_RARE, f->latest)) {
+        const struct step_message *m = &f->step.received;
+        if (m->type != RAFT_APPEND_ENTRIES_RESULT || m->success || step_peer_node(&s->names, &f->step, m) != node)
+            continue;
+        row_add(s, &f->step, f->count, NEED_IMPORTANT, "");
+        return;
     }
 }
 
@@ -170,6 +185,8 @@ static void node_describe(struct screen *s, int node, const struct raft_step *in
     row_add(s, in_hand, 1, NEED_KEY, "then the crash");
     if (in_hand)
         row_add(s, &n->origin, 1, s->out->class ? NEED_USEFUL : NEED_KEY, "");
+    if (has_leader && n->refusals && !in_hand)
+        reaction_add(s, leader, node);
     kept_add(s, n);
     rows_describe(s);
 

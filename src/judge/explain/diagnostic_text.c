@@ -84,14 +84,16 @@ static void label_print(const struct canvas *c, const struct diagnostic_place *p
 static void header_print(const struct canvas *c, const struct diagnostic_place *p)
 {
     const size_t column = c->gutter + 1;
-    char *place = xasprintf("%s:%u", p->name, p->frame.line);
-    char *whole = xasprintf("%s, in %s", place, p->function);
+    char *label = p->is_folded && *p->label ? xasprintf(" (%s)", p->label) : xstrdup("");
+    char *place = xasprintf("%s:%u%s", p->name, p->frame.line, label);
+    char *whole = xasprintf("%s:%u, in %s%s", p->name, p->frame.line, p->function, label);
     const bool has_room = *p->function && column + text_columns(whole) <= c->style.width;
     fprintf(c->out, "%*s--> ", (int)c->gutter - 3, "");
     rows_print(c, has_room ? whole : place, column, "", 1);
     fputc('\n', c->out);
     free(whole);
     free(place);
+    free(label);
 }
 
 static void place_print(const struct canvas *c, const struct diagnostic_place *p)
@@ -102,7 +104,7 @@ static void place_print(const struct canvas *c, const struct diagnostic_place *p
         through++;
     const unsigned marked = p->lines > 1 ? p->frame.line : 0;
     place_print_lines(p->line, through, marked, c->gutter, &c->style, c->out);
-    if (*p->label)
+    if (*p->label && !p->is_folded)
         label_print(c, p, through > 0);
     place_print_lines(p->line + through, p->lines - through, marked, c->gutter, &c->style, c->out);
 }
@@ -285,8 +287,8 @@ static bool context_place_drop(struct diagnostic *d)
             continue;
         if (p->is_test) {
             p->is_context = false;
+            p->is_folded = true;
             p->lines = 0;
-            *p->label = '\0';
         } else {
             memmove(p, p + 1, (--d->places - i) * sizeof *p);
         }
@@ -367,6 +369,19 @@ static bool last_place_drop(struct diagnostic *d, size_t kept)
     return has_more;
 }
 
+/* The sections then have its source. */
+static bool last_place_fold(struct diagnostic *d)
+{
+    for (size_t i = d->places; i-- > 1;) {
+        if (d->place[i].is_folded)
+            continue;
+        d->place[i].is_folded = true;
+        d->place[i].lines = 0;
+        return true;
+    }
+    return false;
+}
+
 /* The command that shows a step goes with the last step. */
 static bool fact_drop(struct diagnostic *d, enum diagnostic_need need)
 {
@@ -391,8 +406,9 @@ static bool facts_shorten(struct diagnostic *d)
         return false;
     return fact_drop(d, NEED_SPARE) || note_drop(d, NOTE_DETAIL, 1) || context_place_drop(d) || logs_drop(d) ||
            note_drop(d, NOTE_RULE, 0) || (d->places > 1 && tighten(d)) || fact_drop(d, NEED_USEFUL) ||
-           note_drop(d, NOTE_POSSIBLE, 2) || context_line_drop(d) || fact_drop(d, NEED_IMPORTANT) || tighten(d) ||
-           note_drop(d, NOTE_DETAIL, 0) || note_drop(d, NOTE_EVIDENCE, 3) || fact_drop(d, NEED_KEY);
+           note_drop(d, NOTE_POSSIBLE, 2) || last_place_fold(d) || context_line_drop(d) ||
+           fact_drop(d, NEED_IMPORTANT) || tighten(d) || note_drop(d, NOTE_DETAIL, 0) ||
+           note_drop(d, NOTE_EVIDENCE, 3) || fact_drop(d, NEED_KEY);
 }
 
 static bool least_drop(struct diagnostic *d)

@@ -173,6 +173,9 @@ void diagnostic_add_waits(struct diagnostic *d, const struct verdict *v)
     const bool has_exits = v->account->exits && v->account->exits->count;
     if (!w || (has_exits && store_process_is_helper(h->process) && !w->links)) /* A client waits for that node. */
         return;
+    const bool is_in_library = replay_frame_is_library(&w->frame[waiter_own_frame(w)]);
+    if (d->places && is_in_library && !w->links && !all->is_cut_off) /* a logger or an idle worker */
+        return;
     char waited[TEXT_MAX];
     link_words(h, w->kind, w->links ? w->link : NULL, text, sizeof text);
     const bool is_long = w->test == TEST_RUNS && waiter_has_waited_long(w, h->waits.time);

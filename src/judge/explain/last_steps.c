@@ -85,7 +85,8 @@ static enum step_rank message_rank(const struct step_message *m)
 
 static enum step_rank step_rank(const struct raft_step *step)
 {
-    const unsigned usual = STEP_CHANGE(RAFT_VIEW_COMMIT) | STEP_CHANGE(RAFT_VIEW_APPLY) | STEP_CHANGE(RAFT_VIEW_APPEND);
+    const unsigned usual = STEP_CHANGE(RAFT_VIEW_COMMIT) | STEP_CHANGE(RAFT_VIEW_APPLY) |
+                           STEP_CHANGE(RAFT_VIEW_APPEND) | STEP_CHANGE(RAFT_VIEW_MEMBERS);
     if (step->kind == STEP_START || step->changes & ~usual)
         return RANK_RARE;
 
@@ -233,7 +234,9 @@ static void step_see(void *context, const struct raft_step *step)
 
     struct node_steps *n = all->node[step->node];
     n->appended = step->after.last != n->state.last ? step->at.order : n->appended;
+    n->appended_time = step->after.last != n->state.last ? step->at.time : n->appended_time;
     n->applied = step->after.applied != n->state.applied ? step->at.order : n->applied;
+    n->first = n->first ? n->first : step->at.order;
     n->state = step->after;
     n->end = step->end.order > n->end.order ? step->end : n->end;
     n->sent = step->sents ? MAX(n->sent, step->sent[step->sents - 1].at.order) : n->sent;
@@ -382,6 +385,21 @@ static bool stays_behind(const struct last_steps *all, int node)
     return (lacks_entries && n->appended < then->order) || (lacks_applies && n->applied < then->order);
 }
 
+/* A leader may also stop sending to a member that lacks entries. */
+static bool is_left_behind(const struct last_steps *all, int node, uint64_t end)
+{
+    const int leader = last_steps_leader(all, node);
+    const struct node_steps *n = all->node[node], *l = last_steps_of(all, leader);
+    if (!l || n->state.last >= l->state.last)
+        return false;
+    if (n->refusals)
+        return true;
+
+    const struct raft_members *members = members_at(&all->model->node[leader].book, UINT64_MAX);
+    const bool is_member = !members || members_has(members->text, all->model->node[node].id);
+    return is_member && n->state.last && MAX(n->appended_time, l->appended_time) + STALL_BRIEF < end;
+}
+
 /* If DRD does not know when the test failed, the last steps are those of its cleanup. */
 static bool has_run_until(const struct last_steps *all, int node, uint64_t end)
 {
@@ -405,7 +423,8 @@ int last_steps_straggler(const struct last_steps *all)
             continue;
         if (n->refusals >= LAST_STEPS_CHANCES)
             return i;
-        if (behind < 0 && stays_behind(all, i))
+        const uint64_t end = all->until == UINT64_MAX || n->state.is_stopped ? n->end.time : all->until;
+        if ((behind < 0 || n->refusals) && (stays_behind(all, i) || is_left_behind(all, i, end)))
             behind = i;
     }
     return behind;

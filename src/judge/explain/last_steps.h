@@ -38,6 +38,8 @@ struct node_steps {
     struct step_state state;
     struct step_at end;         /* of its last step */
     uint64_t appended, applied; /* the order of the last step that moved its log's end, and its applied index */
+    uint64_t appended_time;     /* ns */
+    uint64_t first;             /* the order of its first step */
     uint64_t sent;              /* the order of its last step that sent anything */
     uint64_t refusals;          /* of AppendEntries, since it last accepted one that is about the log */
     struct raft_step received;  /* its last step with a message of another node */

@@ -159,9 +159,34 @@ static void any_screen_fits_and_keeps_its_first_place(void **state)
     }
 }
 
+static void a_marked_step_outlasts_other_facts_and_source_lines(void **state)
+{
+    (void)state;
+    d = (struct diagnostic){.facts = DIAGNOSTIC_FACTS};
+    diagnostic_title(&d, CLAIM_SEEN, "n1 sent a wrong term");
+    diagnostic_note(&d, NOTE_HARM, "TestSend failed: out of range");
+    for (unsigned i = 1; i <= DIAGNOSTIC_PLACES; i++)
+        place_add("raft.c", 10 * i, "if (is_behind)", "send(term);", "the failure");
+    for (size_t i = 0; i < d.facts; i++) {
+        d.fact[i] = (struct diagnostic_fact){.need = NEED_IMPORTANT, .name = "n1@7.2", .count = 3};
+        memset(d.fact[i].text, '\033', DIAGNOSTIC_TEXT - 1);
+    }
+    d.fact->need = NEED_KEY;
+    text_copy("T17", d.fact->mark, sizeof d.fact->mark);
+
+    diagnostic_fit(&d);
+    char *text = diagnostic_text(&d);
+    assert_fits(text);
+    assert_non_null(strstr(text, "T17\n"));
+    assert_non_null(strstr(text, "raft.c:40, in step (the failure)\n"));
+    assert_non_null(strstr(text, "out of range"));
+    free(text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_marked_step_outlasts_other_facts_and_source_lines),
         cmocka_unit_test(the_parts_have_a_fixed_order),
         cmocka_unit_test(a_long_source_line_keeps_its_end),
         cmocka_unit_test(namesake_files_are_different_places),

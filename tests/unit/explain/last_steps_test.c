@@ -104,6 +104,19 @@ static void refusals_fold_and_outlast_heartbeats(void **state)
     assert_null(strstr(screen, "s1"));
 }
 
+static void a_refusal_that_the_leader_ignores_is_shown(void **state)
+{
+    (void)state;
+    facts_append(&f, 2, true, 1, 1, "a");
+    facts_restart(&f, 2); /* with an empty disk */
+    second_entry_deliver(2);
+    facts_answer(&f, 2, 0, 1, false, 0);
+    facts_tell(&f, 0, &(struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = 2, .time = MILLISECOND});
+    draw();
+    assert_shows("gets refusal (hint 0) from s2");
+    assert_shows("s2  follower, term 1\n");
+}
+
 static void a_silent_follower_is_shown(void **state)
 {
     (void)state;
@@ -163,6 +176,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(refusals_fold_and_outlast_heartbeats),
+        TEST(a_refusal_that_the_leader_ignores_is_shown),
         TEST(a_silent_follower_is_shown),
         TEST(a_repaired_follower_and_a_message_on_its_way_are_not),
         TEST(a_crash_keeps_its_message_and_sender_while_the_others_go_on),
