@@ -258,6 +258,9 @@ def search_and_filter_work(b, pages):
     check(b.js("return document.querySelector('#tools input[data-group=Heartbeats]').checked"), "heartbeats cannot be shown")
 
 def links_work(b, pages):
+    opened(b, url(pages, "T01.html", "#n3@180"), "T01#n3@180")
+    step = b.js("return document.querySelector('.last-steps .present').textContent")
+    check(step.startswith("n3@177 gets RequestVote for term 2 from n2"), "the step at n3@180 is", step)
     opened(b, url(pages, "T05.html", "#n1@222"), "T05#n1@222")
     check(cursor(b) == "n1@222", "a link to n1@222 lands on", cursor(b))
     opened(b, url(pages, "T05.html", "#n1@223000"), "T05#n1@223000")

@@ -59,7 +59,8 @@ cat >node.sh <<'END'
 printf 'in two '; printf 'writes\r\n\033[31mred\033[0m \033]0;title\a\n'
 printf '%s\n%s\n' "$1" 'after a long line'
 exec 3>>node.log
-python3 -c 'import os; os.write(3, b"2024-05-01T10:00:00.000Z [WARN] storage: a line in a file, which ends here\n")'
+python3 -c 'import os, threading; threading.Thread(target=threading.Event().wait, daemon=True).start()
+os.write(2, b"beside a thread\n"); os.write(3, b"2024-05-01T10:00:00.000Z [WARN] storage: a line in a file, which ends here\n")'
 printf 'no end'
 END
 expect 0 "$drd" record -o lines.drd -- env DRD_NODE=n1 sh node.sh "$(seq -s ' ' 600)"
@@ -69,6 +70,7 @@ has '\| red \\x1b\]0;title'
 has '\| no end$'
 has '\| 2024.* which ends here$'
 [ "$(grep -c ' 599 600$' out)" -eq 1 ] || wrong "the long line is not there once"
+[ "$(grep -c '| beside a thread$' out)" -eq 1 ] || wrong "the line of a program with threads is not there once"
 for text in 'after a long:line' 'in a file:ends here' 'two writes:two writes'; do
     expect 0 "$drd" log --grep "${text%:*}" lines.drd
     has "\\| .*${text#*:}\$"

@@ -55,6 +55,8 @@ static unsigned election_update(struct step_life *life, const struct raft_node *
     if (*vote && !f->loaded && (asks_for_votes || text_is(vote, n->id)))
         life->stood = term;
 
+    if (asks_for_votes && f->message->pre_vote && f->message->term > term && n->leading == term)
+        life->stepped_down = term;
     reported_role_see(life, n, f);
     const enum raft_view_role role = role_of(life, n, term);
     if (role != s->role || term != s->term)

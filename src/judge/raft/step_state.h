@@ -9,7 +9,7 @@ struct step_life {
     struct step_state state;
     uint64_t stood;        /* the latest term in which it voted for itself */
     uint64_t followed;     /* the latest term in which it answered a leader */
-    uint64_t stepped_down; /* a term that it has reported to lead no longer */
+    uint64_t stepped_down; /* a term that it was seen to lead no longer */
     uint64_t members;      /* a hash of its configuration */
 };
 

@@ -217,6 +217,9 @@ static void changes_add(char *out, const struct step_names *n, const struct raft
 {
     const struct raft_entry *e = &step->entry;
     const bool is_author = step->after.role == RAFT_VIEW_IS_LEADER;
+    const struct step_message *in = &step->received;
+    const bool may_commit =
+        step->kind == STEP_MESSAGE && (is_author ? in->success && in->match : in->type != RAFT_OTHER);
     char words[QUOTE_SIZE];
     election_add(out, n, step);
     if (HAS(step, SNAPSHOT))
@@ -236,7 +239,7 @@ static void changes_add(char *out, const struct step_names *n, const struct raft
     if (HAS(step, MEMBERS))
         members_add(out, n, step);
     if (HAS(step, COMMIT)) /* Without a message as its cause, the step only shows an earlier commit. */
-        add(out, "; %s %" PRIu64, step->kind == STEP_MESSAGE ? "commits" : "has committed", step->after.commit);
+        add(out, "; %s %" PRIu64, may_commit ? "commits" : "has committed", step->after.commit);
     if (HAS(step, APPLY))
         add(out, "; applies %" PRIu64, step->after.applied);
 }

@@ -19,6 +19,7 @@
 
 /* The event at hand. If nodes share a process, each of them has its own rows. */
 struct row {
+    uint32_t part; /* of its probed message, or else of its first probed fact */
     int node; /* -1: none */
     struct lanes_row draw;
     char received[LABEL_MOST], label[LABEL_MOST]; /* what came, and what came of it */
@@ -168,6 +169,8 @@ static void row_put(struct graph *x, const struct lanes_row *draw, int node, con
         head(x);
     size_t lanes = x->lanes.count * LANES_CELL, room = x->width > lanes ? x->width - lanes : 1;
     run_node_own_event(&x->nodes, node, at->process, at->sequence, event);
+    if (x->row.part && draw == &x->row.draw)
+        snprintf(event + strlen(event), sizeof event - strlen(event), ".%" PRIu32, x->row.part);
     snprintf(text, sizeof text, "%-*s %5" PRIu64 ".%03" PRIu64 " s  %s", (int)x->names, event, ns / 1000000000,
              ns / 1000000 % 1000, label);
     lanes_put(&x->lanes, draw, x->out);
@@ -244,6 +247,8 @@ static void on_fact(void *context, const struct raft_fact *fact)
     const bool is_next_message = fact->message && fact_is_probed(fact) && x->row.has_message;
     if (node != x->row.node || is_next_message)
         row_split(x, node);
+    if (fact_is_probed(fact) && (fact->message || !x->row.part))
+        x->row.part = fact->part;
     x->row.has_message |= fact->message != NULL;
     if (run_node_is_inner(&x->nodes, node)) {
         x->row.draw.mark = fact->kind == RAFT_FACT_START ? MARK_START : x->row.draw.mark;
@@ -380,6 +385,8 @@ static void names_measure(struct graph *x)
         run_node_event(&x->nodes, p->number, p->events, name);
         x->names = strlen(name) > x->names ? strlen(name) : x->names;
     }
+    if (x->nodes.count > x->nodes.outer)
+        x->names += strlen(".100");
     if (x->width && x->names > 20)
         x->names = 20;
 }

@@ -58,14 +58,15 @@ static uint64_t message_shape(const struct step_message *m)
 
 uint64_t log_shape_of(const struct raft_step *step)
 {
+    const unsigned compacts = step->received.type ? 0 : step->changes & STEP_CHANGE(RAFT_VIEW_SNAPSHOT);
     const unsigned routine =
-        STEP_CHANGE(RAFT_VIEW_APPEND) | STEP_CHANGE(RAFT_VIEW_COMMIT) | STEP_CHANGE(RAFT_VIEW_APPLY);
+        compacts | STEP_CHANGE(RAFT_VIEW_APPEND) | STEP_CHANGE(RAFT_VIEW_COMMIT) | STEP_CHANGE(RAFT_VIEW_APPLY);
     if (step->changes & ~routine || step->kind == STEP_START || step->kind == STEP_STOP)
         return 0;
 
     /* Under load, batches make steps that differ by chance. So only the input, or else the first output, counts. */
     const bool is_by_output = !step->received.type && step->sents && !step->changes;
-    const uint64_t part[] = {(uint64_t)step->node, step->kind, log_kinds_of(step) & LOG_KIND(REFUSAL),
+    const uint64_t part[] = {(uint64_t)step->node, step->kind, compacts, log_kinds_of(step) & LOG_KIND(REFUSAL),
                              message_shape(is_by_output ? step->sent : &step->received)};
     return map_key(part, sizeof part) | 1;
 }

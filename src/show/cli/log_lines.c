@@ -90,8 +90,6 @@ void log_lines_see(struct log_lines *l, const struct trace_event *event, bool is
     struct trace_bytes text;
     if (descriptors_wants(event->code))
         descriptors_see(l->descriptors, event);
-    if (event->code == TRACE_ENTER) /* The end of the call has the bytes again. */
-        return;
 
     const bool is_write = (event->call == SYS_write || event->call == SYS_writev) && event->input[1].data;
     struct open_file *file =
@@ -100,7 +98,8 @@ void log_lines_see(struct log_lines *l, const struct trace_event *event, bool is
     const bool is_data = output == 1 && !is_node && file && file->kind == OPEN_PIPE;
     if (output && !is_data)
         text_add(l, event, (uint64_t)output, text);
-    if (!output && file && is_node && event->result > 0 && log_file_check((struct written_file *)file, event->input[1]))
+    const bool is_written = file && (!event->complete || event->result > 0);
+    if (!output && is_written && is_node && log_file_check((struct written_file *)file, event->input[1]))
         text_add(l, event, 2 + file->id, event->input[1]);
 }
 

@@ -211,7 +211,7 @@ static void ends_add(struct teller *t, uint64_t before)
 {
     for (; t->ended < t->endings && t->ending[t->ended]->end < before; t->ended++) {
         const struct store_process *p = t->ending[t->ended];
-        char text[SHOW_STATUS] = "ends";
+        char text[SHOW_STATUS] = "ends after this event";
         if (p->status >= 0)
             text_end(p->status, text, sizeof text);
         note_add(t, &(struct flow_at){p->number, p->events - 1, p->end, 0}, LOG_KIND(EXIT), IS_LANDMARK, text);
