@@ -55,6 +55,10 @@ has 'commit n.commitIndex + n.lastIncludedIndex'
 expect 0 "$drd" probe --guess loses.drd
 expect 1 "$drd" explain --json --no-passing --no-source loses.drd
 [ "$(jq -r .cause.class out)" = T14 ] || wrong "entries lost at a restart have no class"
+expect 1 "$drd" record -o idle.drd -- ./shifted idle
+echo 4:dfed05-EXIT >known.txt # from a release that saw two clusters, and no violation
+"$drd" triage --known known.txt idle.drd >out 2>err || true
+grep -q '^KNOWN .*-T14' out || wrong "a restart beside an idle node: $(head -n 1 out)"
 expect 0 "$drd" probe --guess lowers.drd
 "$drd" explain --json --no-passing --no-source lowers.drd >out 2>err || true
 [ "$(jq -r .verdict.property out)" = 'Commit index' ] || wrong "a snapshot that lowers the commit index is not reported"

@@ -12,6 +12,7 @@
 #include "explain/promise.h"
 #include "explain/refusal.h"
 #include "explain/unchecked.h"
+#include "protocol/probed.h"
 #include "util/alloc.h"
 
 /* --- crash --- */
@@ -99,6 +100,20 @@ static void former_crash_name_keep(struct conclusion *c, const struct conclusion
     *c->said = 0;
 }
 
+/* Earlier releases could split a probed cluster at a restart. They then saw only the exit, and no violation. */
+static void split_cluster_name_keep(struct conclusion *c, const struct conclusion_run *run)
+{
+    bool has_restart = false;
+    for (size_t i = 0; i < c->model->nodes; i++)
+        has_restart |= c->model->node[i].incarnation > 1;
+    if (!has_restart || !conclusion_is_red(c) || !store_fact(run->store, PROBED_FACT, NULL, 0))
+        return;
+
+    bool *member = conclusion_members(c, run->process, run->processes);
+    former_crash_name_keep(c, run, member);
+    free(member);
+}
+
 /* A test that holds its nodes has the same kind and fingerprint with probes as without them. */
 static enum conclusion_kind failure_kind_of(struct conclusion *c, const struct conclusion_run *run)
 {
@@ -140,8 +155,10 @@ static enum conclusion_kind kind_of(struct conclusion *c, const struct conclusio
 {
     if (c->verdict.promise)
         return CONCLUSION_CHECK;
-    if (c->verdict.status == VERDICT_VIOLATED)
+    if (c->verdict.status == VERDICT_VIOLATED) {
+        split_cluster_name_keep(c, run);
         return CONCLUSION_VIOLATION;
+    }
     if (c->verdict.exhaustion) {
         c->item = &c->failure.item[0];
         c->crashed = store_process_find(run->process, run->processes, c->item->process);

@@ -7,6 +7,7 @@
 //	zero      an entry of term 0 replaces those of two deposed leaders
 //	lowers    a bug: one snapshot lowers the commit index
 //	loses     a bug: a follower does not save its entries, and restarts
+//	idle      the same, but the third node does nothing before that restart, and the program fails
 package main
 
 import (
@@ -101,7 +102,9 @@ func write(command string, nodes ...*Raft) {
 func main() {
 	a, b, c := Make(0, 0, []Entry{{}}), Make(1, 0, []Entry{{}}), Make(2, 0, []Entry{{}})
 	for _, r := range []*Raft{a, b, c} {
-		r.change(func() {})
+		if scene != "idle" || r != c {
+			r.change(func() {})
+		}
 	}
 	if scene == "zero" {
 		for i, r := range []*Raft{a, b} {
@@ -119,13 +122,17 @@ func main() {
 		return
 	}
 	elect(1, a, b)
-	if scene == "loses" {
+	if scene == "loses" || scene == "idle" {
 		write("x=1", a, b)
 		write("x=2", a, b)
 		b = Make(1, 1, []Entry{{}})
 		b.change(func() {})
 		elect(2, c, b)
 		write("y=1", c, b)
+		if scene == "idle" {
+			println("x is lost")
+			os.Exit(1)
+		}
 		return
 	}
 	if len(os.Args) > 2 { // no snapshot
