@@ -66,6 +66,15 @@ evidence leaderless 'the key is still missing after 12 s' seen
 evidence replaced 'leadership lost' seen
 evidence replaced 'the export timed out' possible
 evidence isolated 'the selection has 2 rows' possible
+says '^  n1  leader, term 2, log ends at 4'
+says '^  n1  last sent n[23] .*; last ack 3$'
+expect 0 "$drd" explain --json --no-source --no-passing linked.drd
+step=$(jq -r '[.diagnostic.facts[] | select(.kind == "step")][-1].name' out)
+is '.diagnostic.commands[-1].command' "drd show linked.drd@$step"
+expect 0 "$drd" show "linked.drd@$step"
+says 'gets AppendEntries 3 .* from n1'
+expect 0 "$drd" report -o page.html linked.drd
+grep -q "<code>$step</code> gets AppendEntries 3" page.html || wrong "the report lacks the step"
 evidence leaderless 'the selection has 2 rows' possible
 says '^POSSIBLE'
 

@@ -224,14 +224,14 @@ static const struct waiter *main_thread(const struct hangs *all, const struct st
 static void wait_describe(struct diagnostic *d, const struct hangs *all, const struct store_process *p)
 {
     const struct waiter *w = main_thread(all, p);
-    const struct replay_frame *f = w ? &w->frame[waiter_own_frame(w)] : NULL;
+    const struct replay_frame *f = w && w->kind != WAIT_RUNS ? &w->frame[waiter_own_frame(w)] : NULL;
     if (!f || !*f->function || diagnostic_line(d, f))
         return;
     char place[DIAGNOSTIC_TEXT] = "";
     if (f->line)
         snprintf(place, sizeof place, " (%s:%u)", text_base_name(f->file), f->line);
-    fact_add(d, FACT_WAIT, NEED_IMPORTANT, p->node, "its main thread %s%s, in %s%s",
-             w->kind == WAIT_RUNS ? "runs" : "waits", waiter_words(w), verdict_function_name(f).text, place);
+    fact_add(d, FACT_WAIT, NEED_IMPORTANT, p->node, "its main thread waits%s, in %s%s", waiter_words(w),
+             verdict_function_name(f).text, place);
 }
 
 /* ---- which node ---- */

@@ -136,6 +136,7 @@ static bool stop_choose(const struct search *s, const struct store_process *p, b
     struct stream *st = stream_open(s->run->store, p->number, NULL);
     bool has_threads = false;
     int32_t last_call = -1;
+    uint64_t last_time = 0;
     uint64_t end = is_reporter && !s->has_hung ? s->item->event : p->events;
     if (is_at_call(s) && p->number == s->c->moment.at.process)
         end = s->c->moment.at.sequence;
@@ -145,6 +146,7 @@ static bool stop_choose(const struct search *s, const struct store_process *p, b
             end = event.sequence;
         if (is_ending)
             w->time = MIN(w->time, event.time);
+        last_time = event.sequence < end ? event.time : last_time;
         has_threads |= event.thread != 0;
         last_call = event.call >= 0 ? event.call : last_call;
     }
@@ -153,7 +155,8 @@ static bool stop_choose(const struct search *s, const struct store_process *p, b
 
     /* A call that never returned has no event, so the stream does not show what a single thread waits for. */
     const bool may_be_the_hang = is_awaited(s, p, is_reporter) && !text_starts(p->exe ? p->exe : "", "/usr/bin/");
-    return end && (has_threads || last_call == SYS_futex || may_be_the_hang || p == s->stuck);
+    const bool is_stuck_in_call = p == s->stuck && last_time + SECOND < s->time;
+    return end && (has_threads || last_call == SYS_futex || may_be_the_hang || is_stuck_in_call);
 }
 
 /* A stored result that was cut short is replaced, if a replay gets at least as far. */
