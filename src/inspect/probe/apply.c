@@ -308,11 +308,13 @@ static bool facts_store(const struct probe_request *r, const struct nodes *n, bo
     char digest[DIGEST_SIZE];
     digest_write(n->applied, digest);
     char *notes = xstrndup(n->notes.length ? (const char *)n->notes.data : "", n->notes.length);
+    const char *legend = n->applied->is_shipped && n->applied->note ? n->applied->note : "";
     const bool is_stored =
         derived_replace(r->store, DERIVED_FACT, record, count, PROBED_FACT, label, e) &&
         derived_replace(r->store, DERIVED_NONE, NULL, 0, OWN_PROBES_FACT, r->text ? r->text : "", e) &&
         derived_replace(r->store, DERIVED_NONE, NULL, 0, OWN_PROBES_NAME_FACT, r->text ? text_base_name(r->name) : "",
                         e) &&
+        derived_replace(r->store, DERIVED_NONE, NULL, 0, PROBE_LEGEND_FACT, legend, e) &&
         derived_replace(r->store, DERIVED_NONE, NULL, 0, NOTES_FACT, notes, e) &&
         derived_replace(r->store, DERIVED_NONE, NULL, 0, DIGEST_FACT, digest, e);
     free(notes);

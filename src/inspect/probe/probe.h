@@ -6,6 +6,9 @@
 #include "replay/frames.h"
 #include "tracer/visit.h"
 
+/* A fact of the run: the note of a shipped file, which says how the library's numbers differ from DRD's. */
+#define PROBE_LEGEND_FACT "probes_legend"
+
 struct probe_request {
     struct store *store;
     const struct store_process *process;

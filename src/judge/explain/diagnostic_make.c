@@ -196,6 +196,8 @@ bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *
         diagnostic_note(d, NOTE_DETAIL, "%s", v->cut_short);
     if (*v->raft_seen.guessed && (v->finding || v->cause.rule_break))
         guess_describe(d, v, run);
+    if (*v->numbers_legend)
+        diagnostic_note(d, NOTE_DETAIL, "%s", v->numbers_legend);
     missing_describe(d, v);
     if (!failure_describe(d, v))
         return false;

@@ -16,6 +16,7 @@
 #include "util/units.h"
 
 #define STEPS_SHOWN 8
+#define NODES_SHOWN 7
 #define LINES_SHOWN 3
 #define AT_ONCE (100 * MILLISECOND)
 
@@ -148,14 +149,34 @@ static void rows_describe(const struct screen *s)
     }
 }
 
+static void rule_describe(struct screen *s, const struct raft_break *b)
+{
+    row_add(s, last_steps_find(s->all, &b->at), 1, NEED_SPARE, raft_classes[b->class].id);
+    rows_describe(s);
+}
+
 /* ---- the nodes ---- */
+
+/* If the test's cleanup has shut down the whole cluster, the roles say more than that. */
+static bool is_cleaned_up(const struct screen *s, size_t cluster)
+{
+    for (int i = 0; (size_t)i < s->v->model->nodes; i++) {
+        const struct node_steps *n = last_steps_of(s->all, i);
+        if (n && s->v->model->node[i].cluster == cluster && !n->state.is_stopped)
+            return false;
+    }
+    return true;
+}
 
 static void state_describe(const struct screen *s, int node, enum diagnostic_need need)
 {
     char text[STEP_TEXT_SIZE];
     const struct node_steps *n = last_steps_of(s->all, node);
-    if (n && n->state.is_known)
-        fact_add(s->out, FACT_STATE, need, step_node_name(&s->names, node), "%s", step_state_text(&n->state, text));
+    if (!n || !n->state.is_known)
+        return;
+    struct step_state state = n->state;
+    state.is_stopped &= !is_cleaned_up(s, s->v->model->node[node].cluster);
+    fact_add(s->out, FACT_STATE, need, step_node_name(&s->names, node), "%s", step_state_text(&state, text));
 }
 
 static void progress_describe(const struct screen *s, int leader, int node)
@@ -314,6 +335,37 @@ static void stuck_describe(struct screen *s)
     lines_describe(s->out, a->incidents, p);
 }
 
+/* No node stands out, but the failed check is in the nodes' own process. So each node gets its state, and its latest
+ * step that was not idle. */
+static void cluster_describe(struct screen *s)
+{
+    const struct raft_model *m = s->v->model;
+    const struct failure_item *failed = s->v->account->item;
+    const int latest = failed && failed->process ? last_steps_latest(s->all, failed->process) : -1;
+    if (latest < 0 || !m->cluster[m->node[latest].cluster].terms)
+        return;
+
+    const size_t cluster = m->node[latest].cluster;
+    if (m->clusters > 1 && !text_starts(failed->test, m->cluster[cluster].id)) /* It may be another test's. */
+        return;
+    int member[NODES_SHOWN];
+    size_t members = 0;
+    for (int i = 0; (size_t)i < m->nodes && members < NODES_SHOWN; i++) {
+        const struct node_steps *n = last_steps_of(s->all, i);
+        if (!n || m->node[i].cluster != cluster)
+            continue;
+        const struct folded_step *rare = kept_before(n, RANK_RARE, UINT64_MAX);
+        const struct folded_step *entries = kept_before(n, RANK_ENTRIES, UINT64_MAX);
+        const struct folded_step *f = !rare || (entries && entries->latest > rare->latest) ? entries : rare;
+        if (f)
+            row_add(s, &f->step, f->count, NEED_SPARE, "");
+        member[members++] = i;
+    }
+    rows_describe(s);
+    for (size_t i = 0; i < members; i++)
+        state_describe(s, member[i], NEED_SPARE);
+}
+
 /* The cause of such a stall often says no more than that the node refuses, or that it is silent. */
 static bool is_stall_of_one_node(const struct verdict *v, const struct stall *stall)
 {
@@ -338,4 +390,8 @@ void diagnostic_add_facts(struct diagnostic *d, const struct verdict *v)
         node_describe(&s, exited_node(v), NULL);
     else if (lacks_cause || (is_about_stall && is_stall_of_one_node(v, stall)))
         stuck_describe(&s);
+    else if (is_about_rule && s.all && !v->cause.rule_break->unrecorded)
+        rule_describe(&s, v->cause.rule_break);
+    if (lacks_cause && !d->facts)
+        cluster_describe(&s);
 }

@@ -391,6 +391,11 @@ static bool fact_drop(struct diagnostic *d, enum diagnostic_need need)
     if (i == d->facts)
         return false;
 
+    const struct diagnostic_fact *last = &d->fact[d->facts - 1];
+    const bool is_only_step = i == 0 && d->facts > 1 && d->fact[1].kind != FACT_STEP;
+    if (is_only_step && last->need == need) /* `drd show` has all states at that step. */
+        i = d->facts - 1;
+
     memmove(&d->fact[i], &d->fact[i + 1], (--d->facts - i) * sizeof *d->fact);
     if (!d->facts || d->fact->kind != FACT_STEP) {
         d->commands -= d->offers_step;

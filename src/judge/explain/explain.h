@@ -80,6 +80,7 @@ struct verdict {
     char cut_short[ALLOWANCE_TEXT]; /* what the limit of replays has left out; "" if nothing */
     struct evidence evidence;
     struct raft_seen raft_seen;
+    char numbers_legend[128]; /* PROBE_LEGEND_FACT; may be "" */
     struct history_counts history;        /* what the check of the client histories covered */
     struct key_difference key_difference; /* if databases differ */
     struct missing_list missing; /* what the run lacks; owned */

@@ -286,5 +286,6 @@ void probing_note(struct conclusion *c, struct store *s)
     if (derived_is_hidden(s) || !store_fact(s, PROBED_FACT, NULL, 0))
         return;
     notes_add(&c->verdict, s);
+    store_fact(s, PROBE_LEGEND_FACT, c->verdict.numbers_legend, sizeof c->verdict.numbers_legend);
     guessing_note(c, s);
 }

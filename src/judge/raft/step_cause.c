@@ -59,7 +59,7 @@ static bool continues_broadcast(const struct raft_step *step, const struct raft_
 static bool may_cause_replication(const struct raft_step *step, const struct raft_message *m, unsigned changes)
 {
     const struct step_message *in = &step->received;
-    const bool is_from_peer = in->type && text_is(in->peer, m->to);
+    const bool is_from_peer = in->type > RAFT_APPEND_ENTRIES && text_is(in->peer, m->to);
     if (HAS(step->changes, LEADER) || HAS(changes, LEADER))
         return in->type == RAFT_REQUEST_VOTE_RESULT || HAS(step->changes, LEADER);
     if (m->commit_only || HAS(changes, APPEND))

@@ -257,7 +257,7 @@ const char *step_text(const struct step_names *n, const struct raft_step *step, 
     char text[STEP_TEXT_SIZE];
     *out = '\0';
     if (step->kind == STEP_START && (step->after.term || step->after.last))
-        add(out, "starts as %s", step_state_text(&step->after, text));
+        add(out, step->after.term ? "starts as %s" : "starts; %s", step_state_text(&step->after, text));
     else if (step->kind == STEP_START || step->kind == STEP_STOP)
         add(out, step->kind == STEP_START ? "starts" : "is shut down");
     if (in->type)
@@ -272,11 +272,8 @@ const char *step_text(const struct step_names *n, const struct raft_step *step, 
 const char *step_state_text(const struct step_state *state, char out[STEP_TEXT_SIZE])
 {
     *out = '\0';
-    if (!state->is_known) {
-        add(out, "state unknown");
-        return out;
-    }
-    add(out, "%s", state->is_stopped ? "shut down" : step_role_names[state->role]);
+    if (state->term || state->is_stopped) /* A role belongs to a term. */
+        add(out, "%s", state->is_stopped ? "shut down" : step_role_names[state->role]);
     if (state->term)
         add(out, ", term %" PRIu64, state->term);
     if (state->last)
@@ -287,5 +284,7 @@ const char *step_state_text(const struct step_state *state, char out[STEP_TEXT_S
         add(out, ", commit %" PRIu64, state->commit);
     if (state->snapshot)
         add(out, ", snapshot %" PRIu64, state->snapshot);
+    if (!*out)
+        add(out, "no term or log seen");
     return out;
 }
