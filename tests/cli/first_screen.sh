@@ -92,6 +92,31 @@ simulate logs sh -c 'say() { for i in 1 2 3 4 5 6; do echo "10:00:0$i.000 ERROR 
 shows '^possible: .*cannot find entry 50" 6 times'
 ! grep -q 'stale lease' screen || wrong "a warning that has ended"
 
+# ---- a node that makes no progress: its own lines and its wait, and no line of a healthy node ----
+cat >mute.c <<'END'
+#include <arpa/inet.h>
+#include <pthread.h>
+#include <stdio.h>
+#include <unistd.h>
+static void *load(void *unused) { sleep(600); return unused; }
+int main(void)
+{
+    struct sockaddr_in at = {AF_INET, htons(7001), {htonl(INADDR_LOOPBACK)}};
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    pthread_t loader;
+    if (bind(listener, (void *)&at, sizeof at) || listen(listener, 1) || pthread_create(&loader, 0, load, 0))
+        return 2;
+    fputs("opening the archive\n", stderr);
+    pthread_join(loader, 0);
+}
+END
+cc -g -pthread -o mute mute.c
+cp "$1/tests/nodes/plain_server" plain
+simulate mute sh -c 'DRD_NODE=n1 ./mute & DRD_NODE=n2 ./plain listen 7002 log WARN "the cache is cold" serve 200 &
+    sleep 1; timeout 5 ./plain get 7001; echo "FAIL: no answer"; exit 1'
+shows '^  n1  | opening the archive$' 'its main thread waits.*mute.c:14'
+! grep -q 'cache is cold' screen || wrong "a line of a healthy node"
+
 # ---- the line of the test, far below the failure ----
 cat >deep.c <<'END'
 #include <assert.h>

@@ -149,12 +149,6 @@ static void rows_describe(const struct screen *s)
     }
 }
 
-static void rule_describe(struct screen *s, const struct raft_break *b)
-{
-    row_add(s, last_steps_find(s->all, &b->at), 1, NEED_SPARE, raft_classes[b->class].id);
-    rows_describe(s);
-}
-
 /* ---- the nodes ---- */
 
 /* If the test's cleanup has shut down the whole cluster, the roles say more than that. */
@@ -390,8 +384,6 @@ void diagnostic_add_facts(struct diagnostic *d, const struct verdict *v)
         node_describe(&s, exited_node(v), NULL);
     else if (lacks_cause || (is_about_stall && is_stall_of_one_node(v, stall)))
         stuck_describe(&s);
-    else if (is_about_rule && s.all && !v->cause.rule_break->unrecorded)
-        rule_describe(&s, v->cause.rule_break);
     if (lacks_cause && !d->facts)
         cluster_describe(&s);
 }
