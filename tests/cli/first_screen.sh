@@ -117,6 +117,24 @@ simulate mute sh -c 'DRD_NODE=n1 ./mute & DRD_NODE=n2 ./plain listen 7002 log WA
 shows '^  n1  | opening the archive$' 'its main thread waits.*mute.c:14'
 ! grep -q 'cache is cold' screen || wrong "a line of a healthy node"
 
+# ---- no node stands out: only a check in the nodes' own process gets their steps ----
+cat >pair.c <<'END'
+#include <drd/drd.h>
+#include <stdio.h>
+int main(int count, char **word)
+{
+    for (int node = 1; node <= 2; node++)
+        drd_node(node), drd_term(1), drd_vote(1, 1);
+    drd_node(1), drd_role(1, 2);
+    return count > 1 && puts(word[1]);
+}
+END
+cc -I"$root/include" -o pair pair.c
+simulate pair ./pair 'FAIL: 2 is not 3'
+shows '^  n1@.* leads term 1$' '^  n2  follower, term 1$' '^see the step: *drd show'
+simulate apart sh -c './pair; echo "FAIL: 2 is not 3"; exit 1'
+! grep -q 'Last seen' screen || wrong "steps of a healthy cluster"
+
 # ---- the line of the test, far below the failure ----
 cat >deep.c <<'END'
 #include <assert.h>

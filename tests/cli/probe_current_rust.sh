@@ -1,8 +1,7 @@
 #!/bin/sh
-# The shipped probe files fit the latest raft-rs, and the latest openraft 0.9. A release that no longer fits fails here.
+# The shipped probe files fit the latest raft-rs, and the latest openraft 0.9 and 0.10. A release that no longer fits fails here.
 #   probe_current_rust.sh BUILD SCRATCH [LIBRARY]...
-# The library openraft-0.10 takes another minute to build, and is tested only if it is named.
-# long: it downloads and builds two libraries
+# long: it downloads and builds three libraries
 sources=$(cd "$(dirname "$0")/../nodes/current" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 [ -x /usr/bin/protoc ] || { echo "no protoc: see tests/lib/packages.sh" && exit 77; }
@@ -26,7 +25,7 @@ emptied_follower_check() {
     [ "$(jq .checked.nodes out)" = 3 ] || wrong "$1: the emptied follower has left its cluster"
 }
 
-for library in ${*:-raft-rs openraft}; do
+for library in ${*:-raft-rs openraft openraft-0.10}; do
     cp -r "$sources/$library" .
     cargo fetch --manifest-path "$library/Cargo.toml" >out 2>&1 || { echo "cannot download $library" && exit 77; }
     expect 0 cargo build --offline --manifest-path "$library/Cargo.toml"
