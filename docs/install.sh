@@ -100,6 +100,10 @@ case $source in
     ;;
 esac
 
+# A simulated Java run replays only with the agent that it was made with.
+for agent in "$prefix"/lib/*/drd/libdrd_jvm.so; do
+    [ ! -f "$agent" ] || mv -f "$agent" "$agent.$(cksum <"$agent" | cut -d' ' -f1)"
+done
 # Running programs keep their old files only if these are removed, and not overwritten.
 rm -rf "$prefix/bin/drd" "$prefix"/lib/*/drd/drd_* "$prefix"/lib/*/drd/libdrd_*.so "$prefix/share/doc/drd"
 cp -Rf "$files"/* "$prefix/" || fail "cannot copy DRD to $prefix; free some space, or use another --prefix"

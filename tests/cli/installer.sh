@@ -37,7 +37,10 @@ installs "$scratch/my tools" 9.9.9 --prefix "my tools" "file://$scratch/$name.ta
 # An upgrade leaves no page of the old version, and nothing of other programs is touched.
 : >"$HOME/.local/share/doc/drd/old.md"
 : >"$HOME/.local/bin/other"
+mkdir -p "$HOME/.local/lib/any/drd"
+echo earlier >"$HOME/.local/lib/any/drd/libdrd_jvm.so"
 installs "$HOME/.local" 9.9.9 "$name.tar.gz"
+grep -q earlier "$HOME"/.local/lib/any/drd/libdrd_jvm.so.* || wrong "the agent of old Java runs is gone"
 [ ! -e "$HOME/.local/share/doc/drd/old.md" ] && [ -e "$HOME/.local/bin/other" ] || wrong "the upgrade"
 
 # PowerShell writes UTF-16, capitals and CRLF.

@@ -123,6 +123,17 @@ static int linker_cache_open(struct replay *r)
     return -1;
 }
 
+/* A simulation notes no digest of a data file, such as the JDK's `modules`. As in check_undigested, only the user's own
+ * runs may name such a file. */
+static int library_open(struct replay *r, const char *path, const struct build_id *id)
+{
+    char key[FILE_CACHE_KEY];
+    const bool is_undigested = !id->length && !file_cache_noted(r->store, path, key);
+    if (is_undigested && origin_is_local(r->store))
+        return open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    return recorded_file_open(r->store, path, id);
+}
+
 /* Into the root, what is not there yet. */
 static void bring_files(struct replay *r, const struct manifest *m)
 {
@@ -133,7 +144,7 @@ static void bring_files(struct replay *r, const struct manifest *m)
     }
     for (size_t i = 0; i < r->libraries; i++) { /* They may have been seen before there was a root. */
         if (!root_has(&r->root, r->library[i]))
-            root_bring(&r->root, r->library[i], recorded_file_open(r->store, r->library[i], &r->library_id[i]));
+            root_bring(&r->root, r->library[i], library_open(r, r->library[i], &r->library_id[i]));
     }
     if (!root_has(&r->root, LINKER_CACHE))
         root_bring(&r->root, LINKER_CACHE, linker_cache_open(r));
@@ -222,7 +233,7 @@ static bool data_file_check(struct replay *r, const char *path, bool has_digest,
 static bool library_check(struct replay *r, const char *path, const struct build_id *id, struct drd_error *e)
 {
     if (session_root(r) && !root_has(&r->root, path))
-        root_bring(&r->root, path, recorded_file_open(r->store, path, id));
+        root_bring(&r->root, path, library_open(r, path, id));
     char key[FILE_CACHE_KEY];
     const bool has_digest = !id->length && file_cache_noted(r->store, path, key);
     const bool is_data_here = !id->length && !session_root(r) && !access(path, R_OK) && !recorded_file_is_program(path);

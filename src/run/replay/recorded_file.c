@@ -1,10 +1,14 @@
 #include "replay/recorded_file.h"
 
 #include <fcntl.h>
+#include <glob.h>
+#include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "store/file_cache.h"
+#include "util/installed.h"
+#include "util/text.h"
 
 bool recorded_file_is_program(const char *path)
 {
@@ -35,6 +39,26 @@ bool recorded_file_is_here(struct store *s, const char *path, const struct build
     return is_same;
 }
 
+/* A simulation does not cache the libraries that a JVM opens. So an upgrade keeps DRD's old agent beside the new one.
+ */
+static int earlier_agent_open(const char *path, const struct build_id *id)
+{
+    char pattern[PATH_MAX];
+    glob_t found = {0};
+    int fd = -1;
+    if (!id->length || !text_ends(path, "/" INSTALLED_JVM_AGENT) || strpbrk(path, "*?["))
+        return -1;
+
+    snprintf(pattern, sizeof pattern, "%s.*", path);
+    glob(pattern, 0, NULL, &found);
+    for (size_t i = 0; i < found.gl_pathc && fd < 0; i++) {
+        if (manifest_check_image(NULL, found.gl_pathv[i], id, &(struct drd_error){0}))
+            fd = open(found.gl_pathv[i], O_RDONLY | O_CLOEXEC);
+    }
+    globfree(&found);
+    return fd;
+}
+
 int recorded_file_open(struct store *s, const char *path, const struct build_id *id)
 {
     char key[FILE_CACHE_KEY] = "";
@@ -44,7 +68,8 @@ int recorded_file_open(struct store *s, const char *path, const struct build_id 
         build_id_text(id, key, sizeof key);
     else
         file_cache_noted(s, path, key);
-    return file_cache_open(key);
+    const int fd = file_cache_open(key);
+    return fd >= 0 ? fd : earlier_agent_open(path, id);
 }
 
 bool recorded_files_are_kept(struct store *s, const struct manifest *m)
