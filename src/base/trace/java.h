@@ -12,6 +12,9 @@
 #define JAVA_CALL 0x44524402
 /* prctl(JAVA_THROW_CALL, name, its length): an exception of this class was made. The record's output has the name. */
 #define JAVA_THROW_CALL 0x44524403
+/* prctl(JAVA_MESSAGES_CALL) is 0 under a plan without `simulator 1`, and else 1. It has no record, because such a plan
+ * may name events by their numbers. */
+#define JAVA_MESSAGES_CALL 0x44524404
 #define JAVA_STACK_MOST 4096 /* bytes, with the NUL */
 #define JAVA_STACK_FIELD 5   /* of the TRACE_HOLD of a sleep */
 

@@ -5,6 +5,7 @@
 #include <drd/drd.h>
 
 #include "shim/door.h"
+#include "trace/java.h"
 
 static bool recording(void)
 {
@@ -121,6 +122,10 @@ HOT bool event_call(const struct call *call, long *result)
     const long *a = call->arg;
     if (function_told(call)) {
         *result = 0;
+        return true;
+    }
+    if (call->nr == SYS_prctl && (uint32_t)a[0] == JAVA_MESSAGES_CALL) {
+        *result = tsc_is_decoded; /* It came with the same version, and a replay has it from the START record. */
         return true;
     }
     uint64_t mark[6]; /* kind, a, b, c, text, length */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -101,6 +102,8 @@ static bool may_be_next_cluster(const struct raft_shared *s, const struct raft_m
 void raft_shared_see(struct raft_shared *s, const struct raft_fact *fact)
 {
     if (fact_is_probed(fact) && fact->kind != RAFT_FACT_NODE) /* Probes report each node, and each restart. */
+        return;
+    if (fact_is_marked_message(fact)) /* It may leave after its term has ended. */
         return;
     struct raft_member *restarted = fact->kind == RAFT_FACT_START && *fact->self ? member_of(s, fact) : NULL;
     if (restarted && fact->is_same_cluster)

@@ -8,7 +8,9 @@
 #include "protocol/adapter.h"
 #include "protocol/client.h"
 #include "protocol/mark.h"
+#include "protocol/mark_message.h"
 #include "protocol/probed.h"
+#include "trace/message_mark.h"
 #include "util/map.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -177,6 +179,7 @@ struct marks {
     struct map conditions; /* the expected values of requests that are not marked yet */
     struct map nodes;      /* enum node_state of each node of a process and group */
     struct map names;      /* the text that each number was stated with, if any */
+    struct mark_messages messages;
 };
 
 enum node_state { NODE_UNKNOWN, NODE_RUNNING, NODE_STOPPED };
@@ -232,9 +235,22 @@ static void mark_node(struct marks *m, struct walk *w, const struct flow_at *at,
     }
     struct raft_fact fact = {.kind = RAFT_FACT_NODE};
     text_copy(by->self, fact.peer, sizeof fact.peer);
-    if (value[2] == DRD_ANY_QUORUM)
+    if ((value[2] & ~(uint64_t)MARK_HAS_MESSAGES) == DRD_ANY_QUORUM)
         fact.index = PROBED_DIALECT_STATED | 1u << PROBED_FLAG_custom_quorums;
+    if (value[2] & MARK_HAS_MESSAGES) {
+        fact.index |= PROBED_DIALECT_STATED | 1u << PROBED_FLAG_unchecked_messages;
+        mark_messages_add_node(&m->messages, by->self);
+    }
     mark_emit(w, at, by, &fact);
+}
+
+static void mark_message(struct marks *m, struct walk *w, const struct flow_at *at, const struct author *by,
+                         bool is_sent, const char *text)
+{
+    struct raft_fact fact = {.kind = is_sent ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED, .group = by->group};
+    text_copy(by->self, fact.self, sizeof fact.self);
+    if (mark_message_read(&m->messages, text, &fact))
+        walk_fact(w, &adapter_mark, at, &fact);
 }
 
 static void *marks_create(void)
@@ -251,6 +267,7 @@ static void marks_destroy(void *state)
         map_fini(&m->conditions);
         map_fini(&m->nodes);
         map_free(&m->names);
+        mark_messages_fini(&m->messages);
     }
     free(m);
 }
@@ -283,6 +300,8 @@ static void mark(void *state, struct walk *w, const struct trace_event *event, c
         const enum mark_unchecked extent = value[0] ? MARK_UNCHECKED_AT_ALL : MARK_UNCHECKED_FROM_HERE;
         struct raft_fact fact = {.kind = RAFT_FACT_TEXT, .index = extent, .text = text};
         mark_emit(w, at, &(struct author){.group = by.group}, &fact);
+    } else if (kind == MARK_SENT || kind == MARK_RECEIVED) {
+        mark_message(marks, w, at, &by, kind == MARK_SENT, text);
     } else if (kind == DRD_MARK_EXPECT) {
         condition_keep(conditions, condition_key(at, &by, value[0]), value[1]);
     } else if (client) {

@@ -5,25 +5,17 @@
 #include "protocol/fact_parts.h"
 #include "protocol/facts.h"
 #include "util/map.h"
-#include "protocol/transit.h"
+#include "protocol/pairing.h"
 #include "store/derived.h"
 #include "util/alloc.h"
 
-#define COPIES 8
 #define FIRST_ID UINT64_C(0x70726f6265000000)
-
-/* The ids of equal messages that are on their way, the oldest first. */
-struct copies {
-    uint64_t id[COPIES];
-    size_t count;
-};
 
 struct probed {
     struct derived *records;
-    struct map replaced;   /* by process */
-    struct transit flying; /* by content: struct copies */
+    struct map replaced; /* by process */
+    struct pairing pairing;
     struct fact_parts parts;
-    uint64_t messages;
     const struct trace_event *event;
     raft_fact_fn fn;
     void *context;
@@ -41,47 +33,8 @@ void probed_close(struct probed *p)
         return;
     derived_close(p->records);
     map_fini(&p->replaced);
-    transit_fini(&p->flying);
+    pairing_fini(&p->pairing);
     free(p);
-}
-
-static uint64_t content_key(const struct raft_fact *f)
-{
-    const struct raft_message *m = f->message;
-    const uint64_t part[] = {f->group,
-                             map_text_key(m->from),
-                             map_text_key(m->to),
-                             m->type,
-                             m->pre_vote,
-                             m->success,
-                             m->term,
-                             m->prev_index,
-                             m->match,
-                             m->commit,
-                             m->entries};
-    return map_key(part, sizeof part);
-}
-
-/* A probe sees no connection, so the two ends of a message are paired by content. Of equal messages the latest is
- * taken, since the earlier ones may be lost. Returns 0 for a message that was not seen to be sent. */
-static uint64_t message_id(struct probed *p, const struct raft_fact *f)
-{
-    const uint64_t key = content_key(f);
-    struct copies *c = transit_take(&p->flying, key);
-    uint64_t id = 0;
-    if (f->kind == RAFT_FACT_SENT) {
-        c = c ? c : xcalloc(1, sizeof *c);
-        if (c->count == COPIES)
-            memmove(c->id, c->id + 1, --c->count * sizeof *c->id);
-        id = c->id[c->count++] = FIRST_ID + p->messages++;
-    } else if (c) {
-        id = c->id[--c->count];
-    }
-    if (c && c->count)
-        transit_put(&p->flying, key, c);
-    else
-        free(c);
-    return id;
 }
 
 static void fact_place(void *context, const struct raft_fact *stored)
@@ -91,7 +44,7 @@ static void fact_place(void *context, const struct raft_fact *stored)
     struct raft_message message;
     if (fact.message && fact.message->type < RAFT_CLIENT_REQUEST) {
         message = *fact.message;
-        message.id = message_id(p, &fact);
+        message.id = pairing_add(&p->pairing, &fact, FIRST_ID);
         fact.message = &message;
     }
     fact.process = p->event->process;
@@ -132,7 +85,7 @@ void probed_nodes_tell(struct store *s, const struct store_process *process, siz
         }
     }
     derived_close(p.records);
-    transit_fini(&p.flying);
+    pairing_fini(&p.pairing);
 }
 
 static void node_see(void *has_nodes, const struct raft_fact *fact)

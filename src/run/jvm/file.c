@@ -18,6 +18,7 @@ struct parser {
     unsigned line;
     enum section section;
     struct word package, node, parameter[JVM_PARAMETERS];
+    size_t parameters;
 };
 
 static const struct {
@@ -39,7 +40,14 @@ static const struct {
     [JVM_SNAPSHOT] = {"snapshot", 2},
     [JVM_VOTERS] = {"voters", 1},
     [JVM_FORCED] = {"forced", 0},
+    [JVM_SEND] = {"send", 0},
+    [JVM_RECEIVE] = {"receive", 0},
 };
+
+#define MESSAGE_NAME(name, ...) #name,
+const char *const jvm_message_names[JVM_MESSAGES] = {MESSAGE_KINDS(MESSAGE_NAME)};
+static const char *const part_names[JVM_PARTS] = {"term",      "index",  "log_term", "commit",  "success", "asked",
+                                                  "ignorable", "queued", "count",    "entries", "peer",    "call"};
 
 static bool fail(struct parser *p, const char *error)
 {
@@ -107,6 +115,15 @@ static bool keyword_take(struct parser *p, const char *keyword)
     return false;
 }
 
+/* Returns the position of the next word among the names, or `count`. */
+static size_t choice_take(struct parser *p, const char *const *names, size_t count)
+{
+    size_t i = 0;
+    while (i < count && !keyword_take(p, names[i]))
+        i++;
+    return i;
+}
+
 /* Appends to the name that is being made. Class names have slashes inside a JVM. */
 static void name_add(struct parser *p, struct word w)
 {
@@ -147,7 +164,8 @@ static bool root_parse(struct parser *p, struct word w, struct jvm_expression *x
     x->root = JVM_NUMBER;
     if (is_digit(*w.text))
         return number_parse(p, w, &x->addend);
-    if (word_is(w, "null") || word_is(w, "false"))
+    x->addend = word_is(w, "true");
+    if (word_is(w, "null") || word_is(w, "true") || word_is(w, "false"))
         return true;
 
     if (p->section == IN_NODE) {
@@ -155,7 +173,7 @@ static bool root_parse(struct parser *p, struct word w, struct jvm_expression *x
         return word_is(w, "e") || are_equal(w, p->node) || fail(p, "unknown name; expected the node's name, or e");
     }
     x->root = JVM_PARAMETER;
-    for (x->parameter = 0; x->parameter < p->file->place[p->file->places - 1].parameters; x->parameter++) {
+    for (x->parameter = 0; x->parameter < p->parameters; x->parameter++) {
         if (are_equal(w, p->parameter[x->parameter]))
             return true;
     }
@@ -212,15 +230,43 @@ static bool node_line_parse(struct parser *p, struct word first)
     return fail(p, "unknown word under node; expected id, group or entry");
 }
 
-static bool condition_parse(struct parser *p, struct jvm_statement *s)
+static bool condition_parse(struct parser *p, struct jvm_condition *c)
 {
-    if (!expression_parse(p, &s->left))
+    if (!expression_parse(p, &c->left))
         return false;
-    s->must_equal = sign_take(p, "==");
-    if (s->must_equal || sign_take(p, "!="))
-        return expression_parse(p, &s->right);
-    s->right.root = JVM_NUMBER;
+    c->must_equal = sign_take(p, "==");
+    if (c->must_equal || sign_take(p, "!="))
+        return expression_parse(p, &c->right);
+    c->right.root = JVM_NUMBER;
     return true;
+}
+
+static bool conditions_parse(struct parser *p, struct jvm_statement *s)
+{
+    do {
+        if (s->conditions == JVM_CONDITIONS)
+            return fail(p, "expected at most three conditions");
+        if (!condition_parse(p, &s->condition[s->conditions++]))
+            return false;
+    } while (sign_take(p, "&&"));
+    return true;
+}
+
+static bool message_parse(struct parser *p, struct jvm_statement *s)
+{
+    s->message = (enum jvm_message)choice_take(p, jvm_message_names, JVM_MESSAGES);
+    if (s->message == JVM_MESSAGES)
+        return fail(p, "unknown message; expected a kind such as RequestVote or AppendEntriesResult");
+    do {
+        const size_t part = choice_take(p, part_names, JVM_PARTS);
+        if (part == JVM_PARTS || !sign_take(p, "="))
+            return fail(p, "unknown part of a message; expected a part such as peer=X or term=X");
+        if (s->value[part].root)
+            return fail(p, "the message has this part twice");
+        if (!expression_parse(p, &s->value[part]))
+            return false;
+    } while (sign_take(p, ","));
+    return s->value[JVM_PART_PEER].root || jvm_message_is_result(s->message) || fail(p, "a request needs peer=X");
 }
 
 static bool statement_parse(struct parser *p, struct word first)
@@ -237,28 +283,44 @@ static bool statement_parse(struct parser *p, struct word first)
         return fail(p, TOO_LONG);
 
     struct jvm_statement *s = &f->statement[f->statements++];
-    f->place[f->places - 1].statements++;
+    struct jvm_place *place = &f->place[f->places - 1];
     s->word = word;
-    return expressions_parse(p, s->value, words[word].values) && (!keyword_take(p, "if") || condition_parse(p, s));
+    place->statements++;
+    place->has_messages |= jvm_is_message(s);
+    place->has_state |= !jvm_is_message(s) && word != JVM_OF;
+    f->has_messages |= place->has_messages;
+    const bool has_values =
+        jvm_is_message(s) ? message_parse(p, s) : expressions_parse(p, s->value, words[word].values);
+    return has_values && (!keyword_take(p, "if") || conditions_parse(p, s));
 }
 
-static bool parameters_parse(struct parser *p, struct jvm_place *place)
+/* The opening parenthesis has been read. */
+static bool parameters_parse(struct parser *p, struct jvm_method *method)
 {
-    if (!sign_take(p, "("))
-        return fail(p, "expected CLASS.METHOD(PARAMETERS)");
     while (!sign_take(p, ")")) {
-        if (place->has_more_parameters || (place->parameters && !sign_take(p, ",")))
+        if (method->has_more_parameters || (method->parameters && !sign_take(p, ",")))
             return fail(p, "expected the names of the parameters, without types, and then )");
-        place->has_more_parameters = sign_take(p, "...");
-        if (place->has_more_parameters)
+        method->has_more_parameters = sign_take(p, "...");
+        if (method->has_more_parameters)
             continue;
 
         const struct word name = word_take(p, false);
-        if (!name.length || place->parameters == JVM_PARAMETERS)
+        if (!name.length || p->parameters == JVM_PARAMETERS)
             return fail(p, "expected up to 16 names of parameters");
-        p->parameter[place->parameters++] = name;
+        p->parameter[p->parameters++] = name;
+        method->parameters++;
     }
     return true;
+}
+
+static bool caller_parse(struct parser *p, struct jvm_method *caller)
+{
+    const struct word name = word_take(p, false);
+    if (!name.length)
+        return fail(p, "expected the name of a method after `in`");
+    caller->name = name_make(p, name);
+    caller->has_more_parameters = !sign_take(p, "(");
+    return caller->has_more_parameters || parameters_parse(p, caller);
 }
 
 static bool place_parse(struct parser *p, bool is_after, bool is_optional)
@@ -285,16 +347,12 @@ static bool place_parse(struct parser *p, bool is_after, bool is_optional)
     name_add(p, (struct word){".", 1});
     name_add(p, (struct word){path.text, (size_t)(dot - path.text)});
     name_add(p, (struct word){";", 2});
-    place->method = name_make(p, (struct word){dot + 1, (size_t)(p->at - dot - 1)});
+    place->method.name = name_make(p, (struct word){dot + 1, (size_t)(p->at - dot - 1)});
     p->section = IN_PLACE;
-    if (!parameters_parse(p, place))
-        return false;
-    if (!keyword_take(p, "in"))
-        return true;
-
-    const struct word caller = word_take(p, false);
-    place->caller = name_make(p, caller);
-    return caller.length || fail(p, "expected the name of a method after `in`");
+    p->parameters = 0;
+    if (!sign_take(p, "("))
+        return fail(p, "expected CLASS.METHOD(PARAMETERS)");
+    return parameters_parse(p, &place->method) && (!keyword_take(p, "in") || caller_parse(p, &place->caller));
 }
 
 static bool line_parse(struct parser *p)

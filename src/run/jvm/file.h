@@ -6,11 +6,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "trace/message_mark.h"
+
 #define JVM_TEXT_MOST 65536 /* bytes of a file */
 #define JVM_PLACES 64
 #define JVM_STATEMENTS 192
 #define JVM_MEMBERS 1024
 #define JVM_PARAMETERS 16
+#define JVM_CONDITIONS 3
 #define JVM_NAMES 16384
 
 enum jvm_root { JVM_NOTHING, JVM_NUMBER, JVM_THIS, JVM_CALLER, JVM_PARAMETER, JVM_NODE, JVM_ENTRY };
@@ -24,7 +27,7 @@ struct jvm_member {
 /* `this.log.getLast().index + 1` */
 struct jvm_expression {
     enum jvm_root root;
-    size_t parameter;
+    size_t parameter; /* Those of the caller follow those of the place. */
     size_t first_member, members;
     int64_t addend;
     unsigned line;
@@ -46,22 +49,53 @@ enum jvm_word {
     JVM_SNAPSHOT,
     JVM_VOTERS,
     JVM_FORCED,
+    JVM_SEND,
+    JVM_RECEIVE,
     JVM_WORDS
+};
+
+#define JVM_MESSAGE(name, ...) JVM_##name,
+enum jvm_message { MESSAGE_KINDS(JVM_MESSAGE) JVM_MESSAGES };
+extern const char *const jvm_message_names[JVM_MESSAGES];
+
+static inline bool jvm_message_is_result(enum jvm_message kind)
+{
+    return kind % 2;
+}
+
+/* The values of a message are those of enum marked_number, and then these. */
+enum { JVM_PART_ENTRIES = MARKED_NUMBERS, JVM_PART_PEER, JVM_PART_CALL, JVM_PARTS };
+
+struct jvm_condition {
+    struct jvm_expression left, right;
+    bool must_equal; /* otherwise they must differ */
 };
 
 struct jvm_statement {
     enum jvm_word word;
-    struct jvm_expression value[2];
-    struct jvm_expression left, right; /* of its condition; JVM_NOTHING if it has none */
-    bool must_equal;                   /* otherwise they must differ */
+    enum jvm_message message;
+    struct jvm_expression value[JVM_PARTS];
+    struct jvm_condition condition[JVM_CONDITIONS];
+    size_t conditions;
+};
+
+static inline bool jvm_is_message(const struct jvm_statement *s)
+{
+    return s->word == JVM_SEND || s->word == JVM_RECEIVE;
+}
+
+struct jvm_method {
+    const char *name;
+    size_t parameters;
+    bool has_more_parameters;
 };
 
 struct jvm_place {
     const char *class_signature; /* "Lorg/example/Node;" */
-    const char *method;
-    const char *caller; /* the name of the calling method; NULL: any */
-    size_t parameters;
-    bool has_more_parameters, is_after, is_optional;
+    struct jvm_method method;
+    struct jvm_method caller; /* without a name: any */
+    bool is_after, is_optional;
+    bool has_messages, has_state; /* among its statements */
     size_t first_statement, statements;
     unsigned line;
 };
@@ -75,6 +109,7 @@ struct jvm_file {
     struct jvm_member member[JVM_MEMBERS];
     char names[JVM_NAMES];
     size_t places, statements, members, names_used;
+    bool has_messages;
 
     const char *error; /* NULL if the file is right */
     unsigned error_line;

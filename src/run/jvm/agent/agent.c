@@ -4,9 +4,12 @@
 #include <fcntl.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <unistd.h>
 
 #include <drd/drd.h>
+
+#include "trace/java.h"
 
 #define LOCAL_REFERENCES 256
 
@@ -22,16 +25,18 @@ static const struct {
     const char *name, *text;
 } shipped[] = {SHIPPED(ROW)};
 
+#define ANY(method) {.name = (method), .has_more_parameters = true}
+
 /* A test begins in these methods of JUnit 5, JUnit 4 and TestNG. */
 static const struct jvm_place test_places[] = {
-    {.class_signature = "Lorg/junit/jupiter/engine/descriptor/TestMethodTestDescriptor;", .method = "execute"},
-    {.class_signature = "Lorg/junit/runner/notification/RunNotifier;", .method = "fireTestStarted"},
-    {.class_signature = "Lorg/testng/internal/invokers/TestInvoker;", .method = "invokeMethod"},
+    {.class_signature = "Lorg/junit/jupiter/engine/descriptor/TestMethodTestDescriptor;", .method = ANY("execute")},
+    {.class_signature = "Lorg/junit/runner/notification/RunNotifier;", .method = ANY("fireTestStarted")},
+    {.class_signature = "Lorg/testng/internal/invokers/TestInvoker;", .method = ANY("invokeMethod")},
 };
 
 static const struct jvm_place redefinition_places[] = {
-    {.class_signature = "Lsun/instrument/InstrumentationImpl;", .method = "retransformClasses"},
-    {.class_signature = "Lsun/instrument/InstrumentationImpl;", .method = "redefineClasses"},
+    {.class_signature = "Lsun/instrument/InstrumentationImpl;", .method = ANY("retransformClasses")},
+    {.class_signature = "Lsun/instrument/InstrumentationImpl;", .method = ANY("redefineClasses")},
 };
 
 jvmtiEnv *agent_jvmti;
@@ -55,9 +60,30 @@ void agent_release(void *memory)
     JVMTI(Deallocate, memory);
 }
 
+static bool has_only_messages(const struct jvm_place *place)
+{
+    return place->has_messages && !place->has_state;
+}
+
+static bool is_switched_off(const struct library *l, const struct jvm_place *place)
+{
+    return has_only_messages(place) && !l->reads_messages;
+}
+
+static bool is_about_messages(const struct jvm_file *f, unsigned line)
+{
+    size_t count = f->places;
+    while (count && f->place[count - 1].line > line)
+        count--;
+    return count && has_only_messages(&f->place[count - 1]);
+}
+
 void library_abandon(struct library *l, unsigned line, const char *problem, const char *name)
 {
-    if (__atomic_exchange_n(&l->is_abandoned, true, __ATOMIC_RELAXED))
+    const bool keeps_state = is_about_messages(&l->file, line);
+    const bool is_reported = keeps_state ? !__atomic_exchange_n(&l->reads_messages, false, __ATOMIC_RELAXED)
+                                         : __atomic_exchange_n(&l->is_abandoned, true, __ATOMIC_RELAXED);
+    if (is_reported)
         return;
 
     /* Threads run on while the JVM ends, but it answers no more questions. The file is not at fault then. */
@@ -67,25 +93,19 @@ void library_abandon(struct library *l, unsigned line, const char *problem, cons
 
     char why[256];
     snprintf(why, sizeof why, "%s:%u does not fit this version of the library: %s %s", l->name, line, problem, name);
-    drd_mark(DRD_MARK_UNCHECKED, 1, 0, 0, why, DRD_MARK_STRING);
+    drd_mark(keeps_state ? MARK_MESSAGES_END : DRD_MARK_UNCHECKED, 1, 0, 0, why, DRD_MARK_STRING);
     if (!agent_is_unasked)
-        dprintf(STDERR_FILENO, "drd: warning: %s:%u: %s %s; Raft is not checked from here on. Use --jvm-probes FILE\n",
-                l->name, line, problem, name);
+        dprintf(STDERR_FILENO, "drd: warning: %s:%u: %s %s; %s from here on. Use --jvm-probes FILE\n", l->name, line,
+                problem, name, keeps_state ? "messages are not read" : "Raft is not checked");
 }
 
 /* --- hits --- */
 
-static bool is_called_by(jthread thread, const char *caller)
+static bool is_called_by(jthread thread, const struct jvm_method *caller)
 {
     jmethodID method;
     jlocation location;
-    char *name;
-    if (JVMTI(GetFrameLocation, thread, 1, &method, &location) || JVMTI(GetMethodName, method, &name, NULL, NULL))
-        return false;
-
-    const bool is_equal = !strcmp(name, caller);
-    agent_release(name);
-    return is_equal;
+    return !JVMTI(GetFrameLocation, thread, 1, &method, &location) && method_fits(method, caller);
 }
 
 static bool is_redefinition(const struct breakpoint *b)
@@ -97,10 +117,12 @@ static void places_run(JNIEnv *jni, jthread thread, jmethodID method, bool is_re
 {
     struct breakpoint b;
     for (size_t position = 0; breakpoint_next(method, &position, &b);) {
-        if (b.place->caller && !is_called_by(thread, b.place->caller))
+        if (b.library && is_switched_off(b.library, b.place))
+            continue;
+        if (b.place->caller.name && !is_called_by(thread, &b.place->caller))
             continue;
 
-        struct hit h = {.jni = jni, .thread = thread, .method = method, .library = b.library};
+        struct hit h = {.jni = jni, .thread = thread, .method = method, .library = b.library, .place = b.place};
         if (is_redefinition(&b) && is_return) {
             redefinition_end(jni);
         } else if (is_redefinition(&b)) {
@@ -112,7 +134,7 @@ static void places_run(JNIEnv *jni, jthread thread, jmethodID method, bool is_re
         } else if (b.place->is_after && !is_return) {
             JVMTI(NotifyFramePop, thread, 0);
         } else if (b.place->is_after == is_return && JNI(&h, PushLocalFrame, LOCAL_REFERENCES) == 0) {
-            statements_run(&h, b.place);
+            statements_run(&h);
             JNI(&h, PopLocalFrame, NULL);
         }
     }
@@ -148,7 +170,7 @@ static void JNICALL on_class(jvmtiEnv *jvmti, JNIEnv *jni, jthread thread, jclas
 
     for (struct library *l = libraries; l < libraries + library_count; l++) {
         for (size_t i = 0; i < l->file.places; i++) {
-            if (!strcmp(l->file.place[i].class_signature, signature))
+            if (!strcmp(l->file.place[i].class_signature, signature) && !is_switched_off(l, &l->file.place[i]))
                 breakpoints_set(class, l, &l->file.place[i]);
         }
     }
@@ -198,6 +220,14 @@ static bool libraries_load(const char *path)
     return library_add(name, text);
 }
 
+/* Breakpoints change the order of threads, and an old plan must give the run that it gave without messages. */
+static void messages_choose(void)
+{
+    const bool is_allowed = prctl(JAVA_MESSAGES_CALL, 0, 0, 0, 0) == 1;
+    for (struct library *l = libraries; l < libraries + library_count; l++)
+        l->reads_messages = l->file.has_messages && (is_allowed || l->is_users);
+}
+
 static bool has_property(const char *name)
 {
     char *value;
@@ -227,6 +257,7 @@ JNIEXPORT jint JNICALL Agent_OnLoad(JavaVM *vm, char *options, void *reserved)
     if (!libraries_load(options) || (*vm)->GetEnv(vm, (void **)&agent_jvmti, JVMTI_VERSION_1_2) != JNI_OK)
         return JNI_ERR;
     agent_is_unasked = has_property("drd.test");
+    messages_choose();
 
     /* A JVM grants these only now, before it is known whether a probed class will be loaded. */
     const jvmtiCapabilities capabilities = {.can_generate_breakpoint_events = 1,

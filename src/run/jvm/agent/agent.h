@@ -31,17 +31,7 @@ struct library {
     struct resolved resolved[JVM_MEMBERS]; /* for the latest class that each member was read from */
     bool is_users;                         /* not a shipped file */
     bool is_abandoned;                     /* A line does not fit, so later marks could be misleading. */
-};
-
-/* A thread is at a place. */
-struct hit {
-    JNIEnv *jni;
-    jthread thread;
-    jmethodID method;
-    struct library *library;
-    jobject node, entry;
-    jobject receiver[2];         /* `this` and `caller`, once they were read: each read stops all threads */
-    char stack[STACK_TEXT_MOST]; /* "" until a mark needs it */
+    bool reads_messages;
 };
 
 /* Either part is 0 if the value is of the other kind. */
@@ -50,6 +40,20 @@ struct value {
     int64_t number;
     bool is_missing; /* A null was on its way, or a call threw an exception. */
     bool is_null;    /* It is a reference, and not the number 0. */
+};
+
+/* A thread is at a place. */
+struct hit {
+    JNIEnv *jni;
+    jthread thread;
+    jmethodID method;
+    struct library *library;
+    const struct jvm_place *place;
+    jobject node, entry;
+    jobject receiver[2]; /* `this` and `caller`, once they were read: each read stops all threads */
+    struct value parameter[JVM_PARAMETERS];
+    bool has_parameter[JVM_PARAMETERS];
+    char stack[STACK_TEXT_MOST]; /* "" until a mark needs it */
 };
 
 /* Marks know nodes and groups by numbers. These are digests of the names, so that several JVMs agree on them. */
@@ -76,6 +80,7 @@ struct report {
 void agent_lock(void);
 void agent_unlock(void);
 void agent_release(void *memory); /* that JVMTI returned */
+/* Ends the marks of a library. If the place of the line has only messages, only messages end. */
 void library_abandon(struct library *l, unsigned line, const char *problem, const char *name);
 
 /* breakpoints.c */
@@ -87,6 +92,7 @@ struct breakpoint {
     bool is_of_first_loader; /* of its class */
 };
 
+bool method_fits(jmethodID method, const struct jvm_method *wanted);
 /* Sets breakpoints on the methods of `class` that fit the place. */
 void breakpoints_set(jclass class, struct library *l, const struct jvm_place *place);
 /* Finds the next breakpoint of a method. `*position` starts at 0. */
@@ -101,15 +107,24 @@ void redefinition_end(JNIEnv *jni);
 struct value value_evaluate(struct hit *h, const struct jvm_expression *x);
 /* Calls a method without parameters, such as hashCode. The value is missing if the object has no such method. */
 struct value value_call(struct hit *h, jobject object, const char *method, const char *signature);
+bool value_name(struct hit *h, struct value v, struct name *out);
+/* A boxed or atomic number counts as its value. */
+bool value_number(struct hit *h, const struct jvm_expression *x, uint64_t *out);
 size_t signature_parameters(const char *signature);
 
 /* statement.c */
-void statements_run(struct hit *h, const struct jvm_place *place);
+void statements_run(struct hit *h);
+bool conditions_hold(struct hit *h, const struct jvm_statement *s);
+
+/* message.c */
+void message_run(struct hit *h, jlong life, const struct jvm_statement *s);
+void answer_run(struct hit *h, const struct jvm_statement *s); /* a result without `peer` */
 
 /* nodes.c. A life is a number for one node from its start to its next start. 0 is none. */
 jlong life_begin(struct hit *h, const struct start *start);
 jlong life_named(const struct name *group, const struct name *id);
 void life_report(struct hit *h, jlong life, const struct report *report);
+void life_report_message(struct hit *h, jlong life, int kind, const char *text);
 bool nodes_are_running(void);
 void nodes_next_test(void);
 /* The next nodes are new clusters, and the earlier nodes write no more marks. */
@@ -117,8 +132,9 @@ void agent_trial_begins(void);
 unsigned agent_trial(void);
 
 /* stack.c */
-/* Fills `h->stack` with the callers of the place, one per line: "com.example.Foo.bar(Foo.java:12)". */
-void stack_describe(struct hit *h, bool skips_own_class);
+enum stack_start { STACK_AT_PLACE, STACK_AT_CALLER, STACK_AT_OTHER_CLASS };
+/* Fills `h->stack` with frames, one per line: "com.example.Foo.bar(Foo.java:12)". */
+void stack_describe(struct hit *h, enum stack_start start);
 bool stack_is_of_test(struct hit *h);
 
 /* throws.c */

@@ -34,24 +34,28 @@ void breakpoints_restore(jmethodID method)
         const jvmtiError error = JVMTI(SetBreakpoint, b.method, 0);
         const bool is_lost = error && error != JVMTI_ERROR_DUPLICATE && error != JVMTI_ERROR_INVALID_METHODID;
         if (is_lost && b.library)
-            library_abandon(b.library, b.place->line, "another agent removed the breakpoint of", b.place->method);
+            library_abandon(b.library, b.place->line, "another agent removed the breakpoint of", b.place->method.name);
     }
 }
 
-static bool method_fits(jmethodID method, const struct library *l, const struct jvm_place *place)
+bool method_fits(jmethodID method, const struct jvm_method *wanted)
 {
     char *name, *signature;
-    jint modifiers;
-    if (JVMTI(GetMethodModifiers, method, &modifiers) || modifiers & ACC_BRIDGE ||
-        JVMTI(GetMethodName, method, &name, &signature, NULL))
+    if (JVMTI(GetMethodName, method, &name, &signature, NULL))
         return false;
 
     const size_t parameters = signature_parameters(signature);
-    const bool has_more = place->has_more_parameters && parameters > place->parameters;
-    const bool fits = !strcmp(name, place->method) && (!l || has_more || parameters == place->parameters);
+    const bool has_more = wanted->has_more_parameters && parameters > wanted->parameters;
+    const bool fits = !strcmp(name, wanted->name) && (has_more || parameters == wanted->parameters);
     agent_release(name);
     agent_release(signature);
     return fits;
+}
+
+static bool is_bridge(jmethodID method)
+{
+    jint modifiers;
+    return JVMTI(GetMethodModifiers, method, &modifiers) || modifiers & ACC_BRIDGE;
 }
 
 /* A trial may load the library again, and a breakpoint keeps its class loader in memory. So the breakpoints of earlier
@@ -96,11 +100,12 @@ void breakpoints_set(jclass class, struct library *l, const struct jvm_place *pl
     const bool is_first = !outdated_clear(place);
     for (jint i = 0; i < count; i++) {
         const struct breakpoint b = {methods[i], l, place, agent_trial(), is_first};
-        is_bound |= method_fits(methods[i], l, place) && breakpoint_add(&b);
+        if (!is_bridge(methods[i]) && method_fits(methods[i], &place->method))
+            is_bound |= breakpoint_add(&b);
     }
     agent_unlock();
     agent_release(methods);
 
     if (l && !is_bound && !place->is_optional)
-        library_abandon(l, place->line, "the class has no matching method named", place->method);
+        library_abandon(l, place->line, "the class has no matching method named", place->method.name);
 }

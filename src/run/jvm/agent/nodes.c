@@ -77,16 +77,24 @@ bool nodes_are_running(void)
 
 /* --- marks --- */
 
+/* A place is usually in the class that stores a decision, and its caller made the decision. */
+static enum stack_start stack_start_of(const struct jvm_place *place, int kind)
+{
+    if (kind == MARK_RECEIVED && !place->caller.name) /* The place is the handler. */
+        return STACK_AT_PLACE;
+    const bool is_stored = kind != DRD_MARK_ROLE && kind != DRD_MARK_NODE && kind < MARK_SENT;
+    return is_stored ? STACK_AT_OTHER_CLASS : STACK_AT_CALLER;
+}
+
 /* The group's mark carries the stack, because the text of the node's mark has a meaning of its own. */
-static void mark(struct hit *h, const struct node *n, enum drd_mark_kind kind, const uint64_t value[3],
-                 const char *text)
+static void mark(struct hit *h, const struct node *n, int kind, const uint64_t value[3], const char *text)
 {
     if (n->cluster->is_unchecked)
         return;
     if (!*h->stack)
-        stack_describe(h, kind != DRD_MARK_ROLE && kind != DRD_MARK_NODE);
+        stack_describe(h, stack_start_of(h->place, kind));
     drd_mark(DRD_MARK_GROUP, n->cluster->group, 0, 0, h->stack, DRD_MARK_STRING);
-    drd_mark(drd_mark_of(n->id, (int)kind), value[0], value[1], value[2], text, DRD_MARK_STRING);
+    drd_mark(drd_mark_of(n->id, kind), value[0], value[1], value[2], text, DRD_MARK_STRING);
 }
 
 /* Accepts no reason. */
@@ -215,7 +223,9 @@ static void node_start(struct hit *h, struct node *n, const struct start *s)
                        .reported_term = s->term};
 
     const uint64_t same_cluster = current_test || agent_is_unasked ? DRD_SAME_CLUSTER : 0;
-    mark(h, n, DRD_MARK_NODE, (uint64_t[3]){n->id, same_cluster, agent_is_unasked ? DRD_ANY_QUORUM : 0}, s->id.text);
+    const uint64_t dialect =
+        (agent_is_unasked ? DRD_ANY_QUORUM : 0) | (h->library->reads_messages ? MARK_HAS_MESSAGES : 0);
+    mark(h, n, DRD_MARK_NODE, (uint64_t[3]){n->id, same_cluster, dialect}, s->id.text);
     if (s->has_term)
         mark(h, n, DRD_MARK_TERM, (uint64_t[3]){s->term}, NULL);
     if (s->has_last)
@@ -344,12 +354,28 @@ static void report_mark(struct hit *h, const struct node *n, const struct report
     mark(h, n, marks[r->word].kind, (uint64_t[3]){r->value[0], second, r->value[2]}, NULL);
 }
 
+/* Returns NULL if the life has ended. */
+static struct node *node_living(jlong life)
+{
+    struct node *n = &nodes[life % NODES_MOST];
+    const bool is_current = n < nodes + node_count && n->life == life && n->is_running;
+    return is_current ? n : NULL;
+}
+
+void life_report_message(struct hit *h, jlong life, int kind, const char *text)
+{
+    agent_lock();
+    const struct node *n = node_living(life);
+    if (n && !h->library->is_abandoned && h->library->reads_messages)
+        mark(h, n, kind, (uint64_t[3]){0}, text);
+    agent_unlock();
+}
+
 void life_report(struct hit *h, jlong life, const struct report *report)
 {
     agent_lock();
-    struct node *n = &nodes[life % NODES_MOST];
-    const bool is_current = n < nodes + node_count && n->life == life && n->is_running;
-    if (is_current && !h->library->is_abandoned && is_news(n, report)) {
+    struct node *n = node_living(life);
+    if (n && !h->library->is_abandoned && is_news(n, report)) {
         if (agent_is_unasked)
             cluster_give_up(n->cluster, report_tampering(h, n, report));
         report_mark(h, n, report);

@@ -51,13 +51,13 @@ static bool frame_describe(const jvmtiFrameInfo *frame, jclass class, char out[S
     return is_described;
 }
 
-/* A place is usually in the class that stores a decision, and its caller made the decision. */
-void stack_describe(struct hit *h, bool skips_own_class)
+void stack_describe(struct hit *h, enum stack_start start)
 {
     jvmtiFrameInfo frame[FRAMES_READ];
     jint count = 0;
     jclass own, class;
-    if (JVMTI(GetStackTrace, NULL, 1, FRAMES_READ, frame, &count) || JVMTI(GetMethodDeclaringClass, h->method, &own))
+    if (JVMTI(GetStackTrace, NULL, start != STACK_AT_PLACE, FRAMES_READ, frame, &count) ||
+        JVMTI(GetMethodDeclaringClass, h->method, &own))
         return;
 
     int described = 0;
@@ -66,7 +66,7 @@ void stack_describe(struct hit *h, bool skips_own_class)
         if (JVMTI(GetMethodDeclaringClass, frame[i].method, &class) ||
             JVMTI(GetMethodModifiers, frame[i].method, &modifiers))
             return;
-        const bool is_skipped = skips_own_class && !described && JNI(h, IsSameObject, class, own);
+        const bool is_skipped = start == STACK_AT_OTHER_CLASS && !described && JNI(h, IsSameObject, class, own);
         described += !is_skipped && !(modifiers & ACC_BRIDGE) && frame_describe(&frame[i], class, h->stack);
     }
 }

@@ -1,7 +1,4 @@
 /* Evaluates the statements of a place, and passes their values to nodes.c. */
-#include <stdio.h>
-#include <string.h>
-
 #include <drd/drd.h>
 
 #include "jvm/agent/agent.h"
@@ -29,36 +26,6 @@ static jobjectArray elements_of(struct hit *h, jobject object)
     if (!object || !is_instance(h, object, "java/util/Collection", &collection))
         return NULL;
     return value_call(h, object, "toArray", "()[Ljava/lang/Object;").object;
-}
-
-static bool name_of(struct hit *h, struct value v, struct name *out)
-{
-    *out = (struct name){0};
-    jobject string = v.object ? value_call(h, v.object, "toString", "()Ljava/lang/String;").object : NULL;
-    const char *text = string ? JNI(h, GetStringUTFChars, string, NULL) : NULL;
-    if (v.is_missing || (v.object && !text))
-        return false;
-
-    if (text)
-        snprintf(out->text, sizeof out->text, "%s", text);
-    else
-        snprintf(out->text, sizeof out->text, "%lld", (long long)v.number);
-    const char *whole = text ? text : out->text;
-    out->digest = drd_digest(whole, strlen(whole));
-    if (text)
-        JNI(h, ReleaseStringUTFChars, string, text);
-    return true;
-}
-
-/* A boxed or atomic number counts as its value. */
-static bool number_of(struct hit *h, const struct jvm_expression *x, uint64_t *out)
-{
-    struct value v = value_evaluate(h, x);
-    const struct value unboxed = v.object ? value_call(h, v.object, "longValue", "()J") : (struct value){0};
-    if (unboxed.is_missing)
-        library_abandon(h->library, x->line, "expected a number, but the value is", "an object");
-    *out = (uint64_t)v.number + (uint64_t)unboxed.number;
-    return !v.is_missing && !unboxed.is_missing;
 }
 
 /* Returns 0 if the content is not known. A follower may have null where its leader has empty content. The hash code of
@@ -89,22 +56,23 @@ static uint64_t voters_digest(struct hit *h, jobject voters)
     const jsize count = array ? JNI(h, GetArrayLength, array) : 0;
     for (jsize i = 0; i < count && JNI(h, PushLocalFrame, LOCAL_REFERENCES) == 0; i++) {
         struct name member;
-        if (name_of(h, (struct value){.object = JNI(h, GetObjectArrayElement, array, i)}, &member))
+        if (value_name(h, (struct value){.object = JNI(h, GetObjectArrayElement, array, i)}, &member))
             sum += drd_digest(&member.digest, sizeof member.digest);
         JNI(h, PopLocalFrame, NULL);
     }
     return sum;
 }
 
-static bool condition_holds(struct hit *h, const struct jvm_statement *s)
+bool conditions_hold(struct hit *h, const struct jvm_statement *s)
 {
-    if (!s->left.root)
-        return true;
-
-    const struct value left = value_evaluate(h, &s->left);
-    const struct value right = value_evaluate(h, &s->right);
-    const bool are_equal = left.number == right.number && JNI(h, IsSameObject, left.object, right.object);
-    return !left.is_missing && !right.is_missing && are_equal == s->must_equal;
+    for (const struct jvm_condition *c = s->condition; c < s->condition + s->conditions; c++) {
+        const struct value left = value_evaluate(h, &c->left);
+        const struct value right = value_evaluate(h, &c->right);
+        const bool are_equal = left.number == right.number && JNI(h, IsSameObject, left.object, right.object);
+        if (left.is_missing || right.is_missing || are_equal != c->must_equal)
+            return false;
+    }
+    return true;
 }
 
 /* --- nodes --- */
@@ -114,8 +82,8 @@ static bool names_read(struct hit *h, jobject object, struct start *out)
     const struct jvm_file *f = &h->library->file;
     *out = (struct start){.object = object};
     h->node = object;
-    return object && name_of(h, value_evaluate(h, &f->id), &out->id) &&
-           name_of(h, value_evaluate(h, &f->group), &out->group);
+    return object && value_name(h, value_evaluate(h, &f->id), &out->id) &&
+           value_name(h, value_evaluate(h, &f->group), &out->group);
 }
 
 /* A node is the object that was born. Others may have its name: its earlier life, whose threads are still running, or a
@@ -145,12 +113,12 @@ static jlong birth_run(struct hit *h, const struct jvm_statement **s, const stru
 
     while (*s + 1 < end && is_about_loaded_state(*s + 1)) {
         const struct jvm_statement *loaded = ++*s;
-        if (!condition_holds(h, loaded))
+        if (!conditions_hold(h, loaded))
             continue;
         if (loaded->word == JVM_TERM)
-            start.has_term = number_of(h, &loaded->value[0], &start.term);
+            start.has_term = value_number(h, &loaded->value[0], &start.term);
         else
-            start.has_last = number_of(h, &loaded->value[0], &start.last);
+            start.has_last = value_number(h, &loaded->value[0], &start.last);
     }
     return h->library->is_abandoned ? 0 : life_begin(h, &start);
 }
@@ -162,7 +130,7 @@ static void entry_append(struct hit *h, jlong life, jobject entry)
     const struct jvm_expression *part = h->library->file.entry;
     struct report r = {.word = JVM_APPEND};
     h->entry = entry;
-    if (!number_of(h, &part[JVM_ENTRY_INDEX], &r.value[0]) || !number_of(h, &part[JVM_ENTRY_TERM], &r.value[1]))
+    if (!value_number(h, &part[JVM_ENTRY_INDEX], &r.value[0]) || !value_number(h, &part[JVM_ENTRY_TERM], &r.value[1]))
         return;
     r.value[2] = digest_of(h, value_evaluate(h, &part[JVM_ENTRY_CONTENT]));
     life_report(h, life, &r);
@@ -185,17 +153,19 @@ static void statement_run(struct hit *h, jlong life, const struct jvm_statement 
 {
     struct report r = {.word = s->word};
     struct name candidate;
-    if (s->word == JVM_APPEND) {
+    if (jvm_is_message(s)) {
+        message_run(h, life, s);
+    } else if (s->word == JVM_APPEND) {
         entries_append(h, life, value_evaluate(h, &s->value[0]).object);
     } else if (s->word == JVM_VOTERS) {
         r.value[0] = voters_digest(h, value_evaluate(h, &s->value[0]).object);
         life_report(h, life, &r);
     } else if (s->word == JVM_VOTE) {
-        if (!name_of(h, value_evaluate(h, &s->value[0]), &candidate) || !number_of(h, &s->value[1], &r.value[0]))
+        if (!value_name(h, value_evaluate(h, &s->value[0]), &candidate) || !value_number(h, &s->value[1], &r.value[0]))
             return;
         r.value[1] = candidate.digest;
         life_report(h, life, &r);
-    } else if (number_of(h, &s->value[0], &r.value[0]) && number_of(h, &s->value[1], &r.value[1])) {
+    } else if (value_number(h, &s->value[0], &r.value[0]) && value_number(h, &s->value[1], &r.value[1])) {
         life_report(h, life, &r);
     }
 }
@@ -207,8 +177,9 @@ static bool has_birth(const struct jvm_statement *s, const struct jvm_statement 
     return s < end;
 }
 
-void statements_run(struct hit *h, const struct jvm_place *place)
+void statements_run(struct hit *h)
 {
+    const struct jvm_place *place = h->place;
     const struct jvm_expression receiver = {.root = JVM_THIS, .line = place->line};
     const struct jvm_statement *first = &h->library->file.statement[place->first_statement];
     const struct jvm_statement *end = first + place->statements;
@@ -216,11 +187,17 @@ void statements_run(struct hit *h, const struct jvm_place *place)
         return;
 
     jlong life = 0;
+    bool has_node = false;
     for (const struct jvm_statement *s = first; s < end && !h->library->is_abandoned; s++) {
+        if (jvm_is_message(s) && !s->value[JVM_PART_PEER].root) {
+            answer_run(h, s);
+            continue;
+        }
         const bool names_node = s->word == JVM_OF || s->word == JVM_BORN;
-        if (s == first && !names_node)
+        if (!has_node && !names_node)
             life = life_of(h, value_evaluate(h, &receiver).object);
-        if ((!life && !names_node) || !condition_holds(h, s))
+        has_node = true;
+        if ((!life && !names_node) || !conditions_hold(h, s))
             continue;
 
         if (s->word == JVM_BORN)

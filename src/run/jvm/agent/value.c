@@ -1,5 +1,8 @@
 /* Evaluates expressions at a breakpoint. */
+#include <stdio.h>
 #include <string.h>
+
+#include <drd/drd.h>
 
 #include "jvm/agent/agent.h"
 
@@ -23,11 +26,15 @@ size_t signature_parameters(const char *signature)
     return count;
 }
 
-static struct value parameter_read(struct hit *h, size_t parameter)
+static struct value local_read(struct hit *h, jint depth, size_t parameter)
 {
+    jmethodID method = h->method;
+    if (depth && JVMTI(GetFrameLocation, h->thread, depth, &method, &(jlocation){0}))
+        return missing;
+
     char *signature;
     jint modifiers;
-    if (JVMTI(GetMethodModifiers, h->method, &modifiers) || JVMTI(GetMethodName, h->method, NULL, &signature, NULL))
+    if (JVMTI(GetMethodModifiers, method, &modifiers) || JVMTI(GetMethodName, method, NULL, &signature, NULL))
         return missing;
 
     jint slot = modifiers & ACC_STATIC ? 0 : 1;
@@ -39,15 +46,26 @@ static struct value parameter_read(struct hit *h, size_t parameter)
     jlong wide = 0;
     jint narrow = 0;
     if (*type == 'L' || *type == '[')
-        v.is_missing = JVMTI(GetLocalObject, h->thread, 0, slot, &v.object);
+        v.is_missing = JVMTI(GetLocalObject, h->thread, depth, slot, &v.object);
     else if (*type == 'J')
-        v.is_missing = JVMTI(GetLocalLong, h->thread, 0, slot, &wide);
+        v.is_missing = JVMTI(GetLocalLong, h->thread, depth, slot, &wide);
     else
-        v.is_missing = JVMTI(GetLocalInt, h->thread, 0, slot, &narrow);
+        v.is_missing = JVMTI(GetLocalInt, h->thread, depth, slot, &narrow);
     v.number = wide + narrow;
     v.is_null = (*type == 'L' || *type == '[') && !v.object;
     agent_release(signature);
     return v;
+}
+
+/* Each read lets other threads run. Places without messages repeat their reads, so that old seeds give the same runs.
+ */
+static struct value parameter_read(struct hit *h, size_t parameter)
+{
+    const size_t own = h->place->method.parameters;
+    if (!h->has_parameter[parameter])
+        h->parameter[parameter] = parameter < own ? local_read(h, 0, parameter) : local_read(h, 1, parameter - own);
+    h->has_parameter[parameter] = h->place->has_messages;
+    return h->parameter[parameter];
 }
 
 /* --- members --- */
@@ -213,4 +231,33 @@ struct value value_evaluate(struct hit *h, const struct jvm_expression *x)
     }
     v.number = (int64_t)((uint64_t)v.number + (uint64_t)x->addend);
     return v;
+}
+
+bool value_name(struct hit *h, struct value v, struct name *out)
+{
+    *out = (struct name){0};
+    jobject string = v.object ? value_call(h, v.object, "toString", "()Ljava/lang/String;").object : NULL;
+    const char *text = string ? JNI(h, GetStringUTFChars, string, NULL) : NULL;
+    if (v.is_missing || (v.object && !text))
+        return false;
+
+    if (text)
+        snprintf(out->text, sizeof out->text, "%s", text);
+    else
+        snprintf(out->text, sizeof out->text, "%lld", (long long)v.number);
+    const char *whole = text ? text : out->text;
+    out->digest = drd_digest(whole, strlen(whole));
+    if (text)
+        JNI(h, ReleaseStringUTFChars, string, text);
+    return true;
+}
+
+bool value_number(struct hit *h, const struct jvm_expression *x, uint64_t *out)
+{
+    struct value v = value_evaluate(h, x);
+    const struct value unboxed = v.object ? value_call(h, v.object, "longValue", "()J") : (struct value){0};
+    if (unboxed.is_missing)
+        library_abandon(h->library, x->line, "expected a number, but the value is", "an object");
+    *out = (uint64_t)v.number + (uint64_t)unboxed.number;
+    return !v.is_missing && !unboxed.is_missing;
 }
