@@ -18,7 +18,28 @@ for command in record simulate; do
     has '^VERDICT  *Election Safety violated'
     has '^CAUSE .*/b .*T01'
     [ "$(stat -c %s $command.drd)" -lt 8000000 ] || wrong "$command: the run holds the JDK's modules"
+    expect 0 "$drd" sql $command.drd "SELECT group_concat(substr(sender, -1) || substr(receiver, -1) || ' ' || type)
+        FROM message WHERE term = 1 AND received_event IS NOT NULL"
+    has 'ab RequestVote,ba RequestVoteResult,cb RequestVote,bc RequestVoteResult'
 done
+
+# A message that does not fit leaves the checks on.
+sed 's/voter.name/voter.address/' 'my votes.probes' >mute.probes
+expect 0 "$drd" record --jvm-probes mute.probes -o mute.drd -- java lab.Votes
+grep -q '^drd: warning: mute.probes:20: .* address; messages are not read' err || wrong "no warning about messages"
+expect 1 "$drd" explain mute.drd
+has '^VERDICT  *Election Safety violated'
+for edit in 's/send RequestVote /send Vote /' 's/peer=voter.name, //' 's/index=0/term=0/' 's/index=0/last=0/'; do
+    sed "$edit" 'my votes.probes' >bad.probes
+    refuse 129 'drd*: bad.probes:20: *' "$drd" record --jvm-probes bad.probes -o new.drd -- java lab.Votes
+done
+
+# An upgrade replaces the agent, and keeps the old one beside it.
+cp "${drd%/*}/libdrd_jvm.so" .
+expect 0 "$drd" simulate -o upgraded.drd -- java "-agentpath:$PWD/libdrd_jvm.so=" lab.Votes
+mv libdrd_jvm.so libdrd_jvm.so.1
+cp "${drd%/*}/libdrd_shim.so" libdrd_jvm.so
+expect 0 "$drd" replay upgraded.drd
 
 # The JVM clears the breakpoints of a class that another agent retransforms or redefines.
 printf 'Premain-Class: lab.Redefined\nCan-Retransform-Classes: true\nCan-Redefine-Classes: true\n' >manifest

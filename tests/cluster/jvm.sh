@@ -1,5 +1,5 @@
 #!/bin/sh
-# SOFAJRaft and Ratis under --jvm: a restart is lawful, and a server that lost its files is named.
+# SOFAJRaft and Ratis under --jvm: their messages are read, a restart is lawful, and a server that lost its files is named.
 # long: it downloads both libraries, and runs each in a JVM
 set -eu
 own_ports=30800
@@ -13,8 +13,8 @@ javac -J-XX:TieredStopAtLevel=1 -proc:none -cp "$jars/*" -d "$dir/classes" "$clu
 # loses LIBRARY SERVER
 loses() {
     "$drd" record --jvm --timeout 600 -o "$dir/$1.drd" -- java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.io.tmpdir="$dir" \
-        -cp "$dir/classes:$jars/*" Scene "$1" "$PORT" "$dir/$1" >"$dir/$1.out" 2>&1 || fail "$1 failed"
-    ! grep 'Raft is not checked' "$dir/$1.out" || fail "$1.probes does not fit"
+        -cp "$dir/classes:$jars/*" Scene "$1" "$PORT" "$dir/$1" loses >"$dir/$1.out" 2>&1 || fail "$1 failed"
+    ! grep 'from here on' "$dir/$1.out" || fail "$1.probes does not fit"
     explain "$dir/$1.drd" 1
     cat "$dir/$1.drd.explained"
     grep -q "^CAUSE .*$2, after a restart, .*T14" "$dir/$1.drd.explained" || fail "$1: $2 is not named"
@@ -22,3 +22,20 @@ loses() {
 }
 loses jraft "127.0.0.1:$((PORT + 2))"
 loses ratis s2
+
+# talks LIBRARY: a healthy cluster with a restart, a snapshot and a change of leader.
+talks() {
+    run=$dir/$1-healthy.drd
+    "$drd" simulate --jvm --limit 300 -o "$run" -- java -XX:+UseSerialGC -XX:TieredStopAtLevel=1 -Djava.io.tmpdir="$dir" \
+        -cp "$dir/classes:$jars/*" Scene "$1" "$PORT" "$dir/healthy" healthy >"$run.out" 2>&1 || fail "$1 failed"
+    explain "$run" 0
+    ! grep '^WARNING' "$run.explained" || fail "$1: a healthy cluster has a warning"
+    grep -q '^CHECKED  *3 nodes' "$run.explained" || fail "$1: the servers are not one cluster"
+    "$drd" sql "$run" "SELECT DISTINCT name FROM message WHERE sender != receiver AND received_event IS NOT NULL" >"$run.kinds"
+    for kind in PreVote RequestVote AppendEntries Heartbeat InstallSnapshot; do
+        grep -qw $kind "$run.kinds" && grep -qw ${kind}Result "$run.kinds" || fail "$1: no $kind, or no result"
+    done
+    grep -qw TimeoutNow "$run.kinds" || fail "$1: no TimeoutNow"
+}
+talks jraft
+talks ratis

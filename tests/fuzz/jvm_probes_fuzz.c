@@ -14,7 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const bool is_right = jvm_file_parse(&file, text);
     for (size_t i = 0; is_right && i < file.places; i++) {
         const struct jvm_place *place = &file.place[i];
-        const bool is_named = *place->method && strchr(place->class_signature, ';');
+        const bool is_named = *place->method.name && strchr(place->class_signature, ';');
         if (!is_named || place->first_statement + place->statements > file.statements)
             abort();
     }

@@ -7,6 +7,7 @@
 #include "probe/resolve.h"
 #include "protocol/probed.h"
 #include "store/fault.h"
+#include "trace/message_mark.h"
 #include "util/alloc.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
@@ -22,20 +23,7 @@ static const char *const parts[PARTS] = {"peer",  "term",      "index",  "log_te
                                          "asked", "ignorable", "queued", "count",    "entries"};
 static const char *const decisions[DECISIONS] = {"vote", "lead", "commit", "log", "apply", "read"};
 
-static const struct probe_message_kind messages[] = {
-    {"RequestVote", RAFT_REQUEST_VOTE, false, false},
-    {"RequestVoteResult", RAFT_REQUEST_VOTE_RESULT, false, false},
-    {"PreVote", RAFT_REQUEST_VOTE, true, false},
-    {"PreVoteResult", RAFT_REQUEST_VOTE_RESULT, true, false},
-    {"AppendEntries", RAFT_APPEND_ENTRIES, false, false},
-    {"AppendEntriesResult", RAFT_APPEND_ENTRIES_RESULT, false, false},
-    {"Heartbeat", RAFT_APPEND_ENTRIES, false, true},
-    {"HeartbeatResult", RAFT_OTHER, false, false},
-    {"InstallSnapshot", RAFT_INSTALL_SNAPSHOT, false, false},
-    {"InstallSnapshotResult", RAFT_INSTALL_SNAPSHOT_RESULT, false, false},
-    {"TimeoutNow", RAFT_TIMEOUT_NOW, false, false},
-    {"Other", RAFT_OTHER, false, false},
-};
+static const struct probe_message_kind messages[] = {MESSAGE_KINDS(MESSAGE_KIND_ROW)};
 
 static char *name_take(const char **at)
 {

@@ -9,6 +9,7 @@
 #include "protocol/walk.h"
 #include "protocol/protocol.h"
 #include "protocol/transit.h"
+#include "raft/marked.h"
 #include "util/alloc.h"
 #include "util/clocks.h"
 
@@ -207,7 +208,7 @@ static bool talks_unseen(const struct before *b, size_t node)
         if (i != node && clocks_of(&b->clocks, i)[node])
             return false;
     }
-    return !b->model->messages || b->model->relays.count;
+    return !raft_model_uses_messages(b->model) || b->model->relays.count;
 }
 
 bool cause_order(struct store *s, const struct raft_model *m, const struct raft_finding *f, bool *traced, bool *precedes,

@@ -6,6 +6,7 @@
 #include "explain/explain.h"
 #include "explain/fold.h"
 #include "protocol/probed.h"
+#include "raft/marked.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -79,7 +80,7 @@ static bool has_probed_cluster(const struct raft_model *m)
 static unsigned parts_seen(const struct verdict *v)
 {
     const struct raft_model *m = v->model;
-    const bool has_logs = v->evidence.entries || (m->messages && !has_probed_cluster(m));
+    const bool has_logs = v->evidence.entries || (raft_model_uses_messages(m) && !has_probed_cluster(m));
     unsigned parts = (has_logs ? PART_LOGS : 0) | (m->committed ? PART_COMMITS : 0);
     for (size_t i = 0; i < m->clusters; i++) {
         const struct raft_cluster *c = &m->cluster[i];

@@ -22,6 +22,7 @@
 #include "protocol/latency.h"
 #include "simulate/simulate.h"
 #include "source/check_mark.h"
+#include "raft/marked.h"
 #include "store/derived.h"
 #include "store/live.h"
 #include "store/redact.h"
@@ -363,7 +364,8 @@ static void old_releases_alias(struct conclusion *c, const struct conclusion_run
 bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c, const struct conclusion_run *run)
 {
     const struct conclusion_run unobserved = {run->store, run->process, run->processes, NULL};
-    if (!derived_any(run->store) || c->verdict.promise)
+    const bool has_marked_messages = c->model && c->model->messages && !raft_model_uses_messages(c->model);
+    if (!(derived_any(run->store) || has_marked_messages) || c->verdict.promise)
         return false;
 
     derived_hide(run->store, true);

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "explain/stall_inquiry.h"
+#include "raft/marked.h"
 #include "trace/numbers.h"
 #include "util/text.h"
 
@@ -229,6 +230,18 @@ static long spare_voters(const struct stall_inquiry *q, int node, const struct s
     return spare;
 }
 
+/* Marked messages add no peers to the model, so only the requests to it show a voter that never started. */
+static void roster_add_addressed(const struct stall_inquiry *q, struct stall_roster *out)
+{
+    for (const struct stall_link *l = q->evidence->link; l < q->evidence->link + q->evidence->links; l++) {
+        bool is_listed = false;
+        for (size_t i = 0; i < out->voters; i++)
+            is_listed |= text_is(out->voter[i].id, l->id);
+        if (!is_listed && l->sent[TRAFFIC_ANY].count && out->voters < ROSTER_MOST)
+            out->voter[out->voters++] = stall_member_of_id(q, l->id);
+    }
+}
+
 static void roster_of_seen(const struct stall_inquiry *q, struct stall_roster *out)
 {
     const struct raft_cluster *c = &q->model->cluster[q->evidence->cluster];
@@ -241,6 +254,8 @@ static void roster_of_seen(const struct stall_inquiry *q, struct stall_roster *o
         if (c->peer[i].node < 0)
             out->voter[out->voters++] = stall_member_of_id(q, c->peer[i].id);
     }
+    if (q->evidence->links && !raft_model_uses_messages(q->model))
+        roster_add_addressed(q, out);
     out->majority = out->voters / 2 + 1;
 }
 

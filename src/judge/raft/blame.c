@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "protocol/probed.h"
+#include "raft/marked.h"
 #include "raft/parts.h"
 #include "store/redact.h"
 #include "util/alloc.h"
@@ -156,7 +157,7 @@ static void seat_commit(struct blame *b, struct step *s, struct blame_seat *seat
     e->term = s->node->leading;
     e->alone = slot->variant->term < e->term && s->node->commit_term < e->term && !leader_committed_own(s);
     count_majority(&(struct counting){s, b, e});
-    if (!e->majority && (fact_is_probed(s->fact) || !b->model->messages))
+    if (!e->majority && (fact_is_probed(s->fact) || !raft_model_uses_messages(b->model)))
         count_holders(s, b, e);
     e->alone &= e->count < e->voters; /* An entry on every server is safe (section 5.4.2). */
 }
@@ -489,7 +490,7 @@ static void majorities_doubt(struct blame *b)
 {
     for (struct blame_event *e = b->event; e < b->event + b->events; e++) {
         if (e->kind == BLAME_COMMITTED && !e->majority)
-            e->is_uncounted = !b->model->messages || *b->model->cluster[b->model->node[e->at.node].cluster].unmatched;
+            e->is_uncounted = !raft_model_uses_messages(b->model) || *b->model->cluster[b->model->node[e->at.node].cluster].unmatched;
     }
 }
 

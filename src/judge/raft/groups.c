@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "raft/model.h"
 #include "util/alloc.h"
@@ -152,6 +153,8 @@ static bool is_of_a_node(const struct raft_fact *fact)
 void raft_groups_see(struct raft_groups *g, const struct raft_fact *fact)
 {
     if (!is_of_a_node(fact) || fact_is_probed(fact)) /* Probes name the cluster themselves. */
+        return;
+    if (fact_is_marked_message(fact)) /* It names its group, also if a partition has kept the nodes apart. */
         return;
     if (fact->message)
         message_see(g, fact);

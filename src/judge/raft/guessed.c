@@ -2,6 +2,7 @@
  * leads, and RequestVote names the end of its sender's log (rules/votes.c). */
 #include <string.h>
 
+#include "protocol/mark.h"
 #include "raft/parts.h"
 
 /* A test may make up a message in any node's name. */
@@ -28,6 +29,9 @@ static void append_see(struct step *sender, uint64_t term)
 
 void guessed_message_see(struct step *s)
 {
+    if (fact_is_marked_message(s->fact)) /* Files for a JVM are not guessed. */
+        return;
+
     const struct raft_message *m = s->fact->message;
     const bool is_received = s->fact->kind == RAFT_FACT_RECEIVED;
     struct step sender = *s;

@@ -1,6 +1,7 @@
 /* A node's first message is its own. A proxy's first message is one that it has received. */
 #include "raft/relays.h"
 
+#include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
 
@@ -22,7 +23,8 @@ void raft_relays_see(struct raft_relays *r, struct map *seen, const struct raft_
 {
     const struct raft_message *m = fact->message;
     const bool has_files = fact->written || fact->loaded;
-    const bool is_raft = m && m->type < RAFT_OTHER && *m->from && !fact_is_probed(fact);
+    const bool is_raft =
+        m && m->type < RAFT_OTHER && *m->from && !fact_is_probed(fact) && !fact_is_marked_message(fact);
     if (!is_raft && !has_files)
         return;
     struct beginning *b = map_get(seen, fact->process);

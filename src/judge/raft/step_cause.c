@@ -16,9 +16,14 @@ bool step_is_answer(const struct step_message *request, enum raft_type type, uin
     case RAFT_REQUEST_VOTE: return type == RAFT_REQUEST_VOTE_RESULT;
     case RAFT_INSTALL_SNAPSHOT: return type == RAFT_INSTALL_SNAPSHOT_RESULT || type == RAFT_APPEND_ENTRIES_RESULT;
     case RAFT_APPEND_ENTRIES:
-        return type == RAFT_APPEND_ENTRIES_RESULT || (request->commit_only && type == RAFT_OTHER && term);
+        return type == RAFT_APPEND_ENTRIES_RESULT || (step_is_heartbeat(request) && type == RAFT_OTHER && term);
     default: return false;
     }
+}
+
+bool step_is_heartbeat(const struct step_message *m)
+{
+    return m->commit_only || (!m->entries && text_is(m->name, "Heartbeat"));
 }
 
 bool step_is_soon(const struct raft_step *step, const struct raft_fact *f)

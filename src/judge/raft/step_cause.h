@@ -10,5 +10,7 @@ bool step_is_soon(const struct raft_step *step, const struct raft_fact *f); /* t
 /* `changes` are the STEP_CHANGE bits of the fact, and `now` is the state after it. */
 bool step_may_cause(const struct raft_step *step, const struct raft_fact *f, unsigned changes,
                     const struct step_state *now);
+/* A probe file's Heartbeat has a result of its own kind, also if it names the previous entry. */
+bool step_is_heartbeat(const struct step_message *m);
 
 #endif

@@ -115,7 +115,7 @@ static uint64_t step_begin(struct steps *s, const struct arrival *a, enum step_k
 static bool acknowledges_exactly(const struct raft_message *m, const struct step_message *request)
 {
     const uint64_t carried = request->type == RAFT_APPEND_ENTRIES ? request->entries : 0;
-    return m->success && !request->commit_only && m->match == request->prev_index + carried;
+    return m->success && !step_is_heartbeat(request) && m->match == request->prev_index + carried;
 }
 
 /* Messages that one read brought are answered in their order. Otherwise the latest is, since a node may ignore one. */
@@ -148,7 +148,7 @@ static uint64_t request_find(const struct steps *s, const struct arrival *a)
         const struct step_message *request = &o->step.received;
         if (!step_is_answer(request, m->type, m->term, m->to) || o->step.sents == STEP_SENT_MAX)
             continue;
-        if (o->is_answered && request->commit_only == (m->type == RAFT_OTHER))
+        if (o->is_answered && step_is_heartbeat(request) == (m->type == RAFT_OTHER))
             break;
         if (!o->is_answered && (!best || is_better_request(a->fact, request, &open_find(s, best)->step.received)))
             best = number;

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "raft/view_nodes.h"
 #include "util/alloc.h"
@@ -276,6 +277,8 @@ void raft_view_fact(struct raft_view *view, const struct raft_fact *f)
     if (!viewing_init(&t, view, f) || f->again) /* was told when it was written */
         return;
     if (f->message && fact_is_probed(f)) /* Probes report the state itself, and a handler may wait for its lock. */
+        return;
+    if (fact_is_marked_message(f))
         return;
     if (f->kind == RAFT_FACT_SENT)
         on_sent(&t, f->message);

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "protocol/index_tables.h"
+#include "protocol/mark.h"
 #include "util/map.h"
 #include "protocol/plain_text.h"
 #include "store/hosts.h"
@@ -242,7 +243,7 @@ static void on_fact(void *context, const struct raft_fact *fact)
             bind_text(x, INSERT_FAULT, 5, fact->peer, strlen(fact->peer));
         index_step(x, INSERT_FAULT);
     }
-    if (fact->message && x->saids < SAID_MAX)
+    if (fact->message && x->saids < SAID_MAX && !fact_is_marked_message(fact)) /* A mark is on no connection. */
         x->said[x->saids++] = index_said_of(fact->message);
 }
 

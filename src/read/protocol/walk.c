@@ -8,6 +8,7 @@
 #include "protocol/facts.h"
 #include "protocol/http2.h"
 #include "util/map.h"
+#include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "protocol/stored.h"
 #include "protocol/way.h"
@@ -63,6 +64,7 @@ struct walk {
     struct walk_listener on;
     struct flow *flow;
     struct fact_parts parts;
+    bool hides_marked_messages; /* with the facts of other probe files */
     struct probed *probed; /* NULL: the run has no probed facts */
     struct derived *plain_text; /* protocol/plain_text.h; may be NULL */
     bool is_damaged;            /* the plain text is */
@@ -103,7 +105,8 @@ void walk_fact(struct walk *w, const struct protocol_adapter *a, const struct fl
     bool is_replaced = w->probed && fact->kind != RAFT_FACT_START && fact->kind != RAFT_FACT_FAULT &&
                        probed_replaces(w->probed, at->process);
     fact_part_set(&w->parts, fact);
-    if (w->on.fact && !is_replaced)
+    const bool is_hidden = w->hides_marked_messages && fact_is_marked_message(fact);
+    if (w->on.fact && !is_replaced && !is_hidden)
         w->on.fact(w->on.context, fact);
 }
 
@@ -802,6 +805,7 @@ void walk_attach(struct walk *w, struct store *s)
 {
     walk_attach_plain_text(w, s);
     w->probed = probed_open(s);
+    w->hides_marked_messages = derived_is_hidden(s);
 }
 
 bool walk_step(struct walk *w, const struct trace_event *event)

@@ -7,6 +7,7 @@
 #include "cli/event_words.h"
 #include "drd/drd.h"
 #include "trace/inside.h"
+#include "trace/message_mark.h"
 #include "trace/preemption.h"
 #include "util/text.h"
 
@@ -113,8 +114,11 @@ static void put_mark(const struct trace_event *e, int quote, FILE *out)
     fputs("mark ", out);
     if (node > 0 && node <= DRD_MARK_NODE_MOST) /* drd_mark_of() */
         fprintf(out, "of %" PRId64 ", ", node);
-    fprintf(out, "%s %" PRIu64 " %" PRIu64 " %" PRIx64, kind[k > 0 && k < (int64_t)(sizeof kind / sizeof *kind) ? k : 0],
-            (uint64_t)e->field[1], (uint64_t)e->field[2], (uint64_t)e->field[3]);
+    if (k >= MARK_SENT && k <= MARK_MESSAGES_END)
+        fputs((const char *[]){"send", "receive", "end of messages"}[k - MARK_SENT], out);
+    else
+        fprintf(out, "%s %" PRIu64 " %" PRIu64 " %" PRIx64, kind[k > 0 && k < (int64_t)(sizeof kind / sizeof *kind) ? k : 0],
+                (uint64_t)e->field[1], (uint64_t)e->field[2], (uint64_t)e->field[3]);
     if (e->field_bytes[4].length) {
         putc(' ', out);
         words_quoted(e->field_bytes[4], (size_t)quote, out);

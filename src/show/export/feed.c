@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "export/words.h"
+#include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "protocol/walk.h"
 #include "raft/view_nodes.h"
@@ -267,7 +268,7 @@ static int inner_only(const struct feed *f, int node)
 static void on_fact(void *context, const struct raft_fact *fact)
 {
     struct feed *f = context;
-    const bool is_probed = fact_is_probed(fact);
+    const bool is_probed = fact_is_probed(fact) || fact_is_marked_message(fact);
     if (fact->message && !is_probed) {
         words_message(fact->message, f->text, sizeof f->text);
         f->speaker = inner_only(f, view_node_of(f->nodes, fact));

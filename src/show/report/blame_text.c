@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "explain/names.h"
+#include "raft/marked.h"
 #include "util/text.h"
 
 /* JSON keeps the long names. */
@@ -161,7 +162,7 @@ static void print_kind(const struct blame_report *r, const struct raft_variant *
         fprintf(out, "%s\n", bad ? style->plain : "");
         first = false;
     }
-    if (first && kind == BLAME_ACKNOWLEDGED && !r->blame->model->messages)
+    if (first && kind == BLAME_ACKNOWLEDGED && !raft_model_uses_messages(r->blame->model))
         fprintf(out, "  %-14s%s\n", labels[kind], "unknown: the run shows no messages");
     else if (first && kind != BLAME_LOST && kind != BLAME_APPLIED)
         fprintf(out, "  %-14s%s\n", labels[kind], "no node was seen to do so");

@@ -21,6 +21,19 @@ public class Votes {
         votedFor = candidate;
     }
 
+    void ask(Votes voter) {
+        voter.asked(this, term);
+        answered(true);
+    }
+
+    void asked(Votes candidate, long itsTerm) {
+        answer(true);
+    }
+
+    static void answer(boolean isGranted) {}
+
+    static void answered(boolean isGranted) {}
+
     void lead(double unused, List<Entry> entries) {}
 
     public static void main(String[] words) {
@@ -29,6 +42,7 @@ public class Votes {
         for (Votes candidate : List.of(a, c)) {
             candidate.vote(1, candidate);
             b.vote(1, candidate);
+            candidate.ask(b);
             candidate.lead(0.5, List.of(new Entry(0, 1, candidate.name.getBytes())));
         }
     }

@@ -1,3 +1,4 @@
+import com.alipay.sofa.jraft.Closure;
 import com.alipay.sofa.jraft.Iterator;
 import com.alipay.sofa.jraft.JRaftUtils;
 import com.alipay.sofa.jraft.RaftGroupService;
@@ -5,6 +6,8 @@ import com.alipay.sofa.jraft.Status;
 import com.alipay.sofa.jraft.core.StateMachineAdapter;
 import com.alipay.sofa.jraft.entity.Task;
 import com.alipay.sofa.jraft.option.NodeOptions;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotReader;
+import com.alipay.sofa.jraft.storage.snapshot.SnapshotWriter;
 import java.io.File;
 import java.nio.ByteBuffer;
 import java.util.HashMap;
@@ -28,6 +31,7 @@ class JRaftServers implements Scene.Servers {
         options.setElectionTimeoutMs(3000);
         options.setRaftMetaUri(new File(home, "meta").getPath());
         options.setLogUri(new File(home, "log").getPath());
+        options.setSnapshotUri(new File(home, "snapshot").getPath());
         options.setInitialConf(JRaftUtils.getConfiguration(String.join(",", address(1), address(2), address(3))));
         options.setFsm(new StateMachineAdapter() {
             public void onApply(Iterator entry) {
@@ -35,6 +39,14 @@ class JRaftServers implements Scene.Servers {
                     if (entry.done() != null) entry.done().run(Status.OK());
                     entry.next();
                 }
+            }
+
+            public void onSnapshotSave(SnapshotWriter writer, Closure done) {
+                done.run(Status.OK());
+            }
+
+            public boolean onSnapshotLoad(SnapshotReader reader) {
+                return true;
             }
         });
         running.put(server, new RaftGroupService("notes", JRaftUtils.getPeerId(address(server)), options));
@@ -45,6 +57,20 @@ class JRaftServers implements Scene.Servers {
         RaftGroupService service = running.remove(server);
         service.shutdown();
         service.join();
+    }
+
+    public void compact(int server) throws InterruptedException {
+        ArrayBlockingQueue<Status> result = new ArrayBlockingQueue<>(1);
+        running.get(server).getRaftNode().snapshot(result::offer);
+        result.take();
+    }
+
+    public void transfer(int server) throws InterruptedException {
+        while (!running.get(server).getRaftNode().isLeader()) {
+            for (RaftGroupService service : running.values())
+                service.getRaftNode().transferLeadershipTo(JRaftUtils.getPeerId(address(server)));
+            Thread.sleep(200);
+        }
     }
 
     public void write(String text) throws InterruptedException {

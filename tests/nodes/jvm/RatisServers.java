@@ -15,7 +15,7 @@ import org.apache.ratis.retry.RetryPolicies;
 import org.apache.ratis.server.RaftServer;
 import org.apache.ratis.server.RaftServerConfigKeys;
 import org.apache.ratis.server.storage.RaftStorage.StartupOption;
-import org.apache.ratis.statemachine.impl.BaseStateMachine;
+import org.apache.ratis.util.SizeInBytes;
 import org.apache.ratis.util.TimeDuration;
 
 class RatisServers implements Scene.Servers {
@@ -38,8 +38,12 @@ class RatisServers implements Scene.Servers {
         RaftServerConfigKeys.setStorageDir(settings, List.of(home));
         RaftServerConfigKeys.Rpc.setTimeoutMin(settings, TimeDuration.ONE_SECOND.multiply(3));
         RaftServerConfigKeys.Rpc.setTimeoutMax(settings, TimeDuration.ONE_SECOND.multiply(6));
+        RaftServerConfigKeys.Snapshot.setCreationGap(settings, 1);
+        RaftServerConfigKeys.Log.setSegmentSizeMax(settings, SizeInBytes.valueOf(1024));
+        RaftServerConfigKeys.Log.setPurgeGap(settings, 1);
+        RaftServerConfigKeys.Log.setPurgeUptoSnapshotIndex(settings, true);
         RaftServer.Builder builder = RaftServer.newBuilder().setProperties(settings).setGroup(group);
-        builder.setServerId(peers.get(server - 1).getId()).setStateMachine(new BaseStateMachine());
+        builder.setServerId(peers.get(server - 1).getId()).setStateMachine(new RatisSnapshots());
         running.put(server, builder.setOption(isNew ? StartupOption.FORMAT : StartupOption.RECOVER).build());
         running.get(server).start();
     }
@@ -48,10 +52,26 @@ class RatisServers implements Scene.Servers {
         running.remove(server).close();
     }
 
-    public void write(String text) throws IOException {
+    private RaftClient client() {
         RaftClient.Builder builder = RaftClient.newBuilder().setRaftGroup(group).setProperties(new RaftProperties());
         builder.setRetryPolicy(RetryPolicies.retryForeverWithSleep(TimeDuration.ONE_SECOND.multiply(0.3)));
-        try (RaftClient client = builder.build()) {
+        return builder.build();
+    }
+
+    public void compact(int server) throws IOException {
+        try (RaftClient client = client()) {
+            client.getSnapshotManagementApi(peers.get(server - 1).getId()).create(60_000);
+        }
+    }
+
+    public void transfer(int server) throws IOException {
+        try (RaftClient client = client()) {
+            client.admin().transferLeadership(peers.get(server - 1).getId(), 60_000);
+        }
+    }
+
+    public void write(String text) throws IOException {
+        try (RaftClient client = client()) {
             client.io().send(Message.valueOf(text));
         }
     }

@@ -13,6 +13,7 @@ void drd_shim_mark(int kind, uint64_t a, uint64_t b, uint64_t c, const char *tex
 
 #include "drd/drd.h"
 #include "protocol/walk.h"
+#include "trace/message_mark.h"
 
 static struct raft_fact fact;        /* the last that was told */
 static struct raft_message message;
@@ -223,6 +224,44 @@ static void a_mark_names_its_node(void **state)
     assert_int_equal(drd_mark_of(DRD_MARK_NODE_MOST + 1ul, DRD_MARK_TERM), DRD_MARK_TERM); /* it cannot be named: the thread is */
 }
 
+static uint64_t message_mark(uint32_t group, unsigned node, int kind, const char *content)
+{
+    drd_group(group);
+    drd_mark(drd_mark_of(node, kind), 0, 0, 0, content, DRD_MARK_STRING);
+    return message.id;
+}
+
+static void messages(void **state)
+{
+    (void)state;
+    drd_group(7);
+    drd_mark(DRD_MARK_NODE, 1, 0, MARK_HAS_MESSAGES, "host:1", DRD_MARK_STRING);
+    drd_mark(DRD_MARK_NODE, 2, 0, MARK_HAS_MESSAGES, "host:2", DRD_MARK_STRING);
+    const uint64_t id = message_mark(7, 1, MARK_SENT, "AppendEntries 3 10 2 9 0 0 0 0 4 host:2");
+    is(RAFT_FACT_SENT);
+    assert_true(id && message.term == 3 && message.prev_term == 2 && message.commit == 9);
+    assert_true(message.entries == 4 && entry.index == 11);
+
+    /* It arrives only in its own group, and only once. The sender's name has a priority. */
+    const char *received = "AppendEntries 3 10 2 9 0 0 0 0 4 host:1::100";
+    assert_int_equal(message_mark(8, 2, MARK_RECEIVED, received), 0);
+    assert_int_equal(message_mark(7, 2, MARK_RECEIVED, received), id);
+    is(RAFT_FACT_RECEIVED);
+    assert_string_equal(message.from, "host:1");
+    assert_string_equal(message.to, "host:2");
+    assert_int_equal(message_mark(7, 2, MARK_RECEIVED, received), 0);
+
+    message_mark(7, 2, MARK_SENT, "AppendEntriesResult 3 14 0 0 1 3 0 0 0 host:3");
+    assert_true(message.success && message.match == 14 && !message.prev_index);
+    assert_string_equal(message.to, "host:3");
+
+    static const char *const damaged[] = {"", "Heartbeat", "Heartbeat 1 2", "Ping 0 0 0 0 0 0 0 0 0 host:1"};
+    for (size_t i = 0; i < sizeof damaged / sizeof *damaged; i++) {
+        message_mark(7, 2, MARK_SENT, damaged[i]);
+        assert_int_equal(facts, 0);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -232,6 +271,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(clients, setup, teardown),
         cmocka_unit_test_setup_teardown(a_mark_names_its_node, setup, teardown),
         cmocka_unit_test_setup_teardown(words, setup, teardown),
+        cmocka_unit_test_setup_teardown(messages, setup, teardown),
     };
 #ifndef __x86_64__
     return 0; /* drd.h does nothing where no program is recorded */

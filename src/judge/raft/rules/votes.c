@@ -208,7 +208,8 @@ static struct voter *voter_named(struct votes *votes, const struct step *s, cons
 static bool may_be_seen_late(const struct step *s, uint64_t term)
 {
     const struct raft_term *t = raft_cluster_term(s->cluster, term);
-    return step_dialect(s)->unchecked_messages && (s->node->term > term || (t && t->leaders));
+    const bool is_from_reply = s->cluster->protocol && step_dialect(s)->unchecked_messages; /* Marks show the vote. */
+    return is_from_reply && (s->node->term > term || (t && t->leaders));
 }
 
 /* Whether the request that the voter got names this end of a log. A program may count its entries from 0. */
