@@ -534,7 +534,7 @@ static void node_fact(const struct gather *at)
     uint16_t peer = run_peer(at->run, at->fact->peer);
     if (peer != DIFF_NO_PEER)
         at->run->peer[peer].node = (int)at->index;
-    if (fact_is_probed(at->fact) || at->fact->index & PROBED_DIALECT_STATED)
+    if (fact_is_probed(at->fact))
         at->node->has_loose_messages = at->fact->index >> PROBED_FLAG_unchecked_messages & 1;
 }
 

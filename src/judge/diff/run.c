@@ -8,6 +8,7 @@
 #include <xxhash.h>
 
 #include "diff/gather.h"
+#include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -281,6 +282,9 @@ const struct diff_event *diff_run_entry(struct diff_run *r, size_t node, uint64_
 
 static void fact_feed(struct diff_run *r, const struct raft_fact *fact, bool is_compared)
 {
+    if (fact_is_marked_message(fact)) /* The marks of the state are exact, and are compared alone. */
+        return;
+
     const size_t before = r->events;
     r->facts++;
     if (is_compared)
