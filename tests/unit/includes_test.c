@@ -86,7 +86,7 @@ static const struct arrow {
     {"workload", "simulate record"},
     {"workload/etcd", "workload protocol"},
     {"workload/nats", "workload"},
-    {"jvm", ""},
+    {"jvm", "trace"},
     {"jvm/agent", "jvm trace"},
     {"cli", "*"},
     {"packaging", ""}, /* no code */
