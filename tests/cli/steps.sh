@@ -68,6 +68,7 @@ expect 0 "$drd" log lines.drd
 has '\| in two writes$'
 has '\| red \\x1b\]0;title'
 has '\| no end$'
+[ "$(grep -c '^n1@.* exits' out)" -eq 1 ] || wrong "a child's exit counts as the node's"
 has '\| 2024.* which ends here$'
 [ "$(grep -c ' 599 600$' out)" -eq 1 ] || wrong "the long line is not there once"
 [ "$(grep -c '| beside a thread$' out)" -eq 1 ] || wrong "the line of a program with threads is not there once"

@@ -56,8 +56,8 @@ static struct progress_reign *reign_of(const struct sight *s, uint64_t term, int
 {
     struct progress_cluster *c = s->cluster;
     struct progress_reign *current = reign_current(c);
-    /* Nodes that were restarted without their state count terms from the start again. */
-    const bool may_reuse_term = current && leader >= 0 && s->member->incarnation > 1 &&
+    /* Nodes that were restarted without their state count terms from the start again, and may elect a new node. */
+    const bool may_reuse_term = current && leader >= 0 && (s->member->incarnation > 1 || current->spoke) &&
                                 s->member->started > current->begin.time && s->member->started > current->spoke;
     /* A follower may read a message before the call that sends it returns. */
     if (current && term == current->term && current->leader < 0 && leader >= 0) {

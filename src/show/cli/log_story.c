@@ -31,7 +31,8 @@ struct teller {
     struct waiting_row *waiting;
     size_t first_waiting, waitings, capacity;
 
-    bool *is_node;                       /* as run_view.process */
+    bool *is_node;  /* as run_view.process */
+    bool *is_child; /* likewise: it only inherited the name of a node, so its start and exit are not the node's */
     const struct store_process **ending; /* by the time of their ends */
     size_t endings, ended;
 
@@ -175,7 +176,7 @@ static void step_see(void *context, const struct raft_step *step)
 static bool is_node(const struct teller *t, uint32_t process)
 {
     const struct store_process *p = run_view_process(t->run, process);
-    return p && t->is_node[p - t->run->process];
+    return p && t->is_node[p - t->run->process] && !t->is_child[p - t->run->process];
 }
 
 static int end_order(const void *a, const void *b)
@@ -189,6 +190,7 @@ static void nodes_find(struct teller *t)
 {
     const struct raft_model *m = t->names->model;
     t->is_node = xcalloc(t->run->count + 1, sizeof *t->is_node);
+    t->is_child = xcalloc(t->run->count + 1, sizeof *t->is_child);
     for (const struct raft_process *r = m->process; r < m->process + m->processes; r++) {
         const struct store_process *p = run_view_process(t->run, r->number);
         if (p && r->node >= 0 && m->node[r->node].speaks)
@@ -199,6 +201,9 @@ static void nodes_find(struct teller *t)
         const bool is_asked_for = t->story->nodes && is_selected(t, p->number, -1);
         const bool is_command = !p->parent || (p->same_pid && is_node(t, p->parent));
         t->is_node[i] |= p->number && (!store_process_is_helper(p) || is_command || is_asked_for);
+        const struct store_process *parent = p->parent ? run_view_process(t->run, p->parent) : NULL;
+        if (parent && text_is(parent->node, p->node) && parent->incarnation == p->incarnation)
+            t->is_child[i] = !p->same_pid || t->is_child[parent - t->run->process];
         if (t->is_node[i] && p->end && p->events && !show_successor(t->run, p))
             *ARRAY_ADD(t->ending, t->endings) = p;
     }
@@ -212,6 +217,8 @@ static void ends_add(struct teller *t, uint64_t before)
     for (; t->ended < t->endings && t->ending[t->ended]->end < before; t->ended++) {
         const struct store_process *p = t->ending[t->ended];
         char text[SHOW_STATUS] = "ends after this event";
+        if (!is_node(t, p->number))
+            continue;
         if (p->status >= 0)
             text_end(p->status, text, sizeof text);
         note_add(t, &(struct flow_at){p->number, p->events - 1, p->end, 0}, LOG_KIND(EXIT), IS_LANDMARK, text);
@@ -283,6 +290,10 @@ static void fact_see(void *context, const struct raft_observation *seen)
 
     t->order = seen->model->facts;
     t->event_has_row |= owner != NULL;
+    const struct store_process *speaker =
+        owner && seen->fact->message ? run_view_process(t->run, owner->process) : NULL;
+    if (speaker) /* A script has started the server. */
+        t->is_child[speaker - t->run->process] = false;
     if (owner && s->view->cause && s->view->cause->at.order == t->order)
         t->cause_order = owner->order;
     if (s->to.at.part && !bound_compare(&s->to, seen->fact))
@@ -360,5 +371,6 @@ bool log_story_print(const struct log_story *story, uint64_t *rows, struct drd_e
     free(t.waiting);
     free(t.ending);
     free(t.is_node);
+    free(t.is_child);
     return is_read;
 }

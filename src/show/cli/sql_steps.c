@@ -18,11 +18,11 @@ enum { ADD_STEP, ADD_MESSAGE, ADD_ARRIVAL, STATEMENTS };
 /* A probed message has the negative order of its first fact as its id, so it differs from those of connections. */
 static const char *const statements[STATEMENTS] = {
     [ADD_STEP] = "INSERT INTO temp.step VALUES(?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
-    [ADD_MESSAGE] = "INSERT INTO probed_message(rowid, id, event, node, time, sender, receiver, type, name, term,"
-                    " log_index, entries, commit_index, success, sender_process, sender_sequence)"
-                    " VALUES(?1, -?1, ?,?,?,?,?,?,?,?,?,?,?,?,?,?)",
-    [ADD_ARRIVAL] = "UPDATE probed_message SET received_event = ?, receiver = ?, received_time = ?,"
-                    " receiver_process = ?, receiver_sequence = ? WHERE rowid = ?",
+    [ADD_MESSAGE] = ("INSERT INTO probed_message(rowid, id, event, node, time, sender, receiver, type, name, term,"
+                     " log_index, entries, commit_index, success, sender_process, sender_sequence)"
+                     " VALUES(?1, -?1, ?,?,?,?,?,?,?,?,?,?,?,?,?,?)"),
+    [ADD_ARRIVAL] = ("UPDATE probed_message SET received_event = ?, receiver = ?, received_time = ?,"
+                     " receiver_process = ?, receiver_sequence = ? WHERE rowid = ?"),
 };
 
 struct filler {

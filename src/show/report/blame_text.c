@@ -87,7 +87,7 @@ static void say_acknowledged(const struct blame_report *r, const struct blame_li
     char entry[256];
     verdict_entry(e->by, entry, sizeof entry);
     if (!*l->name && e->at.node != UINT16_MAX)
-        fprintf(out, "%s, which held %s, to %s in term %" PRIu64, l->node, entry, shown_name(r, e->peer), e->term);
+        fprintf(out, "%s, which held %s, to %s in term %" PRIu64, l->node, e->by ? entry : "no known entry there", shown_name(r, e->peer), e->term);
     else if (!*l->name)
         fprintf(out, "%s (not recorded) in term %" PRIu64, l->node, e->term);
     else

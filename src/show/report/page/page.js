@@ -701,7 +701,7 @@ class Grid {
     const { log } = run, term = (i) => log.entries[log.entry[i]][1];
     const isOther = (i) => i < change && log.row[i] === log.row[change] && log.entry[i] >= 0 && log.entry[i] !== log.entry[change];
     const old = this.changes[column].filter(isOther).pop();
-    if (old !== undefined) td.append(el("div", "", "was " + term(old) + " " + this.entryWords(run, log.entry[old])));
+    if (old !== undefined) td.append(el("div", "replaced", "was " + term(old) + " " + this.entryWords(run, log.entry[old])));
   }
   markRows(now) {
     const finding = new Set(this.runs.map((r) => r.log.divergent));
