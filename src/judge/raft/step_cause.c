@@ -90,7 +90,7 @@ static bool may_cause_message(const struct raft_step *step, const struct raft_me
     case RAFT_REQUEST_VOTE:
         if (m->pre_vote)
             return false;
-        return starts_election(in) || (!in->type && step->before.term < m->term && step->after.term == m->term);
+        return step->before.term < m->term && (starts_election(in) || (!in->type && step->after.term == m->term));
     case RAFT_APPEND_ENTRIES:
     case RAFT_INSTALL_SNAPSHOT: return may_cause_replication(step, m, changes);
     default: return !step->sents && !step->changes && step->kind == STEP_REQUEST && m->type == RAFT_OTHER;
