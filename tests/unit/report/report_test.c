@@ -112,13 +112,14 @@ static void stage_close(struct stage *s)
 static void check_order(const struct scene *s)
 {
     uint64_t last[SCENE_LANES] = {0};
-    uint32_t process[SCENE_LANES] = {0};
+    uint32_t process[SCENE_LANES] = {0}, part[SCENE_LANES] = {0};
     for (size_t i = 0; i < s->events; i++) {
         const struct scene_event *e = &s->event[i];
         if (e->lane >= SCENE_LANES)
             continue;
         if (process[e->lane] == e->process)
-            assert_true(e->sequence > last[e->lane]);
+            assert_true(e->sequence > last[e->lane] || (e->sequence == last[e->lane] && e->part > part[e->lane]));
+        part[e->lane] = e->part;
         process[e->lane] = e->process;
         last[e->lane] = e->sequence;
     }
