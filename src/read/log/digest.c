@@ -58,8 +58,17 @@ static bool is_in_every_start(struct digest *d, const struct log_phase *p)
     return peers != node_bit(p->life) && !(peers & ~*number_at(&d->starters, p->complaint->template.shape));
 }
 
+/* A log may have only whole seconds. Then the order of its lines shows that an error came before the stop. */
+static bool is_error_just_before_stop(const struct log_phase *p)
+{
+    const struct complaint *c = p->complaint;
+    return c->level >= PROBLEM_ERROR && c->first.time == p->life->stop && c->first.sequence < p->life->stop_sequence;
+}
+
 static bool is_in_shutdown(const struct log_phase *p)
 {
+    if (is_error_just_before_stop(p))
+        return false;
     const bool follows_signal = p->complaint->is_of_shutdown || p->complaint->first.time >= p->life->signal;
     return follows_signal && p->complaint->level < PROBLEM_FATAL;
 }
@@ -67,6 +76,8 @@ static bool is_in_shutdown(const struct log_phase *p)
 /* Servers complain about their own shutdown, and about that of their peers. */
 static bool is_in_teardown(const struct digest *d, const struct log_phase *p)
 {
+    if (is_error_just_before_stop(p) && p->life->stop <= d->end)
+        return false;
     const bool is_late = p->complaint->first.time >= d->end && p->life->stop != LOG_PHASE_NEVER;
     return p->life->is_latest && (is_in_shutdown(p) || (is_late && p->complaint->level < PROBLEM_FATAL));
 }

@@ -50,6 +50,14 @@ static uint64_t ready_find(struct log_life *life, const struct log_phase *from, 
     return p->complaint->first.time;
 }
 
+static void stop_lower(struct log_life *life, const struct complaint_place *at)
+{
+    if (at->time > life->stop || (at->time == life->stop && at->sequence > life->stop_sequence))
+        return;
+    life->stop = at->time;
+    life->stop_sequence = at->sequence;
+}
+
 static void life_read(struct log_life *life, const struct log_phase *from, const struct log_phase *end)
 {
     life->first = from->complaint->first.time;
@@ -60,9 +68,9 @@ static void life_read(struct log_life *life, const struct log_phase *from, const
     for (const struct log_phase *p = from; p < end; p++) {
         const struct complaint *c = p->complaint;
         if (c->is_of_shutdown)
-            life->stop = MIN(life->stop, c->first.time);
+            stop_lower(life, &c->first);
         else if (c->words.is_stop && c->last.time + SHUTDOWN_LONGEST >= life->last)
-            life->stop = MIN(life->stop, c->last.time);
+            stop_lower(life, &c->last);
         if (c->words.is_signal && c->last.time >= life->stop)
             life->signal = c->last.time;
     }

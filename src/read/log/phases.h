@@ -12,6 +12,7 @@ struct log_life {
     uint64_t elected;         /* the first line of its start-up that names a leader, or LOG_PHASE_NEVER */
     uint64_t ready;           /* the last line of its start-up */
     uint64_t stop;            /* the first line of its shutdown, or LOG_PHASE_NEVER */
+    uint64_t stop_sequence;   /* of that line */
     uint64_t signal;          /* the line in which it reports its stop signal, or LOG_PHASE_NEVER */
     bool is_first, is_latest; /* of its node */
 };

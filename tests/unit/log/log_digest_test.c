@@ -17,6 +17,7 @@
 static const char *const names[NODES] = {"n1", "n2", "n3"};
 static struct complaints all;
 static struct log_digest digest;
+static uint64_t lines;
 
 static void say(uint32_t node, uint64_t time, const char *text)
 {
@@ -26,7 +27,7 @@ static void say(uint32_t node, uint64_t time, const char *text)
         struct problem problem;
         problem_read(line, &problem);
         log_entry_feed(&entry, &all, line, &problem,
-                       (struct log_entry_origin){.source = node, .at = {node, time, time}});
+                       (struct log_entry_origin){.source = node, .at = {node, ++lines, time}});
     }
     log_entry_end(&entry, &all);
     free(copy);
@@ -66,6 +67,16 @@ static const char *ranked(size_t rank)
             return digest.row[i].line->raw;
     }
     return "";
+}
+
+static void an_error_in_the_second_of_the_stop_counts_if_it_came_first(void **state)
+{
+    (void)state;
+    say(0, MS(5000), "[error] cannot write the journal");
+    say(0, MS(5000), "[info] caught SIGTERM");
+    say(0, MS(5000), "[error] the pool was abandoned");
+    assert_int_equal(find(NULL, 0, LOG_DIGEST_END), 1);
+    assert_string_equal(ranked(0), "[error] cannot write the journal");
 }
 
 static void start_up_and_shutdown_are_routine(void **state)
@@ -265,6 +276,7 @@ static void times_of_logs(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        IN_CLUSTER(an_error_in_the_second_of_the_stop_counts_if_it_came_first),
         IN_CLUSTER(start_up_and_shutdown_are_routine),
         IN_CLUSTER(rows_are_ranked_by_kind_and_by_nearness_to_the_onset),
         IN_CLUSTER(a_shortened_line_keeps_the_fields_that_differ),
