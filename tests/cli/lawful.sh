@@ -4,4 +4,5 @@
 sources=$(cd "$(dirname "$0")/../nodes/lawful" && pwd)
 . "$(dirname "$0")/lib.sh"
 python3 "$sources/check.py" "$1" 0 50
+python3 "$sources/check.py" "$1" 891320 1 # A node gets an older snapshot than its own, and keeps its log.
 leave

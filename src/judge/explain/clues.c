@@ -283,7 +283,8 @@ void clues_print_said(const struct clues *all, const struct verdict_style *style
     }
     if (all->incidents_left_out) {
         verdict_label(SECTION_NOTE, style, out);
-        fprintf(out, "The clues leave out %zu observations of this long run (see drd log).\n", all->incidents_left_out);
+        fprintf(out, "The clues leave out %zu observations of this long run (see drd log --all).\n",
+                all->incidents_left_out);
     }
 }
 

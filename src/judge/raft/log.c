@@ -349,7 +349,8 @@ void log_commit(struct step *s, uint64_t commit, enum raft_how how, uint64_t ter
 /* A node may read its log back before its snapshot. The log need not have the snapshot's last entry. */
 static bool continues_snapshot(const struct step *s, uint64_t index, uint64_t term)
 {
-    const struct raft_slot *next = s->fact->loaded ? raft_node_slot(s->node, index + 1) : NULL;
+    const bool has_had_later_one = index < s->node->compacted;
+    const struct raft_slot *next = s->fact->loaded || has_had_later_one ? raft_node_slot(s->node, index + 1) : NULL;
     return next && next->variant->term >= term;
 }
 
