@@ -3,6 +3,6 @@
 # long: it simulates 50 clusters under faults
 sources=$(cd "$(dirname "$0")/../nodes/lawful" && pwd)
 . "$(dirname "$0")/lib.sh"
-python3 "$sources/check.py" "$1" 0 50
-python3 "$sources/check.py" "$1" 891320 1 # A node gets an older snapshot than its own, and keeps its log.
+# With the last seed, a node gets an older snapshot than its own, and keeps its log.
+python3 "$sources/check.py" "$1" 0 50 891320
 leave

@@ -1,4 +1,4 @@
-"""check.py BUILD FIRST COUNT: simulates the correct Raft with these seeds, in the current directory.
+"""check.py BUILD FIRST COUNT [SEED]...: simulates the correct Raft with these seeds, in the current directory.
 
 Fails if DRD reports anything, if DRD did not read Raft, or if a freedom was never taken. Keeps the runs that fail.
 DRD in the environment names another drd.
@@ -80,13 +80,14 @@ def main():
     freedoms = re.findall(r"^FREEDOM\((\w+)\)", Path(__file__).with_name("freedoms.def").read_text(), re.M)
     taken = collections.Counter()
     alarms = unchecked = 0
-    for seed in range(first, first + count):
+    seeds = [*range(first, first + count), *map(int, sys.argv[4:])]
+    for seed in seeds:
         took, complaints, is_checked = try_seed(os.environ.get("DRD", build / "drd"), build / "tests/nodes/lawful", seed)
         taken.update(took)
         alarms += bool(complaints)
         unchecked += not is_checked
     print("runs that took each freedom:", ", ".join(f"{name} {taken[name]}" for name in freedoms))
-    print(f"{alarms} of {count} runs had a false alarm; {unchecked} were not fully checked")
+    print(f"{alarms} of {len(seeds)} runs had a false alarm; {unchecked} were not fully checked")
     # Faults may keep a rare cluster from committing anything.
     return alarms > 0 or unchecked > count // 50 or not all(taken[name] for name in freedoms)
 
