@@ -57,7 +57,7 @@ for n in n1 n2 n3; do
     explained 1 "$dir/lost.drd" "^CAUSE  *likely: n1, leader .*T07" "not certain: the recording of $n ends early" \
         "^NOT SEEN  *the recording of $n ends early"
 done
-echo "without a node, and with half of one: said, and not certain"
+echo "without a node, and with an incomplete one: said, and not certain"
 
 # ---- the recorder is killed while the cluster goes on ----
 KILL=no COMMANDS=100000 RATE=2000 "$drd" record -o "$dir/killed.drd" --only raftkv -- \

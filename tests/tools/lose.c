@@ -1,5 +1,6 @@
 /* lose RUN NODE       as if the node had not been recorded
- * lose RUN NODE end   as if its recording had stopped early: the last chunks of its processes are gone */
+ * lose RUN NODE end   as if its recording had stopped early, after its last event. No chunk is deleted, since the clock
+ *                     decides which events the last one has. */
 #include <stdio.h>
 #include <string.h>
 
@@ -25,10 +26,8 @@ static int lose(sqlite3 *db, const char *node, int end)
 {
     if (run(db, "DELETE FROM fact WHERE key LIKE 'rows%' AND ?1 IS NOT NULL", node) < 0)
         return -1;
-    if (end) {
-        run(db, "DELETE FROM chunk WHERE process IN " OF_NODE " AND first > 0 AND id IN (SELECT max(id) FROM chunk GROUP BY process)", node);
+    if (end)
         return run(db, "UPDATE process SET complete = 0, incomplete_reason = 'lost' WHERE node = ?1", node);
-    }
     if (run(db, "DELETE FROM chunk WHERE process IN " OF_NODE, node) < 0)
         return -1;
     return run(db, "DELETE FROM process WHERE node = ?1", node);
