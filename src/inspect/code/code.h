@@ -1,0 +1,48 @@
+/* The code of a recorded process, read from its files: functions, lines, and which of them DRD follows.
+ *
+ * Followed code is that of the project and of its Raft. Answers show only its lines. All other code is a library. */
+#ifndef DRD_CODE_CODE_H
+#define DRD_CODE_CODE_H
+
+#include "code/instruction.h"
+#include "probe/resolve.h"
+
+struct code;
+
+struct code_function {
+    uint64_t from, to;
+    const char *symbol; /* as the linker has it */
+    bool is_followed;   /* It has followed lines, perhaps inlined. */
+    bool is_part;       /* It is a cold part of another function, which jumps here. */
+    bool never_returns;
+};
+
+/* Equal texts have equal pointers, until code_close. */
+struct code_line {
+    const char *function; /* as in stacks */
+    const char *file;
+    unsigned line;   /* 0: the compiler gave none */
+    unsigned column; /* 0: not known */
+};
+
+/* No tracer may be open. `also` is NULL, or a part of the path of further files to follow. A process without followed
+ * code, as of Java or Python, gives DRD_EXIT_CANNOT with the reason. */
+struct code *code_open(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
+                       const char *also, struct drd_error *e);
+void code_close(struct code *c); /* accepts NULL */
+
+struct program *code_program(struct code *c);
+/* Reads the files as they are mapped, with relative relocations applied. */
+size_t code_read(struct code *c, uint64_t address, void *to, size_t size);
+
+/* Results last until code_close, and a repeated call is fast. */
+const struct code_function *code_function_at(struct code *c, uint64_t pc); /* may be NULL */
+const char *code_function_name(struct code *c, uint64_t pc); /* as in stacks, also for a PLT entry; "" if not known */
+/* The followed lines at an address, from the innermost inlined function on. */
+size_t code_lines_at(struct code *c, uint64_t pc, const struct code_line **lines);
+/* Whether the instruction is from a library's function or macro that was inlined there. */
+bool code_is_inlined_library(struct code *c, uint64_t pc);
+/* The line's source without its indentation, with secrets masked. "" if the file is not here, or has changed. */
+const char *code_text(struct code *c, const struct code_line *line);
+
+#endif

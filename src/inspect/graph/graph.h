@@ -1,0 +1,88 @@
+/* What a process executed between two events, with the origin of each value and the guard of each statement.
+ * docs/dev/why.md explains how it is made and checked. */
+#ifndef DRD_GRAPH_GRAPH_H
+#define DRD_GRAPH_GRAPH_H
+
+#include "code/code.h"
+#include "graph/op.h"
+#include "tracer/visit.h"
+
+/* A moment in the graph. */
+struct graph_moment {
+    uint32_t next;    /* the number of the next operation; 0: the graph lacks this moment */
+    uint32_t control; /* what an operation would have there. Inside a library, it is the OP_CALL or 0. */
+};
+
+/* Asks for the label of one byte, just before an instruction of any code runs. */
+struct graph_tap {
+    uint64_t pc, event;
+    uint32_t visit;   /* as in struct op */
+    uint32_t reg;     /* INSN_NO_REGISTER: memory */
+    uint64_t address; /* or the offset in the register. With address 0 of memory, only the moment is wanted. */
+
+    struct graph_moment at;
+    uint32_t label;
+};
+
+/* A system call or a mark. Calls that only wait or read a clock are left out. */
+struct graph_call {
+    uint64_t event; /* as flow_at and facts name it */
+    uint32_t number, thread;
+    struct graph_moment at;
+    uint64_t argument[6];
+    uint32_t argument_label[6];
+    uint32_t first_byte, bytes; /* in graph.written: the labels of the data that it wrote, or of its start */
+};
+
+/* The machine differed from the replay, or could not execute an instruction. No label or guard crosses a gap wrongly:
+ * what the gap may have changed has label 0, and operations that the replay did not confirm are removed. */
+struct graph_gap {
+    uint64_t event, pc;
+    uint32_t next; /* operation */
+};
+
+/* All indexes in it have been checked. */
+struct graph {
+    struct code *code; /* borrowed */
+    uint32_t process;
+    uint64_t from, until; /* the events that it covers */
+    const struct op *op;  /* op[0] is all zeros */
+    const struct insn *insn;
+    const struct graph_tap *tap; /* in the order of the request */
+    const struct graph_call *call;
+    const uint32_t *written;
+    const struct graph_gap *gap;
+    size_t ops, insns, taps, calls, gaps;
+    /* The last instruction that faulted, as with a nil pointer: an OP_MOVE with its address and base. 0: none. */
+    uint32_t fault;
+};
+
+struct graph_request {
+    struct store *store;
+    const struct store_process *process;
+    size_t processes;
+    uint32_t number; /* of the process */
+    struct code *code;
+    uint64_t from, until; /* If that is too much for the limits, the graph begins later. */
+    const struct graph_tap *tap;
+    size_t taps;
+    bool is_implicit;  /* as in tracer_options */
+    const char *cache; /* a private directory for graphs that were slow to make; may be NULL */
+    void (*progress)(uint64_t done, uint64_t total); /* may be NULL */
+};
+
+/* No tracer may be open. */
+struct graph *graph_make(const struct graph_request *r, struct drd_error *e);
+void graph_free(struct graph *g); /* accepts NULL */
+
+static inline const struct op *graph_op(const struct graph *g, uint32_t label)
+{
+    return &g->op[LABEL_OP(label)];
+}
+
+static inline const struct insn *graph_insn(const struct graph *g, uint32_t label)
+{
+    return &g->insn[graph_op(g, label)->insn];
+}
+
+#endif

@@ -1,0 +1,38 @@
+/* The names and types of the values in a graph. A value always comes from the graph. Debug information only names it,
+ * and a value whose name is in doubt gets none. */
+#ifndef DRD_GRAPH_NAMER_H
+#define DRD_GRAPH_NAMER_H
+
+#include "graph/graph.h"
+
+#define NAMED_VALUES 6
+
+struct named_value {
+    uint32_t op;   /* at which a question about it starts */
+    char name[64]; /* as the line has it: "r.term", "len(entries)", "lastIndex()"; "" if it is not known */
+    char text[48]; /* "7", "-1", "true", "nil", "not nil", "StateLeader"; never an address */
+    char was[48];  /* of a store that replaced a meaningful value; else "" */
+    bool is_stored;
+};
+
+struct named_values {
+    struct named_value value[NAMED_VALUES];
+    size_t count;
+};
+
+struct namer;
+struct namer *namer_create(const struct graph *g, struct store *s);
+void namer_destroy(struct namer *n); /* accepts NULL */
+
+/* Adds what a reader of `line` wants to know about an operation: the operands of a comparison, or of the comparison of
+ * a branch; the target of a store; what a load, a computation or a return gave. It leaves out the line's constants,
+ * the compiler's own work, and what `out` already has. `line` is a line of the operation, or of one of its callers. */
+void namer_add(struct namer *n, uint32_t op, const struct code_line *line, struct named_values *out);
+/* The field or variable that a load or a store accesses, as "r.raftLog.committed". False if it is not known. */
+bool namer_location(struct namer *n, uint32_t op, char *out, size_t size);
+/* Whether the operation's value is an address, by its type or else by its size. */
+bool namer_is_pointer(struct namer *n, uint32_t op);
+/* Whether the compiler added this branch: a stack check, a write barrier, a drop flag, the growth of a slice. */
+bool namer_is_bookkeeping(struct namer *n, uint32_t branch);
+
+#endif

@@ -1,0 +1,18 @@
+/* The question that `drd why` asks by itself, and whose first rows `drd explain` shows. */
+#ifndef DRD_EXPLAIN_FIRST_QUESTION_H
+#define DRD_EXPLAIN_FIRST_QUESTION_H
+
+#include "explain/conclusion.h"
+#include "why/why.h"
+
+/* Asks about the broken rule; else about a panic, an assertion or an exit; else about a stall or a failed check. */
+bool first_question_answer(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
+
+/* Its parts. Each sets the title. False without an error: the run has no such failure. */
+bool first_question_rule(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
+bool first_question_crash(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
+bool first_question_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
+/* For a rule that was broken because a restart lost a term, a vote or an entry. */
+bool first_question_loss(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
+
+#endif

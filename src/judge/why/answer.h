@@ -1,0 +1,70 @@
+/* The answer to one question of `drd why`. It needs no graph, so a run can keep it. */
+#ifndef DRD_WHY_ANSWER_H
+#define DRD_WHY_ANSWER_H
+
+#include <stdio.h>
+
+#include "graph/namer.h"
+#include "raft/step_words.h"
+#include "source/excerpt.h"
+
+#define WHY_TEXT 400
+#define WHY_NOTES 6
+
+/* An operation, named so that another graph or a debugger finds it again. */
+struct why_point {
+    uint32_t process; /* 0: the statement did not run */
+    uint32_t visit;
+    uint32_t part; /* among the operations of that visit, from 0 */
+    uint64_t event, pc;
+};
+
+enum why_role {
+    WHY_RAN, /* a line of a listing, or the line that was asked about */
+    WHY_TESTED,
+    WHY_STORED,
+    WHY_COMPUTED,
+    WHY_PASSED,
+    WHY_SENT,
+    WHY_SAVED,
+    WHY_GUARDED,
+    WHY_TURNED_AWAY,
+    WHY_ROLES
+};
+
+struct why_row {
+    enum why_role role;
+    struct why_point point;
+    struct replay_frame place;
+    char step[STEP_NAME_SIZE];
+    char text[EXCERPT_TEXT];
+    struct named_values values;
+    char remark[160]; /* "skips log.c:88"; "" */
+    uint64_t times;   /* how often it turned away, or ran in a loop; 0: it was not counted */
+    unsigned parent;  /* the row that depended on this one, from 1; 0: the question */
+    unsigned depth;   /* of calls, in a listing */
+    unsigned folded;  /* lines of its callees that a listing leaves out */
+};
+
+enum why_view { WHY_TRAIL, WHY_LISTING, WHY_NOT, WHY_VIEWS };
+
+struct why_answer {
+    enum why_view view;
+    char title[WHY_TEXT];
+    struct why_row *row;
+    size_t rows;
+    char note[WHY_NOTES][WHY_TEXT]; /* what was left out, and where a trail ends */
+    size_t notes;
+};
+
+void why_answer_fini(struct why_answer *a);
+/* Adds a sentence, unless the answer has it. */
+void why_note(struct why_answer *a, const char *format, ...) __attribute__((format(printf, 2, 3)));
+
+/* "voted_for = 0 (was 1), term = 2" */
+const char *why_values_text(const struct named_values *values, char out[WHY_TEXT]);
+void why_answer_print(const struct why_answer *a, FILE *out, bool color);
+void why_answer_json(const struct why_answer *a, struct json_writer *j); /* members of an open object */
+bool why_answer_parse(struct why_answer *a, const char *json);
+
+#endif

@@ -1,0 +1,85 @@
+/* Questions to a replay: what did a step do, where did a value come from, and why did something not happen? */
+#ifndef DRD_WHY_WHY_H
+#define DRD_WHY_WHY_H
+
+#include "why/answer.h"
+
+/* The graph of one process, with the names of its values and the places of its facts. */
+struct why_graph {
+    struct why *why;
+    struct graph *graph;
+    struct namer *namer;
+    struct anchors *anchors;
+    struct why_graph *next;
+};
+
+/* The caller sets the first group of fields, and zeroes the rest. */
+struct why {
+    struct store *store;
+    struct step_names names;
+    const char *also;  /* see code_open */
+    const char *cache; /* see graph_request */
+    uint64_t events;   /* how far a graph reaches back; 0: the default */
+    bool is_implicit;
+    bool is_brief;  /* Only the first rows are wanted, so a trail stays in its process. */
+    bool shows_all; /* The number of rows has no limit that a screen sets. */
+
+    struct why_graph *graphs;
+    struct why_facts *facts; /* of anchors.c */
+};
+
+void why_fini(struct why *w);
+
+/* Returns a graph that covers the event and the time before it. TRACER_NO_EVENT is the end of the process. */
+struct why_graph *why_graph_at(struct why *w, uint32_t process, uint64_t event, struct drd_error *e);
+
+/* ---- rows.c ---- */
+
+/* The innermost followed line of an operation, or else of its caller. May be NULL. A branch has the line of its
+ * condition. */
+const struct code_line *why_line_of(const struct why_graph *g, uint32_t op);
+/* Appends a row with its step, source text and values. With a NULL line, it takes why_line_of. The result lasts until
+ * the next row. */
+struct why_row *why_row_add(struct why_answer *a, struct why_graph *g, enum why_role role, uint32_t op,
+                            const struct code_line *line);
+struct why_point why_point_of(const struct graph *g, uint32_t op);
+uint32_t why_point_find(const struct graph *g, const struct why_point *p); /* 0: the graph lacks it */
+/* The stack of an operation, in followed code. Returns the number of frames. */
+size_t why_frames(const struct why_graph *g, uint32_t op, struct replay_frame *out, size_t most);
+
+/* ---- The views. They add rows and notes. ---- */
+
+#define WHY_STARTS 8
+
+/* What a trail explains: values, and the fact that a statement ran. */
+struct why_start {
+    struct why_graph *graph;
+    uint32_t value[WHY_STARTS]; /* labels, the most telling first */
+    size_t values;
+    uint32_t statement; /* an operation, or the `control` of a moment, whose guards count; may be 0 */
+};
+
+void why_trail(const struct why_start *start, struct why_answer *a);
+/* The statement that made a value: the first row of its trail. Returns its operation, or 0. */
+uint32_t why_maker(struct why_graph *g, uint32_t label);
+
+/* The condition of the panic, assertion or exit that the process reported at this event. `place` is the line that its
+ * message names, or NULL. */
+bool why_failure_start(struct why *w, uint32_t process, uint64_t event, const struct replay_frame *place,
+                       struct why_start *out, struct drd_error *e);
+
+/* Whom a question is about, and up to when. */
+struct why_subject {
+    int node; /* -1: the whole process */
+    uint32_t process;
+    uint64_t event;         /* TRACER_NO_EVENT: the end */
+    struct step_at step;    /* its order is 0 if no step was named */
+    struct why_point point; /* its process is 0 if no row was named */
+};
+
+/* not.c. The words are FIELD, FIELD=VALUE, MESSAGE [to PEER], FILE:LINE or FUNCTION. With a row and no words, it asks
+ * why the field that the row tested did not change. Sets the title too. A question that matches no code is an error. */
+bool why_not(struct why *w, const struct why_subject *subject, const char *const *word, size_t words,
+             struct why_answer *a, struct drd_error *e);
+
+#endif
