@@ -661,3 +661,23 @@ bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *
         return eval_unary(x, r, a, out);
     return eval_binary(x->op, x->operand[0], a, x->operand[1], r, scope, out);
 }
+
+bool expr_origin(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out)
+{
+    bool truth;
+    switch (x->op) {
+    case OP_CHOOSE:
+        return expr_truth(x->operand[0], r, scope, &truth) && expr_origin(x->operand[2 - truth], r, scope, out);
+    case OP_EITHER: return expr_origin(x->operand[!expr_eval(x->operand[0], r, scope, out)], r, scope, out);
+    case OP_SLICE: return expr_origin(x->operand[2] ?: x->operand[0], r, scope, out);
+    case OP_NOT:
+    case OP_LEN:
+    case OP_TYPE:
+    case OP_AND:
+    case OP_EQUAL:
+    case OP_UNEQUAL:
+    case OP_ADD:
+    case OP_SUBTRACT: return expr_origin(x->operand[0], r, scope, out);
+    default: return expr_eval(x, r, scope, out) && value_followed(r, *out, out);
+    }
+}

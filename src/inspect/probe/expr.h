@@ -25,6 +25,8 @@ bool expr_word(const char **text, const char *word);
 size_t expr_name_length(const char *text);
 
 bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out);
+/* The value of the program that an expression passes on: the X of `X + 1`, `!X`, `len(X)` or `X == 3 && ...`. */
+bool expr_origin(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out);
 bool expr_number(const struct expr *x, struct reader *r, const struct expr_scope *scope, uint64_t *number);
 /* A pointer is true if it is not nil, but a pointer to a truth value is followed. */
 bool expr_truth(const struct expr *x, struct reader *r, const struct expr_scope *scope, bool *holds);

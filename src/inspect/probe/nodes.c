@@ -451,14 +451,19 @@ static void end(void *context)
 
 /* A test may leave a crashed node running, cut off from the others. Its successor does not know the terms in which
  * it then stood for election, and has not lost them. */
+bool nodes_fact_is_kept(const struct nodes *n, size_t fact)
+{
+    const struct life *l = n->fact[fact].life;
+    const bool is_last_campaign = l->replaced && l->campaign && fact >= l->campaign;
+    const bool is_abandoned = l->abandoned && fact + 1 >= l->abandoned;
+    return !is_last_campaign && !is_abandoned && n->fact[fact].length;
+}
+
 static void facts_prune(struct nodes *n)
 {
     size_t kept = 0;
     for (size_t i = 0; i < n->facts; i++) {
-        const struct life *l = n->fact[i].life;
-        const bool is_last_campaign = l->replaced && l->campaign && i >= l->campaign;
-        const bool is_abandoned = l->abandoned && i + 1 >= l->abandoned;
-        if (!is_last_campaign && !is_abandoned && n->fact[i].length)
+        if (nodes_fact_is_kept(n, i))
             n->fact[kept++] = n->fact[i];
     }
     n->facts = kept;

@@ -113,6 +113,8 @@ struct nodes {
     bool (*is_watched)(void *context, const struct life *l);
     bool (*sent)(void *context, const struct raft_message *m, struct hit *h); /* instead of `decided` */
     void (*sampled)(void *context, struct action *a);
+    void (*reported)(void *context, struct action *a, const struct raft_fact *f);
+    void (*entry_read)(void *context, struct action *a, const struct raft_entry *e);
     void *context;
     enum decision watched;
     bool skips_idle_places; /* probe/idle.h */
@@ -139,6 +141,7 @@ struct nodes {
 
 bool nodes_read(struct nodes *n, const bool *wanted, struct drd_error *e);
 struct session_client nodes_client(struct nodes *n);
+bool nodes_fact_is_kept(const struct nodes *n, size_t fact);
 void nodes_fini(struct nodes *n);
 __attribute__((format(printf, 2, 3))) void nodes_note(struct nodes *n, const char *format, ...);
 /* bind.c: the package by which the file is for this program; NULL if there is none. With `needs_nodes`, a program that
@@ -164,8 +167,9 @@ struct action {
     uint64_t keeper;                  /* the address that `with` has named; 0: the task keeps the values of `let` */
     const struct statement *defining; /* the `let` of the node whose value is being computed */
     struct expr_scope scope;
-    unsigned disabled;              /* of enum probe_check */
-    const struct statement *failed; /* the innermost */
+    unsigned disabled;                 /* of enum probe_check */
+    const struct statement *failed;    /* the innermost */
+    const struct statement *statement; /* the innermost that is running; may be NULL */
 };
 
 typedef bool (*statement_fn)(struct action *a, const struct statement *s, void *context);

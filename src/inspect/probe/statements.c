@@ -84,7 +84,10 @@ bool statement_each(struct action *a, const struct statement *s, statement_fn fn
 {
     if (a->disabled & probe_word_check(s->word))
         return true;
+    const struct statement *outer = a->statement;
+    a->statement = s;
     const bool is_done = s->list ? loop(a, s, fn, context) : once(a, s, fn, context);
+    a->statement = outer;
     if (!is_done && !a->failed)
         a->failed = s;
     return is_done;
@@ -180,6 +183,8 @@ static void encode(struct action *a, struct raft_fact f)
     f.thread = a->hit->thread;
     facts_encode(&f, &n->encoded);
     *ARRAY_ADD(n->fact, n->facts) = (struct probed_fact){a->life, a->hit->event, at, n->encoded.length - at};
+    if (n->reported)
+        n->reported(n->context, a, &f);
 }
 
 void action_fact(struct action *a, struct raft_fact f)
@@ -341,6 +346,8 @@ static bool entry_fill(struct action *a, const struct statement *s, void *contex
     *e = (struct raft_entry){.type = '?'};
     if (!action_index(a, s->value[0], &e->index) || !action_index(a, s->value[1], &e->term))
         return false;
+    if (a->nodes->entry_read)
+        a->nodes->entry_read(a->nodes->context, a, e);
     if (!s->value[2] || is_decoded_json(a, s->value[2])) /* A witness keeps only the index and the term. */
         return true;
     if (!content_read(a, s->value[2], &text, &length) || !action_number(a, s->value[3], &is_membership))

@@ -2,26 +2,13 @@
 #ifndef DRD_WHY_ANCHORS_H
 #define DRD_WHY_ANCHORS_H
 
+#include "probe/origins.h"
+#include "protocol/message_bytes.h"
 #include "why/why.h"
 
-enum anchor_field {
-    /* of the node */
-    ANCHOR_TERM, /* or of its message */
-    ANCHOR_VOTE,
-    ANCHOR_ROLE,
-    ANCHOR_COMMIT, /* or of its message */
-    ANCHOR_APPLIED,
-    ANCHOR_SNAPSHOT,
-    ANCHOR_LOG,
-    /* of a message */
-    ANCHOR_TYPE,
-    ANCHOR_PEER,
-    ANCHOR_INDEX,
-    ANCHOR_LOG_TERM,
-    ANCHOR_SUCCESS,
-    ANCHOR_FIELDS
-};
+enum anchor_source { ANCHOR_OF_PROBE, ANCHOR_OF_MARK, ANCHOR_OF_SOCKET, ANCHOR_OF_WRITE, ANCHOR_OF_OTHER };
 
+/* If the run's facts are from the wire, probes add what only memory shows. Those facts have no order and no step. */
 struct fact_anchor {
     enum raft_fact_kind kind;
     enum raft_type type; /* of its message */
@@ -30,7 +17,13 @@ struct fact_anchor {
     struct graph_moment moment;
     uint32_t label[ANCHOR_FIELDS]; /* of the bytes from which each field was read; 0: not known */
     uint64_t value[ANCHOR_FIELDS];
+    enum anchor_source source;
+    uint64_t key;
+    const struct origin *origin; /* may be NULL */
 };
+
+/* All facts of a process, without moments and labels. This needs no graph. */
+size_t anchors_facts(struct why *w, uint32_t process, const struct fact_anchor **out);
 
 /* Finds the facts between the request's events, and sets its taps. */
 struct anchors *anchors_prepare(struct why *w, struct graph_request *r);
@@ -39,6 +32,16 @@ void anchors_free(struct anchors *a);     /* accepts NULL */
 void why_facts_free(struct why_facts *f); /* accepts NULL */
 
 size_t anchors_list(const struct why_graph *g, const struct fact_anchor **out); /* in their order */
+/* Makes a graph for the fact with this order, and finds it there. May return NULL. */
+const struct fact_anchor *anchors_find(struct why *w, const struct step_at *at, struct why_graph **g,
+                                       struct drd_error *e);
+/* Also finds a field of a message on a socket, which reads the run again. `entry` is an index, or 0 for any. */
+uint32_t anchors_label(struct why_graph *g, const struct fact_anchor *f, enum anchor_field field, uint64_t entry);
+/* The label of the change that a fact shows. It skips later writes of the same value, and appends after a truncation.
+ */
+uint32_t anchors_change(const struct graph *g, const struct fact_anchor *f);
+void anchors_start_add(struct why_start *start, const struct fact_anchor *f, enum anchor_field field, uint64_t entry);
+
 /* The node for which an operation ran, or -1. It is fast enough to ask for each operation. */
 int anchors_node_of(struct why_graph *g, uint32_t op);
 /* The name of the operation's step. Outside any step, it is the name of the next event. */

@@ -1,0 +1,322 @@
+#include "probe/origins.h"
+
+#include <stdlib.h>
+
+#include "probe/apply.h"
+#include "protocol/probed.h"
+#include "store/own_probes.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define ENTRY_BYTES_MOST 1024 /* of one message; a batch of 64 entries has 256 */
+
+struct finder {
+    struct nodes nodes;
+    struct session_client inner;
+    uint64_t from, until;
+    struct origins *out;
+    size_t first_fact;      /* of out->item[0], among those of `nodes` */
+    struct origins entries; /* the bytes of the entries that this hit has read */
+    struct sites returns;
+    struct map visits; /* of each return address, by event */
+    struct map new_returns;
+};
+
+/* ---- fields ---- */
+
+enum anchor_field origin_field(enum raft_fact_kind kind)
+{
+    switch (kind) {
+    case RAFT_FACT_TERM: return ANCHOR_TERM;
+    case RAFT_FACT_VOTE: return ANCHOR_VOTE;
+    case RAFT_FACT_ROLE: return ANCHOR_ROLE;
+    case RAFT_FACT_COMMIT: return ANCHOR_COMMIT;
+    case RAFT_FACT_APPLY: return ANCHOR_APPLIED;
+    case RAFT_FACT_SNAPSHOT: return ANCHOR_SNAPSHOT;
+    case RAFT_FACT_APPEND:
+    case RAFT_FACT_MISSING:
+    case RAFT_FACT_TRUNCATE: return ANCHOR_LOG;
+    default: return ANCHOR_FIELDS;
+    }
+}
+
+const char *origin_peer(const struct raft_fact *f)
+{
+    if (f->message)
+        return f->kind == RAFT_FACT_SENT ? f->message->to : f->message->from;
+    return f->kind == RAFT_FACT_VOTE ? f->peer : "";
+}
+
+uint64_t origin_key(const struct raft_fact *f, uint64_t value[ANCHOR_FIELDS])
+{
+    const struct raft_message *m = f->message;
+    const enum anchor_field field = origin_field(f->kind);
+    memset(value, 0, ANCHOR_FIELDS * sizeof *value);
+    if (field < ANCHOR_FIELDS)
+        value[field] = f->kind == RAFT_FACT_APPEND ? f->entry.index : f->index;
+    value[ANCHOR_TERM] = f->kind == RAFT_FACT_COMMIT ? 0 : f->kind == RAFT_FACT_APPEND ? f->entry.term : f->term;
+    value[ANCHOR_ROLE] = (uint64_t)f->role;
+    value[m ? ANCHOR_PEER : ANCHOR_VOTE] = strtoull(origin_peer(f), NULL, 10);
+    if (m) {
+        const bool is_result = m->type % 2 == 0; /* Each result follows its request. */
+        value[ANCHOR_TYPE] = m->type;
+        value[ANCHOR_COMMIT] = m->commit;
+        value[ANCHOR_INDEX] = is_result ? m->match : m->prev_index;
+        value[ANCHOR_LOG_TERM] = is_result ? 0 : m->prev_term;
+        value[ANCHOR_LOG] = m->type == RAFT_APPEND_ENTRIES ? m->entries : 0;
+        value[ANCHOR_SUCCESS] = is_result && m->success;
+    }
+    const uint64_t part[] = {f->kind, m && m->pre_vote, map_text_key(origin_peer(f)),
+                             map_key(value, ANCHOR_FIELDS * sizeof *value)};
+    return map_key(part, sizeof part);
+}
+
+/* ---- bytes ---- */
+
+/* Many registers may hold an equal value. The right one changes the expression when it is changed. */
+static uint32_t register_find(struct action *a, const struct expr *x, uint8_t byte)
+{
+    const struct tracer_stop *stop = a->hit->machine.stop;
+    uint32_t found = INSN_NO_REGISTER;
+    for (uint32_t reg = 0; reg < RIP; reg++) {
+        struct tracer_stop changed = *stop;
+        struct value v;
+        if ((uint8_t)stop->registers.value[reg] != byte)
+            continue;
+        changed.registers.value[reg] ^= 1;
+        a->hit->machine.stop = &changed;
+        if (expr_origin(x, a->hit->reader, &a->scope, &v) && v.bytes && *v.bytes == (byte ^ 1))
+            found = reg;
+        a->hit->machine.stop = stop;
+    }
+    return found;
+}
+
+static void memory_add(struct origins *o, enum anchor_field field, uint64_t address)
+{
+    *ARRAY_ADD(o->byte, o->bytes) = (struct origin_byte){field, INSN_NO_REGISTER, .address = address};
+}
+
+static void field_add(struct origins *o, struct action *a, enum anchor_field field, const struct expr *x)
+{
+    struct value v, list;
+    if (!x || !expr_origin(x, a->hit->reader, &a->scope, &v) || !v.type || !v.type->size)
+        return;
+    if (field == ANCHOR_LOG && value_settle(a->hit->reader, v, &list) && list.type && list.type->kind == TYPE_SEQUENCE)
+        v = list;
+
+    const bool is_list = v.type->kind == TYPE_SEQUENCE;
+    const uint32_t reg = v.bytes ? register_find(a, x, *v.bytes) : INSN_NO_REGISTER;
+    if (reg != INSN_NO_REGISTER)
+        *ARRAY_ADD(o->byte, o->bytes) = (struct origin_byte){field, .reg = reg};
+    if (v.bytes)
+        return;
+    memory_add(o, field, v.address + (!is_list ? 0 : field == ANCHOR_LOG ? v.type->length_at : v.type->data_at));
+    if (v.type->kind == TYPE_VARIANT && v.type->size <= 2 * sizeof(uint64_t)) /* An Option has a tag and a value. */
+        memory_add(o, field, v.address + v.type->size / 2);
+}
+
+static void entry_see(void *context, struct action *a, const struct raft_entry *e)
+{
+    struct finder *f = context;
+    struct origins *o = &f->entries;
+    struct reader *r = a->hit->reader;
+    const struct expr *data = a->statement->value[2];
+    const size_t first = o->bytes;
+    struct value v, element;
+    if (!r->read || a->hit->event < f->from || first > ENTRY_BYTES_MOST)
+        return;
+
+    field_add(o, a, ANCHOR_ENTRY_TERM, a->statement->value[1]);
+    const bool is_text = data && expr_eval(data, r, &a->scope, &v) && value_is_text(v);
+    field_add(o, a, is_text ? ANCHOR_POINTER : ANCHOR_DATA, data);
+    for (int64_t i = -1; is_text && v.type->kind == TYPE_SEQUENCE && i <= 0; i++) {
+        if (value_element(r, v, i, &element))
+            memory_add(o, ANCHOR_DATA, element.address);
+    }
+    for (size_t i = first; i < o->bytes; i++)
+        o->byte[i].entry = e->index;
+}
+
+static void message_add(struct origins *o, struct action *a, const struct statement *s)
+{
+    static const enum anchor_field fields[] = {
+        [PART_PEER] = ANCHOR_PEER,         [PART_TERM] = ANCHOR_TERM,     [PART_INDEX] = ANCHOR_INDEX,
+        [PART_LOG_TERM] = ANCHOR_LOG_TERM, [PART_COMMIT] = ANCHOR_COMMIT, [PART_SUCCESS] = ANCHOR_SUCCESS};
+    for (size_t i = 0; i < sizeof fields / sizeof *fields; i++)
+        field_add(o, a, fields[i], s->value[i]);
+    field_add(o, a, ANCHOR_LOG, s->value[PART_ENTRIES] ?: s->value[PART_COUNT]);
+    if (!a->hit->is_after)
+        field_add(o, a, ANCHOR_TYPE, s->condition);
+}
+
+static const struct expr *node_field(const struct action *a, enum anchor_field field)
+{
+    static const enum probe_word words[ANCHOR_FIELDS][2] = {[ANCHOR_TERM] = {WORD_term, WORD_highest_term},
+                                                            [ANCHOR_VOTE] = {WORD_vote},
+                                                            [ANCHOR_ROLE] = {WORD_role},
+                                                            [ANCHOR_COMMIT] = {WORD_commit},
+                                                            [ANCHOR_SNAPSHOT] = {WORD_snapshot},
+                                                            [ANCHOR_LOG] = {WORD_log, WORD_last}};
+    const struct statement *s = NULL;
+    for (size_t i = 0; !s && i < 2 && words[field][i]; i++)
+        s = block_find(&a->file->node, words[field][i]);
+    return s ? s->value[0] : NULL;
+}
+
+static void fields_add(struct origins *o, struct action *a, const struct origin *fact)
+{
+    const struct statement *s = a->statement;
+    const enum anchor_field field = origin_field(fact->kind);
+    if (fact->type && s->message) {
+        message_add(o, a, s);
+    } else if (fact->type == RAFT_CLIENT_RESULT) {
+        field_add(o, a, ANCHOR_INDEX, s->value[1]);
+        field_add(o, a, ANCHOR_SUCCESS, a->hit->is_after ? s->condition : NULL);
+    } else if (field == ANCHOR_VOTE && !fact->is_sampled) {
+        field_add(o, a, field, node_field(a, field) ?: s->value[0]);
+        field_add(o, a, ANCHOR_SUCCESS, s->word == WORD_grants ? s->value[2] : s->condition);
+    } else if (field < ANCHOR_FIELDS) {
+        field_add(o, a, field, fact->is_sampled ? node_field(a, field) : s->value[0]);
+    }
+}
+
+/* ---- the replay ---- */
+
+/* Other paths may lead to a return address, so only a breakpoint that is there from the start can count its visits. */
+static struct tracer_visit return_visit(struct finder *f, const struct tracer_stop *stop)
+{
+    const uint64_t pc = stop->registers.value[TRACER_PC];
+    if (!sites_have(&f->returns, pc))
+        map_put(&f->new_returns, pc, f);
+    const size_t earlier = (uintptr_t)map_get(&f->visits, map_pair_key(pc, stop->event));
+    return (struct tracer_visit){{.address = pc}, pc, stop->event, earlier + 1};
+}
+
+static void fact_see(void *context, struct action *a, const struct raft_fact *fact)
+{
+    struct finder *f = context;
+    struct origins *out = f->out;
+    const struct statement *s = a->statement;
+    const struct probe_block *node = &a->file->node;
+    const struct type *type = a->node_type ? type_ready(a->node_type->element) : a->life->type;
+    if (a->hit->event < f->from) {
+        f->first_fact = a->nodes->facts;
+        return;
+    }
+
+    struct origin o = {fact->kind, fact->message ? fact->message->type : RAFT_NONE, .event = a->hit->event};
+    o.key = origin_key(fact, o.value);
+    o.visit = a->hit->is_after ? return_visit(f, a->hit->machine.stop) : a->hit->visit;
+    o.node_address = a->life->address;
+    o.node_size = type ? type->size : 0;
+    o.is_sampled = !s || s->word == WORD_sample || (s->message && !o.type) ||
+                   (s >= node->statement && s < node->statement + node->statements);
+    o.first_byte = out->bytes;
+    fields_add(out, a, &o);
+    for (size_t i = 0; i < f->entries.bytes; i++) {
+        if (o.type == RAFT_APPEND_ENTRIES || (o.kind == RAFT_FACT_APPEND && f->entries.byte[i].entry == fact->index))
+            *ARRAY_ADD(out->byte, out->bytes) = f->entries.byte[i];
+    }
+    o.bytes = out->bytes - o.first_byte;
+    *ARRAY_ADD(out->item, out->count) = o;
+}
+
+static enum session_next hit_see(void *context, void *cookie, struct hit *h, struct drd_error *e)
+{
+    struct finder *f = ((struct nodes *)context)->context;
+    origins_fini(&f->entries);
+    if (cookie != &f->returns)
+        return f->inner.hit(context, cookie, h, e);
+    if (h->event >= f->from)
+        map_put(&f->visits, map_pair_key(h->visit.pc, h->visit.event), (void *)h->visit.number);
+    return SESSION_GO_ON;
+}
+
+static bool process_begin(void *context, struct session *s, struct program *p, const struct store_process *process,
+                          struct drd_error *e)
+{
+    struct finder *f = ((struct nodes *)context)->context;
+    for (size_t i = 0; i < f->returns.count; i++)
+        session_add(s, &f->returns.site[i], false, &f->returns);
+    if (f->until < process->events - 1)
+        session_until(s, f->until);
+    return f->inner.begin(context, s, p, process, e);
+}
+
+static void replay(struct finder *f, const struct nodes *like, const bool *wanted)
+{
+    struct drd_error ignored = {0};
+    f->nodes = *like;
+    struct session_client client = f->inner = nodes_client(&f->nodes);
+    client.begin = process_begin;
+    client.hit = hit_see;
+    client.counts_visits = true;
+    origins_fini(f->out);
+    session_run(like->run, wanted, &client, &ignored);
+
+    size_t kept = 0;
+    for (size_t i = 0; i < f->out->count; i++) {
+        f->out->item[kept] = f->out->item[i];
+        f->out->item[kept].self = map_text_key(f->nodes.fact[f->first_fact + i].life->id);
+        kept += nodes_fact_is_kept(&f->nodes, f->first_fact + i);
+    }
+    f->out->count = kept;
+    nodes_fini(&f->nodes);
+}
+
+static void process_read(struct finder *f, struct nodes *n, size_t index)
+{
+    enum probe_mode *mode = xcalloc(n->run->processes, sizeof *mode);
+    bool *wanted = xcalloc(n->run->processes, sizeof *wanted);
+    wanted[index] = true;
+    n->mode = mode;
+    replay(f, n, wanted);
+    for (size_t i = 0; i < f->new_returns.capacity; i++) {
+        if (f->new_returns.slot[i].value)
+            site_add(&f->returns, f->new_returns.slot[i].key);
+    }
+    if (f->returns.count)
+        replay(f, n, wanted);
+
+    origins_fini(&f->entries);
+    sites_fini(&f->returns);
+    map_fini(&f->visits);
+    map_fini(&f->new_returns);
+    free(wanted);
+    free(mode);
+}
+
+void origins_read(struct origins *out, const struct probe_request *r, uint32_t process, uint64_t from, uint64_t until)
+{
+    const struct store_process *p = store_process_find(r->process, r->processes, process);
+    if (!p)
+        return;
+
+    struct probe_file *file[FILES_MOST];
+    char applied[64] = "";
+    char *text = store_fact_text(r->store, OWN_PROBES_FACT);
+    const struct probe_request own = {r->store, p, 1, "the probe file", .text = *text ? text : NULL};
+    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, r->progress};
+    struct finder f = {.from = from, .until = until, .out = out};
+    struct nodes n = {
+        &run, file, probe_files_load(&own, file, NULL), .reported = fact_see, .entry_read = entry_see, .context = &f};
+    store_fact(r->store, PROBED_FACT, applied, sizeof applied);
+    for (size_t i = 1; i < n.files; i++) { /* The program may have a second library that it does not use. */
+        if (text_is(file[i]->name, applied)) {
+            n.file += i;
+            n.files = 1;
+        }
+    }
+    if (n.files && probe_has_file(&own, PROBE_NEEDS_NODES, NULL))
+        process_read(&f, &n, (size_t)(p - r->process));
+    probe_files_free(file);
+    free(text);
+}
+
+void origins_fini(struct origins *o)
+{
+    free(o->item);
+    free(o->byte);
+    *o = (struct origins){0};
+}

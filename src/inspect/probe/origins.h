@@ -1,0 +1,66 @@
+/* Where probes read each fact: the visit of an instruction, and the bytes of each field. */
+#ifndef DRD_PROBE_ORIGINS_H
+#define DRD_PROBE_ORIGINS_H
+
+#include "code/instruction.h"
+#include "probe/probe.h"
+
+enum anchor_field {
+    /* of the node */
+    ANCHOR_TERM, /* or of its message */
+    ANCHOR_VOTE,
+    ANCHOR_ROLE,
+    ANCHOR_COMMIT, /* or of its message */
+    ANCHOR_APPLIED,
+    ANCHOR_SNAPSHOT,
+    ANCHOR_LOG,
+    /* of a message */
+    ANCHOR_TYPE,
+    ANCHOR_PEER,
+    ANCHOR_INDEX,
+    ANCHOR_LOG_TERM,
+    ANCHOR_SUCCESS,
+    /* of an entry */
+    ANCHOR_ENTRY_TERM,
+    ANCHOR_DATA,
+    ANCHOR_POINTER, /* to the data */
+    ANCHOR_FIELDS
+};
+
+/* One byte of a field. A field of several words has several. */
+struct origin_byte {
+    enum anchor_field field;
+    uint32_t reg; /* INSN_NO_REGISTER: memory */
+    uint64_t address;
+    uint64_t entry; /* the index of the entry that has the field; else 0 */
+};
+
+struct origin {
+    enum raft_fact_kind kind;
+    enum raft_type type;
+    uint64_t value[ANCHOR_FIELDS];
+    uint64_t key, self; /* origin_key, and a hash of the node's id */
+    uint64_t event;     /* as the fact has it */
+    struct tracer_visit visit;
+    uint64_t node_address, node_size;
+    bool is_sampled; /* The node may have made the change long before the visit. */
+    size_t first_byte, bytes;
+};
+
+struct origins {
+    struct origin *item;
+    struct origin_byte *byte;
+    size_t count, bytes;
+};
+
+/* Replays with the run's probe file, or else a shipped one. Finds nothing if no file fits. */
+void origins_read(struct origins *out, const struct probe_request *r, uint32_t process, uint64_t from, uint64_t until);
+void origins_fini(struct origins *o);
+
+/* The field that a fact of this kind changes; ANCHOR_FIELDS if there is none. */
+enum anchor_field origin_field(enum raft_fact_kind kind);
+const char *origin_peer(const struct raft_fact *f);
+/* Fills in the values of the fact's fields. Returns a key that is equal for equal facts, whoever read them. */
+uint64_t origin_key(const struct raft_fact *f, uint64_t value[ANCHOR_FIELDS]);
+
+#endif

@@ -1,0 +1,123 @@
+/* From a field of a fact to the start of a trail. */
+#include <inttypes.h>
+#include <strings.h>
+
+#include "why/anchors.h"
+
+#define EVENTS_AFTER 50 /* A node handles a message some events after it has read it. */
+
+static const struct field_name {
+    const char *name;
+    enum anchor_field field;
+    enum raft_type type; /* RAFT_NONE: a field of the node */
+} names[] = {
+    {"term", ANCHOR_TERM, RAFT_NONE},
+    {"vote", ANCHOR_VOTE, RAFT_NONE},
+    {"role", ANCHOR_ROLE, RAFT_NONE},
+    {"commit", ANCHOR_COMMIT, RAFT_NONE},
+    {"applied", ANCHOR_APPLIED, RAFT_NONE},
+    {"snapshot", ANCHOR_SNAPSHOT, RAFT_NONE},
+    {"log", ANCHOR_LOG, RAFT_NONE},
+    {"prevLogIndex", ANCHOR_INDEX, RAFT_APPEND_ENTRIES},
+    {"prevLogTerm", ANCHOR_LOG_TERM, RAFT_APPEND_ENTRIES},
+    {"leaderCommit", ANCHOR_COMMIT, RAFT_APPEND_ENTRIES},
+    {"entries", ANCHOR_LOG, RAFT_APPEND_ENTRIES},
+    {"lastLogIndex", ANCHOR_INDEX, RAFT_REQUEST_VOTE},
+    {"lastLogTerm", ANCHOR_LOG_TERM, RAFT_REQUEST_VOTE},
+    {"voteGranted", ANCHOR_SUCCESS, RAFT_REQUEST_VOTE_RESULT},
+    {"success", ANCHOR_SUCCESS, RAFT_APPEND_ENTRIES_RESULT},
+    {"hint", ANCHOR_INDEX, RAFT_APPEND_ENTRIES_RESULT},
+};
+
+static uint32_t overwritten(const struct op *op)
+{
+    return op->flags & OP_STORES ? op->input[op->kind != OP_COMPUTE] : 0;
+}
+
+uint32_t anchors_change(const struct graph *g, const struct fact_anchor *f)
+{
+    const enum anchor_field field = origin_field(f->kind);
+    const uint32_t last = field < ANCHOR_FIELDS ? f->label[field] : 0;
+    for (uint32_t label = last; f->origin && f->origin->is_sampled && f->kind != RAFT_FACT_APPEND;) {
+        const struct op *op = graph_op(g, label);
+        const bool is_cut = f->kind == RAFT_FACT_TRUNCATE;
+        if (!(op->flags & OP_STORES) || op->address != graph_op(g, last)->address)
+            break;
+        if (is_cut && op->frame < graph_op(g, graph_op(g, last)->frame)->frame) /* an earlier handler */
+            break;
+        if (is_cut ? op->value < op->other : op->value != op->other)
+            return label;
+        label = overwritten(op);
+    }
+    return last;
+}
+
+const struct fact_anchor *anchors_find(struct why *w, const struct step_at *at, struct why_graph **g,
+                                       struct drd_error *e)
+{
+    const struct fact_anchor *all;
+    *g = why_graph_at(w, at->process, at->sequence + EVENTS_AFTER, e);
+    for (size_t i = *g ? anchors_list(*g, &all) : 0; i-- > 0;) {
+        if (all[i].at.order == at->order)
+            return &all[i];
+    }
+    return NULL;
+}
+
+void anchors_start_add(struct why_start *start, const struct fact_anchor *f, enum anchor_field field, uint64_t entry)
+{
+    struct why_graph *g = start->graph;
+    const bool is_change = field == origin_field(f->kind);
+    const uint32_t label = is_change ? anchors_change(g->graph, f) : anchors_label(g, f, field, entry);
+    if (label && start->values < WHY_STARTS)
+        start->value[start->values++] = label;
+    if (!start->statement)
+        start->statement = f->origin && f->origin->is_sampled ? LABEL_OP(label) : f->moment.control;
+}
+
+/* 0: the fact does not show the field. Otherwise the latest fact of the highest rank is meant. */
+static int fact_rank(const struct fact_anchor *f, const struct why_subject *s, const struct field_name *n)
+{
+    const bool is_in_step = s->step.order && f->step.order == s->step.order;
+    const bool is_earlier = s->step.order ? f->at.order <= s->step.order : f->at.sequence <= s->event;
+    if ((s->node >= 0 && f->node != s->node) || (!is_in_step && !is_earlier) || !f->step.order)
+        return 0;
+    if (n->type)
+        return f->type == n->type ? 1 + is_in_step : 0;
+    if (origin_field(f->kind) == n->field)
+        return 2 + is_in_step;
+    const bool is_carried = n->field == ANCHOR_TERM || n->field == ANCHOR_COMMIT;
+    return is_carried && f->kind == RAFT_FACT_SENT && f->value[n->field];
+}
+
+bool anchors_field_start(struct why *w, const struct why_subject *subject, const char *name, struct why_start *out,
+                         char title[WHY_TEXT], struct drd_error *e)
+{
+    const struct field_name *n = names, *end = names + sizeof names / sizeof *names;
+    while (n < end && strcasecmp(n->name, name) != 0)
+        n++;
+    const struct fact_anchor *all, *f = NULL;
+    const size_t count = n < end ? anchors_facts(w, subject->process, &all) : 0;
+    for (size_t i = 0; i < count; i++) {
+        if (fact_rank(&all[i], subject, n) >= (f ? fact_rank(f, subject, n) : 1))
+            f = &all[i];
+    }
+    *out = (struct why_start){0};
+    if (!f || !(f = anchors_find(w, &f->at, &out->graph, e)))
+        return false;
+
+    char step[STEP_NAME_SIZE], value[RAFT_NODE_NAME];
+    snprintf(value, sizeof value, "%" PRIu64, f->value[n->field]);
+    const char *text = value;
+    if (n->field == ANCHOR_ROLE && f->value[ANCHOR_ROLE] <= RAFT_VIEW_IS_LEADER)
+        text = step_role_names[f->value[ANCHOR_ROLE]];
+    if (n->field == ANCHOR_VOTE && f->peer >= 0)
+        text = step_node_name(&w->names, f->peer);
+    snprintf(title, WHY_TEXT, "%s %s %s = %s at %s.", step_node_name(&w->names, f->node),
+             f->kind == RAFT_FACT_SENT ? "sent"
+             : f->type                 ? "received"
+                                       : "had",
+             n->name, text, step_name(&w->names, f->node, &f->step, step));
+    anchors_start_add(out, f, n->field, 0);
+    return out->values || out->statement;
+}
