@@ -29,8 +29,11 @@ struct blocks_program {
     void *context;
 };
 
-/* The instructions are in ascending order. */
+/* The instructions are in ascending order, and should include the function's cold part. A way that leaves them is not
+ * in `next`. Among doomed blocks, `join` counts all ways. */
 void blocks_find(struct blocks *out, const struct insn *insn, size_t count, const struct blocks_program *program);
+/* The function that a call or a jump enters directly or through the GOT; else 0. */
+uint64_t blocks_callee(const struct insn *insn, const struct blocks_program *program);
 void blocks_fini(struct blocks *b);
 
 #endif

@@ -11,9 +11,10 @@ struct code;
 
 struct code_function {
     uint64_t from, to;
-    const char *symbol; /* as the linker has it */
-    bool is_followed;   /* It has followed lines, perhaps inlined. */
-    bool is_part;       /* It is a cold part of another function, which jumps here. */
+    const char *symbol;  /* as the linker has it */
+    uint64_t other_part; /* the start of its cold part, or of a cold part's function; may be 0 */
+    bool is_followed;    /* It has followed lines, perhaps inlined. */
+    bool is_part;        /* It is a cold part of another function, which jumps here. */
     bool never_returns;
 };
 
@@ -32,12 +33,16 @@ struct code *code_open(struct store *s, const struct store_process *processes, s
 void code_close(struct code *c); /* accepts NULL */
 
 struct program *code_program(struct code *c);
-/* Reads the files as they are mapped, with relative relocations applied. */
+/* Reads the files as they are mapped, with relative relocations applied and functions bound. */
 size_t code_read(struct code *c, uint64_t address, void *to, size_t size);
 
 /* Results last until code_close, and a repeated call is fast. */
 const struct code_function *code_function_at(struct code *c, uint64_t pc); /* may be NULL */
 const char *code_function_name(struct code *c, uint64_t pc); /* as in stacks, also for a PLT entry; "" if not known */
+/* The function to which a PLT entry leads. Any other address is returned as it is. */
+uint64_t code_callee(struct code *c, uint64_t address);
+/* The first followed function that begins above an address. NULL after the last. */
+const struct code_function *code_followed_after(struct code *c, uint64_t address);
 /* The followed lines at an address, from the innermost inlined function on. */
 size_t code_lines_at(struct code *c, uint64_t pc, const struct code_line **lines);
 /* Whether the instruction is from a library's function or macro that was inlined there. */

@@ -302,6 +302,11 @@ bool path_is_rust_harness(const char *path)
     return path_owner(path) == CODE_DEPENDENCY && glob_matches("library/test/src/*", path);
 }
 
+bool path_is_of_marks(const char *path)
+{
+    return word_find("drd.h drd.go drd.rs drd.py", text_base_name(path), "") != 0;
+}
+
 bool function_carries_calls(enum code_owner owner, const char *function)
 {
     char package[PATH_MAX];

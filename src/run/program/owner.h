@@ -41,5 +41,7 @@ bool function_runs_tasks(const char *function);
 bool function_is_of_test_library(const char *function);
 /* The file is of the crate that runs Rust's tests. */
 bool path_is_rust_harness(const char *path);
+/* The file is drd.h, or one that docs/marks.md has people copy. It is DRD's code, although the project has it. */
+bool path_is_of_marks(const char *path);
 
 #endif

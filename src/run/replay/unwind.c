@@ -275,16 +275,6 @@ static void set_line(struct replay_frame *f, const char *file, int line)
     f->line = (unsigned)line;
 }
 
-/* What makes marks is DRD's, though it stands in the node: drd.h, and for other languages the file that docs/marks.md has people copy. */
-static bool is_marks_file(const char *file)
-{
-    static const char *const names[] = {"drd.h", "drd.go", "drd.rs", "drd.py"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (!strcmp(text_base_name(file), names[i]))
-            return true;
-    return false;
-}
-
 /* The compilation unit; units without an entry in .debug_aranges (clang writes none) are asked one by one. */
 static Dwarf_Die *unit_at(Dwfl_Module *module, Dwarf_Addr address, Dwarf_Addr *bias)
 {
@@ -316,7 +306,7 @@ static void line_here(struct replay_frame *f, const struct place *place)
             break;
         const char *file = dwarf_linesrc(line, NULL, NULL);
         if (file != last) {
-            is_own = file && !is_marks_file(file) && unit_owner(scopes_directory(unit), file, NULL) != CODE_RUNTIME;
+            is_own = file && !path_is_of_marks(file) && unit_owner(scopes_directory(unit), file, NULL) != CODE_RUNTIME;
             last = file;
         }
         if (is_own && !dwarf_lineno(line, &number))
@@ -394,7 +384,7 @@ static bool is_mark(const struct replay_frame *f)
 {
     if (!*f->file)
         return !strncmp(f->function, "drd_", 4) || strstr(f->function, "drd::mark");
-    return is_marks_file(f->file);
+    return path_is_of_marks(f->file);
 }
 
 /* How many frames are those of a mark, and of what it calls: it never calls the program. With cgo Go calls drd_term as main._Cfunc_drd_term,

@@ -1,0 +1,118 @@
+/* Opens the code of a process, and reads its source. */
+#include <stdlib.h>
+
+#include "code/internal.h"
+#include "source/files.h"
+#include "store/mask.h"
+#include "util/alloc.h"
+#include "util/secret.h"
+#include "util/text.h"
+#include "util/textfile.h"
+
+/* The file's text follows the array. */
+struct source_lines {
+    size_t count;
+    const char *line[];
+};
+
+const char *code_intern(struct code *c, const char *text, size_t length)
+{
+    const uint64_t key = map_key(text, length);
+    if (!map_get(&c->texts, key))
+        map_put(&c->texts, key, xstrndup(text, length));
+    return map_get(&c->texts, key);
+}
+
+/* An interpreter may have debug information, but its lines are not those of the user's program. */
+static const char *interpreted_language(const struct code *c)
+{
+    if (map_get(&c->exports, map_text_key("JLI_Launch")))
+        return "Java";
+    return c->images && text_starts(text_base_name(c->image->path), "python") ? "Python" : NULL;
+}
+
+static bool code_prepare(struct code *c, struct drd_error *e)
+{
+    if (interpreted_language(c))
+        return error_set(e, DRD_EXIT_CANNOT, "drd why reads Go, C, C++ and Rust; for %s, DRD shows only stacks",
+                         interpreted_language(c));
+
+    c->program = program_open(c->file, c->files);
+    followed_prepare(c);
+    return code_followed_after(c, 0) ||
+           error_set(e, DRD_EXIT_CANNOT,
+                     "%s has no debug information for its own code; build it with -g, or install its debug symbols",
+                     c->images ? text_base_name(c->image->path) : "the program");
+}
+
+struct code *code_open(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
+                       const char *also, struct drd_error *e)
+{
+    struct code *c = xmalloc(sizeof *c);
+    *c = (struct code){.store = s, .process = process};
+    c->also = also ? code_intern(c, also, strlen(also)) : NULL;
+    if (images_find(c, processes, count, e) && code_prepare(c, e))
+        return c;
+    code_close(c);
+    return NULL;
+}
+
+void code_close(struct code *c)
+{
+    if (!c)
+        return;
+    program_close(c->program);
+    images_close(c);
+    map_fini(&c->names);
+    map_free(&c->exports);
+    map_free(&c->texts);
+    map_free(&c->files_seen);
+    map_free(&c->places);
+    map_free(&c->sources);
+    map_free(&c->extra_functions);
+    free(c->package);
+    free(c);
+}
+
+struct program *code_program(struct code *c)
+{
+    return c->program;
+}
+
+static struct source_lines *source_read(struct code *c, const char *file)
+{
+    char path[PATH_MAX];
+    const struct replay_frame place = replay_frame_at("", file, 1);
+    char *text = source_find(c->store, c->process, &place, path) ? textfile_read(path, DRD_EXIT_CANNOT, NULL) : NULL;
+    if (!text)
+        return xcalloc(1, sizeof(struct source_lines));
+
+    mask_text(c->store, text);
+    secret_hide(text, strlen(text));
+    size_t count = 1;
+    for (const char *at = text; *at; at++)
+        count += *at == '\n';
+
+    struct source_lines *s = xmalloc(sizeof *s + count * sizeof *s->line + strlen(text) + 1);
+    char *rest = strcpy((char *)(s->line + count), text);
+    for (s->count = 0; rest; s->count++) {
+        rest += strspn(rest, " \t");
+        s->line[s->count] = strsep(&rest, "\n");
+    }
+    free(text);
+    return s;
+}
+
+const char *code_text(struct code *c, const struct code_line *line)
+{
+    if (!line || !line->line)
+        return "";
+
+    const uint64_t key = map_text_key(line->file);
+    struct source_lines *s = map_get(&c->sources, key);
+    if (!s) {
+        s = source_read(c, line->file);
+        map_put(&c->sources, key, s);
+    }
+    return line->line <= s->count ? s->line[line->line - 1] : "";
+}
