@@ -17,8 +17,8 @@ static const struct area {
     {"injected", "shim loader preload compat"},
     {"run", "program record replay simulate results runner jvm"},
     {"read", "flow protocol checkout merge log failure incident copies"},
-    {"inspect", "tracer waits probe guess hook resident source states debugger"},
-    {"judge", "raft history diff autopsy explain triage"},
+    {"inspect", "tracer waits probe guess hook resident source states debugger code machine graph"},
+    {"judge", "raft history diff autopsy why explain triage"},
     {"search", "explore prove diagnose verify native order patch trials catch workload"},
     {"show", "cli report export packaging"},
 };
@@ -63,12 +63,16 @@ static const struct arrow {
     {"debugger", "waits tracer failure replay program store trace"},
     {"incident", "failure protocol flow store trace"},
     {"source", "probe tracer failure replay program store trace"},
-    {"explain",
-     "guess states source probe waits autopsy diff history raft protocol flow incident copies failure replay simulate "
-     "program store trace"},
+    {"code", "source probe tracer replay program store trace"},
+    {"machine", "graph code trace"},
+    {"graph", "code source probe tracer replay program store trace"},
+    {"why", "graph code source probe tracer replay program raft protocol flow store trace"},
+    {"explain", "why graph code guess states source probe waits autopsy diff history raft protocol flow incident "
+                "copies failure replay simulate "
+                "program store trace"},
     {"diff", "raft protocol flow store trace"},
     {"triage", "simulate source guess autopsy explain incident failure diff history raft protocol flow store trace"},
-    {"report", "source autopsy explain incident failure diff history raft protocol flow store trace"},
+    {"report", "why source autopsy explain incident failure diff history raft protocol flow store trace"},
     {"explore",
      "waits guess probe diff triage simulate tracer replay program explain incident failure history raft protocol flow "
      "runner store trace"},

@@ -53,6 +53,7 @@ struct why_answer {
     char title[WHY_TEXT];
     struct why_row *row;
     size_t rows;
+    bool is_cut;                    /* Rows were left out to fit a screen. */
     char note[WHY_NOTES][WHY_TEXT]; /* what was left out, and where a trail ends */
     size_t notes;
 };
@@ -63,6 +64,10 @@ void why_note(struct why_answer *a, const char *format, ...) __attribute__((form
 
 /* "voted_for = 0 (was 1), term = 2" */
 const char *why_values_text(const struct named_values *values, char out[WHY_TEXT]);
+const char *why_function_text(const char *function, char out[WHY_TEXT]); /* without its package */
+/* " (led to 2)": how the row with this number belongs to the others */
+const char *why_relation_text(const struct why_row *r, size_t number, char out[WHY_TEXT]);
+int why_row_height(const struct why_row *r); /* in lines of a terminal */
 void why_answer_print(const struct why_answer *a, FILE *out, bool color);
 void why_answer_json(const struct why_answer *a, struct json_writer *j); /* members of an open object */
 bool why_answer_parse(struct why_answer *a, const char *json);

@@ -13,6 +13,14 @@ struct why_graph {
     struct why_graph *next;
 };
 
+#define WHY_WINDOWS 16
+
+/* The events for which a graph was requested. */
+struct why_window {
+    uint32_t process;
+    uint64_t from, until;
+};
+
 /* The caller sets the first group of fields, and zeroes the rest. */
 struct why {
     struct store *store;
@@ -21,9 +29,12 @@ struct why {
     const char *cache; /* see graph_request */
     uint64_t events;   /* how far a graph reaches back; 0: the default */
     bool is_implicit;
-    bool is_brief;  /* Only the first rows are wanted, so a trail stays in its process. */
-    bool shows_all; /* The number of rows has no limit that a screen sets. */
+    bool is_brief;                         /* Only the first rows are wanted, so a trail stays in its process. */
+    bool shows_all;                        /* The number of rows has no limit that a screen sets. */
+    struct why_window window[WHY_WINDOWS]; /* of earlier questions, so that the cache has their graphs */
+    size_t windows;
 
+    struct links *links;
     struct why_graph *graphs;
     struct why_facts *facts; /* of anchors.c */
 };
@@ -57,6 +68,8 @@ struct why_start {
     uint32_t value[WHY_STARTS]; /* labels, the most telling first */
     size_t values;
     uint32_t statement; /* an operation, or the `control` of a moment, whose guards count; may be 0 */
+    /* Optional: a line of `statement` or of a caller. It is the first row, and all that it used is followed. */
+    const struct code_line *line;
 };
 
 void why_trail(const struct why_start *start, struct why_answer *a);

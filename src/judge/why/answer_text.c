@@ -1,0 +1,190 @@
+/* An answer for a terminal of 80 columns. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "util/term.h"
+#include "util/text.h"
+#include "why/answer.h"
+
+#define WIDTH 80
+#define INDENT 3
+#define GAP 2
+#define DEPTH_MOST 10
+#define DETAILS_SIZE (2 * WHY_TEXT)
+
+const char *why_values_text(const struct named_values *values, char out[WHY_TEXT])
+{
+    size_t used = 0;
+    *out = '\0';
+    for (const struct named_value *v = values->value; v < values->value + values->count && used < WHY_TEXT; v++) {
+        used += (size_t)snprintf(out + used, WHY_TEXT - used, "%s%s%s%s%s%s%s", used ? ", " : "", v->name,
+                                 *v->name ? " = " : "", v->text, *v->was ? " (was " : "", v->was, *v->was ? ")" : "");
+    }
+    return out;
+}
+
+/* "(*raft).send" of "go.etcd.io/raft/v3.(*raft).send", and "Raft::step" of "raft::raft::Raft<T>::step". */
+const char *why_function_text(const char *function, char out[WHY_TEXT])
+{
+    const char *name = text_base_name(function);
+    size_t used = 0, last = 0, start = 0;
+    int depth = 0;
+    if (!strstr(function, "::")) {
+        text_copy(strchr(name, '.') ? strchr(name, '.') + 1 : name, out, WHY_TEXT);
+        return out;
+    }
+    for (const char *c = function; *c && used < WHY_TEXT - 1 && (depth || !text_starts(c, "::{")); c++) {
+        depth += *c == '<';
+        if (!depth && text_starts(c, "::") && c[2] != '<') {
+            start = used ? last : 2;
+            last = used + 2;
+        }
+        if (!depth)
+            out[used++] = *c;
+        depth -= depth && *c == '>';
+    }
+    out[used] = '\0';
+    return start < used ? out + start : function;
+}
+
+static const char *details_text(const struct why_row *r, char out[DETAILS_SIZE])
+{
+    char values[WHY_TEXT];
+    why_values_text(&r->values, values);
+    *out = '\0';
+    if (*values || *r->remark)
+        snprintf(out, DETAILS_SIZE, "[%s%s%s]", values, *values && *r->remark ? "; " : "", r->remark);
+    return out;
+}
+
+/* Breaks between words. Returns the number of lines. With a NULL stream, it only counts. */
+static int wrapped_print(const char *text, int indent, FILE *out)
+{
+    int lines = 0;
+    for (const size_t room = (size_t)(WIDTH - indent); *text; lines++) {
+        size_t length = strlen(text);
+        if (length > room) {
+            const char *blank = memrchr(text, ' ', room + 1);
+            length = blank ? (size_t)(blank - text) : strcspn(text, " ");
+        }
+        char *visible = text_visible(text, length, 0);
+        if (out)
+            fprintf(out, "%*s%s\n", indent, "", visible);
+        free(visible);
+        text += length + strspn(text + length, " ");
+    }
+    return lines;
+}
+
+static bool fits_one_line(const char *text, const char *details, int indent)
+{
+    return !*details || (size_t)indent + strlen(text) + GAP + strlen(details) <= WIDTH;
+}
+
+int why_row_height(const struct why_row *r)
+{
+    char details[DETAILS_SIZE];
+    details_text(r, details);
+    return 2 + (fits_one_line(r->text, details, INDENT) ? 0 : wrapped_print(details, INDENT + GAP, NULL));
+}
+
+static void source_print(const char *text, const char *details, int indent, FILE *out, bool color)
+{
+    char *visible = text_visible(text, strlen(text), (size_t)(WIDTH - indent));
+    fprintf(out, "%s%s", visible, term_code(color, TERM_NAME));
+    free(visible);
+    if (fits_one_line(text, details, indent)) {
+        fputs(*details && *text ? "  " : "", out);
+        text_plain(details, out);
+        fputc('\n', out);
+    } else {
+        fputc('\n', out);
+        wrapped_print(details, indent + GAP, out);
+    }
+    fputs(term_code(color, TERM_PLAIN), out);
+}
+
+const char *why_relation_text(const struct why_row *r, size_t number, char out[WHY_TEXT])
+{
+    static const char *const verbs[WHY_ROLES] = {
+        [WHY_GUARDED] = "led to", [WHY_SENT] = "sent to", [WHY_SAVED] = "saved for"};
+    *out = '\0';
+    if (r->role == WHY_TURNED_AWAY && r->times > 1)
+        snprintf(out, WHY_TEXT, ", turned away %" PRIu64 " times, last at", r->times);
+    else if (r->role == WHY_TURNED_AWAY)
+        snprintf(out, WHY_TEXT, ", turned away at");
+    else if (r->parent && (verbs[r->role] || r->parent + 1 != number))
+        snprintf(out, WHY_TEXT, " (%s %u)", verbs[r->role] ?: "for", r->parent);
+    else if (!r->parent && number > 1 && r->role != WHY_RAN)
+        snprintf(out, WHY_TEXT, " (also)");
+    return out;
+}
+
+static void row_print(const struct why_row *r, size_t number, FILE *out, bool color)
+{
+    char function[WHY_TEXT], relation[WHY_TEXT], details[DETAILS_SIZE];
+    snprintf(details, sizeof details, "%s:%u, in %s", text_base_name(r->place.file), r->place.line,
+             why_function_text(r->place.function, function));
+    char *place = text_visible(details, strlen(details), 0);
+    why_relation_text(r, number, relation);
+    const int blanks = WIDTH - INDENT - (int)(text_columns(place) + strlen(relation) + strlen(r->step));
+    fprintf(out, "%2zu %s%s%s%s", number, term_code(color, TERM_STRONG), place, term_code(color, TERM_PLAIN), relation);
+    free(place);
+    if (*r->step)
+        fprintf(out, "%*s", blanks > 1 ? blanks : 1, "");
+    text_plain(r->step, out);
+    fputc('\n', out);
+    if (*details_text(r, details) || *r->text) {
+        fprintf(out, "%*s", INDENT, "");
+        source_print(r->text, details, INDENT, out, color);
+    }
+}
+
+/* Whether a listing enters a function at this row. */
+static bool begins_function(const struct why_answer *a, size_t i)
+{
+    size_t before = i;
+    while (before && a->row[before - 1].depth > a->row[i].depth)
+        before--;
+    const struct why_row *previous = before ? &a->row[before - 1] : NULL;
+    return !previous || previous->depth < a->row[i].depth ||
+           !text_is(previous->place.function, a->row[i].place.function);
+}
+
+static void listed_row_print(const struct why_answer *a, size_t i, FILE *out, bool color)
+{
+    const struct why_row *r = &a->row[i];
+    const int indent = GAP * (int)(r->depth < DEPTH_MOST ? r->depth : DEPTH_MOST);
+    char details[DETAILS_SIZE];
+    if (begins_function(a, i)) {
+        fprintf(out, "%*s%s", INDENT + 1 + indent, "", term_code(color, TERM_STRONG));
+        text_plain(why_function_text(r->place.function, details), out);
+        fputs(", ", out);
+        text_plain(text_base_name(r->place.file), out);
+        fprintf(out, "%s\n", term_code(color, TERM_PLAIN));
+    }
+    size_t used = strlen(details_text(r, details));
+    if (r->times > 1)
+        used +=
+            (size_t)snprintf(details + used, sizeof details - used, "%s(%" PRIu64 " times)", used ? " " : "", r->times);
+    if (r->folded)
+        snprintf(details + used, sizeof details - used, "%s(+%u)", used ? " " : "", r->folded);
+    source_print(r->text, details, fprintf(out, "%-3zu %*s%4u| ", i + 1, indent, "", r->place.line), out, color);
+}
+
+void why_answer_print(const struct why_answer *a, FILE *out, bool color)
+{
+    char title[DETAILS_SIZE];
+    const bool is_trail = a->view == WHY_TRAIL && a->rows;
+    snprintf(title, sizeof title, "%s%s%s", a->title, text_ends(a->title, ".") || text_ends(a->title, ":") ? "" : ".",
+             is_trail ? " That depended on:" : "");
+    wrapped_print(title, 0, out);
+    for (size_t i = 0; i < a->rows; i++) {
+        if (a->view == WHY_LISTING)
+            listed_row_print(a, i, out, color);
+        else
+            row_print(&a->row[i], i + 1, out, color);
+    }
+    for (size_t i = 0; i < a->notes; i++)
+        wrapped_print(a->note[i], 0, out);
+}

@@ -1,0 +1,213 @@
+#include "why/ask.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "util/alloc.h"
+#include "util/text.h"
+#include "why/listing.h"
+
+/* "r.raftLog.committed" has the names "committed" and "raftLog.committed". */
+static bool has_name(const char *whole, const char *name)
+{
+    if (!text_ends(whole, name))
+        return false;
+    const char *start = whole + strlen(whole) - strlen(name);
+    return start == whole || (!isalnum((unsigned char)start[-1]) && start[-1] != '_');
+}
+
+static void line_answer(struct why_graph *g, const struct call_level *at, uint32_t op, struct why_answer *a)
+{
+    char step[STEP_NAME_SIZE];
+    const struct op *o = graph_op(g->graph, op);
+    const struct why_start start = {g, {o->kind == OP_BRANCH ? o->input[0] : op}, 1, at->op, at->line};
+    snprintf(a->title, sizeof a->title, "%s:%u ran at %s", text_base_name(at->line->file), at->line->line,
+             anchors_step_name(g, op, step));
+    why_trail(&start, a);
+}
+
+static void call_answer(struct why_graph *g, const struct call_level *at, bool is_inside, struct why_answer *a)
+{
+    char step[STEP_NAME_SIZE], function[WHY_TEXT];
+    anchors_step_name(g, at->op, step);
+    if (is_inside)
+        snprintf(a->title, sizeof a->title, "At %s, %s:%u called:", step, text_base_name(at->line->file),
+                 at->line->line);
+    else
+        snprintf(a->title, sizeof a->title, "At %s, %.200s ran:", step,
+                 why_function_text(at->line->function, function));
+    listing_of_call(g, at, is_inside, a);
+}
+
+static bool value_answer(struct why_graph *g, const struct call_level *at, uint32_t op, const char *name,
+                         struct why_answer *a)
+{
+    uint32_t ops[LINE_OPS + 1];
+    size_t count = line_ops(g->graph, at->op, at->line, ops);
+    for (ops[count++] = op; count--;) {
+        struct named_values values = {0};
+        namer_add(g->namer, ops[count], at->line, &values);
+        for (const struct named_value *v = values.value; v < values.value + values.count; v++) {
+            if (!has_name(v->name, name))
+                continue;
+            snprintf(a->title, sizeof a->title, "%s was %s at %s:%u", v->name, v->text, text_base_name(at->line->file),
+                     at->line->line);
+            why_trail(&(struct why_start){g, {v->op}, .values = 1}, a);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool ask_row(struct why *w, const struct why_row *row, const char *name, enum why_view view, struct why_answer *a,
+             struct drd_error *e)
+{
+    struct why_graph *g = why_graph_at(w, row->point.process, row->point.event, e);
+    if (!g)
+        return false;
+    const uint32_t op = why_point_find(g->graph, &row->point);
+    const struct call_level at = op_in_line(g->graph, op, row->place.file, row->place.line);
+    if (!at.op)
+        return error_set(e, DRD_EXIT_UNKNOWN, "this replay did not reach the row; ask the previous question again");
+
+    if (view == WHY_LISTING)
+        call_answer(g, &at, row->folded > 0, a);
+    else if (!name)
+        line_answer(g, &at, op, a);
+    else if (!value_answer(g, &at, op, name, a))
+        return error_set(e, DRD_EXIT_NOTHING, "the row shows no value %s; leave the name out to follow all", name);
+    return true;
+}
+
+bool ask_step(struct why *w, const struct why_subject *subject, struct why_answer *a, struct drd_error *e)
+{
+    struct why_graph *g = why_graph_at(w, subject->process, subject->event, e);
+    if (!g)
+        return false;
+    if (subject->step.order)
+        listing_of_step(g, &subject->step, a);
+    if (a->rows)
+        return true;
+
+    struct calls calls = {0};
+    for (size_t i = 0; i < g->graph->calls; i++) {
+        if (g->graph->call[i].event == subject->event)
+            calls_at(g->graph, g->graph->call[i].at.control, &calls);
+    }
+    if (!calls.depth)
+        return error_set(e, DRD_EXIT_NOTHING, "no code that DRD follows made this event; drd log lists the steps");
+    call_answer(g, &calls.level[calls.depth - 1], false, a);
+    return true;
+}
+
+/* ---- words ---- */
+
+struct search {
+    struct why_graph *graph;
+    int node;
+    uint32_t last;
+    const char *word; /* of a place: its file */
+    unsigned line;
+};
+
+typedef const struct code_line *(*op_matcher)(const struct search *s, uint32_t op);
+
+static const struct code_line *place_match(const struct search *s, uint32_t op)
+{
+    return op_line_at(s->graph->graph, op, s->word, s->line);
+}
+
+static const struct code_line *function_match(const struct search *s, uint32_t op)
+{
+    char name[WHY_TEXT];
+    const struct code_line *line = NULL;
+    for (size_t i = 0, lines = op_lines(s->graph->graph, op, &line); i < lines; i++) {
+        if (line[i].line &&
+            (has_name(line[i].function, s->word) || has_name(why_function_text(line[i].function, name), s->word)))
+            return &line[i];
+    }
+    return NULL;
+}
+
+static const struct code_line *store_match(const struct search *s, uint32_t op)
+{
+    char name[WHY_TEXT];
+    const bool is_named = namer_location(s->graph->namer, op, name, sizeof name) && has_name(name, s->word);
+    return is_named ? why_line_of(s->graph, op) : NULL;
+}
+
+static struct call_level last_find(const struct search *s, op_matcher match)
+{
+    const struct graph *g = s->graph->graph;
+    struct call_level found = {0};
+    /* By instruction: the operation at which it first failed to match. One execution may store several fields. */
+    uint32_t *refused = xcalloc(g->insns + 1, sizeof *refused);
+    for (uint32_t op = s->last; op && !found.op; op--) {
+        const struct op *o = &g->op[op];
+        const bool is_candidate =
+            match == store_match ? op_changes_state(g, op) : o->kind != OP_ENTER && o->kind != OP_COPY;
+        if (!is_candidate || refused[o->insn] > op + LINE_OPS)
+            continue;
+        const struct code_line *line = match(s, op);
+        if (!line)
+            refused[o->insn] = refused[o->insn] ?: op;
+        else if (s->node < 0 || anchors_node_of(s->graph, op) == s->node)
+            found = (struct call_level){op, o->frame, line};
+    }
+    free(refused);
+    return found;
+}
+
+static uint32_t subject_end(struct why_graph *g, const struct why_subject *subject)
+{
+    struct why_span span[WHY_SPANS];
+    uint32_t last = 0;
+    for (size_t i = subject->step.order ? anchors_step_spans(g, &subject->step, span) : 0; i--;)
+        last = span[i].last > last && span[i].last < g->graph->ops ? span[i].last : last;
+    return last ?: op_last_before(g->graph, subject->event);
+}
+
+static bool place_answer(struct search s, const char *colon, struct why_answer *a, struct drd_error *e)
+{
+    const char *place = s.word;
+    char *file = xstrndup(place, (size_t)(colon - place));
+    s.word = file;
+    s.line = (unsigned)strtoul(colon + 1, NULL, 10);
+    const struct call_level at = last_find(&s, place_match);
+    free(file);
+    if (!at.op)
+        return error_set(e, DRD_EXIT_NOTHING, "DRD did not see %s run; ask 'drd why not' about that line", place);
+    line_answer(s.graph, &at, at.op, a);
+    return true;
+}
+
+bool ask_word(struct why *w, const struct why_subject *subject, const char *word, struct why_answer *a,
+              struct drd_error *e)
+{
+    struct why_start start = {0};
+    if (subject->node >= 0 && anchors_field_start(w, subject, word, &start, a->title, e)) {
+        why_trail(&start, a);
+        return true;
+    }
+    struct why_graph *g = e->exit_code ? NULL : why_graph_at(w, subject->process, subject->event, e);
+    if (!g)
+        return false;
+
+    const struct search s = {g, subject->node, subject_end(g, subject), .word = word};
+    const char *colon = strrchr(word, ':');
+    if (colon && isdigit((unsigned char)colon[1]))
+        return place_answer(s, colon, a, e);
+    struct call_level at = last_find(&s, store_match);
+    if (at.op) {
+        char step[STEP_NAME_SIZE];
+        snprintf(a->title, sizeof a->title, "%s was last set at %s", word, anchors_step_name(g, at.op, step));
+        why_trail(&(struct why_start){g, {at.op}, 1, at.op, at.line}, a);
+        return true;
+    }
+    at = last_find(&s, function_match);
+    if (!at.op)
+        return error_set(e, DRD_EXIT_NOTHING,
+                         "DRD saw no store to %s and no call of it; check the name, or ask 'drd why not'", word);
+    call_answer(g, &at, false, a);
+    return true;
+}

@@ -1,0 +1,15 @@
+/* Finds what a user's words name in a graph, and answers with a trail or a listing. */
+#ifndef DRD_WHY_ASK_H
+#define DRD_WHY_ASK_H
+
+#include "why/why.h"
+
+/* `name` is NULL, or one of the values that the row shows. */
+bool ask_row(struct why *w, const struct why_row *row, const char *name, enum why_view view, struct why_answer *a,
+             struct drd_error *e);
+bool ask_step(struct why *w, const struct why_subject *subject, struct why_answer *a, struct drd_error *e);
+/* The last execution of FILE:LINE and the last store to a field get a trail. The last call of a function is listed. */
+bool ask_word(struct why *w, const struct why_subject *subject, const char *word, struct why_answer *a,
+              struct drd_error *e);
+
+#endif

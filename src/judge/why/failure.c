@@ -1,0 +1,113 @@
+/* The condition of a panic, an assertion or an exit. */
+#include <sys/syscall.h>
+
+#include "source/syntax.h"
+#include "util/text.h"
+#include "why/lines.h"
+
+#define CONDITION_LINES 4 /* from an `if` to the statement that reports the failure */
+
+/* The call that reports a failure is the last on its line. */
+static uint32_t last_at_place(const struct graph *g, uint32_t last, const struct replay_frame *place)
+{
+    for (uint32_t op = last; op; op--) {
+        if (g->op[op].kind == OP_CALL && op_line_at(g, op, text_base_name(place->file), place->line))
+            return op;
+    }
+    return 0;
+}
+
+/* The last branch that could still have avoided the failure. Later branches only word its message. */
+static uint32_t condition_before(const struct why_graph *wg, const struct call_level *at)
+{
+    const struct graph *g = wg->graph;
+    uint32_t nearest = 0;
+    for (uint32_t op = at->op; op && g->op[op].kind != OP_ENTER; op = g->op[op].control) {
+        if (!op_decides(wg, op))
+            continue;
+        if (g->op[op].flags & OP_IS_DOOMED)
+            return op;
+        const struct code_line *line = why_line_of(wg, op);
+        if (!nearest && line && line->function == at->line->function && line->line < at->line->line)
+            nearest = op;
+    }
+    if (!nearest)
+        return 0;
+    const struct code_line *line = why_line_of(wg, nearest);
+    const bool is_close = at->line->line - line->line <= CONDITION_LINES;
+    return is_close && !syntax_is_loop(code_text(g->code, line)) ? nearest : 0;
+}
+
+/* A helper of the test may report its caller's line. Returns the last call inside `call`. */
+static uint32_t last_inside(const struct graph *g, uint32_t call, uint32_t last)
+{
+    uint32_t frame = 0, found = 0;
+    for (uint32_t op = call + 1; op <= last; op++) {
+        const struct op *o = &g->op[op];
+        if (o->kind == OP_ENTER && o->control == call)
+            frame = op;
+        else if (frame && o->frame == frame && (o->kind == OP_CALL || o->kind == OP_RETURN))
+            found = o->kind == OP_CALL ? op : 0;
+    }
+    return found;
+}
+
+static void statement_start(struct why_start *out, uint32_t op)
+{
+    out->statement = op;
+    out->line = why_line_of(out->graph, op);
+}
+
+/* An assertion library compares in its own code. The start is then the line with its arguments. */
+static bool place_start(struct why_start *out, uint32_t last, const struct replay_frame *place)
+{
+    const struct graph *g = out->graph->graph;
+    const uint32_t reported = last_at_place(g, last, place);
+    if (!reported)
+        return false;
+
+    struct call_level at = op_in_line(g, reported, text_base_name(place->file), place->line);
+    while (at.op && at.line) {
+        const uint32_t condition = condition_before(out->graph, &at);
+        statement_start(out, condition ?: at.op);
+        at.op = condition ? 0 : last_inside(g, at.op, last);
+        at.line = why_line_of(out->graph, at.op);
+    }
+    return true;
+}
+
+static bool exit_start(struct why_start *out)
+{
+    const struct graph *g = out->graph->graph;
+    const struct graph_call *call = g->calls ? &g->call[g->calls - 1] : NULL;
+    if (!call)
+        return false;
+    if (call->number == SYS_exit_group && call->argument_label[0])
+        out->value[out->values++] = call->argument_label[0];
+    for (; call > g->call && !call->at.control && !out->values;)
+        call--;
+    out->statement = call->at.control;
+    return out->values || out->statement;
+}
+
+bool why_failure_start(struct why *w, uint32_t process, uint64_t event, const struct replay_frame *place,
+                       struct why_start *out, struct drd_error *e)
+{
+    *out = (struct why_start){.graph = why_graph_at(w, process, event, e)};
+    if (!out->graph)
+        return false;
+
+    const struct graph *g = out->graph->graph;
+    const uint32_t last = op_last_before(g, event);
+    const bool is_fault = g->fault && (place ? op_in_line(g, g->fault, text_base_name(place->file), place->line).op != 0
+                                             : g->fault >= last);
+    if (is_fault) {
+        statement_start(out, g->fault);
+        out->value[out->values++] = g->op[g->fault].base;
+        return true;
+    }
+    if (place ? place_start(out, last, place) : exit_start(out))
+        return true;
+    return error_set(e, DRD_EXIT_UNKNOWN,
+                     "the failure is not in code that DRD follows; name that code with --into PATH");
+}

@@ -1,0 +1,277 @@
+/* Where did this value come from? This file grows the tree, follows guards, and makes the rows. */
+#include "why/trail.h"
+
+#include <stdlib.h>
+
+#include "source/syntax.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define SCREEN_LINES 31 /* With the title, the notes and the next commands, an answer has 40. */
+#define BRIEF_LINES 12
+#define ALL_LINES 400
+#define ASIDES_MOST 8
+#define MINOR_ASIDES 3
+
+struct strand strand_aside(struct strand s, unsigned steps)
+{
+    s.asides = s.asides + steps < ASIDES_MOST ? s.asides + steps : ASIDES_MOST;
+    s.turn += steps ? 1u << (s.asides - 1) : 0;
+    s.crossed = WHY_RAN;
+    return s;
+}
+
+static struct lead *lead_make(struct trail *t, enum lead_kind kind, struct strand s, uint32_t label)
+{
+    struct lead *l = xmalloc(sizeof *l);
+    *l = (struct lead){kind, s, .label = label};
+    *ARRAY_ADD(t->lead, t->leads) = l;
+    return l;
+}
+
+void trail_lead_add(struct trail *t, enum lead_kind kind, struct strand s, uint32_t label)
+{
+    if (LABEL_OP(label) && t->leads < TRAIL_LEADS)
+        lead_make(t, kind, s, label);
+}
+
+struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role, uint32_t op,
+                           const struct code_line *line, bool is_minor)
+{
+    struct lead *l = lead_make(t, LEAD_ROW, is_minor ? strand_aside(*s, MINOR_ASIDES) : *s, op);
+    l->role = s->crossed && !is_minor ? s->crossed : role;
+    l->line = line ?: why_line_of(s->graph, op);
+    l->is_minor = is_minor;
+    l->is_done = !line_is_statement(s->graph->graph, op, l->line);
+    s->parent = t->leads - 1;
+    if (l->is_done || is_minor)
+        return l;
+
+    /* No line is shown twice, so a repeated line takes no turn. */
+    const uintptr_t known = (uintptr_t)map_get(&t->turns, line_key(l->line));
+    if (!known || known > s->turn + 1) {
+        map_put(&t->turns, line_key(l->line), (void *)(uintptr_t)(s->turn + 1));
+        s->turn += 1u << s->asides;
+    }
+    s->crossed = WHY_RAN;
+    return l;
+}
+
+bool trail_claim(struct trail *t, const struct strand *s, enum lead_kind kind, uint32_t op)
+{
+    const uint64_t key = map_pair_key((uintptr_t)s->graph + kind, op);
+    if (map_get(&t->followed, key))
+        return false;
+    map_put(&t->followed, key, t);
+    return true;
+}
+
+void trail_line_follow(struct trail *t, struct strand s, uint32_t op, const struct code_line *line)
+{
+    const struct graph *g = s.graph->graph;
+    uint32_t ops[LINE_OPS];
+    for (size_t i = line_ops(g, op, line, ops); i--;) {
+        const struct op *o = &g->op[ops[i]];
+        const bool is_value = o->kind == OP_MOVE || o->kind == OP_COMPUTE || o->kind == OP_SELECT;
+        if (op_decides(s.graph, ops[i]))
+            trail_lead_add(t, LEAD_VALUE, s, o->input[0]);
+        else if (is_value && o->input[0])
+            trail_lead_add(t, LEAD_VALUE, strand_aside(s, namer_is_pointer(s.graph->namer, ops[i]) ? 2 : 1), ops[i]);
+    }
+}
+
+/* ---- guards ---- */
+
+/* Most calls are followed by a test that they did not fail. Such a test compares a fresh 0 with 0. */
+static bool is_routine(const struct why_graph *wg, uint32_t branch)
+{
+    const struct graph *g = wg->graph;
+    const struct op *test = graph_op(g, g->op[branch].input[0]);
+    const struct code_line *line = why_line_of(wg, branch);
+    if (!line || test->kind != OP_COMPARE || syntax_is_loop(code_text(g->code, line)))
+        return true;
+    if (test->value || test->other || test->size == 1)
+        return false;
+
+    uint32_t origin = test->input[0];
+    while (graph_op(g, origin)->kind == OP_MOVE && !op_changes_state(g, origin))
+        origin = graph_op(g, origin)->input[0];
+    return LABEL_OP(origin) > test->frame && !op_changes_state(g, origin);
+}
+
+/* The guards of callers are further from the decision, so the first return to a caller is a step aside. */
+static void guards_follow(struct trail *t, struct strand s, uint32_t op)
+{
+    const struct graph *g = s.graph->graph;
+    const struct lead *parent = t->lead[s.parent];
+    while (op && !op_decides(s.graph, op))
+        op = g->op[op].control;
+    if (!op || !trail_claim(t, &s, LEAD_GUARDS, op))
+        return;
+    if (parent->role == WHY_GUARDED && !parent->is_minor && graph_op(g, parent->label)->frame != g->op[op].frame)
+        s = strand_aside(s, 1);
+
+    const bool is_minor = is_routine(s.graph, op);
+    s.is_history = false;
+    s.crossed = WHY_RAN;
+    trail_row_add(t, &s, WHY_GUARDED, op, NULL, is_minor);
+    trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_minor ? MINOR_ASIDES : 0), g->op[op].input[0]);
+    trail_lead_add(t, LEAD_GUARDS, s, g->op[op].control);
+}
+
+/* ---- rows ---- */
+
+static struct lead *lead_next(const struct trail *t)
+{
+    struct lead *next = NULL;
+    for (size_t i = 0; i < t->leads; i++) {
+        if (!t->lead[i]->is_done && (!next || t->lead[i]->at.turn < next->at.turn))
+            next = t->lead[i];
+    }
+    return next;
+}
+
+static struct lead *row_of_line(const struct trail *t, const struct code_line *line)
+{
+    for (size_t i = 0; i < t->leads; i++) {
+        if (t->lead[i]->is_shown && lines_are_equal(t->lead[i]->line, line))
+            return t->lead[i];
+    }
+    return NULL;
+}
+
+static bool is_same_execution(const struct lead *a, const struct lead *b)
+{
+    uint32_t ops[LINE_OPS];
+    const uint32_t earlier = a->label < b->label ? a->label : b->label;
+    const uint32_t later = a->label < b->label ? b->label : a->label;
+    for (size_t i = line_ops(a->at.graph->graph, later, a->line, ops); i--;) {
+        if (ops[i] == earlier)
+            return true;
+    }
+    return a->label == b->label;
+}
+
+static void row_make(struct lead *l)
+{
+    struct why_graph *g = l->at.graph;
+    struct why_answer one = {0};
+    uint32_t ops[LINE_OPS];
+    l->row = *why_row_add(&one, g, l->role, l->label, l->line);
+    why_answer_fini(&one);
+    text_copy(l->remark ?: "", l->row.remark, sizeof l->row.remark);
+    for (size_t i = line_ops(g->graph, l->label, l->line, ops); i--;) {
+        if (op_decides(g, ops[i]) || l->role == WHY_RAN)
+            namer_add(g->namer, ops[i], l->line, &l->row.values);
+    }
+}
+
+/* Returns the lines that are left, which are negative if the row did not fit. */
+static int row_show(const struct trail *t, struct lead *l, int room)
+{
+    struct lead *shown = row_of_line(t, l->line);
+    if (!shown) {
+        row_make(l);
+        room -= why_row_height(&l->row);
+        l->is_shown = room >= 0;
+    } else if (is_same_execution(shown, l)) {
+        struct why_row merged = shown->row;
+        namer_add(l->at.graph->namer, l->label, l->line, &merged.values);
+        if (l->remark && !*merged.remark)
+            text_copy(l->remark, merged.remark, sizeof merged.remark);
+        room -= why_row_height(&merged) - why_row_height(&shown->row);
+        if (room >= 0)
+            shown->row = merged;
+    }
+    return room;
+}
+
+/* Depth first, so that the history of one value stays together. `above` is the nearest row that depends on it. */
+static void rows_append(const struct trail *t, size_t lead, unsigned above)
+{
+    struct why_answer *a = t->answer;
+    if (t->lead[lead]->is_shown) {
+        t->lead[lead]->row.parent = above;
+        *ARRAY_ADD(a->row, a->rows) = t->lead[lead]->row;
+        above = (unsigned)a->rows;
+    }
+    for (size_t i = lead + 1; i < t->leads; i++) {
+        if (t->lead[i]->at.parent == lead)
+            rows_append(t, i, above);
+    }
+}
+
+static void start_add(struct trail *t, const struct why_start *start)
+{
+    struct strand s = {.graph = start->graph};
+    uint32_t statement = LABEL_OP(start->statement);
+    lead_make(t, LEAD_VALUE, s, 0)->is_done = true;
+    if (start->line)
+        trail_row_add(t, &s, WHY_RAN, statement, start->line, false)->is_done = false;
+    for (size_t i = 0; i < start->values; i++)
+        trail_lead_add(t, LEAD_VALUE, strand_aside(s, i > 1), start->value[i]);
+    if (start->line) {
+        trail_line_follow(t, s, statement, start->line);
+        statement = s.graph->graph->op[statement].control;
+    }
+    trail_lead_add(t, LEAD_GUARDS, strand_aside(s, start->line ? 2 : start->values > 0), statement);
+}
+
+/* False: rows were left out. */
+static bool trail_grow(struct trail *t, int room)
+{
+    bool has_row = false;
+    for (struct lead *l; room >= 0 && (l = lead_next(t));) {
+        l->is_done = true;
+        struct strand below = l->at;
+        for (below.parent = 0; t->lead[below.parent] != l;)
+            below.parent++;
+        if (l->kind == LEAD_VALUE)
+            trail_value_follow(t, below, l->label);
+        else if (l->kind == LEAD_GUARDS)
+            guards_follow(t, l->at, l->label);
+        else if (!l->is_minor || l->at.turn > strand_aside((struct strand){0}, MINOR_ASIDES).turn || !has_row)
+            room = row_show(t, l, room); /* The first row is the maker, and not a later copy. */
+        has_row |= l->is_shown;
+    }
+    return room >= 0 && t->leads < TRAIL_LEADS;
+}
+
+static void trail_fini(struct trail *t)
+{
+    for (size_t i = 0; i < t->leads; i++) {
+        free(t->lead[i]->remark);
+        free(t->lead[i]);
+    }
+    free(t->lead);
+    map_fini(&t->followed);
+    map_fini(&t->turns);
+}
+
+void why_trail(const struct why_start *start, struct why_answer *a)
+{
+    const struct why *w = start->graph->why;
+    struct trail t = {.answer = a, .stays_in_process = w->is_brief, .must_cross = start->line != NULL};
+    int room = w->is_brief ? BRIEF_LINES : SCREEN_LINES - 2 * (int)a->notes;
+    for (size_t i = 0; i < a->rows; i++)
+        room -= why_row_height(&a->row[i]);
+    start_add(&t, start);
+    a->is_cut |= !trail_grow(&t, w->shows_all ? ALL_LINES : room);
+    rows_append(&t, 0, 0);
+    trail_fini(&t);
+}
+
+uint32_t why_maker(struct why_graph *g, uint32_t label)
+{
+    struct why_answer a = {0};
+    struct trail t = {.answer = &a, .stays_in_process = true};
+    const struct lead *first = NULL;
+    start_add(&t, &(struct why_start){g, {label}, .values = 1});
+    trail_grow(&t, BRIEF_LINES);
+    for (size_t i = 0; i < t.leads && !first; i++)
+        first = t.lead[i]->is_shown ? t.lead[i] : NULL;
+    const uint32_t op = first ? op_in_line(g->graph, first->label, first->line->file, first->line->line).op : 0;
+    trail_fini(&t);
+    why_answer_fini(&a);
+    return op;
+}

@@ -1,0 +1,63 @@
+/* What trail.c and trail_value.c share.
+ *
+ * A trail is a tree of leads, which grows in turns. The values of the question get a row in each turn. Each step aside,
+ * to a second operand or to a guard, halves that pace. */
+#ifndef DRD_WHY_TRAIL_H
+#define DRD_WHY_TRAIL_H
+
+#include "why/lines.h"
+
+#define TRAIL_LEADS 6000
+
+enum lead_kind {
+    LEAD_VALUE,  /* Where did this label come from? */
+    LEAD_GUARDS, /* Why did this operation run? It may be a guard itself. */
+    LEAD_ROW,
+};
+
+/* A place in the tree. */
+struct strand {
+    struct why_graph *graph;
+    size_t parent; /* a lead; 0 is the question */
+    unsigned turn;
+    unsigned asides;
+    bool is_history;       /* It has passed a store, so it follows an older copy of the value. */
+    enum why_role crossed; /* WHY_SENT or WHY_SAVED, until the first row in the writer; else WHY_RAN */
+};
+
+struct lead {
+    enum lead_kind kind;
+    struct strand at;
+    uint32_t label;
+    bool is_done;
+
+    enum why_role role;
+    const struct code_line *line;
+    char *remark; /* may be NULL */
+    bool is_shown, is_minor;
+    struct why_row row;
+};
+
+struct trail {
+    struct lead **lead;
+    size_t leads;
+    struct map followed; /* operations */
+    struct map turns;    /* by line: 1 + the first turn in which it has a row */
+    struct why_answer *answer;
+    bool stays_in_process;
+    bool must_cross; /* The user asked about this row, so one more process is replayed whatever it costs. */
+};
+
+struct strand strand_aside(struct strand s, unsigned steps);
+void trail_lead_add(struct trail *t, enum lead_kind kind, struct strand s, uint32_t label);
+/* Moves the strand below the new row. A minor row only passes the value on, and is shown if there is room. */
+struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role, uint32_t op,
+                           const struct code_line *line, bool is_minor);
+/* True only for the first call with these arguments. */
+bool trail_claim(struct trail *t, const struct strand *s, enum lead_kind kind, uint32_t op);
+/* Adds a lead for each value that a line took from other lines. */
+void trail_line_follow(struct trail *t, struct strand s, uint32_t op, const struct code_line *line);
+
+void trail_value_follow(struct trail *t, struct strand s, uint32_t label);
+
+#endif

@@ -1,0 +1,259 @@
+/* Follows a value back by one hop: from a store or a use to the store before it, or to its origin. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "util/alloc.h"
+#include "util/text.h"
+#include "why/anchors.h"
+#include "why/links.h"
+#include "why/trail.h"
+
+#define HOP_OPS 128
+/* A trail enters a further process by itself only while that is cheap: all graphs together cover fewer events. */
+#define CROSSING_EVENTS_MOST 20000
+#define CROSSING_OPS_MOST 3000000
+
+/* On its way, a value goes up by returns and down by calls. The function at the top chose where it goes. */
+struct hop {
+    uint32_t op[HOP_OPS]; /* from the latest on */
+    size_t ops;
+    uint32_t next; /* the label before them */
+    size_t top;    /* the depth of that function; 0: the hop has only copies of structs */
+};
+
+static uint64_t distance(uint64_t a, uint64_t b)
+{
+    return a > b ? a - b : b - a;
+}
+
+/* The main operand of a computation is the one that is closer to the result. */
+static size_t main_input(const struct graph *g, const struct op *o)
+{
+    if (o->kind != OP_COMPUTE || !o->input[1])
+        return 0;
+    const uint64_t first = distance(graph_op(g, o->input[0])->value, o->value);
+    return !o->input[0] || distance(graph_op(g, o->input[1])->value, o->value) < first;
+}
+
+static bool carries_value(const struct op *o)
+{
+    return o->kind == OP_MOVE || o->kind == OP_COMPUTE || o->kind == OP_SELECT || o->kind == OP_COPY ||
+           o->kind == OP_RETURN;
+}
+
+/* It moves a whole struct or buffer, and its line does not name the value. */
+static bool is_bulk(const struct graph *g, uint32_t op)
+{
+    const struct insn *i = graph_insn(g, op);
+    const bool is_wide = i->operand[0].size > sizeof(uint64_t) && i->operand[1].size > sizeof(uint64_t);
+    return g->op[op].kind == OP_COPY || (g->op[op].kind == OP_MOVE && (is_wide || i->kind == INSN_OTHER));
+}
+
+static void hop_find(const struct graph *g, uint32_t label, struct hop *h)
+{
+    struct calls first, here;
+    bool follows_bulk = false;
+    *h = (struct hop){.next = label};
+    first.depth = 0;
+    for (uint32_t op; (op = LABEL_OP(h->next)) && h->ops < HOP_OPS;) {
+        const struct op *o = &g->op[op];
+        if (o->kind == OP_INPUT || (h->ops && op_changes_state(g, op)))
+            return;
+        if (!is_bulk(g, op)) {
+            calls_at(g, op, &here);
+            if (!first.depth) {
+                first = here;
+                h->top = here.depth;
+            }
+            const size_t shared = calls_shared(&first, &here);
+            if (shared < h->top && (follows_bulk || !shared))
+                return;
+            h->top = shared < h->top ? shared : h->top;
+        }
+        follows_bulk = is_bulk(g, op);
+        h->op[h->ops++] = op;
+        h->next = carries_value(o) ? o->input[main_input(g, o)] : 0;
+    }
+}
+
+/* ---- origins ---- */
+
+static bool may_cross(struct trail *t, const struct strand *s, const struct byte_origin *origin)
+{
+    uint64_t events = origin->event, ops = 0;
+    if (t->stays_in_process)
+        return false;
+    for (const struct why_graph *g = s->graph->why->graphs; g; g = g->next) {
+        if (g->graph->process == origin->process && g->graph->from <= origin->event && origin->event <= g->graph->until)
+            return true;
+        events += g->graph->until - g->graph->from;
+        ops += g->graph->ops;
+    }
+    const bool is_asked = t->must_cross && !s->asides;
+    t->must_cross &= !is_asked;
+    return is_asked || (events < CROSSING_EVENTS_MOST && ops < CROSSING_OPS_MOST);
+}
+
+/* Gives the remark to the nearest row above the strand. */
+static void remark_set(const struct trail *t, const struct strand *s, char *remark)
+{
+    struct lead *l = t->lead[s->parent];
+    while (l != t->lead[0] && (l->kind != LEAD_ROW || l->is_minor || (l->is_done && !l->is_shown)))
+        l = t->lead[l->at.parent];
+    free(l->remark);
+    l->remark = remark;
+}
+
+static bool input_origin(const struct strand *s, uint32_t input, struct byte_origin *out)
+{
+    struct why *w = s->graph->why;
+    w->links = w->links ?: links_read(w->store);
+    return links_origin(w->links, s->graph->graph->process, graph_op(s->graph->graph, input), out);
+}
+
+static void input_describe(const struct trail *t, const struct strand *s, uint32_t input)
+{
+    struct byte_origin origin;
+    char name[STEP_NAME_SIZE];
+    if (t->stays_in_process || !input_origin(s, input, &origin))
+        return;
+    const struct step_at at = {origin.process, .sequence = origin.event};
+    if (origin.path)
+        remark_set(t, s, xasprintf("read from %s", text_base_name(origin.path)));
+    else if (origin.process)
+        remark_set(t, s, xasprintf("received from %s", step_name(&s->graph->why->names, -1, &at, name)));
+}
+
+static void input_follow(struct trail *t, struct strand s, uint32_t input)
+{
+    struct byte_origin origin;
+    struct drd_error e = {0};
+    if (t->stays_in_process || !input_origin(&s, input, &origin) || !origin.process)
+        return;
+    if (!may_cross(t, &s, &origin)) {
+        why_note(t->answer, "Ask about a row to follow its value into the process that wrote it.");
+        return;
+    }
+    s.graph = why_graph_at(s.graph->why, origin.process, origin.event, &e);
+    s.crossed = origin.path ? WHY_SAVED : WHY_SENT;
+    if (s.graph)
+        trail_lead_add(t, LEAD_VALUE, s, links_written_label(s.graph->graph, &origin));
+}
+
+static void unlabelled_describe(const struct trail *t, const struct strand *s, uint32_t op)
+{
+    const struct graph *g = s->graph->graph;
+    const struct step_at from = {g->process, .sequence = g->from};
+    char name[STEP_NAME_SIZE];
+    if (g->op[op].flags & OP_DIFFERS || (g->gaps && g->gap[0].next <= op))
+        why_note(t->answer, "A trail ends where DRD could not confirm its copy of the execution.");
+    else if (g->from)
+        why_note(t->answer, "DRD followed values back to %s; --events N goes further.",
+                 step_name(&s->graph->why->names, -1, &from, name));
+}
+
+/* The hop's last operation made the value. */
+static void origin_follow(struct trail *t, struct strand s, uint32_t op)
+{
+    const struct op *o = graph_op(s.graph->graph, op);
+    const struct code_line *line = why_line_of(s.graph, op);
+    if (o->kind == OP_COMPARE) {
+        trail_lead_add(t, LEAD_VALUE, s, o->input[0]);
+        trail_lead_add(t, LEAD_VALUE, s, o->input[1]);
+    } else if (o->kind == OP_CONSTANT) {
+        /* A flag or an error code stands for its guard. */
+        trail_lead_add(t, LEAD_GUARDS, strand_aside(s, s.is_history), o->control);
+    } else if (o->kind == OP_CALL && line) {
+        trail_line_follow(t, strand_aside(s, s.is_history), op, line);
+    } else {
+        unlabelled_describe(t, &s, op);
+    }
+}
+
+/* ---- the rows of a hop ---- */
+
+static bool changes_value(const struct why_graph *g, uint32_t op)
+{
+    const struct op *o = &g->graph->op[op];
+    const struct op *from = graph_op(g->graph, o->input[main_input(g->graph, o)]);
+    const bool is_new = o->kind == OP_COMPUTE && o->value != from->value;
+    return (is_new || o->kind == OP_SELECT) && !namer_is_pointer(g->namer, op);
+}
+
+static enum why_role role_of(const struct why_graph *g, uint32_t op)
+{
+    const struct op *o = &g->graph->op[op];
+    if (op_changes_state(g->graph, op))
+        return WHY_STORED;
+    if (o->kind == OP_COMPARE)
+        return WHY_TESTED;
+    return !carries_value(o) || changes_value(g, op) ? WHY_COMPUTED : WHY_PASSED;
+}
+
+static void asides_add(struct trail *t, struct strand s, uint32_t op)
+{
+    const struct graph *g = s.graph->graph;
+    const struct op *o = &g->op[op];
+    const unsigned steps = 1 + s.is_history;
+    if (changes_value(s.graph, op))
+        trail_lead_add(t, LEAD_VALUE, strand_aside(s, steps), o->input[!main_input(g, o)]);
+    if (op_changes_state(g, op) && !is_bulk(g, op))
+        trail_lead_add(t, LEAD_GUARDS, strand_aside(s, steps), o->control);
+    if (o->flags & OP_LOADS && !(o->flags & OP_ON_STACK)) {
+        trail_lead_add(t, LEAD_VALUE, strand_aside(s, steps + 1), o->index);
+        trail_lead_add(t, LEAD_VALUE, strand_aside(s, steps + 2), o->base);
+    }
+}
+
+void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
+{
+    const struct graph *g = s.graph->graph;
+    struct hop h;
+    struct calls calls;
+    if (graph_op(g, label)->kind == OP_INPUT) {
+        input_follow(t, s, label);
+        return;
+    }
+
+    hop_find(g, label, &h);
+    const struct code_line *previous = NULL, *previous_top = NULL;
+    bool has_stored = false;
+    for (size_t i = 0; i < h.ops; i++) {
+        const uint32_t op = h.op[i];
+        if (!trail_claim(t, &s, LEAD_VALUE, op))
+            return;
+        calls_at(g, op, &calls);
+        if (!calls.depth)
+            continue;
+
+        const enum why_role role = role_of(s.graph, op);
+        const bool is_named = !is_bulk(g, op);
+        const struct code_line *line = calls.level[calls.depth - 1].line;
+        const struct code_line *top = is_named && h.top && h.top <= calls.depth ? calls.level[h.top - 1].line : NULL;
+        const bool is_new_top = top && (!previous_top || !lines_are_equal(top, previous_top));
+        const bool is_latest_store = role == WHY_STORED && !s.is_history;
+        const bool is_minor = role == WHY_PASSED || (role == WHY_STORED ? !is_latest_store : !is_named);
+        if (is_new_top && previous_top && top != line)
+            trail_row_add(t, &s, WHY_PASSED, op, top, false);
+        if (!is_minor || (is_new_top && top == line))
+            trail_row_add(t, &s, role, op, line, !is_named && !s.turn);
+        else if (role == WHY_STORED || (is_named && (!previous || !lines_are_equal(line, previous))))
+            trail_row_add(t, &s, role, op, line, true);
+        if (is_new_top && !previous_top && top != line)
+            trail_row_add(t, &s, WHY_PASSED, op, top, false);
+        asides_add(t, s, op);
+        has_stored |= role == WHY_STORED && s.turn;
+        previous = line;
+        previous_top = top ?: previous_top;
+    }
+
+    uint32_t copied = h.next;
+    while (graph_op(g, copied)->kind == OP_COPY)
+        copied = graph_op(g, copied)->input[0];
+    if (graph_op(g, copied)->kind == OP_INPUT)
+        input_describe(t, &s, copied);
+    if (!LABEL_OP(h.next) && h.ops)
+        origin_follow(t, s, h.op[h.ops - 1]);
+    s.is_history |= has_stored;
+    trail_lead_add(t, LEAD_VALUE, s, h.next);
+}

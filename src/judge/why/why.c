@@ -1,0 +1,108 @@
+#include "why/why.h"
+
+#include <stdlib.h>
+
+#include "util/alloc.h"
+#include "util/term.h"
+#include "why/anchors.h"
+#include "why/links.h"
+
+#define EVENTS_BEFORE 15000 /* several election timeouts of an etcd server */
+#define EVENTS_AFTER 64     /* A step goes on after its first fact. */
+
+static struct progress bar = {.what = "following values", .has_lines = true};
+
+static void bar_step(uint64_t done, uint64_t total)
+{
+    progress_step(&bar, done, total);
+}
+
+static void why_graph_free(struct why_graph *g)
+{
+    struct code *code = g->graph->code;
+    anchors_free(g->anchors);
+    namer_destroy(g->namer);
+    graph_free(g->graph);
+    code_close(code);
+    free(g);
+}
+
+void why_fini(struct why *w)
+{
+    while (w->graphs) {
+        struct why_graph *g = w->graphs;
+        w->graphs = g->next;
+        why_graph_free(g);
+    }
+    why_facts_free(w->facts);
+    links_free(w->links);
+    w->facts = NULL;
+    w->links = NULL;
+}
+
+/* An event near the start of a window has too little history there. */
+static bool window_serves(const struct why_window *window, uint32_t process, uint64_t event)
+{
+    const uint64_t first = window->from ? window->from + (window->until - window->from) / 4 : 0;
+    return window->process == process && first <= event && event <= window->until;
+}
+
+static struct why_graph *why_graph_make(struct why *w, struct why_window window, struct drd_error *e)
+{
+    struct graph_request r = {w->store, w->names.process, w->names.processes, .number = window.process};
+    r.code = code_open(w->store, r.process, r.processes, r.number, w->also, e);
+    if (!r.code)
+        return NULL;
+
+    r.from = window.from;
+    r.until = window.until;
+    r.is_implicit = w->is_implicit;
+    r.cache = w->cache;
+    r.progress = bar_step;
+    bar.has_lines = !w->is_implicit;
+    struct anchors *anchors = anchors_prepare(w, &r);
+    struct graph *graph = graph_make(&r, e);
+    progress_finish(&bar);
+    if (!graph) {
+        anchors_free(anchors);
+        code_close(r.code);
+        return NULL;
+    }
+
+    struct why_graph *g = xmalloc(sizeof *g);
+    *g = (struct why_graph){w, graph, namer_create(graph, w->store), anchors, w->graphs};
+    w->graphs = g;
+    anchors_bind(anchors, g);
+    return g;
+}
+
+struct why_graph *why_graph_at(struct why *w, uint32_t process, uint64_t event, struct drd_error *e)
+{
+    const struct store_process *p = store_process_find(w->names.process, w->names.processes, process);
+    if (!p) {
+        error_set(e, DRD_EXIT_CANNOT, "the process was not recorded");
+        return NULL;
+    }
+
+    event = event < p->events ? event : p->events;
+    for (struct why_graph *g = w->graphs; g; g = g->next) {
+        const struct graph *made = g->graph;
+        if (window_serves(&(struct why_window){made->process, made->from, made->until + 1}, process, event))
+            return g;
+    }
+    for (size_t i = w->windows; i--;) {
+        if (!window_serves(&w->window[i], process, event))
+            continue;
+        struct why_graph *g = why_graph_make(w, w->window[i], e);
+        if (!g || g->graph->from <= event)
+            return g;
+        break;
+    }
+
+    const uint64_t before = w->events ?: EVENTS_BEFORE;
+    const uint64_t until = event + EVENTS_AFTER < p->events ? event + EVENTS_AFTER : p->events;
+    const struct why_window window = {process, event > before ? event - before : 0, until};
+    w->windows %= WHY_WINDOWS;
+    w->window[w->windows++] = window;
+    return why_graph_make(w, window, e);
+}
