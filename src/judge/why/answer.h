@@ -9,6 +9,7 @@
 #include "source/excerpt.h"
 
 #define WHY_TEXT 400
+#define WHY_TITLE (WHY_TEXT + 32)
 #define WHY_NOTES 6
 
 /* An operation, named so that another graph or a debugger finds it again. */
@@ -64,6 +65,7 @@ void why_note(struct why_answer *a, const char *format, ...) __attribute__((form
 
 /* "voted_for = 0 (was 1), term = 2" */
 const char *why_values_text(const struct named_values *values, char out[WHY_TEXT]);
+const char *why_title_text(const struct why_answer *a, char out[WHY_TITLE]);
 const char *why_function_text(const char *function, char out[WHY_TEXT]); /* without its package */
 /* " (led to 2)": how the row with this number belongs to the others */
 const char *why_relation_text(const struct why_row *r, size_t number, char out[WHY_TEXT]);

@@ -172,13 +172,18 @@ static void listed_row_print(const struct why_answer *a, size_t i, FILE *out, bo
     source_print(r->text, details, fprintf(out, "%-3zu %*s%4u| ", i + 1, indent, "", r->place.line), out, color);
 }
 
+const char *why_title_text(const struct why_answer *a, char out[WHY_TITLE])
+{
+    const char *end = a->view == WHY_TRAIL && a->rows ? " That depended on:" : "";
+    const bool is_closed = *a->title && strchr(".:?!", a->title[strlen(a->title) - 1]);
+    snprintf(out, WHY_TITLE, "%s%s%s", a->title, is_closed ? "" : ".", end);
+    return out;
+}
+
 void why_answer_print(const struct why_answer *a, FILE *out, bool color)
 {
-    char title[DETAILS_SIZE];
-    const bool is_trail = a->view == WHY_TRAIL && a->rows;
-    snprintf(title, sizeof title, "%s%s%s", a->title, text_ends(a->title, ".") || text_ends(a->title, ":") ? "" : ".",
-             is_trail ? " That depended on:" : "");
-    wrapped_print(title, 0, out);
+    char title[WHY_TITLE];
+    wrapped_print(why_title_text(a, title), 0, out);
     for (size_t i = 0; i < a->rows; i++) {
         if (a->view == WHY_LISTING)
             listed_row_print(a, i, out, color);
