@@ -208,6 +208,7 @@ static void fact_see(void *context, struct action *a, const struct raft_fact *fa
     struct origin o = {fact->kind, fact->message ? fact->message->type : RAFT_NONE, .event = a->hit->event};
     o.key = origin_key(fact, o.value);
     o.visit = a->hit->is_after ? return_visit(f, a->hit->machine.stop) : a->hit->visit;
+    o.is_return = a->hit->is_after;
     o.node_address = a->life->address;
     o.node_size = type ? type->size : 0;
     o.is_sampled = !s || s->word == WORD_sample || (s->message && !o.type) ||

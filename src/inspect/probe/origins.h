@@ -43,6 +43,7 @@ struct origin {
     uint64_t event;     /* as the fact has it */
     struct tracer_visit visit;
     uint64_t node_address, node_size;
+    bool is_return;
     bool is_sampled; /* The node may have made the change long before the visit. */
     size_t first_byte, bytes;
 };

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/names.h"
 #include "probe/probe.h"
 #include "program/owner.h"
 #include "protocol/probed.h"
@@ -87,6 +88,15 @@ const struct raft_witness *decision_witness(const struct verdict *v)
         }
     }
     return last;
+}
+
+char *decision_sentence(const struct verdict *v)
+{
+    char says[SENTENCE_MAX];
+    if (!v->cause.rule_break)
+        return verdict_short_headline(v, v->finding);
+    const struct sentence renamed = verdict_short_sentence(v, &v->cause.rule_break->says);
+    return xstrdup(sentence_text(&renamed, says, sizeof says));
 }
 
 static struct probe_decision cause_decision(const struct verdict *v)

@@ -9,6 +9,8 @@ bool decision_source(struct verdict *v, struct store *s);
 
 /* The event of the cause. Without a cause, the event that completed the violation stands in. May be NULL. */
 const struct raft_witness *decision_witness(const struct verdict *v);
+/* The sentence of that cause or violation, with short names; to be freed. */
+char *decision_sentence(const struct verdict *v);
 /* Whether probes read the node of that event. The event is then only the next system call of the process, which may be
  * another node's. */
 bool decision_is_probed(const struct verdict *v);

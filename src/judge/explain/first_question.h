@@ -15,4 +15,8 @@ bool first_question_stall(struct why *w, const struct conclusion *c, struct why_
 /* For a rule that was broken because a restart lost a term, a vote or an entry. */
 bool first_question_loss(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
 
+/* The start of first_question_rule. Returns what anchors_start does. */
+uint32_t first_question_rule_start(struct why *w, const struct verdict *v, struct why_start *out, bool *is_made,
+                                   struct drd_error *e);
+
 #endif

@@ -4,7 +4,7 @@
 
 #include "why/anchors.h"
 
-#define EVENTS_AFTER 50 /* A node handles a message some events after it has read it. */
+#define MARK_DISTANCE 2000 /* operations; a mark follows its change closely */
 
 static const struct field_name {
     const char *name;
@@ -56,7 +56,7 @@ const struct fact_anchor *anchors_find(struct why *w, const struct step_at *at, 
                                        struct drd_error *e)
 {
     const struct fact_anchor *all;
-    *g = why_graph_at(w, at->process, at->sequence + EVENTS_AFTER, e);
+    *g = why_graph_at(w, at->process, at->sequence, e);
     for (size_t i = *g ? anchors_list(*g, &all) : 0; i-- > 0;) {
         if (all[i].at.order == at->order)
             return &all[i];
@@ -64,15 +64,88 @@ const struct fact_anchor *anchors_find(struct why *w, const struct step_at *at, 
     return NULL;
 }
 
-void anchors_start_add(struct why_start *start, const struct fact_anchor *f, enum anchor_field field, uint64_t entry)
+/* The operation at a fact's moment. After a return, that is the call. */
+static uint32_t statement_of(const struct graph *g, const struct fact_anchor *f)
+{
+    const uint32_t control = f->moment.control;
+    const uint32_t frame = g->op[control].kind == OP_ENTER ? control : g->op[control].frame;
+    uint32_t op = f->moment.next;
+    if (!control || g->op[control].kind == OP_CALL)
+        return control;
+    if (op < g->ops && g->op[op].frame == frame && !(f->origin && f->origin->is_return))
+        return op;
+    while (--op > control && (g->op[op].frame != frame || g->op[op].kind == OP_ENTER))
+        continue;
+    return op;
+}
+
+static uint32_t copy_source(const struct graph *g, uint32_t label)
+{
+    while (label == LABEL_OP(label) && g->op[label].kind == OP_MOVE && g->op[label].input[0])
+        label = g->op[label].input[0];
+    return label;
+}
+
+static bool is_field_write(const struct op *op)
+{
+    return (op->flags & (OP_STORES | OP_ON_STACK)) == OP_STORES;
+}
+
+/* A mark gets a copy of the value that the node has just stored, perhaps from a register. Returns that store, or 0. */
+static uint32_t marked_write(const struct graph *g, uint32_t label, uint32_t statement)
+{
+    const uint32_t source = copy_source(g, label);
+    for (uint32_t op = statement; source && op && op + MARK_DISTANCE > statement; op--) {
+        if (is_field_write(&g->op[op]) && g->op[op].kind != OP_COPY && copy_source(g, op) == source)
+            return op;
+    }
+    return 0;
+}
+
+/* A handler may grant a vote without changing the node's field. */
+static uint32_t vote_write(const struct graph *g, const struct fact_anchor *f, uint32_t call)
+{
+    const uint32_t label[] = {f->label[ANCHOR_VOTE], f->label[ANCHOR_SUCCESS]};
+    for (size_t i = 0; i < 2; i++) {
+        const struct op *op = graph_op(g, label[i]);
+        if (op->flags & OP_STORES && (LABEL_OP(label[i]) > call || !f->origin->is_return))
+            return label[i];
+    }
+    return 0;
+}
+
+static uint32_t change_write(const struct graph *g, const struct fact_anchor *f, uint32_t statement)
+{
+    if (!f->origin)
+        return marked_write(g, anchors_change(g, f), statement);
+    if (f->origin->is_sampled)
+        return anchors_change(g, f);
+    return f->kind == RAFT_FACT_VOTE ? vote_write(g, f, statement) : 0;
+}
+
+static void value_add(struct why_start *start, uint32_t label)
+{
+    if (label)
+        start->value[start->values++] = label;
+}
+
+uint32_t anchors_start(struct why_start *start, const struct fact_anchor *f, enum anchor_field field, uint64_t entry,
+                       bool *is_made)
 {
     struct why_graph *g = start->graph;
-    const bool is_change = field == origin_field(f->kind);
-    const uint32_t label = is_change ? anchors_change(g->graph, f) : anchors_label(g, f, field, entry);
-    if (label && start->values < WHY_STARTS)
-        start->value[start->values++] = label;
-    if (!start->statement)
-        start->statement = f->origin && f->origin->is_sampled ? LABEL_OP(label) : f->moment.control;
+    const bool is_change = field < ANCHOR_FIELDS && field == origin_field(f->kind);
+    const uint32_t shown = statement_of(g->graph, f);
+    const uint32_t write = is_change ? change_write(g->graph, f, shown) : 0;
+    start->statement = LABEL_OP(write) ?: shown;
+    if (field < ANCHOR_FIELDS)
+        value_add(start, write ?: anchors_label(g, f, field, entry));
+    if (field == ANCHOR_DATA)
+        value_add(start, anchors_label(g, f, ANCHOR_POINTER, entry));
+
+    const uint32_t maker = !is_change && start->values ? why_maker(g, start->value[0]) : 0;
+    start->line = maker ? NULL : why_line_of(g, start->statement);
+    *is_made = write || maker || (f->origin ? !f->origin->is_sampled : f->source == ANCHOR_OF_MARK);
+    return maker ?: start->statement;
 }
 
 /* 0: the fact does not show the field. Otherwise the latest fact of the highest rank is meant. */
@@ -113,11 +186,11 @@ bool anchors_field_start(struct why *w, const struct why_subject *subject, const
         text = step_role_names[f->value[ANCHOR_ROLE]];
     if (n->field == ANCHOR_VOTE && f->peer >= 0)
         text = step_node_name(&w->names, f->peer);
-    snprintf(title, WHY_TEXT, "%s %s %s = %s at %s.", step_node_name(&w->names, f->node),
+    snprintf(title, WHY_TEXT, "%s %s %s = %s at %s", step_node_name(&w->names, f->node),
              f->kind == RAFT_FACT_SENT ? "sent"
              : f->type                 ? "received"
                                        : "had",
              n->name, text, step_name(&w->names, f->node, &f->step, step));
-    anchors_start_add(out, f, n->field, 0);
-    return out->values || out->statement;
+    bool is_made;
+    return anchors_start(out, f, n->field, 0, &is_made) || out->values;
 }
