@@ -29,6 +29,8 @@ static struct type *type_read(struct program *p, const char *text, size_t length
         length--;
     char *written = xstrndup(text, length);
     struct type *t = type_of_go_name(&p->types, written, package);
+    if (!t)
+        t = type_of_go_any(&p->types, written, package);
     free(written);
     return t;
 }
@@ -60,19 +62,28 @@ static bool list_read(struct program *p, const char **text, const char *package,
     return is_whole;
 }
 
+/* Reads "(int, error)". */
+static bool unnamed_results_read(struct program *p, const char *at, const char *package, struct site *site)
+{
+    for (const char *name = "result"; *(at += strspn(at, " \t\n,")) && *at != ')'; at += item_length(at), name = "_") {
+        struct type *t = type_read(p, at, item_length(at), package);
+        if (!t)
+            return false;
+        site_variable_add(site, name, strlen(name), t)->is_result = true;
+    }
+    return true;
+}
+
 bool go_signature_read(struct program *p, const char *signature, const char *package, struct site *site, bool *is_open)
 {
     if (!list_read(p, &signature, package, false, site, is_open))
         return false;
     signature += strspn(signature, " ");
-    if (*signature == '(')
-        return list_read(p, &signature, package, true, site, is_open);
-    if (!*signature)
+    const char *results = signature + (*signature == '(');
+    const size_t arguments = site->variables;
+    if (*signature == '(' && list_read(p, &signature, package, true, site, is_open))
         return true;
-    struct type *t = type_read(p, signature, strlen(signature), package);
-    if (t)
-        site_variable_add(site, "result", 6, t)->is_result = true;
-    return t != NULL;
+    return site->variables == arguments && unnamed_results_read(p, results, package, site);
 }
 
 /* "func (r *T) f(a int) error {" becomes "(r *T, a int) error". */
@@ -87,6 +98,28 @@ static char *signature_of_declaration(const char *at, const char *name)
         return NULL;
     const char *end = strstr(at, " {");
     return end ? xasprintf("(%.*s,%.*s", (int)length, receiver, (int)(end - at - 1), at + 1) : NULL;
+}
+
+/* Types have their package's own name, so "pb.Entry" becomes "raftpb.Entry". It frees `signature`. */
+static char *aliases_replace(char *signature, const char *source)
+{
+    for (size_t at = 0, length; signature[at]; at += length + !length) {
+        char name[GO_NAME];
+        length = expr_name_length(signature + at);
+        snprintf(name, sizeof name, "%.*s \"", (int)length, signature + at);
+        const char *import = length && signature[at + length] == '.' ? strstr(source, name) : NULL;
+        if (!import || import == source || !strchr(" \t", import[-1]) ||
+            memmem(source, (size_t)(import - source), "\nfunc ", 6))
+            continue;
+        char *path = xstrndup(import + length + 2, strcspn(import + length + 2, "\""));
+        go_package_name(path, name);
+        char *replaced = xasprintf("%.*s%s%s", (int)at, signature, name, signature + at + length);
+        free(path);
+        free(signature);
+        signature = replaced;
+        length = strlen(name);
+    }
+    return signature;
 }
 
 char *go_signature_of_source(const struct program *p, const struct pclntab_function *f)
@@ -104,6 +137,8 @@ char *go_signature_of_source(const struct program *p, const struct pclntab_funct
         free(signature);
         signature = signature_of_declaration(at, name + 1);
     }
+    if (signature)
+        signature = aliases_replace(signature, text);
     free(text);
     return signature;
 }
@@ -168,9 +203,11 @@ uint64_t go_abi_assign(struct site *site)
     if (!site->variables)
         return 0;
     uint64_t size = list_assign(site, true, list_assign(site, false, 0));
-    for (const struct variable *v = site->variable; v < site->variable + site->variables; v++) {
-        if (!v->is_result && v->where == IN_REGISTERS) /* The caller leaves room to spill it. */
-            size = aligned(size, type_alignment(v->type)) + v->type->size;
+    for (struct variable *v = site->variable; v < site->variable + site->variables; v++) {
+        if (v->is_result || v->where != IN_REGISTERS)
+            continue;
+        v->spill = (int64_t)aligned(size, type_alignment(v->type));
+        size = (uint64_t)v->spill + v->type->size;
     }
     return aligned(size, 8);
 }

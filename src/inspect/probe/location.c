@@ -45,17 +45,23 @@ static bool push_register(struct evaluation *e, uint64_t number, uint64_t offset
     return register_read(e->machine, number, &value) && push(e, value + offset);
 }
 
+bool location_attribute(Dwarf_Die *die, unsigned code, Dwarf_Attribute *out)
+{
+    if (!dwarf_attr(die, code, out))
+        return false;
+    /* Go 1.25 writes expressions as blocks, which libdw refuses in DWARF 5. Short ones have the same encoding. */
+    if (out->form == DW_FORM_block1 && *out->valp < 0x80)
+        out->form = DW_FORM_exprloc;
+    return true;
+}
+
 static size_t location_find(const struct site *site, Dwarf_Die die, unsigned code, Dwarf_Op **op)
 {
     Dwarf_Attribute attribute;
     size_t count;
     const uint64_t pc = site->address - site->object->base;
-    if (!dwarf_attr(&die, code, &attribute))
+    if (!location_attribute(&die, code, &attribute))
         return 0;
-
-    /* Go 1.25 writes expressions as blocks, which libdw refuses in DWARF 5. Short ones have the same encoding. */
-    if (attribute.form == DW_FORM_block1 && *attribute.valp < 0x80)
-        attribute.form = DW_FORM_exprloc;
     return dwarf_getlocation_addr(&attribute, pc, op, &count, 1) > 0 ? count : 0;
 }
 
@@ -196,4 +202,61 @@ bool variable_read(const struct site *site, const struct variable *v, const stru
         *out = (struct value){v->type, .bytes = bytes};
     }
     return !v->is_escaped || value_deref(r, *out, out);
+}
+
+/* ---- homes ---- */
+
+static bool home_read(const struct site *site, const struct variable *v, const Dwarf_Op *op, size_t count,
+                      struct variable_home *out)
+{
+    struct evaluation e = {site, .depth = 0};
+    Dwarf_Op *base;
+    if (count != 1 && (count != 2 || op[1].atom != DW_OP_deref))
+        return false;
+    *out = (struct variable_home){count == 1 ? HOME_MEMORY : HOME_INDIRECT, .reg = REPLAY_REGISTERS};
+    switch (op->atom) {
+    case DW_OP_reg0 ... DW_OP_reg31:
+        *out = (struct variable_home){HOME_REGISTER, .reg = op->atom - DW_OP_reg0};
+        return true;
+    case DW_OP_breg0 ... DW_OP_breg15:
+        out->reg = op->atom - DW_OP_breg0;
+        out->offset = (int64_t)op->number;
+        return true;
+    case DW_OP_call_frame_cfa:
+        out->reg = site->base_register;
+        out->offset = site->base_offset;
+        return out->reg < REPLAY_REGISTERS;
+    case DW_OP_fbreg:
+        if (location_find(site, site->function, DW_AT_frame_base, &base) != 1 || base->atom == DW_OP_fbreg ||
+            !home_read(site, v, base, 1, out))
+            return false;
+        out->kind = count == 1 ? HOME_MEMORY : HOME_INDIRECT;
+        out->offset += (int64_t)op->number;
+        return true;
+    case DW_OP_addr:
+    case DW_OP_addrx: out->offset = step(&e, v, op) ? (int64_t)e.stack[0] : 0; return out->offset != 0;
+    default: return false;
+    }
+}
+
+size_t variable_homes(const struct site *site, const struct variable *v, struct variable_home out[VARIABLE_PIECES])
+{
+    Dwarf_Op *op;
+    const size_t count = location_find(site, v->die, DW_AT_location, &op);
+    size_t homes = 0;
+    uint64_t done = 0;
+    for (size_t first = 0, end = 0; first < count && homes < VARIABLE_PIECES; first = ++end) {
+        while (end < count && op[end].atom != DW_OP_piece && op[end].atom != DW_OP_bit_piece)
+            end++;
+        if (end < count && op[end].atom == DW_OP_bit_piece)
+            break;
+        const uint64_t size = end < count ? op[end].number : v->type->size;
+        if (home_read(site, v, op + first, end - first, &out[homes])) {
+            out[homes].at = done;
+            out[homes++].size = size;
+        }
+        done += size;
+    }
+    const bool lacks_padding = done != v->type->size && v->type->owner && v->type->owner->go.program;
+    return lacks_padding ? 0 : homes;
 }

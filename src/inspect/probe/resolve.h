@@ -40,12 +40,14 @@ struct variable {
     bool is_result, is_global;
     bool is_escaped; /* Go moved it to the heap: the location holds its address. */
     int64_t offset;  /* ON_STACK: from the caller's stack pointer. IN_REGISTERS: added to the first word */
+    int64_t spill;   /* of an argument IN_REGISTERS of Go: its place, from the caller's stack pointer */
     struct variable_piece {
         uint8_t reg, size;
         uint16_t at;
     } piece[VARIABLE_PIECES];
     size_t pieces;
     Dwarf_Die die;
+    const char *function; /* BY_DWARF: the function that declares it, which may be inlined; NULL for a global */
 };
 
 struct site {
@@ -94,6 +96,8 @@ void sites_fini(struct sites *s);
 bool go_name_matches(const char *name, const char *pattern, const char *package);
 void resolve_go_function(struct program *p, const char *name, const char *signature, const char *package,
                          const char *caller, struct sites *out);
+/* Adds the arguments and results of a function, or the first of them if the site becomes opaque. */
+void resolve_go_entry(struct program *p, const struct pclntab_function *f, struct site *site);
 /* The calls of a function that the compiler has inlined. These sites have no variables. */
 void resolve_go_inlined(struct program *p, const char *name, struct sites *out);
 /* Where functions that match `caller` unlock a mutex. The variable `lock` is its address. */
@@ -118,6 +122,10 @@ uint64_t go_abi_assign(struct site *site);
 
 void resolve_dwarf_line(struct program *p, const char *file, unsigned line, struct sites *out);
 void resolve_dwarf_address(struct program *p, uint64_t address, struct sites *out);
+/* The same, but faster: `near` is a site in the same function. */
+void resolve_dwarf_near(struct program *p, const struct site *near, uint64_t address, struct sites *out);
+/* Adds a site for each object, with all its global variables. */
+void resolve_dwarf_globals(struct program *p, struct sites *out);
 void resolve_dwarf_function(struct program *p, const char *pattern, struct sites *out);
 void resolve_dwarf_die(struct program *p, const struct debug_object *o, Dwarf_Die function, struct sites *out);
 bool dwarf_is_in_frame(Dwarf_Die *parameter);
@@ -151,6 +159,8 @@ void symbols_free(struct symbols *s);                       /* accepts NULL */
 
 /* ---- location.c ---- */
 
+bool location_attribute(Dwarf_Die *die, unsigned code, Dwarf_Attribute *out); /* in a form that libdw reads */
+
 /* The registers at a hit. Floating-point registers are fetched when needed. */
 struct machine {
     struct tracer *tracer;
@@ -159,5 +169,14 @@ struct machine {
 };
 bool variable_read(const struct site *site, const struct variable *v, const struct machine *m, struct reader *r,
                    struct value *out);
+
+/* Where a part of a variable is at a site, as far as that is known without a process. */
+struct variable_home {
+    enum { HOME_REGISTER, HOME_MEMORY, HOME_INDIRECT } kind; /* The memory of an indirect home holds the address. */
+    unsigned reg;                                            /* REPLAY_REGISTERS: `offset` is an address */
+    int64_t offset;                                          /* of memory: from the register's value */
+    uint64_t at, size;                                       /* in the variable */
+};
+size_t variable_homes(const struct site *site, const struct variable *v, struct variable_home out[VARIABLE_PIECES]);
 
 #endif

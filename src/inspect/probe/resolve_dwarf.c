@@ -89,6 +89,8 @@ static struct site *site_make(struct program *p, const struct debug_object *o, u
     while (scopes) {
         site->first_own = site->variables;
         scope_add(p, site, &scope[--scopes], pc, 0);
+        for (size_t i = site->first_own; i < site->variables; i++)
+            site->variable[i].function = dwarf_diename(&scope[scopes]);
     }
     return site;
 }
@@ -180,6 +182,15 @@ void resolve_dwarf_address(struct program *p, uint64_t address, struct sites *ou
             }
         }
     }
+}
+
+void resolve_dwarf_near(struct program *p, const struct site *near, uint64_t address, struct sites *out)
+{
+    Dwarf_Die function = near->function, scope[SCOPES_MOST];
+    const uint64_t pc = address - near->object->base;
+    const size_t inlined = scopes_find(&function, pc, scope, SCOPES_MOST - 1);
+    scope[inlined] = function;
+    site_make(p, near->object, pc, scope, inlined + 1, out);
 }
 
 /* ---- functions and globals ---- */
@@ -427,8 +438,24 @@ static bool is_static(Dwarf_Die *variable)
     Dwarf_Attribute attribute;
     Dwarf_Op *op;
     size_t count;
-    return dwarf_attr(variable, DW_AT_location, &attribute) && !dwarf_getlocation(&attribute, &op, &count) &&
+    return location_attribute(variable, DW_AT_location, &attribute) && !dwarf_getlocation(&attribute, &op, &count) &&
            count == 1 && (op->atom == DW_OP_addr || op->atom == DW_OP_addrx);
+}
+
+static void see_static(struct search *s, Dwarf_Die *die, const char *name)
+{
+    const char *dot = strrchr(name, '.');
+    if (dwarf_tag(die) == DW_TAG_variable && is_static(die))
+        variable_add(s->program, s->site + (s->object - s->program->object), die, dot ? dot + 1 : name)->is_global =
+            true;
+}
+
+void resolve_dwarf_globals(struct program *p, struct sites *out)
+{
+    for (size_t i = 0; i < p->objects; i++)
+        site_add(out, p->object[i].base)->object = &p->object[i];
+    if (p->objects)
+        search_all(&(struct search){.program = p, .see = see_static, .site = out->site + out->count - p->objects});
 }
 
 static void see_holder(struct search *s, Dwarf_Die *die, const char *name)

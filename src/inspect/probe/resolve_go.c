@@ -141,6 +141,13 @@ static bool variables_find(struct program *p, const struct pclntab_function *f, 
     return true;
 }
 
+void resolve_go_entry(struct program *p, const struct pclntab_function *f, struct site *site)
+{
+    char *package = package_of(pclntab_name(&p->go->table, f));
+    variables_find(p, f, NULL, package, site);
+    free(package);
+}
+
 static void site_place(struct program *p, const struct pclntab_function *f, uint64_t call, const char *signature,
                        const char *package, struct sites *out)
 {

@@ -96,6 +96,9 @@ void types_fini(struct types *all);
 struct type *type_of_go(struct types *all, uint64_t descriptor);
 /* A type as Go source writes it in `package`, an import path. NULL if the program lacks it. */
 struct type *type_of_go_name(struct types *all, const char *text, const char *package);
+/* The same for a named type of any kind. The first search for a name reads megabytes. */
+struct type *type_of_go_any(struct types *all, const char *text, const char *package);
+void go_package_name(const char *path, char out[GO_NAME]);
 /* Whether a struct was declared in the package with this import path. */
 bool type_go_package(struct types *all, uint64_t descriptor, char out[GO_NAME]);
 /* Whether a pointer to the struct has all methods of the interface. */

@@ -216,7 +216,7 @@ static struct type *builtin(struct types *all, const char *text)
 }
 
 /* "go.etcd.io/raft/v3" is called "raft" in the names of its types. */
-static void package_name(const char *path, char out[GO_NAME])
+void go_package_name(const char *path, char out[GO_NAME])
 {
     snprintf(out, GO_NAME, "%s", path);
     char *last = strrchr(out, '/');
@@ -260,7 +260,7 @@ static void structs_list(struct types *all)
 static struct type *struct_named(struct types *all, const char *text, const char *package)
 {
     char own[GO_NAME], name[2 * GO_NAME], path[GO_NAME];
-    package_name(package, own);
+    go_package_name(package, own);
     if (strchr(text, '.'))
         snprintf(name, sizeof name, "%s", text);
     else
@@ -289,6 +289,28 @@ static struct type *struct_named(struct types *all, const char *text, const char
     if (chosen)
         map_put(&all->known, key, type_of_go(all, chosen));
     return map_get(&all->known, key);
+}
+
+struct type *type_of_go_any(struct types *all, const char *text, const char *package)
+{
+    enum { ALIGNMENT_AT = 21, DESCRIPTOR_SIZE = 48 };
+    char own[GO_NAME], name[2 * GO_NAME];
+    go_package_name(package, own);
+    snprintf(name, sizeof name, "%s.%s", own, text);
+    text = strchr(text, '.') ? text : name;
+
+    const struct go_range range = all->go.range;
+    const uint8_t *bytes = all->go.program ? go_bytes(all->go.program, range.start, range.size) : NULL;
+    struct type *t = map_get(&all->known, map_text_key(text));
+    for (uint64_t at = -range.start % 8; !t && bytes && at + DESCRIPTOR_SIZE <= range.size; at += 8) {
+        struct go_type read;
+        const uint8_t *alignment = bytes + at + ALIGNMENT_AT;
+        const bool may_be_type = *alignment && *alignment <= 8 && alignment[0] == alignment[1];
+        if (may_be_type && go_type_read(&all->go, range.start + at, &read) && !strcmp(read.name, text))
+            t = type_of_go(all, range.start + at);
+    }
+    map_put(&all->known, map_text_key(text), t ? t : &type_opaque);
+    return t == &type_opaque ? NULL : t;
 }
 
 /* "typeof(unstable.entries)" is the type of that field, which may differ between versions. */

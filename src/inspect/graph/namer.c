@@ -1,0 +1,514 @@
+/* Chooses the values that explain an operation, and confirms their names against the line. */
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "graph/namer_text.h"
+#include "probe/expr.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define OPERANDS_DEPTH 8 /* of computations; a division by a constant takes five */
+#define STATEMENT_OPS 40
+
+/* One visit to a line. */
+struct reading {
+    struct namer *n;
+    const struct graph *g;
+    const struct code_line *line;
+    char text[LINE_SIZE];
+    uint32_t op;
+    uint32_t frame; /* that ran the line */
+    uint32_t now;   /* the operation, or the call of that frame in which it ran */
+    bool has_text;
+    bool has_result; /* The result of a call was named. */
+    struct named_values found;
+};
+
+/* A name for a value. It may lack its type. */
+struct naming {
+    char name[NAME_SIZE];
+    struct slot slot;
+    struct use use;
+};
+
+struct namer *namer_create(const struct graph *g, struct store *s)
+{
+    struct namer *n = xmalloc(sizeof *n);
+    (void)s;
+    *n = (struct namer){g, .program = code_program(g->code)};
+    program_read_dwarf(n->program);
+    return n;
+}
+
+void namer_destroy(struct namer *n)
+{
+    if (!n)
+        return;
+    namer_variables_fini(n);
+    map_free(&n->locations);
+    map_fini(&n->enums);
+    free(n);
+}
+
+/* ---- where an operation is ---- */
+
+/* The operation's line in the function of the reading, or NULL. */
+static const struct code_line *line_of(const struct reading *r, uint32_t op, bool *is_innermost)
+{
+    const struct code_line *line;
+    const size_t count =
+        r->g->op[op].frame == r->frame ? code_lines_at(r->g->code, graph_insn(r->g, op)->pc, &line) : 0;
+    for (size_t i = 0; i < count; i++) {
+        *is_innermost = !i;
+        if (line[i].function == r->line->function && line[i].file == r->line->file)
+            return &line[i];
+    }
+    return NULL;
+}
+
+static bool is_on_line(const struct reading *r, uint32_t op)
+{
+    bool is_innermost;
+    const struct code_line *line = line_of(r, op, &is_innermost);
+    return line && is_innermost && line->line == r->line->line;
+}
+
+/* Whether it ran for this visit to the line, perhaps in a callee. */
+static bool is_under_line(const struct reading *r, uint32_t op)
+{
+    bool is_innermost;
+    while (r->g->op[op].frame > r->frame)
+        op = r->g->op[r->g->op[op].frame].control;
+    const struct code_line *line = line_of(r, op, &is_innermost);
+    if (!line || line->line != r->line->line)
+        return false;
+    uint32_t at = r->now;
+    for (unsigned steps = 0; at > op && steps < COPIES_MOST; steps++) {
+        at = op_previous(r->g, at);
+        if (r->g->op[at].insn == r->g->op[r->now].insn && r->g->op[at].visit != r->g->op[r->now].visit)
+            return false;
+    }
+    return at == op;
+}
+
+static bool is_in_scope(const struct reading *r, const struct slot *s)
+{
+    char own[NAME_SIZE], wanted[NAME_SIZE];
+    if (!expr_name_length(s->path))
+        return false;
+    return !s->function || (s->frame == r->frame &&
+                            text_is(function_own_name(s->function, own), function_own_name(r->line->function, wanted)));
+}
+
+/* Whether a line has assigned to the variable since the operation. Its own line counts only if it ran again. */
+static bool is_reassigned(const struct reading *r, const char *path, uint32_t since, bool is_definition)
+{
+    char name[NAME_SIZE], text[LINE_SIZE];
+    bool is_innermost;
+    const struct code_line *first = is_definition ? line_of(r, since, &is_innermost) : NULL;
+    unsigned checked = 0, steps = 0;
+    uint32_t op = r->now;
+    snprintf(name, sizeof name, "%.*s", (int)expr_name_length(path), path);
+    for (; op >= since && op && steps++ < SEARCH_MOST; op = op_previous(r->g, op)) {
+        const struct code_line *line = line_of(r, op, &is_innermost);
+        if (op > since + 1 && r->g->op[op].insn == r->g->op[since].insn)
+            return true;
+        if (!line || line->line == checked || line->line == r->line->line || (first && line->line == first->line))
+            continue;
+        checked = line->line;
+        spelling_prepare(code_text(r->g->code, line), text);
+        if (spelling_is_assigned(text, name) || spelling_is_assigned(text, path))
+            return true;
+    }
+    return !op || op >= since;
+}
+
+static bool is_overwritten(const struct reading *r, uint32_t access)
+{
+    const struct op *a = &r->g->op[access];
+    if (r->op - access > SEARCH_MOST)
+        return true;
+    for (const struct op *o = a + 1; o < &r->g->op[r->op]; o++)
+        if (o->flags & OP_STORES && o->address < a->address + a->size && a->address < o->address + o->size)
+            return true;
+    return false;
+}
+
+/* ---- names ---- */
+
+/* The line's own words for a slot. Only an access on the line may reach it through another variable, or by an index. */
+static bool slot_spell(const struct reading *r, const struct slot *s, uint32_t op, char out[NAME_SIZE])
+{
+    bool is_exact = false;
+    char root[NAME_SIZE];
+    if (!r->has_text)
+        return is_in_scope(r, s) && is_on_line(r, op) && snprintf(out, NAME_SIZE, "%s", s->path) < (int)NAME_SIZE;
+    if (!spelling_copy(spelling_of_path(r->text, s->path, &is_exact), out))
+        return false;
+    const bool is_own_access = r->g->op[op].flags & (OP_LOADS | OP_STORES) && is_on_line(r, op) && is_under_line(r, op);
+    if (is_exact && is_in_scope(r, s))
+        return is_own_access || !strchr(s->path, '[');
+
+    snprintf(root, sizeof root, "%.*s", (int)expr_name_length(out), out);
+    if (!is_own_access || !strchr(s->path, '.'))
+        return false;
+
+    const bool has_same_root = expr_name_length(s->path) == strlen(root) && text_starts(s->path, root);
+    const bool is_sibling = is_in_scope(r, s) && strchr(s->path, '.') == strrchr(s->path, '.') && !strchr(s->path, '[');
+    return has_same_root || !is_in_scope(r, s) || (!is_sibling && !variable_has_home(r->n, op, root));
+}
+
+/* For a field that the line does not spell. Its struct distinguishes it from a namesake in the line. */
+static bool field_spell(const struct reading *r, const struct slot *s, char out[NAME_SIZE])
+{
+    char holder[NAME_SIZE] = "";
+    const char *name = path_last_name(s->path);
+    if (!expr_name_length(name) || (name == s->path && s->function))
+        return false;
+    if (spelling_has_word(r->text, name) && !*function_own_name(s->holder ?: "", holder))
+        return false;
+    return snprintf(out, NAME_SIZE, "%s%s%s", holder, *holder ? "'s " : "", name) < (int)NAME_SIZE;
+}
+
+static bool variable_name(struct reading *r, const struct use *u, struct naming *out)
+{
+    struct slot slot[SLOTS_MOST];
+    const size_t count = r->g->op[u->op].frame == r->frame ? variables_of_use(r->n, u, slot) : 0;
+    for (size_t i = 0; i < count; i++) {
+        *out = (struct naming){.slot = slot[i], .use = *u};
+        if (is_in_scope(r, &slot[i]) && slot_spell(r, &slot[i], r->has_text ? 0 : u->op, out->name) &&
+            !is_reassigned(r, slot[i].path, u->op, false))
+            return true;
+    }
+    return false;
+}
+
+static bool access_name(struct reading *r, uint32_t op, bool is_spelled, struct naming *out)
+{
+    const bool is_near = is_under_line(r, op);
+    out->use = use_of_result(r->g, op);
+    out->use.size = (uint8_t)op_access_size(r->g, op);
+    if ((!is_near && r->g->op[op].frame != r->frame) || !slot_of_access(r->n, op, &out->slot))
+        return false;
+    if (!is_spelled)
+        return is_near && field_spell(r, &out->slot, out->name);
+    if (!slot_spell(r, &out->slot, op, out->name))
+        return false;
+    return is_near || (!is_overwritten(r, op) && !is_reassigned(r, out->slot.path, op, false));
+}
+
+/* The variable to which the line of an operation assigns, if the reading's line uses it. Returns the number of targets.
+ */
+static unsigned target_name(struct reading *r, uint32_t op, unsigned number, char source[LINE_SIZE], struct naming *out)
+{
+    char text[LINE_SIZE];
+    bool is_innermost, is_exact = false;
+    struct spelling target, from;
+    const struct code_line *line = line_of(r, op, &is_innermost);
+    spelling_prepare(line ? code_text(r->g->code, line) : "", text);
+    const unsigned count = spelling_of_assignment(text, number, &target, &from);
+    if (!count || !spelling_copy(target, out->name) || out->name[expr_name_length(out->name)] ||
+        text_is(out->name, "_"))
+        return 0;
+    snprintf(source, LINE_SIZE, "  %.*s", (int)(from.end - from.start), from.start);
+    return spelling_of_path(r->text, out->name, &is_exact).start && !is_reassigned(r, out->name, op, true) ? count : 0;
+}
+
+static bool result_name(struct reading *r, const struct use *u, struct naming *out)
+{
+    char callee[NAME_SIZE], source[LINE_SIZE];
+    const uint32_t call = r->g->op[u->op].frame == r->frame ? use_boundary(r->g, u) : 0;
+    if (r->g->op[call].kind != OP_CALL)
+        return false;
+    const unsigned number = result_find(r->n, r->g->op[call].value, u->reg, &out->slot);
+    if (!number || *out->slot.path || !*function_own_name(code_function_name(r->g->code, r->g->op[call].value), callee))
+        return false;
+
+    out->use = *u;
+    if (r->n->program->go && target_name(r, call, number - 1, source, out)) {
+        const struct spelling s = spelling_of_call(source, callee);
+        if (s.start == source + 2 && !*s.end)
+            return true;
+    }
+    if (number > 1 || !is_on_line(r, call) || !is_under_line(r, call) ||
+        (r->has_text && !spelling_has_word(r->text, callee)))
+        return false;
+    r->has_result = true;
+    const bool is_short =
+        spelling_copy(spelling_of_call(r->text, callee), out->name) && strlen(out->name) < NAME_SIZE / 2;
+    return (is_short && text_ends(out->name, ")")) || snprintf(out->name, NAME_SIZE, "%s()", callee) < (int)NAME_SIZE;
+}
+
+/* Go without DWARF does not describe locals. A line "x := a.b" that loads the field b defines x, and so does "x++". */
+static bool definition_name(struct reading *r, uint32_t op, struct naming *out)
+{
+    char source[LINE_SIZE];
+    bool is_exact, is_innermost;
+    const struct insn *insn = graph_insn(r->g, op);
+    if (!r->n->program->go || !line_of(r, op, &is_innermost) || !is_innermost ||
+        target_name(r, op, 0, source, out) != 1)
+        return false;
+    out->use = use_of_result(r->g, op);
+    out->slot = (struct slot){0};
+    if (text_ends(source, "++"))
+        return r->g->op[op].kind == OP_COMPUTE &&
+               (insn->kind == INSN_ADDRESS ? insn->displacement : insn->immediate) == 1;
+    if (!slot_of_access(r->n, op, &out->slot) || out->slot.is_target)
+        return false;
+    const struct spelling s = spelling_of_path(source, out->slot.path, &is_exact);
+    out->use.size = (uint8_t)op_access_size(r->g, op);
+    if (out->slot.is_length && text_starts(source, "  len(")) {
+        out->slot = (struct slot){.type = &type_int};
+        return s.start == source + strlen("  len(") && text_is(s.end, ")");
+    }
+    return s.start == source + 2 && !*s.end;
+}
+
+/* Looks through the copies of a value, the nearest first. */
+static bool use_name(struct reading *r, struct use u, bool is_spelled, struct naming *out)
+{
+    for (unsigned copies = 0; copies < COPIES_MOST && u.size && u.op > r->frame; copies++) {
+        const uint32_t maker = use_maker(r->g, &u);
+        if (is_spelled && (variable_name(r, &u, out) || result_name(r, &u, out)))
+            return true;
+        if (maker && (access_name(r, maker, is_spelled, out) || (is_spelled && definition_name(r, maker, out))))
+            return true;
+        if (!use_back(r->g, &u))
+            break;
+    }
+    return false;
+}
+
+/* ---- values ---- */
+
+static const char *naming_words(const struct reading *r, const struct naming *m, char out[NAME_SIZE])
+{
+    const char *before = m->slot.is_target ? "*" : "", *after = "";
+    if (m->slot.is_length && r->n->program->go) {
+        before = m->slot.is_target ? "len(*" : "len(";
+        after = ")";
+    } else if (m->slot.is_length) {
+        before = "";
+        after = m->slot.type->is_rust ? ".len()" : ".size()";
+    }
+    if (snprintf(out, NAME_SIZE, "%s%s%s", before, m->name, after) >= (int)NAME_SIZE)
+        *out = '\0';
+    return out;
+}
+
+/* A pointer is worth showing if it is nil, or if it is tested or stored. That of a slice needs a line with nil. */
+static bool is_telling(const struct reading *r, const struct naming *m)
+{
+    const struct op *o = &r->g->op[r->op];
+    const enum type_kind kind = m->slot.type->kind;
+    if (kind < TYPE_POINTER || kind == TYPE_VARIANT || m->slot.is_length)
+        return true;
+    if (kind == TYPE_SEQUENCE)
+        return spelling_has_word(r->text, "nil") && !text_is(m->slot.type->name, "string");
+    return !m->use.value || (o->kind == OP_COMPARE && o->value == m->use.value && !o->other);
+}
+
+static struct named_value *value_add(struct reading *r, struct naming *m, uint32_t op)
+{
+    struct named_value v = {.op = op};
+    if (!m->slot.type)
+        m->slot.type = use_type(r->n, m->use);
+    /* A small number reads alike in all types but bool. */
+    if (!m->slot.type && m->use.size >= 4 && m->use.value < UINT16_MAX) {
+        m->slot.type = &type_uint;
+        m->use.size = 8;
+    }
+    if (!m->slot.type || slot_size(&m->slot) > m->use.size || !is_telling(r, m) || r->found.count == NAMED_VALUES)
+        return NULL;
+    if (!*naming_words(r, m, v.name) || !value_words(r->n, &m->slot, m->use.value, v.text))
+        return NULL;
+    for (struct named_value *old = r->found.value; old < r->found.value + r->found.count; old++) {
+        if (!text_is(old->name, v.name))
+            continue;
+        if (!old->is_stored && !text_is(old->text, v.text)) /* One of the two names is wrong. */
+            *old->text = '\0';
+        return NULL;
+    }
+    r->found.value[r->found.count] = v;
+    return &r->found.value[r->found.count++];
+}
+
+static void inputs_describe(struct reading *r, uint32_t op, unsigned depth);
+
+static uint32_t question_of(const struct use *u)
+{
+    return u->label ? LABEL_OP(u->label) : u->op;
+}
+
+/* Adds a value, or else the named values from which it was computed. */
+static void use_describe(struct reading *r, struct use u, unsigned depth)
+{
+    struct naming m;
+    if (use_name(r, u, true, &m) || use_name(r, u, false, &m)) {
+        value_add(r, &m, question_of(&u));
+        return;
+    }
+    for (unsigned copies = 0; copies < COPIES_MOST && u.op > r->frame && use_back(r->g, &u); copies++) {
+    }
+    const uint32_t op = LABEL_OP(u.label);
+    if (depth == OPERANDS_DEPTH || op <= r->frame)
+        return;
+    if (r->g->op[op].kind == OP_COMPARE || (op == u.label && r->g->op[op].kind == OP_COMPUTE))
+        inputs_describe(r, op, depth + 1);
+    else if (op != u.label)
+        use_describe(r, use_of_result(r->g, op), depth + 1);
+}
+
+static bool is_constant(const struct graph *g, struct use u)
+{
+    return !u.label || (graph_op(g, u.label)->kind == OP_CONSTANT && u.reg == INSN_NO_REGISTER);
+}
+
+/* Go compares the two sides as they are written, unless one is a constant. So the name of one side names the other. */
+static bool opposite_name(struct reading *r, const struct use side[2], unsigned i, struct naming *out)
+{
+    char known[NAME_SIZE];
+    struct naming other;
+    if (!r->n->program->go || !is_on_line(r, side->op) || graph_insn(r->g, side->op)->kind != INSN_COMPARE)
+        return false;
+    if (is_constant(r->g, side[i]) || use_name(r, side[i], true, out) || !use_name(r, side[!i], true, &other))
+        return false;
+    *out = (struct naming){.slot.type = other.slot.is_length ? &type_int : other.slot.type, .use = side[i]};
+    const struct spelling s = spelling_of_opposite(r->text, naming_words(r, &other, known));
+    const bool may_be_bounds_check = strchr(r->text, '[') || strstr(r->text, "min(") || strstr(r->text, "max(");
+    return !may_be_bounds_check && spelling_is_operand(s) && !isdigit((unsigned char)*s.start) &&
+           spelling_copy(s, out->name);
+}
+
+static void inputs_describe(struct reading *r, uint32_t op, unsigned depth)
+{
+    const struct op *o = &r->g->op[op];
+    const struct insn *insn = graph_insn(r->g, op);
+    const struct use side[2] = {use_of_input(r->g, op, 0), use_of_input(r->g, op, 1)};
+    const bool is_unary = insn->kind == INSN_TEST && side[0].reg == side[1].reg;
+    for (unsigned i = 0; i < 2U - is_unary; i++) {
+        struct naming m;
+        if (o->kind == OP_COMPARE && opposite_name(r, side, i, &m))
+            value_add(r, &m, question_of(&side[i]));
+        else if (side[i].label || side[i].reg != INSN_NO_REGISTER)
+            use_describe(r, side[i], depth);
+    }
+}
+
+/* Adds the variable or field that the operation assigns to. */
+static bool target_describe(struct reading *r)
+{
+    const struct op *o = &r->g->op[r->op];
+    struct slot slot[SLOTS_MOST];
+    struct naming m;
+    bool is_named = o->flags & OP_STORES && access_name(r, r->op, true, &m);
+    const bool is_assigned = is_named && (!r->has_text || spelling_is_assigned(r->text, m.name));
+    if (o->flags & OP_STORES && !is_assigned && (!is_named || o->flags & OP_ON_STACK || strstr(r->text, ": ")))
+        is_named = access_name(r, r->op, false, &m) && (!(o->flags & OP_ON_STACK) || strstr(r->text, m.name));
+    const bool is_memory = is_named && !(o->flags & OP_ON_STACK);
+    for (size_t i = 0, count = is_named ? 0 : variables_of_result(r->n, r->op, slot); i < count && !is_named; i++) {
+        m = (struct naming){.slot = slot[i], .use = use_of_result(r->g, r->op)};
+        is_named = slot_spell(r, &slot[i], r->op, m.name) && spelling_is_assigned(r->text, m.name);
+    }
+    struct named_value *v = is_named ? value_add(r, &m, r->op) : NULL;
+    if (!v)
+        return false;
+    v->is_stored = true;
+    const bool is_garbage = m.slot.type->kind < TYPE_POINTER && o->other > UINT32_MAX && !o->input[1];
+    if (is_memory && !is_garbage && !strstr(r->text, ": ") && value_words(r->n, &m.slot, o->other, v->was) &&
+        text_is(v->was, v->text))
+        *v->was = '\0';
+    return true;
+}
+
+/* Adds what the line read before the operation, such as the arguments of a call. */
+static void statement_describe(struct reading *r)
+{
+    uint32_t op = r->now;
+    for (unsigned steps = 0; steps < STATEMENT_OPS && (op = op_previous(r->g, op)); steps++) {
+        struct naming m;
+        const struct op *o = &r->g->op[op];
+        if (o->kind == OP_BRANCH && !(o->flags & OP_IS_CHECK))
+            break;
+        const bool is_read = o->kind == OP_MOVE && !(o->flags & OP_STORES) && is_on_line(r, op);
+        if (is_read && use_name(r, use_of_result(r->g, op), true, &m) && !spelling_is_assigned(r->text, m.name))
+            value_add(r, &m, op);
+    }
+}
+
+static void operation_describe(struct reading *r)
+{
+    const struct op *o = &r->g->op[r->op];
+    if (o->kind == OP_COMPARE)
+        inputs_describe(r, r->op, 0);
+    else if (o->kind == OP_CALL || o->kind == OP_ENTER || target_describe(r))
+        r->has_result = o->kind == OP_CALL;
+    else
+        use_describe(r, use_of_result(r->g, r->op), 0);
+    if (r->has_result || (!r->found.count && o->kind == OP_COMPARE))
+        statement_describe(r);
+}
+
+/* Finds the frame that ran the line. */
+static void reading_place(struct reading *r)
+{
+    bool is_innermost;
+    for (r->now = r->op; r->now; r->now = r->g->op[r->frame].control) {
+        r->frame = r->g->op[r->now].frame;
+        if (line_of(r, r->now, &is_innermost))
+            return;
+    }
+    r->now = r->op;
+    r->frame = r->g->op[r->op].frame;
+}
+
+/* Keeps the values in the order of the line. */
+static void value_merge(const struct reading *r, const struct named_value *v, struct named_values *out)
+{
+    for (struct named_value *old = out->value; old < out->value + out->count; old++) {
+        if (text_is(old->name, v->name)) {
+            *old = v->is_stored && (!old->is_stored || !text_is(old->text, v->text)) ? *v : *old;
+            return;
+        }
+    }
+    if (out->count == NAMED_VALUES)
+        return;
+    size_t i = out->count++;
+    const char *at = strstr(r->text, v->name);
+    for (; at && i && (strstr(r->text, out->value[i - 1].name) ?: at) > at; i--)
+        out->value[i] = out->value[i - 1];
+    out->value[i] = *v;
+}
+
+void namer_add(struct namer *n, uint32_t op, const struct code_line *line, struct named_values *out)
+{
+    const struct op *o = graph_op(n->g, op);
+    struct reading r = {n, n->g, line, .op = LABEL_OP(o->kind == OP_BRANCH ? o->input[0] : op)};
+    if (!line || !n->g->op[r.op].insn || (o->kind == OP_BRANCH && namer_is_bookkeeping(n, LABEL_OP(op))))
+        return;
+    r.has_text = *code_text(n->g->code, line) != '\0';
+    spelling_prepare(code_text(n->g->code, line), r.text);
+    reading_place(&r);
+    operation_describe(&r);
+    for (size_t i = 0; i < r.found.count; i++)
+        if (*r.found.value[i].text)
+            value_merge(&r, &r.found.value[i], out);
+}
+
+bool namer_location(struct namer *n, uint32_t op, char *out, size_t size)
+{
+    struct slot s;
+    if (!slot_of_access(n, LABEL_OP(op), &s) || !expr_name_length(path_last_name(s.path)))
+        return false;
+    text_copy(s.path + strspn(s.path, ".[]"), out, size);
+    return true;
+}
+
+bool namer_is_pointer(struct namer *n, uint32_t op)
+{
+    const struct use u = use_of_result(n->g, LABEL_OP(op));
+    if (u.size != 8 || !value_is_address(u.value))
+        return false;
+    const struct type *t = use_type(n, u);
+    return !t || t->kind >= TYPE_POINTER;
+}
