@@ -149,7 +149,7 @@ static bool constant_read(const struct variable *v, struct reader *r, struct val
 static bool dwarf_read(struct evaluation *e, const struct variable *v, struct value *out)
 {
     Dwarf_Op *op;
-    const size_t count = location_find(e->site, v->die, DW_AT_location, &op);
+    const size_t count = v->is_misplaced ? 0 : location_find(e->site, v->die, DW_AT_location, &op);
     const uint64_t size = v->type->size < VALUE_MOST ? v->type->size : 0;
     if (!count)
         return constant_read(v, e->reader, out);
@@ -242,7 +242,7 @@ static bool home_read(const struct site *site, const struct variable *v, const D
 size_t variable_homes(const struct site *site, const struct variable *v, struct variable_home out[VARIABLE_PIECES])
 {
     Dwarf_Op *op;
-    const size_t count = location_find(site, v->die, DW_AT_location, &op);
+    const size_t count = v->is_misplaced ? 0 : location_find(site, v->die, DW_AT_location, &op);
     size_t homes = 0;
     uint64_t done = 0;
     for (size_t first = 0, end = 0; first < count && homes < VARIABLE_PIECES; first = ++end) {

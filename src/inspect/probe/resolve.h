@@ -38,9 +38,10 @@ struct variable {
     struct type *type;
     enum { IN_REGISTERS, ON_STACK, BY_DWARF } where;
     bool is_result, is_global;
-    bool is_escaped; /* Go moved it to the heap: the location holds its address. */
-    int64_t offset;  /* ON_STACK: from the caller's stack pointer. IN_REGISTERS: added to the first word */
-    int64_t spill;   /* of an argument IN_REGISTERS of Go: its place, from the caller's stack pointer */
+    bool is_misplaced; /* Its location in DWARF contradicts the code. */
+    bool is_escaped;   /* Go moved it to the heap: the location holds its address. */
+    int64_t offset;    /* ON_STACK: from the caller's stack pointer. IN_REGISTERS: added to the first word */
+    int64_t spill;     /* of an argument IN_REGISTERS of Go: its place, from the caller's stack pointer */
     struct variable_piece {
         uint8_t reg, size;
         uint16_t at;
@@ -156,6 +157,9 @@ void symbols_resolve(struct program *p, const char *part, struct sites *out);
 void symbols_resolve_rust(struct program *p, const char *const *names, const char *const *skipped, struct sites *out);
 const char *symbol_at(struct program *p, uint64_t address); /* NULL: no function begins there */
 void symbols_free(struct symbols *s);                       /* accepts NULL */
+
+/* location_go.c: marks the site's misplaced variables. Accepts no program. */
+void go_locations_check(const struct go_program *go, struct site *site);
 
 /* ---- location.c ---- */
 

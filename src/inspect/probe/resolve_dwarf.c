@@ -154,7 +154,8 @@ static void unit_lines(struct program *p, const struct debug_object *o, Dwarf_Di
         previous = number;
     }
     for (size_t i = 0; i < starts; i++)
-        site_make(p, o, start[i].pc, scope, scopes_find(unit, start[i].pc, scope, SCOPES_MOST), out);
+        go_locations_check(
+            p->go, site_make(p, o, start[i].pc, scope, scopes_find(unit, start[i].pc, scope, SCOPES_MOST), out));
     free(start);
 }
 
@@ -177,7 +178,7 @@ void resolve_dwarf_address(struct program *p, uint64_t address, struct sites *ou
             const uint64_t pc = address - o->base;
             const size_t scopes = dwarf_haspc(&unit, pc) > 0 ? scopes_find(&unit, pc, scope, SCOPES_MOST) : 0;
             if (scopes) {
-                site_make(p, o, pc, scope, scopes, out);
+                go_locations_check(p->go, site_make(p, o, pc, scope, scopes, out));
                 return;
             }
         }
@@ -190,7 +191,7 @@ void resolve_dwarf_near(struct program *p, const struct site *near, uint64_t add
     const uint64_t pc = address - near->object->base;
     const size_t inlined = scopes_find(&function, pc, scope, SCOPES_MOST - 1);
     scope[inlined] = function;
-    site_make(p, near->object, pc, scope, inlined + 1, out);
+    go_locations_check(p->go, site_make(p, near->object, pc, scope, inlined + 1, out));
 }
 
 /* ---- functions and globals ---- */

@@ -42,6 +42,23 @@ static bool scope_find(void *context, struct reader *r, const char *name, struct
     return hit_find(&s->hit, r, name, out);
 }
 
+/* In a probe, index -1 is the last element, "a | b" is an alternative, and "--i" is i. The program means otherwise. */
+static bool has_plain_indexes(struct scope *s, const char *operand)
+{
+    if (strchr(operand, '|') || strstr(operand, "--") || strstr(operand, "++"))
+        return false;
+    for (const char *at = operand; (at = strchr(at, '['));) {
+        const char *text = ++at;
+        struct expr *x = expr_parse(&text, NULL);
+        uint64_t index = 0;
+        const bool is_number = x && expr_number(x, s->hit.reader, &(struct expr_scope){scope_find, s}, &index);
+        expr_free(x);
+        if (is_number && (int64_t)index < 0)
+            return false;
+    }
+    return true;
+}
+
 static bool operand_read(struct scope *s, const struct line_operand *operand, struct excerpt_value *out)
 {
     struct value v;
@@ -49,7 +66,8 @@ static bool operand_read(struct scope *s, const struct line_operand *operand, st
     struct expr *x = expr_parse(&text, NULL);
     s->is_set = operand->is_set && !s->hit.program->go; /* Go clears its variables. */
     text_copy(operand->text, out->name, sizeof out->name);
-    const bool is_read = x && !*text && expr_eval(x, s->hit.reader, &(struct expr_scope){scope_find, s}, &v) &&
+    const bool is_read = x && !*text && has_plain_indexes(s, operand->text) &&
+                         expr_eval(x, s->hit.reader, &(struct expr_scope){scope_find, s}, &v) &&
                          brief_write(s->hit.reader, v, out);
     expr_free(x);
     return is_read;
@@ -81,6 +99,8 @@ void variables_read(struct variables *all, struct site *site, unsigned site_line
     for (size_t i = 0; i < operands && line->values < EXCERPT_VALUES; i++) {
         struct excerpt_value value;
         bool is_read = false;
+        if (syntax_is_declared(line->text, &operand[i])) /* An older variable may have its name. */
+            continue;
         do
             is_read = operand_read(&scope, &operand[i], &value);
         while (!is_read && syntax_operand_shorten(&operand[i]));
