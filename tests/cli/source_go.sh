@@ -38,6 +38,12 @@ fails ./t -test.run Error
 says 'elections = 1, m.timeout = 1.000 s'
 fails ./t -test.run Panic
 says "$(line index) | return m.peers\[i\].*"'m.peers = \["a" "b"\], i = 2'
+fails ./t -test.run Negative
+says 'm.peers = \["a" "b"\], i = -1'
+fails ./t -test.run Misplaced
+says 'quorum = 4' 'term is 9'
+never 'm.term = [^9]'
+never 'm.term = 9[0-9]'
 fails ./t -test.run Deadlock -test.timeout 5s
 says "$(line second) | to.mu.Lock()"
 says 'to = {name:"left"' 'from = {name:"left"'

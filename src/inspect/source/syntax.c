@@ -216,16 +216,6 @@ static bool is_declared(const char *line, const char *operand)
     return at && is_plain && is_assigned(at) && (strstr(at, ":=") || expr_word(&line, "let"));
 }
 
-bool syntax_is_declared(const char *line, const struct line_operand *operand)
-{
-    struct line_operand variable = *operand;
-    while (syntax_operand_shorten(&variable)) {
-    }
-    const char *source = is_declared(line, variable.text) ? strchr(line, '=') : NULL;
-    const char *use = source ? operand_next(line, source, variable.text) : NULL;
-    return source && (!use || use > source + strcspn(source, ";"));
-}
-
 /* Whether the line assigns to the operand, uses it as a channel, takes its address, or calls a method of it. */
 static bool may_be_changed(const char *line, const char *operand)
 {

@@ -18,9 +18,6 @@ size_t syntax_operands(const char *line, struct line_operand out[LINE_OPERANDS])
 /* Drops the last field or index, or a len() around it. False for a plain variable. */
 bool syntax_operand_shorten(struct line_operand *operand);
 
-/* Whether the line declares the operand's variable, and does not use an older one to do so. */
-bool syntax_is_declared(const char *line, const struct line_operand *operand);
-
 /* Two lines that access the same memory. */
 struct line_pair {
     const char *writer, *other;

@@ -99,8 +99,6 @@ void variables_read(struct variables *all, struct site *site, unsigned site_line
     for (size_t i = 0; i < operands && line->values < EXCERPT_VALUES; i++) {
         struct excerpt_value value;
         bool is_read = false;
-        if (syntax_is_declared(line->text, &operand[i])) /* An older variable may have its name. */
-            continue;
         do
             is_read = operand_read(&scope, &operand[i], &value);
         while (!is_read && syntax_operand_shorten(&operand[i]));

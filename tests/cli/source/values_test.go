@@ -3,6 +3,7 @@ package values
 import (
 	"errors"
 	"os"
+	"sort"
 	"sync"
 	"testing"
 	"time"
@@ -108,4 +109,30 @@ func TestRepeated(t *testing.T) {
 			t.Errorf("%s is behind", m.name)
 		}
 	}
+}
+
+func TestNegative(t *testing.T) {
+	newMember("n1", 1).peer(-1)
+}
+
+// Go's DWARF keeps m in its first register throughout the loop, which follows the early return in the code.
+//
+//go:noinline
+func (m *member) commit(t *testing.T, acks map[string]int) {
+	if len(acks) == 0 {
+		return
+	}
+	matched := make([]int, 0, len(acks))
+	for _, index := range acks {
+		matched = append(matched, index)
+	}
+	sort.Sort(sort.IntSlice(matched))
+	quorum := matched[(len(matched)-1)/2]
+	if quorum < m.term {
+		t.Error("term is", m.term)
+	}
+}
+
+func TestMisplaced(t *testing.T) {
+	newMember("n1", 9).commit(t, map[string]int{"a": 1, "b": 4, "c": 5})
 }
