@@ -158,7 +158,7 @@ static struct call_level last_find(const struct search *s, op_matcher match)
     return found;
 }
 
-static uint32_t subject_end(struct why_graph *g, const struct why_subject *subject)
+uint32_t subject_end(struct why_graph *g, const struct why_subject *subject)
 {
     struct why_span span[WHY_SPANS];
     uint32_t last = 0;

@@ -12,4 +12,7 @@ bool ask_step(struct why *w, const struct why_subject *subject, struct why_answe
 bool ask_word(struct why *w, const struct why_subject *subject, const char *word, struct why_answer *a,
               struct drd_error *e);
 
+/* The last operation that a question is about. */
+uint32_t subject_end(struct why_graph *g, const struct why_subject *subject);
+
 #endif
