@@ -1,0 +1,421 @@
+/* Questions in Raft's words: a field of the node, or a message. The facts that did happen show where the program keeps
+ * that field, and where it makes that message. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "probe/layout.h"
+#include "util/alloc.h"
+#include "util/search.h"
+#include "util/text.h"
+#include "why/not.h"
+
+#define HOPS_MOST 3
+#define GUARDS_MOST 40 /* that are searched for a value from a queue */
+
+static bool is_in_time(const struct omission *o, const struct fact_anchor *f)
+{
+    if (f->node != o->subject->node)
+        return false;
+    if (o->subject->step.order && f->step.order)
+        return f->step.order <= o->subject->step.order;
+    return f->at.sequence <= o->subject->event && (!o->subject->point.process || f->moment.next <= o->until);
+}
+
+static const char *fact_step(const struct omission *o, const struct fact_anchor *f, char out[STEP_NAME_SIZE])
+{
+    return step_name(&o->why->why->names, f->node, f->step.order ? &f->step : &f->at, out);
+}
+
+/* The statement at which a fact was seen. A probe at the start of a function stands for the call. */
+static uint32_t moment_op(const struct graph *g, const struct fact_anchor *f)
+{
+    const struct op *control = &g->op[f->moment.control];
+    if (control->kind == OP_CALL)
+        return f->moment.control;
+    if (control->kind == OP_ENTER && control->control && f->origin)
+        return control->control;
+    return f->moment.next < g->ops ? f->moment.next : 0;
+}
+
+static void goal_add(struct omission *o, struct why_graph *g, uint32_t op, unsigned hops)
+{
+    const struct code_line *own, *theirs;
+    const uint64_t pc = graph_insn(g->graph, op)->pc;
+    if (op && code_lines_at(o->graph->code, pc, &own) && code_lines_at(g->graph->code, pc, &theirs) &&
+        own->line == theirs->line && text_is(own->function, theirs->function))
+        omission_goal_add(o, pc, own, hops);
+}
+
+/* ---- fields ---- */
+
+static const struct raft_field {
+    const char *name, *words, *verb;
+    enum anchor_field field;
+    enum meaning meaning;
+} raft_fields[] = {
+    {"term", "term", "raise it", ANCHOR_TERM, MEANS_TERM},
+    {"vote", "vote", "change it", ANCHOR_VOTE, MEANS_VOTE},
+    {"role", "role", "change it", ANCHOR_ROLE, MEANS_ROLE},
+    {"commit", "commit index", "raise it", ANCHOR_COMMIT, MEANS_COMMIT},
+    {"applied", "applied index", "raise it", ANCHOR_APPLIED, MEANINGS},
+    {"snapshot", "snapshot index", "raise it", ANCHOR_SNAPSHOT, MEANS_BASE},
+    {"log", "last index", "change it", ANCHOR_LOG, MEANS_LAST},
+};
+
+/* The last byte of an Option is its value. */
+static uint64_t sampled_address(const struct graph *g, const struct origin *origin)
+{
+    const struct graph_tap *tap = origin && origin->is_sampled && origin->bytes ? &g->tap[origin->first_byte] : NULL;
+    if (tap && origin->kind != RAFT_FACT_APPEND)
+        tap += origin->bytes - 1;
+    return tap && tap->reg == INSN_NO_REGISTER ? tap->address : 0;
+}
+
+/* The node's latest access to the memory from which probes read the field. If only another node's field has changed,
+ * the instructions that read that one show the way. */
+static uint32_t sampled_access(const struct omission *o, enum anchor_field field)
+{
+    const struct graph *g = o->graph;
+    const struct fact_anchor *fact, *best = NULL;
+    for (size_t i = 0, count = anchors_list(o->why, &fact); i < count; i++) {
+        const bool shows_it = origin_field(fact[i].kind) == field && sampled_address(g, fact[i].origin);
+        if (shows_it && (!best || is_in_time(o, &fact[i])))
+            best = &fact[i];
+    }
+    if (!best)
+        return 0;
+
+    const uint64_t address = sampled_address(g, best->origin);
+    bool *reads_it = xcalloc(g->insns + 1, sizeof *reads_it);
+    for (const struct op *op = g->op; op < g->op + g->ops; op++)
+        reads_it[op->insn] |= op->address == address && g->insn[op->insn].operand[0].size <= sizeof(uint64_t);
+    uint32_t op = o->until;
+    for (; op; op--) {
+        const bool is_candidate = reads_it[g->op[op].insn] && op_accesses_field(g, op);
+        if (is_candidate && (best->node == o->subject->node ? g->op[op].address == address : omission_owns(o, op)))
+            break;
+    }
+    free(reads_it);
+    return op;
+}
+
+struct name_search {
+    const struct raft_field *field;
+    struct layout_names names;
+};
+
+static bool name_suggests(void *context, const char *name)
+{
+    struct name_search *s = context;
+    if (s->field->meaning == MEANINGS)
+        return strcasestr(field_member(name), s->field->name) != NULL;
+    return layout_name_suggests(&s->names, field_member(name), s->field->meaning);
+}
+
+/* The name is only a hint, so the title will have the program's name and value. */
+static uint32_t named_access(const struct omission *o, const struct raft_field *field)
+{
+    struct name_search s = {.field = field};
+    layout_names_init(&s.names);
+    const uint32_t access = not_field_find(o, name_suggests, &s, NULL);
+    layout_names_fini(&s.names);
+    return access;
+}
+
+static const struct fact_anchor *last_change(const struct omission *o, enum anchor_field field)
+{
+    const struct fact_anchor *fact, *last = NULL;
+    for (size_t i = 0, count = anchors_list(o->why, &fact); i < count; i++) {
+        const bool is_new = !last || field == ANCHOR_VOTE || last->value[field] != fact[i].value[field];
+        if (origin_field(fact[i].kind) == field && is_in_time(o, &fact[i]) && is_new)
+            last = &fact[i];
+    }
+    return last;
+}
+
+static void fact_title(struct omission *o, const struct raft_field *r, const struct fact_anchor *f)
+{
+    char step[STEP_NAME_SIZE];
+    const char *since = o->since && r->field != ANCHOR_ROLE ? anchors_step_name(o->why, o->since, step)
+                        : f                                 ? fact_step(o, f, step)
+                                                            : omission_start(o, step);
+    if (!f || r->field == ANCHOR_VOTE || (r->field == ANCHOR_ROLE && f->value[r->field] > RAFT_VIEW_IS_LEADER))
+        omission_title(o, "%s's %s has not changed since %s.", o->who, r->words, since);
+    else if (r->field == ANCHOR_ROLE)
+        omission_title(o, "%s has been a %s since %s.", o->who, step_role_names[f->value[r->field]], since);
+    else
+        omission_title(o, "%s's %s has been %" PRIu64 " since %s.", o->who, r->words, f->value[r->field], since);
+}
+
+/* A store or a state machine has no such field. The goals are the places at which its changes were seen. */
+static bool changes_ask(struct omission *o, const struct raft_field *r, const struct fact_anchor *last)
+{
+    const struct fact_anchor *fact;
+    for (size_t i = anchors_list(o->why, &fact); i--;)
+        if (origin_field(fact[i].kind) == r->field && !(fact[i].origin && fact[i].origin->is_sampled))
+            goal_add(o, o->why, moment_op(o->graph, &fact[i]), 0);
+    o->since = last ? last->moment.next : 0;
+    fact_title(o, r, last);
+    return o->goals > 0;
+}
+
+bool not_raft_field(struct omission *o, const char *name, const char *value)
+{
+    const struct raft_field *r = raft_fields, *end = r + sizeof raft_fields / sizeof *r;
+    while (r < end && !text_is(r->name, name))
+        r++;
+    if (r == end || o->subject->node < 0)
+        return false;
+
+    const struct fact_anchor *last = last_change(o, r->field);
+    const uint32_t sampled = sampled_access(o, r->field);
+    const uint32_t access = sampled ?: named_access(o, r);
+    if (access)
+        not_field_at(o, access, value);
+    else if (value || !changes_ask(o, r, last))
+        return false;
+
+    const bool is_confirmed = last && last->value[r->field] == o->graph->op[access].value;
+    if (access && last && (r->field == ANCHOR_ROLE ? sampled != 0 : is_confirmed && !value))
+        fact_title(o, r, last);
+    o->verb = r->verb;
+    return true;
+}
+
+/* ---- messages ---- */
+
+struct message_question {
+    enum raft_type type;
+    bool needs_entries;
+    int peer; /* -1: any */
+};
+
+static struct message_question message_parse(const char *word)
+{
+    for (enum raft_type type = RAFT_REQUEST_VOTE; type < RAFT_OTHER; type++)
+        if (text_is(word, raft_type_name(type)))
+            return (struct message_question){type, false, -1};
+    return (struct message_question){text_is(word, "entries") ? RAFT_APPEND_ENTRIES : RAFT_NONE, true, -1};
+}
+
+bool not_is_message(const char *word)
+{
+    return !message_parse(word).needs_entries;
+}
+
+static bool is_such_message(const struct message_question *q, const struct fact_anchor *f)
+{
+    return f->kind == RAFT_FACT_SENT && f->type == q->type && (!q->needs_entries || f->value[ANCHOR_LOG]);
+}
+
+/* A message is made where its type is chosen. */
+static uint32_t maker_of(struct why_graph *g, const struct fact_anchor *f)
+{
+    const uint32_t source = value_source(g->graph, anchors_label(g, f, ANCHOR_TYPE, 0), false);
+    const bool is_own = g->graph->op[source].kind != OP_INPUT && anchors_node_of(g, source) == f->node;
+    return source && is_own ? source : moment_op(g->graph, f);
+}
+
+/* The constant that a library carried to this branch, as a channel or a queue does. 0: there is none. */
+static uint32_t queued_constant(const struct graph *g, uint32_t branch)
+{
+    bool was_queued = false;
+    uint32_t op = LABEL_OP(branch_operand(g, branch, 0));
+    for (; op && g->op[op].kind != OP_CONSTANT; op = LABEL_OP(g->op[op].input[0]))
+        was_queued |= g->op[op].kind == OP_COPY;
+    return was_queued && g->op[op].value <= UINT8_MAX ? op : 0;
+}
+
+/* If a task made the message because it got a command, whoever gave that command is a goal too. */
+static void makers_add(struct omission *o, struct why_graph *wg, uint32_t maker, unsigned hops)
+{
+    const struct graph *g = wg->graph;
+    goal_add(o, wg, maker, hops);
+    uint32_t guard = g->op[maker].control;
+    for (size_t i = 0; guard && i < GUARDS_MOST && hops < HOPS_MOST; i++, guard = g->op[guard].control) {
+        const uint32_t command = op_decides(wg, guard) ? queued_constant(g, guard) : 0;
+        const int node = command ? anchors_node_of(wg, maker) : -1;
+        if (command && (node < 0 || anchors_node_of(wg, command) == node)) {
+            makers_add(o, wg, command, hops + 1);
+            return;
+        }
+    }
+}
+
+/* The search for the type's byte on a socket is slow, so each stack from which messages were sent is tried once. */
+static void examples_learn(struct omission *o, struct why_graph *g, const struct message_question *q)
+{
+    const struct fact_anchor *fact;
+    struct map tried = {0};
+    for (size_t i = anchors_list(g, &fact); i--;) {
+        if (!is_such_message(q, &fact[i]) || !fact[i].moment.next)
+            continue;
+        uint64_t key = fact[i].origin ? i : 0;
+        for (uint32_t op = moment_op(g->graph, &fact[i]); op; op = g->graph->op[g->graph->op[op].frame].control)
+            key = map_pair_key(key, g->graph->op[op].insn);
+        if (!map_get(&tried, key))
+            makers_add(o, g, maker_of(g, &fact[i]), 0);
+        map_put(&tried, key, o);
+    }
+    map_fini(&tried);
+}
+
+/* An earlier time, or another process of the same program, may have sent what this graph lacks. */
+static void far_examples_learn(struct omission *o, const struct message_question *q)
+{
+    struct why *w = o->why->why;
+    const struct raft_model *model = w->names.model;
+    for (size_t n = 0; n < model->nodes; n++) {
+        const struct fact_anchor *fact;
+        const uint32_t process = model->node[(n + (size_t)o->subject->node) % model->nodes].process;
+        for (size_t i = 0, count = anchors_facts(w, process, &fact); i < count; i++) {
+            if (!is_such_message(q, &fact[i]))
+                continue;
+            struct why_graph *g = why_graph_at(w, process, fact[i].at.sequence, &(struct drd_error){0});
+            if (g)
+                examples_learn(o, g, q);
+            return;
+        }
+    }
+}
+
+/* Marks the instructions with which the node has accessed more than one address. */
+static bool *varying_find(const struct omission *o)
+{
+    const struct graph *g = o->graph;
+    uint64_t *first = xcalloc(g->insns + 1, sizeof *first);
+    bool *varies = xcalloc(g->insns + 1, sizeof *varies);
+    for (uint32_t n = 1; n <= o->until; n++) {
+        const struct op *op = &g->op[n];
+        if (varies[op->insn] || op->address == first[op->insn] || !op_accesses_field(g, n) || !omission_owns(o, n))
+            continue;
+        varies[op->insn] = first[op->insn] != 0;
+        first[op->insn] = op->address;
+    }
+    free(first);
+    return varies;
+}
+
+/* The objects that the nearest guards of a message tested stand for its peer, unless they are the same for all. */
+static void objects_add(struct map *objects, const struct graph *g, const bool *varies, uint32_t maker)
+{
+    bool has_any = false;
+    for (uint32_t op = maker; op && !has_any; op = g->op[g->op[op].frame].control) {
+        uint32_t field[TESTED_MOST];
+        for (size_t i = fields_tested(g, op, true, field); i--;) {
+            has_any |= varies[g->op[field[i]].insn];
+            if (varies[g->op[field[i]].insn])
+                map_put(objects, op_object(g, field[i]), objects);
+        }
+    }
+}
+
+/* Each execution of a maker is futile until a message pairs with it. */
+static void sendings_read(struct omission *o, const struct message_question *q)
+{
+    const struct graph *g = o->graph;
+    const struct fact_anchor *fact;
+    struct map own = {0}, paired = {0};
+    bool *varies = varying_find(o);
+    omission_runs_list(o);
+    for (size_t i = 0, count = anchors_list(o->why, &fact); i < count; i++) {
+        const struct fact_anchor *f = &fact[i];
+        if (f->kind != RAFT_FACT_SENT || f->node != o->subject->node || !f->moment.next || f->type != q->type)
+            continue;
+        const size_t runs = COUNT_BEFORE(at, o->futiles, o->futile[at] <= f->moment.next);
+        const uint32_t maker = f->origin ? maker_of(o->why, f) : runs ? o->futile[runs - 1] : 0;
+        const bool is_to_peer = q->peer < 0 || f->peer == q->peer;
+        if (f->peer >= 0)
+            objects_add(is_to_peer ? &own : &o->others, g, varies, maker);
+        if (!is_to_peer || is_such_message(q, f))
+            map_put(&paired, map_pair_key(g->op[maker].frame, g->op[maker].visit), o);
+        if (is_to_peer && is_such_message(q, f) && is_in_time(o, f))
+            o->since = MAX(o->since, maker ?: f->moment.next);
+    }
+    for (size_t i = 0; i < own.capacity; i++)
+        if (own.slot[i].value)
+            map_remove(&o->others, own.slot[i].key);
+    for (size_t i = 0; i < o->futiles; i++)
+        if (map_get(&paired, map_pair_key(g->op[o->futile[i]].frame, g->op[o->futile[i]].visit)))
+            o->futile[i] = 0;
+    map_fini(&own);
+    map_fini(&paired);
+    free(varies);
+}
+
+static void message_title(struct omission *o, const struct message_question *q, const char *word)
+{
+    struct why *w = o->why->why;
+    char step[STEP_NAME_SIZE] = "its start";
+    const struct fact_anchor *fact;
+    for (size_t i = anchors_facts(w, o->graph->process, &fact); i--;) {
+        if (is_such_message(q, &fact[i]) && is_in_time(o, &fact[i]) && (q->peer < 0 || fact[i].peer == q->peer)) {
+            fact_step(o, &fact[i], step);
+            break;
+        }
+    }
+    omission_title(o, "%s has sent no %s%s%s since %s.", o->who, word, q->peer < 0 ? "" : " to ",
+                   q->peer < 0 ? "" : step_node_name(&w->names, q->peer), step);
+}
+
+int why_node_named(const struct why *w, const char *name)
+{
+    for (int i = 0; name && i < (int)w->names.model->nodes; i++)
+        if (text_is(name, w->names.model->node[i].name) || text_is(name, step_node_name(&w->names, i)))
+            return i;
+    return -1;
+}
+
+bool not_message(struct omission *o, const char *word, const char *peer, struct drd_error *e)
+{
+    struct message_question q = message_parse(word);
+    q.peer = why_node_named(o->why->why, peer);
+    if (!q.type || o->subject->node < 0)
+        return error_set(e, DRD_EXIT_USAGE, "expected a node and a message, as in drd why not n1 AppendEntries to n3");
+    if (peer && q.peer < 0)
+        return error_set(e, DRD_EXIT_NOTHING, "the run has no node %s", peer);
+
+    examples_learn(o, o->why, &q);
+    if (!o->goals)
+        examples_learn(o, o->why, &(struct message_question){.type = q.type});
+    if (!o->goals)
+        far_examples_learn(o, &q);
+    if (!o->goals)
+        return error_set(e, DRD_EXIT_NOTHING,
+                         "DRD saw no node send %s, so it cannot find that code; name its function or FILE:LINE", word);
+
+    sendings_read(o, &q);
+    message_title(o, &q, word);
+    o->verb = q.needs_entries ? "send them" : "send it";
+    o->futility = "DRD saw no such message leave";
+    return true;
+}
+
+void not_arrivals_note(const struct omission *o)
+{
+    const struct fact_anchor *fact;
+    uint64_t received[RAFT_OTHER] = {0}, sent[RAFT_OTHER] = {0};
+    char text[WHY_TEXT] = "";
+    bool has_messages = false;
+    for (size_t i = anchors_list(o->why, &fact); i--;) {
+        const struct fact_anchor *f = &fact[i];
+        if (!f->type || f->type >= RAFT_OTHER || !f->at.order)
+            continue;
+        has_messages = true;
+        if (is_in_time(o, f) &&
+            (f->moment.next ? f->moment.next > o->since : f->at.sequence >= o->graph->op[o->since].event))
+            (f->kind == RAFT_FACT_SENT ? sent : received)[f->type]++;
+    }
+    for (enum raft_type type = RAFT_REQUEST_VOTE; type < RAFT_OTHER; type++) {
+        char count[TEXT_MAX] = "no";
+        const bool is_awaited = type % 2 == 0 && sent[type - 1]; /* Each result follows its request. */
+        if (received[type])
+            text_count(received[type], count, sizeof count);
+        if (received[type] || is_awaited)
+            snprintf(text + strlen(text), sizeof text - strlen(text), "%s%s %s", *text ? ", " : "", count,
+                     raft_type_name(type));
+    }
+    if (has_messages && o->subject->node >= 0)
+        why_note(o->answer, "Meanwhile %s received %s.", o->who, *text ? text : "no Raft message");
+}

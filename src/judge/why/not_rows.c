@@ -1,0 +1,297 @@
+/* Counts the branches that turned away, and shows those that came nearest to a goal. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "source/syntax.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "why/not.h"
+
+#define ROWS 6
+#define ALL_ROWS 60
+#define DECIDERS_MOST 4
+
+/* One way of a branch, or a goal that ran in vain. */
+struct miss {
+    struct turn turn; /* Its site is 0 for such a goal. */
+    uint32_t op;      /* the latest */
+    uint32_t decider; /* see branch_decider */
+    uint64_t times;
+    const struct code_line *line, *skipped;
+    bool is_early;    /* It was before the time in question. */
+    bool is_dispatch; /* It chose among kinds of work. */
+};
+
+struct misses {
+    struct omission *omission;
+    struct turns turns;
+    struct miss *miss;
+    size_t count;
+    struct map known; /* 1 + an index */
+};
+
+static struct miss *miss_count(struct misses *m, uint64_t key, const struct turn *turn, uint32_t op)
+{
+    if (!map_get(&m->known, key)) {
+        *ARRAY_ADD(m->miss, m->count) = (struct miss){.turn = *turn};
+        map_put(&m->known, key, (void *)m->count);
+    }
+    struct miss *miss = &m->miss[(uintptr_t)map_get(&m->known, key) - 1];
+    miss->op = op;
+    miss->times++;
+    return miss;
+}
+
+static bool is_for_other_peer(const struct omission *o, uint32_t op)
+{
+    uint32_t field[TESTED_MOST];
+    for (size_t i = o->others.count ? fields_tested(o->graph, op, true, field) : 0; i--;)
+        if (map_get(&o->others, op_object(o->graph, field[i])))
+            return true;
+    return false;
+}
+
+static bool sites_share_line(struct code *code, uint64_t one, uint64_t other)
+{
+    const struct code_line *a, *b;
+    const size_t count = code_lines_at(code, one, &a);
+    bool is_same = count == code_lines_at(code, other, &b);
+    for (size_t i = 0; i < count && is_same; i++)
+        is_same = lines_are_equal(&a[i], &b[i]);
+    return is_same;
+}
+
+static uint32_t innermost_decider(const struct omission *o, uint32_t op)
+{
+    uint32_t found = 0;
+    for (size_t i = 0; i < DECIDERS_MOST && o->graph->op[op].kind == OP_BRANCH; i++) {
+        op = branch_decider(o->why, op);
+        if (op && line_is_statement(o->graph, op, why_line_of(o->why, op)))
+            found = op;
+    }
+    return found;
+}
+
+/* `passed` has the frame in which the branch last went toward a site. */
+static void branch_count(struct misses *m, uint32_t op, uint32_t *passed)
+{
+    const struct omission *o = m->omission;
+    const struct graph *g = o->graph;
+    const uint64_t key = map_pair_key(graph_insn(g, op)->pc, g->op[op].value);
+    const struct turn *away = map_get(&m->turns.away, key);
+    const struct turn *toward = map_get(&m->turns.toward, key);
+    if (toward)
+        *passed = g->op[op].frame;
+    if (!away || op <= o->since || !omission_owns(o, op) || is_for_other_peer(o, op))
+        return;
+    /* It chose between two sites, or between the compiler's copies of one. */
+    if (toward && (toward->distance <= away->distance || sites_share_line(g->code, toward->site, away->site)))
+        return;
+    if (!toward && *passed == g->op[op].frame && syntax_is_loop(code_text(g->code, why_line_of(o->why, op))))
+        return;
+
+    const uint32_t decider = innermost_decider(o, op);
+    miss_count(m, map_pair_key(key, g->op[decider].insn), away, op)->decider = decider;
+}
+
+static void misses_count(struct misses *m)
+{
+    const struct omission *o = m->omission;
+    const struct graph *g = o->graph;
+    uint32_t *passed = xcalloc(g->insns + 1, sizeof *passed);
+    for (uint32_t op = 1; op <= o->until; op++)
+        if (g->op[op].kind == OP_BRANCH)
+            branch_count(m, op, &passed[g->op[op].insn]);
+    free(passed);
+
+    for (size_t i = 0; i < o->futiles; i++) {
+        const uint32_t op = o->futile[i];
+        const struct goal *goal = omission_goal_at(o, graph_insn(g, op)->pc);
+        if (goal && op > o->since && !is_for_other_peer(o, op))
+            miss_count(m, goal->pc, &(struct turn){.goal = goal}, op);
+    }
+}
+
+/* A branch and its site are shown in the inlined function in which they part. False: it is not the author's. */
+static bool miss_place(const struct omission *o, struct miss *m)
+{
+    const struct code_line *own, *site;
+    m->line = m->turn.goal->line;
+    if (!m->turn.site)
+        return true;
+
+    size_t owns = op_lines(o->graph, m->op, &own);
+    size_t sites = code_lines_at(o->graph->code, m->turn.site, &site);
+    if (!owns || !sites || namer_is_bookkeeping(o->why->namer, m->op))
+        return false;
+    while (owns > 1 && sites > 1 && lines_are_equal(&own[owns - 1], &site[sites - 1]) &&
+           own[owns - 2].function == site[sites - 2].function) {
+        owns--;
+        sites--;
+    }
+    m->line = &own[owns - 1];
+    m->skipped = &site[sites - 1];
+    if (!m->decider && owns > 1 && own->line)
+        m->decider = m->op;
+
+    /* A task that awaits leaves its function, and jumps back into it later. */
+    const bool awaits = strstr(code_text(o->graph->code, m->line), ".await") != NULL;
+    return line_is_statement(o->graph, m->op, m->line) && !awaits;
+}
+
+/* ---- dispatch ---- */
+
+/* Marks the instructions that tested the type of a received message. On a socket, the search for that byte is slow, so
+ * one message of each type stands for all. */
+static bool *type_tests_find(const struct omission *o)
+{
+    const struct graph *g = o->graph;
+    const struct fact_anchor *fact;
+    bool *is_test = xcalloc(g->insns + 1, sizeof *is_test);
+    struct map types = {0};
+    unsigned tried = 0;
+    for (size_t i = anchors_list(o->why, &fact); i--;) {
+        const struct fact_anchor *f = &fact[i];
+        if (f->kind != RAFT_FACT_RECEIVED || !f->moment.next || (!f->origin && tried & 1u << f->type))
+            continue;
+        tried |= 1u << f->type;
+        const uint32_t source = value_source(g, anchors_label(o->why, f, ANCHOR_TYPE, 0), false);
+        if (source)
+            map_put(&types, source, is_test);
+    }
+    for (uint32_t op = 1; op < g->ops && types.count; op++) {
+        if (g->op[op].kind != OP_BRANCH || is_test[g->op[op].insn])
+            continue;
+        const uint32_t source = value_source(g, branch_operand(g, op, 0), false);
+        const uint32_t unshifted = g->op[source].kind == OP_COMPUTE ? g->op[source].input[0] : 0;
+        is_test[g->op[op].insn] = map_get(&types, source) || map_get(&types, value_source(g, unshifted, false));
+    }
+    map_fini(&types);
+    return is_test;
+}
+
+static bool is_switch(const struct graph *g, const struct miss *m)
+{
+    static const char *const keywords[] = {"switch", "case ", "select ", "match ", NULL};
+    const bool has_keyword = text_starts_any(code_text(g->code, m->line), keywords);
+    return m->turn.site && !m->decider && (graph_insn(g, m->op)->kind == INSN_JUMP || has_keyword);
+}
+
+/* ---- rows ---- */
+
+static int miss_order(const void *one, const void *other)
+{
+    const struct miss *a = one, *b = other;
+    if (a->is_early != b->is_early)
+        return a->is_early - b->is_early;
+    if (a->is_dispatch != b->is_dispatch)
+        return a->is_dispatch - b->is_dispatch;
+    if (a->turn.distance != b->turn.distance)
+        return a->turn.distance < b->turn.distance ? -1 : 1;
+    return (a->op < b->op) - (a->op > b->op);
+}
+
+/* Returns whether tests of a message's type were left out. */
+static bool misses_choose(struct misses *m)
+{
+    const struct omission *o = m->omission;
+    bool *tests_type = type_tests_find(o);
+    bool has_folded = false;
+    size_t kept = 0;
+    for (size_t i = 0; i < m->count; i++) {
+        struct miss *miss = &m->miss[i];
+        has_folded |= tests_type[o->graph->op[miss->op].insn];
+        if (tests_type[o->graph->op[miss->op].insn] || !miss_place(o, miss))
+            continue;
+        miss->is_early = miss->op < o->from;
+        miss->is_dispatch = is_switch(o->graph, miss);
+        m->miss[kept++] = *miss;
+    }
+    m->count = kept;
+    if (kept)
+        qsort(m->miss, kept, sizeof *m->miss, miss_order);
+    free(tests_type);
+    return has_folded;
+}
+
+/* The line at which a miss is shown: that of its innermost decision. */
+static const struct code_line *shown_line(const struct omission *o, const struct miss *m)
+{
+    return m->decider ? why_line_of(o->why, m->decider) : m->line;
+}
+
+static struct why_row *row_add(const struct omission *o, const struct miss *m, uint32_t op,
+                               const struct code_line *line)
+{
+    uint32_t ops[LINE_OPS];
+    struct why_row *row = why_row_add(o->answer, o->why, m->turn.site ? WHY_TURNED_AWAY : WHY_RAN, op, line);
+    for (size_t i = line_ops(o->graph, op, line, ops); i--;)
+        if (op_decides(o->why, ops[i]))
+            namer_add(o->why->namer, ops[i], line, &row->values);
+    row->times = m->times;
+    return row;
+}
+
+static void miss_show(const struct omission *o, const struct miss *m)
+{
+    const struct code_line *inner = shown_line(o, m);
+    const bool has_two_rows = !lines_are_equal(inner, m->line);
+    struct why_row *row = row_add(o, m, m->decider ?: m->op, inner);
+    if (has_two_rows) {
+        snprintf(row->remark, sizeof row->remark, "decided row %zu", o->answer->rows + 1);
+        row = row_add(o, m, m->op, m->line);
+    }
+    if (m->skipped && m->skipped->line)
+        snprintf(row->remark, sizeof row->remark, "skips %s:%u", text_base_name(m->skipped->file), m->skipped->line);
+    else if (!m->skipped && m->times == 1)
+        snprintf(row->remark, sizeof row->remark, "ran once, and %s", o->futility);
+    else if (!m->skipped)
+        snprintf(row->remark, sizeof row->remark, "ran %" PRIu64 " times, and %s", m->times, o->futility);
+}
+
+/* The parts and the copies of one condition share a row, which has the values of the latest. */
+static void misses_merge(struct misses *m, size_t first)
+{
+    const struct omission *o = m->omission;
+    struct miss *kept = &m->miss[first];
+    for (struct miss *other = kept + 1; other < m->miss + m->count; other++) {
+        if (!other->times || !lines_are_equal(other->line, kept->line) || !other->skipped != !kept->skipped ||
+            !lines_are_equal(shown_line(o, other), shown_line(o, kept)))
+            continue;
+        if (!kept->skipped || lines_are_equal(other->skipped, kept->skipped)) {
+            other->times += kept->times;
+            kept->times = other->times;
+            if (other->op > kept->op)
+                *kept = *other;
+        }
+        other->times = 0;
+    }
+}
+
+const struct goal *not_rows_add(struct omission *o)
+{
+    struct misses m = {.omission = o};
+    const size_t most = o->why->why->shows_all ? ALL_ROWS : ROWS;
+    turns_find(o, &m.turns);
+    misses_count(&m);
+    const bool has_folded = misses_choose(&m);
+    for (size_t i = 0; i < m.count && !o->answer->is_cut; i++) {
+        if (!m.miss[i].times)
+            continue;
+        misses_merge(&m, i);
+        o->answer->is_cut = o->answer->rows >= most;
+        if (!o->answer->is_cut)
+            miss_show(o, &m.miss[i]);
+    }
+    if (!m.count)
+        why_note(o->answer,
+                 has_folded ? "Only tests of a message's type turned away." : "DRD saw no branch turn away.");
+    not_arrivals_note(o);
+
+    const struct goal *first = m.count ? m.miss->turn.goal : NULL;
+    map_free(&m.turns.away);
+    map_free(&m.turns.toward);
+    map_fini(&m.known);
+    free(m.miss);
+    return first;
+}
