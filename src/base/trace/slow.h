@@ -17,6 +17,7 @@
  *   layout    the model reads a run twice if its probed nodes share a process (raft/read.c)
  *   names     each Go function's name is matched in full against a probe's place (probe/resolve_go.c)
  *   records   each record of a stream is copied before it is decoded (store/stream.c)
+ *   stretches the machine of drd why reads all memory again after each system call (graph/effects.c)
  *   lines     a program's table of lines is built again for each run */
 #ifndef DRD_TRACE_SLOW_H
 #define DRD_TRACE_SLOW_H

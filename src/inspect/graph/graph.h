@@ -24,9 +24,12 @@ struct graph_tap {
     uint32_t label;
 };
 
+#define GRAPH_MARK 0x44524410 /* the number of a mark. Its arguments are kind, a, b, c, text and length. */
+
 /* A system call or a mark. Calls that only wait or read a clock are left out. */
 struct graph_call {
     uint64_t event; /* as flow_at and facts name it */
+    uint64_t done;  /* the event with its result. It is later than `event` if the call was recorded in two parts. */
     uint32_t number, thread;
     struct graph_moment at;
     uint64_t argument[6];
@@ -52,7 +55,8 @@ struct graph {
     const struct graph_call *call;
     const uint32_t *written;
     const struct graph_gap *gap;
-    size_t ops, insns, taps, calls, gaps;
+    size_t ops, insns, taps, calls, written_bytes, gaps;
+    uint64_t executed; /* instructions, also of libraries */
     /* The last instruction that faulted, as with a nil pointer: an OP_MOVE with its address and base. 0: none. */
     uint32_t fault;
 };
@@ -63,9 +67,11 @@ struct graph_request {
     size_t processes;
     uint32_t number; /* of the process */
     struct code *code;
+    const char *also;     /* as given to code_open */
     uint64_t from, until; /* If that is too much for the limits, the graph begins later. */
     const struct graph_tap *tap;
     size_t taps;
+    uint32_t most_ops; /* 0: as many as fit the limit on memory */
     bool is_implicit;  /* as in tracer_options */
     const char *cache; /* a private directory for graphs that were slow to make; may be NULL */
     void (*progress)(uint64_t done, uint64_t total); /* may be NULL */

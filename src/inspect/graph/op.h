@@ -16,17 +16,22 @@
 enum op_kind {
     OP_CONSTANT, /* an immediate, or the address of a global or a local */
     OP_MOVE,     /* from input[0]. A copy of several fields has one operation per field. */
-    OP_COMPUTE,  /* from both inputs. The input of a setcc is its comparison. */
-    OP_SELECT,   /* input[0] is the value that a cmov chose, and input[1] the comparison */
-    OP_COMPARE,  /* input[0] with `value`, against input[1] with `other`. One from memory is loaded by an OP_MOVE. */
-    OP_BRANCH,   /* input[0] set the flags, or is a computed target. `value` is the next pc. */
-    OP_CALL,     /* also a tail call. `value` is the callee, and input[0] a computed callee. */
+    /* from both inputs. The input of a setcc is its comparison. An operand in memory is loaded by an OP_MOVE, unless it
+     * is also stored. Without a store, `other` is the value of the second operand. */
+    OP_COMPUTE,
+    OP_SELECT, /* input[0] is the value that a cmov chose, and input[1] the comparison */
+    /* input[0] with `value`, against input[1] with `other`. One from memory is loaded by an OP_MOVE. A test of a
+     * register with itself is against 0. */
+    OP_COMPARE,
+    OP_BRANCH, /* input[0] set the flags, or is a computed target. `value` is the next pc. */
+    OP_CALL,   /* also a tail call. `value` is the callee, input[0] a computed callee, `address` the stack pointer. */
     /* A followed function begins. `control` is the OP_CALL that led here, perhaps through a library, or 0. `value`
      * identifies the goroutine or thread, and `address` is the stack pointer. */
     OP_ENTER,
     OP_RETURN, /* `value` and input[0] are those of rax. */
     /* A library stored input[0] outside the stack, as append, a channel or a map does. It has the instruction, the
-     * visit and the frame of its `control`, which is the OP_CALL. */
+     * visit and the frame of its `control`, which is the OP_CALL. Its event may be later. `base` is the label of the
+     * pointer through which the library loaded the value. */
     OP_COPY,
     /* A byte that a system call read, at offset `other` of its data. `event` is that call's. It has no instruction. */
     OP_INPUT,
@@ -34,14 +39,15 @@ enum op_kind {
 };
 
 enum op_flag {
-    OP_LOADS = 1,       /* from `address` */
-    OP_STORES = 2,      /* to `address`. `other` is the old value. Except in OP_COMPUTE, input[1] is its label. */
-    OP_ON_STACK = 4,    /* `address` is on the running task's stack. */
-    OP_IS_CHECK = 8,    /* Exactly one way of the branch is doomed (code/blocks.h). */
-    OP_IS_DOOMED = 16,  /* The check went that way. */
-    OP_IS_RESUMED = 32, /* OP_ENTER: the function began before the graph. */
-    OP_DIFFERS = 64,    /* The copy did not have the value of its source, so input[0] was cleared. */
-    OP_IS_CUT = 128,    /* OP_BRANCH: later rounds of this long loop have no operations. */
+    OP_LOADS = 1,         /* from `address` */
+    OP_STORES = 2,        /* to `address`. `other` is the old value. Except in OP_COMPUTE, input[1] is its label. */
+    OP_ON_STACK = 4,      /* `address` is on the running task's stack. */
+    OP_IS_CHECK = 8,      /* Exactly one way of the branch is doomed (code/blocks.h). */
+    OP_IS_DOOMED = 16,    /* The check went that way. */
+    OP_IS_RESUMED = 32,   /* OP_ENTER: the function began before the graph. */
+    OP_DIFFERS = 64,      /* The copy did not have the value of its source, so input[0] was cleared. */
+    OP_IS_CUT = 128,      /* OP_BRANCH: later rounds of this long loop have no operations. */
+    OP_JOINS_BYTES = 256, /* The move takes bytes that a system call read as one value. input[0] is the first byte. */
 };
 
 struct op {

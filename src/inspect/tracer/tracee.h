@@ -34,7 +34,7 @@ struct interruption {
     uint64_t arrivals; /* not 0: the thread came to pc this often */
     bool spins;
     bool is_exact;   /* The shim's detour finds it. */
-    uint64_t visits; /* of the detour in the whole stretch; 0: no pass has got there yet */
+    uint64_t visits; /* to pc in the whole stretch, if it is exact or has steps; 0: no pass has got there yet */
     /* What the first pass did, if the place is found by time. Later passes must do the same. */
     enum interruption_outcome outcome;
     uint64_t fingerprint;
@@ -158,11 +158,12 @@ uint64_t tracee_processor_time(const struct tracer *t);
 /* ---- tracer_points.c ---- */
 
 enum site_use {
-    SITE_POINT = 1,  /* a breakpoint among the armed points */
-    SITE_STOP = 2,   /* drd_stop_here */
-    SITE_EXIT = 4,   /* of the gate */
-    SITE_SEARCH = 8, /* where a thread was interrupted */
-    SITE_TARGET = 16 /* The running thread is on its way here, and needs no stepping until then. */
+    SITE_POINT = 1,   /* a breakpoint among the armed points */
+    SITE_STOP = 2,    /* drd_stop_here */
+    SITE_EXIT = 4,    /* of the gate */
+    SITE_SEARCH = 8,  /* where a thread was interrupted */
+    SITE_TARGET = 16, /* The running thread is on its way here, and needs no stepping until then. */
+    SITE_ENTRY = 32,  /* of the gate */
 };
 
 /* An address that has a breakpoint instruction, or gets one once it is mapped. */
@@ -202,6 +203,7 @@ struct gate {
     bool is_known;        /* tracer_hides_shim; otherwise the rest is 0 */
     uint64_t range[2][2]; /* DRD's code: from, to */
     uint64_t exit[GATE_EXITS];
+    uint64_t entry;    /* for calls that do not trap */
     uint64_t restorer; /* of the shim's signal handlers */
     uint64_t syscall;  /* an instruction whose calls reach the kernel */
 };
@@ -210,6 +212,7 @@ bool gate_attach(struct tracer *t, struct drd_error *e);
 bool gate_has_code(const struct gate *g, uint64_t pc);
 bool gate_has_stack(const union cpu_registers *r);
 bool gate_pass_exit(const struct gate *g, struct task *task); /* True if it is done, false if it takes a step. */
+void gate_pass_entry(const struct tracer *t, struct task *task);
 bool gate_returns_stepping(const struct tracer *t, const struct task *task);
 enum gate_call { GATE_SLEEPS, GATE_SETS_TIMER, GATE_MAPS_CODE };
 /* At a stop of the seccomp filter. `detour` gets the address of a struct detour, or 0. */
@@ -254,11 +257,12 @@ enum search_phase {
 struct search {
     enum search_phase phase;
     struct interruption *record;
-    uint64_t count;  /* steps or rounds so far */
-    uint64_t wake;   /* CLOCK_MONOTONIC */
-    uint64_t began;  /* the process's processor time */
-    uint64_t stops;  /* t->stops at that time */
-    bool is_by_time; /* Another pass may find another place. */
+    uint64_t count;    /* steps or rounds so far */
+    uint64_t arrivals; /* at the recorded place, while steps are counted */
+    uint64_t wake;     /* CLOCK_MONOTONIC */
+    uint64_t began;    /* the process's processor time */
+    uint64_t stops;    /* t->stops at that time */
+    bool is_by_time;   /* Another pass may find another place. */
 
     uint64_t detour_at; /* 0: the shim has built no stub */
     struct detour detour;
@@ -299,12 +303,15 @@ bool detour_visit(struct tracer *t, struct task *task); /* It arrives at the sit
 
 /* ---- tracer_run.c ---- */
 
+enum gate_way { GATE_IGNORED, GATE_OUT, GATE_IN };
+
 struct goal {
     uint64_t until;
-    bool steps;      /* Stop at the next instruction of the program, in any thread. */
-    bool enters;     /* Stop at the first instruction of the next stretch. */
-    bool holds_time; /* An interruption by time must not end this stretch. */
-    uint64_t visit;  /* Stop at this visit to the detour's site; 0: at none. */
+    bool steps;         /* Stop at the next instruction of the program, in any thread. */
+    bool enters;        /* Stop at the first instruction of the next stretch. */
+    bool holds_time;    /* An interruption by time must not end this stretch. */
+    uint64_t visit;     /* Stop at this visit to the detour's site; 0: at none. */
+    enum gate_way gate; /* Stop where a thread leaves or enters the gate, even if that is in DRD's code. */
 };
 
 /* Runs until the goal, a hit or the end, sets t->reason and keeps t->here. */

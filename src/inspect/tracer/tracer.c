@@ -416,7 +416,7 @@ static void processor_pin(struct tracer *t)
 static bool start(struct tracer *t, struct drd_error *e)
 {
     t->awaits_hooks = hooks_suit(t);
-    if (t->awaits_hooks)
+    if (t->awaits_hooks || t->options.stops_often)
         processor_pin(t);
     if (!tracee_start(t, e))
         return false;

@@ -34,6 +34,7 @@ struct tracer_options {
     /* Breakpoints may be hooks, which are much faster. The caller only goes forwards by tracer_continue, and only looks
      * at the thread that hits. It gets no thread pointer, and cannot read the process after its last hit. */
     bool uses_hooks;
+    bool stops_often;           /* drd, the process and new children of drd share one processor until tracer_close. */
     unsigned patience;          /* seconds without an event or a hit until the replay counts as hung; 0: 30 */
     struct allowance allowance; /* When it is spent, every move fails. */
     void (*progress)(void *context, uint64_t events); /* ten times a second; may be NULL */

@@ -54,8 +54,15 @@ static const struct {
     [EXIT_SIGRETURN] = {"\x48\x89\xfc\xb8\x0f\0\0\0\x0f\x05", 10}, /* mov %rdi, %rsp; rt_sigreturn */
 };
 
+/* site_enter: mov %rsp, %gs:16; mov %gs:24, %rsp; push %gs:16 */
+static const char entry_code[] = "\x65\x48\x89\x24\x25\x10\0\0\0\x65\x48\x8b\x24\x25\x18\0\0\0\x65\xff\x34\x25\x10";
+#define ENTRY_FIRST_BYTES 9
+#define SLOT_STACK 16
+
 static bool exits_find(struct gate *g, const uint8_t *code, size_t size)
 {
+    const uint8_t *entry = memmem(code, size, entry_code, sizeof entry_code);
+    g->entry = entry ? LOADER_BEGIN + (size_t)(entry - code) : 0;
     for (size_t i = 0; i < GATE_EXITS; i++) {
         const uint8_t *found = memmem(code, size, exits[i].code, exits[i].length);
         if (!found)
@@ -204,6 +211,16 @@ bool gate_pass_exit(const struct gate *g, struct task *task)
     r->rip = r->rcx;
     task_set(task->pid, &task->registers);
     return true;
+}
+
+void gate_pass_entry(const struct tracer *t, struct task *task)
+{
+    struct user_regs_struct *r = &task->registers.named;
+    tracee_poke(t, r->gs_base + SLOT_STACK, &r->rsp, sizeof r->rsp);
+    r->rip = t->gate.entry + ENTRY_FIRST_BYTES;
+    task_set(task->pid, &task->registers);
+    task->place = TASK_IN_GATE;
+    task->is_leaving = false;
 }
 
 bool gate_returns_stepping(const struct tracer *t, const struct task *task)
@@ -409,6 +426,10 @@ bool gate_returns_stepping(const struct tracer *t, const struct task *task)
 enum gate_call gate_answer_call(struct task *task, uint64_t *detour)
 {
     return GATE_SLEEPS;
+}
+
+void gate_pass_entry(const struct tracer *t, struct task *task)
+{
 }
 
 void gate_give_way(struct tracer *t, struct task *task)

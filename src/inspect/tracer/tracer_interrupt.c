@@ -101,11 +101,16 @@ static uint64_t time_used(const struct tracer *t)
     return total > overhead + stops * STOP_LEAST ? total - overhead : stops * STOP_LEAST;
 }
 
-static bool is_counted_place(struct search *s, uint64_t pc)
+static bool is_counted_place(struct search *s, uint64_t pc, bool has_stepped)
 {
     const uint64_t goal = s->record->steps;
-    s->count++;
-    return s->count >= goal + STEPS_APART || (s->count + STEPS_APART >= goal && pc == s->record->pc);
+    s->arrivals += pc == s->record->pc;
+    if (!has_stepped || ++s->count + STEPS_APART < goal)
+        return false;
+    if (pc != s->record->pc)
+        return s->count >= goal + STEPS_APART;
+    s->record->visits = s->arrivals;
+    return true;
 }
 
 /* Any round of the loop will do. It may still count in memory, so the place is pinned like any other found by time. */
@@ -172,7 +177,7 @@ bool search_arrive(struct tracer *t, struct task *task, bool has_stepped)
 
     bool is_found;
     if (s->phase == SEARCH_COUNTS)
-        is_found = has_stepped && is_counted_place(s, task->registers.word[CPU_PC]);
+        is_found = is_counted_place(s, task->registers.word[CPU_PC], has_stepped);
     else if (s->phase == SEARCH_TALLIES)
         is_found = task->registers.word[CPU_PC] == s->record->pc && ++s->count >= s->record->arrivals;
     else if (s->phase == SEARCH_DETOURS)

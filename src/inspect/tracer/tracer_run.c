@@ -91,8 +91,10 @@ static void exits_set(const struct run *r)
     if (!t->gate.is_known)
         return;
     const bool may_overshoot = r->sure != r->until && tracee_events(t) >= r->sure;
-    const bool are_wanted =
-        wants_each_instruction(r) || r->goal->enters || may_overshoot || t->search.phase == SEARCH_EXPECTED;
+    if (t->gate.entry)
+        site_use(t, t->gate.entry, SITE_ENTRY, r->goal->gate);
+    const bool are_wanted = wants_each_instruction(r) || r->goal->enters || r->goal->gate || may_overshoot ||
+                            t->search.phase == SEARCH_EXPECTED;
     if (are_wanted == (site_find(t, t->gate.exit[0]) != NULL))
         return;
     for (size_t i = 0; i < GATE_EXITS; i++)
@@ -177,8 +179,21 @@ static bool at_event(struct run *r)
     return false;
 }
 
+/* No other pass can find this place by t->here. */
+static bool at_gate(struct run *r, struct task *task)
+{
+    struct tracer *t = r->t;
+    t->current = task->pid;
+    task->is_leaving = false;
+    position_set(&t->here, tracee_events(t), false);
+    t->is_adrift = true;
+    return finish(r, TRACER_STEPPED);
+}
+
 static bool at_interruption(struct run *r)
 {
+    if (r->goal->gate == GATE_IN) /* The thread gives way in the next move. */
+        return at_gate(r, task_find(r->t, r->t->current));
     here_is_event(r->t);
     search_settle(r->t, INTERRUPTION_GAVE_WAY);
     return at_event(r);
@@ -257,6 +272,8 @@ static bool arrive(struct run *r, struct task *task, bool has_stepped)
     const bool is_hit = points_arrive(t, task->registers.word[CPU_PC], !gives_way);
     if (gives_way && !is_hit)
         return at_interruption(r);
+    if (has_left_gate && r->goal->gate == GATE_OUT)
+        return at_gate(r, task);
 
     const bool has_overshot = events > r->until;
     const bool is_entry = is_new_stretch && (r->goal->steps || r->goal->enters || has_overshot);
@@ -295,7 +312,7 @@ static bool at_place(struct run *r, struct task *task, bool has_stepped)
     if (!is_in_shim)
         return arrive(r, task, has_stepped);
     search_note_call(t);
-    return false;
+    return task->is_leaving && r->goal->gate == GATE_OUT && at_gate(r, task);
 }
 
 /* A string instruction counts as one, although the processor traps between its rounds. */
@@ -336,6 +353,11 @@ static void deliver(struct run *r, struct task *task, int signo, bool was_steppi
 static bool at_breakpoint(struct run *r, struct task *task, const struct site *site)
 {
     struct tracer *t = r->t;
+    if (site->uses & SITE_ENTRY) {
+        gate_pass_entry(t, task);
+        return r->goal->gate == GATE_IN && at_gate(r, task);
+    }
+
     task->registers.word[CPU_PC] = site->address;
     task_set(task->pid, &task->registers);
     task->has_arrived = true;
@@ -405,7 +427,7 @@ static bool at_shim_call(struct run *r, struct task *task)
         return false;
 
     search_expect(t, task, detour);
-    const bool sees_stretch = t->armeds || r->goal->steps || r->goal->enters || t->is_changed;
+    const bool sees_stretch = t->armeds || r->goal->steps || r->goal->enters || r->goal->gate || t->is_changed;
     const bool stops_before = tracee_events(t) > r->until;
     struct checkpoint *pinned = sees_stretch || stops_before ? NULL : checkpoint_pinned(t, tracee_events(t));
     return pinned && checkpoint_restore(t, pinned) && at_event(r);
@@ -438,6 +460,10 @@ static bool at_stop(struct run *r, struct task *task, int status)
         deliver(r, task, WSTOPSIG(status), was_stepping);
     }
     r->step_began = 0;
+    if (!is_over && r->goal->gate == GATE_IN && task->pid == t->current && task->signal) {
+        task_get(task->pid, &task->registers);
+        return at_gate(r, task);
+    }
     return is_over;
 }
 

@@ -402,7 +402,7 @@ static bool is_by_time(const struct tracer *t, uint64_t stretch)
 static void to_last_visit(const struct tracer *t, struct position *p)
 {
     const struct interruption *record = stream_index_interruption(&t->index, p->event);
-    if (!record || record->visits < 2)
+    if (!record || !record->is_exact || record->visits < 2)
         return;
     position_add(p, &(struct tracer_point){TRACER_BREAK, 0, record->pc}, record->visits - 1);
     p->counts_start = true;

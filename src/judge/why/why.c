@@ -54,6 +54,7 @@ static struct why_graph *why_graph_make(struct why *w, struct why_window window,
     if (!r.code)
         return NULL;
 
+    r.also = w->also;
     r.from = window.from;
     r.until = window.until;
     r.is_implicit = w->is_implicit;
