@@ -12,7 +12,7 @@
 #include "cli/output.h"
 #include "cli/run_view.h"
 #include "cli/show.h"
-#include "explain/conclusion.h"
+#include "explain/first_question.h"
 #include "report/html.h"
 #include "store/redact.h"
 #include "util/alloc.h"
@@ -37,6 +37,7 @@ static const struct args_option rows[] = {
 struct side {
     struct run_view view;
     struct conclusion conclusion;
+    struct why_answer why;
     struct diff_run diff;
     bool diff_read;
     char id[REFS_ID + 1];
@@ -63,6 +64,15 @@ static bool side_judge(struct side *s, struct drd_error *e)
     return error_set(e, DRD_EXIT_UNKNOWN, "%s is not finished: 'drd fsck --repair' finishes it", v->path);
 }
 
+static void side_ask(struct side *s)
+{
+    struct why w = {s->view.store, {s->conclusion.model, s->view.process, s->view.count}, .is_implicit = true};
+    struct drd_error ignored = {0};
+    if (!options.no_source && store_has(w.store, STORE_STREAMS))
+        first_question_answer(&w, &s->conclusion, &s->why, &ignored);
+    why_fini(&w);
+}
+
 static bool side_open(struct side *s, struct report_run *run, const char *word, size_t limit, struct drd_error *e)
 {
     if (!run_view_open(&s->view, word, e) || !side_judge(s, e))
@@ -72,6 +82,8 @@ static bool side_open(struct side *s, struct report_run *run, const char *word, 
     if (!scene_init(&run->scene, &s->conclusion.verdict, s->view.store, s->view.process, s->view.count, s->view.begin, limit, e))
         return false;
 
+    side_ask(s);
+    run->why = &s->why;
     const struct verdict *v = run->verdict;
     const struct conclusion_run whole = {.store = s->view.store, .process = s->view.process, .processes = s->view.count};
     const bool needs_incidents = !v->finding && (v->account->failed || v->stalls || !run->scene.lanes);
@@ -82,6 +94,7 @@ static bool side_open(struct side *s, struct report_run *run, const char *word, 
 
 static void side_close(struct side *s, struct report_run *run)
 {
+    why_answer_fini(&s->why);
     scene_fini(&run->scene);
     if (s->diff_read)
         diff_run_fini(&s->diff);

@@ -1,7 +1,7 @@
 /* The one table of commands. Each is `const struct drd_command cmd_NAME`, in cmd_NAME.c. */
 #include "cli/cmd.h"
 
-#define EVERYDAY(_) _(catch) _(record) _(explain) _(replay) _(verify) _(diff) _(report) _(doctor)
+#define EVERYDAY(_) _(catch) _(record) _(explain) _(why) _(replay) _(verify) _(diff) _(report) _(doctor)
 #define SEARCH(_) _(simulate) _(explore) _(shrink) _(whatif) _(fault) _(triage)
 #define INSPECT(_) _(show) _(log) _(probe) _(sql) _(blame) _(bisect) _(checkout) _(autopsy)
 #define SHARE(_) _(export) _(pack) _(unpack) _(merge)

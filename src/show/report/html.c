@@ -118,6 +118,7 @@ static const struct slot {
     {"timeline", .part = report_timeline},
     {"leaders", .part = report_leaders},
     {"tests", .part = report_tests},
+    {"why", .part = report_why},
     {"threads", .part = report_threads},
     {"conflict", .part = report_conflict},
     {"clients", .part = report_clients},

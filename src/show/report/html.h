@@ -23,6 +23,7 @@ struct report_run {
     struct store *store;
     struct scene scene;
     const struct incidents *incidents; /* NULL: they were not read */
+    const struct why_answer *why;      /* may be NULL */
     uint64_t recorded;         /* events of all processes */
     uint64_t duration;         /* ns */
 };
@@ -65,6 +66,7 @@ void report_command(const char *label, const char *command, size_t number, FILE 
 void report_causes(const struct report *r, size_t run, FILE *out);  /* stalls, hangs and files, if Raft was not violated */
 void report_details(const struct report *r, size_t run, FILE *out); /* the rest of such a failure */
 void report_effects(const struct report *r, size_t run, FILE *out); /* both, if Raft was violated */
+void report_why(const struct report *r, size_t run, FILE *out);
 void report_tests(const struct report *r, size_t run, FILE *out);   /* if several tests failed */
 void report_threads(const struct report *r, size_t run, FILE *out); /* of a race or a deadlock */
 void report_timeline(const struct report *r, size_t run, FILE *out); /* if Raft was not violated */

@@ -1,0 +1,330 @@
+/* drd why: asks a replay why something happened, and why it did not. */
+#include <stdlib.h>
+#include <wordexp.h>
+
+#include "cli/gdb_answers.h"
+#include "cli/step_moment.h"
+#include "cli/why_last.h"
+#include "explain/first_question.h"
+#include "util/alloc.h"
+#include "util/guard.h"
+#include "util/term.h"
+#include "util/text.h"
+#include "why/ask.h"
+
+#define ROW_DIGITS 4
+
+static struct {
+    bool all, gdb;
+    const char *gdb_args, *into;
+    int64_t events;
+} options;
+
+static const struct args_option rows[] = {
+    {ARGS_FLAG, 0, "all", NULL, "print more than a screen, and unfold calls", &options.all},
+    {ARGS_INT, 0, "events", "N", "follow values back for N events (default: 15000)", &options.events},
+    {ARGS_STRING, 0, "into", "PATH", "also show the lines of files whose path contains PATH", &options.into},
+    {ARGS_FLAG, 0, "gdb", NULL, "stop gdb at ROW", &options.gdb},
+    {ARGS_STRING, 0, "gdb-args", "WORDS", "pass more arguments to gdb", &options.gdb_args},
+    {0},
+};
+
+struct job {
+    struct run_view run;
+    char name[PATH_MAX];     /* of the run, as it was given; "" for the latest */
+    const char *const *word; /* the rest of the question; it ends with NULL */
+    struct step_view view;
+    struct why why;
+    struct why_last last;
+    struct why_answer answer;
+};
+
+static bool is_row(const char *word)
+{
+    return word && *word && strlen(word) <= ROW_DIGITS && !word[strspn(word, "0123456789")];
+}
+
+static bool word_take(struct job *job, const char *word)
+{
+    const bool is_next = *job->word && text_is(*job->word, word);
+    job->word += is_next;
+    return is_next;
+}
+
+/* The run is optional. A short word is a node or a row, even if the id of a run begins with it. */
+static bool run_open(struct job *job, struct drd_error *e)
+{
+    const char *first = *job->word ?: "";
+    struct drd_error ignored = {0};
+    char event[PATH_MAX];
+    const bool is_certain = strchr(first, '@') || text_ends(first, ".drd");
+    const bool is_possible = strlen(first) > 2 && !is_row(first);
+    if (!(is_certain || is_possible) || !run_view_open(&job->run, first, is_certain ? e : &ignored))
+        return !is_certain && run_view_open(&job->run, NULL, e);
+
+    job->word++;
+    refs_split(first, job->name, event, &ignored);
+    if (text_is(job->name, "@"))
+        *job->name = '\0';
+    return true;
+}
+
+static const struct why_row *row_take(struct job *job, struct drd_error *e)
+{
+    const size_t number = strtoul(*job->word++, NULL, 10);
+    const struct why_answer *last = &job->last.answer;
+    if (!last->rows)
+        error_set(e, DRD_EXIT_FATAL, "no row %zu: this run has no previous answer; run drd why first", number);
+    else if (!number || number > last->rows)
+        error_set(e, DRD_EXIT_FATAL, "no row %zu: the previous answer has rows 1 to %zu", number, last->rows);
+    else if (!last->row[number - 1].point.process)
+        error_set(e, DRD_EXIT_NOTHING, "row %zu did not run; ask 'drd why not' about its line", number);
+    else
+        return &last->row[number - 1];
+    return NULL;
+}
+
+/* ---- subjects ---- */
+
+static int node_find(const struct job *job, const char *name)
+{
+    const struct raft_model *m = job->view.names.model;
+    const struct short_name *known = short_names_find(&m->short_names, name);
+    for (size_t i = 0; i < m->nodes; i++) {
+        if (text_is(m->node[i].name, known ? known->node : name))
+            return (int)i;
+    }
+    return -1;
+}
+
+static bool step_subject(struct job *job, const char *name, struct why_subject *out, struct drd_error *e)
+{
+    struct step_at at;
+    struct step_moment m = {0};
+    const bool is_read = named_step_find(job->run.store, name, &at, e) && step_moment_read(&m, &job->view, &at, e);
+    char *node = xstrndup(name, strcspn(name, "@"));
+    *out = (struct why_subject){node_find(job, node), at.process, .event = at.sequence};
+    free(node);
+    if (is_read && m.has_step) {
+        char step[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
+        *out = (struct why_subject){m.node, at.process, m.step.end.sequence, .step = m.step.at};
+        snprintf(job->answer.title, WHY_TEXT, "%s %.250s:", step_name(&job->view.names, m.node, &m.step.at, step),
+                 step_text(&job->view.names, &m.step, text));
+    }
+    step_moment_fini(&m);
+    return is_read;
+}
+
+/* A test's cleanup is not what the user asks about. */
+static void subject_limit(const struct job *job, struct why_subject *s)
+{
+    const struct moment m = moment_find(job->run.store, job->run.process, job->run.count);
+    s->process = s->process ?: m.at.process;
+    if (m.source == MOMENT_CALL && m.at.process == s->process)
+        s->event = m.at.sequence;
+}
+
+static bool node_subject(struct job *job, struct why_subject *out, struct drd_error *e)
+{
+    const char *name = *job->word ?: "";
+    *out = (struct why_subject){node_find(job, name), .event = TRACER_NO_EVENT};
+    for (size_t i = 0; i < job->run.count; i++)
+        out->process = text_is(job->run.process[i].node, name) ? job->run.process[i].number : out->process;
+    if (out->node >= 0)
+        out->process = job->view.names.model->node[out->node].process;
+    const bool is_named = out->process != 0;
+    job->word += is_named;
+    if (!is_named && *name && job->word[1])
+        return named_node_find(job->run.store, name, &(struct named_node){0}, e);
+
+    if (job->run.count == 1)
+        out->process = job->run.process[0].number;
+    subject_limit(job, out);
+    return out->process ||
+           error_set(e, DRD_EXIT_USAGE, "name a node or a step before '%s', as in drd why n1 commit", name);
+}
+
+/* ---- questions ---- */
+
+static size_t words_left(const struct job *job)
+{
+    size_t count = 0;
+    while (job->word[count])
+        count++;
+    return count;
+}
+
+static bool row_question_answer(struct job *job, enum why_view view, struct drd_error *e)
+{
+    const struct why_row *row = row_take(job, e);
+    struct why_subject subject;
+    if (!row)
+        return false;
+    if (!options.into && *job->last.also)
+        job->why.also = job->last.also;
+    if (view != WHY_NOT && words_left(job) > (view == WHY_TRAIL))
+        return error_set(e, DRD_EXIT_USAGE, "too many words after the row; see drd why --help");
+    if (view != WHY_NOT)
+        return ask_row(&job->why, row, *job->word, view, &job->answer, e);
+
+    char *node = xstrndup(row->step, strcspn(row->step, "@"));
+    subject = (struct why_subject){node_find(job, node), row->point.process, row->point.event, .point = row->point};
+    free(node);
+    return why_not(&job->why, &subject, job->word, words_left(job), &job->answer, e);
+}
+
+static bool question_answer(struct job *job, struct drd_error *e)
+{
+    enum why_view view = word_take(job, "not") ? WHY_NOT : WHY_TRAIL;
+    if (view != WHY_NOT && word_take(job, "step"))
+        view = WHY_LISTING;
+    if (!step_view_open(&job->view, &job->run, false, e))
+        return false;
+    job->why.names = job->view.names;
+    if (is_row(*job->word))
+        return row_question_answer(job, view, e);
+
+    struct why_subject subject;
+    const char *step = job->run.event;
+    if (!*step && *job->word && strchr(*job->word, '@'))
+        step = *job->word++;
+    if (*step ? !step_subject(job, step, &subject, e) : !node_subject(job, &subject, e))
+        return false;
+
+    const size_t words = words_left(job);
+    if (view == WHY_NOT && words)
+        return why_not(&job->why, &subject, job->word, words, &job->answer, e);
+    if (view != WHY_NOT && *step && !words)
+        return ask_step(&job->why, &subject, &job->answer, e);
+    if (words != 1)
+        return error_set(e, DRD_EXIT_USAGE, "expected one field, function or FILE:LINE; see drd why --help");
+    return ask_word(&job->why, &subject, *job->word, &job->answer, e);
+}
+
+static bool first_answer(struct job *job, struct drd_error *e)
+{
+    const struct conclusion_run run = {job->run.store, job->run.process, job->run.count, NULL};
+    struct conclusion *c = xmalloc(sizeof *c);
+    if (!conclusion_read(c, &run, CONCLUSION_ACCOUNT, e)) {
+        free(c);
+        return false;
+    }
+    job->view.conclusion = c;
+    job->why.names.model = c->model;
+    job->why.windows = 0;
+    return first_question_answer(&job->why, c, &job->answer, e);
+}
+
+static bool row_debug(struct job *job, struct drd_error *e)
+{
+    static char *none[] = {NULL};
+    if (!is_row(*job->word) || job->word[1])
+        return error_set(e, DRD_EXIT_USAGE, "--gdb expects a row of the previous answer, as in drd why 2 --gdb");
+    const struct why_row *row = row_take(job, e);
+    wordexp_t words = {0};
+    if (!row)
+        return false;
+    if (options.gdb_args && wordexp(options.gdb_args, &words, WRDE_NOCMD))
+        return error_set(e, DRD_EXIT_USAGE, "--gdb-args cannot be split into words");
+
+    const struct why_point *p = &row->point;
+    struct debugger_decision stop = {{{.address = p->pc}, p->pc, p->event, p->visit}, .place = row->place};
+    snprintf(stop.text, sizeof stop.text, "%s runs %s:%u", row->step, text_base_name(row->place.file), row->place.line);
+    struct gdb_answers *answers = gdb_answers_create(job->run.store, job->run.process, job->run.count, p->process);
+    const struct debugger_options debugger = {
+        .client = DEBUGGER_GDB,
+        .words = words.we_wordv ?: none,
+        .process = p->process,
+        .event = p->event,
+        .decision = &stop,
+        .notice = cmd_warn_line,
+        .answer = gdb_answers_give,
+        .context = answers,
+    };
+    const bool is_done = debugger_run(job->run.store, job->run.process, job->run.count, &debugger, e);
+    gdb_answers_destroy(answers);
+    wordfree(&words);
+    return is_done;
+}
+
+static void next_print(const struct job *job)
+{
+    char name[PATH_MAX] = "";
+    if (*job->name)
+        text_shell_word(job->name, name, sizeof name);
+    printf("\nnext: drd why %s%sROW | step ROW | not ROW | ROW --gdb%s\n", name, *name ? " " : "",
+           job->answer.is_cut && !options.all ? "; --all prints more" : "");
+}
+
+static void answer_print(const struct cmd_context *c, const struct job *job)
+{
+    const bool has_rows = job->answer.rows && why_last_store(&job->last, &job->why, &job->answer);
+    if (c->json) {
+        struct json_writer j;
+        jw_document(&j, stdout, "drd.why/1");
+        why_answer_json(&job->answer, &j);
+        jw_end(&j);
+        return;
+    }
+    guard_text(c->color);
+    why_answer_print(&job->answer, stdout, c->color);
+    if (has_rows)
+        next_print(job);
+}
+
+static int run_why(struct cmd_context *c)
+{
+    struct job job = {.word = (const char *const *)c->argv};
+    bool ok = options.events >= 0 || error_set(&c->error, DRD_EXIT_USAGE, "--events must be positive");
+    if (!ok || !run_open(&job, &c->error))
+        return cmd_failed(c);
+
+    job.why = (struct why){job.run.store,
+                           {NULL, job.run.process, job.run.count},
+                           options.into,
+                           .events = (uint64_t)options.events,
+                           .shows_all = options.all};
+    why_last_load(&job.last, &job.why);
+    if (options.events)
+        job.why.windows = 0;
+    if (options.gdb) {
+        ok = row_debug(&job, &c->error);
+    } else {
+        ok = *job.word || *job.run.event ? question_answer(&job, &c->error) : first_answer(&job, &c->error);
+        if (ok)
+            answer_print(c, &job);
+    }
+    why_answer_fini(&job.answer);
+    why_fini(&job.why);
+    why_last_fini(&job.last);
+    step_view_close(&job.view);
+    run_view_close(&job.run);
+    return ok ? DRD_EXIT_OK : cmd_failed(c);
+}
+
+const struct drd_command cmd_why = {
+    .name = "why",
+    .summary = "show the lines that a failure, a value or a stall depended on",
+    .positional = "[RUN] [QUESTION...]",
+    .max = -1,
+    .flags = CMD_JSON | CMD_PROBES | CMD_DRIVES,
+    .options = rows,
+    .help = "Follows a replay of Go, C, C++ or Rust. Without a question, it starts at the\n"
+            "broken rule, the panic, the stall or the failed check. Questions:\n"
+            "\n"
+            "  ROW [NAME]          where did the values of this row come from?\n"
+            "  WHO FIELD           the same for the last change of a field\n"
+            "  WHO FILE:LINE       the same for the last execution of a line\n"
+            "  STEP                which lines did this step run?\n"
+            "  step ROW            the same for the row's function, or its folded call\n"
+            "  WHO FUNCTION        the same for the last call of a function\n"
+            "  not WHO WHAT        which branches turned away from it? WHAT is FIELD,\n"
+            "                      FIELD=VALUE, MESSAGE [to PEER], FILE:LINE or FUNCTION\n"
+            "  not ROW [WHAT]      the same for the field that the row tested\n"
+            "\n"
+            "ROW is a number in the previous answer. WHO is a node, or a step of drd log.\n"
+            "\n"
+            "Exit status: 0 answered, 2 DRD could not tell, 5 nothing matches the question,\n"
+            "125 the program cannot be followed.\n",
+    .run = run_why,
+};
