@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <sys/wait.h>
 
+#include "explain/account.h"
+#include "explain/exit_groups.h"
 #include "util/text.h"
 
 #define MESSAGE_MOST 110 /* The title has two lines. */
@@ -49,7 +51,11 @@ bool first_question_crash(struct why *w, const struct conclusion *c, struct why_
     const struct failure_item *item = c->item;
     if (item && item->line && (c->crashed || item->kind == FAILURE_PANIC || item->kind == FAILURE_ABORT))
         return !failure_is_go_timeout(item) && item_answer(w, c, item, a, e);
-    return c->crashed && end_answer(w, c->crashed, c->crash_status, a, e);
+    if (c->crashed)
+        return end_answer(w, c->crashed, c->crash_status, a, e);
+    const struct exit_groups *exits = c->verdict.account ? c->verdict.account->exits : NULL;
+    const struct node_exit *first = c->failure.failed && exits && exits->count ? exits->item[0].first : NULL;
+    return first && end_answer(w, first->process, first->status, a, e);
 }
 
 static bool first_question_check(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
@@ -66,12 +72,22 @@ static bool first_question_check(struct why *w, const struct conclusion *c, stru
     return p && c->failure.crash.process && end_answer(w, p, end->status, a, e);
 }
 
+void first_question_prepare(struct why *w, const struct conclusion *c)
+{
+    const bool has_event = c->moment.source == MOMENT_CALL || c->moment.source == MOMENT_MESSAGE;
+    if (c->failure.panics && has_event)
+        w->panic = (struct why_window){c->moment.at.process, .until = c->moment.at.sequence};
+    else if (c->failure.panics == 1)
+        w->panic = (struct why_window){c->failure.panic->item.process, .until = c->failure.panic->item.event};
+}
+
 bool first_question_answer(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
     static typeof(&first_question_rule) const questions[] = {
         first_question_loss, first_question_rule, first_question_crash, first_question_stall, first_question_check,
     };
     struct drd_error first = {0};
+    first_question_prepare(w, c);
     for (size_t i = 0; i < sizeof questions / sizeof *questions; i++) {
         struct drd_error error = {0};
         if (questions[i](w, c, a, &error) && (a->rows || a->notes))

@@ -8,6 +8,9 @@
 /* Asks about the broken rule; else about a panic, an assertion or an exit; else about a stall or a failed check. */
 bool first_question_answer(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
 
+/* first_question_answer calls this first. */
+void first_question_prepare(struct why *w, const struct conclusion *c);
+
 /* Its parts. Each sets the title. False without an error: the run has no such failure. */
 bool first_question_rule(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
 bool first_question_crash(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);

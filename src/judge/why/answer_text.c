@@ -9,6 +9,7 @@
 #define WIDTH 80
 #define INDENT 3
 #define GAP 2
+#define PLACE_LEAST 56 /* columns; a long name of a step does not cut the function off */
 #define DEPTH_MOST 10
 #define DETAILS_SIZE (2 * WHY_TEXT)
 
@@ -65,6 +66,8 @@ static int wrapped_print(const char *text, int indent, FILE *out)
         size_t length = strlen(text);
         if (length > room) {
             const char *blank = memrchr(text, ' ', room + 1);
+            const char *comma = *text == '[' ? memrchr(text, ',', room) : NULL;
+            blank = comma && comma[1] == ' ' ? comma + 1 : blank;
             length = blank ? (size_t)(blank - text) : strcspn(text, " ");
         }
         char *visible = text_visible(text, length, 0);
@@ -81,11 +84,20 @@ static bool fits_one_line(const char *text, const char *details, int indent)
     return !*details || (size_t)indent + strlen(text) + GAP + strlen(details) <= WIDTH;
 }
 
+/* The end of a long condition may be the part that decided, so a trail breaks it once. Returns the second line. */
+static const char *text_rest(const char *text)
+{
+    const char *blank = strlen(text) > WIDTH - INDENT ? memrchr(text, ' ', WIDTH - INDENT + 1) : NULL;
+    return blank ? blank + 1 : text;
+}
+
 int why_row_height(const struct why_row *r)
 {
     char details[DETAILS_SIZE];
+    const char *rest = text_rest(r->text);
+    const int lines = rest == r->text ? 2 : 3;
     details_text(r, details);
-    return 2 + (fits_one_line(r->text, details, INDENT) ? 0 : wrapped_print(details, INDENT + GAP, NULL));
+    return lines + (fits_one_line(rest, details, INDENT) ? 0 : wrapped_print(details, INDENT + GAP, NULL));
 }
 
 static void source_print(const char *text, const char *details, int indent, FILE *out, bool color)
@@ -125,8 +137,8 @@ static void row_print(const struct why_row *r, size_t number, FILE *out, bool co
     char function[WHY_TEXT], relation[WHY_TEXT], details[DETAILS_SIZE];
     snprintf(details, sizeof details, "%s:%u, in %s", text_base_name(r->place.file), r->place.line,
              why_function_text(r->place.function, function));
-    char *place = text_visible(details, strlen(details), 0);
-    why_relation_text(r, number, relation);
+    const size_t taken = INDENT + strlen(why_relation_text(r, number, relation)) + 1 + strlen(r->step);
+    char *place = text_visible(details, strlen(details), taken + PLACE_LEAST < WIDTH ? WIDTH - taken : PLACE_LEAST);
     const int blanks = WIDTH - INDENT - (int)(text_columns(place) + strlen(relation) + strlen(r->step));
     fprintf(out, "%2zu %s%s%s%s", number, term_code(color, TERM_STRONG), place, term_code(color, TERM_PLAIN), relation);
     free(place);
@@ -134,9 +146,12 @@ static void row_print(const struct why_row *r, size_t number, FILE *out, bool co
         fprintf(out, "%*s", blanks > 1 ? blanks : 1, "");
     text_plain(r->step, out);
     fputc('\n', out);
-    if (*details_text(r, details) || *r->text) {
+    const char *rest = text_rest(r->text);
+    snprintf(details, sizeof details, "%.*s", rest > r->text ? (int)(rest - r->text - 1) : 0, r->text);
+    wrapped_print(details, INDENT, out);
+    if (*details_text(r, details) || *rest) {
         fprintf(out, "%*s", INDENT, "");
-        source_print(r->text, details, INDENT, out, color);
+        source_print(rest, details, INDENT, out, color);
     }
 }
 

@@ -88,7 +88,7 @@ struct call_level op_in_line(const struct graph *g, uint32_t op, const char *fil
     return (struct call_level){0};
 }
 
-static bool is_other_round(const struct graph *g, const struct op *o, const uint32_t *known, size_t count)
+bool op_is_other_round(const struct graph *g, const struct op *o, const uint32_t *known, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
         const struct op *k = &g->op[known[i]];
@@ -107,7 +107,7 @@ size_t line_ops(const struct graph *g, uint32_t op, const struct code_line *line
         if (o->frame != frame || o->kind == OP_ENTER || (o->kind == OP_COPY && n != op))
             continue;
         const bool is_of_line = op_line_at(g, n, line->file, line->line) != NULL;
-        const bool is_repeated = g->op[op].kind != OP_COPY && is_other_round(g, o, out, count);
+        const bool is_repeated = g->op[op].kind != OP_COPY && op_is_other_round(g, o, out, count);
         if (is_repeated || (!is_of_line && o->kind == OP_BRANCH && o->value < graph_insn(g, n)->pc))
             break;
         others = is_of_line ? 0 : others + 1;
@@ -135,6 +135,11 @@ bool line_is_statement(const struct graph *g, uint32_t op, const struct code_lin
     const size_t heads = g->op[frame].flags & OP_IS_RESUMED ? 0 : own_lines(g, frame, &head);
     const bool is_head = heads && lines_are_equal(&head[heads - 1], line) && !syntax_is_condition(text);
     return !is_head || (!text_ends(text, "{") && !text_ends(text, "(")) || syntax_is_loop(text);
+}
+
+bool text_is_case(const char *text)
+{
+    return (text_starts(text, "case ") || text_starts(text, "default")) && text_ends(text, ":");
 }
 
 /* A program may keep its whole node on the stack of `main`. Results and arguments are in the nearest frames. */

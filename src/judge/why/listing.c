@@ -3,17 +3,20 @@
 #include <stdlib.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 
-#define SCREEN_ROWS 32
+#define SCREEN_ROWS 24
 #define FOCUS_ROWS 80 /* The way to a fact may take more than a screen. */
 #define ALL_ROWS 5000
 #define ENTRY_OPS 8
 
 /* A line, below the line that called its function. All rounds of a loop share it. */
 struct entry {
-    struct entry *parent, *first, *last, *sibling;
+    struct entry *parent, *first, *sibling;
     const struct code_line *line;
-    uint32_t op[ENTRY_OPS]; /* of its last round */
+    uint32_t op[ENTRY_OPS];    /* of its last round */
+    uint32_t shown[ENTRY_OPS]; /* of its last round up to the focus */
+    size_t showns;
     size_t ops;
     uint32_t inner; /* an operation of a function that is inlined here */
     uint64_t rounds;
@@ -24,6 +27,7 @@ struct entry {
 struct listing {
     struct why_graph *graph;
     struct entry root;
+    uint32_t focus;     /* Rounds that begin after this operation do not replace the values. */
     struct map entries; /* by parent and line */
     struct map callers; /* by frame: the entry of its call */
 };
@@ -38,8 +42,14 @@ static struct entry *entry_get(struct listing *l, struct entry *parent, const st
     e = xmalloc(sizeof *e);
     *e = (struct entry){parent, .line = line, .rounds = 1};
     map_put(&l->entries, key, e);
-    *(parent->last ? &parent->last->sibling : &parent->first) = e;
-    parent->last = e;
+    /* A compiler reorders the statements of a function, so they are put in the order of the source. */
+    struct entry **link = &parent->first;
+    while (*link && (*link)->line->function != line->function)
+        link = &(*link)->sibling;
+    while (*link && (*link)->line->function == line->function && (*link)->line->line < line->line)
+        link = &(*link)->sibling;
+    e->sibling = *link;
+    *link = e;
     parent->children++;
     for (; parent; parent = parent->parent)
         parent->descendants++;
@@ -69,6 +79,9 @@ static bool is_listed(const struct why_graph *g, uint32_t op)
     const struct op *o = &g->graph->op[op];
     const struct code_line *line = NULL;
     const bool acts = o->kind == OP_CALL || o->kind == OP_RETURN || o->kind == OP_SELECT || o->kind == OP_COMPARE;
+    const bool is_tested = o->kind == OP_COMPARE && op + 1 < g->graph->ops && o[1].kind == OP_BRANCH;
+    if (is_tested && namer_is_bookkeeping(g->namer, op + 1))
+        return false;
     if (!acts && !(o->flags & OP_STORES) && !op_decides(g, op))
         return false;
     return op_lines(g->graph, op, &line) && line_is_statement(g->graph, op, line);
@@ -77,15 +90,17 @@ static bool is_listed(const struct why_graph *g, uint32_t op)
 static void op_take(struct listing *l, uint32_t op)
 {
     const struct graph *g = l->graph->graph;
-    const struct op *o = &g->op[op];
     struct entry *e = entry_of(l, op, NULL);
-    const struct op *first = &g->op[e->op[0]];
-    if (e->ops && first->insn == o->insn && (first->visit != o->visit || first->event != o->event)) {
+    if (op_is_other_round(g, &g->op[op], e->op, e->ops)) {
         e->rounds++;
         e->ops = 0;
     }
     if (e->ops < ENTRY_OPS)
         e->op[e->ops++] = op;
+    if (e->rounds == 1 || e->op[0] <= l->focus) {
+        memcpy(e->shown, e->op, sizeof e->op);
+        e->showns = e->ops;
+    }
     for (; e && !e->changes_state && op_changes_state(g, op); e = e->parent)
         e->changes_state = true;
 }
@@ -126,18 +141,37 @@ static bool level_open(struct entry *e, unsigned depth, enum pass pass, unsigned
     return exists;
 }
 
+/* A switch tests its cases in any order. */
+static bool is_skipped_case(const struct listing *l, const struct entry *e)
+{
+    struct code *code = l->graph->graph->code;
+    struct code_line line = *e->line;
+    if (e->children || !text_is_case(code_text(code, &line)))
+        return false;
+    if (!e->sibling || e->sibling->line->function != line.function)
+        return true;
+    do
+        line.line++;
+    while (text_starts(code_text(code, &line), "//"));
+    return e->sibling->line->line != line.line || text_is_case(code_text(code, &line));
+}
+
 static void row_add(const struct listing *l, const struct entry *e, unsigned depth, struct why_answer *a)
 {
-    struct why_row *row = why_row_add(a, l->graph, WHY_RAN, e->ops ? e->op[e->ops - 1] : e->inner, e->line);
+    struct why_row *row = why_row_add(a, l->graph, WHY_RAN, e->showns ? e->shown[e->showns - 1] : e->inner, e->line);
     row->values.count = 0;
-    for (size_t i = 0; i < e->ops; i++)
-        namer_add(l->graph->namer, e->op[i], e->line, &row->values);
+    for (size_t i = 0; i < e->showns; i++)
+        why_row_extend(row, l->graph, e->shown[i], e->line);
+    if (!row->values.count && is_skipped_case(l, e)) {
+        a->rows--;
+        return;
+    }
     row->depth = depth;
     row->times = e->rounds;
     row->folded = e->is_open ? 0 : e->descendants;
     a->is_cut |= row->folded > 0;
     if (e->rounds > 1)
-        why_note(a, "A line that ran several times has its last values.");
+        why_note(a, "A line that ran several times shows the values of one round.");
     for (const struct entry *child = e->first; e->is_open && child; child = child->sibling)
         row_add(l, child, depth + 1, a);
 }
@@ -179,11 +213,16 @@ void listing_of_step(struct why_graph *g, const struct step_at *step, struct why
     struct listing l = {.graph = g};
     struct why_span span[WHY_SPANS];
     const struct fact_anchor *anchor;
+    const size_t anchors = anchors_list(g, &anchor);
+    for (size_t i = 0; i < anchors; i++) {
+        if (anchor[i].step.order == step->order && anchor[i].moment.next > l.focus)
+            l.focus = anchor[i].moment.next;
+    }
     for (size_t i = 0, spans = anchors_step_spans(g, step, span); i < spans; i++) {
         span_take(&l, &span[i]);
         gaps_note(g->graph, &span[i], a);
     }
-    for (size_t i = 0, anchors = anchors_list(g, &anchor); i < anchors; i++) {
+    for (size_t i = 0; i < anchors; i++) {
         if (anchor[i].step.order == step->order)
             focus_set(&l, anchor[i].moment.control);
     }
@@ -213,7 +252,7 @@ void listing_of_call(struct why_graph *g, const struct call_level *at, bool is_i
     const struct op *o = graph_op(g->graph, at->op);
     const uint32_t op = o->kind == OP_COPY ? o->control : at->op;
     const struct why_span span = round_of(g->graph, op);
-    struct listing l = {.graph = g};
+    struct listing l = {.graph = g, .focus = span.last};
     span_take(&l, &span);
     gaps_note(g->graph, &span, a);
     struct entry *e = entry_of(&l, op, at->line);

@@ -4,6 +4,8 @@
 #include "why/anchors.h"
 #include "why/lines.h"
 
+#define JOINED_MOST 48
+
 const struct code_line *why_line_of(const struct why_graph *g, uint32_t op)
 {
     const struct code_line *line = NULL;
@@ -62,6 +64,56 @@ size_t why_frames(const struct why_graph *g, uint32_t op, struct replay_frame *o
     return frames;
 }
 
+static bool statement_goes_on(const char *text, const char *next)
+{
+    int open = 0;
+    if (!*text || !*next || text_ends(text, "{") || text_ends(text, ";") || strstr(text, "//"))
+        return false;
+    for (const char *c = text; *c; c++)
+        open += (*c == '(') - (*c == ')');
+    return open > 0 || strchr("&|=", text[strlen(text) - 1]) || *next == '.' || text_starts(next, "&&") ||
+           text_starts(next, "||");
+}
+
+/* A formatter may leave only `if self` on the first line of a statement. */
+static void statement_text(struct code *code, struct code_line line, char out[EXCERPT_TEXT])
+{
+    text_copy(code_text(code, &line), out, EXCERPT_TEXT);
+    for (size_t used; (used = strlen(out)) < JOINED_MOST;) {
+        line.line++;
+        const char *next = code_text(code, &line);
+        if (!statement_goes_on(out, next))
+            break;
+        const bool is_attached = *next == '.' || *next == ')' || out[used - 1] == '(';
+        snprintf(out + used, EXCERPT_TEXT - used, "%s%s", is_attached ? "" : " ", next);
+    }
+}
+
+static void values_add(struct why_graph *g, uint32_t op, const struct code_line *line, struct named_values *values)
+{
+    const struct op *o = graph_op(g->graph, op);
+    const struct code_line *own = why_line_of(g, op);
+    /* The line of a setter's caller has the argument, and not the field. */
+    const bool is_of_setter = own && !lines_are_equal(own, line) && op_changes_state(g->graph, op);
+    if (!is_of_setter && o->insn)
+        namer_add(g->namer, LABEL_OP(op), line, values);
+}
+
+void why_row_extend(struct why_row *row, struct why_graph *g, uint32_t op, const struct code_line *line)
+{
+    struct named_values *all = &row->values;
+    size_t kept = all->count;
+    const bool is_effect = op_changes_state(g->graph, op) || graph_op(g->graph, op)->kind == OP_BRANCH;
+    values_add(g, op, line, all);
+    for (size_t i = kept; i < all->count; i++) {
+        const struct named_value *v = &all->value[i];
+        const bool is_named = *v->name && (!*row->text || strstr(row->text, v->name));
+        if (is_effect || (is_named && !namer_is_pointer(g->namer, v->op)))
+            all->value[kept++] = all->value[i];
+    }
+    all->count = kept;
+}
+
 struct why_row *why_row_add(struct why_answer *a, struct why_graph *g, enum why_role role, uint32_t op,
                             const struct code_line *line)
 {
@@ -75,8 +127,7 @@ struct why_row *why_row_add(struct why_answer *a, struct why_graph *g, enum why_
         return row;
 
     row->place = replay_frame_at(line->function, line->file, line->line);
-    text_copy(code_text(g->graph->code, line), row->text, sizeof row->text);
-    if (op)
-        namer_add(g->namer, op, line, &row->values);
+    statement_text(g->graph->code, *line, row->text);
+    values_add(g, op, line, &row->values);
     return row;
 }

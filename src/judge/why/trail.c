@@ -47,11 +47,14 @@ struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role
     if (l->is_done || is_minor)
         return l;
 
-    /* No line is shown twice, so a repeated line takes no turn. */
-    const uintptr_t known = (uintptr_t)map_get(&t->turns, line_key(l->line));
-    if (!known || known > s->turn + 1) {
-        map_put(&t->turns, line_key(l->line), (void *)(uintptr_t)(s->turn + 1));
+    /* No line is shown twice, so a repeated line takes no turn. The rest of the strand will repeat others too. */
+    const struct lead *known = map_get(&t->firsts, line_key(l->line));
+    if (!known || known->at.turn > s->turn) {
+        map_put(&t->firsts, line_key(l->line), l);
         s->turn += 1u << s->asides;
+    } else if (graph_op(known->at.graph->graph, known->label)->visit != graph_op(s->graph->graph, op)->visit &&
+               role == WHY_STORED) {
+        *s = strand_aside(*s, 1);
     }
     s->crossed = WHY_RAN;
     return l;
@@ -76,7 +79,8 @@ void trail_line_follow(struct trail *t, struct strand s, uint32_t op, const stru
         if (op_decides(s.graph, ops[i]))
             trail_lead_add(t, LEAD_VALUE, s, o->input[0]);
         else if (is_value && o->input[0])
-            trail_lead_add(t, LEAD_VALUE, strand_aside(s, namer_is_pointer(s.graph->namer, ops[i]) ? 2 : 1), ops[i]);
+            trail_lead_add(t, LEAD_VALUE, strand_aside(s, namer_is_pointer(s.graph->namer, ops[i]) ? MINOR_ASIDES : 1),
+                           ops[i]);
     }
 }
 
@@ -99,7 +103,7 @@ static bool is_routine(const struct why_graph *wg, uint32_t branch)
     return LABEL_OP(origin) > test->frame && !op_changes_state(g, origin);
 }
 
-/* The guards of callers are further from the decision, so the first return to a caller is a step aside. */
+/* The guards of callers are further from the decision, so a return to a caller is a step aside. */
 static void guards_follow(struct trail *t, struct strand s, uint32_t op)
 {
     const struct graph *g = s.graph->graph;
@@ -108,14 +112,16 @@ static void guards_follow(struct trail *t, struct strand s, uint32_t op)
         op = g->op[op].control;
     if (!op || !trail_claim(t, &s, LEAD_GUARDS, op))
         return;
-    if (parent->role == WHY_GUARDED && !parent->is_minor && graph_op(g, parent->label)->frame != g->op[op].frame)
+    const bool is_further = parent->role == WHY_GUARDED;
+    if (parent->kind == LEAD_ROW && graph_op(g, parent->label)->frame != g->op[op].frame &&
+        (is_further || s.is_history))
         s = strand_aside(s, 1);
 
     const bool is_minor = is_routine(s.graph, op);
     s.is_history = false;
     s.crossed = WHY_RAN;
     trail_row_add(t, &s, WHY_GUARDED, op, NULL, is_minor);
-    trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_minor ? MINOR_ASIDES : 0), g->op[op].input[0]);
+    trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_minor ? MINOR_ASIDES : is_further), g->op[op].input[0]);
     trail_lead_add(t, LEAD_GUARDS, s, g->op[op].control);
 }
 
@@ -161,22 +167,35 @@ static void row_make(struct lead *l)
     why_answer_fini(&one);
     text_copy(l->remark ?: "", l->row.remark, sizeof l->row.remark);
     for (size_t i = line_ops(g->graph, l->label, l->line, ops); i--;) {
-        if (op_decides(g, ops[i]) || l->role == WHY_RAN)
-            namer_add(g->namer, ops[i], l->line, &l->row.values);
+        if (g->graph->op[ops[i]].kind != OP_BRANCH || op_decides(g, ops[i]))
+            why_row_extend(&l->row, g, ops[i], l->line);
     }
+}
+
+/* A compiler gives the line of a nearby test to some moves and constants. Such a line did not handle the value. */
+static bool is_misplaced(const struct lead *l)
+{
+    const char *text = code_text(l->at.graph->graph->code, l->line);
+    const struct op *o = graph_op(l->at.graph->graph, l->label);
+    const bool is_test = (syntax_is_condition(text) && !strchr(text, ';')) || text_is_case(text);
+    if (!is_test || !lines_are_equal(why_line_of(l->at.graph, l->label) ?: l->line, l->line))
+        return false;
+    return l->role == WHY_PASSED || (l->role == WHY_COMPUTED && o->kind == OP_CONSTANT);
 }
 
 /* Returns the lines that are left, which are negative if the row did not fit. */
 static int row_show(const struct trail *t, struct lead *l, int room)
 {
     struct lead *shown = row_of_line(t, l->line);
+    if (!shown && is_misplaced(l))
+        return room;
     if (!shown) {
         row_make(l);
         room -= why_row_height(&l->row);
         l->is_shown = room >= 0;
     } else if (is_same_execution(shown, l)) {
         struct why_row merged = shown->row;
-        namer_add(l->at.graph->namer, l->label, l->line, &merged.values);
+        why_row_extend(&merged, l->at.graph, l->label, l->line);
         if (l->remark && !*merged.remark)
             text_copy(l->remark, merged.remark, sizeof merged.remark);
         room -= why_row_height(&merged) - why_row_height(&shown->row);
@@ -214,7 +233,8 @@ static void start_add(struct trail *t, const struct why_start *start)
         trail_line_follow(t, s, statement, start->line);
         statement = s.graph->graph->op[statement].control;
     }
-    trail_lead_add(t, LEAD_GUARDS, strand_aside(s, start->line ? 2 : start->values > 0), statement);
+    s.turn += start->values > 0; /* A value that has the same guards shows them as its own. */
+    trail_lead_add(t, LEAD_GUARDS, strand_aside(s, start->values > 0), statement);
 }
 
 /* False: rows were left out. */
@@ -245,13 +265,14 @@ static void trail_fini(struct trail *t)
     }
     free(t->lead);
     map_fini(&t->followed);
-    map_fini(&t->turns);
+    map_fini(&t->firsts);
 }
 
 void why_trail(const struct why_start *start, struct why_answer *a)
 {
     const struct why *w = start->graph->why;
     struct trail t = {.answer = a, .stays_in_process = w->is_brief, .must_cross = start->line != NULL};
+    t.is_close_up = t.must_cross;
     int room = w->is_brief ? BRIEF_LINES : SCREEN_LINES - 2 * (int)a->notes;
     for (size_t i = 0; i < a->rows; i++)
         room -= why_row_height(&a->row[i]);

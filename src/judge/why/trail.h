@@ -42,10 +42,11 @@ struct trail {
     struct lead **lead;
     size_t leads;
     struct map followed; /* operations */
-    struct map turns;    /* by line: 1 + the first turn in which it has a row */
+    struct map firsts;   /* by line: its earliest row */
     struct why_answer *answer;
     bool stays_in_process;
-    bool must_cross; /* The user asked about this row, so one more process is replayed whatever it costs. */
+    bool is_close_up; /* The question is about one line, so each function on the way of its values gets a row. */
+    bool must_cross;  /* The user asked about this row, so one more process is replayed whatever it costs. */
 };
 
 struct strand strand_aside(struct strand s, unsigned steps);

@@ -49,8 +49,9 @@ static bool is_bulk(const struct graph *g, uint32_t op)
     return g->op[op].kind == OP_COPY || (g->op[op].kind == OP_MOVE && (is_wide || i->kind == INSN_OTHER));
 }
 
-static void hop_find(const struct graph *g, uint32_t label, struct hop *h)
+static void hop_find(const struct why_graph *wg, uint32_t label, struct hop *h)
 {
+    const struct graph *g = wg->graph;
     struct calls first, here;
     bool follows_bulk = false;
     *h = (struct hop){.next = label};
@@ -73,6 +74,9 @@ static void hop_find(const struct graph *g, uint32_t label, struct hop *h)
         follows_bulk = is_bulk(g, op);
         h->op[h->ops++] = op;
         h->next = carries_value(o) ? o->input[main_input(g, o)] : 0;
+        /* An allocator computes its result from earlier allocations, which explain nothing. */
+        if (h->next != LABEL_OP(h->next) && graph_op(g, h->next)->frame != o->frame && namer_is_pointer(wg->namer, op))
+            h->next = 0;
     }
 }
 
@@ -102,6 +106,7 @@ static void remark_set(const struct trail *t, const struct strand *s, char *rema
         l = t->lead[l->at.parent];
     free(l->remark);
     l->remark = remark;
+    text_copy(remark, l->row.remark, sizeof l->row.remark);
 }
 
 static bool input_origin(const struct strand *s, uint32_t input, struct byte_origin *out)
@@ -165,7 +170,7 @@ static void origin_follow(struct trail *t, struct strand s, uint32_t op)
         trail_lead_add(t, LEAD_GUARDS, strand_aside(s, s.is_history), o->control);
     } else if (o->kind == OP_CALL && line) {
         trail_line_follow(t, strand_aside(s, s.is_history), op, line);
-    } else {
+    } else if (!o->input[0]) {
         unlabelled_describe(t, &s, op);
     }
 }
@@ -190,6 +195,15 @@ static enum why_role role_of(const struct why_graph *g, uint32_t op)
     return !carries_value(o) || changes_value(g, op) ? WHY_COMPUTED : WHY_PASSED;
 }
 
+/* Whether a pointer was taken out of an array, a map or a queue. Then it matters who put it there. */
+static bool is_element(const struct graph *g, uint32_t pointer)
+{
+    const struct op *o = graph_op(g, pointer);
+    while (o->kind == OP_MOVE && (o->flags & (OP_LOADS | OP_ON_STACK)) != OP_LOADS)
+        o = graph_op(g, o->input[0]);
+    return o->kind == OP_MOVE && (o->index || o->base != LABEL_OP(o->base));
+}
+
 static void asides_add(struct trail *t, struct strand s, uint32_t op)
 {
     const struct graph *g = s.graph->graph;
@@ -201,7 +215,7 @@ static void asides_add(struct trail *t, struct strand s, uint32_t op)
         trail_lead_add(t, LEAD_GUARDS, strand_aside(s, steps), o->control);
     if (o->flags & OP_LOADS && !(o->flags & OP_ON_STACK)) {
         trail_lead_add(t, LEAD_VALUE, strand_aside(s, steps + 1), o->index);
-        trail_lead_add(t, LEAD_VALUE, strand_aside(s, steps + 2), o->base);
+        trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_element(g, o->base) ? 1 : steps + 3), o->base);
     }
 }
 
@@ -215,7 +229,7 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
         return;
     }
 
-    hop_find(g, label, &h);
+    hop_find(s.graph, label, &h);
     const struct code_line *previous = NULL, *previous_top = NULL;
     bool has_stored = false;
     for (size_t i = 0; i < h.ops; i++) {
@@ -232,7 +246,9 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
         const struct code_line *top = is_named && h.top && h.top <= calls.depth ? calls.level[h.top - 1].line : NULL;
         const bool is_new_top = top && (!previous_top || !lines_are_equal(top, previous_top));
         const bool is_latest_store = role == WHY_STORED && !s.is_history;
-        const bool is_minor = role == WHY_PASSED || (role == WHY_STORED ? !is_latest_store : !is_named);
+        const bool is_waypoint = t->is_close_up && !s.asides && !s.is_history && is_named && previous &&
+                                 previous->function != line->function;
+        const bool is_minor = role == WHY_PASSED ? !is_waypoint : (role == WHY_STORED ? !is_latest_store : !is_named);
         if (is_new_top && previous_top && top != line)
             trail_row_add(t, &s, WHY_PASSED, op, top, false);
         if (!is_minor || (is_new_top && top == line))
@@ -243,7 +259,7 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
             trail_row_add(t, &s, WHY_PASSED, op, top, false);
         asides_add(t, s, op);
         has_stored |= role == WHY_STORED && s.turn;
-        previous = line;
+        previous = line_is_statement(g, op, line) ? line : previous;
         previous_top = top ?: previous_top;
     }
 
@@ -254,6 +270,8 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
         input_describe(t, &s, copied);
     if (!LABEL_OP(h.next) && h.ops)
         origin_follow(t, s, h.op[h.ops - 1]);
+    if (has_stored && !s.is_history)
+        s = strand_aside(s, 1);
     s.is_history |= has_stored;
     trail_lead_add(t, LEAD_VALUE, s, h.next);
 }

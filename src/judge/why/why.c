@@ -85,7 +85,9 @@ struct why_graph *why_graph_at(struct why *w, uint32_t process, uint64_t event, 
         return NULL;
     }
 
-    event = event < p->events ? event : p->events;
+    const bool ends_at_panic = w->panic.process == process && event <= w->panic.until + EVENTS_AFTER;
+    const uint64_t end = ends_at_panic ? w->panic.until : p->events;
+    event = event < end ? event : end;
     for (struct why_graph *g = w->graphs; g; g = g->next) {
         const struct graph *made = g->graph;
         if (window_serves(&(struct why_window){made->process, made->from, made->until + 1}, process, event))
@@ -101,7 +103,7 @@ struct why_graph *why_graph_at(struct why *w, uint32_t process, uint64_t event, 
     }
 
     const uint64_t before = w->events ?: EVENTS_BEFORE;
-    const uint64_t until = event + EVENTS_AFTER < p->events ? event + EVENTS_AFTER : p->events;
+    const uint64_t until = event + EVENTS_AFTER < end ? event + EVENTS_AFTER : end;
     const struct why_window window = {process, event > before ? event - before : 0, until};
     w->windows %= WHY_WINDOWS;
     w->window[w->windows++] = window;

@@ -33,6 +33,7 @@ struct why {
     bool shows_all;                        /* The number of rows has no limit that a screen sets. */
     struct why_window window[WHY_WINDOWS]; /* of earlier questions, so that the cache has their graphs */
     size_t windows;
+    struct why_window panic; /* Rust takes seconds to print a backtrace, so a graph ends at `until` if it can. */
 
     struct links *links;
     struct why_graph *graphs;
@@ -53,6 +54,8 @@ const struct code_line *why_line_of(const struct why_graph *g, uint32_t op);
  * the next row. */
 struct why_row *why_row_add(struct why_answer *a, struct why_graph *g, enum why_role role, uint32_t op,
                             const struct code_line *line);
+/* Adds the values of a further operation of the line, if it is a test or a store, or if the line names them. */
+void why_row_extend(struct why_row *row, struct why_graph *g, uint32_t op, const struct code_line *line);
 struct why_point why_point_of(const struct graph *g, uint32_t op);
 uint32_t why_point_find(const struct graph *g, const struct why_point *p); /* 0: the graph lacks it */
 /* The stack of an operation, in followed code. Returns the number of frames. */
