@@ -73,7 +73,7 @@ bool ask_row(struct why *w, const struct why_row *row, const char *name, enum wh
     if (view == WHY_LISTING)
         call_answer(g, &at, row->folded > 0, a);
     else if (!name)
-        line_answer(g, &at, op, a);
+        line_answer(g, &at, row->role == WHY_PASSED ? at.op : op, a); /* What the callee did with it is an effect. */
     else if (!value_answer(g, &at, op, name, a))
         return error_set(e, DRD_EXIT_NOTHING, "the row shows no value %s; leave the name out to follow all", name);
     return true;

@@ -42,7 +42,8 @@ static uint32_t condition_before(const struct why_graph *wg, const struct call_l
 static uint32_t last_inside(const struct graph *g, uint32_t call, uint32_t last)
 {
     uint32_t frame = 0, found = 0;
-    for (uint32_t op = call + 1; op <= last; op++) {
+    const struct code_function *callee = code_function_at(g->code, g->op[call].value);
+    for (uint32_t op = call + 1; callee && callee->is_followed && op <= last; op++) {
         const struct op *o = &g->op[op];
         if (o->kind == OP_ENTER && o->control == call)
             frame = op;
@@ -59,6 +60,12 @@ static void statement_start(struct why_start *out, uint32_t op)
 }
 
 /* An assertion library compares in its own code. The start is then the line with its arguments. */
+static bool is_assertion(const struct graph *g, uint32_t call)
+{
+    const char *callee = code_function_name(g->code, g->op[call].value);
+    return function_is_of_test_library(callee) && !text_starts(callee, "testing.");
+}
+
 static bool place_start(struct why_start *out, uint32_t last, const struct replay_frame *place)
 {
     const struct graph *g = out->graph->graph;
@@ -68,7 +75,7 @@ static bool place_start(struct why_start *out, uint32_t last, const struct repla
 
     struct call_level at = op_in_line(g, reported, text_base_name(place->file), place->line);
     while (at.op && at.line) {
-        const uint32_t condition = condition_before(out->graph, &at);
+        const uint32_t condition = is_assertion(g, at.op) ? 0 : condition_before(out->graph, &at);
         statement_start(out, condition ?: at.op);
         at.op = condition ? 0 : last_inside(g, at.op, last);
         at.line = why_line_of(out->graph, at.op);

@@ -139,7 +139,9 @@ bool line_is_statement(const struct graph *g, uint32_t op, const struct code_lin
 
 bool text_is_case(const char *text)
 {
-    return (text_starts(text, "case ") || text_starts(text, "default")) && text_ends(text, ":");
+    static const char *const comparisons[] = {"==", "!=", " < ", "<=", " > ", ">=", NULL};
+    const bool is_case = (text_starts(text, "case ") || text_starts(text, "default")) && text_ends(text, ":");
+    return is_case && !text_mentions_any(text, comparisons);
 }
 
 /* A program may keep its whole node on the stack of `main`. Results and arguments are in the nearest frames. */

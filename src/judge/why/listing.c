@@ -8,7 +8,7 @@
 #define SCREEN_ROWS 24
 #define FOCUS_ROWS 80 /* The way to a fact may take more than a screen. */
 #define ALL_ROWS 5000
-#define ENTRY_OPS 8
+#define ENTRY_OPS 32
 
 /* A line, below the line that called its function. All rounds of a loop share it. */
 struct entry {

@@ -104,7 +104,10 @@ void why_row_extend(struct why_row *row, struct why_graph *g, uint32_t op, const
     struct named_values *all = &row->values;
     size_t kept = all->count;
     const bool is_effect = op_changes_state(g->graph, op) || graph_op(g->graph, op)->kind == OP_BRANCH;
-    values_add(g, op, line, all);
+    const bool clears =
+        graph_op(g->graph, op)->kind == OP_CONSTANT && graph_insn(g->graph, op)->operand[0].size > sizeof(uint64_t);
+    if (!clears)
+        values_add(g, op, line, all);
     for (size_t i = kept; i < all->count; i++) {
         const struct named_value *v = &all->value[i];
         const bool is_named = *v->name && (!*row->text || strstr(row->text, v->name));

@@ -11,7 +11,9 @@
 #define BRIEF_LINES 12
 #define ALL_LINES 400
 #define ASIDES_MOST 8
+#define ASIDES_SHOWN 4 /* A row that is further from the question is noise, even if the screen has room. */
 #define MINOR_ASIDES 3
+
 
 struct strand strand_aside(struct strand s, unsigned steps)
 {
@@ -24,7 +26,11 @@ struct strand strand_aside(struct strand s, unsigned steps)
 static struct lead *lead_make(struct trail *t, enum lead_kind kind, struct strand s, uint32_t label)
 {
     struct lead *l = xmalloc(sizeof *l);
-    *l = (struct lead){kind, s, .label = label};
+    *l = (struct lead){kind, s, .label = label, .number = t->leads, .rank = s.asides};
+    size_t *link = t->leads ? &t->lead[s.parent]->first_child : &l->sibling;
+    while (*link)
+        link = &t->lead[*link]->sibling;
+    *link = l->number;
     *ARRAY_ADD(t->lead, t->leads) = l;
     return l;
 }
@@ -35,14 +41,45 @@ void trail_lead_add(struct trail *t, enum lead_kind kind, struct strand s, uint3
         lead_make(t, kind, s, label);
 }
 
+static bool is_named_by(struct why_graph *g, uint32_t op, const struct code_line *line)
+{
+    struct named_values values = {0};
+    const char *text = code_text(g->graph->code, line);
+    namer_add(g->namer, op, line, &values);
+    for (size_t i = 0; i < values.count; i++) {
+        if (*values.value[i].name && strstr(text, values.value[i].name))
+            return true;
+    }
+    return !*text;
+}
+
+/* A compiler gives a nearby line to spills, reloads and some constants. Such a line did not handle the value. */
+static bool is_misplaced(const struct lead *l)
+{
+    struct why_graph *g = l->at.graph;
+    const char *text = code_text(g->graph->code, l->line);
+    const struct op *o = graph_op(g->graph, l->label);
+    const bool is_test = (syntax_is_condition(text) && !strchr(text, ';')) || text_is_case(text) || syntax_is_loop(text);
+    if (!lines_are_equal(why_line_of(g, l->label) ?: l->line, l->line))
+        return false;
+    if (l->role != WHY_PASSED)
+        return is_test && l->role == WHY_COMPUTED && o->kind == OP_CONSTANT;
+
+    const bool reads_state = (o->flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS;
+    const bool is_doubtful = is_test || l->is_minor || namer_is_pointer(g->namer, l->label);
+    return is_doubtful && !reads_state && !text_starts(text, "return") && !is_named_by(g, l->label, l->line);
+}
+
 struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role, uint32_t op,
                            const struct code_line *line, bool is_minor)
 {
-    struct lead *l = lead_make(t, LEAD_ROW, is_minor ? strand_aside(*s, MINOR_ASIDES) : *s, op);
+    struct lead *l = lead_make(t, LEAD_ROW, *s, op);
+    l->at = is_minor ? strand_aside(*s, MINOR_ASIDES) : *s;
     l->role = s->crossed && !is_minor ? s->crossed : role;
     l->line = line ?: why_line_of(s->graph, op);
     l->is_minor = is_minor;
-    l->is_done = !line_is_statement(s->graph->graph, op, l->line);
+    l->is_done = !line_is_statement(s->graph->graph, op, l->line) || (!is_minor && is_misplaced(l));
+    l->rank = role == WHY_GUARDED ? ASIDES_MOST : l->rank;
     s->parent = t->leads - 1;
     if (l->is_done || is_minor)
         return l;
@@ -69,19 +106,43 @@ bool trail_claim(struct trail *t, const struct strand *s, enum lead_kind kind, u
     return true;
 }
 
+static bool is_operand(const struct graph *g, uint32_t op)
+{
+    const struct op *o = &g->op[op];
+    const struct insn *i = graph_insn(g, op);
+    const bool is_replaced = i->operand[0].is_written && i->operand[1].is_written && !(o->flags & OP_STORES);
+    return (o->kind == OP_MOVE || o->kind == OP_COMPUTE || o->kind == OP_SELECT) && o->input[0] && !is_replaced;
+}
+
+/* If a line computes with numbers, its pointers only lead to them. */
 void trail_line_follow(struct trail *t, struct strand s, uint32_t op, const struct code_line *line)
 {
     const struct graph *g = s.graph->graph;
-    uint32_t ops[LINE_OPS];
-    for (size_t i = line_ops(g, op, line, ops); i--;) {
+    uint32_t ops[LINE_OPS], pointer[LINE_OPS];
+    const size_t count = line_ops(g, op, line, ops), known = t->leads;
+    size_t pointers = 0;
+    for (size_t i = count; i--;) {
         const struct op *o = &g->op[ops[i]];
-        const bool is_value = o->kind == OP_MOVE || o->kind == OP_COMPUTE || o->kind == OP_SELECT;
+        bool is_base = false;
+        for (size_t later = i + 1; later < count; later++)
+            is_base |= g->op[ops[later]].base == ops[i];
         if (op_decides(s.graph, ops[i]))
             trail_lead_add(t, LEAD_VALUE, s, o->input[0]);
-        else if (is_value && o->input[0])
-            trail_lead_add(t, LEAD_VALUE, strand_aside(s, namer_is_pointer(s.graph->namer, ops[i]) ? MINOR_ASIDES : 1),
-                           ops[i]);
+        if (!is_operand(g, ops[i]) || is_base)
+            continue;
+
+        /* A line also has the spills of other variables. */
+        const bool is_doubtful = o->flags & OP_ON_STACK && !is_named_by(s.graph, ops[i], line);
+        if (is_doubtful && (g->op[op].kind != OP_CALL || o->flags & OP_STORES))
+            continue;
+        if (namer_is_pointer(s.graph->namer, ops[i]))
+            pointer[pointers++] = ops[i];
+        else
+            trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_doubtful), ops[i]);
     }
+    const unsigned steps = t->leads > known && g->op[op].kind != OP_CALL ? ASIDES_SHOWN + 1 : 1;
+    for (size_t i = 0; i < pointers; i++)
+        trail_lead_add(t, LEAD_VALUE, strand_aside(s, steps), pointer[i]);
 }
 
 /* ---- guards ---- */
@@ -103,25 +164,50 @@ static bool is_routine(const struct why_graph *wg, uint32_t branch)
     return LABEL_OP(origin) > test->frame && !op_changes_state(g, origin);
 }
 
-/* The guards of callers are further from the decision, so a return to a caller is a step aside. */
-static void guards_follow(struct trail *t, struct strand s, uint32_t op)
+/* A compiler searches the cases of a switch in any order. Only the case around the guarded line means something. */
+static bool is_other_case(struct why_graph *g, uint32_t branch, uint32_t guarded)
+{
+    const struct code_line *own = why_line_of(g, branch);
+    struct calls calls;
+    if (!own || !text_is_case(code_text(g->graph->code, own)))
+        return false;
+
+    calls_at(g->graph, guarded, &calls);
+    while (calls.depth && calls.level[calls.depth - 1].line->function != own->function)
+        calls.depth--;
+    struct code_line line = calls.depth ? *calls.level[calls.depth - 1].line : (struct code_line){0};
+    while (line.line > own->line && !text_is_case(code_text(g->graph->code, &line)))
+        line.line--;
+    return line.line != own->line;
+}
+
+static void guards_follow(struct trail *t, struct strand s, uint32_t from)
 {
     const struct graph *g = s.graph->graph;
     const struct lead *parent = t->lead[s.parent];
-    while (op && !op_decides(s.graph, op))
-        op = g->op[op].control;
+    const uint32_t guarded = parent->at.graph == s.graph && parent->label ? LABEL_OP(parent->label) : from;
+    uint32_t op = from;
+    while (op && !op_decides(s.graph, op) && g->op[op].kind != OP_CALL)
+        op = g->op[op].control ?: LABEL_OP(g->op[op].input[0]); /* The first function of a task has its `go`. */
     if (!op || !trail_claim(t, &s, LEAD_GUARDS, op))
         return;
-    const bool is_further = parent->role == WHY_GUARDED;
-    if (parent->kind == LEAD_ROW && graph_op(g, parent->label)->frame != g->op[op].frame &&
-        (is_further || s.is_history))
-        s = strand_aside(s, 1);
 
-    const bool is_minor = is_routine(s.graph, op);
-    s.is_history = false;
+    const bool is_call = g->op[op].kind == OP_CALL;
+    const bool is_further = parent->role == WHY_GUARDED;
+    if (guarded > op + STEP_OPS)
+        s = strand_aside(s, MINOR_ASIDES);
+    else if (is_call && is_further && graph_op(g, guarded)->kind == OP_BRANCH)
+        s = strand_aside(s, 1);
+    s.is_history = s.has_copy = false;
     s.crossed = WHY_RAN;
-    trail_row_add(t, &s, WHY_GUARDED, op, NULL, is_minor);
-    trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_minor ? MINOR_ASIDES : is_further), g->op[op].input[0]);
+
+    const bool is_hidden = !is_call && is_other_case(s.graph, op, guarded);
+    const bool is_minor = is_call ? !t->is_close_up || s.asides > 1 : is_hidden || is_routine(s.graph, op);
+    if (!is_hidden)
+        trail_row_add(t, &s, WHY_GUARDED, op, NULL, is_minor);
+    if (!is_call)
+        trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_minor ? MINOR_ASIDES : is_further && !parent->is_minor),
+                       g->op[op].input[0]);
     trail_lead_add(t, LEAD_GUARDS, s, g->op[op].control);
 }
 
@@ -167,27 +253,17 @@ static void row_make(struct lead *l)
     why_answer_fini(&one);
     text_copy(l->remark ?: "", l->row.remark, sizeof l->row.remark);
     for (size_t i = line_ops(g->graph, l->label, l->line, ops); i--;) {
-        if (g->graph->op[ops[i]].kind != OP_BRANCH || op_decides(g, ops[i]))
+        /* A store before this one may only have cleared the struct. */
+        if (g->graph->op[ops[i]].kind == OP_BRANCH ? op_decides(g, ops[i]) : !op_changes_state(g->graph, ops[i]))
             why_row_extend(&l->row, g, ops[i], l->line);
     }
-}
-
-/* A compiler gives the line of a nearby test to some moves and constants. Such a line did not handle the value. */
-static bool is_misplaced(const struct lead *l)
-{
-    const char *text = code_text(l->at.graph->graph->code, l->line);
-    const struct op *o = graph_op(l->at.graph->graph, l->label);
-    const bool is_test = (syntax_is_condition(text) && !strchr(text, ';')) || text_is_case(text);
-    if (!is_test || !lines_are_equal(why_line_of(l->at.graph, l->label) ?: l->line, l->line))
-        return false;
-    return l->role == WHY_PASSED || (l->role == WHY_COMPUTED && o->kind == OP_CONSTANT);
 }
 
 /* Returns the lines that are left, which are negative if the row did not fit. */
 static int row_show(const struct trail *t, struct lead *l, int room)
 {
     struct lead *shown = row_of_line(t, l->line);
-    if (!shown && is_misplaced(l))
+    if (!shown && l->is_minor && is_misplaced(l))
         return room;
     if (!shown) {
         row_make(l);
@@ -214,9 +290,11 @@ static void rows_append(const struct trail *t, size_t lead, unsigned above)
         *ARRAY_ADD(a->row, a->rows) = t->lead[lead]->row;
         above = (unsigned)a->rows;
     }
-    for (size_t i = lead + 1; i < t->leads; i++) {
-        if (t->lead[i]->at.parent == lead)
-            rows_append(t, i, above);
+    for (unsigned rank = 0; rank <= ASIDES_MOST; rank++) {
+        for (size_t i = t->lead[lead]->first_child; i; i = t->lead[i]->sibling) {
+            if (t->lead[i]->rank == rank)
+                rows_append(t, i, above);
+        }
     }
 }
 
@@ -244,8 +322,11 @@ static bool trail_grow(struct trail *t, int room)
     for (struct lead *l; room >= 0 && (l = lead_next(t));) {
         l->is_done = true;
         struct strand below = l->at;
-        for (below.parent = 0; t->lead[below.parent] != l;)
-            below.parent++;
+        below.parent = l->number;
+        if (l->at.asides > ASIDES_SHOWN && !l->at.graph->why->shows_all) {
+            t->answer->is_cut = true;
+            continue;
+        }
         if (l->kind == LEAD_VALUE)
             trail_value_follow(t, below, l->label);
         else if (l->kind == LEAD_GUARDS)
@@ -277,7 +358,8 @@ void why_trail(const struct why_start *start, struct why_answer *a)
     for (size_t i = 0; i < a->rows; i++)
         room -= why_row_height(&a->row[i]);
     start_add(&t, start);
-    a->is_cut |= !trail_grow(&t, w->shows_all ? ALL_LINES : room);
+    if (!trail_grow(&t, w->shows_all ? ALL_LINES : room))
+        a->is_cut = true;
     rows_append(&t, 0, 0);
     trail_fini(&t);
 }

@@ -8,6 +8,7 @@
 #include "why/lines.h"
 
 #define TRAIL_LEADS 6000
+#define STEP_OPS 20000 /* What is older came before the step: the start of the node, its event loop or the test. */
 
 enum lead_kind {
     LEAD_VALUE,  /* Where did this label come from? */
@@ -21,6 +22,7 @@ struct strand {
     size_t parent; /* a lead; 0 is the question */
     unsigned turn;
     unsigned asides;
+    bool has_copy; /* It has passed a copy of a struct, and further copies are minor. */
     bool is_history;       /* It has passed a store, so it follows an older copy of the value. */
     enum why_role crossed; /* WHY_SENT or WHY_SAVED, until the first row in the writer; else WHY_RAN */
 };
@@ -30,6 +32,8 @@ struct lead {
     struct strand at;
     uint32_t label;
     bool is_done;
+    size_t number, first_child, sibling;
+    unsigned rank; /* among its siblings: the main value is printed first, and guards last */
 
     enum why_role role;
     const struct code_line *line;

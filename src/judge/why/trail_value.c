@@ -195,13 +195,13 @@ static enum why_role role_of(const struct why_graph *g, uint32_t op)
     return !carries_value(o) || changes_value(g, op) ? WHY_COMPUTED : WHY_PASSED;
 }
 
-/* Whether a pointer was taken out of an array, a map or a queue. Then it matters who put it there. */
+/* Whether a pointer was taken out of an array or a queue. Then it matters who put it there. */
 static bool is_element(const struct graph *g, uint32_t pointer)
 {
     const struct op *o = graph_op(g, pointer);
     while (o->kind == OP_MOVE && (o->flags & (OP_LOADS | OP_ON_STACK)) != OP_LOADS)
         o = graph_op(g, o->input[0]);
-    return o->kind == OP_MOVE && (o->index || o->base != LABEL_OP(o->base));
+    return o->kind == OP_MOVE && (o->index || graph_op(g, o->input[0])->kind == OP_COPY);
 }
 
 static void asides_add(struct trail *t, struct strand s, uint32_t op)
@@ -219,59 +219,111 @@ static void asides_add(struct trail *t, struct strand s, uint32_t op)
     }
 }
 
+/* Whether a branch chose this assignment or this `return`, and did not also lead to the value's next use. */
+static bool is_chosen(const struct why_graph *wg, uint32_t op, uint32_t use)
+{
+    const struct graph *g = wg->graph;
+    const uint32_t guard = g->op[op].control;
+    while (use > guard)
+        use = g->op[use].control;
+    return use != guard && op_decides(wg, guard);
+}
+
+/* Such as `return ErrCompacted`. */
+static bool is_named_constant(const struct why_graph *g, uint32_t op, const struct code_line *line)
+{
+    const struct insn *i = graph_insn(g->graph, op);
+    const bool reads_global = g->graph->op[op].flags & OP_LOADS && i->base == INSN_NO_REGISTER;
+    return reads_global && text_starts(code_text(g->graph->code, line), "return") && namer_is_pointer(g->namer, op);
+}
+
+struct walk {
+    struct trail *trail;
+    struct strand strand;
+    struct hop hop;
+    const struct code_line *previous, *previous_top;
+};
+
+/* A row is major if it made or stored the value, or is in the top function. Older stores only kept a copy. */
+static void rows_add(struct walk *w, uint32_t op, enum why_role role, const struct calls *calls)
+{
+    struct trail *t = w->trail;
+    struct strand *s = &w->strand;
+    const bool is_named = !is_bulk(s->graph->graph, op);
+    const size_t depth = is_named && w->hop.top <= calls->depth ? w->hop.top : 0;
+    const struct code_line *line = calls->level[calls->depth - 1].line;
+    const struct code_line *top = depth ? calls->level[depth - 1].line : NULL;
+    const bool is_new_top = top && (!w->previous_top || !lines_are_equal(top, w->previous_top));
+    const bool is_new_function = w->previous && w->previous->function != line->function;
+    bool is_major = role == WHY_STORED ? !s->is_history && (is_named || !s->has_copy) : is_named;
+    if (role == WHY_PASSED)
+        is_major = is_named && is_new_function && t->is_close_up && !s->asides && !s->is_history;
+
+    if (is_new_top && top != line && w->previous_top) /* It got the result of a call. */
+        trail_row_add(t, s, WHY_COMPUTED, op, top, false);
+    if (is_major || (is_new_top && top == line))
+        trail_row_add(t, s, role, op, line, !is_named && !s->turn);
+    else if (role == WHY_STORED || (is_named && (!w->previous || !lines_are_equal(line, w->previous))))
+        trail_row_add(t, s, role, op, line, true);
+    s->has_copy |= role == WHY_STORED;
+    asides_add(t, *s, op);
+    if (is_new_top && top != line && !w->previous_top) /* It called a setter. */
+        trail_row_add(t, s, WHY_PASSED, op, top, false);
+
+    if (line_is_statement(s->graph->graph, op, line))
+        w->previous = line;
+    w->previous_top = top ?: w->previous_top;
+}
+
+/* False: the strand ends in the hop. */
+static bool hop_walk(struct walk *w)
+{
+    struct strand *s = &w->strand;
+    struct calls calls;
+    for (size_t i = 0; i < w->hop.ops; i++) {
+        const uint32_t op = w->hop.op[i];
+        const uint32_t guard = s->graph->graph->op[op].control;
+        if (!trail_claim(w->trail, s, LEAD_VALUE, op))
+            return false;
+        calls_at(s->graph->graph, op, &calls);
+        if (!calls.depth)
+            continue;
+
+        const bool is_constant = is_named_constant(s->graph, op, calls.level[calls.depth - 1].line);
+        rows_add(w, op, is_constant ? WHY_COMPUTED : role_of(s->graph, op), &calls);
+        if (is_constant) {
+            trail_lead_add(w->trail, LEAD_GUARDS, *s, guard);
+            return false;
+        }
+        if (i && !s->is_history && is_chosen(s->graph, op, w->hop.op[i - 1]))
+            trail_lead_add(w->trail, LEAD_GUARDS, strand_aside(*s, 2), guard);
+    }
+    return true;
+}
+
 void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
 {
     const struct graph *g = s.graph->graph;
-    struct hop h;
-    struct calls calls;
+    struct walk w = {t, .strand = s};
     if (graph_op(g, label)->kind == OP_INPUT) {
         input_follow(t, s, label);
         return;
     }
+    hop_find(s.graph, label, &w.hop);
+    if (!hop_walk(&w))
+        return;
 
-    hop_find(s.graph, label, &h);
-    const struct code_line *previous = NULL, *previous_top = NULL;
-    bool has_stored = false;
-    for (size_t i = 0; i < h.ops; i++) {
-        const uint32_t op = h.op[i];
-        if (!trail_claim(t, &s, LEAD_VALUE, op))
-            return;
-        calls_at(g, op, &calls);
-        if (!calls.depth)
-            continue;
-
-        const enum why_role role = role_of(s.graph, op);
-        const bool is_named = !is_bulk(g, op);
-        const struct code_line *line = calls.level[calls.depth - 1].line;
-        const struct code_line *top = is_named && h.top && h.top <= calls.depth ? calls.level[h.top - 1].line : NULL;
-        const bool is_new_top = top && (!previous_top || !lines_are_equal(top, previous_top));
-        const bool is_latest_store = role == WHY_STORED && !s.is_history;
-        const bool is_waypoint = t->is_close_up && !s.asides && !s.is_history && is_named && previous &&
-                                 previous->function != line->function;
-        const bool is_minor = role == WHY_PASSED ? !is_waypoint : (role == WHY_STORED ? !is_latest_store : !is_named);
-        if (is_new_top && previous_top && top != line)
-            trail_row_add(t, &s, WHY_PASSED, op, top, false);
-        if (!is_minor || (is_new_top && top == line))
-            trail_row_add(t, &s, role, op, line, !is_named && !s.turn);
-        else if (role == WHY_STORED || (is_named && (!previous || !lines_are_equal(line, previous))))
-            trail_row_add(t, &s, role, op, line, true);
-        if (is_new_top && !previous_top && top != line)
-            trail_row_add(t, &s, WHY_PASSED, op, top, false);
-        asides_add(t, s, op);
-        has_stored |= role == WHY_STORED && s.turn;
-        previous = line_is_statement(g, op, line) ? line : previous;
-        previous_top = top ?: previous_top;
-    }
-
-    uint32_t copied = h.next;
+    s = w.strand;
+    uint32_t copied = w.hop.next;
     while (graph_op(g, copied)->kind == OP_COPY)
         copied = graph_op(g, copied)->input[0];
     if (graph_op(g, copied)->kind == OP_INPUT)
         input_describe(t, &s, copied);
-    if (!LABEL_OP(h.next) && h.ops)
-        origin_follow(t, s, h.op[h.ops - 1]);
-    if (has_stored && !s.is_history)
+    if (!LABEL_OP(w.hop.next))
+        origin_follow(t, s, w.hop.op[w.hop.ops - 1]);
+    if (op_changes_state(g, label) && !is_bulk(g, LABEL_OP(label)) && !s.is_history) {
         s = strand_aside(s, 1);
-    s.is_history |= has_stored;
-    trail_lead_add(t, LEAD_VALUE, s, h.next);
+        s.is_history = true;
+    }
+    trail_lead_add(t, LEAD_VALUE, s, w.hop.next);
 }
