@@ -121,6 +121,12 @@ expect 0 "$drd" record -o host2.drd -- true
 prints merge 0 "$drd" merge --json --force -o merged.drd host1.drd host2.drd
 prints show 0 "$drd" show --json merged.drd
 prints catch 1 "$drd" catch --json --runs 1 -- false
+cc -g -o asked "$here/../nodes/asked.c"
+expect 12 "$drd" record -o asked.drd -- ./asked exit
+[ ! -x "$1/drd_machine" ] || {
+    prints why 0 "$drd" why --json asked.drd
+    prints why 0 "$drd" why --json asked.drd step 1
+}
 prints triage 1 "$drd" triage --json --no-source "$traces"
 
 # The check can fail.

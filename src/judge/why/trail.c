@@ -14,7 +14,6 @@
 #define ASIDES_SHOWN 4 /* A row that is further from the question is noise, even if the screen has room. */
 #define MINOR_ASIDES 3
 
-
 struct strand strand_aside(struct strand s, unsigned steps)
 {
     s.asides = s.asides + steps < ASIDES_MOST ? s.asides + steps : ASIDES_MOST;
@@ -59,7 +58,8 @@ static bool is_misplaced(const struct lead *l)
     struct why_graph *g = l->at.graph;
     const char *text = code_text(g->graph->code, l->line);
     const struct op *o = graph_op(g->graph, l->label);
-    const bool is_test = (syntax_is_condition(text) && !strchr(text, ';')) || text_is_case(text) || syntax_is_loop(text);
+    const bool is_test =
+        (syntax_is_condition(text) && !strchr(text, ';')) || text_is_case(text) || syntax_is_loop(text);
     if (!lines_are_equal(why_line_of(g, l->label) ?: l->line, l->line))
         return false;
     if (l->role != WHY_PASSED)
@@ -121,7 +121,7 @@ void trail_line_follow(struct trail *t, struct strand s, uint32_t op, const stru
     uint32_t ops[LINE_OPS], pointer[LINE_OPS];
     const size_t count = line_ops(g, op, line, ops), known = t->leads;
     size_t pointers = 0;
-    for (size_t i = count; i--;) {
+    for (size_t i = 0; i < count; i++) {
         const struct op *o = &g->op[ops[i]];
         bool is_base = false;
         for (size_t later = i + 1; later < count; later++)
@@ -193,10 +193,10 @@ static void guards_follow(struct trail *t, struct strand s, uint32_t from)
         return;
 
     const bool is_call = g->op[op].kind == OP_CALL;
-    const bool is_further = parent->role == WHY_GUARDED;
+    const bool is_further = parent->role == WHY_GUARDED && g->op[guarded].kind == OP_BRANCH;
     if (guarded > op + STEP_OPS)
         s = strand_aside(s, MINOR_ASIDES);
-    else if (is_call && is_further && graph_op(g, guarded)->kind == OP_BRANCH)
+    else if (is_call && is_further)
         s = strand_aside(s, 1);
     s.is_history = s.has_copy = false;
     s.crossed = WHY_RAN;
@@ -352,7 +352,7 @@ static void trail_fini(struct trail *t)
 void why_trail(const struct why_start *start, struct why_answer *a)
 {
     const struct why *w = start->graph->why;
-    struct trail t = {.answer = a, .stays_in_process = w->is_brief, .must_cross = start->line != NULL};
+    struct trail t = {.answer = a, .stays_in_process = w->is_brief, .must_cross = start->is_asked};
     t.is_close_up = t.must_cross;
     int room = w->is_brief ? BRIEF_LINES : SCREEN_LINES - 2 * (int)a->notes;
     for (size_t i = 0; i < a->rows; i++)

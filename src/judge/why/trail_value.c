@@ -140,6 +140,7 @@ static void input_follow(struct trail *t, struct strand s, uint32_t input)
         return;
     }
     s.graph = why_graph_at(s.graph->why, origin.process, origin.event, &e);
+    s.is_history = s.has_copy = false;
     s.crossed = origin.path ? WHY_SAVED : WHY_SENT;
     if (s.graph)
         trail_lead_add(t, LEAD_VALUE, s, links_written_label(s.graph->graph, &origin));
@@ -169,7 +170,8 @@ static void origin_follow(struct trail *t, struct strand s, uint32_t op)
         /* A flag or an error code stands for its guard. */
         trail_lead_add(t, LEAD_GUARDS, strand_aside(s, s.is_history), o->control);
     } else if (o->kind == OP_CALL && line) {
-        trail_line_follow(t, strand_aside(s, s.is_history), op, line);
+        trail_line_follow(t, strand_aside(s, 1), op, line);
+        trail_lead_add(t, LEAD_GUARDS, strand_aside(s, 1 + s.is_history), o->control);
     } else if (!o->input[0]) {
         unlabelled_describe(t, &s, op);
     }
@@ -242,37 +244,74 @@ struct walk {
     struct strand strand;
     struct hop hop;
     const struct code_line *previous, *previous_top;
+    uint32_t argument;  /* not 0: `previous_top` passed the value down to this operation, and has no row yet */
+    bool is_in_setter; /* The function of the latest store has not been left. */
 };
 
-/* A row is major if it made or stored the value, or is in the top function. Older stores only kept a copy. */
+/* Go gives the first value of a variable the line of the call before it. */
+static bool is_stray_constant(const struct walk *w, uint32_t op, const struct code_line *line)
+{
+    const struct graph *g = w->strand.graph->graph;
+    const char *text = code_text(g->code, line);
+    const bool is_local = w->previous && w->previous->function == line->function;
+    const bool is_plain_call = text_ends(text, ")") && !strchr(text, '=') && !text_starts(text, "return");
+    return g->op[op].kind == OP_CONSTANT && is_local && is_plain_call;
+}
+
+/* A row is major if it made or stored the value. Older stores only kept a copy. */
+static bool is_major(const struct walk *w, uint32_t op, enum why_role role, const struct code_line *line)
+{
+    const struct strand *s = &w->strand;
+    const bool is_named = !is_bulk(s->graph->graph, op);
+    const bool is_watched = w->trail->is_close_up && !s->asides && !s->is_history;
+    if (role == WHY_STORED)
+        return !s->is_history && (is_named || !s->has_copy);
+    if (role != WHY_PASSED)
+        return is_named;
+    return is_named && w->previous && w->previous->function != line->function && (is_watched || w->is_in_setter);
+}
+
+/* Adds the lines of the top function that only called others. Returns whether the operation begins a line there. */
+static bool top_rows_add(struct walk *w, uint32_t op, const struct calls *calls)
+{
+    if (!w->hop.top || w->hop.top > calls->depth)
+        return false;
+
+    const struct code_line *top = calls->level[w->hop.top - 1].line;
+    const bool is_at_top = w->hop.top == calls->depth;
+    const bool is_new = !w->previous_top || !lines_are_equal(top, w->previous_top);
+    const bool begins_line = is_at_top && (is_new || w->argument);
+    if (w->argument && is_new)
+        trail_row_add(w->trail, &w->strand, WHY_PASSED, w->argument, w->previous_top, false);
+    if (is_new || is_at_top)
+        w->argument = !is_at_top && !w->previous_top ? op : 0;
+    if (is_new && !is_at_top && w->previous_top)
+        trail_row_add(w->trail, &w->strand, WHY_COMPUTED, op, top, false);
+    w->previous_top = top;
+    return begins_line;
+}
+
 static void rows_add(struct walk *w, uint32_t op, enum why_role role, const struct calls *calls)
 {
-    struct trail *t = w->trail;
     struct strand *s = &w->strand;
-    const bool is_named = !is_bulk(s->graph->graph, op);
-    const size_t depth = is_named && w->hop.top <= calls->depth ? w->hop.top : 0;
     const struct code_line *line = calls->level[calls->depth - 1].line;
-    const struct code_line *top = depth ? calls->level[depth - 1].line : NULL;
-    const bool is_new_top = top && (!w->previous_top || !lines_are_equal(top, w->previous_top));
-    const bool is_new_function = w->previous && w->previous->function != line->function;
-    bool is_major = role == WHY_STORED ? !s->is_history && (is_named || !s->has_copy) : is_named;
-    if (role == WHY_PASSED)
-        is_major = is_named && is_new_function && t->is_close_up && !s->asides && !s->is_history;
+    const bool is_named = !is_bulk(s->graph->graph, op);
+    const bool is_top = is_named && top_rows_add(w, op, calls);
+    if (is_stray_constant(w, op, line))
+        return;
 
-    if (is_new_top && top != line && w->previous_top) /* It got the result of a call. */
-        trail_row_add(t, s, WHY_COMPUTED, op, top, false);
-    if (is_major || (is_new_top && top == line))
-        trail_row_add(t, s, role, op, line, !is_named && !s->turn);
+    /* The first row is the statement that made the value, and not a later copy. */
+    if (is_top || is_major(w, op, role, line))
+        trail_row_add(w->trail, s, role, op, line, !is_named && !s->turn);
     else if (role == WHY_STORED || (is_named && (!w->previous || !lines_are_equal(line, w->previous))))
-        trail_row_add(t, s, role, op, line, true);
-    s->has_copy |= role == WHY_STORED;
-    asides_add(t, *s, op);
-    if (is_new_top && top != line && !w->previous_top) /* It called a setter. */
-        trail_row_add(t, s, WHY_PASSED, op, top, false);
+        trail_row_add(w->trail, s, role, op, line, true);
+    asides_add(w->trail, *s, op);
 
+    s->has_copy |= role == WHY_STORED;
+    if (role == WHY_STORED || (w->previous && w->previous->function != line->function))
+        w->is_in_setter = role == WHY_STORED && !s->is_history;
     if (line_is_statement(s->graph->graph, op, line))
         w->previous = line;
-    w->previous_top = top ?: w->previous_top;
 }
 
 /* False: the strand ends in the hop. */
@@ -298,6 +337,8 @@ static bool hop_walk(struct walk *w)
         if (i && !s->is_history && is_chosen(s->graph, op, w->hop.op[i - 1]))
             trail_lead_add(w->trail, LEAD_GUARDS, strand_aside(*s, 2), guard);
     }
+    if (w->argument)
+        trail_row_add(w->trail, s, WHY_PASSED, w->argument, w->previous_top, false);
     return true;
 }
 
@@ -319,8 +360,10 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
         copied = graph_op(g, copied)->input[0];
     if (graph_op(g, copied)->kind == OP_INPUT)
         input_describe(t, &s, copied);
+    const uint32_t origin = w.hop.op[w.hop.ops - 1];
+    const bool is_allocated = g->op[origin].kind == OP_CALL && namer_is_pointer(s.graph->namer, w.hop.op[0]);
     if (!LABEL_OP(w.hop.next))
-        origin_follow(t, s, w.hop.op[w.hop.ops - 1]);
+        origin_follow(t, strand_aside(s, is_allocated ? 2 : 0), origin);
     if (op_changes_state(g, label) && !is_bulk(g, LABEL_OP(label)) && !s.is_history) {
         s = strand_aside(s, 1);
         s.is_history = true;
