@@ -114,7 +114,7 @@ static void table_read(const struct finder *f, uint32_t jump, uint64_t table, si
     }
 }
 
-/* The table's address may have been loaded long before, outside a loop. */
+/* The table's address may have been loaded long before, outside a loop. Unoptimized code may add the entry to it. */
 static void table_find(const struct finder *f, uint32_t jump, struct list *targets)
 {
     const struct insn *source = target_source(f, jump);
@@ -128,7 +128,9 @@ static void table_find(const struct finder *f, uint32_t jump, struct list *targe
         table_read(f, jump, (uint64_t)source->displacement, width, targets);
     for (uint32_t back = 1; back < f->insns && !targets->count; back++) {
         const struct insn *load = &f->insn[(jump + f->insns - back) % f->insns];
-        if (load->kind == INSN_ADDRESS && is_absolute(load) && writes(load, base))
+        const bool is_used =
+            writes(load, base) || (is_relative && back < TABLE_REACH && writes(load, source->operand[0].reg));
+        if (load->kind == INSN_ADDRESS && is_absolute(load) && is_used)
             table_read(f, jump, (uint64_t)load->displacement, width, targets);
     }
 }
