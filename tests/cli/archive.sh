@@ -20,6 +20,7 @@ done
 for package in libc6-dev libsqlite3-dev libdw-dev; do
     [ -s "$manual/licences/$package" ] || wrong "no licence of $package"
 done
+[ "$(uname -m)" != x86_64 ] || grep -q '^zydis=' "$manual/licences/README" || wrong "no licence of Zydis"
 expect 0 /usr/bin/python3 "$root/tests/tools/manual_check.py" "$manual"
 (cd "$manual" && DEBUGINFOD_URLS='' /usr/bin/python3 "$root/tests/tools/pages_check.py" "$manual" "$static" README.md \
     'drd catch=>drd catch --jobs 1 --runs 1000') || wrong "the installed README does not work"
@@ -57,6 +58,7 @@ drd replay @
 drd explore --jobs 1 --until failure -- ./flaky.test || [ $? = 1 ]
 drd shrink --jobs 1
 drd explain || [ $? = 2 ]
+[ "$(uname -m)" != x86_64 ] || drd why | grep '^ *1 .*\.go:'
 END
 chown -R 65534 bare/home
 expect 0 unshare -m sh -ec '

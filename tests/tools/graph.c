@@ -1,6 +1,7 @@
-/* graph [-s] [-n OPS] [-c CACHE] RUN PROCESS [FROM [UNTIL]]
+/* graph [-sv] [-n OPS] [-c CACHE] RUN PROCESS [FROM [UNTIL]]
  * Prints the operations and calls of a process, and statistics. -s prints only the statistics. PROCESS is a number or
- * one of its events. A negative FROM counts from the end. In labels, ~ means derived and ? means chosen. */
+ * one of its events. A negative FROM counts from the end. In labels, ~ means derived and ? means chosen.
+ * -v verifies a sample of the loads, by breakpoints in another replay and by taps in another graph. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -9,6 +10,8 @@
 #include <unistd.h>
 
 #include "graph/graph.h"
+
+#define SAMPLES 40
 
 static void label_print(const char *name, uint32_t label)
 {
@@ -91,6 +94,49 @@ static void graph_print(const struct graph *g, bool is_brief)
            g->from, g->until, g->executed, g->ops - 1, g->calls, resumed, differing, g->gaps);
 }
 
+static bool sample_verify(struct tracer *t, const struct op *op, const struct graph_tap *tap, struct drd_error *e)
+{
+    const struct tracer_visit visit = {{TRACER_BREAK, 0, tap->pc}, tap->pc, op->event, op->visit};
+    const struct tracer_stop *stop = tracer_goto_visit(t, &visit, e);
+    uint64_t value = 0;
+    if (!stop)
+        return false;
+    tracer_read(t, op->address, &value, op->size);
+    const bool is_tapped = tap->label == op->input[0] && tap->at.control == op->control;
+    return (stop->reason == TRACER_HIT && value == op->value && is_tapped) ||
+           error_set(e, DRD_EXIT_DIFFERS, "@%u %" PRIx64 "#%u: the replay has %#" PRIx64 ", and the tap %u", op->event,
+                     tap->pc, op->visit, value, tap->label);
+}
+
+static bool graph_verify(const struct graph *g, struct graph_request r, struct drd_error *e)
+{
+    struct graph_tap tap[SAMPLES];
+    const struct op *sample[SAMPLES];
+    for (size_t i = 1; i < g->ops && r.taps < SAMPLES; i++) {
+        const struct op *op = &g->op[i];
+        if (op->kind != OP_MOVE || !(op->flags & OP_LOADS) || op->visit > 100 || op->input[0] & LABEL_DERIVED)
+            continue;
+        sample[r.taps] = op;
+        tap[r.taps++] =
+            (struct graph_tap){g->insn[op->insn].pc, op->event, op->visit, INSN_NO_REGISTER, .address = op->address};
+        i += g->ops / SAMPLES;
+    }
+
+    r.tap = tap;
+    struct graph *tapped = graph_make(&r, e);
+    struct tracer *t =
+        tapped ? tracer_open(r.store, r.process, r.processes, &(struct tracer_options){r.number, .goes_back = true}, e)
+               : NULL;
+    bool ok = t;
+    for (size_t i = 0; ok && i < r.taps; i++)
+        ok = sample_verify(t, sample[i], &tapped->tap[i], e);
+    if (ok)
+        printf("%zu loads verified\n", r.taps);
+    tracer_close(t);
+    graph_free(tapped);
+    return ok;
+}
+
 static bool request_read(struct graph_request *r, char **word, struct drd_error *e)
 {
     struct store_process *all;
@@ -114,11 +160,12 @@ static bool request_read(struct graph_request *r, char **word, struct drd_error 
 
 int main(int argc, char **argv)
 {
-    struct drd_error e = {.message = "usage: graph [-s] [-n OPS] [-c CACHE] RUN PROCESS [FROM [UNTIL]]"};
+    struct drd_error e = {.message = "usage: graph [-sv] [-n OPS] [-c CACHE] RUN PROCESS [FROM [UNTIL]]"};
     struct graph_request r = {0};
-    bool is_brief = false;
-    for (int option; (option = getopt(argc, argv, "+sn:c:")) != -1;) {
+    bool is_brief = false, verifies = false;
+    for (int option; (option = getopt(argc, argv, "+svn:c:")) != -1;) {
         is_brief |= option == 's';
+        verifies |= option == 'v';
         if (option == 'n')
             r.most_ops = strtoul(optarg, NULL, 10);
         if (option == 'c')
@@ -126,7 +173,8 @@ int main(int argc, char **argv)
     }
 
     struct graph *g = argc - optind >= 2 && request_read(&r, argv + optind, &e) ? graph_make(&r, &e) : NULL;
-    if (g)
+    const bool ok = g && (!verifies || graph_verify(g, r, &e));
+    if (ok)
         graph_print(g, is_brief);
     else
         fprintf(stderr, "%s\n", e.message);
@@ -134,5 +182,5 @@ int main(int argc, char **argv)
     code_close(r.code);
     store_processes_free((struct store_process *)r.process, r.processes);
     store_close(r.store);
-    return !g;
+    return !ok;
 }

@@ -15,6 +15,7 @@
 #define WORTH_CACHING (7 * SECOND / 10) /* Like the next, this is processor time. */
 #define HALF_DUE (10 * SECOND)          /* If half of the events take longer, the graph begins again, and later. */
 #define EVENTS_LEAST 500                /* that it then covers */
+#define PAUSES_MOST 128                 /* of one stretch: 500 million instructions, or about 15 s */
 #define LOOK_EVERY (SECOND / 10)
 #define REGISTER_R11 11
 
@@ -123,11 +124,19 @@ static bool order_give(struct making *m, enum wire_word order)
     return ok;
 }
 
+/* A process that was killed in a loop has a last stretch without an end. */
+static unsigned pauses_most(const struct making *m)
+{
+    const struct store_process *p = store_process_find(m->request->process, m->request->processes, m->request->number);
+    return m->stretch.event >= p->events && !trace_is_crash(p->status) ? 1 : PAUSES_MOST;
+}
+
+/* If the stretch is too long, the machine stays in its middle, and it becomes a gap. */
 static bool machine_run(struct making *m)
 {
     m->machine.wire->stretch = m->stretch;
-    for (enum wire_word order = WIRE_RUN; may_go_on(m) && order_give(m, order); order = WIRE_GO_ON) {
-        if (m->result.end != END_PAUSE)
+    for (unsigned pauses = 0; may_go_on(m) && order_give(m, pauses ? WIRE_GO_ON : WIRE_RUN); pauses++) {
+        if (m->result.end != END_PAUSE || pauses == pauses_most(m))
             return true;
     }
     return false;
@@ -140,7 +149,7 @@ static bool registers_agree(const struct wire_result *r, struct stretch_register
         real.value[REGISTER_R11] = r->registers.value[REGISTER_R11];
         real.pc = r->registers.pc;
     }
-    return !memcmp(&real, &r->registers, sizeof real);
+    return r->end != END_PAUSE && !memcmp(&real, &r->registers, sizeof real);
 }
 
 static bool memory_agrees(const struct making *m)

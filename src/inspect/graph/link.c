@@ -12,6 +12,7 @@
 
 #include "util/installed.h"
 
+#define LIBRARIES "drd_machine.libraries"
 #define PATIENCE 120 /* seconds for one turn, which takes less than one */
 
 /* The archive runs on any libc, so it carries the machine's libraries and their linker. */
@@ -19,7 +20,7 @@ static bool spawn(struct machine_link *m, char *program, int socket, int memory)
 {
     char linker[PATH_MAX], libraries[PATH_MAX], option[] = "--library-path";
     char *words[] = {linker, option, libraries, program, NULL};
-    const bool is_carried = installed_find("machine/ld.so", linker) && installed_find("machine", libraries);
+    const bool is_carried = installed_find(LIBRARIES "/ld.so", linker) && installed_find(LIBRARIES, libraries);
     char **command = is_carried ? words : words + 3;
 
     posix_spawn_file_actions_t actions;

@@ -26,7 +26,8 @@ enum op_kind {
     OP_BRANCH, /* input[0] set the flags, or is a computed target. `value` is the next pc. */
     OP_CALL,   /* also a tail call. `value` is the callee, input[0] a computed callee, `address` the stack pointer. */
     /* A followed function begins. `control` is the OP_CALL that led here, perhaps through a library, or 0. `value`
-     * identifies the goroutine or thread, and `address` is the stack pointer. */
+     * identifies the goroutine or thread, and `address` is the stack pointer. Without `control`, input[0] is the
+     * OP_CALL that started that task, or 0. */
     OP_ENTER,
     OP_RETURN, /* `value` and input[0] are those of rax. */
     /* A library stored input[0] outside the stack, as append, a channel or a map does. It has the instruction, the
@@ -39,15 +40,17 @@ enum op_kind {
 };
 
 enum op_flag {
-    OP_LOADS = 1,         /* from `address` */
-    OP_STORES = 2,        /* to `address`. `other` is the old value. Except in OP_COMPUTE, input[1] is its label. */
-    OP_ON_STACK = 4,      /* `address` is on the running task's stack. */
-    OP_IS_CHECK = 8,      /* Exactly one way of the branch is doomed (code/blocks.h). */
-    OP_IS_DOOMED = 16,    /* The check went that way. */
-    OP_IS_RESUMED = 32,   /* OP_ENTER: the function began before the graph. */
-    OP_DIFFERS = 64,      /* The copy did not have the value of its source, so input[0] was cleared. */
-    OP_IS_CUT = 128,      /* OP_BRANCH: later rounds of this long loop have no operations. */
-    OP_JOINS_BYTES = 256, /* The move takes bytes that a system call read as one value. input[0] is the first byte. */
+    OP_LOADS = 1,       /* from `address` */
+    OP_STORES = 2,      /* to `address`. `other` is the old value. Except in OP_COMPUTE, input[1] is its label. */
+    OP_ON_STACK = 4,    /* `address` is on the running task's stack. */
+    OP_IS_CHECK = 8,    /* Exactly one way of the branch is doomed (code/blocks.h). */
+    OP_IS_DOOMED = 16,  /* The check went that way. */
+    OP_IS_RESUMED = 32, /* OP_ENTER: the function began before the graph. */
+    OP_DIFFERS = 64,    /* The copy did not have the value of its source, so input[0] was cleared. */
+    OP_IS_CUT = 128,    /* OP_BRANCH: later rounds of this long loop have no operations. */
+    /* It moves several bytes of input, which may be several fields. input[0] is that of the first byte, and only the
+     * first byte gets its label. */
+    OP_JOINS_BYTES = 256,
 };
 
 struct op {

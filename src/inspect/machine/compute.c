@@ -1,5 +1,6 @@
 /* Instructions whose values a stub computes. This file gives the results their labels. */
 #include "machine/memory.h"
+#include "util/alloc.h"
 
 struct sources {
     uint32_t label[2];
@@ -203,15 +204,52 @@ void compute_exchange(const struct decoded *d)
     }
 }
 
+/* cmpsb and scasb, which older compilers use for strcmp and strlen. Only the last round has an operation. */
+void compute_scan(const struct decoded *d)
+{
+    const bool has_two = d->operand[1].cell == CELL_MEMORY;
+    const int step = machine.thread.goes_down ? -1 : 1;
+    struct cell a = CELL(RAX), b;
+    if (d->repeats && !CELL(RCX).word)
+        return;
+    do {
+        if (has_two)
+            memory_load(CELL(RSI).word, &a, 1);
+        memory_load(CELL(RDI).word, &b, 1);
+        CELL(RSI).word += has_two ? step : 0;
+        CELL(RDI).word += step;
+    } while (d->repeats && --CELL(RCX).word && (*a.byte == *b.byte) == d->condition);
+
+    __asm__("cmpb %2, %1; lahf; seto %%al" : "=a"(machine.thread.flags) : "q"(*a.byte), "q"(*b.byte));
+    if (machine.records)
+        op_add(OP_COMPARE, *a.label, *b.label, *a.byte, 1)->other = *b.byte;
+    machine.thread.flags_label = machine.records ? op_label(RANK_VALUE) : label_merge(*a.label, *b.label);
+    string_relabel(d, label_merge(machine.thread.flags_label, 0));
+}
+
+void compute_rotate(struct decoded *d)
+{
+    const struct operand *from = &d->operand[d->operands - 2];
+    if (d->memory_size)
+        memory_load(machine.address, &CELL(CELL_MEMORY), d->memory_size);
+    const uint32_t *label = CELL(from->cell).label;
+    if (label[0] == label[from->size - 1])
+        compute_execute(d);
+    else
+        compute_shuffle(d);
+}
+
 /* ---- vectors ---- */
 
-static bool lane_goes_on(const struct cell *in, unsigned count, unsigned from, unsigned to)
+/* Logical instructions have no elements, so the operands' fields count. */
+static unsigned lane_size(const struct decoded *d, const struct cell *in, unsigned count, unsigned from)
 {
-    for (unsigned k = 0; k < count; k++) {
-        if (in[k].label[from] != in[k].label[to])
-            return false;
-    }
-    return true;
+    if (count && d->element)
+        return d->element;
+    unsigned size = 8 - from % 8;
+    for (unsigned k = 0; k < count; k++)
+        size = field_size(in[k].label + from, size);
+    return size;
 }
 
 void compute_lanes(const struct decoded *d)
@@ -226,10 +264,8 @@ void compute_lanes(const struct decoded *d)
     }
     d->stub();
 
-    const unsigned element = d->element && d->element <= 8 ? d->element : 1;
     for (unsigned from = 0, end; from < to->size; from = end) {
-        for (end = from + element; end % 8 && lane_goes_on(in, count, from, end);)
-            end += element;
+        end = from + lane_size(d, in, count, from);
         struct sources s = {0};
         for (unsigned k = 0; k < count; k++)
             source_add(&s, in[k].label[from], bytes_value(in[k].byte + from, end - from));
@@ -241,7 +277,8 @@ void compute_lanes(const struct decoded *d)
         labels_fill(out->label + to->size, count ? 0 : out->label[0], CELL_BYTES - to->size);
 }
 
-/* The stub shuffles numbered bytes first. That shows where each byte goes, for any instruction of this kind. */
+/* The stub shuffles numbered bytes first. That shows where each byte goes, for any instruction of this kind. The upper
+ * half of an element that is packed gets no numbers, or it would saturate. */
 static void shuffle_trace(const struct decoded *d, uint8_t origin[CELL_BYTES])
 {
     uint8_t saved[OPERANDS][CELL_BYTES];
@@ -251,7 +288,7 @@ static void shuffle_trace(const struct decoded *d, uint8_t origin[CELL_BYTES])
     for (unsigned k = 0; k < count; k++) {
         const unsigned cell = d->operand[k].cell;
         for (unsigned i = 0; i < CELL_BYTES && !(d->selector && cell == d->operand[d->selector].cell); i++)
-            CELL(cell).byte[i] = 1 + CELL_BYTES * k + i;
+            CELL(cell).byte[i] = d->element && i % d->element >= d->element / 2u ? 0 : 1 + CELL_BYTES * k + i;
     }
     d->stub();
     memcpy(origin, CELL(d->operand[0].cell).byte, CELL_BYTES);
@@ -264,16 +301,21 @@ static void shuffle_trace(const struct decoded *d, uint8_t origin[CELL_BYTES])
     }
 }
 
-void compute_shuffle(const struct decoded *d)
+void compute_shuffle(struct decoded *d)
 {
     const struct operand *to = &d->operand[0];
-    const unsigned size = to->cell < CELL_VECTOR ? 8 : CELL_BYTES;
-    uint8_t origin[CELL_BYTES];
+    const unsigned size = to->cell == CELL_MEMORY  ? to->size
+                          : to->cell < CELL_VECTOR ? 8
+                          : d->is_vex              ? CELL_BYTES
+                                                   : CELL_BYTES / 2;
+
     uint32_t label[CELL_BYTES];
     if (operand_is_go_zero(d, &d->operand[1]))
         labels_fill(CELL(CELL_GO_ZERO).label, machine.records ? 0 : machine.made, CELL_BYTES / 2);
     memory_fetch(d);
-    shuffle_trace(d, origin);
+    if (!d->origin || d->selector)
+        shuffle_trace(d, d->origin = d->origin ?: xmalloc(CELL_BYTES));
+    const uint8_t *origin = d->origin;
     d->stub();
 
     for (unsigned i = 0; i < size; i++) {

@@ -4,6 +4,8 @@
 
 #define ROUNDS_MOST 4096 /* of a loop without a call */
 #define UNWIND_MOST 1000 /* frames */
+#define POINTER_LEAST (1ull << 39)
+#define POINTER_END (1ull << 47)
 #define NO_CUT UINT32_MAX
 
 static uint32_t straight_from;     /* the first operation since the latest call or return */
@@ -35,6 +37,7 @@ static void frame_begin(uint32_t call, enum op_flag flags)
     struct op *op = op_add(OP_ENTER, 0, 0, thread_task(), 8);
     op->address = CELL(RSP).word;
     op->flags = flags;
+    op->input[0] = call || flags ? 0 : thread_starter();
     t->control = t->frame = machine.next_op - 1;
 }
 
@@ -117,6 +120,9 @@ static void guard_open(struct decoded *d, uint32_t cause, uint64_t to)
 static void choice_open(const struct decoded *d, uint32_t cause)
 {
     struct thread *t = &machine.thread;
+    const uint64_t value = op_at(label_op(cause))->value;
+    if (value >= POINTER_LEAST && value < POINTER_END) /* Tests of a pointer's alignment or bounds say nothing. */
+        return;
     text_find_joins(d->function);
     if (d->doomed)
         return;

@@ -17,6 +17,8 @@ enum trait {
     TESTS_BIT = 64,
     STEERED_BY_LAST = 128, /* operand, unless that is an immediate */
     STEERED_BY_SECOND = 256,
+    IS_LOGICAL = 512,
+    PACKS = 1024,
 };
 
 /* The first matching row counts. The patterns are for fnmatch(3), and omit the "v" of AVX. */
@@ -63,14 +65,17 @@ static const struct rule {
     {"cmp comis? ucomis?", DO_COMPARE, INSN_COMPARE, 0},
     {"test", DO_COMPARE, INSN_TEST, MASKS},
     {"bt", DO_COMPARE, INSN_TEST, TESTS_BIT},
-    {"pxor xorp? psub* pcmpeq? pcmpgt?", DO_LANES, INSN_OTHER, CLEARS},
+    {"pxor xorp?", DO_LANES, INSN_OTHER, CLEARS | IS_LOGICAL},
+    {"pand* por andp? andnp? orp?", DO_LANES, INSN_OTHER, IS_LOGICAL},
+    {"psub* pcmpeq? pcmpgt?", DO_LANES, INSN_OTHER, CLEARS},
+    {"pack*", DO_SHUFFLE, INSN_OTHER, PACKS},
+    {"ro[lr] rorx", DO_ROTATE, INSN_OTHER, 0},
     {"permd permps", DO_SHUFFLE, INSN_OTHER, STEERED_BY_SECOND},
     {"pshufb permilp? *blendv*", DO_SHUFFLE, INSN_OTHER, STEERED_BY_LAST},
     {"*unpck* *shuf* perm* *blend* *broadcast* palignr ps?ldq pinsr? pextr? insert[fip]* extract* pmov?x* mov*dup "
      "movhlps movlhps",
      DO_SHUFFLE, INSN_OTHER, 0},
-    {"padd* pand* por andp? andnp? orp? pmin* pmax* pmull? ps[lr][al]* addp? subp? mulp? divp?", DO_LANES, INSN_OTHER,
-     0},
+    {"padd* pmin* pmax* pmul* ps[lr][al]* addp? subp? mulp? divp?", DO_LANES, INSN_OTHER, 0},
     /* These have effects or inputs besides their operands. */
     {"cpuid rd* wr* sys* int* iret* in out enter xbegin xend xabort xlat *gather*", DO_UNKNOWN, INSN_OTHER, 0},
     {"*", DO_COMPUTE, INSN_OTHER, 0},
@@ -154,6 +159,15 @@ static bool ends_with_equal_registers(const struct decoded *d)
     return last->cell < CELL_X87 && last->cell == last[-1].cell && last->offset == last[-1].offset;
 }
 
+/* Zydis gives 4 bytes for paddb, but the name's suffix tells. */
+static uint8_t element_size(const char *name)
+{
+    const char *last = name + strlen(name) - 1;
+    if (*last == 'q' || !strcmp(last - 1, "pd"))
+        return 8;
+    return *last == 'b' ? 1 : *last == 'w' ? 2 : 4;
+}
+
 /* Decides on which operands, and on which of their bytes, the result depends. */
 static void sources_choose(struct decoded *d, const struct zydis *z, unsigned traits)
 {
@@ -180,21 +194,30 @@ static void sources_choose(struct decoded *d, const struct zydis *z, unsigned tr
         p[1] = divisor;
         p[2].is_read = false;
     }
+    if (d->action == DO_LANES && !(traits & IS_LOGICAL))
+        d->element = element_size(ZydisMnemonicGetString(z->is.mnemonic));
+    if (traits & PACKS)
+        d->element = 2 * element_size(ZydisMnemonicGetString(z->is.mnemonic));
+    if (d->action == DO_ROTATE && (!has_immediate || d->immediate % 8 || p->size < 4))
+        d->action = DO_COMPUTE;
     d->is_shift = traits & (SHIFTS | DIVIDES);
     d->is_bit_string = traits & TESTS_BIT && d->memory_size && !has_immediate;
 }
 
-/* movs and stos get the operands of a move. */
+/* The first operand is at rdi. The second is at rsi, or is rax. */
 static void string_read(struct decoded *d, const struct zydis *z)
 {
-    const bool copies = (z->is.opcode | 1) == 0xa5, fills = (z->is.opcode | 1) == 0xab;
-    d->action = copies || fills ? DO_STRING : DO_UNKNOWN;
-    d->repeats = z->is.attributes & ZYDIS_ATTRIB_HAS_REP;
+    const bool stores = (z->is.opcode | 1) == 0xa5 || (z->is.opcode | 1) == 0xab;
+    const bool scans = z->is.mnemonic == IS(CMPSB) || z->is.mnemonic == IS(SCASB);
+    d->action = stores ? DO_STRING : scans ? DO_SCAN : DO_UNKNOWN;
+    d->repeats = z->is.attributes & (ZYDIS_ATTRIB_HAS_REP | ZYDIS_ATTRIB_HAS_REPE | ZYDIS_ATTRIB_HAS_REPNE);
+    d->condition = !(z->is.attributes & ZYDIS_ATTRIB_HAS_REPNE); /* It goes on while the bytes are equal. */
     d->element = z->is.operand_width / 8;
     d->base = RDI;
     d->operands = 2;
-    d->operand[0] = (struct operand){.cell = CELL_MEMORY, .size = d->element, .is_written = copies || fills};
-    d->operand[1] = (struct operand){.cell = copies ? CELL_MEMORY : RAX, .size = d->element, .is_read = true};
+    d->operand[0] = (struct operand){.cell = CELL_MEMORY, .size = d->element, .is_written = stores};
+    d->operand[1] =
+        (struct operand){.cell = z->is.opcode < 0xa8 ? CELL_MEMORY : RAX, .size = d->element, .is_read = true};
 }
 
 static bool needs_stub(enum action action)
@@ -282,7 +305,6 @@ static bool instruction_read(struct decoded *d, const uint8_t *code, size_t size
     const ZydisAccessedFlags *flags = z->is.cpu_flags;
     d->length = z->is.length;
     d->condition = z->is.opcode % 16;
-    d->element = z->is.operand_count ? z->operand[0].element_size / 8 : 0;
     d->is_vex = z->is.encoding == ZYDIS_INSTRUCTION_ENCODING_VEX;
     d->is_short_address = z->is.address_width == 32;
     d->is_signed = rule_of(z->is.mnemonic)->traits & SIGNED;

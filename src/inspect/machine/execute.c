@@ -86,8 +86,9 @@ ALWAYS_INLINE bool condition_holds(unsigned condition)
     const bool overflow = flags & 1, carry = flags & 0x100, parity = flags & 0x400, zero = flags & 0x4000,
                sign = flags & 0x8000;
     const bool less = sign != overflow;
-    const bool holds[] = {overflow, carry, zero, carry | zero, sign, parity, less, less | zero, !CELL(RCX).word};
-    return holds[condition / 2] != condition % 2;
+    const unsigned holds = overflow | carry << 1 | zero << 2 | (carry | zero) << 3 | sign << 4 | parity << 5 |
+                           less << 6 | (less | zero) << 7;
+    return condition == CONDITION_NO_COUNT ? !CELL(RCX).word : (holds >> condition / 2 ^ condition) & 1;
 }
 
 ALWAYS_INLINE struct decoded *successor(struct decoded *d, struct decoded **known, uint64_t pc)
@@ -183,9 +184,9 @@ ALWAYS_INLINE struct decoded *execute(struct decoded *d)
 {
     switch ((enum action)d->action) {
     case DO_DECODE:
-    case DO_UNKNOWN: execute_stop(END_UNKNOWN);
+    case DO_UNKNOWN: execute_stop(d->pc < WIRE_PAGE ? END_FAULT : END_UNKNOWN);
     case DO_SYSCALL: CELL(RCX).word = d->pc + d->length; execute_stop(END_CALL);
-    case DO_GATE: execute_stop(END_CALL);
+    case DO_GATE: execute_stop(d->pc == machine.wire->stretch.gate ? END_CALL : END_UNKNOWN);
     case DO_BRANCH: return branch_execute(d);
     case DO_JUMP:
     case DO_CALL:
@@ -216,6 +217,8 @@ ALWAYS_INLINE struct decoded *execute(struct decoded *d)
     case DO_EXCHANGE_ADD: compute_exchange(d); break;
     case DO_COMPUTE:
     case DO_COMPARE: compute_execute(d); break;
+    case DO_SCAN: compute_scan(d); break;
+    case DO_ROTATE: compute_rotate(d); break;
     case DO_LANES: compute_lanes(d); break;
     case DO_SHUFFLE: compute_shuffle(d); break;
     }
@@ -235,7 +238,7 @@ static __attribute__((noinline)) void loop(void)
     stopped_by = END_PAUSE;
 }
 
-/* A fault in a library counts as one of the call. In a division, the divisor takes the place of the pointer. */
+/* A fault in a library counts as one of the call. A divisor or a null callee takes the place of the pointer. */
 static void fault_note(void)
 {
     const struct decoded *d = machine.now;
@@ -250,6 +253,8 @@ static void fault_note(void)
     struct op *op = op_add(OP_MOVE, 0, 0, 0, 0);
     if (divides)
         op->base = label_export(CELL(d->operand[1].cell).label[0]);
+    else if (d->pc < WIRE_PAGE)
+        op->base = call.input[0];
     else
         op_access(op, OP_LOADS, machine.address);
     if (!d->number) {

@@ -19,7 +19,7 @@ enum rank {
     RANK_CHOSEN = 4,
     RANK_CONSTANT = 7, /* such as the argument for the base of a number */
     RANK_VALUE = 9,
-    RANK_INPUT = 11, /* one byte that a system call read */
+    RANK_INPUT = 11, /* a byte that a system call read, or a copy of it */
 };
 #define RANK_SHIFT 28
 #define RANK_UNIT (1u << RANK_SHIFT)
@@ -82,6 +82,7 @@ enum cell_number {
     RDI,
     RBP,
     RSP,
+    R8,
     R11 = 11,
     R14 = 14,
     CELL_VECTOR = 16,
@@ -131,6 +132,7 @@ enum action {
     DO_EXCHANGE_IF,
     DO_EXCHANGE_ADD,
     DO_STRING,
+    DO_SCAN,
     DO_DIRECTION,
     DO_ADDRESS,
     DO_PUSH,
@@ -147,6 +149,7 @@ enum action {
     DO_CLEAR_UPPER,
     DO_COMPUTE, /* From here on, a stub does the work. */
     DO_COMPARE,
+    DO_ROTATE,  /* by whole bytes. Compilers swap two fields so. */
     DO_LANES,   /* Each element of the result depends on the same elements of the operands. */
     DO_SHUFFLE, /* Each byte of the result is a byte of an operand, or zero. */
 };
@@ -181,6 +184,7 @@ struct decoded {
     struct function *function;
     uint64_t join, doomed; /* of a branch: addresses, or 0 */
     uint32_t event, visit;
+    uint8_t *origin;                   /* of each byte of a shuffle, once it has run */
     uint32_t last_op, rounds, loop_op; /* for cutting long loops */
 };
 
@@ -236,8 +240,9 @@ const struct op *op_at(uint32_t number); /* all zeros if it is 0, or was overwri
 /* Appends an operation of the current instruction. */
 struct op *op_add(enum op_kind kind, uint32_t first, uint32_t second, uint64_t value, unsigned size);
 void op_access(struct op *op, enum op_flag how, uint64_t address);
-uint32_t op_label(enum rank rank);     /* of the latest operation */
-uint32_t label_export(uint32_t label); /* as op.h has it */
+uint32_t op_label(enum rank rank);                         /* of the latest operation */
+uint32_t label_export(uint32_t label);                     /* as op.h has it */
+unsigned field_size(const uint32_t *label, unsigned most); /* How many of these bytes are one value? */
 /* Makes an operation for each field of a value, and relabels it. `how` is OP_LOADS, OP_STORES or 0. */
 void ops_move(struct cell *value, unsigned size, enum op_flag how, uint64_t address);
 void ops_copy(struct cell *value, unsigned size, uint64_t address, uint32_t pointer); /* A library stores it. */
@@ -269,6 +274,7 @@ void threads_forget(void);
 void thread_switch_stack(void);
 bool thread_has_on_stack(uint64_t address);
 uint64_t thread_task(void);
+uint32_t thread_starter(void); /* the OP_CALL that started the task, or 0 */
 void thread_set_flags(uint64_t flags);
 uint64_t thread_flags(void);
 
@@ -292,14 +298,17 @@ void move_execute(const struct decoded *d);
 void move_select(const struct decoded *d, bool holds);
 void move_exchange(const struct decoded *d);
 void move_string(const struct decoded *d);
+void string_relabel(const struct decoded *d, uint32_t count); /* the registers that it has advanced */
 void move_vectors(const struct decoded *d);
 void move_to(const struct decoded *d, const struct operand *to, const struct operand *from, struct cell *value);
 
 void compute_execute(const struct decoded *d);
 void compute_address(const struct decoded *d);
 void compute_exchange(const struct decoded *d);
+void compute_scan(const struct decoded *d);
+void compute_rotate(struct decoded *d);
 void compute_lanes(const struct decoded *d);
-void compute_shuffle(const struct decoded *d);
+void compute_shuffle(struct decoded *d);
 
 bool execute_init(void);
 void execute_stretch(bool begins); /* or goes on after a pause */

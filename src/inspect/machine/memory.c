@@ -38,7 +38,8 @@ static bool is_valid(const struct page *p)
     return p && p->fetched >= valid_from;
 }
 
-/* The evicted page loses its labels. The first round spares the pages that this stretch has read. */
+/* The evicted page loses its labels. The first round spares the pages that this stretch has read. NULL: it has
+ * written them all, and ends with a fault that the replay will not confirm. */
 static struct page *page_evict(void)
 {
     static size_t hand;
@@ -52,12 +53,14 @@ static struct page *page_evict(void)
         memset(labels_of(p), 0, sizeof *labels);
         return p;
     }
-    execute_stop(END_FULL);
+    return NULL;
 }
 
 static struct page *page_create(const struct wire_page *from)
 {
     struct page *p = page_count < WIRE_PAGES ? &pages[page_count++] : page_evict();
+    if (!p)
+        return NULL;
     *p = (struct page){.address = from->address, .fetched = stretch, .labelled = stretch, .is_static = from->is_static};
     memcpy(bytes_of(p), from->byte, WIRE_PAGE);
     map_put(&by_number, p->address / WIRE_PAGE, p);
@@ -203,8 +206,8 @@ void memory_set_label(uint64_t address, uint32_t label)
 
 bool memory_is_static(uint64_t address)
 {
-    const struct page *p = page_at(address);
-    return p && p->is_static;
+    const struct recent_page *p = &memory_recent[false][address / WIRE_PAGE % MEMORY_RECENT];
+    return pages[(p->label - labels[0]) / WIRE_PAGE].is_static;
 }
 
 void memory_excuse(uint64_t address)

@@ -17,8 +17,8 @@ void memory_begin(void); /* of a stretch: takes over what the system has changed
 void memory_end(void);   /* lists the written pages for drd */
 void memory_doubt(void); /* Any page may have changed. */
 void memory_forget(void);
-void memory_excuse(uint64_t address); /* The copy of this page may differ from the replay's. */
-bool memory_is_static(uint64_t address);
+void memory_excuse(uint64_t address);    /* The copy of this page may differ from the replay's. */
+bool memory_is_static(uint64_t address); /* It must just have been loaded. */
 /* These do not fault. They return the number of bytes that can be read. */
 size_t memory_peek(uint64_t address, void *to, size_t size);
 size_t memory_code(uint64_t address, uint8_t *to, size_t size); /* text_changed is called if it changes */

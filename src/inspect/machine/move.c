@@ -2,6 +2,7 @@
 #include "machine/memory.h"
 
 #define TABLE_ENTRY_MOST 4   /* bytes */
+#define PASSED_MOST 8        /* moves */
 #define STRING_RECORDED 2048 /* bytes of a string instruction that get operations */
 
 /* For each register: the label of the pointer through which a library last loaded it, and the label that it got. */
@@ -9,13 +10,33 @@ static struct {
     uint32_t pointer, value;
 } loaded[CELLS];
 
-/* An entry of a constant table, as of digits, stands for the value that selected it. */
+/* The value from which a library has computed a pointer, or 0. Followed code may have passed the pointer on. */
+static uint32_t pointer_origin(uint32_t label)
+{
+    if (!label_is_exact(label))
+        return label;
+    const struct op *op = op_at(label_op(label));
+    for (int i = 0; i < PASSED_MOST && (op->kind == OP_MOVE || op->kind == OP_COPY); i++) {
+        if (op->input[0] & LABEL_DERIVED)
+            return label_merge(label_make(RANK_VALUE, LABEL_OP(op->input[0])), 0);
+        op = op_at(op->input[0] & LABEL_CHOSEN ? 0 : op->input[0]);
+    }
+    return 0;
+}
+
+/* An entry of a constant table stands for the value that selected it: a digit, or a small number in a Go interface. */
 static void table_label(const struct decoded *d, struct cell *value, unsigned size)
 {
-    const uint32_t base = CELL(d->base).label[0];
-    const bool is_passed = label_is_exact(base) && d->index == CELL_NONE;
-    const uint32_t selector = label_merge(is_passed ? 0 : base, CELL(d->index).label[0]);
-    if (label_is_data(selector) && memory_is_static(machine.address))
+    const struct cell *offset = &CELL(CELL(d->index).word <= CELL(d->base).word ? d->index : d->base);
+    const bool is_looked_up = size == 1 && offset->word <= UINT8_MAX && label_rank(offset->label[0]) > RANK_CONSTANT;
+    const bool is_static = !value->label[0] && memory_is_static(machine.address);
+    if (!is_static && (!is_looked_up || label_is_exact(offset->label[0])))
+        return;
+    const uint32_t pointer = pointer_origin(CELL(d->base == CELL_NONE ? d->index : d->base).label[0]);
+    const uint32_t selector = label_merge(offset->label[0], is_static ? pointer : 0);
+    const bool is_own_number =
+        label_rank(selector) > RANK_CHOSEN && op_at(label_op(selector))->value == bytes_value(value->byte, size);
+    if (label_is_data(selector) && (is_own_number || (size <= TABLE_ENTRY_MOST && !d->number)))
         labels_fill(value->label, selector, size);
 }
 
@@ -24,10 +45,11 @@ ALWAYS_INLINE void read_inline(const struct decoded *d, const struct operand *fr
     const struct cell *cell = &CELL(from->cell);
     if (from->cell == CELL_MEMORY) {
         memory_load(machine.address, value, from->size);
+        const bool is_selected = label_is_data(CELL(d->base).label[0] | CELL(d->index).label[0]);
+        if (is_selected && from->size <= 8 && !label_is_data(value->label[0]))
+            table_label(d, value, from->size);
         if (machine.records)
             ops_move(value, from->size, OP_LOADS, machine.address);
-        else if (from->size <= TABLE_ENTRY_MOST && !value->label[0])
-            table_label(d, value, from->size);
     } else if (from->cell == CELL_IMMEDIATE) {
         value->word = d->immediate;
         labels_fill(value->label, machine.records ? 0 : control_constant(), 8);
@@ -180,6 +202,15 @@ static void string_fetch(const struct decoded *d, struct cell *value, unsigned s
     }
 }
 
+void string_relabel(const struct decoded *d, uint32_t count)
+{
+    labels_fill(CELL(RDI).label, label_merge(CELL(RDI).label[0], 0), 8);
+    if (d->operand[1].cell == CELL_MEMORY)
+        labels_fill(CELL(RSI).label, label_merge(CELL(RSI).label[0], 0), 8);
+    if (d->repeats)
+        labels_fill(CELL(RCX).label, count, 8);
+}
+
 void move_string(const struct decoded *d)
 {
     const bool copies = d->operand[1].cell == CELL_MEMORY;
@@ -200,11 +231,7 @@ void move_string(const struct decoded *d)
         machine.records &= done < STRING_RECORDED;
     }
 
-    labels_fill(CELL(RDI).label, label_merge(CELL(RDI).label[0], 0), 8);
-    if (copies)
-        labels_fill(CELL(RSI).label, label_merge(CELL(RSI).label[0], 0), 8);
-    if (d->repeats)
-        labels_fill(CELL(RCX).label, 0, 8);
+    string_relabel(d, 0);
 }
 
 /* ld.so saves the vector registers while it binds a function. The rest of that area is left out here. */

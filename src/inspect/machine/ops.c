@@ -3,7 +3,6 @@
 
 #define FIELD_MOST 8
 #define COPIES_MOST 512 /* of one call into a library. Further stores only pass their labels on. */
-#define NARROW_MOST 16  /* moves between the input and the use of a part of it */
 
 const struct op *op_at(uint32_t number)
 {
@@ -93,58 +92,48 @@ static void copy_check(struct op *copy, uint32_t source)
     }
 }
 
-/* A word of input that was moved as a whole may hold several fields. A load of a later field gets that field's byte. */
-static uint32_t input_narrow(uint32_t label, uint64_t address)
+static bool joins_bytes(uint32_t label)
 {
-    const struct op *op = op_at(label_op(label));
-    const uint64_t offset = address - op->address, size = op->size;
-    if (!(op->flags & OP_STORES) || !offset || offset >= size)
-        return label;
-    for (int i = 0; i < NARROW_MOST && (op->kind == OP_MOVE || op->kind == OP_COPY) && op->size == size; i++) {
-        const uint32_t source = op->input[0];
-        if (source != LABEL_OP(source) || source + offset >= machine.next_op)
-            break;
-        if (op->flags & OP_JOINS_BYTES && op_at(source + offset)->address == op_at(source)->address + offset)
-            return label_make(RANK_INPUT, source + offset);
-        op = op_at(source);
+    return label_rank(label) == RANK_INPUT && op_at(label_op(label))->flags & OP_JOINS_BYTES;
+}
+
+unsigned field_size(const uint32_t *label, unsigned most)
+{
+    const bool is_input = label_rank(*label) == RANK_INPUT;
+    const unsigned input_most = joins_bytes(*label) ? op_at(label_op(*label))->size : most;
+    for (unsigned i = 1; i < most; i++) {
+        if (label[i] == label[i - 1] || (!label_is_data(*label) && !label_is_data(label[i])))
+            continue;
+        if (!is_input || label_rank(label[i]) != RANK_INPUT || i >= input_most || joins_bytes(label[i]))
+            return i;
     }
-    return label;
+    return most;
 }
 
-static bool are_one_field(uint32_t a, uint32_t b, bool joins_input)
+/* Nothing tells whether a word of input is one field or several. So only its first byte gets the label of the copy, and
+ * a later use of another field still finds its own byte. */
+static void field_relabel(struct op *copy, uint32_t *label, enum rank rank)
 {
-    if (a == b || (!label_is_data(a) && !label_is_data(b)))
-        return true;
-    return joins_input && label_rank(a) == RANK_INPUT && label_rank(b) == RANK_INPUT;
-}
-
-static unsigned field_size(const struct cell *value, unsigned from, unsigned size, bool joins_input)
-{
-    unsigned to = from + 1;
-    while (to < size && to % FIELD_MOST && are_one_field(value->label[from], value->label[to], joins_input))
-        to++;
-    return to - from;
+    const uint32_t source = *label;
+    const bool is_input = label_rank(source) == RANK_INPUT;
+    if (is_input && copy->size > 1 && label[1] != source)
+        copy->flags |= OP_JOINS_BYTES;
+    copy_check(copy, source);
+    const unsigned size = copy->flags & OP_JOINS_BYTES ? 1 : copy->size;
+    labels_fill(label, op_label(is_input && size == 1 ? RANK_INPUT : rank), size);
 }
 
 void ops_move(struct cell *value, unsigned size, enum op_flag how, uint64_t address)
 {
     for (unsigned at = 0, part; at < size; at += part) {
-        uint32_t source = value->label[at];
-        part = field_size(value, at, size, true);
+        const uint32_t source = value->label[at];
+        part = field_size(value->label + at, MIN(size - at, FIELD_MOST - at % FIELD_MOST));
         if (!how && part < size) /* The rest of such a register is often left over from something else. */
             return;
-        if (how == OP_LOADS && part < FIELD_MOST && label_is_exact(source))
-            source = input_narrow(source, address + at);
-
         struct op *op = op_add(OP_MOVE, source, 0, bytes_value(value->byte + at, part), part);
         if (how)
             op_access(op, how, address + at);
-        if (part > 1 && label_rank(source) == RANK_INPUT)
-            op->flags |= OP_JOINS_BYTES;
-        copy_check(op, source);
-        const bool keeps_rank =
-            how ? part == 1 && label_rank(source) == RANK_INPUT : label_rank(source) == RANK_CONSTANT;
-        labels_fill(value->label + at, op_label(keeps_rank ? label_rank(source) : RANK_VALUE), part);
+        field_relabel(op, value->label + at, !how && label_rank(source) == RANK_CONSTANT ? RANK_CONSTANT : RANK_VALUE);
     }
 }
 
@@ -156,7 +145,9 @@ void ops_copy(struct cell *value, unsigned size, uint64_t address, uint32_t poin
     const struct op call = *op_at(t->control);
     for (unsigned at = 0, part; at < size && call.kind == OP_CALL; at += part) {
         const uint32_t source = value->label[at];
-        part = field_size(value, at, size, false);
+        part = field_size(value->label + at, MIN(size - at, FIELD_MOST - at % FIELD_MOST));
+        if (part > 1 && label_rank(source) == RANK_INPUT && value->label[at + 1] != source && !joins_bytes(source))
+            part = 1; /* It is a buffer, whose words mean nothing. */
         if (!label_is_exact(source))
             continue;
 
@@ -167,9 +158,7 @@ void ops_copy(struct cell *value, unsigned size, uint64_t address, uint32_t poin
         op_access(op, OP_STORES, address + at);
         op->base = label_export(pointer);
         op->index = 0;
-        copy_check(op, source);
-        const bool is_widened = part > 1 && label_rank(source) == RANK_INPUT;
-        labels_fill(value->label + at, op_label(is_widened ? RANK_VALUE : label_rank(source)), part);
+        field_relabel(op, value->label + at, MIN(label_rank(source), RANK_VALUE));
         t->copies++;
     }
 }

@@ -1,6 +1,7 @@
 /* The labels of registers between two stretches. They are kept by stack pointer, and not by thread: a signal handler
  * may run in between, and a preempted goroutine may go on in another thread. */
 #include <stdlib.h>
+#include <sys/syscall.h>
 
 #include "machine/memory.h"
 #include "util/alloc.h"
@@ -8,12 +9,15 @@
 
 #define RED_ZONE 128
 #define STACK_MOST (8ul << 20)
-#define TRAP_LENGTH 3 /* The shim skips an instruction that it answers, or repeats a call. */
+#define TRAP_LENGTH 3  /* The shim skips an instruction that it answers, or repeats a call. */
+#define GO_PC_FROM 240 /* runtime.g.gopc is between these offsets. */
+#define GO_PC_TO 336
 #define FLAG_DIRECTION 0x400
 #define FLAG_INTERRUPTS 0x200
 #define OVERFLOW_BIT 11
 
 static struct map suspended;
+static struct map starters; /* by thread pointer */
 static struct {
     uint64_t low, high; /* the first two fields of Go's runtime.g */
 } stack;
@@ -67,6 +71,8 @@ void thread_suspend(enum wire_end end)
         if (results >> i & 1)
             labels_fill(CELL(i).label, 0, 8);
     }
+    if (end == END_CALL && CELL(RAX).word == SYS_clone && op_at(machine.thread.control)->kind == OP_CALL)
+        map_put(&starters, CELL(R8).word, (void *)(uintptr_t)machine.thread.control);
     machine.thread.pc = end == END_CALL ? CELL(RCX).word : machine.now->pc;
     map_put(&suspended, CELL(RSP).word, memcpy(copy, &machine.thread, sizeof(struct thread)));
 }
@@ -97,6 +103,7 @@ bool thread_resume(uint64_t pc)
 void threads_forget(void)
 {
     map_free(&suspended);
+    map_fini(&starters);
 }
 
 /* What Go's scheduler and collector do on their own stack is no part of the call that happened to start them. */
@@ -127,6 +134,19 @@ uint64_t thread_task(void)
         return task;
     stack.high = CELL(RSP).word + MIN(s->thread_pointer - CELL(RSP).word, STACK_MOST);
     return task = s->thread + 1ull;
+}
+
+/* runtime.g keeps the return address of its go statement, and no other return address near it. */
+uint32_t thread_starter(void)
+{
+    if (!machine.is_go)
+        return (uintptr_t)map_get(&starters, machine.wire->stretch.thread_pointer);
+    for (uint64_t at = GO_PC_FROM; at < GO_PC_TO; at += 8) {
+        const uint32_t label = memory_label(thread_task() + at);
+        if (label_rank(label) == RANK_RETURN)
+            return label_op(label);
+    }
+    return 0;
 }
 
 bool thread_has_on_stack(uint64_t address)

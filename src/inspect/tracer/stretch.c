@@ -22,6 +22,7 @@ static void describe(struct tracer *t, struct stretch *out)
     *out = (struct stretch){.event = tracee_events(t)};
     const struct tracer_registers all = registers_read(t, &out->registers);
     out->thread = stream_index_turn(&t->index, out->event);
+    out->gate = t->gate.entry;
     out->flags = all.flags;
     out->thread_pointer = all.thread_pointer;
     struct iovec vectors = {out->vectors, sizeof out->vectors};

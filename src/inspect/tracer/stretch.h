@@ -26,6 +26,7 @@ struct stretch {
     uint32_t thread;
     struct stretch_registers registers;
     uint64_t flags, thread_pointer;
+    uint64_t gate; /* where calls enter it without a trap */
     _Alignas(16) uint8_t vectors[STRETCH_VECTOR_BYTES];
     /* If the event is an interruption, the thread stops at this arrival at the pc since the previous event. */
     uint64_t stop_pc, arrivals;

@@ -203,16 +203,17 @@ struct gate {
     bool is_known;        /* tracer_hides_shim; otherwise the rest is 0 */
     uint64_t range[2][2]; /* DRD's code: from, to */
     uint64_t exit[GATE_EXITS];
-    uint64_t entry;    /* for calls that do not trap */
-    uint64_t restorer; /* of the shim's signal handlers */
-    uint64_t syscall;  /* an instruction whose calls reach the kernel */
+    uint64_t entry;                   /* for calls that do not trap */
+    uint64_t begin_entry, begin_exit; /* ld.so passes the loader on its way to the program. */
+    uint64_t restorer;                /* of the shim's signal handlers */
+    uint64_t syscall;                 /* an instruction whose calls reach the kernel */
 };
 
 bool gate_attach(struct tracer *t, struct drd_error *e);
 bool gate_has_code(const struct gate *g, uint64_t pc);
 bool gate_has_stack(const union cpu_registers *r);
-bool gate_pass_exit(const struct gate *g, struct task *task); /* True if it is done, false if it takes a step. */
-void gate_pass_entry(const struct tracer *t, struct task *task);
+bool gate_pass_exit(const struct gate *g, struct task *task);    /* True if it is done, false if it takes a step. */
+void gate_pass_entry(const struct tracer *t, struct task *task); /* task->registers stay at the entry */
 bool gate_returns_stepping(const struct tracer *t, const struct task *task);
 enum gate_call { GATE_SLEEPS, GATE_SETS_TIMER, GATE_MAPS_CODE };
 /* At a stop of the seccomp filter. `detour` gets the address of a struct detour, or 0. */

@@ -54,20 +54,27 @@ static const struct {
     [EXIT_SIGRETURN] = {"\x48\x89\xfc\xb8\x0f\0\0\0\x0f\x05", 10}, /* mov %rdi, %rsp; rt_sigreturn */
 };
 
-/* site_enter: mov %rsp, %gs:16; mov %gs:24, %rsp; push %gs:16 */
-static const char entry_code[] = "\x65\x48\x89\x24\x25\x10\0\0\0\x65\x48\x8b\x24\x25\x18\0\0\0\x65\xff\x34\x25\x10";
+/* site_enter and program_begins both start so: mov %rsp, %gs:16; mov %gs:24, %rsp */
+#define ENTRY_CODE "\x65\x48\x89\x24\x25\x10\0\0\0\x65\x48\x8b\x24\x25\x18\0\0\0"
 #define ENTRY_FIRST_BYTES 9
 #define SLOT_STACK 16
 
+static uint64_t code_find(const uint8_t *code, size_t size, const char *wanted, size_t length)
+{
+    const uint8_t *found = memmem(code, size, wanted, length);
+    return found ? LOADER_BEGIN + (size_t)(found - code) : 0;
+}
+
 static bool exits_find(struct gate *g, const uint8_t *code, size_t size)
 {
-    const uint8_t *entry = memmem(code, size, entry_code, sizeof entry_code);
-    g->entry = entry ? LOADER_BEGIN + (size_t)(entry - code) : 0;
+    g->entry = code_find(code, size, ENTRY_CODE "\x65", sizeof ENTRY_CODE);       /* push %gs:16 */
+    g->begin_entry = code_find(code, size, ENTRY_CODE "\x52", sizeof ENTRY_CODE); /* push %rdx */
+    g->begin_exit = code_find(code, size, "\x45\x31\xd2\x41\xff\xe3", 6);         /* xor %r10d, %r10d; jmp *%r11 */
     for (size_t i = 0; i < GATE_EXITS; i++) {
-        const uint8_t *found = memmem(code, size, exits[i].code, exits[i].length);
+        const uint64_t found = code_find(code, size, exits[i].code, exits[i].length);
         if (!found)
             return false;
-        g->exit[i] = LOADER_BEGIN + (size_t)(found - code) + exits[i].length - 2;
+        g->exit[i] = found + exits[i].length - 2;
     }
     g->restorer = g->exit[EXIT_HANDLER] + 2 - exits[EXIT_HANDLER].length;
 
@@ -206,19 +213,24 @@ bool gate_has_stack(const union cpu_registers *r)
 bool gate_pass_exit(const struct gate *g, struct task *task)
 {
     struct user_regs_struct *r = &task->registers.named;
-    if (r->rip != g->exit[EXIT_SITE] && r->rip != g->exit[EXIT_NEW_THREAD])
+    if (r->rip == g->begin_exit) {
+        r->r10 = 0;
+        r->rip = r->r11;
+    } else if (r->rip == g->exit[EXIT_SITE] || r->rip == g->exit[EXIT_NEW_THREAD]) {
+        r->rip = r->rcx;
+    } else {
         return false;
-    r->rip = r->rcx;
+    }
     task_set(task->pid, &task->registers);
     return true;
 }
 
 void gate_pass_entry(const struct tracer *t, struct task *task)
 {
-    struct user_regs_struct *r = &task->registers.named;
-    tracee_poke(t, r->gs_base + SLOT_STACK, &r->rsp, sizeof r->rsp);
-    r->rip = t->gate.entry + ENTRY_FIRST_BYTES;
-    task_set(task->pid, &task->registers);
+    union cpu_registers r = task->registers;
+    tracee_poke(t, r.named.gs_base + SLOT_STACK, &r.named.rsp, sizeof r.named.rsp);
+    r.named.rip += ENTRY_FIRST_BYTES;
+    task_set(task->pid, &r);
     task->place = TASK_IN_GATE;
     task->is_leaving = false;
 }

@@ -93,6 +93,10 @@ static void exits_set(const struct run *r)
     const bool may_overshoot = r->sure != r->until && tracee_events(t) >= r->sure;
     if (t->gate.entry)
         site_use(t, t->gate.entry, SITE_ENTRY, r->goal->gate);
+    if (t->gate.begin_entry && t->gate.begin_exit) {
+        site_use(t, t->gate.begin_entry, SITE_ENTRY, r->goal->gate);
+        site_use(t, t->gate.begin_exit, SITE_EXIT, r->goal->gate);
+    }
     const bool are_wanted = wants_each_instruction(r) || r->goal->enters || r->goal->gate || may_overshoot ||
                             t->search.phase == SEARCH_EXPECTED;
     if (are_wanted == (site_find(t, t->gate.exit[0]) != NULL))
@@ -353,12 +357,12 @@ static void deliver(struct run *r, struct task *task, int signo, bool was_steppi
 static bool at_breakpoint(struct run *r, struct task *task, const struct site *site)
 {
     struct tracer *t = r->t;
+    task->registers.word[CPU_PC] = site->address;
     if (site->uses & SITE_ENTRY) {
         gate_pass_entry(t, task);
         return r->goal->gate == GATE_IN && at_gate(r, task);
     }
 
-    task->registers.word[CPU_PC] = site->address;
     task_set(task->pid, &task->registers);
     task->has_arrived = true;
     if (site->uses & SITE_STOP)

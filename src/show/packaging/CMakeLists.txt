@@ -1,6 +1,6 @@
 # What `cmake --install` and `cpack` put where.
 #   bin/drd, LIB/drd/{libdrd_*.so,drd_loader}   drd finds them from its own place, ../lib/drd or ../lib/*/drd
-#   LIB/drd/{drd_workload,*.model}              likewise
+#   LIB/drd/{drd_workload,drd_machine,*.model}  likewise
 #   include/drd/drd.h
 #   share/man, share/bash-completion, share/fish, share/zsh   made from the table of commands
 #   share/doc/drd                     README.md, docs/ and traces/, at the same paths as in the repository
@@ -10,15 +10,11 @@ endif()
 set(IN_NODES) # on a processor on which nothing is recorded
 if(TARGET drd_shim)
   set(IN_NODES drd_shim drd_loader)
-  if(TARGET drd_compat)
-    list(APPEND IN_NODES drd_compat)
-  endif()
-  if(TARGET drd_jvm)
-    list(APPEND IN_NODES drd_jvm)
-  endif()
-  if(TARGET drd_workload)
-    list(APPEND IN_NODES drd_workload)
-  endif()
+  foreach(target drd_compat drd_jvm drd_workload drd_machine)
+    if(TARGET ${target})
+      list(APPEND IN_NODES ${target})
+    endif()
+  endforeach()
 endif()
 set(DRD_MAINTAINER "The DRD maintainers <maintainers@drd.example>" CACHE STRING "Maintainer of the Debian package")
 set(DOC ${CMAKE_INSTALL_DATAROOTDIR}/doc/drd)
@@ -50,6 +46,8 @@ if(TARGET drd_jvm)
       file(RENAME \"\${agent}\" \"\${agent}.\${sum}\")
     endif()")
 endif()
+# An archive that was unpacked here has left the libraries of another drd_machine.
+install(CODE "file(REMOVE_RECURSE \"\$ENV{DESTDIR}\${CMAKE_INSTALL_PREFIX}/${PRIVATE_LIBRARIES}/drd_machine.libraries\")")
 if(IN_NODES)
   install(TARGETS ${IN_NODES} LIBRARY DESTINATION ${PRIVATE_LIBRARIES} RUNTIME DESTINATION ${PRIVATE_LIBRARIES})
   install(FILES ${WORKLOAD_MODELS} DESTINATION ${PRIVATE_LIBRARIES})

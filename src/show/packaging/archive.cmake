@@ -1,5 +1,5 @@
 # The target `archive`: drd-VERSION-linux-ARCHITECTURE.tar.gz and its checksum. The programs in it are linked statically, so
-# they need nothing from the machine but the kernel.
+# they need nothing from the machine but the kernel. Only drd_machine is not, and archive.sh adds its libraries.
 
 # Each item lists the names that one library has in different releases.
 set(STATIC_NAMES sqlite3 uv_a,uv jansson expat dw elf nghttp2 nettle msgpack-c,msgpackc iberty xxhash zstd lzma bz2 z)
@@ -17,10 +17,14 @@ foreach(item ${STATIC_NAMES})
   endif()
 endforeach()
 
+if(TARGET drd_hook AND NOT TARGET drd_machine)
+  list(APPEND STATIC_MISSING "libZydis.so (version 4)")
+endif()
+
 if(STATIC_MISSING OR DRD_ASAN)
   set(reason "it cannot be linked with DRD_ASAN")
   if(STATIC_MISSING)
-    set(reason "static libraries are missing:" ${STATIC_MISSING} "- install the packages in docs/install.md, and run cmake again")
+    set(reason "libraries are missing:" ${STATIC_MISSING} "- install the packages in docs/install.md, and run cmake again")
   endif()
   add_custom_target(archive COMMAND ${CMAKE_COMMAND} -E echo "The archive cannot be built:" ${reason}
                             COMMAND ${CMAKE_COMMAND} -E false VERBATIM)

@@ -17,11 +17,27 @@ unset DESTDIR
 strip -o "$root/bin/drd" "$drd"
 find "$root" -name drd_workload -exec strip -o {} "$(dirname "$drd")/drd_workload_static" \;
 
+# Debian has no static Zydis. drd starts drd_machine through this copy of the linker (src/inspect/graph/link.c).
+machine=$(find "$root" -name drd_machine)
+if [ -n "$machine" ]; then
+    mkdir "$machine.libraries"
+    for library in $(ldd "$machine" | grep -o '/[^ ]*'); do
+        case ${library##*/} in
+        ld-*) cp "$library" "$machine.libraries/ld.so" ;;
+        libc.so*) cp "$library" "$machine.libraries/" ;; # It has the licence of libc.a.
+        *)
+            cp "$library" "$machine.libraries/"
+            set -- "$@" "$library"
+            ;;
+        esac
+    done
+fi
+
 licences=$root/share/doc/drd/licences
 mkdir "$licences"
 cat >"$licences/README" <<'END'
-bin/drd and drd_workload contain these libraries, unchanged. Their licences are
-in this folder.
+bin/drd, drd_workload and drd_machine.libraries contain these libraries,
+unchanged. Their licences are in this folder.
 `apt-get source PACKAGE=VERSION` downloads a library's source. To link DRD with
 another version of a library, build the target `archive` from DRD's source.
 
