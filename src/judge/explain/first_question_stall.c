@@ -5,6 +5,9 @@
 #include "why/ask.h"
 #include "why/not.h"
 
+#define EARLY_EVENTS 8000  /* A graph that ends here also covers the start of the stall. */
+#define HANDLING_EVENTS 64 /* in which a node has handled a message that it read */
+
 enum asking {
     ASK_FIELD,   /* Why did the field not change? */
     ASK_REQUEST, /* Why did it not send the request? */
@@ -98,6 +101,30 @@ static const struct fact_anchor *message_find(const struct inquiry *q, enum raft
     return NULL;
 }
 
+/* A refusal's flag is often a constant, and stands for its guard. If it is a default, the handler's last decision has
+ * kept it. Returns 0 if the flag was computed. */
+static uint32_t refusal_statement(struct why_graph *wg, const struct fact_anchor *f)
+{
+    const struct graph *g = wg->graph;
+    const uint32_t source = value_source(g, anchors_label(wg, f, ANCHOR_SUCCESS, 0), false);
+    if (g->op[source].kind == OP_COMPUTE || g->op[source].kind == OP_SELECT)
+        return 0;
+
+    uint32_t frame = g->op[source].frame, first = source;
+    const struct fact_anchor *fact;
+    for (size_t i = anchors_list(wg, &fact); i--;) {
+        const struct graph_moment *receipt = &fact[i].moment;
+        if (fact[i].at.order == f->step.order && receipt->next > source && receipt->next < g->ops) {
+            first = receipt->next;
+            frame = g->op[first].kind == OP_ENTER ? first : g->op[first].frame;
+        }
+    }
+    for (uint32_t op = f->moment.next; !g->op[source].value && op-- > first;)
+        if (g->op[op].frame == frame && op_decides(wg, op))
+            return op;
+    return source;
+}
+
 static bool sent_ask(const struct inquiry *q, enum raft_type type, enum anchor_field field, const char *deed)
 {
     char step[STEP_NAME_SIZE];
@@ -107,12 +134,8 @@ static bool sent_ask(const struct inquiry *q, enum raft_type type, enum anchor_f
     if (!f || !(f = anchors_find(q->why, &f->at, &start.graph, q->error)))
         return false;
 
-    /* A refusal's flag is a constant, and stands for its guard. */
-    const uint32_t label = anchors_label(start.graph, f, field, 0);
-    const uint32_t source = value_source(start.graph->graph, label, false);
-    if (field == ANCHOR_SUCCESS && start.graph->graph->op[source].kind == OP_CONSTANT)
-        start.statement = source;
-    else
+    start.statement = field == ANCHOR_SUCCESS ? refusal_statement(start.graph, f) : 0;
+    if (!start.statement)
         anchors_start(&start, f, field, 0, &(bool){false});
     snprintf(q->answer->title, WHY_TEXT, "%s %s %s, last at %s.", step_node_name(names, f->node), deed,
              f->peer < 0 ? "a peer" : step_node_name(names, f->peer), step_name(names, f->node, &f->step, step));
@@ -199,32 +222,66 @@ static bool reason_ask(struct inquiry *q, const struct reason *r, const struct s
     const int node[] = {why_node_named(q->why, r->node ?: first), why_node_named(q->why, r->peer),
                         q->stall->period.reign.leader};
     q->other = node[question->party == NODE ? PEER : NODE];
-    if (subject_set(q, node[question->party]) && question_ask(q, question))
+    if (!subject_set(q, node[question->party]))
+        return false;
+
+    /* What came long after an ignored refusal would only hide its step. */
+    const struct fact_anchor *ignored =
+        r->kind == REASON_REJECTION_IGNORED ? message_find(q, RAFT_FACT_RECEIVED, q->request + 1, NULL) : NULL;
+    if (ignored && ignored->at.sequence + HANDLING_EVENTS < q->subject.event)
+        q->subject.event = ignored->at.sequence + HANDLING_EVENTS;
+    /* An entry is counted when it is acknowledged, and perhaps never again. */
+    if (r->kind == REASON_NOT_ANNOUNCED && q->from + EARLY_EVENTS < q->subject.event)
+        q->subject.event = q->from + EARLY_EVENTS;
+    if (question_ask(q, question))
         return true;
     why_answer_fini(q->answer);
     return false;
 }
 
+static const struct reason *reason_find(const struct stall *s, enum reason_kind kind)
+{
+    for (size_t i = 0; i < s->cause.count; i++)
+        if (s->cause.item[i].kind == kind && !s->cause.item[i].is_hidden)
+            return &s->cause.item[i];
+    return NULL;
+}
+
 /* No branch is at fault if a majority is missing, or if a node is blocked. */
 static bool is_outside_code(const struct stall *s)
 {
-    for (size_t i = 0; i < s->cause.count; i++) {
-        const enum reason_kind kind = s->cause.item[i].kind;
-        if (kind == REASON_MINORITY || kind == REASON_ALONE || kind == REASON_FEW_REACHED)
-            return true;
+    const bool is_cut_off =
+        reason_find(s, REASON_MINORITY) || reason_find(s, REASON_ALONE) || reason_find(s, REASON_FEW_REACHED);
+    return s->shape == SHAPE_DEADLOCK || s->is_injected || (is_cut_off && !reason_find(s, REASON_IGNORED));
+}
+
+/* No reason names a node. A candidate that got a vote came nearest; without messages, any candidate did. */
+static bool candidate_ask(struct inquiry *q)
+{
+    const bool is_unread = reason_find(q->stall, REASON_UNREAD) || reason_find(q->stall, REASON_UNKNOWN);
+    for (int node = 0; node < (int)q->why->names.model->nodes; node++) {
+        const struct fact_anchor *fact;
+        for (size_t i = subject_set(q, node) ? anchors_facts(q->why, q->subject.process, &fact) : 0; i--;) {
+            const struct fact_anchor *f = &fact[i];
+            const bool is_vote =
+                f->kind == RAFT_FACT_RECEIVED && f->type == RAFT_REQUEST_VOTE_RESULT && f->value[ANCHOR_SUCCESS];
+            if (f->node == node && f->at.sequence > q->from && (is_unread ? f->kind == RAFT_FACT_TERM : is_vote))
+                return omission_ask(q, "role=leader", false);
+        }
     }
-    return s->is_injected || s->shape == SHAPE_DEADLOCK;
+    return false;
 }
 
 static bool stall_ask(struct inquiry *q)
 {
-    const struct reasons *cause = &q->stall->cause;
-    q->request = q->stall->period.kind == STALL_NO_LEADER ? RAFT_REQUEST_VOTE : RAFT_APPEND_ENTRIES;
-    for (size_t k = 0; k < sizeof questions / sizeof *questions; k++)
-        for (size_t i = 0; i < cause->count; i++)
-            if (cause->item[i].kind == questions[k].reason && !cause->item[i].is_hidden)
-                return reason_ask(q, &cause->item[i], &questions[k]);
-    return false;
+    const struct stall_period *p = &q->stall->period;
+    q->request = p->kind == STALL_NO_LEADER ? RAFT_REQUEST_VOTE : RAFT_APPEND_ENTRIES;
+    for (size_t i = 0; i < sizeof questions / sizeof *questions; i++)
+        if (reason_find(q->stall, questions[i].reason))
+            return reason_ask(q, reason_find(q->stall, questions[i].reason), &questions[i]);
+    if (p->kind == STALL_NO_COMMIT && reason_find(q->stall, REASON_UNKNOWN))
+        return subject_set(q, p->reign.leader) && omission_ask(q, "commit", false);
+    return p->kind == STALL_NO_LEADER && candidate_ask(q);
 }
 
 bool first_question_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)

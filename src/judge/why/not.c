@@ -24,7 +24,7 @@ void omission_goal_add(struct omission *o, uint64_t pc, const struct code_line *
 {
     if (omission_goal_at(o, pc))
         return;
-    *ARRAY_ADD(o->goal, o->goals) = (struct goal){pc, line, hops};
+    *ARRAY_ADD(o->goal, o->goals) = (struct goal){pc, line, hops, 0};
     map_put(&o->goal_numbers, pc, (void *)o->goals);
 }
 
@@ -173,6 +173,8 @@ static bool row_ask(struct omission *o, struct drd_error *e)
     while (i < count && g->op[value_source(g, field[i], false)].event + 1 >= g->op[o->until].event &&
            g->op[field[i]].input[0])
         i++;
+    if (g->op[o->until].flags & OP_STORES) /* The question is why that value stayed. */
+        o->until = (uint32_t)g->ops - 1;
     not_field_at(o, field[i % count], NULL);
     return true;
 }

@@ -18,7 +18,8 @@ int why_node_named(const struct why *w, const char *name); /* -1: there is none,
 struct goal {
     uint64_t pc;
     const struct code_line *line;
-    unsigned hops; /* queues between it and the effect */
+    unsigned hops;     /* queues between it and the effect */
+    unsigned distance; /* guards after those queues */
 };
 
 struct omission {
@@ -31,6 +32,7 @@ struct omission {
     const char *verb; /* what a goal would do: "raise it"; may be NULL */
 
     uint32_t since, from, until; /* operations; `since` is when it last happened, or 0 */
+    uint32_t change;             /* the last one of a field, to any value */
     bool has_happened;           /* The field has the wanted value. */
     struct goal *goal;
     size_t goals;
@@ -103,6 +105,9 @@ static inline uint64_t field_cut(const struct field *f, uint64_t value)
 
 /* Also finds the number for a value that is a name. Returns how many statements write any value. */
 size_t not_writers_find(struct omission *o, struct field *f);
+
+/* If a select of Go skipped a line, the statements that send on the channel of that case become goals. */
+bool not_senders_add(struct omission *o, const struct code_line *skipped, unsigned distance);
 
 /* not_facts.c */
 bool not_raft_field(struct omission *o, const char *name, const char *value);

@@ -52,11 +52,10 @@ struct routine *routine_at(const struct routines *all, uint64_t pc)
 
 static void caller_add(struct routine *callee, uint64_t pc)
 {
-    for (size_t i = 0; callee && i < callee->callers; i++)
+    for (size_t i = 0; i < callee->callers; i++)
         if (callee->caller[i] == pc)
             return;
-    if (callee)
-        *ARRAY_ADD(callee->caller, callee->callers) = pc;
+    *ARRAY_ADD(callee->caller, callee->callers) = pc;
 }
 
 /* Whoever takes a function's address starts a goroutine or a timer with it, or passes it to a library. */
@@ -69,8 +68,9 @@ static void calls_list(const struct routines *all, const struct routine *r)
             callee = code_callee(all->code, blocks_callee(i, &program));
         else if (i->kind == INSN_ADDRESS && i->base == INSN_NO_REGISTER)
             callee = (uint64_t)i->displacement;
-        if (callee && callee != r->function->from)
-            caller_add(routine_starting(all, callee), i->pc);
+        struct routine *called = callee ? routine_starting(all, callee) : NULL;
+        if (called && called != r && !(i->kind == INSN_ADDRESS && called->was_called_back))
+            caller_add(called, i->pc);
     }
 }
 
@@ -79,9 +79,15 @@ static void seen_calls_list(const struct routines *all, const struct graph *g)
 {
     uint32_t *last = xcalloc(g->insns + 1, sizeof *last);
     for (const struct op *op = g->op; op < g->op + g->ops; op++) {
-        const uint32_t call = op->kind == OP_ENTER ? g->op[op->control].insn : 0;
-        if (call && last[call] != op->insn)
-            caller_add(routine_at(all, g->insn[op->insn].pc), g->insn[call].pc);
+        const uint32_t call = g->op[op->control].insn;
+        struct routine *r =
+            op->kind == OP_ENTER && last[call] != op->insn ? routine_at(all, g->insn[op->insn].pc) : NULL;
+        if (!r)
+            continue;
+        if (call)
+            caller_add(r, g->insn[call].pc);
+        r->was_called_back = !code_program(g->code)->go; /* Go makes a closure for each use. */
+        r->starts_task |= !op->frame;
         last[call] = op->insn;
     }
     free(last);
@@ -103,9 +109,9 @@ bool routines_read(struct routines *all, const struct graph *g, struct drd_error
             ok = error_set(e, DRD_EXIT_CANNOT, "cannot decode %s", f->symbol);
     }
     decoder_close(d);
+    seen_calls_list(all, g);
     for (size_t i = 0; i < all->count; i++)
         calls_list(all, &all->routine[i]);
-    seen_calls_list(all, g);
     return ok;
 }
 

@@ -12,6 +12,8 @@ struct routine {
     size_t insns;
     uint64_t *caller; /* instructions that call it, or take its address */
     size_t callers;
+    bool starts_task;
+    bool was_called_back; /* by a library, so whoever had to register it has done so */
 
     struct blocks blocks; /* These are made by routine_block_at. */
     struct block_entries {

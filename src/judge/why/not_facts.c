@@ -6,12 +6,12 @@
 
 #include "probe/layout.h"
 #include "util/alloc.h"
-#include "util/search.h"
 #include "util/text.h"
 #include "why/not.h"
 
-#define HOPS_MOST 3
-#define GUARDS_MOST 40 /* that are searched for a value from a queue */
+#define HOPS_MOST 2
+#define QUEUE_EVENTS 64 /* An older value is state, and no command. */
+#define GUARDS_MOST 60  /* that are searched for a value from a queue */
 
 static bool is_in_time(const struct omission *o, const struct fact_anchor *f)
 {
@@ -137,9 +137,9 @@ static const struct fact_anchor *last_change(const struct omission *o, enum anch
 static void fact_title(struct omission *o, const struct raft_field *r, const struct fact_anchor *f)
 {
     char step[STEP_NAME_SIZE];
-    const char *since = o->since && r->field != ANCHOR_ROLE ? anchors_step_name(o->why, o->since, step)
-                        : f                                 ? fact_step(o, f, step)
-                                                            : omission_start(o, step);
+    const char *since = f ? fact_step(o, f, step) : omission_start(o, step);
+    if (o->change)
+        since = anchors_step_name(o->why, o->change, step);
     if (!f || r->field == ANCHOR_VOTE || (r->field == ANCHOR_ROLE && f->value[r->field] > RAFT_VIEW_IS_LEADER))
         omission_title(o, "%s's %s has not changed since %s.", o->who, r->words, since);
     else if (r->field == ANCHOR_ROLE)
@@ -176,9 +176,14 @@ bool not_raft_field(struct omission *o, const char *name, const char *value)
     else if (value || !changes_ask(o, r, last))
         return false;
 
-    const bool is_confirmed = last && last->value[r->field] == o->graph->op[access].value;
-    if (access && last && (r->field == ANCHOR_ROLE ? sampled != 0 : is_confirmed && !value))
-        fact_title(o, r, last);
+    /* Facts may lack a change, so the title has their words only if the field agrees. */
+    if (access && last) {
+        const struct op *seen = graph_op(o->graph, last->label[r->field]);
+        const bool is_role = r->field == ANCHOR_ROLE;
+        if (o->graph->op[access].value == (is_role ? seen->value : last->value[r->field]) &&
+            (!is_role || (sampled && seen->insn)))
+            fact_title(o, r, last);
+    }
     o->verb = r->verb;
     return true;
 }
@@ -188,15 +193,16 @@ bool not_raft_field(struct omission *o, const char *name, const char *value)
 struct message_question {
     enum raft_type type;
     bool needs_entries;
-    int peer; /* -1: any */
+    int peer;                /* -1: any */
+    struct map shared_calls; /* by pc */
 };
 
 static struct message_question message_parse(const char *word)
 {
     for (enum raft_type type = RAFT_REQUEST_VOTE; type < RAFT_OTHER; type++)
         if (text_is(word, raft_type_name(type)))
-            return (struct message_question){type, false, -1};
-    return (struct message_question){text_is(word, "entries") ? RAFT_APPEND_ENTRIES : RAFT_NONE, true, -1};
+            return (struct message_question){.type = type};
+    return (struct message_question){text_is(word, "entries") ? RAFT_APPEND_ENTRIES : RAFT_NONE, .needs_entries = true};
 }
 
 bool not_is_message(const char *word)
@@ -209,60 +215,94 @@ static bool is_such_message(const struct message_question *q, const struct fact_
     return f->kind == RAFT_FACT_SENT && f->type == q->type && (!q->needs_entries || f->value[ANCHOR_LOG]);
 }
 
-/* A message is made where its type is chosen. */
-static uint32_t maker_of(struct why_graph *g, const struct fact_anchor *f)
+static uint32_t caller_of(const struct graph *g, uint32_t op)
 {
-    const uint32_t source = value_source(g->graph, anchors_label(g, f, ANCHOR_TYPE, 0), false);
-    const bool is_own = g->graph->op[source].kind != OP_INPUT && anchors_node_of(g, source) == f->node;
-    return source && is_own ? source : moment_op(g->graph, f);
+    return g->op[g->op[op].frame].control;
 }
 
-/* The constant that a library carried to this branch, as a channel or a queue does. 0: there is none. */
-static uint32_t queued_constant(const struct graph *g, uint32_t branch)
+/* Notes the calls through which messages of other types were sent. */
+static void shared_calls_add(struct message_question *q, const struct why_graph *g)
+{
+    const struct fact_anchor *fact;
+    for (size_t i = anchors_list(g, &fact); i--;) {
+        const bool is_other = fact[i].kind == RAFT_FACT_SENT && fact[i].type != q->type;
+        for (uint32_t op = is_other ? moment_op(g->graph, &fact[i]) : 0; op; op = caller_of(g->graph, op))
+            map_put(&q->shared_calls, graph_insn(g->graph, op)->pc, q);
+    }
+}
+
+/* A message is made where its type is chosen; else at the innermost call that sends no other type. 0: not known. */
+static uint32_t maker_of(struct why_graph *g, const struct message_question *q, const struct fact_anchor *f)
+{
+    const uint32_t source = value_source(g->graph, f->label[ANCHOR_TYPE], false);
+    if (g->graph->op[source].insn && anchors_node_of(g, source) == f->node)
+        return source;
+
+    uint32_t op = moment_op(g->graph, f);
+    while (op && map_get(&q->shared_calls, graph_insn(g->graph, op)->pc))
+        op = caller_of(g->graph, op);
+    return op;
+}
+
+/* A library took the value in and gave it out at another place, as a channel does, and did not just copy a struct. */
+static bool is_queued(const struct graph *g, const struct op *copy, const struct op *use)
+{
+    if (copy->kind != OP_COPY || (use->flags & OP_LOADS && use->address - copy->address < copy->size))
+        return false;
+    const char *callee = code_function_name(g->code, g->op[copy->control].value);
+    return *callee && !strstr(callee, "memcpy") && !strstr(callee, "memmove");
+}
+
+/* The statement that put a tested value into a queue a short time before, or 0. Rust decodes some tags with a cmov. */
+static uint32_t enqueuer_of(const struct graph *g, uint32_t branch)
 {
     bool was_queued = false;
-    uint32_t op = LABEL_OP(branch_operand(g, branch, 0));
-    for (; op && g->op[op].kind != OP_CONSTANT; op = LABEL_OP(g->op[op].input[0]))
-        was_queued |= g->op[op].kind == OP_COPY;
-    return was_queued && g->op[op].value <= UINT8_MAX ? op : 0;
+    const struct op *use = &g->op[branch];
+    for (uint32_t n = LABEL_OP(branch_operand(g, branch, 0)); n && g->op[n].event + QUEUE_EVENTS >= g->op[branch].event;
+         n = LABEL_OP(use->input[use->kind == OP_SELECT])) {
+        const uint32_t frame = g->op[branch].frame;
+        const bool is_own_call = n > frame && g->op[g->op[n].frame].value == g->op[frame].value;
+        if (was_queued && g->op[n].kind != OP_COPY && !is_own_call)
+            return n;
+        was_queued |= is_queued(g, &g->op[n], use);
+        use = &g->op[n];
+    }
+    return 0;
+}
+
+/* Who gave the command because of which an operation ran? A task that resumes jumps to the state that it had stored. */
+static uint32_t command_of(struct why_graph *wg, uint32_t op)
+{
+    const struct graph *g = wg->graph;
+    const int node = anchors_node_of(wg, op);
+    for (size_t i = 0; i < GUARDS_MOST && (op = g->op[op].control) != 0; i++) {
+        if (g->op[op].kind != OP_BRANCH)
+            continue;
+        const uint32_t command = enqueuer_of(g, op);
+        if (command)
+            return anchors_node_of(wg, command) == node ? command : 0;
+        const uint32_t state = value_source(g, branch_operand(g, op, 0), false);
+        if (graph_insn(g, op)->kind == INSN_JUMP && state && state < g->op[op].frame &&
+            g->op[g->op[state].frame].insn == g->op[g->op[op].frame].insn)
+            op = state;
+    }
+    return 0;
 }
 
 /* If a task made the message because it got a command, whoever gave that command is a goal too. */
-static void makers_add(struct omission *o, struct why_graph *wg, uint32_t maker, unsigned hops)
-{
-    const struct graph *g = wg->graph;
-    goal_add(o, wg, maker, hops);
-    uint32_t guard = g->op[maker].control;
-    for (size_t i = 0; guard && i < GUARDS_MOST && hops < HOPS_MOST; i++, guard = g->op[guard].control) {
-        const uint32_t command = op_decides(wg, guard) ? queued_constant(g, guard) : 0;
-        const int node = command ? anchors_node_of(wg, maker) : -1;
-        if (command && (node < 0 || anchors_node_of(wg, command) == node)) {
-            makers_add(o, wg, command, hops + 1);
-            return;
-        }
-    }
-}
-
-/* The search for the type's byte on a socket is slow, so each stack from which messages were sent is tried once. */
-static void examples_learn(struct omission *o, struct why_graph *g, const struct message_question *q)
+static void examples_learn(struct omission *o, struct why_graph *g, struct message_question *q)
 {
     const struct fact_anchor *fact;
-    struct map tried = {0};
+    shared_calls_add(q, g);
     for (size_t i = anchors_list(g, &fact); i--;) {
-        if (!is_such_message(q, &fact[i]) || !fact[i].moment.next)
-            continue;
-        uint64_t key = fact[i].origin ? i : 0;
-        for (uint32_t op = moment_op(g->graph, &fact[i]); op; op = g->graph->op[g->graph->op[op].frame].control)
-            key = map_pair_key(key, g->graph->op[op].insn);
-        if (!map_get(&tried, key))
-            makers_add(o, g, maker_of(g, &fact[i]), 0);
-        map_put(&tried, key, o);
+        uint32_t op = is_such_message(q, &fact[i]) ? maker_of(g, q, &fact[i]) : 0;
+        for (unsigned hops = 0; op && hops <= HOPS_MOST; op = command_of(g, op))
+            goal_add(o, g, op, hops++);
     }
-    map_fini(&tried);
 }
 
 /* An earlier time, or another process of the same program, may have sent what this graph lacks. */
-static void far_examples_learn(struct omission *o, const struct message_question *q)
+static void far_examples_learn(struct omission *o, struct message_question *q)
 {
     struct why *w = o->why->why;
     const struct raft_model *model = w->names.model;
@@ -301,7 +341,7 @@ static bool *varying_find(const struct omission *o)
 static void objects_add(struct map *objects, const struct graph *g, const bool *varies, uint32_t maker)
 {
     bool has_any = false;
-    for (uint32_t op = maker; op && !has_any; op = g->op[g->op[op].frame].control) {
+    for (uint32_t op = maker; op && !has_any; op = caller_of(g, op)) {
         uint32_t field[TESTED_MOST];
         for (size_t i = fields_tested(g, op, true, field); i--;) {
             has_any |= varies[g->op[field[i]].insn];
@@ -323,8 +363,7 @@ static void sendings_read(struct omission *o, const struct message_question *q)
         const struct fact_anchor *f = &fact[i];
         if (f->kind != RAFT_FACT_SENT || f->node != o->subject->node || !f->moment.next || f->type != q->type)
             continue;
-        const size_t runs = COUNT_BEFORE(at, o->futiles, o->futile[at] <= f->moment.next);
-        const uint32_t maker = f->origin ? maker_of(o->why, f) : runs ? o->futile[runs - 1] : 0;
+        const uint32_t maker = maker_of(o->why, q, f);
         const bool is_to_peer = q->peer < 0 || f->peer == q->peer;
         if (f->peer >= 0)
             objects_add(is_to_peer ? &own : &o->others, g, varies, maker);
@@ -377,15 +416,19 @@ bool not_message(struct omission *o, const char *word, const char *peer, struct 
         return error_set(e, DRD_EXIT_NOTHING, "the run has no node %s", peer);
 
     examples_learn(o, o->why, &q);
-    if (!o->goals)
-        examples_learn(o, o->why, &(struct message_question){.type = q.type});
+    if (!o->goals && q.needs_entries) {
+        q.needs_entries = false;
+        examples_learn(o, o->why, &q);
+        q.needs_entries = true;
+    }
     if (!o->goals)
         far_examples_learn(o, &q);
-    if (!o->goals)
-        return error_set(e, DRD_EXIT_NOTHING,
-                         "DRD saw no node send %s, so it cannot find that code; name its function or FILE:LINE", word);
-
     sendings_read(o, &q);
+    map_fini(&q.shared_calls);
+    if (!o->goals)
+        return error_set(e, DRD_EXIT_NOTHING, "DRD did not see where a node makes %s; name its function or FILE:LINE",
+                         word);
+
     message_title(o, &q, word);
     o->verb = q.needs_entries ? "send them" : "send it";
     o->futility = "DRD saw no such message leave";
@@ -400,7 +443,7 @@ void not_arrivals_note(const struct omission *o)
     bool has_messages = false;
     for (size_t i = anchors_list(o->why, &fact); i--;) {
         const struct fact_anchor *f = &fact[i];
-        if (!f->type || f->type >= RAFT_OTHER || !f->at.order)
+        if (!f->type || f->type >= RAFT_OTHER || !f->at.order || f->at.sequence < o->graph->from)
             continue;
         has_messages = true;
         if (is_in_time(o, f) &&
@@ -417,5 +460,5 @@ void not_arrivals_note(const struct omission *o)
                      raft_type_name(type));
     }
     if (has_messages && o->subject->node >= 0)
-        why_note(o->answer, "Meanwhile %s received %s.", o->who, *text ? text : "no Raft message");
+        why_note(o->answer, "Meanwhile DRD saw %s receive %s.", o->who, *text ? text : "no Raft message");
 }

@@ -230,12 +230,20 @@ void not_field_at(struct omission *o, uint32_t access, const char *value)
 
     const struct history h = history_read(o, &f);
     const struct op *latest = &o->graph->op[h.latest];
+    o->change = h.change;
     o->since = f.has_number ? h.wanted : h.change;
     o->verb = value ? "set it" : "change it";
     o->futility = value ? "stored another value" : "stored the old value";
     o->has_happened = f.has_number && h.latest && value_in(&f, latest, latest->value) == f.number;
     title_set(o, &f, &h);
     free(f.access);
+}
+
+/* A part of a struct stands for that struct. */
+static bool name_has_part(void *part, const char *name)
+{
+    const char *at = word_next(name, name + 1, part);
+    return at && !strchr(at + strlen(part), '>');
 }
 
 static bool name_ends_with(void *end, const char *name)
@@ -263,7 +271,9 @@ static bool unused_field_ask(struct omission *o, const char *name, const char *v
 bool not_field_named(struct omission *o, const char *name, const char *value)
 {
     struct field f;
-    const uint32_t access = not_field_find(o, name_ends_with, (void *)(uintptr_t)name, field_member(name));
+    void *word = (void *)(uintptr_t)name;
+    const uint32_t access = not_field_find(o, name_ends_with, word, field_member(name))
+                                ?: not_field_find(o, name_has_part, word, field_member(name));
     if (!access)
         return unused_field_ask(o, name, value);
 

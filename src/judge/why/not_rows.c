@@ -27,7 +27,9 @@ struct misses {
     struct turns turns;
     struct miss *miss;
     size_t count;
-    struct map known; /* 1 + an index */
+    struct map known;   /* 1 + an index */
+    struct miss select; /* the nearest; its op is 0 if there is none */
+    bool has_folded;    /* Tests of a message's type were left out. */
 };
 
 static struct miss *miss_count(struct misses *m, uint64_t key, const struct turn *turn, uint32_t op)
@@ -72,6 +74,15 @@ static uint32_t innermost_decider(const struct omission *o, uint32_t op)
     return found;
 }
 
+static bool is_loop_condition(const struct graph *g, uint32_t op)
+{
+    const struct code_line *line;
+    for (size_t i = op_lines(g, op, &line); i--;)
+        if (syntax_is_loop(code_text(g->code, &line[i])))
+            return true;
+    return false;
+}
+
 /* `passed` has the frame in which the branch last went toward a site. */
 static void branch_count(struct misses *m, uint32_t op, uint32_t *passed)
 {
@@ -87,7 +98,7 @@ static void branch_count(struct misses *m, uint32_t op, uint32_t *passed)
     /* It chose between two sites, or between the compiler's copies of one. */
     if (toward && (toward->distance <= away->distance || sites_share_line(g->code, toward->site, away->site)))
         return;
-    if (!toward && *passed == g->op[op].frame && syntax_is_loop(code_text(g->code, why_line_of(o->why, op))))
+    if (!toward && *passed == g->op[op].frame && is_loop_condition(g, op))
         return;
 
     const uint32_t decider = innermost_decider(o, op);
@@ -133,6 +144,12 @@ static bool miss_place(const struct omission *o, struct miss *m)
     m->skipped = &site[sites - 1];
     if (!m->decider && owns > 1 && own->line)
         m->decider = m->op;
+    const uint32_t test = LABEL_OP(o->graph->op[m->op].input[0]);
+    const bool is_inlined_test =
+        o->graph->op[test].kind == OP_COMPARE && op_in_line(o->graph, test, m->line->file, m->line->line).op == test;
+    if (!m->decider && is_inlined_test && why_line_of(o->why, test)->line &&
+        why_line_of(o->why, test)->function != m->line->function)
+        m->decider = test;
 
     /* A task that awaits leaves its function, and jumps back into it later. */
     const bool awaits = strstr(code_text(o->graph->code, m->line), ".await") != NULL;
@@ -141,30 +158,29 @@ static bool miss_place(const struct omission *o, struct miss *m)
 
 /* ---- dispatch ---- */
 
-/* Marks the instructions that tested the type of a received message. On a socket, the search for that byte is slow, so
- * one message of each type stands for all. */
+/* A switch may subtract its lowest case first. */
+static uint32_t selector_source(const struct graph *g, uint32_t branch)
+{
+    const uint32_t source = value_source(g, branch_operand(g, branch, 0), false);
+    return g->op[source].kind == OP_COMPUTE ? value_source(g, g->op[source].input[0], false) : source;
+}
+
+/* Marks the instructions that tested the type of a received message, as probes read it. */
 static bool *type_tests_find(const struct omission *o)
 {
     const struct graph *g = o->graph;
     const struct fact_anchor *fact;
     bool *is_test = xcalloc(g->insns + 1, sizeof *is_test);
     struct map types = {0};
-    unsigned tried = 0;
     for (size_t i = anchors_list(o->why, &fact); i--;) {
-        const struct fact_anchor *f = &fact[i];
-        if (f->kind != RAFT_FACT_RECEIVED || !f->moment.next || (!f->origin && tried & 1u << f->type))
-            continue;
-        tried |= 1u << f->type;
-        const uint32_t source = value_source(g, anchors_label(o->why, f, ANCHOR_TYPE, 0), false);
-        if (source)
+        const uint32_t source = value_source(g, fact[i].label[ANCHOR_TYPE], false);
+        if (source && fact[i].kind == RAFT_FACT_RECEIVED)
             map_put(&types, source, is_test);
     }
     for (uint32_t op = 1; op < g->ops && types.count; op++) {
         if (g->op[op].kind != OP_BRANCH || is_test[g->op[op].insn])
             continue;
-        const uint32_t source = value_source(g, branch_operand(g, op, 0), false);
-        const uint32_t unshifted = g->op[source].kind == OP_COMPUTE ? g->op[source].input[0] : 0;
-        is_test[g->op[op].insn] = map_get(&types, source) || map_get(&types, value_source(g, unshifted, false));
+        is_test[g->op[op].insn] = map_get(&types, selector_source(g, op)) != NULL;
     }
     map_fini(&types);
     return is_test;
@@ -175,6 +191,13 @@ static bool is_switch(const struct graph *g, const struct miss *m)
     static const char *const keywords[] = {"switch", "case ", "select ", "match ", NULL};
     const bool has_keyword = text_starts_any(code_text(g->code, m->line), keywords);
     return m->turn.site && !m->decider && (graph_insn(g, m->op)->kind == INSN_JUMP || has_keyword);
+}
+
+/* Go finds the case of a select by a binary search, so the line of such a branch means nothing. */
+static bool is_select(const struct graph *g, const struct miss *m)
+{
+    const char *text = code_text(g->code, m->line);
+    return m->skipped && (text_starts(text, "select {") || (text_starts(text, "case ") && strstr(text, "<-")));
 }
 
 /* ---- rows ---- */
@@ -191,27 +214,30 @@ static int miss_order(const void *one, const void *other)
     return (a->op < b->op) - (a->op > b->op);
 }
 
-/* Returns whether tests of a message's type were left out. */
-static bool misses_choose(struct misses *m)
+static void misses_choose(struct misses *m)
 {
     const struct omission *o = m->omission;
     bool *tests_type = type_tests_find(o);
-    bool has_folded = false;
     size_t kept = 0;
     for (size_t i = 0; i < m->count; i++) {
         struct miss *miss = &m->miss[i];
-        has_folded |= tests_type[o->graph->op[miss->op].insn];
-        if (tests_type[o->graph->op[miss->op].insn] || !miss_place(o, miss))
+        if (!miss_place(o, miss))
             continue;
         miss->is_early = miss->op < o->from;
         miss->is_dispatch = is_switch(o->graph, miss);
-        m->miss[kept++] = *miss;
+        const bool switches_on_input =
+            miss->is_dispatch && o->graph->op[selector_source(o->graph, miss->op)].kind == OP_INPUT;
+        if (is_select(o->graph, miss))
+            m->select = !m->select.op || miss_order(miss, &m->select) < 0 ? *miss : m->select;
+        else if (switches_on_input || tests_type[o->graph->op[miss->op].insn])
+            m->has_folded = true;
+        else
+            m->miss[kept++] = *miss;
     }
     m->count = kept;
     if (kept)
         qsort(m->miss, kept, sizeof *m->miss, miss_order);
     free(tests_type);
-    return has_folded;
 }
 
 /* The line at which a miss is shown: that of its innermost decision. */
@@ -226,21 +252,32 @@ static struct why_row *row_add(const struct omission *o, const struct miss *m, u
     uint32_t ops[LINE_OPS];
     struct why_row *row = why_row_add(o->answer, o->why, m->turn.site ? WHY_TURNED_AWAY : WHY_RAN, op, line);
     for (size_t i = line_ops(o->graph, op, line, ops); i--;)
-        if (op_decides(o->why, ops[i]))
+        if (op_decides(o->why, ops[i]) && lines_are_equal(why_line_of(o->why, ops[i]), line))
             namer_add(o->why->namer, ops[i], line, &row->values);
     row->times = m->times;
     return row;
 }
 
+/* The number of the row that shows a line, or 0. */
+static size_t row_number(const struct why_answer *a, const struct code_line *line)
+{
+    size_t number = a->rows;
+    while (number &&
+           (a->row[number - 1].place.line != line->line || !text_is(a->row[number - 1].place.file, line->file)))
+        number--;
+    return number;
+}
+
 static void miss_show(const struct omission *o, const struct miss *m)
 {
     const struct code_line *inner = shown_line(o, m);
-    const bool has_two_rows = !lines_are_equal(inner, m->line);
-    struct why_row *row = row_add(o, m, m->decider ?: m->op, inner);
-    if (has_two_rows) {
+    const bool is_own = lines_are_equal(inner, m->line);
+    struct why_row *row;
+    if (!is_own && !row_number(o->answer, inner)) {
+        row = row_add(o, m, m->decider, inner);
         snprintf(row->remark, sizeof row->remark, "decided row %zu", o->answer->rows + 1);
-        row = row_add(o, m, m->op, m->line);
     }
+    row = row_add(o, m, is_own && m->decider ? m->decider : m->op, m->line);
     if (m->skipped && m->skipped->line)
         snprintf(row->remark, sizeof row->remark, "skips %s:%u", text_base_name(m->skipped->file), m->skipped->line);
     else if (!m->skipped && m->times == 1)
@@ -268,13 +305,32 @@ static void misses_merge(struct misses *m, size_t first)
     }
 }
 
+static void misses_fini(struct misses *m)
+{
+    map_free(&m->turns.away);
+    map_free(&m->turns.toward);
+    map_fini(&m->known);
+    free(m->miss);
+}
+
+static void misses_find(struct misses *m, struct omission *o)
+{
+    *m = (struct misses){.omission = o};
+    turns_find(o, &m->turns);
+    misses_count(m);
+    misses_choose(m);
+}
+
 const struct goal *not_rows_add(struct omission *o)
 {
-    struct misses m = {.omission = o};
+    struct misses m;
     const size_t most = o->why->why->shows_all ? ALL_ROWS : ROWS;
-    turns_find(o, &m.turns);
-    misses_count(&m);
-    const bool has_folded = misses_choose(&m);
+    misses_find(&m, o);
+    const bool waits = m.select.op && (!m.count || m.miss->is_early || m.select.turn.distance <= m.miss->turn.distance);
+    if (waits && not_senders_add(o, m.select.skipped, m.select.turn.distance)) {
+        misses_fini(&m);
+        misses_find(&m, o);
+    }
     for (size_t i = 0; i < m.count && !o->answer->is_cut; i++) {
         if (!m.miss[i].times)
             continue;
@@ -283,15 +339,12 @@ const struct goal *not_rows_add(struct omission *o)
         if (!o->answer->is_cut)
             miss_show(o, &m.miss[i]);
     }
-    if (!m.count)
+    if (!m.count && !waits)
         why_note(o->answer,
-                 has_folded ? "Only tests of a message's type turned away." : "DRD saw no branch turn away.");
+                 m.has_folded ? "Only tests of a message's type turned away." : "DRD saw no branch turn away.");
     not_arrivals_note(o);
 
     const struct goal *first = m.count ? m.miss->turn.goal : NULL;
-    map_free(&m.turns.away);
-    map_free(&m.turns.toward);
-    map_fini(&m.known);
-    free(m.miss);
+    misses_fini(&m);
     return first;
 }

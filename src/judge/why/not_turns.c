@@ -2,8 +2,10 @@
 #include <limits.h>
 #include <stdlib.h>
 
+#include "source/syntax.h"
 #include "util/alloc.h"
 #include "util/heap.h"
+#include "util/text.h"
 #include "why/not.h"
 
 #define UNREACHED UINT_MAX
@@ -14,6 +16,8 @@ struct mark {
     uint32_t repeats;       /* 1 + the block to which it leads in order to repeat a loop around the site */
     unsigned distance;
     bool leads_there, is_guard;
+    bool leads_ahead; /* to the site, without repeating any loop */
+    bool retries;     /* It decides between the site and another round of a loop. */
 };
 
 /* The search for one site. */
@@ -44,6 +48,12 @@ static void times_set(const struct approach *a, uint32_t entry)
     }
 }
 
+static bool goes_back(const struct approach *a, uint32_t from, uint32_t to)
+{
+    return a->mark[to].entered && a->mark[from].entered >= a->mark[to].entered &&
+           a->mark[from].left <= a->mark[to].left;
+}
+
 /* The next round of a loop is about another message or peer, so a way to it does not lead to the site. A loop before
  * the site is only a detour. */
 static void loop_cut(const struct approach *a, uint32_t head)
@@ -53,7 +63,7 @@ static void loop_cut(const struct approach *a, uint32_t head)
     a->mark[head].flood = head + 1;
     for (size_t i = 0; i < entries[head].count; i++) {
         struct mark *m = &a->mark[entries[head].from[i]];
-        if (a->mark[head].entered && m->entered > a->mark[head].entered && m->left < a->mark[head].left) {
+        if (entries[head].from[i] != head && goes_back(a, entries[head].from[i], head)) {
             m->flood = head + 1;
             a->queue[count++] = entries[head].from[i];
         }
@@ -71,9 +81,64 @@ static void loop_cut(const struct approach *a, uint32_t head)
         a->mark[a->queue[i]].repeats = head + 1;
 }
 
+/* Sets `leads_ahead`, for the ways that avoid one block. */
+static void ahead_mark(const struct approach *a, uint32_t avoided)
+{
+    size_t count = 0;
+    for (uint32_t b = 0; b < a->routine->blocks.count; b++)
+        a->mark[b].leads_ahead = b == a->site;
+    for (a->queue[count++] = a->site; count;) {
+        const uint32_t to = a->queue[--count];
+        for (size_t i = 0; i < a->routine->entries[to].count; i++) {
+            const uint32_t from = a->routine->entries[to].from[i];
+            if (from == avoided || a->mark[from].leads_ahead || goes_back(a, from, to))
+                continue;
+            a->mark[from].leads_ahead = true;
+            a->queue[count++] = from;
+        }
+    }
+}
+
+static bool way_leads_ahead(const struct approach *a, uint32_t from, uint32_t to)
+{
+    return a->mark[to].leads_ahead && !goes_back(a, from, to);
+}
+
+/* Whether the source shows that the branch is not a loop's own condition. The line is that of its comparison. */
+static bool is_choice(struct code *code, const struct approach *a, uint32_t b)
+{
+    const struct code_line *line;
+    const uint32_t test = a->block[b].last - (a->block[b].last > a->block[b].first);
+    for (size_t i = 0, count = code_lines_at(code, a->routine->insn[test].pc, &line); i < count; i++) {
+        const char *text = code_text(code, &line[i]);
+        if (syntax_is_loop(text))
+            return false;
+        if (syntax_is_condition(text) || text_starts(text, "case "))
+            return true;
+    }
+    return false;
+}
+
+/* A site before a `break` or a `return` is outside its loop. Its guards are the choices that all ways to it pass. */
+static void retries_mark(struct code *code, const struct approach *a, uint32_t entry)
+{
+    ahead_mark(a, BLOCK_NONE);
+    for (uint32_t b = 0; b < a->routine->blocks.count; b++) {
+        bool has_other_way = false;
+        for (uint32_t i = 0; i < a->block[b].nexts; i++)
+            has_other_way |= !way_leads_ahead(a, b, a->block[b].next[i]);
+        if (b == a->site || !a->mark[b].leads_ahead || !has_other_way || !is_choice(code, a, b))
+            continue;
+        ahead_mark(a, b);
+        a->mark[b].retries = !a->mark[entry].leads_ahead;
+        ahead_mark(a, BLOCK_NONE);
+    }
+}
+
 static bool way_leads_there(const struct approach *a, uint32_t from, uint32_t to)
 {
-    return a->mark[to].leads_there && a->mark[from].repeats != to + 1;
+    return a->mark[to].leads_there && a->mark[from].repeats != to + 1 &&
+           (!a->mark[from].retries || way_leads_ahead(a, from, to));
 }
 
 /* Puts the blocks that lead to the site into the queue, and returns their number. */
@@ -154,6 +219,7 @@ static unsigned site_approach(const struct routines *all, struct routine *r, con
     times_set(&a, entry);
     for (uint32_t b = 0; b < r->blocks.count; b++)
         loop_cut(&a, b);
+    retries_mark(all->code, &a, entry);
 
     const size_t count = ways_list(&a);
     distances_set(&a, count);
@@ -188,7 +254,7 @@ void turns_find(struct omission *o, struct turns *out)
     struct map done = {0};
     *out = (struct turns){0};
     for (size_t i = 0; i < o->goals; i++)
-        site_push(&left, (struct turn){o->goal[i].pc, &o->goal[i], 0});
+        site_push(&left, (struct turn){o->goal[i].pc, &o->goal[i], o->goal[i].distance});
     while (left.count) {
         struct turn t;
         heap_pop(left.heap, &left.count, sizeof t, &t, is_nearer);
@@ -198,7 +264,10 @@ void turns_find(struct omission *o, struct turns *out)
 
         map_put(&done, t.site, r);
         const unsigned distance = site_approach(&o->routines, r, &t, out);
-        for (size_t i = 0; i < r->callers && distance != UNREACHED; i++)
+        /* A wrapper that runs any function as a task has callers that mean other functions. */
+        const struct insn *call = &r->insn[routine_insn_at(r, t.site)];
+        const bool is_wrapper = r->starts_task && call->kind == INSN_CALL && !call->target && t.site != t.goal->pc;
+        for (size_t i = 0; i < r->callers && distance != UNREACHED && !is_wrapper; i++)
             site_push(&left, (struct turn){r->caller[i], t.goal, distance});
     }
     free(left.heap);

@@ -47,8 +47,8 @@ uint32_t branch_operand(const struct graph *g, uint32_t branch, size_t which)
         return test->input[which];
     if (which || graph_insn(g, branch)->kind == INSN_BRANCH)
         return which ? 0 : g->op[branch].input[0];
-    for (size_t i = 0; i < 3 && !test->index; i++) /* to the load from the jump table */
-        test = graph_op(g, test->input[0]);
+    if (test->kind == OP_COMPUTE) /* An entry of a jump table is added to the table's address. */
+        test = graph_op(g, value_source(g, test->input[graph_op(g, test->input[1])->index != 0], true));
     return test->index ?: g->op[branch].index;
 }
 

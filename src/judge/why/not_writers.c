@@ -24,6 +24,7 @@ struct writers {
     struct omission *omission;
     struct field *field;
     struct map offsets; /* by offset, and by pair of receiver and offset */
+    struct map users;   /* by receiver: its methods have accessed the field */
     struct map seen;    /* by pc: the operation that stored to the field */
     struct writer *writer;
     size_t count;
@@ -55,6 +56,9 @@ static void accesses_learn(struct writers *w)
     for (size_t i = 1; w->field->access && i < g->insns; i++) {
         const struct op *op = &g->op[w->field->access[i]];
         const struct insn *insn = &g->insn[i];
+        const struct code_line *line;
+        if (op->insn && code_lines_at(g->code, insn->pc, &line))
+            map_put(&w->users, receiver_key(line->function), w);
         if (op->flags & OP_STORES)
             map_put(&w->seen, insn->pc, (void *)(uintptr_t)w->field->access[i]);
         if (!op->insn || op->address != w->field->address || insn->operand[0].size > sizeof(uint64_t))
@@ -101,16 +105,31 @@ static enum mention mention_of(const char *text, const char *name)
     return found;
 }
 
+/* Whether the line assigns to the field by its whole name, or to a struct that holds it. */
+static bool assigns_path(const char *text, const char *name)
+{
+    char path[FIELD_NAME];
+    for (text_copy(name, path, sizeof path); mention_of(text, path) != MENTION_ASSIGNED;) {
+        char *dot = strrchr(path, '.');
+        if (dot)
+            *dot = '\0';
+        if (!dot || field_member(path) == path)
+            return false;
+    }
+    return true;
+}
+
 static enum fit fit_by_text(const struct writers *w, const struct insn *i, const char *text, bool has_offset)
 {
     const struct field *f = w->field;
     const enum mention mention = mention_of(text, f->member);
     const bool stores = insn_stores(i) && !insn_uses_frame(i);
-    if (mention == MENTION_ASSIGNED && has_offset)
+    const bool assigns = f->address ? assigns_path(text, f->name) : mention == MENTION_ASSIGNED;
+    if ((assigns || mention == MENTION_ASSIGNED) && has_offset)
         return FIT_OFFSET;
     if (mention == MENTION_LENT && code_is_inlined_library(w->omission->graph->code, i->pc))
         return has_offset ? FIT_OFFSET : FIT_NONE;
-    if (mention != MENTION_ASSIGNED || (f->address && !word_next(text, text, f->name)))
+    if (!assigns)
         return mention && has_offset && i->operand[0].is_read ? FIT_OFFSET : FIT_NONE;
     return stores ? FIT_STORE : i->kind == INSN_CALL && !text_starts(text, "let ") ? FIT_CALL : FIT_NONE;
 }
@@ -131,6 +150,10 @@ static struct writer writer_of(const struct writers *w, const struct insn *i)
     }
     const char *text = *w->field->member ? code_text(g->code, found.line) : "";
     const bool has_offset = stores && map_get(&w->offsets, (uint64_t)i->displacement);
+    /* Other types have a `self.state` too, and a pointer to any field has the offset 0. */
+    const uint64_t receiver = receiver_key(found.line->function);
+    if (receiver && w->users.count && !map_get(&w->users, receiver) && !(has_offset && i->displacement))
+        return found;
     if (*text)
         found.fit = fit_by_text(w, i, text, has_offset);
     else if (has_offset && map_get(&w->offsets, map_pair_key(receiver_of(w, i), (uint64_t)i->displacement)))
@@ -245,6 +268,51 @@ size_t not_writers_find(struct omission *o, struct field *f)
             omission_goal_add(o, w.writer[i].pc, w.writer[i].line, 0);
     map_fini(&w.offsets);
     map_fini(&w.seen);
+    map_fini(&w.users);
     free(w.writer);
     return w.count;
+}
+
+/* ---- channels. A wake-up carries no value, so only the channel's name links its two ends. ---- */
+
+static bool channel_of_case(struct code *code, struct code_line line, char out[FIELD_NAME])
+{
+    for (; line.line && !text_starts(code_text(code, &line), "func "); line.line--) {
+        const char *text = code_text(code, &line);
+        const char *arrow = text_starts(text, "case ") ? strstr(text, "<-") : NULL;
+        if (arrow)
+            return snprintf(out, FIELD_NAME, "%.*s", (int)strcspn(arrow + 2, ":"), arrow + 2) > 0;
+    }
+    return false;
+}
+
+/* A channel that is the only argument of a call is passed to a helper that sends. */
+static bool sends_on(const char *text, const char *channel)
+{
+    const char *at = word_next(text, text, channel);
+    const char *rest = at ? at + strlen(channel) : "";
+    return text_starts(rest, " <-") || (text_is(rest, ")") && !strpbrk(text, ",=<"));
+}
+
+bool not_senders_add(struct omission *o, const struct code_line *skipped, unsigned distance)
+{
+    struct code *code = o->graph->code;
+    const size_t before = o->goals;
+    char channel[FIELD_NAME];
+    if (!channel_of_case(code, *skipped, channel))
+        return false;
+
+    why_note(o->answer, "%s:%u waits for %s.", text_base_name(skipped->file), skipped->line, channel);
+
+    for (const struct routine *r = o->routines.routine; r < o->routines.routine + o->routines.count; r++) {
+        for (const struct insn *i = r->insn; i < r->insn + r->insns; i++) {
+            const struct code_line *line;
+            for (size_t k = i->kind == INSN_CALL ? code_lines_at(code, i->pc, &line) : 0; k--;)
+                if (sends_on(code_text(code, &line[k]), field_member(channel)))
+                    omission_goal_add(o, i->pc, &line[k], 1);
+        }
+    }
+    for (size_t i = before; i < o->goals; i++)
+        o->goal[i].distance = distance;
+    return o->goals > before;
 }
