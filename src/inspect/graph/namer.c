@@ -2,7 +2,7 @@
 #include <ctype.h>
 #include <stdlib.h>
 
-#include "graph/namer_text.h"
+#include "graph/namer_reading.h"
 #include "probe/expr.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -10,25 +10,12 @@
 #define OPERANDS_DEPTH 8 /* of computations; a division by a constant takes five */
 #define STATEMENT_OPS 40
 
-/* One visit to a line. */
-struct reading {
-    struct namer *n;
-    const struct graph *g;
-    const struct code_line *line;
-    char text[LINE_SIZE];
-    uint32_t op;
-    uint32_t frame; /* that ran the line */
-    uint32_t now;   /* the operation, or the call of that frame in which it ran */
-    bool has_text;
-    bool has_result; /* The result of a call was named. */
-    struct named_values found;
-};
-
 /* A name for a value. It may lack its type. */
 struct naming {
     char name[NAME_SIZE];
     struct slot slot;
     struct use use;
+    bool is_new; /* The line itself assigns this value. */
 };
 
 struct namer *namer_create(const struct graph *g, struct store *s)
@@ -50,90 +37,6 @@ void namer_destroy(struct namer *n)
     free(n);
 }
 
-/* ---- where an operation is ---- */
-
-/* The operation's line in the function of the reading, or NULL. */
-static const struct code_line *line_of(const struct reading *r, uint32_t op, bool *is_innermost)
-{
-    const struct code_line *line;
-    const size_t count =
-        r->g->op[op].frame == r->frame ? code_lines_at(r->g->code, graph_insn(r->g, op)->pc, &line) : 0;
-    for (size_t i = 0; i < count; i++) {
-        *is_innermost = !i;
-        if (line[i].function == r->line->function && line[i].file == r->line->file)
-            return &line[i];
-    }
-    return NULL;
-}
-
-static bool is_on_line(const struct reading *r, uint32_t op)
-{
-    bool is_innermost;
-    const struct code_line *line = line_of(r, op, &is_innermost);
-    return line && is_innermost && line->line == r->line->line;
-}
-
-/* Whether it ran for this visit to the line, perhaps in a callee. */
-static bool is_under_line(const struct reading *r, uint32_t op)
-{
-    bool is_innermost;
-    while (r->g->op[op].frame > r->frame)
-        op = r->g->op[r->g->op[op].frame].control;
-    const struct code_line *line = line_of(r, op, &is_innermost);
-    if (!line || line->line != r->line->line)
-        return false;
-    uint32_t at = r->now;
-    for (unsigned steps = 0; at > op && steps < COPIES_MOST; steps++) {
-        at = op_previous(r->g, at);
-        if (r->g->op[at].insn == r->g->op[r->now].insn && r->g->op[at].visit != r->g->op[r->now].visit)
-            return false;
-    }
-    return at == op;
-}
-
-static bool is_in_scope(const struct reading *r, const struct slot *s)
-{
-    char own[NAME_SIZE], wanted[NAME_SIZE];
-    if (!expr_name_length(s->path))
-        return false;
-    return !s->function || (s->frame == r->frame &&
-                            text_is(function_own_name(s->function, own), function_own_name(r->line->function, wanted)));
-}
-
-/* Whether a line has assigned to the variable since the operation. Its own line counts only if it ran again. */
-static bool is_reassigned(const struct reading *r, const char *path, uint32_t since, bool is_definition)
-{
-    char name[NAME_SIZE], text[LINE_SIZE];
-    bool is_innermost;
-    const struct code_line *first = is_definition ? line_of(r, since, &is_innermost) : NULL;
-    unsigned checked = 0, steps = 0;
-    uint32_t op = r->now;
-    snprintf(name, sizeof name, "%.*s", (int)expr_name_length(path), path);
-    for (; op >= since && op && steps++ < SEARCH_MOST; op = op_previous(r->g, op)) {
-        const struct code_line *line = line_of(r, op, &is_innermost);
-        if (op > since + 1 && r->g->op[op].insn == r->g->op[since].insn)
-            return true;
-        if (!line || line->line == checked || line->line == r->line->line || (first && line->line == first->line))
-            continue;
-        checked = line->line;
-        spelling_prepare(code_text(r->g->code, line), text);
-        if (spelling_is_assigned(text, name) || spelling_is_assigned(text, path))
-            return true;
-    }
-    return !op || op >= since;
-}
-
-static bool is_overwritten(const struct reading *r, uint32_t access)
-{
-    const struct op *a = &r->g->op[access];
-    if (r->op - access > SEARCH_MOST)
-        return true;
-    for (const struct op *o = a + 1; o < &r->g->op[r->op]; o++)
-        if (o->flags & OP_STORES && o->address < a->address + a->size && a->address < o->address + o->size)
-            return true;
-    return false;
-}
-
 /* ---- names ---- */
 
 /* The line's own words for a slot. Only an access on the line may reach it through another variable, or by an index. */
@@ -142,11 +45,14 @@ static bool slot_spell(const struct reading *r, const struct slot *s, uint32_t o
     bool is_exact = false;
     char root[NAME_SIZE];
     if (!r->has_text)
-        return is_in_scope(r, s) && is_on_line(r, op) && snprintf(out, NAME_SIZE, "%s", s->path) < (int)NAME_SIZE;
+        return slot_is_current(r, s) && op_is_on_line(r, op) &&
+               snprintf(out, NAME_SIZE, "%s", s->path) < (int)NAME_SIZE;
     if (!spelling_copy(spelling_of_path(r->text, s->path, &is_exact), out))
         return false;
-    const bool is_own_access = r->g->op[op].flags & (OP_LOADS | OP_STORES) && is_on_line(r, op) && is_under_line(r, op);
-    if (is_exact && is_in_scope(r, s))
+    const bool is_own_access =
+        r->g->op[op].flags & (OP_LOADS | OP_STORES) && op_is_on_line(r, op) && op_is_under_line(r, op);
+    const bool is_current = slot_is_current(r, s);
+    if (is_exact && is_current)
         return is_own_access || !strchr(s->path, '[');
 
     snprintf(root, sizeof root, "%.*s", (int)expr_name_length(out), out);
@@ -154,8 +60,10 @@ static bool slot_spell(const struct reading *r, const struct slot *s, uint32_t o
         return false;
 
     const bool has_same_root = expr_name_length(s->path) == strlen(root) && text_starts(s->path, root);
-    const bool is_sibling = is_in_scope(r, s) && strchr(s->path, '.') == strrchr(s->path, '.') && !strchr(s->path, '[');
-    return has_same_root || !is_in_scope(r, s) || (!is_sibling && !variable_has_home(r->n, op, root));
+    const bool is_sibling = is_current && strchr(s->path, '.') == strrchr(s->path, '.') && !strchr(s->path, '[');
+    if (!is_current) /* Then its variable must not choose between two operands. */
+        return spelling_copy(spelling_of_path(r->text, s->path + expr_name_length(s->path), &is_exact), out);
+    return has_same_root || (!is_sibling && !variable_has_home(r->n, op, root));
 }
 
 /* For a field that the line does not spell. Its struct distinguishes it from a namesake in the line. */
@@ -176,8 +84,7 @@ static bool variable_name(struct reading *r, const struct use *u, struct naming 
     const size_t count = r->g->op[u->op].frame == r->frame ? variables_of_use(r->n, u, slot) : 0;
     for (size_t i = 0; i < count; i++) {
         *out = (struct naming){.slot = slot[i], .use = *u};
-        if (is_in_scope(r, &slot[i]) && slot_spell(r, &slot[i], r->has_text ? 0 : u->op, out->name) &&
-            !is_reassigned(r, slot[i].path, u->op, false))
+        if (slot_is_current(r, &slot[i]) && slot_spell(r, &slot[i], r->has_text ? 0 : u->op, out->name))
             return true;
     }
     return false;
@@ -185,8 +92,8 @@ static bool variable_name(struct reading *r, const struct use *u, struct naming 
 
 static bool access_name(struct reading *r, uint32_t op, bool is_spelled, struct naming *out)
 {
-    const bool is_near = is_under_line(r, op);
-    out->use = use_of_result(r->g, op);
+    const bool is_near = op_is_under_line(r, op);
+    *out = (struct naming){.use = use_of_result(r->g, op)};
     out->use.size = (uint8_t)op_access_size(r->g, op);
     if ((!is_near && r->g->op[op].frame != r->frame) || !slot_of_access(r->n, op, &out->slot))
         return false;
@@ -194,7 +101,7 @@ static bool access_name(struct reading *r, uint32_t op, bool is_spelled, struct 
         return is_near && field_spell(r, &out->slot, out->name);
     if (!slot_spell(r, &out->slot, op, out->name))
         return false;
-    return is_near || (!is_overwritten(r, op) && !is_reassigned(r, out->slot.path, op, false));
+    return is_near || (!op_is_overwritten(r, op) && !path_is_reassigned(r, out->name, op, false));
 }
 
 /* The variable to which the line of an operation assigns, if the reading's line uses it. Returns the number of targets.
@@ -204,14 +111,16 @@ static unsigned target_name(struct reading *r, uint32_t op, unsigned number, cha
     char text[LINE_SIZE];
     bool is_innermost, is_exact = false;
     struct spelling target, from;
-    const struct code_line *line = line_of(r, op, &is_innermost);
+    const struct code_line *line = reading_line_of(r, op, &is_innermost);
     spelling_prepare(line ? code_text(r->g->code, line) : "", text);
     const unsigned count = spelling_of_assignment(text, number, &target, &from);
     if (!count || !spelling_copy(target, out->name) || out->name[expr_name_length(out->name)] ||
         text_is(out->name, "_"))
         return 0;
+    out->is_new = line->line == r->line->line && op_is_under_line(r, op);
     snprintf(source, LINE_SIZE, "  %.*s", (int)(from.end - from.start), from.start);
-    return spelling_of_path(r->text, out->name, &is_exact).start && !is_reassigned(r, out->name, op, true) ? count : 0;
+    return spelling_of_path(r->text, out->name, &is_exact).start && !path_is_reassigned(r, out->name, op, true) ? count
+                                                                                                                : 0;
 }
 
 static bool result_name(struct reading *r, const struct use *u, struct naming *out)
@@ -230,10 +139,11 @@ static bool result_name(struct reading *r, const struct use *u, struct naming *o
         if (s.start == source + 2 && !*s.end)
             return true;
     }
-    if (number > 1 || !is_on_line(r, call) || !is_under_line(r, call) ||
+    if (number > 1 || !op_is_on_line(r, call) || !op_is_under_line(r, call) ||
         (r->has_text && !spelling_has_word(r->text, callee)))
         return false;
     r->has_result = true;
+    out->is_new = false;
     const bool is_short =
         spelling_copy(spelling_of_call(r->text, callee), out->name) && strlen(out->name) < NAME_SIZE / 2;
     return (is_short && text_ends(out->name, ")")) || snprintf(out->name, NAME_SIZE, "%s()", callee) < (int)NAME_SIZE;
@@ -245,7 +155,7 @@ static bool definition_name(struct reading *r, uint32_t op, struct naming *out)
     char source[LINE_SIZE];
     bool is_exact, is_innermost;
     const struct insn *insn = graph_insn(r->g, op);
-    if (!r->n->program->go || !line_of(r, op, &is_innermost) || !is_innermost ||
+    if (!r->n->program->go || !reading_line_of(r, op, &is_innermost) || !is_innermost ||
         target_name(r, op, 0, source, out) != 1)
         return false;
     out->use = use_of_result(r->g, op);
@@ -310,7 +220,7 @@ static bool is_telling(const struct reading *r, const struct naming *m)
 
 static struct named_value *value_add(struct reading *r, struct naming *m, uint32_t op)
 {
-    struct named_value v = {.op = op};
+    struct named_value v = {.op = op, .is_stored = m->is_new && r->g->op[r->op].kind != OP_COMPARE};
     if (!m->slot.type)
         m->slot.type = use_type(r->n, m->use);
     /* A small number reads alike in all types but bool. */
@@ -369,7 +279,7 @@ static bool opposite_name(struct reading *r, const struct use side[2], unsigned 
 {
     char known[NAME_SIZE];
     struct naming other;
-    if (!r->n->program->go || !is_on_line(r, side->op) || graph_insn(r->g, side->op)->kind != INSN_COMPARE)
+    if (!r->n->program->go || !op_is_on_line(r, side->op) || graph_insn(r->g, side->op)->kind != INSN_COMPARE)
         return false;
     if (is_constant(r->g, side[i]) || use_name(r, side[i], true, out) || !use_name(r, side[!i], true, &other))
         return false;
@@ -430,7 +340,7 @@ static void statement_describe(struct reading *r)
         const struct op *o = &r->g->op[op];
         if (o->kind == OP_BRANCH && !(o->flags & OP_IS_CHECK))
             break;
-        const bool is_read = o->kind == OP_MOVE && !(o->flags & OP_STORES) && is_on_line(r, op);
+        const bool is_read = o->kind == OP_MOVE && !(o->flags & OP_STORES) && op_is_on_line(r, op);
         if (is_read && use_name(r, use_of_result(r->g, op), true, &m) && !spelling_is_assigned(r->text, m.name))
             value_add(r, &m, op);
     }
@@ -455,7 +365,7 @@ static void reading_place(struct reading *r)
     bool is_innermost;
     for (r->now = r->op; r->now; r->now = r->g->op[r->frame].control) {
         r->frame = r->g->op[r->now].frame;
-        if (line_of(r, r->now, &is_innermost))
+        if (reading_line_of(r, r->now, &is_innermost))
             return;
     }
     r->now = r->op;

@@ -57,11 +57,12 @@ struct slot {
     struct type *type;    /* NULL: there is no such slot */
     const char *holder;   /* the struct that has its last field; may be NULL */
     const char *function; /* that declares the variable; NULL for a global */
-    uint32_t frame;
-    bool is_length;  /* of the sequence `type`. Otherwise the slot of a sequence is its pointer. */
-    bool is_target;  /* The path names a pointer to it. */
-    bool is_payload; /* of a variant that may not be the active one */
-    bool is_alias;   /* The compiler made this pointer, and the source names its target. */
+    struct use use;       /* at which the variable was seen */
+    size_t own_length;    /* of the path, up to the first pointer that it follows */
+    bool is_length;       /* of the sequence `type`. Otherwise the slot of a sequence is its pointer. */
+    bool is_target;       /* The path names a pointer to it. */
+    bool is_payload;      /* of a variant that may not be the active one */
+    bool is_alias;        /* The compiler made this pointer, and the source names its target. */
 };
 
 bool slot_enter(struct slot *s, uint64_t offset); /* narrows an object to the number that begins there */
@@ -78,6 +79,7 @@ size_t variables_of_use(struct namer *n, const struct use *u, struct slot out[SL
 size_t variables_of_result(struct namer *n, uint32_t op, struct slot out[SLOTS_MOST]);
 /* The variable at this offset from a register, before the operation. Without a register, the offset is an address. */
 bool variable_in_memory(struct namer *n, uint32_t op, unsigned reg, int64_t offset, struct slot *out);
+bool argument_find(struct namer *n, const struct use *u, struct slot *out); /* by Go's ABI */
 bool variable_has_home(struct namer *n, uint32_t op, const char *name);
 /* Which result a function leaves in the register, from 1; 0 if that is not known. */
 unsigned result_find(struct namer *n, uint64_t function, unsigned reg, struct slot *out);

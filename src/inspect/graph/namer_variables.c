@@ -98,12 +98,14 @@ static const struct scope *globals_list(struct namer *n)
     return n->globals;
 }
 
-static bool slot_of_variable(const struct variable *v, uint32_t frame, uint64_t offset, struct slot *out)
+static bool slot_of_variable(const struct variable *v, uint64_t offset, struct slot *out)
 {
-    *out = (struct slot){.type = v->type, .function = v->function, .frame = frame, .is_alias = v->is_escaped};
+    *out = (struct slot){.type = v->type, .function = v->function, .is_alias = v->is_escaped};
     if (!strchr("~.", *v->name) && !text_is(v->name, "_") && !v->is_result)
         text_copy(v->name, out->path, sizeof out->path);
-    return slot_enter(out, offset);
+    const bool is_found = slot_enter(out, offset);
+    out->own_length = strlen(out->path);
+    return is_found;
 }
 
 static bool memory_find(struct namer *n, const struct scope *s, unsigned reg, int64_t offset, struct slot *out)
@@ -112,12 +114,12 @@ static bool memory_find(struct namer *n, const struct scope *s, unsigned reg, in
         const struct home *h = &s->home[i];
         const uint64_t inside = (uint64_t)offset - (uint64_t)h->at.offset;
         if (h->at.reg == reg && h->at.kind == HOME_MEMORY && inside < h->at.size)
-            return slot_of_variable(h->variable, 0, h->at.at + inside, out);
+            return slot_of_variable(h->variable, h->at.at + inside, out);
         if (h->at.reg == reg && h->at.kind == HOME_INDIRECT && !inside && !h->at.at) {
             struct variable pointer = *h->variable;
             pointer.type = type_pointer_to(&n->program->types, pointer.type);
             pointer.is_escaped = true;
-            return slot_of_variable(&pointer, 0, 0, out);
+            return slot_of_variable(&pointer, 0, out);
         }
     }
     return false;
@@ -129,7 +131,7 @@ bool variable_in_memory(struct namer *n, uint32_t op, unsigned reg, int64_t offs
     reg = is_static ? REPLAY_REGISTERS : reg;
     const bool is_found = memory_find(n, scope_at(n, graph_insn(n->g, op)->pc), reg, offset, out) ||
                           (is_static && memory_find(n, globals_list(n), reg, offset, out));
-    out->frame = n->g->op[op].frame;
+    out->use = use_of_result(n->g, op);
     return is_found;
 }
 
@@ -142,12 +144,14 @@ bool variable_has_home(struct namer *n, uint32_t op, const char *name)
     return false;
 }
 
-static size_t register_find(const struct scope *s, uint32_t frame, unsigned reg, struct slot out[SLOTS_MOST])
+static size_t register_find(const struct scope *s, struct use u, unsigned reg, struct slot out[SLOTS_MOST])
 {
     size_t count = 0;
     for (size_t i = s->homes; i-- && count < SLOTS_MOST;)
         if (s->home[i].at.kind == HOME_REGISTER && s->home[i].at.reg == reg)
-            count += slot_of_variable(s->home[i].variable, frame, s->home[i].at.at, &out[count]);
+            count += slot_of_variable(s->home[i].variable, s->home[i].at.at, &out[count]);
+    for (size_t i = 0; i < count; i++)
+        out[i].use = u;
     return count;
 }
 
@@ -160,7 +164,7 @@ static unsigned signature_find(const struct site *site, bool is_result, unsigned
         number += v->is_result == is_result;
         for (size_t k = 0; v->is_result == is_result && v->where == IN_REGISTERS && k < v->pieces; k++)
             if (v->piece[k].reg == reg)
-                return slot_of_variable(v, 0, v->piece[k].at, out) ? number : 0;
+                return slot_of_variable(v, v->piece[k].at, out) ? number : 0;
     }
     return 0;
 }
@@ -200,18 +204,23 @@ static size_t twins_find(struct namer *n, const struct use *u, struct slot *out,
     return count;
 }
 
+bool argument_find(struct namer *n, const struct use *u, struct slot *out)
+{
+    const bool is_found = n->program->go && use_boundary(n->g, u) == n->g->op[u->op].frame &&
+                          signature_find(signature_at(n, graph_insn(n->g, u->op)->pc), false, u->reg, out);
+    out->use = *u;
+    return is_found;
+}
+
 size_t variables_of_use(struct namer *n, const struct use *u, struct slot out[SLOTS_MOST])
 {
     const uint64_t pc = graph_insn(n->g, u->op)->pc;
-    const uint32_t frame = n->g->op[u->op].frame;
+
     const struct scope *s = scope_at(n, pc);
-    size_t count = register_find(s, frame, u->reg, out);
+    size_t count = register_find(s, *u, u->reg, out);
     if (s->sites.count && dwarf_site_is_rust(s->sites.site))
         count += twins_find(n, u, out + count, SLOTS_MOST - count);
-    if (!count && n->program->go && use_boundary(n->g, u) == frame &&
-        signature_find(signature_at(n, pc), false, u->reg, out))
-        out[count++].frame = frame;
-    return count;
+    return count ? count : argument_find(n, u, out);
 }
 
 size_t variables_of_result(struct namer *n, uint32_t op, struct slot out[SLOTS_MOST])
@@ -224,10 +233,10 @@ size_t variables_of_result(struct namer *n, uint32_t op, struct slot out[SLOTS_M
         return 0;
     const struct scope *after = scope_at(n, insn->pc + insn->length);
     if (to->place == INSN_REGISTER)
-        return to->is_written && to->reg < RIP ? register_find(after, o->frame, to->reg, out) : 0;
+        return to->is_written && to->reg < RIP ? register_find(after, use_of_result(n->g, op), to->reg, out) : 0;
     const bool is_found = o->flags & OP_STORES && insn->index == INSN_NO_REGISTER &&
                           memory_find(n, after, insn->base, insn->displacement, out);
-    out->frame = o->frame;
+    out->use = use_of_result(n->g, op);
     return is_found;
 }
 
