@@ -39,6 +39,11 @@ void namer_destroy(struct namer *n)
 
 /* ---- names ---- */
 
+static bool is_local(const struct slot *s)
+{
+    return s->function && strlen(s->path) <= s->own_length;
+}
+
 /* The line's own words for a slot. Only an access on the line may reach it through another variable, or by an index. */
 static bool slot_spell(const struct reading *r, const struct slot *s, uint32_t op, char out[NAME_SIZE])
 {
@@ -56,11 +61,14 @@ static bool slot_spell(const struct reading *r, const struct slot *s, uint32_t o
         return is_own_access || !strchr(s->path, '[');
 
     snprintf(root, sizeof root, "%.*s", (int)expr_name_length(out), out);
-    if (!is_own_access || !strchr(s->path, '.'))
+    if (!is_own_access || !strchr(s->path, '.') || is_local(s))
         return false;
 
     const bool has_same_root = expr_name_length(s->path) == strlen(root) && text_starts(s->path, root);
     const bool is_sibling = is_current && strchr(s->path, '.') == strrchr(s->path, '.') && !strchr(s->path, '[');
+    if (!is_current && r->n->program->go && expr_name_length(s->path) && variable_has_home(r->n, op, root) &&
+        r->g->op[s->use.op].frame == r->frame)
+        return false;
     if (!is_current) /* Then its variable must not choose between two operands. */
         return spelling_copy(spelling_of_path(r->text, s->path + expr_name_length(s->path), &is_exact), out);
     return has_same_root || (!is_sibling && !variable_has_home(r->n, op, root));
@@ -69,13 +77,18 @@ static bool slot_spell(const struct reading *r, const struct slot *s, uint32_t o
 /* For a field that the line does not spell. Its struct distinguishes it from a namesake in the line. */
 static bool field_spell(const struct reading *r, const struct slot *s, char out[NAME_SIZE])
 {
-    char holder[NAME_SIZE] = "";
+    char holder[NAME_SIZE];
+    bool is_exact = false;
     const char *name = path_last_name(s->path);
-    if (!expr_name_length(name) || (name == s->path && s->function))
+    if (!isalpha((unsigned char)*name) || (s->function && name == s->path))
         return false;
-    if (spelling_has_word(r->text, name) && !*function_own_name(s->holder ?: "", holder))
+    if (!spelling_has_word(r->text, name))
+        return snprintf(out, NAME_SIZE, "%s", name) < (int)NAME_SIZE;
+    if (!*function_own_name(s->holder ?: "", holder) ||
+        snprintf(out, NAME_SIZE, "%s.%s", holder, name) >= (int)NAME_SIZE)
         return false;
-    return snprintf(out, NAME_SIZE, "%s%s%s", holder, *holder ? "'s " : "", name) < (int)NAME_SIZE;
+    spelling_of_path(r->text, out, &is_exact);
+    return !is_exact;
 }
 
 static bool variable_name(struct reading *r, const struct use *u, struct naming *out)
@@ -98,7 +111,9 @@ static bool access_name(struct reading *r, uint32_t op, bool is_spelled, struct 
     if ((!is_near && r->g->op[op].frame != r->frame) || !slot_of_access(r->n, op, &out->slot))
         return false;
     if (!is_spelled)
-        return is_near && field_spell(r, &out->slot, out->name);
+        return (is_near || (r->is_lenient && !op_is_overwritten(r, op))) &&
+               (!is_local(&out->slot) || !r->n->program->go || op == r->op || slot_is_current(r, &out->slot)) &&
+               field_spell(r, &out->slot, out->name);
     if (!slot_spell(r, &out->slot, op, out->name))
         return false;
     return is_near || (!op_is_overwritten(r, op) && !path_is_reassigned(r, out->name, op, false));
@@ -181,7 +196,9 @@ static bool use_name(struct reading *r, struct use u, bool is_spelled, struct na
         const uint32_t maker = use_maker(r->g, &u);
         if (is_spelled && (variable_name(r, &u, out) || result_name(r, &u, out)))
             return true;
-        if (maker && (access_name(r, maker, is_spelled, out) || (is_spelled && definition_name(r, maker, out))))
+        const bool is_own_store = r->g->op[maker].flags & OP_STORES && (maker == r->op || op_is_on_line(r, maker));
+        if (maker && !is_own_store &&
+            (access_name(r, maker, is_spelled, out) || (is_spelled && definition_name(r, maker, out))))
             return true;
         if (!use_back(r->g, &u))
             break;
@@ -281,13 +298,37 @@ static bool opposite_name(struct reading *r, const struct use side[2], unsigned 
     struct naming other;
     if (!r->n->program->go || !op_is_on_line(r, side->op) || graph_insn(r->g, side->op)->kind != INSN_COMPARE)
         return false;
-    if (is_constant(r->g, side[i]) || use_name(r, side[i], true, out) || !use_name(r, side[!i], true, &other))
+    if (is_constant(r->g, side[i]) || !use_name(r, side[!i], true, &other))
+        return false;
+    if (strchr(other.name, '.') && !is_local(&other.slot) &&
+        !op_is_on_line(r, other.use.op)) /* A variable may stand for it here. */
         return false;
     *out = (struct naming){.slot.type = other.slot.is_length ? &type_int : other.slot.type, .use = side[i]};
     const struct spelling s = spelling_of_opposite(r->text, naming_words(r, &other, known));
     const bool may_be_bounds_check = strchr(r->text, '[') || strstr(r->text, "min(") || strstr(r->text, "max(");
     return !may_be_bounds_check && spelling_is_operand(s) && !isdigit((unsigned char)*s.start) &&
            spelling_copy(s, out->name);
+}
+
+/* The same for "x > 0" or "x != nil", if the line has no other comparison, and Go has kept its constant. */
+static bool tested_name(struct reading *r, const struct use side[2], struct naming *out)
+{
+    char written[NAME_SIZE], compared[NAME_SIZE];
+    const struct spelling s = spelling_of_opposite(r->text, NULL);
+    const bool is_plain = graph_insn(r->g, side->op)->kind == INSN_TEST
+                              ? side[0].reg == side[1].reg && !side[1].value
+                              : graph_insn(r->g, side->op)->operand[1].place == INSN_IMMEDIATE;
+    if (!r->n->program->go || !is_plain || side->size != 8 || !op_is_on_line(r, side->op) || strpbrk(r->text, "[/%"))
+        return false;
+    *out = (struct naming){.use = side[0]};
+    if (!spelling_is_operand(s) || !spelling_copy(s, out->name) ||
+        !spelling_copy(spelling_of_opposite(r->text, out->name), written))
+        return false;
+    text_number(side[1].value, compared, sizeof compared);
+    if (text_is(written, "nil"))
+        out->slot.type = type_pointer_to(&r->n->program->types, NULL);
+    return out->slot.type ? !side[1].value && !strchr(r->text, ';')
+                          : text_is(written, compared) && !value_is_address(side->value);
 }
 
 static void inputs_describe(struct reading *r, uint32_t op, unsigned depth)
@@ -298,11 +339,26 @@ static void inputs_describe(struct reading *r, uint32_t op, unsigned depth)
     const bool is_unary = insn->kind == INSN_TEST && side[0].reg == side[1].reg;
     for (unsigned i = 0; i < 2U - is_unary; i++) {
         struct naming m;
-        if (o->kind == OP_COMPARE && opposite_name(r, side, i, &m))
+        if (o->kind == OP_COMPARE && !use_name(r, side[i], true, &m) &&
+            (opposite_name(r, side, i, &m) || (!i && tested_name(r, side, &m))))
             value_add(r, &m, question_of(&side[i]));
         else if (side[i].label || side[i].reg != INSN_NO_REGISTER)
             use_describe(r, side[i], depth);
     }
+}
+
+/* Fresh memory of C or Rust holds whatever was there before. */
+static bool replaces_value(struct reading *r, const struct slot *s)
+{
+    const struct op *o = &r->g->op[r->op];
+    const uint32_t old = use_maker(r->g, &(struct use){.label = o->input[1], .size = o->size, .value = o->other});
+    const bool is_global = !s->function && strlen(s->path) == s->own_length;
+    struct slot before;
+    if (r->n->program->go || is_global || o->kind == OP_COMPUTE || !o->other)
+        return true;
+    if (slot_of_access(r->n, old, &before))
+        return text_is(path_last_name(before.path), path_last_name(s->path));
+    return !value_is_address(o->other) && (old || (!o->input[1] && r->g->from > 1));
 }
 
 /* Adds the variable or field that the operation assigns to. */
@@ -313,20 +369,26 @@ static bool target_describe(struct reading *r)
     struct naming m;
     bool is_named = o->flags & OP_STORES && access_name(r, r->op, true, &m);
     const bool is_assigned = is_named && (!r->has_text || spelling_is_assigned(r->text, m.name));
-    if (o->flags & OP_STORES && !is_assigned && (!is_named || o->flags & OP_ON_STACK || strstr(r->text, ": ")))
+    if (o->flags & OP_STORES && !is_assigned &&
+        (!is_named || o->flags & OP_ON_STACK || strstr(r->text, ": ") || strstr(r->text, "= ")))
         is_named = access_name(r, r->op, false, &m) && (!(o->flags & OP_ON_STACK) || strstr(r->text, m.name));
-    const bool is_memory = is_named && !(o->flags & OP_ON_STACK);
+    const bool is_memory = is_named && (!(o->flags & OP_ON_STACK) || (is_assigned && !is_local(&m.slot)));
     for (size_t i = 0, count = is_named ? 0 : variables_of_result(r->n, r->op, slot); i < count && !is_named; i++) {
         m = (struct naming){.slot = slot[i], .use = use_of_result(r->g, r->op)};
         is_named = slot_spell(r, &slot[i], r->op, m.name) && spelling_is_assigned(r->text, m.name);
     }
+    /* A compiler may give a late store to a variable the line of an earlier assignment. */
+    bool is_innermost;
+    const struct code_line *previous = reading_line_of(r, op_previous(r->g, r->now), &is_innermost);
+    if (is_named && is_local(&m.slot) && o->kind == OP_MOVE && previous && previous->line > r->line->line)
+        return false;
     struct named_value *v = is_named ? value_add(r, &m, r->op) : NULL;
     if (!v)
         return false;
     v->is_stored = true;
-    const bool is_garbage = m.slot.type->kind < TYPE_POINTER && o->other > UINT32_MAX && !o->input[1];
-    if (is_memory && !is_garbage && !strstr(r->text, ": ") && value_words(r->n, &m.slot, o->other, v->was) &&
-        text_is(v->was, v->text))
+    if (is_memory && replaces_value(r, &m.slot))
+        value_words(r->n, &m.slot, o->other, v->was);
+    if (text_is(v->was, v->text))
         *v->was = '\0';
     return true;
 }
@@ -357,6 +419,9 @@ static void operation_describe(struct reading *r)
         use_describe(r, use_of_result(r->g, r->op), 0);
     if (r->has_result || (!r->found.count && o->kind == OP_COMPARE))
         statement_describe(r);
+    r->is_lenient = !r->found.count && o->kind == OP_COMPARE;
+    if (r->is_lenient)
+        inputs_describe(r, r->op, OPERANDS_DEPTH);
 }
 
 /* Finds the frame that ran the line. */

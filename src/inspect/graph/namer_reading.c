@@ -93,7 +93,10 @@ bool path_is_reassigned(const struct reading *r, const char *path, uint32_t sinc
     const struct code_line *first = reading_line_of(r, since, &is_innermost);
     unsigned checked = 0, steps = 0;
     uint32_t op = r->now;
-    if (first && first->line && is_assigned_below(r, path, first->line))
+    const struct code_line *above = first;
+    for (uint32_t at = since; at && (!above || !above->line) && steps++ < COPIES_MOST; at = op_previous(r->g, at))
+        above = reading_line_of(r, at, &is_innermost);
+    if (above && above->line && is_assigned_below(r, path, above->line))
         return true;
     for (; op >= since && op && steps++ < SEARCH_MOST; op = op_previous(r->g, op)) {
         const struct code_line *line = reading_line_of(r, op, &is_innermost);
@@ -137,7 +140,13 @@ static bool go_variable_changes(const struct reading *r, const char *path)
 static bool go_variable_holds(const struct reading *r, const char *path, struct use u)
 {
     bool is_innermost;
+    bool is_stored = false;
     struct slot argument;
+    const uint32_t maker = use_maker(r->g, &u);
+    const bool is_partial_sum =
+        r->g->op[maker].kind == OP_COMPUTE && op_is_on_line(r, maker) && !line_assigns(r, r->line->line, path);
+    if (is_partial_sum) /* It may inherit the name of an operand. */
+        return false;
     if (!go_variable_changes(r, path))
         return true;
     for (unsigned copies = 0; copies < COPIES_MOST; copies++) {
@@ -148,7 +157,11 @@ static bool go_variable_holds(const struct reading *r, const char *path, struct 
                    !is_assigned_below(r, path, go_function_start(r)) &&
                    !path_is_reassigned(r, path, r->frame + 1, false);
         const bool is_reload = (r->g->op[op].flags & (OP_LOADS | OP_ON_STACK)) == (OP_LOADS | OP_ON_STACK);
-        if (line && !is_reload && (op == r->op || line->line != r->line->line) && line_assigns(r, line->line, path))
+        const bool is_spill = r->g->op[op].flags & OP_STORES && r->g->op[op].kind == OP_MOVE && !strchr(path, '.');
+        const bool is_copy = is_reload || is_spill || (r->g->op[op].kind == OP_MOVE && !r->g->op[op].flags);
+        is_stored |= op == r->op && is_spill;
+        if (line && !is_copy && (op == r->op || is_stored || line->line != r->line->line) &&
+            line_assigns(r, line->line, path))
             return !path_is_reassigned(r, path, op, true);
         if (boundary || (!is_reload && r->g->op[op].flags & OP_LOADS) || !use_back(r->g, &u))
             break;

@@ -14,6 +14,8 @@ struct reading {
     uint32_t frame; /* that ran the line */
     uint32_t now;   /* the operation, or the call of that frame in which it ran */
     bool has_text;
+    bool is_lenient; /* Nothing that the line names was found, as in a `case`. So a field that was read earlier counts.
+                      */
     bool has_result; /* The result of a call was named. */
     struct named_values found;
 };

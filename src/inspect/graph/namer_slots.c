@@ -23,6 +23,25 @@ static bool is_wrapper(const struct type *t, const struct type_field *f)
            (strcasestr(t->name, "atomic") || text_starts(t->name, "NonNull<") || text_is(f->name, "__0"));
 }
 
+/* Without DWARF, a field that has the name of its type counts as embedded. The flags of its name tell. */
+static bool is_embedded(const struct type *t, const struct type_field *f)
+{
+    enum { FIELDS_AT = 56, FIELD_SIZE = 24, EMBEDDED = 8 };
+    const struct go_program *go = t->address && f->is_embedded ? t->owner->go.program : NULL;
+    if (!go)
+        return f->is_embedded;
+    const uint64_t field = go_pointer(go, t->address + FIELDS_AT) + FIELD_SIZE * (uint64_t)(f - t->field);
+    const uint8_t *flags = go_bytes(go, go_pointer(go, field), 1);
+    return flags && *flags & EMBEDDED;
+}
+
+/* Locks and closures of Go are not the program's state. */
+static bool is_of_runtime(const struct type *t)
+{
+    static const char *const names[] = {"sync.", "internal/", "runtime.", "noalg.", "struct { F uintptr", NULL};
+    return text_starts_any(t->name, names);
+}
+
 static bool field_enter(struct slot *s, uint64_t *offset)
 {
     const struct type *t = s->type;
@@ -39,10 +58,11 @@ static bool field_enter(struct slot *s, uint64_t *offset)
 
     s->type = type_ready(found->type);
     *offset -= found->offset;
-    const bool is_unspoken = found->is_embedded && (s->type->kind == TYPE_STRUCT || t->is_rust);
+    const bool is_unspoken = is_embedded(t, found) && (s->type->kind == TYPE_STRUCT || t->is_rust);
     if (t->is_rust && text_starts(t->name, "{closure_env")) { /* Its fields are the variables that it captured. */
         s->is_alias = text_starts(found->name, "_ref__");
         s->is_target = false;
+        s->own_length = sizeof s->path;
         text_copy(found->name + (s->is_alias ? strlen("_ref__") : 0), s->path, sizeof s->path);
     } else if (!is_unspoken && !is_wrapper(t, found)) {
         path_add(s, ".", found->name + (t->is_rust && text_starts(found->name, "__") ? 2 : 0));
@@ -72,7 +92,9 @@ bool slot_enter(struct slot *s, uint64_t offset)
         const struct type *t = s->type = type_defined(s->type);
         switch (t->kind) {
         case TYPE_STRUCT:
-            if (!field_enter(s, &offset))
+            if (text_is(t->name, "time.Time")) /* It is one value, which no single word shows. */
+                return true;
+            if (is_of_runtime(t) || !field_enter(s, &offset))
                 return false;
             break;
         case TYPE_ARRAY:
@@ -177,8 +199,13 @@ static bool base_find(const struct graph *g, uint32_t op, uint64_t sum, struct u
 {
     const struct op *o = &g->op[op];
     const struct insn *insn = graph_insn(g, op);
-    const uint32_t base = insn->kind == INSN_ADDRESS ? o->input[0] : o->base;
-    const uint32_t index = insn->kind == INSN_ADDRESS ? o->input[1] : o->index;
+    uint32_t base = o->base, index = o->index;
+    if (insn->kind == INSN_ADDRESS) { /* The stack pointer is no input. */
+        const bool has_only_index =
+            insn->index != INSN_NO_REGISTER && !o->input[1] && o->other == (uint64_t)insn->displacement;
+        base = has_only_index ? 0 : o->input[0];
+        index = o->input[!has_only_index];
+    }
     *out = (struct use){op, base, insn->base, 8, sum - (uint64_t)insn->displacement};
     if (insn->index == INSN_NO_REGISTER)
         return true;

@@ -179,6 +179,7 @@ bool spelling_is_assigned(const char *line, const char *operand)
         const char *rest = at + length;
         while (expr_word(&rest, ","))
             rest += strcspn(rest, " ,)");
+        rest += *rest == ')';
         const bool is_counted = text_starts(at - 2, "++") || text_starts(at - 2, "--");
         if (operand_start(line, at) == at && (is_counted || assignment_length(rest + strspn(rest, " "))))
             return true;

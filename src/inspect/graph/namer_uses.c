@@ -76,7 +76,8 @@ struct use use_of_input(const struct graph *g, uint32_t op, unsigned input)
         const struct use made = use_of_result(g, u.label == LABEL_OP(u.label) ? u.label : 0);
         u = (struct use){op, u.label, input_register(g, op, u.label), made.size, made.value};
     } else if (o->kind == OP_SELECT) {
-        u.reg = input_register(g, op, u.label);
+        from = &insn->operand[o->other != 0];
+        u.reg = from->place == INSN_REGISTER ? from->reg : INSN_NO_REGISTER;
     } else if (o->kind != OP_COPY) {
         const bool is_whole = o->kind == OP_COMPARE || (!(o->flags & OP_LOADS) && o->size >= from->size);
         const bool is_swap = from->is_written && !(o->flags & OP_STORES);

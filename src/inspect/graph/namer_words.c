@@ -144,7 +144,7 @@ bool value_words(struct namer *n, const struct slot *s, uint64_t value, char out
     struct type *t = s->is_length ? &type_uint : s->type;
     value = low_bytes(value, size);
     *out = '\0';
-    if (!size || size > 8 || s->is_payload || s->is_alias || t->kind == TYPE_FLOAT)
+    if (!size || size > 8 || s->is_payload || s->is_alias || t->kind == TYPE_STRUCT)
         return false;
     if (t->kind == TYPE_INT || t->kind == TYPE_UINT)
         integer_words(n, t, value, out);

@@ -148,7 +148,9 @@ def check(output, listing, least):
             before, after = (truth.get(f"{row['line']}|{when}|{value['name']}") for when in ("before", "after"))
             if not before and not after:
                 continue
-            if value["value"] == (after if value["stored"] else before or after) and value.get("was") in (None, before):
+            # A compiler drops a store that the next one overwrites.
+            olds = [None, *(truth.get(f"{row['line'] - back}|before|{value['name']}") for back in range(4))]
+            if value["value"] == (after if value["stored"] else before or after) and value["was"] in olds:
                 right += 1
             else:
                 wrong += 1
