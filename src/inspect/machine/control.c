@@ -96,6 +96,8 @@ void control_arrive(struct decoded *d)
     cut_from = NO_CUT;
     d->rounds = d->last_op > straight_from ? d->rounds + 1 : 0;
     d->last_op = machine.next_op;
+    if (d->rounds == ROUNDS_MOST / 2)
+        d->loop_op = machine.next_op;
     if (d->is_join)
         guards_close(d, false);
 }
@@ -107,8 +109,6 @@ static void guard_open(struct decoded *d, uint32_t cause, uint64_t to)
     machine.thread.control = machine.next_op - 1;
     if (d->doomed)
         op->flags = OP_IS_CHECK | (to == d->doomed ? OP_IS_DOOMED : 0);
-    if (d->rounds == ROUNDS_MOST / 2)
-        d->loop_op = machine.next_op;
     if (d->rounds >= ROUNDS_MOST && !d->doomed) {
         op->flags |= OP_IS_CUT;
         cut_from = d->loop_op;
@@ -158,11 +158,13 @@ void control_branch(struct decoded *d, uint32_t cause, const struct decoded *to)
 
 void control_jump(struct decoded *d, uint32_t target_label, const struct decoded *to)
 {
-    if (label_rank(target_label) == RANK_RETURN) /* Go resumes a goroutine so. */
+    const bool is_switch = d->operand[0].cell != CELL_IMMEDIATE && (d->number || to->function == d->function);
+    const bool is_endless = d->rounds > 2 * ROUNDS_MOST; /* Its loop has no branch that could be cut. */
+    if (label_rank(target_label) == RANK_RETURN)         /* Go resumes a goroutine so. */
         control_set_library(label_op(target_label));
     else if (is_tail_call(d, to))
         call_add(target_label, to->pc);
-    else if (d->operand[0].cell != CELL_IMMEDIATE && (d->number || to->function == d->function))
+    else if (is_switch || is_endless)
         control_branch(d, target_label, to);
 }
 

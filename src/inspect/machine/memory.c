@@ -173,14 +173,14 @@ size_t memory_peek(uint64_t address, void *to, size_t size)
     return done;
 }
 
-/* The shim rewrites call sites at any call. The old and the new code do the same, but a mixture would not. */
+/* The shim may rewrite a call site at any call. The old code does the same, but the new code needs its trampoline. */
 static void code_refresh(uint64_t address)
 {
     struct page *p = page_at(address);
     if (!p)
         return;
     p->has_code = true;
-    if (p->fetched != stretch && p->written != stretch)
+    if (!p->is_static && p->fetched != stretch && p->written != stretch)
         page_fetch(address, p);
 }
 

@@ -90,7 +90,7 @@ static void spins(void)
 
 static void hangs(void)
 {
-    alarm(1);
+    ualarm(20000, 0);
     for (;;)
         term++;
 }
