@@ -57,7 +57,8 @@ struct graph {
     const struct graph_gap *gap;
     size_t ops, insns, taps, calls, written_bytes, gaps;
     uint64_t executed; /* instructions, also of libraries */
-    /* The last instruction that faulted, as with a nil pointer: an OP_MOVE with its address and base. 0: none. */
+    /* The last instruction that faulted, as with a nil pointer: an OP_MOVE with its address and base. In a
+     * division, `base` is the divisor. 0: none. */
     uint32_t fault;
 };
 

@@ -85,10 +85,15 @@ static bool call_is_valid(const struct graph *g, const struct graph_call *c)
            (uint64_t)c->first_byte + c->bytes <= g->written_bytes;
 }
 
+static bool is_zero(const void *bytes, size_t size)
+{
+    const uint8_t *byte = bytes;
+    return !*byte && !memcmp(byte, byte + 1, size - 1);
+}
+
 static bool graph_is_valid(const struct graph *g)
 {
-    bool ok = g->fault < g->ops && g->insns && !memcmp(g->op, (uint8_t[sizeof *g->op]){0}, sizeof *g->op) &&
-              !memcmp(g->insn, (uint8_t[sizeof *g->insn]){0}, sizeof *g->insn);
+    bool ok = g->fault < g->ops && g->insns && is_zero(g->op, sizeof *g->op) && is_zero(g->insn, sizeof *g->insn);
     for (size_t i = 1; ok && i < g->ops; i++)
         ok = op_is_valid(g, i);
     for (size_t i = 1; ok && i < g->insns; i++)

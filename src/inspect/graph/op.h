@@ -19,7 +19,7 @@ enum op_kind {
     /* from both inputs. The input of a setcc is its comparison. An operand in memory is loaded by an OP_MOVE, unless it
      * is also stored. Without a store, `other` is the value of the second operand. */
     OP_COMPUTE,
-    OP_SELECT, /* input[0] is the value that a cmov chose, and input[1] the comparison */
+    OP_SELECT, /* input[0] is the value that a cmov chose, input[1] the comparison, `other` whether it held */
     /* input[0] with `value`, against input[1] with `other`. One from memory is loaded by an OP_MOVE. A test of a
      * register with itself is against 0. */
     OP_COMPARE,

@@ -34,8 +34,8 @@ static void table_label(const struct decoded *d, struct cell *value, unsigned si
         return;
     const uint32_t pointer = pointer_origin(CELL(d->base == CELL_NONE ? d->index : d->base).label[0]);
     const uint32_t selector = label_merge(offset->label[0], is_static ? pointer : 0);
-    const bool is_own_number =
-        label_rank(selector) > RANK_CHOSEN && op_at(label_op(selector))->value == bytes_value(value->byte, size);
+    const bool is_own_number = d->index == CELL_NONE && label_rank(pointer) > RANK_CHOSEN &&
+                               op_at(label_op(pointer))->value == bytes_value(value->byte, size);
     if (label_is_data(selector) && (is_own_number || (size <= TABLE_ENTRY_MOST && !d->number)))
         labels_fill(value->label, selector, size);
 }
