@@ -95,7 +95,7 @@ static void put_value(enum value value, const char *choices, FILE *out)
         fputs("\"words:$_drd_commands\"", out);
     } else if (value == VALUE_WORDS) {
         fputs("'words:", out);
-        value_words(choices, out);
+        manual_value_words(choices, out);
         fputc('\'', out);
     } else {
         fputs(kind[value], out);

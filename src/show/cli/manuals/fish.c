@@ -59,7 +59,7 @@ static void put_value(enum value value, const char *choices, FILE *out)
     };
     if (value == VALUE_WORDS || value == VALUE_COMMAND) {
         fputs(" -a '", out);
-        value == VALUE_WORDS ? value_words(choices, out) : put_commands(out);
+        value == VALUE_WORDS ? manual_value_words(choices, out) : put_commands(out);
         fputc('\'', out);
     } else {
         fputs(action[value], out);

@@ -21,7 +21,7 @@ enum value value_of_option(const struct args_option *o);
 enum value value_of_arguments(const struct drd_command *c);
 
 /* "a|b|c [MORE]" as "a b c": for VALUE_WORDS, of an option's argument or a command's positional. */
-void value_words(const char *choices, FILE *out);
+void manual_value_words(const char *choices, FILE *out);
 
 /* The text of a file, or NULL with a line on stderr. To be freed. */
 char *manuals_text(const char *path);

@@ -38,7 +38,7 @@ enum value value_of_arguments(const struct drd_command *c)
     return meaning(c->positional);
 }
 
-void value_words(const char *choices, FILE *out)
+void manual_value_words(const char *choices, FILE *out)
 {
     for (const char *p = choices + strspn(choices, "["); *p && *p != ' ' && *p != ']'; p++)
         fputc(*p == '|' ? ' ' : *p, out);

@@ -42,7 +42,7 @@ static void put_value(enum value value, const char *choices, FILE *out)
     };
     if (value == VALUE_WORDS) {
         fputc('(', out);
-        value_words(choices, out);
+        manual_value_words(choices, out);
         fputc(')', out);
     } else {
         fputs(action[value], out);
