@@ -23,10 +23,10 @@ compare() {
 
 for seed in ${SEEDS:-1}; do
     compare plain.cc 200 c++ -g
-    compare optimized.c 80 cc -O2 -g
-    compare dwarf.go 80 go build
-    compare stripped.go 80 go build -ldflags='-s -w'
-    compare debug.rs 150 rustc -g
-    compare release.rs 50 rustc -O -g
+    compare optimized.c 120 cc -O2 -g
+    compare dwarf.go 120 go build
+    compare stripped.go 120 go build -ldflags='-s -w'
+    compare plain_rust.rs 250 rustc -g
+    compare release.rs 100 rustc -O -g
 done
 leave

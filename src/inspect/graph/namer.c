@@ -44,11 +44,27 @@ static bool is_local(const struct slot *s)
     return s->function && strlen(s->path) <= s->own_length;
 }
 
+/* Whether an access on the line is the one that the line spells, although the paths differ. Go may move the load of
+ * another line into a comparison. */
+static bool is_same_field(const struct reading *r, const struct slot *s, uint32_t op, const char *spelled)
+{
+    char root[NAME_SIZE];
+    bool is_exact;
+    snprintf(root, sizeof root, "%.*s", (int)expr_name_length(spelled), spelled);
+    const bool has_same_root = expr_name_length(s->path) == strlen(root) && text_starts(s->path, root);
+    const bool is_direct = strchr(s->path, '.') == strrchr(s->path, '.') && !strchr(s->path, '[');
+    if (slot_is_current(r, s))
+        return has_same_root || (!is_direct && !variable_has_home(r->n, op, root));
+    if (r->n->program->go && slot_is_of_function(r, s) && variable_has_home(r->n, op, root))
+        return false;
+    /* A variable that is in doubt must not choose between two operands. */
+    return spelling_of_path(r->text, s->path + expr_name_length(s->path), &is_exact).start != NULL;
+}
+
 /* The line's own words for a slot. Only an access on the line may reach it through another variable, or by an index. */
 static bool slot_spell(const struct reading *r, const struct slot *s, uint32_t op, char out[NAME_SIZE])
 {
     bool is_exact = false;
-    char root[NAME_SIZE];
     if (!r->has_text)
         return slot_is_current(r, s) && op_is_on_line(r, op) &&
                snprintf(out, NAME_SIZE, "%s", s->path) < (int)NAME_SIZE;
@@ -56,22 +72,9 @@ static bool slot_spell(const struct reading *r, const struct slot *s, uint32_t o
         return false;
     const bool is_own_access =
         r->g->op[op].flags & (OP_LOADS | OP_STORES) && op_is_on_line(r, op) && op_is_under_line(r, op);
-    const bool is_current = slot_is_current(r, s);
-    if (is_exact && is_current)
+    if (is_exact && slot_is_current(r, s))
         return is_own_access || !strchr(s->path, '[');
-
-    snprintf(root, sizeof root, "%.*s", (int)expr_name_length(out), out);
-    if (!is_own_access || !strchr(s->path, '.') || is_local(s))
-        return false;
-
-    const bool has_same_root = expr_name_length(s->path) == strlen(root) && text_starts(s->path, root);
-    const bool is_sibling = is_current && strchr(s->path, '.') == strrchr(s->path, '.') && !strchr(s->path, '[');
-    if (!is_current && r->n->program->go && expr_name_length(s->path) && variable_has_home(r->n, op, root) &&
-        r->g->op[s->use.op].frame == r->frame)
-        return false;
-    if (!is_current) /* Then its variable must not choose between two operands. */
-        return spelling_copy(spelling_of_path(r->text, s->path + expr_name_length(s->path), &is_exact), out);
-    return has_same_root || (!is_sibling && !variable_has_home(r->n, op, root));
+    return is_own_access && strchr(s->path, '.') && !is_local(s) && is_same_field(r, s, op, out);
 }
 
 /* For a field that the line does not spell. Its struct distinguishes it from a namesake in the line. */
@@ -110,13 +113,15 @@ static bool access_name(struct reading *r, uint32_t op, bool is_spelled, struct 
     out->use.size = (uint8_t)op_access_size(r->g, op);
     if ((!is_near && r->g->op[op].frame != r->frame) || !slot_of_access(r->n, op, &out->slot))
         return false;
-    if (!is_spelled)
-        return (is_near || (r->is_lenient && !op_is_overwritten(r, op))) &&
-               (!is_local(&out->slot) || !r->n->program->go || op == r->op || slot_is_current(r, &out->slot)) &&
-               field_spell(r, &out->slot, out->name);
-    if (!slot_spell(r, &out->slot, op, out->name))
+    if (is_spelled ? !slot_spell(r, &out->slot, op, out->name) : !field_spell(r, &out->slot, out->name))
         return false;
-    return is_near || (!op_is_overwritten(r, op) && !path_is_reassigned(r, out->name, op, false));
+    if (is_spelled)
+        return is_near || (!op_is_overwritten(r, op) && !path_is_reassigned(r, out->name, op, false));
+
+    const bool may_be_stale = r->n->program->go && is_local(&out->slot) && op != r->op;
+    if (may_be_stale && !slot_is_current(r, &out->slot))
+        return false;
+    return is_near || (r->is_lenient && !op_is_overwritten(r, op));
 }
 
 /* The variable to which the line of an operation assigns, if the reading's line uses it. Returns the number of targets.
@@ -228,6 +233,8 @@ static bool is_telling(const struct reading *r, const struct naming *m)
 {
     const struct op *o = &r->g->op[r->op];
     const enum type_kind kind = m->slot.type->kind;
+    if (m->slot.is_length && m->slot.type->size == type_text.size && type_ready(m->slot.type->element)->size == 1)
+        return spelling_has_word(r->text, "len"); /* A comparison of strings begins with their lengths. */
     if (kind < TYPE_POINTER || kind == TYPE_VARIANT || m->slot.is_length)
         return true;
     if (kind == TYPE_SEQUENCE)
@@ -306,8 +313,8 @@ static bool opposite_name(struct reading *r, const struct use side[2], unsigned 
     *out = (struct naming){.slot.type = other.slot.is_length ? &type_int : other.slot.type, .use = side[i]};
     const struct spelling s = spelling_of_opposite(r->text, naming_words(r, &other, known));
     const bool may_be_bounds_check = strchr(r->text, '[') || strstr(r->text, "min(") || strstr(r->text, "max(");
-    return !may_be_bounds_check && spelling_is_operand(s) && !isdigit((unsigned char)*s.start) &&
-           spelling_copy(s, out->name);
+    return !may_be_bounds_check && spelling_count(r->text, other.name) == 1 && spelling_is_operand(s) &&
+           !isdigit((unsigned char)*s.start) && spelling_copy(s, out->name);
 }
 
 /* The same for "x > 0" or "x != nil", if the line has no other comparison, and Go has kept its constant. */
@@ -354,6 +361,8 @@ static bool replaces_value(struct reading *r, const struct slot *s)
     const uint32_t old = use_maker(r->g, &(struct use){.label = o->input[1], .size = o->size, .value = o->other});
     const bool is_global = !s->function && strlen(s->path) == s->own_length;
     struct slot before;
+    if (op_is_on_line(r, r->op) && text_ends(r->text, ",")) /* A literal is new. */
+        return false;
     if (r->n->program->go || is_global || o->kind == OP_COMPUTE || !o->other)
         return true;
     if (slot_of_access(r->n, old, &before))
@@ -361,32 +370,47 @@ static bool replaces_value(struct reading *r, const struct slot *s)
     return !value_is_address(o->other) && (old || (!o->input[1] && r->g->from > 1));
 }
 
+/* Whether the line assigns to the operand, or passes it as "&x" or in "x.Store(v)". A literal may store a namesake. */
+static bool may_change(const struct reading *r, const struct naming *m)
+{
+    const char *at = strstr(r->text, m->name);
+    const bool is_passed = at && !is_local(&m->slot) && (at[-1] == '&' || at[strlen(m->name)] == '.');
+    return !r->has_text || is_passed || spelling_is_assigned(r->text, m->name);
+}
+
+static bool destination_name(struct reading *r, struct naming *out)
+{
+    const unsigned flags = r->g->op[r->op].flags;
+    struct slot slot[SLOTS_MOST];
+    if (flags & OP_STORES && access_name(r, r->op, true, out) && may_change(r, out))
+        return true;
+    if (flags & OP_STORES && access_name(r, r->op, false, out) && (!is_local(&out->slot) || strstr(r->text, out->name)))
+        return true;
+    for (size_t i = 0, count = variables_of_result(r->n, r->op, slot); i < count; i++) {
+        *out = (struct naming){.slot = slot[i], .use = use_of_result(r->g, r->op)};
+        if (slot_spell(r, &slot[i], r->op, out->name) && spelling_is_assigned(r->text, out->name))
+            return true;
+    }
+    return false;
+}
+
 /* Adds the variable or field that the operation assigns to. */
-static bool target_describe(struct reading *r)
+static bool destination_describe(struct reading *r)
 {
     const struct op *o = &r->g->op[r->op];
-    struct slot slot[SLOTS_MOST];
     struct naming m;
-    bool is_named = o->flags & OP_STORES && access_name(r, r->op, true, &m);
-    const bool is_assigned = is_named && (!r->has_text || spelling_is_assigned(r->text, m.name));
-    if (o->flags & OP_STORES && !is_assigned &&
-        (!is_named || o->flags & OP_ON_STACK || strstr(r->text, ": ") || strstr(r->text, "= ")))
-        is_named = access_name(r, r->op, false, &m) && (!(o->flags & OP_ON_STACK) || strstr(r->text, m.name));
-    const bool is_memory = is_named && (!(o->flags & OP_ON_STACK) || (is_assigned && !is_local(&m.slot)));
-    for (size_t i = 0, count = is_named ? 0 : variables_of_result(r->n, r->op, slot); i < count && !is_named; i++) {
-        m = (struct naming){.slot = slot[i], .use = use_of_result(r->g, r->op)};
-        is_named = slot_spell(r, &slot[i], r->op, m.name) && spelling_is_assigned(r->text, m.name);
-    }
-    /* A compiler may give a late store to a variable the line of an earlier assignment. */
     bool is_innermost;
-    const struct code_line *previous = reading_line_of(r, op_previous(r->g, r->now), &is_innermost);
-    if (is_named && is_local(&m.slot) && o->kind == OP_MOVE && previous && previous->line > r->line->line)
+    if (!destination_name(r, &m))
         return false;
-    struct named_value *v = is_named ? value_add(r, &m, r->op) : NULL;
+
+    /* A compiler may give a late store to a variable the line of an earlier assignment. */
+    const struct code_line *previous = reading_line_of(r, op_previous(r->g, r->now), &is_innermost);
+    const bool is_late = o->kind == OP_MOVE && previous && previous->line > r->line->line;
+    struct named_value *v = is_late && is_local(&m.slot) ? NULL : value_add(r, &m, r->op);
     if (!v)
         return false;
     v->is_stored = true;
-    if (is_memory && replaces_value(r, &m.slot))
+    if (o->flags & OP_STORES && !is_local(&m.slot) && replaces_value(r, &m.slot))
         value_words(r->n, &m.slot, o->other, v->was);
     if (text_is(v->was, v->text))
         *v->was = '\0';
@@ -413,7 +437,7 @@ static void operation_describe(struct reading *r)
     const struct op *o = &r->g->op[r->op];
     if (o->kind == OP_COMPARE)
         inputs_describe(r, r->op, 0);
-    else if (o->kind == OP_CALL || o->kind == OP_ENTER || target_describe(r))
+    else if (o->kind == OP_CALL || o->kind == OP_ENTER || destination_describe(r))
         r->has_result = o->kind == OP_CALL;
     else
         use_describe(r, use_of_result(r->g, r->op), 0);
@@ -435,6 +459,16 @@ static void reading_place(struct reading *r)
     }
     r->now = r->op;
     r->frame = r->g->op[r->op].frame;
+}
+
+static bool is_only_assigned(const struct reading *r, const char *name)
+{
+    const char *rest = r->text;
+    bool is_exact = false;
+    if (!expr_word(&rest, name) || !text_starts(rest, "= "))
+        return false;
+    spelling_of_path(rest, name, &is_exact);
+    return !is_exact;
 }
 
 /* Keeps the values in the order of the line. */
@@ -466,7 +500,7 @@ void namer_add(struct namer *n, uint32_t op, const struct code_line *line, struc
     reading_place(&r);
     operation_describe(&r);
     for (size_t i = 0; i < r.found.count; i++)
-        if (*r.found.value[i].text)
+        if (*r.found.value[i].text && (r.found.value[i].is_stored || !is_only_assigned(&r, r.found.value[i].name)))
             value_merge(&r, &r.found.value[i], out);
 }
 

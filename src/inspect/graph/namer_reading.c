@@ -142,25 +142,20 @@ static bool go_variable_holds(const struct reading *r, const char *path, struct 
     bool is_innermost;
     bool is_stored = false;
     struct slot argument;
-    const uint32_t maker = use_maker(r->g, &u);
-    const bool is_partial_sum =
-        r->g->op[maker].kind == OP_COMPUTE && op_is_on_line(r, maker) && !line_assigns(r, r->line->line, path);
-    if (is_partial_sum) /* It may inherit the name of an operand. */
-        return false;
     if (!go_variable_changes(r, path))
         return true;
     for (unsigned copies = 0; copies < COPIES_MOST; copies++) {
         const uint32_t boundary = use_boundary(r->g, &u), op = boundary ? boundary : use_maker(r->g, &u);
         const struct code_line *line = reading_line_of(r, op, &is_innermost);
         if (op <= r->frame)
-            return (!boundary || (argument_find(r->n, &u, &argument) && text_is(argument.path, path))) &&
+            return !is_stored && (!boundary || (argument_find(r->n, &u, &argument) && text_is(argument.path, path))) &&
                    !is_assigned_below(r, path, go_function_start(r)) &&
                    !path_is_reassigned(r, path, r->frame + 1, false);
         const bool is_reload = (r->g->op[op].flags & (OP_LOADS | OP_ON_STACK)) == (OP_LOADS | OP_ON_STACK);
         const bool is_spill = r->g->op[op].flags & OP_STORES && r->g->op[op].kind == OP_MOVE && !strchr(path, '.');
         const bool is_copy = is_reload || is_spill || (r->g->op[op].kind == OP_MOVE && !r->g->op[op].flags);
         is_stored |= op == r->op && is_spill;
-        if (line && !is_copy && (op == r->op || is_stored || line->line != r->line->line) &&
+        if (line && !is_copy && (op == r->op || is_stored) == (line->line == r->line->line) &&
             line_assigns(r, line->line, path))
             return !path_is_reassigned(r, path, op, true);
         if (boundary || (!is_reload && r->g->op[op].flags & OP_LOADS) || !use_back(r->g, &u))
@@ -169,16 +164,27 @@ static bool go_variable_holds(const struct reading *r, const char *path, struct 
     return false;
 }
 
+bool slot_is_of_function(const struct reading *r, const struct slot *s)
+{
+    char own[NAME_SIZE], wanted[NAME_SIZE];
+    if (!expr_name_length(s->path) || !s->function || r->g->op[s->use.op].frame != r->frame)
+        return false;
+    return text_is(function_own_name(s->function, own), function_own_name(r->line->function, wanted));
+}
+
 bool slot_is_current(const struct reading *r, const struct slot *s)
 {
-    char own[NAME_SIZE], wanted[NAME_SIZE], path[PATH_SIZE];
-    if (!expr_name_length(s->path) || !s->function)
-        return expr_name_length(s->path) != 0;
-    if (r->g->op[s->use.op].frame != r->frame ||
-        !text_is(function_own_name(s->function, own), function_own_name(r->line->function, wanted)))
-        return false;
+    char path[PATH_SIZE];
+    if (!slot_is_of_function(r, s))
+        return !s->function && expr_name_length(s->path);
     snprintf(path, sizeof path, "%.*s", (int)s->own_length, s->path);
     if (!r->has_text)
         return true;
+    /* A partial result may inherit the name of an operand. */
+    const uint32_t maker = use_maker(r->g, &s->use);
+    const bool is_computed = r->g->op[maker].kind == OP_COMPUTE || r->g->op[maker].kind == OP_SELECT;
+    if (is_computed && s->use.reg != INSN_NO_REGISTER && !s->path[strlen(path)] && op_is_under_line(r, maker) &&
+        !line_assigns(r, r->line->line, path))
+        return false;
     return r->n->program->go ? go_variable_holds(r, path, s->use) : !path_is_reassigned(r, path, s->use.op, false);
 }

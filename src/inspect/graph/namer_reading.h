@@ -24,7 +24,8 @@ struct reading {
 const struct code_line *reading_line_of(const struct reading *r, uint32_t op, bool *is_innermost);
 bool op_is_on_line(const struct reading *r, uint32_t op);
 bool op_is_under_line(const struct reading *r, uint32_t op); /* It ran for this visit, perhaps in a callee. */
-/* Whether the variable with which the path begins is one of the line's function, and still has that value. */
+bool slot_is_of_function(const struct reading *r, const struct slot *s); /* It was found from one of its variables. */
+/* Whether the line sees the variable with which the path begins, and that variable still has the same value. */
 bool slot_is_current(const struct reading *r, const struct slot *s);
 /* Whether a line may have assigned to the variable since the operation. The line of a definition counts only if it ran
  * again. */

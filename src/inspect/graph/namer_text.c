@@ -102,6 +102,14 @@ bool spelling_has_word(const char *line, const char *word)
     return word_next(line, word, strcspn(word, "[")) != NULL;
 }
 
+unsigned spelling_count(const char *line, const char *operand)
+{
+    unsigned count = 0;
+    for (const char *at = line; (at = word_next(at, operand, strlen(operand)));)
+        count += operand_start(line, at) == at;
+    return count;
+}
+
 const char *path_last_name(const char *path)
 {
     const char *dot = strrchr(path, '.');

@@ -16,6 +16,7 @@ bool spelling_copy(struct spelling s, char out[NAME_SIZE]); /* false if it does 
 struct spelling spelling_of_path(const char *line, const char *path, bool *is_exact);
 struct spelling spelling_of_call(const char *line, const char *function); /* if there is only one */
 bool spelling_has_word(const char *line, const char *word);               /* The key of a literal does not count. */
+unsigned spelling_count(const char *line, const char *operand);
 bool spelling_is_assigned(const char *line, const char *operand);
 /* A target of the line's only assignment, from 0, and what is assigned. Returns the number of targets. */
 unsigned spelling_of_assignment(const char *line, unsigned number, struct spelling *target, struct spelling *source);

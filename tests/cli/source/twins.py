@@ -148,9 +148,9 @@ def check(output, listing, least):
             before, after = (truth.get(f"{row['line']}|{when}|{value['name']}") for when in ("before", "after"))
             if not before and not after:
                 continue
-            # A compiler drops a store that the next one overwrites.
-            olds = [None, *(truth.get(f"{row['line'] - back}|before|{value['name']}") for back in range(4))]
-            if value["value"] == (after if value["stored"] else before or after) and value["was"] in olds:
+            # An optimizer drops a store that a later one overwrites, so memory may have held an older value.
+            is_old_right = value["was"] in (None, before) or "plain" not in listing
+            if value["value"] == (after if value["stored"] else before or after) and is_old_right:
                 right += 1
             else:
                 wrong += 1
