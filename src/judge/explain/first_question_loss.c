@@ -34,6 +34,8 @@ struct loss {
     size_t files, writes;
 
     const struct fact_anchor *change; /* the first fact that shows the value */
+    const struct fact_anchor *bound;  /* the same in `graph`; may be NULL */
+    struct why_graph *graph;
     const struct file_write *save;
     uint32_t label; /* of the value: in `save`, or else in memory */
 };
@@ -156,10 +158,8 @@ static bool loss_recognize(struct why *w, const struct raft_break *b, struct los
 }
 
 /* Finds where the node got the value, and the write if an adapter has read it. */
-static void change_find(struct why *w, const struct raft_break *b, struct loss *l)
+static void change_choose(struct loss *l, const struct raft_break *b, const struct fact_anchor *fact, size_t count)
 {
-    const struct fact_anchor *fact;
-    const size_t count = anchors_facts(w, l->had->process, &fact);
     uint64_t term = 0;
     for (size_t i = 0; i < count; i++)
         term = fact[i].at.order == l->had->order ? fact[i].value[ANCHOR_TERM] : term;
@@ -177,6 +177,25 @@ static void change_find(struct why *w, const struct raft_break *b, struct loss *
             l->change = f;
             l->save = write_at(l, f->at.sequence);
         }
+    }
+}
+
+/* If the run's facts are from the wire, only a graph has those of the node's memory. */
+static void change_find(struct why *w, const struct raft_break *b, struct loss *l)
+{
+    const struct fact_anchor *fact;
+    struct drd_error ignored = {0};
+    size_t count = anchors_facts(w, l->had->process, &fact);
+    change_choose(l, b, fact, count);
+    if (l->save && w->is_brief)
+        return;
+    l->graph = why_graph_at(w, l->had->process, l->change ? l->change->at.sequence : l->had->sequence, &ignored);
+    count = l->graph ? anchors_list(l->graph, &fact) : 0;
+    if (l->change) {
+        l->bound = count ? anchors_find(w, &l->change->at, &l->graph, &ignored) : NULL;
+    } else {
+        change_choose(l, b, fact, count);
+        l->bound = l->change;
     }
 }
 
@@ -238,7 +257,7 @@ static const char *fate_of(const struct loss *l)
         return ", which was emptied later";
     if (f->is_read)
         return "";
-    return f->removed ? ", which was removed or replaced later" : ", which it did not read again";
+    return f->removed ? ", which was removed or replaced later" : ", and read nothing back from it";
 }
 
 static void note_add(struct why *w, const struct loss *l, struct why_answer *a)
@@ -257,7 +276,7 @@ static void note_add(struct why *w, const struct loss *l, struct why_answer *a)
         fprintf(out, "At %s, %s wrote %s to %s%s.", event, node, what, short_path(l->file[l->save->file].path),
                 fate_of(l));
     else
-        fprintf(out, "%s had %s at %s, and DRD found no save of it there.", node, what, event);
+        fprintf(out, "%s had %s at %s, and DRD found no write that saved it.", node, what, event);
     reads_write(l, out);
     fclose(out);
     why_note(a, "%s", text);
@@ -266,12 +285,11 @@ static void note_add(struct why *w, const struct loss *l, struct why_answer *a)
 /* The first row is the statement that saved the value, or else the one that set it. */
 static void earlier_life_add(struct why *w, struct loss *l, struct why_answer *a)
 {
-    struct drd_error ignored = {0};
-    struct why_start start = {0};
-    const struct fact_anchor *f =
-        l->save && w->is_brief ? NULL : anchors_find(w, &l->change->at, &start.graph, &ignored);
+    struct why_start start = {.graph = l->graph};
+    const struct fact_anchor *f = l->bound;
     bool is_made;
-    const uint32_t statement = f ? anchors_start(&start, f, origin_field(l->kind), 0, &is_made) : 0;
+    const uint32_t statement =
+        f ? anchors_start(&start, f, l->save ? ANCHOR_FIELDS : origin_field(l->kind), 0, &is_made) : 0;
     if (f && !l->save) {
         l->label = f->label[origin_field(l->kind)];
         save_find(l, start.graph, f);
