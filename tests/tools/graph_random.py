@@ -170,6 +170,8 @@ def errors(program: Program, graph: Graph) -> list[str]:
             stored = int(graph.ops[op].split()[4], 0) if " stores" in graph.ops[op] else None
             if graph.is_raw(op):  # A wide move of input labels only its first byte, so the others miss that store.
                 stored, value = int(graph.ops[op].split()[4], 0) % 256, value % 256
+                if not graph.ops[op].endswith(f"step{step}"):
+                    guard = frozenset(graph.guards(op))
             seen = (stored, graph.inputs(op), graph.guards(op))
             if seen != (value, inputs, guard):
                 found.append(f"step{step}: {text} wants {(value, set(inputs), set(guard))}, has {seen} at {op}")

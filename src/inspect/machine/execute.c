@@ -30,9 +30,15 @@ bool execute_init(void)
 {
     static uint8_t stack[1 << 16]; /* A stub may have loaded the program's stack pointer. */
     const struct sigaction action = {.sa_handler = on_signal, .sa_flags = SA_ONSTACK | SA_NODEFER};
+    static const int faults[] = {SIGFPE, SIGILL, SIGSEGV};
+    sigset_t blocked; /* Ctrl-C is for drd, which then ends the machine. */
+    sigfillset(&blocked);
+    for (size_t i = 0; i < sizeof faults / sizeof *faults; i++) {
+        sigaction(faults[i], &action, NULL);
+        sigdelset(&blocked, faults[i]);
+    }
     return !sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof stack}, NULL) &&
-           !sigaction(SIGFPE, &action, NULL) && !sigaction(SIGILL, &action, NULL) &&
-           !sigaction(SIGSEGV, &action, NULL) && !sigprocmask(SIG_SETMASK, &action.sa_mask, NULL);
+           !sigprocmask(SIG_SETMASK, &blocked, NULL);
 }
 
 static uint32_t tap_label(const struct wire_tap *tap)
