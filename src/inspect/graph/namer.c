@@ -85,7 +85,7 @@ static bool field_spell(const struct reading *r, const struct slot *s, char out[
     const char *name = path_last_name(s->path);
     if (!isalpha((unsigned char)*name) || (s->function && name == s->path))
         return false;
-    if (!spelling_has_word(r->text, name))
+    if (r->has_text && !spelling_has_word(r->text, name))
         return snprintf(out, NAME_SIZE, "%s", name) < (int)NAME_SIZE;
     if (!*function_own_name(s->holder ?: "", holder) ||
         snprintf(out, NAME_SIZE, "%s.%s", holder, name) >= (int)NAME_SIZE)

@@ -178,8 +178,8 @@ bool slot_is_current(const struct reading *r, const struct slot *s)
     if (!slot_is_of_function(r, s))
         return !s->function && expr_name_length(s->path);
     snprintf(path, sizeof path, "%.*s", (int)s->own_length, s->path);
-    if (!r->has_text)
-        return true;
+    if (!r->has_text) /* Only the source confirms a variable of Go. */
+        return !r->n->program->go;
     /* A partial result may inherit the name of an operand. */
     const uint32_t maker = use_maker(r->g, &s->use);
     const bool is_computed = r->g->op[maker].kind == OP_COMPUTE || r->g->op[maker].kind == OP_SELECT;

@@ -68,7 +68,7 @@ fn getVote(q: &Node) -> i64 { q.vote }
 fn lower(b: i64, a: i64) -> i64 { if b < a { b } else { a } }
 BODY
 fn main() {
-    for run in std::hint::black_box([subject, twin]) {
+    for run in unsafe { std::ptr::read_volatile(&[subject, twin]) } {
         let log = Log { commit: 9, term: 15, unused: 0 };
         let mut p = Node { term: 5, vote: 7, small: -3, ready: true, role: Leader, log: Log { term: 13, ..log }, next: vec![17, 19, 23] };
         let mut q = Node { term: 6, vote: -2, small: 4, ready: false, role: Follower, log, next: vec![1, 2, 3] };
