@@ -9,9 +9,9 @@
 #include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/resource.h>
-#include <sys/syscall.h>
 
 #include "graph/wire.h"
+#include "trace/numbers.h"
 
 #define ADDRESS_SPACE (2ul << 30)
 

@@ -1,9 +1,9 @@
 /* The labels of registers between two stretches. They are kept by stack pointer, and not by thread: a signal handler
  * may run in between, and a preempted goroutine may go on in another thread. */
 #include <stdlib.h>
-#include <sys/syscall.h>
 
 #include "machine/memory.h"
+#include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/map.h"
 
