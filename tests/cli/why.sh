@@ -81,7 +81,7 @@ command -v go >/dev/null || leave
 enter_project
 cp "$root"/docs/examples/raft/* .
 go test -c
-expect 1 "$drd" explore --until failure -- ./raft.test
+expect 1 "$drd" explore --jobs 1 --until failure -- ./raft.test
 expect 0 "$drd" why
 [ "$(wc -l <out)" -le 40 ] || wrong "more than 40 lines"
 has '^ 1 raft.go:144, in \(\*Raft\).RequestVote .* n[0-9]@'

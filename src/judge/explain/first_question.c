@@ -67,8 +67,10 @@ static bool first_question_check(struct why *w, const struct conclusion *c, stru
         return false;
     if (item && item->line)
         return item_answer(w, c, item, a, e);
+    /* A command with further processes is mostly a script, and its shell is of no interest. */
+    struct drd_error ignored = {0};
     if (p && end->end == FAILURE_END_EXIT)
-        return end_answer(w, p, W_EXITCODE(end->status, 0), a, e);
+        return end_answer(w, p, W_EXITCODE(end->status, 0), a, w->names.processes > 1 ? &ignored : e);
     return p && c->failure.crash.process && end_answer(w, p, end->status, a, e);
 }
 

@@ -63,7 +63,7 @@ static bool is_misplaced(const struct lead *l)
     if (!lines_are_equal(why_line_of(g, l->label) ?: l->line, l->line))
         return false;
     if (l->role != WHY_PASSED)
-        return is_test && l->role == WHY_COMPUTED && o->kind == OP_CONSTANT;
+        return is_test && l->role == WHY_COMPUTED && o->kind != OP_CALL && (o->kind == OP_CONSTANT || !is_named_by(g, l->label, l->line));
 
     const bool reads_state = (o->flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS;
     const bool is_doubtful = is_test || l->is_minor || namer_is_pointer(g->namer, l->label);
@@ -315,6 +315,12 @@ static void start_add(struct trail *t, const struct why_start *start)
     trail_lead_add(t, LEAD_GUARDS, strand_aside(s, start->values > 0), statement);
 }
 
+/* It would come before the statement that made the value, which must be the first row. */
+static bool is_later_copy(const struct lead *l)
+{
+    return l->is_minor && l->at.turn == strand_aside((struct strand){0}, MINOR_ASIDES).turn;
+}
+
 /* False: rows were left out. */
 static bool trail_grow(struct trail *t, int room)
 {
@@ -331,8 +337,8 @@ static bool trail_grow(struct trail *t, int room)
             trail_value_follow(t, below, l->label);
         else if (l->kind == LEAD_GUARDS)
             guards_follow(t, l->at, l->label);
-        else if (!l->is_minor || l->at.turn > strand_aside((struct strand){0}, MINOR_ASIDES).turn || !has_row)
-            room = row_show(t, l, room); /* The first row is the maker, and not a later copy. */
+        else if (!has_row || !is_later_copy(l))
+            room = row_show(t, l, room);
         has_row |= l->is_shown;
     }
     return room >= 0 && t->leads < TRAIL_LEADS;
