@@ -16,6 +16,7 @@ follow README.md "$counted"
 
 cd docs/examples/raft
 follow docs/drd-probe.md
+follow docs/drd-why.md
 expect 0 sed -i 's/|| args.LastLogIndex/|| args.LastLogTerm == lastTerm \&\& args.LastLogIndex/' raft.go
 expect 0 "$drd" verify @ -- go test
 grep -q '^CURED' out || wrong "the example has another bug than the one that it names"
