@@ -214,6 +214,12 @@ static void fact_see(void *context, struct action *a, const struct raft_fact *fa
     o.is_sampled = !s || s->word == WORD_sample || (s->message && !o.type) ||
                    (s >= node->statement && s < node->statement + node->statements);
     o.first_byte = out->bytes;
+    for (enum anchor_field field = 0; field <= ANCHOR_LOG && (o.kind == RAFT_FACT_TERM || o.kind == RAFT_FACT_ROLE);
+         field++) {
+        field_add(out, a, field, node_field(a, field));
+        o.field_address[field] = out->bytes > o.first_byte ? out->byte[out->bytes - 1].address : 0;
+        out->bytes = o.first_byte;
+    }
     fields_add(out, a, &o);
     for (size_t i = 0; i < f->entries.bytes; i++) {
         if (o.type == RAFT_APPEND_ENTRIES || (o.kind == RAFT_FACT_APPEND && f->entries.byte[i].entry == fact->index))
