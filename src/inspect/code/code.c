@@ -79,6 +79,23 @@ struct program *code_program(struct code *c)
     return c->program;
 }
 
+/* A trimmed path of Go may match any file of that name. The functions must begin where the program says. */
+static bool fits_program(const struct code *c, const char *file, const struct source_lines *s)
+{
+    const struct pclntab *table = c->program->go && *file != '/' ? &c->program->go->table : NULL;
+    struct pclntab_function f;
+    size_t functions = 0, fitting = 0;
+    for (uint64_t i = 0; table && pclntab_function_at(table, i, &f); i++) {
+        unsigned line;
+        const char *path = pclntab_line(table, &f, f.entry, &line);
+        if (!path || !line || !text_is(path, file))
+            continue;
+        functions++;
+        fitting += line <= s->count && strstr(s->line[line - 1], "func");
+    }
+    return 3 * fitting >= functions; /* The wrappers of `go` and `defer` begin at other lines. */
+}
+
 static struct source_lines *source_read(struct code *c, const char *file)
 {
     char path[PATH_MAX];
@@ -99,6 +116,8 @@ static struct source_lines *source_read(struct code *c, const char *file)
         rest += strspn(rest, " \t");
         s->line[s->count] = strsep(&rest, "\n");
     }
+    if (!fits_program(c, file, s))
+        s->count = 0;
     free(text);
     return s;
 }

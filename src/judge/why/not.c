@@ -152,6 +152,7 @@ static bool word_ask(struct omission *o, const char *word, struct drd_error *e)
     }
     if (value)
         *value++ = '\0';
+    o->value = value ? word + (value - name) : NULL;
     if (!*name || (value && !*value))
         return error_set(e, DRD_EXIT_USAGE, "expected FIELD=VALUE, as in role=leader");
     return not_raft_field(o, name, value) || not_field_named(o, name, value) ||
@@ -175,7 +176,7 @@ static bool row_ask(struct omission *o, struct drd_error *e)
         i++;
     if (g->op[o->until].flags & OP_STORES) /* The question is why that value stayed. */
         o->until = (uint32_t)g->ops - 1;
-    not_field_at(o, field[i % count], NULL);
+    not_field_at(o, field[i % count], NULL, "field");
     return true;
 }
 
@@ -212,9 +213,13 @@ static void answer_make(struct omission *o)
 
     const struct goal *goal = o->goals ? not_rows_add(o) ?: o->goal : NULL;
     const size_t used = strlen(a->title);
-    if (goal && goal->line->line && o->verb)
-        snprintf(a->title + used, sizeof a->title - used, " %s:%u would %s.", text_base_name(goal->line->file),
-                 goal->line->line, goal->hops ? "lead to that" : o->verb);
+    if (goal && goal->line->line && o->verb) {
+        char deed[FIELD_NAME];
+        snprintf(deed, sizeof deed, "%s%s", o->value ? "set it to " : o->verb, o->value ?: "");
+        snprintf(a->title + used, sizeof a->title - used,
+                 goal->hops ? " %s:%u would wake the code to %s." : " %s:%u would %s.",
+                 text_base_name(goal->line->file), goal->line->line, deed);
+    }
     if (!o->since && g->from > 1)
         why_note(a, "DRD looked back to %s; --events N goes further.", omission_start(o, step));
     for (size_t i = 0; i < g->gaps; i++)

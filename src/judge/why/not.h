@@ -13,7 +13,7 @@ bool why_not_since(struct why *w, const struct why_subject *subject, uint64_t fr
 
 int why_node_named(const struct why *w, const char *name); /* -1: there is none, or the name is NULL */
 
-/* ---- The rest is for the files not*.c. ---- */
+/* ---- the parts of an answer ---- */
 
 struct goal {
     uint64_t pc;
@@ -29,7 +29,8 @@ struct omission {
     const char *who;
     struct routines routines;
     struct why_answer *answer;
-    const char *verb; /* what a goal would do: "raise it"; may be NULL */
+    const char *verb;  /* what a goal would do: "raise it"; may be NULL */
+    const char *value; /* that is wanted; may be NULL */
 
     uint32_t since, from, until; /* operations; `since` is when it last happened, or 0 */
     uint32_t change;             /* the last one of a field, to any value */
@@ -78,7 +79,7 @@ size_t fields_tested(const struct graph *g, uint32_t op, bool with_guards, uint3
 /* not_field.c. `value` may be NULL. */
 const char *field_member(const char *name); /* its last part */
 bool not_field_named(struct omission *o, const char *name, const char *value);
-void not_field_at(struct omission *o, uint32_t access, const char *value);
+void not_field_at(struct omission *o, uint32_t access, const char *value, const char *if_unnamed);
 /* An access to the node's field whose name fits, or 0. `word` is in its lines, or is NULL. */
 uint32_t not_field_find(const struct omission *o, bool (*fits)(void *context, const char *name), void *context,
                         const char *word);

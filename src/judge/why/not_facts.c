@@ -63,40 +63,20 @@ static const struct raft_field {
     {"log", "last index", "change it", ANCHOR_LOG, MEANS_LAST},
 };
 
-/* The last byte of an Option is its value. */
-static uint64_t sampled_address(const struct graph *g, const struct origin *origin)
-{
-    const struct graph_tap *tap = origin && origin->is_sampled && origin->bytes ? &g->tap[origin->first_byte] : NULL;
-    if (tap && origin->kind != RAFT_FACT_APPEND)
-        tap += origin->bytes - 1;
-    return tap && tap->reg == INSN_NO_REGISTER ? tap->address : 0;
-}
-
-/* The node's latest access to the memory from which probes read the field. If only another node's field has changed,
- * the instructions that read that one show the way. */
+/* The node's latest access to the memory from which probes read the field.  */
 static uint32_t sampled_access(const struct omission *o, enum anchor_field field)
 {
     const struct graph *g = o->graph;
-    const struct fact_anchor *fact, *best = NULL;
-    for (size_t i = 0, count = anchors_list(o->why, &fact); i < count; i++) {
-        const bool shows_it = origin_field(fact[i].kind) == field && sampled_address(g, fact[i].origin);
-        if (shows_it && (!best || is_in_time(o, &fact[i])))
-            best = &fact[i];
-    }
-    if (!best)
-        return 0;
+    const struct fact_anchor *fact;
+    uint64_t address = 0;
+    for (size_t i = 0, count = anchors_list(o->why, &fact); i < count; i++)
+        if (fact[i].origin && is_in_time(o, &fact[i]))
+            address = fact[i].origin->field_address[field] ?: address;
 
-    const uint64_t address = sampled_address(g, best->origin);
-    bool *reads_it = xcalloc(g->insns + 1, sizeof *reads_it);
-    for (const struct op *op = g->op; op < g->op + g->ops; op++)
-        reads_it[op->insn] |= op->address == address && g->insn[op->insn].operand[0].size <= sizeof(uint64_t);
-    uint32_t op = o->until;
-    for (; op; op--) {
-        const bool is_candidate = reads_it[g->op[op].insn] && op_accesses_field(g, op);
-        if (is_candidate && (best->node == o->subject->node ? g->op[op].address == address : omission_owns(o, op)))
-            break;
-    }
-    free(reads_it);
+    uint32_t op = address ? o->until : 0;
+    while (op && !(g->op[op].address == address && op_accesses_field(g, op) &&
+                   graph_insn(g, op)->operand[0].size <= sizeof address))
+        op--;
     return op;
 }
 
@@ -110,6 +90,8 @@ static bool name_suggests(void *context, const char *name)
     struct name_search *s = context;
     if (s->field->meaning == MEANINGS)
         return strcasestr(field_member(name), s->field->name) != NULL;
+    if (!strcasecmp(field_member(name), "type"))
+        return false; /* Every message has one. */
     return layout_name_suggests(&s->names, field_member(name), s->field->meaning);
 }
 
@@ -120,6 +102,7 @@ static uint32_t named_access(const struct omission *o, const struct raft_field *
     layout_names_init(&s.names);
     const uint32_t access = not_field_find(o, name_suggests, &s, NULL);
     layout_names_fini(&s.names);
+
     return access;
 }
 
@@ -170,10 +153,11 @@ bool not_raft_field(struct omission *o, const char *name, const char *value)
 
     const struct fact_anchor *last = last_change(o, r->field);
     const uint32_t sampled = sampled_access(o, r->field);
-    const uint32_t access = sampled ?: named_access(o, r);
+    const bool is_in_store = !sampled && !value && r->field > ANCHOR_COMMIT && changes_ask(o, r, last);
+    const uint32_t access = sampled || is_in_store ? sampled : named_access(o, r);
     if (access)
-        not_field_at(o, access, value);
-    else if (value || !changes_ask(o, r, last))
+        not_field_at(o, access, value, r->words);
+    else if (!is_in_store && (value || !changes_ask(o, r, last)))
         return false;
 
     /* Facts may lack a change, so the title has their words only if the field agrees. */

@@ -61,6 +61,8 @@ uint32_t not_field_find(const struct omission *o, bool (*fits)(void *context, co
         if (is_seen[g->op[op].insn] || !op_accesses_field(g, op) || !omission_owns(o, op))
             continue;
         is_seen[g->op[op].insn] = true;
+        if (!word && code_is_inlined_library(g->code, graph_insn(g, op)->pc))
+            continue; /* A mutex has a `state` too. */
         const char *text = word ? code_text(g->code, why_line_of(o->why, op)) : "";
         if ((*text && !strstr(text, word)) || !name_read(o, op, name) || !fits(context, name))
             continue;
@@ -158,6 +160,7 @@ static void others_find(struct omission *o, const struct field *f)
 struct history {
     uint32_t change;
     uint32_t wanted; /* the last change to the wanted value */
+    uint32_t lost;   /* the change after that */
     uint32_t latest; /* that shows the value */
 };
 
@@ -175,6 +178,7 @@ static struct history history_read(struct omission *o, const struct field *f)
         const uint64_t value = value_in(f, op, op->value);
         const bool was_changed_unseen = h.latest && value != value_in(f, before, before->value);
         if (was_changed_unseen || (stores && value != value_in(f, op, op->other))) {
+            h.lost = h.wanted && h.change == h.wanted ? n : h.lost;
             h.change = n;
             h.wanted = f->has_number && value == f->number ? n : h.wanted;
         }
@@ -201,10 +205,9 @@ static bool field_text(const struct omission *o, const struct field *f, uint32_t
     return op && value_in(f, access, access->value) <= INT32_MAX;
 }
 
-static void title_set(struct omission *o, const struct field *f, const struct history *h)
+static void title_set(struct omission *o, const struct field *f, const struct history *h, const char *name)
 {
     char value[TEXT_MAX], step[STEP_NAME_SIZE];
-    const char *name = *f->name ? f->name : "field";
     const char *since = h->change ? anchors_step_name(o->why, h->change, step) : omission_start(o, step);
     if (field_text(o, f, h->latest, value))
         omission_title(o, "%s's %s has been %s since %s.", o->who, name, value, since);
@@ -220,7 +223,7 @@ static void absence_note(const struct omission *o, const char *value)
         why_note(o->answer, "DRD found no statement that sets it%s%s.", value ? " to " : "", value ?: "");
 }
 
-void not_field_at(struct omission *o, uint32_t access, const char *value)
+void not_field_at(struct omission *o, uint32_t access, const char *value, const char *if_unnamed)
 {
     struct field f;
     field_init(&f, o, access, value);
@@ -231,11 +234,11 @@ void not_field_at(struct omission *o, uint32_t access, const char *value)
     const struct history h = history_read(o, &f);
     const struct op *latest = &o->graph->op[h.latest];
     o->change = h.change;
-    o->since = f.has_number ? h.wanted : h.change;
-    o->verb = value ? "set it" : "change it";
+    o->since = f.has_number && h.wanted != h.change ? h.lost : h.change;
+    o->verb = "change it";
     o->futility = value ? "stored another value" : "stored the old value";
     o->has_happened = f.has_number && h.latest && value_in(&f, latest, latest->value) == f.number;
-    title_set(o, &f, &h);
+    title_set(o, &f, &h, *f.name ? f.name : if_unnamed);
     free(f.access);
 }
 
@@ -278,7 +281,7 @@ bool not_field_named(struct omission *o, const char *name, const char *value)
         return unused_field_ask(o, name, value);
 
     field_init(&f, o, access, value);
-    not_field_at(o, sibling_choose(o, &f) ?: access, value);
+    not_field_at(o, sibling_choose(o, &f) ?: access, value, name);
     free(f.access);
     return true;
 }

@@ -19,6 +19,7 @@ struct miss {
     uint64_t times;
     const struct code_line *line, *skipped;
     bool is_early;    /* It was before the time in question. */
+    bool also_passed; /* At other times it led toward a goal, so it is not what blocks that way. */
     bool is_dispatch; /* It chose among kinds of work. */
 };
 
@@ -28,6 +29,7 @@ struct misses {
     struct miss *miss;
     size_t count;
     struct map known;   /* 1 + an index */
+    uint32_t *passed;   /* by instruction: the operation with which it last led toward a site */
     struct miss select; /* the nearest; its op is 0 if there is none */
     bool has_folded;    /* Tests of a message's type were left out. */
 };
@@ -83,22 +85,22 @@ static bool is_loop_condition(const struct graph *g, uint32_t op)
     return false;
 }
 
-/* `passed` has the frame in which the branch last went toward a site. */
-static void branch_count(struct misses *m, uint32_t op, uint32_t *passed)
+static void branch_count(struct misses *m, uint32_t op)
 {
     const struct omission *o = m->omission;
     const struct graph *g = o->graph;
     const uint64_t key = map_pair_key(graph_insn(g, op)->pc, g->op[op].value);
     const struct turn *away = map_get(&m->turns.away, key);
     const struct turn *toward = map_get(&m->turns.toward, key);
-    if (toward)
-        *passed = g->op[op].frame;
+    uint32_t *passed = &m->passed[g->op[op].insn];
+    if (toward && !away && omission_owns(o, op) && !is_for_other_peer(o, op))
+        *passed = op;
     if (!away || op <= o->since || !omission_owns(o, op) || is_for_other_peer(o, op))
         return;
     /* It chose between two sites, or between the compiler's copies of one. */
     if (toward && (toward->distance <= away->distance || sites_share_line(g->code, toward->site, away->site)))
         return;
-    if (!toward && *passed == g->op[op].frame && is_loop_condition(g, op))
+    if (!toward && g->op[*passed].frame == g->op[op].frame && is_loop_condition(g, op))
         return;
 
     const uint32_t decider = innermost_decider(o, op);
@@ -109,11 +111,10 @@ static void misses_count(struct misses *m)
 {
     const struct omission *o = m->omission;
     const struct graph *g = o->graph;
-    uint32_t *passed = xcalloc(g->insns + 1, sizeof *passed);
+    m->passed = xcalloc(g->insns + 1, sizeof *m->passed);
     for (uint32_t op = 1; op <= o->until; op++)
         if (g->op[op].kind == OP_BRANCH)
-            branch_count(m, op, &passed[g->op[op].insn]);
-    free(passed);
+            branch_count(m, op);
 
     for (size_t i = 0; i < o->futiles; i++) {
         const uint32_t op = o->futile[i];
@@ -141,7 +142,10 @@ static bool miss_place(const struct omission *o, struct miss *m)
         sites--;
     }
     m->line = &own[owns - 1];
-    m->skipped = &site[sites - 1];
+    if (sites > 1 &&
+        site[sites - 2].function == site[sites - 1].function) /* GCC inlined a part that it had split off. */
+        sites--;
+    m->skipped = site[sites - 1].line ? &site[sites - 1] : m->turn.goal->line;
     if (!m->decider && owns > 1 && own->line)
         m->decider = m->op;
     const uint32_t test = LABEL_OP(o->graph->op[m->op].input[0]);
@@ -197,7 +201,15 @@ static bool is_switch(const struct graph *g, const struct miss *m)
 static bool is_select(const struct graph *g, const struct miss *m)
 {
     const char *text = code_text(g->code, m->line);
-    return m->skipped && (text_starts(text, "select {") || (text_starts(text, "case ") && strstr(text, "<-")));
+    if (*text || !m->skipped)
+        return m->skipped && (text_starts(text, "select {") || (text_starts(text, "case ") && strstr(text, "<-")));
+
+    uint32_t call = m->op;
+    while (call && (g->op[call].kind != OP_CALL || g->op[call].frame != g->op[m->op].frame))
+        call--;
+    const struct insn_operand *tested = graph_insn(g, g->op[m->op].input[0])->operand;
+    return tested->place == INSN_REGISTER && tested->reg == RAX &&
+           text_is(code_function_name(g->code, g->op[call].value), "runtime.selectgo");
 }
 
 /* ---- rows ---- */
@@ -209,6 +221,8 @@ static int miss_order(const void *one, const void *other)
         return a->is_early - b->is_early;
     if (a->is_dispatch != b->is_dispatch)
         return a->is_dispatch - b->is_dispatch;
+    if (a->also_passed != b->also_passed)
+        return a->also_passed - b->also_passed;
     if (a->turn.distance != b->turn.distance)
         return a->turn.distance < b->turn.distance ? -1 : 1;
     return (a->op < b->op) - (a->op > b->op);
@@ -224,6 +238,8 @@ static void misses_choose(struct misses *m)
         if (!miss_place(o, miss))
             continue;
         miss->is_early = miss->op < o->from;
+        const uint32_t passed = m->passed[o->graph->op[miss->op].insn];
+        miss->also_passed = passed > o->since && passed > o->from;
         miss->is_dispatch = is_switch(o->graph, miss);
         const bool switches_on_input =
             miss->is_dispatch && o->graph->op[selector_source(o->graph, miss->op)].kind == OP_INPUT;
@@ -311,6 +327,7 @@ static void misses_fini(struct misses *m)
     map_free(&m->turns.toward);
     map_fini(&m->known);
     free(m->miss);
+    free(m->passed);
 }
 
 static void misses_find(struct misses *m, struct omission *o)

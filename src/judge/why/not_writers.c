@@ -298,11 +298,11 @@ bool not_senders_add(struct omission *o, const struct code_line *skipped, unsign
 {
     struct code *code = o->graph->code;
     const size_t before = o->goals;
-    char channel[FIELD_NAME];
-    if (!channel_of_case(code, *skipped, channel))
-        return false;
-
+    char channel[FIELD_NAME] = "a channel";
+    const bool is_named = channel_of_case(code, *skipped, channel);
     why_note(o->answer, "%s:%u waits for %s.", text_base_name(skipped->file), skipped->line, channel);
+    if (!is_named)
+        return false;
 
     for (const struct routine *r = o->routines.routine; r < o->routines.routine + o->routines.count; r++) {
         for (const struct insn *i = r->insn; i < r->insn + r->insns; i++) {

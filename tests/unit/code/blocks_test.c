@@ -41,6 +41,9 @@ static struct insn insn_parse(const char *text, size_t number)
         insn.operand[0] =
             (struct insn_operand){.place = INSN_REGISTER, .reg = text[0] == 'l', .is_written = text[0] != 'j'};
         insn.operand[1] = (struct insn_operand){.place = INSN_REGISTER, .reg = 1};
+    } else if (text[1] == 'u') { /* lea 0, TABLE */
+        insn.displacement = TABLE;
+        insn.operand[0] = (struct insn_operand){.place = INSN_REGISTER, .is_written = true};
     } else if (text[1] != ' ') {
         insn.target = START + (uint64_t)(text[1] - '0');
     }
@@ -110,6 +113,7 @@ static void a_table_gives_the_ways_of_a_jump(void **state)
     assert_int_equal(b.block[b.block[0].next[1]].first, 4);
     assert_int_equal(b.block[b.block[0].join].first, 6);
     blocks_fini(&b);
+    joins_check("luatjtj6j6. r ", "6666-");
 }
 
 int main(void)
