@@ -1,5 +1,5 @@
 #!/bin/sh
-# Without a probe file, a watchpoint finds the line that granted a vote or moved the commit index: C++, Rust and Go.
+# Without a probe file, explain shows the line that made the wrong vote, commit index or message: C, C++, Rust and Go.
 # long: builds three programs
 root=$(cd "$(dirname "$0")/../.." && pwd)
 sources=$root/tests/nodes/probed
@@ -37,4 +37,22 @@ shows T01 decider.go '// VOTE' ./stripped
 
 cp "$root/docs/examples/marks/drd.rs" "$sources/decider.rs" .
 if rustc -g -O -o rs decider.rs 2>/dev/null; then shows T01 decider.rs '// VOTE' ./rs; fi
+
+# on_the_wire BUG TEXT FILTER: without marks, the cause's line has this text, and the first screen's places fit the filter.
+on_the_wire() {
+    MARKS=no "$drd" simulate -o "$1.drd" -- sh "$root/tests/cluster/raftkv/$1.sh" "${drd%/*}" >out 2>err || true
+    "$drd" explain --json --no-passing "$1.drd" >out 2>err || true
+    sed -n "$(jq '.cause.frames[0].line' out)p" "$sources/../raftkv/$(jq -r '.cause.frames[0].file | sub(".*/"; "")' out)" |
+        grep -q "$2" || wrong "$1: another line"
+    jq -e ".diagnostic | (.commands[0].command | startswith(\"drd why\")) and any(.places[]; $3)" out >/dev/null ||
+        wrong "$1: no place with $3, or no drd why"
+}
+on_the_wire T07a 'raft.commit = ' '.label | test("depended on this line, at n[0-9]@")'
+on_the_wire T06a . '.function == "term_follow" and (.label | test("turned away at"))'
+on_the_wire T17a prev_log_term '.function == "term_before"'
+
+# A redacted run keeps the stack, but no source text or value, and cannot be asked.
+expect 0 "$drd" pack --redact -o redacted.drd T17a.drd
+"$drd" explain redacted.drd >out 2>err || true
+grep -q append_entries_send out && ! grep -q 'drd why\|depended on' out || wrong "the redacted run has another screen"
 leave

@@ -19,7 +19,7 @@ new_run() {
 
 sh "$here/../lib/long_raft.sh" 4500
 new_run
-expect 1 env DRD_SLOW=idle,reads,resident,answer "$drd" explain a.drd
+expect 1 env DRD_SLOW=reads,resident,answer "$drd" explain a.drd
 says 'error\[T04\].* raft.go:144, .*args.LastLogTerm = 1, lastTerm = 2'
 mv out whole
 ! grep -q DRD_REPLAY_LIMIT whole || wrong "a whole answer names the limit"

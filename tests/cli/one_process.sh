@@ -59,6 +59,11 @@ has 'lost this change at its restart'
 has 'args.CandidateId = 0'
 has '| .*(isCurrent || bug == "behind") {'
 
+# The voter's handler runs in the candidate's goroutine, and still has the voter's name.
+expect 0 "$drd" why behind.drd
+has "^ 1 scripted.go:$(line_of VOTE), .* n1@[0-9]*\.[0-9]*\$"
+lacks ')\.RequestVote .* n[02]@'
+
 scene alone rivals
 stops alone LEAD rf.me 2
 stops back TERM rf.currentTerm 3
@@ -122,6 +127,9 @@ expect 0 "$drd" probe --guess behind.drd
 cat out - >senders.probes <<'END'
 at (*Raft).sendRequestVote(n *Raft, server int, args *RequestVoteArgs, reply *RequestVoteReply) (sent bool)
     send RequestVote peer=server, term=args.Term, index=args.LastLogIndex, log_term=args.LastLogTerm
+    # Earlier releases used these.
+    decides vote args.Term
+    watch vote reply.VoteGranted, server
 END
 cp behind.drd senders.drd
 expect 0 "$drd" probe --file senders.probes senders.drd

@@ -37,9 +37,7 @@ for shape in $shapes; do
     $has_log || continue
     has "log $node.book.log.entries, 1"
     expect 0 "$drd" record -o $shape-bug.drd -- env BUG=vote ./$shape stale
-    if [ $shape = typestate ]; then # The vote is written to a copy, so only the function is known.
-        says $shape-bug.drd '[.cause.class, .cause.frames[0].function]' '["T04","own_raft::shape::Node::step"]'
-    elif [ $shape = generic ]; then
+    if [ $shape = generic ]; then
         says $shape-bug.drd .cause.class '"T04"'
     else
         says $shape-bug.drd '[.cause.class, .cause.frames[0].line]' "[\"T04\",$vote]"

@@ -109,7 +109,6 @@ static bool go_to_failure(struct debugger *d, const struct failure *failure, siz
     return stop != NULL;
 }
 
-/* A watchpoint stops after the write, often in the next line. One step back shows the values that led to it. */
 static bool go_to_decision(struct debugger *d, struct drd_error *e)
 {
     const struct debugger_decision *decision = d->options.decision;
@@ -118,9 +117,6 @@ static bool go_to_decision(struct debugger *d, struct drd_error *e)
         return stop != NULL;
 
     tracer_set_echo(d->tracer, false);
-    const bool is_after_write = decision->visit.point.kind == TRACER_WRITE;
-    if (is_after_write && tracer_hides_shim(d->tracer) && !tracer_step_back(d->tracer, stop->tid, e))
-        return false;
     d->is_at_failure = true;
     d->failure_frame = d->go ? go_frame_depth(d, &decision->place) : 0;
     if (d->options.client != DEBUGGER_GDB) { /* gdb asks for the text. */

@@ -164,8 +164,6 @@ static void handler_write(struct calls *c, const struct handler *h)
     const bool grants = text_is(h->kind, "RequestVote") && h->success && !h->has_variants;
     fprintf(out, "\noptional at %s\n", h->place);
     message_write(h, "receive", false, peer, "", out);
-    if (grants && !h->returns_reply)
-        fprintf(out, "    watch vote reply.%s, %s\n", h->success, peer);
     calls_return_write(c, h->place);
     if (grants)
         fprintf(out, "    grants %s, args.%s, %sreply.%s%s%s\n", peer, h->term,

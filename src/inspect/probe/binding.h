@@ -5,7 +5,7 @@
 
 #include "probe/nodes.h"
 
-enum place_kind { PLACE_CODE, PLACE_UNLOCK, PLACE_NEW, PLACE_REUSE, PLACE_WATCH, PLACE_CHANGE };
+enum place_kind { PLACE_CODE, PLACE_UNLOCK, PLACE_NEW, PLACE_REUSE, PLACE_CHANGE };
 
 struct bound_place {
     enum place_kind kind;
@@ -14,9 +14,6 @@ struct bound_place {
     const char *caller;   /* of a method that is called through an interface: it is known only at the hit */
     struct sites callers; /* the same outside Go */
     bool is_inlined;      /* The function has no body of its own. */
-    struct life *life;    /* PLACE_WATCH: whose field it is */
-    struct value field;
-    char candidate[RAFT_NODE_NAME]; /* PLACE_WATCH: the field is a reply to this candidate; else "" */
 };
 
 struct binding {
@@ -32,18 +29,15 @@ struct binding {
     bool has_births;
     struct bound_place *place;
     struct bound_place reuse;
-    struct bound_place watch[2]; /* for the node's own field, and for that of a `watch` statement */
-    struct map owners;           /* an address to its life */
-    struct map copies;           /* the address of a copy to the life that owned the original */
-    struct map campaigns;        /* the terms in which a node has stood, by cluster */
-    struct map lets;             /* task and name to struct kept_value */
-    struct map requests;         /* an address to its struct open_request */
+    struct map owners;    /* an address to its life */
+    struct map copies;    /* the address of a copy to the life that owned the original */
+    struct map campaigns; /* the terms in which a node has stood, by cluster */
+    struct map lets;      /* task and name to struct kept_value */
+    struct map requests;  /* an address to its struct open_request */
     struct tests *tests;
     struct borrows *borrows; /* for `after change`; else NULL */
     struct life *abandoned;  /* groups and tests that are no longer checked; an empty group stands for all */
     size_t abandonments;
-    bool is_leaving;
-    bool has_idle_places; /* probe/idle.h */
 };
 
 /* bind.c. Fills n->now, whose `file` stays NULL if no file is for the program. False: the file does not fit. */
@@ -57,7 +51,6 @@ void action_init(struct action *a, struct nodes *n, struct hit *h);
 bool statement_is_active(const struct nodes *n, enum probe_mode mode, const struct statement *s);
 bool place_execute(struct action *a, const struct bound_place *p);
 bool action_failed(const struct action *a, unsigned line, const char *what, struct drd_error *e);
-void watch_set(struct action *a, struct bound_place *w, struct value field);
 
 /* batches.c: gives the life at hand its `batch` and `group_name`. `origin` owned the storage that it has a copy of, and
  * may be NULL. */

@@ -185,7 +185,7 @@ static bool node_sample(struct action *a, struct followed *f, const char *reason
     if (a->life->is_gone || (is_first && f->frame && f->purpose != PURPOSE_WORK))
         return true;
     f->is_sampled = true;
-    if (a->mode != PROBE_DECISIONS && !action_sample(a))
+    if (!action_sample(a))
         return false;
     if (reason && !is_first && !a->life->is_gone && a->nodes->facts > facts)
         action_abandon(a, facts, reason);
@@ -225,7 +225,7 @@ static bool idle_site_mute(struct borrows *b, const struct hit *h)
         if (b->muted[i] == h->site->address) /* Only hooks can be muted. */
             return true;
     }
-    if (!h->visit.number) {
+    if (!h->visit.pc) {
         *ARRAY_ADD(b->muted, b->mutes) = h->site->address;
         tracer_mute(h->machine.tracer, h->site->address, true);
     }

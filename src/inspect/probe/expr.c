@@ -317,21 +317,6 @@ void expr_free(struct expr *x)
     free(x);
 }
 
-const struct expr *expr_subject(const struct expr *x)
-{
-    const bool is_shifted = (x->op == OP_ADD || x->op == OP_SUBTRACT) && x->operand[1]->op == OP_NUMBER;
-    return is_shifted || x->op == OP_DEREF || x->op == OP_TYPE ? x->operand[0] : x;
-}
-
-bool expr_has_name(const struct expr *x, const char *name)
-{
-    for (size_t i = 0; x && i < 3; i++) {
-        if (expr_has_name(x->operand[i], name))
-            return true;
-    }
-    return x && x->op == OP_NAME && !strcmp(x->text, name);
-}
-
 /* ---- evaluation ---- */
 
 bool expr_number(const struct expr *x, struct reader *r, const struct expr_scope *scope, uint64_t *number)

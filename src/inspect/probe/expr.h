@@ -17,9 +17,6 @@ struct expr_scope {
 /* Parses one expression and moves *text past it and the blanks after it. */
 struct expr *expr_parse(const char **text, struct drd_error *e);
 void expr_free(struct expr *x); /* accepts NULL */
-/* The X of `X + 1`, `*X` or `type(X)`, which is what the program assigns to; otherwise the expression itself. */
-const struct expr *expr_subject(const struct expr *x);
-bool expr_has_name(const struct expr *x, const char *name); /* `x` may be NULL */
 /* If *text begins with this word, moves past it. */
 bool expr_word(const char **text, const char *word);
 size_t expr_name_length(const char *text);

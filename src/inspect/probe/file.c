@@ -21,7 +21,7 @@ static const struct {
 
 static const char *const parts[PARTS] = {"peer",  "term",      "index",  "log_term", "commit", "success",
                                          "asked", "ignorable", "queued", "count",    "entries"};
-static const char *const decisions[DECISIONS] = {"vote", "lead", "commit", "log", "apply", "read"};
+static const char *const decisions[] = {"vote", "lead", "commit", "log", "apply", "read"};
 
 static const struct probe_message_kind messages[] = {MESSAGE_KINDS(MESSAGE_KIND_ROW)};
 
@@ -78,12 +78,9 @@ static bool values_parse(struct statement *s, const char **at, struct drd_error 
 {
     if (s->word == WORD_send || s->word == WORD_receive)
         return message_parse(s, at, e);
-    if (s->word == WORD_decides || s->word == WORD_watch) {
-        const int decision = choice_take(at, decisions, DECISIONS, "decision", e);
-        if (decision < 0)
-            return false;
-        s->decision = (enum decision)decision;
-    }
+    const bool has_kind = s->word == WORD_decides || s->word == WORD_watch;
+    if (has_kind && choice_take(at, decisions, sizeof decisions / sizeof *decisions, "decision", e) < 0)
+        return false;
     if (s->word == WORD_let && (!*(s->name = name_take(at)) || !expr_word(at, "=")))
         return error_set(e, DRD_EXIT_USAGE, "expected let NAME = VALUE");
     for (bool has_more = has_values(*at); has_more && s->values < PARTS; has_more = expr_word(at, ",")) {

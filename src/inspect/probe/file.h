@@ -78,8 +78,6 @@ struct probe_message_kind {
     bool is_pre_vote, is_heartbeat;
 };
 
-enum decision { DECISION_VOTE, DECISION_LEAD, DECISION_COMMIT, DECISION_LOG, DECISION_APPLY, DECISION_READ, DECISIONS };
-
 struct statement {
     enum probe_word word;
     unsigned line;
@@ -87,7 +85,6 @@ struct statement {
     size_t values;
     char *name;                               /* let */
     const struct probe_message_kind *message; /* send, receive */
-    enum decision decision;                   /* decides, watch */
     char *key, *element;                      /* for KEY, ELEMENT in LIST; `key` may be NULL */
     struct expr *list, *condition;
 };

@@ -119,10 +119,11 @@ static void name_simplify(const char *name, char out[LAYOUT_NAME])
     out[length] = 0;
 }
 
-bool layout_name_is_promising(const char *name)
+bool layout_name_is_usual(struct layout_names *names, const char *name, enum meaning m)
 {
-    return strcasestr(name, "commit") || strcasestr(name, "vote") || strcasestr(name, "persist") ||
-           strcasestr(name, "state") || !strcasecmp(name, "me");
+    char simple[LAYOUT_NAME];
+    name_simplify(name, simple);
+    return matches(names, &names->usual[m], simple);
 }
 
 bool layout_name_suggests(struct layout_names *names, const char *name, enum meaning m)

@@ -83,8 +83,7 @@ struct layout_names {
 void layout_names_init(struct layout_names *names);
 void layout_names_fini(struct layout_names *names);
 
-/* A cheap test on the name of one field. A struct without such a field is no node. */
-bool layout_name_is_promising(const char *name);
+bool layout_name_is_usual(struct layout_names *names, const char *name, enum meaning m);
 bool layout_name_suggests(struct layout_names *names, const char *name, enum meaning m);
 /* Messages and errors of all kinds implement it, so it says nothing about a node. */
 bool layout_interface_is_general(const struct type *interface);

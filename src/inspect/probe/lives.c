@@ -65,20 +65,6 @@ static bool batch_find(struct action *a)
     return true;
 }
 
-static bool own_field_watch(struct action *a)
-{
-    static const enum probe_word fields[DECISIONS] = {WORD_vote, WORD_role, WORD_commit, WORD_log, WORDS, WORDS};
-    const struct statement *s = block_find(&a->file->node, fields[a->nodes->watched]);
-    struct value field;
-    if (!s || a->mode != PROBE_DECISIONS || !expr_eval(expr_subject(s->value[0]), a->hit->reader, &a->scope, &field))
-        return true;
-    if (s->word != WORD_log)
-        watch_set(a, &a->nodes->now->watch[0], field);
-    else if (field.type && field.type->kind == TYPE_SEQUENCE)
-        watch_set(a, &a->nodes->now->watch[0], value_part(field, &type_uint, field.type->length_at));
-    return true;
-}
-
 /* ---- clusters that are no longer checked ---- */
 
 static bool is_covered(const struct life *l, const struct life *abandoned)
@@ -147,7 +133,7 @@ bool life_identify(struct action *a)
     a->life->has_leader_waiting = has_leader_waiting(n, a->life);
     for (size_t i = 0; i < n->now->abandonments; i++)
         a->life->is_gone |= is_covered(a->life, &n->now->abandoned[i]);
-    return own_field_watch(a);
+    return true;
 }
 
 bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_set_up)
@@ -273,7 +259,7 @@ static bool moving_life_find(struct action *a, struct value node, bool is_part)
 
     found->address = node.address;
     map_put(&n->now->owners, node.address, found);
-    return node_each(a, WORD_owns, birth_fill, NULL) && own_field_watch(a);
+    return node_each(a, WORD_owns, birth_fill, NULL);
 }
 
 bool life_find(struct action *a, const struct bound_place *p)

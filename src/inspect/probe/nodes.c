@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "probe/borrows.h"
-#include "probe/idle.h"
 #include "probe/resident.h"
 #include "probe/statements.h"
 #include "util/alloc.h"
@@ -83,31 +82,7 @@ static bool identity(struct action *a, const struct expr *x, uint64_t *address)
     return expr_eval(x, a->hit->reader, &a->scope, &v) && value_identity(a->hit->reader, v, address);
 }
 
-void watch_set(struct action *a, struct bound_place *w, struct value field)
-{
-    const struct nodes *n = a->nodes;
-    if (!a->hit->reader->read || !n->decided || !n->is_watched(n->context, a->life))
-        return;
-    *w = (struct bound_place){PLACE_WATCH, .life = a->life, .field = field};
-    session_watch(a->hit->session, field, w);
-}
-
 /* ---- statements ---- */
-
-void action_sent(struct action *a, const struct raft_message *m)
-{
-    struct nodes *n = a->nodes;
-    if (n->sent && a->hit->reader->read && n->is_watched(n->context, a->life))
-        n->now->is_leaving |= !n->sent(n->context, m, a->hit);
-}
-
-static bool decision_report(struct action *a, enum decision kind, uint64_t value)
-{
-    struct nodes *n = a->nodes;
-    if (kind == n->watched && n->decided && a->hit->reader->read && n->is_watched(n->context, a->life))
-        n->now->is_leaving |= !n->decided(n->context, a->life, kind, value, a->hit);
-    return true;
-}
 
 static bool born_execute(struct action *a, const struct statement *s)
 {
@@ -144,21 +119,6 @@ static bool copy_execute(struct action *a, const struct statement *s)
     return true;
 }
 
-static bool watch_execute(struct action *a, const struct statement *s)
-{
-    struct bound_place *w = &a->nodes->now->watch[1];
-    char candidate[RAFT_NODE_NAME] = "";
-    struct value v;
-    if (!expr_eval(s->value[0], a->hit->reader, &a->scope, &v) ||
-        (s->value[1] && !action_name(a, s->value[1], candidate)))
-        return false;
-    if (s->decision == a->nodes->watched)
-        watch_set(a, w, v);
-    if (w->life == a->life)
-        text_copy(candidate, w->candidate, sizeof w->candidate);
-    return true;
-}
-
 static bool execute(struct action *a, const struct statement *s, void *context)
 {
     struct reader *r = a->hit->reader;
@@ -192,9 +152,7 @@ static bool execute(struct action *a, const struct statement *s, void *context)
         return true;
     case WORD_deleted: action_delete(a); return true;
     case WORD_decides:
-        return (!s->values || expr_number(s->value[0], r, &a->scope, &number)) &&
-               decision_report(a, s->decision, number);
-    case WORD_watch: return watch_execute(a, s);
+    case WORD_watch: return true;
     case WORD_copy: return copy_execute(a, s);
     default: return action_report(a, s, context);
     }
@@ -205,9 +163,7 @@ bool statement_is_active(const struct nodes *n, enum probe_mode mode, const stru
     if (n->now->disabled & probe_word_check(s->word))
         return false;
     if (s->word == WORD_decides || s->word == WORD_watch)
-        return mode == PROBE_DECISIONS && s->decision == n->watched && !n->sent;
-    if (s->word == WORD_send && n->sent)
-        return true;
+        return false; /* Only earlier releases needed them. */
     if (s->word == WORD_born || s->word == WORD_gone || s->word == WORD_abandon || s->word == WORD_copy)
         return true;
     if (s->word == WORD_let || s->word == WORD_with)
@@ -271,7 +227,7 @@ bool place_execute(struct action *a, const struct bound_place *p)
         if (a->life->is_gone)
             return true;
     }
-    if (p->kind == PLACE_UNLOCK && a->life && (is_dry || a->mode != PROBE_DECISIONS) && !action_sample(a))
+    if (p->kind == PLACE_UNLOCK && a->life && !action_sample(a))
         return false;
     for (size_t i = 0; i < p->block->statements; i++) {
         const struct statement *s = &p->block->statement[i];
@@ -297,31 +253,6 @@ bool action_failed(const struct action *a, unsigned line, const char *what, stru
     problem_text(a->hit->reader, problem, sizeof problem);
     return error_set(e, DRD_EXIT_CANNOT, "%s:%u %s: %s", a->file->name, a->failed ? a->failed->line : line, what,
                      problem);
-}
-
-/* A vote and a role are decisions of the current term. */
-static void watch_hit(struct action *a, const struct bound_place *w)
-{
-    const enum decision kind = a->nodes->watched;
-    uint64_t value;
-    bool is_signed;
-    a->life = w->life;
-    if (w->life->is_gone || !value_integer(a->hit->reader, w->field, &value, &is_signed))
-        return;
-    const bool is_own_commit = kind == DECISION_COMMIT && w == a->nodes->now->watch;
-    if (is_own_commit &&
-        !expr_number(block_find(&a->file->node, WORD_commit)->value[0], a->hit->reader, &a->scope, &value))
-        return;
-    if (*w->candidate && value && action_sample(a)) {
-        text_copy(w->candidate, a->life->vote, sizeof a->life->vote);
-        decision_report(a, kind, a->life->term);
-    }
-    if (*w->candidate)
-        return;
-    if (kind > DECISION_LEAD)
-        decision_report(a, kind, value);
-    else if (action_sample(a) && (kind == DECISION_VOTE ? *a->life->vote != 0 : a->life->had_leader_value))
-        decision_report(a, kind, a->life->term);
 }
 
 static bool is_called_from(const struct binding *b, const struct bound_place *p, struct hit *h)
@@ -378,17 +309,16 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
         return SESSION_GO_ON;
 
     action_init(&a, n, h);
+    if (n->origins)
+        n->origins->entry_bytes = 0;
     if (p->kind == PLACE_REUSE) { /* A new node, or a new part of one, may lie where that of a dead one lay. */
         struct life *dead = map_remove(&n->now->owners, h->machine.stop->registers.value[RAX]);
         if (dead)
             dead->is_gone = true;
-    } else if (p->kind == PLACE_WATCH) {
-        watch_hit(&a, p);
     } else if (!place_hit(&a, p, e)) {
         return SESSION_FAIL;
     }
-    idle_places_update(n, h->session);
-    return n->now->is_leaving ? SESSION_LEAVE : SESSION_GO_ON;
+    return SESSION_GO_ON;
 }
 
 /* ---- processes ---- */
@@ -437,6 +367,10 @@ static bool begin(void *context, struct session *s, struct program *program, con
         for (size_t i = 0; is_place_active(n, p) && i < p->sites.count; i++)
             session_add(s, &p->sites.site[i], p->block->is_after && p->sites.site[i].can_return, p);
     }
+    for (size_t i = 0; n->origins && i < n->origins->wanted.returns; i++)
+        session_add_return(s, n->origins->wanted.return_address[i]);
+    if (n->origins && n->origins->wanted.until < process->events - 1)
+        session_until(s, n->origins->wanted.until);
     b->tests = tests_create(s, program, n->run->store, process);
     n->applied = b->file;
     return true;
@@ -471,7 +405,7 @@ static void facts_prune(struct nodes *n)
 
 struct session_client nodes_client(struct nodes *n)
 {
-    return (struct session_client){n, begin, hit, .end = end};
+    return (struct session_client){n, begin, hit, end, .counts_visits = n->origins != NULL};
 }
 
 bool nodes_read(struct nodes *n, const bool *wanted, struct drd_error *e)

@@ -65,9 +65,8 @@ struct life {
 };
 
 enum probe_mode {
-    PROBE_ALL,       /* every fact */
-    PROBE_APPLIES,   /* only what adapters cannot see */
-    PROBE_DECISIONS, /* no facts: for SOURCE */
+    PROBE_ALL,     /* every fact */
+    PROBE_APPLIES, /* only what adapters cannot see */
 };
 
 struct probed_fact {
@@ -108,17 +107,11 @@ struct nodes {
     size_t files;
     const enum probe_mode *mode; /* by index of the process */
 
-    /* Optional. `decided` may end the replay of the process by returning false. */
-    bool (*decided)(void *context, struct life *l, enum decision kind, uint64_t value, struct hit *h);
-    bool (*is_watched)(void *context, const struct life *l);
-    bool (*sent)(void *context, const struct raft_message *m, struct hit *h); /* instead of `decided` */
+    /* Optional. */
     void (*sampled)(void *context, struct action *a);
-    void (*reported)(void *context, struct action *a, const struct raft_fact *f);
-    void (*entry_read)(void *context, struct action *a, const struct raft_entry *e);
+    struct origins *origins; /* gets where each fact was read */
     void *context;
-    enum decision watched;
-    bool skips_idle_places; /* probe/idle.h */
-    bool may_be_resident;   /* There are no callbacks, and only one process is wanted. */
+    bool may_be_resident; /* There are no callbacks, and only one process is wanted. */
 
     /* Results. */
     struct life **life;
@@ -180,7 +173,6 @@ bool node_each(struct action *a, enum probe_word word, statement_fn fn, void *co
 bool action_name(struct action *a, const struct expr *x, char out[RAFT_NODE_NAME]);
 bool action_sample(struct action *a);
 void action_stop(struct action *a);
-void action_sent(struct action *a, const struct raft_message *m); /* nodes.c */
 /* lives.c: ends the checks of the node's cluster, or without a node those of the current test. */
 void action_abandon(struct action *a, size_t from_fact, const char *reason);
 /* The address of an object, or a hash of a text. */

@@ -2,25 +2,8 @@
 
 #include <stdlib.h>
 
-#include "probe/apply.h"
-#include "protocol/probed.h"
-#include "store/own_probes.h"
+#include "probe/nodes.h"
 #include "util/alloc.h"
-#include "util/text.h"
-
-#define ENTRY_BYTES_MOST 1024 /* of one message; a batch of 64 entries has 256 */
-
-struct finder {
-    struct nodes nodes;
-    struct session_client inner;
-    uint64_t from, until;
-    struct origins *out;
-    size_t first_fact;      /* of out->item[0], among those of `nodes` */
-    struct origins entries; /* the bytes of the entries that this hit has read */
-    struct sites returns;
-    struct map visits; /* of each return address, by event */
-    struct map new_returns;
-};
 
 /* ---- fields ---- */
 
@@ -40,6 +23,11 @@ enum anchor_field origin_field(enum raft_fact_kind kind)
     }
 }
 
+bool origin_is_lasting(enum raft_fact_kind kind)
+{
+    return kind == RAFT_FACT_START || kind == RAFT_FACT_STOP || origin_field(kind) <= ANCHOR_ROLE;
+}
+
 const char *origin_peer(const struct raft_fact *f)
 {
     if (f->message)
@@ -56,7 +44,9 @@ uint64_t origin_key(const struct raft_fact *f, uint64_t value[ANCHOR_FIELDS])
         value[field] = f->kind == RAFT_FACT_APPEND ? f->entry.index : f->index;
     value[ANCHOR_TERM] = f->kind == RAFT_FACT_COMMIT ? 0 : f->kind == RAFT_FACT_APPEND ? f->entry.term : f->term;
     value[ANCHOR_ROLE] = (uint64_t)f->role;
-    value[m ? ANCHOR_PEER : ANCHOR_VOTE] = strtoull(origin_peer(f), NULL, 10);
+    const size_t digits = strspn(origin_peer(f), "0123456789");
+    const bool is_number = digits && digits < sizeof "4294967295" && digits == strlen(origin_peer(f));
+    value[m ? ANCHOR_PEER : ANCHOR_VOTE] = is_number ? strtoull(origin_peer(f), NULL, 10) : 0;
     if (m) {
         const bool is_result = m->type % 2 == 0; /* Each result follows its request. */
         value[ANCHOR_TYPE] = m->type;
@@ -116,15 +106,13 @@ static void field_add(struct origins *o, struct action *a, enum anchor_field fie
         memory_add(o, field, v.address + v.type->size / 2);
 }
 
-static void entry_see(void *context, struct action *a, const struct raft_entry *e)
+void origins_entry_add(struct origins *o, struct action *a, const struct raft_entry *e)
 {
-    struct finder *f = context;
-    struct origins *o = &f->entries;
     struct reader *r = a->hit->reader;
     const struct expr *data = a->statement->value[2];
     const size_t first = o->bytes;
     struct value v, element;
-    if (!r->read || a->hit->event < f->from || first > ENTRY_BYTES_MOST)
+    if (!r->read || a->hit->event < o->wanted.from || a->hit->event > o->wanted.until)
         return;
 
     field_add(o, a, ANCHOR_ENTRY_TERM, a->statement->value[1]);
@@ -134,8 +122,11 @@ static void entry_see(void *context, struct action *a, const struct raft_entry *
         if (value_element(r, v, i, &element))
             memory_add(o, ANCHOR_DATA, element.address);
     }
-    for (size_t i = first; i < o->bytes; i++)
+    for (size_t i = first; i < o->bytes && o->entry_bytes < ORIGIN_ENTRY_BYTES; i++) {
         o->byte[i].entry = e->index;
+        o->entry_byte[o->entry_bytes++] = o->byte[i];
+    }
+    o->bytes = first;
 }
 
 static void message_add(struct origins *o, struct action *a, const struct statement *s)
@@ -181,34 +172,20 @@ static void fields_add(struct origins *o, struct action *a, const struct origin 
     }
 }
 
-/* ---- the replay ---- */
-
-/* Other paths may lead to a return address, so only a breakpoint that is there from the start can count its visits. */
-static struct tracer_visit return_visit(struct finder *f, const struct tracer_stop *stop)
+void origins_fact_add(struct origins *out, struct action *a, const struct raft_fact *fact)
 {
-    const uint64_t pc = stop->registers.value[TRACER_PC];
-    if (!sites_have(&f->returns, pc))
-        map_put(&f->new_returns, pc, f);
-    const size_t earlier = (uintptr_t)map_get(&f->visits, map_pair_key(pc, stop->event));
-    return (struct tracer_visit){{.address = pc}, pc, stop->event, earlier + 1};
-}
-
-static void fact_see(void *context, struct action *a, const struct raft_fact *fact)
-{
-    struct finder *f = context;
-    struct origins *out = f->out;
     const struct statement *s = a->statement;
     const struct probe_block *node = &a->file->node;
     const struct type *type = a->node_type ? type_ready(a->node_type->element) : a->life->type;
-    if (a->hit->event < f->from) {
-        f->first_fact = a->nodes->facts;
+    if (a->hit->event > out->wanted.until || (a->hit->event < out->wanted.from && !origin_is_lasting(fact->kind)))
         return;
-    }
 
     struct origin o = {fact->kind, fact->message ? fact->message->type : RAFT_NONE, .event = a->hit->event};
     o.key = origin_key(fact, o.value);
-    o.visit = a->hit->is_after ? return_visit(f, a->hit->machine.stop) : a->hit->visit;
+    o.visit = a->hit->visit;
+    o.is_entry = !a->hit->is_after && a->hit->site->can_return && !a->hit->site->is_call;
     o.is_return = a->hit->is_after;
+    o.self = a->nodes->facts - 1; /* until the end of the replay, when the ids are certain */
     o.node_address = a->life->address;
     o.node_size = type ? type->size : 0;
     o.is_sampled = !s || s->word == WORD_sample || (s->message && !o.type) ||
@@ -221,109 +198,10 @@ static void fact_see(void *context, struct action *a, const struct raft_fact *fa
         out->bytes = o.first_byte;
     }
     fields_add(out, a, &o);
-    for (size_t i = 0; i < f->entries.bytes; i++) {
-        if (o.type == RAFT_APPEND_ENTRIES || (o.kind == RAFT_FACT_APPEND && f->entries.byte[i].entry == fact->index))
-            *ARRAY_ADD(out->byte, out->bytes) = f->entries.byte[i];
+    for (size_t i = 0; i < out->entry_bytes; i++) {
+        if (o.type == RAFT_APPEND_ENTRIES || (o.kind == RAFT_FACT_APPEND && out->entry_byte[i].entry == fact->index))
+            *ARRAY_ADD(out->byte, out->bytes) = out->entry_byte[i];
     }
     o.bytes = out->bytes - o.first_byte;
     *ARRAY_ADD(out->item, out->count) = o;
-}
-
-static enum session_next hit_see(void *context, void *cookie, struct hit *h, struct drd_error *e)
-{
-    struct finder *f = ((struct nodes *)context)->context;
-    origins_fini(&f->entries);
-    if (cookie != &f->returns)
-        return f->inner.hit(context, cookie, h, e);
-    if (h->event >= f->from)
-        map_put(&f->visits, map_pair_key(h->visit.pc, h->visit.event), (void *)h->visit.number);
-    return SESSION_GO_ON;
-}
-
-static bool process_begin(void *context, struct session *s, struct program *p, const struct store_process *process,
-                          struct drd_error *e)
-{
-    struct finder *f = ((struct nodes *)context)->context;
-    for (size_t i = 0; i < f->returns.count; i++)
-        session_add(s, &f->returns.site[i], false, &f->returns);
-    if (f->until < process->events - 1)
-        session_until(s, f->until);
-    return f->inner.begin(context, s, p, process, e);
-}
-
-static void replay(struct finder *f, const struct nodes *like, const bool *wanted)
-{
-    struct drd_error ignored = {0};
-    f->nodes = *like;
-    struct session_client client = f->inner = nodes_client(&f->nodes);
-    client.begin = process_begin;
-    client.hit = hit_see;
-    client.counts_visits = true;
-    origins_fini(f->out);
-    session_run(like->run, wanted, &client, &ignored);
-
-    size_t kept = 0;
-    for (size_t i = 0; i < f->out->count; i++) {
-        f->out->item[kept] = f->out->item[i];
-        f->out->item[kept].self = map_text_key(f->nodes.fact[f->first_fact + i].life->id);
-        kept += nodes_fact_is_kept(&f->nodes, f->first_fact + i);
-    }
-    f->out->count = kept;
-    nodes_fini(&f->nodes);
-}
-
-static void process_read(struct finder *f, struct nodes *n, size_t index)
-{
-    enum probe_mode *mode = xcalloc(n->run->processes, sizeof *mode);
-    bool *wanted = xcalloc(n->run->processes, sizeof *wanted);
-    wanted[index] = true;
-    n->mode = mode;
-    replay(f, n, wanted);
-    for (size_t i = 0; i < f->new_returns.capacity; i++) {
-        if (f->new_returns.slot[i].value)
-            site_add(&f->returns, f->new_returns.slot[i].key);
-    }
-    if (f->returns.count)
-        replay(f, n, wanted);
-
-    origins_fini(&f->entries);
-    sites_fini(&f->returns);
-    map_fini(&f->visits);
-    map_fini(&f->new_returns);
-    free(wanted);
-    free(mode);
-}
-
-void origins_read(struct origins *out, const struct probe_request *r, uint32_t process, uint64_t from, uint64_t until)
-{
-    const struct store_process *p = store_process_find(r->process, r->processes, process);
-    if (!p)
-        return;
-
-    struct probe_file *file[FILES_MOST];
-    char applied[64] = "";
-    char *text = store_fact_text(r->store, OWN_PROBES_FACT);
-    const struct probe_request own = {r->store, p, 1, "the probe file", .text = *text ? text : NULL};
-    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, r->progress};
-    struct finder f = {.from = from, .until = until, .out = out};
-    struct nodes n = {
-        &run, file, probe_files_load(&own, file, NULL), .reported = fact_see, .entry_read = entry_see, .context = &f};
-    store_fact(r->store, PROBED_FACT, applied, sizeof applied);
-    for (size_t i = 1; i < n.files; i++) { /* The program may have a second library that it does not use. */
-        if (text_is(file[i]->name, applied)) {
-            n.file += i;
-            n.files = 1;
-        }
-    }
-    if (n.files && probe_has_file(&own, PROBE_NEEDS_NODES, NULL))
-        process_read(&f, &n, (size_t)(p - r->process));
-    probe_files_free(file);
-    free(text);
-}
-
-void origins_fini(struct origins *o)
-{
-    free(o->item);
-    free(o->byte);
-    *o = (struct origins){0};
 }

@@ -5,6 +5,11 @@
 #include "code/instruction.h"
 #include "probe/probe.h"
 
+#define ORIGIN_RETURNS 256
+#define ORIGIN_ENTRY_BYTES 1024 /* of one hit; a batch of 64 entries has 256 */
+
+struct action;
+
 enum anchor_field {
     /* of the node */
     ANCHOR_TERM, /* or of its message */
@@ -45,8 +50,8 @@ struct origin {
     uint64_t event;     /* as the fact has it */
     struct tracer_visit visit;
     uint64_t node_address, node_size;
-    bool is_return;
-    bool is_sampled; /* The node may have made the change long before the visit. */
+    bool is_entry, is_return; /* of a function */
+    bool is_sampled;          /* The node may have made the change long before the visit. */
     size_t first_byte, bytes;
 };
 
@@ -54,14 +59,29 @@ struct origins {
     struct origin *item;
     struct origin_byte *byte;
     size_t count, bytes;
+
+    /* only during the replay */
+    struct origins_wanted {
+        uint64_t from, until; /* events */
+        uint64_t return_address[ORIGIN_RETURNS];
+        size_t returns;
+    } wanted;
+    struct origin_byte entry_byte[ORIGIN_ENTRY_BYTES]; /* of the entries that this hit has read */
+    size_t entry_bytes;
 };
 
 /* Replays with the run's probe file, or else a shipped one. Finds nothing if no file fits. */
 void origins_read(struct origins *out, const struct probe_request *r, uint32_t process, uint64_t from, uint64_t until);
 void origins_fini(struct origins *o);
 
+/* For the statements of a probe file, also in the resident engine. */
+void origins_entry_add(struct origins *o, struct action *a, const struct raft_entry *e);
+void origins_fact_add(struct origins *out, struct action *a, const struct raft_fact *fact);
+
 /* The field that a fact of this kind changes; ANCHOR_FIELDS if there is none. */
 enum anchor_field origin_field(enum raft_fact_kind kind);
+/* These rare facts are also read before `from`, for the addresses of a quiet node and of its fields. */
+bool origin_is_lasting(enum raft_fact_kind kind);
 const char *origin_peer(const struct raft_fact *f);
 /* Fills in the values of the fact's fields. Returns a key that is equal for equal facts, whoever read them. */
 uint64_t origin_key(const struct raft_fact *f, uint64_t value[ANCHOR_FIELDS]);

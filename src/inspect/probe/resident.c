@@ -29,7 +29,8 @@ static void text_add(struct buffer *b, const char *text)
 
 static struct buffer request_make(const struct nodes *n, const struct store_process *p)
 {
-    const struct resident_request head = {p->events, n->mode[p - n->run->process], n->files, n->sampled == table_add};
+    const struct resident_request head = {p->events, n->mode[p - n->run->process], n->files, n->sampled == table_add,
+                                          n->origins ? n->origins->wanted : (struct origins_wanted){0}};
     struct buffer request = {0};
     buffer_add(&request, &head, offsetof(struct resident_request, text));
     text_add(&request, p->node);
@@ -130,6 +131,15 @@ static bool table_copy(struct nodes *n, const struct table *from, struct tracer 
     return true;
 }
 
+static bool origins_copy(struct origins *to, const struct origins *from, struct tracer *t)
+{
+    to->item = tracer_resident_copy(t, from->item, to->count = from->count, sizeof *to->item);
+    to->byte = tracer_resident_copy(t, from->byte, to->bytes = from->bytes, sizeof *to->byte);
+    if (!to->item || !to->byte)
+        origins_fini(to);
+    return to->item != NULL;
+}
+
 static bool result_take(struct nodes *n, const struct resident_result *result, struct tracer *t,
                         const struct store_process *p)
 {
@@ -141,7 +151,8 @@ static bool result_take(struct nodes *n, const struct resident_result *result, s
     struct map lives = {0};
     const bool is_whole = file < n->files && lives_copy(&copy, &result->nodes, t, p, &lives) &&
                           facts_copy(&copy, &result->nodes, t, &lives) && notes_copy(n, &result->nodes, t) &&
-                          table_copy(n, &result->table, t);
+                          table_copy(n, &result->table, t) &&
+                          (!n->origins || origins_copy(n->origins, &result->origins, t));
     map_fini(&lives);
     if (is_whole) {
         n->applied = n->tried = n->file[file];

@@ -4,6 +4,7 @@
 #define DRD_PROBE_RESIDENT_H
 
 #include "probe/apply.h"
+#include "probe/origins.h"
 #include "probe/table.h"
 
 struct resident_request {
@@ -11,6 +12,7 @@ struct resident_request {
     enum probe_mode mode;
     size_t files;
     bool fills_table;
+    struct origins_wanted origins; /* Its `until` is 0 if none are. */
     char text[]; /* the process's node and program, then the name and the text of each file; each ends with a zero */
 };
 
@@ -19,6 +21,7 @@ struct resident_result {
     struct nodes nodes;
     struct probe_file *file[FILES_MOST];
     struct table table;
+    struct origins origins;
 };
 
 /* The `offer` of a session whose context is a struct nodes. */

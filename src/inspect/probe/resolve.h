@@ -130,10 +130,6 @@ void resolve_dwarf_globals(struct program *p, struct sites *out);
 void resolve_dwarf_function(struct program *p, const char *pattern, struct sites *out);
 void resolve_dwarf_die(struct program *p, const struct debug_object *o, Dwarf_Die function, struct sites *out);
 bool dwarf_is_in_frame(Dwarf_Die *parameter);
-/* The functions that have a parameter of a type that fits. A global variable of such a type gets a site of its own,
- * which is no place in the code. */
-void resolve_dwarf_holders(struct program *p, bool (*fits)(void *context, struct type *t), void *context,
-                           struct sites *out);
 /* Adds the parameters and results of the Go function at this entry, without their locations. */
 bool dwarf_go_signature(struct program *p, uint64_t entry, struct site *site);
 bool dwarf_global_find(struct program *p, struct site *site, const char *name); /* adds it to the site */

@@ -206,8 +206,6 @@ struct search {
     struct site *site;
     const char ***names;
     size_t *count;
-    bool (*fits)(void *context, struct type *t);
-    void *context;
 };
 
 static void search_below(struct search *s, Dwarf_Die *parent, int depth)
@@ -457,33 +455,6 @@ void resolve_dwarf_globals(struct program *p, struct sites *out)
         site_add(out, p->object[i].base)->object = &p->object[i];
     if (p->objects)
         search_all(&(struct search){.program = p, .see = see_static, .site = out->site + out->count - p->objects});
-}
-
-static void see_holder(struct search *s, Dwarf_Die *die, const char *name)
-{
-    struct types *types = &s->program->types;
-    Dwarf_Die child;
-    if (dwarf_tag(die) == DW_TAG_variable) {
-        if (!is_static(die) || !s->fits(s->context, type_of_dwarf(types, die)))
-            return;
-        struct site *site = site_add(s->out, s->object->base);
-        site->object = s->object;
-        variable_add(s->program, site, die, name)->is_global = true;
-        return;
-    }
-    for (int end = dwarf_child(die, &child); !end; end = dwarf_siblingof(&child, &child)) {
-        const bool has_place = dwarf_tag(&child) == DW_TAG_formal_parameter && dwarf_hasattr(&child, DW_AT_location);
-        if (has_place && s->fits(s->context, type_of_dwarf(types, &child))) {
-            function_add(s, die);
-            return;
-        }
-    }
-}
-
-void resolve_dwarf_holders(struct program *p, bool (*fits)(void *context, struct type *t), void *context,
-                           struct sites *out)
-{
-    search_all(&(struct search){.program = p, .see = see_holder, .out = out, .fits = fits, .context = context});
 }
 
 static void see_name(struct search *s, Dwarf_Die *die, const char *name)

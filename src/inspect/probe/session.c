@@ -12,17 +12,15 @@
 #define KEPT_MOST 4096 /* bytes of an argument that is kept until the return */
 
 struct point {
-    struct site *site; /* NULL: a return address, or a watchpoint */
+    struct site *site; /* NULL: a return address */
     bool is_after;
     void *cookie; /* NULL: a return address */
-    bool is_off;
 };
 
 /* A call whose return is awaited. Go moves stacks, so its depth is counted from the top of the stack. */
 struct call {
     struct call *next; /* of the same task, the innermost first */
     struct point point;
-    struct tracer_visit visit;
     uint64_t returns_to, depth;
     uint64_t stack[2]; /* the goroutine's, at the call */
     struct kept_value argument[];
@@ -40,11 +38,10 @@ struct session {
     struct point *point;
     struct tracer_point *place; /* of each point */
     size_t points, places;
-    size_t *armed; /* the index of each point that the tracer has */
     bool has_changed;
-    bool has_switched;
     uint64_t until;
     struct map returns; /* addresses that have a point: 1 + the number of calls that will return there */
+    struct map added;   /* 1 + the event before which a call added such a point */
     struct map calls;   /* by task */
     struct visit_counter visits;
     struct reader reader;
@@ -71,34 +68,6 @@ static void point_add(struct session *s, struct point point, struct tracer_point
 void session_add(struct session *s, struct site *site, bool is_after, void *cookie)
 {
     point_add(s, (struct point){site, is_after, .cookie = cookie}, (struct tracer_point){.address = site->address});
-}
-
-void session_watch(struct session *s, struct value v, void *cookie)
-{
-    const uint64_t size = v.type->size < 8 ? v.type->size : 8;
-    const struct tracer_point place = {TRACER_WRITE, (unsigned)size, v.address};
-    if (v.bytes || !size || size & (size - 1) || v.address % size)
-        return;
-    for (size_t i = 0; i < s->points; i++) {
-        if (s->point[i].cookie == cookie && s->place[i].kind == TRACER_WRITE) {
-            s->has_changed |= s->place[i].address != v.address;
-            s->place[i] = place;
-            return;
-        }
-    }
-    point_add(s, (struct point){.cookie = cookie}, place);
-}
-
-/* Only hooks can mute a return address. So it is switched off until a call needs it again. */
-void session_switch(struct session *s, const void *cookie, bool is_on)
-{
-    for (size_t i = 0; i < s->points; i++) {
-        if (s->point[i].cookie == cookie)
-            s->point[i].is_off = !is_on;
-        else if (!s->point[i].cookie)
-            s->point[i].is_off = (uintptr_t)map_get(&s->returns, s->place[i].address) == 1;
-    }
-    s->has_changed = s->has_switched = true;
 }
 
 void session_until(struct session *s, uint64_t event)
@@ -164,15 +133,13 @@ static void returns_count(struct session *s, uint64_t address, int change)
     map_put(&s->returns, address, (void *)(1 + awaited));
     if (!stored)
         point_add(s, (struct point){0}, (struct tracer_point){.address = address});
-    else
+    else if (!s->client->counts_visits)
         tracer_mute(s->tracer, address, !awaited);
+}
 
-    for (size_t i = 0; s->has_switched && i < s->points; i++) {
-        if (!s->point[i].cookie && s->point[i].is_off && s->place[i].address == address) {
-            s->point[i].is_off = false;
-            s->has_changed = true;
-        }
-    }
+void session_add_return(struct session *s, uint64_t address)
+{
+    returns_count(s, address, 0);
 }
 
 static void calls_set(struct session *s, uint64_t task, struct call *first)
@@ -208,7 +175,6 @@ static void call_begin(struct session *s, struct point point, struct hit *h)
 {
     struct call *c = xcalloc(1, sizeof *c + point.site->variables * sizeof *c->argument);
     c->point = point;
-    c->visit = h->visit;
     c->depth = depth_of(h, h->machine.base, c->stack);
     c->returns_to = point.site->address + CALL_SIZE;
     if (!point.site->is_call && !reader_word(h->reader, h->machine.base - 8, &c->returns_to))
@@ -221,6 +187,8 @@ static void call_begin(struct session *s, struct point point, struct hit *h)
     }
     c->next = calls_unwind(s, h->task, c->depth);
     calls_set(s, h->task, c);
+    if (s->client->counts_visits && !map_get(&s->returns, c->returns_to))
+        map_put(&s->added, c->returns_to, (void *)(uintptr_t)(h->visit.event + 1));
     returns_count(s, c->returns_to, 1);
 }
 
@@ -253,7 +221,8 @@ static enum session_next call_end(struct session *s, struct hit *h, struct drd_e
         after.site = c->point.site;
         after.is_after = true;
         after.call = c;
-        after.visit = c->visit;
+        if ((uintptr_t)map_get(&s->added, c->returns_to) > h->visit.event)
+            after.visit.number = 0;
         after.machine.base = registers[RSP];
         next = s->client->hit(s->client->context, c->point.cookie, &after, e);
         returns_count(s, c->returns_to, -1);
@@ -278,12 +247,11 @@ static enum session_next stop_handle(struct session *s, const struct store_proce
                     s->program,
                     .machine = {s->tracer, stop, 0}};
     reader_reset(&s->reader);
+    if (s->client->counts_visits)
+        h.visit = visit_count(&s->visits, (struct tracer_point){.address = registers[RIP]}, stop);
     enum session_next next = map_get(&s->returns, registers[RIP]) ? call_end(s, &h, e) : SESSION_GO_ON;
     for (size_t i = 0; !next && i < stop->hits; i++) {
-        const struct point point = s->point[s->armed[stop->hit[i]]];
-        const struct tracer_point place = s->place[s->armed[stop->hit[i]]];
-        if (s->client->counts_visits && place.address != h.visit.point.address) /* Points may share an address. */
-            h.visit = visit_count(&s->visits, place, stop);
+        const struct point point = s->point[stop->hit[i]];
         h.site = point.site;
         if (h.site)
             h.machine.base = h.site->base_register < REPLAY_REGISTERS
@@ -302,19 +270,8 @@ static bool points_update(struct session *s, struct drd_error *e)
     if (!s->has_changed)
         return true;
 
-    struct tracer_point *place = xcalloc(s->points + 1, sizeof *place);
-    size_t count = 0;
-    free(s->armed);
-    s->armed = xcalloc(s->points + 1, sizeof *s->armed);
-    for (size_t i = 0; i < s->points; i++) {
-        s->armed[count] = i;
-        place[count] = s->place[i];
-        count += !s->point[i].is_off;
-    }
     s->has_changed = false;
-    const bool is_set = tracer_set_points(s->tracer, place, count, e);
-    free(place);
-    return is_set;
+    return tracer_set_points(s->tracer, s->place, s->points, e);
 }
 
 static bool trace(struct session *s, const struct store_process *p, struct drd_error *e)
@@ -370,13 +327,11 @@ static void process_forget(struct session *s)
     }
     map_fini(&s->calls);
     map_fini(&s->returns);
+    map_fini(&s->added);
     map_fini(&s->visits.hits);
     reader_reset(&s->reader);
     free(s->point);
     free(s->place);
-    free(s->armed);
-    s->armed = NULL;
-    s->has_switched = false;
     s->point = NULL;
     s->place = NULL;
     s->points = s->places = 0;

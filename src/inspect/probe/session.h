@@ -33,11 +33,11 @@ struct hit {
     uint64_t task; /* the goroutine, or else the thread */
     struct reader *reader;
     struct program *program;
-    struct site *site;         /* NULL at a watchpoint */
+    struct site *site;
     bool is_after;             /* The function has returned, and its results can be read. */
     const struct call *call;   /* the arguments, after the return */
     struct machine machine;    /* machine.stop is NULL in a dry run */
-    struct tracer_visit visit; /* if the client counts visits; after a return, that of the call */
+    struct tracer_visit visit; /* if the client counts visits; see session_add_return */
 };
 
 /* An expr_scope's function, with a struct hit as its context. */
@@ -73,10 +73,9 @@ struct session *session_enter(const struct probe_run *run, const struct session_
 bool session_step(struct session *s, const struct tracer_stop *stop); /* False: the client did not go on. */
 /* The site must last until `end`. With `is_after`, the hit comes when the function returns. */
 void session_add(struct session *s, struct site *site, bool is_after, void *cookie);
-/* Watches writes to a value of at most 8 bytes, instead of what this cookie watched before. */
-void session_watch(struct session *s, struct value v, void *cookie);
-/* Switches the sites with this cookie on or off. A process with hooks is replayed again without them. */
-void session_switch(struct session *s, const void *cookie, bool is_on);
+/* Other paths may have led to a return address before the first call did. So its visits up to the next event have the
+ * number 0, unless this has added it at the beginning. */
+void session_add_return(struct session *s, uint64_t address);
 /* Leaves the process at this event. */
 void session_until(struct session *s, uint64_t event);
 

@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 #include "probe/log_end.h"
-#include "probe/probe.h"
+#include "probe/origins.h"
 #include "probe/rust_value.h"
 #include "probe/statements.h"
 #include "protocol/adapter.h"
@@ -183,8 +183,8 @@ static void encode(struct action *a, struct raft_fact f)
     f.thread = a->hit->thread;
     facts_encode(&f, &n->encoded);
     *ARRAY_ADD(n->fact, n->facts) = (struct probed_fact){a->life, a->hit->event, at, n->encoded.length - at};
-    if (n->reported)
-        n->reported(n->context, a, &f);
+    if (n->origins)
+        origins_fact_add(n->origins, a, &f);
 }
 
 void action_fact(struct action *a, struct raft_fact f)
@@ -192,7 +192,7 @@ void action_fact(struct action *a, struct raft_fact f)
     struct life *l = a->life;
     const bool is_jump = f.kind == RAFT_FACT_SNAPSHOT && f.index > l->applied;
     const bool is_of_client = f.message && f.message->type >= RAFT_CLIENT_REQUEST;
-    if (!a->hit->reader->read || a->mode == PROBE_DECISIONS)
+    if (!a->hit->reader->read)
         return;
     if (a->mode == PROBE_APPLIES && f.kind != RAFT_FACT_APPLY && !is_jump && !is_of_client)
         return;
@@ -346,8 +346,8 @@ static bool entry_fill(struct action *a, const struct statement *s, void *contex
     *e = (struct raft_entry){.type = '?'};
     if (!action_index(a, s->value[0], &e->index) || !action_index(a, s->value[1], &e->term))
         return false;
-    if (a->nodes->entry_read)
-        a->nodes->entry_read(a->nodes->context, a, e);
+    if (a->nodes->origins)
+        origins_entry_add(a->nodes->origins, a, e);
     if (!s->value[2] || is_decoded_json(a, s->value[2])) /* A witness keeps only the index and the term. */
         return true;
     if (!content_read(a, s->value[2], &text, &length) || !action_number(a, s->value[3], &is_membership))
@@ -534,8 +534,6 @@ static bool message_report(struct action *a, const struct statement *s)
         return true;
     if (*peer)
         life_peer_add(a->life, peer);
-    if (is_sent)
-        action_sent(a, &m);
     if (!is_sent && m.type == RAFT_APPEND_ENTRIES && m.prev_index < (a->life->lowest_received ?: UINT64_MAX))
         a->life->lowest_received = m.prev_index + 1;
     if (!is_sent)

@@ -119,6 +119,8 @@ void resident_begin(void)
         result->nodes.sampled = table_add;
         result->nodes.context = &result->table;
     }
+    result->origins.wanted = request->origins;
+    result->nodes.origins = request->origins.until ? &result->origins : NULL;
     client = nodes_client(&result->nodes);
     session = session_enter(&run, &client, &tracer);
     if (!session)

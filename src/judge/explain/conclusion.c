@@ -8,6 +8,7 @@
 #include "explain/ends.h"
 #include "explain/exhaustion.h"
 #include "explain/failed_tests.h"
+#include "explain/first_answer.h"
 #include "explain/holds.h"
 #include "explain/inside.h"
 #include "explain/last_steps.h"
@@ -403,8 +404,8 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         good = hangs_conclude(c, run, wanted, e);
     if (good && c->verdict.exhaustion)
         wanted &= ~(unsigned)CONCLUSION_SOURCE;
-    if (good && (wanted & CONCLUSION_SOURCE))
-        good = verdict_source(&c->verdict, s, e);
+    if (good && (wanted & CONCLUSION_SOURCE) && !(wanted & CONCLUSION_QUIET))
+        good = first_answer_conclude(c, run, e);
     if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))
         excerpts_load(&c->verdict.excerpts, s);
     const bool is_held = good && store_hold(s);

@@ -7,6 +7,7 @@
 #include "explain/diagnosis.h"
 #include "explain/diagnostic.h"
 #include "explain/explain.h"
+#include "explain/first_answer.h"
 #include "explain/inside.h"
 #include "explain/member_ids.h"
 #include "explain/names.h"
@@ -93,6 +94,8 @@ static void commands_add(struct diagnostic *d, const struct verdict *v, const ch
 {
     char run[PATH_MAX];
     text_shell_word(name, run, sizeof run);
+    if (v->first_answer && replays)
+        command_add(d, "ask why", "drd why %s", run);
     if (d->evidence == CLAIM_POSSIBLE || !replays)
         search_add(d, v, run, replays);
     const struct diagnosis *found = v->account->diagnosis;
@@ -169,6 +172,7 @@ static bool failure_describe(struct diagnostic *d, const struct verdict *v)
         return false;
 
     diagnostic_add_failure(d, v);
+    first_answer_describe(d, v);
     ids_describe(d, v);
     const struct diagnosis *found = v->account->diagnosis;
     if (found && *found->second.place)

@@ -158,8 +158,8 @@ static void decision_describe(struct diagnostic *d, const struct verdict *v)
     if (verdict_site_words(v))
         diagnostic_place(d, place, v->excerpt, "the %s that shows it; the bug may be %s%s", verdict_site_words(v),
                          *callers ? "in a caller: " : "elsewhere", callers);
-    else if (decision_place_words(v->probed_place))
-        diagnostic_place(d, place, v->excerpt, "%s", decision_place_words(v->probed_place));
+    else if (decision_place_words(v->place))
+        diagnostic_place(d, place, v->excerpt, "%s", decision_place_words(v->place));
     else if (!v->cause.rule_break)
         diagnostic_place(d, place, v->excerpt, "this write completed the violation; the bug may be earlier");
     else if (caller)
@@ -275,9 +275,9 @@ static const char *stop_label(const struct verdict *v)
 {
     if (!v->cause.rule_break)
         return "stop at the violation";
-    if (!decision_is_probed(v) || !v->frames || v->probed_place == PROBE_NEAR_DECISION)
+    if (!decision_is_probed(v) || !v->frames || v->place == PLACE_NEAR_DECISION)
         return "stop near the decision";
-    return v->probed_place == PROBE_AT_LOST_CHANGE ? "stop at this change" : "stop at the decision";
+    return v->place == PLACE_OF_LOST_CHANGE ? "stop at this change" : "stop at the decision";
 }
 
 bool diagnostic_from_raft(struct diagnostic *d, const struct verdict *v)

@@ -7,6 +7,7 @@
 #include "explain/clues.h"
 #include "explain/decision.h"
 #include "explain/failed_tests.h"
+#include "explain/first_answer.h"
 #include "explain/promise.h"
 #include "explain/states.h"
 #include "autopsy/report.h"
@@ -423,10 +424,10 @@ static bool java_source(struct verdict *v, struct store *s, const struct raft_wi
     return true;
 }
 
-bool verdict_source(struct verdict *v, struct store *s, struct drd_error *e)
+bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct drd_error *e)
 {
     const struct raft_break *b = v->cause.rule_break;
-    if ((b && (b->unrecorded || java_source(v, s, &b->at))) || decision_source(v, s) || !b)
+    if ((b && (b->unrecorded || java_source(v, s, &b->at))) || decision_source(v, s, w) || !b)
         return true;
     if (!replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) ||
         !replay_site_of(s, b->at.process, v->acting, &v->site, e) ||
@@ -476,6 +477,8 @@ void verdict_fini(struct verdict *v)
     free(v->other);
     v->other = NULL;
     v->others = 0;
+    first_answer_free(v->first_answer);
+    v->first_answer = NULL;
     promise_free(v->promise);
     v->promise = NULL;
     free(v->unchecked);

@@ -52,6 +52,15 @@ struct verdict_beside {
 
 #define VERDICT_LIVE "live" /* the state of a snapshot of a run that is being recorded */
 
+enum decision_place {
+    PLACE_OF_DECISION,
+    PLACE_OF_LOST_CHANGE, /* The node made a change there, and had lost it after a restart. */
+    PLACE_NEAR_DECISION,  /* The result showed there. */
+    DECISION_PLACES
+};
+
+struct why;
+
 struct verdict {
     enum verdict_status status;
     const struct raft_model *model;           /* not owned */
@@ -65,8 +74,9 @@ struct verdict {
     struct replay_frame frame[FRAMES_MAX];    /* where the node was at the event of the cause, innermost first */
     size_t frames;
     const struct excerpt *excerpt;            /* of the first frame that is shown; may be NULL */
-    struct excerpt_visit visit;               /* to that frame's line, if a probe found the stack */
-    enum probe_place probed_place;            /* what that line has to do with the decision */
+    struct excerpt_visit visit;               /* to that frame's line, if a graph gave the stack */
+    enum decision_place place;                /* what that line has to do with the decision */
+    struct first_answer *first_answer;        /* owned (conclusion_read); NULL: drd why has none, or was not asked */
     struct excerpts excerpts;                 /* owned (conclusion_read): source lines and values of all places */
     uint64_t acting; /* the event whose stack it is: where the node acts on what it was told */
     enum replay_site site; /* the kind of that event */
@@ -135,8 +145,8 @@ bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e);
  * that cluster has no certain violation. */
 bool verdict_of_cluster(struct verdict *out, const struct verdict *v, size_t cluster, struct store *s);
 
-/* Re-drive the node to the event of the cause and see where in its program it was. False: damaged run. */
-bool verdict_source(struct verdict *v, struct store *s, struct drd_error *e);
+/* Finds the stack of the cause in a replay. `w` may be NULL. False: damaged run. */
+bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct drd_error *e);
 
 /* What re-executions said of the cause, as the run keeps it: a cause that they proved is certain. Takes `p` over; NULL: nothing is
  * known. */

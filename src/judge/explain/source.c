@@ -146,9 +146,9 @@ void verdict_source_print(const struct verdict *v, const struct verdict_style *s
         place_print_excerpt(v->excerpt, style, out);
         section = SECTION_CONTINUED;
     }
-    if (v->frames && decision_place_words(v->probed_place)) {
+    if (v->frames && decision_place_words(v->place)) {
         verdict_label(section, style, out);
-        fprintf(out, "%s%s%s\n", style->faint, decision_place_words(v->probed_place), style->plain);
+        fprintf(out, "%s%s%s\n", style->faint, decision_place_words(v->place), style->plain);
     }
     if (verdict_site_words(v)) {
         verdict_label(section, style, out);

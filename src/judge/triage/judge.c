@@ -440,7 +440,7 @@ static void locate(struct judged *j)
     const struct raft_break *b = j->conclusion->verdict.cause.rule_break;
     struct triage_result *out = j->out;
     out->located = true;
-    if (!b || !has_rule_as_cause(j) || !verdict_source(&j->conclusion->verdict, j->store, NULL) || !j->conclusion->verdict.frames)
+    if (!b || !has_rule_as_cause(j) || !verdict_source(&j->conclusion->verdict, j->store, NULL, NULL) || !j->conclusion->verdict.frames)
         return;
     struct raft_witness at;
     if (verdict_stop(&j->conclusion->verdict, &at)) /* where that line is, not where the node was told */

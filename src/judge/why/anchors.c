@@ -9,6 +9,7 @@
 #include "util/text.h"
 #include "why/anchors_parts.h"
 
+#define OPEN_CALLS 256 /* Other threads make calls while one is blocked. */
 #define CACHED_MOST (1u << 24)
 
 /* ---- the facts of a process ---- */
@@ -88,7 +89,7 @@ static bool origins_load(struct origins *o, const char *path)
     bool is_read = in && fread(count, sizeof count, 1, in) == 1 && MAX(count[0], count[1]) < CACHED_MOST;
     if (is_read) {
         *o = (struct origins){xcalloc(count[0] + 1, sizeof *o->item), xcalloc(count[1] + 1, sizeof *o->byte), count[0],
-                              count[1]};
+                              .bytes = count[1]};
         is_read = fread(o->item, sizeof *o->item, o->count, in) == o->count &&
                   fread(o->byte, sizeof *o->byte, o->bytes, in) == o->bytes && fgetc(in) == EOF;
     }
@@ -192,7 +193,7 @@ struct anchors *anchors_prepare(struct why *w, struct graph_request *r)
     for (size_t i = 0; i < facts; i++) {
         if (fact[i].node != a->only_node && fact[i].kind != RAFT_FACT_START)
             a->only_node = -1;
-        if (fact[i].at.sequence >= r->from && fact[i].at.sequence <= r->until)
+        if ((fact[i].at.sequence >= r->from || origin_is_lasting(fact[i].kind)) && fact[i].at.sequence <= r->until)
             *ARRAY_ADD(a->item, a->count) = fact[i];
         has_socket |= fact[i].source == ANCHOR_OF_SOCKET;
     }
@@ -226,7 +227,11 @@ static uint32_t tapped_label(const struct why_graph *g, const struct origin *o, 
 static const struct graph_call *call_of(const struct graph *g, const struct fact_anchor *f)
 {
     const size_t i = COUNT_BEFORE(k, g->calls, g->call[k].event < f->at.sequence);
-    return i < g->calls && g->call[i].event == f->at.sequence ? &g->call[i] : NULL;
+    for (size_t k = MIN(i + 1, g->calls); k-- > 0 && k + OPEN_CALLS > i;) {
+        if (g->call[k].event == f->at.sequence || g->call[k].done == f->at.sequence)
+            return &g->call[k];
+    }
+    return NULL;
 }
 
 /* The arguments are those of drd_mark. */
@@ -298,6 +303,8 @@ static void receipts_bind(struct anchors *a, const struct graph *g)
 {
     for (uint32_t op = (uint32_t)g->ops; a->messages && op-- > 1;) {
         const struct op *input = graph_op(g, g->op[op].input[0]);
+        while (input->kind == OP_COPY)
+            input = graph_op(g, input->input[0]);
         if (input->kind != OP_INPUT || g->op[op].kind == OP_COPY)
             continue;
         size_t i = COUNT_BEFORE(k, a->count, a->item[k].at.sequence < input->event);
@@ -382,8 +389,27 @@ uint32_t anchors_label(struct why_graph *g, const struct fact_anchor *f, enum an
 
 size_t anchors_list(const struct why_graph *g, const struct fact_anchor **out)
 {
-    *out = g->anchors->item;
-    return g->anchors->count;
+    const struct anchors *a = g->anchors;
+    const size_t earlier = COUNT_BEFORE(i, a->count, a->item[i].at.sequence < g->graph->from);
+    *out = earlier ? a->item + earlier : a->item;
+    return a->count - earlier;
+}
+
+uint32_t anchors_last_write(const struct why_graph *g, int node, enum anchor_field field, uint32_t before)
+{
+    const struct anchors *a = g->anchors;
+    uint64_t address = 0;
+    for (size_t i = 0; i < a->count; i++) {
+        const struct origin *o = a->item[i].node == node && a->item[i].moment.next <= before ? a->item[i].origin : NULL;
+        if (o && o->is_sampled && origin_field(o->kind) == field)
+            address = o->bytes == 1 ? a->origins.byte[o->first_byte].address : 0;
+    }
+    for (uint32_t op = before; address && op; op--) {
+        const struct op *o = &g->graph->op[op];
+        if (o->flags & OP_STORES && o->address == address && o->value != o->other)
+            return op;
+    }
+    return 0;
 }
 
 void anchors_free(struct anchors *a)

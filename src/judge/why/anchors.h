@@ -40,10 +40,13 @@ uint32_t anchors_label(struct why_graph *g, const struct fact_anchor *f, enum an
 /* The label of the change that a fact shows. It skips later writes of the same value, and appends after a truncation.
  */
 uint32_t anchors_change(const struct graph *g, const struct fact_anchor *f);
+/* The last change of a probed field up to an operation, also if no fact shows it; or 0. */
+uint32_t anchors_last_write(const struct why_graph *g, int node, enum anchor_field field, uint32_t before);
 /* Fills in the start for a field, or with ANCHOR_FIELDS for the fact itself. Returns the statement that made the value;
  * or else, without `is_made`, the statement that showed the fact; or 0. */
 uint32_t anchors_start(struct why_start *start, const struct fact_anchor *f, enum anchor_field field, uint64_t entry,
                        bool *is_made);
+uint32_t anchors_write_start(struct why_start *start, uint32_t write, enum anchor_field field); /* returns `write` */
 
 /* The node for which an operation ran, or -1. It is fast enough to ask for each operation. */
 int anchors_node_of(struct why_graph *g, uint32_t op);

@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <strings.h>
 
-#include "why/anchors.h"
+#include "why/not.h"
 
 #define MARK_DISTANCE 2000 /* operations; a mark follows its change closely */
 
@@ -64,7 +64,7 @@ const struct fact_anchor *anchors_find(struct why *w, const struct step_at *at, 
     return NULL;
 }
 
-/* The operation at a fact's moment. After a return, that is the call. */
+/* The operation at a fact's moment. After a return, or at the head of a function, that is the call. */
 static uint32_t statement_of(const struct graph *g, const struct fact_anchor *f)
 {
     const uint32_t control = f->moment.control;
@@ -72,6 +72,8 @@ static uint32_t statement_of(const struct graph *g, const struct fact_anchor *f)
     uint32_t op = f->moment.next;
     if (!control || g->op[control].kind == OP_CALL)
         return control;
+    if (f->origin && f->origin->is_entry && f->kind != RAFT_FACT_RECEIVED && g->op[frame].control)
+        return g->op[frame].control;
     if (op < g->ops && g->op[op].frame == frame && !(f->origin && f->origin->is_return))
         return op;
     while (--op > control && (g->op[op].frame != frame || g->op[op].kind == OP_ENTER))
@@ -79,27 +81,17 @@ static uint32_t statement_of(const struct graph *g, const struct fact_anchor *f)
     return op;
 }
 
-static uint32_t copy_source(const struct graph *g, uint32_t label)
-{
-    while (label == LABEL_OP(label) && g->op[label].kind == OP_MOVE && g->op[label].input[0])
-        label = g->op[label].input[0];
-    return label;
-}
-
-static bool is_field_write(const struct op *op)
-{
-    return (op->flags & (OP_STORES | OP_ON_STACK)) == OP_STORES;
-}
-
 /* A mark gets a copy of the value that the node has just stored, perhaps from a register. Returns that store, or 0. */
 static uint32_t marked_write(const struct graph *g, uint32_t label, uint32_t statement)
 {
-    const uint32_t source = copy_source(g, label);
-    for (uint32_t op = statement; source && op && op + MARK_DISTANCE > statement; op--) {
-        if (is_field_write(&g->op[op]) && g->op[op].kind != OP_COPY && copy_source(g, op) == source)
+    const uint32_t source = value_source(g, label, true);
+    const uint32_t oldest = statement > MARK_DISTANCE ? statement - MARK_DISTANCE : 1;
+    for (uint32_t op = source > oldest ? source : oldest; source && op < statement; op++) {
+        if (op_changes_state(g, op) && g->op[op].kind != OP_COPY && value_source(g, op, true) == source)
             return op;
     }
-    return 0;
+    const uint32_t writer = g->op[source].kind == OP_MOVE ? LABEL_OP(g->op[source].input[0]) : 0;
+    return writer >= oldest && op_changes_state(g, writer) ? writer : 0;
 }
 
 /* A handler may grant a vote without changing the node's field. */
@@ -129,6 +121,21 @@ static void value_add(struct why_start *start, uint32_t label)
         start->value[start->values++] = label;
 }
 
+/* The history of a vote, a role or the length of a log says little. Their guards matter. */
+static bool has_history(enum anchor_field field)
+{
+    return field != ANCHOR_VOTE && field != ANCHOR_ROLE && field != ANCHOR_LOG && field != ANCHOR_SNAPSHOT;
+}
+
+uint32_t anchors_write_start(struct why_start *start, uint32_t write, enum anchor_field field)
+{
+    start->statement = LABEL_OP(write);
+    start->line = why_line_of(start->graph, write);
+    if (has_history(field))
+        value_add(start, write);
+    return start->statement;
+}
+
 uint32_t anchors_start(struct why_start *start, const struct fact_anchor *f, enum anchor_field field, uint64_t entry,
                        bool *is_made)
 {
@@ -136,16 +143,28 @@ uint32_t anchors_start(struct why_start *start, const struct fact_anchor *f, enu
     const bool is_change = field < ANCHOR_FIELDS && field == origin_field(f->kind);
     const uint32_t shown = statement_of(g->graph, f);
     const uint32_t write = is_change ? change_write(g->graph, f, shown) : 0;
-    start->statement = LABEL_OP(write) ?: shown;
-    if (field < ANCHOR_FIELDS)
-        value_add(start, write ?: anchors_label(g, f, field, entry));
-    if (field == ANCHOR_DATA)
-        value_add(start, anchors_label(g, f, ANCHOR_POINTER, entry));
+    *is_made = true;
+    if (write)
+        return anchors_write_start(start, write, field);
 
-    const uint32_t maker = !is_change && start->values ? why_maker(g, start->value[0]) : 0;
-    start->line = maker ? NULL : why_line_of(g, start->statement);
-    *is_made = write || maker || (f->origin ? !f->origin->is_sampled : f->source == ANCHOR_OF_MARK);
-    return maker ?: start->statement;
+    uint32_t label = field < ANCHOR_FIELDS ? anchors_label(g, f, field, entry) : 0;
+    if (field == ANCHOR_DATA && label && f->type) { /* The data were overwritten, or the entry got other data. */
+        const uint32_t pointer = anchors_label(g, f, ANCHOR_POINTER, entry);
+        const bool is_overwritten = LABEL_OP(label) > LABEL_OP(pointer) && graph_op(g->graph, label)->kind != OP_INPUT;
+        anchors_write_start(start, is_overwritten ? label : pointer, field);
+        value_add(start, is_overwritten ? pointer : label);
+        return start->statement;
+    }
+    if (!label && field < ANCHOR_FIELDS && f->type && !f->origin)
+        label = anchors_label(g, f, ANCHOR_TYPE, 0);
+
+    const uint32_t maker = !is_change && label ? why_maker(g, label) : 0;
+    value_add(start, is_change && !has_history(field) ? 0 : label);
+    start->statement = shown;
+    start->line = maker ? NULL : why_line_of(g, shown);
+    *is_made =
+        f->kind != RAFT_FACT_RECEIVED && (maker || (f->origin ? !f->origin->is_sampled : f->source == ANCHOR_OF_MARK));
+    return maker && *is_made ? maker : shown;
 }
 
 /* 0: the fact does not show the field. Otherwise the latest fact of the highest rank is meant. */
@@ -163,6 +182,24 @@ static int fact_rank(const struct fact_anchor *f, const struct why_subject *s, c
     return is_carried && f->kind == RAFT_FACT_SENT && f->value[n->field];
 }
 
+static bool last_write_start(struct why *w, const struct why_subject *s, const struct field_name *n,
+                             struct why_start *out, char title[WHY_TEXT], struct drd_error *e)
+{
+    struct why_graph *g = out->graph = why_graph_at(w, s->process, s->event, e);
+    if (!g)
+        return false;
+
+    char step[STEP_NAME_SIZE];
+    struct why_span span[WHY_SPANS];
+    const size_t spans = s->step.order ? anchors_step_spans(g, &s->step, span) : 0;
+    const uint32_t end = spans ? span[spans - 1].last : s->step.order ? 0 : op_last_before(g->graph, s->event);
+    const uint32_t write = anchors_last_write(g, s->node, n->field, end);
+    if (write)
+        snprintf(title, WHY_TEXT, "%s last changed its %s at %s", step_node_name(&w->names, s->node), n->name,
+                 anchors_step_name(g, write, step));
+    return write && anchors_write_start(out, write, n->field);
+}
+
 bool anchors_field_start(struct why *w, const struct why_subject *subject, const char *name, struct why_start *out,
                          char title[WHY_TEXT], struct drd_error *e)
 {
@@ -176,6 +213,8 @@ bool anchors_field_start(struct why *w, const struct why_subject *subject, const
             f = &all[i];
     }
     *out = (struct why_start){0};
+    if (count && !n->type && n->field <= ANCHOR_COMMIT && last_write_start(w, subject, n, out, title, e))
+        return true;
     if (!f || !(f = anchors_find(w, &f->at, &out->graph, e)))
         return false;
 

@@ -67,21 +67,20 @@ static void places_find(struct anchors *a, const struct graph *g)
     map_fini(&seen);
 }
 
-/* Memory is a node's only between that node's first and last fact at this address, since nodes move and are freed. The
- * edges of the graph stand in for facts outside it. */
+/* Memory is a node's until the node stops, or a fact shows that it has moved. */
 struct home {
     uint64_t address, size;
     uint32_t first, last;
     int node;
 };
 
-static struct home *homes_find(const struct anchors *a, size_t *count)
+static struct home *homes_find(const struct anchors *a, const struct graph *g, size_t *count)
 {
     struct home *home = NULL;
     for (size_t i = 0; a->only_node < 0 && i < a->count; i++) {
         const struct fact_anchor *f = &a->item[i];
         bool is_known = false, is_new = f->kind == RAFT_FACT_START;
-        if (!f->origin || !f->moment.next)
+        if (!f->origin || (!f->moment.next && f->at.sequence >= g->from))
             continue;
         for (size_t k = 0; k < *count; k++) {
             const bool is_here = home[k].address == f->origin->node_address, is_its = home[k].node == f->node;
@@ -102,7 +101,7 @@ static struct home *homes_find(const struct anchors *a, size_t *count)
 static void owners_find(struct anchors *a, const struct graph *g)
 {
     size_t homes = 0;
-    struct home *home = homes_find(a, &homes);
+    struct home *home = homes_find(a, g, &homes);
     struct frame_owner *now = NULL;
     for (uint32_t i = 0; i < g->ops; i++) {
         const struct op *op = &g->op[i];

@@ -40,8 +40,6 @@ struct stack {
     struct stack_frame frame[FRAMES_MAX];
     size_t frames;
     char note[STACK_NOTE];
-    uint64_t hit_address; /* where a probe took it, just before `hit_event`; 0 if none did. Not kept. */
-    uint64_t hit_event;
     bool live;       /* its files are those that are mapped now, not the recorded ones */
     bool improvable; /* kept without lines, and meanwhile the symbols are there */
 };

@@ -277,7 +277,7 @@ static void print_first_screen(struct side side[2], struct diff_view *v)
         struct drd_error ignored = {0}; /* The screen then has no source line. */
         if (!side[i].is_checked)
             continue;
-        verdict_source(&side[i].conclusion.verdict, side[i].view.store, &ignored);
+        verdict_source(&side[i].conclusion.verdict, side[i].view.store, NULL, &ignored);
         verdict[i] = &side[i].conclusion.verdict;
     }
     const size_t used = diff_screen_print(v, verdict, stdout) + 1;

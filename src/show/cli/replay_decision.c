@@ -31,35 +31,29 @@ static bool cause_read(struct conclusion *c, const struct conclusion_run *run, u
     return false;
 }
 
-static void text_make(const struct verdict *v, enum probe_place place, struct debugger_decision *decision)
+static void text_make(const struct verdict *v, struct debugger_decision *decision)
 {
-    if (!v->cause.rule_break) {
-        char *headline = verdict_short_headline(v, v->finding);
-        snprintf(decision->text, sizeof decision->text, "the violation shows here: %s", headline);
-        free(headline);
-        return;
-    }
-
-    char says[SENTENCE_MAX];
-    const struct sentence renamed = verdict_short_sentence(v, &v->cause.rule_break->says);
-    const char *words = decision_place_words(place);
-    snprintf(decision->text, sizeof decision->text, "%s: %.800s", words ? words : "the node decides here",
-             sentence_text(&renamed, says, sizeof says));
+    char *says = decision_sentence(v);
+    const char *words = decision_place_words(v->place) ?: "the node decides here";
+    snprintf(decision->text, sizeof decision->text, "%s: %.800s",
+             v->cause.rule_break ? words : "the violation shows here", says);
+    free(says);
 }
 
 void replay_decision_aim(const struct conclusion_run *run, struct debugger_options *options,
                          struct debugger_decision *decision)
 {
     struct conclusion c;
-    struct probe_stop stop;
     if (!cause_read(&c, run, options->process))
         return;
 
     const bool is_cause = decision_witness(&c.verdict)->sequence == options->event;
-    if (is_cause && decision_stop_find(&c.verdict, run->store, &stop, &decision->place)) {
-        decision->visit = stop.visit;
-        text_make(&c.verdict, stop.place, decision);
-        options->process = stop.process;
+    const struct excerpt_visit *at = &c.verdict.visit;
+    if (is_cause && decision_source(&c.verdict, run->store, NULL) && at->process) {
+        decision->visit = (struct tracer_visit){at->anchor, at->anchor_pc, at->event, at->anchor_number};
+        decision->place = c.verdict.frame[0];
+        text_make(&c.verdict, decision);
+        options->process = at->process;
         options->decision = decision;
     }
     conclusion_fini(&c);
@@ -68,9 +62,7 @@ void replay_decision_aim(const struct conclusion_run *run, struct debugger_optio
 static bool moment_aim(const struct step_moment *m, const struct step_view *v, struct debugger_decision *decision)
 {
     struct replay_frame *frame = xcalloc(FRAMES_MAX, sizeof *frame);
-    struct probe_stop stop = {0};
-    const bool is_found = step_moment_frames(m, v, frame, &stop) && stop.visit.number;
-    decision->visit = stop.visit;
+    const bool is_found = step_moment_frames(m, v, frame, &decision->visit) && decision->visit.number;
     decision->place = frame[0];
     snprintf(decision->text, sizeof decision->text, "%s: %.800s", step_node_name(&v->names, m->node), m->fact);
     free(frame);

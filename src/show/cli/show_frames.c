@@ -35,8 +35,8 @@ struct show_frames *show_frames_read(const struct run_view *v, const struct stor
 struct show_frames *show_frames_of_step(const struct step_moment *m, const struct step_view *v)
 {
     struct show_frames *f = xcalloc(1, sizeof *f);
-    struct probe_stop stop;
-    f->count = step_moment_frames(m, v, f->frame, &stop);
+    struct tracer_visit visit;
+    f->count = step_moment_frames(m, v, f->frame, &visit);
     if (!f->count)
         text_copy("unknown: no replay came to this step; drd replay checks the run", f->note, sizeof f->note);
     return f;

@@ -3,12 +3,16 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "explain/decision.h"
 #include "protocol/fact_words.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
+#include "why/anchors.h"
 
 /* The pass ends this many facts after the moment. The step has ended by then, and most of its messages have arrived. */
 #define FACTS_AFTER 20000
+
+#define CHANGE_EVENTS 2000 /* how long before its sample a write is searched */
 
 struct search {
     struct step_moment *moment;
@@ -149,19 +153,15 @@ void step_moment_fini(struct step_moment *m)
 }
 
 size_t step_moment_frames(const struct step_moment *m, const struct step_view *v, struct replay_frame *out,
-                          struct probe_stop *stop)
+                          struct tracer_visit *visit)
 {
-    const struct raft_model *model = v->names.model;
-    if ((size_t)m->node >= model->nodes)
-        return 0;
-
-    const struct raft_node *node = &model->node[m->node];
-    const struct probe_request request = {v->run->store, v->run->process, .processes = v->run->count};
-    const struct probe_decision fact = {.process = m->at.process,
-                                        .event = m->at.sequence,
-                                        .order = m->at.order,
-                                        .id = node->id,
-                                        .group_name = model->cluster[node->cluster].id,
-                                        .has_only_message = true};
-    return probe_fact_frames(&request, &fact, out, stop);
+    struct why w = {v->run->store, v->names, .events = CHANGE_EVENTS, .is_implicit = true};
+    struct drd_error ignored = {0};
+    struct why_start start = {0};
+    bool is_made;
+    const struct fact_anchor *f = anchors_find(&w, &m->at, &start.graph, &ignored);
+    const uint32_t op = f ? anchors_start(&start, f, origin_field(f->kind), 0, &is_made) : 0;
+    const size_t frames = op ? decision_frames(start.graph, op, out, visit) : 0;
+    why_fini(&w);
+    return frames;
 }

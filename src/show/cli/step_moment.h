@@ -41,7 +41,7 @@ bool step_moment_read(struct step_moment *m, const struct step_view *v, const st
 void step_moment_fini(struct step_moment *m);
 /* Replays to a probed fact. Returns the number of frames, which is 0 if the replay does not come to it. */
 size_t step_moment_frames(const struct step_moment *m, const struct step_view *v, struct replay_frame *out,
-                          struct probe_stop *stop);
+                          struct tracer_visit *visit);
 
 /* show_step.c */
 void show_step_print(const struct step_moment *m, const struct step_view *v, bool color);

@@ -1,0 +1,148 @@
+#include "explain/first_answer.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "explain/decision.h"
+#include "explain/first_question.h"
+#include "replay/stack.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define ANSWER_FACT "first_answer"
+
+enum question { OF_LOSS, OF_RULE, OF_CRASH, OF_STALL, QUESTIONS };
+
+struct first_answer {
+    enum question question;
+    struct why_answer answer;
+};
+
+static bool fact_write(struct store *s, const void *text)
+{
+    return store_fact_set(s, ANSWER_FACT, text, NULL);
+}
+
+static void answer_store(const struct first_answer *a, struct store *s, const char *key)
+{
+    char *text = NULL;
+    size_t size;
+    struct json_writer j;
+    FILE *out = xopen_memstream(&text, &size);
+    fprintf(out, "%s%d ", key, a->question);
+    jw_init(&j, out);
+    jw_object(&j);
+    why_answer_json(&a->answer, &j);
+    jw_end(&j);
+    fclose(out);
+    kept_change(s, fact_write, text);
+    free(text);
+}
+
+static bool answer_load(struct first_answer *a, struct store *s, const char *key)
+{
+    char *text = store_fact_text(s, ANSWER_FACT), *json = NULL;
+    if (text_starts(text, key))
+        a->question = (enum question)strtoul(text + strlen(key), &json, 10);
+    const bool is_read = json && why_answer_parse(&a->answer, json);
+    free(text);
+    return is_read;
+}
+
+/* False: a later command may get further. */
+static bool answer_find(struct first_answer *a, struct why *w, const struct conclusion *c)
+{
+    static typeof(&first_question_rule)
+        const ask[QUESTIONS] = {first_question_loss, first_question_rule, first_question_crash, first_question_stall};
+    struct drd_error e = {0};
+    for (a->question = 0; a->question < QUESTIONS && !e.exit_code; a->question++) {
+        w->events = a->question == OF_STALL ? 0 : w->events; /* A stall needs several timeouts. */
+        if (ask[a->question](w, c, &a->answer, &e))
+            return !tracer_any_failed();
+        why_answer_fini(&a->answer);
+    }
+    return !e.exit_code && w->graphs;
+}
+
+bool first_answer_conclude(struct conclusion *c, const struct conclusion_run *run, struct drd_error *e)
+{
+    struct verdict *v = &c->verdict;
+    struct why w = decision_why(v, run->store);
+    struct first_answer *a = xcalloc(1, sizeof *a);
+    const struct raft_witness *at = decision_witness(v);
+    /* Another probe file, or a longer recording, may give another question. */
+    char *key = xasprintf("%" PRIu64 " %" PRIu64 " %d ", c->model->facts, at ? at->order : 0, c->kind);
+    first_question_prepare(&w, c);
+    const bool is_read = verdict_source(v, run->store, &w, e);
+    const bool may_ask = is_read && c->model->nodes && store_has(run->store, STORE_STREAMS);
+    if (!answer_load(a, run->store, key) && may_ask && answer_find(a, &w, c))
+        answer_store(a, run->store, key);
+    if (a->answer.rows || (a->question == OF_LOSS && a->answer.notes))
+        v->first_answer = a;
+    else
+        first_answer_free(a);
+    why_fini(&w);
+    free(key);
+    return is_read;
+}
+
+void first_answer_free(struct first_answer *a)
+{
+    if (a)
+        why_answer_fini(&a->answer);
+    free(a);
+}
+
+/* ---- words ---- */
+
+static void row_describe(struct diagnostic *d, const struct why_row *row, const char *label, bool is_context)
+{
+    struct excerpt x = {.line = {{.number = row->place.line}}, .lines = *row->text != '\0'};
+    text_copy(row->text, x.line->text, sizeof x.line->text);
+    for (size_t i = 0; i < row->values.count && x.line->values < EXCERPT_VALUES; i++) {
+        const struct named_value *from = &row->values.value[i];
+        struct excerpt_value *to = &x.line->value[x.line->values];
+        text_copy(from->name, to->name, sizeof to->name);
+        text_copy(from->text, to->text, sizeof to->text);
+        x.line->values += *from->name && !from->is_stored; /* This screen has the values from before each line. */
+    }
+    const size_t known = d->places;
+    struct diagnostic_place *p =
+        diagnostic_place(d, &row->place, &x, "%s %s%s%s", label, row->step, *row->remark ? "; " : "", row->remark);
+    if (d->places > known)
+        p->is_context = is_context;
+}
+
+static bool shows_function(const struct diagnostic *d, const struct replay_frame *place)
+{
+    for (size_t i = 0; i < d->places; i++) {
+        if (text_is(d->place[i].frame.function, place->function))
+            return true;
+    }
+    return diagnostic_line(d, place) != NULL;
+}
+
+void first_answer_describe(struct diagnostic *d, const struct verdict *v)
+{
+    if (!v->first_answer)
+        return;
+
+    const enum question question = v->first_answer->question;
+    const struct why_answer *a = &v->first_answer->answer;
+    const bool is_rule_shown = v->cause.rule_break && d->class == v->cause.rule_break->class;
+    const struct why_row *row = a->row;
+    if (question == OF_LOSS && is_rule_shown && a->notes) {
+        diagnostic_note(d, NOTE_HARM, "%s", a->note[0]);
+    } else if (a->rows && (question == OF_STALL || is_rule_shown) && row->role == WHY_TURNED_AWAY) {
+        row_describe(d, row, "turned away at this line, last at", false);
+    } else if (question == OF_CRASH || (question == OF_RULE && is_rule_shown && v->visit.process)) {
+        while (row < a->row + a->rows && (row->role == WHY_PASSED || shows_function(d, &row->place)))
+            row++;
+        if (row < a->row + a->rows)
+            row_describe(d, row,
+                         question == OF_CRASH ? "the crash depended on this line, at"
+                                              : "the decision depended on this line, at",
+                         true);
+    }
+}
