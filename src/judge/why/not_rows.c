@@ -11,6 +11,8 @@
 #define ALL_ROWS 60
 #define DECIDERS_MOST 4
 
+static const char *const switch_keywords[] = {"switch", "case ", "select ", "match ", NULL};
+
 /* One way of a branch, or a goal that ran in vain. */
 struct miss {
     struct turn turn; /* Its site is 0 for such a goal. */
@@ -156,8 +158,9 @@ static bool miss_place(const struct omission *o, struct miss *m)
         m->decider = test;
 
     /* A task that awaits leaves its function, and jumps back into it later. */
-    const bool awaits = strstr(code_text(o->graph->code, m->line), ".await") != NULL;
-    return line_is_statement(o->graph, m->op, m->line) && !awaits;
+    const char *text = code_text(o->graph->code, m->line);
+    return !strstr(text, ".await") &&
+           (line_is_statement(o->graph, m->op, m->line) || text_starts_any(text, switch_keywords));
 }
 
 /* ---- dispatch ---- */
@@ -192,8 +195,7 @@ static bool *type_tests_find(const struct omission *o)
 
 static bool is_switch(const struct graph *g, const struct miss *m)
 {
-    static const char *const keywords[] = {"switch", "case ", "select ", "match ", NULL};
-    const bool has_keyword = text_starts_any(code_text(g->code, m->line), keywords);
+    const bool has_keyword = text_starts_any(code_text(g->code, m->line), switch_keywords);
     return m->turn.site && !m->decider && (graph_insn(g, m->op)->kind == INSN_JUMP || has_keyword);
 }
 
