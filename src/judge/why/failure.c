@@ -1,7 +1,6 @@
 /* The condition of a panic, an assertion or an exit. */
-#include <sys/syscall.h>
-
 #include "source/syntax.h"
+#include "trace/numbers.h"
 #include "util/text.h"
 #include "why/lines.h"
 

@@ -63,8 +63,11 @@ static bool is_misplaced(const struct lead *l)
     if (!lines_are_equal(why_line_of(g, l->label) ?: l->line, l->line))
         return false;
     if (l->role != WHY_PASSED)
-        return is_test && l->role == WHY_COMPUTED && o->kind != OP_CALL && (o->kind == OP_CONSTANT || !is_named_by(g, l->label, l->line));
+        return is_test && l->role == WHY_COMPUTED && o->kind != OP_CALL &&
+               (o->kind == OP_CONSTANT || !is_named_by(g, l->label, l->line));
 
+    if (is_test && o->flags & OP_STORES)
+        return true;
     const bool reads_state = (o->flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS;
     const bool is_doubtful = is_test || l->is_minor || namer_is_pointer(g->namer, l->label);
     return is_doubtful && !reads_state && !text_starts(text, "return") && !is_named_by(g, l->label, l->line);
@@ -155,13 +158,17 @@ static bool is_routine(const struct why_graph *wg, uint32_t branch)
     const struct code_line *line = why_line_of(wg, branch);
     if (!line || test->kind != OP_COMPARE || syntax_is_loop(code_text(g->code, line)))
         return true;
+    if (code_is_inlined_library(g->code, graph_insn(g, branch)->pc) && !syntax_is_condition(code_text(g->code, line)))
+        return true;
     if (test->value || test->other || test->size == 1)
         return false;
 
     uint32_t origin = test->input[0];
     while (graph_op(g, origin)->kind == OP_MOVE && !op_changes_state(g, origin))
         origin = graph_op(g, origin)->input[0];
-    return LABEL_OP(origin) > test->frame && !op_changes_state(g, origin);
+    const bool is_fresh =
+        LABEL_OP(origin) > test->frame || (origin && namer_is_pointer(wg->namer, LABEL_OP(test->input[0])));
+    return is_fresh && graph_op(g, origin)->kind != OP_INPUT && !op_changes_state(g, origin);
 }
 
 /* A compiler searches the cases of a switch in any order. Only the case around the guarded line means something. */

@@ -22,7 +22,7 @@ struct strand {
     size_t parent; /* a lead; 0 is the question */
     unsigned turn;
     unsigned asides;
-    bool has_copy; /* It has passed a copy of a struct, and further copies are minor. */
+    bool has_copy;         /* It has passed a copy of a struct, and further copies are minor. */
     bool is_history;       /* It has passed a store, so it follows an older copy of the value. */
     enum why_role crossed; /* WHY_SENT or WHY_SAVED, until the first row in the writer; else WHY_RAN */
 };

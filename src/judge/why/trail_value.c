@@ -244,7 +244,7 @@ struct walk {
     struct strand strand;
     struct hop hop;
     const struct code_line *previous, *previous_top;
-    uint32_t argument;  /* not 0: `previous_top` passed the value down to this operation, and has no row yet */
+    uint32_t argument; /* not 0: `previous_top` passed the value down to this operation, and has no row yet */
     bool is_in_setter; /* The function of the latest store has not been left. */
 };
 
