@@ -191,8 +191,7 @@ void origins_fact_add(struct origins *out, struct action *a, const struct raft_f
     o.is_sampled = !s || s->word == WORD_sample || (s->message && !o.type) ||
                    (s >= node->statement && s < node->statement + node->statements);
     o.first_byte = out->bytes;
-    for (enum anchor_field field = 0; field <= ANCHOR_LOG && (o.kind == RAFT_FACT_TERM || o.kind == RAFT_FACT_ROLE);
-         field++) {
+    for (enum anchor_field field = 0; field <= ANCHOR_LOG && a->life->address; field++) {
         field_add(out, a, field, node_field(a, field));
         o.field_address[field] = out->bytes > o.first_byte ? out->byte[out->bytes - 1].address : 0;
         out->bytes = o.first_byte;

@@ -44,7 +44,7 @@ struct origin {
     enum raft_fact_kind kind;
     enum raft_type type;
     uint64_t value[ANCHOR_FIELDS];
-    uint64_t field_address[ANCHOR_LOG + 1]; /* in the node, if the fact is a term or a role; 0: not known */
+    uint64_t field_address[ANCHOR_LOG + 1]; /* in the node; 0: not known */
 
     uint64_t key, self; /* origin_key, and a hash of the node's id */
     uint64_t event;     /* as the fact has it */

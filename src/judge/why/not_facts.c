@@ -106,12 +106,18 @@ static uint32_t named_access(const struct omission *o, const struct raft_field *
     return access;
 }
 
+/* A file shows a change only later. */
+static bool is_of_memory(const struct fact_anchor *f)
+{
+    return f->origin || f->source == ANCHOR_OF_PROBE || f->source == ANCHOR_OF_MARK;
+}
+
 static const struct fact_anchor *last_change(const struct omission *o, enum anchor_field field)
 {
     const struct fact_anchor *fact, *last = NULL;
     for (size_t i = 0, count = anchors_list(o->why, &fact); i < count; i++) {
         const bool is_new = !last || field == ANCHOR_VOTE || last->value[field] != fact[i].value[field];
-        if (origin_field(fact[i].kind) == field && is_in_time(o, &fact[i]) && is_new)
+        if (origin_field(fact[i].kind) == field && is_in_time(o, &fact[i]) && is_new && is_of_memory(&fact[i]))
             last = &fact[i];
     }
     return last;
@@ -136,7 +142,8 @@ static bool changes_ask(struct omission *o, const struct raft_field *r, const st
 {
     const struct fact_anchor *fact;
     for (size_t i = anchors_list(o->why, &fact); i--;)
-        if (origin_field(fact[i].kind) == r->field && !(fact[i].origin && fact[i].origin->is_sampled))
+        if (origin_field(fact[i].kind) == r->field && is_of_memory(&fact[i]) &&
+            !(fact[i].origin && fact[i].origin->is_sampled))
             goal_add(o, o->why, moment_op(o->graph, &fact[i]), 0);
     o->since = last ? last->moment.next : 0;
     fact_title(o, r, last);
