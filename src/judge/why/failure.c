@@ -4,6 +4,7 @@
 #include "util/text.h"
 #include "why/lines.h"
 
+#define MESSAGE_OPS 200   /* are enough to pass a message on */
 #define CONDITION_LINES 4 /* from an `if` to the statement that reports the failure */
 
 /* The call that reports a failure is the last on its line. */
@@ -65,21 +66,46 @@ static bool is_assertion(const struct graph *g, uint32_t call)
     return function_is_of_test_library(callee) && !text_starts(callee, "testing.");
 }
 
+/* A macro's message may name its definition, which has no code of its own. */
+static uint32_t last_fatal_call(const struct graph *g, uint32_t last)
+{
+    for (uint32_t op = last; op && last - op < MESSAGE_OPS; op--) {
+        const struct code_function *f = g->op[op].kind == OP_CALL ? code_function_at(g->code, g->op[op].value) : NULL;
+        if (f && f->never_returns)
+            return op;
+    }
+    return 0;
+}
+
+/* A function that always fails, such as a logger's Panicf, leaves the condition to its caller. */
+static uint32_t condition_of_caller(const struct why_graph *g, uint32_t op)
+{
+    struct calls calls;
+    calls_at(g->graph, op, &calls);
+    const bool is_short = op - g->graph->op[op].frame < MESSAGE_OPS;
+    return calls.depth > 1 && is_short ? condition_before(g, &calls.level[calls.depth - 2]) : 0;
+}
+
 static bool place_start(struct why_start *out, uint32_t last, const struct replay_frame *place)
 {
     const struct graph *g = out->graph->graph;
-    const uint32_t reported = last_at_place(g, last, place);
-    if (!reported)
-        return false;
-
-    struct call_level at = op_in_line(g, reported, text_base_name(place->file), place->line);
+    struct call_level at = op_in_line(g, last_at_place(g, last, place), text_base_name(place->file), place->line);
+    if (!at.op) {
+        at.op = last_fatal_call(g, last);
+        at.line = why_line_of(out->graph, at.op);
+    }
+    const uint32_t reported = at.op;
     while (at.op && at.line) {
         const uint32_t condition = is_assertion(g, at.op) ? 0 : condition_before(out->graph, &at);
         statement_start(out, condition ?: at.op);
         at.op = condition ? 0 : last_inside(g, at.op, last);
         at.line = why_line_of(out->graph, at.op);
     }
-    return true;
+    const bool lacks_condition = reported && g->op[out->statement].kind == OP_CALL && !is_assertion(g, out->statement);
+    const uint32_t condition = lacks_condition ? condition_of_caller(out->graph, reported) : 0;
+    if (condition)
+        statement_start(out, condition);
+    return out->statement != 0;
 }
 
 static bool exit_start(struct why_start *out)

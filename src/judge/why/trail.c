@@ -6,6 +6,8 @@
 #include "source/syntax.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "why/anchors.h"
+#include "why/placement.h"
 
 #define SCREEN_LINES 31 /* With the title, the notes and the next commands, an answer has 40. */
 #define BRIEF_LINES 12
@@ -13,6 +15,7 @@
 #define ASIDES_MOST 8
 #define ASIDES_SHOWN 4 /* A row that is further from the question is noise, even if the screen has room. */
 #define MINOR_ASIDES 3
+#define START_MARGIN 1000 /* operations of the step that sends the first message */
 
 struct strand strand_aside(struct strand s, unsigned steps)
 {
@@ -36,41 +39,20 @@ static struct lead *lead_make(struct trail *t, enum lead_kind kind, struct stran
 
 void trail_lead_add(struct trail *t, enum lead_kind kind, struct strand s, uint32_t label)
 {
+    const bool is_setting =
+        s.graph == t->lead[0]->at.graph && LABEL_OP(label) < t->first_message && (s.asides || s.has_copy);
+    if (is_setting)
+        s = strand_aside(s, 2);
     if (LABEL_OP(label) && t->leads < TRAIL_LEADS)
         lead_make(t, kind, s, label);
 }
 
-static bool is_named_by(struct why_graph *g, uint32_t op, const struct code_line *line)
+uint32_t strand_use(const struct trail *t, const struct strand *s)
 {
-    struct named_values values = {0};
-    const char *text = code_text(g->graph->code, line);
-    namer_add(g->namer, op, line, &values);
-    for (size_t i = 0; i < values.count; i++) {
-        if (*values.value[i].name && strstr(text, values.value[i].name))
-            return true;
-    }
-    return !*text;
-}
-
-/* A compiler gives a nearby line to spills, reloads and some constants. Such a line did not handle the value. */
-static bool is_misplaced(const struct lead *l)
-{
-    struct why_graph *g = l->at.graph;
-    const char *text = code_text(g->graph->code, l->line);
-    const struct op *o = graph_op(g->graph, l->label);
-    const bool is_test =
-        (syntax_is_condition(text) && !strchr(text, ';')) || text_is_case(text) || syntax_is_loop(text);
-    if (!lines_are_equal(why_line_of(g, l->label) ?: l->line, l->line))
-        return false;
-    if (l->role != WHY_PASSED)
-        return is_test && l->role == WHY_COMPUTED && o->kind != OP_CALL &&
-               (o->kind == OP_CONSTANT || !is_named_by(g, l->label, l->line));
-
-    if (is_test && o->flags & OP_STORES)
-        return true;
-    const bool reads_state = (o->flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS;
-    const bool is_doubtful = is_test || l->is_minor || namer_is_pointer(g->namer, l->label);
-    return is_doubtful && !reads_state && !text_starts(text, "return") && !is_named_by(g, l->label, l->line);
+    const struct lead *l = t->lead[s->parent];
+    while (l->number && l->kind != LEAD_ROW)
+        l = t->lead[l->at.parent];
+    return l->at.graph == s->graph ? LABEL_OP(l->label) : 0;
 }
 
 struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role, uint32_t op,
@@ -81,7 +63,8 @@ struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role
     l->role = s->crossed && !is_minor ? s->crossed : role;
     l->line = line ?: why_line_of(s->graph, op);
     l->is_minor = is_minor;
-    l->is_done = !line_is_statement(s->graph->graph, op, l->line) || (!is_minor && is_misplaced(l));
+    l->is_done = !line_is_statement(s->graph->graph, op, l->line) ||
+                 !placement_holds(s->graph, role, op, l->line, strand_use(t, s));
     l->rank = role == WHY_GUARDED ? ASIDES_MOST : l->rank;
     s->parent = t->leads - 1;
     if (l->is_done || is_minor)
@@ -135,7 +118,7 @@ void trail_line_follow(struct trail *t, struct strand s, uint32_t op, const stru
             continue;
 
         /* A line also has the spills of other variables. */
-        const bool is_doubtful = o->flags & OP_ON_STACK && !is_named_by(s.graph, ops[i], line);
+        const bool is_doubtful = o->flags & OP_ON_STACK && !placement_names(s.graph, ops[i], line);
         if (is_doubtful && (g->op[op].kind != OP_CALL || o->flags & OP_STORES))
             continue;
         if (namer_is_pointer(s.graph->namer, ops[i]))
@@ -259,7 +242,8 @@ static void row_make(struct lead *l)
     l->row = *why_row_add(&one, g, l->role, l->label, l->line);
     why_answer_fini(&one);
     text_copy(l->remark ?: "", l->row.remark, sizeof l->row.remark);
-    for (size_t i = line_ops(g->graph, l->label, l->line, ops); i--;) {
+    const uint32_t own = op_in_line(g->graph, l->label, l->line->file, l->line->line).op;
+    for (size_t i = line_ops(g->graph, own, l->line, ops); i--;) {
         /* A store before this one may only have cleared the struct. */
         if (g->graph->op[ops[i]].kind == OP_BRANCH ? op_decides(g, ops[i]) : !op_changes_state(g->graph, ops[i]))
             why_row_extend(&l->row, g, ops[i], l->line);
@@ -270,8 +254,6 @@ static void row_make(struct lead *l)
 static int row_show(const struct trail *t, struct lead *l, int room)
 {
     struct lead *shown = row_of_line(t, l->line);
-    if (!shown && l->is_minor && is_misplaced(l))
-        return room;
     if (!shown) {
         row_make(l);
         room -= why_row_height(&l->row);
@@ -305,21 +287,36 @@ static void rows_append(const struct trail *t, size_t lead, unsigned above)
     }
 }
 
+/* Before its first message, a node reads its id and its settings. */
+static uint32_t first_message_find(const struct why_graph *g)
+{
+    const struct fact_anchor *anchor;
+    for (size_t i = 0, count = g->graph->from ? 0 : anchors_list(g, &anchor); i < count; i++) {
+        if (anchor[i].type)
+            return anchor[i].moment.next > START_MARGIN ? anchor[i].moment.next - START_MARGIN : 0;
+    }
+    return 0;
+}
+
 static void start_add(struct trail *t, const struct why_start *start)
 {
     struct strand s = {.graph = start->graph};
     uint32_t statement = LABEL_OP(start->statement);
+    t->first_message = first_message_find(s.graph);
+    if ((start->values ? LABEL_OP(start->value[0]) : statement) < t->first_message)
+        t->first_message = 0;
     lead_make(t, LEAD_VALUE, s, 0)->is_done = true;
     if (start->line)
         trail_row_add(t, &s, WHY_RAN, statement, start->line, false)->is_done = false;
     for (size_t i = 0; i < start->values; i++)
         trail_lead_add(t, LEAD_VALUE, strand_aside(s, i > 1), start->value[i]);
+    const bool has_values = start->values || (start->line && s.graph->graph->op[statement].kind == OP_BRANCH);
     if (start->line) {
         trail_line_follow(t, s, statement, start->line);
         statement = s.graph->graph->op[statement].control;
     }
-    s.turn += start->values > 0; /* A value that has the same guards shows them as its own. */
-    trail_lead_add(t, LEAD_GUARDS, strand_aside(s, start->values > 0), statement);
+    s.turn += has_values; /* A value that has the same guards shows them as its own. */
+    trail_lead_add(t, LEAD_GUARDS, strand_aside(s, has_values), statement);
 }
 
 /* It would come before the statement that made the value, which must be the first row. */

@@ -48,12 +48,14 @@ struct trail {
     struct map followed; /* operations */
     struct map firsts;   /* by line: its earliest row */
     struct why_answer *answer;
+    uint32_t first_message; /* an operation of the first graph; 0 if the question is about the time before it */
     bool stays_in_process;
     bool is_close_up; /* The question is about one line, so each function on the way of its values gets a row. */
     bool must_cross;  /* The user asked about this row, so one more process is replayed whatever it costs. */
 };
 
 struct strand strand_aside(struct strand s, unsigned steps);
+uint32_t strand_use(const struct trail *t, const struct strand *s); /* the operation of the row above it, or 0 */
 void trail_lead_add(struct trail *t, enum lead_kind kind, struct strand s, uint32_t label);
 /* Moves the strand below the new row. A minor row only passes the value on, and is shown if there is room. */
 struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role, uint32_t op,

@@ -158,6 +158,15 @@ static void unlabelled_describe(const struct trail *t, const struct strand *s, u
                  step_name(&s->graph->why->names, -1, &from, name));
 }
 
+/* Whether a branch chose this assignment or this `return`, and did not also lead to the value's use. */
+static bool is_chosen(const struct graph *g, uint32_t op, uint32_t use)
+{
+    const uint32_t guard = g->op[op].control;
+    while (use > guard)
+        use = g->op[use].control;
+    return use != guard;
+}
+
 /* The hop's last operation made the value. */
 static void origin_follow(struct trail *t, struct strand s, uint32_t op)
 {
@@ -221,16 +230,6 @@ static void asides_add(struct trail *t, struct strand s, uint32_t op)
     }
 }
 
-/* Whether a branch chose this assignment or this `return`, and did not also lead to the value's next use. */
-static bool is_chosen(const struct why_graph *wg, uint32_t op, uint32_t use)
-{
-    const struct graph *g = wg->graph;
-    const uint32_t guard = g->op[op].control;
-    while (use > guard)
-        use = g->op[use].control;
-    return use != guard && op_decides(wg, guard);
-}
-
 /* Such as `return ErrCompacted`. */
 static bool is_named_constant(const struct why_graph *g, uint32_t op, const struct code_line *line)
 {
@@ -247,16 +246,6 @@ struct walk {
     uint32_t argument; /* not 0: `previous_top` passed the value down to this operation, and has no row yet */
     bool is_in_setter; /* The function of the latest store has not been left. */
 };
-
-/* Go gives the first value of a variable the line of the call before it. */
-static bool is_stray_constant(const struct walk *w, uint32_t op, const struct code_line *line)
-{
-    const struct graph *g = w->strand.graph->graph;
-    const char *text = code_text(g->code, line);
-    const bool is_local = w->previous && w->previous->function == line->function;
-    const bool is_plain_call = text_ends(text, ")") && !strchr(text, '=') && !text_starts(text, "return");
-    return g->op[op].kind == OP_CONSTANT && is_local && is_plain_call;
-}
 
 /* A row is major if it made or stored the value. Older stores only kept a copy. */
 static bool is_major(const struct walk *w, uint32_t op, enum why_role role, const struct code_line *line)
@@ -281,7 +270,7 @@ static bool top_rows_add(struct walk *w, uint32_t op, const struct calls *calls)
     const bool is_at_top = w->hop.top == calls->depth;
     const bool is_new = !w->previous_top || !lines_are_equal(top, w->previous_top);
     const bool begins_line = is_at_top && (is_new || w->argument);
-    if (w->argument && is_new)
+    if (w->argument && (is_new || is_at_top))
         trail_row_add(w->trail, &w->strand, WHY_PASSED, w->argument, w->previous_top, false);
     if (is_new || is_at_top)
         w->argument = !is_at_top && !w->previous_top ? op : 0;
@@ -297,8 +286,6 @@ static void rows_add(struct walk *w, uint32_t op, enum why_role role, const stru
     const struct code_line *line = calls->level[calls->depth - 1].line;
     const bool is_named = !is_bulk(s->graph->graph, op);
     const bool is_top = is_named && top_rows_add(w, op, calls);
-    if (is_stray_constant(w, op, line))
-        return;
 
     /* The first row is the statement that made the value, and not a later copy. */
     if (is_top || is_major(w, op, role, line))
@@ -329,13 +316,17 @@ static bool hop_walk(struct walk *w)
             continue;
 
         const bool is_constant = is_named_constant(s->graph, op, calls.level[calls.depth - 1].line);
-        rows_add(w, op, is_constant ? WHY_COMPUTED : role_of(s->graph, op), &calls);
+        const enum why_role role = is_constant ? WHY_COMPUTED : role_of(s->graph, op);
+        const uint32_t use = strand_use(w->trail, s);
+        rows_add(w, op, role, &calls);
         if (is_constant) {
             trail_lead_add(w->trail, LEAD_GUARDS, *s, guard);
             return false;
         }
-        if (i && !s->is_history && is_chosen(s->graph, op, w->hop.op[i - 1]))
-            trail_lead_add(w->trail, LEAD_GUARDS, strand_aside(*s, 2), guard);
+        const struct lead *row = w->trail->lead[s->parent];
+        const bool has_row = row->label == op && !row->is_done && row->line == calls.level[calls.depth - 1].line;
+        if (has_row && !s->is_history && op_decides(s->graph, guard) && is_chosen(s->graph->graph, op, use))
+            trail_lead_add(w->trail, LEAD_GUARDS, strand_aside(*s, role == WHY_PASSED ? 2 : 1), guard);
     }
     if (w->argument)
         trail_row_add(w->trail, s, WHY_PASSED, w->argument, w->previous_top, false);
@@ -350,6 +341,7 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
         input_follow(t, s, label);
         return;
     }
+    const uint32_t use = strand_use(t, &s);
     hop_find(s.graph, label, &w.hop);
     if (!hop_walk(&w))
         return;
@@ -361,9 +353,10 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
     if (graph_op(g, copied)->kind == OP_INPUT)
         input_describe(t, &s, copied);
     const uint32_t origin = w.hop.op[w.hop.ops - 1];
+    const bool is_initial = g->op[origin].kind == OP_CONSTANT && use && !is_chosen(g, origin, use);
     const bool is_allocated = g->op[origin].kind == OP_CALL && namer_is_pointer(s.graph->namer, w.hop.op[0]);
     if (!LABEL_OP(w.hop.next))
-        origin_follow(t, strand_aside(s, is_allocated ? 2 : 0), origin);
+        origin_follow(t, strand_aside(s, is_allocated || is_initial ? 2 : 0), origin);
     if (op_changes_state(g, label) && !is_bulk(g, LABEL_OP(label)) && !s.is_history) {
         s = strand_aside(s, 1);
         s.is_history = true;
