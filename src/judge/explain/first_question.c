@@ -6,6 +6,7 @@
 #include "explain/account.h"
 #include "explain/exit_groups.h"
 #include "util/text.h"
+#include "why/anchors.h"
 
 #define MESSAGE_MOST 110 /* The title has two lines. */
 
@@ -46,11 +47,29 @@ static bool end_answer(struct why *w, const struct store_process *p, int status,
     return true;
 }
 
+/* In Rust, a test's own assertion is a panic too. It ran for no node, and a stall says more. */
+static bool panic_answer(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+{
+    struct why_answer stall = {0};
+    if (!item_answer(w, c, c->item, a, e))
+        return false;
+    struct why_graph *g =
+        a->rows && c->failure.panics ? why_graph_at(w, a->row->point.process, a->row->point.event, e) : NULL;
+    const bool is_of_test = g && anchors_node_of(g, why_point_find(g->graph, &a->row->point)) < 0;
+    if (is_of_test && first_question_stall(w, c, &stall, &(struct drd_error){0}) && stall.rows) {
+        why_answer_fini(a);
+        *a = stall;
+    } else {
+        why_answer_fini(&stall);
+    }
+    return true;
+}
+
 bool first_question_crash(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
     const struct failure_item *item = c->item;
     if (item && item->line && (c->crashed || item->kind == FAILURE_PANIC || item->kind == FAILURE_ABORT))
-        return !failure_is_go_timeout(item) && item_answer(w, c, item, a, e);
+        return !failure_is_go_timeout(item) && panic_answer(w, c, a, e);
     if (c->crashed)
         return end_answer(w, c->crashed, c->crash_status, a, e);
     const struct exit_groups *exits = c->verdict.account ? c->verdict.account->exits : NULL;
