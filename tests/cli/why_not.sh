@@ -49,6 +49,20 @@ if command -v go >/dev/null; then
     has ' 1 signal.go:15, .* turned away 3 times.*signal.go:26 waits for w.wake'
     why not end
     has ' 1 signal.go:29, .* turned away 3 times'
+
+    # Two nodes that a test steps by hand. The leader stops committing at index LIMIT.
+    for limit in 2 99; do
+        sed "s/i < 2;/i < 15;/; s/r.committed = m.Index/if m.Index <= $limit { & }/" "$tests/nodes/probed/stepped.go" >stepped.go
+        printf 'package main\nimport "testing"\nfunc TestIt(t *testing.T) {\nmain()\nt.Fatal("wrong")\n}\n' >stepped_test.go
+        CGO_ENABLED=0 go test -c -vet=off -ldflags=-w -o stepped stepped.go stepped_test.go
+        rm run.drd
+        expect 1 "$drd" record -o run.drd -- ./stepped
+        why
+        case $limit in
+        2) has 'commit index has been 2 .* 1 stepped.go:68, .* turned away 13 times' ;;
+        *) lacks 'turned away' ;;
+        esac
+    done
 fi
 
 # ---- stalls ----

@@ -1,10 +1,14 @@
 /* The first question about a stall goes to the node that did not do its part. The stall's reasons name that node. */
+#include <stdlib.h>
+
 #include "explain/first_question.h"
+#include "util/alloc.h"
 #include "explain/stall.h"
 #include "util/text.h"
 #include "why/ask.h"
 #include "why/not.h"
 
+#define UNLINKED "DRD did not see that this stall caused the failure."
 #define EARLY_EVENTS 8000  /* A graph that ends here also covers the start of the stall. */
 #define HANDLING_EVENTS 64 /* in which a node has handled a message that it read */
 
@@ -62,6 +66,7 @@ struct inquiry {
     uint64_t from; /* the event at which the stall began */
     int other;     /* the node at the other end, or -1 */
     enum raft_type request;
+    const struct fact_anchor *refusal; /* NULL: the latest is meant */
     struct why_answer *answer;
     struct drd_error *error;
 };
@@ -129,7 +134,7 @@ static bool sent_ask(const struct inquiry *q, enum raft_type type, enum anchor_f
 {
     char step[STEP_NAME_SIZE];
     const struct step_names *names = &q->why->names;
-    const struct fact_anchor *f = message_find(q, RAFT_FACT_SENT, type, NULL);
+    const struct fact_anchor *f = q->refusal ?: message_find(q, RAFT_FACT_SENT, type, NULL);
     struct why_start start = {0};
     if (!f || !(f = anchors_find(q->why, &f->at, &start.graph, q->error)))
         return false;
@@ -230,6 +235,8 @@ static bool reason_ask(struct inquiry *q, const struct reason *r, const struct s
         r->kind == REASON_REJECTION_IGNORED ? message_find(q, RAFT_FACT_RECEIVED, q->request + 1, NULL) : NULL;
     if (ignored && ignored->at.sequence + HANDLING_EVENTS < q->subject.event)
         q->subject.event = ignored->at.sequence + HANDLING_EVENTS;
+    if (r->kind == REASON_REFUSED && r->at.process == q->subject.process) /* Later refusals may be lawful. */
+        q->subject.event = r->at.sequence;
     /* An entry is counted when it is acknowledged, and perhaps never again. */
     if (r->kind == REASON_NOT_ANNOUNCED && q->from + EARLY_EVENTS < q->subject.event)
         q->subject.event = q->from + EARLY_EVENTS;
@@ -284,6 +291,95 @@ static bool stall_ask(struct inquiry *q)
     return p->kind == STALL_NO_LEADER && candidate_ask(q);
 }
 
+/* ---- A test that ticks its nodes by hand takes no time, so its stalls are counted in messages. ---- */
+
+struct rounds {
+    uint64_t log_end, commit;
+    uint64_t requests;        /* that it received since its last commit, while the leader had further entries */
+    uint64_t refusals, votes; /* that it sent and received since any node led */
+    uint64_t vote_term;
+    const struct fact_anchor *refusal; /* its latest in a term in which it had not voted */
+};
+
+/* Returns the last leader, or -1. */
+static int rounds_count(const struct inquiry *q, struct rounds *all)
+{
+    const struct fact_anchor *f;
+    const size_t count = anchors_facts(q->why, q->subject.process, &f);
+    int leader = -1;
+    for (const struct fact_anchor *end = count ? f + count : f; f < end && f->at.sequence <= q->subject.event; f++) {
+        struct rounds *own = &all[f->node];
+        const bool is_sent = f->kind == RAFT_FACT_SENT;
+        if (f->kind == RAFT_FACT_APPEND || f->kind == RAFT_FACT_TRUNCATE) {
+            own->log_end = f->value[ANCHOR_LOG];
+        } else if (f->kind == RAFT_FACT_COMMIT && f->value[ANCHOR_COMMIT] > own->commit) {
+            own->commit = f->value[ANCHOR_COMMIT];
+            own->requests = 0;
+        } else if (f->kind == RAFT_FACT_VOTE) {
+            own->vote_term = f->value[ANCHOR_TERM];
+        } else if (f->type == RAFT_REQUEST_VOTE_RESULT) {
+            if (is_sent && !f->value[ANCHOR_SUCCESS] && f->value[ANCHOR_TERM] > own->vote_term)
+                own->refusal = f;
+            own->refusals += is_sent && !f->value[ANCHOR_SUCCESS];
+            own->votes += !is_sent && f->value[ANCHOR_SUCCESS];
+        } else if (f->type == RAFT_APPEND_ENTRIES && is_sent) {
+            leader = f->node;
+            for (size_t i = 0; i < q->why->names.model->nodes; i++)
+                all[i].refusals = all[i].votes = 0;
+        } else if (f->type == RAFT_APPEND_ENTRIES && leader >= 0) {
+            own->requests += own->commit < all[leader].log_end;
+        }
+    }
+    return leader;
+}
+
+static bool rounds_ask(struct inquiry *q, const struct rounds *all, int leader, int node)
+{
+    const int nodes = (int)q->why->names.model->nodes;
+    q->subject.node = node;
+    q->refusal = all[node].refusals >= STALL_ROUNDS ? all[node].refusal : NULL;
+    q->request = RAFT_REQUEST_VOTE;
+    if (all[node].votes >= STALL_ROUNDS)
+        return omission_ask(q, "role=leader", false);
+    if (all[node].refusals >= STALL_ROUNDS)
+        return question_ask(q, &(struct stall_question){.asking = ASK_REFUSAL});
+    if (node == leader || all[node].requests < STALL_ROUNDS)
+        return false;
+    if (all[node].commit < all[leader].commit && all[node].log_end >= all[leader].commit)
+        return omission_ask(q, "commit", false);
+
+    int holders = 0;
+    for (int i = 0; i < nodes; i++)
+        holders += all[i].log_end > all[leader].commit;
+    q->subject.node = leader;
+    q->request = RAFT_APPEND_ENTRIES;
+    q->other = node;
+    if (all[node].log_end < all[leader].log_end)
+        return question_ask(q, &(struct stall_question){.asking = ASK_REQUEST, .word = "entries"});
+    return 2 * holders > nodes && omission_ask(q, "commit", false);
+}
+
+static bool ticked_ask(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+{
+    const struct failure_item *item = c->item ?: c->failure.item;
+    if (!c->failure.failed || !item || w->is_brief || c->progress.clusters != 1)
+        return false;
+
+    const uint64_t event = c->moment.at.process == item->process ? c->moment.at.sequence : item->event;
+    struct inquiry q = {w, .subject = {.process = item->process, .event = event}, .answer = a, .error = e};
+    struct rounds *all = xcalloc(c->model->nodes + 1, sizeof *all);
+    const int leader = rounds_count(&q, all);
+    bool is_asked = false;
+    for (int node = 0; node < (int)c->model->nodes && !is_asked && !e->exit_code; node++) {
+        q.other = -1;
+        is_asked = rounds_ask(&q, all, leader, node);
+    }
+    free(all);
+    if (is_asked)
+        why_note(a, UNLINKED);
+    return is_asked;
+}
+
 bool first_question_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
     const struct stalls *all = c->verdict.stalls;
@@ -291,12 +387,12 @@ bool first_question_stall(struct why *w, const struct conclusion *c, struct why_
     for (size_t i = 0; all && i < all->count && !s; i++)
         s = all->item[i].period.is_open ? &all->item[i] : NULL;
     if (!s)
-        return false;
+        return ticked_ask(w, c, a, e);
 
     struct inquiry q = {w, s, .answer = a, .error = e};
     if (!is_outside_code(s) && stall_ask(&q)) {
         if (!s->is_failure && c->failure.failed)
-            why_note(a, "DRD did not see that this stall caused the failure.");
+            why_note(a, UNLINKED);
         return true;
     }
     if (!s->is_failure || e->exit_code)

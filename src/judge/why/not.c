@@ -2,6 +2,7 @@
 #include "why/not.h"
 
 #include <ctype.h>
+#include <inttypes.h>
 #include <stdarg.h>
 #include <stdlib.h>
 
@@ -39,7 +40,9 @@ void omission_title(struct omission *o, const char *format, ...)
 const char *omission_start(const struct omission *o, char out[STEP_NAME_SIZE])
 {
     const struct step_at from = {o->graph->process, .sequence = o->graph->from};
-    return from.sequence > 1 ? step_name(&o->why->why->names, o->subject->node, &from, out) : "its start";
+    char name[STEP_NAME_SIZE];
+    snprintf(out, STEP_NAME_SIZE, "%.100s or earlier", step_name(&o->why->why->names, o->subject->node, &from, name));
+    return from.sequence > 1 ? out : "its start";
 }
 
 /* A jump has no operation, so the branch that leads to it stands in. */
@@ -203,7 +206,6 @@ static void answer_make(struct omission *o)
 {
     struct why_answer *a = o->answer;
     const struct graph *g = o->graph;
-    char step[STEP_NAME_SIZE];
     if (o->has_happened) {
         if (o->since)
             why_row_add(a, o->why, WHY_STORED, o->since, NULL);
@@ -221,7 +223,7 @@ static void answer_make(struct omission *o)
                  text_base_name(goal->line->file), goal->line->line, deed);
     }
     if (!o->since && g->from > 1)
-        why_note(a, "DRD looked back to %s; --events N goes further.", omission_start(o, step));
+        why_note(a, "DRD followed the last %" PRIu64 " events; --events N goes further back.", g->until - g->from);
     for (size_t i = 0; i < g->gaps; i++)
         if (g->gap[i].next > o->since && g->gap[i].next <= o->until)
             why_note(a, "DRD could not follow a part of that time, and may have missed statements.");

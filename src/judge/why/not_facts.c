@@ -175,6 +175,9 @@ bool not_raft_field(struct omission *o, const char *name, const char *value)
             (!is_role || (sampled && seen->insn)))
             fact_title(o, r, last);
     }
+    /* A leader commits in another way than it did as a follower. */
+    const struct fact_anchor *role = r->field == ANCHOR_COMMIT ? last_change(o, ANCHOR_ROLE) : NULL;
+    o->from = MAX(o->from, role ? role->moment.next : 0);
     o->verb = r->verb;
     return true;
 }
