@@ -85,7 +85,7 @@ static bool field_spell(const struct reading *r, const struct slot *s, char out[
     const char *name = path_last_name(s->path);
     if (!isalpha((unsigned char)*name) || (s->function && name == s->path))
         return false;
-    if (r->has_text && !spelling_has_word(r->text, name))
+    if (r->has_text && !r->is_lenient && !spelling_has_word(r->text, name))
         return snprintf(out, NAME_SIZE, "%s", name) < (int)NAME_SIZE;
     if (!*function_own_name(s->holder ?: "", holder) ||
         snprintf(out, NAME_SIZE, "%s.%s", holder, name) >= (int)NAME_SIZE)
@@ -111,7 +111,9 @@ static bool access_name(struct reading *r, uint32_t op, bool is_spelled, struct 
     const bool is_near = op_is_under_line(r, op);
     *out = (struct naming){.use = use_of_result(r->g, op)};
     out->use.size = (uint8_t)op_access_size(r->g, op);
-    if ((!is_near && r->g->op[op].frame != r->frame) || !slot_of_access(r->n, op, &out->slot))
+    if ((!is_near && !r->is_lenient && r->g->op[op].frame != r->frame) || !slot_of_access(r->n, op, &out->slot))
+        return false;
+    if (op_is_premature(r, op))
         return false;
     if (is_spelled ? !slot_spell(r, &out->slot, op, out->name) : !field_spell(r, &out->slot, out->name))
         return false;
@@ -197,7 +199,7 @@ static bool definition_name(struct reading *r, uint32_t op, struct naming *out)
 /* Looks through the copies of a value, the nearest first. */
 static bool use_name(struct reading *r, struct use u, bool is_spelled, struct naming *out)
 {
-    for (unsigned copies = 0; copies < COPIES_MOST && u.size && u.op > r->frame; copies++) {
+    for (unsigned copies = 0; copies < COPIES_MOST && u.size && (u.op > r->frame || r->is_lenient); copies++) {
         const uint32_t maker = use_maker(r->g, &u);
         if (is_spelled && (variable_name(r, &u, out) || result_name(r, &u, out)))
             return true;
@@ -228,7 +230,7 @@ static const char *naming_words(const struct reading *r, const struct naming *m,
     return out;
 }
 
-/* A pointer is worth showing if it is nil, or if it is tested or stored. That of a slice needs a line with nil. */
+/* A pointer is worth showing if it is nil, or if it is tested or stored. That of a slice must be compared with nil. */
 static bool is_telling(const struct reading *r, const struct naming *m)
 {
     const struct op *o = &r->g->op[r->op];
@@ -238,7 +240,7 @@ static bool is_telling(const struct reading *r, const struct naming *m)
     if (kind < TYPE_POINTER || kind == TYPE_VARIANT || m->slot.is_length)
         return true;
     if (kind == TYPE_SEQUENCE)
-        return spelling_has_word(r->text, "nil") && !text_is(m->slot.type->name, "string");
+        return text_starts(spelling_of_opposite(r->text, m->name).start ?: "", "nil");
     return !m->use.value || (o->kind == OP_COMPARE && o->value == m->use.value && !o->other);
 }
 
@@ -289,7 +291,7 @@ static void use_describe(struct reading *r, struct use u, unsigned depth)
         return;
     if (r->g->op[op].kind == OP_COMPARE || (op == u.label && r->g->op[op].kind == OP_COMPUTE))
         inputs_describe(r, op, depth + 1);
-    else if (op != u.label)
+    else if (op != u.label && op_is_under_line(r, op))
         use_describe(r, use_of_result(r->g, op), depth + 1);
 }
 
@@ -307,8 +309,10 @@ static bool opposite_name(struct reading *r, const struct use side[2], unsigned 
         return false;
     if (is_constant(r->g, side[i]) || !use_name(r, side[!i], true, &other))
         return false;
-    if (strchr(other.name, '.') && !is_local(&other.slot) &&
-        !op_is_on_line(r, other.use.op)) /* A variable may stand for it here. */
+    /* Another variable may have the same value. Then only a fresh load tells which comparison this is. */
+    const bool is_fresh =
+        (r->g->op[other.use.op].flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS && op_is_on_line(r, other.use.op);
+    if (!is_fresh && !spelling_of_opposite(r->text, NULL).start)
         return false;
     *out = (struct naming){.slot.type = other.slot.is_length ? &type_int : other.slot.type, .use = side[i]};
     const struct spelling s = spelling_of_opposite(r->text, naming_words(r, &other, known));

@@ -53,6 +53,23 @@ bool op_is_overwritten(const struct reading *r, uint32_t access)
     return false;
 }
 
+bool op_is_premature(const struct reading *r, uint32_t load)
+{
+    bool is_innermost;
+    if (!(r->g->op[load].flags & OP_LOADS) || !op_is_on_line(r, load))
+        return false;
+    for (uint32_t op = load + 1; op < r->g->ops && op < load + COPIES_MOST; op++) {
+        const struct op *o = &r->g->op[op];
+        const struct code_line *line = reading_line_of(r, op, &is_innermost);
+        const bool is_above = line && line->line < r->line->line;
+        if (line && !is_above && o->kind == OP_BRANCH) /* A line above may now belong to the next round. */
+            break;
+        if (o->flags & OP_STORES && o->address == r->g->op[load].address)
+            return is_above;
+    }
+    return false;
+}
+
 static const char *text_at(const struct reading *r, unsigned number)
 {
     struct code_line line = *r->line;
@@ -185,6 +202,10 @@ bool slot_is_current(const struct reading *r, const struct slot *s)
     const bool is_computed = r->g->op[maker].kind == OP_COMPUTE || r->g->op[maker].kind == OP_SELECT;
     if (is_computed && s->use.reg != INSN_NO_REGISTER && !s->path[strlen(path)] && op_is_under_line(r, maker) &&
         !line_assigns(r, r->line->line, path))
+        return false;
+    /* A load may run before the assignment that selects its pointer. */
+    const bool is_base = !r->n->program->go && s->use.reg != INSN_NO_REGISTER && s->path[strlen(path)];
+    if (is_base && path_is_reassigned(r, path, r->g->op[maker].frame == r->frame ? maker : r->frame + 1, true))
         return false;
     return r->n->program->go ? go_variable_holds(r, path, s->use) : !path_is_reassigned(r, path, s->use.op, false);
 }

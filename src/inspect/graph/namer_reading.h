@@ -30,6 +30,8 @@ bool slot_is_current(const struct reading *r, const struct slot *s);
 /* Whether a line may have assigned to the variable since the operation. The line of a definition counts only if it ran
  * again. */
 bool path_is_reassigned(const struct reading *r, const char *path, uint32_t since, bool is_definition);
+/* Whether the compiler moved a load of the line above a store to the same address. */
+bool op_is_premature(const struct reading *r, uint32_t load);
 bool op_is_overwritten(const struct reading *r, uint32_t access);
 
 #endif

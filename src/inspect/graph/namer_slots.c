@@ -243,20 +243,26 @@ static bool arithmetic_undo(const struct graph *g, struct use *u, bool *is_index
 static bool target_find(struct namer *n, struct use u, uint64_t address, bool is_indexed, struct slot *out)
 {
     struct slot slot[SLOTS_MOST + 2];
+    struct slot plain = {0}; /* "*p" says less than the field that p points to. */
     for (unsigned copies = 0; copies < COPIES_MOST; copies++) {
-        if (u.reg != INSN_NO_REGISTER && variable_in_memory(n, u.op, u.reg, (int64_t)(address - u.value), out))
+        if (u.reg != INSN_NO_REGISTER && variable_in_memory(n, u.op, u.reg, (int64_t)(address - u.value), out) &&
+            (!plain.type || strchr(out->path, '.')))
             return true;
         if (u.reg == RSP || !u.value)
             break;
         for (size_t i = 0, count = slots_of_use(n, &u, slot); i < count; i++) {
             *out = slot[i];
-            if (slot_follow(out, address - u.value, is_indexed))
+            if (!slot_follow(out, address - u.value, is_indexed))
+                continue;
+            if (strchr(out->path, '.') || (!out->is_target && !plain.type))
                 return true;
+            plain = plain.type ? plain : *out;
         }
         if (!use_back(n->g, &u) && !arithmetic_undo(n->g, &u, &is_indexed))
             break;
     }
-    return false;
+    *out = plain;
+    return plain.type != NULL;
 }
 
 /* An instruction that copies several fields has an operation for each. Returns the address of the first. */

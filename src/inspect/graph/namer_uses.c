@@ -96,10 +96,23 @@ uint32_t use_maker(const struct graph *g, const struct use *u)
     return is_exact && !low_bytes(o->value ^ u->value, o->size < u->size ? o->size : u->size) ? u->label : 0;
 }
 
+/* Unoptimized Rust masks a bool whenever it moves one. */
+static bool masks_bool(const struct graph *g, uint32_t op)
+{
+    enum { AND_AL = 0x24, GROUP = 0x80, AND_REGISTER = 0xe0 };
+    const struct insn *insn = graph_insn(g, op);
+    uint8_t end[3];
+    if (g->op[op].size != 1 || insn->immediate != 1 ||
+        code_read(g->code, insn->pc + insn->length - sizeof end, end, sizeof end) != sizeof end)
+        return false;
+    const bool is_and = insn->length == 2 ? end[1] == AND_AL : end[0] == GROUP && (end[1] & ~7) == AND_REGISTER;
+    return is_and && (uint8_t)graph_op(g, g->op[op].input[0])->value == g->op[op].value;
+}
+
 bool use_back(const struct graph *g, struct use *u)
 {
     const uint32_t maker = use_maker(g, u);
-    if (!maker || g->op[maker].kind == OP_CONSTANT || g->op[maker].kind == OP_COMPUTE)
+    if (!maker || g->op[maker].kind == OP_CONSTANT || (g->op[maker].kind == OP_COMPUTE && !masks_bool(g, maker)))
         return false;
     *u = use_of_input(g, maker, 0);
     return true;

@@ -76,18 +76,19 @@ static void source_constants_add(struct namer *n, struct type *t)
 {
     const struct pclntab *table = &n->program->go->table;
     struct pclntab_function f;
-    const struct code_line *line;
+    struct code_line line = {0};
     char method[GO_NAME], package[GO_NAME];
     snprintf(method, sizeof method, "%s.String", strrchr(t->name, '.'));
     for (uint64_t i = 0; pclntab_function_at(table, i, &f); i++) {
         const char *name = pclntab_name(table, &f);
-        if (!text_ends(name, method) || !code_lines_at(n->g->code, f.entry, &line))
+        if (!text_ends(name, method) || !(line.file = pclntab_line(table, &f, f.entry, &line.line)))
             continue;
+        line.function = name;
         char *path = xstrndup(name, strlen(name) - strlen(method));
         go_package_name(path, package);
         free(path);
         if (text_starts(t->name, package) && t->name[strlen(package)] == '.')
-            file_constants_add(n->g->code, *line, t);
+            file_constants_add(n->g->code, line, t);
     }
 }
 
