@@ -61,7 +61,7 @@ static void places_find(struct anchors *a, const struct graph *g)
         } else if (f->origin && f->kind == RAFT_FACT_RECEIVED && at.first) {
             map_put(&seen, (uint64_t)f->node, (void *)(uintptr_t)at.first);
         }
-        if (at.frame && f->step.order)
+        if (at.frame && at.first < g->ops && f->step.order)
             *ARRAY_ADD(a->span, a->spans) = (struct step_span){at, f};
     }
     map_fini(&seen);
@@ -151,14 +151,33 @@ static int by_operation(const void *one, const void *other)
     return (int)(a->span.first - b->span.first) ?: (int)(a->fact - b->fact);
 }
 
+static bool is_loop(const struct anchors *a, const struct graph *g, uint32_t frame)
+{
+    return g->op[frame].flags & OP_IS_RESUMED ||
+           g->op[owner_of(a, frame)->last].event - g->op[frame].event > HANDLER_EVENTS;
+}
+
+/* A message is handled until its call returns, or until a loop goes back for the next one. */
+static uint32_t handling_end(const struct anchors *a, const struct graph *g, const struct why_span *s)
+{
+    const uint32_t last = owner_of(a, s->frame)->last;
+    uint32_t op = s->first;
+    if (op >= last || !is_loop(a, g, s->frame))
+        return last;
+    if (frame_of(g, op) != s->frame) /* A library read the message, and the program never looked at it. */
+        return op;
+    while (op < last && (g->op[op + 1].frame != s->frame || g->op[op + 1].kind == OP_ENTER ||
+                         graph_insn(g, op + 1)->pc >= graph_insn(g, s->first)->pc))
+        op++;
+    return op;
+}
+
 /* Widens the place of a fact to the outermost call that serves only its step. Nothing before a message handles it. */
 static void span_widen(const struct anchors *a, const struct graph *g, struct step_span *s)
 {
     for (uint32_t frame = s->span.frame; frame; frame = g->op[frame].frame) {
         const struct frame_owner *o = owner_of(a, frame);
-        const bool is_long =
-            g->op[frame].flags & OP_IS_RESUMED || g->op[o->last].event - g->op[frame].event > HANDLER_EVENTS;
-        if (o->step == SEVERAL || o->node == SEVERAL || is_long)
+        if (o->step == SEVERAL || o->node == SEVERAL || is_loop(a, g, frame))
             return;
         s->span = (struct why_span){frame, frame, o->last};
         if (s->fact->kind == RAFT_FACT_RECEIVED && s->fact->origin)
@@ -181,7 +200,8 @@ static void spans_join(struct anchors *a, const struct graph *g)
             continue;
 
         span_widen(a, g, &now);
-        if (is_same && common && owner_of(a, common)->node != SEVERAL) {
+        const bool is_one_call = is_same && common && (!is_loop(a, g, common) || now.span.first <= last->span.last);
+        if (is_one_call && owner_of(a, common)->node != SEVERAL) {
             last->span.frame = common;
             last->span.last = MAX(last->span.last, now.span.last);
             continue;
@@ -189,7 +209,7 @@ static void spans_join(struct anchors *a, const struct graph *g)
         if (last && last->span.first != last->span.frame && now.span.first > last->span.first)
             last->span.last = MIN(last->span.last, now.span.first - 1);
         if (now.fact->kind == RAFT_FACT_RECEIVED)
-            now.span.last = owner_of(a, now.span.frame)->last;
+            now.span.last = handling_end(a, g, &now.span);
         a->span[kept] = now;
         map_put(&open, task, &a->span[kept++]);
     }
