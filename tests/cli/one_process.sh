@@ -62,6 +62,7 @@ has '| .*(isCurrent || bug == "behind") {'
 # The voter's handler runs in the candidate's goroutine, and still has the voter's name.
 expect 0 "$drd" why behind.drd
 has "^ 1 scripted.go:$(line_of VOTE), .* n1@[0-9]*\.[0-9]*\$"
+has '^ 2 scripted.go:.*RequestVote (led to 1) '
 lacks ')\.RequestVote .* n[02]@'
 
 scene alone rivals

@@ -67,7 +67,7 @@ uint64_t origin_key(const struct raft_fact *f, uint64_t value[ANCHOR_FIELDS])
 static uint32_t register_find(struct action *a, const struct expr *x, uint8_t byte)
 {
     const struct tracer_stop *stop = a->hit->machine.stop;
-    uint32_t found = INSN_NO_REGISTER;
+    uint32_t found = ORIGIN_IN_MEMORY;
     for (uint32_t reg = 0; reg < RIP; reg++) {
         struct tracer_stop changed = *stop;
         struct value v;
@@ -84,7 +84,7 @@ static uint32_t register_find(struct action *a, const struct expr *x, uint8_t by
 
 static void memory_add(struct origins *o, enum anchor_field field, uint64_t address)
 {
-    *ARRAY_ADD(o->byte, o->bytes) = (struct origin_byte){field, INSN_NO_REGISTER, .address = address};
+    *ARRAY_ADD(o->byte, o->bytes) = (struct origin_byte){field, ORIGIN_IN_MEMORY, .address = address};
 }
 
 static void field_add(struct origins *o, struct action *a, enum anchor_field field, const struct expr *x)
@@ -96,8 +96,8 @@ static void field_add(struct origins *o, struct action *a, enum anchor_field fie
         v = list;
 
     const bool is_list = v.type->kind == TYPE_SEQUENCE;
-    const uint32_t reg = v.bytes ? register_find(a, x, *v.bytes) : INSN_NO_REGISTER;
-    if (reg != INSN_NO_REGISTER)
+    const uint32_t reg = v.bytes ? register_find(a, x, *v.bytes) : ORIGIN_IN_MEMORY;
+    if (reg != ORIGIN_IN_MEMORY)
         *ARRAY_ADD(o->byte, o->bytes) = (struct origin_byte){field, .reg = reg};
     if (v.bytes)
         return;

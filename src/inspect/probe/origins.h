@@ -2,9 +2,9 @@
 #ifndef DRD_PROBE_ORIGINS_H
 #define DRD_PROBE_ORIGINS_H
 
-#include "code/instruction.h"
 #include "probe/probe.h"
 
+#define ORIGIN_IN_MEMORY UINT32_MAX
 #define ORIGIN_RETURNS 256
 #define ORIGIN_ENTRY_BYTES 1024 /* of one hit; a batch of 64 entries has 256 */
 
@@ -35,7 +35,7 @@ enum anchor_field {
 /* One byte of a field. A field of several words has several. */
 struct origin_byte {
     enum anchor_field field;
-    uint32_t reg; /* INSN_NO_REGISTER: memory */
+    uint32_t reg; /* as DWARF numbers it, or ORIGIN_IN_MEMORY */
     uint64_t address;
     uint64_t entry; /* the index of the entry that has the field; else 0 */
 };

@@ -404,7 +404,8 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         good = hangs_conclude(c, run, wanted, e);
     if (good && c->verdict.exhaustion)
         wanted &= ~(unsigned)CONCLUSION_SOURCE;
-    if (good && (wanted & CONCLUSION_SOURCE) && !(wanted & CONCLUSION_QUIET))
+    const bool has_answer = (wanted & CONCLUSION_SOURCE) && !(wanted & CONCLUSION_QUIET);
+    if (good && has_answer)
         good = first_answer_conclude(c, run, e);
     if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))
         excerpts_load(&c->verdict.excerpts, s);
@@ -413,6 +414,8 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         add_parts(c, run, wanted);
     if (is_held && !store_commit(s, e))
         good = false;
+    if (good && has_answer && c->verdict.account)
+        first_answer_offer(c, run);
     if (good)
         old_releases_alias(c, run);
     if (good)

@@ -94,7 +94,7 @@ static void commands_add(struct diagnostic *d, const struct verdict *v, const ch
 {
     char run[PATH_MAX];
     text_shell_word(name, run, sizeof run);
-    if (v->first_answer && replays)
+    if (replays && first_answer_is_offered(d, v))
         command_add(d, "ask why", "drd why %s", run);
     if (d->evidence == CLAIM_POSSIBLE || !replays)
         search_add(d, v, run, replays);

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "explain/decision.h"
+#include "explain/exit_groups.h"
 #include "explain/first_question.h"
 #include "replay/stack.h"
 #include "store/redact.h"
@@ -12,7 +13,8 @@
 
 #define ANSWER_FACT "first_answer"
 
-enum question { OF_LOSS, OF_RULE, OF_CRASH, OF_STALL, QUESTIONS };
+/* The last question is only offered. */
+enum question { OF_LOSS, OF_RULE, OF_CRASH, OF_STALL, QUESTIONS, OF_FAILURE };
 
 struct first_answer {
     enum question question;
@@ -65,6 +67,27 @@ static bool answer_find(struct first_answer *a, struct why *w, const struct conc
     return !e.exit_code && w->graphs;
 }
 
+/* A failed check and an exit have an answer if their process has followed code. */
+void first_answer_offer(struct conclusion *c, const struct conclusion_run *run)
+{
+    struct verdict *v = &c->verdict;
+    const struct failure_item *item = c->item ?: c->failure.item;
+    const struct exit_groups *exits = v->account->exits;
+    if (v->first_answer || decision_witness(v) || !c->failure.failed || (item && failure_is_go_timeout(item)))
+        return;
+
+    uint32_t process = exits && exits->count ? exits->item[0].first->process->number : c->failure.crash.process;
+    process = item && item->line ? item->process : process;
+    if (!process || !store_has(run->store, STORE_STREAMS))
+        return;
+
+    struct drd_error ignored = {0};
+    struct code *code = code_open(run->store, run->process, run->processes, process, NULL, &ignored);
+    if (code)
+        v->first_answer = xmemdup(&(struct first_answer){.question = OF_FAILURE}, sizeof *v->first_answer);
+    code_close(code);
+}
+
 bool first_answer_conclude(struct conclusion *c, const struct conclusion_run *run, struct drd_error *e)
 {
     struct verdict *v = &c->verdict;
@@ -78,7 +101,7 @@ bool first_answer_conclude(struct conclusion *c, const struct conclusion_run *ru
     const bool may_ask = is_read && c->model->nodes && store_has(run->store, STORE_STREAMS);
     if (!answer_load(a, run->store, key) && may_ask && answer_find(a, &w, c))
         answer_store(a, run->store, key);
-    if (a->answer.rows || (a->question == OF_LOSS && a->answer.notes))
+    if (a->answer.rows || a->answer.notes)
         v->first_answer = a;
     else
         first_answer_free(a);
@@ -131,18 +154,27 @@ void first_answer_describe(struct diagnostic *d, const struct verdict *v)
     const enum question question = v->first_answer->question;
     const struct why_answer *a = &v->first_answer->answer;
     const bool is_rule_shown = v->cause.rule_break && d->class == v->cause.rule_break->class;
+    const bool has_start = question == OF_CRASH || (question == OF_RULE && is_rule_shown && v->visit.process);
     const struct why_row *row = a->row;
     if (question == OF_LOSS && is_rule_shown && a->notes) {
         diagnostic_note(d, NOTE_HARM, "%s", a->note[0]);
-    } else if (a->rows && (question == OF_STALL || is_rule_shown) && row->role == WHY_TURNED_AWAY) {
+    } else if (a->rows && (question != OF_RULE || is_rule_shown) && row->role == WHY_TURNED_AWAY) {
         row_describe(d, row, "turned away at this line, last at", false);
-    } else if (question == OF_CRASH || (question == OF_RULE && is_rule_shown && v->visit.process)) {
+    } else if (a->rows && a->view == WHY_TRAIL && has_start) {
         while (row < a->row + a->rows && (row->role == WHY_PASSED || shows_function(d, &row->place)))
             row++;
         if (row < a->row + a->rows)
             row_describe(d, row,
-                         question == OF_CRASH ? "the crash depended on this line, at"
+                         question == OF_CRASH ? "the failure depended on this line, at"
                                               : "the decision depended on this line, at",
                          true);
     }
+}
+
+bool first_answer_is_offered(const struct diagnostic *d, const struct verdict *v)
+{
+    const struct first_answer *a = v->first_answer;
+    if (a && a->question == OF_FAILURE)
+        return d->evidence == CLAIM_POSSIBLE;
+    return a && (a->answer.rows || a->question == OF_LOSS);
 }

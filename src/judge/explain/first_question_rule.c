@@ -76,10 +76,13 @@ static bool is_the_change(const struct fact_anchor *f, const struct fact_anchor 
     case ANCHOR_TERM: return is_of_term;
     case ANCHOR_COMMIT:
         return seen->kind == RAFT_FACT_COMMIT ? f->value[field] == seen->value[field] : f->value[field] >= b->index;
-    case ANCHOR_LOG:
-        return (f->step.order == seen->step.order ||
-                (!f->at.order && (f > seen) == (seen->kind == RAFT_FACT_RECEIVED))) &&
-               f->value[field] + (f->kind == RAFT_FACT_TRUNCATE) == b->index;
+    case ANCHOR_LOG: {
+        const bool is_at_index = f->value[field] + (f->kind == RAFT_FACT_TRUNCATE) == b->index;
+        if (f->at.order)
+            return f->step.order == seen->step.order &&
+                   (is_at_index || (b->class == RAFT_T10 && f->kind == RAFT_FACT_TRUNCATE));
+        return is_at_index && (f > seen) == (seen->kind == RAFT_FACT_RECEIVED);
+    }
     default: return false;
     }
 }

@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <sys/stat.h>
 
 #include "protocol/probed.h"
 #include "util/alloc.h"
@@ -100,11 +101,15 @@ static bool origins_load(struct origins *o, const char *path)
     return is_read;
 }
 
-/* The name of the cached file depends on the facts, because another probe file gives other origins. */
+/* The name of the cached file depends on the facts and on this build, since another probe file or build gives other
+ * origins. */
 static void origins_get(struct anchors *a, const struct why *w, const struct graph_request *r)
 {
     struct origins *o = &a->origins;
-    uint64_t key = map_pair_key(map_pair_key(r->from, r->until), r->number);
+    struct stat own = {0};
+    stat("/proc/self/exe", &own);
+    const uint64_t part[] = {r->from, r->until, r->number, (uint64_t)own.st_mtime, (uint64_t)own.st_size};
+    uint64_t key = map_key(part, sizeof part);
     for (size_t i = 0; i < a->count; i++)
         key = map_pair_key(key + a->item[i].at.time, a->item[i].key);
     char *path = w->cache ? xasprintf("%s/origins-%" PRIx64, w->cache, key) : NULL;
@@ -176,7 +181,7 @@ static void taps_set(struct anchors *a, struct graph_request *r)
         struct graph_tap tap = {o->visit.pc, o->visit.event, (uint32_t)o->visit.number, .reg = INSN_NO_REGISTER};
         a->tap[all->bytes + i] = tap;
         for (size_t k = o->first_byte; k < o->first_byte + o->bytes; k++) {
-            tap.reg = all->byte[k].reg;
+            tap.reg = all->byte[k].reg < RIP ? all->byte[k].reg : INSN_NO_REGISTER;
             tap.address = all->byte[k].address;
             a->tap[k] = tap;
         }

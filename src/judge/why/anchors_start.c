@@ -4,6 +4,7 @@
 
 #include "why/not.h"
 
+#define STEP_EVENTS 1000   /* A step that waits for its disk lasts many events. */
 #define MARK_DISTANCE 2000 /* operations; a mark follows its change closely */
 
 static const struct field_name {
@@ -56,7 +57,12 @@ const struct fact_anchor *anchors_find(struct why *w, const struct step_at *at, 
                                        struct drd_error *e)
 {
     const struct fact_anchor *all;
-    *g = why_graph_at(w, at->process, at->sequence, e);
+    uint64_t end = at->sequence;
+    for (size_t i = 0, count = anchors_facts(w, at->process, &all); i < count; i++) {
+        if (all[i].step.order == at->order && all[i].at.sequence < at->sequence + STEP_EVENTS)
+            end = all[i].at.sequence;
+    }
+    *g = why_graph_at(w, at->process, end, e);
     for (size_t i = *g ? anchors_list(*g, &all) : 0; i-- > 0;) {
         if (all[i].at.order == at->order)
             return &all[i];
@@ -131,6 +137,7 @@ uint32_t anchors_write_start(struct why_start *start, uint32_t write, enum ancho
 {
     start->statement = LABEL_OP(write);
     start->line = why_line_of(start->graph, write);
+    start->is_decision = !has_history(field);
     if (has_history(field))
         value_add(start, write);
     return start->statement;
@@ -164,6 +171,7 @@ uint32_t anchors_start(struct why_start *start, const struct fact_anchor *f, enu
     start->line = maker ? NULL : why_line_of(g, shown);
     *is_made =
         f->kind != RAFT_FACT_RECEIVED && (maker || (f->origin ? !f->origin->is_sampled : f->source == ANCHOR_OF_MARK));
+    start->is_decision = !start->values && *is_made;
     return maker && *is_made ? maker : shown;
 }
 

@@ -72,6 +72,7 @@ struct home {
     uint64_t address, size;
     uint32_t first, last;
     int node;
+    bool has_message; /* Rust makes a node on the stack, and moves it before it runs. */
 };
 
 static struct home *homes_find(const struct anchors *a, const struct graph *g, size_t *count)
@@ -87,13 +88,18 @@ static struct home *homes_find(const struct anchors *a, const struct graph *g, s
             if (home[k].last != UINT32_MAX || (!is_here && !is_its))
                 continue;
             is_known |= is_here && is_its;
+            home[k].has_message |= is_here && is_its && f->type;
             is_new = true;
             if (is_here != is_its || f->kind == RAFT_FACT_STOP)
                 home[k].last = f->moment.next;
         }
         if (!is_known)
-            *ARRAY_ADD(home, *count) = (struct home){f->origin->node_address, f->origin->node_size,
-                                                     is_new ? f->moment.next : 0, UINT32_MAX, f->node};
+            *ARRAY_ADD(home, *count) = (struct home){f->origin->node_address,
+                                                     f->origin->node_size,
+                                                     is_new ? f->moment.next : 0,
+                                                     UINT32_MAX,
+                                                     f->node,
+                                                     f->type};
     }
     return home;
 }
@@ -113,7 +119,9 @@ static void owners_find(struct anchors *a, const struct graph *g)
         }
         now->last = i;
         for (size_t k = 0; k < homes && op->flags & (OP_LOADS | OP_STORES); k++) {
-            if (op->address - home[k].address < home[k].size && i >= home[k].first && i < home[k].last)
+            const bool is_inside =
+                op->address - home[k].address < home[k].size && i >= home[k].first && i < home[k].last;
+            if (is_inside && (home[k].has_message || !(op->flags & OP_ON_STACK)))
                 evidence_add(&now->node, (uint64_t)home[k].node + 1);
         }
     }

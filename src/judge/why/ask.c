@@ -20,7 +20,8 @@ static void line_answer(struct why_graph *g, const struct call_level *at, uint32
 {
     char step[STEP_NAME_SIZE];
     const struct op *o = graph_op(g->graph, op);
-    const struct why_start start = {g, {o->kind == OP_BRANCH ? o->input[0] : op}, 1, at->op, at->line, true};
+    const struct why_start start = {
+        g, {o->kind == OP_BRANCH ? o->input[0] : op}, 1, at->op, at->line, .is_asked = true};
     snprintf(a->title, sizeof a->title, "%s:%u ran at %s", text_base_name(at->line->file), at->line->line,
              anchors_step_name(g, op, step));
     why_trail(&start, a);
@@ -201,7 +202,7 @@ bool ask_word(struct why *w, const struct why_subject *subject, const char *word
     if (at.op) {
         char step[STEP_NAME_SIZE];
         snprintf(a->title, sizeof a->title, "%s was last set at %s", word, anchors_step_name(g, at.op, step));
-        why_trail(&(struct why_start){g, {at.op}, 1, at.op, at.line, true}, a);
+        why_trail(&(struct why_start){g, {at.op}, 1, at.op, at.line, .is_asked = true}, a);
         return true;
     }
     at = last_find(&s, function_match);

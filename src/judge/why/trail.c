@@ -312,7 +312,8 @@ static void start_add(struct trail *t, const struct why_start *start)
         trail_lead_add(t, LEAD_VALUE, strand_aside(s, i > 1), start->value[i]);
     const bool has_values = start->values || (start->line && s.graph->graph->op[statement].kind == OP_BRANCH);
     if (start->line) {
-        trail_line_follow(t, s, statement, start->line);
+        if (!start->is_decision)
+            trail_line_follow(t, s, statement, start->line);
         statement = s.graph->graph->op[statement].control;
     }
     s.turn += has_values; /* A value that has the same guards shows them as its own. */

@@ -73,7 +73,8 @@ struct why_start {
     uint32_t statement; /* an operation, or the `control` of a moment, whose guards count; may be 0 */
     /* Optional: a line of `statement` or of a caller. It is the first row, and all that it used is followed. */
     const struct code_line *line;
-    bool is_asked; /* The user chose that line. */
+    bool is_asked;    /* The user chose that line. */
+    bool is_decision; /* The line should not have run, so only its guards are followed. */
 };
 
 void why_trail(const struct why_start *start, struct why_answer *a);
