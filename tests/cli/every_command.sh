@@ -55,7 +55,7 @@ prints 0 'drd.gc/' gc --json --keep 1
 prints 0 'drd.fsck/' fsck --json good
 
 # These commands need more set-up, and have quick tests of their own.
-for pair in autopsy:autopsy_logs fault:fault_kill merge:merge whatif:whatif_go; do
+for pair in autopsy:autopsy_logs fault:fault_kill merge:merge whatif:whatif_go why:why; do
     grep -q '^# long: ' "$here/${pair#*:}.sh" || echo "${pair%:*}" >>covered
 done
 prints 0 '^  explain ' help --all

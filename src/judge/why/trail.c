@@ -74,7 +74,10 @@ struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role
     const struct lead *known = map_get(&t->firsts, line_key(l->line));
     if (!known || known->at.turn > s->turn) {
         map_put(&t->firsts, line_key(l->line), l);
-        s->turn += 1u << s->asides;
+        /* A load says little without the store before it, so both share a turn. */
+        const bool is_load =
+            role == WHY_PASSED && (s->graph->graph->op[op].flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS;
+        s->turn += is_load ? 0 : 1u << s->asides;
     } else if (graph_op(known->at.graph->graph, known->label)->visit != graph_op(s->graph->graph, op)->visit &&
                role == WHY_STORED) {
         *s = strand_aside(*s, 1);

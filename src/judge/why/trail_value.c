@@ -325,7 +325,8 @@ static bool hop_walk(struct walk *w)
         }
         const struct lead *row = w->trail->lead[s->parent];
         const bool has_row = row->label == op && !row->is_done && row->line == calls.level[calls.depth - 1].line;
-        if (has_row && !s->is_history && op_decides(s->graph, guard) && is_chosen(s->graph->graph, op, use))
+        const bool is_current = !s->is_history && !is_bulk(s->graph->graph, op);
+        if (has_row && is_current && op_decides(s->graph, guard) && is_chosen(s->graph->graph, op, use))
             trail_lead_add(w->trail, LEAD_GUARDS, strand_aside(*s, role == WHY_PASSED ? 2 : 1), guard);
     }
     if (w->argument)

@@ -141,7 +141,7 @@ static void help_shows_only_the_main_commands(void **state)
         snprintf(line, sizeof line, "\n  %s ", cmd_table[i]->name);
         shown += strstr(out, line) != NULL;
     }
-    assert_int_equal(shown, 8);
+    assert_int_equal(shown, 9);
     assert_non_null(strstr(out, "\n  catch "));
     assert_non_null(strstr(out, "drd help --all"));
 }
