@@ -96,7 +96,7 @@ bool ask_step(struct why *w, const struct why_subject *subject, struct why_answe
             calls_at(g->graph, g->graph->call[i].at.control, &calls);
     }
     if (!calls.depth)
-        return error_set(e, DRD_EXIT_NOTHING, "no code that DRD follows made this event; drd log lists the steps");
+        return error_set(e, DRD_EXIT_NOTHING, "this event is no step; name a step of drd log, or use drd why step ROW");
     call_answer(g, &calls.level[calls.depth - 1], false, a);
     return true;
 }
@@ -200,8 +200,9 @@ bool ask_word(struct why *w, const struct why_subject *subject, const char *word
         return place_answer(s, colon, a, e);
     struct call_level at = last_find(&s, store_match);
     if (at.op) {
-        char step[STEP_NAME_SIZE];
-        snprintf(a->title, sizeof a->title, "%s was last set at %s", word, anchors_step_name(g, at.op, step));
+        char step[STEP_NAME_SIZE], name[STEP_NAME_SIZE] = "";
+        namer_location(g->namer, at.op, name, sizeof name); /* Several structs may have such a field. */
+        snprintf(a->title, sizeof a->title, "%s was last set at %s", name, anchors_step_name(g, at.op, step));
         why_trail(&(struct why_start){g, {at.op}, 1, at.op, at.line, .is_asked = true}, a);
         return true;
     }

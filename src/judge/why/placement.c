@@ -63,8 +63,12 @@ bool placement_holds(struct why_graph *g, enum why_role role, uint32_t op, const
     const char *text = code_text(g->graph->code, line);
     const struct op *o = &g->graph->op[op];
     const bool is_of_callee = !lines_are_equal(why_line_of(g, op) ?: line, line);
-    if ((role != WHY_PASSED && role != WHY_COMPUTED) || o->kind == OP_CALL || is_of_callee || !*text)
+    if ((role != WHY_PASSED && role != WHY_COMPUTED) || o->kind == OP_CALL || is_of_callee)
         return true;
+    /* Without the source, a move counts only if it reads state or fills a struct of the use's caller. */
+    if (!*text)
+        return role == WHY_COMPUTED || !use || (o->flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS ||
+               (o->flags & OP_STORES && g->graph->op[use].frame != o->frame);
 
     const enum way way = way_find(g->graph, op, use);
     if (way == WAY_SAME_LINE && !text_is_case(text) && (role == WHY_COMPUTED || g->graph->op[use].kind != OP_MOVE))
