@@ -58,6 +58,15 @@ fi
 if [ -n "$all" ]; then quick_build=OFF; else quick_build=ON; fi
 step "Configure $build" build_configure "$build" $quick_build
 step "Build in $build" build_targets "$build" $targets
+if [ -n "$all" ]; then
+    # What the sanitizers add to the code makes gcc warn of what is not there: no -Werror from outside.
+    (
+        unset CFLAGS
+        step "Configure $build-asan" build_configure "$build-asan" OFF -DDRD_ASAN=ON -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-Og -g1'
+    )
+    # This build gets only the time that the tests leave idle. The step below repeats any error.
+    chrt --idle 0 cmake --build "$build-asan" -j"$jobs" --target checked >/dev/null 2>&1 &
+fi
 tests "$build" "$@" || failed="$failed tests"
 slowest "$build/tests.log"
 
@@ -65,9 +74,7 @@ if [ -n "$all" ]; then
     # The README's other command. It builds in the same directory, so it cannot run beside the tests.
     step "Quickstart" sh tests/tools/quickstart_check.sh "$build"
 
-    # What the sanitizers add to the code makes gcc warn of what is not there: no -Werror from outside.
-    unset CFLAGS
-    step "Configure $build-asan" build_configure "$build-asan" OFF -DDRD_ASAN=ON -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-Og -g1'
+    wait
     step "Build with sanitizers in $build-asan" build_targets "$build-asan" checked
     # Leaks at exit are a finding too; libraries of others are not ours to judge.
     ASAN_OPTIONS=detect_leaks=1 tests "$build-asan" -L 'unit|fuzz|world' -LE style || failed="$failed sanitizers"

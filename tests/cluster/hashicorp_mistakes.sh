@@ -10,7 +10,7 @@ for class in ${CLASSES:-T04 T05 T09 T14 T15 T16 T24}; do
     run=$dir/$class.drd
     record "$run" env MISTAKE="$class" sh "$cluster/workload/hashicorp_mistake.sh"
     [ "$recorded" -eq 0 ] || { cat "$run.said" >&2; fail "$class ended with status $recorded"; }
-    explain "$run" 1
+    explain "$run" 1 --no-source
     grep -m 1 "^CAUSE.*\[$class," "$run.explained" || { cat "$run.explained" >&2; fail "$class is not the cause"; }
     rm "$run"*
 done

@@ -123,10 +123,10 @@ replay() {
     "$drd" replay "$1" >"$1.replayed" 2>&1 || { tail -n 30 "$1.replayed" >&2; fail "replay of $(basename "$1" .drd)"; }
 }
 
-# explain RUN STATUS: 0 no violation, 1 violated; what it says is in RUN.explained.
+# explain RUN STATUS [OPTION]: 0 no violation, 1 violated; what it says is in RUN.explained.
 explain() {
     judged=0
-    "$drd" explain "$1" >"$1.explained" 2>&1 || judged=$?
+    "$drd" explain ${3:+"$3"} "$1" >"$1.explained" 2>&1 || judged=$?
     [ "$judged" -eq "$2" ] || { cat "$1.explained" >&2; fail "explain ended with $judged, not $2"; }
 }
 
