@@ -23,6 +23,7 @@ struct diff_options {
     size_t nodes;
     uint32_t ignored;        /* bits of enum diff_kind that are left out */
     unsigned fields;         /* of enum diff_field that are not compared */
+    bool are_twins;          /* Nothing differs by chance, so a node that lags behind is a difference that matters. */
 };
 
 enum diff_match {

@@ -11,7 +11,10 @@
 
 struct diff_event *gather_emit(const struct gather *at, enum diff_kind kind)
 {
-    return run_emit(at->run, at->index, kind, at->fact->process, at->fact->sequence, at->fact->time);
+    const struct raft_fact *f = at->fact;
+    struct diff_event *event = run_emit(at->run, at->index, kind, f->process, f->sequence, f->time);
+    event->part = f->part;
+    return event;
 }
 
 /* --- content --- */

@@ -111,10 +111,12 @@ static bool is_member(const struct diff_run *r, size_t node, const struct raft_p
 
 void diff_run_shorten(struct diff_run *r, const struct raft_model *m)
 {
-    for (size_t i = 0; i < r->nodes && m->short_names.count; i++) {
+    for (size_t i = 0; i < r->nodes; i++) {
         for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
             const char *name = is_member(r, i, p) ? m->node[p->node].name : NULL;
             const char *short_name = name ? short_names_of(&m->short_names, name) : NULL;
+            if (name)
+                r->node[i].member = p->node;
             if (short_name != name)
                 text_copy(short_name, r->node[i].short_name, sizeof r->node[i].short_name);
         }

@@ -45,7 +45,7 @@ size_t diff_run_node(const struct diff_run *r, const char *name)
 
 void run_node_init(struct diff_node *n, const char *name, const char *program)
 {
-    *n = (struct diff_node){.role = -1};
+    *n = (struct diff_node){.role = -1, .member = -1};
     text_copy(name, n->name, sizeof n->name);
     text_copy(program, n->program, sizeof n->program);
     n->trigger.sequence = UINT64_MAX;
@@ -89,7 +89,7 @@ static bool processes_init(struct diff_run *r)
             return false;
     }
     r->outside = r->nodes++;
-    r->node[r->outside] = (struct diff_node){.name = "the test", .raft = true, .log = SPILL_INIT};
+    r->node[r->outside] = (struct diff_node){.name = "the test", .member = -1, .raft = true, .log = SPILL_INIT};
     pages_init(&r->node[r->outside].sparse, sizeof(struct diff_entry));
     qsort_r(r->ends, r->processes, sizeof *r->ends, by_end, (void *)(uintptr_t)r->process);
     return true;

@@ -53,7 +53,7 @@ struct diff_event {
     uint64_t content;   /* digest of what is appended, applied, asked or told */
     uint64_t trigger;   /* event of the message that the node received last; UINT64_MAX none */
     uint64_t trigger_term;
-    uint32_t process;
+    uint32_t process, part; /* with `sequence`, the name of its fact */
     uint32_t text;      /* offset in diff_run.text; 0: "" */
     uint32_t time;      /* in 0.1 ms since the run began */
     uint32_t again;     /* events behind `sequence`: where the same is told once more, by a mark; 0: nowhere */
@@ -71,6 +71,7 @@ struct diff_entry {
 struct diff_node {
     char name[RAFT_NODE_NAME], program[RAFT_NODE_NAME];
     char short_name[SHORT_NAME_SIZE]; /* for people; "": it has none */
+    int member;                /* in raft_model.node; -1: none */
     bool raft;                 /* it shows facts of Raft */
     bool disk;                 /* by files, too */
     /* Probes tell several nodes of a process apart (inner.c). The first of them is the process's own diff_node. */

@@ -1,0 +1,25 @@
+/* How two runs were made: their seeds, builds and plans. inputs.h compares what their processes were given. */
+#ifndef DRD_DIFF_SETUP_H
+#define DRD_DIFF_SETUP_H
+
+#include "diff/inputs.h"
+
+enum diff_builds { DIFF_BUILDS_UNKNOWN, DIFF_BUILDS_SAME, DIFF_BUILDS_DIFFER };
+
+struct diff_setup {
+    bool is_simulated[2];
+    uint64_t seed[2];
+    bool are_twins; /* Both are simulated from one start with one seed, so they do not differ by chance. */
+
+    enum diff_builds builds;
+    char *program[2]; /* the path of the first program, library or class file that differs; may be NULL */
+
+    /* The lines that only this run's plan or fault model has, as a plan file has them. */
+    char **step[2];
+    size_t steps[2];
+};
+
+void diff_setup_read(struct diff_setup *s, const struct inputs_run run[2]);
+void diff_setup_fini(struct diff_setup *s);
+
+#endif

@@ -1,0 +1,19 @@
+/* The command that finds the commit between the builds of two twins. */
+#ifndef DRD_CLI_DIFF_BISECT_H
+#define DRD_CLI_DIFF_BISECT_H
+
+#include "cli/run_view.h"
+#include "diff/setup.h"
+#include "explain/run_end.h"
+
+struct bisection {
+    const char *label; /* "find the commit" */
+    char *command;     /* one line, quoted for a shell; NULL: no command can tell these builds apart */
+    char *note;        /* what the user must do first, in at most two rows; may be NULL */
+};
+
+struct bisection bisection_make(const struct run_view *const run[2], const struct run_end *const end[2],
+                                const struct diff_setup *setup);
+void bisection_fini(struct bisection *b);
+
+#endif
