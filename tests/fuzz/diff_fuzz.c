@@ -165,7 +165,7 @@ static void fuzz_runs(struct bytes *b)
     half = (struct bytes){b->at + (b->end - b->at) / 2, b->end};
     run_take(&half, process, 4, &run[1]);
     for (int other = 0; other < 2; other++) {
-        diff_check(&run[0], &run[other], words, sizeof words);
+        diff_check(&run[0], &run[other], false, words, sizeof words);
         diff_init(&d, &run[0], &run[other], &options);
         if (!other && (d.first.any || d.lanes))
             abort(); /* a run differs from itself */

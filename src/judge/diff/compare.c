@@ -8,6 +8,7 @@
 
 #include "diff/align.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 enum lane { LANE_LIFE, LANE_FAULT, LANE_ELECTION, LANE_TERM, LANE_LOG, LANE_COMMIT, LANE_APPLY, LANE_CLIENT, LANE_RESULT, LANE_SNAPSHOT,
             LANE_STATE, LANE_MEMBERS, LANE_MESSAGE };
@@ -59,23 +60,33 @@ static uint64_t text_label(const char *text)
     return XXH3_64bits(text, strlen(text));
 }
 
+uint64_t diff_node_label(const struct diff *d, int side, size_t node)
+{
+    const bool has_name_in_a = side && d->back[node] != ALIGN_NONE;
+    return text_label(has_name_in_a ? d->run[0]->node[d->back[node]].name : d->run[side]->node[node].name);
+}
+
 uint64_t diff_peer_label(const struct diff *d, int side, uint16_t peer)
 {
-    return peer == DIFF_NO_PEER ? 0 : text_label(diff_run_peer_key(d->run[side], peer));
+    if (peer == DIFF_NO_PEER)
+        return 0;
+    const int node = d->run[side]->peer[peer].node;
+    return node < 0 ? text_label(d->run[side]->peer[peer].id) : diff_node_label(d, side, (size_t)node);
 }
 
 /* Ids separated by blanks, as the nodes that they stand for, in no order. */
-static uint64_t members_label(const struct diff_run *r, const char *text)
+static uint64_t members_label(const struct diff *d, int side, const char *text)
 {
+    const struct diff_run *r = d->run[side];
     uint64_t label = 0;
     for (const char *p = text; *p;) {
         size_t length = strcspn(p, " |*");
-        const char *name = NULL;
+        uint64_t name = 0;
         for (size_t i = 0; i < r->peers && length && !name; i++) {
             if (strlen(r->peer[i].id) == length && !strncmp(r->peer[i].id, p, length))
-                name = diff_run_peer_key(r, (uint16_t)i);
+                name = diff_peer_label(d, side, (uint16_t)i);
         }
-        label += (name ? text_label(name) : XXH3_64bits(p, length)) * (p[length] == '*' ? 3 : 1);
+        label += (name ? name : XXH3_64bits(p, length)) * (p[length] == '*' ? 3 : 1);
         p += length;
         p += strspn(p, " |*");
     }
@@ -97,9 +108,9 @@ static uint64_t content_label(const struct diff *d, int side, const struct diff_
     if (event->kind == DIFF_APPEND && event->type == 'm' && event->term == 1)
         return members_count(text);
     if ((event->kind == DIFF_APPEND && event->type == 'm') || event->kind == DIFF_MEMBERS)
-        return members_label(d->run[side], text);
+        return members_label(d, side, text);
     if (event->kind == DIFF_SNAPSHOT)
-        return event->content + members_label(d->run[side], text);
+        return event->content + members_label(d, side, text);
     if (event->kind == DIFF_RECOVERED)
         return event->content + event->type + diff_term_label(d, side, event->last);
     if (event->kind == DIFF_APPEND)
@@ -243,9 +254,18 @@ static bool has_counterpart(const struct diff *d, const struct diff_lane *lane, 
     return false;
 }
 
+/* What a node does, as opposed to what reaches it. */
+static bool is_decision(const struct diff_event *event)
+{
+    const bool is_change = event->kind >= DIFF_TERM && event->kind <= DIFF_APPLY && event->type != DIFF_STATE;
+    return is_change || (event->kind == DIFF_MESSAGE && event->flags & DIFF_SENT);
+}
+
 bool diff_matters(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap, int side, size_t at)
 {
     const struct diff_event *event = diff_event(d, side, &lane->list[side].item[at]);
+    if (d->options.are_twins && is_decision(event))
+        return true;
     if (d->matched[side][lane->list[side].item[at].event] == DIFF_MOVED)
         return false;
     switch (event->kind) {
@@ -319,7 +339,7 @@ static bool gap_matters(const struct diff *d, const struct diff_lane *lane, cons
             if (i % DIFF_ITEMS == 0)
                 diff_drop(d);
             if (diff_matters(d, lane, gap, side, i))
-                return !gap_late(d, lane, gap);
+                return d->options.are_twins || !gap_late(d, lane, gap);
         }
     }
     return false;
@@ -359,9 +379,12 @@ static size_t lane_of(const struct diff *d, int side, const struct diff_event *e
 bool diff_event_is_wanted(const struct diff *d, const struct diff_run *r, const struct diff_event *event)
 {
     const struct diff_node *n = &r->node[event->node];
+    const int side = r != d->run[0];
+    const size_t other = (side ? d->back : d->pair)[event->node];
+    const struct diff_node *paired = other == ALIGN_NONE ? n : &d->run[!side]->node[other];
     bool named = d->options.nodes == 0;
     for (size_t i = 0; i < d->options.nodes; i++)
-        named |= diff_node_is(n, d->options.node[i]);
+        named |= diff_node_is(n, d->options.node[i]) || diff_node_is(paired, d->options.node[i]);
     return n->raft && named && !(d->options.ignored >> event->kind & 1);
 }
 
@@ -589,7 +612,7 @@ static void lane_compare(struct diff *d, const struct sorted *sorted, size_t a, 
     for (int side = 0; side < 2; side++)
         lane.list[side] = list_of(d, side, &sorted[side], lane.node[side], number);
     lane_align(d, &lane);
-    if (number == LANE_ELECTION || number == LANE_TERM)
+    if (!d->options.are_twins && (number == LANE_ELECTION || number == LANE_TERM))
         lane_moved(d, &lane);
     if (!lane.gaps)
         return;
@@ -708,18 +731,43 @@ static void lanes_judge(struct diff *d)
 
 /* --- all of it --- */
 
-static void nodes_pair(struct diff *d)
+enum likeness { SAME_NAME, SAME_BUT_PROGRAM, SAME_BUT_ID, LIKENESSES };
+
+/* A name such as "old.test#1/0" begins with the file name of a build, and may end with a random id. */
+static bool are_alike(const struct diff_node *a, const struct diff_node *b, enum likeness likeness)
 {
-    size_t n = d->run[0]->nodes, m = d->run[1]->nodes;
-    d->pair = xcalloc(n, sizeof *d->pair);
-    d->back = xcalloc(m, sizeof *d->back);
-    for (size_t i = 0; i < m; i++)
-        d->back[i] = ALIGN_NONE;
-    for (size_t i = 0; i < n; i++) {
-        size_t other = d->run[0]->node[i].raft ? diff_run_node(d->run[1], d->run[0]->node[i].name) : m;
-        d->pair[i] = other < m ? other : ALIGN_NONE;
-        if (other < m)
-            d->back[other] = i;
+    const char *x = a->name + strcspn(a->name, "#/"), *y = b->name + strcspn(b->name, "#/");
+    if (likeness == SAME_NAME || *x != '#')
+        return text_is(a->name, b->name);
+    if (likeness == SAME_BUT_PROGRAM)
+        return text_is(x, y);
+    const bool have_long_ids = strlen(a->self) >= DIFF_RANDOM_ID && strlen(b->self) >= DIFF_RANDOM_ID;
+    return have_long_ids && a->group == b->group && !strncmp(x, y, strcspn(x, "/") + 1);
+}
+
+static size_t *unpaired_create(size_t nodes)
+{
+    size_t *pair = xcalloc(nodes, sizeof *pair);
+    for (size_t i = 0; i < nodes; i++)
+        pair[i] = ALIGN_NONE;
+    return pair;
+}
+
+/* Nodes that are equally alike pair in their order. */
+static void nodes_pair(struct diff *d, const struct diff_run *a, const struct diff_run *b)
+{
+    d->pair = unpaired_create(a->nodes);
+    d->back = unpaired_create(b->nodes);
+    for (enum likeness likeness = SAME_NAME; likeness < LIKENESSES; likeness++) {
+        for (size_t i = 0; i < a->nodes; i++) {
+            for (size_t j = 0; j < b->nodes && d->pair[i] == ALIGN_NONE; j++) {
+                const bool may_pair = a->node[i].raft && b->node[j].raft && d->back[j] == ALIGN_NONE;
+                if (may_pair && are_alike(&a->node[i], &b->node[j], likeness)) {
+                    d->pair[i] = j;
+                    d->back[j] = i;
+                }
+            }
+        }
     }
 }
 
@@ -731,8 +779,9 @@ void diff_init(struct diff *d, struct diff_run *a, struct diff_run *b, const str
         spill_reserve(&d->marks[side], d->run[side]->events + 1);
         d->matched[side] = d->marks[side].base;
     }
-    nodes_pair(d);
-    diff_terms_match(d);
+    nodes_pair(d, a, b);
+    if (!options->are_twins)
+        diff_terms_match(d);
     elections_make(d, 0);
     elections_make(d, 1);
     lanes_compare(d);
@@ -759,28 +808,29 @@ void diff_fini(struct diff *d)
     *d = (struct diff){.lanes = 0};
 }
 
-enum diff_problem diff_check(const struct diff_run *a, const struct diff_run *b, char *words, size_t size)
+enum diff_problem diff_check(const struct diff_run *a, const struct diff_run *b, bool are_twins, char *words, size_t size)
 {
-    size_t in_a = 0, in_b = 0, common = 0;
-    for (size_t i = 0; i < b->nodes; i++)
-        in_b += b->node[i].raft && i != b->outside;
-    for (size_t i = 0; i < a->nodes; i++) {
-        const struct diff_node *n = &a->node[i];
-        if (i == a->outside)
-            continue;
-        size_t other = n->raft ? diff_run_node(b, n->name) : b->nodes;
-        in_a += n->raft;
-        if (other == b->nodes || !b->node[other].raft)
-            continue;
-        common++;
-        if (strcmp(n->program, b->node[other].program) != 0) {
-            snprintf(words, size, "different programs: %s runs %s in the first and %s in the second", n->name, n->program,
-                     b->node[other].program);
-            return DIFF_OTHER_PROGRAMS;
-        }
+    const bool in_a = diff_run_has_raft(a), in_b = diff_run_has_raft(b);
+    if (!in_a || !in_b) {
+        snprintf(words, size, "no Raft in %s: DRD recognized no Raft message, log file or instrumentation",
+                 in_a ? "the second run" : in_b ? "the first run" : "both runs");
+        return DIFF_NO_RAFT;
     }
-    snprintf(words, size, in_a && in_b ? "they have no node name in common"
-                                       : "no Raft in %s: DRD recognized no Raft message, log file or instrumentation",
-             in_a ? "the second run" : in_b ? "the first run" : "both runs");
-    return !in_a || !in_b ? DIFF_NO_RAFT : common ? DIFF_COMPARABLE : DIFF_NO_COMMON_NODE;
+
+    struct diff d;
+    enum diff_problem problem = DIFF_NO_COMMON_NODE;
+    text_copy("they have no node name in common", words, size);
+    nodes_pair(&d, a, b);
+    for (size_t i = 0; i < a->nodes && problem != DIFF_OTHER_PROGRAMS; i++) {
+        if (i == a->outside || d.pair[i] == ALIGN_NONE)
+            continue;
+        const struct diff_node *x = &a->node[i], *y = &b->node[d.pair[i]];
+        const bool is_other = !are_twins && text_is(x->name, y->name) && !text_is(x->program, y->program);
+        problem = is_other ? DIFF_OTHER_PROGRAMS : DIFF_COMPARABLE;
+        if (is_other)
+            snprintf(words, size, "different programs: %s runs %s in the first and %s in the second", x->name, x->program, y->program);
+    }
+    free(d.pair);
+    free(d.back);
+    return problem;
 }

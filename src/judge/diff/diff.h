@@ -104,7 +104,7 @@ struct diff {
 enum diff_problem { DIFF_COMPARABLE, DIFF_NO_RAFT, DIFF_NO_COMMON_NODE, DIFF_OTHER_PROGRAMS };
 
 /* Whether it makes sense; `words` says why not. */
-enum diff_problem diff_check(const struct diff_run *a, const struct diff_run *b, char *words, size_t size);
+enum diff_problem diff_check(const struct diff_run *a, const struct diff_run *b, bool are_twins, char *words, size_t size);
 /* The runs must outlive it. */
 void diff_init(struct diff *d, struct diff_run *a, struct diff_run *b, const struct diff_options *options);
 void diff_fini(struct diff *d);
@@ -116,6 +116,7 @@ void diff_first_find(struct diff *d);
 uint64_t diff_rank(const struct diff *d, int side, uint32_t event);
 uint64_t diff_since(const struct diff *d, int side, uint32_t event); /* time after the last event that is equal */
 uint64_t diff_term_label(const struct diff *d, int side, uint64_t term);
+uint64_t diff_node_label(const struct diff *d, int side, size_t node); /* equal for the nodes of a pair */
 uint64_t diff_peer_label(const struct diff *d, int side, uint16_t peer);
 bool diff_matters(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap, int side, size_t at);
 bool diff_event_is_wanted(const struct diff *d, const struct diff_run *r, const struct diff_event *event); /* by the options */

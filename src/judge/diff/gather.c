@@ -8,6 +8,7 @@
 #include <xxhash.h>
 
 #include "protocol/probed.h"
+#include "util/text.h"
 
 struct diff_event *gather_emit(const struct gather *at, enum diff_kind kind)
 {
@@ -581,6 +582,9 @@ void diff_run_fact(struct diff_run *r, const struct raft_fact *fact)
     struct gather at = {r, node, &r->node[node], fact};
     exits_until(r, fact->time);
     if (!is_outside(fact->kind)) {
+        const struct store_process *p = at.node->raft ? NULL : store_process_find(r->process, r->processes, fact->process);
+        if (p) /* The node's first process may be a shell. */
+            text_copy(text_base_name(p->exe), at.node->program, sizeof at.node->program);
         at.node->raft = true;
         /* marks may stand between its reads */
         if (at.node->loaded.open && !fact->loaded && (fact->message || fact->written || fact->kind == RAFT_FACT_ROLE))

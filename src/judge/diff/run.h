@@ -42,6 +42,7 @@ enum diff_flag {
 
 #define DIFF_NO_PEER UINT16_MAX
 #define DIFF_STRIDE 32768  /* events or indexes to go through before diff_run_drop */
+#define DIFF_RANDOM_ID 8   /* characters of a UUID, or of a hash */
 #define DIFF_PEERS 16      /* peers of a node whose messages are told from retries */
 #define DIFF_STATE 's'     /* type of an apply that tells of the state at an index, and not that it was applied now; of what was
                               read back: the snapshot */

@@ -2,9 +2,6 @@
  * the same; one without a leader is as far from the last that had one. But only if that makes more of them equal than have the
  * same number: where another node won an election, the terms are as they are. */
 #include <stdlib.h>
-#include <string.h>
-
-#include <xxhash.h>
 
 #include "diff/align.h"
 #include "diff/diff.h"
@@ -23,14 +20,10 @@ static int by_term(const void *a, const void *b)
     return x->term != y->term ? (x->term < y->term ? -1 : 1) : x->leader < y->leader ? -1 : x->leader > y->leader;
 }
 
-static uint64_t node_label(const struct diff_run *r, size_t node)
-{
-    return XXH3_64bits(r->node[node].name, strlen(r->node[node].name));
-}
-
 /* The terms that were led and by whom, ascending; a term with two leaders twice. */
-static struct led *leds(const struct diff_run *r, size_t *count)
+static struct led *leds(const struct diff *d, int side, size_t *count)
 {
+    const struct diff_run *r = d->run[side];
     struct led *led = xmalloc(TERMS_MOST * sizeof *led);
     *count = 0;
     for (size_t i = 0; i < r->elections && *count < TERMS_MOST; i++) {
@@ -38,7 +31,7 @@ static struct led *leds(const struct diff_run *r, size_t *count)
         if (i % DIFF_GAPS == 0)
             diff_run_drop(r);
         if (event->kind == DIFF_LEADER)
-            led[(*count)++] = (struct led){event->term, node_label(r, event->node)};
+            led[(*count)++] = (struct led){event->term, diff_node_label(d, side, event->node)};
     }
     qsort(led, *count, sizeof *led, by_term);
     return led;
@@ -108,7 +101,7 @@ static void leaders_align(struct diff *d, const struct led *a, size_t n, const s
 void diff_terms_match(struct diff *d)
 {
     size_t n, m;
-    struct led *a = leds(d->run[0], &n), *b = leds(d->run[1], &m);
+    struct led *a = leds(d, 0, &n), *b = leds(d, 1, &m);
     if (n < TERMS_MOST && m < TERMS_MOST)
         leaders_align(d, a, n, b, m);
     if (d->terms[0].count <= terms_common(a, n, b, m))

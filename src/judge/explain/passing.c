@@ -106,7 +106,7 @@ static void compare_raft(struct pair *p, const struct conclusion_run *run, uint6
         conclusion_prepare(&(struct conclusion_run){.store = p->store, .process = p->process, .processes = p->count});
     p->is_read[0] = diff_run_read(&p->run[0], p->store, p->process, p->count, NULL, NULL);
     p->is_read[1] = p->is_read[0] && diff_run_read(&p->run[1], run->store, run->process, run->processes, NULL, NULL);
-    if (!p->is_read[1] || diff_check(&p->run[0], &p->run[1], problem, sizeof problem) != DIFF_COMPARABLE)
+    if (!p->is_read[1] || diff_check(&p->run[0], &p->run[1], false, problem, sizeof problem) != DIFF_COMPARABLE)
         return;
 
     struct diff d;

@@ -353,7 +353,7 @@ static int compare_runs(struct cmd_context *c, struct side side[2], const struct
                                 [DIFF_OTHER_PROGRAMS] = DRD_EXIT_CANNOT};
     struct diff d;
     char words[300];
-    enum diff_problem problem = diff_check(&side[0].run, &side[1].run, words, sizeof words);
+    enum diff_problem problem = diff_check(&side[0].run, &side[1].run, false, words, sizeof words);
     bool none = problem == DIFF_NO_RAFT && !diff_run_has_raft(&side[0].run) && !diff_run_has_raft(&side[1].run);
     if (none && !c->json && !options.stat)
         return compare_inputs(c, side);

@@ -173,7 +173,7 @@ static bool sides_compare(struct side side[2], struct report *r, struct diff *d,
             return false;
         side[i].diff_read = true;
     }
-    if (diff_check(&side[0].diff, &side[1].diff, r->apart, sizeof r->apart) == DIFF_COMPARABLE) {
+    if (diff_check(&side[0].diff, &side[1].diff, false, r->apart, sizeof r->apart) == DIFF_COMPARABLE) {
         diff_init(d, &side[0].diff, &side[1].diff, &all);
         r->diff = d;
     }

@@ -108,7 +108,7 @@ static const char *const numbers[] = {"1", "2", "3"};
 static const char *const uuids[] = {"5d2a1b6c-0000-4000-8000-111111111111", "77771b6c-0000-4000-8000-222222222222",
                                     "99991b6c-0000-4000-8000-333333333333"};
 
-static const struct diff_options no_options = {.nodes = 0};
+static const struct diff_options no_options = {.nodes = 0}, twins = {.are_twins = true};
 
 static void compare(struct diff *d, struct cluster *a, struct cluster *b, const struct diff_options *options)
 {
@@ -300,6 +300,9 @@ static void late_is_not_different(void **unused)
     compare(&d, &a, &b, &no_options);
     assert_false(d.first.any);
     assert_int_equal(d.lanes, 1);
+    diff_fini(&d);
+    diff_init(&d, &a.run, &b.run, &twins);
+    assert_first(&d, NULL, "commits index 1");
     end(&d, &a, &b);
     cluster_init(&a, numbers);
     cluster_init(&b, numbers);
@@ -360,7 +363,10 @@ static void in_vain(void **unused)
     ask_vote(&b, 2, 0, 3);
     compare(&d, &a, &b, &no_options);
     assert_false(d.first.any);
-    assert_true(d.lanes > 0);
+    diff_fini(&d);
+    diff_init(&d, &a.run, &b.run, &twins);
+    assert_true(d.first.any);
+    assert_int_equal(d.first.event[1]->term, 3);
     end(&d, &a, &b);
     cluster_init(&a, numbers);
     cluster_init(&b, numbers);
@@ -455,16 +461,16 @@ static void what_cannot_be_compared(void **unused)
     (void)unused;
     cluster_init(&a, numbers);
     cluster_init(&b, numbers);
-    assert_int_equal(diff_check(&a.run, &b.run, words, sizeof words), DIFF_NO_RAFT);
+    assert_int_equal(diff_check(&a.run, &b.run, false, words, sizeof words), DIFF_NO_RAFT);
     story(&a, 2, 1, "x=A");
-    assert_int_equal(diff_check(&a.run, &b.run, words, sizeof words), DIFF_NO_RAFT);
+    assert_int_equal(diff_check(&a.run, &b.run, false, words, sizeof words), DIFF_NO_RAFT);
     story(&b, 2, 1, "x=A");
-    assert_int_equal(diff_check(&a.run, &b.run, words, sizeof words), DIFF_COMPARABLE);
+    assert_int_equal(diff_check(&a.run, &b.run, false, words, sizeof words), DIFF_COMPARABLE);
     snprintf(b.run.node[1].program, sizeof b.run.node[1].program, "other");
-    assert_int_equal(diff_check(&a.run, &b.run, words, sizeof words), DIFF_OTHER_PROGRAMS);
+    assert_int_equal(diff_check(&a.run, &b.run, false, words, sizeof words), DIFF_OTHER_PROGRAMS);
     for (unsigned i = 0; i < 3; i++)
         snprintf(b.run.node[i].name, sizeof b.run.node[i].name, "m%u", i);
-    assert_int_equal(diff_check(&a.run, &b.run, words, sizeof words), DIFF_NO_COMMON_NODE);
+    assert_int_equal(diff_check(&a.run, &b.run, false, words, sizeof words), DIFF_NO_COMMON_NODE);
     diff_run_fini(&a.run);
     diff_run_fini(&b.run);
 }
