@@ -469,7 +469,7 @@ static void compare(struct account *a, struct conclusion *c, const struct conclu
     if (o && !is_by_server(a, run))
         account_ask(a, c, o);
     if (wanted & CONCLUSION_PASSING)
-        account_compare(a, c, run, o);
+        account_compare(a, run, o);
     if (!a->passing.run[0])
         account_add_timeline(a, run, NULL);
     tell_failure(a, c, run);

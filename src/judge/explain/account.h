@@ -120,7 +120,7 @@ void account_add_timeline(struct account *a, const struct conclusion_run *run, c
 void account_add_race(struct account *a);
 void account_race_json(const struct account *a, struct json_writer *j); /* the key "race" of an open object */
 void account_ask(struct account *a, const struct conclusion *c, const struct observed *o);
-void account_compare(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
+void account_compare(struct account *a, const struct conclusion_run *run,
                      const struct observed *o); /* o: NULL, the run has no bytes */
 
 #endif
