@@ -14,6 +14,7 @@
 #include "store/workload_index.h"
 #include "util/alloc.h"
 #include "util/json.h"
+#include "util/map.h"
 
 struct simulation {
     struct machine_options options;
@@ -48,11 +49,20 @@ static bool facts_followed(struct simulation *s, struct drd_error *e)
            fact(s, "directory", xstrdup(directory), e) && (!s->options.plan || fact(s, "plan", plan_text(s->options.plan), e));
 }
 
+static bool facts_of_model(struct simulation *s, struct drd_error *e)
+{
+    const uint64_t digest = map_key(s->options.model, offsetof(struct model, bare));
+    return fact(s, SIMULATE_MODEL_FACT, xasprintf("%016" PRIx64, digest), e) &&
+           fact(s, SIMULATE_GIVEN_FACT, plan_text(s->options.plan), e);
+}
+
 static bool facts_begin(struct simulation *s, struct drd_error *e)
 {
     if (s->recovery && !fact(s, SIMULATE_RECOVERY_FACT, xasprintf("%" PRIu64, s->recovery), e))
         return false;
     if (plan_find(s->options.plan, PLAN_WORKLOAD) && !fact(s, WORKLOAD_EXPECTED_FACT, xstrdup("yes"), e))
+        return false;
+    if (s->options.model && s->options.plan && !facts_of_model(s, e))
         return false;
     if (s->options.follow)
         return facts_followed(s, e);
@@ -159,10 +169,16 @@ static void nodes_report(struct simulation *s)
         fact(s, SIMULATE_UNSTRUCK_FACT, xstrdup("yes"), &(struct drd_error){0});
 }
 
+static bool resume(struct simulation *s, struct drd_error *e)
+{
+    return follow_go(s->options.follow, s->machine, e) &&
+           fact(s, SIMULATE_RESUMED_FACT, xasprintf("%" PRIu64, s->machine->box->now), e);
+}
+
 static bool run(void *context, struct drd_error *e)
 {
     struct simulation *s = context;
-    bool ok = (!s->options.follow || follow_go(s->options.follow, s->machine, e)) && machine_run(s->machine, e);
+    bool ok = (!s->options.follow || resume(s, e)) && machine_run(s->machine, e);
     struct drd_error more = {0};
     s->is_unplaced = !plan_holds_check(s->machine, e);
     ok = ok && !s->is_unplaced;

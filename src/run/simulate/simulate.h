@@ -26,6 +26,9 @@ extern const char *const simulate_end_names[SIMULATE_ENDS];
 
 #define SIMULATE_UNSTRUCK_FACT "unstruck" /* Faults were asked for, and none hit a node. */
 #define SIMULATE_RECOVERY_FACT "recover_within" /* simulate_options.recovery, for the commands that judge the run */
+#define SIMULATE_MODEL_FACT "model_digest" /* of the model that added its faults to the fact "plan" */
+#define SIMULATE_GIVEN_FACT "plan_given"   /* the plan without those faults */
+#define SIMULATE_RESUMED_FACT "follow_ns"  /* the recording's clock at the moment from which the run resumed it */
 /* How long the simulation lasted. The last event of a program that never reads the clock may have a much earlier time. */
 #define SIMULATE_ELAPSED_FACT "world_ns"
 /* The run has this fact if most of its time was charged for work. A busy program may need much less natively. */
