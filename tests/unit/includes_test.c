@@ -70,7 +70,7 @@ static const struct arrow {
     {"explain", "why graph code guess states source probe waits autopsy diff history raft protocol flow incident "
                 "copies failure replay simulate "
                 "program store trace"},
-    {"diff", "raft protocol flow store trace"},
+    {"diff", "simulate replay raft protocol flow store trace"},
     {"triage", "simulate source guess autopsy explain incident failure diff history raft protocol flow store trace"},
     {"report", "why source autopsy explain incident failure diff history raft protocol flow store trace"},
     {"explore",

@@ -492,6 +492,8 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
         account_name_event(run, a->item->process, a->item->event, a->event, sizeof a->event);
     else if (end->process)
         account_name_event(run, end->process, end->event, a->event, sizeof a->event);
+    if (!(wanted & CONCLUSION_ACCOUNT)) /* The caller only needs the item. */
+        return a;
     if (c->verdict.finding && !account_is_telling(a) && !(wanted & CONCLUSION_UNSHOWN))
         return a;
     a->incidents = conclusion_incidents(c, run);

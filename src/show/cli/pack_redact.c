@@ -23,7 +23,7 @@
 /* Facts of the run that tell nothing of its contents. */
 static const char *const bare[] = {
     "started", "ended", "host", "kernel", "drd_version", "exit_status", "unrecorded", "incomplete", "addresses", "spool", "state",
-    FAILURE_STOP_FACT, LIVE_COPY_FACT,
+    FAILURE_STOP_FACT, LIVE_COPY_FACT, "cut_short", "world_end", "world_end_ns",
     "recover_within", "probes", MOMENT_FACT, LINKS_FACT, HOST_COMMAND_FACT, PASSED_WITH_FAILED_TEST,
 };
 

@@ -1,0 +1,107 @@
+#include "diff/setup.h"
+
+#include <stdlib.h>
+
+#include "replay/loaded.h"
+#include "simulate/simulate.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+/* A failing run loads code that a passing run does not need. So builds differ only if each has its own version of one
+ * file. */
+static enum diff_builds builds_compare(const struct loaded l[2], char *program[2])
+{
+    struct map only[2] = {0}; /* by role */
+    bool is_open = l[0].is_partial || l[1].is_partial;
+    for (int side = 0; side < 2; side++) {
+        for (size_t i = 0; i < l[side].count && !program[0]; i++) {
+            struct loaded_code *code = &l[side].code[i];
+            if (map_get(&l[!side].digests, code->digest))
+                continue;
+            is_open |= text_ends(code->path, ".py"); /* The other run may have used the cache of another version. */
+            if (!map_get(&only[side], code->role))
+                map_put(&only[side], code->role, code);
+            const struct loaded_code *other = code->role ? map_get(&only[!side], code->role) : NULL;
+            if (other) {
+                program[0] = xstrdup(other->path);
+                program[1] = xstrdup(code->path);
+            }
+        }
+    }
+    is_open |= only[0].count && only[1].count;
+    map_fini(&only[0]);
+    map_fini(&only[1]);
+    if (program[0])
+        return DIFF_BUILDS_DIFFER;
+    return is_open ? DIFF_BUILDS_UNKNOWN : DIFF_BUILDS_SAME;
+}
+
+static bool share_fact(const struct inputs_run run[2], const char *key)
+{
+    char a[TEXT_MAX], b[TEXT_MAX];
+    return store_fact(run[0].store, key, a, sizeof a) && store_fact(run[1].store, key, b, sizeof b) && text_is(a, b);
+}
+
+/* Lists the steps of `own` that `other` lacks. Faults and pauses come before settings such as `loops timed`. */
+static void steps_find(struct diff_setup *s, int side, const struct plan *own, const struct plan *other)
+{
+    struct map known = {0};
+    size_t actions = 0;
+    for (size_t i = 0; i < other->count + own->count; i++) {
+        struct plan_step *step = i < other->count ? &other->step[i] : &own->step[i - other->count];
+        char *line = plan_text(&(struct plan){step, 1});
+        line[strcspn(line, "\n")] = '\0';
+        if (i < other->count)
+            map_put(&known, map_text_key(line), step);
+        if (map_get(&known, map_text_key(line))) {
+            free(line);
+            continue;
+        }
+
+        const size_t at = plan_is_setting(step) && step->kind != PLAN_SLEEP ? s->steps[side] : actions++;
+        *ARRAY_ADD(s->step[side], s->steps[side]) = NULL;
+        memmove(s->step[side] + at + 1, s->step[side] + at, (s->steps[side] - at - 1) * sizeof line);
+        s->step[side][at] = line;
+        s->are_twins &= step->kind != PLAN_FRESH && step->kind != PLAN_SCHEDULE && step->kind != PLAN_RANDOM;
+    }
+    map_fini(&known);
+}
+
+void diff_setup_read(struct diff_setup *s, const struct inputs_run run[2])
+{
+    const bool resume_alike = share_fact(run, "follow_seed") && share_fact(run, SIMULATE_RESUMED_FACT);
+    *s = (struct diff_setup){.are_twins = share_fact(run, "seed") || resume_alike};
+    struct loaded loaded[2];
+    struct plan plan[2] = {0};
+    for (int side = 0; side < 2; side++) {
+        struct store *store = run[side].store;
+        char seed[TEXT_MAX] = "";
+        s->is_simulated[side] =
+            store_fact(store, "seed", seed, sizeof seed) || store_fact(store, "follow_seed", seed, sizeof seed);
+        s->seed[side] = strtoull(seed, NULL, 10);
+        loaded_read(&loaded[side], store, run[side].process, run[side].processes);
+
+        /* One model draws other faults as soon as the runs diverge. Those are an effect, and no part of the set-up. */
+        char *text = store_fact_text(store, share_fact(run, SIMULATE_MODEL_FACT) ? SIMULATE_GIVEN_FACT : "plan");
+        s->are_twins &= plan_read(&plan[side], text, &(struct drd_error){0});
+        free(text);
+    }
+
+    s->builds = builds_compare(loaded, s->program);
+    for (int side = 0; side < 2 && inputs_are_recorded(run); side++) /* A redacted run has lost its plan. */
+        steps_find(s, side, &plan[side], &plan[!side]);
+    for (int side = 0; side < 2; side++) {
+        loaded_fini(&loaded[side]);
+        plan_fini(&plan[side]);
+    }
+}
+
+void diff_setup_fini(struct diff_setup *s)
+{
+    for (int side = 0; side < 2; side++) {
+        for (size_t i = 0; i < s->steps[side]; i++)
+            free(s->step[side][i]);
+        free(s->step[side]);
+        free(s->program[side]);
+    }
+}
