@@ -52,6 +52,8 @@ bool again_run(const struct again *a, size_t count, struct drd_error *e);
 
 /* As shrink_origin_read, but a recording is followed instead of being run from its command. */
 bool again_origin_read(struct shrink_origin *o, const char *path, struct drd_error *e);
+/* Reads only how the run was made. The run need not have failed, and `result` and `world` stay empty. */
+bool again_facts_read(struct shrink_origin *o, const char *path, struct drd_error *e);
 /* The setting points into the origin. */
 struct explore_setting again_setting_of(const struct shrink_origin *o);
 

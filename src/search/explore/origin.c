@@ -17,6 +17,7 @@
 #include "store/store.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/units.h"
 #include "waits/java_dump.h"
 
 #define FOLLOW_MARGIN 60    /* seconds of simulated time for a run that follows a recording, plus ten times its length */
@@ -48,6 +49,9 @@ static bool facts_read(struct shrink_origin *o, struct store *s, struct drd_erro
     char end[16] = "";
     store_fact(s, "world_end", end, sizeof end);
     o->is_overdue = !strcmp(end, simulate_end_names[SIMULATE_LIMIT]);
+    char ns[32];
+    if (text_is(end, simulate_end_names[SIMULATE_FAILS]) && store_fact(s, "world_end_ns", ns, sizeof ns))
+        o->limit = strtoull(ns, NULL, 10) % SECOND ? 0 : strtoull(ns, NULL, 10) / SECOND; /* Limits are whole seconds. */
     store_fact(s, "directory", o->directory, sizeof o->directory);
     if (o->is_recorded)
         return (o->command = environment_command(s, e)) != NULL;
@@ -113,7 +117,7 @@ static bool is_of_jvm(struct store *s)
     return is_jvm;
 }
 
-static bool origin_read(struct shrink_origin *o, const char *path, bool recorded, struct drd_error *e)
+static bool origin_open(struct shrink_origin *o, const char *path, bool recorded, struct drd_error *e)
 {
     *o = (struct shrink_origin){0};
     struct store *s = store_open(path, STORE_READ, e);
@@ -131,6 +135,17 @@ static bool origin_read(struct shrink_origin *o, const char *path, bool recorded
         confine_warn_if_lacking();
     if (good && !recorded)
         environment_find(o, path);
+    return good;
+}
+
+bool again_facts_read(struct shrink_origin *o, const char *path, struct drd_error *e)
+{
+    return origin_open(o, path, false, e);
+}
+
+static bool origin_read(struct shrink_origin *o, const char *path, bool recorded, struct drd_error *e)
+{
+    bool good = origin_open(o, path, recorded, e);
     const struct triage_watch watch = {.length = &o->world};
     if (good)
         triage_judge_watch(path, &watch, &o->result);

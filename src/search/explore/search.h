@@ -98,6 +98,7 @@ struct search_options {
     bool sweeps_at_once;     /* only sweep runs until the sweep is exhausted, and no random runs before them */
     bool omits_causes;       /* Nobody reads the causes of the groups, so no run is replayed for them. */
     uint64_t batches_until;  /* the last run that may be in a batch; 0 unless the caller reports go_batch_unconfirmed */
+    bool keeps_passing;      /* See passing.h. */
     bool keep_all, resume;
     const volatile int *stop; /* becomes nonzero: come to an end */
     bool (*accept)(void *context, const char *run, struct drd_error *e); /* NULL, or may refuse the first run */

@@ -16,6 +16,7 @@ struct shrink_origin {
     char recording[PATH_MAX]; /* not simulated, but recorded: this run; else "" */
     char *model;             /* text, NULL: none */
     uint64_t recovery;       /* as explore_setting.recovery */
+    uint64_t limit;          /* seconds of --limit, if that ended the run; else 0 */
     struct triage_result result;
     uint64_t world;          /* ns that passed in it */
     bool is_recorded;        /* It has a command, but no seed and no plan: see diagnose_reduce. */

@@ -164,6 +164,17 @@ static bool file_copy(int from, char *path)
     return !close(to) && !copied;
 }
 
+bool programs_link(const char *overlay, const char *path, const char *other)
+{
+    if (!pack_path_good(path))
+        return false;
+    char *name = xasprintf("%s%s", overlay, path);
+    parents_make(name);
+    const bool is_linked = !symlink(other, name);
+    free(name);
+    return is_linked;
+}
+
 static bool is_system_file(const char *path)
 {
     return !strncmp(path, "/usr/lib", 8) || !strncmp(path, "/lib", 4) || !strncmp(path, "/usr/bin/", 9) ||

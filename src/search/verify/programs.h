@@ -27,6 +27,9 @@ bool programs_failed_test(const char *run, struct words *command, char directory
  * A word of `command` that names such a program then names the copy. */
 void programs_restore(const struct programs *p, char **command, const char *directory, const char *copies);
 
+/* Makes an overlay show the program `other` at `path`. A copy would not find the libraries beside that program. */
+bool programs_link(const char *overlay, const char *path, const char *other);
+
 /* Adds an anchor for each line that the case's plan delays. */
 void programs_anchor(const struct programs *p, const struct diagnosis *d, struct verify_case *c);
 

@@ -17,8 +17,10 @@
 #include "explain/fold.h"
 #include "explain/promise.h"
 #include "explain/reproduce.h"
+#include "explain/run_end.h"
 #include "explain/states.h"
 #include "prove/prove.h"
+#include "runner/output.h"
 #include "triage/known.h"
 #include "triage/triage.h"
 #include "store/derived.h"
@@ -45,7 +47,7 @@ static volatile int stop;
 static const struct args_option rows[] = {
     { ARGS_FLAG, 0, "bisect", NULL, "exit as git bisect run expects: 0 good, 1 bad, 125 cannot tell", &bisect },
     { ARGS_STRING, 0, "same", "WHAT",
-      "with --bisect, count only this fingerprint, or this run's fingerprint, as bad", &same },
+      "with --bisect, count only this fingerprint, or this run's fingerprint, as bad; with --exit-code, exit with 1 if RUN ended as that run did", &same },
     { ARGS_FLAG, 0, "prove", NULL, "test the cause by simulating the run with one input changed at a time", &prove_it },
     { ARGS_INT, 0, "times", "K", "runs per change for --prove (default: 5)", &times },
     { ARGS_INT, 'j', "jobs", "N", "runs at a time for --prove (default: one per processor)", &jobs },
@@ -275,6 +277,36 @@ static int run_bisect(struct cmd_context *c)
     return code;
 }
 
+/* A run in which no test ran says nothing about its build. Later runs are judged with this run's probes. */
+static bool end_read(struct run_end *end, const char *name, struct drd_error *e)
+{
+    struct judged j = {0};
+    if (!run_view_open(&j.v, name, e) || !judged_conclude(&j, RUN_END_PARTS, e))
+        return false;
+    run_end_read(end, &j.conclusion, &(struct conclusion_run){j.v.store, j.v.process, j.v.count, NULL});
+    own_probes_inherit(j.v.store);
+    const bool has_tests = output_check_tests_ran(j.v.path, (char *[]){"", NULL}, e);
+    judged_fini(&j);
+    return has_tests && (end->kind != RUN_END_UNKNOWN || error_set(e, DRD_EXIT_CANNOT, "the run's outcome is unknown"));
+}
+
+/* --exit-code --same: git looks for the first commit with this outcome, which may also be a pass. */
+static int run_same_end(struct cmd_context *c)
+{
+    struct run_end wanted, found;
+    if (!end_read(&wanted, same, &c->error))
+        return DRD_EXIT_FATAL; /* ends the search */
+    if (!end_read(&found, c->argc ? c->argv[0] : NULL, &c->error))
+        return DRD_EXIT_CANNOT;
+
+    const bool is_alike = !run_ends_differ(&wanted, &found);
+    const bool may_hide = !is_alike && wanted.kind == found.kind;
+    printf("%s: the run ", is_alike ? "the same outcome" : may_hide ? "another failure" : "another outcome");
+    text_plain(found.verb, stdout);
+    putchar('\n');
+    return is_alike ? DRD_EXIT_DIFFERS : may_hide ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
+}
+
 /* drd ls and drd triage know then what was found out. */
 static void verdict_keep(struct judged *j, const struct triage_result *result, size_t count)
 {
@@ -338,7 +370,7 @@ static int answer_find(struct cmd_context *c, struct judged *j)
 static int run_explain(struct cmd_context *c)
 {
     struct judged j = { 0 };
-    if (same && !bisect) {
+    if (same && !bisect && !any_failure) {
         error_set(&c->error, DRD_EXIT_USAGE, "--same requires --bisect");
         return cmd_failed(c);
     }
@@ -346,6 +378,8 @@ static int run_explain(struct cmd_context *c)
         return cmd_failed(c);
     if (bisect)
         return run_bisect(c);
+    if (same)
+        return run_same_end(c);
     if (!c->argc && !fruitless_check(&c->error))
         return cmd_failed(c);
     if (!run_view_open(&j.v, c->argc ? c->argv[0] : NULL, &c->error))

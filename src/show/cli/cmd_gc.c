@@ -6,6 +6,7 @@
 #include <time.h>
 
 #include "catch/scratch.h"
+#include "cli/diff_twin.h"
 #include "patch/shelf.h"
 #include "record/sweep.h"
 #include "store/built.h"
@@ -125,6 +126,7 @@ static int run_gc(struct cmd_context *c)
     if (!options.dry_run) {
         sweep_all(&sweep);
         catch_scratch_sweep();
+        twins_sweep();
     }
     if (!keep_judge(&limits, time(NULL), &run, &count, &c->error))
         return cmd_failed(c);

@@ -31,7 +31,7 @@ static int64_t seed, limit, patience, recovery, newest_file;
 static const struct args_option options[] = {
     {ARGS_STRING, 'o', "output", "FILE", "write the run to FILE (default: into .drd/, as @)", &output},
     {ARGS_INT, 's', "seed", "N", "derive all randomness from this seed", &seed},
-    {ARGS_STRING, 'p', "plan", "FILE", "read scheduled faults and overrides from FILE", &plan_file},
+    {ARGS_STRING, 'p', "plan", "FILE", "read scheduled faults and overrides from FILE, which may be a simulated run", &plan_file},
     {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
     {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model_file},
     {ARGS_SECONDS, 0, "limit", "SECONDS", "stop after this much simulated time", &limit},
@@ -63,7 +63,10 @@ static const struct args_option hidden_options[] = {
 
 static bool plan_load(struct plan *plan, const char *path, struct drd_error *e)
 {
-    char *text = plan_file_text(path, e);
+    struct stat file; /* A pipe can be read only once. */
+    struct store *run = !stat(path, &file) && S_ISREG(file.st_mode) ? store_open(path, STORE_READ, NULL) : NULL;
+    char *text = run && store_fact(run, "plan", NULL, 0) ? store_fact_text(run, "plan") : plan_file_text(path, e);
+    store_close(run);
     bool ok = text && (plan_read(plan, text, e) || error_wrap(e, "%s", plan_file_name(path)));
     free(text);
     return ok;
