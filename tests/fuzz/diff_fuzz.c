@@ -143,7 +143,9 @@ static void print_all(struct diff *d)
     diff_print(&v, out);
     diff_print_stat(&v, out);
     jw_init(&j, out);
-    diff_json(&v, &j);
+    jw_object(&j);
+    diff_json(d, &j);
+    jw_end(&j);
     fclose(out);
 }
 

@@ -66,8 +66,6 @@ struct diff_count {
 /* The first difference that matters. */
 struct diff_first {
     bool any;
-    bool is_first_election; /* the runs diverge before either has a leader, as any two runs may */
-    bool is_same_subject; /* both events are about one thing, such as one request for a vote */
     bool is_hidden; /* two entries read the same, and differ in bytes that DRD does not decode */
     const struct diff_lane *lane;
     const struct diff_event *event[2]; /* NULL: there is none on this side */
@@ -153,14 +151,14 @@ struct diff_view {
     size_t context;
     size_t lines;          /* at most; 0: all */
     const struct inputs *inputs; /* of the same runs; NULL: not compared */
+    size_t inputs_shown;
 };
 void diff_print(const struct diff_view *v, FILE *out);
-/* The INPUT lines: the first few differences, up to rank `worst`. Returns the number of lines. */
-size_t diff_print_inputs(const struct inputs *inputs, enum inputs_rank worst, const struct diff_style *style, FILE *out);
-/* How many of the first differences that is. */
+size_t diff_print_inputs(const struct diff_view *v, FILE *out); /* Returns the number of lines. */
+/* How many of the first differences are worth showing, up to rank `worst`. */
 size_t diff_inputs_shown(const struct inputs *inputs, enum inputs_rank worst);
 void diff_print_stat(const struct diff_view *v, FILE *out);
-void diff_json(const struct diff_view *v, struct json_writer *j);
+void diff_json(const struct diff *d, struct json_writer *j); /* members of an open object */
 
 /* logs.c: the logs of nodes side by side. Returns the number of indexes at which they differ. */
 struct diff_column {

@@ -35,22 +35,6 @@ static void put_event(const struct diff *d, const char *key, int side, const str
     jw_end(j);
 }
 
-static void put_runs(const struct diff_view *v, struct json_writer *j)
-{
-    static const char *const keys[] = {"a", "b"};
-    for (int side = 0; side < 2; side++) {
-        const struct diff_name *n = &v->name[side];
-        jw_put_object(j, keys[side]);
-        jw_put_string(j, "run", n->run);
-        jw_put_string(j, "command", n->command);
-        jw_put_string(j, "started", n->started);
-        jw_put_string(j, "drd_version", n->version);
-        jw_put_string(j, "state", n->state);
-        jw_put_uint(j, "messages", v->diff->run[side]->messages);
-        jw_end(j);
-    }
-}
-
 static void put_first(const struct diff *d, struct json_writer *j)
 {
     static const char *const keys[] = {"a", "b"}, *const causes[] = {"a_cause", "b_cause"}, *const afters[] = {"a_after", "b_after"};
@@ -122,17 +106,11 @@ static void put_lanes(const struct diff *d, struct json_writer *j)
     jw_put_bool(j, "cut", left == 0);
 }
 
-void diff_json(const struct diff_view *v, struct json_writer *j)
+void diff_json(const struct diff *d, struct json_writer *j)
 {
-    const struct diff *d = v->diff;
-    jw_object(j);
-    jw_put_string(j, "schema", "drd.diff/1");
-    put_runs(v, j);
-    jw_put_bool(j, "differs", d->first.any);
     put_first(d, j);
     jw_put_uint(j, "equal", d->same);
     put_count("matter", &d->matter, j);
     put_count("other", &d->rest, j);
     put_lanes(d, j);
-    jw_end(j);
 }

@@ -424,21 +424,6 @@ static void after_find(const struct diff *d, struct diff_first *first)
     }
 }
 
-static bool is_of_first_election(const struct diff_run *r, const struct diff_event *event)
-{
-    if (!event)
-        return true;
-    const bool is_vote_message = event->kind == DIFF_MESSAGE && event->type == RAFT_REQUEST_VOTE;
-    if (!is_vote_message && (event->kind < DIFF_TERM || event->kind > DIFF_LEADER))
-        return false;
-    for (size_t i = 0; i < r->elections; i++) {
-        const struct diff_event *election = &r->event[r->election[i]];
-        if (election->kind == DIFF_LEADER)
-            return event->term <= election->term;
-    }
-    return false; /* The run has no leader at all, and that is no matter of chance. */
-}
-
 void diff_first_find(struct diff *d)
 {
     struct candidate best = {.lane = NULL};
@@ -460,11 +445,8 @@ void diff_first_find(struct diff *d)
     if (other) {
         first->event[!best.side] = diff_event(d, !best.side, other);
         first->step[!best.side] = other->step;
-        first->is_same_subject = best.side ? diff_is_change(d, other, own) : diff_is_change(d, own, other);
     }
     first->is_hidden = other && reads_the_same(d, first->event[0], first->event[1]);
-    first->is_first_election =
-        is_of_first_election(d->run[0], first->event[0]) && is_of_first_election(d->run[1], first->event[1]);
     after_find(d, first);
     why(d, first, best.side);
 }

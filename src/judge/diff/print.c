@@ -38,48 +38,6 @@ static void print_head(const struct diff_view *v, FILE *out)
     }
 }
 
-static bool is_trigger(const struct diff_first *first, int side)
-{
-    const struct diff_event *event = first->event[side], *after = first->after[side];
-    return event && after && after->process == event->process && after->sequence == event->trigger;
-}
-
-/* What the node did last before, in both, unless WHY speaks of it. */
-static void print_after(const struct diff_view *v, FILE *out)
-{
-    const struct diff_first *first = &v->diff->first;
-    char name[2][128] = {"", ""}, words[256] = "";
-    if (is_trigger(first, 0) && is_trigger(first, 1))
-        return;
-    for (int side = 0; side < 2; side++) {
-        const struct diff_event *event = first->after[side];
-        if (!event)
-            continue;
-        diff_run_event_name(v->diff->run[side], event, event->sequence, name[side], sizeof name[side]);
-        diff_words(v->diff->run[side], event, 0, 0, words, sizeof words);
-    }
-    if (*name[0] && *name[1])
-        fprintf(out, "%sAFTER%s  A %s, B %s: %s\n", v->style.strong, v->style.plain, name[0], name[1], words);
-    else if (*words)
-        fprintf(out, "%sAFTER%s  %c %s: %s\n", v->style.strong, v->style.plain, *name[0] ? 'A' : 'B', *name[0] ? name[0] : name[1], words);
-}
-
-static void print_first(const struct diff_view *v, FILE *out)
-{
-    const struct diff_first *first = &v->diff->first;
-    fprintf(out, "%sFIRST%s  %s\n", v->style.strong, v->style.plain, first->lane->title);
-    for (int side = 0; side < 2; side++) {
-        const struct diff_event *event = first->event[side];
-        char name[128] = "-", words[320];
-        if (event)
-            diff_run_event_name(v->diff->run[side], event, event->sequence, name, sizeof name);
-        diff_first_words(v->diff, side, words, sizeof words);
-        fprintf(out, "  %c  %-14s %s\n", 'A' + side, name, words);
-    }
-    fprintf(out, "%sWHY%s    %s\n", v->style.strong, v->style.plain, first->why);
-    print_after(v, out);
-}
-
 static void print_counts(const struct diff_view *v, FILE *out)
 {
     const struct diff *d = v->diff;
@@ -210,16 +168,15 @@ size_t diff_inputs_shown(const struct inputs *inputs, enum inputs_rank worst)
     return count;
 }
 
-size_t diff_print_inputs(const struct inputs *inputs, enum inputs_rank worst, const struct diff_style *style, FILE *out)
+size_t diff_print_inputs(const struct diff_view *v, FILE *out)
 {
     static const char *const names[2] = {"A", "B"};
-    const size_t shown = diff_inputs_shown(inputs, worst);
     size_t lines = 0;
-    for (size_t i = 0; i < shown; i++) {
-        const struct inputs_difference *d = inputs_difference(inputs, i);
+    for (size_t i = 0; i < v->inputs_shown; i++) {
+        const struct inputs_difference *d = inputs_difference(v->inputs, i);
         char text[INPUTS_TEXT];
         inputs_text(d, names, text, sizeof text);
-        fprintf(out, "%sINPUT%s  ", style->strong, style->plain);
+        fprintf(out, "%sINPUT%s  ", v->style.strong, v->style.plain);
         text_plain(text, out);
         fputc('\n', out);
         lines++;
@@ -240,14 +197,10 @@ void diff_print(const struct diff_view *v, FILE *out)
     if (!d->lanes)
         return;
     print_head(v, out);
-    const size_t inputs = v->inputs ? diff_print_inputs(v->inputs, INPUTS_ENVIRONMENT, &v->style, out) : 0;
-    if (d->first.any)
-        print_first(v, out);
-    else
-        fprintf(out, "no difference that matters\n");
+    const size_t inputs = diff_print_inputs(v, out);
     print_counts(v, out);
-    /* head, first difference, counts, the logs and a last word */
-    size_t taken = 2 + inputs + 5 + 1 + LOG_ROWS + 7;
+    /* head, counts, the logs and a last word */
+    size_t taken = 2 + inputs + 1 + LOG_ROWS + 7;
     if (v->lines)
         p.left = v->lines > taken ? v->lines - taken : 0;
     print_lanes(&p);

@@ -2,22 +2,16 @@
 #include "cli/cmd.h"
 
 #include <inttypes.h>
-#include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
-#include <unistd.h>
 
+#include "cli/diff_runs.h"
+#include "cli/diff_screen.h"
 #include "cli/diff_with.h"
 #include "cli/node_names.h"
 #include "cli/run_view.h"
-#include "diff/diff.h"
-#include "diff/inputs.h"
-#include "explain/conclusion.h"
 #include "explain/fold.h"
-#include "protocol/probed.h"
-#include "report/diff_screen.h"
 #include "store/live.h"
 #include "store/passed.h"
 #include "util/alloc.h"
@@ -34,27 +28,21 @@ static struct {
 } options = {.context = -1};
 
 static const struct args_option rows[] = {
-    { ARGS_FLAG, 0, "stat", NULL, "count the differences by node and kind", &options.stat },
-    { ARGS_INT, 'U', "unified", "N", "show all differences, with N lines of context", &options.context },
-    { ARGS_LIST, 'n', "node", "NAME", "compare only this node (repeatable)", &options.nodes },
-    { ARGS_LIST, 'k', "kind", "KIND", "compare only this kind of event (repeatable)", &options.kinds },
-    { ARGS_LIST, 0, "ignore", "KIND|FIELD", "ignore a kind, or term, index, content or peer",
-     &options.ignored },
-    { ARGS_STRING, 'w', "with", "BINARY", "replay a run with another build of its program",
-     &options.with },
-    { ARGS_FLAG, 0, "exit-code", NULL, "exit 1 if the runs differ (default)", &options.exit_code },
-    { 0 },
+    {ARGS_FLAG, 0, "stat", NULL, "count the differences by node and kind", &options.stat},
+    {ARGS_INT, 'U', "unified", "N", "show all differences, with N lines of context", &options.context},
+    {ARGS_LIST, 'n', "node", "NAME", "compare only this node (repeatable)", &options.nodes},
+    {ARGS_LIST, 'k', "kind", "KIND", "compare only this kind of event (repeatable)", &options.kinds},
+    {ARGS_LIST, 0, "ignore", "KIND|FIELD", "ignore a kind, or term, index, content or peer", &options.ignored},
+    {ARGS_STRING, 'w', "with", "BINARY", "repeat a run with another build of its program", &options.with},
+    {ARGS_FLAG, 0, "exit-code", NULL, "exit 1 if the runs differ (default)", &options.exit_code},
+    {0},
 };
 
 /* One side: a run, and perhaps one node of it. */
 struct side {
     struct run_view view;
-    struct diff_run run;
+    struct diff_run *run;
     struct conclusion conclusion;
-    bool is_checked;
-    struct diff_sought sought[DIFF_SOUGHT];
-    struct drd_error error;
-    bool good;
     char node[RAFT_NODE_NAME]; /* "" the whole run */
     char id[REFS_ID + 1];
     char command[128], started[64], version[32], state[32], status[16];
@@ -83,8 +71,8 @@ static void split_node(const char *word, char run[PATH_MAX], char node[RAFT_NODE
 static bool check_state(struct side *s, struct drd_error *e)
 {
     if (strcmp(s->state, "recording") == 0)
-        return error_set(e, DRD_EXIT_CANNOT, "%s is not finished: wait for the recording to end, or run 'drd fsck --repair'",
-                         s->view.path);
+        return error_set(e, DRD_EXIT_CANNOT,
+                         "%s is not finished: wait for the recording to end, or run 'drd fsck --repair'", s->view.path);
     if (strcmp(s->state, "complete") != 0 && !live_is_copied(s->view.path))
         cmd_warn("%s is incomplete: recording stopped while processes were still running", s->view.path);
     return true;
@@ -104,55 +92,22 @@ static bool side_open(struct side *s, const char *word, struct drd_error *e)
     return check_state(s, e);
 }
 
-static void *side_read(void *context)
+static bool sides_read(struct side side[2], struct comparison *both, struct drd_error *e)
 {
-    struct side *s = context;
-    s->good = diff_run_read(&s->run, s->view.store, s->view.process, s->view.count, s->sought, &s->error);
-    return NULL;
-}
-
-/* Text needs the run's verdict and the short names of its nodes. */
-static void side_prepare(struct side *s, bool is_for_people)
-{
-    const struct conclusion_run run = {s->view.store, s->view.process, s->view.count, NULL};
-    struct drd_error ignored = {0}; /* Reading the run meets any damage again. */
-    if (is_for_people)
-        s->is_checked = conclusion_read(&s->conclusion, &run, 0, &ignored);
-    else
-        run_view_probe(&s->view);
-    if (s->is_checked)
-        diff_screen_seek(&s->conclusion.verdict, s->sought);
-}
-
-/* Each run has its own store and its own thread. */
-static bool sides_read(struct side side[2], bool is_for_people, struct drd_error *e)
-{
-    pthread_t thread;
-    side_prepare(&side[0], is_for_people);
-    side_prepare(&side[1], is_for_people);
-    bool apart = pthread_create(&thread, NULL, side_read, &side[1]) == 0;
-    side_read(&side[0]);
-    if (apart)
-        pthread_join(thread, NULL);
-    else
-        side_read(&side[1]);
     for (int i = 0; i < 2; i++) {
-        if (!side[i].good) {
-            *e = side[i].error;
+        struct compared_run *r = &both->side[i];
+        r->run = (struct conclusion_run){side[i].view.store, side[i].view.process, side[i].view.count, NULL};
+        r->conclusion = &side[i].conclusion;
+        side[i].run = &r->events;
+        if (!conclusion_read(r->conclusion, &r->run, 0, e))
             return error_wrap(e, "%s", side[i].view.path);
-        }
-        if (side[i].is_checked)
-            diff_run_shorten(&side[i].run, side[i].conclusion.model);
     }
-    return true;
+    return comparison_read(both, e);
 }
 
 static void side_close(struct side *s)
 {
-    if (s->good)
-        diff_run_fini(&s->run);
-    if (s->is_checked)
-        conclusion_fini(&s->conclusion);
+    conclusion_fini(&s->conclusion);
     run_view_close(&s->view);
 }
 
@@ -209,19 +164,20 @@ static bool check_options(struct diff_options *o, struct drd_error *e)
 static const char *node_resolve(const struct side *s, const char *name, struct drd_error *e)
 {
     struct named_node named;
-    if (diff_run_node(&s->run, name) < s->run.nodes)
+    if (diff_run_node(s->run, name) < s->run->nodes)
         return name;
     if (!named_node_find(s->view.store, name, &named, e))
         return NULL;
 
-    for (const struct diff_node *n = s->run.node; *named.id && n < s->run.node + s->run.nodes; n++) {
+    for (const struct diff_node *n = s->run->node; *named.id && n < s->run->node + s->run->nodes; n++) {
         const bool is_same = text_is(n->self, named.id) || text_is(named.node, named.process);
         if (is_same && diff_node_is(n, named.process))
             return n->name;
     }
     if (!*named.id)
         return name;
-    error_set(e, DRD_EXIT_USAGE, "diff cannot tell %s from the other nodes of %s: compare the whole runs", name, named.process);
+    error_set(e, DRD_EXIT_USAGE, "diff cannot tell %s from the other nodes of %s: compare the whole runs", name,
+              named.process);
     return NULL;
 }
 
@@ -249,41 +205,25 @@ static bool nodes_resolve(struct side side[2], struct drd_error *e)
 static struct diff_style style_of(const struct cmd_context *c)
 {
     return (struct diff_style){
-        .strong = term_code(c->color, TERM_STRONG), .bad = term_code(c->color, TERM_BAD), .good =
-            term_code(c->color, TERM_GOOD),
-        .warn = term_code(c->color, TERM_WARN), .faint = term_code(c->color, TERM_FAINT), .plain =
-            term_code(c->color, TERM_PLAIN),
+        .strong = term_code(c->color, TERM_STRONG),
+        .bad = term_code(c->color, TERM_BAD),
+        .good = term_code(c->color, TERM_GOOD),
+        .warn = term_code(c->color, TERM_WARN),
+        .faint = term_code(c->color, TERM_FAINT),
+        .plain = term_code(c->color, TERM_PLAIN),
     };
 }
 
 static void name_side(struct side *s, struct diff_name *out)
 {
     *out = (struct diff_name){
-        .run = refs_name(s->view.path, s->id), .command = s->command, .started = s->started, .version = s->version,
-        .state = s->state, .status = s->status,
+        .run = refs_name(s->view.path, s->id),
+        .command = s->command,
+        .started = s->started,
+        .version = s->version,
+        .state = s->state,
+        .status = s->status,
     };
-}
-
-static struct inputs_run inputs_run_of(const struct side *s)
-{
-    return (struct inputs_run){.store = s->view.store, .process = s->view.process, .processes = s->view.count};
-}
-
-/* Leaves the remaining lines to the sections. */
-static void print_first_screen(struct side side[2], struct diff_view *v)
-{
-    const struct verdict *verdict[2] = {NULL, NULL};
-    for (int i = 0; i < 2; i++) {
-        struct drd_error ignored = {0}; /* The screen then has no source line. */
-        if (!side[i].is_checked)
-            continue;
-        verdict_source(&side[i].conclusion.verdict, side[i].view.store, NULL, &ignored);
-        verdict[i] = &side[i].conclusion.verdict;
-    }
-    const size_t used = diff_screen_print(v, verdict, stdout) + 1;
-    putchar('\n');
-    if (v->lines)
-        v->lines = v->lines > used ? v->lines - used : 1;
 }
 
 static void print_sections(const struct diff_view *v)
@@ -300,72 +240,63 @@ static void print_sections(const struct diff_view *v)
     free(text);
 }
 
-static void print(struct cmd_context *c, struct side side[2], struct diff *d)
+static void text_print(const struct diff_screen *s, struct diff_view *v)
+{
+    const struct comparison *both = s->comparison;
+    const size_t used = diff_screen_print(s) + 1;
+    diff_screen_print_steps(s);
+    if (!both->diff.lanes || (v->lines && !both->diff.first.any))
+        return;
+    putchar('\n');
+    if (v->lines)
+        v->lines = v->lines > used ? v->lines - used : 1;
+    print_sections(v);
+}
+
+static void print(struct cmd_context *c, struct side side[2], struct comparison *both, struct json_writer *j)
 {
     struct diff_view v = {
-        .diff = d, .style = style_of(c), .context = options.context < 0 ? 1 : (size_t)options.context,
+        .diff = &both->diff,
+        .style = style_of(c),
+        .context = options.context < 0 ? 1 : (size_t)options.context,
         .lines = options.context < 0 ? SCREEN : 0,
+        .inputs = both->inputs,
+        .inputs_shown = comparison_inputs_shown(both),
     };
-    name_side(&side[0], &v.name[0]);
-    name_side(&side[1], &v.name[1]);
+    struct diff_screen s = {both, &v, .color = c->color};
     char passed[PATH_MAX];
-    for (int i = 0; i < 2 && !c->json; i++) {
-        if (passed_latest(passed) && text_is(passed, side[i].view.path))
+    for (int i = 0; i < 2; i++) {
+        const struct compared_run *r = &both->side[i];
+        s.steps[i] = (struct step_view){&side[i].view, r->names, compared_run_break(r), .conclusion = r->conclusion};
+        name_side(&side[i], &v.name[i]);
+        if (!j && passed_latest(passed) && text_is(passed, side[i].view.path))
             v.name[i].run = PASSED_NAME;
     }
 
-    if (c->json) {
-        struct json_writer j;
-        jw_init(&j, stdout);
-        diff_json(&v, &j);
+    if (j) {
+        diff_screen_json(&s, j);
     } else if (options.stat) {
+        if (both->ends_differ)
+            diff_screen_print_ends(&s, stdout);
         diff_print_stat(&v, stdout);
-    } else {
-        const struct inputs_run run[2] = {inputs_run_of(&side[0]), inputs_run_of(&side[1])};
-        struct inputs *inputs = d->lanes && inputs_are_recorded(run) ? inputs_create(run, NULL) : NULL;
-        v.inputs = inputs;
-        if (d->first.any)
-            print_first_screen(side, &v);
-        print_sections(&v);
-        inputs_destroy(inputs);
+    } else if (!both->has_raft || !text_is(side[0].view.path, side[1].view.path)) {
+        text_print(&s, &v);
     }
 }
 
-/* Neither run has Raft, so only their inputs can be compared. */
-static int compare_inputs(struct cmd_context *c, const struct side side[2])
+static int compare_runs(struct cmd_context *c, struct side side[2], struct comparison *both, struct json_writer *j)
 {
-    const struct inputs_run run[2] = {inputs_run_of(&side[0]), inputs_run_of(&side[1])};
-    const struct diff_style style = style_of(c);
-    struct inputs *inputs = inputs_create(run, &c->error);
-    if (!inputs)
-        return cmd_failed(c);
-
-    const bool differs = diff_print_inputs(inputs, INPUTS_RUNTIME, &style, stdout) > 0;
-    if (!differs)
-        puts("SAME   no Raft in these runs, and no input differs");
-    inputs_destroy(inputs);
-    return differs ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
-}
-
-static int compare_runs(struct cmd_context *c, struct side side[2], const struct diff_options *o)
-{
-    static const int codes[] = {[DIFF_NO_RAFT] = DRD_EXIT_UNKNOWN, [DIFF_NO_COMMON_NODE] = DRD_EXIT_CANNOT,
-                                [DIFF_OTHER_PROGRAMS] = DRD_EXIT_CANNOT};
-    struct diff d;
-    char words[300];
-    enum diff_problem problem = diff_check(&side[0].run, &side[1].run, false, words, sizeof words);
-    bool none = problem == DIFF_NO_RAFT && !diff_run_has_raft(&side[0].run) && !diff_run_has_raft(&side[1].run);
-    if (none && !c->json && !options.stat)
-        return compare_inputs(c, side);
-    if (problem != DIFF_COMPARABLE) {
-        error_set(&c->error, codes[problem], "cannot compare these runs: %s", words);
+    const bool is_text = !j && !options.stat;
+    const bool compares_inputs = is_text && !both->has_raft;
+    if (both->problem && !both->ends_differ && !compares_inputs && !options.with) {
+        error_set(&c->error, both->problem == DIFF_NO_RAFT ? DRD_EXIT_UNKNOWN : DRD_EXIT_CANNOT,
+                  "cannot compare these runs: %s", both->problem_words);
         return cmd_failed(c);
     }
-    diff_init(&d, &side[0].run, &side[1].run, o);
-    print(c, side, &d);
-    bool differs = d.first.any;
-    diff_fini(&d);
-    return differs ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
+    if (is_text)
+        comparison_add_inputs(both);
+    print(c, side, both, j);
+    return comparison_differs(both) ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
 }
 
 /* RUN:n1 RUN:n2: two logs side by side. */
@@ -373,24 +304,23 @@ static int compare_logs(struct cmd_context *c, struct side side[2])
 {
     struct diff_style style = style_of(c);
     struct diff_column column[2] = {
-        {&side[0].run, diff_run_node(&side[0].run, side[0].node), ""},
-        {&side[1].run, diff_run_node(&side[1].run, side[1].node), ""},
+        {side[0].run, diff_run_node(side[0].run, side[0].node), ""},
+        {side[1].run, diff_run_node(side[1].run, side[1].node), ""},
     };
     for (int i = 0; i < 2; i++) {
-        if (column[i].node == side[i].run.nodes) {
+        if (column[i].node == side[i].run->nodes) {
             error_set(&c->error, DRD_EXIT_USAGE, "%s holds several Raft nodes: compare the whole runs", side[i].node);
             return cmd_failed(c);
         }
-        if (!side[i].run.node[column[i].node].raft) {
+        if (!side[i].run->node[column[i].node].raft) {
             error_set(&c->error, DRD_EXIT_UNKNOWN,
                       "no Raft at %s: DRD recognized no Raft message, log file or instrumentation", side[i].node);
             return cmd_failed(c);
         }
-        snprintf(column[i].title, sizeof column[i].title, "%c %s", 'A' + i, diff_run_name(&side[i].run, column[i].node));
+        snprintf(column[i].title, sizeof column[i].title, "%c %s", 'A' + i, diff_run_name(side[i].run, column[i].node));
     }
-    uint64_t differ = diff_logs(column, 2, options.context < 0 ? SCREEN - 2 : SIZE_MAX, options.context < 0 ?
-                                3 : (size_t)options.context,
-                                &style, stdout);
+    uint64_t differ = diff_logs(column, 2, options.context < 0 ? SCREEN - 2 : SIZE_MAX,
+                                options.context < 0 ? 3 : (size_t)options.context, &style, stdout);
     return differ ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
 }
 
@@ -399,21 +329,27 @@ static bool check_words(struct cmd_context *c, const struct side side[2])
     if (!*side[0].node != !*side[1].node)
         return error_set(&c->error, DRD_EXIT_USAGE, "name a node in both arguments (RUN:n1 RUN:n2) or in neither");
     if (*side[0].node && (c->json || options.stat))
-        return error_set(&c->error, DRD_EXIT_USAGE, "--json and --stat are for two runs, not for the logs of two nodes");
+        return error_set(&c->error, DRD_EXIT_USAGE,
+                         "--json and --stat are for two runs, not for the logs of two nodes");
     return true;
 }
 
-static int run_two(struct cmd_context *c)
+int diff_runs(struct cmd_context *c, const char *a, const char *b, struct json_writer *j)
 {
     struct side side[2] = {0};
+    struct comparison both = {0};
     struct diff_options o;
-    int code = -1;
-    if (check_options(&o, &c->error) && side_open(&side[0], c->argv[0], &c->error) &&
-        side_open(&side[1], c->argv[1], &c->error) &&
-        check_words(c, side) && sides_read(side, !c->json, &c->error) && nodes_resolve(side, &c->error))
-        code = *side[0].node ? compare_logs(c, side) : compare_runs(c, side, &o);
+    struct drd_error *e = &c->error;
+    const bool is_open = check_options(&o, e) && side_open(&side[0], a, e) && side_open(&side[1], b, e);
+    const bool is_read = is_open && check_words(c, side) && sides_read(side, &both, e) && nodes_resolve(side, e);
+    int code;
+    if (is_read && *side[0].node)
+        code = compare_logs(c, side);
+    else if (is_read && comparison_make(&both, o, e))
+        code = compare_runs(c, side, &both, j);
     else
         code = cmd_failed(c);
+    comparison_fini(&both);
     side_close(&side[0]);
     side_close(&side[1]);
     return code;
@@ -421,13 +357,15 @@ static int run_two(struct cmd_context *c)
 
 static bool check_count(struct cmd_context *c)
 {
-    bool narrowed = options.stat || options.context >= 0 || options.nodes.count || options.kinds.count || options.ignored.count;
+    bool narrowed =
+        options.stat || options.context >= 0 || options.nodes.count || options.kinds.count || options.ignored.count;
     if (options.with && narrowed)
         return error_set(&c->error, DRD_EXIT_USAGE, "--with cannot be used with any option except --json");
     if (c->argc == (options.with ? 1 : 2))
         return true;
-    return error_set(&c->error, DRD_EXIT_USAGE, options.with ? "--with BINARY takes one run, RUN or RUN:NODE" :
-                     "expected two runs, A B (see 'drd diff --help')");
+    return error_set(&c->error, DRD_EXIT_USAGE,
+                     options.with ? "--with BINARY takes one run, RUN or RUN:NODE"
+                                  : "expected two runs, A B (see 'drd diff --help')");
 }
 
 static int run_with(struct cmd_context *c)
@@ -441,7 +379,12 @@ static int run_diff(struct cmd_context *c)
 {
     if (!check_count(c))
         return cmd_failed(c);
-    return options.with ? run_with(c) : run_two(c);
+    if (options.with)
+        return run_with(c);
+
+    struct json_writer j;
+    jw_init(&j, stdout);
+    return diff_runs(c, c->argv[0], c->argv[1], c->json ? &j : NULL);
 }
 
 const struct drd_command cmd_diff = {
@@ -452,13 +395,15 @@ const struct drd_command cmd_diff = {
     .max = 2,
     .flags = CMD_PAGER | CMD_JSON,
     .options = rows,
-    .help = "Compares the inputs of two runs (arguments, environment, files) and their Raft\n"
-            "events. Ignores temporary names, ports, pids, times and ids.\n"
-            "Begins with the first decision that differs, and the logs of both runs.\n"
-            "A and B are runs: a file, a prefix of a run id, @ (the latest) or @~1.\n"
+    .help = "Says how each run ended, and whether builds, seeds, plans or inputs differ.\n"
+            "For twins, which are simulated with one seed, shows the first step of Raft that\n"
+            "differs. For other runs, shows their leaders, commits and logs side by side.\n"
+            "\n"
+            "A and B are runs: a file, a prefix of a run id, @ (the latest), @~1 or @passed.\n"
             "RUN:n1 RUN:n2 shows the logs of two nodes side by side.\n"
-            "--with BINARY RUN replays RUN or RUN:NODE with another build, and shows where\n"
-            "that build diverges.\n"
+            "--with BINARY RUN makes the twin of a simulated run with another build, or\n"
+            "replays a recording with it. RUN:NODE replaces the program of one node.\n"
+            "\n"
             "Exit status: 0 same, 1 different, 2 Raft is missing where it is needed,\n"
             "125 the runs cannot be compared.\n",
     .run = run_diff,

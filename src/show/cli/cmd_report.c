@@ -38,8 +38,6 @@ struct side {
     struct run_view view;
     struct conclusion conclusion;
     struct why_answer why;
-    struct diff_run diff;
-    bool diff_read;
     char id[REFS_ID + 1];
 };
 
@@ -96,8 +94,6 @@ static void side_close(struct side *s, struct report_run *run)
 {
     why_answer_fini(&s->why);
     scene_fini(&run->scene);
-    if (s->diff_read)
-        diff_run_fini(&s->diff);
     conclusion_fini(&s->conclusion);
     run_view_close(&s->view);
 }
@@ -156,37 +152,24 @@ static bool write_report(struct report *r, struct drd_error *e)
 
 /* --- two --- */
 
-/* NULL: the runs are too long, redacted or damaged. */
-static struct inputs *sides_inputs(const struct side side[2])
+static bool sides_compare(struct side side[2], struct report *r, struct comparison *both, struct drd_error *e)
 {
-    struct inputs_run run[2];
-    for (int i = 0; i < 2; i++)
-        run[i] = (struct inputs_run){.store = side[i].view.store, .process = side[i].view.process, .processes = side[i].view.count};
-    return inputs_are_recorded(run) ? inputs_create(run, NULL) : NULL;
-}
-
-static bool sides_compare(struct side side[2], struct report *r, struct diff *d, struct drd_error *e)
-{
-    static const struct diff_options all = {.ignored = 0};
     for (int i = 0; i < 2; i++) {
-        if (!diff_run_read(&side[i].diff, side[i].view.store, side[i].view.process, side[i].view.count, NULL, e))
-            return false;
-        side[i].diff_read = true;
+        both->side[i].run = (struct conclusion_run){side[i].view.store, side[i].view.process, side[i].view.count, NULL};
+        both->side[i].conclusion = &side[i].conclusion;
     }
-    if (diff_check(&side[0].diff, &side[1].diff, false, r->apart, sizeof r->apart) == DIFF_COMPARABLE) {
-        diff_init(d, &side[0].diff, &side[1].diff, &all);
-        r->diff = d;
-    }
-    const bool has_raft = diff_run_has_raft(&side[0].diff) || diff_run_has_raft(&side[1].diff);
-    if (r->diff ? d->lanes > 0 : !has_raft)
-        r->inputs = sides_inputs(side);
+    if (!comparison_read(both, e) || !comparison_make(both, (struct diff_options){0}, e))
+        return false;
+    comparison_add_inputs(both);
+    r->comparison = both;
+    r->diff = both->problem ? NULL : &both->diff;
     return true;
 }
 
 static int run_report(struct cmd_context *c)
 {
     struct side side[2] = {0};
-    struct diff d = {.lanes = 0};
+    struct comparison both = {0};
     struct report *r = xcalloc(1, sizeof *r);
     bool good = (options.max_size && options.max_size <= REPORT_SIZE_MOST) ||
                 error_set(&c->error, DRD_EXIT_USAGE, "--max-size expects at most 16M");
@@ -195,11 +178,9 @@ static int run_report(struct cmd_context *c)
     for (size_t i = 0; good && i < r->runs; i++)
         good = side_open(&side[i], &r->run[i], c->argc ? c->argv[i] : NULL, SCENE_DRAWN / r->runs, &c->error);
     if (good && r->runs == 2)
-        good = sides_compare(side, r, &d, &c->error);
+        good = sides_compare(side, r, &both, &c->error);
     good = good && write_report(r, &c->error);
-    inputs_destroy(r->inputs);
-    if (r->diff)
-        diff_fini(&d);
+    comparison_fini(&both);
     for (size_t i = 0; i < 2; i++)
         side_close(&side[i], &r->run[i]);
     free(r);

@@ -10,7 +10,7 @@
 
 #include <stdio.h>
 
-#include "diff/diff.h"
+#include "report/comparison.h"
 #include "report/scene.h"
 
 #define REPORT_SIZE_DEFAULT (2u << 20)
@@ -31,9 +31,8 @@ struct report_run {
 struct report {
     struct report_run run[2];
     size_t runs;
-    const struct diff *diff;   /* of two; NULL: they could not be compared, and why */
-    char apart[300];
-    struct inputs *inputs; /* of two; NULL: not read. Without `diff`, neither run has Raft. */
+    const struct comparison *comparison; /* of two runs */
+    const struct diff *diff;             /* its lanes; NULL: Raft could not be compared */
     uint64_t max_size;
     int write_errno;           /* out: why the page could not be written; 0: it could */
 };

@@ -8,62 +8,57 @@
 
 /* --- in words --- */
 
-static void put_event(const struct report *r, int side, FILE *out)
+/* Frees the text, and accepts NULL. */
+static void put_sentence(char *text, FILE *out)
 {
-    const struct diff_first *first = &r->diff->first;
-    const struct diff_event *event = first->event[side];
-    char words[512];
-    fprintf(out, "<p>%c: ", side ? 'B' : 'A');
-    if (!event) {
-        fputs("no such event was seen</p>\n", out);
+    if (!text)
         return;
-    }
-    report_link(r, (size_t)side, &(struct raft_witness){.process = event->process, .sequence = event->sequence}, out);
-    diff_first_words(r->diff, side, words, sizeof words);
-    html_printf(out, " %s", words);
+    fputs("<p>", out);
+    html_put(out, text);
     fputs("</p>\n", out);
+    free(text);
 }
 
-static void put_inputs(const struct inputs *inputs, size_t count, FILE *out)
+static void put_step(const struct report *r, int side, FILE *out)
 {
-    static const char *const names[2] = {"A", "B"};
-    for (size_t i = 0; i < count; i++) {
-        const struct inputs_difference *d = inputs_difference(inputs, i);
-        char text[INPUTS_TEXT];
-        inputs_text(d, names, text, sizeof text);
-        fputs("<p>Input: ", out);
-        html_put(out, text);
-        for (int side = 0; side < 2 && d->kind != INPUTS_DREW; side++) {
-            if (*d->event[side])
-                html_printf(out, side ? " (B: %s)" : " (A: %s)", d->event[side]);
-        }
-        fputs("</p>\n", out);
+    const struct raft_step *step = &r->comparison->twins.step[side];
+    const struct raft_witness at = {step->at.sequence, step->at.order, step->at.process, (uint16_t)step->node,
+                                    .part = step->at.part};
+    char text[STEP_TEXT_SIZE];
+    fprintf(out, "<p>%c: ", 'A' + side);
+    if (at.process) {
+        report_link(r, (size_t)side, &at, out);
+        html_printf(out, " %s", step_text(&r->comparison->side[side].names, step, text));
     }
+    fputs(at.process ? "</p>\n" : "the node takes no further step</p>\n", out);
+}
+
+static const char *title_of(const struct comparison *c)
+{
+    if (c->ends_differ)
+        return "The runs ended differently";
+    if (!c->has_raft && c->inputs)
+        return comparison_differs(c) ? "The inputs of the runs differ" : "No Raft in these runs, and no input differs";
+    if (c->problem)
+        return "These runs cannot be compared";
+    return comparison_differs(c) ? "The runs diverged" : "No difference that matters was found between the runs";
 }
 
 void report_apart(const struct report *r, FILE *out)
 {
-    fputs("<section class=\"parted\" aria-label=\"Where the runs diverged\">\n", out);
-    const size_t inputs = r->inputs ? diff_inputs_shown(r->inputs, r->diff ? INPUTS_ENVIRONMENT : INPUTS_RUNTIME) : 0;
-    if (!r->diff && r->inputs) {
-        fputs(inputs ? "<h1>The inputs of the runs differ</h1>\n" : "<h1>No Raft in these runs, and no input differs</h1>\n", out);
-    } else if (!r->diff) {
-        fputs("<h1>These runs cannot be compared</h1>\n<p>", out);
-        html_put(out, r->apart);
-        fputs("</p>\n", out);
-    } else if (!r->diff->first.any) {
-        fputs("<h1>No difference that matters was found between the runs</h1>\n", out);
-    } else {
-        fputs("<h1>The runs diverged: ", out);
-        html_put(out, r->diff->first.lane->title);
-        fputs("</h1>\n", out);
-        put_event(r, 0, out);
-        put_event(r, 1, out);
-        fputs("<p>", out);
-        html_put(out, r->diff->first.why);
-        fputs("</p>\n", out);
-    }
-    put_inputs(r->inputs, inputs, out);
+    const struct comparison *c = r->comparison;
+    fprintf(out, "<section class=\"parted\" aria-label=\"How the runs differ\">\n<h1>%s</h1>\n", title_of(c));
+    for (int side = 0; side < 2; side++)
+        put_sentence(comparison_end_text(c, side), out);
+    put_sentence(comparison_setup_text(c), out);
+    for (int side = 0; side < 2; side++)
+        put_sentence(comparison_plan_text(c, side), out);
+    for (size_t i = 0; i < comparison_inputs_shown(c); i++)
+        put_sentence(comparison_input_text(c, i), out);
+    put_sentence(comparison_raft_text(c), out);
+    for (int side = 0; side < 2 && comparison_has_step(c); side++)
+        put_step(r, side, out);
+    put_sentence(comparison_caution_text(c), out);
     fputs("</section>\n", out);
 }
 
@@ -106,13 +101,18 @@ static size_t mates_of(const struct diff *d, int side, struct mate *out)
     return count;
 }
 
-/* Where a diff's event stands among the drawn; -1: it is not drawn. */
+/* The place of an event among those that are drawn, or -1. */
+static int64_t place_at(const struct report *r, int side, uint32_t process, uint64_t sequence)
+{
+    const struct scene *s = &r->run[side].scene;
+    uint32_t found = scene_find(s, process, sequence);
+    return found == SCENE_NONE || s->event[found].sequence != sequence ? -1 : (int64_t)s->event[found].place;
+}
+
 static int64_t place_of(const struct report *r, int side, uint32_t event)
 {
     const struct diff_event *e = &r->diff->run[side]->event[event];
-    const struct scene *s = &r->run[side].scene;
-    uint32_t found = scene_find(s, e->process, e->sequence);
-    return found == SCENE_NONE || s->event[found].sequence != e->sequence ? -1 : (int64_t)s->event[found].place;
+    return place_at(r, side, e->process, e->sequence);
 }
 
 static void put_pair(const struct report *r, const struct mate *a, const struct mate *b, struct json_writer *j)
@@ -163,7 +163,6 @@ static void put_apart(const struct report *r, int side, struct json_writer *j)
 
 void report_diff_data(const struct report *r, struct json_writer *j)
 {
-    const struct diff *d = r->diff;
     jw_put_object(j, "diff");
     put_pairs(r, j);
     jw_put_array(j, "apart");
@@ -171,10 +170,10 @@ void report_diff_data(const struct report *r, struct json_writer *j)
     put_apart(r, 1, j);
     jw_end(j);
     jw_put_array(j, "first");
-    for (int side = 0; side < 2; side++)
-        jw_int(j, d->first.any && d->first.event[side] ? place_of(r, side,
-                                                                  (uint32_t)(d->first.event[side] - d->run[side]->event))
-                                                                      : -1);
+    for (int side = 0; side < 2; side++) {
+        const struct step_at *at = &r->comparison->twins.step[side].at;
+        jw_int(j, comparison_has_step(r->comparison) ? place_at(r, side, at->process, at->sequence) : -1);
+    }
     jw_end(j);
     jw_end(j);
 }

@@ -14,7 +14,7 @@
 #define STEPS_MOST 24
 #define NO_THREAD THREADS_MOST
 
-enum step_kind { STEP_ACTS, STEP_IS_DELAYED, STEP_WAITS };
+enum thread_step_kind { STEP_ACTS, STEP_IS_DELAYED, STEP_WAITS };
 
 struct thread {
     uint64_t task; /* as in struct excerpt_visit; 0 if it is not known */
@@ -27,7 +27,7 @@ struct thread {
 struct thread_step {
     size_t thread;
     uint64_t task; /* in the rerun or replay that found it */
-    enum step_kind kind;
+    enum thread_step_kind kind;
     enum excerpt_role role;
     struct replay_frame place;
     char words[200];
@@ -79,7 +79,7 @@ static size_t thread_add(struct threads *t, uint64_t task, const struct replay_f
     return t->threads++;
 }
 
-__attribute__((format(printf, 6, 7))) static void step_add(struct threads *t, size_t thread, enum step_kind kind,
+__attribute__((format(printf, 6, 7))) static void step_add(struct threads *t, size_t thread, enum thread_step_kind kind,
                                                            enum excerpt_role role, const struct replay_frame *place,
                                                            const char *format, ...)
 {
@@ -112,8 +112,8 @@ static size_t thread_of(struct threads *t, const struct diagnosis_stack *s)
     return thread_add(t, s->task, &where, s->test.line != 0);
 }
 
-static void add_stack(struct threads *t, const struct diagnosis_stack *s, enum step_kind kind, enum excerpt_role role,
-                      const char *words)
+static void add_stack(struct threads *t, const struct diagnosis_stack *s, enum thread_step_kind kind,
+                      enum excerpt_role role, const char *words)
 {
     if (!s->frames)
         return;
@@ -346,7 +346,7 @@ static void put_line(const struct threads *t, const struct thread_step *step, FI
     fputs("</div>", out);
 }
 
-static void put_rails(const struct threads *t, const enum step_kind *state, size_t acting, FILE *out)
+static void put_rails(const struct threads *t, const enum thread_step_kind *state, size_t acting, FILE *out)
 {
     static const char *const classes[] = {[STEP_ACTS] = "", [STEP_IS_DELAYED] = " delayed", [STEP_WAITS] = " waits"};
     for (size_t i = 0; i < t->threads; i++)
@@ -370,7 +370,7 @@ static void put_heads(const struct threads *t, FILE *out)
 
 static void put_threads(const struct threads *t, FILE *out)
 {
-    enum step_kind state[THREADS_MOST] = {0};
+    enum thread_step_kind state[THREADS_MOST] = {0};
     fprintf(out, "<div class=\"threads of%zu\">", t->threads);
     put_heads(t, out);
     fputs("<ol>\n", out);

@@ -4,13 +4,14 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "cli/diff_screen.h"
 #include "diff/align.h"
-#include "report/diff_screen.h"
 #include "util/text.h"
 
 #define NODES_MOST 16
 #define RANGES_BEFORE 2
-#define NAMES_COLUMNS 9       /* for the nodes of one row */
+#define NAMES_COLUMNS 9 /* for the nodes of one row */
+#define NAME_COLUMNS_MOST 16
 #define INDEXES_MOST 10000000 /* An index comes from a file, and may be any number. */
 #define MORE "..."
 
@@ -20,7 +21,7 @@
 
 struct pair {
     size_t node[2]; /* ALIGN_NONE: that run does not have it */
-    char name[RAFT_NODE_NAME];
+    const char *name[2];
     char terms[2][TERM_TABLE_TEXT];
 };
 
@@ -59,34 +60,27 @@ static void pair_add(struct logs *l, size_t a, size_t b)
     }
 
     struct pair *p = &l->pair[l->pairs++];
-    const char *first = a == ALIGN_NONE ? NULL : diff_run_name(l->d->run[0], a);
-    const char *second = b == ALIGN_NONE ? NULL : diff_run_name(l->d->run[1], b);
     *p = (struct pair){.node = {a, b}};
-    if (first && second && !text_is(first, second))
-        snprintf(p->name, sizeof p->name, "%.30s/%.30s", first, second);
-    else
-        text_copy(first ? first : second, p->name, sizeof p->name);
-    for (int side = 0; side < 2; side++)
+    for (int side = 0; side < 2; side++) {
+        p->name[side] = p->node[side] == ALIGN_NONE ? "-" : diff_run_name(l->d->run[side], p->node[side]);
         l->last[side] = MAX(l->last[side], log_end(l, side, p->node[side]));
+    }
 }
 
 static int by_name(const void *a, const void *b)
 {
-    return strverscmp(((const struct pair *)a)->name, ((const struct pair *)b)->name);
+    return strverscmp(((const struct pair *)a)->name[0], ((const struct pair *)b)->name[0]);
 }
 
-/* A test program may have many clusters. Only the one in which the runs diverge is shown. */
-static void pairs_find(struct logs *l)
+static void pairs_find(struct logs *l, bool *const is_shown[2])
 {
     const struct diff *d = l->d;
-    const int side = d->first.event[1] != NULL;
-    const uint32_t group = d->run[side]->node[d->first.event[side]->node].group;
     for (size_t i = 0; i < d->run[0]->nodes; i++) {
-        if (!group || d->run[0]->node[i].group == group)
+        if (is_shown[0][i])
             pair_add(l, i, d->pair[i]);
     }
     for (size_t i = 0; i < d->run[1]->nodes; i++) {
-        if (d->back[i] == ALIGN_NONE && (!group || d->run[1]->node[i].group == group))
+        if (d->back[i] == ALIGN_NONE && is_shown[1][i])
             pair_add(l, ALIGN_NONE, i);
     }
     qsort(l->pair, l->pairs, sizeof *l->pair, by_name);
@@ -196,38 +190,45 @@ static void side_write(struct logs *l, int side, uint64_t first, uint64_t focus,
     }
 }
 
-static bool is_row_of(const struct term_row *row, const struct pair *p)
+static bool fits_row(const struct term_row *row, const struct pair *p, int side)
 {
-    return !strcmp(row->terms[0], p->terms[0]) && !strcmp(row->terms[1], p->terms[1]);
+    const size_t columns = strlen(row->nodes[side]) + 1 + strlen(p->name[side]);
+    return text_is(row->terms[side], p->terms[side]) && columns <= NAMES_COLUMNS;
 }
 
 static void row_add(struct term_table *t, const struct pair *p)
 {
-    for (struct term_row *row = t->row + 1; row < t->row + t->rows; row++) {
-        const size_t used = strlen(row->nodes);
-        if (is_row_of(row, p) && used + 1 + strlen(p->name) <= NAMES_COLUMNS) {
-            row->nodes[used] = ' ';
-            text_copy(p->name, row->nodes + used + 1, sizeof row->nodes - used - 1);
-            return;
-        }
-    }
-    if (t->rows > TERM_TABLE_ROWS) {
+    size_t i = 1;
+    while (i < t->rows && !(fits_row(&t->row[i], p, 0) && fits_row(&t->row[i], p, 1)))
+        i++;
+    if (i > TERM_TABLE_ROWS) {
         t->omitted_nodes++;
         return;
     }
-    struct term_row *row = &t->row[t->rows++];
-    text_copy(p->name, row->nodes, sizeof row->nodes);
+
+    struct term_row *row = &t->row[i];
+    t->rows = MAX(t->rows, i + 1);
     memcpy(row->terms, p->terms, sizeof row->terms);
+    for (int side = 0; side < 2; side++) {
+        const size_t used = strlen(row->nodes[side]);
+        snprintf(row->nodes[side] + used, RAFT_NODE_NAME - used, "%s%s", used ? " " : "", p->name[side]);
+    }
 }
 
-void term_table_make(struct term_table *t, const struct diff *d, uint64_t index, size_t columns)
+void term_table_make(struct term_table *t, const struct diff *d, bool *const is_shown[2], uint64_t index,
+                     size_t columns)
 {
     struct logs l = {.d = d};
-    *t = (struct term_table){.row[0].nodes = "log index"};
-    pairs_find(&l);
+    *t = (struct term_table){.row[0].nodes = {"log index", "log index"}, .name_columns = NAMES_COLUMNS};
+    pairs_find(&l, is_shown);
     if (!l.pairs)
         return;
 
+    for (const struct pair *p = l.pair; p < l.pair + l.pairs; p++) {
+        const size_t wanted = MAX(text_columns(p->name[0]), text_columns(p->name[1]));
+        t->name_columns = MAX(t->name_columns, MIN(wanted, NAME_COLUMNS_MOST));
+    }
+    columns -= t->name_columns + DIFF_SCREEN_GAP;
     const uint64_t focus = index && index <= MAX(l.last[0], l.last[1]) ? index : first_difference(&l);
     const uint64_t first = window_begin(&l, focus);
     for (int side = 0; side < 2; side++)

@@ -1,0 +1,334 @@
+#include "diff/twins.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "diff/align.h"
+#include "protocol/probed.h"
+#include "raft/step_cause.h"
+#include "util/alloc.h"
+
+#define KEY(...) map_key((const uint64_t[]){__VA_ARGS__}, sizeof((const uint64_t[]){__VA_ARGS__}))
+
+/* The other twin may have a trait of the last compared steps a little later. */
+#define STEPS_READ (TWINS_STEPS_MAX + TWINS_STEPS_MAX / 10)
+#define AT_ONCE_NS 1000000 /* Times are printed in milliseconds. */
+
+/* Steps are numbered from 1 in each run, and 0 is none. */
+struct trait {
+    uint32_t first[2]; /* the first step that has it */
+    enum twins_grade grade;
+    const struct trait *situation; /* If there is one, the trait counts only if both twins come into it. */
+};
+
+struct place {
+    uint64_t time;
+    size_t node;
+    uint32_t mate; /* the other twin's step that first has the same situation */
+    uint32_t rank; /* how many earlier steps have a mate; this compares across the twins, whose clocks may drift */
+    enum twins_grade grade;
+};
+
+struct side {
+    size_t *label;       /* by node of the model; paired nodes have one label */
+    uint64_t *receipts;  /* likewise: how many different messages it has received */
+    struct place *place; /* by step */
+    size_t places;
+    uint64_t event_order; /* of the step that has the lanes' first difference */
+    uint32_t event_step;
+};
+
+struct search {
+    struct twins *result;
+    const struct twin *run;
+    const struct diff *diff;
+    struct side side[2];
+    struct map traits;
+    bool is_uneven; /* Probes added applies, snapshots and reads to only one twin. */
+
+    int reading; /* a side */
+    struct steps *steps;
+    uint32_t number, wanted;
+    size_t wanted_node;
+};
+
+struct choice {
+    int side;
+    uint32_t step;
+};
+
+/* ---- traits ---- */
+
+static const struct trait *trait_add(struct search *s, enum twins_grade grade, uint64_t key,
+                                     const struct trait *situation)
+{
+    key = KEY(grade, key, s->side[s->reading].place[s->number].node, (uintptr_t)situation);
+    struct trait *t = map_get(&s->traits, key);
+    if (!t) {
+        t = xmemdup(&(struct trait){.grade = grade, .situation = situation}, sizeof *t);
+        map_put(&s->traits, key, t);
+    }
+    if (!t->first[s->reading])
+        t->first[s->reading] = s->number;
+    return t;
+}
+
+static uint64_t state_key(const struct search *s, const struct step_state *state)
+{
+    const uint64_t commit = s->is_uneven ? 0 : state->commit;
+    return KEY(state->role, state->term, *state->vote != '\0', state->last, state->last_term, commit);
+}
+
+static uint64_t message_key(const struct search *s, const struct raft_step *step, const struct step_message *m)
+{
+    const int peer = step_peer_node(&s->run[s->reading].names, step, m);
+    return KEY(m == &step->received, peer < 0 ? ALIGN_NONE : s->side[s->reading].label[peer], m->type, m->term,
+               m->prev_index, m->prev_term, m->commit, m->match, m->entries, m->success, m->pre_vote, m->commit_only);
+}
+
+/* The lanes compare what clients ask and are told. Other messages have no fields that DRD reads. */
+static bool is_compared(const struct step_message *m)
+{
+    return m->type != RAFT_NONE && m->type < RAFT_CLIENT_REQUEST && m->type != RAFT_OTHER;
+}
+
+static void receipt_traits_add(struct search *s, const struct raft_step *step, uint64_t answer, uint64_t result)
+{
+    const struct step_message *in = &step->received;
+    const uint64_t message = message_key(s, step, in);
+    const bool is_request = in->type == RAFT_REQUEST_VOTE || in->type == RAFT_APPEND_ENTRIES;
+    uint64_t *receipts = &s->side[s->reading].receipts[step->node];
+    const bool is_new = trait_add(s, TWINS_MESSAGE, message, NULL)->first[s->reading] == s->number;
+    *receipts += is_new;
+
+    /* A node counts votes and acknowledgements, which its state does not show. */
+    const uint64_t counted = is_request || !is_new ? 0 : *receipts;
+    const struct trait *situation = trait_add(s, TWINS_ORDER, KEY(state_key(s, &step->before), message, counted), NULL);
+    trait_add(s, TWINS_REACTION, KEY(result, answer), situation);
+    if (is_request && answer)
+        trait_add(s, TWINS_ANSWER, KEY(answer, step->after.term, step->after.role), situation);
+}
+
+static void traits_add(struct search *s, const struct raft_step *step)
+{
+    const uint64_t before = state_key(s, &step->before), after = state_key(s, &step->after);
+    uint64_t answer = 0;
+    for (const struct step_message *m = step->sent; m < step->sent + step->sents; m++) {
+        if (!is_compared(m))
+            continue;
+        const uint64_t message = message_key(s, step, m);
+        trait_add(s, TWINS_MESSAGE, message, NULL);
+        if (step_is_answer(&step->received, m->type, m->term, m->peer))
+            answer += message;
+    }
+    if (is_compared(&step->received))
+        receipt_traits_add(s, step, answer, KEY(after, step->refused, step->missing));
+    else if (before != after)
+        trait_add(s, TWINS_ORDER, KEY(before, after), NULL);
+}
+
+/* ---- reading ---- */
+
+static void step_add(void *context, const struct raft_step *step)
+{
+    struct search *s = context;
+    struct side *side = &s->side[s->reading];
+    const struct diff *d = s->diff;
+    if (++s->number > STEPS_READ)
+        return;
+
+    *ARRAY_ADD(side->place, side->places) = (struct place){step->at.time, .node = side->label[step->node]};
+    if (step->at.order == side->event_order)
+        side->event_step = s->number;
+    /* Only the lanes can leave out a kind or a field. */
+    const bool is_narrowed = d->options.ignored & ~TWINS_STEPLESS || d->options.fields || d->options.nodes;
+    if (!is_narrowed && !d->run[0]->messages == !d->run[1]->messages)
+        traits_add(s, step);
+}
+
+static void fact_see(void *context, const struct raft_observation *seen)
+{
+    struct search *s = context;
+    const struct diff_event *event = s->diff->first.is_hidden ? NULL : s->diff->first.event[s->reading];
+    const struct raft_fact *f = seen->fact;
+    const bool is_at_event = event && f->process == event->process && f->sequence == event->sequence;
+    if (is_at_event && f->part <= event->part && steps_owner(s->steps) &&
+        seen->node == s->diff->run[s->reading]->node[event->node].member)
+        s->side[s->reading].event_order = steps_owner(s->steps)->order;
+}
+
+static void step_take(void *context, const struct raft_step *step)
+{
+    struct search *s = context;
+    const bool is_other = s->reading != s->result->side && s->side[s->reading].label[step->node] == s->wanted_node;
+    if (++s->number == s->wanted)
+        s->result->step[s->reading] = *step;
+    if (is_other && (!s->wanted || s->number == s->wanted))
+        s->result->state = s->wanted ? step->before : step->after;
+}
+
+static bool side_read(struct search *s, int side, step_fn fn, struct drd_error *e)
+{
+    const struct step_names *n = &s->run[side].names;
+    s->reading = side;
+    s->number = 0;
+    s->steps = steps_create(fn, s);
+    const struct raft_observer observer[] = {steps_observer(s->steps), {s, NULL, fact_see}};
+    const struct raft_reading reading = {s->run[side].store, n->process,      n->processes, observer, 2,
+                                         .skip_rules = true, .like = n->model};
+    struct raft_model *m = raft_read(&reading, e);
+    const bool is_read = m != NULL;
+    steps_finish(s->steps);
+    steps_destroy(s->steps);
+    raft_model_destroy(m);
+    s->result->steps[side] = s->number;
+    return is_read;
+}
+
+static void side_init(struct side *side, const struct diff *d, int which, size_t nodes)
+{
+    side->label = xcalloc(nodes + 1, sizeof *side->label);
+    side->receipts = xcalloc(nodes + 1, sizeof *side->receipts);
+    *ARRAY_ADD(side->place, side->places) = (struct place){0};
+    for (size_t i = 0; i < d->run[which]->nodes; i++) {
+        const int member = d->run[which]->node[i].member;
+        const size_t in_a = which ? d->back[i] : i;
+        if (member >= 0)
+            side->label[member] = 1 + (in_a == ALIGN_NONE ? d->run[0]->nodes + i : in_a);
+    }
+}
+
+/* ---- the choice ---- */
+
+static bool is_shared(const struct trait *t)
+{
+    return t->first[0] && t->first[1];
+}
+
+static void places_grade(struct search *s, int side)
+{
+    struct place *place = s->side[side].place;
+    place[s->side[side].event_step].grade = TWINS_EVENT;
+    for (size_t i = 0; i < s->traits.capacity; i++) {
+        const struct trait *t = s->traits.slot[i].value;
+        if (!t || (t->situation && !is_shared(t->situation)))
+            continue;
+        struct place *p = &place[t->first[side]];
+        if (!is_shared(t))
+            p->grade = MAX(p->grade, t->grade);
+        else if (t->grade == TWINS_ORDER)
+            p->mate = t->first[!side];
+    }
+    for (size_t i = 2; i < s->side[side].places; i++)
+        place[i].rank = place[i - 1].rank + (place[i - 1].mate != 0);
+}
+
+static const struct place *place_of(const struct search *s, struct choice c)
+{
+    return &s->side[c.side].place[c.step];
+}
+
+/* The last step up to this one that has a mate. */
+static const struct place *anchor_of(const struct search *s, struct choice c)
+{
+    while (c.step && !place_of(s, c)->mate)
+        c.step--;
+    return c.step ? place_of(s, c) : NULL;
+}
+
+static uint64_t other_time(const struct search *s, struct choice c)
+{
+    const struct place *anchor = anchor_of(s, c);
+    return place_of(s, c)->time + (anchor ? s->side[!c.side].place[anchor->mate].time - anchor->time : 0);
+}
+
+/* The earliest step whose grade is one of these bits. */
+static struct choice first_find(const struct search *s, unsigned grades)
+{
+    struct choice c[2] = {{0, 0}, {1, 0}};
+    for (int side = 0; side < 2; side++) {
+        for (uint32_t i = 1; !c[side].step && i < s->side[side].places && i <= TWINS_STEPS_MAX; i++)
+            c[side].step = grades >> s->side[side].place[i].grade & 1 ? i : 0;
+    }
+    if (!c[0].step || !c[1].step)
+        return c[!c[0].step];
+    const struct place *a = place_of(s, c[0]), *b = place_of(s, c[1]);
+    return c[a->rank != b->rank ? b->rank < a->rank : b->time <= other_time(s, c[0])];
+}
+
+/* Once the order of steps differs, batches and commits differ with it. Only events and answers still mean something. */
+static struct choice step_choose(const struct search *s, struct twins *t)
+{
+    const struct choice any = first_find(s, ~0u << TWINS_ORDER), news = first_find(s, ~0u << TWINS_MESSAGE);
+    const struct choice firm = first_find(s, 1u << TWINS_EVENT | 1u << TWINS_ANSWER);
+    const bool is_in_step = news.step && place_of(s, news)->rank == place_of(s, any)->rank;
+    if (!is_in_step && !firm.step) {
+        t->grade = any.step ? TWINS_ORDER : TWINS_EQUAL;
+        return any;
+    }
+
+    const struct choice c = is_in_step ? news : firm;
+    const uint64_t since = any.side == c.side ? place_of(s, any)->time : other_time(s, any);
+    t->grade = place_of(s, c)->grade;
+    t->is_reordered = !is_in_step;
+    t->reordered = place_of(s, c)->time - MIN(since, place_of(s, c)->time);
+    return c;
+}
+
+/* The step of the same node in the other twin: in the same situation, or else its next. */
+static uint32_t counterpart_find(const struct search *s, struct choice c)
+{
+    const struct place *own = place_of(s, c), *anchor = anchor_of(s, c);
+    const struct side *other = &s->side[!c.side];
+    const uint64_t time = other_time(s, c);
+    if (own->mate)
+        return own->mate;
+    for (uint32_t i = anchor ? anchor->mate + 1 : 1; i < other->places; i++) {
+        const struct place *p = &other->place[i];
+        if (p->node == own->node && (p->time >= time || (p->grade && !s->result->is_reordered)))
+            return i;
+    }
+    return 0;
+}
+
+static bool search_run(struct search *s, struct twins *t, struct drd_error *e)
+{
+    if (!side_read(s, 0, step_add, e) || !side_read(s, 1, step_add, e))
+        return false;
+    places_grade(s, 0);
+    places_grade(s, 1);
+    const struct choice c = step_choose(s, t);
+    if (!c.step)
+        return true;
+
+    t->side = c.side;
+    t->other_time = other_time(s, c);
+    t->has_same_input = place_of(s, c)->mate != 0;
+    s->wanted_node = place_of(s, c)->node;
+    s->wanted = c.step;
+    if (!side_read(s, c.side, step_take, e))
+        return false;
+    s->wanted = counterpart_find(s, c);
+    const struct place *other = &s->side[!c.side].place[s->wanted];
+    const bool is_there = s->wanted && other->rank == place_of(s, c)->rank && other->time <= t->other_time + AT_ONCE_NS;
+    t->is_paired = t->has_same_input || (is_there && other->grade > TWINS_ORDER);
+    return side_read(s, !c.side, step_take, e);
+}
+
+bool twins_compare(struct twins *t, const struct twin run[2], const struct diff *d, struct drd_error *e)
+{
+    struct search s = {t, run, .diff = d};
+    *t = (struct twins){0};
+    s.is_uneven = store_fact(run[0].store, PROBED_FACT, NULL, 0) != store_fact(run[1].store, PROBED_FACT, NULL, 0);
+    for (int side = 0; side < 2; side++)
+        side_init(&s.side[side], d, side, run[side].names.model->nodes);
+
+    const bool is_read = search_run(&s, t, e);
+    for (struct side *side = s.side; side < s.side + 2; side++) {
+        free(side->label);
+        free(side->receipts);
+        free(side->place);
+    }
+    map_free(&s.traits);
+    return is_read;
+}

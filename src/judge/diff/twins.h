@@ -1,0 +1,46 @@
+/* The first step in which twins differ. Twins are two simulated runs with one seed.
+ *
+ * A harmless change may reorder, repeat or regroup steps. So steps are not paired one by one. Each step has a few
+ * traits, such as "n1, in this state, gets this message", and it differs if the other twin never has one of them. */
+#ifndef DRD_DIFF_TWINS_H
+#define DRD_DIFF_TWINS_H
+
+#include "diff/diff.h"
+#include "raft/step_words.h"
+
+#define TWINS_STEPS_MAX 500000 /* of each run; bounds the memory to about 200 MB */
+#define TWINS_STEPLESS (1u << DIFF_EXIT | 1u << DIFF_FAULT | 1u << DIFF_WRITE_FAILED)
+
+struct twin {
+    struct store *store;
+    struct step_names names;
+};
+
+/* What only one twin has, from the weakest difference to the strongest. */
+enum twins_grade {
+    TWINS_EQUAL,
+    TWINS_ORDER,    /* a message in this state of the node */
+    TWINS_MESSAGE,  /* the message itself */
+    TWINS_EVENT,    /* an event that matters to the lanes, such as a vote or an entry */
+    TWINS_REACTION, /* this next state, after the same message in the same state */
+    TWINS_ANSWER,   /* this answer, term or vote, after the same request in the same state */
+    TWINS_GRADES
+};
+
+struct twins {
+    enum twins_grade grade;
+    int side;                 /* that has the step */
+    struct raft_step step[2]; /* The other side has what its node did instead, or next. at.process is 0: nothing. */
+    struct step_state state;  /* of that node before it */
+    uint64_t other_time;      /* the moment of the step, on the other side's clock */
+    uint64_t reordered;       /* how many ns earlier the order of steps first differed */
+    bool is_reordered;
+    bool has_same_input; /* in the same state */
+    bool is_paired;      /* The other step takes its place, and is not just the next. */
+    uint64_t steps[2];
+};
+
+/* `d` pairs the nodes, and its options apply; it should ignore TWINS_STEPLESS. False: a run is damaged. */
+bool twins_compare(struct twins *t, const struct twin run[2], const struct diff *d, struct drd_error *e);
+
+#endif

@@ -1,0 +1,265 @@
+#include "cli/diff_screen.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "cli/step_fields.h"
+#include "cli/step_moment.h"
+#include "code/code.h"
+#include "explain/fold.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define SCREEN_ROWS 23       /* and the prompt */
+#define SENTENCE_COLUMNS 230 /* three rows */
+#define COMMAND_COLUMN 18
+#define STEP_INDENT 3
+
+/* Prints text from column `used` on. Further rows begin at `indent`. */
+static void wrapped_print(const char *text, size_t used, size_t indent, FILE *out)
+{
+    char *visible = text_visible(text, strlen(text), SENTENCE_COLUMNS);
+    const char *row = visible;
+    do {
+        const size_t length = fold_row(row, DIFF_SCREEN_COLUMNS - MIN(used, DIFF_SCREEN_COLUMNS / 2));
+        fprintf(out, "%*s%.*s\n", row == visible ? 0 : (int)indent, "", (int)length, row);
+        row += length + strspn(row + length, " ");
+        used = indent;
+    } while (*row);
+    free(visible);
+}
+
+/* Frees the text, and accepts NULL. */
+static void sentence_print(const struct diff_screen *s, const char *color, char *text, FILE *out)
+{
+    if (!text)
+        return;
+    fputs(color, out);
+    wrapped_print(text, 0, DIFF_SCREEN_GAP, out);
+    fputs(*color ? s->view->style.plain : "", out);
+    free(text);
+}
+
+void diff_screen_print_ends(const struct diff_screen *s, FILE *out)
+{
+    for (int side = 0; side < 2; side++)
+        sentence_print(s, s->view->style.strong, comparison_end_text(s->comparison, side), out);
+}
+
+static void head_print(const struct diff_screen *s, FILE *out)
+{
+    const struct comparison *c = s->comparison;
+    diff_screen_print_ends(s, out);
+    sentence_print(s, "", comparison_setup_text(c), out);
+    sentence_print(s, "", comparison_plan_text(c, 0), out);
+    sentence_print(s, "", comparison_plan_text(c, 1), out);
+    if (c->has_raft)
+        sentence_print(s, "", comparison_input_text(c, 0), out);
+    else
+        diff_print_inputs(s->view, out);
+}
+
+/* ---- the first step ---- */
+
+static void state_print(const char *label, const struct step_state *state, FILE *out)
+{
+    char text[STEP_TEXT_SIZE];
+    fprintf(out, "%*s%-7s %s\n", STEP_INDENT, "", label, step_state_text(state, text));
+}
+
+/* The words of a step leave out some fields of its messages, such as leaderCommit. */
+static void fields_print(const struct step_message *own, const struct step_message *other, const char *label, FILE *out)
+{
+    const struct step_fields a = step_fields_of(own), b = step_fields_of(other);
+    for (size_t i = 0; i < MIN(a.count, b.count); i++) {
+        if (a.item[i].value != b.item[i].value)
+            fprintf(out, "%*s%-7s %s %" PRIu64 "\n", STEP_INDENT, "", label, a.item[i].name, a.item[i].value);
+    }
+}
+
+static void unsaid_fields_print(const struct comparison *c, int side, FILE *out)
+{
+    const struct raft_step *own = &c->twins.step[side], *other = &c->twins.step[!side];
+    char text[2][STEP_TEXT_SIZE];
+    if (!text_is(step_text(&c->side[side].names, own, text[0]), step_text(&c->side[!side].names, other, text[1])))
+        return;
+    fields_print(&own->received, &other->received, "in", out);
+    for (size_t i = 0; i < MIN(own->sents, other->sents); i++)
+        fields_print(&own->sent[i], &other->sent[i], "out", out);
+}
+
+static void step_print(const struct diff_screen *s, int side, FILE *out)
+{
+    const struct compared_run *r = &s->comparison->side[side];
+    const struct twins *t = &s->comparison->twins;
+    const struct raft_step *step = &t->step[side];
+    fprintf(out, "%s%c%s  ", s->view->style.strong, 'A' + side, s->view->style.plain);
+    if (!step->at.process) {
+        fputs("the node takes no further step\n", out);
+        state_print("state", &t->state, out);
+        return;
+    }
+
+    char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
+    const uint64_t ms = compared_run_since(r, step->at.time) / 1000000;
+    char *row = xasprintf("%s  %" PRIu64 ".%03" PRIu64 " s  %s", step_name(&r->names, step->node, &step->at, name),
+                          ms / 1000, ms % 1000, step_text(&r->names, step, text));
+    wrapped_print(row, STEP_INDENT, STEP_INDENT + DIFF_SCREEN_GAP, out);
+    free(row);
+    unsaid_fields_print(s->comparison, side, out);
+
+    char after[STEP_TEXT_SIZE];
+    const bool has_change = !text_is(step_state_text(&step->before, text), step_state_text(&step->after, after));
+    state_print(has_change ? "before" : "state", &step->before, out);
+    if (has_change)
+        state_print("after", &step->after, out);
+}
+
+void diff_screen_print_steps(const struct diff_screen *s)
+{
+    for (int side = 0; side < 2 && comparison_has_step(s->comparison); side++) {
+        const struct step_at *at = &s->comparison->twins.step[side].at;
+        const struct step_at named = {at->process, at->part, .sequence = at->sequence};
+        struct step_moment m = {0};
+        if (at->process && step_moment_read(&m, &s->steps[side], &named, NULL) && m.has_step) {
+            printf("\n%sFIRST%s  in %c\n", s->view->style.strong, s->view->style.plain, 'A' + side);
+            show_step_print(&m, &s->steps[side], s->color);
+            show_cluster_print(&m, &s->steps[side], s->color);
+        }
+        step_moment_fini(&m);
+    }
+}
+
+/* ---- commands ---- */
+
+/* A command is never wrapped, since it is copied. */
+static void command_print(const struct diff_screen *s, const char *label, const char *command, FILE *out)
+{
+    const int used = fprintf(out, "%s: ", label);
+    fprintf(out, "%*s%s%s%s\n", MAX(COMMAND_COLUMN - used, 0), "", s->view->style.strong, command,
+            s->view->style.plain);
+}
+
+static void drd_command_print(const struct diff_screen *s, const char *label, const char *verb, const char *subject,
+                              FILE *out)
+{
+    char word[2 * PATH_MAX];
+    char *command = xasprintf("drd %s %s", verb, text_shell_word(subject, word, sizeof word));
+    command_print(s, label, command, out);
+    free(command);
+}
+
+/* Not for Java, without debug information, or if the program has been rebuilt. */
+static bool can_ask_why(const struct comparison *c, int side)
+{
+    const struct conclusion_run *run = &c->side[side].run;
+    const uint32_t process = c->twins.step[side].at.process;
+    struct drd_error ignored = {0};
+    if (!store_has(run->store, STORE_STREAMS))
+        return false;
+    struct code *code = code_open(run->store, run->process, run->processes, process, NULL, &ignored);
+    const bool is_open = code != NULL;
+    code_close(code);
+    return is_open;
+}
+
+/* If both twins have the step, the one that failed is asked first. */
+static void why_print(const struct diff_screen *s, FILE *out)
+{
+    const struct comparison *c = s->comparison;
+    const struct twins *t = &c->twins;
+    int side = t->is_paired ? comparison_worse_side(c) != 0 : t->side;
+    bool can_ask = can_ask_why(c, side);
+    if (!can_ask && t->is_paired && can_ask_why(c, !side)) {
+        can_ask = true;
+        side = !side;
+    }
+
+    char name[STEP_NAME_SIZE];
+    step_name(&c->side[side].names, t->step[side].node, &t->step[side].at, name);
+    char *subject = xasprintf("%s@%s", s->view->name[side].run, name);
+    drd_command_print(s, can_ask ? "why this step" : "see this step", can_ask ? "why" : "show", subject, out);
+    free(subject);
+}
+
+struct bisection diff_screen_bisection(const struct diff_screen *s)
+{
+    const struct comparison *c = s->comparison;
+    const bool has_change = c->ends_differ || comparison_has_step(c);
+    if (!c->setup.are_twins || c->setup.builds != DIFF_BUILDS_DIFFER || !has_change)
+        return (struct bisection){0};
+    return bisection_make((const struct run_view *const[]){s->steps[0].run, s->steps[1].run},
+                          (const struct run_end *const[]){&c->side[0].end, &c->side[1].end}, &c->setup);
+}
+
+static void foot_print(const struct diff_screen *s, FILE *out)
+{
+    const struct comparison *c = s->comparison;
+    const int worse = comparison_worse_side(c);
+    struct bisection b = diff_screen_bisection(s);
+    sentence_print(s, "", comparison_caution_text(c), out);
+    sentence_print(s, "", comparison_rule_text(c, 0), out);
+    sentence_print(s, "", comparison_rule_text(c, 1), out);
+    if (comparison_has_step(c) || worse >= 0 || b.command)
+        fputc('\n', out);
+    if (b.note)
+        wrapped_print(b.note, 0, DIFF_SCREEN_GAP, out);
+    if (comparison_has_step(c))
+        why_print(s, out);
+    else if (worse >= 0)
+        drd_command_print(s, worse ? "explain B" : "explain A", "explain", s->view->name[worse].run, out);
+    if (b.command)
+        command_print(s, b.label, b.command, out);
+    bisection_fini(&b);
+}
+
+/* ---- the screen ---- */
+
+static size_t rows_count(const char *text)
+{
+    size_t count = 0;
+    for (; *text; text++)
+        count += *text == '\n';
+    return count;
+}
+
+static void body_print(const struct diff_screen *s, size_t rows, FILE *out)
+{
+    const struct comparison *c = s->comparison;
+    if (comparison_has_step(c)) {
+        fputc('\n', out);
+        sentence_print(s, s->view->style.warn, comparison_raft_text(c), out);
+        step_print(s, 0, out);
+        step_print(s, 1, out);
+    } else if (!c->has_raft && c->inputs && !comparison_differs(c)) {
+        fputs("SAME   no Raft in these runs, and no input differs\n", out);
+    } else {
+        sentence_print(s, "", comparison_raft_text(c), out);
+        if (!c->problem && !c->setup.are_twins && comparison_differs(c))
+            diff_story_print(s, rows, out);
+    }
+}
+
+size_t diff_screen_print(const struct diff_screen *s)
+{
+    char *text = NULL, *foot = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&foot, &size);
+    foot_print(s, out);
+    fclose(out);
+
+    out = xopen_memstream(&text, &size);
+    head_print(s, out);
+    fflush(out);
+    body_print(s, SCREEN_ROWS - MIN(rows_count(text) + rows_count(foot), SCREEN_ROWS), out);
+    fputs(foot, out);
+    fclose(out);
+
+    const size_t rows = rows_count(text);
+    fputs(text, stdout);
+    free(text);
+    free(foot);
+    return rows;
+}

@@ -1,0 +1,152 @@
+#include "report/comparison.h"
+
+#include <pthread.h>
+#include <sys/param.h>
+
+struct reading {
+    struct compared_run *side;
+    struct drd_error error;
+};
+
+static void *events_read(void *context)
+{
+    struct reading *reading = context;
+    struct compared_run *r = reading->side;
+    r->has_events = diff_run_read(&r->events, r->run.store, r->run.process, r->run.processes, NULL, &reading->error);
+    if (r->has_events)
+        diff_run_shorten(&r->events, r->conclusion->model);
+    return NULL;
+}
+
+bool comparison_read(struct comparison *c, struct drd_error *e)
+{
+    struct reading reading[2] = {{.side = &c->side[0]}, {.side = &c->side[1]}};
+    for (struct compared_run *r = c->side; r < c->side + 2; r++) {
+        run_end_read(&r->end, r->conclusion, &r->run);
+        r->names = (struct step_names){r->conclusion->model, r->run.process, r->run.processes};
+    }
+    c->ends_differ = run_ends_differ(&c->side[0].end, &c->side[1].end);
+
+    pthread_t thread;
+    const bool has_thread = pthread_create(&thread, NULL, events_read, &reading[1]) == 0;
+    events_read(&reading[0]);
+    if (has_thread)
+        pthread_join(thread, NULL);
+    else
+        events_read(&reading[1]);
+    for (int side = 0; side < 2; side++) {
+        if (!c->side[side].has_events) {
+            *e = reading[side].error;
+            return error_wrap(e, "%s", store_path(c->side[side].run.store));
+        }
+    }
+    return true;
+}
+
+static struct inputs_run inputs_run_of(const struct compared_run *r)
+{
+    return (struct inputs_run){.store = r->run.store, .process = r->run.process, .processes = r->run.processes};
+}
+
+/* A step after a failure, or after the other run's end, is an effect of that end. */
+static int first_end_find(const struct comparison *c)
+{
+    const struct twins *t = &c->twins;
+    const uint64_t time[2] = {t->step[t->side].at.time, t->other_time};
+    for (int is_other = 0; t->grade && is_other < 2; is_other++) {
+        const struct compared_run *r = &c->side[t->side ^ is_other];
+        if (time[is_other] > (c->ends_differ && r->end.time ? r->end.time : r->conclusion->end))
+            return t->side ^ is_other;
+    }
+    return -1;
+}
+
+static bool twins_find(struct comparison *c, struct diff_options options, struct drd_error *e)
+{
+    const struct twin run[2] = {{c->side[0].run.store, c->side[0].names}, {c->side[1].run.store, c->side[1].names}};
+    struct diff of_steps;
+    options.ignored |= TWINS_STEPLESS;
+    diff_init(&of_steps, &c->side[0].events, &c->side[1].events, &options);
+    const bool is_read = twins_compare(&c->twins, run, &of_steps, e);
+    if (c->twins.grade == TWINS_EVENT)
+        diff_first_words(&of_steps, c->twins.side, c->event_words, sizeof c->event_words);
+    diff_fini(&of_steps);
+    c->ended_first = first_end_find(c);
+    return is_read;
+}
+
+bool comparison_make(struct comparison *c, struct diff_options options, struct drd_error *e)
+{
+    struct diff_run *a = &c->side[0].events, *b = &c->side[1].events;
+    diff_setup_read(&c->setup, (struct inputs_run[]){inputs_run_of(&c->side[0]), inputs_run_of(&c->side[1])});
+    options.are_twins = c->setup.are_twins;
+    c->ended_first = -1;
+    c->has_raft = diff_run_has_raft(a) || diff_run_has_raft(b);
+    c->problem = diff_check(a, b, options.are_twins, c->problem_words, sizeof c->problem_words);
+    if (c->problem) {
+        c->diff = (struct diff){.run = {a, b}};
+        return true;
+    }
+    diff_init(&c->diff, a, b, &options);
+    return !options.are_twins || twins_find(c, options, e);
+}
+
+void comparison_add_inputs(struct comparison *c)
+{
+    const struct inputs_run run[2] = {inputs_run_of(&c->side[0]), inputs_run_of(&c->side[1])};
+    if (inputs_are_recorded(run))
+        c->inputs = inputs_create(run, NULL);
+}
+
+void comparison_fini(struct comparison *c)
+{
+    if (c->diff.pair)
+        diff_fini(&c->diff);
+    inputs_destroy(c->inputs);
+    diff_setup_fini(&c->setup);
+    for (struct compared_run *r = c->side; r < c->side + 2; r++) {
+        if (r->has_events)
+            diff_run_fini(&r->events);
+    }
+}
+
+bool comparison_has_step(const struct comparison *c)
+{
+    return c->ended_first < 0 && c->twins.grade >= (c->ends_differ ? TWINS_ORDER : TWINS_MESSAGE);
+}
+
+bool comparison_differs(const struct comparison *c)
+{
+    if (c->ends_differ)
+        return true;
+    return c->has_raft ? c->diff.first.any || comparison_has_step(c) : comparison_inputs_shown(c) > 0;
+}
+
+size_t comparison_inputs_shown(const struct comparison *c)
+{
+    /* What twins receive or draw differs as an effect of their builds or plans. */
+    const bool has_change = c->setup.builds == DIFF_BUILDS_DIFFER || c->setup.steps[0] || c->setup.steps[1];
+    const bool only_settings = c->has_raft || (c->setup.are_twins && has_change && c->ends_differ);
+    return c->inputs ? diff_inputs_shown(c->inputs, only_settings ? INPUTS_ENVIRONMENT : INPUTS_RUNTIME) : 0;
+}
+
+const struct raft_break *compared_run_break(const struct compared_run *r)
+{
+    const struct raft_break *b = r->conclusion->verdict.cause.rule_break;
+    return b && !b->unrecorded ? b : NULL;
+}
+
+uint64_t compared_run_since(const struct compared_run *r, uint64_t time)
+{
+    return time - MIN(time, store_processes_begin(r->run.process, r->run.processes));
+}
+
+int comparison_worse_side(const struct comparison *c)
+{
+    const bool has_failed[2] = {c->side[0].end.kind == RUN_END_FAILED, c->side[1].end.kind == RUN_END_FAILED};
+    if (has_failed[0] || has_failed[1])
+        return has_failed[1];
+    if (compared_run_break(&c->side[1]))
+        return 1;
+    return compared_run_break(&c->side[0]) ? 0 : -1;
+}

@@ -1,0 +1,58 @@
+/* All that DRD knows about two runs. `drd diff` and the report of two runs only draw it. */
+#ifndef DRD_REPORT_COMPARISON_H
+#define DRD_REPORT_COMPARISON_H
+
+#include "diff/setup.h"
+#include "diff/twins.h"
+#include "explain/run_end.h"
+
+struct compared_run {
+    struct conclusion_run run;     /* set by the caller */
+    struct conclusion *conclusion; /* likewise */
+    struct step_names names;
+    struct run_end end;
+    struct diff_run events;
+    bool has_events;
+};
+
+struct comparison {
+    struct compared_run side[2];
+    struct diff_setup setup;
+    struct inputs *inputs; /* NULL: they were not compared */
+    bool ends_differ;
+
+    bool has_raft; /* in at least one run */
+    enum diff_problem problem;
+    char problem_words[300];
+    struct diff diff; /* empty if there is a problem */
+
+    struct twins twins;
+    int ended_first;       /* Twins agree until this side fails or ends, and have no first step; -1: not so. */
+    char event_words[320]; /* with TWINS_EVENT */
+};
+
+/* Reads the outcomes and the events of both runs. False: a run is damaged. */
+bool comparison_read(struct comparison *c, struct drd_error *e);
+bool comparison_make(struct comparison *c, struct diff_options options, struct drd_error *e);
+void comparison_add_inputs(struct comparison *c);
+void comparison_fini(struct comparison *c);
+
+bool comparison_differs(const struct comparison *c);
+bool comparison_has_step(const struct comparison *c); /* a first step that is worth showing */
+/* The side to look into: it failed, or broke a rule. B if both did, and -1 if neither did. */
+int comparison_worse_side(const struct comparison *c);
+size_t comparison_inputs_shown(const struct comparison *c);
+const struct raft_break *compared_run_break(const struct compared_run *r); /* may be NULL */
+uint64_t compared_run_since(const struct compared_run *r, uint64_t time);
+
+/* comparison_words.c. Each text is to be freed, and may hold any character of the programs. NULL: there is nothing to
+ * say. */
+char *comparison_end_text(const struct comparison *c, int side);
+char *comparison_rule_text(const struct comparison *c, int side);
+char *comparison_setup_text(const struct comparison *c);
+char *comparison_plan_text(const struct comparison *c, int side);
+char *comparison_input_text(const struct comparison *c, size_t index);
+char *comparison_raft_text(const struct comparison *c);
+char *comparison_caution_text(const struct comparison *c);
+
+#endif

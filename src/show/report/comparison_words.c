@@ -1,0 +1,155 @@
+/* The sentences about two runs that the terminal and the report share. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "explain/names.h"
+#include "report/comparison.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define PLAN_STEPS_SHOWN 3
+
+static const char *time_text(const struct compared_run *r, uint64_t time, char out[TEXT_MAX])
+{
+    const uint64_t ms = compared_run_since(r, time) / 1000000;
+    snprintf(out, TEXT_MAX, "%" PRIu64 ".%03" PRIu64 " s", ms / 1000, ms % 1000);
+    return out;
+}
+
+char *comparison_end_text(const struct comparison *c, int side)
+{
+    const struct run_end *end = &c->side[side].end;
+    return xasprintf("%c %s%s%s%s%s", 'A' + side, end->verb, *end->place ? " at " : "", end->place,
+                     *end->message ? ": " : ".", end->message);
+}
+
+char *comparison_rule_text(const struct comparison *c, int side)
+{
+    const struct raft_break *b = compared_run_break(&c->side[side]);
+    if (!b)
+        return NULL;
+    const struct sentence renamed = verdict_short_sentence(&c->side[side].conclusion->verdict, &b->says);
+    char says[SENTENCE_MAX];
+    return xasprintf("%c %sbreaks a rule of Raft [%s]: %s", 'A' + side, b->likely ? "likely " : "",
+                     raft_classes[b->class].id, sentence_text(&renamed, says, sizeof says));
+}
+
+char *comparison_setup_text(const struct comparison *c)
+{
+    static const char *const builds[] = {[DIFF_BUILDS_UNKNOWN] = "",
+                                         [DIFF_BUILDS_SAME] = " The build is the same.",
+                                         [DIFF_BUILDS_DIFFER] = " The builds differ."};
+    const struct diff_setup *s = &c->setup;
+    const char *build = builds[s->builds];
+    if (c->side[0].conclusion->verdict.autopsy || c->side[1].conclusion->verdict.autopsy)
+        return NULL;
+    if (!store_has(c->side[0].run.store, STORE_STREAMS) || !store_has(c->side[1].run.store, STORE_STREAMS))
+        return xstrdup("A redacted run has no seed, so these runs may differ by chance.");
+    if (s->are_twins)
+        return xasprintf("The seed is the same (%" PRIu64 ").%s", s->seed[0], build);
+    if (!s->is_simulated[0] && !s->is_simulated[1])
+        return xasprintf("These are recordings, so their timing differs by chance.%s", build);
+    if (s->is_simulated[0] != s->is_simulated[1])
+        return xasprintf("Only %c is simulated, so their timing differs by chance.%s", 'A' + s->is_simulated[1], build);
+    if (s->seed[0] == s->seed[1])
+        return xasprintf("These runs get different random numbers, so their events differ by chance.%s", build);
+    return xasprintf("These runs have different seeds (%" PRIu64 " and %" PRIu64
+                     "), so their events differ by chance.%s",
+                     s->seed[0], s->seed[1], build);
+}
+
+char *comparison_plan_text(const struct comparison *c, int side)
+{
+    const size_t count = c->setup.steps[side];
+    if (!count)
+        return NULL;
+
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    fprintf(out, "Only %c's plan has", 'A' + side);
+    if (count > PLAN_STEPS_SHOWN)
+        fprintf(out, " %zu steps", count);
+    for (size_t i = 0; i < MIN(count, PLAN_STEPS_SHOWN); i++)
+        fprintf(out, "%c %s", i ? ';' : ':', c->setup.step[side][i]);
+    fputs(count > PLAN_STEPS_SHOWN ? "; ..." : "", out);
+    fclose(out);
+    return text;
+}
+
+char *comparison_input_text(const struct comparison *c, size_t index)
+{
+    char text[INPUTS_TEXT];
+    if (index >= comparison_inputs_shown(c))
+        return NULL;
+    inputs_text(inputs_difference(c->inputs, index), (const char *const[]){"A", "B"}, text, sizeof text);
+    return xasprintf("Inputs differ: %s", text);
+}
+
+static char *divergence_text(const struct comparison *c)
+{
+    const struct twins *t = &c->twins;
+    const struct compared_run *r = &c->side[t->side];
+    const struct raft_step *step = &t->step[t->side];
+    const char *node = step_node_name(&r->names, step->node);
+    char time[TEXT_MAX];
+    time_text(r, step->at.time, time);
+    if (t->grade == TWINS_ORDER)
+        return xasprintf("From %s on, the nodes take their steps in a different order.", time);
+    if (t->grade == TWINS_EVENT)
+        return xasprintf("The runs diverge at %s: in %c, %s %s.", time, 'A' + t->side, node, c->event_words);
+    if (t->has_same_input && step->received.type)
+        return xasprintf("The runs diverge at %s: %s reacts differently to the same message.", time, node);
+    if (t->is_paired)
+        return xasprintf("The runs diverge at %s: %s takes different steps.", time, node);
+    return xasprintf("The runs diverge at %s: only in %c, %s takes this step.", time, 'A' + t->side, node);
+}
+
+static char *agreement_text(const struct comparison *c)
+{
+    const struct twins *t = &c->twins;
+    char text[TEXT_MAX];
+    if (c->ended_first >= 0) {
+        const struct compared_run *r = &c->side[c->ended_first];
+        const bool fails = c->ends_differ && r->end.time;
+        return xasprintf("DRD saw no difference in Raft's steps before %c %s, at %s.", 'A' + c->ended_first,
+                         fails ? "failed" : "ended", time_text(r, fails ? r->end.time : r->conclusion->end, text));
+    }
+    if (t->grade == TWINS_ORDER)
+        return xasprintf("Raft's steps differ only in their order and batching, from %s on.",
+                         time_text(&c->side[t->side], t->step[t->side].at.time, text));
+    const uint64_t steps = MIN(t->steps[0], t->steps[1]);
+    return xasprintf("DRD saw no difference in %s%s step%s of Raft.", steps > TWINS_STEPS_MAX ? "the first " : "",
+                     text_count(MIN(steps, TWINS_STEPS_MAX), text, sizeof text), steps == 1 ? "" : "s");
+}
+
+char *comparison_raft_text(const struct comparison *c)
+{
+    if (!c->has_raft)
+        return xstrdup("No Raft was read in these runs, so no steps were compared.");
+    if (c->problem)
+        return xasprintf("The steps of these runs cannot be compared: %s.", c->problem_words);
+    if (c->setup.are_twins)
+        return comparison_has_step(c) ? divergence_text(c) : agreement_text(c);
+    return c->diff.first.any ? NULL : xstrdup("Their Raft events have no difference that matters.");
+}
+
+char *comparison_caution_text(const struct comparison *c)
+{
+    const struct twins *t = &c->twins;
+    const bool has_messages[2] = {c->side[0].events.messages != 0, c->side[1].events.messages != 0};
+    char time[TEXT_MAX];
+    if (c->problem)
+        return NULL;
+    if (has_messages[0] != has_messages[1])
+        return xasprintf("DRD saw no messages in %c, so some differences may be only in what it saw.",
+                         'A' + has_messages[0]);
+    if (c->setup.are_twins && !has_messages[0])
+        return xstrdup("No Raft messages were read, so only changes of state were compared.");
+    if (!comparison_has_step(c) || !t->is_reordered)
+        return NULL;
+    return xasprintf("The order of steps already differs at %s, so timing may explain this.",
+                     time_text(&c->side[t->side], t->step[t->side].at.time - t->reordered, time));
+}
