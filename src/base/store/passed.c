@@ -1,6 +1,7 @@
 #include "store/passed.h"
 
 #include <dirent.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,6 +12,8 @@
 
 #include "store/refs.h"
 #include "store/store.h"
+#include "util/alloc.h"
+#include "util/text.h"
 
 #define LOOKED_AT 50 /* runs of the store, the latest: opening one takes a millisecond */
 
@@ -60,6 +63,45 @@ bool passed_latest(char out[PATH_MAX])
     if (d)
         closedir(d);
     return *out != '\0';
+}
+
+static char *command_of(const char *path)
+{
+    struct store *s = store_open(path, STORE_READ, NULL);
+    char *command = s ? store_fact_text(s, "command") : xstrdup("");
+    store_close(s);
+    return command;
+}
+
+bool passed_renew(const char *run)
+{
+    char directory[PATH_MAX], path[PATH_MAX];
+    char *command = command_of(run);
+    const bool is_renewed = name_it(command, directory, path) && !utimensat(AT_FDCWD, path, NULL, 0);
+    free(command);
+    return is_renewed;
+}
+
+bool passed_resolve(char out[PATH_MAX], struct drd_error *e)
+{
+    char latest[PATH_MAX];
+    if (!passed_latest(out))
+        return error_set(e, DRD_EXIT_FATAL,
+                         "no such run: " PASSED_NAME
+                         " (neither a search nor 'drd record --keep failure' has kept a passing run here)");
+    if (!refs_resolve("@", latest, NULL))
+        return true;
+
+    char *own = command_of(out);
+    char *other = command_of(latest);
+    if (!text_is(own, other)) {
+        fputs("drd: " PASSED_NAME " ran a different command from @: ", stderr);
+        text_plain(own, stderr);
+        fputc('\n', stderr);
+    }
+    free(own);
+    free(other);
+    return true;
 }
 
 static bool has_passed(const char *path, const char *command)

@@ -13,11 +13,19 @@
 bool passed_keep(const char *path, const char *command, char to[PATH_MAX], struct drd_error *e);
 
 #define PASSED_NAME "@passed"
+/* The command under which a search keeps its passing run. passed_find does not see that run, since all that differs
+ * in it follows from the search's own seeds and plans. */
+#define PASSED_BY_SEARCH "drd search"
 /* This fact marks a run whose command exited with 0 although a test failed. It has not passed. */
 #define PASSED_WITH_FAILED_TEST "failed_test"
 
 /* The run that was kept aside last, of any command. */
 bool passed_latest(char out[PATH_MAX]);
+
+/* Makes the kept run with the command of `run` the latest. False: there is none. */
+bool passed_renew(const char *run);
+/* The file of @passed. It warns if that is a run of another command than @. */
+bool passed_resolve(char out[PATH_MAX], struct drd_error *e);
 
 /* The latest run of this command that passed: aside, else among the runs of the store. Other than `but`. */
 bool passed_find(const char *command, const char *but, char out[PATH_MAX]);

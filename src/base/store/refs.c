@@ -318,7 +318,7 @@ static bool resolve_prefix(const char *reference, const struct refs_entry *all, 
 bool refs_resolve(const char *reference, char path[PATH_MAX], struct drd_error *e)
 {
     if (!strcmp(reference, PASSED_NAME))
-        return passed_latest(path) || error_set(e, DRD_EXIT_FATAL, "no such run: " PASSED_NAME " ('drd record --keep failure' has kept no passing run here)");
+        return passed_resolve(path, e);
     size_t length = strlen(reference);
     long back = steps_back(reference);
     bool hex = length && length <= REFS_ID && all_hex(reference, length);

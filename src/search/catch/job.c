@@ -143,7 +143,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     o.share = &share;
     o.resume = true;
     o.batches_until = c->options.runs ? catch_simulated_most(c, t) : UINT64_MAX; /* A batch may exceed the slice. */
-    o.omits_causes = true;
+    o.omits_causes = o.keeps_passing = true;
     o.stop = &stop;
     sweep_aim(c, job->test, &o);
 

@@ -7,6 +7,8 @@
 #include <unistd.h>
 
 #include "catch/target.h"
+#include "explore/passing.h"
+#include "store/passed.h"
 #include "store/tags.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -486,6 +488,16 @@ void results_close(struct catch *c)
     }
 }
 
+/* A recording is best compared with a recording. */
+static void top_passing_keep(const struct catch *c, const struct catch_failure *top)
+{
+    char directory[PATH_MAX];
+    const bool has_recording = top->is_recorded && passed_renew(top->run.path);
+    job_path(c, top->test, "", directory);
+    if (!c->test[top->test].is_left_out && (!has_recording || top->is_shrunk))
+        passing_choose(directory, top->run.path, !c->stopped_by && !catch_is_constant(c, top));
+}
+
 void results_tidy_store(struct catch *c)
 {
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
@@ -500,5 +512,7 @@ void results_tidy_store(struct catch *c)
     struct catch_failure *top = all[first] ? &c->failure[all[first] - c->failure] : NULL;
     if (top && c->failures > 1 && refs_renew(&top->run, NULL))
         tag_set(top);
+    if (top)
+        top_passing_keep(c, top);
     free(all);
 }

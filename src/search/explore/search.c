@@ -13,6 +13,7 @@
 
 #include "explain/conclusion.h"
 #include "explore/limit.h"
+#include "explore/passing.h"
 #include "explore/search_plan.h"
 #include "protocol/protocol.h"
 #include "store/tags.h"
@@ -372,6 +373,8 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
         return false;
     if (s->options.share && !s->options.share->note(s->options.share->context, path, e))
         return false;
+    if (s->options.keeps_passing)
+        passing_offer(s->directory, c->plan, o, path);
     breaks_note(c, o, path);
     if (!search_save_plan(s, c, e) || !keep(s, path, c, e))
         return false;
@@ -592,6 +595,8 @@ bool search_open(struct search *s, const struct search_options *o, struct drd_er
         text_copy(o->share->directory, s->directory, sizeof s->directory);
     else if (!search_make_directory(s, e))
         return false;
+    if (o->keeps_passing && !o->resume) /* A killed search may have left a run of an older build. */
+        passing_choose(s->directory, NULL, false);
     sweep_open(s);
     return journal_open(s, e);
 }

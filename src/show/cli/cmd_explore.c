@@ -13,6 +13,7 @@
 #include "cli/plan_file.h"
 #include "cli/server_command.h"
 #include "cli/test_command.h"
+#include "explore/passing.h"
 #include "explore/search_plan.h"
 #include "explore/shard.h"
 #include "runner/output.h"
@@ -202,6 +203,17 @@ static bool check_first_run(void *context, const char *run, struct drd_error *e)
 
 /* ---- the end ---- */
 
+static bool is_kept(const struct search *s, const char *path)
+{
+    char id[REFS_ID + 1];
+    const char *name = refs_name(path, id);
+    for (size_t i = 0; i < s->groups; i++)
+        for (size_t k = 0; k < s->group[i].kept; k++)
+            if (text_is(s->group[i].run[k], name))
+                return true;
+    return false;
+}
+
 static void store_note(const struct search *s)
 {
     char path[PATH_MAX];
@@ -211,6 +223,10 @@ static void store_note(const struct search *s)
         for (size_t k = 0; k < s->group[i].kept; k++)
             if (refs_resolve(s->group[i].run[k], path, NULL))
                 typed_write(path, s->options.typed, NULL, NULL);
+
+    /* A search that ended at its first failure may have had no chance to pass. */
+    const bool has_failed = refs_resolve("@", path, NULL) && is_kept(s, path);
+    passing_choose(s->directory, has_failed ? path : NULL, search_has_found(s));
 }
 
 static int print_merged(const struct cmd_context *c, const struct merged *m)
@@ -326,6 +342,7 @@ static int run_search(struct cmd_context *c, const struct known *baseline)
         .accept = check_first_run,
         .progress = show_progress,
         .context = &w};
+    o.keeps_passing = !shard && !o.keep_all;
     struct test_command test = {0};
     struct words tests = {0};
     struct server_command workload = {0};

@@ -66,7 +66,7 @@ static bool side_read(struct side *s, const struct run_view *run, const char *pr
     s->program = was_replaced ? store_fact_text(run->store, TWIN_REPLACED_FACT) : xstrdup(program);
     s->directory = typed_read(&s->typed, run->store) ? s->typed.directory : s->origin.directory;
     top_find(s->directory, s->top);
-    return is_read && *s->directory == '/';
+    return is_read && !s->origin.is_recorded && *s->directory == '/';
 }
 
 static void side_fini(struct side *s)
