@@ -281,7 +281,7 @@ static int run_bisect(struct cmd_context *c)
 static bool end_read(struct run_end *end, const char *name, struct drd_error *e)
 {
     struct judged j = {0};
-    if (!run_view_open(&j.v, name, e) || !judged_conclude(&j, RUN_END_PARTS, e))
+    if (!judged_read(&j, name, e))
         return false;
     run_end_read(end, &j.conclusion, &(struct conclusion_run){j.v.store, j.v.process, j.v.count, NULL});
     own_probes_inherit(j.v.store);

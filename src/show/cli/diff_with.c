@@ -6,12 +6,16 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "cli/diff_runs.h"
+#include "cli/diff_twin.h"
 #include "cli/node_names.h"
 #include "cli/run_view.h"
 #include "diff/meaning.h"
+#include "program/go.h"
 #include "record/launch.h"
 #include "replay/frames.h"
 #include "replay/manifest.h"
@@ -44,6 +48,8 @@ struct with {
     const char *base;     /* of its name */
     const char *node;     /* "" all */
     bool has_nodes; /* some process has a name from DRD_NODE */
+    bool is_go;
+    char twin[PATH_MAX]; /* "": there is none */
     bool *wanted;
     size_t processes;     /* re-driven, */
     uint64_t events;      /* and of them */
@@ -138,6 +144,9 @@ static bool check_binary(struct with *w, const char *binary, struct drd_error *e
         return error_set(e, DRD_EXIT_FATAL, "%s: %s", binary, strerror(errno));
     if (!build_id_read(w->binary, &id, e))
         return error_wrap(e, "--with expects a program, not a script or a library");
+    struct go_program *go = go_open(w->binary, 0);
+    w->is_go = go != NULL;
+    go_close(go);
     return true;
 }
 
@@ -272,6 +281,15 @@ static bool is_other_call(const struct departure *d)
     return d->result.argument == 7;
 }
 
+/* After nearly any change, Go's runtime makes other calls. Only different output says something about the program, and
+ * a twin says more. */
+static bool has_departed(const struct with *w)
+{
+    const struct replay_result *r = &w->first.result;
+    const bool has_other_output = r->outcome == REPLAY_DIFFERS && r->argument < 6 && r->call == SYS_write;
+    return w->first.process && (!w->is_go || (has_other_output && !*w->twin));
+}
+
 /* "sendto: argument 2 (buf)", what differs. */
 static void say_what(const struct departure *d, char *out, size_t size)
 {
@@ -331,7 +349,10 @@ static void print_departure(const struct with *w, const char *run)
     bool silent = d->result.outcome != REPLAY_DIFFERS || is_other_call(d);
     event_name(d->process, d->result.events, name, sizeof name);
     say_what(d, what, sizeof what);
-    printf("A  %s: %s, as recorded\nB  the same with %s\n", run, d->process->node, w->binary);
+    if (*w->twin)
+        printf("\nWith the inputs that %s had in A, the new build diverges here:\n", d->process->node);
+    else
+        printf("A  %s: %s, as recorded\nB  the same with %s\n", run, d->process->node, w->binary);
     printf("DEPARTS %s  ", name);
     text_plain(what, stdout);
     printf("  (identical up to there: %s events)\n", text_count(d->result.events, count, sizeof count));
@@ -399,7 +420,8 @@ static void put_departure(const struct departure *d, struct json_writer *j)
     jw_end(j);
 }
 
-static void put_json(const struct with *w, const char *run)
+/* This function and the next return the exit code of the twins' comparison, if there is one. */
+static int put_json(struct cmd_context *c, const struct with *w, const char *run)
 {
     struct json_writer j;
     jw_document(&j, stdout, "drd.diff.with/1");
@@ -409,7 +431,57 @@ static void put_json(const struct with *w, const char *run)
     jw_put_uint(&j, "events", w->events);
     jw_put_uint(&j, "other_bytes", w->same);
     put_departure(&w->first, &j);
+    jw_key(&j, "twins");
+    const int code = *w->twin ? diff_runs(c, run, w->twin, &j) : DRD_EXIT_OK;
+    if (!*w->twin || c->error.exit_code)
+        jw_null(&j);
     jw_end(&j);
+    return code;
+}
+
+static int print_text(struct cmd_context *c, const struct with *w, const char *run)
+{
+    const int code = *w->twin ? diff_runs(c, run, w->twin, NULL) : DRD_EXIT_OK;
+    if (has_departed(w))
+        print_departure(w, run);
+    else if (*w->twin && code == DRD_EXIT_OK)
+        printf("%s: no difference with %s\n", run, w->binary);
+    else if (!w->first.process && !*w->twin)
+        print_followed(w, run);
+    return code;
+}
+
+/* The twin and the replay each answer alone if the other is not possible. */
+static bool builds_compare(struct with *w, bool is_json, struct drd_error *e)
+{
+    struct drd_error problem = {0};
+    const bool is_simulated = store_fact(w->view.store, "seed", NULL, 0);
+    const bool lacks_twin = is_simulated && !twin_simulate(&w->view, w->wanted, w->binary, w->twin, &problem);
+    if (lacks_twin && w->is_go) {
+        *e = problem;
+        return false;
+    }
+    if (*w->twin && *w->node && w->has_nodes)
+        cmd_warn("in B, every node that runs the program of %s has the new build", w->node);
+    if (*w->twin && (is_json || !w->is_go))
+        drive(w, &problem);
+    if (problem.exit_code)
+        cmd_warn_text(problem.message);
+    return *w->twin || drive(w, e);
+}
+
+static int result_print(struct cmd_context *c, const struct with *w)
+{
+    char id[REFS_ID + 1];
+    const char *name = refs_name(w->view.path, id);
+    const int code = c->json ? put_json(c, w, name) : print_text(c, w, name);
+    if (has_departed(w))
+        return DRD_EXIT_DIFFERS;
+    if (*w->twin || !w->first.process)
+        return code;
+    cmd_warn("this build of a Go program cannot follow a recording; use --with on a simulated run, which "
+             "'drd shrink RUN' makes from a recorded failure, or 'drd simulate' from the old build");
+    return DRD_EXIT_UNKNOWN;
 }
 
 static bool state_ok(const struct with *w, struct drd_error *e)
@@ -423,22 +495,13 @@ int diff_with(struct cmd_context *c, const char *binary, const char *run, const 
 {
     struct named_node named = {0};
     struct with w = {.node = named.process};
-    char id[REFS_ID + 1];
-    int code = DRD_EXIT_OK;
     bool good = run_view_open(&w.view, run, &c->error);
     good = good && state_ok(&w, &c->error) && (!*node || named_node_find(w.view.store, node, &named, &c->error)) &&
-           check_binary(&w, binary, &c->error) && choose(&w, &c->error) && drive(&w, &c->error);
-    if (good) {
-        const char *name = refs_name(w.view.path, id);
-        code = w.first.process ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
-        if (c->json)
-            put_json(&w, name);
-        else
-            w.first.process ? print_departure(&w, name) : print_followed(&w, name);
-    }
+           check_binary(&w, binary, &c->error) && choose(&w, &c->error) && builds_compare(&w, c->json, &c->error);
+    const int code = good ? result_print(c, &w) : cmd_failed(c);
     departure_fini(&w.first);
     departure_fini(&w.now);
     free(w.wanted);
     run_view_close(&w.view);
-    return good ? code : cmd_failed(c);
+    return code;
 }

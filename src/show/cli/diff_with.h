@@ -1,4 +1,4 @@
-/* drd diff --with BINARY RUN: re-drives nodes with another build of their program, and says where it departs. */
+/* drd diff --with BINARY RUN: replays nodes with another build of their program, and compares a simulated run with its twin. */
 #ifndef DRD_CLI_DIFF_WITH_H
 #define DRD_CLI_DIFF_WITH_H
 
