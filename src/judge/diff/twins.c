@@ -275,20 +275,36 @@ static struct choice step_choose(const struct search *s, struct twins *t)
     return c;
 }
 
-/* The step of the same node in the other twin: in the same situation, or else its next. */
-static uint32_t counterpart_find(const struct search *s, struct choice c)
+/* The step of the same node in the other twin: in the same situation; else what it does instead; else its next. */
+static uint32_t counterpart_find(const struct search *s, struct choice c, struct twins *t)
 {
     const struct place *own = place_of(s, c), *anchor = anchor_of(s, c);
     const struct side *other = &s->side[!c.side];
-    const uint64_t time = other_time(s, c);
+    uint32_t next = 0;
+    t->is_paired = t->has_same_input = own->mate != 0;
     if (own->mate)
         return own->mate;
+
     for (uint32_t i = anchor ? anchor->mate + 1 : 1; i < other->places; i++) {
         const struct place *p = &other->place[i];
-        if (p->node == own->node && (p->time >= time || (p->grade && !s->result->is_reordered)))
+        if (p->node != own->node || p->time + AT_ONCE_NS < t->other_time)
+            continue;
+        t->is_paired = p->rank == own->rank && p->time <= t->other_time + AT_ONCE_NS && p->grade > TWINS_ORDER;
+        if (t->is_paired)
             return i;
+        if (!next && (p->time >= t->other_time || p->mate))
+            next = i;
     }
-    return 0;
+    return next;
+}
+
+static void delay_find(const struct search *s, struct twins *t)
+{
+    for (const struct place *p = s->side[0].place + 1; p < s->side[0].place + s->side[0].places; p++) {
+        const int64_t delay = p->mate ? (int64_t)(s->side[1].place[p->mate].time - p->time) : 0;
+        if (llabs(delay) >= AT_ONCE_NS && llabs(delay) > llabs(t->delay))
+            t->delay = delay;
+    }
 }
 
 static bool search_run(struct search *s, struct twins *t, struct drd_error *e)
@@ -297,21 +313,18 @@ static bool search_run(struct search *s, struct twins *t, struct drd_error *e)
         return false;
     places_grade(s, 0);
     places_grade(s, 1);
+    delay_find(s, t);
     const struct choice c = step_choose(s, t);
     if (!c.step)
         return true;
 
     t->side = c.side;
     t->other_time = other_time(s, c);
-    t->has_same_input = place_of(s, c)->mate != 0;
     s->wanted_node = place_of(s, c)->node;
     s->wanted = c.step;
     if (!side_read(s, c.side, step_take, e))
         return false;
-    s->wanted = counterpart_find(s, c);
-    const struct place *other = &s->side[!c.side].place[s->wanted];
-    const bool is_there = s->wanted && other->rank == place_of(s, c)->rank && other->time <= t->other_time + AT_ONCE_NS;
-    t->is_paired = t->has_same_input || (is_there && other->grade > TWINS_ORDER);
+    s->wanted = counterpart_find(s, c, t);
     return side_read(s, !c.side, step_take, e);
 }
 

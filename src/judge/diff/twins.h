@@ -38,6 +38,7 @@ struct twins {
     bool has_same_input; /* in the same state */
     bool is_paired;      /* The other step takes its place, and is not just the next. */
     uint64_t steps[2];
+    int64_t delay; /* ns: the most by which B takes a step later than A, or earlier if negative */
 };
 
 /* `d` pairs the nodes, and its options apply; it should ignore TWINS_STEPLESS. False: a run is damaged. */

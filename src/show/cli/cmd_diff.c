@@ -11,10 +11,8 @@
 #include "cli/diff_with.h"
 #include "cli/node_names.h"
 #include "cli/run_view.h"
-#include "explain/fold.h"
 #include "store/live.h"
 #include "store/passed.h"
-#include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
 
@@ -226,33 +224,6 @@ static void name_side(struct side *s, struct diff_name *out)
     };
 }
 
-static void print_sections(const struct diff_view *v)
-{
-    const size_t width = verdict_width();
-    char *text = NULL;
-    size_t size;
-    FILE *out = width ? xopen_memstream(&text, &size) : stdout;
-    diff_print(v, out);
-    if (!width)
-        return;
-    fclose(out);
-    verdict_fold(text, width, stdout);
-    free(text);
-}
-
-static void text_print(const struct diff_screen *s, struct diff_view *v)
-{
-    const struct comparison *both = s->comparison;
-    const size_t used = diff_screen_print(s) + 1;
-    diff_screen_print_steps(s);
-    if (!both->diff.lanes || (v->lines && !both->diff.first.any))
-        return;
-    putchar('\n');
-    if (v->lines)
-        v->lines = v->lines > used ? v->lines - used : 1;
-    print_sections(v);
-}
-
 static void print(struct cmd_context *c, struct side side[2], struct comparison *both, struct json_writer *j)
 {
     struct diff_view v = {
@@ -280,7 +251,7 @@ static void print(struct cmd_context *c, struct side side[2], struct comparison 
             diff_screen_print_ends(&s, stdout);
         diff_print_stat(&v, stdout);
     } else if (!both->has_raft || !text_is(side[0].view.path, side[1].view.path)) {
-        text_print(&s, &v);
+        diff_screen_print(&s);
     }
 }
 

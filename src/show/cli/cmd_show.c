@@ -51,7 +51,7 @@ static void print_event(struct cmd_context *c, const struct run_view *v, const s
     event_line(e, 0, stdout);
     if (has_step) {
         fputs("\n\nstep ", stdout);
-        show_step_print(&around->moment, &around->view, c->color);
+        show_step_print(&around->moment, &around->view, c->color, stdout);
         show_cluster_print(&around->moment, &around->view, c->color);
         printf("\nevent %s", name);
     }
@@ -126,7 +126,7 @@ static void show_probed_step(const struct cmd_context *c, const struct step_mome
         show_moment_json(m, v, &j);
         jw_end(&j);
     } else {
-        show_step_print(m, v, c->color);
+        show_step_print(m, v, c->color, stdout);
         show_cluster_print(m, v, c->color);
         if (frames) {
             putchar('\n');

@@ -48,10 +48,18 @@ void diff_screen_print_ends(const struct diff_screen *s, FILE *out)
         sentence_print(s, s->view->style.strong, comparison_end_text(s->comparison, side), out);
 }
 
+static void rules_print(const struct diff_screen *s, FILE *out)
+{
+    for (int side = 0; side < 2; side++)
+        sentence_print(s, "", comparison_rule_text(s->comparison, side), out);
+}
+
 static void head_print(const struct diff_screen *s, FILE *out)
 {
     const struct comparison *c = s->comparison;
     diff_screen_print_ends(s, out);
+    if (!comparison_has_step(c))
+        rules_print(s, out);
     sentence_print(s, "", comparison_setup_text(c), out);
     sentence_print(s, "", comparison_plan_text(c, 0), out);
     sentence_print(s, "", comparison_plan_text(c, 1), out);
@@ -82,8 +90,7 @@ static void fields_print(const struct step_message *own, const struct step_messa
 static void unsaid_fields_print(const struct comparison *c, int side, FILE *out)
 {
     const struct raft_step *own = &c->twins.step[side], *other = &c->twins.step[!side];
-    char text[2][STEP_TEXT_SIZE];
-    if (!text_is(step_text(&c->side[side].names, own, text[0]), step_text(&c->side[!side].names, other, text[1])))
+    if (!comparison_steps_read_alike(c))
         return;
     fields_print(&own->received, &other->received, "in", out);
     for (size_t i = 0; i < MIN(own->sents, other->sents); i++)
@@ -104,8 +111,10 @@ static void step_print(const struct diff_screen *s, int side, FILE *out)
 
     char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
     const uint64_t ms = compared_run_since(r, step->at.time) / 1000000;
-    char *row = xasprintf("%s  %" PRIu64 ".%03" PRIu64 " s  %s", step_name(&r->names, step->node, &step->at, name),
-                          ms / 1000, ms % 1000, step_text(&r->names, step, text));
+    char *row =
+        xasprintf("%s%s  %" PRIu64 ".%03" PRIu64 " s  %s",
+                  side == t->side || t->is_paired ? "" : "next: ", step_name(&r->names, step->node, &step->at, name),
+                  ms / 1000, ms % 1000, step_text(&r->names, step, text));
     wrapped_print(row, STEP_INDENT, STEP_INDENT + DIFF_SCREEN_GAP, out);
     free(row);
     unsaid_fields_print(s->comparison, side, out);
@@ -117,16 +126,17 @@ static void step_print(const struct diff_screen *s, int side, FILE *out)
         state_print("after", &step->after, out);
 }
 
-void diff_screen_print_steps(const struct diff_screen *s)
+/* Both steps as `drd show` prints them. */
+static void first_section_print(const struct diff_screen *s, FILE *out)
 {
     for (int side = 0; side < 2 && comparison_has_step(s->comparison); side++) {
         const struct step_at *at = &s->comparison->twins.step[side].at;
         const struct step_at named = {at->process, at->part, .sequence = at->sequence};
         struct step_moment m = {0};
-        if (at->process && step_moment_read(&m, &s->steps[side], &named, NULL) && m.has_step) {
-            printf("\n%sFIRST%s  in %c\n", s->view->style.strong, s->view->style.plain, 'A' + side);
-            show_step_print(&m, &s->steps[side], s->color);
-            show_cluster_print(&m, &s->steps[side], s->color);
+        const bool differs = side == s->comparison->twins.side || s->comparison->twins.is_paired;
+        if (differs && step_moment_read(&m, &s->steps[side], &named, NULL) && m.has_step) {
+            fprintf(out, "%sFIRST%s  %c ", s->view->style.strong, s->view->style.plain, 'A' + side);
+            show_step_print(&m, &s->steps[side], s->color, out);
         }
         step_moment_fini(&m);
     }
@@ -200,8 +210,8 @@ static void foot_print(const struct diff_screen *s, FILE *out)
     const int worse = comparison_worse_side(c);
     struct bisection b = diff_screen_bisection(s);
     sentence_print(s, "", comparison_caution_text(c), out);
-    sentence_print(s, "", comparison_rule_text(c, 0), out);
-    sentence_print(s, "", comparison_rule_text(c, 1), out);
+    if (comparison_has_step(c))
+        rules_print(s, out);
     if (comparison_has_step(c) || worse >= 0 || b.command)
         fputc('\n', out);
     if (b.note)
@@ -237,12 +247,12 @@ static void body_print(const struct diff_screen *s, size_t rows, FILE *out)
         fputs("SAME   no Raft in these runs, and no input differs\n", out);
     } else {
         sentence_print(s, "", comparison_raft_text(c), out);
-        if (!c->problem && !c->setup.are_twins && comparison_differs(c))
+        if (!c->problem && !c->setup.are_twins)
             diff_story_print(s, rows, out);
     }
 }
 
-size_t diff_screen_print(const struct diff_screen *s)
+static size_t screen_print(const struct diff_screen *s)
 {
     char *text = NULL, *foot = NULL;
     size_t size;
@@ -262,4 +272,36 @@ size_t diff_screen_print(const struct diff_screen *s)
     free(text);
     free(foot);
     return rows;
+}
+
+void diff_screen_print(const struct diff_screen *s)
+{
+    struct diff_view rest = *s->view;
+    char *text = NULL;
+    size_t size, used = screen_print(s);
+    const bool has_lanes = rest.lines ? rest.diff->first.any : rest.diff->lanes > 0;
+    if (!has_lanes && !comparison_has_step(s->comparison))
+        return;
+
+    /* Without a limit, the lanes may be longer than memory. */
+    const size_t width = verdict_width();
+    FILE *out = rest.lines || width ? xopen_memstream(&text, &size) : stdout;
+    fputc('\n', out);
+    first_section_print(s, out);
+    if (rest.lines) {
+        fflush(out);
+        used += rows_count(text);
+        rest.lines -= MIN(used, rest.lines - 1);
+    }
+    if (has_lanes)
+        diff_print(&rest, out);
+    if (out == stdout)
+        return;
+
+    fclose(out);
+    if (width)
+        verdict_fold(text, width, stdout);
+    else
+        fputs(text, stdout);
+    free(text);
 }

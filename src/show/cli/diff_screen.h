@@ -17,8 +17,7 @@ struct diff_screen {
     bool color;
 };
 
-size_t diff_screen_print(const struct diff_screen *s);     /* returns the number of rows */
-void diff_screen_print_steps(const struct diff_screen *s); /* the first steps, as `drd show` prints them */
+void diff_screen_print(const struct diff_screen *s); /* and the sections after it */
 void diff_screen_print_ends(const struct diff_screen *s, FILE *out);
 struct bisection diff_screen_bisection(const struct diff_screen *s); /* empty unless a commit may explain the twins */
 

@@ -17,12 +17,12 @@
 #include "util/text.h"
 
 #define COLUMN (DIFF_SCREEN_COLUMNS / 2)
-#define ROWS_LEAST 7
+#define ROWS_LEAST 9
 #define CHAPTER_COLUMNS 120
 #define TICK_NS 100000 /* of diff_event.time */
 
 /* A column that is too long loses chapters of the later kinds first. */
-enum chapter_kind { CHAPTER_RULE, CHAPTER_LEADER, CHAPTER_INCIDENT };
+enum chapter_kind { CHAPTER_RULE, CHAPTER_VIOLATION, CHAPTER_LEADER, CHAPTER_INCIDENT };
 
 struct chapter {
     enum chapter_kind kind;
@@ -165,31 +165,57 @@ static void events_add(struct story *s)
     free(reign);
 }
 
+static uint64_t witness_time(const struct story *s, const struct raft_witness *w)
+{
+    uint64_t time = s->run->conclusion->end; /* A redacted run has no streams. */
+    stream_time(s->run->run.store, w->process, w->sequence, &time, NULL);
+    return compared_run_since(s->run, time) / TICK_NS;
+}
+
 static void rule_add(struct story *s, const struct step_view *view)
 {
     const struct raft_break *b = view->cause;
-    struct verdict *v = &s->run->conclusion->verdict;
-    struct drd_error ignored = {0}; /* The story then lacks the step, or its line. */
-    struct step_moment m = {0};
-    if (b &&
-        step_moment_read(&m, view, &(struct step_at){b->at.process, b->at.part, .sequence = b->at.sequence},
-                         &ignored) &&
-        m.at.order) {
-        const uint64_t time = compared_run_since(s->run, m.at.time) / TICK_NS;
-        char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
-        step_name(&view->names, m.node, m.has_step ? &m.step.at : &m.at, name);
-        chapter_add(s, CHAPTER_RULE, time,
-                    xasprintf("%s %s", name, m.has_step ? step_text(&view->names, &m.step, text) : m.fact));
+    if (!b)
+        return;
 
-        /* The stack of a system call does not show where the node decided. */
-        verdict_source(v, s->run->run.store, NULL, &ignored);
-        const struct replay_frame *f = &v->frame[verdict_frame_first(v)];
-        const char *id = raft_classes[b->class].id;
-        const bool has_line = v->frames && f->line && !verdict_site_words(v);
-        chapter_add(s, CHAPTER_RULE, time,
-                    has_line ? xasprintf("^ %s, %s:%u", id, text_base_name(f->file), f->line) : xasprintf("^ %s", id));
-    }
+    const struct step_at at = {b->at.process, b->at.part, .sequence = b->at.sequence};
+    struct drd_error ignored = {0}; /* The story then lacks the step's words, or its line. */
+    struct step_moment m;
+    char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
+    const bool has_step = step_moment_read(&m, view, &at, &ignored) && m.has_step;
+    const uint64_t time = has_step ? compared_run_since(s->run, m.at.time) / TICK_NS : witness_time(s, &b->at);
+    chapter_add(s, CHAPTER_RULE, time,
+                xasprintf("%s %s", step_name(&view->names, b->at.node, has_step ? &m.step.at : &at, name),
+                          has_step ? step_text(&view->names, &m.step, text) : "breaks the rule"));
     step_moment_fini(&m);
+
+    /* The stack of a system call does not show where the node decided. */
+    struct verdict *v = &s->run->conclusion->verdict;
+    verdict_source(v, s->run->run.store, NULL, &ignored);
+    const struct replay_frame *f = &v->frame[verdict_frame_first(v)];
+    const char *id = raft_classes[b->class].id;
+    const bool has_line = v->frames && f->line && !verdict_site_words(v);
+    chapter_add(s, CHAPTER_RULE, time,
+                has_line ? xasprintf("^ %s, %s:%u", id, text_base_name(f->file), f->line) : xasprintf("^ %s", id));
+}
+
+static void violation_add(struct story *s)
+{
+    const struct verdict *v = &s->run->conclusion->verdict;
+    const struct raft_finding *f = v->finding;
+    if (!f)
+        return;
+
+    uint64_t time = 0;
+    for (const struct raft_side *side = f->side; side < f->side + f->sides; side++) {
+        for (size_t i = 0; i < side->witnesses; i++) {
+            const uint64_t seen = side->witness[i].order <= f->order ? witness_time(s, &side->witness[i]) : 0;
+            time = MAX(time, seen);
+        }
+    }
+    chapter_add(
+        s, CHAPTER_VIOLATION, time,
+        xasprintf("%s violated%s", raft_property_names[f->property].name, verdict_doubt(v) ? " (not certain)" : ""));
 }
 
 /* ---- rows ---- */
@@ -329,6 +355,7 @@ void diff_story_print(const struct diff_screen *s, size_t rows, FILE *out)
     for (int side = 0; side < 2; side++) {
         rule_add(&story[side], &s->steps[side]);
         events_add(&story[side]);
+        violation_add(&story[side]);
         rows_make(&story[side], s->view->lines ? MAX(rows, taken + ROWS_LEAST) - taken : SIZE_MAX);
     }
     head_print(s->view, out);

@@ -11,96 +11,96 @@
 
 #define LABEL "  %-8s "
 
-static void entries_print(const struct step_moment *m, const struct step_message *message)
+static void entries_print(const struct step_moment *m, const struct step_message *message, FILE *out)
 {
     char words[256];
     if (message->at.order != m->at.order || !m->entries) {
         if (*message->text)
-            printf(LABEL "%s%s\n", "", entry_words('c', message->text, 0, words, sizeof words),
-                   message->entries > 1 ? ", ..." : "");
+            fprintf(out, LABEL "%s%s\n", "", entry_words('c', message->text, 0, words, sizeof words),
+                    message->entries > 1 ? ", ..." : "");
         return;
     }
     for (const struct raft_entry *e = m->entry; e < m->entry + m->entries; e++)
-        printf(LABEL "index %" PRIu64 " (term %" PRIu64 "): %s\n", "", e->index, e->term,
-               entry_words(e->type, e->text, e->digest, words, sizeof words));
+        fprintf(out, LABEL "index %" PRIu64 " (term %" PRIu64 "): %s\n", "", e->index, e->term,
+                entry_words(e->type, e->text, e->digest, words, sizeof words));
     if (message->entries > m->entries)
-        printf(LABEL "and %zu more\n", "", message->entries - m->entries);
+        fprintf(out, LABEL "and %zu more\n", "", message->entries - m->entries);
 }
 
 /* `other` is the other end of the message, at `other_node`. */
 static void message_print(const struct step_moment *m, const struct step_names *n, const struct step_message *message,
-                          int other_node, const struct step_at *other)
+                          int other_node, const struct step_at *other, FILE *out)
 {
     const bool is_in = message == &m->step.received;
     const struct step_fields fields = step_fields_of(message);
     char name[STEP_NAME_SIZE];
-    printf(LABEL "%s %s %s", is_in ? "in" : "out", step_message_type(message), is_in ? "from" : "to",
-           step_peer_name(n, &m->step, message));
+    fprintf(out, LABEL "%s %s %s", is_in ? "in" : "out", step_message_type(message), is_in ? "from" : "to",
+            step_peer_name(n, &m->step, message));
     if (message->at.order != m->step.at.order)
-        printf(" at %s", step_name(n, m->node, &message->at, name));
+        fprintf(out, " at %s", step_name(n, m->node, &message->at, name));
     if (other->process)
-        printf(", %s at %s", is_in ? "sent" : "received", step_name(n, other_node, other, name));
-    putchar('\n');
+        fprintf(out, ", %s at %s", is_in ? "sent" : "received", step_name(n, other_node, other, name));
+    fputc('\n', out);
 
     if (fields.count)
-        printf(LABEL, "");
+        fprintf(out, LABEL, "");
     for (size_t i = 0; i < fields.count; i++) {
         const struct step_field *f = &fields.item[i];
         if (f->is_flag)
-            printf("%s %s", f->name, f->value ? "true" : "false");
+            fprintf(out, "%s %s", f->name, f->value ? "true" : "false");
         else
-            printf("%s %" PRIu64, f->name, f->value);
-        fputs(i + 1 < fields.count ? ", " : "\n", stdout);
+            fprintf(out, "%s %" PRIu64, f->name, f->value);
+        fputs(i + 1 < fields.count ? ", " : "\n", out);
     }
-    entries_print(m, message);
+    entries_print(m, message, out);
 }
 
 static void state_print(const struct step_names *n, const struct raft_step *step, const char *label,
-                        const struct step_state *state)
+                        const struct step_state *state, FILE *out)
 {
     char text[STEP_TEXT_SIZE];
-    printf(LABEL "%s", label, step_state_text(state, text));
+    fprintf(out, LABEL "%s", label, step_state_text(state, text));
     if (step->changes & STEP_CHANGE(RAFT_VIEW_VOTE) && *state->vote)
-        printf(", voted for %s", step_id_name(n, step->node, state->vote));
-    putchar('\n');
+        fprintf(out, ", voted for %s", step_id_name(n, step->node, state->vote));
+    fputc('\n', out);
 }
 
-static void cause_print(const struct step_view *v)
+static void cause_print(const struct step_view *v, FILE *out)
 {
     const struct sentence says = verdict_short_sentence(&v->conclusion->verdict, &v->cause->says);
     char text[SENTENCE_MAX];
-    printf(LABEL "%s\n", raft_classes[v->cause->class].id, sentence_text(&says, text, sizeof text));
+    fprintf(out, LABEL "%s\n", raft_classes[v->cause->class].id, sentence_text(&says, text, sizeof text));
 }
 
-void show_step_print(const struct step_moment *m, const struct step_view *v, bool color)
+void show_step_print(const struct step_moment *m, const struct step_view *v, bool color, FILE *out)
 {
     const struct step_names *n = &v->names;
     const struct raft_step *step = &m->step;
     const struct step_at *at = m->has_step ? &step->at : &m->at;
     char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
-    printf("%s%s%s  %s\n", term_code(color, TERM_NAME), step_name(n, m->node, at, name), term_code(color, TERM_PLAIN),
-           m->has_step ? step_text(n, step, text) : m->fact);
-    printf(LABEL "%.6f s\n", "time", (double)run_view_since(v->run, at->time) / 1e9);
+    fprintf(out, "%s%s%s  %s\n", term_code(color, TERM_NAME), step_name(n, m->node, at, name),
+            term_code(color, TERM_PLAIN), m->has_step ? step_text(n, step, text) : m->fact);
+    fprintf(out, LABEL "%.6f s\n", "time", (double)run_view_since(v->run, at->time) / 1e9);
     if (!m->has_step)
         return;
 
     if (step->received.type)
-        message_print(m, n, &step->received, step->sender, &step->sent_at);
+        message_print(m, n, &step->received, step->sender, &step->sent_at, out);
     if (step->changes) {
-        state_print(n, step, "before", &step->before);
-        state_print(n, step, "after", &step->after);
+        state_print(n, step, "before", &step->before, out);
+        state_print(n, step, "after", &step->after, out);
     }
     for (size_t i = 0; i < step->sents; i++)
-        message_print(m, n, &step->sent[i], m->arrival[i].node, &m->arrival[i].at);
+        message_print(m, n, &step->sent[i], m->arrival[i].node, &m->arrival[i].at, out);
     if (m->is_cause)
-        cause_print(v);
+        cause_print(v, out);
     if (m->previous.process)
-        printf(LABEL "%s\n", "previous", step_name(n, m->node, &m->previous, name));
+        fprintf(out, LABEL "%s\n", "previous", step_name(n, m->node, &m->previous, name));
     if (m->next.process)
-        printf(LABEL "%s\n", "next", step_name(n, m->node, &m->next, name));
+        fprintf(out, LABEL "%s\n", "next", step_name(n, m->node, &m->next, name));
     if (m->messages > 1)
-        printf(LABEL "the event has %" PRIu32 " messages; add .1 to .%" PRIu32 " to its number\n", "note", m->messages,
-               m->messages);
+        fprintf(out, LABEL "the event has %" PRIu32 " messages; add .1 to .%" PRIu32 " to its number\n", "note",
+                m->messages, m->messages);
 }
 
 /* ---- every node ---- */

@@ -44,7 +44,7 @@ size_t step_moment_frames(const struct step_moment *m, const struct step_view *v
                           struct tracer_visit *visit);
 
 /* show_step.c */
-void show_step_print(const struct step_moment *m, const struct step_view *v, bool color);
+void show_step_print(const struct step_moment *m, const struct step_view *v, bool color, FILE *out);
 void show_cluster_print(const struct step_moment *m, const struct step_view *v, bool color);
 void show_moment_json(const struct step_moment *m, const struct step_view *v, struct json_writer *j);
 

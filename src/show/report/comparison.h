@@ -54,5 +54,6 @@ char *comparison_plan_text(const struct comparison *c, int side);
 char *comparison_input_text(const struct comparison *c, size_t index);
 char *comparison_raft_text(const struct comparison *c);
 char *comparison_caution_text(const struct comparison *c);
+bool comparison_steps_read_alike(const struct comparison *c); /* They differ in what their words leave out. */
 
 #endif

@@ -88,6 +88,26 @@ char *comparison_input_text(const struct comparison *c, size_t index)
     return xasprintf("Inputs differ: %s", text);
 }
 
+bool comparison_steps_read_alike(const struct comparison *c)
+{
+    char text[2][STEP_TEXT_SIZE];
+    return c->twins.is_paired && text_is(step_text(&c->side[0].names, &c->twins.step[0], text[0]),
+                                         step_text(&c->side[1].names, &c->twins.step[1], text[1]));
+}
+
+/* A unit test may make nodes and never start them. */
+static bool has_only_idle_nodes(const struct comparison *c)
+{
+    for (const struct compared_run *r = c->side; r < c->side + 2; r++) {
+        const struct raft_model *m = r->names.model;
+        for (const struct raft_node *n = m->node; m->nodes && n < m->node + m->nodes; n++) {
+            if (n->term || n->last || m->messages)
+                return false;
+        }
+    }
+    return !comparison_has_step(c);
+}
+
 static char *divergence_text(const struct comparison *c)
 {
     const struct twins *t = &c->twins;
@@ -98,7 +118,7 @@ static char *divergence_text(const struct comparison *c)
     time_text(r, step->at.time, time);
     if (t->grade == TWINS_ORDER)
         return xasprintf("From %s on, the nodes take their steps in a different order.", time);
-    if (t->grade == TWINS_EVENT)
+    if (t->grade == TWINS_EVENT && (!t->is_paired || comparison_steps_read_alike(c)))
         return xasprintf("The runs diverge at %s: in %c, %s %s.", time, 'A' + t->side, node, c->event_words);
     if (t->has_same_input && step->received.type)
         return xasprintf("The runs diverge at %s: %s reacts differently to the same message.", time, node);
@@ -131,25 +151,40 @@ char *comparison_raft_text(const struct comparison *c)
         return xstrdup("No Raft was read in these runs, so no steps were compared.");
     if (c->problem)
         return xasprintf("The steps of these runs cannot be compared: %s.", c->problem_words);
+    if (has_only_idle_nodes(c))
+        return xstrdup("No Raft was read in these runs: no node showed a term, an entry or a message.");
     if (c->setup.are_twins)
         return comparison_has_step(c) ? divergence_text(c) : agreement_text(c);
     return c->diff.first.any ? NULL : xstrdup("Their Raft events have no difference that matters.");
 }
 
-char *comparison_caution_text(const struct comparison *c)
+static char *timing_text(const struct comparison *c)
 {
     const struct twins *t = &c->twins;
-    const bool has_messages[2] = {c->side[0].events.messages != 0, c->side[1].events.messages != 0};
+    const struct raft_step *step = &t->step[t->side];
     char time[TEXT_MAX];
-    if (c->problem)
+    if (!comparison_has_step(c))
+        return t->delay
+                   ? xasprintf("B takes some steps up to %s %s than A.",
+                               text_short_duration((uint64_t)llabs(t->delay), time), t->delay > 0 ? "later" : "earlier")
+                   : NULL;
+    if (t->is_reordered)
+        return xasprintf("The order of steps already differs at %s, so timing may explain this.",
+                         time_text(&c->side[t->side], step->at.time - t->reordered, time));
+    if (step->kind == STEP_TIMER && !t->is_paired)
+        return xstrdup("No message began this step, so timing or a random number may explain it.");
+    return NULL;
+}
+
+char *comparison_caution_text(const struct comparison *c)
+{
+    const bool has_messages[2] = {c->side[0].events.messages != 0, c->side[1].events.messages != 0};
+    if (c->problem || has_only_idle_nodes(c))
         return NULL;
     if (has_messages[0] != has_messages[1])
         return xasprintf("DRD saw no messages in %c, so some differences may be only in what it saw.",
                          'A' + has_messages[0]);
-    if (c->setup.are_twins && !has_messages[0])
-        return xstrdup("No Raft messages were read, so only changes of state were compared.");
-    if (!comparison_has_step(c) || !t->is_reordered)
-        return NULL;
-    return xasprintf("The order of steps already differs at %s, so timing may explain this.",
-                     time_text(&c->side[t->side], t->step[t->side].at.time - t->reordered, time));
+    if (c->setup.are_twins && !has_messages[0] && !c->twins.is_reordered)
+        return xstrdup("DRD saw no messages, so it compared only changes of state.");
+    return timing_text(c);
 }
