@@ -62,5 +62,13 @@ grep -q "nodes#1/2 shares the process nodes#1" err || wrong "log does not say th
 expect 0 "$drd" log --all long.drd --node n4
 [ "$(cut -d @ -f 1 out | grep -v '^ ' | sort -u)" = server-in-the-east ] || wrong "log shows other nodes than n4"
 expect 0 "$drd" diff long.drd:n4 long.drd:server-in-the-east
-refuse 129 "drd: diff cannot tell n7 from the other nodes of nodes#1*" "$drd" diff long.drd:n4 numbers.drd:n7
+expect 0 "$drd" diff long.drd:n4 numbers.drd:n10
+expect 1 "$drd" diff long.drd:n4 numbers.drd:n7
+refuse 129 "drd: nodes#1 holds several Raft nodes*" "$drd" diff long.drd:n4 'numbers.drd:nodes#1'
+refuse 2 "drd: no Raft at sh#1*" "$drd" diff long.drd:n4 'long.drd:sh#1'
+
+# The shell that starts a node is not its program.
+expect 0 env DRD_NODE=n1 "$drd" record -o direct.drd -- ./nodes 1
+expect 0 env DRD_NODE=n1 "$drd" record -o shell.drd -- sh -c 'exec ./nodes 1'
+expect 0 "$drd" diff direct.drd shell.drd
 leave

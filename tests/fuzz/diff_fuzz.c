@@ -86,7 +86,7 @@ static void fuzz_align(struct bytes *b)
 
 /* --- runs --- */
 
-static void fact_take(struct bytes *b, uint64_t sequence, struct diff_run *run)
+static void fact_take(struct bytes *b, uint64_t sequence, struct raft_model *model, const struct raft_observer *observer)
 {
     static const char *const protocols[] = {"mark", "raftkv", "ovsdb", "libraft"};
     static const char *const texts[] = {"", "1 2 3", "1 2*|3", "cut", "heal", "x=A", "5d2a1b6c-0000-4000-8000-111111111111"};
@@ -117,18 +117,30 @@ static void fact_take(struct bytes *b, uint64_t sequence, struct diff_run *run)
     fact.text = text;
     fact.protocol = protocols[take(b) % 4];
     fact.message = fact.kind == RAFT_FACT_SENT || fact.kind == RAFT_FACT_RECEIVED ? &m : NULL;
-    diff_run_fact(run, &fact);
+    raft_read_fact(model, observer, observer != NULL, &fact);
 }
 
-static void run_take(struct bytes *b, const struct store_process *process, size_t count, struct diff_run *run)
+static struct raft_model *facts_take(struct bytes b, const struct store_process *process, size_t count,
+                                     const struct raft_observer *observer)
 {
+    struct raft_model *model = raft_model_create();
     uint64_t sequence = 0;
-    if (!diff_run_init(run, process, count))
-        abort();
-    unsigned facts = (unsigned)(take(b) << 8 | take(b)) % FACTS;
-    while (facts-- && b->at < b->end)
-        fact_take(b, ++sequence, run);
+    model->unjudged = true;
+    raft_model_processes(model, process, count);
+    unsigned facts = (unsigned)(take(&b) << 8 | take(&b)) % FACTS;
+    while (facts-- && b.at < b.end)
+        fact_take(&b, ++sequence, model, observer);
+    raft_model_finish(model);
+    return model;
+}
+
+static struct raft_model *run_take(struct bytes b, const struct store_process *process, size_t count, struct diff_run *run)
+{
+    struct raft_model *model = facts_take(b, process, count, NULL);
+    diff_run_init(run, process, count, model);
+    raft_model_destroy(facts_take(b, process, count, &(struct raft_observer){run, .see = diff_run_see}));
     diff_run_finish(run);
+    return model;
 }
 
 static void print_all(struct diff *d)
@@ -159,13 +171,13 @@ static void fuzz_runs(struct bytes *b)
     for (uint32_t i = 0; i < 4; i++)
         process[i] = (struct store_process){.number = i + 1, .node = names[i], .incarnation = 1, .exe = server, .start = 1,
                                             .end = i * 1000000000ull, .events = 5000, .status = (int)i};
-    unsigned fields = (unsigned)take(b) % 16;
-    const struct diff_options options = {.nodes = 0, .fields = fields};
+    unsigned fields = (unsigned)take(b);
+    const struct diff_options options = {.fields = fields % 16, .are_twins = fields & 16};
     /* of equal length, so that one of them can be the other */
     struct bytes half = {b->at, b->at + (b->end - b->at) / 2};
-    run_take(&half, process, 4, &run[0]);
+    struct raft_model *first = run_take(half, process, 4, &run[0]);
     half = (struct bytes){b->at + (b->end - b->at) / 2, b->end};
-    run_take(&half, process, 4, &run[1]);
+    struct raft_model *second = run_take(half, process, 4, &run[1]);
     for (int other = 0; other < 2; other++) {
         diff_check(&run[0], &run[other], false, words, sizeof words);
         diff_init(&d, &run[0], &run[other], &options);
@@ -176,6 +188,8 @@ static void fuzz_runs(struct bytes *b)
     }
     diff_run_fini(&run[0]);
     diff_run_fini(&run[1]);
+    raft_model_destroy(first);
+    raft_model_destroy(second);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

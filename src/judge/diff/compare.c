@@ -7,6 +7,7 @@
 #include <xxhash.h>
 
 #include "diff/align.h"
+#include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -55,67 +56,42 @@ void diff_drop(const struct diff *d)
 
 /* --- meaning --- */
 
-static uint64_t text_label(const char *text)
-{
-    return XXH3_64bits(text, strlen(text));
-}
-
-uint64_t diff_node_label(const struct diff *d, int side, size_t node)
-{
-    const bool has_name_in_a = side && d->back[node] != ALIGN_NONE;
-    return text_label(has_name_in_a ? d->run[0]->node[d->back[node]].name : d->run[side]->node[node].name);
-}
-
 uint64_t diff_peer_label(const struct diff *d, int side, uint16_t peer)
 {
     if (peer == DIFF_NO_PEER)
         return 0;
-    const int node = d->run[side]->peer[peer].node;
-    return node < 0 ? text_label(d->run[side]->peer[peer].id) : diff_node_label(d, side, (size_t)node);
+    const bool has_name_in_a = side && d->back[peer] != ALIGN_NONE;
+    return map_text_key(has_name_in_a ? d->run[0]->node[d->back[peer]].name : d->run[side]->node[peer].name);
 }
 
-/* Ids separated by blanks, as the nodes that they stand for, in no order. */
-static uint64_t members_label(const struct diff *d, int side, const char *text)
+/* The nodes of a configuration, in no order. */
+static uint64_t members_label(const struct diff *d, int side, const struct diff_event *event)
 {
     const struct diff_run *r = d->run[side];
+    /* etcd bootstraps with one entry for each member, in the order of their random ids. */
+    const bool only_counts = event->kind == DIFF_APPEND && event->term == 1;
+    char id[RAFT_NODE_NAME];
+    bool votes;
     uint64_t label = 0;
-    for (const char *p = text; *p;) {
-        size_t length = strcspn(p, " |*");
-        uint64_t name = 0;
-        for (size_t i = 0; i < r->peers && length && !name; i++) {
-            if (strlen(r->peer[i].id) == length && !strncmp(r->peer[i].id, p, length))
-                name = diff_peer_label(d, side, (uint16_t)i);
-        }
-        label += (name ? name : XXH3_64bits(p, length)) * (p[length] == '*' ? 3 : 1);
-        p += length;
-        p += strspn(p, " |*");
+    for (const char *text = diff_run_text(r, event); members_next(&text, id, &votes);) {
+        const size_t peer = diff_run_peer(r, event->node, id);
+        const uint64_t name = peer < r->outside ? diff_peer_label(d, side, (uint16_t)peer) : map_text_key(id);
+        label += only_counts ? 1 : map_pair_key(name, votes);
     }
     return label;
 }
 
-static uint64_t members_count(const char *text)
-{
-    uint64_t count = 0;
-    for (const char *p = text + strspn(text, " |*"); *p; p += strspn(p, " |*"), count++)
-        p += strcspn(p, " |*");
-    return count;
-}
-
 static uint64_t content_label(const struct diff *d, int side, const struct diff_event *event)
 {
-    const char *text = diff_run_text(d->run[side], event);
-    /* etcd bootstraps with one entry for each member, in the order of their random ids. */
-    if (event->kind == DIFF_APPEND && event->type == 'm' && event->term == 1)
-        return members_count(text);
     if ((event->kind == DIFF_APPEND && event->type == 'm') || event->kind == DIFF_MEMBERS)
-        return members_label(d, side, text);
+        return members_label(d, side, event);
     if (event->kind == DIFF_SNAPSHOT)
-        return event->content + members_label(d, side, text);
+        return event->content + members_label(d, side, event);
     if (event->kind == DIFF_RECOVERED)
-        return event->content + event->type + diff_term_label(d, side, event->last);
+        return event->content + event->type;
     if (event->kind == DIFF_APPEND)
         return event->content;
-    return event->content + text_label(text);
+    return event->content + map_text_key(diff_run_text(d->run[side], event));
 }
 
 static bool last_is_term(const struct diff_event *event)
@@ -131,7 +107,7 @@ static bool is_range(const struct diff_event *event)
 uint64_t diff_meaning_of(const struct diff *d, int side, const struct diff_event *event, uint32_t step)
 {
     unsigned fields = d->options.fields;
-    uint64_t last = is_range(event) || event->kind == DIFF_RECOVERED ? 0
+    uint64_t last = is_range(event) ? 0
                     : last_is_term(event) ? diff_term_label(d, side, event->last) : event->last;
     uint64_t part[] = {
         event->kind, event->flags, event->kind == DIFF_MESSAGE ? event->type : 0,
@@ -190,56 +166,32 @@ static bool message_matters(const struct diff_event *event)
            event->flags & DIFF_AHEAD || (event->type == RAFT_REQUEST_VOTE_RESULT && event->last);
 }
 
-static int by_election(const void *a, const void *b)
-{
-    const struct diff_election *x = a, *y = b;
-    return x->term != y->term ? (x->term < y->term ? -1 : 1) : x->node != y->node ? (x->node < y->node ? -1 : 1)
-                                                                                  : (int)x->chosen - (int)y->chosen;
-}
+enum part { PART_NONE, PART_FOLLOWED, PART_CHOSEN };
 
-static void election_add(struct diff_elections *l, uint64_t term, int node, bool chosen)
+/* The node's part in the term of an event. A candidate for whom nobody votes has none: its timer fired, and fires again. */
+static enum part part_of(const struct diff *d, int side, const struct diff_event *event)
 {
-    if (node >= 0 && l->count < ELECTIONS_MOST)
-        l->election[l->count++] = (struct diff_election){term, (uint32_t)node, chosen};
-}
-
-/* Who was voted for or led in which term, and who else had a part in it: by a vote, or by a leader that it heard. */
-static void elections_make(struct diff *d, int side)
-{
-    const struct diff_run *r = d->run[side];
-    struct diff_elections *l = &d->elections[side];
-    l->election = xmalloc(ELECTIONS_MOST * sizeof *l->election);
-    for (size_t i = 0; i < r->elections; i++) {
-        const struct diff_event *event = &r->event[r->election[i]];
-        if (i % DIFF_GAPS == 0)
-            diff_run_drop(r);
-        if (event->kind == DIFF_LEADER)
-            election_add(l, event->term, event->node, true);
-        if (event->kind == DIFF_VOTE && event->peer < r->peers)
-            election_add(l, event->term, r->peer[event->peer].node, true);
-        if (event->kind == DIFF_VOTE || (event->kind == DIFF_MESSAGE && event->type == RAFT_APPEND_ENTRIES))
-            election_add(l, event->term, event->node, false);
+    const struct raft_model *m = d->run[side]->model;
+    const struct raft_node *n = &m->node[event->node];
+    const struct raft_term *t = raft_cluster_term(&m->cluster[n->cluster], event->term);
+    bool has_followed = t && t->leaders;
+    for (size_t i = 0; t && i < t->leaders; i++) {
+        if (!*t->leader[i].id && t->leader[i].witness.node == event->node)
+            return PART_CHOSEN;
     }
-    qsort(l->election, l->count, sizeof *l->election, by_election);
+    for (size_t i = 0; t && i < t->votes; i++) {
+        const bool is_for_node = text_is(t->vote[i].candidate, n->id);
+        if (t->vote[i].witness.node == event->node)
+            has_followed = !is_for_node;
+        else if (is_for_node)
+            return PART_CHOSEN;
+    }
+    return has_followed ? PART_FOLLOWED : PART_NONE;
 }
 
-static bool election_has(const struct diff *d, int side, const struct diff_event *event, bool chosen)
-{
-    const struct diff_elections *l = &d->elections[side];
-    const struct diff_election key = {event->term, event->node, chosen};
-    return l->count == ELECTIONS_MOST || bsearch(&key, l->election, l->count, sizeof key, by_election);
-}
-
-/* A candidate for whom nobody votes changes nothing: it is a timer that fired, and fires again. */
-static bool was_voted_for(const struct diff *d, int side, const struct diff_event *event)
-{
-    return election_has(d, side, event, true);
-}
-
-/* A term in which the node has no part passes by: one that hears from nobody counts through many. */
 static bool had_part(const struct diff *d, int side, const struct diff_event *event)
 {
-    return event->flags & DIFF_BACK || election_has(d, side, event, true) || election_has(d, side, event, false);
+    return event->flags & DIFF_BACK || part_of(d, side, event) != PART_NONE;
 }
 
 /* Whether the other side has in the same gap what this is about. */
@@ -268,13 +220,15 @@ bool diff_matters(const struct diff *d, const struct diff_lane *lane, const stru
         return true;
     if (d->matched[side][lane->list[side].item[at].event] == DIFF_MOVED)
         return false;
+    if (event->is_inferred && !(event->flags & DIFF_BACK))
+        return event->kind != DIFF_TERM && has_counterpart(d, lane, gap, side, at);
     switch (event->kind) {
     case DIFF_REFUSAL: case DIFF_REQUEST:
         return false;
     case DIFF_SNAPSHOT:
         return has_counterpart(d, lane, gap, side, at);
     case DIFF_CANDIDATE:
-        return was_voted_for(d, side, event);
+        return part_of(d, side, event) == PART_CHOSEN;
     case DIFF_TERM:
         return had_part(d, side, event);
     case DIFF_FOLLOWER:
@@ -289,7 +243,7 @@ bool diff_matters(const struct diff *d, const struct diff_lane *lane, const stru
         if (event->flags & DIFF_PRE_VOTE && event->flags & DIFF_SENT && event->type == RAFT_REQUEST_VOTE_RESULT)
             return has_counterpart(d, lane, gap, side, at); /* granted, and refused */
         if (event->type == RAFT_REQUEST_VOTE && event->peer == DIFF_NO_PEER && !(event->flags & DIFF_AHEAD))
-            return was_voted_for(d, side, event);
+            return part_of(d, side, event) == PART_CHOSEN;
         return message_matters(event);
     default:
         return true;
@@ -525,7 +479,7 @@ static void lane_align(struct diff *d, struct diff_lane *lane)
 static bool matters_alone(const struct diff *d, int side, const struct diff_event *event)
 {
     return event->kind == DIFF_VOTE || event->kind == DIFF_LEADER || (event->kind == DIFF_TERM && had_part(d, side, event)) ||
-           (event->kind == DIFF_CANDIDATE && was_voted_for(d, side, event));
+           (event->kind == DIFF_CANDIDATE && part_of(d, side, event) == PART_CHOSEN);
 }
 
 /* The items of a lane that matter by themselves. */
@@ -592,7 +546,7 @@ static void lane_title(const struct diff *d, struct diff_lane *lane, size_t numb
     }
     const struct diff_event *event = diff_event(d, side, &lane->list[side].item[0]);
     snprintf(lane->title, sizeof lane->title, "%.30s, messages %s %.30s", node, event->flags & DIFF_SENT ? "to" : "from",
-             event->peer == DIFF_NO_PEER ? "its peers" : diff_run_peer(r, event->peer));
+             event->peer == DIFF_NO_PEER ? "its peers" : diff_run_name(r, event->peer));
 }
 
 /* The items of one lane. */
@@ -759,16 +713,26 @@ static void nodes_pair(struct diff *d, const struct diff_run *a, const struct di
     d->pair = unpaired_create(a->nodes);
     d->back = unpaired_create(b->nodes);
     for (enum likeness likeness = SAME_NAME; likeness < LIKENESSES; likeness++) {
-        for (size_t i = 0; i < a->nodes; i++) {
-            for (size_t j = 0; j < b->nodes && d->pair[i] == ALIGN_NONE; j++) {
-                const bool may_pair = a->node[i].raft && b->node[j].raft && d->back[j] == ALIGN_NONE;
-                if (may_pair && are_alike(&a->node[i], &b->node[j], likeness)) {
+        for (size_t i = 0; i <= a->outside; i++) {
+            for (size_t j = 0; j <= b->outside && d->pair[i] == ALIGN_NONE; j++) {
+                if (d->back[j] == ALIGN_NONE && are_alike(&a->node[i], &b->node[j], likeness)) {
                     d->pair[i] = j;
                     d->back[j] = i;
                 }
             }
         }
     }
+}
+
+/* Two probe files, such as two guesses, may read different fields. What only one of them reads is no difference. */
+static void unseen_ignore(struct diff_options *o, const struct diff_run *a, const struct diff_run *b)
+{
+    const uint32_t of_messages = 1u << DIFF_REFUSAL | 1u << DIFF_ACK | 1u << DIFF_SEND, of_log = 1u << DIFF_TRUNCATE;
+    const uint32_t of_process = (1u << DIFF_TERM) - 1;
+    const uint32_t unseen = (a->kinds ^ b->kinds) & ~(of_process | of_messages | of_log);
+    o->ignored |= unseen | (unseen >> DIFF_MESSAGE & 1 ? of_messages : 0) | (unseen >> DIFF_APPEND & 1 ? of_log : 0);
+    if (a->has_contents != b->has_contents)
+        o->fields |= DIFF_FIELD_CONTENT;
 }
 
 void diff_init(struct diff *d, struct diff_run *a, struct diff_run *b, const struct diff_options *options)
@@ -782,8 +746,8 @@ void diff_init(struct diff *d, struct diff_run *a, struct diff_run *b, const str
     nodes_pair(d, a, b);
     if (!options->are_twins)
         diff_terms_match(d);
-    elections_make(d, 0);
-    elections_make(d, 1);
+    if (a->probes != b->probes)
+        unseen_ignore(&d->options, a, b);
     lanes_compare(d);
     ranks_make(d, 0);
     ranks_make(d, 1);
@@ -803,9 +767,14 @@ void diff_fini(struct diff *d)
         spill_fini(&d->ranks[side]);
         free(d->terms[side].term);
         free(d->terms[side].label);
-        free(d->elections[side].election);
     }
     *d = (struct diff){.lanes = 0};
+}
+
+static const char *protocol_of(const struct diff_run *r, size_t node)
+{
+    const char *protocol = r->model->cluster[r->model->node[node].cluster].protocol;
+    return protocol ? protocol : "";
 }
 
 enum diff_problem diff_check(const struct diff_run *a, const struct diff_run *b, bool are_twins, char *words, size_t size)
@@ -821,14 +790,20 @@ enum diff_problem diff_check(const struct diff_run *a, const struct diff_run *b,
     enum diff_problem problem = DIFF_NO_COMMON_NODE;
     text_copy("they have no node name in common", words, size);
     nodes_pair(&d, a, b);
-    for (size_t i = 0; i < a->nodes && problem != DIFF_OTHER_PROGRAMS; i++) {
-        if (i == a->outside || d.pair[i] == ALIGN_NONE)
+    for (size_t i = 0; i < a->nodes && (problem == DIFF_NO_COMMON_NODE || problem == DIFF_COMPARABLE); i++) {
+        if (i == a->outside || d.pair[i] >= b->outside || !a->node[i].raft)
             continue;
         const struct diff_node *x = &a->node[i], *y = &b->node[d.pair[i]];
-        const bool is_other = !are_twins && text_is(x->name, y->name) && !text_is(x->program, y->program);
-        problem = is_other ? DIFF_OTHER_PROGRAMS : DIFF_COMPARABLE;
-        if (is_other)
+        const char *first = protocol_of(a, i), *second = protocol_of(b, d.pair[i]);
+        const bool is_other_build = are_twins || (!text_is(x->name, y->name) && text_is(first, second));
+        problem = DIFF_COMPARABLE;
+        if (!is_other_build && !text_is(x->program, y->program)) {
             snprintf(words, size, "different programs: %s runs %s in the first and %s in the second", x->name, x->program, y->program);
+            problem = DIFF_OTHER_PROGRAMS;
+        } else if (text_is(first, PROBED_PROTOCOL) != text_is(second, PROBED_PROTOCOL)) {
+            snprintf(words, size, "probes read %s in only one run: build both programs with debug information", x->name);
+            problem = DIFF_NO_RAFT;
+        }
     }
     free(d.pair);
     free(d.back);

@@ -82,10 +82,6 @@ struct diff {
     size_t *pair;             /* node of a: its counterpart in b, or ALIGN_NONE */
     size_t *back;             /* the reverse */
     struct diff_terms { uint64_t *term, *label; size_t count; } terms[2];
-    struct diff_elections {
-        struct diff_election { uint64_t term; uint32_t node; bool chosen; } *election;
-        size_t count;
-    } elections[2];
     struct diff_lane *lane;   /* those with differences, by the order in which they begin */
     size_t lanes;
     uint8_t *matched[2];      /* by event, in `marks`: enum diff_match */
@@ -114,8 +110,7 @@ void diff_first_find(struct diff *d);
 uint64_t diff_rank(const struct diff *d, int side, uint32_t event);
 uint64_t diff_since(const struct diff *d, int side, uint32_t event); /* time after the last event that is equal */
 uint64_t diff_term_label(const struct diff *d, int side, uint64_t term);
-uint64_t diff_node_label(const struct diff *d, int side, size_t node); /* equal for the nodes of a pair */
-uint64_t diff_peer_label(const struct diff *d, int side, uint16_t peer);
+uint64_t diff_peer_label(const struct diff *d, int side, uint16_t peer); /* equal for the nodes of a pair */
 bool diff_matters(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap, int side, size_t at);
 bool diff_event_is_wanted(const struct diff *d, const struct diff_run *r, const struct diff_event *event); /* by the options */
 /* The same thing with another outcome. */

@@ -269,7 +269,7 @@ static bool why_message(struct diff *d, struct diff_first *first, int side)
     diff_run_event_name(d->run[side], received, received->sequence, names[side], sizeof names[side]);
     diff_run_event_name(d->run[!side], same, same->sequence, names[!side], sizeof names[!side]);
     snprintf(first->why, sizeof first->why, "the node received the same %s%s%s in both runs (A %s, B %s), but did this only in %c",
-             asked(received->type), received->peer == DIFF_NO_PEER ? "" : " from ", diff_run_peer(d->run[side], received->peer),
+             asked(received->type), received->peer == DIFF_NO_PEER ? "" : " from ", diff_run_name(d->run[side], received->peer),
              names[0], names[1], 'A' + side);
     return true;
 }
@@ -329,7 +329,7 @@ static void why_only(struct diff *d, struct diff_first *first, int side)
     snprintf(first->why, sizeof first->why,
              "in %c, this followed the %s%s%s (%s); in %c, that message had a different effect or came at a different time",
              'A' + side, asked(event->trigger_type), event->trigger_peer == DIFF_NO_PEER ? "" : " from ",
-             diff_run_peer(d->run[side], event->trigger_peer), name, 'A' + !side);
+             diff_run_name(d->run[side], event->trigger_peer), name, 'A' + !side);
 }
 
 /* The same elsewhere in the other run: an order, or a time, is what differs. */

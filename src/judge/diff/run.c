@@ -1,35 +1,32 @@
 #include "diff/run.h"
 
 #include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
-
-#include <xxhash.h>
+#include <sys/param.h>
 
 #include "diff/gather.h"
 #include "protocol/mark.h"
 #include "protocol/probed.h"
+#include "store/own_probes.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define TEXTS_RECENT 16384
+#define STRANGERS_MOST 1024 /* Ids come from messages, which may be damaged. */
+#define RANDOM_PORTS 32768  /* Linux chooses ports from here on. */
+#define BLOCK 512           /* entries of a log in one page of memory */
+#define TICK 100000         /* ns */
 
 const char *const diff_kind_names[DIFF_KINDS] = {
-    [DIFF_START] = "start", [DIFF_EXIT] = "exit", [DIFF_FAULT] = "fault", [DIFF_WRITE_FAILED] = "write-failed",
-    [DIFF_RECOVERED] = "recovered", [DIFF_TERM] = "term", [DIFF_CANDIDATE] = "candidate", [DIFF_VOTE] = "vote",
-    [DIFF_REFUSAL] = "refusal", [DIFF_LEADER] = "leader", [DIFF_FOLLOWER] = "follower", [DIFF_APPEND] = "append",
-    [DIFF_TRUNCATE] = "truncate", [DIFF_SNAPSHOT] = "snapshot", [DIFF_MEMBERS] = "members", [DIFF_COMMIT] = "commit", [DIFF_APPLY] = "apply",
-    [DIFF_REQUEST] = "request", [DIFF_RESULT] = "result", [DIFF_ACK] = "ack", [DIFF_SEND] = "send",
-    [DIFF_MESSAGE] = "message",
-};
+    "start",   "exit",    "fault",    "write-failed", "recovered", "term",     "candidate", "vote",
+    "refusal", "leader",  "follower", "append",       "truncate",  "snapshot", "members",   "commit",
+    "apply",   "request", "result",   "ack",          "send",      "message"};
 
-/* --- processes and nodes --- */
+/* ---- nodes ---- */
 
 bool diff_run_has_raft(const struct diff_run *r)
 {
-    for (size_t i = 0; i < r->nodes; i++) {
-        if (r->node[i].raft && i != r->outside)
+    for (size_t i = 0; i < r->outside; i++) {
+        if (r->node[i].raft)
             return true;
     }
     return false;
@@ -37,300 +34,375 @@ bool diff_run_has_raft(const struct diff_run *r)
 
 size_t diff_run_node(const struct diff_run *r, const char *name)
 {
-    size_t i = 0;
-    while (i < r->nodes && strncmp(r->node[i].name, name, RAFT_NODE_NAME - 1))
-        i++;
-    return i;
-}
-
-void run_node_init(struct diff_node *n, const char *name, const char *program)
-{
-    *n = (struct diff_node){.role = -1, .member = -1};
-    text_copy(name, n->name, sizeof n->name);
-    text_copy(program, n->program, sizeof n->program);
-    n->trigger.sequence = UINT64_MAX;
-    n->trigger.peer = DIFF_NO_PEER;
-    n->log = (struct spill)SPILL_INIT;
-    pages_init(&n->sparse, sizeof(struct diff_entry));
-}
-
-static bool node_add(struct diff_run *r, const struct store_process *p)
-{
-    size_t i = diff_run_node(r, p->node ? p->node : "");
-    if (i == r->nodes && i < UINT16_MAX)
-        run_node_init(&r->node[r->nodes++], p->node ? p->node : "", text_base_name(p->exe));
-    r->node_of[p->number] = (uint16_t)i;
-    return i < UINT16_MAX;
-}
-
-static int by_end(const void *a, const void *b, void *context)
-{
-    const struct store_process *process = context;
-    uint64_t x = process[*(const uint32_t *)a].end, y = process[*(const uint32_t *)b].end;
-    return x < y ? -1 : x > y;
-}
-
-static bool processes_init(struct diff_run *r)
-{
-    for (size_t i = 0; i < r->processes; i++) {
-        if (r->process[i].number > r->highest)
-            r->highest = r->process[i].number;
+    for (size_t i = r->nodes; i-- > 0;) {
+        if (!strncmp(r->node[i].name, name, RAFT_NODE_NAME - 1))
+            return i;
     }
-    if (r->highest > 1u << 28)
-        return false;
-    r->node = xcalloc(r->processes + 2, sizeof *r->node);
-    r->node_of = xmalloc(((size_t)r->highest + 1) * sizeof *r->node_of);
-    r->ends = xmalloc((r->processes + 1) * sizeof *r->ends);
-    memset(r->node_of, 0xff, ((size_t)r->highest + 1) * sizeof *r->node_of);
-    r->begin = store_processes_begin(r->process, r->processes);
-    for (size_t i = 0; i < r->processes; i++) {
-        r->ends[i] = (uint32_t)i;
-        if (!node_add(r, &r->process[i]))
-            return false;
+    return r->nodes;
+}
+
+size_t diff_run_peer(const struct diff_run *r, size_t node, const char *id)
+{
+    const struct raft_cluster *c = &r->model->cluster[r->model->node[node].cluster];
+    for (const struct raft_peer *p = c->peer; p < c->peer + c->peers; p++) {
+        if (p->node >= 0 && text_is(p->id, id))
+            return (size_t)p->node;
     }
-    r->outside = r->nodes++;
-    r->node[r->outside] = (struct diff_node){.name = "the test", .member = -1, .raft = true, .log = SPILL_INIT};
-    pages_init(&r->node[r->outside].sparse, sizeof(struct diff_entry));
-    qsort_r(r->ends, r->processes, sizeof *r->ends, by_end, (void *)(uintptr_t)r->process);
-    return true;
-}
-
-bool diff_run_init(struct diff_run *r, const struct store_process *process, size_t processes)
-{
-    *r = (struct diff_run){.process = process, .processes = processes, .all = SPILL_INIT, .chosen = SPILL_INIT,
-                            .texts = SPILL_INIT};
-    r->text_recent = xcalloc(TEXTS_RECENT, sizeof *r->text_recent);
-    if (!processes_init(r)) {
-        diff_run_fini(r);
-        return false;
+    for (size_t i = 0; !c->named_group && i < r->outside;
+         i++) { /* A node that nobody reached is a cluster of its own. */
+        if (text_is(r->model->node[i].id, id))
+            return i;
     }
-    run_text(r, "", 0);
-    return true;
+    return diff_run_node(r, id);
 }
 
-void diff_run_fini(struct diff_run *r)
+bool diff_node_is(const struct diff_node *n, const char *name)
 {
-    for (size_t i = 0; i < r->nodes; i++) {
-        spill_fini(&r->node[i].log);
-        pages_fini(&r->node[i].sparse);
-    }
-    free(r->node);
-    free(r->peer);
-    spill_fini(&r->all);
-    spill_fini(&r->chosen);
-    spill_fini(&r->texts);
-    free(r->text_recent);
-    free(r->node_of);
-    free(r->ends);
-    *r = (struct diff_run){0};
+    return text_is(n->name, name) || (text_starts(n->name, name) && n->name[strlen(name)] == '/');
 }
 
-/* --- texts --- */
-
-static void texts_reserve(struct diff_run *r, size_t length)
+static const char *short_name_or(const struct diff_run *r, size_t node, const char *otherwise)
 {
-    size_t wanted = r->text_size + length + 1;
-    if (wanted >= UINT32_MAX)
-        out_of_memory(wanted);
-    spill_reserve(&r->texts, wanted);
-    r->text = r->texts.base;
-}
-
-uint32_t run_text(struct diff_run *r, const char *text, size_t length)
-{
-    texts_reserve(r, length);
-    if (!r->text_size)
-        r->text[r->text_size++] = '\0';
-    if (!length)
-        return 0;
-    uint64_t hash = XXH3_64bits(text, length);
-    struct diff_text *recent = &r->text_recent[hash % TEXTS_RECENT];
-    const char *known = r->text + recent->at;
-    if (recent->at && recent->hash == hash >> 32 && !strncmp(known, text, length) && !known[length])
-        return recent->at;
-    uint32_t at = (uint32_t)r->text_size;
-    texts_reserve(r, length);
-    memcpy(r->text + at, text, length);
-    r->text[at + length] = '\0';
-    r->text_size += length + 1;
-    *recent = (struct diff_text){at, (uint32_t)(hash >> 32)};
-    spill_pass(&r->texts, length + 1);
-    return at;
-}
-
-const char *diff_run_text(const struct diff_run *r, const struct diff_event *event)
-{
-    return r->text ? r->text + event->text : "";
-}
-
-/* --- ids --- */
-
-uint16_t run_peer(struct diff_run *r, const char *id)
-{
-    if (!*id)
-        return DIFF_NO_PEER;
-    for (size_t i = 0; i < r->peers; i++) {
-        if (r->peer[i].group == r->group && !strcmp(r->peer[i].id, id))
-            return (uint16_t)i;
-    }
-    if (r->peers == 1024) /* ids come out of hostile bytes */
-        return DIFF_NO_PEER;
-    (void)ARRAY_ADD(r->peer, r->peers);
-    r->peer[r->peers - 1].node = -1;
-    r->peer[r->peers - 1].group = r->group;
-    snprintf(r->peer[r->peers - 1].id, sizeof r->peer->id, "%s", id);
-    return (uint16_t)(r->peers - 1);
+    if (node >= r->outside || r->has_long_names)
+        return otherwise;
+    const char *name = short_names_of(&r->model->short_names, r->model->node[node].name);
+    return name == r->model->node[node].name ? otherwise : name;
 }
 
 const char *diff_run_name(const struct diff_run *r, size_t node)
 {
-    return *r->node[node].short_name ? r->node[node].short_name : r->node[node].name;
+    return node < r->nodes ? short_name_or(r, node, r->node[node].name) : "";
 }
 
-const char *diff_run_peer(const struct diff_run *r, uint16_t peer)
+static void life_reset(struct diff_life *life)
 {
-    const bool is_node = peer < r->peers && r->peer[peer].node >= 0;
-    return is_node ? diff_run_name(r, (size_t)r->peer[peer].node) : diff_run_peer_key(r, peer);
+    pages_fini(&life->latest);
+    *life = (struct diff_life){.next = {.trigger = UINT64_MAX, .peer = DIFF_NO_PEER, .trigger_peer = DIFF_NO_PEER}};
+    pages_init(&life->latest, sizeof(uint64_t));
 }
 
-const char *diff_run_peer_key(const struct diff_run *r, uint16_t peer)
+static struct diff_node *node_add(struct diff_run *r, const char *name)
 {
-    if (peer >= r->peers)
-        return "";
-    return r->peer[peer].node >= 0 ? r->node[r->peer[peer].node].name : r->peer[peer].id;
+    struct diff_node *n = &r->node[r->nodes++];
+    *n = (struct diff_node){.program = "", .self = "", .member = -1};
+    text_copy(name, n->name, sizeof n->name);
+    pages_init(&n->log, sizeof(size_t));
+    life_reset(&n->life);
+    return n;
 }
 
-/* --- events --- */
-
-static void election_note(struct diff_run *r)
+static bool is_random(const char *id)
 {
-    spill_reserve(&r->chosen, (r->elections + 1) * sizeof *r->election);
-    r->election = r->chosen.base;
-    r->election[r->elections++] = (uint32_t)r->events;
+    const char *port = strrchr(id, ':');
+    const size_t digits = strspn(id, "0123456789abcdef");
+    return (digits >= DIFF_RANDOM_ID && !id[digits]) || (port && strtoul(port + 1, NULL, 10) >= RANDOM_PORTS);
 }
 
-static uint32_t time_in_run(const struct diff_run *r, uint64_t time)
+/* "n1", "test#1/a", or "test#1/#2" for the second node with a random id. Later groups add "/g2", and so on. */
+static void node_name(const struct diff_run *r, struct diff_node *n, const struct raft_process *p, const char *process)
 {
-    const uint64_t tenths = time > r->begin ? (time - r->begin) / 100000 : 0;
-    return tenths < UINT32_MAX ? (uint32_t)tenths : UINT32_MAX;
+    char inner[32] = "", group[16] = "";
+    size_t neighbours = 0, place = 0;
+    for (const struct raft_process *o = r->model->process; o < r->model->process + r->model->processes; o++) {
+        neighbours += *o->self && o->number == p->number && o->named_group == p->named_group;
+        place = o == p ? neighbours : place;
+    }
+
+    if (neighbours > 1 && is_random(p->self))
+        snprintf(inner, sizeof inner, "/#%zu", place);
+    else if (neighbours > 1 && *p->self)
+        snprintf(inner, sizeof inner, "/%.24s", p->self);
+    if (p->named_group > 1)
+        snprintf(group, sizeof group, "/g%" PRIu32, p->named_group);
+    if (*p->self || *group)
+        snprintf(n->name, sizeof n->name, "%.30s%.25s%.8s", process, inner, group);
 }
 
-struct diff_event *run_emit(struct diff_run *r, size_t node, enum diff_kind kind, uint32_t process, uint64_t sequence,
-                            uint64_t time)
+static void members_add(struct diff_run *r, const struct raft_model *m)
 {
-    const struct diff_node *n = &r->node[node];
-    size_t wanted = (r->events + 1) * sizeof *r->event;
+    for (const struct raft_node *member = m->node; member < m->node + m->nodes; member++) {
+        node_add(r, member->name)->has_loose_messages = m->cluster[member->cluster].stated_dialect.unchecked_messages;
+        r->reports_commits |= member->stated_commit[0] != 0;
+    }
+    /* A node's first process here is the one that showed Raft, and not a shell that started it. */
+    for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
+        const struct store_process *whole = store_process_find(r->process, r->processes, p->number);
+        if (!whole || p->node < 0 || r->node[p->node].member >= 0)
+            continue;
+        struct diff_node *n = &r->node[p->node];
+        n->member = p->node;
+        n->program = text_base_name(whole->exe);
+        n->self = p->self;
+        n->group = p->named_group;
+        node_name(r, n, p, whole->node ? whole->node : "");
+    }
+}
+
+uint16_t gather_peer(const struct gather *at, const char *id)
+{
+    struct diff_run *r = at->run;
+    const size_t peer = *id ? diff_run_peer(r, (size_t)(at->node - r->node), id) : DIFF_NO_PEER;
+    if (peer >= MIN(r->outside + STRANGERS_MOST, DIFF_NO_PEER))
+        return DIFF_NO_PEER;
+    if (peer == r->nodes)
+        node_add(r, id);
+    return (uint16_t)peer;
+}
+
+/* ---- events ---- */
+
+struct diff_event *gather_emit(const struct gather *at, enum diff_kind kind, uint64_t term, uint64_t index)
+{
+    struct diff_run *r = at->run;
     if (r->events >= UINT32_MAX - 1)
-        out_of_memory(wanted);
-    spill_reserve(&r->all, wanted);
-    if (kind == DIFF_LEADER || kind == DIFF_VOTE || kind == DIFF_MESSAGE)
-        election_note(r);
+        out_of_memory(r->events * sizeof *r->event);
+    spill_reserve(&r->all, (r->events + 1) * sizeof *r->event);
     r->event = r->all.base;
-    spill_pass(&r->all, sizeof *r->event);
+    r->kinds |= 1u << kind;
+    if (r->events % (DIFF_STRIDE / 2) == 0)
+        diff_run_drop(r);
+
     struct diff_event *event = &r->event[r->events++];
-    *event = (struct diff_event){
-        .sequence = sequence, .process = process, .time = time_in_run(r, time),
-        .node = (uint16_t)node, .kind = (uint8_t)kind, .peer = DIFF_NO_PEER, .trigger = n->trigger.sequence,
-        .trigger_term = n->trigger.term, .trigger_peer = n->trigger.peer, .trigger_type = n->trigger.type,
-    };
+    *event = at->node->life.next;
+    event->node = (uint16_t)(at->node - r->node);
+    event->kind = (uint8_t)kind;
+    event->term = term;
+    event->index = index;
+    event->process = at->fact->process;
+    event->sequence = at->fact->sequence;
+    event->part = at->fact->part;
+    event->time = (uint32_t)MIN((MAX(at->fact->time, r->begin) - r->begin) / TICK, UINT32_MAX);
     return event;
 }
 
-void diff_run_event_name(const struct diff_run *r, const struct diff_event *of, uint64_t sequence, char *out, size_t size)
+bool gather_update(const struct gather *at, enum gather_topic topic, uint16_t peer, uint64_t value)
+{
+    uint64_t *latest = pages_make(&at->node->life.latest, (uint64_t)peer * PAGE_CELLS + topic);
+    const bool is_new = *latest != value;
+    *latest = value;
+    return is_new;
+}
+
+const char *diff_run_text(const struct diff_run *r, const struct diff_event *event)
+{
+    return event->text ? (const char *)r->texts.base + event->text : "";
+}
+
+void gather_text(const struct gather *at, struct diff_event *event, const char *text)
+{
+    struct diff_run *r = at->run;
+    if (!text || text_is(text, diff_run_text(r, event)))
+        return;
+    event->text = (uint32_t)r->text_size;
+    r->text_size += strlen(text) + 1;
+    if (r->text_size >= UINT32_MAX)
+        out_of_memory(r->text_size);
+    spill_reserve(&r->texts, r->text_size);
+    memcpy((char *)r->texts.base + event->text, text, r->text_size - event->text);
+}
+
+void diff_run_event_name(const struct diff_run *r, const struct diff_event *of, uint64_t sequence, char *out,
+                         size_t size)
 {
     const struct store_process *p = store_process_find(r->process, r->processes, of->process);
-    if (!p) {
+    if (p && p->node)
+        snprintf(out, size, "%s@%" PRIu64, short_name_or(r, of->node, p->node), p->event_base + sequence);
+    else
         snprintf(out, size, "%" PRIu32 "@%" PRIu64, of->process, sequence);
-        return;
-    }
-
-    struct store_process renamed = *p;
-    if (*r->node[of->node].short_name)
-        renamed.node = r->node[of->node].short_name;
-    event_name(&renamed, sequence, out, size);
 }
 
-/* --- logs --- */
-
-#define LOG_AHEAD 65536 /* an index so far beyond what there is room for lies in the array */
-
-struct diff_entry *run_log_find(struct diff_node *n, uint64_t index)
+static struct diff_entry *block_entry(const struct diff_run *r, size_t block, uint64_t index)
 {
-    struct diff_entry *entry = index < n->log.capacity / sizeof *entry ? (struct diff_entry *)n->log.base + index : NULL;
-    if (entry && (entry->event || !n->sparse.capacity))
-        return entry;
-    struct diff_entry *far = pages_find(&n->sparse, index); /* it was far before others came */
-    return far ? far : entry;
+    return (struct diff_entry *)r->logs.base + (block - 1) * BLOCK + index % BLOCK;
 }
 
-struct diff_entry *run_log_make(struct diff_node *n, uint64_t index)
+struct diff_entry *gather_entry(const struct gather *at, uint64_t index)
 {
-    size_t room = n->log.capacity / sizeof(struct diff_entry);
-    if (index >= room && index < room + LOG_AHEAD && !pages_find(&n->sparse, index))
-        spill_reserve(&n->log, (index + 1) * sizeof(struct diff_entry));
-    spill_pass(&n->log, sizeof(struct diff_entry));
-    struct diff_entry *entry = run_log_find(n, index);
-    return entry ? entry : pages_make(&n->sparse, index);
+    size_t *block = pages_make(&at->node->log, index / BLOCK);
+    if (!*block)
+        *block = ++at->run->blocks;
+    spill_reserve(&at->run->logs, *block * BLOCK * sizeof(struct diff_entry));
+    return block_entry(at->run, *block, index);
 }
 
 const struct diff_event *diff_run_entry(struct diff_run *r, size_t node, uint64_t index)
 {
-    struct diff_node *n = &r->node[node];
-    struct diff_entry *entry = index <= n->last ? run_log_find(n, index) : NULL;
-    return entry && entry->event ? &r->event[entry->event - 1] : NULL;
-}
-
-static void fact_feed(struct diff_run *r, const struct raft_fact *fact, bool is_compared)
-{
-    if (fact_is_marked_message(fact)) /* The marks of the state are exact, and are compared alone. */
-        return;
-
-    const size_t before = r->events;
-    r->facts++;
-    if (is_compared)
-        diff_run_fact(r, fact);
-
-    /* Processes that had ended by the time of the fact made their events before it. */
-    const bool has_event = r->events > before && r->event[r->events - 1].kind != DIFF_EXIT;
-    for (struct diff_sought *s = r->sought; s < r->sought + DIFF_SOUGHT; s++) {
-        if (s->order == r->facts)
-            *s = (struct diff_sought){s->order, true, has_event, r->events - has_event, time_in_run(r, fact->time)};
-    }
-}
-
-static void feed(void *context, const struct raft_fact *fact)
-{
-    fact_feed(context, fact, true);
-}
-
-/* Where adapters read the nodes, only runs that failed get applies and reads from probes. That is no difference. */
-static void feed_probed(void *context, const struct raft_fact *fact)
-{
-    const bool may_be_added = fact->kind == RAFT_FACT_APPLY || fact->kind == RAFT_FACT_SNAPSHOT || fact->message;
-    fact_feed(context, fact, !may_be_added || strcmp(fact->protocol, "mark") != 0);
+    const size_t *block = index <= r->node[node].last ? pages_find(&r->node[node].log, index / BLOCK) : NULL;
+    const uint32_t event = block && *block ? block_entry(r, *block, index)->event : 0;
+    return event ? &r->event[event - 1] : NULL;
 }
 
 void diff_run_drop(const struct diff_run *r)
 {
     spill_drop(&r->all);
-    spill_drop(&r->chosen);
     spill_drop(&r->texts);
-    for (size_t i = 0; i < r->nodes; i++)
-        spill_drop(&r->node[i].log);
+    spill_drop(&r->logs);
+}
+
+/* ---- processes ---- */
+
+/* A process with several nodes counts as the test. One that showed no Raft goes by its name. NULL: it is no node. */
+static struct diff_node *process_node(const struct diff_run *r, const struct store_process *whole)
+{
+    for (const struct store_process *p = r->process; p < r->process + r->processes; p++) {
+        if (p->same_pid && p->parent == whole->number) /* A shell that executes the node is no life of it. */
+            return NULL;
+    }
+    size_t node = r->nodes;
+    for (const struct raft_process *p = r->model->process; p < r->model->process + r->model->processes; p++) {
+        const bool is_first_group = node == r->nodes || r->node[node].group == p->named_group;
+        if (p->number == whole->number && p->node >= 0 && is_first_group)
+            node = node == r->nodes ? (size_t)p->node : r->outside;
+    }
+    if (node == r->nodes && whole->node)
+        node = diff_run_node(r, whole->node);
+    return node <= r->outside ? &r->node[node] : NULL;
+}
+
+static void exits_emit(struct diff_run *r, uint64_t until)
+{
+    for (; r->ended < r->processes && r->by_end[r->ended].end <= until; r->ended++) {
+        const struct store_process *p = &r->by_end[r->ended];
+        const struct raft_fact end = {.process = p->number, .sequence = MAX(p->events, 1) - 1, .time = p->end};
+        const struct gather at = {r, p->end && !p->forked ? process_node(r, p) : NULL, .fact = &end};
+        if (at.node)
+            gather_emit(&at, DIFF_EXIT, 0, (uint64_t)(int64_t)p->status);
+    }
+}
+
+static void start_emit(const struct gather *at)
+{
+    struct diff_node *n = at->node;
+    const bool is_repeat = *at->fact->self && n->life.has_process_start;
+    life_reset(&n->life);
+    n->life.has_process_start = !*at->fact->self;
+    n->commit = n->applied = n->base;
+    if (!is_repeat)
+        gather_emit(at, DIFF_START, 0, ++n->starts);
+}
+
+/* Every connection reports the cut that it meets. */
+static void fault_emit(const struct gather *at)
+{
+    const uint16_t peer = gather_peer(at, at->fact->peer);
+    if (!gather_update(at, TOPIC_CUT, peer, 1 + (at->fact->fault == FAULT_CUT)))
+        return;
+    struct diff_event *event = gather_emit(at, DIFF_FAULT, 0, 0);
+    event->peer = peer;
+    gather_text(at, event, at->fact->text);
+}
+
+/* Starts and faults may precede a node's first sign of Raft, so only the finished model knows whose they are. */
+static void incident_see(struct diff_run *r, const struct raft_fact *f)
+{
+    const struct store_process *p = store_process_find(r->process, r->processes, f->process);
+    if (!p)
+        return;
+
+    const int member = *f->self ? raft_model_node(r->model, f) : -1;
+    struct gather at = {r, member < 0 ? process_node(r, p) : &r->node[member], .fact = f};
+    const bool is_of_node = at.node && at.node->member >= 0;
+    if (f->kind == RAFT_FACT_FAULT && text_is(text_base_name(p->exe), "drd")) {
+        char words[128];
+        snprintf(words, sizeof words, "%.40s %.80s", f->text ? f->text : "", f->peer);
+        at.node = &r->node[r->outside];
+        gather_text(&at, gather_emit(&at, DIFF_FAULT, 0, 0), words);
+    } else if (is_of_node && f->kind == RAFT_FACT_START) {
+        start_emit(&at);
+    } else if (is_of_node && f->fault != FAULT_REFUSE) {
+        fault_emit(&at);
+    }
+}
+
+/* ---- reading ---- */
+
+void diff_run_see(void *run, const struct raft_observation *seen)
+{
+    struct diff_run *r = run;
+    const struct raft_fact *f = seen->fact;
+    struct gather at = {r, .fact = f, .before = steps_state(r->steps, seen->node)};
+    steps_observer(r->steps).see(r->steps, seen);
+    r->messages += f->message != NULL;
+    exits_emit(r, f->time);
+
+    const int node = seen->node < 0 ? -1 : raft_model_node(r->model, f); /* This pass may lack facts, and so nodes. */
+    if (f->kind == RAFT_FACT_START || f->kind == RAFT_FACT_FAULT) {
+        incident_see(r, f);
+    } else if (node >= 0) {
+        at.node = &r->node[node];
+        at.member = &seen->model->node[seen->node];
+        at.after = steps_state(r->steps, seen->node);
+        gather_fact(&at);
+    }
+}
+
+static int by_end(const void *a, const void *b)
+{
+    const struct store_process *x = a, *y = b;
+    return x->end < y->end ? -1 : x->end > y->end;
+}
+
+void diff_run_init(struct diff_run *r, const struct store_process *process, size_t processes,
+                   const struct raft_model *model)
+{
+    *r = (struct diff_run){model, process, processes, .outside = model->nodes, .text_size = 1};
+    r->all = r->texts = r->logs = (struct spill)SPILL_INIT;
+    r->steps = steps_create(NULL, NULL);
+    r->begin = store_processes_begin(process, processes);
+    r->by_end = xmemdup(process, processes * sizeof *process);
+    qsort(r->by_end, processes, sizeof *process, by_end);
+    r->node = xcalloc(model->nodes + STRANGERS_MOST, sizeof *r->node);
+    members_add(r, model);
+    node_add(r, "the test")->raft = true;
+}
+
+void diff_run_finish(struct diff_run *r)
+{
+    exits_emit(r, UINT64_MAX);
+}
+
+void diff_run_fini(struct diff_run *r)
+{
+    for (size_t i = 0; i < r->nodes; i++) {
+        pages_fini(&r->node[i].log);
+        pages_fini(&r->node[i].life.latest);
+    }
+    free(r->node);
+    free(r->by_end);
+    steps_destroy(r->steps);
+    spill_fini(&r->all);
+    spill_fini(&r->texts);
+    spill_fini(&r->logs);
+    *r = (struct diff_run){0};
+}
+
+/* If adapters read the nodes, only a run that failed gets applies and reads from probes. That is no difference. */
+static bool is_compared(void *is_probed, const struct raft_fact *f)
+{
+    const bool may_be_added = f->kind == RAFT_FACT_APPLY || f->kind == RAFT_FACT_SNAPSHOT || f->message;
+    const bool is_added = *(bool *)is_probed && may_be_added && text_is(f->protocol, "mark");
+    return !is_added && !fact_is_marked_message(f);
 }
 
 bool diff_run_read(struct diff_run *r, struct store *s, const struct store_process *process, size_t processes,
-                   const struct diff_sought sought[DIFF_SOUGHT], struct drd_error *e)
+                   const struct raft_model *model, struct drd_error *e)
 {
-    if (!diff_run_init(r, process, processes))
-        return error_set(e, DRD_EXIT_FATAL, "%s: damaged: invalid process numbers, or too many nodes",
-                         store_path(s));
-    if (sought)
-        memcpy(r->sought, sought, sizeof r->sought);
-    if (!protocol_walk(s, store_fact(s, PROBED_FACT, NULL, 0) ? feed_probed : feed, r, e)) {
+    bool is_probed = store_fact(s, PROBED_FACT, NULL, 0);
+    const struct raft_observer observer = {r, .see = diff_run_see};
+    struct raft_reading reading = {s, process, processes, &observer, 1, .skip_rules = true, .like = model};
+    reading.accepts = is_compared;
+    reading.accepts_context = &is_probed;
+    diff_run_init(r, process, processes, model);
+    struct raft_model *again = raft_read(&reading, e);
+    if (!again) {
         diff_run_fini(r);
         return false;
     }
+    raft_model_destroy(again);
     diff_run_finish(r);
+
+    char *probes = store_fact_text(s, OWN_PROBES_FACT);
+    r->probes = map_text_key(probes ? probes : "");
+    free(probes);
     return true;
 }

@@ -26,12 +26,12 @@ static struct led *leds(const struct diff *d, int side, size_t *count)
     const struct diff_run *r = d->run[side];
     struct led *led = xmalloc(TERMS_MOST * sizeof *led);
     *count = 0;
-    for (size_t i = 0; i < r->elections && *count < TERMS_MOST; i++) {
-        const struct diff_event *event = &r->event[r->election[i]];
-        if (i % DIFF_GAPS == 0)
+    for (size_t i = 0; i < r->events && *count < TERMS_MOST; i++) {
+        const struct diff_event *event = &r->event[i];
+        if (i % DIFF_STRIDE == 0)
             diff_run_drop(r);
         if (event->kind == DIFF_LEADER)
-            led[(*count)++] = (struct led){event->term, diff_node_label(d, side, event->node)};
+            led[(*count)++] = (struct led){event->term, diff_peer_label(d, side, event->node)};
     }
     qsort(led, *count, sizeof *led, by_term);
     return led;

@@ -152,8 +152,7 @@ static void fact_see(void *context, const struct raft_observation *seen)
     const struct diff_event *event = s->diff->first.is_hidden ? NULL : s->diff->first.event[s->reading];
     const struct raft_fact *f = seen->fact;
     const bool is_at_event = event && f->process == event->process && f->sequence == event->sequence;
-    if (is_at_event && f->part <= event->part && steps_owner(s->steps) &&
-        seen->node == s->diff->run[s->reading]->node[event->node].member)
+    if (is_at_event && f->part <= event->part && steps_owner(s->steps) && seen->node == event->node)
         s->side[s->reading].event_order = steps_owner(s->steps)->order;
 }
 
@@ -190,11 +189,9 @@ static void side_init(struct side *side, const struct diff *d, int which, size_t
     side->label = xcalloc(nodes + 1, sizeof *side->label);
     side->receipts = xcalloc(nodes + 1, sizeof *side->receipts);
     *ARRAY_ADD(side->place, side->places) = (struct place){0};
-    for (size_t i = 0; i < d->run[which]->nodes; i++) {
-        const int member = d->run[which]->node[i].member;
+    for (size_t i = 0; i < nodes; i++) {
         const size_t in_a = which ? d->back[i] : i;
-        if (member >= 0)
-            side->label[member] = 1 + (in_a == ALIGN_NONE ? d->run[0]->nodes + i : in_a);
+        side->label[i] = 1 + (in_a == ALIGN_NONE ? d->run[0]->nodes + i : in_a);
     }
 }
 

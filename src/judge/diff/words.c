@@ -34,7 +34,7 @@ static const char *message_name(uint8_t type)
 
 static void message_words(const struct diff_run *r, const struct diff_event *event, char *out, size_t size)
 {
-    const char *peer = diff_run_peer(r, event->peer), *way = event->flags & DIFF_SENT ? "sends" : "receives";
+    const char *peer = diff_run_name(r, event->peer), *way = event->flags & DIFF_SENT ? "sends" : "receives";
     const char *toward = event->flags & DIFF_SENT ? "to" : "from", *pre = event->flags & DIFF_PRE_VOTE ? " (pre-vote)" : "";
     const char *disk = event->flags & DIFF_AHEAD ? " before syncing it to disk" : "";
     switch (event->type) {
@@ -86,7 +86,7 @@ static void recovered_words(const struct diff_run *r, const struct diff_event *e
         return;
     }
     if (event->peer != DIFF_NO_PEER)
-        snprintf(vote, sizeof vote, ", vote for %s", diff_run_peer(r, event->peer));
+        snprintf(vote, sizeof vote, ", vote for %s", diff_run_name(r, event->peer));
     snprintf(out, size, "loads from disk: term %" PRIu64 "%s, log to index %" PRIu64, event->term, vote, event->index);
 }
 
@@ -104,7 +104,7 @@ static void apply_words(const struct diff_event *event, const char *where, char 
 static void raft_words(const struct diff_run *r, const struct diff_event *event, const char *where, char *out, size_t size)
 {
     char entry[160];
-    const char *peer = diff_run_peer(r, event->peer);
+    const char *peer = diff_run_name(r, event->peer);
     switch (event->kind) {
     case DIFF_TERM:
         snprintf(out, size, "%s term %" PRIu64, event->flags & DIFF_BACK ? "goes back to" : "is in", event->term);
@@ -180,7 +180,7 @@ void diff_words(const struct diff_run *r, const struct diff_event *event, uint32
     case DIFF_EXIT: text_end((int)event->index, out, size); break;
     case DIFF_FAULT:
         snprintf(out, size, "%s: %s%s%s", event->node == r->outside ? "drd fault" : "fault", diff_run_text(r, event),
-                 event->peer == DIFF_NO_PEER ? "" : " ", diff_run_peer(r, event->peer));
+                 event->peer == DIFF_NO_PEER ? "" : " ", diff_run_name(r, event->peer));
         break;
     case DIFF_WRITE_FAILED: snprintf(out, size, "a write fails: %s", diff_run_text(r, event)); break;
     case DIFF_RECOVERED: recovered_words(r, event, out, size); break;

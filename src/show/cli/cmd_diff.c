@@ -90,7 +90,7 @@ static bool side_open(struct side *s, const char *word, struct drd_error *e)
     return check_state(s, e);
 }
 
-static bool sides_read(struct side side[2], struct comparison *both, struct drd_error *e)
+static bool sides_read(struct side side[2], struct comparison *both, bool is_json, struct drd_error *e)
 {
     for (int i = 0; i < 2; i++) {
         struct compared_run *r = &both->side[i];
@@ -100,7 +100,9 @@ static bool sides_read(struct side side[2], struct comparison *both, struct drd_
         if (!conclusion_read(r->conclusion, &r->run, 0, e))
             return error_wrap(e, "%s", side[i].view.path);
     }
-    return comparison_read(both, e);
+    const bool is_read = comparison_read(both, e);
+    side[0].run->has_long_names = side[1].run->has_long_names = is_json;
+    return is_read;
 }
 
 static void side_close(struct side *s)
@@ -162,7 +164,7 @@ static bool check_options(struct diff_options *o, struct drd_error *e)
 static const char *node_resolve(const struct side *s, const char *name, struct drd_error *e)
 {
     struct named_node named;
-    if (diff_run_node(s->run, name) < s->run->nodes)
+    if (diff_run_node(s->run, name) <= s->run->outside)
         return name;
     if (!named_node_find(s->view.store, name, &named, e))
         return NULL;
@@ -270,6 +272,15 @@ static int compare_runs(struct cmd_context *c, struct side side[2], struct compa
     return comparison_differs(both) ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
 }
 
+static bool has_inner_nodes(const struct side *s)
+{
+    for (size_t i = 0; i < s->run->outside; i++) {
+        if (diff_node_is(&s->run->node[i], s->node))
+            return true;
+    }
+    return false;
+}
+
 /* RUN:n1 RUN:n2: two logs side by side. */
 static int compare_logs(struct cmd_context *c, struct side side[2])
 {
@@ -279,11 +290,12 @@ static int compare_logs(struct cmd_context *c, struct side side[2])
         {side[1].run, diff_run_node(side[1].run, side[1].node), ""},
     };
     for (int i = 0; i < 2; i++) {
-        if (column[i].node == side[i].run->nodes) {
+        const bool is_node = column[i].node < side[i].run->nodes;
+        if (!is_node && has_inner_nodes(&side[i])) {
             error_set(&c->error, DRD_EXIT_USAGE, "%s holds several Raft nodes: compare the whole runs", side[i].node);
             return cmd_failed(c);
         }
-        if (!side[i].run->node[column[i].node].raft) {
+        if (!is_node || !side[i].run->node[column[i].node].raft) {
             error_set(&c->error, DRD_EXIT_UNKNOWN,
                       "no Raft at %s: DRD recognized no Raft message, log file or instrumentation", side[i].node);
             return cmd_failed(c);
@@ -312,7 +324,8 @@ int diff_runs(struct cmd_context *c, const char *a, const char *b, struct json_w
     struct diff_options o;
     struct drd_error *e = &c->error;
     const bool is_open = check_options(&o, e) && side_open(&side[0], a, e) && side_open(&side[1], b, e);
-    const bool is_read = is_open && check_words(c, side) && sides_read(side, &both, e) && nodes_resolve(side, e);
+    const bool is_read =
+        is_open && check_words(c, side) && sides_read(side, &both, j != NULL, e) && nodes_resolve(side, e);
     int code;
     if (is_read && *side[0].node)
         code = compare_logs(c, side);

@@ -12,9 +12,8 @@ static void *events_read(void *context)
 {
     struct reading *reading = context;
     struct compared_run *r = reading->side;
-    r->has_events = diff_run_read(&r->events, r->run.store, r->run.process, r->run.processes, NULL, &reading->error);
-    if (r->has_events)
-        diff_run_shorten(&r->events, r->conclusion->model);
+    r->has_events = diff_run_read(&r->events, r->run.store, r->run.process, r->run.processes, r->conclusion->model,
+                                  &reading->error);
     return NULL;
 }
 

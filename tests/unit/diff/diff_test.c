@@ -5,28 +5,71 @@
 
 #include "diff/diff.h"
 #include "lib/check.h"
+#include "util/alloc.h"
 
 /* Nodes n1, n2, n3 with one process each; ids as the protocol has them. */
 struct cluster {
     struct store_process process[3];
+    const char *const *ids;
+    struct kept_fact {
+        struct raft_fact fact;
+        struct raft_message message;
+    } *kept;
+    size_t facts;
+    struct raft_model *model;
     struct diff_run run;
     uint64_t sequence[3], time;
 };
 
+static void fact_keep(struct cluster *c, const struct raft_fact *fact)
+{
+    struct kept_fact *k = ARRAY_ADD(c->kept, c->facts);
+    k->fact = *fact;
+    k->fact.entry.index = fact->index;
+    if (fact->message)
+        k->message = *fact->message;
+}
+
+static struct raft_model *facts_read(struct cluster *c, const struct raft_observer *observer)
+{
+    struct raft_model *m = raft_model_create();
+    raft_model_processes(m, c->process, 3);
+    for (struct kept_fact *k = c->kept; k < c->kept + c->facts; k++) {
+        k->fact.message = k->fact.message ? &k->message : NULL;
+        raft_read_fact(m, observer, observer != NULL, &k->fact);
+    }
+    raft_model_finish(m);
+    return m;
+}
+
+static void cluster_read(struct cluster *c)
+{
+    c->model = facts_read(c, NULL);
+    diff_run_init(&c->run, c->process, 3, c->model);
+    raft_model_destroy(facts_read(c, &(struct raft_observer){&c->run, .see = diff_run_see}));
+    diff_run_finish(&c->run);
+}
+
+static void cluster_fini(struct cluster *c)
+{
+    diff_run_fini(&c->run);
+    raft_model_destroy(c->model);
+    free(c->kept);
+}
+
 static void cluster_init(struct cluster *c, const char *const ids[3])
 {
     static char *const names[] = {"n1", "n2", "n3"}, server[] = "/usr/bin/server";
-    *c = (struct cluster){.time = 1000000};
+    *c = (struct cluster){.ids = ids, .time = 1000000};
     for (unsigned i = 0; i < 3; i++) {
         c->process[i] = (struct store_process){.number = i + 1, .node = names[i], .incarnation = 1, .exe = server, .start =
                                                1000,
                                                .end = 5000000000, .events = 1000, .complete = true};
     }
-    assert_true(diff_run_init(&c->run, c->process, 3));
     for (unsigned i = 0; i < 3; i++) {
         struct raft_fact fact = {.kind = RAFT_FACT_NODE, .process = i + 1, .protocol = "raftkv", .time = c->time};
         snprintf(fact.peer, sizeof fact.peer, "%s", ids[i]);
-        diff_run_fact(&c->run, &fact);
+        fact_keep(c, &fact);
     }
 }
 
@@ -36,7 +79,7 @@ static void tell(struct cluster *c, unsigned node, struct raft_fact *fact)
     fact->sequence = ++c->sequence[node];
     fact->time = c->time += 1000000;
     fact->protocol = "raftkv";
-    diff_run_fact(&c->run, fact);
+    fact_keep(c, fact);
 }
 
 static void tell_as(struct cluster *c, unsigned node, struct raft_fact fact, const char *protocol)
@@ -45,12 +88,12 @@ static void tell_as(struct cluster *c, unsigned node, struct raft_fact fact, con
     fact.sequence = ++c->sequence[node];
     fact.time = c->time += 1000000;
     fact.protocol = protocol;
-    diff_run_fact(&c->run, &fact);
+    fact_keep(c, &fact);
 }
 
 static const char *id_of(const struct cluster *c, unsigned node)
 {
-    return c->run.peer[node].id;
+    return c->ids[node];
 }
 
 static void state(struct cluster *c, unsigned node, enum raft_fact_kind kind, uint64_t index, uint64_t term)
@@ -112,16 +155,16 @@ static const struct diff_options no_options = {.nodes = 0}, twins = {.are_twins 
 
 static void compare(struct diff *d, struct cluster *a, struct cluster *b, const struct diff_options *options)
 {
-    diff_run_finish(&a->run);
-    diff_run_finish(&b->run);
+    cluster_read(a);
+    cluster_read(b);
     diff_init(d, &a->run, &b->run, options);
 }
 
 static void end(struct diff *d, struct cluster *a, struct cluster *b)
 {
     diff_fini(d);
-    diff_run_fini(&a->run);
-    diff_run_fini(&b->run);
+    cluster_fini(a);
+    cluster_fini(b);
 }
 
 static void assert_first(const struct diff *d, const char *in_a, const char *in_b)
@@ -221,8 +264,8 @@ static void entries_that_read_the_same(void **unused)
         assert_string_not_equal(words[0], words[1]);
         assert_non_null(strstr(words[1], has_more ? "x=1" : "content hash"));
         diff_fini(&d);
-        diff_run_fini(&run[0].run);
-        diff_run_fini(&run[1].run);
+        cluster_fini(&run[0]);
+        cluster_fini(&run[1]);
     }
 }
 
@@ -241,8 +284,8 @@ static void etcd_request_ids_are_no_difference(void **unused)
     compare(&d, &run[0], &run[1], &no_options);
     assert_false(d.first.any);
     diff_fini(&d);
-    diff_run_fini(&run[0].run);
-    diff_run_fini(&run[1].run);
+    cluster_fini(&run[0]);
+    cluster_fini(&run[1]);
 }
 
 /* etcd adds its first members in the order of their ids, which differ in each run. */
@@ -260,8 +303,8 @@ static void bootstrap_order_is_no_difference(void **unused)
     compare(&d, &run[0], &run[1], &no_options);
     assert_false(d.first.any);
     diff_fini(&d);
-    diff_run_fini(&run[0].run);
-    diff_run_fini(&run[1].run);
+    cluster_fini(&run[0]);
+    cluster_fini(&run[1]);
 }
 
 static void another_entry(void **unused)
@@ -378,7 +421,6 @@ static void in_vain(void **unused)
     answer_vote(&b, 0, 2, 3, true);
     compare(&d, &a, &b, &no_options);
     assert_first(&d, NULL, "becomes candidate of term 3");
-    assert_false(d.first.is_first_election);
     end(&d, &a, &b);
 }
 
@@ -454,25 +496,93 @@ static void an_older_configuration(void **unused)
     end(&d, &run[0], &run[1]);
 }
 
-static void what_cannot_be_compared(void **unused)
+/* n2 acknowledges an entry that no file or mark shows, in only one run. */
+static void logs_that_only_messages_show(void **unused)
+{
+    const struct raft_entry entry = {.index = 1, .term = 2, .type = 'c', .text = "x=A", .digest = 7};
+    struct cluster run[2];
+    struct diff d;
+    (void)unused;
+    for (int i = 0; i < 2; i++) {
+        cluster_init(&run[i], numbers);
+        message(&run[i], 0, 1, &(struct raft_message){RAFT_APPEND_ENTRIES, .term = 2, .entries = 1, .entry = &entry});
+        message(&run[i], 1, 0, &(struct raft_message){RAFT_APPEND_ENTRIES_RESULT, .term = 2, .match = !i, .success = true});
+    }
+    compare(&d, &run[0], &run[1], &no_options);
+    assert_false(d.first.any);
+    assert_non_null(diff_run_entry(d.run[0], 1, 1));
+    assert_null(diff_run_entry(d.run[1], 1, 1));
+    diff_fini(&d);
+    diff_init(&d, &run[0].run, &run[1].run, &twins);
+    assert_first(&d, "appends \"x=A\" at index 1 (term 2)", NULL);
+    end(&d, &run[0], &run[1]);
+}
+
+static void what_one_guess_lacks(void **unused)
 {
     struct cluster a, b;
-    char words[300];
+    struct diff d;
     (void)unused;
     cluster_init(&a, numbers);
     cluster_init(&b, numbers);
-    assert_int_equal(diff_check(&a.run, &b.run, false, words, sizeof words), DIFF_NO_RAFT);
     story(&a, 2, 1, "x=A");
-    assert_int_equal(diff_check(&a.run, &b.run, false, words, sizeof words), DIFF_NO_RAFT);
     story(&b, 2, 1, "x=A");
-    assert_int_equal(diff_check(&a.run, &b.run, false, words, sizeof words), DIFF_COMPARABLE);
-    snprintf(b.run.node[1].program, sizeof b.run.node[1].program, "other");
-    assert_int_equal(diff_check(&a.run, &b.run, false, words, sizeof words), DIFF_OTHER_PROGRAMS);
+    state(&b, 0, RAFT_FACT_APPLY, 2, 2);
+    compare(&d, &a, &b, &twins);
+    assert_first(&d, NULL, "applies index 2");
+    diff_fini(&d);
+    b.run.probes++;
+    diff_init(&d, &a.run, &b.run, &twins);
+    assert_int_equal(d.lanes, 0);
+    end(&d, &a, &b);
+}
+
+static void builds_with_other_names(void **unused)
+{
+    static char names[2][3][8] = {{"old#1", "old#2", "old#3"}, {"new#1", "new#2", "new#3"}}, exe[2][4] = {"old", "new"};
+    struct cluster run[2];
+    struct diff d;
+    char words[300];
+    (void)unused;
+    for (int side = 0; side < 2; side++) {
+        cluster_init(&run[side], side ? uuids : numbers);
+        for (int i = 0; i < 3; i++) {
+            run[side].process[i].node = names[side][i];
+            run[side].process[i].exe = exe[side];
+        }
+        story(&run[side], 2, 1, "x=A");
+    }
+    compare(&d, &run[0], &run[1], &(struct diff_options){.node = (const char *[]){"old#2"}, .nodes = 1});
+    assert_int_equal(diff_check(d.run[0], d.run[1], false, words, sizeof words), DIFF_COMPARABLE);
+    assert_int_equal(d.lanes, 0);
+    assert_true(d.same > 0);
+    end(&d, &run[0], &run[1]);
+}
+
+static void what_cannot_be_compared(void **unused)
+{
+    struct cluster run[3];
+    struct diff_run *none = &run[0].run, *a = &run[1].run, *b = &run[2].run;
+    char words[300];
+    (void)unused;
+    for (int i = 0; i < 3; i++) {
+        cluster_init(&run[i], numbers);
+        if (i)
+            story(&run[i], 2, 1, "x=A");
+        cluster_read(&run[i]);
+    }
+    assert_int_equal(diff_check(a, none, false, words, sizeof words), DIFF_NO_RAFT);
+    assert_int_equal(diff_check(a, b, false, words, sizeof words), DIFF_COMPARABLE);
+    b->node[1].program = "other";
+    assert_int_equal(diff_check(a, b, false, words, sizeof words), DIFF_OTHER_PROGRAMS);
+    assert_int_equal(diff_check(a, b, true, words, sizeof words), DIFF_COMPARABLE);
+    run[2].model->cluster->protocol = "probe";
+    assert_int_equal(diff_check(a, b, true, words, sizeof words), DIFF_NO_RAFT);
     for (unsigned i = 0; i < 3; i++)
-        snprintf(b.run.node[i].name, sizeof b.run.node[i].name, "m%u", i);
-    assert_int_equal(diff_check(&a.run, &b.run, false, words, sizeof words), DIFF_NO_COMMON_NODE);
-    diff_run_fini(&a.run);
-    diff_run_fini(&b.run);
+        snprintf(b->node[i].name, sizeof b->node[i].name, "m%u", i);
+    assert_int_equal(diff_check(a, b, false, words, sizeof words), DIFF_NO_COMMON_NODE);
+    for (int i = 0; i < 3; i++)
+        cluster_fini(&run[i]);
 }
 
 int main(void)
@@ -485,6 +595,9 @@ int main(void)
         cmocka_unit_test(entries_that_read_the_same),
         cmocka_unit_test(etcd_request_ids_are_no_difference), cmocka_unit_test(late_is_not_different), cmocka_unit_test(both_ways),
         cmocka_unit_test(in_vain), cmocka_unit_test(a_vote_among_refusals), cmocka_unit_test(sent_by_nobody), cmocka_unit_test(an_older_configuration),
+        cmocka_unit_test(logs_that_only_messages_show),
+        cmocka_unit_test(what_one_guess_lacks),
+        cmocka_unit_test(builds_with_other_names),
         cmocka_unit_test(what_cannot_be_compared),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
