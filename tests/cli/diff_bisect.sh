@@ -114,7 +114,8 @@ finds crash later mended "$(printf %s "$line" | sed 's/drd verify/& --runs 2/')"
 refuse 128 'drd: no such run: @*' drd show @
 
 # A search keeps a passing run, also if it ends at its first run.
-printf '#include <sys/random.h>\nint main(void) { unsigned char c; getrandom(&c, 1, 0); return c < 100; }\n' | cc -x c - -o coin
+printf '#include <drd/drd.h>\n#include <sys/random.h>\nint main(void) { unsigned char c; getrandom(&c, 1, 0); drd_node(1); drd_term(1 + c); return c < 100; }\n' |
+    cc -I"$root/include" -x c - -o coin
 expect 1 drd explore --seeds 1..12 --jobs 1 -- ./coin
 expect 1 drd diff @passed @
 says 'A passed'
@@ -124,8 +125,14 @@ expect 1 drd explore --first "$seed" --until failure --jobs 1 -- ./coin
 says '1 of 1 run'
 expect 0 drd replay @passed
 [ ! -s err ] || wrong "a warning for the same command"
-expect 2 drd explain --verbose
+expect 1 drd explain --exit-code --verbose
 ! grep -q PASSING out || wrong "explain compares two seeds"
+
+# A twin gets the same random numbers, whatever its file is called.
+mv coin renamed
+expect 0 drd diff --with renamed @
+says 'no difference'
+
 expect 1 drd simulate -- false
 expect 0 drd replay @passed
 grep -q 'different command' err || wrong "@passed is silently of another command"

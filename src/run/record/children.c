@@ -12,11 +12,11 @@
 #include "util/term.h"
 #include "util/text.h"
 
-bool child_prepare_command(struct child *c, char *const *argv, struct drd_error *e)
+bool child_prepare_command(struct child *c, const char *program, char *const *argv, struct drd_error *e)
 {
     c->pidfd = -1;
     c->argv = (char **)(uintptr_t)argv;
-    return launch_find_program(argv[0], c->path, e);
+    return launch_find_program(program ? program : argv[0], c->path, e);
 }
 
 bool child_prepare_node(struct child *c, const struct recorder_node *node, struct drd_error *e)

@@ -27,7 +27,7 @@ struct child {
 };
 
 /* Find the program, so that "not found" is known before anything is made. */
-bool child_prepare_command(struct child *c, char *const *argv, struct drd_error *e);
+bool child_prepare_command(struct child *c, const char *program, char *const *argv, struct drd_error *e);
 bool child_prepare_node(struct child *c, const struct recorder_node *node, struct drd_error *e);
 void child_fini(struct child *c);
 

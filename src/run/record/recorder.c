@@ -848,7 +848,7 @@ static bool prepare_children(struct recorder *r, struct drd_error *e)
         r->child[i].context = r;
         r->child[i].ended = on_ended;
     }
-    return !r->command || child_prepare_command(r->command, r->options->command, e);
+    return !r->command || child_prepare_command(r->command, r->options->program, r->options->command, e);
 }
 
 /* Programs that the recorder starts itself must be fit for what is asked. */

@@ -43,6 +43,7 @@ struct recorder_options {
     uint64_t timeout;          /* ms; 0: none */
     const struct recorder_world *world; /* NULL: this machine */
     char *const *command;      /* NULL: only the nodes */
+    const char *program;       /* the file to start for that command; NULL: its first word */
     char *const *environment;  /* of what is started; NULL: the caller's own */
     const uint64_t *ignored;   /* as in struct launch */
     const char *const *masked; /* names of more variables to mask (store/mask.h) */

@@ -15,6 +15,7 @@
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/map.h"
+#include "util/text.h"
 
 struct simulation {
     struct machine_options options;
@@ -234,6 +235,10 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
         CPU_SET(processor, &one);
         sched_setaffinity(0, sizeof one, &one);
     }
+    char first[PATH_MAX] = "";
+    if (simulate->overlay && options->command)
+        snprintf(first, sizeof first, "%s" SIMULATE_FIRST "%s", simulate->overlay, text_base_name(*options->command));
+    options->program = access(first, F_OK) ? NULL : first;
     options->world = &world;
     plan_holds_init(&options->holds, simulate->follow ? NULL : simulate->plan);
     options->holds.find_sites = simulate->find_sites;
@@ -243,6 +248,7 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
     if (processor >= 0)
         sched_setaffinity(0, sizeof before, &before);
     options->world = NULL;
+    options->program = NULL;
     if (ok && s.machine->cut_short)
         result->exit_code = DRD_EXIT_TIMEOUT;
     machine_destroy(s.machine);

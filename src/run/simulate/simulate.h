@@ -24,6 +24,7 @@ enum simulate_end {
 };
 extern const char *const simulate_end_names[SIMULATE_ENDS];
 
+#define SIMULATE_FIRST "/.first/" /* In an overlay, this directory may replace the command's own program, by its base name. */
 #define SIMULATE_UNSTRUCK_FACT "unstruck" /* Faults were asked for, and none hit a node. */
 #define SIMULATE_RECOVERY_FACT "recover_within" /* simulate_options.recovery, for the commands that judge the run */
 #define SIMULATE_MODEL_FACT "model_digest" /* of the model that added its faults to the fact "plan" */

@@ -159,10 +159,12 @@ static struct inode *host_inode(struct machine *m, const char *path)
     struct stat st;
     char target[PATH_MAX], replacement[PATH_MAX];
     const uint64_t number = host_number(path);
-    if (m->options.overlay && snprintf(target, PATH_MAX, "%s%s", m->options.overlay, path) < PATH_MAX &&
-        !stat(target, &st) && S_ISREG(st.st_mode) && realpath(target, replacement))
+    if (m->options.overlay && snprintf(replacement, PATH_MAX, "%s%s", m->options.overlay, path) < PATH_MAX &&
+        !stat(replacement, &st) && S_ISREG(st.st_mode))
         path = replacement;
-    if (lstat(path, &st) || !(S_ISREG(st.st_mode) || S_ISDIR(st.st_mode) || S_ISLNK(st.st_mode)) || is_too_new(m, path))
+    else if (lstat(path, &st))
+        return NULL;
+    if (!(S_ISREG(st.st_mode) || S_ISDIR(st.st_mode) || S_ISLNK(st.st_mode)) || is_too_new(m, path))
         return NULL;
     struct inode *i = inode_create(m, st.st_mode);
     i->host = xstrdup(path);

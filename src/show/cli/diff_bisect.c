@@ -18,7 +18,7 @@
 #include "verify/target.h"
 
 #define SKIP " || exit 125; "
-#define GO_PROGRAM "./bisect.test"
+#define SCRATCH ".bisect"
 #define STEP_RUN "bisect.run" /* drd triage would read a .drd file */
 
 struct side {
@@ -34,7 +34,7 @@ struct script {
     struct side own, other; /* The script repeats the first. */
     const char *folder;     /* of the command, below the top; may be "" */
     char home[PATH_MAX];    /* the same as an absolute path */
-    bool is_go_program;
+    char built[PATH_MAX];   /* the Go test program that the script builds; may be "" */
     FILE *out;
 };
 
@@ -138,18 +138,18 @@ static void command_print(const struct script *s)
     char **command = s->own.typed.command.count ? s->own.typed.command.word : s->own.origin.command;
     fputs(" --", s->out);
     for (char **word = command; *word; word++) {
-        const bool is_built = s->is_go_program && word == command;
+        const bool is_built = *s->built && word == command;
         char *relative = !is_built && path_below(*word, s->own.top) ? path_from(s->home, *word) : NULL;
         fputs(relative ? " ./" : " ", s->out);
-        word_print(is_built ? GO_PROGRAM : relative ? relative : *word, s->out);
+        word_print(is_built ? s->built : relative ? relative : *word, s->out);
         free(relative);
     }
 }
 
 /* ---- the parts of the script ---- */
 
-/* A Go test program knows its package and its build flags. */
-static bool go_build_print(const struct script *s)
+/* A Go test program knows its package and its build flags. It keeps its name, on which its random numbers depend. */
+static bool go_build_print(struct script *s)
 {
     char *program[] = {access(s->own.program, F_OK) ? s->other.program : s->own.program, NULL};
     if (!names_program(&s->own, *s->own.origin.command) || !runner_is_go_test(program))
@@ -159,8 +159,10 @@ static bool go_build_print(const struct script *s)
     struct go_recipe recipe = {0};
     struct words build = {0};
     const bool is_known = go_recipe_read(&recipe, &test, program, "", NULL) && *recipe.package.word[0];
-    if (is_known)
-        go_recipe_words(&recipe, (char *[]){"test", "-c", "-o", (char *)text_base_name(GO_PROGRAM), NULL}, &build);
+    if (is_known) {
+        snprintf(s->built, sizeof s->built, SCRATCH "/%s", text_base_name(s->own.program));
+        go_recipe_words(&recipe, (char *[]){"test", "-c", "-o", s->built, NULL}, &build);
+    }
     for (size_t i = 0; i < build.count; i++) {
         word_print(build.word[i], s->out);
         fputs(i + 1 < build.count ? " " : SKIP, s->out);
@@ -182,10 +184,7 @@ static bool build_print(struct script *s)
         word_print(s->folder, s->out);
         fputs(SKIP, s->out);
     }
-    if (s->own.typed.command.count && runner_compiles(s->own.typed.command.word))
-        return true;
-    s->is_go_program = go_build_print(s);
-    return s->is_go_program;
+    return (s->own.typed.command.count && runner_compiles(s->own.typed.command.word)) || go_build_print(s);
 }
 
 static bool has_other_environment(const struct shrink_origin *o)
@@ -224,7 +223,7 @@ static void simulation_print(const struct script *s)
  * a store of its own. Its status 2 means that no run failed. */
 static void seeds_check_print(const struct script *s, FILE *note)
 {
-    run_print(s, "DRD_STORE=$PWD/.bisect drd verify ", &s->own, s->out);
+    run_print(s, "DRD_STORE=$PWD/" SCRATCH " drd verify ", &s->own, s->out);
     command_print(s);
     fputs("; exit $(($? > 2 ? 125 : $? == 1))", s->out);
     fputs("If NEW passes, change == to !=.", note);

@@ -8,7 +8,9 @@
 
 #include "explore/again.h"
 #include "explore/search_plan.h"
+#include "replay/manifest.h"
 #include "runner/typed.h"
+#include "simulate/simulate.h"
 #include "util/alloc.h"
 #include "util/temporary.h"
 #include "util/text.h"
@@ -21,8 +23,9 @@
 struct twin {
     const struct run_view *run;
     const bool *wanted;
+    struct words files; /* the programs of those processes */
     const char *binary;
-    const char *replaced; /* for TWIN_REPLACED_FACT; may be NULL */
+    char replaced[PATH_MAX]; /* for TWIN_REPLACED_FACT */
     struct shrink_origin origin;
     char *path;
     char scratch[PATH_MAX]; /* It is also the overlay. */
@@ -53,24 +56,39 @@ static bool path_choose(struct twin *t, struct drd_error *e)
     return temporary_tree_create(t->path, t->scratch, e);
 }
 
-static bool is_replaced(const struct twin *t, const char *program)
+/* A process's `exe` is the path as it was typed, and only its manifest has the file. */
+static void files_list(struct twin *t)
 {
-    for (size_t i = 0; program && i < t->run->count; i++)
-        if (t->wanted[i] && text_is(t->run->process[i].exe, program))
-            return true;
-    return false;
+    for (size_t i = 0; i < t->run->count; i++) {
+        struct stream *stream = t->wanted[i] ? stream_open(t->run->store, t->run->process[i].number, NULL) : NULL;
+        struct trace_event start;
+        struct manifest m;
+        const bool has_start = stream && stream_next(stream, &start, NULL) > 0;
+        if (has_start && manifest_parse(&m, start.raw.data, start.raw.length, &(struct drd_error){0})) {
+            words_add(&t->files, m.program);
+            manifest_fini(&m);
+        }
+        stream_close(stream);
+    }
+}
+
+static bool link_make(const struct twin *t, const char *path, struct drd_error *e)
+{
+    return programs_link(t->scratch, path, t->binary) ||
+           error_set_errno(e, DRD_EXIT_CANNOT, "cannot replace %s in the simulation", path);
 }
 
 static bool program_replace(struct twin *t, struct program_file *f, struct drd_error *e)
 {
+    if (!store_fact(t->run->store, TWIN_REPLACED_FACT, t->replaced, sizeof t->replaced))
+        text_copy(f->path, t->replaced, sizeof t->replaced);
     if (f->fd < 0)
         cmd_warn("the old build of %s is gone: A has its output and its stored facts, but cannot be replayed or probed",
                  text_base_name(f->path));
     else
         close(f->fd);
     f->fd = open(t->binary, O_RDONLY | O_CLOEXEC);
-    return programs_link(t->scratch, f->path, t->binary) ||
-           error_set_errno(e, DRD_EXIT_CANNOT, "cannot replace %s in the simulation", f->path);
+    return link_make(t, t->replaced, e);
 }
 
 static void pauses_move(struct verify_case *c, const struct programs *programs)
@@ -93,28 +111,24 @@ static bool programs_replace(struct twin *t, struct drd_error *e)
     struct programs programs;
     struct verify_case c = {.plan = t->origin.plan};
     bool is_good = true;
+    files_list(t);
     programs_read(&programs, t->run->path);
     programs_anchor(&programs, &(struct diagnosis){0}, &c);
     for (struct program_file *f = programs.file; is_good && f < programs.file + programs.count; f++)
-        is_good = !is_replaced(t, f->path) || program_replace(t, f, e);
+        is_good = !words_have(t->files.word, f->path) || program_replace(t, f, e);
     pauses_move(&c, &programs);
     t->origin.plan = plan_copy(&c.plan);
     case_fini(&c);
     programs_fini(&programs);
-    return is_good;
+    return is_good && (*t->replaced || error_set(e, DRD_EXIT_CANNOT, "the run does not list the files of its program"));
 }
 
-/* The first program starts before the simulation, and so does not come from the overlay. */
-static void command_change(struct twin *t)
+/* The command stays as it is, because the random numbers of a process depend on the name of its program. */
+static bool first_replace(const struct twin *t, struct drd_error *e)
 {
-    const char *first = t->run->process->exe;
-    if (!is_replaced(t, first)) {
-        for (size_t i = 0; i < t->run->count; i++)
-            t->replaced = t->wanted[i] ? t->run->process[i].exe : t->replaced;
-    } else if (!text_is(first, t->binary)) {
-        free(*t->origin.command);
-        *t->origin.command = xstrdup(t->binary);
-    }
+    char name[PATH_MAX];
+    snprintf(name, sizeof name, SIMULATE_FIRST "%s", text_base_name(*t->origin.command));
+    return !t->wanted[0] || link_make(t, name, e);
 }
 
 static bool job_make(void *context, size_t job, struct again_job *out)
@@ -132,7 +146,7 @@ static bool twin_keep(const struct twin *t, const struct explore_outcome *o, con
                          o->done ? o->result.note : o->why);
 
     struct store *s = store_open(path, STORE_WRITE, e);
-    const bool is_noted = s && (!t->replaced || store_fact_set(s, TWIN_REPLACED_FACT, t->replaced, e));
+    const bool is_noted = s && store_fact_set(s, TWIN_REPLACED_FACT, t->replaced, e);
     store_close(s);
     return is_noted && typed_inherit(path, t->run->path, e) &&
            (!rename(path, t->path) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", t->path));
@@ -147,7 +161,6 @@ static enum again_next job_ended(void *context, size_t job, const struct explore
 
 static bool twin_run(struct twin *t, struct drd_error *e)
 {
-    command_change(t);
     struct again again = {.setting = again_setting_of(&t->origin),
                           .scratch = t->scratch,
                           .make = job_make,
@@ -162,7 +175,7 @@ static bool twin_run(struct twin *t, struct drd_error *e)
         again.setting.directory = NULL;
     }
     typed_run_check_secrets(t->run->path, cmd_warn_text);
-    return again_run(&again, 1, e);
+    return first_replace(t, e) && again_run(&again, 1, e);
 }
 
 bool twin_simulate(const struct run_view *run, const bool *wanted, const char *binary, char out[PATH_MAX],
@@ -175,6 +188,7 @@ bool twin_simulate(const struct run_view *run, const bool *wanted, const char *b
         *out = '\0';
     if (*t.scratch)
         temporary_tree_remove(t.scratch);
+    words_fini(&t.files);
     shrink_origin_fini(&t.origin);
     return is_made;
 }

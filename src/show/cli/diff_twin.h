@@ -4,7 +4,7 @@
 
 #include "cli/run_view.h"
 
-/* A twin has this fact if its command still names the old program. The value is that program's path. */
+/* The command of a twin still names the old program. This fact has that program's path. */
 #define TWIN_REPLACED_FACT "replaced_program"
 
 /* Simulates the run with `binary`, an absolute path, in place of the programs of the `wanted` processes. The twin is
