@@ -12,6 +12,7 @@
 #include <xxhash.h>
 
 #include "flow/flow_lookup.h"
+#include "replay/manifest.h"
 #include "store/connection.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -43,17 +44,12 @@ struct reader {
     const struct store_process *process; /* of the event */
     struct reader_process *own;
     size_t of_type[INPUT_TYPES], text_bytes;
-    struct hash_set seen;      /* inputs that the list has */
-    struct hash_set inherited; /* the command's own variables */
-    struct hash_set created;   /* base names of what the run created or wrote */
-    struct hash_set data;      /* those that a server wrote */
+    struct map seen;      /* inputs that the list has */
+    struct map inherited; /* the command's own variables */
+    struct map created;   /* base names of what the run created or wrote */
+    struct map data;      /* those that a server wrote */
     bool has_started;
 };
-
-static uint64_t hash_of(const char *text)
-{
-    return hash_of_text(text, strlen(text));
-}
 
 static bool is_server(const struct reader *r, const struct store_process *p)
 {
@@ -62,9 +58,12 @@ static bool is_server(const struct reader *r, const struct store_process *p)
 }
 
 /* The number in "curl#17" is left out: it depends on how often a test polled. */
-static uint64_t owner_of(const struct store_process *p)
+static uint64_t owner_of(const struct reader *r)
 {
-    return hash_of_text(p->node, strcspn(p->node, "#")) + 3 * hash_of(text_base_name(p->exe));
+    const struct store_process *p = r->process;
+    if (r->noise->build && p->exe && text_is(p->exe, r->noise->build)) /* The other build may have another name. */
+        return 1 + (store_process_is_helper(p) ? 0 : map_text_key(p->node));
+    return map_key(p->node, strcspn(p->node, "#")) + 3 * map_text_key(text_base_name(p->exe));
 }
 
 static struct input *add(struct reader *r, enum input_type type, uint64_t owner, const char *name)
@@ -98,7 +97,7 @@ static void extend(struct reader *r, struct input *in, const void *data, size_t 
 
 static bool is_new(struct reader *r, enum input_type type, uint64_t owner, const char *text)
 {
-    return hash_set_add(&r->seen, XXH3_64bits_withSeed(text, strlen(text), owner + type));
+    return set_add(&r->seen, XXH3_64bits_withSeed(text, strlen(text), owner + type));
 }
 
 static void add_once(struct reader *r, enum input_type type, uint64_t owner, const char *name, const char *text)
@@ -110,54 +109,20 @@ static void add_once(struct reader *r, enum input_type type, uint64_t owner, con
 
 /* ---- the start of a program ---- */
 
-/* Calls `see` with each string of an array in the START record. */
-static void each_string(struct reader *r, const char *key, void (*see)(struct reader *, const char *, void *),
-                        void *context)
+static void see_variable(struct reader *r, const char *text)
 {
-    struct unpack list, u;
-    if (!trace_map_find(r->event->field_bytes[0], key, &list) || list.type != UNPACK_ARRAY)
-        return;
-    const uint8_t *end = list.data + list.length;
-    const uint8_t *p = unpack_next(list.data, end, &u);
-    for (uint32_t left = p ? u.count : 0; left && (p = unpack_next(p, end, &u)); left--) {
-        if (u.type != UNPACK_STR)
-            continue;
-        char *text = xstrndup(u.data ? (const char *)u.data : "", u.length);
-        see(r, text, context);
-        free(text);
-    }
-}
-
-static void see_argument(struct reader *r, const char *text, void *out)
-{
-    (void)r;
-    fprintf(out, "%s\n", text);
-}
-
-static void see_variable(struct reader *r, const char *text, void *context)
-{
-    (void)context;
-    if (hash_set_has(&r->inherited, hash_of(text)))
+    if (map_get(&r->inherited, map_text_key(text)))
         return;
     if (!r->has_started)
-        hash_set_add(&r->inherited, hash_of(text));
+        set_add(&r->inherited, map_text_key(text));
     secrets_see(r->secrets, text);
 
     char *name = xstrndup(text, strcspn(text, "="));
     char *given = noise_variable_as_given(text);
     if (given && !noise_is_variable(name))
-        add_once(r, INPUT_VARIABLE, r->has_started ? owner_of(r->process) : 0, name, given);
+        add_once(r, INPUT_VARIABLE, r->has_started ? owner_of(r) : 0, name, given);
     free(given);
     free(name);
-}
-
-static void see_first_start(struct reader *r)
-{
-    struct unpack u;
-    if (trace_map_find(r->event->field_bytes[0], "cwd", &u) && u.type == UNPACK_STR && u.data)
-        r->noise->directory = xstrndup((const char *)u.data, u.length);
-    if (trace_map_find(r->event->field_bytes[0], "realtime", &u) && u.type == UNPACK_INT)
-        r->noise->began = (uint64_t)u.value / 1000000000;
 }
 
 static void see_start(struct reader *r)
@@ -165,29 +130,39 @@ static void see_start(struct reader *r)
     const struct store_process *parent = store_process_find(r->run->process, r->run->processes, r->process->parent);
     if (parent)
         r->state[parent - r->run->process].inputs_at_effect = r->list->count;
-    if (r->process->forked)
+    struct manifest start;
+    if (r->process->forked || !manifest_parse(&start, r->event->raw.data, r->event->raw.length, NULL))
         return;
 
     char *arguments = NULL;
     size_t size = 0;
     FILE *out = xopen_memstream(&arguments, &size);
-    each_string(r, "argv", see_argument, out);
+    for (char **word = start.argv; *word; word++)
+        fprintf(out, "%s\n", *word);
     fclose(out);
-    hash_set_add(&r->list->owners, owner_of(r->process));
-    add_once(r, INPUT_COMMAND, owner_of(r->process), "", arguments);
+    set_add(&r->list->owners, owner_of(r));
+    add_once(r, INPUT_COMMAND, owner_of(r), "", arguments);
     free(arguments);
 
-    each_string(r, "env", see_variable, NULL);
-    if (!r->has_started)
-        see_first_start(r);
+    for (char **word = start.env; *word; word++)
+        see_variable(r, *word);
+    if (!r->has_started) {
+        struct unpack u;
+        r->noise->directory = xstrdup(start.cwd);
+        if (trace_map_find(r->event->field_bytes[0], "realtime", &u) && u.type == UNPACK_INT)
+            r->noise->began = (uint64_t)u.value / 1000000000;
+    }
     r->has_started = true;
+    manifest_fini(&start);
 }
 
 /* ---- files ---- */
 
 /* Libraries, caches and the kernel's files are no inputs of a test. */
-static bool is_machine_file(const char *path)
+static bool is_machine_file(const struct reader *r, const char *path)
 {
+    if (r->noise->build && (text_ends(path, ".class") || text_ends(path, ".jar"))) /* They are the build. */
+        return true;
     static const char *const patterns[] = {"/proc/*",         "/sys/*",      "/dev/*",         "/run/*",
                                            "/lib*",           "/usr/lib*",   "/usr/share/*",   "/etc/ld.so*",
                                            "*.pyc",           "*.so",        "*.so.[0-9]*",    "*.drd",
@@ -221,11 +196,11 @@ static void see_creation(struct reader *r, int argument, bool is_exclusive)
     if (r->event->result < 0 || !path_of(r, argument, path))
         return;
     const char *name = text_base_name(path);
-    hash_set_add(&r->created, hash_of(name));
+    set_add(&r->created, map_text_key(name));
     if (is_server(r, r->process))
-        hash_set_add(&r->data, hash_of(name));
+        set_add(&r->data, map_text_key(name));
     if (strlen(name) >= 6 && (is_exclusive || strpbrk(name, "0123456789")))
-        hash_set_add(&r->noise->names, hash_of(name));
+        set_add(&r->noise->names, map_text_key(name));
 }
 
 static void see_lookup(struct reader *r, int argument)
@@ -234,7 +209,7 @@ static void see_lookup(struct reader *r, int argument)
     const int64_t result = r->event->result;
     if ((result < 0 && result != -ENOENT) || !path_of(r, argument, path) || !is_new(r, INPUT_LOOKUP, 0, path))
         return;
-    if (is_machine_file(path) || hash_set_has(&r->created, hash_of(text_base_name(path))))
+    if (is_machine_file(r, path) || map_get(&r->created, map_text_key(text_base_name(path))))
         return;
     struct input *in = add(r, INPUT_LOOKUP, 0, path);
     if (in)
@@ -268,10 +243,10 @@ static void see_open(struct reader *r, int argument)
     if (!strcmp(path, "/dev/urandom") || !strcmp(path, "/dev/random"))
         flow_tag(r->flow, r->process->number, descriptor, RANDOM_DEVICE);
 
-    const uint64_t name = hash_of(text_base_name(path));
-    const bool is_generated = hash_set_has(&r->created, name);
-    const uint64_t owner = is_generated ? owner_of(r->process) : 0;
-    if (is_machine_file(path) || hash_set_has(&r->data, name) || hash_set_has(&r->seen, hash_of(path) + owner))
+    const uint64_t name = map_text_key(text_base_name(path));
+    const bool is_generated = map_get(&r->created, name);
+    const uint64_t owner = is_generated ? owner_of(r) : 0;
+    if (is_machine_file(r, path) || map_get(&r->data, name) || map_get(&r->seen, map_text_key(path) + owner))
         return;
     struct input *in = add(r, INPUT_FILE, owner, path);
     if (!in)
@@ -312,7 +287,7 @@ static void see_read(struct reader *r, bool has_offset)
         extend(r, in, data.data + (known - offset), offset + data.length - known);
     if (in->type == INPUT_FILE && !r->event->result) {
         in->is_whole = true;
-        hash_set_add(&r->seen, hash_of(in->name) + in->owner);
+        set_add(&r->seen, map_text_key(in->name) + in->owner);
     }
 }
 
@@ -337,12 +312,12 @@ static void see_bind(struct reader *r)
     bool is_internet;
     const unsigned port = port_of(address, &is_internet);
     if (port) {
-        hash_set_add(&r->noise->chosen_ports, port);
+        set_add(&r->noise->chosen_ports, port);
     } else if (is_internet) {
         r->own->unnamed_socket = target_id(r);
     } else if (address.data && address.length > 2) { /* A Unix socket is a file that the run creates. */
         char *path = xstrndup((const char *)address.data + 2, address.length - 2);
-        hash_set_add(&r->created, hash_of(text_base_name(path)));
+        set_add(&r->created, map_text_key(text_base_name(path)));
         free(path);
     }
 }
@@ -351,7 +326,7 @@ static void see_socket_name(struct reader *r)
 {
     bool is_internet;
     if (r->own->unnamed_socket && r->own->unnamed_socket == target_id(r))
-        hash_set_add(&r->noise->assigned_ports, port_of(r->event->output[1], &is_internet));
+        set_add(&r->noise->assigned_ports, port_of(r->event->output[1], &is_internet));
 }
 
 /* A test listens for a moment to find a free port. The flow must not have seen the close yet. */
@@ -366,7 +341,7 @@ static void see_receive(struct reader *r)
     const int64_t descriptor = r->event->argument[0];
     const struct flow_target source = flow_lookup(r->flow, r->process->number, descriptor);
     const bool is_first = r->event->result > 0 && source.is_known && !source.tag;
-    if (is_first && add(r, INPUT_ANSWER, owner_of(r->process), ""))
+    if (is_first && add(r, INPUT_ANSWER, owner_of(r), ""))
         flow_tag(r->flow, r->process->number, descriptor, r->list->count);
     see_read(r, false);
 }
@@ -384,7 +359,7 @@ static void see_line(struct reader *r, const char *line)
     if (number[digits] == '.' && isdigit((unsigned char)number[digits + 1])) /* the address of a seed node */
         return;
     char *seed = xstrndup(number, digits);
-    add_once(r, INPUT_SEED, owner_of(r->process), "", seed);
+    add_once(r, INPUT_SEED, owner_of(r), "", seed);
     free(seed);
 }
 
@@ -507,19 +482,19 @@ static void reader_finish(struct reader *r)
     for (size_t i = 0; i < r->list->count; i++) {
         struct input *in = &r->list->input[i];
         in->is_of_server = is_server(r, in->process);
-        in->is_created_later = in->is_missing && hash_set_has(&r->created, hash_of(text_base_name(in->name)));
+        in->is_created_later = in->is_missing && map_get(&r->created, map_text_key(text_base_name(in->name)));
         if (is_given(in))
             noise_see_given(r->noise, in->text);
         in->has_effect = i < r->state[in->process - r->run->process].inputs_at_effect;
     }
     for (size_t i = 0; i < r->run->processes; i++)
-        hash_set_add(&r->noise->pids, (uint64_t)r->run->process[i].pid);
+        set_add(&r->noise->pids, (uint64_t)r->run->process[i].pid);
     flow_destroy(r->flow);
     free(r->state);
-    hash_set_fini(&r->seen);
-    hash_set_fini(&r->inherited);
-    hash_set_fini(&r->created);
-    hash_set_fini(&r->data);
+    map_fini(&r->seen);
+    map_fini(&r->inherited);
+    map_fini(&r->created);
+    map_fini(&r->data);
 }
 
 bool input_list_read(struct input_list *list, const struct inputs_run *run, struct noise_run *noise,
@@ -552,5 +527,5 @@ void input_list_fini(struct input_list *list)
         free(list->input[i].text);
     }
     free(list->input);
-    hash_set_fini(&list->owners);
+    map_fini(&list->owners);
 }

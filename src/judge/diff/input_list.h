@@ -40,7 +40,7 @@ enum input_randomness { RANDOM_DRAWN, RANDOM_BYTES, RANDOM_RUNTIME, RANDOM_SOURC
 struct input_list {
     struct input *input;
     size_t count;
-    struct hash_set owners; /* of all programs that started */
+    struct map owners; /* of all programs that started */
     struct {
         uint64_t digest;
         const struct store_process *process; /* that drew first; NULL: none did */

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "diff/input_list.h"
+#include "diff/setup.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -26,7 +27,7 @@ struct inputs {
     struct key *key[2]; /* by index in the list */
     struct noise noise;
     struct secrets secrets;
-    struct hash_set reported; /* variables, by name: children inherit them */
+    struct map reported; /* variables, by name: children inherit them */
     struct inputs_difference difference[INPUTS_RUNTIME + 1][DIFFERENCES_MOST];
     size_t differences[INPUTS_RUNTIME + 1];
 };
@@ -34,7 +35,7 @@ struct inputs {
 static uint64_t masked_hash(const struct inputs *in, const char *text, enum noise_level level)
 {
     char *masked = noise_mask(&in->noise, text, level);
-    uint64_t hash = hash_of_text(masked, strlen(masked));
+    uint64_t hash = map_text_key(masked);
     free(masked);
     return hash;
 }
@@ -42,12 +43,11 @@ static uint64_t masked_hash(const struct inputs *in, const char *text, enum nois
 static struct key key_of(const struct inputs *in, const struct input *input)
 {
     const bool is_path = input->type == INPUT_FILE || input->type == INPUT_LOOKUP;
-    const uint64_t name =
-        is_path ? masked_hash(in, input->name, NOISE_SETTING) : hash_of_text(input->name, strlen(input->name));
+    const uint64_t name = is_path ? masked_hash(in, input->name, NOISE_SETTING) : map_text_key(input->name);
     struct key key = {.group = name + 31 * input->owner + input->type};
 
     if (input->type == INPUT_SEED || !input_is_text(input))
-        key.content = hash_of_text(input->text, input->length);
+        key.content = map_key(input->text, input->length);
     else
         key.content = masked_hash(in, input->text, input_noise_level(input));
     key.content += input->is_missing + (input->type == INPUT_ANSWER ? 0 : input->tail);
@@ -56,21 +56,21 @@ static struct key key_of(const struct inputs *in, const struct input *input)
 
 static void pair_equal_inputs(struct inputs *in)
 {
-    struct hash_set present[2] = {0};
+    struct map present[2] = {0};
     for (int side = 0; side < 2; side++) {
         in->key[side] = xcalloc(in->list[side].count + 1, sizeof *in->key[side]);
         for (size_t i = 0; i < in->list[side].count; i++) {
             struct key *key = &in->key[side][i];
             *key = key_of(in, &in->list[side].input[i]);
-            key->is_paired = !hash_set_add(&present[side], 31 * key->group + key->content);
+            key->is_paired = !set_add(&present[side], 31 * key->group + key->content);
         }
     }
     for (int side = 0; side < 2; side++) {
         for (struct key *key = in->key[side]; key < in->key[side] + in->list[side].count; key++)
-            key->is_paired |= hash_set_has(&present[!side], 31 * key->group + key->content);
+            key->is_paired |= map_get(&present[!side], 31 * key->group + key->content) != NULL;
     }
-    hash_set_fini(&present[0]);
-    hash_set_fini(&present[1]);
+    map_fini(&present[0]);
+    map_fini(&present[1]);
 }
 
 /* ---- ranks ---- */
@@ -153,7 +153,7 @@ static void report(struct inputs *in, const struct input *const pair[2])
                                                         [INPUT_SEED] = INPUTS_SEEDED,
                                                         [INPUT_ANSWER] = INPUTS_RECEIVED};
     const struct input *input = pair[1] ? pair[1] : pair[0];
-    if (*input->name && !hash_set_add(&in->reported, hash_of_text(input->name, strlen(input->name)) + input->type))
+    if (*input->name && !set_add(&in->reported, map_text_key(input->name) + input->type))
         return;
     struct inputs_difference *d =
         add_difference(in, rank_of(in, pair), input->is_missing ? INPUTS_NOT_FOUND : kinds[input->type]);
@@ -244,7 +244,7 @@ static void report_lone_variable(struct inputs *in, int side, size_t index)
     if (variable->type != INPUT_VARIABLE || find_variable(other, variable->owner, variable->name))
         return;
     /* A tool such as cat runs many times, before and after a script exports a variable. */
-    if (variable->owner && (!variable->is_of_server || !hash_set_has(&other->owners, variable->owner)))
+    if (variable->owner && (!variable->is_of_server || !map_get(&other->owners, variable->owner)))
         return;
 
     const struct input *pair[2];
@@ -290,6 +290,13 @@ static void find_randomness(struct inputs *in)
 struct inputs *inputs_create(const struct inputs_run run[2], struct drd_error *e)
 {
     struct inputs *in = xcalloc(1, sizeof *in);
+    struct diff_setup setup = {0};
+    if (store_fact(run[0].store, "seed", NULL, 0))
+        diff_setup_read(&setup, run);
+    for (int side = 0; side < 2 && setup.are_twins && setup.program[side]; side++)
+        in->noise.run[side].build = xstrdup(setup.program[side]);
+    diff_setup_fini(&setup);
+
     for (int side = 0; side < 2; side++) {
         if (!input_list_read(&in->list[side], &run[side], &in->noise.run[side], &in->secrets, e)) {
             inputs_destroy(in);
@@ -312,7 +319,7 @@ void inputs_destroy(struct inputs *in)
     }
     noise_fini(&in->noise);
     secrets_fini(&in->secrets);
-    hash_set_fini(&in->reported);
+    map_fini(&in->reported);
     free(in);
 }
 

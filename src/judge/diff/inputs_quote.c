@@ -35,7 +35,7 @@ static void lines_init(struct lines *l, const struct input *in, const struct noi
     for (char *shown = l->shown_text, *masked = l->masked_text; shown && masked && *masked; l->count++) {
         l->shown[l->count] = strsep(&shown, "\n");
         l->masked[l->count] = strsep(&masked, "\n");
-        l->hash[l->count] = hash_of_text(l->masked[l->count], strlen(l->masked[l->count]));
+        l->hash[l->count] = map_text_key(l->masked[l->count]);
     }
 }
 

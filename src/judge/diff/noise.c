@@ -8,10 +8,12 @@
 #include <sys/param.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define DIGITS "0123456789"
 #define HEX DIGITS "abcdefABCDEF"
 #define ALNUM DIGITS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+#define IN_PATH ALNUM "._-+/"
 #define NAME_MOST 255
 #define SECONDS_NEAR (2 * UINT64_C(86400))
 #define PID_LEAST 300 /* A smaller number is more often a setting than a pid. */
@@ -27,12 +29,13 @@ struct scan {
 void noise_fini(struct noise *n)
 {
     for (int i = 0; i < 2; i++) {
-        hash_set_fini(&n->run[i].names);
-        hash_set_fini(&n->run[i].given);
-        hash_set_fini(&n->run[i].pids);
-        hash_set_fini(&n->run[i].chosen_ports);
-        hash_set_fini(&n->run[i].assigned_ports);
+        map_fini(&n->run[i].names);
+        map_fini(&n->run[i].given);
+        map_fini(&n->run[i].pids);
+        map_fini(&n->run[i].chosen_ports);
+        map_fini(&n->run[i].assigned_ports);
         free(n->run[i].directory);
+        free(n->run[i].build);
     }
 }
 
@@ -103,7 +106,7 @@ void noise_see_given(struct noise_run *run, const char *text)
     while (*text) {
         const size_t length = span(text, ALNUM);
         if (length >= 4)
-            hash_set_add(&run->given, hash_of_text(text, length));
+            set_add(&run->given, map_key(text, length));
         text += length ? length : 1;
     }
 }
@@ -128,9 +131,14 @@ static bool has_key(const struct scan *s, const char *key)
     return word == s->begin || !is_alnum(word[-1]) || is_camel_case;
 }
 
-static bool is_in_one(const struct hash_set *a, const struct hash_set *b, uint64_t value)
+static bool is_in_one(const struct map *a, const struct map *b, uint64_t value)
 {
-    return hash_set_has(a, value) != hash_set_has(b, value);
+    return !map_get(a, value) != !map_get(b, value);
+}
+
+static bool leads_to(const char *path, const char *file)
+{
+    return text_starts(file, path) && strchr("/", file[strlen(path)]);
 }
 
 /* ---- Each of these returns the length of the value at s->at, or 0. ---- */
@@ -150,6 +158,22 @@ static size_t directory_length(const struct scan *s)
     return longest;
 }
 
+/* The path of one twin's build, or of a folder that holds only that build. */
+static size_t build_length(const struct scan *s)
+{
+    const struct noise_run *run = s->noise->run;
+    const bool begins_word = s->at == s->begin || !strchr(IN_PATH, s->at[-1]);
+    const size_t length = run[0].build && begins_word ? span(s->at, IN_PATH) : 0;
+    bool is_build = false;
+    for (int i = 0; i < 2 && length && run[i].directory; i++) {
+        char *path = xasprintf("%s/%.*s", *s->at == '/' ? "" : run[i].directory, (int)length, s->at);
+        text_path_normalize(path);
+        is_build |= leads_to(path, run[i].build) && !leads_to(path, run[!i].build);
+        free(path);
+    }
+    return is_build ? length : 0;
+}
+
 /* /tmp/cluster.MLIxto, as from the template cluster.XXXXXX. */
 static size_t template_length(const struct scan *s)
 {
@@ -164,7 +188,7 @@ static size_t name_length(const struct scan *s)
 {
     const struct noise_run *run = s->noise->run;
     for (size_t length = span(s->at, ALNUM "._-"); length; length--) {
-        if (!is_alnum(s->at[length]) && is_in_one(&run[0].names, &run[1].names, hash_of_text(s->at, length)))
+        if (!is_alnum(s->at[length]) && is_in_one(&run[0].names, &run[1].names, map_key(s->at, length)))
             return length;
     }
 
@@ -253,9 +277,9 @@ static bool is_port(const struct scan *s, uint64_t value)
     const struct noise_run *run = s->noise->run;
     if (value < 1024 || value > UINT16_MAX)
         return false;
-    if (hash_set_has(&run[0].assigned_ports, value) || hash_set_has(&run[1].assigned_ports, value))
+    if (map_get(&run[0].assigned_ports, value) || map_get(&run[1].assigned_ports, value))
         return true;
-    bool is_bound = hash_set_has(&run[0].chosen_ports, value) || hash_set_has(&run[1].chosen_ports, value);
+    bool is_bound = map_get(&run[0].chosen_ports, value) || map_get(&run[1].chosen_ports, value);
     return s->ports_vary && (is_bound || before(s, 1) == ':' || has_key(s, "port"));
 }
 
@@ -318,7 +342,7 @@ static size_t computed_length(const struct scan *s)
 {
     const struct noise_run *run = s->noise->run;
     const size_t length = span(s->at, ALNUM);
-    if (length < 4 || s->level != NOISE_SETTING || !run[0].given.members.count)
+    if (length < 4 || s->level != NOISE_SETTING || !run[0].given.count)
         return 0;
 
     char word[NAME_MOST + 1];
@@ -329,14 +353,15 @@ static size_t computed_length(const struct scan *s)
     if (is_number ? may_be_port || !is_arbitrary_number(word) : !is_arbitrary_word(word, length))
         return 0;
 
-    const uint64_t hash = hash_of_text(word, length);
-    return hash_set_has(&run[0].given, hash) || hash_set_has(&run[1].given, hash) ? 0 : length;
+    const uint64_t hash = map_key(word, length);
+    return map_get(&run[0].given, hash) || map_get(&run[1].given, hash) ? 0 : length;
 }
 
 static size_t value_length(const struct scan *s)
 {
-    static size_t (*const finders[])(const struct scan *) = {
-        directory_length, name_length, template_length, time_length, id_length, number_length, computed_length};
+    static size_t (*const finders[])(const struct scan *) = {build_length,    directory_length, name_length,
+                                                             template_length, time_length,      id_length,
+                                                             number_length,   computed_length};
     if (is_alnum(before(s, 1)))
         return isdigit((unsigned char)before(s, 1)) ? 0 : number_length(s);
     if (has_key(s, "seed")) /* A seed is meant to differ, and decides what the program does. */
@@ -352,9 +377,11 @@ static size_t value_length(const struct scan *s)
 /* If a test keeps most of its ports, then a port that changed is a real difference. */
 static bool ports_vary(const struct noise *n)
 {
-    const struct hash_set *a = &n->run[0].chosen_ports, *b = &n->run[1].chosen_ports;
-    const size_t fewer = MIN(a->members.count, b->members.count);
-    return 2 * hash_set_common(a, b) < fewer;
+    const struct map *a = &n->run[0].chosen_ports, *b = &n->run[1].chosen_ports;
+    size_t common = 0;
+    for (size_t i = 0; i < a->capacity; i++)
+        common += a->slot[i].value && map_get(b, a->slot[i].key);
+    return 2 * common < MIN(a->count, b->count);
 }
 
 char *noise_mask(const struct noise *n, const char *text, enum noise_level level)

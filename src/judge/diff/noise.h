@@ -10,17 +10,18 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "diff/hash_set.h"
+#include "util/map.h"
 
 /* What one run generated, and what it did not. */
 struct noise_run {
-    struct hash_set names;          /* of new files and directories */
-    struct hash_set given;          /* the words of its scripts, files, command line and environment */
-    struct hash_set pids;           /* as numbers, like the ports */
-    struct hash_set chosen_ports;   /* named in bind() */
-    struct hash_set assigned_ports; /* picked by the kernel */
-    char *directory;                /* in which the command started; NULL: unknown */
-    uint64_t began;                 /* seconds since 1970 */
+    struct map names;          /* of new files and directories */
+    struct map given;          /* the words of its scripts, files, command line and environment */
+    struct map pids;           /* as numbers, like the ports */
+    struct map chosen_ports;   /* named in bind() */
+    struct map assigned_ports; /* picked by the kernel */
+    char *directory;           /* in which the command started; NULL: unknown */
+    char *build;               /* diff_setup.program of twins; else NULL */
+    uint64_t began;            /* seconds since 1970 */
 };
 
 struct noise {
@@ -31,6 +32,14 @@ enum noise_level {
     NOISE_SETTING, /* text that somebody wrote: a number is meant, unless there is evidence against it */
     NOISE_OUTPUT,  /* text that a program computed: long numbers and fractions are counters and measurements */
 };
+
+/* These maps are sets. Returns whether the key is new. */
+static inline bool set_add(struct map *set, uint64_t key)
+{
+    const size_t count = set->count;
+    map_put(set, key, set);
+    return set->count > count;
+}
 
 void noise_fini(struct noise *n);
 /* Adds the words of a text to `given`. */

@@ -342,7 +342,7 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
     bool good = !s->failed;
     if (!good && !wrong)
         unlink(path);
-    hash_set_fini(&s->failed_trials);
+    map_fini(&s->failed_trials);
     free(s);
     return good;
 }

@@ -96,7 +96,7 @@ static bool trial_make(void *context, size_t which, struct again_job *job)
     struct trial *t = &r->trial[which];
     char *const *command = t->command ? t->command : s->command;
     t->key = key_of(s, &t->plan, command);
-    if (s->goal != GOAL_SAME && hash_set_has(&s->failed_trials, t->key)) {
+    if (s->goal != GOAL_SAME && map_get(&s->failed_trials, t->key)) {
         s->known++;
         return false;
     }
@@ -125,7 +125,7 @@ static enum again_next trial_ended(void *context, size_t which, const struct exp
     run_note(s, out, path);
     if (!succeeded(s, out)) {
         if (!out->stopped)
-            hash_set_add(&s->failed_trials, r->trial[which].key);
+            map_put(&s->failed_trials, r->trial[which].key, s);
         return AGAIN_GO_ON;
     }
     if (rename(path, s->path)) {

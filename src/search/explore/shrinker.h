@@ -3,8 +3,8 @@
 #define DRD_EXPLORE_SHRINKER_H
 
 #include "explore/ddmin.h"
-#include "diff/hash_set.h"
 #include "explore/shrink.h"
+#include "util/map.h"
 
 #define MILLISECOND_NS 1000000u
 #define SECOND_NS 1000000000u
@@ -38,7 +38,7 @@ struct shrinker {
     bool cut;                       /* what comes after the failure is left out: every trial ends some time after it */
     enum shrink_goal goal;
     uint64_t tries, known;          /* runs; trials that need none, since they were tried before */
-    struct hash_set failed_trials;  /* by their keys */
+    struct map failed_trials;  /* by their keys */
     size_t late;                    /* parts of the time in which messages are late as chance will have it */
     double begun;
     unsigned patience;              /* seconds for a trial: a simulation can be busy for ever at one moment of its time */

@@ -53,16 +53,16 @@ static void values_that_a_run_generated(void **unused)
 {
     struct noise n = {.run = {{.directory = xstrdup("/ci/17")}, {.directory = xstrdup("/ci/18")}}};
     (void)unused;
-    hash_set_add(&n.run[0].names, hash_of_text("raft-abcdef", 11));
-    hash_set_add(&n.run[1].pids, 4711);
-    hash_set_add(&n.run[1].assigned_ports, 41234);
+    set_add(&n.run[0].names, map_key("raft-abcdef", 11));
+    set_add(&n.run[1].pids, 4711);
+    set_add(&n.run[1].assigned_ports, 41234);
     assert_masked(&n, "/ci/17/raft-abcdef.log 4711 41234 4712", NOISE_SETTING, "*/*.log * * 4712");
 
-    hash_set_add(&n.run[0].chosen_ports, 7101);
-    hash_set_add(&n.run[1].chosen_ports, 8101);
+    set_add(&n.run[0].chosen_ports, 7101);
+    set_add(&n.run[1].chosen_ports, 8101);
     assert_masked(&n, "7101 host:8102 9000", NOISE_SETTING, "* host:* 9000");
     for (int side = 0; side < 2; side++)
-        hash_set_add(&n.run[side].chosen_ports, 7102); /* With fixed ports, a port that changed is a difference. */
+        set_add(&n.run[side].chosen_ports, 7102); /* With fixed ports, a port that changed is a difference. */
     assert_masked(&n, "7101 host:8101", NOISE_SETTING, "7101 host:8101");
     noise_fini(&n);
 }
