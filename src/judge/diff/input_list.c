@@ -61,7 +61,8 @@ static bool is_server(const struct reader *r, const struct store_process *p)
 static uint64_t owner_of(const struct reader *r)
 {
     const struct store_process *p = r->process;
-    if (r->noise->build && p->exe && text_is(p->exe, r->noise->build)) /* The other build may have another name. */
+    if (r->noise->build &&
+        text_is(text_base_name(p->exe), text_base_name(r->noise->build))) /* The other build may have another name. */
         return 1 + (store_process_is_helper(p) ? 0 : map_text_key(p->node));
     return map_key(p->node, strcspn(p->node, "#")) + 3 * map_text_key(text_base_name(p->exe));
 }

@@ -165,7 +165,7 @@ static bool status_describe(struct run_end *end, const struct conclusion *c, con
     const struct failure_ending *command = &c->failure.command;
     const struct failure_ending *crash = &c->failure.crash;
     const struct store_process *p = store_process_find(run->process, run->processes, crash->process);
-    if (p) {
+    if (p && crash->process) { /* Process 0 is the recorder. */
         snprintf(end->verb, sizeof end->verb, "crashed with %s", text_signal(crash->status, signal, sizeof signal));
         if (p->number != command->process)
             snprintf(strchr(end->verb, '\0'), sizeof end->verb - strlen(end->verb), " in %.40s", p->node);

@@ -26,8 +26,6 @@ struct run_end {
 
 extern const char *const run_end_kind_names[]; /* for JSON */
 
-#define RUN_END_PARTS 0 /* what conclusion_read must be asked for */
-
 void run_end_read(struct run_end *end, struct conclusion *c, const struct conclusion_run *run);
 /* Whether the outcomes are known to differ: only one run failed or was stopped, or they failed in different ways. */
 bool run_ends_differ(const struct run_end *a, const struct run_end *b);

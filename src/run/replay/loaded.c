@@ -15,9 +15,10 @@ struct reader {
     struct loaded *loaded;
     struct store *store;
     const struct store_process *process;
-    struct map listed; /* digests with their roles */
-    struct map nodes;  /* that have started a program of the project */
-    struct map open;   /* the paths of the process's files of code, by descriptor */
+    const char *program; /* during its start */
+    struct map listed;   /* digests with their roles */
+    struct map nodes;    /* that have started a program of the project */
+    struct map open;     /* the paths of the process's files of code, by descriptor */
 };
 
 static bool is_installed(const char *path)
@@ -37,12 +38,12 @@ static void code_add(struct reader *r, const char *path, uint64_t digest, uint64
 
 static void mapped_see(void *context, const char *path, uint64_t base, const struct build_id *id)
 {
-    (void)base;
     struct reader *r = context;
     const char *name = text_base_name(path);
     const char *extension = strstr(name, ".so");
-    const bool is_program = r->process->exe && text_is(path, r->process->exe);
-    const bool is_library = extension && name != path && !text_starts(name, "libdrd_") && !text_is(name, "ld.so.cache");
+    const bool is_program = r->program && text_is(path, r->program);
+    const bool is_library =
+        base && extension && name != path && !text_starts(name, "libdrd_") && !text_is(name, "ld.so.cache");
     char key[FILE_CACHE_KEY];
     if (!is_program && !is_library)
         return;
@@ -60,6 +61,18 @@ static void mapped_see(void *context, const char *path, uint64_t base, const str
         map_put(&r->nodes, node, r);
         code_add(r, path, digest, node);
     }
+}
+
+static void start_see(struct reader *r, const struct trace_event *event)
+{
+    struct manifest start;
+    if (!manifest_parse(&start, event->raw.data, event->raw.length, NULL)) /* a fork */
+        return;
+    r->program = start.program;
+    r->loaded->is_partial |= !start.objects;
+    mapped_at_start(event, mapped_see, r);
+    r->program = NULL;
+    manifest_fini(&start);
 }
 
 static void open_see(struct reader *r, struct trace_bytes name, uint64_t descriptor)
@@ -99,7 +112,7 @@ static void event_see(struct reader *r, const struct trace_event *event)
 {
     const uint64_t descriptor = (uint64_t)event->argument[0];
     if (event->code == TRACE_START)
-        mapped_at_start(event, mapped_see, r);
+        start_see(r, event);
     mapped_later(event, mapped_see, r);
     if (event->code < 0 || !event->complete || event->result < 0)
         return;
