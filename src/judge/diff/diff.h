@@ -105,6 +105,8 @@ void diff_fini(struct diff *d);
 
 /* parted.c: what to tell first, and why. */
 void diff_first_find(struct diff *d);
+/* How many pairs of entries at the beginning of a gap differ by chance. */
+size_t diff_hidden_changes(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap);
 
 /* --- parts --- */
 uint64_t diff_rank(const struct diff *d, int side, uint32_t event);

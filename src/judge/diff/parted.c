@@ -99,8 +99,7 @@ static bool differ_by_chance(const struct diff *d, const struct diff_event *a, c
     return reads_the_same(d, a, b) || are_random_commands(d, a, b);
 }
 
-/* How many pairs of entries at the beginning of a gap differ by chance. */
-static size_t hidden_changes(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap)
+size_t diff_hidden_changes(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap)
 {
     size_t count = 0;
     while (gap->from[0] + count < gap->to[0] && gap->from[1] + count < gap->to[1] &&
@@ -135,7 +134,7 @@ static void gap_candidate(const struct diff *d, const struct diff_lane *lane, co
 static void gap_candidates(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap,
                            struct candidate *best)
 {
-    const size_t hidden = hidden_changes(d, lane, gap);
+    const size_t hidden = diff_hidden_changes(d, lane, gap);
     struct diff_gap rest = *gap;
     rest.from[0] += hidden;
     rest.from[1] += hidden;

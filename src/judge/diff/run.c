@@ -170,7 +170,7 @@ struct diff_event *gather_emit(const struct gather *at, enum diff_kind kind, uin
     event->index = index;
     event->process = at->fact->process;
     event->sequence = at->fact->sequence;
-    event->part = at->fact->part;
+    event->step = steps_owner(at->run->steps) ? steps_owner(at->run->steps)->order : 0;
     event->time = (uint32_t)MIN((MAX(at->fact->time, r->begin) - r->begin) / TICK, UINT32_MAX);
     return event;
 }

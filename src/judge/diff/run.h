@@ -59,7 +59,8 @@ struct diff_event {
     uint64_t content; /* a digest of the entry, the state or the value */
     uint64_t trigger; /* the event of the message that the node received last; UINT64_MAX: none */
     uint64_t trigger_term;
-    uint32_t process, part;            /* with `sequence`, the name of its fact */
+    uint64_t step; /* the order of the first fact of its step; 0: it has none */
+    uint32_t process;
     uint32_t text;                     /* for diff_run_text; 0: "" */
     uint32_t time;                     /* in 0.1 ms since the run began */
     uint32_t again;                    /* A mark repeats it this many events later. 0: none does. */

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "diff/align.h"
 #include "protocol/probed.h"
 #include "raft/step_cause.h"
 #include "util/alloc.h"
@@ -23,19 +22,18 @@ struct trait {
 
 struct place {
     uint64_t time;
-    size_t node;
+    uint64_t node, input; /* keys; the second is 0 without a message */
+    const struct diff_item *item;
     uint32_t mate; /* the other twin's step that first has the same situation */
     uint32_t rank; /* how many earlier steps have a mate; this compares across the twins, whose clocks may drift */
     enum twins_grade grade;
 };
 
 struct side {
-    size_t *label;       /* by node of the model; paired nodes have one label */
-    uint64_t *receipts;  /* likewise: how many different messages it has received */
+    uint64_t *receipts;  /* by node: how many different messages it has received */
     struct place *place; /* by step */
     size_t places;
-    uint64_t event_order; /* of the step that has the lanes' first difference */
-    uint32_t event_step;
+    struct map items; /* from the order of a step to its first diff_item that matters */
 };
 
 struct search {
@@ -47,9 +45,8 @@ struct search {
     bool is_uneven; /* Probes added applies, snapshots and reads to only one twin. */
 
     int reading; /* a side */
-    struct steps *steps;
     uint32_t number, wanted;
-    size_t wanted_node;
+    uint64_t wanted_node;
 };
 
 struct choice {
@@ -73,6 +70,11 @@ static const struct trait *trait_add(struct search *s, enum twins_grade grade, u
     return t;
 }
 
+static uint64_t node_key(const struct search *s, int node)
+{
+    return node < 0 ? 0 : diff_peer_label(s->diff, s->reading, (uint16_t)node);
+}
+
 static uint64_t state_key(const struct search *s, const struct step_state *state)
 {
     const uint64_t commit = s->is_uneven ? 0 : state->commit;
@@ -82,14 +84,14 @@ static uint64_t state_key(const struct search *s, const struct step_state *state
 static uint64_t message_key(const struct search *s, const struct raft_step *step, const struct step_message *m)
 {
     const int peer = step_peer_node(&s->run[s->reading].names, step, m);
-    return KEY(m == &step->received, peer < 0 ? ALIGN_NONE : s->side[s->reading].label[peer], m->type, m->term,
-               m->prev_index, m->prev_term, m->commit, m->match, m->entries, m->success, m->pre_vote, m->commit_only);
+    return KEY(m == &step->received, node_key(s, peer), m->type, m->term, m->prev_index, m->prev_term, m->commit,
+               m->match, m->entries, m->success, m->pre_vote, m->commit_only);
 }
 
 /* The lanes compare what clients ask and are told. Other messages have no fields that DRD reads. */
 static bool is_compared(const struct step_message *m)
 {
-    return m->type != RAFT_NONE && m->type < RAFT_CLIENT_REQUEST && m->type != RAFT_OTHER;
+    return m->type != RAFT_NONE && m->type < RAFT_OTHER;
 }
 
 static void receipt_traits_add(struct search *s, const struct raft_step *step, uint64_t answer, uint64_t result)
@@ -123,6 +125,8 @@ static void traits_add(struct search *s, const struct raft_step *step)
     }
     if (is_compared(&step->received))
         receipt_traits_add(s, step, answer, KEY(after, step->refused, step->missing));
+    else if (step->kind == STEP_START)
+        trait_add(s, TWINS_MESSAGE, after, NULL); /* from its disk */
     else if (before != after)
         trait_add(s, TWINS_ORDER, KEY(before, after), NULL);
 }
@@ -137,29 +141,21 @@ static void step_add(void *context, const struct raft_step *step)
     if (++s->number > STEPS_READ)
         return;
 
-    *ARRAY_ADD(side->place, side->places) = (struct place){step->at.time, .node = side->label[step->node]};
-    if (step->at.order == side->event_order)
-        side->event_step = s->number;
+    const struct diff_item *item = map_get(&side->items, step->at.order);
+    const uint64_t input =
+        step->received.type ? KEY(state_key(s, &step->before), message_key(s, step, &step->received)) : 0;
+    *ARRAY_ADD(side->place, side->places) =
+        (struct place){step->at.time, node_key(s, step->node), input, item, .grade = item ? TWINS_EVENT : TWINS_EQUAL};
     /* Only the lanes can leave out a kind or a field. */
-    const bool is_narrowed = d->options.ignored & ~TWINS_STEPLESS || d->options.fields || d->options.nodes;
+    const bool is_narrowed = d->options.ignored || d->options.fields || d->options.nodes;
     if (!is_narrowed && !d->run[0]->messages == !d->run[1]->messages)
         traits_add(s, step);
-}
-
-static void fact_see(void *context, const struct raft_observation *seen)
-{
-    struct search *s = context;
-    const struct diff_event *event = s->diff->first.is_hidden ? NULL : s->diff->first.event[s->reading];
-    const struct raft_fact *f = seen->fact;
-    const bool is_at_event = event && f->process == event->process && f->sequence == event->sequence;
-    if (is_at_event && f->part <= event->part && steps_owner(s->steps) && seen->node == event->node)
-        s->side[s->reading].event_order = steps_owner(s->steps)->order;
 }
 
 static void step_take(void *context, const struct raft_step *step)
 {
     struct search *s = context;
-    const bool is_other = s->reading != s->result->side && s->side[s->reading].label[step->node] == s->wanted_node;
+    const bool is_other = s->reading != s->result->side && node_key(s, step->node) == s->wanted_node;
     if (++s->number == s->wanted)
         s->result->step[s->reading] = *step;
     if (is_other && (!s->wanted || s->number == s->wanted))
@@ -168,30 +164,35 @@ static void step_take(void *context, const struct raft_step *step)
 
 static bool side_read(struct search *s, int side, step_fn fn, struct drd_error *e)
 {
-    const struct step_names *n = &s->run[side].names;
     s->reading = side;
     s->number = 0;
-    s->steps = steps_create(fn, s);
-    const struct raft_observer observer[] = {steps_observer(s->steps), {s, NULL, fact_see}};
-    const struct raft_reading reading = {s->run[side].store, n->process,      n->processes, observer, 2,
-                                         .skip_rules = true, .like = n->model};
-    struct raft_model *m = raft_read(&reading, e);
-    const bool is_read = m != NULL;
-    steps_finish(s->steps);
-    steps_destroy(s->steps);
-    raft_model_destroy(m);
+    const bool is_read = steps_read(s->run[side].store, s->run[side].names.model, fn, s, e);
     s->result->steps[side] = s->number;
     return is_read;
 }
 
-static void side_init(struct side *side, const struct diff *d, int which, size_t nodes)
+static void gap_item_add(struct search *s, int side, const struct diff_lane *lane, const struct diff_gap *gap)
 {
-    side->label = xcalloc(nodes + 1, sizeof *side->label);
-    side->receipts = xcalloc(nodes + 1, sizeof *side->receipts);
-    *ARRAY_ADD(side->place, side->places) = (struct place){0};
-    for (size_t i = 0; i < nodes; i++) {
-        const size_t in_a = which ? d->back[i] : i;
-        side->label[i] = 1 + (in_a == ALIGN_NONE ? d->run[0]->nodes + i : in_a);
+    const struct diff *d = s->diff;
+    for (size_t i = gap->from[side] + diff_hidden_changes(d, lane, gap); gap->matters && i < gap->to[side]; i++) {
+        struct diff_item *item = &lane->list[side].item[i];
+        const uint64_t step = diff_event(d, side, item)->step;
+        if (!step || !diff_matters(d, lane, gap, side, i))
+            continue;
+        const struct diff_item *known = map_get(&s->side[side].items, step);
+        if (!known || item->event < known->event)
+            map_put(&s->side[side].items, step, item);
+        return;
+    }
+}
+
+static void side_init(struct search *s, int side)
+{
+    s->side[side].receipts = xcalloc(s->run[side].names.model->nodes + 1, sizeof(uint64_t));
+    *ARRAY_ADD(s->side[side].place, s->side[side].places) = (struct place){0};
+    for (size_t i = 0; i < s->diff->lanes; i++) {
+        for (size_t g = 0; g < s->diff->lane[i].gaps; g++)
+            gap_item_add(s, side, &s->diff->lane[i], &s->diff->lane[i].gap[g]);
     }
 }
 
@@ -205,7 +206,6 @@ static bool is_shared(const struct trait *t)
 static void places_grade(struct search *s, int side)
 {
     struct place *place = s->side[side].place;
-    place[s->side[side].event_step].grade = TWINS_EVENT;
     for (size_t i = 0; i < s->traits.capacity; i++) {
         const struct trait *t = s->traits.slot[i].value;
         if (!t || (t->situation && !is_shared(t->situation)))
@@ -239,13 +239,13 @@ static uint64_t other_time(const struct search *s, struct choice c)
     return place_of(s, c)->time + (anchor ? s->side[!c.side].place[anchor->mate].time - anchor->time : 0);
 }
 
-/* The earliest step whose grade is one of these bits. */
-static struct choice first_find(const struct search *s, unsigned grades)
+/* The earliest step that has at least this grade, or an event that differs. */
+static struct choice first_find(const struct search *s, enum twins_grade least)
 {
     struct choice c[2] = {{0, 0}, {1, 0}};
     for (int side = 0; side < 2; side++) {
         for (uint32_t i = 1; !c[side].step && i < s->side[side].places && i <= TWINS_STEPS_MAX; i++)
-            c[side].step = grades >> s->side[side].place[i].grade & 1 ? i : 0;
+            c[side].step = s->side[side].place[i].grade >= least || s->side[side].place[i].item ? i : 0;
     }
     if (!c[0].step || !c[1].step)
         return c[!c[0].step];
@@ -256,8 +256,8 @@ static struct choice first_find(const struct search *s, unsigned grades)
 /* Once the order of steps differs, batches and commits differ with it. Only events and answers still mean something. */
 static struct choice step_choose(const struct search *s, struct twins *t)
 {
-    const struct choice any = first_find(s, ~0u << TWINS_ORDER), news = first_find(s, ~0u << TWINS_MESSAGE);
-    const struct choice firm = first_find(s, 1u << TWINS_EVENT | 1u << TWINS_ANSWER);
+    const struct choice any = first_find(s, TWINS_ORDER), news = first_find(s, TWINS_MESSAGE);
+    const struct choice firm = first_find(s, TWINS_ANSWER);
     const bool is_in_step = news.step && place_of(s, news)->rank == place_of(s, any)->rank;
     if (!is_in_step && !firm.step) {
         t->grade = any.step ? TWINS_ORDER : TWINS_EQUAL;
@@ -277,22 +277,26 @@ static uint32_t counterpart_find(const struct search *s, struct choice c, struct
 {
     const struct place *own = place_of(s, c), *anchor = anchor_of(s, c);
     const struct side *other = &s->side[!c.side];
-    uint32_t next = 0;
-    t->is_paired = t->has_same_input = own->mate != 0;
-    if (own->mate)
-        return own->mate;
-
-    for (uint32_t i = anchor ? anchor->mate + 1 : 1; i < other->places; i++) {
+    uint32_t next = 0, instead = 0;
+    for (uint32_t i = anchor ? anchor->mate + 1 : 1; !own->mate && i < other->places; i++) {
         const struct place *p = &other->place[i];
         if (p->node != own->node || p->time + AT_ONCE_NS < t->other_time)
             continue;
-        t->is_paired = p->rank == own->rank && p->time <= t->other_time + AT_ONCE_NS && p->grade > TWINS_ORDER;
-        if (t->is_paired)
-            return i;
+        const bool has_same_input = own->input && p->input == own->input;
+        const bool is_news = p->rank == own->rank && p->grade > TWINS_ORDER;
+        if (p->time <= t->other_time + AT_ONCE_NS && (has_same_input || is_news)) {
+            const bool is_better = !instead || (has_same_input && is_news && !other->place[instead].grade);
+            instead = is_better ? i : instead;
+        }
         if (!next && (p->time >= t->other_time || p->mate))
             next = i;
     }
-    return next;
+    instead = own->mate ?: instead;
+    t->is_paired = instead != 0;
+    t->has_same_input = own->input && own->input == other->place[instead].input;
+    t->item[c.side] = own->item;
+    t->item[!c.side] = other->place[instead].item;
+    return instead ?: next;
 }
 
 static void delay_find(const struct search *s, struct twins *t)
@@ -331,11 +335,11 @@ bool twins_compare(struct twins *t, const struct twin run[2], const struct diff 
     *t = (struct twins){0};
     s.is_uneven = store_fact(run[0].store, PROBED_FACT, NULL, 0) != store_fact(run[1].store, PROBED_FACT, NULL, 0);
     for (int side = 0; side < 2; side++)
-        side_init(&s.side[side], d, side, run[side].names.model->nodes);
+        side_init(&s, side);
 
     const bool is_read = search_run(&s, t, e);
     for (struct side *side = s.side; side < s.side + 2; side++) {
-        free(side->label);
+        map_fini(&side->items);
         free(side->receipts);
         free(side->place);
     }

@@ -9,7 +9,6 @@
 #include "raft/step_words.h"
 
 #define TWINS_STEPS_MAX 500000 /* of each run; bounds the memory to about 200 MB */
-#define TWINS_STEPLESS (1u << DIFF_EXIT | 1u << DIFF_FAULT | 1u << DIFF_WRITE_FAILED)
 
 struct twin {
     struct store *store;
@@ -35,13 +34,14 @@ struct twins {
     uint64_t other_time;      /* the moment of the step, on the other side's clock */
     uint64_t reordered;       /* how many ns earlier the order of steps first differed */
     bool is_reordered;
-    bool has_same_input; /* in the same state */
-    bool is_paired;      /* The other step takes its place, and is not just the next. */
+    bool has_same_input;             /* in the same state */
+    bool is_paired;                  /* The other step takes its place, and is not just the next. */
+    const struct diff_item *item[2]; /* the first event of each step that differs in the lanes; may be NULL */
     uint64_t steps[2];
     int64_t delay; /* ns: the most by which B takes a step later than A, or earlier if negative */
 };
 
-/* `d` pairs the nodes, and its options apply; it should ignore TWINS_STEPLESS. False: a run is damaged. */
+/* `d` pairs the nodes, and its options apply. False: a run is damaged. */
 bool twins_compare(struct twins *t, const struct twin run[2], const struct diff *d, struct drd_error *e);
 
 #endif

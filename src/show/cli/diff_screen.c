@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 #include "cli/step_fields.h"
 #include "cli/step_moment.h"
@@ -92,6 +93,13 @@ static void unsaid_fields_print(const struct comparison *c, int side, FILE *out)
     const struct raft_step *own = &c->twins.step[side], *other = &c->twins.step[!side];
     if (!comparison_steps_read_alike(c))
         return;
+
+    char *event = comparison_event_text(c, side);
+    if (event) {
+        const size_t used = (size_t)fprintf(out, "%*s%-7s ", STEP_INDENT, "", "differs");
+        wrapped_print(event, used, used, out);
+    }
+    free(event);
     fields_print(&own->received, &other->received, "in", out);
     for (size_t i = 0; i < MIN(own->sents, other->sents); i++)
         fields_print(&own->sent[i], &other->sent[i], "out", out);
@@ -194,6 +202,25 @@ static void why_print(const struct diff_screen *s, FILE *out)
     free(subject);
 }
 
+/* Two builds whose runs differ by chance can be compared after all. */
+static void twin_offer_print(const struct diff_screen *s, int side, FILE *out)
+{
+    const struct diff_setup *setup = &s->comparison->setup;
+    const char *program = setup->program[!side];
+    if (setup->are_twins || !setup->is_simulated[side] || !program || text_is(program, setup->program[side] ?: ""))
+        return;
+
+    const struct run_view *other = s->steps[!side].run;
+    bool is_started = false; /* --with cannot replace a library. */
+    for (size_t i = 0; i < other->count; i++)
+        is_started |= text_is(other->process[i].exe ?: "", program);
+    char word[PATH_MAX];
+    char *verb = xasprintf("diff --with %s", text_shell_word(program, word, sizeof word));
+    if (is_started && access(program, X_OK) == 0)
+        drd_command_print(s, "make a twin", verb, s->view->name[side].run, out);
+    free(verb);
+}
+
 struct bisection diff_screen_bisection(const struct diff_screen *s)
 {
     const struct comparison *c = s->comparison;
@@ -220,6 +247,8 @@ static void foot_print(const struct diff_screen *s, FILE *out)
         why_print(s, out);
     else if (worse >= 0)
         drd_command_print(s, worse ? "explain B" : "explain A", "explain", s->view->name[worse].run, out);
+    if (worse >= 0)
+        twin_offer_print(s, worse, out);
     if (b.command)
         command_print(s, b.label, b.command, out);
     bisection_fini(&b);

@@ -60,16 +60,10 @@ static int first_end_find(const struct comparison *c)
     return -1;
 }
 
-static bool twins_find(struct comparison *c, struct diff_options options, struct drd_error *e)
+static bool twins_find(struct comparison *c, struct drd_error *e)
 {
     const struct twin run[2] = {{c->side[0].run.store, c->side[0].names}, {c->side[1].run.store, c->side[1].names}};
-    struct diff of_steps;
-    options.ignored |= TWINS_STEPLESS;
-    diff_init(&of_steps, &c->side[0].events, &c->side[1].events, &options);
-    const bool is_read = twins_compare(&c->twins, run, &of_steps, e);
-    if (c->twins.grade == TWINS_EVENT)
-        diff_first_words(&of_steps, c->twins.side, c->event_words, sizeof c->event_words);
-    diff_fini(&of_steps);
+    const bool is_read = twins_compare(&c->twins, run, &c->diff, e);
     c->ended_first = first_end_find(c);
     return is_read;
 }
@@ -87,7 +81,7 @@ bool comparison_make(struct comparison *c, struct diff_options options, struct d
         return true;
     }
     diff_init(&c->diff, a, b, &options);
-    return !options.are_twins || twins_find(c, options, e);
+    return !options.are_twins || twins_find(c, e);
 }
 
 void comparison_add_inputs(struct comparison *c)

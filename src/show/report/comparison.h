@@ -27,8 +27,7 @@ struct comparison {
     struct diff diff; /* empty if there is a problem */
 
     struct twins twins;
-    int ended_first;       /* Twins agree until this side fails or ends, and have no first step; -1: not so. */
-    char event_words[320]; /* with TWINS_EVENT */
+    int ended_first; /* Twins agree until this side fails or ends, and have no first step; -1: not so. */
 };
 
 /* Reads the outcomes and the events of both runs. False: a run is damaged. */
@@ -53,6 +52,7 @@ char *comparison_setup_text(const struct comparison *c);
 char *comparison_plan_text(const struct comparison *c, int side);
 char *comparison_input_text(const struct comparison *c, size_t index);
 char *comparison_raft_text(const struct comparison *c);
+char *comparison_event_text(const struct comparison *c, int side); /* of twins.item */
 char *comparison_caution_text(const struct comparison *c);
 bool comparison_steps_read_alike(const struct comparison *c); /* They differ in what their words leave out. */
 

@@ -108,6 +108,16 @@ static bool has_only_idle_nodes(const struct comparison *c)
     return !comparison_has_step(c);
 }
 
+char *comparison_event_text(const struct comparison *c, int side)
+{
+    const struct diff_item *item = c->twins.item[side];
+    char words[STEP_TEXT_SIZE];
+    if (!item)
+        return NULL;
+    diff_words(&c->side[side].events, diff_event(&c->diff, side, item), item->step, item->step, words, sizeof words);
+    return xstrdup(words);
+}
+
 static char *divergence_text(const struct comparison *c)
 {
     const struct twins *t = &c->twins;
@@ -118,9 +128,13 @@ static char *divergence_text(const struct comparison *c)
     time_text(r, step->at.time, time);
     if (t->grade == TWINS_ORDER)
         return xasprintf("From %s on, the nodes take their steps in a different order.", time);
-    if (t->grade == TWINS_EVENT && (!t->is_paired || comparison_steps_read_alike(c)))
-        return xasprintf("The runs diverge at %s: in %c, %s %s.", time, 'A' + t->side, node, c->event_words);
-    if (t->has_same_input && step->received.type)
+    if (t->item[t->side] && !t->is_paired) {
+        char *event = comparison_event_text(c, t->side);
+        char *text = xasprintf("The runs diverge at %s: in %c, %s %s.", time, 'A' + t->side, node, event);
+        free(event);
+        return text;
+    }
+    if (t->has_same_input)
         return xasprintf("The runs diverge at %s: %s reacts differently to the same message.", time, node);
     if (t->is_paired)
         return xasprintf("The runs diverge at %s: %s takes different steps.", time, node);
@@ -137,6 +151,8 @@ static char *agreement_text(const struct comparison *c)
         return xasprintf("DRD saw no difference in Raft's steps before %c %s, at %s.", 'A' + c->ended_first,
                          fails ? "failed" : "ended", time_text(r, fails ? r->end.time : r->conclusion->end, text));
     }
+    if (c->diff.first.any && !c->ends_differ)
+        return xstrdup("No step of Raft stands out, but other events differ.");
     if (t->grade == TWINS_ORDER)
         return xasprintf("Raft's steps differ only in their order and batching, from %s on.",
                          time_text(&c->side[t->side], t->step[t->side].at.time, text));

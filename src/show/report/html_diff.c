@@ -31,6 +31,8 @@ static void put_step(const struct report *r, int side, FILE *out)
         html_printf(out, " %s", step_text(&r->comparison->side[side].names, step, text));
     }
     fputs(at.process ? "</p>\n" : "the node takes no further step</p>\n", out);
+    if (comparison_steps_read_alike(r->comparison))
+        put_sentence(comparison_event_text(r->comparison, side), out);
 }
 
 static const char *title_of(const struct comparison *c)
