@@ -293,7 +293,7 @@ struct inputs *inputs_create(const struct inputs_run run[2], struct drd_error *e
     struct diff_setup setup = {0};
     if (store_fact(run[0].store, "seed", NULL, 0))
         diff_setup_read(&setup, run);
-    for (int side = 0; side < 2 && setup.are_twins && setup.program[side]; side++)
+    for (int side = 0; side < 2 && (setup.are_twins || setup.is_renamed) && setup.program[side]; side++)
         in->noise.run[side].build = xstrdup(setup.program[side]);
     diff_setup_fini(&setup);
 

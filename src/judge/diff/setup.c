@@ -36,6 +36,16 @@ static enum diff_builds builds_compare(const struct loaded l[2], char *program[2
     return is_open ? DIFF_BUILDS_UNKNOWN : DIFF_BUILDS_SAME;
 }
 
+static bool is_renamed(const struct map *a, const struct map *b)
+{
+    for (size_t i = 0; i < a->capacity; i++) {
+        const char *other = a->slot[i].value ? map_get(b, a->slot[i].key) : NULL;
+        if (other && !text_is(a->slot[i].value, other))
+            return true;
+    }
+    return false;
+}
+
 static bool share_fact(const struct inputs_run run[2], const char *key)
 {
     char a[TEXT_MAX], b[TEXT_MAX];
@@ -87,6 +97,8 @@ void diff_setup_read(struct diff_setup *s, const struct inputs_run run[2])
         free(text);
     }
 
+    s->is_renamed = s->are_twins && is_renamed(&loaded[0].names, &loaded[1].names);
+    s->are_twins &= !s->is_renamed;
     s->builds = builds_compare(loaded, s->program);
     for (int side = 0; side < 2 && inputs_are_recorded(run); side++) /* A redacted run has lost its plan. */
         steps_find(s, side, &plan[side], &plan[!side]);

@@ -9,7 +9,8 @@ enum diff_builds { DIFF_BUILDS_UNKNOWN, DIFF_BUILDS_SAME, DIFF_BUILDS_DIFFER };
 struct diff_setup {
     bool is_simulated[2];
     uint64_t seed[2];
-    bool are_twins; /* Both are simulated from one start with one seed, so they do not differ by chance. */
+    bool are_twins;  /* Both are simulated from one start with one seed, so they do not differ by chance. */
+    bool is_renamed; /* They would be twins, but a program has two names, and its name selects its random numbers. */
 
     enum diff_builds builds;
     char *program[2]; /* the path of the first program, library or class file that differs; may be NULL */

@@ -9,16 +9,16 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
+#define NAME_KEPT 15 /* bytes of a process's name, as in the kernel */
 #define ZIP_DIRECTORY "PK\1\2"
 
 struct reader {
     struct loaded *loaded;
     struct store *store;
     const struct store_process *process;
-    const char *program; /* during its start */
-    struct map listed;   /* digests with their roles */
-    struct map nodes;    /* that have started a program of the project */
-    struct map open;     /* the paths of the process's files of code, by descriptor */
+    const struct manifest *start; /* NULL after the first event */
+    struct map listed;            /* digests with their roles */
+    struct map open;              /* the paths of the process's files of code, by descriptor */
 };
 
 static bool is_installed(const char *path)
@@ -41,7 +41,7 @@ static void mapped_see(void *context, const char *path, uint64_t base, const str
     struct reader *r = context;
     const char *name = text_base_name(path);
     const char *extension = strstr(name, ".so");
-    const bool is_program = r->program && text_is(path, r->program);
+    const bool is_program = r->start && text_is(path, r->start->program);
     const bool is_library =
         base && extension && name != path && !text_starts(name, "libdrd_") && !text_is(name, "ld.so.cache");
     char key[FILE_CACHE_KEY];
@@ -57,8 +57,8 @@ static void mapped_see(void *context, const char *path, uint64_t base, const str
 
     /* Two builds may have different names. Each is then the first program of its node, or of the command. */
     const uint64_t node = 1 + (store_process_is_helper(r->process) ? 0 : map_text_key(r->process->node));
-    if (is_program && !is_installed(path) && !map_get(&r->nodes, node)) {
-        map_put(&r->nodes, node, r);
+    if (is_program && !is_installed(path) && !map_get(&r->loaded->names, node)) {
+        map_put(&r->loaded->names, node, xstrndup(text_base_name(r->start->argv[0]), NAME_KEPT));
         code_add(r, path, digest, node);
     }
 }
@@ -68,10 +68,10 @@ static void start_see(struct reader *r, const struct trace_event *event)
     struct manifest start;
     if (!manifest_parse(&start, event->raw.data, event->raw.length, NULL)) /* a fork */
         return;
-    r->program = start.program;
+    r->start = &start;
     r->loaded->is_partial |= !start.objects;
     mapped_at_start(event, mapped_see, r);
-    r->program = NULL;
+    r->start = NULL;
     manifest_fini(&start);
 }
 
@@ -141,7 +141,6 @@ void loaded_read(struct loaded *l, struct store *s, const struct store_process *
     }
     l->is_partial |= !l->count;
     map_fini(&r.listed);
-    map_fini(&r.nodes);
 }
 
 void loaded_fini(struct loaded *l)
@@ -150,4 +149,5 @@ void loaded_fini(struct loaded *l)
         free(l->code[i].path);
     free(l->code);
     map_fini(&l->digests);
+    map_free(&l->names);
 }

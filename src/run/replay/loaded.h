@@ -16,7 +16,8 @@ struct loaded {
     struct loaded_code *code; /* in the order of the processes */
     size_t count;
     struct map digests;
-    bool is_partial; /* The content of some file is not known. */
+    struct map names; /* by role: the name under which each node started its first program of the project */
+    bool is_partial;  /* The content of some file is not known. */
 };
 
 void loaded_read(struct loaded *l, struct store *s, const struct store_process *process, size_t processes);
