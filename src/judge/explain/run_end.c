@@ -31,24 +31,28 @@ static bool world_ended_by(struct store *s, enum simulate_end how)
     return text_is(name, simulate_end_names[how]);
 }
 
-static bool is_kill(const struct plan_step *s)
+static bool bytes_are(struct trace_bytes bytes, const char *text)
 {
-    const bool ends_node = s->kind == PLAN_FAULT && (s->fault.kind == FAULT_KILL || s->fault.kind == FAULT_CRASH);
-    return ends_node || s->kind == PLAN_CRASH;
+    return bytes.data && bytes.length == strlen(text) && !memcmp(bytes.data, text, bytes.length);
 }
 
-static bool is_killed_by_plan(const struct conclusion *c, const struct conclusion_run *run)
+/* The recorder's own stream has the faults, also in a redacted run. */
+static bool is_killed_by_fault(const struct conclusion *c, const struct conclusion_run *run)
 {
     const struct failure_ending *command = &c->failure.command;
-    if (command->end != FAILURE_END_SIGNAL || command->status != SIGKILL)
+    const struct store_process *p = store_process_find(run->process, run->processes, command->process);
+    if (!p || command->end != FAILURE_END_SIGNAL || command->status != SIGKILL)
         return false;
 
-    struct plan plan = {0};
-    char *text = store_fact_text(run->store, "plan");
-    const bool has_kill = plan_read(&plan, text, &(struct drd_error){0}) && plan_count(&plan, is_kill);
-    plan_fini(&plan);
-    free(text);
-    return has_kill;
+    bool is_killed = false;
+    struct trace_event event;
+    struct stream *faults = stream_open(run->store, 0, NULL);
+    while (faults && stream_next(faults, &event, NULL) == 1) {
+        if (event.code == TRACE_FAULT && bytes_are(event.field_bytes[2], p->node))
+            is_killed |= bytes_are(event.field_bytes[0], "kill") || bytes_are(event.field_bytes[0], "crash");
+    }
+    stream_close(faults);
+    return is_killed;
 }
 
 /* Returns false if the command ended by itself, or hung. */
@@ -57,13 +61,16 @@ static bool interruption_read(struct run_end *end, const struct conclusion *c, c
     struct store *s = run->store;
     const bool is_unfit =
         world_ended_by(s, SIMULATE_UNFIT) || world_ended_by(s, SIMULATE_UNPLACED) || world_ended_by(s, SIMULATE_CRAWLS);
-    if (store_fact(s, "cut_short", NULL, 0) || is_killed_by_plan(c, run)) {
+    if (store_fact(s, "cut_short", NULL, 0)) {
         end_set(end, RUN_END_STOPPED, "was ended by its plan");
-    } else if (world_ended_by(s, SIMULATE_FAILS) && c->exit_status == CONCLUSION_TIMED_OUT) {
-        end_set(end, RUN_END_STOPPED, "was ended by its time limit");
+    } else if (is_killed_by_fault(c, run)) {
+        end_set(end, RUN_END_STOPPED, "was ended by an injected fault");
+    } else if (world_ended_by(s, SIMULATE_FAILS)) { /* as by --limit */
+        end_set(end, RUN_END_STOPPED, "was ended by the simulator");
+        store_fact(s, "world_end_text", end->message, sizeof end->message);
     } else if (c->failure.stop == STOP_SERVERS) {
         end_set(end, RUN_END_STOPPED, "was stopped from outside");
-    } else if (is_unfit || world_ended_by(s, SIMULATE_FAILS)) {
+    } else if (is_unfit) {
         end_set(end, RUN_END_UNKNOWN, "could not be simulated");
         store_fact(s, "world_end_text", end->message, sizeof end->message);
     } else if (c->verdict.unchecked) {
@@ -89,15 +96,36 @@ static const char *without_program(const struct conclusion_run *run, const struc
     return item->message + skipped;
 }
 
+static bool is_placed_by_chance(const struct failure_item *item)
+{
+    return item->race || failure_is_go_timeout(item);
+}
+
 /* A fingerprint would not do: it may hold the program's name, a line, or a cause that only one run shows. */
 static uint64_t item_key(const struct conclusion_run *run, const struct failure_item *item)
 {
     char words[PHRASE_MAX];
     const uint64_t test = map_text_key(item->test);
-    if (item->race || failure_is_go_timeout(item)) /* Their places depend on the schedule. */
+    if (is_placed_by_chance(item) || item->kind == FAILURE_PROMISE)
         return test + item->kind;
+    if (text_starts(item->message, "Assertion `")) /* libc quotes the source, so its numbers count. */
+        return map_pair_key(test, map_text_key(item->message));
     node_list_phrase(run->process, run->processes, without_program(run, item), words);
     return map_pair_key(test, map_text_key(*item->whole ? item->whole : words));
+}
+
+static void place_weigh(struct run_end *end, const struct replay_frame *at)
+{
+    char function[PHRASE_MAX];
+    phrase_make(NULL, 0, at->function, function, sizeof function); /* The compiler numbers closures. */
+    end->trait[RUN_END_FUNCTION] = *function ? map_text_key(function) : 0;
+
+    /* The line of a script can move while the build stays the same. */
+    static const char *const built[] = {".go", ".rs", ".c", ".cc", ".cpp", ".java", ".py"};
+    for (size_t i = 0; i < sizeof built / sizeof *built; i++) {
+        if (text_ends(at->file, built[i]))
+            end->trait[RUN_END_LINE] = map_text_key(end->place);
+    }
 }
 
 /* Tests may fail in any order, and more than once. */
@@ -115,8 +143,8 @@ static void items_weigh(struct run_end *end, const struct conclusion_run *run, c
         map_put(&seen, key, end);
         end->trait[RUN_END_MESSAGES] += key;
     }
-    if (shown && seen.count == 1)
-        end->trait[RUN_END_CHECK] = shown->mark;
+    if (seen.count > 1) /* The other run may show another one of them. */
+        end->trait[RUN_END_CHECK] = end->trait[RUN_END_FUNCTION] = end->trait[RUN_END_LINE] = 0;
     map_fini(&seen);
 }
 
@@ -138,8 +166,15 @@ static void place_find(struct run_end *end, struct account *a, const struct conc
     account_find_source(a, c, run, has_crashed && !is_placed);
     if (a->frames && a->frame->line)
         at = a->frame[0];
-    if (at.line)
-        snprintf(end->place, sizeof end->place, "%.140s:%u", text_base_name(at.file), at.line);
+    else if (item && !item->stack.frames && item->stack.test.line && !text_ends(item->file, "_test.go"))
+        at = replay_frame_at("", item->stack.test.file, item->stack.test.line);
+    if (!at.line)
+        return;
+
+    snprintf(end->place, sizeof end->place, "%.140s:%u", text_base_name(at.file), at.line);
+    end->trait[RUN_END_CHECK] = item ? item->mark : 0;
+    if (item ? !is_placed_by_chance(item) && at.line == item->line : has_crashed)
+        place_weigh(end, &at);
 }
 
 static void item_describe(struct run_end *end, const struct failure *f, const struct failure_item *item)
@@ -169,7 +204,8 @@ static bool status_describe(struct run_end *end, const struct conclusion *c, con
         snprintf(end->verb, sizeof end->verb, "crashed with %s", text_signal(crash->status, signal, sizeof signal));
         if (p->number != command->process)
             snprintf(strchr(end->verb, '\0'), sizeof end->verb - strlen(end->verb), " in %.40s", p->node);
-    } else if (*c->world_end) {
+    } else if (*c->world_end || world_ended_by(run->store, SIMULATE_WAITS) ||
+               world_ended_by(run->store, SIMULATE_LIMIT)) {
         end_set(end, RUN_END_FAILED, "hung");
         text_copy(c->world_end, end->message, sizeof end->message);
     } else if (command->end == FAILURE_END_TIMEOUT) {
@@ -185,6 +221,16 @@ static bool status_describe(struct run_end *end, const struct conclusion *c, con
     return false;
 }
 
+/* The last output may be the log of a node that did not fail, or a digest in a redacted run. */
+static bool is_chatter(const struct failure_item *item, const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct store_process *p = store_process_find(run->process, run->processes, item->process);
+    if (!p || !store_has(run->store, STORE_STREAMS))
+        return true;
+    const bool has_failed = p == c->crashed || p->number == c->failure.command.process;
+    return item->kind == FAILURE_LAST_LINE && !store_process_is_helper(p) && !has_failed;
+}
+
 static void failure_describe(struct run_end *end, struct account *a, const struct conclusion *c,
                              const struct conclusion_run *run)
 {
@@ -193,7 +239,9 @@ static void failure_describe(struct run_end *end, struct account *a, const struc
     *end = (struct run_end){RUN_END_FAILED, "failed", .time = c->moment.at.time};
     if (!has_error) {
         const bool has_last_words = status_describe(end, c, run);
-        if (item && !has_last_words && !*item->test)
+        if (has_last_words && item && *item->test)
+            end_set(end, RUN_END_FAILED, "failed");
+        if (item && !*item->test && (!has_last_words || is_chatter(item, c, run)))
             a->item = item = NULL;
     } else if (failure_is_go_timeout(item)) {
         end_set(end, RUN_END_FAILED, "timed out");
@@ -201,6 +249,7 @@ static void failure_describe(struct run_end *end, struct account *a, const struc
         end_set(end, RUN_END_FAILED, "panicked");
     } else if (item->kind == FAILURE_PROMISE) {
         end_set(end, RUN_END_FAILED, "broke a promise");
+        end->trait[RUN_END_FINDING] = map_text_key(c->failure.workload.broken->line.name);
     }
 
     if (item)
@@ -214,6 +263,8 @@ static void failure_describe(struct run_end *end, struct account *a, const struc
     }
     if (store_has(run->store, STORE_STREAMS))
         items_weigh(end, run, &c->failure, item);
+    else
+        end->trait[RUN_END_FUNCTION] = 0; /* Without the message, it may be another frame of the same stack. */
 }
 
 /* ---- a failure that only DRD saw ---- */
@@ -262,13 +313,13 @@ void run_end_read(struct run_end *end, struct conclusion *c, const struct conclu
         end->trait[RUN_END_FINDING] = 1 + (uint64_t)c->verdict.finding->property;
 }
 
-bool run_ends_differ(const struct run_end *a, const struct run_end *b)
+bool run_ends_differ(const struct run_end *a, const struct run_end *b, bool is_same_build)
 {
     if (a->kind != b->kind) {
         const bool are_known = a->kind != RUN_END_UNKNOWN && b->kind != RUN_END_UNKNOWN;
         return are_known || a->kind == RUN_END_FAILED || b->kind == RUN_END_FAILED;
     }
-    for (int i = 0; i < RUN_END_TRAITS; i++) {
+    for (int i = 0; i < (is_same_build ? RUN_END_TRAITS : RUN_END_LINE); i++) {
         if (a->trait[i] && b->trait[i] && a->trait[i] != b->trait[i])
             return true;
     }

@@ -11,8 +11,16 @@ enum run_end_kind {
     RUN_END_FAILED,  /* The command or a test failed, a node crashed or hung, or a property of Raft is violated. */
 };
 
-/* What tells two failures apart. Lines, times, numbers and the names of programs do not. */
-enum run_end_trait { RUN_END_STATUS, RUN_END_MESSAGES, RUN_END_CHECK, RUN_END_FINDING, RUN_END_TRAITS };
+/* What tells two failures apart. Times, numbers and the names of programs do not. */
+enum run_end_trait {
+    RUN_END_STATUS,
+    RUN_END_MESSAGES,
+    RUN_END_CHECK,
+    RUN_END_FUNCTION,
+    RUN_END_FINDING,
+    RUN_END_LINE, /* only within one build */
+    RUN_END_TRAITS
+};
 
 /* Texts may hold any character of the recorded program. */
 struct run_end {
@@ -28,6 +36,6 @@ extern const char *const run_end_kind_names[]; /* for JSON */
 
 void run_end_read(struct run_end *end, struct conclusion *c, const struct conclusion_run *run);
 /* Whether the outcomes are known to differ: only one run failed or was stopped, or they failed in different ways. */
-bool run_ends_differ(const struct run_end *a, const struct run_end *b);
+bool run_ends_differ(const struct run_end *a, const struct run_end *b, bool is_same_build);
 
 #endif

@@ -299,7 +299,7 @@ static int run_same_end(struct cmd_context *c)
     if (!end_read(&found, c->argc ? c->argv[0] : NULL, &c->error))
         return DRD_EXIT_CANNOT;
 
-    const bool is_alike = !run_ends_differ(&wanted, &found);
+    const bool is_alike = !run_ends_differ(&wanted, &found, false);
     const bool may_hide = !is_alike && wanted.kind == found.kind;
     printf("%s: the run ", is_alike ? "the same outcome" : may_hide ? "another failure" : "another outcome");
     text_plain(found.verb, stdout);

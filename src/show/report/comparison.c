@@ -17,6 +17,11 @@ static void *events_read(void *context)
     return NULL;
 }
 
+static struct inputs_run inputs_run_of(const struct compared_run *r)
+{
+    return (struct inputs_run){.store = r->run.store, .process = r->run.process, .processes = r->run.processes};
+}
+
 bool comparison_read(struct comparison *c, struct drd_error *e)
 {
     struct reading reading[2] = {{.side = &c->side[0]}, {.side = &c->side[1]}};
@@ -24,7 +29,8 @@ bool comparison_read(struct comparison *c, struct drd_error *e)
         run_end_read(&r->end, r->conclusion, &r->run);
         r->names = (struct step_names){r->conclusion->model, r->run.process, r->run.processes};
     }
-    c->ends_differ = run_ends_differ(&c->side[0].end, &c->side[1].end);
+    diff_setup_read(&c->setup, (struct inputs_run[]){inputs_run_of(&c->side[0]), inputs_run_of(&c->side[1])});
+    c->ends_differ = run_ends_differ(&c->side[0].end, &c->side[1].end, c->setup.builds == DIFF_BUILDS_SAME);
 
     pthread_t thread;
     const bool has_thread = pthread_create(&thread, NULL, events_read, &reading[1]) == 0;
@@ -40,11 +46,6 @@ bool comparison_read(struct comparison *c, struct drd_error *e)
         }
     }
     return true;
-}
-
-static struct inputs_run inputs_run_of(const struct compared_run *r)
-{
-    return (struct inputs_run){.store = r->run.store, .process = r->run.process, .processes = r->run.processes};
 }
 
 /* A step after a failure, or after the other run's end, is an effect of that end. */
@@ -71,7 +72,6 @@ static bool twins_find(struct comparison *c, struct drd_error *e)
 bool comparison_make(struct comparison *c, struct diff_options options, struct drd_error *e)
 {
     struct diff_run *a = &c->side[0].events, *b = &c->side[1].events;
-    diff_setup_read(&c->setup, (struct inputs_run[]){inputs_run_of(&c->side[0]), inputs_run_of(&c->side[1])});
     options.are_twins = c->setup.are_twins;
     c->ended_first = -1;
     c->has_raft = diff_run_has_raft(a) || diff_run_has_raft(b);
