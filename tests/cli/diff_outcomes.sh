@@ -106,6 +106,13 @@ run y --faults sh -c 'DRD_NODE=n1 old/p l & DRD_NODE=n2 old/p l & sleep 9'
 [ "$(run_fact x.drd plan)" != "$(run_fact y.drd plan)" ] || wrong "the model drew the same faults"
 differ x y '.twins and .a.only_in_plan + .b.only_in_plan == []'
 
+# A run that stopped reading in the middle of a line had the same file.
+seq 3000 >lines
+run x dd if=lines of=/dev/null bs=5001 count=1
+run y dd if=lines of=/dev/null bs=5001 count=9
+expect 1 "$drd" diff x.drd y.drd
+! grep -q 'read .*lines' out || wrong "a file that was read in part differs"
+
 # Code that a runtime reads is a part of the build.
 for file in Node.class node.py node.jar; do
     printf 'PK\1\2old\n' >old/$file

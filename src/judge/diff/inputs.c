@@ -14,6 +14,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
+#define BLOCK 4096
 #define DIFFERENCES_MOST 8 /* of each rank */
 
 /* An input without its noise. */
@@ -173,8 +174,10 @@ static bool is_read_in_part(const struct input *part, const struct input *whole)
 {
     if (part->is_whole || part->length + part->tail_length >= whole->length + whole->tail_length)
         return false;
-    /* `read` in a shell stops after a line. Other programs ask for a block, and get less only at the end. */
-    const bool may_go_on = part->length % 512 == 0 || part->text[part->length - 1] == '\n' || part->tail_length;
+    /* `read` in a shell stops after a line. Other programs ask for a block, and get less only at the end. A buffered
+     * reader then asks for as much as fits beside the rest of a line. */
+    const bool may_go_on =
+        part->length % 512 == 0 || part->text[part->length - 1] == '\n' || part->length > BLOCK || part->tail_length;
     return may_go_on && part->length <= whole->length && !memcmp(part->text, whole->text, part->length);
 }
 
