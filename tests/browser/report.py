@@ -298,7 +298,7 @@ def two_runs(b, pages, shots):
     opened(b, url(pages, "two.html"), "two")
     check(b.js("return document.querySelectorAll('.view').length") == 2, "there are not two diagrams")
     check(b.js("return document.querySelectorAll('.rows svg .apart').length") > 0, "what only one run has is not marked")
-    check("diverged" in b.js("return document.querySelector('h1').textContent"), "it is not said where the runs parted")
+    check("by chance" in b.js("return document.querySelector('.parted').textContent"), "it is not said how the runs differ")
     b.js("document.querySelector('.step a.event').click()")
     first = cursor(b)
     check(first.startswith("A:"), "the first step is not of A, but", first)

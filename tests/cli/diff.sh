@@ -49,9 +49,12 @@ expect 0 "$drd" diff a.drd:n1 again.drd:n1
 
 # ---- another ----
 expect 1 "$drd" diff a.drd b.drd
-grep -q '^  A  n1@.*appends "x=A" at index 1 (term 2)' out || wrong "what A did"
-grep -q '^  B  n1@.*appends "x=B" at index 1 (term 2)' out || wrong "what B did"
+grep -q '^  - n1@.*appends "x=A" at index 1 (term 2)' out || wrong "what A did"
+grep -q '^  + n1@.*appends "x=B" at index 1 (term 2)' out || wrong "what B did"
 grep -q '^> *1 .*x=A.*x=B' out || wrong "the logs"
+grep -q '^These are recordings, so their timing differs by chance' out || wrong "chance is not mentioned"
+grep -q 's n1 leads term 2, commits 1  .* s n1 leads term 2, commits 1$' out || wrong "no stories"
+! grep -q 'diverge\|^FIRST\|^WHY\|bisect' out || wrong "a difference of two recordings is marked"
 [ "$(wc -l <out)" -le 60 ] || wrong "more than a screen"
 expect 1 "$drd" diff --exit-code a.drd b.drd
 expect 1 "$drd" diff --stat a.drd b.drd

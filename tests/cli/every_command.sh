@@ -31,7 +31,7 @@ prints 1 'no quorum' explore --runs 2 -- sh -c 'echo FAIL: no quorum; exit 1'
 prints 1 'no quorum' catch --runs 1 -- sh -c 'echo FAIL: no quorum; exit 1'
 
 prints 1 '^error\[T07\]' explain T07.drd
-prints 1 'diverge' diff T01.drd T02.drd
+prints 1 'leads term' diff T01.drd T02.drd
 prints 1 '^NEW .*-T07' triage T07.drd
 prints 0 'State Machine Safety' report -o - T07.drd
 prints 0 '^s0 .*libraft_kv' show T07.drd

@@ -15,7 +15,7 @@ has() { grep -q -e "$1" out || wrong "no line matches '$1'"; }
 lacks() { ! grep -q -e "$1" out || wrong "a line matches '$1'"; }
 
 # scene BUG SCENE: makes BUG.drd.
-scene() { expect 0 env BUG="$1" "$drd" simulate -o "$1.drd" -- ./scripted "$2"; }
+scene() { expect 0 env BUG="$1" "$drd" simulate --seed 1 -o "$1.drd" -- ./scripted "$2"; }
 
 # shows BUG SCENE CLASS COMMENT: the cause has this class, and is in the line with this comment.
 shows() {
@@ -97,23 +97,31 @@ fi
 scene none stale
 expect 1 "$drd" diff none.drd behind.drd
 lacks 'scripted#1/\|no leader had sent\|restarts'
-sed -i '/^A  none.drd/,$d' out
+sed -i '/^FIRST/,$d' out
 [ "$(wc -l <out)" -le 24 ] && [ "$(wc -L <out)" -le 80 ] || wrong "the first screen is too large"
-has '^The runs diverge at .*, when n2 asks n1 for its vote in term 2\.$'
-has '^> .* n1 refuses its vote to n2 in term 2  *n1 votes for n2 in term 2$'
-has "\^ T04, scripted.go:$(line_of VOTE)\$"
-has '^  n1 n2  *1  1  3  *1  2  3$'
+has '^The runs diverge at .*: n1 reacts differently to the same message\.$'
+has '^A  n1@.* gets RequestVote for term 2 from n2; adopts term 2'
+has '^B  n1@.* gets RequestVote for term 2 from n2; votes for n2'
+has '^B breaks a rule of Raft \[T04\]'
 lacks '^A .*breaks a rule'
+expect 0 "$drd" why "$(sed -n 's/^why this step: *drd why //p' out)"
+has "// VOTE"
+expect 0 env BUG=none "$drd" simulate --seed 99 -o other-seed.drd -- ./scripted stale
+expect 1 "$drd" diff other-seed.drd behind.drd
+has '^These runs have different seeds'
+has "\^ T04, scripted.go:$(line_of VOTE)\$"
+has '^n1 n2  *1  1  3  *n1 n2  *1  2  3$'
+lacks 'diverge\|^FIRST'
 expect 1 "$drd" diff --json none.drd behind.drd
 [ "$(jq -r '.first.b | "\(.node) \(.kind)"' out)" = 'scripted#1/1 vote' ] || wrong "JSON lacks the vote, or its long name"
 expect 1 "$drd" diff none.drd:scripted#1/0 behind.drd:n0
 has '^LOGS  *A n0  *B n0$'
 
-expect 0 env ORDER=reverse "$drd" simulate -o reverse.drd -- ./scripted stale
+expect 0 env ORDER=reverse "$drd" simulate --seed 1 -o reverse.drd -- ./scripted stale
 expect 0 "$drd" diff -U 3 none.drd reverse.drd
 lacks 'incarnation\|status'
 expect 1 "$drd" diff reply.drd unsaved-vote.drd
-has '^> .*(not seen)  *n1 restarts'
+has 'n1.* restarts'
 
 # ---- lanes, blame and the table of logs ----
 expect 0 "$drd" log --graph --ascii behind.drd

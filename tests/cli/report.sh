@@ -91,10 +91,10 @@ has unfinished.html '<dt>state</dt><dd>complete</dd>'
 
 # ---- two ----
 expect 0 "$drd" report -o two.html "$root/traces/T05.drd" "$root/traces/T09.drd"
-has two.html '<h1>The runs diverged: n3, messages to n1</h1>'
+has two.html '<p>These are recordings, so their timing differs by chance'
 has two.html '<a class="event" href="#A:n3@168">n3@168</a>'
 expect 0 "$drd" report "$root/traces/T05.drd" "$root/traces/T07.drd"
-has T05-T07.html 'These runs cannot be compared'
+has T05-T07.html 'hese runs cannot be compared'
 for size in 3 4; do
     echo "pool=$size" >app.ini
     expect 0 "$drd" record -o "pool$size.drd" -- grep -q pool app.ini

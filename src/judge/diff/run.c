@@ -170,7 +170,7 @@ struct diff_event *gather_emit(const struct gather *at, enum diff_kind kind, uin
     event->index = index;
     event->process = at->fact->process;
     event->sequence = at->fact->sequence;
-    event->step = steps_owner(at->run->steps) ? steps_owner(at->run->steps)->order : 0;
+    event->step = kind != DIFF_EXIT && steps_owner(r->steps) ? steps_owner(r->steps)->order : 0;
     event->time = (uint32_t)MIN((MAX(at->fact->time, r->begin) - r->begin) / TICK, UINT32_MAX);
     return event;
 }
@@ -384,21 +384,22 @@ static bool is_compared(void *is_probed, const struct raft_fact *f)
     return !is_added && !fact_is_marked_message(f);
 }
 
-bool diff_run_read(struct diff_run *r, struct store *s, const struct store_process *process, size_t processes,
-                   const struct raft_model *model, struct drd_error *e)
+bool diff_run_pass(const struct diff_run *r, struct store *s, struct raft_observer observer, struct drd_error *e)
 {
     bool is_probed = store_fact(s, PROBED_FACT, NULL, 0);
-    const struct raft_observer observer = {r, .see = diff_run_see};
-    struct raft_reading reading = {s, process, processes, &observer, 1, .skip_rules = true, .like = model};
-    reading.accepts = is_compared;
+    struct raft_reading reading = {s, r->process, r->processes, &observer, 1, .skip_rules = true, .like = r->model};
+    reading.accepts = r->has_all_facts ? NULL : is_compared;
     reading.accepts_context = &is_probed;
-    diff_run_init(r, process, processes, model);
     struct raft_model *again = raft_read(&reading, e);
-    if (!again) {
-        diff_run_fini(r);
-        return false;
-    }
+    const bool is_read = again != NULL;
     raft_model_destroy(again);
+    return is_read;
+}
+
+bool diff_run_read(struct diff_run *r, struct store *s, struct drd_error *e)
+{
+    if (!diff_run_pass(r, s, (struct raft_observer){r, .see = diff_run_see}, e))
+        return false;
     diff_run_finish(r);
 
     char *probes = store_fact_text(s, OWN_PROBES_FACT);

@@ -110,6 +110,7 @@ struct diff_run {
     uint64_t probes;     /* a hash of the guessed or the user's probe file */
     uint32_t kinds;      /* a bit for each kind of event that it has */
     bool has_contents;   /* of entries */
+    bool has_all_facts;  /* The caller sets this for twins that probes have read alike. */
     bool has_long_names; /* The caller sets this for JSON. */
 
     struct steps *steps;
@@ -119,14 +120,13 @@ struct diff_run {
     bool reports_commits; /* Marks or probes report the commit index, so it need not be inferred. */
 };
 
-/* The processes and the finished model must outlive the run. False if the run is damaged. */
-bool diff_run_read(struct diff_run *r, struct store *s, const struct store_process *process, size_t processes,
-                   const struct raft_model *model, struct drd_error *e);
-void diff_run_fini(struct diff_run *r);
-
-/* The parts of diff_run_read. diff_run_see is a raft_observer's function. */
+/* The processes and the finished model must outlive the run. */
 void diff_run_init(struct diff_run *r, const struct store_process *process, size_t processes,
                    const struct raft_model *model);
+void diff_run_fini(struct diff_run *r);
+bool diff_run_read(struct diff_run *r, struct store *s, struct drd_error *e); /* false if the run is damaged */
+/* The parts of diff_run_read. A pass shows the facts that are compared to an observer, such as diff_run_see. */
+bool diff_run_pass(const struct diff_run *r, struct store *s, struct raft_observer observer, struct drd_error *e);
 void diff_run_see(void *run, const struct raft_observation *seen);
 void diff_run_finish(struct diff_run *r);
 

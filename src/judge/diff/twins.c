@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "protocol/probed.h"
 #include "raft/step_cause.h"
 #include "util/alloc.h"
 
@@ -42,7 +41,6 @@ struct search {
     const struct diff *diff;
     struct side side[2];
     struct map traits;
-    bool is_uneven; /* Probes added applies, snapshots and reads to only one twin. */
 
     int reading; /* a side */
     uint32_t number, wanted;
@@ -75,10 +73,9 @@ static uint64_t node_key(const struct search *s, int node)
     return node < 0 ? 0 : diff_peer_label(s->diff, s->reading, (uint16_t)node);
 }
 
-static uint64_t state_key(const struct search *s, const struct step_state *state)
+static uint64_t state_key(const struct step_state *state)
 {
-    const uint64_t commit = s->is_uneven ? 0 : state->commit;
-    return KEY(state->role, state->term, *state->vote != '\0', state->last, state->last_term, commit);
+    return KEY(state->role, state->term, *state->vote != '\0', state->last, state->last_term, state->commit);
 }
 
 static uint64_t message_key(const struct search *s, const struct raft_step *step, const struct step_message *m)
@@ -105,7 +102,7 @@ static void receipt_traits_add(struct search *s, const struct raft_step *step, u
 
     /* A node counts votes and acknowledgements, which its state does not show. */
     const uint64_t counted = is_request || !is_new ? 0 : *receipts;
-    const struct trait *situation = trait_add(s, TWINS_ORDER, KEY(state_key(s, &step->before), message, counted), NULL);
+    const struct trait *situation = trait_add(s, TWINS_ORDER, KEY(state_key(&step->before), message, counted), NULL);
     trait_add(s, TWINS_REACTION, KEY(result, answer), situation);
     if (is_request && answer)
         trait_add(s, TWINS_ANSWER, KEY(answer, step->after.term, step->after.role), situation);
@@ -113,7 +110,7 @@ static void receipt_traits_add(struct search *s, const struct raft_step *step, u
 
 static void traits_add(struct search *s, const struct raft_step *step)
 {
-    const uint64_t before = state_key(s, &step->before), after = state_key(s, &step->after);
+    const uint64_t before = state_key(&step->before), after = state_key(&step->after);
     uint64_t answer = 0;
     for (const struct step_message *m = step->sent; m < step->sent + step->sents; m++) {
         if (!is_compared(m))
@@ -143,7 +140,7 @@ static void step_add(void *context, const struct raft_step *step)
 
     const struct diff_item *item = map_get(&side->items, step->at.order);
     const uint64_t input =
-        step->received.type ? KEY(state_key(s, &step->before), message_key(s, step, &step->received)) : 0;
+        step->received.type ? KEY(state_key(&step->before), message_key(s, step, &step->received)) : 0;
     *ARRAY_ADD(side->place, side->places) =
         (struct place){step->at.time, node_key(s, step->node), input, item, .grade = item ? TWINS_EVENT : TWINS_EQUAL};
     /* Only the lanes can leave out a kind or a field. */
@@ -166,7 +163,10 @@ static bool side_read(struct search *s, int side, step_fn fn, struct drd_error *
 {
     s->reading = side;
     s->number = 0;
-    const bool is_read = steps_read(s->run[side].store, s->run[side].names.model, fn, s, e);
+    struct steps *steps = steps_create(fn, s);
+    const bool is_read = diff_run_pass(s->diff->run[side], s->run[side].store, steps_observer(steps), e);
+    steps_finish(steps);
+    steps_destroy(steps);
     s->result->steps[side] = s->number;
     return is_read;
 }
@@ -333,7 +333,6 @@ bool twins_compare(struct twins *t, const struct twin run[2], const struct diff 
 {
     struct search s = {t, run, .diff = d};
     *t = (struct twins){0};
-    s.is_uneven = store_fact(run[0].store, PROBED_FACT, NULL, 0) != store_fact(run[1].store, PROBED_FACT, NULL, 0);
     for (int side = 0; side < 2; side++)
         side_init(&s, side);
 

@@ -32,6 +32,7 @@ enum conclusion_part {
     CONCLUSION_PROBED_IF_FAILED = 1 << 11, /* the same for a run in which nothing failed; it counts as healthy */
     CONCLUSION_OLD_CHOICE = 1 << 12,       /* FAILURE_OLD_CHOICE: for aliases */
     CONCLUSION_OLD_OUTPUT = 1 << 13,       /* FAILURE_OLD_OUTPUT: likewise */
+    CONCLUSION_APPLIES = 1 << 14,          /* a run that passed is probed for its applies, as one that failed is */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */

@@ -140,7 +140,8 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
     const bool is_unseen = !m->messages && !has_led(m);
     const bool is_blind = v->status == VERDICT_UNKNOWN && !v->finding && (is_unseen || m->shared.processes);
     const bool is_unexplained = conclusion_is_red(c) && (!v->cause.rule_break || v->cause.rule_break->is_latent);
-    const bool lacks_reads = wanted & CONCLUSION_READS && !conclusion_is_red(c) && verifies_leader(m);
+    const bool wants_more = wanted & CONCLUSION_APPLIES || (wanted & CONCLUSION_READS && verifies_leader(m));
+    const bool lacks_reads = wants_more && !conclusion_is_red(c);
     const bool lacks_applies = (is_unexplained || lacks_reads) && !v->finding && !v->evidence.applies;
     const bool has_tests = has_test_program(m);
     if (is_probed ? !probe_is_stale(&r) : !is_blind && !has_tests && !lacks_applies)

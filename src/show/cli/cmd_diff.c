@@ -97,7 +97,11 @@ static bool sides_read(struct side side[2], struct comparison *both, bool is_jso
         r->run = (struct conclusion_run){side[i].view.store, side[i].view.process, side[i].view.count, NULL};
         r->conclusion = &side[i].conclusion;
         side[i].run = &r->events;
-        if (!conclusion_read(r->conclusion, &r->run, 0, e))
+    }
+    comparison_begin(both);
+    for (int i = 0; i < 2; i++) {
+        if (!conclusion_read(&side[i].conclusion, &both->side[i].run, both->setup.are_twins ? CONCLUSION_APPLIES : 0,
+                             e))
             return error_wrap(e, "%s", side[i].view.path);
     }
     const bool is_read = comparison_read(both, e);

@@ -158,6 +158,7 @@ static bool sides_compare(struct side side[2], struct report *r, struct comparis
         both->side[i].run = (struct conclusion_run){side[i].view.store, side[i].view.process, side[i].view.count, NULL};
         both->side[i].conclusion = &side[i].conclusion;
     }
+    comparison_begin(both);
     if (!comparison_read(both, e) || !comparison_make(both, (struct diff_options){0}, e))
         return false;
     comparison_add_inputs(both);

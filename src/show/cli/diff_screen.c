@@ -96,7 +96,7 @@ static void unsaid_fields_print(const struct comparison *c, int side, FILE *out)
 
     char *event = comparison_event_text(c, side);
     if (event) {
-        const size_t used = (size_t)fprintf(out, "%*s%-7s ", STEP_INDENT, "", "differs");
+        const size_t used = (size_t)fprintf(out, "%*s%-7s ", STEP_INDENT, "", "detail");
         wrapped_print(event, used, used, out);
     }
     free(event);
@@ -119,10 +119,9 @@ static void step_print(const struct diff_screen *s, int side, FILE *out)
 
     char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
     const uint64_t ms = compared_run_since(r, step->at.time) / 1000000;
-    char *row =
-        xasprintf("%s%s  %" PRIu64 ".%03" PRIu64 " s  %s",
-                  side == t->side || t->is_paired ? "" : "next: ", step_name(&r->names, step->node, &step->at, name),
-                  ms / 1000, ms % 1000, step_text(&r->names, step, text));
+    char *row = xasprintf(
+        "%s%s  %" PRIu64 ".%03" PRIu64 " s  %s", side == t->side || t->is_paired ? "" : "no such step; the next is ",
+        step_name(&r->names, step->node, &step->at, name), ms / 1000, ms % 1000, step_text(&r->names, step, text));
     wrapped_print(row, STEP_INDENT, STEP_INDENT + DIFF_SCREEN_GAP, out);
     free(row);
     unsaid_fields_print(s->comparison, side, out);
@@ -276,7 +275,7 @@ static void body_print(const struct diff_screen *s, size_t rows, FILE *out)
         fputs("SAME   no Raft in these runs, and no input differs\n", out);
     } else {
         sentence_print(s, "", comparison_raft_text(c), out);
-        if (!c->problem && !c->setup.are_twins)
+        if (!c->problem && c->differ_by_chance)
             diff_story_print(s, rows, out);
     }
 }

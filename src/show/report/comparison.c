@@ -3,17 +3,34 @@
 #include <pthread.h>
 #include <sys/param.h>
 
+#include "protocol/probed.h"
+
 struct reading {
     struct compared_run *side;
     struct drd_error error;
+    bool is_read;
 };
+
+static struct inputs_run inputs_run_of(const struct compared_run *r)
+{
+    return (struct inputs_run){.store = r->run.store, .process = r->run.process, .processes = r->run.processes};
+}
+
+void comparison_begin(struct comparison *c)
+{
+    diff_setup_read(&c->setup, (struct inputs_run[]){inputs_run_of(&c->side[0]), inputs_run_of(&c->side[1])});
+}
+
+static bool is_probed(const struct compared_run *r)
+{
+    return store_fact(r->run.store, PROBED_FACT, NULL, 0);
+}
 
 static void *events_read(void *context)
 {
     struct reading *reading = context;
     struct compared_run *r = reading->side;
-    r->has_events = diff_run_read(&r->events, r->run.store, r->run.process, r->run.processes, r->conclusion->model,
-                                  &reading->error);
+    reading->is_read = diff_run_read(&r->events, r->run.store, &reading->error);
     return NULL;
 }
 
@@ -28,6 +45,8 @@ bool comparison_read(struct comparison *c, struct drd_error *e)
     for (struct compared_run *r = c->side; r < c->side + 2; r++) {
         run_end_read(&r->end, r->conclusion, &r->run);
         r->names = (struct step_names){r->conclusion->model, r->run.process, r->run.processes};
+        diff_run_init(&r->events, r->run.process, r->run.processes, r->conclusion->model);
+        r->events.has_all_facts = c->setup.are_twins && is_probed(&c->side[0]) == is_probed(&c->side[1]);
     }
     diff_setup_read(&c->setup, (struct inputs_run[]){inputs_run_of(&c->side[0]), inputs_run_of(&c->side[1])});
     c->ends_differ = run_ends_differ(&c->side[0].end, &c->side[1].end, c->setup.builds == DIFF_BUILDS_SAME);
@@ -40,7 +59,7 @@ bool comparison_read(struct comparison *c, struct drd_error *e)
     else
         events_read(&reading[1]);
     for (int side = 0; side < 2; side++) {
-        if (!c->side[side].has_events) {
+        if (!reading[side].is_read) {
             *e = reading[side].error;
             return error_wrap(e, "%s", store_path(c->side[side].run.store));
         }
@@ -61,11 +80,32 @@ static int first_end_find(const struct comparison *c)
     return -1;
 }
 
+static const struct diff_event *first_leader_find(const struct diff_run *r)
+{
+    for (size_t i = 0; i < r->events; i++) {
+        if (r->event[i].kind == DIFF_LEADER)
+            return &r->event[i];
+    }
+    return NULL;
+}
+
+/* A build that draws one more random number gives every node another election timeout. */
+static bool differ_in_first_timeout(const struct comparison *c)
+{
+    const struct twins *t = &c->twins;
+    const struct raft_step *step = &t->step[t->side];
+    if (!t->grade || t->is_paired || step->kind != STEP_TIMER)
+        return false;
+    const struct diff_event *leader = first_leader_find(&c->side[t->side].events);
+    return leader && step->at.order <= leader->step && first_leader_find(&c->side[!t->side].events);
+}
+
 static bool twins_find(struct comparison *c, struct drd_error *e)
 {
     const struct twin run[2] = {{c->side[0].run.store, c->side[0].names}, {c->side[1].run.store, c->side[1].names}};
     const bool is_read = twins_compare(&c->twins, run, &c->diff, e);
     c->ended_first = first_end_find(c);
+    c->differ_by_chance = differ_in_first_timeout(c);
     return is_read;
 }
 
@@ -74,6 +114,7 @@ bool comparison_make(struct comparison *c, struct diff_options options, struct d
     struct diff_run *a = &c->side[0].events, *b = &c->side[1].events;
     options.are_twins = c->setup.are_twins;
     c->ended_first = -1;
+    c->differ_by_chance = !options.are_twins;
     c->has_raft = diff_run_has_raft(a) || diff_run_has_raft(b);
     c->problem = diff_check(a, b, options.are_twins, c->problem_words, sizeof c->problem_words);
     if (c->problem) {
@@ -98,14 +139,16 @@ void comparison_fini(struct comparison *c)
     inputs_destroy(c->inputs);
     diff_setup_fini(&c->setup);
     for (struct compared_run *r = c->side; r < c->side + 2; r++) {
-        if (r->has_events)
+        if (r->events.node)
             diff_run_fini(&r->events);
     }
 }
 
 bool comparison_has_step(const struct comparison *c)
 {
-    return c->ended_first < 0 && c->twins.grade >= (c->ends_differ ? TWINS_ORDER : TWINS_MESSAGE);
+    if (c->differ_by_chance || c->ended_first >= 0)
+        return false;
+    return c->twins.grade >= (c->ends_differ ? TWINS_ORDER : TWINS_MESSAGE);
 }
 
 bool comparison_differs(const struct comparison *c)

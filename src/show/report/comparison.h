@@ -12,7 +12,6 @@ struct compared_run {
     struct step_names names;
     struct run_end end;
     struct diff_run events;
-    bool has_events;
 };
 
 struct comparison {
@@ -27,9 +26,11 @@ struct comparison {
     struct diff diff; /* empty if there is a problem */
 
     struct twins twins;
-    int ended_first; /* Twins agree until this side fails or ends, and have no first step; -1: not so. */
+    bool differ_by_chance; /* They are no twins, or another timer began their first election. */
+    int ended_first;       /* Twins agree until this side fails or ends, and have no first step; -1: not so. */
 };
 
+void comparison_begin(struct comparison *c); /* reads the set-up, which needs no conclusions yet */
 /* Reads the outcomes and the events of both runs. False: a run is damaged. */
 bool comparison_read(struct comparison *c, struct drd_error *e);
 bool comparison_make(struct comparison *c, struct diff_options options, struct drd_error *e);

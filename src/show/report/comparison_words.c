@@ -53,6 +53,10 @@ char *comparison_setup_text(const struct comparison *c)
         return xasprintf("These are recordings, so their timing differs by chance.%s", build);
     if (s->is_simulated[0] != s->is_simulated[1])
         return xasprintf("Only %c is simulated, so their timing differs by chance.%s", 'A' + s->is_simulated[1], build);
+    if (s->is_renamed)
+        return xasprintf("The seed is the same, but programs with different names get different random numbers. So "
+                         "their events may differ by chance.%s",
+                         build);
     if (s->seed[0] == s->seed[1])
         return xasprintf("These runs get different random numbers, so their events differ by chance.%s", build);
     return xasprintf("These runs have different seeds (%" PRIu64 " and %" PRIu64
@@ -169,6 +173,9 @@ char *comparison_raft_text(const struct comparison *c)
         return xasprintf("The steps of these runs cannot be compared: %s.", c->problem_words);
     if (has_only_idle_nodes(c))
         return xstrdup("No Raft was read in these runs: no node showed a term, an entry or a message.");
+    if (c->setup.are_twins && c->differ_by_chance)
+        return xstrdup("Their first election already begins differently, as it does if a change shifts timers or "
+                       "random numbers. So later events may differ by chance.");
     if (c->setup.are_twins)
         return comparison_has_step(c) ? divergence_text(c) : agreement_text(c);
     return c->diff.first.any ? NULL : xstrdup("Their Raft events have no difference that matters.");
@@ -200,7 +207,9 @@ char *comparison_caution_text(const struct comparison *c)
     if (has_messages[0] != has_messages[1])
         return xasprintf("DRD saw no messages in %c, so some differences may be only in what it saw.",
                          'A' + has_messages[0]);
-    if (c->setup.are_twins && !has_messages[0] && !c->twins.is_reordered)
+    if (c->differ_by_chance)
+        return NULL;
+    if (!has_messages[0] && !c->twins.is_reordered)
         return xstrdup("DRD saw no messages, so it compared only changes of state.");
     return timing_text(c);
 }

@@ -1,0 +1,71 @@
+#!/bin/sh
+# drd diff of twins: the step that it shows, and the changes for which it must show none.
+#   diff_twins.sh BUILD SCRATCH
+root=$(cd "$(dirname "$0")/../.." && pwd)
+[ "$(uname -m)" = x86_64 ] || exit 77
+. "$(dirname "$0")/lib.sh"
+export DRD_BUILD="$1"
+
+has() { tr -s ' \n' ' ' <out | grep -q -e "$1" || wrong "nothing matches '$1'"; }
+no_step() { ! grep -q 'diverge\|^FIRST\|drd why' out || wrong "a step is marked"; }
+
+# twin CHANGE STATUS: compares the unchanged program with this change.
+twin() {
+    CHANGE=$1 "$drd" simulate --seed 1 -o "$1.drd" -- ./twin >out 2>err || true
+    expect "$2" "$drd" diff none.drd "$1.drd"
+}
+
+cc -g -I"$root/include" "$root/tests/nodes/twin.c" -o twin
+twin none 0
+
+# ---- a node that lags behind ----
+twin entry 1
+has '^A passed. B passed. The seed is the same (1). The build is the same. Inputs differ: .*CHANGE=entry'
+has 'The runs diverge at 0.20. s: in A, n3 appends .* at index 3'
+has 'B the node takes no further step state follower, term 2, log ends at 2'
+expect 0 "$drd" why "$(sed -n 's/^why this step: *drd why //p' out)"
+expect 1 "$drd" diff entry.drd none.drd
+has 'in B, n3 appends'
+expect 0 "$drd" diff --node n2 none.drd entry.drd
+no_step
+expect 1 "$drd" diff --ignore append none.drd entry.drd
+has 'in A, n3 commits index 3'
+twin apply 1
+has 'A n3@[^B]* applies 3'
+twin snapshot 1
+has 'in A, n2 has a snapshot'
+expect 0 "$drd" report -o twins.html none.drd snapshot.drd
+grep -q '^<p>A: <a class="event".* has a snapshot up to 2' twins.html || wrong "the report lacks the step"
+
+# ---- no step ----
+twin order 0
+no_step
+twin slow 0
+has 'B takes some steps up to 150 ms later than A'
+no_step
+twin exit 1
+has 'B exited with status 3.* no difference in .* before B failed'
+no_step
+twin leader 1
+has 'may differ by chance.* n1 leads term 2, commits 1-3 .* n2 leads term 2, commits 1-3'
+no_step
+
+# ---- servers with messages and disks ----
+
+# scene BUG A B: the words of the first step that differs end like this without the bug, and with it.
+scene() {
+    for bug in none "$1"; do
+        BUG=$bug "$drd" simulate --seed 1 -o "$1.$bug.drd" -- sh "$root/tests/cluster/raftkv/$1.sh" >out 2>err || true
+    done
+    expect 1 "$drd" diff --json "$1.none.drd" "$1.$1.drd"
+    jq -e --arg a "$2" --arg b "$3" '.first_step | (.a.step.text | endswith($a)) and (.b.step.text | endswith($b))' out >/dev/null ||
+        wrong "$1: $(jq -c '.first_step | [.a.step.text, .b.step.text]' out)"
+    expect 1 "$drd" diff "$1.none.drd" "$1.$1.drd"
+}
+
+scene T22b 'refuses' 'grants it'
+scene T14d 'snapshot 2' 'starts as follower, term 2'
+scene T10b 'from n1; acks 2' 'deletes its log after 2; acks 2'
+scene T05b 'acks 2' 'acks 2'
+has 'detail acknowledges to n1 up to index 2 before syncing'
+leave
