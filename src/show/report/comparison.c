@@ -34,11 +34,6 @@ static void *events_read(void *context)
     return NULL;
 }
 
-static struct inputs_run inputs_run_of(const struct compared_run *r)
-{
-    return (struct inputs_run){.store = r->run.store, .process = r->run.process, .processes = r->run.processes};
-}
-
 bool comparison_read(struct comparison *c, struct drd_error *e)
 {
     struct reading reading[2] = {{.side = &c->side[0]}, {.side = &c->side[1]}};
@@ -48,7 +43,6 @@ bool comparison_read(struct comparison *c, struct drd_error *e)
         diff_run_init(&r->events, r->run.process, r->run.processes, r->conclusion->model);
         r->events.has_all_facts = c->setup.are_twins && is_probed(&c->side[0]) == is_probed(&c->side[1]);
     }
-    diff_setup_read(&c->setup, (struct inputs_run[]){inputs_run_of(&c->side[0]), inputs_run_of(&c->side[1])});
     c->ends_differ = run_ends_differ(&c->side[0].end, &c->side[1].end, c->setup.builds == DIFF_BUILDS_SAME);
 
     pthread_t thread;
