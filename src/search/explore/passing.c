@@ -29,14 +29,15 @@ static void path_make(const char *directory, const struct plan *plan, char out[P
 
 static bool has_passed(const struct explore_outcome *o)
 {
-    return o->done && !o->stopped && !o->status && o->result.kind == TRIAGE_HEALTHY;
+    return o->done && !o->stopped && !o->status && (o->result.kind == TRIAGE_HEALTHY || o->result.kind == TRIAGE_RULE);
 }
 
 void passing_offer(const char *directory, const char *plan, const struct explore_outcome *o, const char *path)
 {
     char aside[PATH_MAX];
     struct plan steps = {0};
-    if (has_passed(o) && plan_read(&steps, plan ? plan : "", &(struct drd_error){0})) {
+    const bool is_finding = *o->result.fingerprint; /* It may become @ itself. */
+    if (has_passed(o) && !is_finding && plan_read(&steps, plan ? plan : "", &(struct drd_error){0})) {
         path_make(directory, &steps, aside);
         (void)!link(path, aside); /* It fails for all but the first. */
     }

@@ -226,7 +226,7 @@ static void store_note(const struct search *s)
 
     /* A search that ended at its first failure may have had no chance to pass. */
     const bool has_failed = refs_resolve("@", path, NULL) && is_kept(s, path);
-    passing_choose(s->directory, has_failed ? path : NULL, search_has_found(s));
+    passing_choose(s->directory, has_failed ? path : NULL, search_has_found(s) || (s->count[TRIAGE_RULE] && search_failures(s)));
 }
 
 static int print_merged(const struct cmd_context *c, const struct merged *m)

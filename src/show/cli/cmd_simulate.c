@@ -63,8 +63,8 @@ static const struct args_option hidden_options[] = {
 
 static bool plan_load(struct plan *plan, const char *path, struct drd_error *e)
 {
-    struct stat file; /* A pipe can be read only once. */
-    struct store *run = !stat(path, &file) && S_ISREG(file.st_mode) ? store_open(path, STORE_READ, NULL) : NULL;
+    char file[PATH_MAX];
+    struct store *run = refs_resolve(path, file, NULL) ? store_open(file, STORE_READ, NULL) : NULL;
     char *text = run && store_fact(run, "plan", NULL, 0) ? store_fact_text(run, "plan") : plan_file_text(path, e);
     store_close(run);
     bool ok = text && (plan_read(plan, text, e) || error_wrap(e, "%s", plan_file_name(path)));

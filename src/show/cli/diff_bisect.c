@@ -35,6 +35,7 @@ struct script {
     const char *folder;     /* of the command, below the top; may be "" */
     char home[PATH_MAX];    /* the same as an absolute path */
     char built[PATH_MAX];   /* the Go test program that the script builds; may be "" */
+    bool has_own_store;
     FILE *out;
 };
 
@@ -120,12 +121,22 @@ static void word_print(const char *text, FILE *out)
     free(word);
 }
 
+static bool finds_store(const struct script *s)
+{
+    char store[PATH_MAX];
+    if (s->has_own_store || getenv("DRD_STORE") || refs_directory(store, NULL) < 1)
+        return false;
+    const char *name = path_below(store, s->home);
+    return name && text_is(name, ".drd");
+}
+
 /* A user who is outside the run's checkout may bisect in any other, where only an absolute path finds the run. */
 static void run_print(const struct script *s, const char *before, const struct side *run, FILE *out)
 {
     char here[PATH_MAX];
     const bool is_inside = getcwd(here, sizeof here) && path_below(here, s->own.top);
-    const char *path = run->origin.path;
+    char id[REFS_ID + 1];
+    const char *path = is_inside && finds_store(s) ? refs_name(run->origin.path, id) : run->origin.path;
     char *name = is_inside && path_below(path, s->own.top) ? path_from(s->home, path) : xstrdup(path);
     fputs(before, out);
     word_print(name, out);
@@ -226,7 +237,9 @@ static void seeds_check_print(const struct script *s, FILE *note)
     run_print(s, "DRD_STORE=$PWD/" SCRATCH " drd verify ", &s->own, s->out);
     command_print(s);
     fputs("; exit $(($? > 2 ? 125 : $? == 1))", s->out);
-    fputs("If NEW passes, change == to !=.", note);
+    fputs("To find a fix, change == to !=.", note);
+    if (has_other_environment(&s->own.origin))
+        fputs(" Export the test's variables.", note);
 }
 
 static void outcome_check_print(const struct script *s, FILE *note)
@@ -234,7 +247,7 @@ static void outcome_check_print(const struct script *s, FILE *note)
     simulation_print(s);
     run_print(s, "; drd explain --exit-code --same ", &s->own, s->out);
     fputs(" " STEP_RUN, s->out);
-    run_print(s, "If NEW passes, use --same ", &s->other, note);
+    run_print(s, "To find a fix, use --same ", &s->other, note);
     fputs(". A flaky test needs several seeds.", note);
 }
 
@@ -290,16 +303,18 @@ struct bisection bisection_make(const struct run_view *const run[2], const struc
     if (!setup->are_twins || setup->builds != DIFF_BUILDS_DIFFER || has_unknown_end)
         return b;
 
-    const bool has_one_failure = end[0]->kind != end[1]->kind;
+    const bool ends_differ = end[0]->kind != end[1]->kind;
     const int own = end[1]->kind > end[0]->kind; /* the worse end, or A */
     struct script s = {0};
     const bool is_read =
         side_read(&s.own, run[own], setup->program[own]) && side_read(&s.other, run[!own], setup->program[!own]);
     if (is_read && is_same_test(&s.own, &s.other)) {
         const bool has_pauses = plan_count(&s.own.origin.plan, plan_is_scheduling) > 0;
-        const bool is_of_search = plan_find(&s.own.origin.plan, PLAN_FILES);
-        if (has_one_failure)
-            bisection_fill(&b, &s, has_pauses || is_of_search ? seeds_check_print : outcome_check_print);
+        const bool is_of_search =
+            plan_find(&s.own.origin.plan, PLAN_FILES) || plan_find(&s.own.origin.plan, PLAN_BUILT);
+        s.has_own_store = ends_differ && (has_pauses || is_of_search);
+        if (ends_differ)
+            bisection_fill(&b, &s, s.has_own_store ? seeds_check_print : outcome_check_print);
         else if (!has_pauses && !*s.own.typed.test) /* Only drd verify moves pauses, and selects one test. */
             bisection_fill(&b, &s, steps_check_print);
     }

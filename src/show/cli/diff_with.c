@@ -445,7 +445,7 @@ static int print_text(struct cmd_context *c, const struct with *w, const char *r
     if (has_departed(w))
         print_departure(w, run);
     else if (*w->twin && code == DRD_EXIT_OK)
-        printf("%s: no difference with %s\n", run, w->binary);
+        printf("%s: DRD saw no difference with %s\n", run, w->binary);
     else if (!w->first.process && !*w->twin)
         print_followed(w, run);
     return code;
