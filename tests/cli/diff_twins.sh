@@ -44,7 +44,7 @@ twin slow 0
 has 'B takes some steps up to 150 ms later than A'
 no_step
 twin exit 1
-has 'B exited with status 3.* no difference in .* before B failed'
+has 'B exited with status 3.* no difference in .* before B ended'
 no_step
 twin leader 1
 has 'may differ by chance.* n1 leads term 2, commits 1-3 .* n2 leads term 2, commits 1-3'

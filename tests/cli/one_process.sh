@@ -102,7 +102,7 @@ sed -i '/^FIRST/,$d' out
 has '^The runs diverge at .*: n1 reacts differently to the same message\.$'
 has '^A  n1@.* gets RequestVote for term 2 from n2; adopts term 2'
 has '^B  n1@.* gets RequestVote for term 2 from n2; votes for n2'
-has '^B breaks a rule of Raft \[T04\]'
+has '^B .*breaks a rule of Raft \[T04\]'
 lacks '^A .*breaks a rule'
 expect 0 "$drd" why "$(sed -n 's/^why this step: *drd why //p' out)"
 has "// VOTE"

@@ -2,6 +2,7 @@
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 #include <unistd.h>
 
 #include <drd/drd.h>
@@ -19,6 +20,14 @@ static bool is_changed(const char *name)
 static void report(uint64_t node, int kind, uint64_t a, uint64_t b, uint64_t c)
 {
     drd_mark(drd_mark_of(node, kind), a, b, c, NULL, 0);
+}
+
+/* Marks get the time at which the process last read the clock. */
+static void time_pass(unsigned us)
+{
+    struct timespec now;
+    usleep(us);
+    clock_gettime(CLOCK_MONOTONIC, &now);
 }
 
 static void elect(uint64_t leader)
@@ -52,17 +61,17 @@ int main(void)
         report(node, DRD_MARK_NODE, node, 0, 0);
         report(node, DRD_MARK_TERM, 1, 0, 0);
     }
-    usleep(ROUND_US);
+    time_pass(ROUND_US);
     elect(is_changed("leader") ? 2 : 1);
     for (uint64_t index = 1; index <= ENTRIES; index++) {
-        usleep(is_changed("slow") ? 2 * ROUND_US : ROUND_US);
+        time_pass(is_changed("slow") ? 2 * ROUND_US : ROUND_US);
         replicate(index);
         if (is_changed("exit"))
             return 3;
     }
-    usleep(ROUND_US);
+    time_pass(ROUND_US);
     if (!is_changed("snapshot"))
         report(2, DRD_MARK_SNAPSHOT, 2, 2, 2);
-    usleep(ROUND_US);
+    time_pass(ROUND_US);
     return 0;
 }

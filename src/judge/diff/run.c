@@ -170,6 +170,7 @@ struct diff_event *gather_emit(const struct gather *at, enum diff_kind kind, uin
     event->index = index;
     event->process = at->fact->process;
     event->sequence = at->fact->sequence;
+    event->order = r->facts;
     event->step = kind != DIFF_EXIT && steps_owner(r->steps) ? steps_owner(r->steps)->order : 0;
     event->time = (uint32_t)MIN((MAX(at->fact->time, r->begin) - r->begin) / TICK, UINT32_MAX);
     return event;
@@ -322,6 +323,7 @@ void diff_run_see(void *run, const struct raft_observation *seen)
     const struct raft_fact *f = seen->fact;
     struct gather at = {r, .fact = f, .before = steps_state(r->steps, seen->node)};
     steps_observer(r->steps).see(r->steps, seen);
+    r->facts = seen->model->facts;
     r->messages += f->message != NULL;
     exits_emit(r, f->time);
 

@@ -59,7 +59,7 @@ struct diff_event {
     uint64_t content; /* a digest of the entry, the state or the value */
     uint64_t trigger; /* the event of the message that the node received last; UINT64_MAX: none */
     uint64_t trigger_term;
-    uint64_t step; /* the order of the first fact of its step; 0: it has none */
+    uint64_t order, step; /* of its fact, and of the first fact of its step; 0: it has no step */
     uint32_t process;
     uint32_t text;                     /* for diff_run_text; 0: "" */
     uint32_t time;                     /* in 0.1 ms since the run began */
@@ -106,7 +106,7 @@ struct diff_run {
     struct diff_event *event; /* in `all` */
     size_t events, text_size, blocks;
     struct spill all, texts, logs;
-    uint64_t messages;
+    uint64_t facts, messages;
     uint64_t probes;     /* a hash of the guessed or the user's probe file */
     uint32_t kinds;      /* a bit for each kind of event that it has */
     bool has_contents;   /* of entries */

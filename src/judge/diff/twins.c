@@ -5,6 +5,7 @@
 
 #include "raft/step_cause.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 #define KEY(...) map_key((const uint64_t[]){__VA_ARGS__}, sizeof((const uint64_t[]){__VA_ARGS__}))
 
@@ -15,12 +16,13 @@
 /* Steps are numbered from 1 in each run, and 0 is none. */
 struct trait {
     uint32_t first[2]; /* the first step that has it */
+    uint64_t order;    /* of the fact that first shows it */
     enum twins_grade grade;
     const struct trait *situation; /* If there is one, the trait counts only if both twins come into it. */
 };
 
 struct place {
-    uint64_t time;
+    uint64_t time, order;
     uint64_t node, input; /* keys; the second is 0 without a message */
     const struct diff_item *item;
     uint32_t mate; /* the other twin's step that first has the same situation */
@@ -28,9 +30,17 @@ struct place {
     enum twins_grade grade;
 };
 
+/* Steps overlap, so a difference counts from the fact that shows it, and not from the start of its step. */
+struct choice {
+    int side;
+    uint32_t step;
+    uint64_t order;
+};
+
 struct side {
-    uint64_t *receipts;  /* by node: how many different messages it has received */
-    struct place *place; /* by step */
+    struct choice first[TWINS_GRADES]; /* with at least this grade */
+    uint64_t *receipts;                /* by node: how many different messages it has received */
+    struct place *place;               /* by step */
     size_t places;
     struct map items; /* from the order of a step to its first diff_item that matters */
 };
@@ -47,20 +57,15 @@ struct search {
     uint64_t wanted_node;
 };
 
-struct choice {
-    int side;
-    uint32_t step;
-};
-
 /* ---- traits ---- */
 
 static const struct trait *trait_add(struct search *s, enum twins_grade grade, uint64_t key,
-                                     const struct trait *situation)
+                                     const struct trait *situation, const struct step_at *at)
 {
     key = KEY(grade, key, s->side[s->reading].place[s->number].node, (uintptr_t)situation);
     struct trait *t = map_get(&s->traits, key);
     if (!t) {
-        t = xmemdup(&(struct trait){.grade = grade, .situation = situation}, sizeof *t);
+        t = xmemdup(&(struct trait){.order = at->order, .grade = grade, .situation = situation}, sizeof *t);
         map_put(&s->traits, key, t);
     }
     if (!t->first[s->reading])
@@ -97,15 +102,16 @@ static void receipt_traits_add(struct search *s, const struct raft_step *step, u
     const uint64_t message = message_key(s, step, in);
     const bool is_request = in->type == RAFT_REQUEST_VOTE || in->type == RAFT_APPEND_ENTRIES;
     uint64_t *receipts = &s->side[s->reading].receipts[step->node];
-    const bool is_new = trait_add(s, TWINS_MESSAGE, message, NULL)->first[s->reading] == s->number;
+    const bool is_new = trait_add(s, TWINS_NEWS, message, NULL, &in->at)->first[s->reading] == s->number;
     *receipts += is_new;
 
     /* A node counts votes and acknowledgements, which its state does not show. */
     const uint64_t counted = is_request || !is_new ? 0 : *receipts;
-    const struct trait *situation = trait_add(s, TWINS_ORDER, KEY(state_key(&step->before), message, counted), NULL);
-    trait_add(s, TWINS_REACTION, KEY(result, answer), situation);
+    const struct trait *situation =
+        trait_add(s, TWINS_ORDER, KEY(state_key(&step->before), message, counted), NULL, &in->at);
+    trait_add(s, TWINS_NEWS, KEY(result, answer), situation, &step->end);
     if (is_request && answer)
-        trait_add(s, TWINS_ANSWER, KEY(answer, step->after.term, step->after.role), situation);
+        trait_add(s, TWINS_FIRM, KEY(answer, step->after.term, step->after.role), situation, &step->end);
 }
 
 static void traits_add(struct search *s, const struct raft_step *step)
@@ -116,19 +122,28 @@ static void traits_add(struct search *s, const struct raft_step *step)
         if (!is_compared(m))
             continue;
         const uint64_t message = message_key(s, step, m);
-        trait_add(s, TWINS_MESSAGE, message, NULL);
+        trait_add(s, TWINS_NEWS, message, NULL, &m->at);
         if (step_is_answer(&step->received, m->type, m->term, m->peer))
             answer += message;
     }
     if (is_compared(&step->received))
         receipt_traits_add(s, step, answer, KEY(after, step->refused, step->missing));
     else if (step->kind == STEP_START)
-        trait_add(s, TWINS_MESSAGE, after, NULL); /* from its disk */
+        trait_add(s, TWINS_NEWS, after, NULL, &step->at); /* from its disk */
     else if (before != after)
-        trait_add(s, TWINS_ORDER, KEY(before, after), NULL);
+        trait_add(s, TWINS_ORDER, KEY(before, after), NULL, &step->end);
 }
 
 /* ---- reading ---- */
+
+static void difference_add(struct side *side, enum twins_grade grade, struct choice c)
+{
+    side->place[c.step].grade = MAX(side->place[c.step].grade, grade);
+    for (struct choice *first = side->first; c.step <= TWINS_STEPS_MAX && first <= side->first + grade; first++) {
+        if (!first->step || c.order < first->order)
+            *first = c;
+    }
+}
 
 static void step_add(void *context, const struct raft_step *step)
 {
@@ -142,7 +157,10 @@ static void step_add(void *context, const struct raft_step *step)
     const uint64_t input =
         step->received.type ? KEY(state_key(&step->before), message_key(s, step, &step->received)) : 0;
     *ARRAY_ADD(side->place, side->places) =
-        (struct place){step->at.time, node_key(s, step->node), input, item, .grade = item ? TWINS_EVENT : TWINS_EQUAL};
+        (struct place){step->at.time, step->at.order, node_key(s, step->node), input, .item = item};
+    if (item)
+        difference_add(side, TWINS_FIRM,
+                       (struct choice){s->reading, s->number, diff_event(d, s->reading, item)->order});
     /* Only the lanes can leave out a kind or a field. */
     const bool is_narrowed = d->options.ignored || d->options.fields || d->options.nodes;
     if (!is_narrowed && !d->run[0]->messages == !d->run[1]->messages)
@@ -208,13 +226,12 @@ static void places_grade(struct search *s, int side)
     struct place *place = s->side[side].place;
     for (size_t i = 0; i < s->traits.capacity; i++) {
         const struct trait *t = s->traits.slot[i].value;
-        if (!t || (t->situation && !is_shared(t->situation)))
+        if (!t || !t->first[side] || (t->situation && !is_shared(t->situation)))
             continue;
-        struct place *p = &place[t->first[side]];
         if (!is_shared(t))
-            p->grade = MAX(p->grade, t->grade);
+            difference_add(&s->side[side], t->grade, (struct choice){side, t->first[side], t->order});
         else if (t->grade == TWINS_ORDER)
-            p->mate = t->first[!side];
+            place[t->first[side]].mate = t->first[!side];
     }
     for (size_t i = 2; i < s->side[side].places; i++)
         place[i].rank = place[i - 1].rank + (place[i - 1].mate != 0);
@@ -239,26 +256,29 @@ static uint64_t other_time(const struct search *s, struct choice c)
     return place_of(s, c)->time + (anchor ? s->side[!c.side].place[anchor->mate].time - anchor->time : 0);
 }
 
-/* The earliest step that has at least this grade, or an event that differs. */
+/* The latest step that had begun when the difference showed. */
+static struct choice moment_of(const struct search *s, struct choice c)
+{
+    const struct side *side = &s->side[c.side];
+    c.step = (uint32_t)COUNT_BEFORE(i, side->places, side->place[i].order <= c.order) - 1;
+    return c;
+}
+
 static struct choice first_find(const struct search *s, enum twins_grade least)
 {
-    struct choice c[2] = {{0, 0}, {1, 0}};
-    for (int side = 0; side < 2; side++) {
-        for (uint32_t i = 1; !c[side].step && i < s->side[side].places && i <= TWINS_STEPS_MAX; i++)
-            c[side].step = s->side[side].place[i].grade >= least || s->side[side].place[i].item ? i : 0;
-    }
+    const struct choice c[2] = {s->side[0].first[least], s->side[1].first[least]};
     if (!c[0].step || !c[1].step)
         return c[!c[0].step];
-    const struct place *a = place_of(s, c[0]), *b = place_of(s, c[1]);
-    return c[a->rank != b->rank ? b->rank < a->rank : b->time <= other_time(s, c[0])];
+    const struct place *a = place_of(s, moment_of(s, c[0])), *b = place_of(s, moment_of(s, c[1]));
+    return c[a->rank != b->rank ? b->rank < a->rank : b->time <= other_time(s, moment_of(s, c[0]))];
 }
 
 /* Once the order of steps differs, batches and commits differ with it. Only events and answers still mean something. */
 static struct choice step_choose(const struct search *s, struct twins *t)
 {
-    const struct choice any = first_find(s, TWINS_ORDER), news = first_find(s, TWINS_MESSAGE);
-    const struct choice firm = first_find(s, TWINS_ANSWER);
-    const bool is_in_step = news.step && place_of(s, news)->rank == place_of(s, any)->rank;
+    const struct choice any = first_find(s, TWINS_ORDER), news = first_find(s, TWINS_NEWS);
+    const struct choice firm = first_find(s, TWINS_FIRM);
+    const bool is_in_step = news.step && place_of(s, news)->rank <= place_of(s, moment_of(s, any))->rank;
     if (!is_in_step && !firm.step) {
         t->grade = any.step ? TWINS_ORDER : TWINS_EQUAL;
         return any;

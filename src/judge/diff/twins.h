@@ -18,11 +18,9 @@ struct twin {
 /* What only one twin has, from the weakest difference to the strongest. */
 enum twins_grade {
     TWINS_EQUAL,
-    TWINS_ORDER,    /* a message in this state of the node */
-    TWINS_MESSAGE,  /* the message itself */
-    TWINS_EVENT,    /* an event that matters to the lanes, such as a vote or an entry */
-    TWINS_REACTION, /* this next state, after the same message in the same state */
-    TWINS_ANSWER,   /* this answer, term or vote, after the same request in the same state */
+    TWINS_ORDER, /* a message in this state of the node */
+    TWINS_NEWS,  /* the message itself; or this next state, after the same message in the same state */
+    TWINS_FIRM,  /* this answer to the same request in the same state; or an event that matters to the lanes */
     TWINS_GRADES
 };
 

@@ -182,23 +182,28 @@ static bool can_ask_why(const struct comparison *c, int side)
     return is_open;
 }
 
+static void step_command_print(const struct diff_screen *s, int side, const char *label, const char *verb, FILE *out)
+{
+    const struct raft_step *step = &s->comparison->twins.step[side];
+    char name[STEP_NAME_SIZE];
+    step_name(&s->comparison->side[side].names, step->node, &step->at, name);
+    char *subject = xasprintf("%s@%s", s->view->name[side].run, name);
+    drd_command_print(s, label, verb, subject, out);
+    free(subject);
+}
+
 /* If both twins have the step, the one that failed is asked first. */
 static void why_print(const struct diff_screen *s, FILE *out)
 {
     const struct comparison *c = s->comparison;
-    const struct twins *t = &c->twins;
-    int side = t->is_paired ? comparison_worse_side(c) != 0 : t->side;
-    bool can_ask = can_ask_why(c, side);
-    if (!can_ask && t->is_paired && can_ask_why(c, !side)) {
-        can_ask = true;
-        side = !side;
-    }
-
-    char name[STEP_NAME_SIZE];
-    step_name(&c->side[side].names, t->step[side].node, &t->step[side].at, name);
-    char *subject = xasprintf("%s@%s", s->view->name[side].run, name);
-    drd_command_print(s, can_ask ? "why this step" : "see this step", can_ask ? "why" : "show", subject, out);
-    free(subject);
+    const int side = c->twins.is_paired ? comparison_worse_side(c) != 0 : c->twins.side;
+    const bool asks_first = can_ask_why(c, side), asks_other = c->twins.is_paired && can_ask_why(c, !side);
+    if (!asks_first && !asks_other)
+        step_command_print(s, side, "see this step", "show", out);
+    else
+        step_command_print(s, asks_first ? side : !side, "why this step", "why", out);
+    if (asks_first && asks_other)
+        step_command_print(s, !side, side ? "  and in A" : "  and in B", "why", out);
 }
 
 /* Two builds whose runs differ by chance can be compared after all. */

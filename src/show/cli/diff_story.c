@@ -35,6 +35,8 @@ struct chapter {
 struct story {
     const struct compared_run *run;
     bool *is_shown; /* by node */
+    bool has_other_clusters;
+    const struct diff_event **exit; /* by node: its latest */
     struct chapter *chapter;
     size_t chapters;
     char **row;
@@ -74,6 +76,9 @@ static void nodes_choose(const struct comparison *c, struct story story[2])
 {
     const int worse = comparison_worse_side(c) != 0;
     size_t cluster[2] = {cluster_choose(&c->side[0]), cluster_choose(&c->side[1])};
+    const struct diff_lane *lane = c->diff.first.lane;
+    if (comparison_worse_side(c) < 0 && lane && lane->node[worse] < c->side[worse].events.outside)
+        cluster[worse] = cluster_of(&c->side[worse], lane->node[worse]);
     for (size_t i = 0; i < c->side[worse].events.nodes; i++) {
         const size_t mate = worse ? c->diff.back[i] : c->diff.pair[i];
         if (mate != ALIGN_NONE && cluster_of(&c->side[worse], i) == cluster[worse])
@@ -82,8 +87,10 @@ static void nodes_choose(const struct comparison *c, struct story story[2])
     for (int side = 0; side < 2; side++) {
         const struct compared_run *r = story[side].run;
         story[side].is_shown = xcalloc(r->events.nodes, sizeof(bool));
-        for (size_t i = 0; i < r->events.nodes; i++)
+        for (size_t i = 0; i < r->events.nodes; i++) {
             story[side].is_shown[i] = i == r->events.outside || cluster_of(r, i) == cluster[side];
+            story[side].has_other_clusters |= !story[side].is_shown[i] && r->events.node[i].term;
+        }
     }
 }
 
@@ -136,7 +143,12 @@ static void incident_add(struct story *s, const struct diff_event *event)
     const struct diff_run *r = &s->run->events;
     const char *node = diff_run_name(r, event->node);
     char words[STEP_TEXT_SIZE];
-    if (event->kind == DIFF_START && event->index > 1) {
+    if (event->kind == DIFF_EXIT) { /* An exit without a restart is usually the test's teardown. */
+        s->exit[event->node] = event;
+    } else if (event->kind == DIFF_START && event->index > 1) {
+        if (s->exit[event->node])
+            chapter_add(s, CHAPTER_INCIDENT, s->exit[event->node]->time, xasprintf("%s goes down", node));
+        s->exit[event->node] = NULL;
         chapter_add(s, CHAPTER_INCIDENT, event->time, xasprintf("%s restarts", node));
     } else if (event->kind == DIFF_TRUNCATE && !event->flags) {
         chapter_add(s, CHAPTER_INCIDENT, event->time,
@@ -152,6 +164,7 @@ static void events_add(struct story *s)
 {
     const struct diff_run *r = &s->run->events;
     struct reign *reign = xcalloc(r->nodes, sizeof *reign);
+    s->exit = xcalloc(r->nodes, sizeof(struct diff_event *));
     for (size_t i = 0; i < r->events; i++) {
         if (i % DIFF_STRIDE == 0)
             diff_run_drop(r);
@@ -163,6 +176,7 @@ static void events_add(struct story *s)
     for (size_t i = 0; i < r->nodes; i++)
         reign_end(s, &reign[i]);
     free(reign);
+    free(s->exit);
 }
 
 static uint64_t witness_time(const struct story *s, const struct raft_witness *w)
@@ -285,6 +299,8 @@ static void rows_make(struct story *s, size_t rows)
         *ARRAY_ADD(s->row, s->rows) = xasprintf("(%zu more: see drd log)", s->chapters - kept);
     if (!s->chapters)
         *ARRAY_ADD(s->row, s->rows) = xstrdup("no leader was seen");
+    if (s->has_other_clusters)
+        *ARRAY_ADD(s->row, s->rows) = xstrdup("(other clusters are not shown)");
 }
 
 static void story_fini(struct story *s)

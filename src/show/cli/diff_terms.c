@@ -174,13 +174,13 @@ static bool range_add(struct logs *l, int side, const uint64_t range[2], char *h
     return true;
 }
 
-static void side_write(struct logs *l, int side, uint64_t first, uint64_t focus, size_t columns, char *head)
+static void side_write(struct logs *l, int side, uint64_t first, uint64_t split, size_t columns, char *head)
 {
     size_t column = 0;
     if (first > l->last[side])
         snprintf(head, TERM_TABLE_TEXT, "none from %" PRIu64 " on", first);
     for (uint64_t range[2] = {first, first}; range[0] <= l->last[side]; range[0] = ++range[1]) {
-        while (range[1] < l->last[side] && range[1] + 1 != focus && !begins_range(l, side, range[1] + 1))
+        while (range[1] < l->last[side] && range[1] + 1 != split && !begins_range(l, side, range[1] + 1))
             range[1]++;
         const size_t reserved = range[1] < l->last[side] ? DIFF_SCREEN_GAP + strlen(MORE) : 0;
         if (!range_add(l, side, range, head, &column, columns - reserved)) {
@@ -232,7 +232,8 @@ void term_table_make(struct term_table *t, const struct diff *d, bool *const is_
     const uint64_t focus = index && index <= MAX(l.last[0], l.last[1]) ? index : first_difference(&l);
     const uint64_t first = window_begin(&l, focus);
     for (int side = 0; side < 2; side++)
-        side_write(&l, side, first, focus, MIN(columns, TERM_TABLE_TEXT - 1), t->row[0].terms[side]);
+        side_write(&l, side, first, terms_differ(&l, focus) || index ? focus : 0, MIN(columns, TERM_TABLE_TEXT - 1),
+                   t->row[0].terms[side]);
     t->rows = 1;
     t->omitted_nodes = l.omitted;
     t->has_unknown = l.has_unknown;

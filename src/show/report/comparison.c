@@ -88,7 +88,7 @@ static bool differ_in_first_timeout(const struct comparison *c)
 {
     const struct twins *t = &c->twins;
     const struct raft_step *step = &t->step[t->side];
-    if (!t->grade || t->is_paired || step->kind != STEP_TIMER)
+    if (!t->grade || step->kind != STEP_TIMER || (t->is_paired && t->step[!t->side].kind == STEP_TIMER))
         return false;
     const struct diff_event *leader = first_leader_find(&c->side[t->side].events);
     return leader && step->at.order <= leader->step && first_leader_find(&c->side[!t->side].events);
@@ -142,7 +142,7 @@ bool comparison_has_step(const struct comparison *c)
 {
     if (c->differ_by_chance || c->ended_first >= 0)
         return false;
-    return c->twins.grade >= (c->ends_differ ? TWINS_ORDER : TWINS_MESSAGE);
+    return c->twins.grade >= (c->ends_differ ? TWINS_ORDER : TWINS_NEWS);
 }
 
 bool comparison_differs(const struct comparison *c)

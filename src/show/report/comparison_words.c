@@ -20,7 +20,10 @@ static const char *time_text(const struct compared_run *r, uint64_t time, char o
 
 char *comparison_end_text(const struct comparison *c, int side)
 {
-    const struct run_end *end = &c->side[side].end;
+    const struct run_end *end = &c->side[side].end, *first = &c->side[0].end;
+    const bool is_repeat = text_is(end->message, first->message) && text_is(end->place, first->place);
+    if (side && *end->message && is_repeat && !c->ends_differ)
+        return xasprintf("B %s in the same way.", end->verb);
     return xasprintf("%c %s%s%s%s%s", 'A' + side, end->verb, *end->place ? " at " : "", end->place,
                      *end->message ? ": " : ".", end->message);
 }
@@ -52,7 +55,7 @@ char *comparison_setup_text(const struct comparison *c)
     if (!s->is_simulated[0] && !s->is_simulated[1])
         return xasprintf("These are recordings, so their timing differs by chance.%s", build);
     if (s->is_simulated[0] != s->is_simulated[1])
-        return xasprintf("Only %c is simulated, so their timing differs by chance.%s", 'A' + s->is_simulated[1], build);
+        return xasprintf("Only %c is simulated, so the timing differs by chance.%s", 'A' + s->is_simulated[1], build);
     if (s->is_renamed)
         return xasprintf("The seed is the same, but programs with different names get different random numbers. So "
                          "their events may differ by chance.%s",
@@ -194,7 +197,7 @@ static char *timing_text(const struct comparison *c)
     if (t->is_reordered)
         return xasprintf("The order of steps already differs at %s, so timing may explain this.",
                          time_text(&c->side[t->side], step->at.time - t->reordered, time));
-    if (step->kind == STEP_TIMER && !t->is_paired)
+    if (step->kind == STEP_TIMER && !t->is_paired && !c->setup.steps[0] && !c->setup.steps[1])
         return xstrdup("No message began this step, so timing or a random number may explain it.");
     return NULL;
 }
@@ -209,7 +212,11 @@ char *comparison_caution_text(const struct comparison *c)
                          'A' + has_messages[0]);
     if (c->differ_by_chance)
         return NULL;
-    if (!has_messages[0] && !c->twins.is_reordered)
-        return xstrdup("DRD saw no messages, so it compared only changes of state.");
-    return timing_text(c);
+    char *timing = timing_text(c);
+    if (has_messages[0])
+        return timing;
+    char *text =
+        xasprintf("DRD saw no messages, so it compared only changes of state.%s%s", timing ? " " : "", timing ?: "");
+    free(timing);
+    return text;
 }
