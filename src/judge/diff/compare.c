@@ -206,11 +206,12 @@ static bool has_counterpart(const struct diff *d, const struct diff_lane *lane, 
     return false;
 }
 
-/* What a node does, as opposed to what reaches it. */
+/* What a node does, as opposed to what reaches it. An answer depends on when its request arrived: twins.c compares those. */
 static bool is_decision(const struct diff_event *event)
 {
     const bool is_change = event->kind >= DIFF_TERM && event->kind <= DIFF_APPLY && event->type != DIFF_STATE;
-    return is_change || (event->kind == DIFF_MESSAGE && event->flags & DIFF_SENT);
+    const bool is_request = event->type == RAFT_REQUEST_VOTE || event->type == RAFT_INSTALL_SNAPSHOT;
+    return (is_change && event->kind != DIFF_REFUSAL) || (event->kind == DIFF_MESSAGE && event->flags & DIFF_SENT && is_request);
 }
 
 bool diff_matters(const struct diff *d, const struct diff_lane *lane, const struct diff_gap *gap, int side, size_t at)

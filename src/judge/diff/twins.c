@@ -25,8 +25,9 @@ struct place {
     uint64_t time, order;
     uint64_t node, input; /* keys; the second is 0 without a message */
     const struct diff_item *item;
-    uint32_t mate; /* the other twin's step that first has the same situation */
-    uint32_t rank; /* how many earlier steps have a mate; this compares across the twins, whose clocks may drift */
+    bool is_delivery; /* of a message whose sending was seen */
+    uint32_t mate;    /* the other twin's step that first has the same situation */
+    uint32_t rank;    /* how many earlier steps have a mate; this compares across the twins, whose clocks may drift */
     enum twins_grade grade;
 };
 
@@ -102,7 +103,10 @@ static void receipt_traits_add(struct search *s, const struct raft_step *step, u
     const uint64_t message = message_key(s, step, in);
     const bool is_request = in->type == RAFT_REQUEST_VOTE || in->type == RAFT_APPEND_ENTRIES;
     uint64_t *receipts = &s->side[s->reading].receipts[step->node];
-    const bool is_new = trait_add(s, TWINS_NEWS, message, NULL, &in->at)->first[s->reading] == s->number;
+    /* If the sending was seen, only that can be news. Whether a message arrives may depend on timing. */
+    const bool is_new =
+        trait_add(s, step->sender < 0 ? TWINS_NEWS : TWINS_EQUAL, message, NULL, &in->at)->first[s->reading] ==
+        s->number;
     *receipts += is_new;
 
     /* A node counts votes and acknowledgements, which its state does not show. */
@@ -122,9 +126,10 @@ static void traits_add(struct search *s, const struct raft_step *step)
         if (!is_compared(m))
             continue;
         const uint64_t message = message_key(s, step, m);
-        trait_add(s, TWINS_NEWS, message, NULL, &m->at);
         if (step_is_answer(&step->received, m->type, m->term, m->peer))
             answer += message;
+        else
+            trait_add(s, TWINS_NEWS, message, NULL, &m->at);
     }
     if (is_compared(&step->received))
         receipt_traits_add(s, step, answer, KEY(after, step->refused, step->missing));
@@ -156,8 +161,8 @@ static void step_add(void *context, const struct raft_step *step)
     const struct diff_item *item = map_get(&side->items, step->at.order);
     const uint64_t input =
         step->received.type ? KEY(state_key(&step->before), message_key(s, step, &step->received)) : 0;
-    *ARRAY_ADD(side->place, side->places) =
-        (struct place){step->at.time, step->at.order, node_key(s, step->node), input, .item = item};
+    *ARRAY_ADD(side->place, side->places) = (struct place){
+        step->at.time, step->at.order, node_key(s, step->node), input, item, .is_delivery = step->sender >= 0};
     if (item)
         difference_add(side, TWINS_FIRM,
                        (struct choice){s->reading, s->number, diff_event(d, s->reading, item)->order});
@@ -278,7 +283,9 @@ static struct choice step_choose(const struct search *s, struct twins *t)
 {
     const struct choice any = first_find(s, TWINS_ORDER), news = first_find(s, TWINS_NEWS);
     const struct choice firm = first_find(s, TWINS_FIRM);
-    const bool is_in_step = news.step && place_of(s, news)->rank <= place_of(s, moment_of(s, any))->rank;
+    const bool is_arrival =
+        place_of(s, any)->is_delivery && !place_of(s, any)->mate && any.order == place_of(s, any)->order;
+    const bool is_in_step = news.step && !is_arrival && place_of(s, news)->rank <= place_of(s, moment_of(s, any))->rank;
     if (!is_in_step && !firm.step) {
         t->grade = any.step ? TWINS_ORDER : TWINS_EQUAL;
         return any;

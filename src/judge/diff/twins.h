@@ -19,7 +19,7 @@ struct twin {
 enum twins_grade {
     TWINS_EQUAL,
     TWINS_ORDER, /* a message in this state of the node */
-    TWINS_NEWS,  /* the message itself; or this next state, after the same message in the same state */
+    TWINS_NEWS,  /* a message that it sends; or this next state, after the same message in the same state */
     TWINS_FIRM,  /* this answer to the same request in the same state; or an event that matters to the lanes */
     TWINS_GRADES
 };

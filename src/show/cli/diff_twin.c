@@ -1,5 +1,6 @@
 #include "cli/diff_twin.h"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +38,14 @@ void twins_sweep(void)
     if (refs_directory(store, NULL) < 1)
         return;
     char *directory = xasprintf("%s/" TWINS, store);
-    temporary_tree_remove(directory);
+    DIR *d = opendir(directory);
+    for (const struct dirent *entry; d && (entry = readdir(d));) {
+        if (text_ends(entry->d_name, ".run"))
+            unlinkat(dirfd(d), entry->d_name, 0);
+    }
+    if (d)
+        closedir(d);
+    rmdir(directory);
     free(directory);
 }
 

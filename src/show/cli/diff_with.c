@@ -442,7 +442,7 @@ static int put_json(struct cmd_context *c, const struct with *w, const char *run
 static int print_text(struct cmd_context *c, const struct with *w, const char *run)
 {
     const int code = *w->twin ? diff_runs(c, run, w->twin, NULL) : DRD_EXIT_OK;
-    if (has_departed(w))
+    if (has_departed(w) || (w->first.process && !*w->twin))
         print_departure(w, run);
     else if (*w->twin && code == DRD_EXIT_OK)
         printf("%s: DRD saw no difference with %s\n", run, w->binary);
@@ -481,7 +481,7 @@ static int result_print(struct cmd_context *c, const struct with *w)
         return code;
     cmd_warn("this build of a Go program cannot follow a recording; use --with on a simulated run, which "
              "'drd shrink RUN' makes from a recorded failure, or 'drd simulate' from the old build");
-    return DRD_EXIT_UNKNOWN;
+    return DRD_EXIT_DIFFERS;
 }
 
 static bool state_ok(const struct with *w, struct drd_error *e)

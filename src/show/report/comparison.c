@@ -99,7 +99,10 @@ static bool twins_find(struct comparison *c, struct drd_error *e)
     const struct twin run[2] = {{c->side[0].run.store, c->side[0].names}, {c->side[1].run.store, c->side[1].names}};
     const bool is_read = twins_compare(&c->twins, run, &c->diff, e);
     c->ended_first = first_end_find(c);
-    c->differ_by_chance = differ_in_first_timeout(c);
+    /* A harmless change may decide a race. Without another outcome or a fault, nothing says that it was more. */
+    const bool has_same_plan = !c->setup.steps[0] && !c->setup.steps[1];
+    const bool may_be_race = c->twins.is_reordered && !c->twins.has_same_input && !c->ends_differ;
+    c->differ_by_chance = has_same_plan && (may_be_race || differ_in_first_timeout(c));
     return is_read;
 }
 

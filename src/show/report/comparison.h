@@ -26,7 +26,7 @@ struct comparison {
     struct diff diff; /* empty if there is a problem */
 
     struct twins twins;
-    bool differ_by_chance; /* They are no twins, or another timer began their first election. */
+    bool differ_by_chance; /* They are no twins, or a shift in timing explains their first step. */
     int ended_first;       /* Twins agree until this side fails or ends, and have no first step; -1: not so. */
 };
 

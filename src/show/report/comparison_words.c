@@ -155,17 +155,29 @@ static char *agreement_text(const struct comparison *c)
     if (c->ended_first >= 0) {
         const struct compared_run *r = &c->side[c->ended_first];
         const bool fails = c->ends_differ && r->end.time;
-        return xasprintf("DRD saw no difference in Raft's steps before %c %s, at %s.", 'A' + c->ended_first,
+        return xasprintf("DRD saw no difference in Raft's steps%s before %c %s, at %s.",
+                         t->is_reordered ? ", apart from their order," : "", 'A' + c->ended_first,
                          fails ? "failed" : "ended", time_text(r, fails ? r->end.time : r->conclusion->end, text));
     }
     if (c->diff.first.any && !c->ends_differ)
         return xstrdup("No step of Raft stands out, but other events differ.");
     if (t->grade == TWINS_ORDER)
-        return xasprintf("Raft's steps differ only in their order and batching, from %s on.",
-                         time_text(&c->side[t->side], t->step[t->side].at.time, text));
+        return xasprintf(
+            "From %s on, some messages and their order differ, but not the nodes' elections, logs or commits.",
+            time_text(&c->side[t->side], t->step[t->side].at.time, text));
     const uint64_t steps = MIN(t->steps[0], t->steps[1]);
     return xasprintf("DRD saw no difference in %s%s step%s of Raft.", steps > TWINS_STEPS_MAX ? "the first " : "",
                      text_count(MIN(steps, TWINS_STEPS_MAX), text, sizeof text), steps == 1 ? "" : "s");
+}
+
+static char *shift_text(const struct comparison *c)
+{
+    const struct twins *t = &c->twins;
+    char time[TEXT_MAX];
+    return xasprintf("From %s on, their %s, as after any change that shifts timers or random numbers. So later events "
+                     "may differ by chance.",
+                     time_text(&c->side[t->side], t->step[t->side].at.time - t->reordered, time),
+                     t->is_reordered ? "steps come in a different order" : "first elections differ");
 }
 
 char *comparison_raft_text(const struct comparison *c)
@@ -177,8 +189,7 @@ char *comparison_raft_text(const struct comparison *c)
     if (has_only_idle_nodes(c))
         return xstrdup("No Raft was read in these runs: no node showed a term, an entry or a message.");
     if (c->setup.are_twins && c->differ_by_chance)
-        return xstrdup("Their first election already begins differently, as it does if a change shifts timers or "
-                       "random numbers. So later events may differ by chance.");
+        return shift_text(c);
     if (c->setup.are_twins)
         return comparison_has_step(c) ? divergence_text(c) : agreement_text(c);
     return c->diff.first.any ? NULL : xstrdup("Their Raft events have no difference that matters.");
