@@ -17,7 +17,7 @@ follow README.md "$counted"
 cd docs/examples/raft
 follow docs/drd-probe.md
 follow docs/drd-why.md
-expect 0 sed -i 's/|| args.LastLogIndex/|| args.LastLogTerm == lastTerm \&\& args.LastLogIndex/' raft.go
+follow 'docs/drd-diff.md#' 'fixed.test @=>fixed.test @~1' # It fixes the bug. The caught run came before the recorded one.
 expect 0 "$drd" verify @ -- go test
 grep -q '^CURED' out || wrong "the example has another bug than the one that it names"
 cd "$scratch"

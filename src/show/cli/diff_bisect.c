@@ -282,7 +282,7 @@ static void bisection_fill(struct bisection *b, struct script *s, void (*check_p
     s->out = xopen_memstream(&script, &size[1]);
     const bool builds = build_print(s);
     const char *program = path_below(s->own.program, *s->folder ? s->own.top : s->own.directory);
-    fputs("First: ", note);
+    fputs("To bisect, first: ", note);
     if (!builds)
         fprintf(note, "BUILD='command that builds %s'; ", program ? program : s->own.program);
     fputs(*s->folder ? "git bisect start NEW OLD, in the top folder. " : "git bisect start NEW OLD. ", note);

@@ -144,6 +144,7 @@ static void first_section_print(const struct diff_screen *s, FILE *out)
         if (differs && step_moment_read(&m, &s->steps[side], &named, NULL) && m.has_step) {
             fprintf(out, "%sFIRST%s  %c ", s->view->style.strong, s->view->style.plain, 'A' + side);
             show_step_print(&m, &s->steps[side], s->color, out);
+            fputc('\n', out);
         }
         step_moment_fini(&m);
     }
