@@ -98,7 +98,9 @@ for step in 'end 2' 'at 2 kill n1' 'at 2 crash n1' 'limit 2'; do
 done
 printf 'schedule 7\nsleep p.c:7 1 0.5\n' >plan
 run x --plan plan old/p 0
-differ a x '(.twins | not) and (.b.only_in_plan[0] | startswith("sleep p.c:7 "))'
+differ a x '(.twins | not) and .b.only_in_plan == ["sleep p.c:7 1 0.5", "schedule 7"]'
+"$drd" simulate --seed 2 --plan plan -o other.drd old/p 0 2>err
+differ a other '(.twins | not) and .b.only_in_plan == ["sleep p.c:7 1 0.5"]'
 
 # The faults that one model draws are no difference in the set-up.
 run x --faults --limit 3 sh -c 'DRD_NODE=n1 old/p l & DRD_NODE=n2 old/p l & sleep 60'

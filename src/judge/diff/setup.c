@@ -52,10 +52,22 @@ static bool share_fact(const struct inputs_run run[2], const char *key)
     return store_fact(run[0].store, key, a, sizeof a) && store_fact(run[1].store, key, b, sizeof b) && text_is(a, b);
 }
 
+/* A stored time has nine decimals: "0.050000000" becomes "0.05". */
+static char *zeros_trim(char *line)
+{
+    for (char *dot = line; (dot = strchr(dot, '.')); dot++) {
+        const bool is_time = strspn(dot + 1, "0123456789") == 9;
+        for (int last = 9; is_time && last > 1 && dot[last] == '0'; last--)
+            memmove(dot + last, dot + last + 1, strlen(dot + last));
+    }
+    return line;
+}
+
 /* Lists the steps of `own` that `other` lacks. Faults and pauses come before settings such as `loops timed`. */
 static void steps_find(struct diff_setup *s, int side, const struct plan *own, const struct plan *other)
 {
     struct map known = {0};
+    const bool has_one_seed = s->is_simulated[!side] && s->seed[0] == s->seed[1];
     size_t actions = 0;
     for (size_t i = 0; i < other->count + own->count; i++) {
         struct plan_step *step = i < other->count ? &other->step[i] : &own->step[i - other->count];
@@ -63,15 +75,17 @@ static void steps_find(struct diff_setup *s, int side, const struct plan *own, c
         line[strcspn(line, "\n")] = '\0';
         if (i < other->count)
             map_put(&known, map_text_key(line), step);
-        if (map_get(&known, map_text_key(line))) {
+        const bool is_setting = plan_is_setting(step) && step->kind != PLAN_SLEEP;
+        const bool is_lost_in_chance = is_setting && !plan_is_scheduling(step) && !has_one_seed;
+        if (map_get(&known, map_text_key(line)) || is_lost_in_chance) {
             free(line);
             continue;
         }
 
-        const size_t at = plan_is_setting(step) && step->kind != PLAN_SLEEP ? s->steps[side] : actions++;
+        const size_t at = is_setting ? s->steps[side] : actions++;
         *ARRAY_ADD(s->step[side], s->steps[side]) = NULL;
         memmove(s->step[side] + at + 1, s->step[side] + at, (s->steps[side] - at - 1) * sizeof line);
-        s->step[side][at] = line;
+        s->step[side][at] = zeros_trim(line);
         s->are_twins &= step->kind != PLAN_FRESH && step->kind != PLAN_SCHEDULE && step->kind != PLAN_RANDOM;
     }
     map_fini(&known);

@@ -15,7 +15,8 @@ struct diff_setup {
     enum diff_builds builds;
     char *program[2]; /* the path of the first program, library or class file that differs; may be NULL */
 
-    /* The lines that only this run's plan or fault model has, as a plan file has them. */
+    /* The lines that only this run's plan or fault model has, as a plan file has them. Settings count only for one
+     * seed. */
     char **step[2];
     size_t steps[2];
 };
