@@ -113,7 +113,10 @@ static void raft_words(const struct diff_run *r, const struct diff_event *event,
     case DIFF_LEADER: snprintf(out, size, "leads term %" PRIu64, event->term); break;
     case DIFF_FOLLOWER: snprintf(out, size, "becomes follower in term %" PRIu64, event->term); break;
     case DIFF_VOTE: snprintf(out, size, "votes for %s in term %" PRIu64, peer, event->term); break;
-    case DIFF_REFUSAL: snprintf(out, size, "refuses its vote to %s in term %" PRIu64, peer, event->term); break;
+    case DIFF_REFUSAL:
+        snprintf(out, size, "refuses its vote to %s in term %" PRIu64 "%s", peer, event->term,
+                 event->last ? ", and answers with an older term" : "");
+        break;
     case DIFF_APPEND:
         content_words(r, event, entry, sizeof entry);
         snprintf(out, size, "%s %s at %s (term %" PRIu64 ")%s", event->flags & DIFF_BACK ? "overwrites an entry with" : "appends", entry,
