@@ -112,7 +112,7 @@ uint64_t diff_meaning_of(const struct diff *d, int side, const struct diff_event
     uint64_t part[] = {
         event->kind, event->flags, event->kind == DIFF_MESSAGE ? event->type : 0,
         fields & DIFF_FIELD_TERM ? 0 : diff_term_label(d, side, event->term),
-        fields & DIFF_FIELD_INDEX ? 0 : event->index + step,
+        fields & DIFF_FIELD_INDEX || (event->kind == DIFF_MEMBERS && event->is_inferred) ? 0 : event->index + step,
         fields & (last_is_term(event) ? DIFF_FIELD_TERM : DIFF_FIELD_INDEX) ? 0 : last,
         fields & DIFF_FIELD_CONTENT ? 0 : content_label(d, side, event),
         fields & DIFF_FIELD_PEER ? 0 : diff_peer_label(d, side, event->peer),
@@ -747,6 +747,8 @@ void diff_init(struct diff *d, struct diff_run *a, struct diff_run *b, const str
     nodes_pair(d, a, b);
     if (!options->are_twins)
         diff_terms_match(d);
+    if (a->shows_logs != b->shows_logs && (a->kinds & b->kinds) >> DIFF_APPEND & 1) /* Messages show a log late, and in parts. */
+        d->options.ignored |= 1u << DIFF_APPEND | 1u << DIFF_TRUNCATE | 1u << DIFF_COMMIT;
     if (a->probes != b->probes)
         unseen_ignore(&d->options, a, b);
     lanes_compare(d);

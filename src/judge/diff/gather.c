@@ -6,6 +6,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "protocol/probed.h"
 #include "util/text.h"
 
 #define HEX "0123456789abcdef"
@@ -54,7 +55,9 @@ uint64_t gather_content(const char *protocol, const struct raft_entry *entry)
 static void content_set(const struct gather *at, struct diff_event *event, const struct raft_variant *v)
 {
     const struct raft_members *known = members_at(&at->member->book, v->index);
-    const char *members = v->type == 'm' && known && known->index == v->index ? known->text : at->fact->entry.members;
+    const bool is_known =
+        known && known->index == v->index && (v->index > at->node->commit || !fact_is_probed(at->fact));
+    const char *members = is_known ? known->text : at->fact->entry.members;
     const bool takes_second = v->second_digest && at->member->disk && text_is(v->protocol, "mark");
     const char *protocol = takes_second ? v->second_protocol : v->protocol;
     struct raft_entry entry = {.digest = takes_second ? v->second_digest : v->digest, .type = v->type};
@@ -211,6 +214,13 @@ static void configuration_see(const struct gather *at)
     event = lacks_entry ? gather_emit(at, DIFF_MEMBERS, 0, f->index) : gather_appended(at, f->index);
     if (!event || !f->text)
         return;
+    /* Probes see a configuration when the node adopts it. If it does that as it applies, the index is a later one. */
+    const struct raft_slot *slot = raft_node_slot(at->member, f->index);
+    const bool is_new_entry = slot && slot->variant->type == 'm' && f->index > n->commit;
+    if (fact_is_probed(f) && !is_new_entry) {
+        event = gather_emit(at, DIFF_MEMBERS, 0, f->index);
+        event->is_inferred = true;
+    }
     event->type = 'm';
     gather_text(at, event, f->text);
     if (!event->again && event->process == f->process)

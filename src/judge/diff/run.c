@@ -122,6 +122,7 @@ static void members_add(struct diff_run *r, const struct raft_model *m)
 {
     for (const struct raft_node *member = m->node; member < m->node + m->nodes; member++) {
         node_add(r, member->name)->has_loose_messages = m->cluster[member->cluster].stated_dialect.unchecked_messages;
+        r->shows_logs |= member->own_log;
         r->reports_commits |= member->stated_commit[0] != 0;
     }
     /* A node's first process here is the one that showed Raft, and not a shell that started it. */

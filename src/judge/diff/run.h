@@ -66,7 +66,7 @@ struct diff_event {
     uint32_t again;                    /* A mark repeats it this many events later. 0: none does. */
     uint16_t node, peer, trigger_peer; /* in diff_run.node */
     uint8_t kind, type, flags, trigger_type;
-    bool is_inferred; /* Only the node's next message showed it, so a run may lack it by chance. */
+    bool is_inferred; /* Only a later message or sample showed it, so a run may lack it by chance. */
 };
 
 /* What the model does not keep of a node's present life. */
@@ -109,6 +109,7 @@ struct diff_run {
     uint64_t facts, messages;
     uint64_t probes;     /* a hash of the guessed or the user's probe file */
     uint32_t kinds;      /* a bit for each kind of event that it has */
+    bool shows_logs;     /* by files, marks or probes */
     bool has_contents;   /* of entries */
     bool has_all_facts;  /* The caller sets this for twins that probes have read alike. */
     bool has_long_names; /* The caller sets this for JSON. */

@@ -518,6 +518,21 @@ static void logs_that_only_messages_show(void **unused)
     end(&d, &run[0], &run[1]);
 }
 
+static void members_are_no_entry(void **unused)
+{
+    struct cluster run[2];
+    struct diff d;
+    (void)unused;
+    for (int i = 0; i < 2; i++) {
+        cluster_init(&run[i], numbers);
+        story(&run[i], 2, 1, "x=A");
+    }
+    tell_as(&run[1], 1, (struct raft_fact){RAFT_FACT_CONFIGURATION, .index = 2, .text = "2 3"}, "probe");
+    compare(&d, &run[0], &run[1], &twins);
+    assert_first(&d, NULL, "has the configuration of index 2: \"2 3\"");
+    end(&d, &run[0], &run[1]);
+}
+
 static void what_one_guess_lacks(void **unused)
 {
     struct cluster a, b;
@@ -596,6 +611,7 @@ int main(void)
         cmocka_unit_test(etcd_request_ids_are_no_difference), cmocka_unit_test(late_is_not_different), cmocka_unit_test(both_ways),
         cmocka_unit_test(in_vain), cmocka_unit_test(a_vote_among_refusals), cmocka_unit_test(sent_by_nobody), cmocka_unit_test(an_older_configuration),
         cmocka_unit_test(logs_that_only_messages_show),
+        cmocka_unit_test(members_are_no_entry),
         cmocka_unit_test(what_one_guess_lacks),
         cmocka_unit_test(builds_with_other_names),
         cmocka_unit_test(what_cannot_be_compared),
