@@ -13,7 +13,9 @@ static struct diff_event *message_emit(const struct gather *at, enum diff_kind k
     if (!gather_update(at, is_sent ? TOPIC_SENT : TOPIC_RECEIVED, peer, map_key(meaning, sizeof meaning)))
         return NULL;
 
-    struct diff_event *event = gather_emit(at, kind, m->term, m->prev_index);
+    /* The index that a result repeats from its request depends on batching. */
+    struct diff_event *event =
+        gather_emit(at, kind, m->term, m->type == RAFT_APPEND_ENTRIES_RESULT ? 0 : m->prev_index);
     flags |= (is_sent ? DIFF_SENT : 0) | (m->success ? DIFF_SUCCESS : 0) | (m->pre_vote ? DIFF_PRE_VOTE : 0);
     event->flags = (uint8_t)flags;
     event->type = (uint8_t)m->type;

@@ -173,6 +173,10 @@ struct diff_event *gather_emit(const struct gather *at, enum diff_kind kind, uin
     event->sequence = at->fact->sequence;
     event->order = r->facts;
     event->step = kind != DIFF_EXIT && steps_owner(r->steps) ? steps_owner(r->steps)->order : 0;
+    if (kind == DIFF_SNAPSHOT)
+        at->node->life.snapshot_step = event->step;
+    if (at->fact->kind == RAFT_FACT_REWRITTEN && at->fact->index == at->node->base) /* It completes that step. */
+        event->step = at->node->life.snapshot_step;
     event->time = (uint32_t)MIN((MAX(at->fact->time, r->begin) - r->begin) / TICK, UINT32_MAX);
     return event;
 }

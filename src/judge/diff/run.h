@@ -75,6 +75,7 @@ struct diff_life {
     struct pages latest;    /* for gather_update */
     bool has_process_start; /* That counts as the start which a probe reports next. */
     bool has_loaded, has_acted;
+    uint64_t snapshot_step;
     uint64_t loaded_hash, loaded_last;
     uint64_t leader_term, offered; /* the latest leader, and the last index that its messages brought or named */
     uint64_t cut; /* 1 + the index of a truncation that a mark has reported, and the file has yet to show */
