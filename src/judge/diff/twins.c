@@ -118,6 +118,14 @@ static void receipt_traits_add(struct search *s, const struct raft_step *step, u
         trait_add(s, TWINS_FIRM, KEY(answer, step->after.term, step->after.role), situation, &step->end);
 }
 
+/* Without a message, timing and batching decide most changes, but not what a node loads or commits. */
+static void change_traits_add(struct search *s, const struct raft_step *step, uint64_t change)
+{
+    trait_add(s, TWINS_ORDER, change, NULL, &step->end);
+    if (step->kind == STEP_START || step->after.commit != step->before.commit)
+        trait_add(s, TWINS_NEWS, change, NULL, &step->end);
+}
+
 static void traits_add(struct search *s, const struct raft_step *step)
 {
     const uint64_t before = state_key(&step->before), after = state_key(&step->after);
@@ -133,10 +141,8 @@ static void traits_add(struct search *s, const struct raft_step *step)
     }
     if (is_compared(&step->received))
         receipt_traits_add(s, step, answer, KEY(after, step->refused, step->missing));
-    else if (step->kind == STEP_START)
-        trait_add(s, TWINS_NEWS, after, NULL, &step->at); /* from its disk */
     else if (before != after)
-        trait_add(s, TWINS_ORDER, KEY(before, after), NULL, &step->end);
+        change_traits_add(s, step, KEY(before, after));
 }
 
 /* ---- reading ---- */
@@ -168,7 +174,8 @@ static void step_add(void *context, const struct raft_step *step)
                        (struct choice){s->reading, s->number, diff_event(d, s->reading, item)->order});
     /* Only the lanes can leave out a kind or a field. */
     const bool is_narrowed = d->options.ignored || d->options.fields || d->options.nodes;
-    if (!is_narrowed && !d->run[0]->messages == !d->run[1]->messages)
+    const bool are_read_alike = d->run[0]->probes == d->run[1]->probes || !d->run[0]->messages == !d->run[1]->messages;
+    if (!is_narrowed && are_read_alike)
         traits_add(s, step);
 }
 

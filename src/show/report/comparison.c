@@ -88,7 +88,9 @@ static bool differ_in_first_timeout(const struct comparison *c)
 {
     const struct twins *t = &c->twins;
     const struct raft_step *step = &t->step[t->side];
-    if (!t->grade || step->kind != STEP_TIMER || (t->is_paired && t->step[!t->side].kind == STEP_TIMER))
+    const struct raft_step *other = &t->step[!t->side];
+    const bool both_time_out = t->is_paired && (other->kind == STEP_TIMER || other->after.role != other->before.role);
+    if (!t->grade || step->kind != STEP_TIMER || both_time_out)
         return false;
     const struct diff_event *leader = first_leader_find(&c->side[t->side].events);
     return leader && step->at.order <= leader->step && first_leader_find(&c->side[!t->side].events);
