@@ -1,6 +1,5 @@
 #include "diff/diff.h"
 
-#include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -347,82 +346,39 @@ bool diff_event_is_wanted(const struct diff *d, const struct diff_run *r, const 
 
 #define LANE_RANGES_MOST 4000000
 
-/* How many items an event makes, of those that are left to its lane for ranges. */
-static uint64_t steps_of(const struct diff_event *event, uint64_t *left)
+/* Advances next[] of each node's each lane by its items, and writes them there unless `item` is NULL. */
+static void items_place(const struct diff *d, int side, uint64_t *next, struct diff_item *item)
 {
-    uint64_t steps = is_range(event) ? event->last - event->index + 1 : 1;
-    if (!steps || steps > RANGE_MOST || steps > *left)
-        return 1;
-    *left -= steps;
-    return steps;
-}
-
-/* The items of a run by node and lane, in their order. */
-struct sorted {
-    uint64_t *next; /* of each node's each lane: where its items begin; while they are filled in: where the next one goes */
-    uint64_t *left; /* for ranges */
-};
-
-static void sorted_init(struct sorted *s, size_t places)
-{
-    s->next = xcalloc(places + 1, sizeof *s->next);
-    s->left = xcalloc(places, sizeof *s->left);
-    for (size_t i = 0; i < places; i++)
-        s->left[i] = LANE_RANGES_MOST;
-}
-
-static void sorted_fini(struct sorted *s)
-{
-    free(s->next);
-    free(s->left);
-}
-
-/* Every event once, in its order. */
-static void items_visit(const struct diff *d, int side, struct sorted *s,
-                        void (*fn)(const struct diff *d, int side, uint64_t *next, uint32_t event, uint64_t steps))
-{
-    struct diff_run *r = d->run[side];
-    for (size_t i = 0; i < r->events; i++) {
+    const struct diff_run *r = d->run[side];
+    uint64_t *used = xcalloc(r->nodes * LANES, sizeof *used);
+    for (uint32_t i = 0; i < r->events; i++) {
         const struct diff_event *event = &r->event[i];
         if (i % DIFF_STRIDE == 0)
             side_drop(d, side);
         if (!diff_event_is_wanted(d, r, event))
             continue;
-        size_t place = event->node * LANES + lane_of(d, side, event);
-        fn(d, side, &s->next[place], (uint32_t)i, steps_of(event, &s->left[place]));
+        const size_t place = event->node * LANES + lane_of(d, side, event);
+        const bool is_expanded = is_range(event) && event->last - event->index < RANGE_MOST && used[place] < LANE_RANGES_MOST;
+        const uint64_t steps = is_expanded ? event->last - event->index + 1 : 1;
+        for (uint32_t step = 0; item && step < steps; step++)
+            item[next[place] + step] = (struct diff_item){diff_meaning_of(d, side, event, step), i, step};
+        next[place] += steps;
+        used[place] += steps;
     }
+    free(used);
 }
 
-static void item_count(const struct diff *d, int side, uint64_t *next, uint32_t event, uint64_t steps)
+/* Counts the items and then writes them, so that each lane is in one piece. Returns where each lane ends. */
+static uint64_t *items_make(struct diff *d, int side)
 {
-    (void)d, (void)side, (void)event;
-    *next += steps;
-}
-
-static void item_fill(const struct diff *d, int side, uint64_t *next, uint32_t event, uint64_t steps)
-{
-    struct diff_item *item = (struct diff_item *)d->items[side].base + *next;
-    const struct diff_event *e = &d->run[side]->event[event];
-    for (uint32_t step = 0; step < steps; step++)
-        item[step] = (struct diff_item){diff_meaning_of(d, side, e, step), event, step};
-    *next += steps;
-}
-
-/* Counted, then filled in: each lane in one piece. Afterwards next[] is where the lane ends. */
-static void items_make(struct diff *d, int side, struct sorted *s)
-{
-    size_t places = d->run[side]->nodes * LANES;
-    uint64_t total = 0;
-    sorted_init(s, places);
-    items_visit(d, side, s, item_count);
-    for (size_t i = 0; i < places; i++) {
-        uint64_t count = s->next[i];
-        s->next[i] = total;
-        total += count;
-        s->left[i] = LANE_RANGES_MOST;
-    }
-    spill_reserve(&d->items[side], (total + 1) * sizeof(struct diff_item));
-    items_visit(d, side, s, item_fill);
+    const size_t places = d->run[side]->nodes * LANES;
+    uint64_t *next = xcalloc(places + 1, sizeof *next);
+    items_place(d, side, next + 1, NULL);
+    for (size_t i = 0; i < places; i++)
+        next[i + 1] += next[i];
+    spill_reserve(&d->items[side], (next[places] + 1) * sizeof(struct diff_item));
+    items_place(d, side, next, d->items[side].base);
+    return next;
 }
 
 static void gap_add(struct diff *d, struct diff_lane *lane, size_t x, size_t y, size_t end_x, size_t end_y)
@@ -483,54 +439,25 @@ static bool matters_alone(const struct diff *d, int side, const struct diff_even
            (event->kind == DIFF_CANDIDATE && part_of(d, side, event) == PART_CHOSEN);
 }
 
-/* The items of a lane that matter by themselves. */
-struct weighty {
-    uint64_t *hash;
-    uint32_t *event;
-    size_t count;
-};
-
-static void weighty_take(const struct diff *d, const struct diff_lane *lane, int side, struct weighty *w)
-{
-    const struct diff_list *list = &lane->list[side];
-    w->hash = xcalloc(list->count, sizeof *w->hash);
-    w->event = xcalloc(list->count, sizeof *w->event);
-    for (size_t i = 0; i < list->count; i++) {
-        if (!matters_alone(d, side, diff_event(d, side, &list->item[i])))
-            continue;
-        w->hash[w->count] = list->item[i].hash;
-        w->event[w->count++] = list->item[i].event;
-    }
-}
-
-static void moved_mark(struct diff *d, const struct weighty w[2], const size_t *match)
-{
-    for (size_t i = 0; i < w[0].count; i++) {
-        if (match[i] == ALIGN_NONE)
-            continue;
-        uint8_t *a = &d->matched[0][w[0].event[i]], *b = &d->matched[1][w[1].event[match[i]]];
-        if (!*a && !*b)
-            *a = *b = DIFF_MOVED;
-    }
-}
-
-/* A vote before or after a campaign in vain: who stands alone counts through terms by its timer, and what matters comes in between
- * by chance. Aligned without all that, it is where it was. */
+/* A node that hears from nobody counts through terms by its timer, and a vote comes in between by chance. These events
+ * name their terms, so their order says nothing more. */
 static void lane_moved(struct diff *d, const struct diff_lane *lane)
 {
-    struct weighty w[2] = {{.count = 0}, {.count = 0}};
-    if (!lane->gaps || lane->list[0].count > ELECTIONS_MOST || lane->list[1].count > ELECTIONS_MOST)
-        return;
-    weighty_take(d, lane, 0, &w[0]);
-    weighty_take(d, lane, 1, &w[1]);
-    size_t *match = xcalloc(w[0].count, sizeof *match);
-    align(w[0].hash, w[0].count, w[1].hash, w[1].count, match);
-    moved_mark(d, w, match);
-    free(match);
+    struct map unmatched = {0}; /* A's marks, by the hash of their items */
     for (int side = 0; side < 2; side++) {
-        free(w[side].hash);
-        free(w[side].event);
+        for (size_t i = 0; i < lane->list[side].count && i < ELECTIONS_MOST; i++) {
+            const struct diff_item *item = &lane->list[side].item[i];
+            uint8_t *mark = &d->matched[side][item->event];
+            if (*mark || !matters_alone(d, side, diff_event(d, side, item)))
+                continue;
+            uint8_t *in_a = map_remove(&unmatched, item->hash);
+            if (!side)
+                map_put(&unmatched, item->hash, mark);
+            else if (in_a)
+                *in_a = *mark = DIFF_MOVED;
+        }
     }
+    map_fini(&unmatched);
 }
 
 static void lane_title(const struct diff *d, struct diff_lane *lane, size_t number)
@@ -551,21 +478,21 @@ static void lane_title(const struct diff *d, struct diff_lane *lane, size_t numb
 }
 
 /* The items of one lane. */
-static struct diff_list list_of(const struct diff *d, int side, const struct sorted *s, size_t node, size_t number)
+static struct diff_list list_of(const struct diff *d, int side, const uint64_t *end, size_t node, size_t number)
 {
     if (node == ALIGN_NONE)
         return (struct diff_list){NULL, 0};
     size_t place = node * LANES + number;
-    uint64_t begin = place ? s->next[place - 1] : 0;
-    return (struct diff_list){(struct diff_item *)d->items[side].base + begin, s->next[place] - begin};
+    uint64_t begin = place ? end[place - 1] : 0;
+    return (struct diff_list){(struct diff_item *)d->items[side].base + begin, end[place] - begin};
 }
 
 /* Lane `number` of node `a` against that of node `b`; kept if they differ. */
-static void lane_compare(struct diff *d, const struct sorted *sorted, size_t a, size_t b, size_t number)
+static void lane_compare(struct diff *d, uint64_t *const end[2], size_t a, size_t b, size_t number)
 {
     struct diff_lane lane = {.node = {a, b}};
     for (int side = 0; side < 2; side++)
-        lane.list[side] = list_of(d, side, &sorted[side], lane.node[side], number);
+        lane.list[side] = list_of(d, side, end[side], lane.node[side], number);
     lane_align(d, &lane);
     if (!d->options.are_twins && (number == LANE_ELECTION || number == LANE_TERM))
         lane_moved(d, &lane);
@@ -575,45 +502,19 @@ static void lane_compare(struct diff *d, const struct sorted *sorted, size_t a, 
     *ARRAY_ADD(d->lane, d->lanes) = lane;
 }
 
-struct making {
-    struct diff *diff;
-    struct sorted *sorted;
-};
-
-static void *other_side(void *context)
-{
-    struct making *m = context;
-    items_make(m->diff, 1, m->sorted);
-    return NULL;
-}
-
-/* The runs have nothing to do with each other yet: each has its thread. */
-static void both_make(struct diff *d, struct sorted sorted[2])
-{
-    struct making other = {d, &sorted[1]};
-    pthread_t thread;
-    bool apart = pthread_create(&thread, NULL, other_side, &other) == 0;
-    items_make(d, 0, &sorted[0]);
-    if (apart)
-        pthread_join(thread, NULL);
-    else
-        other_side(&other);
-}
-
 static void lanes_compare(struct diff *d)
 {
-    struct sorted sorted[2] = {0};
-    both_make(d, sorted);
+    uint64_t *const end[2] = {items_make(d, 0), items_make(d, 1)};
     for (size_t node = 0; node < d->run[0]->nodes + d->run[1]->nodes; node++) {
         size_t a = node < d->run[0]->nodes ? node : ALIGN_NONE;
         size_t b = a == ALIGN_NONE ? node - d->run[0]->nodes : d->pair[a];
         if (a == ALIGN_NONE && d->back[b] != ALIGN_NONE)
             continue;
         for (size_t lane = 0; lane < LANES; lane++)
-            lane_compare(d, sorted, a, b, lane);
+            lane_compare(d, end, a, b, lane);
     }
-    sorted_fini(&sorted[0]);
-    sorted_fini(&sorted[1]);
+    free(end[0]);
+    free(end[1]);
 }
 
 /* --- ranks: how many matched events come before one. Comparable between the runs --- */
@@ -769,7 +670,6 @@ void diff_fini(struct diff *d)
         spill_fini(&d->marks[side]);
         spill_fini(&d->ranks[side]);
         free(d->terms[side].term);
-        free(d->terms[side].label);
     }
     *d = (struct diff){.lanes = 0};
 }

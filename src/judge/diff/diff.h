@@ -81,7 +81,7 @@ struct diff {
     struct diff_options options;
     size_t *pair;             /* node of a: its counterpart in b, or ALIGN_NONE */
     size_t *back;             /* the reverse */
-    struct diff_terms { uint64_t *term, *label; size_t count; } terms[2];
+    struct diff_terms { uint64_t *term; size_t count; } terms[2];
     struct diff_lane *lane;   /* those with differences, by the order in which they begin */
     size_t lanes;
     uint8_t *matched[2];      /* by event, in `marks`: enum diff_match */

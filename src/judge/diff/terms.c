@@ -59,12 +59,11 @@ static size_t terms_common(const struct led *a, size_t n, const struct led *b, s
 static void terms_set(struct diff_terms *t, const struct led *led, size_t count)
 {
     t->term = xcalloc(count, sizeof *t->term);
-    t->label = xcalloc(count, sizeof *t->label);
     for (size_t i = 0; i < count; i++)
         t->term[i] = led[i].term;
 }
 
-/* Both sides keep the terms that were matched, with the same label. */
+/* Both sides keep the terms that were matched. A's term is the label of both. */
 static void terms_label(struct diff *d, const size_t *match, size_t n)
 {
     struct diff_terms *a = &d->terms[0], *b = &d->terms[1];
@@ -75,7 +74,6 @@ static void terms_label(struct diff *d, const size_t *match, size_t n)
             continue;
         a->term[kept] = a->term[i];
         b->term[kept] = b->term[j];
-        a->label[kept] = b->label[kept] = a->term[i];
         kept++;
     }
     a->count = b->count = kept;
@@ -114,5 +112,5 @@ uint64_t diff_term_label(const struct diff *d, int side, uint64_t term)
 {
     const struct diff_terms *t = &d->terms[side];
     size_t count = COUNT_BEFORE(i, t->count, t->term[i] <= term);
-    return count ? t->label[count - 1] + ((term - t->term[count - 1]) << 32) : term;
+    return count ? d->terms[0].term[count - 1] + ((term - t->term[count - 1]) << 32) : term;
 }
