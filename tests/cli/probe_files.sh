@@ -79,7 +79,7 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     expect 0 "$drd" blame hashicorp.drd 4
     grep -q 'acknowledged .* [abc] to [abc] in term 2; received' out || wrong "blame pairs no message"
     expect 1 "$drd" diff etcd.drd forgets.drd
-    grep -q '^FIRST  *n2, elections' out || wrong "diff does not name the node that voted"
+    grep -q '^FIRST  B n2@.* starts as follower' out || wrong "diff does not name the restart that lost the vote"
     expect 0 "$drd" log etcd.drd
     step=$(awk '/^n2@.* gets RequestVote for term . from n1; votes for n1/ { print $1; exit }' out)
     expect 0 "$drd" show --json --frames "etcd.drd@$step"
