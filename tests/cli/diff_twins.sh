@@ -44,7 +44,7 @@ twin slow 0
 has 'B takes some steps up to 150 ms later than A'
 no_step
 twin exit 1
-has 'B exited with status 3.* no difference in .* before B ended'
+has 'B exited with status 3.* no difference in .* before B ended.* Only A goes on: n1@[0-9]* appends'
 no_step
 twin leader 1
 has 'may differ by chance.* n1 leads term 2, commits 1-3 .* n2 leads term 2, commits 1-3'
@@ -64,7 +64,8 @@ scene() {
 }
 
 scene T22b 'refuses' 'grants it'
-scene T14d 'snapshot 2' 'starts as follower, term 2'
+scene T14d 'has a snapshot up to 2' 'has a snapshot up to 2'
+has 'detail replaces its log with a log that ends at index 2'
 scene T10b 'from n1; acks 2' 'deletes its log after 2; acks 2'
 scene T05b 'acks 2' 'acks 2'
 has 'detail acknowledges to n1 up to index 2 before syncing'

@@ -23,7 +23,7 @@ struct trait {
 
 struct place {
     uint64_t time, order;
-    uint64_t node, input; /* keys; the second is 0 without a message */
+    uint64_t node, input; /* keys; the second has the state and the message, or else the kinds of change, or is 0 */
     const struct diff_item *item;
     bool is_delivery; /* of a message whose sending was seen */
     uint32_t mate;    /* the other twin's step that first has the same situation */
@@ -165,8 +165,8 @@ static void step_add(void *context, const struct raft_step *step)
         return;
 
     const struct diff_item *item = map_get(&side->items, step->at.order);
-    const uint64_t input =
-        step->received.type ? KEY(state_key(&step->before), message_key(s, step, &step->received)) : 0;
+    const uint64_t cause = step->received.type ? message_key(s, step, &step->received) : step->changes;
+    const uint64_t input = cause ? KEY(state_key(&step->before), cause) : 0;
     *ARRAY_ADD(side->place, side->places) = (struct place){
         step->at.time, step->at.order, node_key(s, step->node), input, item, .is_delivery = step->sender >= 0};
     if (item)
@@ -327,7 +327,7 @@ static uint32_t counterpart_find(const struct search *s, struct choice c, struct
     }
     instead = own->mate ?: instead;
     t->is_paired = instead != 0;
-    t->has_same_input = own->input && own->input == other->place[instead].input;
+    t->has_same_input = t->step[c.side].received.type && own->input == other->place[instead].input;
     t->item[c.side] = own->item;
     t->item[!c.side] = other->place[instead].item;
     return instead ?: next;

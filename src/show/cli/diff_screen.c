@@ -241,7 +241,8 @@ static void foot_print(const struct diff_screen *s, FILE *out)
     const struct comparison *c = s->comparison;
     const int worse = comparison_worse_side(c);
     struct bisection b = diff_screen_bisection(s);
-    sentence_print(s, "", comparison_caution_text(c), out);
+    sentence_print(s, "", comparison_timing_text(c), out);
+    sentence_print(s, "", comparison_unread_text(c), out);
     if (comparison_has_step(c))
         rules_print(s, out);
     if (comparison_has_step(c) || worse >= 0 || b.command)

@@ -121,6 +121,7 @@ bool comparison_make(struct comparison *c, struct diff_options options, struct d
         return true;
     }
     diff_init(&c->diff, a, b, &options);
+    c->unread = c->diff.options.ignored & ~options.ignored & (a->kinds | b->kinds);
     return !options.are_twins || twins_find(c, e);
 }
 

@@ -25,6 +25,7 @@ struct comparison {
     char problem_words[300];
     struct diff diff; /* empty if there is a problem */
 
+    uint32_t unread; /* bits of the kinds of events that were left out, since DRD reads them in only one run */
     struct twins twins;
     bool differ_by_chance; /* They are no twins, or a shift in timing explains their first step. */
     int ended_first;       /* Twins agree until this side fails or ends, and have no first step; -1: not so. */
@@ -54,7 +55,8 @@ char *comparison_plan_text(const struct comparison *c, int side);
 char *comparison_input_text(const struct comparison *c, size_t index);
 char *comparison_raft_text(const struct comparison *c);
 char *comparison_event_text(const struct comparison *c, int side); /* of twins.item */
-char *comparison_caution_text(const struct comparison *c);
+char *comparison_unread_text(const struct comparison *c);
+char *comparison_timing_text(const struct comparison *c);
 bool comparison_steps_read_alike(const struct comparison *c); /* They differ in what their words leave out. */
 
 #endif

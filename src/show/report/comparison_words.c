@@ -195,11 +195,19 @@ char *comparison_raft_text(const struct comparison *c)
     return c->diff.first.any ? NULL : xstrdup("Their Raft events have no difference that matters.");
 }
 
-static char *timing_text(const struct comparison *c)
+char *comparison_timing_text(const struct comparison *c)
 {
     const struct twins *t = &c->twins;
     const struct raft_step *step = &t->step[t->side];
     char time[TEXT_MAX];
+    if (c->differ_by_chance)
+        return NULL;
+    if (c->ended_first == !t->side) {
+        const struct step_names *n = &c->side[t->side].names;
+        char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
+        return xasprintf("Only %c goes on: %s %s", 'A' + t->side, step_name(n, step->node, &step->at, name),
+                         step_text(n, step, text));
+    }
     if (!comparison_has_step(c))
         return t->delay
                    ? xasprintf("B takes some steps up to %s %s than A.",
@@ -213,7 +221,21 @@ static char *timing_text(const struct comparison *c)
     return NULL;
 }
 
-char *comparison_caution_text(const struct comparison *c)
+static char *kinds_text(uint32_t kinds)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    fputs("These kinds of events were read in only one run, and not compared:", out);
+    for (int i = 0; i < DIFF_KINDS; i++) {
+        if (kinds >> i & 1)
+            fprintf(out, " %s%c", diff_kind_names[i], kinds >> (i + 1) ? ',' : '.');
+    }
+    fclose(out);
+    return text;
+}
+
+char *comparison_unread_text(const struct comparison *c)
 {
     const bool has_messages[2] = {c->side[0].events.messages != 0, c->side[1].events.messages != 0};
     if (c->problem || has_only_idle_nodes(c))
@@ -221,13 +243,16 @@ char *comparison_caution_text(const struct comparison *c)
     if (has_messages[0] != has_messages[1])
         return xasprintf("DRD saw no messages in %c, so some differences may be only in what it saw.",
                          'A' + has_messages[0]);
+    if (c->unread)
+        return kinds_text(c->unread);
     if (c->differ_by_chance)
         return NULL;
-    char *timing = timing_text(c);
-    if (has_messages[0])
-        return timing;
-    char *text =
-        xasprintf("DRD saw no messages, so it compared only changes of state.%s%s", timing ? " " : "", timing ?: "");
-    free(timing);
-    return text;
+    if (!has_messages[0])
+        return xstrdup("DRD saw no messages, so it compared only changes of state.");
+
+    /* A missing apply shows only in what the test does next. */
+    const bool has_applies = (c->side[0].events.kinds | c->side[1].events.kinds) >> DIFF_APPLY & 1;
+    return c->ends_differ && !has_applies && !c->twins.is_paired
+               ? xstrdup("DRD saw no applies, so they may differ earlier.")
+               : NULL;
 }

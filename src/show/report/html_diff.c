@@ -60,7 +60,8 @@ void report_apart(const struct report *r, FILE *out)
     put_sentence(comparison_raft_text(c), out);
     for (int side = 0; side < 2 && comparison_has_step(c); side++)
         put_step(r, side, out);
-    put_sentence(comparison_caution_text(c), out);
+    put_sentence(comparison_timing_text(c), out);
+    put_sentence(comparison_unread_text(c), out);
     fputs("</section>\n", out);
 }
 
