@@ -257,6 +257,8 @@ static void commit_see(const struct gather *at, uint64_t index)
 static void apply_see(const struct gather *at)
 {
     const struct raft_fact *f = at->fact;
+    if (at->after.commit > at->before.commit && !at->run->reports_commits) /* No later message shows it as new. */
+        commit_see(at, at->after.commit);
     const bool shows_state = !f->term && f->entry.digest;
     if (shows_state && gather_update(at, TOPIC_STATE, 0, map_pair_key(f->index, f->entry.digest))) {
         struct diff_event *state = gather_emit(at, DIFF_APPLY, 0, f->index);

@@ -292,7 +292,10 @@ static struct choice step_choose(const struct search *s, struct twins *t)
     const struct choice firm = first_find(s, TWINS_FIRM);
     const bool is_arrival =
         place_of(s, any)->is_delivery && !place_of(s, any)->mate && any.order == place_of(s, any)->order;
-    const bool is_in_step = news.step && !is_arrival && place_of(s, news)->rank <= place_of(s, moment_of(s, any))->rank;
+    const bool has_drifted = llabs((int64_t)(other_time(s, news) - place_of(s, news)->time)) >= AT_ONCE_NS;
+    const bool is_mistimed = has_drifted && place_of(s, news)->grade == TWINS_NEWS && !place_of(s, news)->is_delivery;
+    const bool is_in_step =
+        news.step && !is_arrival && !is_mistimed && place_of(s, news)->rank <= place_of(s, moment_of(s, any))->rank;
     if (!is_in_step && !firm.step) {
         t->grade = any.step ? TWINS_ORDER : TWINS_EQUAL;
         return any;
@@ -317,7 +320,7 @@ static uint32_t counterpart_find(const struct search *s, struct choice c, struct
         if (p->node != own->node || p->time + AT_ONCE_NS < t->other_time)
             continue;
         const bool has_same_input = own->input && p->input == own->input;
-        const bool is_news = p->rank == own->rank && p->grade > TWINS_ORDER;
+        const bool is_news = p->rank == own->rank && p->grade >= (p->is_delivery ? TWINS_NEWS : TWINS_ORDER);
         if (p->time <= t->other_time + AT_ONCE_NS && (has_same_input || is_news)) {
             const bool is_better = !instead || (has_same_input && is_news && !other->place[instead].grade);
             instead = is_better ? i : instead;

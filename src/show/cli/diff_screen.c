@@ -120,7 +120,7 @@ static void step_print(const struct diff_screen *s, int side, FILE *out)
     char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
     const uint64_t ms = compared_run_since(r, step->at.time) / 1000000;
     char *row = xasprintf(
-        "%s%s  %" PRIu64 ".%03" PRIu64 " s  %s", side == t->side || t->is_paired ? "" : "no such step; the next is ",
+        "%s%s  %" PRIu64 ".%03" PRIu64 " s  %s", side == t->side || t->is_paired ? "" : "no such step; the nearest is ",
         step_name(&r->names, step->node, &step->at, name), ms / 1000, ms % 1000, step_text(&r->names, step, text));
     wrapped_print(row, STEP_INDENT, STEP_INDENT + DIFF_SCREEN_GAP, out);
     free(row);

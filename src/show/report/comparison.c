@@ -74,11 +74,15 @@ static int first_end_find(const struct comparison *c)
     return -1;
 }
 
-static const struct diff_event *first_leader_find(const struct diff_run *r)
+static const struct diff_event *first_candidacy_find(const struct diff_run *r)
 {
     for (size_t i = 0; i < r->events; i++) {
-        if (r->event[i].kind == DIFF_LEADER)
-            return &r->event[i];
+        const struct diff_event *event = &r->event[i];
+        const bool asks = event->kind == DIFF_MESSAGE && event->type == RAFT_REQUEST_VOTE;
+        if (asks || event->kind == DIFF_CANDIDATE)
+            return event;
+        if (event->kind == DIFF_LEADER) /* It was alone, or its election was not seen. */
+            break;
     }
     return NULL;
 }
@@ -87,13 +91,11 @@ static const struct diff_event *first_leader_find(const struct diff_run *r)
 static bool differ_in_first_timeout(const struct comparison *c)
 {
     const struct twins *t = &c->twins;
-    const struct raft_step *step = &t->step[t->side];
-    const struct raft_step *other = &t->step[!t->side];
-    const bool both_time_out = t->is_paired && (other->kind == STEP_TIMER || other->after.role != other->before.role);
-    if (!t->grade || step->kind != STEP_TIMER || both_time_out)
+    const struct diff_event *first[2] = {first_candidacy_find(&c->side[0].events),
+                                         first_candidacy_find(&c->side[1].events)};
+    if (!t->grade || !first[0] || !first[1])
         return false;
-    const struct diff_event *leader = first_leader_find(&c->side[t->side].events);
-    return leader && step->at.order <= leader->step && first_leader_find(&c->side[!t->side].events);
+    return c->diff.pair[first[0]->node] != first[1]->node && first[t->side]->step <= t->step[t->side].at.order;
 }
 
 static bool twins_find(struct comparison *c, struct drd_error *e)

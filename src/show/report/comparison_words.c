@@ -34,6 +34,9 @@ char *comparison_rule_text(const struct comparison *c, int side)
     if (!b)
         return NULL;
     const struct sentence renamed = verdict_short_sentence(&c->side[side].conclusion->verdict, &b->says);
+    const struct raft_break *first = compared_run_break(&c->side[0]);
+    if (side && first && first->class == b->class && first->likely == b->likely)
+        return xasprintf("B %sbreaks that rule too.", b->likely ? "likely " : "");
     char says[SENTENCE_MAX];
     return xasprintf("%c %sbreaks a rule of Raft [%s]: %s", 'A' + side, b->likely ? "likely " : "",
                      raft_classes[b->class].id, sentence_text(&renamed, says, sizeof says));
