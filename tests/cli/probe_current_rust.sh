@@ -7,7 +7,9 @@ sources=$(cd "$(dirname "$0")/../nodes/current" && pwd)
 [ -x /usr/bin/protoc ] || { echo "no protoc: see tests/lib/packages.sh" && exit 77; }
 minor=$(cargo --version 2>/dev/null | cut -d . -f 2)
 [ "${minor:-0}" -ge 85 ] || { echo "needs Rust 1.85 or later" && exit 77; }
-export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$1/cargo}"
+# Checkouts share the compiled libraries, as they share Go's cache. Each run still looks for the latest versions.
+export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/drd-tests/cargo}"
+mkdir -p "$CARGO_TARGET_DIR"
 . "$(dirname "$0")/lib.sh"
 shift 2
 
@@ -28,8 +30,9 @@ emptied_follower_check() {
 for library in ${*:-raft-rs openraft openraft-0.10}; do
     cp -r "$sources/$library" .
     cargo fetch --manifest-path "$library/Cargo.toml" >out 2>&1 || { echo "cannot download $library" && exit 77; }
-    expect 0 cargo build --offline --manifest-path "$library/Cargo.toml"
-    cp "$CARGO_TARGET_DIR/debug/node" "$library/"
+    # All these programs are called node, and another checkout may be building one.
+    expect 0 flock "$CARGO_TARGET_DIR" sh -c \
+        'touch "$0/main.rs" && cargo build --offline --manifest-path "$0/Cargo.toml" && cp "$CARGO_TARGET_DIR/debug/node" "$0/"' "$library"
     expect 0 "$drd" simulate -o "$library.drd" -- "$library/node"
     expect 0 "$drd" explain --json --no-passing --no-source "$library.drd"
     got=$(jq -r '[.verdict.status, .cause.class, .checked.nodes] | map(tostring) | join(" ")' out)

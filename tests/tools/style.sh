@@ -35,9 +35,10 @@ lint)
     sed 's/ -fno-tree-loop-distribute-patterns//g; s/ -Wno-maybe-uninitialized//g; s/ -mstringop-strategy=libcall//g' \
         "$build/compile_commands.json" >"$commands/compile_commands.json"
     headers=$(judged '*.h' | paste -sd'|') # checked wherever a checked file includes them
+    # Each start of the linter parses all commands, which takes as long as two files.
     judged '*.c' | while read -r file; do
         if grep -qF "/$file\"" "$commands/compile_commands.json"; then echo "$file"; fi
-    done | xargs -r -P"$(nproc)" -n8 clang-tidy-19 --quiet --header-filter="/($headers)\$" -p "$commands"
+    done | xargs -r -P"$(nproc)" -n64 clang-tidy-19 --quiet --header-filter="/($headers)\$" -p "$commands"
     ;;
 java)
     need javac
