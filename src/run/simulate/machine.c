@@ -390,7 +390,7 @@ static struct task *turn_choose(struct machine *m)
         struct task *ready = NULL;
         uint64_t count = 0;
         bool again = false;
-        for (struct task *t = m->tasks; t && !again; t = t->next) {
+        for (struct task *t = m->tasks; t; t = again ? NULL : t->next) { /* A signal may have freed the task. */
             if (t->state != TASK_WAITING || stays_asleep(m, t) || fault_is_paused(m, t->process))
                 continue;
             size_t done = t->done;
