@@ -6,7 +6,6 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -21,6 +20,7 @@
 #include "replay/manifest.h"
 #include "replay/replay.h"
 #include "trace/names.h"
+#include "trace/numbers.h"
 #include "trace/reader.h"
 #include "util/alloc.h"
 #include "util/json.h"
