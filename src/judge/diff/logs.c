@@ -109,12 +109,24 @@ static uint64_t highest(const struct diff_column *column, size_t columns)
     return last < INDEXES_MOST ? last : INDEXES_MOST;
 }
 
+static bool begins_empty_block(const struct diff_column *column, size_t columns, uint64_t index)
+{
+    bool is_empty = index % DIFF_BLOCK == 0;
+    for (size_t i = 0; i < columns && is_empty; i++)
+        is_empty = !pages_find(&column[i].run->node[column[i].node].log, index / DIFF_BLOCK);
+    return is_empty;
+}
+
 uint64_t diff_logs(const struct diff_column *column, size_t columns, size_t rows, size_t context,
                    const struct diff_style *style, FILE *out)
 {
     uint64_t last = highest(column, columns), differ = 0, until = 0, shown = 0;
     bool titled = false;
     for (uint64_t index = 1; index <= last; index++) {
+        if (index > until && begins_empty_block(column, columns, index)) {
+            index += DIFF_BLOCK - 1;
+            continue;
+        }
         for (size_t i = 0; i < columns && index % DIFF_ITEMS == 0; i++)
             diff_run_drop(column[i].run);
         if (!row_differs(column, columns, index)) {

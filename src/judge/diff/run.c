@@ -13,7 +13,6 @@
 
 #define STRANGERS_MOST 1024 /* Ids come from messages, which may be damaged. */
 #define RANDOM_PORTS 32768  /* Linux chooses ports from here on. */
-#define BLOCK 512           /* entries of a log in one page of memory */
 #define TICK 100000         /* ns */
 
 const char *const diff_kind_names[DIFF_KINDS] = {
@@ -219,21 +218,21 @@ void diff_run_event_name(const struct diff_run *r, const struct diff_event *of, 
 
 static struct diff_entry *block_entry(const struct diff_run *r, size_t block, uint64_t index)
 {
-    return (struct diff_entry *)r->logs.base + (block - 1) * BLOCK + index % BLOCK;
+    return (struct diff_entry *)r->logs.base + (block - 1) * DIFF_BLOCK + index % DIFF_BLOCK;
 }
 
 struct diff_entry *gather_entry(const struct gather *at, uint64_t index)
 {
-    size_t *block = pages_make(&at->node->log, index / BLOCK);
+    size_t *block = pages_make(&at->node->log, index / DIFF_BLOCK);
     if (!*block)
         *block = ++at->run->blocks;
-    spill_reserve(&at->run->logs, *block * BLOCK * sizeof(struct diff_entry));
+    spill_reserve(&at->run->logs, *block * DIFF_BLOCK * sizeof(struct diff_entry));
     return block_entry(at->run, *block, index);
 }
 
 const struct diff_event *diff_run_entry(struct diff_run *r, size_t node, uint64_t index)
 {
-    const size_t *block = index <= r->node[node].last ? pages_find(&r->node[node].log, index / BLOCK) : NULL;
+    const size_t *block = index <= r->node[node].last ? pages_find(&r->node[node].log, index / DIFF_BLOCK) : NULL;
     const uint32_t event = block && *block ? block_entry(r, *block, index)->event : 0;
     return event ? &r->event[event - 1] : NULL;
 }

@@ -48,6 +48,7 @@ enum diff_flag {
 };
 
 #define DIFF_NO_PEER UINT16_MAX
+#define DIFF_BLOCK 512    /* entries of a log that are stored together */
 #define DIFF_STRIDE 32768 /* events or indexes to go through before diff_run_drop */
 #define DIFF_RANDOM_ID 8  /* characters of a UUID, or of a hash */
 #define DIFF_STATE 's'    /* the type of an apply that only reports a digest, and of a recovered snapshot */
