@@ -22,7 +22,7 @@
 #define TICK_NS 100000 /* of diff_event.time */
 
 /* A column that is too long loses chapters of the later kinds first. */
-enum chapter_kind { CHAPTER_RULE, CHAPTER_VIOLATION, CHAPTER_LEADER, CHAPTER_INCIDENT };
+enum chapter_kind { CHAPTER_RULE, CHAPTER_LEADER, CHAPTER_INCIDENT };
 
 struct chapter {
     enum chapter_kind kind;
@@ -213,25 +213,6 @@ static void rule_add(struct story *s, const struct step_view *view)
                 has_line ? xasprintf("^ %s, %s:%u", id, text_base_name(f->file), f->line) : xasprintf("^ %s", id));
 }
 
-static void violation_add(struct story *s)
-{
-    const struct verdict *v = &s->run->conclusion->verdict;
-    const struct raft_finding *f = v->finding;
-    if (!f)
-        return;
-
-    uint64_t time = 0;
-    for (const struct raft_side *side = f->side; side < f->side + f->sides; side++) {
-        for (size_t i = 0; i < side->witnesses; i++) {
-            const uint64_t seen = side->witness[i].order <= f->order ? witness_time(s, &side->witness[i]) : 0;
-            time = MAX(time, seen);
-        }
-    }
-    chapter_add(
-        s, CHAPTER_VIOLATION, time,
-        xasprintf("%s violated%s", raft_property_names[f->property].name, verdict_doubt(v) ? " (not certain)" : ""));
-}
-
 /* ---- rows ---- */
 
 static int by_time(const void *left, const void *right)
@@ -292,13 +273,17 @@ static size_t chapters_fit(struct story *s, size_t rows)
 
 static void rows_make(struct story *s, size_t rows)
 {
-    const size_t kept = s->chapters ? chapters_fit(s, rows) : 0;
+    const struct verdict *v = &s->run->conclusion->verdict;
+    const size_t kept = s->chapters ? chapters_fit(s, rows - (v->finding != NULL)) : 0;
     for (const struct chapter *c = s->chapter; kept && c < s->chapter + kept; c++)
         rows_add(s, c, c == s->chapter || c->kind != CHAPTER_RULE || c[-1].kind != CHAPTER_RULE);
     if (kept < s->chapters)
         *ARRAY_ADD(s->row, s->rows) = xasprintf("(%zu more: see drd log)", s->chapters - kept);
     if (!s->chapters)
         *ARRAY_ADD(s->row, s->rows) = xstrdup("no leader was seen");
+    if (v->finding)
+        *ARRAY_ADD(s->row, s->rows) =
+            xasprintf("%s violated%s", raft_property_names[v->finding->property].name, verdict_doubt(v) ? "?" : "");
     if (s->has_other_clusters)
         *ARRAY_ADD(s->row, s->rows) = xstrdup("(other clusters are not shown)");
 }
@@ -371,7 +356,6 @@ void diff_story_print(const struct diff_screen *s, size_t rows, FILE *out)
     for (int side = 0; side < 2; side++) {
         rule_add(&story[side], &s->steps[side]);
         events_add(&story[side]);
-        violation_add(&story[side]);
         rows_make(&story[side], s->view->lines ? MAX(rows, taken + ROWS_LEAST) - taken : SIZE_MAX);
     }
     head_print(s->view, out);
