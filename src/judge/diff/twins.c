@@ -91,7 +91,7 @@ static uint64_t message_key(const struct search *s, const struct raft_step *step
                m->match, m->entries, m->success, m->pre_vote, m->commit_only);
 }
 
-/* The lanes compare what clients ask and are told. Other messages have no fields that DRD reads. */
+/* The lanes compare clients' requests and results. Other messages have no fields that DRD reads. */
 static bool is_compared(const struct step_message *m)
 {
     return m->type != RAFT_NONE && m->type < RAFT_OTHER;
@@ -104,9 +104,8 @@ static void receipt_traits_add(struct search *s, const struct raft_step *step, u
     const bool is_request = in->type == RAFT_REQUEST_VOTE || in->type == RAFT_APPEND_ENTRIES;
     uint64_t *receipts = &s->side[s->reading].receipts[step->node];
     /* If the sending was seen, only that can be news. Whether a message arrives may depend on timing. */
-    const bool is_new =
-        trait_add(s, step->sender < 0 ? TWINS_NEWS : TWINS_EQUAL, message, NULL, &in->at)->first[s->reading] ==
-        s->number;
+    const struct trait *receipt = trait_add(s, step->sender < 0 ? TWINS_NEWS : TWINS_EQUAL, message, NULL, &in->at);
+    const bool is_new = receipt->first[s->reading] == s->number;
     *receipts += is_new;
 
     /* A node counts votes and acknowledgements, which its state does not show. */
@@ -185,8 +184,8 @@ static void step_take(void *context, const struct raft_step *step)
     const bool is_other = s->reading != s->result->side && node_key(s, step->node) == s->wanted_node;
     if (++s->number == s->wanted)
         s->result->step[s->reading] = *step;
-    if (is_other && (!s->wanted || s->number == s->wanted))
-        s->result->state = s->wanted ? step->before : step->after;
+    if (is_other)
+        s->result->state = step->after;
 }
 
 static bool side_read(struct search *s, int side, step_fn fn, struct drd_error *e)

@@ -8,7 +8,7 @@
 #include "diff/diff.h"
 #include "raft/step_words.h"
 
-#define TWINS_STEPS_MAX 500000 /* of each run; bounds the memory to about 200 MB */
+#define TWINS_STEPS_MAX 500000 /* of each run; equal twins of that length take about 250 MB */
 
 struct twin {
     struct store *store;
@@ -28,7 +28,7 @@ struct twins {
     enum twins_grade grade;
     int side;                 /* that has the step */
     struct raft_step step[2]; /* The other side has what its node did instead, or next. at.process is 0: nothing. */
-    struct step_state state;  /* of that node before it */
+    struct step_state state;  /* of that node after its last step */
     uint64_t other_time;      /* the moment of the step, on the other side's clock */
     uint64_t reordered;       /* how many ns earlier the order of steps first differed */
     bool is_reordered;
