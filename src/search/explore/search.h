@@ -91,6 +91,7 @@ struct search_options {
     uint64_t limit;          /* seconds of simulated time after which a run has hung; 0: the default */
     bool has_workload;       /* The command is known to say "DRD ready" before any run has shown that. */
     bool is_shipped;         /* The workload is DRD's own, so the user cannot change it. */
+    bool is_service;         /* The command runs a Procfile. A rule that its library breaks without harm is no failure. */
     bool is_go_test;         /* the command is a Go test program */
     char *const *tests;      /* of that program, which take turns under faults; NULL: it runs as a whole */
     const char *check;       /* "x_test.go:26": the sweep aims at this check; NULL: at the end of the test */
