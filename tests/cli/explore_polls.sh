@@ -21,6 +21,8 @@ int main(int argc, char **argv)
     const double start = now();
     if (!strcmp(argv[1], "polls"))
         while (now() - start < 0.6) {}
+    while (!strcmp(argv[1], "serves"))
+        now();
     if (!strcmp(argv[1], "counter")) /* The simulated counter runs at 2 GHz. */
         for (const unsigned long long first = __rdtsc(); __rdtsc() - first < 400000000;) {}
     for (int i = 0; !strcmp(argv[1], "works") && i < 150000; i++)
@@ -43,6 +45,17 @@ search() {
 search polls '(.plan | contains("polls brief")) and .events < 50000'
 search works '(.plan | contains("polls brief") | not)'
 search counter '.events < 50000'
+
+# A node that polls gets the step in the first runs, also if they fail. A node that works around `DRD ready` does not.
+export DRD_STORE="$scratch/node.store"
+expect 1 "$drd" explore --seeds 1..2 --jobs 2 --chaos none -- \
+    sh -c 'DRD_NODE=n1 ./loop serves & sleep 1; echo DRD ready; sleep 3; echo DRD broken equal: they differ'
+grep -q 'A loop polls the clock' out || wrong "the search does not say so"
+jq -se 'length == 2 and all((.plan | contains("polls brief")) and .events < 100000)' "$DRD_STORE"/explore/*/journal \
+    >/dev/null || wrong "a polling node was not eased"
+expect 0 "$drd" explore --seeds 1..1 --chaos none -- \
+    sh -c 'DRD_NODE=n1 ./loop works & sleep 0.3; echo DRD ready; DRD_NODE=n2 timeout 2.2 ./loop serves; wait'
+! grep -q 'A loop polls the clock' out || wrong "work was taken for polling"
 
 # A run says whether most of its time was charged for work.
 charged() {

@@ -136,6 +136,7 @@ struct process {
     struct memory_suspicion suspicion;
     bool is_jvm;
     uint64_t early_probe; /* of a JVM: real ns that a thread computes before spin.c probes it; 0: the usual time */
+    uint64_t polls_since, polled_until; /* its latest series of waits in a loop that reads the clock */
     bool died;           /* the real one */
 };
 
@@ -262,7 +263,7 @@ struct machine {
     bool over;
     uint64_t crawl_began;     /* `crawl_waits` counts the waits in loops since then */
     unsigned crawl_waits;
-    bool crawls;
+    bool crawls, polls;
     bool has_spun;            /* some thread has waited in a loop */
     unsigned calm;                           /* no message is late: so many steps of the plan say so at this moment */
     bool cut_short;                          /* by the plan */

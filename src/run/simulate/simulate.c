@@ -139,6 +139,8 @@ static void fact_end(struct simulation *s, const char *text)
     fact(s, "world_end_text", strdup(text), &more);
 
     const struct machine *m = s->machine;
+    if (m->polls)
+        fact(s, SIMULATE_POLLS_FACT, xstrdup("yes"), &more);
     if (end_of(s) == SIMULATE_MEMORY)
         fact(s, SIMULATE_MEMORY_FACT, xasprintf("%u %" PRIu64 " %" PRIu64, m->memory.process, m->memory.allocated, m->memory.most), &more);
 

@@ -119,6 +119,9 @@ void process_called(const struct machine *m, const struct process *p, char *text
 #define CRAWL_WAITS 150
 #define CRAWL_WINDOW (50 * MILLISECOND)
 #define CRAWL_UNTIL (3 * SECOND)
+#define POLLS_GAP (100 * MILLISECOND) /* A loop may wait so long for a lock or a sync. */
+#define POLLS_ACROSS_READY (2 * SECOND)
+#define POLLS_WITHOUT_READY (5 * SECOND) /* 1.3 million clock reads */
 #define OVERDUE_MOST 100
 #define STEP_COST 40000 /* ns of computing that justify one single step */
 
@@ -202,6 +205,27 @@ static void crawl_count(struct machine *m)
     error_set(&m->failure, DRD_EXIT_CANNOT, "threads wait in loops all the time, so the simulation would take too long");
 }
 
+/* A loop that works must not be taken for one that polls, because `polls brief` would make it 64 times as long. Work
+ * for the start ends before `DRD ready`, and work for a request begins after it. A loop that polls does neither. */
+static void polls_count(struct machine *m, const struct task *t)
+{
+    struct process *p = t->process;
+    const uint64_t now = machine_now(m), ready = m->workload.ready_at;
+    if (!p->polls_since || t->asked > p->polled_until + POLLS_GAP)
+        p->polls_since = now;
+    else if (now > t->asked + POLLS_GAP) /* The node was paused, and that time does not count. */
+        p->polls_since += now - p->polled_until;
+    p->polled_until = now;
+
+    const uint64_t length = now - p->polls_since;
+    const bool polls = ready ? p->polls_since < ready && length >= POLLS_ACROSS_READY : length >= POLLS_WITHOUT_READY;
+    if (!polls || m->box->polls_briefly || m->failure.exit_code)
+        return;
+    m->crawls = m->polls = true;
+    error_set(&m->failure, DRD_EXIT_CANNOT, "node %s polls the clock; add `polls brief` to the plan",
+              m->node[p->node].name);
+}
+
 long spin_hold_answer(struct machine *m, struct task *t)
 {
     const bool is_spin = t->arg[1];
@@ -213,8 +237,13 @@ long spin_hold_answer(struct machine *m, struct task *t)
     m->has_spun |= is_spin;
     if (t->arg[2])
         t->process->early_probe = JVM_PROBE_SOON;
-    if (is_spin && m->options.ends_if_crawling)
-        crawl_count(m);
+    if (is_spin && m->options.ends_if_crawling) {
+        const bool reads_clock = !t->arg[2];
+        if (reads_clock && t->process->node)
+            polls_count(m, t);
+        else
+            crawl_count(m);
+    }
     if (task_times_out(m, t, (uint64_t)t->arg[0])) {
         t->has_mask = false;
         return is_spin && !can_be_relieved(m, t);

@@ -95,12 +95,19 @@ static bool aim_choose(struct search *s, struct chance *c, struct aim_run *run)
     return harms_next(&s->harms, model, s->started, c, run) || aim_next_of_workload(&s->aim, model, s->started, c, run);
 }
 
+/* With a range or shards, a seed's run must not depend on which runs ended before it. Each run then decides alone. */
+static bool shares_polls(const struct search *s)
+{
+    return s->polls_briefly && !s->options.has_range && !s->options.shards;
+}
+
 /* All other aimed runs take their settings from a calm run. That of a workload has those of any new seed. */
 static char *calm_settings_add(const struct search *s, const struct aim_run *run)
 {
-    const struct search_plan standard = {.has_workload = true, .polls_briefly = s->polls_briefly};
+    const struct search_plan standard = {.has_workload = true, .polls_briefly = shares_polls(s)};
     char *settings = s->has_workload ? search_plan_text(&standard, run->seed) : xstrdup(search_plan_guards());
-    char *plan = xasprintf("%s%s", settings, run->plan);
+    const char *polls = standard.polls_briefly && !s->has_workload ? SEARCH_TIMED_POLLS : "";
+    char *plan = xasprintf("%s%s%s", polls, settings, run->plan);
     free(settings);
     free(run->plan);
     return plan;
@@ -164,7 +171,7 @@ static bool try_choose(struct search *s, struct explore_try *t, char **plan, str
                                          .has_faults = o->setting.faults,
                                          .limit = limit_of(s),
                                          .inside = inside,
-                                         .polls_briefly = s->polls_briefly,
+                                         .polls_briefly = shares_polls(s),
                                          .has_workload = s->has_workload};
     t->plan = *plan = o->holds ? search_plan_text(&standard, t->seed) : NULL;
     free(inside);

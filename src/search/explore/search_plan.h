@@ -10,6 +10,7 @@
 
 #define SEARCH_LIMIT 120 /* seconds of simulated time */
 #define SEARCH_BRIEF_POLLS "polls brief\n"
+#define SEARCH_TIMED_POLLS SEARCH_BRIEF_POLLS "loops timed\n" /* The first step needs the second. */
 #define SEARCH_WORKLOAD "workload\n"
 
 struct search_plan {

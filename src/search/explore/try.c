@@ -572,12 +572,20 @@ static void try_once(const struct explore_setting *s, const struct explore_try *
         unlink(log);
 }
 
-static bool busy_loop_ease(const char *path, char *steps, size_t size)
+static bool easing_step(struct store *run, const char *plan, char *out, size_t size)
+{
+    if (!store_fact(run, SIMULATE_POLLS_FACT, NULL, 0))
+        return busy_loop_step(run, out, size);
+    text_copy(search_plan_has(plan, PLAN_LOOPS) ? SEARCH_BRIEF_POLLS : SEARCH_TIMED_POLLS, out, size);
+    return true;
+}
+
+static bool busy_loop_ease(const char *path, const char *plan, char *steps, size_t size)
 {
     char step[200];
     struct store *run = store_open(path, STORE_READ, NULL);
     const size_t length = strlen(steps);
-    const bool is_new = run && busy_loop_step(run, step, sizeof step) && !strstr(steps, step);
+    const bool is_new = run && easing_step(run, plan, step, sizeof step) && !strstr(steps, step);
     const bool fits = is_new && length + strlen(step) < size;
     store_close(run);
     if (fits)
@@ -634,7 +642,7 @@ static void workload_seek(const struct explore_setting *s, const struct explore_
     free(calm);
 }
 
-/* A try that crawls starts again, with a sleep in its busiest loop. If that does not help, it runs as it is. */
+/* A try that crawls starts again, with `polls brief` or a sleep in its busiest loop. If neither helps, it runs as it is. */
 void explore_try(const struct explore_setting *s, const struct explore_try *t, const char *path, struct explore_outcome *out)
 {
     struct explore_try again = *t;
@@ -642,7 +650,8 @@ void explore_try(const struct explore_setting *s, const struct explore_try *t, c
     while (!out->stopped && (out->has_crawled || (out->is_unplaced && *out->added_steps))) {
         if (out->is_unplaced)
             *out->added_steps = 0;
-        again.may_ease_loops = out->has_crawled && busy_loop_ease(path, out->added_steps, sizeof out->added_steps);
+        again.may_ease_loops = out->has_crawled && busy_loop_ease(path, t->plan, out->added_steps, sizeof out->added_steps);
+        again.may_shorten_polls = t->may_shorten_polls && !strstr(out->added_steps, SEARCH_BRIEF_POLLS);
         try_with_steps(s, again, path, out);
     }
     if (out->may_poll && !out->stopped && !out->needs_workload)

@@ -184,6 +184,8 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
     verdict_guess_print(&s->raft_seen, verdict_width(), stdout);
     if (!found && !s->options.is_shipped && s->project_lines == PROJECT_LINES_NONE)
         puts("DRD could delay no line of the project, so it can miss races between threads.\n" PROJECT_LINES_ADVICE);
+    if (s->polls_briefly)
+        puts("A loop polls the clock, so DRD ran fewer rounds of it (`polls brief`).");
     print_unjudged(s);
     char unconfirmed[PATH_MAX];
     if (go_batch_unconfirmed(s, unconfirmed, sizeof unconfirmed))
