@@ -90,6 +90,7 @@ enum trace_hold {
     HOLD_FAULT,     /* a fault begins, and lasts `ns`. The round is the goroutine's node; a struct inside_fault follows the visit */
     HOLD_PAUSED,    /* a goroutine of the paused node `visit` sleeps */
     HOLD_DROPPED,   /* a send of the node `round` to the node `visit` fails */
+    HOLD_LOWERED,   /* no delay: the setting that the place names is lowered (trace/lowering.h) */
 };
 
 /* [TRACE_SHOWN_BEFORE, process], in front of an mmap in the second part of START: the file shows what the first one showed

@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "trace/inside.h"
+#include "trace/lowering.h"
 #include "trace/splitmix.h"
 
 #define SCHEDULE_FILE "/schedule" /* in the spool: struct schedule */
@@ -106,6 +107,8 @@ struct schedule {
     struct inside_shared inside;
     uint32_t has_project_lines; /* One of the objects has some. */
     char visit_log[4096];       /* the path of a struct visit_log; "": none is written */
+    uint32_t lowers, lowerings;
+    struct lowering lowering[LOWERING_PROGRAMS];
 };
 
 enum schedule_point_flag {

@@ -19,6 +19,7 @@ enum goroutine_move_kind {
     /* No sleep: the function whose entry it has reached returns at once. Its results take `frame_size` registers, and
      * are zero. If `enter` is an itab, the last result is an error of that type. */
     GOROUTINE_SKIPS,
+    GOROUTINE_STORES, /* No sleep: the integer of `frame_size` bytes at `enter` becomes `exit`. */
 };
 
 /* Both calls return to `stop`. That instruction has a breakpoint, and never runs. */

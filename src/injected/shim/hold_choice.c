@@ -177,6 +177,8 @@ static void round_check(bool has_threads)
         sleeps_begin();
         if (schedule->has_timed_loops && loader_has_go)
             points_load();
+        if (schedule->lowers && loader_has_go)
+            lower_begin(points_load());
     }
     if (!holds_are_made())
         return;
@@ -444,7 +446,7 @@ static bool point_meet(const struct point *p, ucontext_t *frame)
         return false;
     if (*p->users & POINT_FOR_TESTS && test_begins(&h))
         return false;
-    if (*p->users & POINT_FOR_INSIDE && inside_trapped(p, &h))
+    if (*p->users & POINT_FOR_INSIDE && (lower_trapped(p, &h) || inside_trapped(p, &h)))
         return false;
     if (*p->users & POINT_FOR_LOG)
         visit_log_call(p, frame);

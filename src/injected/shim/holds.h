@@ -129,6 +129,10 @@ long simulated_hold(uint64_t ns, bool is_spin, ucontext_t *frame);
 void signals_run_now(const siginfo_t *info, ucontext_t *frame); /* without a record: a replay does the same */
 void *loader_function(const char *name);                        /* in libc; NULL: none */
 
+/* lower.c */
+void lower_begin(const struct points_program *program);
+bool lower_trapped(const struct point *p, const struct hold *arrival); /* true: the frame comes back */
+
 #pragma GCC visibility pop
 
 #endif

@@ -334,6 +334,8 @@ static bool site_reached(const struct inside_site *s, const struct point *p, con
 
 bool inside_trapped(const struct point *p, const struct hold *arrival)
 {
+    if (!view.sites) /* The point is that of lower.c. */
+        return false;
     for (const struct inside_site *s = view.sites->site; s < view.sites->site + view.sites->sites; s++)
         if (view.base + s->address == p->at && site_reached(s, p, arrival))
             return true;

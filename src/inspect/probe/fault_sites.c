@@ -172,14 +172,19 @@ static bool results_count(const struct finder *f, const struct site *site, struc
 
 /* ---- the lines of the section ---- */
 
-static void place_append(struct finder *f, const struct fault_line *line, const char *form, enum inside_role role)
+static struct sites form_resolve(struct program *program, const char *package, const char *form)
 {
     struct sites found = {0};
     const size_t length = place_name_length(form);
     char *name = xstrndup(form, length);
-    resolve_go_function(f->program, name, form[length] ? form + length : "(...)", f->package, NULL, &found);
+    resolve_go_function(program, name, form[length] ? form + length : "(...)", package, NULL, &found);
     free(name);
+    return found;
+}
 
+static void place_append(struct finder *f, const struct fault_line *line, const char *form, enum inside_role role)
+{
+    struct sites found = form_resolve(f->program, f->package, form);
     for (const struct site *s = found.site; s < found.site + found.count; s++) {
         struct pclntab_function function;
         struct inside_site made = {0};
@@ -218,8 +223,9 @@ static void ranges_find(struct finder *f, const struct probe_file *file)
 }
 
 /* A line that does not fit is left out: a program need not link every transport. */
-static bool file_apply(const struct probe_file *file, struct program *program, struct inside_sites *out)
+static bool faults_apply(const struct probe_file *file, struct program *program, void *result)
 {
+    struct inside_sites *out = result;
     static const enum inside_role roles[FAULT_WORDS] = {[FAULT_WORD_runs] = INSIDE_RUNS,
                                                         [FAULT_WORD_sends] = INSIDE_SENDS,
                                                         [FAULT_WORD_elects] = INSIDE_ELECTS,
@@ -240,7 +246,39 @@ static bool file_apply(const struct probe_file *file, struct program *program, s
     return has_role(out, INSIDE_RUNS) && has_role(out, INSIDE_ELECTS) && out->ranges;
 }
 
-static bool files_apply(struct program *program, struct inside_sites *out)
+/* Every line must fit, or a setting that the program raised could go unnoticed. */
+static bool settings_fit(const struct probe_file *file, const struct site *site, struct lowering *out)
+{
+    for (out->settings = 0; out->settings < file->settings; out->settings++) {
+        const struct setting_line *line = &file->setting[out->settings];
+        struct lowering_setting *s = &out->setting[out->settings];
+        *s = line->setting;
+        if (!path_make(site, line->field, &s->path) || !s->path.steps || s->path.size > WORD)
+            return false;
+    }
+    return true;
+}
+
+static bool settings_apply(const struct probe_file *file, struct program *program, void *result)
+{
+    struct lowering *out = result;
+    const char *package = file->settings ? probe_file_package(file, program, false) : NULL;
+    if (!file->settings || (file->packages && !package))
+        return false;
+
+    *out = (struct lowering){0};
+    struct sites found = form_resolve(program, package, file->lowers);
+    struct pclntab_function function;
+    const bool is_found = found.count && pclntab_find(&program->go->table, found.site->address, &function);
+    if (is_found && function.entry <= UINT32_MAX && settings_fit(file, found.site, out))
+        out->address = (uint32_t)function.entry;
+    sites_fini(&found);
+    return out->address != 0;
+}
+
+typedef bool file_apply_fn(const struct probe_file *file, struct program *program, void *result);
+
+static bool files_apply(struct program *program, file_apply_fn *file_apply, void *out)
 {
     struct own_probes own;
     own_probes_find(NULL, &own);
@@ -256,12 +294,22 @@ static bool files_apply(struct program *program, struct inside_sites *out)
     return fits;
 }
 
-bool fault_sites_find(const char *path, struct inside_sites *out)
+static bool program_apply(const char *path, file_apply_fn *file_apply, void *out)
 {
     const struct tracer_object file = {.path = path, .file = path};
     struct program *program = program_open(&file, 1);
     const bool is_probeable = program->types.go.program && program->go->table.version >= PCLNTAB_1_18;
-    const bool fits = is_probeable && files_apply(program, out);
+    const bool fits = is_probeable && files_apply(program, file_apply, out);
     program_close(program);
     return fits;
+}
+
+bool fault_sites_find(const char *path, struct inside_sites *out)
+{
+    return program_apply(path, faults_apply, out);
+}
+
+bool fault_settings_find(const char *path, struct lowering *out)
+{
+    return program_apply(path, settings_apply, out);
 }

@@ -9,6 +9,7 @@
 #include "store/fault.h"
 #include "trace/message_mark.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 
@@ -158,6 +159,52 @@ static bool fault_line_parse(struct probe_file *f, const char *at, struct drd_er
            error_set(e, DRD_EXIT_USAGE, "expected runs FUNCTION(SIGNATURE) ID, where ID is a field such as n.id");
 }
 
+/* A number, or a time with its unit. */
+static bool amount_take(const char **at, uint64_t *value, bool *is_time)
+{
+    char *word = xstrndup(*at, strcspn(*at, " \t")), *end;
+    int64_t ns = 0;
+    *value = strtoull(word, &end, 10);
+    *is_time = *end != 0;
+    const bool is_valid = *word >= '0' && *word <= '9' && (!*is_time || fault_duration(word, &ns));
+    *value = *is_time ? (uint64_t)ns : *value;
+    *at += strlen(word);
+    free(word);
+    return is_valid;
+}
+
+static bool setting_line_parse(struct probe_file *f, const char *at, struct drd_error *e)
+{
+    if (f->settings == LOWERING_SETTINGS)
+        return error_set(e, DRD_EXIT_USAGE, "a file may lower at most %d settings", LOWERING_SETTINGS);
+
+    struct setting_line *l = ARRAY_ADD(f->setting, f->settings);
+    *l = (struct setting_line){.field = xstrndup(at, strcspn(at, " \t"))};
+    struct lowering_setting *s = &l->setting;
+    const char *dot = strrchr(l->field, '.');
+    bool is_time = false;
+    at += strlen(l->field);
+    const bool has_values = expr_word(&at, "from") && amount_take(&at, &s->usual, &s->is_time) &&
+                            expr_word(&at, "to") && amount_take(&at, &s->low, &is_time);
+    if (!dot || !has_values || *at)
+        return error_set(e, DRD_EXIT_USAGE, "expected ARGUMENT.FIELD from DEFAULT to VALUE");
+    text_copy(dot + 1, s->name, sizeof s->name);
+    if (is_time != s->is_time)
+        return error_set(e, DRD_EXIT_USAGE, "expected two numbers or two times");
+    return s->low <= s->usual || error_set(e, DRD_EXIT_USAGE, "the new value is above the default");
+}
+
+static bool breaks_parse(struct probe_file *f, const char *at, struct drd_error *e)
+{
+    const char *class = at;
+    const size_t digits = *at == 'T' ? strspn(at + 1, "0123456789") : 0;
+    if (digits != 2 || at[3] != ' ')
+        return error_set(e, DRD_EXIT_USAGE, "expected breaks CLASS KIND, ..., such as `breaks T16 kept`");
+    for (at += 3; *(at += strspn(at, " ,")); at += strcspn(at, " ,"))
+        *ARRAY_ADD(f->known_break, f->known_breaks) = xasprintf("%.3s %.*s", class, (int)strcspn(at, " ,"), at);
+    return true;
+}
+
 static bool dialect_parse(struct probe_file *f, const char *at, struct drd_error *e)
 {
 #define FLAG_NAME(name) #name,
@@ -195,8 +242,9 @@ static bool note_add(struct probe_file *f, const char *at, struct drd_error *e)
 static bool heading_parse(struct probe_file *f, const char *at, unsigned line, struct probe_block **block,
                           struct drd_error *e)
 {
-    static const char *const headings[] = {"guessed", "package", "versions", "note", "dialect", "node", "at", "after"};
-    enum { GUESSED, PACKAGE, VERSIONS, NOTE, DIALECT, NODE, AT, AFTER };
+    static const char *const headings[] = {"guessed", "package", "versions", "note", "dialect",
+                                           "lowers",  "breaks",  "node",     "at",   "after"};
+    enum { GUESSED, PACKAGE, VERSIONS, NOTE, DIALECT, LOWERS, BREAKS, NODE, AT, AFTER };
     const bool is_optional = expr_word(&at, "optional");
     const int heading = choice_take(&at, headings, COUNT(headings), "heading", e);
     *block = NULL;
@@ -206,6 +254,10 @@ static bool heading_parse(struct probe_file *f, const char *at, unsigned line, s
         return note_add(f, at, e);
     if (heading == DIALECT)
         return dialect_parse(f, at, e);
+    if (heading == LOWERS)
+        return text_take(&f->lowers, at, headings[heading], e);
+    if (heading == BREAKS)
+        return breaks_parse(f, at, e);
     if (heading == GUESSED) {
         f->is_guessed = true;
     } else if (heading == PACKAGE) {
@@ -243,7 +295,7 @@ static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
 {
     struct probe_block *block = NULL;
     unsigned number = 0;
-    bool is_in_faults = false;
+    bool is_in_faults = false, is_in_lowers = false;
     for (char *line; (line = strsep(&text, "\n")) != NULL;) {
         bool is_read = true;
         number++;
@@ -253,20 +305,23 @@ static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
             is_in_faults = true;
         } else if (indent && is_in_faults) {
             is_read = fault_line_parse(f, line + indent, e);
+        } else if (indent && is_in_lowers) {
+            is_read = setting_line_parse(f, line + indent, e);
         } else if (indent && block) {
             struct statement *s = ARRAY_ADD(block->statement, block->statements);
             *s = (struct statement){.line = number};
             is_read = statement_parse(s, line + indent, block == &f->node, e);
         } else if (*line) {
             is_in_faults = false;
+            is_in_lowers = text_starts(line, "lowers");
             is_read = heading_parse(f, line + indent, number, &block, e);
         }
         if (!is_read)
             return error_wrap(e, "%s:%u", f->name, number);
     }
     const bool has_term = block_find(&f->node, WORD_term) || block_find(&f->node, WORD_highest_term);
-    const bool has_only_states = f->states && !f->node_name && !f->places;
-    return has_only_states || (block_find(&f->node, WORD_id) && has_term && f->places) ||
+    const bool needs_no_node = (f->states || f->settings || f->known_breaks) && !f->node_name && !f->places;
+    return needs_no_node || (block_find(&f->node, WORD_id) && has_term && f->places) ||
            error_set(e, DRD_EXIT_USAGE, "%s: a probe file needs a `node` with `id` and `term`, and a place", f->name);
 }
 
@@ -334,6 +389,13 @@ void probe_file_free(struct probe_file *f)
         free(l->form);
         free(l->id);
     }
+    for (size_t i = 0; i < f->settings; i++)
+        free(f->setting[i].field);
+    for (size_t i = 0; i < f->known_breaks; i++)
+        free(f->known_break[i]);
+    free(f->known_break);
+    free(f->setting);
+    free(f->lowers);
     free(f->fault);
     free(f->package);
     free(f->place);

@@ -5,6 +5,7 @@
 #include "probe/expr.h"
 #include "probe/state_section.h"
 #include "protocol/protocol.h"
+#include "trace/lowering.h"
 
 /* WORD(name, least values, most values, may stand under `node`, may stand under a place) */
 #define PROBE_WORDS(WORD)                                                                                              \
@@ -117,6 +118,12 @@ struct fault_line {
     char *id; /* an argument and its fields; may be NULL */
 };
 
+/* A line under `lowers`. */
+struct setting_line {
+    char *field;                     /* an argument and its fields */
+    struct lowering_setting setting; /* without its path */
+};
+
 struct probe_file {
     char *name, *text;
     uint64_t digest; /* of its text */
@@ -136,6 +143,11 @@ struct probe_file {
     struct fault_line *fault;
     size_t faults;
     uint64_t least_timeout; /* ns */
+    char *lowers;           /* the function that takes the settings; may be NULL */
+    struct setting_line *setting;
+    size_t settings;
+    char **known_break; /* "T16 kept": the class and the shape of a rule that the library itself breaks */
+    size_t known_breaks;
 };
 
 struct probe_file *probe_file_parse(const char *name, const char *text, struct drd_error *e);

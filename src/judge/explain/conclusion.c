@@ -173,6 +173,7 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
             inside_pardon(c->model);
         verdict_init(&c->verdict, c->model, run->process, run->processes, c->state);
         c->verdict.has_inside_faults = has_inside_faults;
+        lowered_read(&c->verdict.lowered, run->store);
         c->verdict.history = history;
         c->verdict.moment = c->moment;
         c->has_tls = unread.has_tls;

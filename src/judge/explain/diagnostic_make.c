@@ -196,6 +196,9 @@ bool diagnostic_make(struct diagnostic *d, const struct verdict *v, const char *
     memset(d, 0, sizeof *d);
     if (v->autopsy)
         return false;
+    char lowered[LOWERED_TEXT];
+    if (v->lowered.result == LOWERING_DONE) /* A full screen keeps its first note longest. */
+        diagnostic_note(d, NOTE_DETAIL, "%s", lowered_text(&v->lowered, lowered));
     if (*v->cut_short)
         diagnostic_note(d, NOTE_DETAIL, "%s", v->cut_short);
     if (*v->raft_seen.guessed && (v->finding || v->cause.rule_break))

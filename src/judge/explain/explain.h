@@ -22,6 +22,7 @@
 #include "replay/allowance.h"
 #include "replay/frames.h"
 #include "replay/site.h"
+#include "store/lowered.h"
 #include "store/store.h"
 #include "util/json.h"
 #include "store/missing.h"
@@ -107,6 +108,8 @@ struct verdict {
     char *unchecked; /* owned (conclusion_read): why the workload checked nothing; NULL: it did, or there is none */
     struct refusals *refusals; /* owned (conclusion_read); NULL: no node stopped after damage to its files */
     struct exhaustion *exhaustion; /* owned (conclusion_read); NULL: the memory limit was not reached */
+    struct lowered lowered;
+    bool is_service; /* The command runs a Procfile. */
     bool has_inside_faults; /* explain/inside.h */
     struct inside_run *inside; /* owned (conclusion_read); NULL: the run has none, or they were not read */
     struct autopsy_report *autopsy; /* owned; if the run was made from data directories, this is its verdict */

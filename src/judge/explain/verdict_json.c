@@ -361,6 +361,7 @@ void verdict_json(const struct verdict *v, const struct diagnostic *d, const cha
     stalls_json(v->stalls, j);
     clues_json(v->clues, j);
     inside_json(v, j);
+    lowered_json(&v->lowered, j);
     hangs_json(v->hangs, j);
     excerpts_json(&v->excerpts, j);
     states_json(v, j);

@@ -75,6 +75,7 @@ struct raft_break {
     uint64_t last;              /* it spoils no index after this one; 0: there is no such bound */
     bool harmless;              /* by itself it takes back nothing that others rely on: told where a violation rests on it */
     const char *shape;          /* which of the decisions of its class: an id, never shown, so that words may be mended */
+    char library[64];           /* whose known bug this is (explain/library.h); "": none */
     const char *former_shape;   /* what earlier releases called the same events, for an alias; NULL: the same */
     struct sentence says;       /* with the node: "s0 committed index 2, an entry of term 2, as leader of term 18" */
     struct sentence settle;

@@ -17,6 +17,7 @@ struct schedule_server {
     struct schedule *shared;
     bool (*list_lines)(const char *path, bool has_paths, int output);
     bool (*find_sites)(const char *path, struct inside_sites *out);
+    bool (*find_settings)(const char *path, struct lowering *out);
     const char *spool;
     uv_thread_t thread;
     bool has_paths;
@@ -39,6 +40,17 @@ static void sites_write(const struct schedule_server *s, const char *program, ui
     close(fd);
 }
 
+static void settings_share(const struct schedule_server *s, const char *program, uint32_t number)
+{
+    struct lowering found;
+    const uint32_t count = s->shared->lowerings;
+    if (!s->find_settings || count >= LOWERING_PROGRAMS || !s->find_settings(program, &found))
+        return;
+    found.object = number;
+    s->shared->lowering[count] = found;
+    s->shared->lowerings++;
+}
+
 static void object_answer(const struct schedule_server *s, uint32_t number)
 {
     struct schedule_object *o = &s->shared->object[number];
@@ -48,7 +60,7 @@ static void object_answer(const struct schedule_server *s, uint32_t number)
     snprintf(path, sizeof path, "%s" SCHEDULE_LINES "%u", s->spool, number);
 
     const int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
-    struct schedule_lines head;
+    struct schedule_lines head = {0};
     if (fd >= 0 && !s->list_lines(program, s->has_paths, fd))
         unlink(path);
     else if (fd >= 0 && pread(fd, &head, sizeof head, 0) == sizeof head)
@@ -56,6 +68,8 @@ static void object_answer(const struct schedule_server *s, uint32_t number)
     if (fd >= 0)
         close(fd);
     sites_write(s, program, number);
+    if (head.is_go)
+        settings_share(s, program, number);
     __atomic_store_n(&o->is_answered, 1, __ATOMIC_RELEASE);
     syscall(SYS_futex, &o->is_answered, FUTEX_WAKE, INT_MAX, NULL, NULL, 0);
 }
@@ -98,6 +112,7 @@ static void shared_fill(struct schedule *shared, const struct schedule_options *
     shared->has_delays = options->has_delays;
     shared->has_timed_loops = options->has_timed_loops;
     shared->delay_seed = options->delay_seed;
+    shared->lowers = options->find_settings != NULL;
     if (options->visit_log)
         snprintf(shared->visit_log, sizeof shared->visit_log, "%s", options->visit_log);
     shared->inside = (struct inside_shared){
@@ -125,6 +140,7 @@ struct schedule_server *schedule_server_create(const struct schedule_options *op
         *s = (struct schedule_server){.shared = shared,
                                       .list_lines = options->list_lines,
                                       .find_sites = options->find_sites,
+                                      .find_settings = options->find_settings,
                                       .spool = spool,
                                       .has_paths = options->has_paths};
         shared_fill(shared, options);

@@ -22,6 +22,7 @@ struct schedule_options {
     /* Writes the struct schedule_lines of an ELF file. */
     bool (*list_lines)(const char *path, bool has_paths, int output);
     bool (*find_sites)(const char *path, struct inside_sites *out); /* with `has_inside`; may be NULL */
+    bool (*find_settings)(const char *path, struct lowering *out);  /* NULL: no setting is lowered */
 };
 
 struct schedule_server;

@@ -271,6 +271,7 @@ struct machine {
     bool has_inside;                         /* the plan has faults inside a process: inside.c */
     struct schedule *inside;                 /* ... what the process shares; NULL: not mapped yet */
     const char *project_lines;               /* SCHEDULE_LINES_FACT; NULL: no seed chose delays */
+    char *lowered;                           /* LOWERED_FACT, freed when it is stored; may be NULL */
     uint32_t inside_faults;                  /* ... that were applied */
     uint64_t inside_ends_at, inside_events;
     uint64_t ending_at;

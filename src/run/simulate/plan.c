@@ -349,6 +349,7 @@ static const struct setting {
     {"memory", PLAN_MEMORY, SETTING_SIZE, NULL},     {"syncs", PLAN_SYNCS, SETTING_WORD, "all"},
     {"jvm", PLAN_JVM, SETTING_WORD, "timed"},        {"turns", PLAN_TURNS, SETTING_WORD, "ordered"},
     {"built", PLAN_BUILT, SETTING_WORD, "visible"},  {"simulator", PLAN_SIMULATOR, SETTING_SEED, NULL},
+    {"settings", PLAN_SETTINGS, SETTING_WORD, "low"},
 };
 #define SETTINGS (sizeof settings / sizeof *settings)
 

@@ -52,6 +52,7 @@
  *   events 200000                   the run ends when a process has so many events, if such faults have had time to work
  *   test TestElection               a Go test program runs only this test
  *   workload                        drawn faults wait for `DRD ready`, and aim at actions (workload_output.h)
+ *   settings low                    a Go library's settings are lowered, as its probe file says (trace/lowering.h)
  *   memory 3G                       a process that allocates more ends the run (memory_limit.c)
  *   permissions 1000                processes run as this ordinary user (default: 65534), and the permissions of files apply
  *   simulator 1                     the version of the simulator's behaviour (enum simulator_version); default: 0
@@ -89,7 +90,7 @@ enum plan_kind { PLAN_FAULT, PLAN_TIMER, PLAN_DRAW, PLAN_DROP, PLAN_DELAY, PLAN_
                  PLAN_SLEEP, PLAN_DELAYS, PLAN_LINES, PLAN_SCHEDULE, PLAN_RANDOM, PLAN_START, PLAN_FILES, PLAN_LOOPS,
                  PLAN_PLACES, PLAN_INTERFACES, PLAN_COUNTER, PLAN_POLLS, PLAN_INSIDE, PLAN_EVENTS, PLAN_SKEWS, PLAN_TEST,
                  PLAN_WORKLOAD, PLAN_MEMORY, PLAN_PERMISSIONS, PLAN_SYNCS, PLAN_JVM, PLAN_TURNS, PLAN_BUILT,
-                 PLAN_SIMULATOR, PLAN_LIMIT };
+                 PLAN_SIMULATOR, PLAN_SETTINGS, PLAN_LIMIT };
 
 struct plan_step {
     enum plan_kind kind;

@@ -11,6 +11,7 @@
 #include "simulate/machine.h"
 #include "simulate/steps.h"
 #include "simulate/user.h"
+#include "store/lowered.h"
 #include "trace/java.h"
 #include "util/alloc.h"
 
@@ -49,8 +50,9 @@ void plan_holds_init(struct schedule_options *options, const struct plan *plan)
     options->sleep = sleep;
     if (hold)
         options->kind = SCHEDULE_ONLY_LISTED;
-    if (options->kind == SCHEDULE_NONE &&
-        (sleep || options->has_inside || options->has_delays || options->has_timed_loops))
+    const bool needs_points = sleep || options->has_inside || options->has_delays || options->has_timed_loops ||
+                              plan_find(plan, PLAN_SETTINGS);
+    if (options->kind == SCHEDULE_NONE && needs_points)
         options->kind = SCHEDULE_ONLY_SLEEPS;
 }
 
@@ -103,6 +105,7 @@ bool plan_holds_check(struct machine *m, struct drd_error *e)
     const struct plan_step *unplaced = states_apply(m, shared);
     if (shared->has_delays || shared->kind == SCHEDULE_SHORT || shared->kind == SCHEDULE_LONG)
         m->project_lines = shared->has_project_lines ? "some" : "none";
+    m->lowered = lowered_fact(shared->lowering, LOWERING_PROGRAMS);
     munmap(shared, sizeof *shared);
 
     const bool has_ended_early = m->cut_short || m->stopped || m->failure.exit_code; /* Its program may be missing. */

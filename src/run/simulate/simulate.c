@@ -12,6 +12,7 @@
 #include "simulate/machine.h"
 #include "simulate/plan_holds.h"
 #include "store/workload_index.h"
+#include "store/lowered.h"
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/map.h"
@@ -194,6 +195,8 @@ static bool run(void *context, struct drd_error *e)
         fact(s, DISK_EFFECTS_FACT, disk_effects_text(&s->machine->effects), &more);
     if (s->machine->project_lines)
         fact(s, SCHEDULE_LINES_FACT, xstrdup(s->machine->project_lines), &more);
+    if (s->machine->lowered)
+        fact(s, LOWERED_FACT, s->machine->lowered, &more);
     if (inside_faults(s->machine))
         fact(s, INSIDE_FACT, xasprintf("%u", inside_faults(s->machine)), &more);
     inside_end(s->machine);
@@ -244,6 +247,8 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
     options->world = &world;
     plan_holds_init(&options->holds, simulate->follow ? NULL : simulate->plan);
     options->holds.find_sites = simulate->find_sites;
+    if (plan_find(simulate->plan, PLAN_SETTINGS))
+        options->holds.find_settings = simulate->find_settings;
     options->holds.visit_log = simulate->visit_log;
     bool ok = recorder_run(options, result, e);
     plan_holds_fini(&options->holds);

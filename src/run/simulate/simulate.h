@@ -53,6 +53,7 @@ struct simulate_options {
     uint64_t newest_file;      /* ns since 1970; real files that were made later do not exist. 0: all do */
     const char *visit_log;     /* as in struct schedule_options. The plan must have a step such as `loops timed`. */
     bool (*find_sites)(const char *program, struct inside_sites *out); /* for faults inside a process; may be NULL */
+    bool (*find_settings)(const char *program, struct lowering *out); /* for `settings low`; may be NULL */
 };
 
 /* Runs options->command in that world. options->world is set here. As recorder_run. What the run follows from stands in it as facts:

@@ -10,6 +10,7 @@
 #include "replay/confine.h"
 #include "simulate/environment.h"
 #include "simulate/simulate.h"
+#include "store/lowered.h"
 #include "store/machine.h"
 #include "store/mask.h"
 #include "store/origin.h"
@@ -127,6 +128,7 @@ static bool origin_open(struct shrink_origin *o, const char *path, bool recorded
         own_probes_inherit(s);
     o->is_foreign = s && !origin_is_local(s);
     o->is_jvm = s && is_of_jvm(s);
+    o->has_lowered = s && store_fact(s, LOWERED_FACT, NULL, 0);
     recorded = recorded && s && !store_fact(s, "seed", NULL, 0);
     bool good = s && machine_runs(s, e);
     good = s && ((good && (recorded ? recording_read(o, s, path, e) : facts_read(o, s, e))) || error_wrap(e, "%.200s", path));

@@ -13,7 +13,8 @@
 #include "util/search.h"
 #include "util/text.h"
 
-#define PROBED_EVERY 7 /* Probing doubles the cost of a run. A prime meets all kinds of runs. */
+#define PROBED_EVERY 7   /* Probing doubles the cost of a run. A prime meets all kinds of runs. */
+#define DEFAULTS_EVERY 4 /* seeds */
 #define INSPECTED_FAILURES 8
 #define PLAIN_SEEDS 8 /* in a row. As many seeds with holds follow, one for each mix of search_plan.c. */
 
@@ -101,13 +102,25 @@ static bool shares_polls(const struct search *s)
     return s->polls_briefly && !s->options.has_range && !s->options.shards;
 }
 
+/* A range of seeds must give the runs that it gave in earlier releases. A Go test that is no workload may check the
+ * log's length, or have a stub for its snapshots. Some seeds keep the defaults, because only then does a node catch up
+ * from a long log. */
+static bool lowers_settings(const struct search *s, uint64_t seed)
+{
+    const struct search_options *o = &s->options;
+    const bool is_fixed = o->has_range && !o->is_service;
+    const bool is_unit_test = o->is_go_test && !s->has_workload;
+    return o->setting.faults && !is_fixed && !is_unit_test && seed % DEFAULTS_EVERY;
+}
+
 /* All other aimed runs take their settings from a calm run. That of a workload has those of any new seed. */
 static char *calm_settings_add(const struct search *s, const struct aim_run *run)
 {
     const struct search_plan standard = {.has_workload = true, .polls_briefly = shares_polls(s)};
     char *settings = s->has_workload ? search_plan_text(&standard, run->seed) : xstrdup(search_plan_guards());
     const char *polls = standard.polls_briefly && !s->has_workload ? SEARCH_TIMED_POLLS : "";
-    char *plan = xasprintf("%s%s%s", polls, settings, run->plan);
+    const char *low = lowers_settings(s, run->seed) ? SEARCH_LOW_SETTINGS : "";
+    char *plan = xasprintf("%s%s%s%s", polls, settings, low, run->plan);
     free(settings);
     free(run->plan);
     return plan;
@@ -171,6 +184,7 @@ static bool try_choose(struct search *s, struct explore_try *t, char **plan, str
                                          .has_faults = o->setting.faults,
                                          .limit = limit_of(s),
                                          .inside = inside,
+                                         .lowers_settings = lowers_settings(s, t->seed),
                                          .polls_briefly = shares_polls(s),
                                          .has_workload = s->has_workload};
     t->plan = *plan = o->holds ? search_plan_text(&standard, t->seed) : NULL;

@@ -73,6 +73,8 @@ char *search_plan_text(const struct search_plan *o, uint64_t seed)
         fputs(o->inside, out);
     if (o->polls_briefly)
         fputs(SEARCH_BRIEF_POLLS, out);
+    if (o->lowers_settings)
+        fputs(SEARCH_LOW_SETTINGS, out);
     if (o->has_paths)
         fputs("places paths\n", out);
     if (mix.holds)

@@ -12,6 +12,7 @@
 #define SEARCH_BRIEF_POLLS "polls brief\n"
 #define SEARCH_TIMED_POLLS SEARCH_BRIEF_POLLS "loops timed\n" /* The first step needs the second. */
 #define SEARCH_WORKLOAD "workload\n"
+#define SEARCH_LOW_SETTINGS "settings low\n"
 
 struct search_plan {
     /* "mixed": holds and long delays; "delays": only the latter; "short" or "long": only such holds; "none" or NULL */
@@ -20,6 +21,7 @@ struct search_plan {
     bool has_paths; /* `places paths` */
     bool polls_briefly;
     bool has_workload;
+    bool lowers_settings;
     uint64_t limit;     /* seconds; 0: SEARCH_LIMIT */
     const char *inside; /* steps of inside_steps, which take the place of mixed holds and delays; may be NULL */
 };

@@ -104,6 +104,23 @@ static void deliveries(struct shrinker *s)
     shrink_delays(s, is_delivery);
 }
 
+static bool is_lowering(const struct plan_step *step)
+{
+    return step->kind == PLAN_SETTINGS;
+}
+
+static size_t settings_now(struct shrinker *s)
+{
+    return plan_count(&s->best, is_lowering);
+}
+
+static void settings(struct shrinker *s)
+{
+    struct trial with_defaults = {.plan = plan_without(&s->best, is_lowering)};
+    s->goal = GOAL_FAILS;
+    trials_run(s, &with_defaults, 1);
+}
+
 static const struct stage {
     const char *name, *unit;
     size_t (*size)(struct shrinker *s); /* of what it counts; 0: nothing to do */
@@ -119,6 +136,9 @@ static const struct stage {
     {"deliveries", "", deliveries_now, deliveries},
     {"late", " of 32 parts", late_now, late},
 };
+
+/* It comes after the faults are reduced: without snapshots a run takes another course, which few faults survive best. */
+static const struct stage settings_stage = {"settings", "", settings_now, settings};
 
 static void tell(struct shrinker *s, const struct shrink_stage *told)
 {
@@ -196,6 +216,7 @@ static void workload_run(struct shrinker *s)
     if (s->o->count)
         stage_force(s, &(const struct stage){"requests", " messages", messages_now, shrink_count});
     stage_force(s, &(const struct stage){"faults", "", faults_now, shrink_workload});
+    stage_run(s, &settings_stage);
     tail_close(s);
     shrink_workload_conclude(s);
     if (!plan_has_faults(&s->best) && !shrink_is_costly(s->from)) {
@@ -233,6 +254,7 @@ static void stages_run(struct shrinker *s)
         if (s->events + s->events / 4 >= events && (round == 0 || faults_now(s) >= faults))
             break;
     }
+    stage_run(s, &settings_stage);
     tail_close(s);
     shrink_holds_conclude(s);
 }
@@ -328,7 +350,7 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
     bool wrong = !s->command || count_is_wrong(s, e);
     s->pool = wrong ? NULL : explore_pool_create(&s->setting, o->jobs, o->scratch, e);
     s->failed = !s->pool;
-    s->best = plan_copy(&from->plan);
+    s->best = from->has_lowered ? plan_copy(&from->plan) : plan_without(&from->plan, is_lowering);
     const bool is_known = s->is_lean && o->is_fresh;
     if (!s->failed && (is_known ? origin_adopt(s) : origin_try(s, r->parting, sizeof r->parting))) {
         r->before = (struct shrink_size){s->outcome.result.events, s->outcome.messages, plan_count(&s->best, step_is_fault)};

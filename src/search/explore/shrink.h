@@ -22,6 +22,7 @@ struct shrink_origin {
     bool is_recorded;        /* It has a command, but no seed and no plan: see diagnose_reduce. */
     bool is_overdue;         /* A limit of simulated time ended it. */
     bool is_jvm;             /* Its busiest process is a JVM, so each rerun takes seconds. */
+    bool has_lowered;        /* The step `settings low` met a library's settings. */
     bool is_foreign;         /* the file is a copy or a download */
 };
 

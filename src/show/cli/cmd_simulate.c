@@ -171,7 +171,8 @@ static int run(struct cmd_context *c)
     struct model model = model_default;
     char **environment = NULL;
     struct simulate_options s = {.seed = (uint64_t)seed, .plan = &plan, .model = faults || model_file ? &model : NULL,
-                                 .find_sites = fault_sites_find, .ends_if_crawling = ends_if_crawling, .names_servers = names_servers,
+                                 .find_sites = fault_sites_find, .find_settings = fault_settings_find,
+                                 .ends_if_crawling = ends_if_crawling, .names_servers = names_servers,
                                  .time_limit = limit > 0 ? (uint64_t)limit * 1000000000u : 0,
                                  .recovery = recovery > 0 ? (uint64_t)recovery : 0,
                                  .patience = patience > 0 ? (uint64_t)patience * 1000000000u : 0};

@@ -176,6 +176,7 @@ static void put_timer(const struct trace_event *e, FILE *out)
 static void put_hold(const struct trace_event *e, FILE *out)
 {
     switch (e->field[0]) {
+    case HOLD_LOWERED: fputs("DRD lowers a setting", out); return;
     case HOLD_BEGIN: fputs("a test begins", out); return;
     case HOLD_NODE: fprintf(out, "node %" PRId64 " starts", e->field[4]); return;
     case HOLD_DROPPED: fprintf(out, "a send of node %" PRId64 " fails", e->field[3]); return;

@@ -96,6 +96,10 @@ static void function_skip(ucontext_t *frame, const struct goroutine_move *move)
 
 void goroutine_move(ucontext_t *frame, const struct goroutine_move *move)
 {
+    if (move->kind == GOROUTINE_STORES && move->frame_size <= sizeof move->exit) {
+        shim_copy((void *)move->enter, &move->exit, move->frame_size);
+        return;
+    }
     if (move->kind == GOROUTINE_SKIPS) {
         function_skip(frame, move);
         return;
@@ -109,6 +113,7 @@ void goroutine_move(ucontext_t *frame, const struct goroutine_move *move)
 
     switch (move->kind) {
     case GOROUTINE_STAYS:
+    case GOROUTINE_STORES:
     case GOROUTINE_SKIPS: break;
     case GOROUTINE_LEAVES: leave(frame, move, s); break;
     case GOROUTINE_RETURNS:
