@@ -12,7 +12,7 @@
 #include "util/text.h"
 
 #define REPORT_FACT "states"
-#define REPORT_VERSION 3 /* Raise it when the same run gives another report. */
+#define REPORT_VERSION 4 /* Raise it when the same run gives another report. */
 
 #define VALUES_WHILE_LISTING 200000 /* per replica */
 #define VALUES_PER_PASS 3000000
@@ -248,12 +248,39 @@ static void differences_report(struct check *c)
     }
 }
 
-/* A table that the snapshot wrongly omits looks like a cache that a restore empties. */
-static bool is_lost(const struct finding *f)
+/* The nodes agreed on the field until one of them restored a snapshot. */
+static bool is_changed_by_restore(const struct finding *f)
 {
     const enum states_origin origin = f->side[1].replica->moment[f->side[1].moment].origin;
     const bool is_restored = origin == STATES_RESTORED || origin == STATES_TRIAL_RESTORE;
-    return is_restored && (f->anchor->is_collection || f->anchor->outer);
+    return is_restored && f->anchor->first_index >= f->index;
+}
+
+/* A table that the snapshot wrongly omits looks like a cache that a restore empties. */
+static bool is_lost(const struct finding *f)
+{
+    return is_changed_by_restore(f) && (f->anchor->is_collection || f->anchor->outer);
+}
+
+/* But a snapshot that no entry changes holds no data, so the data are among what its restore lost: the tables, or else
+ * the other fields. The insides of a database's library differ after any restart. */
+static void empty_snapshot_accuse(struct check *c)
+{
+    bool is_empty = false;
+    for (int is_collection = 1; is_collection >= 0 && !is_empty; is_collection--) {
+        for (size_t i = 0; i < c->findings; i++) {
+            const struct finding *f = c->finding[i];
+            struct anchor *a = f->anchor;
+            const bool may_be_data = a->status == ANCHOR_UNSAVED && !a->is_foreign && !f->is_initial;
+            if (!may_be_data || a->is_collection != is_collection || !is_changed_by_restore(f))
+                continue;
+            if (!is_empty && !snapshot_is_constant(c, f->side[0].replica, f->side[0].moment))
+                return;
+            is_empty = true;
+            a->status = ANCHOR_SAVED;
+            c->has_stub = false;
+        }
+    }
 }
 
 /* Names the fields whose anchors have this status, collections first. `named` has those of earlier gaps. */
@@ -268,7 +295,7 @@ static void fields_report(struct check *c, enum states_gap_kind kind, enum ancho
             const bool is_waiting = a->outer && a->outer->status != ANCHOR_SAVED;
             const bool fits = a->status == status && a->is_collection == is_collection;
             if (f->is_initial || is_waiting || !fits || map_get(named, (uintptr_t)a) ||
-                (kind == STATES_LOST && (!is_lost(f) || a->first_index < f->index)))
+                (kind == STATES_LOST && !is_lost(f)))
                 continue;
             const size_t used = strlen(names);
             if (count++ < FIELDS_NAMED)
@@ -424,6 +451,7 @@ static void check_run(struct check *c)
     findings_sort(c);
     if (c->request->explains && c->meetings)
         snapshot_check(c);
+    empty_snapshot_accuse(c);
     differences_report(c);
     coverage_report(c);
 }

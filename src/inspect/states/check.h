@@ -93,6 +93,7 @@ struct anchor {
     unsigned trials;
     bool is_needed; /* It has a difference that was not there from the start. */
     bool is_collection;
+    bool is_foreign; /* It is inside a struct of a library. */
 };
 
 struct finding_side {
@@ -174,6 +175,8 @@ void meeting_compare(struct check *c, struct meeting *m);
 void anchors_try(struct check *c);
 /* Calls the snapshot function once, if no trial has, to see whether it is a stub. */
 void snapshot_check(struct check *c);
+/* Whether the replica's snapshot has the same bytes after its first apply, at this moment, and after its last apply. */
+bool snapshot_is_constant(struct check *c, const struct replica *r, size_t moment);
 
 /* rehearsal.c: adds the findings that another clock or a restore would cause. */
 void rehearsals_run(struct check *c);

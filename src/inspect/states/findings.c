@@ -68,6 +68,16 @@ static void kind_text(const struct pair *p, const struct mismatch *m, char out[S
     free(text);
 }
 
+static bool is_in_library(const struct item *root, struct path path)
+{
+    if (!path.labels)
+        return false;
+    path.labels--;
+    const struct item *parent = item_find(root, &path);
+    parent = parent ? item_settle(parent) : NULL;
+    return parent && parent->type && type_is_of_go_library(parent->type);
+}
+
 /* A trial learns most from an instance that holds something. */
 static struct anchor *anchor_get(const struct pair *p, const struct mismatch *m, uint64_t key, size_t labels)
 {
@@ -92,6 +102,7 @@ static struct anchor *anchor_get(const struct pair *p, const struct mismatch *m,
     const struct attendee *holder = &p->side[is_second && !p->side[1].replica->original];
     a->replica = holder->replica;
     a->moment = holder->moment;
+    a->is_foreign = is_in_library(&a->replica->moment[a->moment].image->root, a->path);
     a->is_collection = item[is_second] && item_settle(item[is_second])->shape >= ITEM_SEQUENCE;
     const bool is_in_file = labels > m->anchor && m->file;
     if (!a->replica->driver->has_snapshot(a->replica) || is_in_file)

@@ -99,6 +99,7 @@ uint64_t image_time(struct reader *r, struct value time); /* of a time.Time, as 
 
 /* type_names.c: the name of a struct with its import path or crate. */
 void type_name_text(const struct type *t, char *out, size_t size);
+bool type_is_of_go_library(const struct type *t);
 
 /* report.c: adds what the image left out. */
 struct states_report;

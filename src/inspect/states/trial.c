@@ -201,6 +201,23 @@ void anchors_try(struct check *c)
     }
 }
 
+bool snapshot_is_constant(struct check *c, const struct replica *r, size_t moment)
+{
+    const size_t at[] = {apply_near(r, 0), apply_near(r, moment), apply_near(r, r->moments - 1)};
+    bool is_constant = at[0] != at[2];
+    uint64_t digest = 0;
+    for (size_t i = 0; is_constant && i < sizeof at / sizeof *at; i++) {
+        struct trial t;
+        struct outcome o = {.end = SNAPSHOT_FAILED};
+        if (trial_begin(&t, c, r, at[i]))
+            o = snapshot_call(&t);
+        cursor_close(t.cursor);
+        is_constant = o.end == SNAPSHOT_RETURNED && (!i || o.digest == digest);
+        digest = o.digest;
+    }
+    return is_constant;
+}
+
 void snapshot_check(struct check *c)
 {
     const struct replica *longest = NULL;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "program/owner.h"
 #include "states/walk.h"
 #include "util/text.h"
 
@@ -45,6 +46,13 @@ void type_name_read(const struct type *t, struct type_name *out)
         go_name_split(t->name, out);
     else if (dwarf_srclang(&unit) == DW_LANG_Rust)
         text_copy(outermost_namespace(&unit, &die), out->package, sizeof out->package);
+}
+
+bool type_is_of_go_library(const struct type *t)
+{
+    struct type_name n;
+    type_name_read(t, &n);
+    return n.is_go && *n.package && owner_is_library(package_owner(t->owner->go.program, n.package));
 }
 
 void type_name_text(const struct type *t, char *out, size_t size)
