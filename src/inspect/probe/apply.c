@@ -211,6 +211,12 @@ bool probe_has_file(const struct probe_request *r, enum probe_need need, char na
     return has;
 }
 
+void probe_package_find(const struct probe_request *r, const struct probe_file *f, char name[RAFT_NODE_NAME])
+{
+    *name = '\0';
+    probe_programs_each(r, has_file, &(struct choice){f, PROBE_NEEDS_NODES, .name = name}, NULL);
+}
+
 /* ---- storing ---- */
 
 static void digest_write(const struct probe_file *f, char out[DIGEST_SIZE])

@@ -13,5 +13,7 @@ void probe_files_free(struct probe_file *file[FILES_MOST]);
 /* Calls `fn` once for each program of the run, and sets `wanted` for the processes of those that it accepts. */
 bool probe_programs_each(const struct probe_request *r, bool (*fn)(void *context, struct program *p), void *context,
                          bool *wanted);
+/* The file's package that one of the programs has nodes of, or "". */
+void probe_package_find(const struct probe_request *r, const struct probe_file *f, char name[RAFT_NODE_NAME]);
 
 #endif

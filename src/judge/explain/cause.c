@@ -325,6 +325,16 @@ const struct raft_break *cause_former(const struct raft_model *m, const struct r
     return traced ? traced : earliest(m, f, precedes, LINK_POSSIBLE, false);
 }
 
+static const struct raft_break *first_of_application(const struct raft_model *m)
+{
+    const struct raft_break *first = NULL;
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        if (!b->likely && !*b->library && (!first || is_earlier(b, first)))
+            first = b;
+    }
+    return first;
+}
+
 void cause_find(struct cause *c, const struct raft_model *m, const struct raft_finding *f, const bool *precedes)
 {
     *c = (struct cause){.rule_break = f ? NULL : cause_rule(m, false)};
@@ -337,6 +347,8 @@ void cause_find(struct cause *c, const struct raft_model *m, const struct raft_f
     c->former = f ? cause_former(m, f, precedes) : c->rule_break;
     if (!c->rule_break)
         return;
+    if (!f && *c->rule_break->library && first_of_application(m))
+        c->rule_break = first_of_application(m);
     judge(c, m, f);
     chain_build(c, m, f);
 }

@@ -12,6 +12,7 @@
 #include "explain/holds.h"
 #include "explain/inside.h"
 #include "explain/last_steps.h"
+#include "explain/library.h"
 #include "explain/observed.h"
 #include "explain/places.h"
 #include "explain/probing.h"
@@ -138,6 +139,13 @@ static void state_read(struct conclusion *c, struct store *s)
     }
 }
 
+static bool is_of_service(struct store *s)
+{
+    char command[PATH_MAX] = "";
+    store_fact(s, "command", command, sizeof command);
+    return strstr(command, "drd_workload service ") || strstr(command, "drd_workload' service ");
+}
+
 /* The model, and the verdict that follows from it. */
 static bool read_model(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
@@ -171,8 +179,10 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         const bool has_inside_faults = inside_has_faults(run->store);
         if (has_inside_faults)
             inside_pardon(c->model);
+        library_breaks_mark(c->model, run);
         verdict_init(&c->verdict, c->model, run->process, run->processes, c->state);
         c->verdict.has_inside_faults = has_inside_faults;
+        c->verdict.is_service = is_of_service(run->store);
         lowered_read(&c->verdict.lowered, run->store);
         c->verdict.history = history;
         c->verdict.moment = c->moment;
@@ -206,6 +216,41 @@ static bool autopsy_judge(struct conclusion *c, const struct conclusion_run *run
     return true;
 }
 
+/* rules/election.c */
+static bool is_retracted(const struct raft_break *b)
+{
+    return text_is(b->shape, "retracted");
+}
+
+/* False: there were none. */
+static bool retracted_drop(struct raft_model *m)
+{
+    const size_t count = m->breaks;
+    m->breaks = 0;
+    for (size_t i = 0; i < count; i++) {
+        if (!is_retracted(&m->rule_break[i]))
+            m->rule_break[m->breaks++] = m->rule_break[i];
+    }
+    return m->breaks < count;
+}
+
+/* A retracted break gave the violation its fingerprint in earlier releases. A library's break that violated nothing is
+ * too common to be a lead for a broken promise. */
+static bool cause_settle(struct conclusion *c, struct store *s, struct drd_error *e)
+{
+    struct verdict *v = &c->verdict;
+    const struct raft_break *b = v->cause.rule_break;
+    struct verdict_fingerprint alias;
+    if (b && is_retracted(b) && fingerprint_raft_alias(v, &alias))
+        fingerprint_alias_add(c, &alias);
+    if (b && *b->library && !v->finding && c->failure.workload.broken)
+        v->cause = (struct cause){0};
+    if (!retracted_drop(c->model))
+        return true;
+    cause_find(&v->cause, c->model, v->finding, NULL);
+    return verdict_order(v, s, e);
+}
+
 static bool read_all(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     struct verdict *v = &c->verdict;
@@ -226,7 +271,7 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
         return false;
     if (store_is_autopsy(run->store))
         return autopsy_judge(c, run, e);
-    if (!key_difference_find(&v->key_difference, run->store, c->model, e))
+    if (!cause_settle(c, run->store, e) || !key_difference_find(&v->key_difference, run->store, c->model, e))
         return false;
     probing_note(c, run->store);
     conclusion_judge(c, run, wanted);

@@ -7,6 +7,7 @@
 #include "explain/diagnostic.h"
 #include "explain/explain.h"
 #include "explain/inside.h"
+#include "explain/library.h"
 #include "explain/names.h"
 #include "explain/states.h"
 #include "program/owner.h"
@@ -295,12 +296,16 @@ bool diagnostic_from_raft(struct diagnostic *d, const struct verdict *v)
     } else if (v->cause.explains_crash) {
         break_describe(d, v, v->cause.evidence);
     } else if (is_rule_finding(v)) {
-        d->is_warning = !v->inside;
+        d->is_warning = !verdict_rule_fails(v);
         break_describe(d, v, CLAIM_SEEN);
         diagnostic_note(d, NOTE_HARM, "DRD saw no violation of Raft's properties follow from it in this run.");
     } else {
         return false;
     }
+
+    const struct raft_break *b = v->cause.rule_break;
+    if (b && d->class == b->class && *b->library)
+        diagnostic_note(d, NOTE_HARM, "The bug is in the library %s.", b->library);
 
     struct raft_witness at;
     d->names_nodes = true;

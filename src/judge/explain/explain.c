@@ -377,6 +377,7 @@ void verdict_init(struct verdict *v, const struct raft_model *m, const struct st
 
 bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e)
 {
+    cause_bound(v);
     if (!v->finding || v->model->breaks < 2)
         return true;
     const char *protocol = v->model->cluster[v->finding->cluster].protocol;

@@ -95,7 +95,9 @@ static bool is_same_mistake(const struct raft_break *a, const struct raft_break 
 bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint *out)
 {
     const struct raft_break *cause = v->cause.rule_break;
-    if (v->finding && !is_same_mistake(cause, v->cause.former)) {
+    /* Earlier releases let a library's break hide a later one. They ran no Procfile. */
+    const bool was_hidden = v->cause.former && *v->cause.former->library && !v->is_service;
+    if ((v->finding || was_hidden) && !is_same_mistake(cause, v->cause.former)) {
         struct verdict former = *v;
         former.cause.rule_break = v->cause.former;
         return fingerprint_raft(&former, out);

@@ -172,6 +172,8 @@ static void json_class(struct json_writer *j, const struct verdict *v, const str
     jw_put_string(j, "node", b->unrecorded ? b->peer : v->model->node[b->at.node].name);
     jw_put_string(j, "event", event);
     json_sentence(j, "text", &b->says);
+    if (*b->library)
+        jw_put_string(j, "library", b->library);
 }
 
 /* The second class that fits the same events. Left out if there is none. */

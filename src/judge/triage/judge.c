@@ -11,6 +11,7 @@
 #include "explain/ends.h"
 #include "explain/exhaustion.h"
 #include "explain/failed_tests.h"
+#include "explain/library.h"
 #include "explain/loss.h"
 #include "explain/promise.h"
 #include "explain/reproduce.h"
@@ -368,7 +369,9 @@ static void tell_rule(struct judged *j)
 {
     tell_cause(j, j->conclusion->verdict.cause.rule_break);
     snprintf(j->out->title, sizeof j->out->title, "%s", raft_classes[j->conclusion->verdict.cause.rule_break->class].title);
-    snprintf(j->out->story, sizeof j->out->story, "no violation of Raft was seen");
+    const char *library = j->conclusion->verdict.cause.rule_break->library;
+    snprintf(j->out->story, sizeof j->out->story, "no violation of Raft was seen%s%s",
+             *library ? "; the bug is in the library " : "", library);
 }
 
 /* Where nothing was found, a recording without its end says nothing. That the test failed is seen all the same. */
@@ -485,7 +488,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     if (is_cut_short(j))
         return;
     out->kind = kinds[c->kind].kind;
-    if (out->kind == TRIAGE_RULE && c->verdict.has_inside_faults)
+    if (out->kind == TRIAGE_RULE && verdict_rule_fails(&c->verdict))
         out->kind = TRIAGE_FAULT_RULE;
     snprintf(out->word, sizeof out->word, "%s", triage_word(c));
     snprintf(out->title, sizeof out->title, "%s", triage_kinds[out->kind].title);

@@ -78,6 +78,19 @@ static bool is_elected(struct election *e, const struct raft_members *members)
     return 2 * with > c->peers;
 }
 
+/* A node that is alone sends nothing, so it may add several voters before it shows that it leads. */
+static bool is_elected_before_changes(struct election *e)
+{
+    struct raft_node *n = e->step->node;
+    const struct raft_members *latest = configuration(e->step), *m = latest;
+    for (; m && m > n->book.members; m--) {
+        const struct raft_slot *slot = raft_node_slot(n, m->index);
+        if (!slot || slot->variant->term != e->term || entry_is_founding(e->step, m->index))
+            break;
+    }
+    return m != latest && members_majority(m->text, has_vote, e);
+}
+
 /* --- T02 --- */
 
 enum wrong { RIGHT, PRE_VOTE, OTHER_TERM, TWICE, NO_VOTER, REFUSAL, BEFORE };
@@ -308,12 +321,13 @@ static bool stayed_leader(struct election *e)
 
 /* --- by marks alone --- */
 
-static void claim_add(struct step *s, struct votes *votes, uint64_t term)
+static void claim_add(struct step *s, struct votes *votes, struct election *e)
 {
     if (votes->claims == VOTES_CLAIMS)
         return;
+    votes->claim[votes->claims].is_elected = is_elected_before_changes(e);
     votes->claim[votes->claims].at = step_witness(s, RAFT_HOW_STATED, true);
-    votes->claim[votes->claims++].term = term;
+    votes->claim[votes->claims++].term = e->term;
 }
 
 /* Whether all voters but the node itself state their votes, so that one that is not stated was not given. */
@@ -336,7 +350,8 @@ static bool votes_stated(const struct step *s, const struct votes *votes, const 
     return stated;
 }
 
-static void claim_check(struct step *s, struct votes *votes, const struct raft_witness *at, uint64_t term)
+static void claim_check(struct step *s, struct votes *votes, const struct raft_witness *at, uint64_t term,
+                        bool was_elected)
 {
     const struct raft_members *members = configuration(s);
     /* A probe file that reports messages reports all of them, so the node really had received none. */
@@ -357,6 +372,11 @@ static void claim_check(struct step *s, struct votes *votes, const struct raft_w
                say_term(term));
     if (!has_messages)
         break_likely(b, "its votes were not seen, only what the voters report, because DRD cannot read its messages");
+    if (was_elected) { /* Earlier releases reported this. explain/conclusion.c drops it, and keeps the fingerprint. */
+        b->harmless = true;
+        b->former_shape = b->shape;
+        b->shape = "retracted";
+    }
 }
 
 void elections_finish(struct raft_model *m, struct votes *votes)
@@ -366,7 +386,7 @@ void elections_finish(struct raft_model *m, struct votes *votes)
         struct raft_fact fact = {.process = at->process, .sequence = at->sequence};
         struct step s = {m, &m->node[at->node], &m->cluster[m->node[at->node].cluster], &fact};
         if (s.node->process == at->process && s.node->id[0])
-            claim_check(&s, votes, at, votes->claim[i].term);
+            claim_check(&s, votes, at, votes->claim[i].term, votes->claim[i].is_elected);
     }
 }
 
@@ -379,10 +399,10 @@ void election_check(struct step *s, struct votes *votes, struct voter *v, uint64
         return;
     if (s->node->book.trigger.at.how == RAFT_HOW_NONE) {
         if (v->stood_term || !step_dialect(s)->resumes_leading)
-            claim_add(s, votes, term);
+            claim_add(s, votes, &e);
     } else if (s->node->id[0]) { /* else there is no name to find it by among the voters */
         const struct raft_members *members = configuration(s);
-        if (!is_elected(&e, members) && !stayed_leader(&e))
+        if (!is_elected(&e, members) && !is_elected_before_changes(&e) && !stayed_leader(&e))
             elected_without(&e, members);
     }
     v->led = term;

@@ -77,6 +77,7 @@ struct votes {
     struct {              /* who states that it leads, where no messages are seen: the first so many */
         struct raft_witness at;
         uint64_t term;
+        bool is_elected; /* by the configuration from before its term */
     } claim[VOTES_CLAIMS];
     size_t claims;
 };
