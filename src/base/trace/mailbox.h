@@ -153,6 +153,7 @@ struct mailbox {
     uint64_t report_every;    /* bytes: MAIL_ALLOCATED; 0: never */
     struct lease_threads threads; /* of the thread that runs */
     uint32_t decodes_counter;     /* from the plan's `simulator 1` on: "counter" in trace/record.h */
+    uint32_t polls_gap;           /* ns that a polling loop may pause and still be remembered */
 };
 _Static_assert(LEASE_WORDS >= MAILBOX_THREADS, "every thread may wait");
 

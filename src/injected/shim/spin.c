@@ -69,12 +69,18 @@ void spin_asked(void)
     reads = waits = 0;
 }
 
+/* Each sync interrupts a node's loop. Recognizing the loop from the start again made 9 of 10 events in such a run. */
+static bool may_resume_polls(void)
+{
+    return polling.waits >= POLLS_LEAST - 1 && simulated->now - polling.last < simulated->polls_gap;
+}
+
 static uint32_t reads_until_wait(void)
 {
     if (!schedule || !schedule->has_timed_loops)
         return all_waits || holds_are_made() ? READS_LATER : READS_AT_FIRST;
     if (simulated->now - polling.last > (simulated->polls_briefly ? 2 * WAIT_BRIEF : WAIT_MOST))
-        polling.waits = 0;
+        polling.waits = may_resume_polls() ? POLLS_LEAST - 1 : 0;
     if (polling.waits < POLLS_LEAST)
         return READS_LATER;
     return simulated->polls_briefly ? READS_BRIEF : READS_POLLING;

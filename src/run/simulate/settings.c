@@ -1,6 +1,7 @@
 #include "simulate/settings.h"
 
 #include "simulate/machine.h"
+#include "simulate/spin.h"
 
 #define SKEW_DOUBLINGS 7 /* of a second */
 
@@ -25,6 +26,7 @@ void settings_begin(struct machine *m)
     m->box->times_counter = plan_find(plan, PLAN_COUNTER) != NULL;
     m->box->decodes_counter = m->version >= SIMULATOR_LINUX;
     m->box->polls_briefly = plan_find(plan, PLAN_POLLS) != NULL;
+    m->box->polls_gap = m->box->polls_briefly && m->version >= SIMULATOR_LINUX ? SPIN_POLLS_GAP : 0;
     m->workload.is_awaited = plan_find(plan, PLAN_WORKLOAD) != NULL;
     m->delays_all_syncs = plan_find(plan, PLAN_SYNCS) != NULL;
     m->orders_turns = plan_find(plan, PLAN_TURNS) != NULL;

@@ -119,7 +119,6 @@ void process_called(const struct machine *m, const struct process *p, char *text
 #define CRAWL_WAITS 150
 #define CRAWL_WINDOW (50 * MILLISECOND)
 #define CRAWL_UNTIL (3 * SECOND)
-#define POLLS_GAP (100 * MILLISECOND) /* A loop may wait so long for a lock or a sync. */
 #define POLLS_ACROSS_READY (2 * SECOND)
 #define POLLS_WITHOUT_READY (5 * SECOND) /* 1.3 million clock reads */
 #define OVERDUE_MOST 100
@@ -211,9 +210,9 @@ static void polls_count(struct machine *m, const struct task *t)
 {
     struct process *p = t->process;
     const uint64_t now = machine_now(m), ready = m->workload.ready_at;
-    if (!p->polls_since || t->asked > p->polled_until + POLLS_GAP)
+    if (!p->polls_since || t->asked > p->polled_until + SPIN_POLLS_GAP)
         p->polls_since = now;
-    else if (now > t->asked + POLLS_GAP) /* The node was paused, and that time does not count. */
+    else if (now > t->asked + SPIN_POLLS_GAP) /* The node was paused, and that time does not count. */
         p->polls_since += now - p->polled_until;
     p->polled_until = now;
 

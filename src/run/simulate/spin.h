@@ -15,6 +15,7 @@ struct spin {
     uint64_t moved;      /* what it had computed when `began` was last set */
     uint64_t clock;      /* simulated time at the last look */
 };
+#define SPIN_POLLS_GAP (100 * MILLISECOND) /* A loop may wait so long for a lock or a sync. */
 #define SPIN_PATIENCE (10 * SECOND)
 /* May it go on without asking? Not for longer than patience: then the error says who and where. */
 bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_error *e);
