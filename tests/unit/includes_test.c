@@ -90,6 +90,7 @@ static const struct arrow {
     {"workload", "simulate record"},
     {"workload/etcd", "workload protocol"},
     {"workload/nats", "workload"},
+    {"workload/service", "workload"},
     {"jvm", "trace"},
     {"jvm/agent", "jvm trace"},
     {"cli", "*"},

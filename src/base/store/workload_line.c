@@ -1,5 +1,6 @@
 #include "store/workload_line.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 #include "util/args.h"
@@ -32,6 +33,8 @@ static void field_read(struct workload_line *line, const char *key, const char *
         text_copy(value, line->data, sizeof line->data);
     } else if (text_is(key, "setting")) {
         text_copy(value, line->setting, sizeof line->setting);
+    } else if (text_is(key, "count")) {
+        line->count = (uint32_t)strtoul(value, NULL, 10);
     } else if (text_is(key, "age") && args_duration(value, &seconds) && seconds >= 0 && seconds < AGE_MOST) {
         line->has_age = true;
         line->age = (uint64_t)(seconds * SECOND);
@@ -59,7 +62,7 @@ bool workload_line_read(struct workload_line *line, const char *text, size_t len
     copy[length] = '\0';
     copy[strcspn(copy, "\r\n")] = '\0';
 
-    *line = (struct workload_line){0};
+    *line = (struct workload_line){.count = 1};
     text_copy(text_split(copy), line->text, sizeof line->text);
     char *rest;
     char *word = strtok_r(copy, " \t", &rest);

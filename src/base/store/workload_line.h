@@ -10,6 +10,9 @@
 #include <stdint.h>
 
 #define WORKLOAD_PREFIX "DRD "
+/* Two actions of a service, which a search sums up. */
+#define WORKLOAD_READ_BACK "read_back"
+#define WORKLOAD_COMPARED "compare"
 
 enum workload_verb {
     WORKLOAD_READY,     /* The set-up is complete. */
@@ -29,7 +32,8 @@ struct workload_line {
     char data[128];   /* data=: bytes of a lost value, by which its copies can be found in files */
     char setting[96]; /* setting=: the server's setting that documents the loss, such as sync_interval=2m */
     bool has_age;
-    uint64_t age; /* age=: ns between the acknowledgement of the value and this line */
+    uint64_t age;   /* age=: ns between the acknowledgement of the value and this line */
+    uint32_t count; /* count=: for how many results the line stands; 1 without that key */
     char text[512];
 };
 

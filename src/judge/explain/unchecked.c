@@ -10,7 +10,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define REASON_MOST 200 /* bytes of the workload's reason; the node's error must fit a search's message too */
+#define REASON_MOST 360 /* bytes of the workload's reason; the node's error must fit a search's message too */
 
 /* The first node that ended by itself, and stayed down. Some servers exit with 0 after they have
  * refused a flag. */

@@ -2,12 +2,18 @@
 
 #include <ctype.h>
 #include <errno.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "trace/spool.h"
 #include "util/textfile.h"
+
+#define PORT_FIRST 5000
+#define PORT_STEP 100
+#define WARNINGS_MOST 5
 
 void node_list_fini(struct node_list *l)
 {
@@ -38,12 +44,22 @@ static bool name_is_taken(const struct node_list *l, const char *name, size_t le
     return false;
 }
 
-bool node_list_add(struct node_list *l, const char *text, char separator, struct drd_error *e)
+/* Returns the command, and the length of the name before it. NULL: the text has another form. */
+static const char *command_find(const char *text, char separator, size_t *length)
 {
     const char *at = strchr(text, separator);
-    size_t length = at ? (size_t)(at - text) : 0;
     const char *command = at ? at + 1 + strspn(at + 1, " \t") : "";
-    if (!at || !*command || !name_is_good(text, length))
+    *length = at ? (size_t)(at - text) : 0;
+    while (*length && isblank((unsigned char)text[*length - 1]))
+        --*length;
+    return *command && name_is_good(text, *length) ? command : NULL;
+}
+
+bool node_list_add(struct node_list *l, const char *text, char separator, struct drd_error *e)
+{
+    size_t length;
+    const char *command = command_find(text, separator, &length);
+    if (!command)
         return error_set(e, DRD_EXIT_USAGE,
                          "%.60s: invalid node; expected NAME%c%sCOMMAND, where NAME has only letters, digits and _ - .",
                          text, separator, separator == ':' ? " " : "");
@@ -59,21 +75,72 @@ bool node_list_add(struct node_list *l, const char *text, char separator, struct
     return (item[l->count].name && item[l->count++].command) || error_set(e, DRD_EXIT_CANNOT, "out of memory");
 }
 
-bool procfile_read(struct node_list *l, const char *path, struct drd_error *e)
+/* Without `warn`, a line of another form is an error. */
+static bool lines_read(struct node_list *l, const char *path, void (*warn)(const char *text), struct drd_error *e)
 {
     char *text = textfile_read(path, DRD_EXIT_FATAL, e), *rest = text, *line;
-    size_t number = 0, before = l->count;
+    size_t number = 0, skipped = 0, before = l->count;
     bool ok = text != NULL;
     while (ok && (line = strsep(&rest, "\n"))) {
         number++;
         for (size_t n = strlen(line); n && isspace((unsigned char)line[n - 1]); n--)
             line[n - 1] = 0;
         line += strspn(line, " \t");
-        if (*line && *line != '#' && !(ok = node_list_add(l, line, ':', e)))
-            error_wrap(e, "%s, line %zu", path, number);
+        if (!*line || *line == '#')
+            continue;
+        if (warn && !command_find(line, ':', &(size_t){0})) {
+            char warning[PATH_MAX];
+            snprintf(warning, sizeof warning, "%s, line %zu is skipped: expected NAME: COMMAND", path, number);
+            if (++skipped <= WARNINGS_MOST)
+                warn(warning);
+            continue;
+        }
+        ok = node_list_add(l, line, ':', e) || error_wrap(e, "%s, line %zu", path, number);
     }
     if (ok && l->count == before)
         ok = error_set(e, DRD_EXIT_USAGE, "%s: defines no node; expected lines such as \"name: command\"", path);
     free(text);
     return ok;
+}
+
+bool procfile_read(struct node_list *l, const char *path, struct drd_error *e)
+{
+    return lines_read(l, path, NULL, e);
+}
+
+static void warning_ignore(const char *text)
+{
+    (void)text;
+}
+
+static bool has_program(const char *directory, const char *command)
+{
+    char path[PATH_MAX];
+    const int length = snprintf(path, sizeof path, "%s/%.*s", directory, (int)strcspn(command, " \t"), command);
+    return length < PATH_MAX && !access(path, X_OK);
+}
+
+bool procfile_open(struct procfile *p, const char *path, void (*warn)(const char *text), struct drd_error *e)
+{
+    if (!lines_read(&p->lines, path, warn ? warn : warning_ignore, e))
+        return false;
+    if (p->lines.count > PROCFILE_NODES)
+        return error_set(e, DRD_EXIT_USAGE, "%s: a service may have at most %d lines", path, PROCFILE_NODES);
+    if (p->lines.count == 1 && !strcmp(p->lines.item->name, PROCFILE_RELEASE))
+        return error_set(e, DRD_EXIT_USAGE, "%s: has only a release line; add a line for each node", path);
+
+    /* foreman runs the lines in the Procfile's directory, and goreman in the current one. */
+    char copy[PATH_MAX];
+    snprintf(copy, sizeof copy, "%s", path);
+    const char *own = dirname(copy);
+    const char *first = p->lines.item->command;
+    snprintf(p->directory, sizeof p->directory, "%s", has_program(".", first) && !has_program(own, first) ? "." : own);
+    return true;
+}
+
+long procfile_port(const struct procfile *p, const struct recorder_node *line)
+{
+    const char *given = getenv("PORT");
+    const long first = given ? strtol(given, NULL, 10) : 0;
+    return (first > 0 && first <= UINT16_MAX ? first : PORT_FIRST) + PORT_STEP * (line - p->lines.item);
 }

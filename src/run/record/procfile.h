@@ -2,6 +2,7 @@
 #ifndef DRD_RECORD_PROCFILE_H
 #define DRD_RECORD_PROCFILE_H
 
+#include <limits.h>
 #include <stdbool.h>
 #include <stddef.h>
 
@@ -20,5 +21,20 @@ void node_list_fini(struct node_list *l);
 /* Add NAME=CMD or "name: command", by `separator`. */
 bool node_list_add(struct node_list *l, const char *text, char separator, struct drd_error *e);
 bool procfile_read(struct node_list *l, const char *path, struct drd_error *e);
+
+#define PROCFILE_NODES 16 /* lines of a service, at most */
+#define PROCFILE_RELEASE "release" /* This line is no node. It runs once, after the others have started. */
+
+/* The Procfile of a service. Call node_list_fini for its lines in any case. */
+struct procfile {
+    struct node_list lines;
+    char directory[PATH_MAX]; /* in which they run */
+};
+
+/* Skips lines of another form, as foreman does. `warn` may be NULL. */
+bool procfile_open(struct procfile *p, const char *path, void (*warn)(const char *text), struct drd_error *e);
+long procfile_port(const struct procfile *p, const struct recorder_node *line); /* its $PORT */
+/* Sets the variables of the directory's .env that are not set yet. */
+bool dotenv_export(const char *directory, struct drd_error *e);
 
 #endif

@@ -86,6 +86,7 @@ static void connection_make(struct machine *m, struct socket *s, struct socket *
     ARRAY_GROW(l->waiting, l->waits + 1, l->waiting_capacity);
     l->waiting[l->waits++] = c;
     c->listener = l;
+    l->peer_connections += s->node != 0;
     if (there > machine_now(m))
         machine_due(m, there, socket_arrives, l);
     else
@@ -95,6 +96,7 @@ static void connection_make(struct machine *m, struct socket *s, struct socket *
 /* Its answer is on the way: a connection, or a refusal. `l` NULL: there is nobody. */
 static void connect_goes(struct machine *m, struct socket *s, struct socket *l, const char *who, int error)
 {
+    m->node[s->node].was_refused |= !l && socket_is_ip(s);
     if (l)
         chance_named(m, &s->chance, CHANCE_CONNECTION, who, l->who);
     uint64_t there = machine_now(m) + (l ? delay_between(m, s, l) : s->family == AF_UNIX || m->follow ? 0 : m->network.least); /* a refusal is back as soon as anything */

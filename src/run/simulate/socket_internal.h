@@ -98,6 +98,7 @@ struct socket {
     size_t waiting_capacity;
     struct socket *listener; /* of such a connection */
     unsigned waits, backlog;
+    unsigned peer_connections; /* that nodes have made to a listener */
     uint64_t connected_at;
     uint64_t again;          /* after so long its first packet was sent again, and will be after twice that */
     struct socket *target;   /* to which a unix datagram socket is connected; NULL: it is closed */
@@ -216,5 +217,9 @@ long send_to(struct machine *m, struct task *t, struct socket *s);
 long receive_from(struct machine *m, struct task *t, struct socket *s);
 long send_message(struct machine *m, struct task *t, struct socket *s);
 long receive_message(struct machine *m, struct task *t, struct socket *s);
+
+/* ---- listeners.c ---- */
+
+bool listeners_serve(const struct machine *m, const char *line, char *answer, size_t size); /* false: another line */
 
 #endif

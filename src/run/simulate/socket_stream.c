@@ -198,7 +198,7 @@ static long broken_pipe(struct machine *m, struct task *t, int flags)
 /* A line for the machine: it answers and hangs up. */
 static long service_take(struct machine *m, struct socket *s, const uint8_t *data, size_t size)
 {
-    char answer[800];
+    char answer[800] = "ok\n";
     struct socket *client = s->peer;
     for (size_t i = 0; i < size; i++) {
         if (data[i] != '\n') {
@@ -207,9 +207,8 @@ static long service_take(struct machine *m, struct socket *s, const uint8_t *dat
             continue;
         }
         s->line[s->line_size] = 0;
-        if (step_drop(m->asking)) /* the test goes on as if the fault had been injected */
-            strcpy(answer, "ok\n");
-        else
+        /* After a dropped step, the test goes on as if the fault had been injected. */
+        if (!listeners_serve(m, s->line, answer, sizeof answer) && !step_drop(m->asking))
             fault_serve(m, s->line, answer, sizeof answer);
         if (s->peer != client)
             return (long)size; /* the fault ended who asked for it */

@@ -77,6 +77,7 @@ struct catch_test {
     bool is_over;
     double checking; /* seconds in which its failures were confirmed and weighed */
     struct raft_seen raft_seen;
+    struct deeds deeds;
     size_t repeats; /* 1 + the index of another test's violation that it showed too; 0: none */
     char *note;     /* why a method does not work for it; NULL: no problem was seen */
 };
@@ -159,6 +160,11 @@ struct catch
 static inline bool catch_has_faults(const struct catch *c)
 {
     return c->options.search.setting.faults;
+}
+
+static inline bool catch_is_of_service(const struct catch *c)
+{
+    return c->options.search.is_service;
 }
 
 /* `tests` must outlive the catch. */

@@ -96,6 +96,8 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     jw_put_string(j, "note", t->note);
     jw_put_bool(j, "no_project_lines", t->project_lines == PROJECT_LINES_NONE);
     jw_put_string(j, "repeats", t->repeats ? c->failure[t->repeats - 1].result.fingerprint : NULL);
+    if (catch_is_of_service(c))
+        deeds_json(&t->deeds, j);
     jw_put_object(j, "raft");
     jw_put_bool(j, "nodes", t->raft_seen.parts & PART_NODES);
     jw_put_bool(j, "leaders", t->raft_seen.parts & PART_LEADERS);

@@ -166,6 +166,8 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
                          s.search.inside.test->shape != CLUSTER_SEPARATE;
     out->project_lines = s.search.project_lines;
     out->raft_seen = s.search.raft_seen;
+    out->deeds = s.search.deeds;
+    out->checks_nothing = search_checked_nothing(&s.search);
     go_batch_unconfirmed(&s.search, out->unconfirmed, sizeof out->unconfirmed);
     out->is_swept = s.search.is_swept;
     out->unchecked += !is_good;

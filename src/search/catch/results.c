@@ -17,6 +17,7 @@
 #define WEIGH_TURNS 3
 #define FURTHER_RUNS 96 /* after a failure */
 #define FURTHER_RUNS_SWEPT 32
+#define HARM_RUNS 16
 #define FURTHER_SECONDS 10
 #define STALL_TIMES 4 /* as many, after a match that needs a long pause */
 #define HOPELESS 3    /* recordings that cannot be checked */
@@ -61,8 +62,15 @@ static void simulations_take(struct catch_test *t, const struct job_result *r)
     t->searched += r->tally.runs + r->unchecked;
     t->world += r->world;
     t->is_swept = r->is_swept;
-    if (r->is_done)
+    if (r->is_done) {
         text_copy(r->unconfirmed, t->unconfirmed, sizeof t->unconfirmed);
+        t->deeds = r->deeds;
+    }
+    if (r->checks_nothing) {
+        t->simulated.passes = 0;
+        t->is_excluded = true;
+        note_set(t, SEARCH_NOTHING_CHECKED);
+    }
     t->debt += inside_debt(r->tally.seconds, (double)r->new_states / (double)(r->tally.runs ? r->tally.runs : 1));
     if (r->project_lines > t->project_lines)
         t->project_lines = r->project_lines;
@@ -133,12 +141,19 @@ static bool has_looked_past(const struct catch *c, const struct catch_failure *f
     return hides_all || runs >= times * enough || seconds >= times * (FURTHER_SECONDS + f->seconds);
 }
 
+static bool has_done_harm(const struct catch_failure *f)
+{
+    return f->result.kind == TRIAGE_VIOLATION || f->result.is_promise;
+}
+
 /* A known failure must not hide a new one. Nor must a note, a bug that the test does not notice, or a failure that CI
  * did not see. */
 static bool ends_search(const struct catch *c, const struct catch_failure *f)
 {
     if (f->stage < CATCH_RANKED || f->stage == CATCH_DROPPED)
         return false;
+    if (catch_is_of_service(c)) /* A broken rule or a crash may lead to a loss in a later run. */
+        return !f->is_known && !f->is_warning && (has_done_harm(f) || catch_runs(c->test) >= f->number + HARM_RUNS);
     if (catch_is_constant(c, f))
         return true;
     if (target_symptom(&c->test[f->test]))
@@ -179,6 +194,8 @@ static void failure_advance(struct catch *c, struct catch_failure *f, enum catch
     const bool blames_simulator = fails_only_simulated && !is_violation && !catch_fails_natively(c, f);
     if (f->is_warning)
         f->stage = f->is_known ? CATCH_DROPPED : CATCH_RANKED;
+    else if (catch_is_of_service(c)) /* It has no native runs, and takes a minute to shrink. */
+        f->stage = f->is_known ? CATCH_KEEP : CATCH_SHOW;
     else if (is_violation && !f->is_known)
         f->stage = CATCH_SHOW;
     else if (from <= CATCH_CONFIRM && f->result.red && !passes_outside && !t->simulated.passes)
@@ -346,6 +363,10 @@ static bool runs_take(struct catch *c, const struct job *job, struct job_result 
         recording_take(t, r);
     else
         simulations_take(t, r);
+    if (catch_is_of_service(c) && r->unchecked) { /* Only a service that never worked is given up. */
+        t->skips_simulator = !t->simulated.runs && t->searched >= HOPELESS;
+        note_set(t, r->note);
+    }
     if (job->kind == JOB_BATCH)
         batch_job_take(t, r);
     if (!r->tally.runs && !r->unchecked && !r->trials.is_unsuited) {

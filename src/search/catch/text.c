@@ -51,7 +51,10 @@ void catch_text_start(const struct catch *c, FILE *out)
         fputs("No test failed in the report.\n", out);
         return;
     }
-    fprintf(out, "%s test%s", text_count(c->tests, count, sizeof count), plural(c->tests));
+    if (catch_is_of_service(c))
+        fputs("1 service under faults", out);
+    else
+        fprintf(out, "%s test%s", text_count(c->tests, count, sizeof count), plural(c->tests));
     if (o->shards)
         fprintf(out, " in shard %u of %u", o->shard_index + 1, o->shards);
     fputs(", up to ", out);
@@ -376,7 +379,8 @@ static void raft_print(const struct catch *c, FILE *out)
         with_nodes += (t->raft_seen.parts & PART_NODES) != 0;
         given_up += *t->raft_seen.problem != '\0';
     }
-    if (!ran || (!with_nodes && (catch_has_faults(c) || (!*all.problem && catch_failed(c)))))
+    const bool expects_raft = !catch_has_faults(c) || (catch_is_of_service(c) && !c->test->is_excluded);
+    if (!ran || (!with_nodes && (!expects_raft || (!*all.problem && catch_failed(c)))))
         return;
 
     char words[2 * TEXT_MAX];
@@ -417,11 +421,28 @@ static void count_print(size_t count, const char *one, const char *several, FILE
                 count == 1 ? one : several);
 }
 
+static void service_print(const struct catch *c, FILE *out)
+{
+    const struct catch_test *t = c->test;
+    const uint64_t unchecked = t->searched - t->simulated.runs;
+    if (catch_new(c) || catch_outcome(c, 0) == CATCH_NOT_CHECKED || !catch_runs(t))
+        return;
+    deeds_print(&t->deeds, 0, out);
+    if (unchecked && t->note) {
+        fprintf(out, "%" PRIu64 " more run%s could not be checked: ", unchecked, plural(unchecked));
+        text_plain(t->note, out);
+        fputc('\n', out);
+    }
+}
+
 static void summary_print(const struct catch *c, const size_t count[CATCH_OUTCOMES], FILE *out)
 {
     const char *unreached =
         c->stopped_by ? "did not run." : "did not run: the time was over. Raise --for, or select fewer tests.";
-    passed_print(c, count[CATCH_PASSED] < c->tests, out);
+    if (catch_is_of_service(c))
+        service_print(c, out);
+    else
+        passed_print(c, count[CATCH_PASSED] < c->tests, out);
     count_print(count[CATCH_SKIPPED], "was skipped.", "were skipped.", out);
     count_print(count[CATCH_NOT_CHECKED], "could not be checked.", "could not be checked.", out);
     count_print(count[CATCH_NOT_RUN], unreached, unreached, out);

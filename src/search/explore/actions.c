@@ -28,7 +28,7 @@ void actions_read(struct actions *all, const struct workload_log *log)
     for (size_t i = 0; i < log->events; i++) {
         const struct workload_line *line = &log->event[i].line;
         struct action_count one = {.begun = line->verb == WORKLOAD_ACTION,
-                                   .done = line->verb == WORKLOAD_DONE,
+                                   .done = line->verb == WORKLOAD_DONE ? line->count : 0,
                                    .failed = line->verb == WORKLOAD_FAILED};
         text_copy(line->name, one.name, sizeof one.name);
         text_copy(one.failed ? line->text : "", one.reason, sizeof one.reason);

@@ -14,6 +14,7 @@
 
 #include "explore/actions.h"
 #include "explore/census.h"
+#include "explore/deeds.h"
 #include "explore/harm.h"
 #include "explore/inside.h"
 #include "explore/opening.h"
@@ -129,6 +130,7 @@ struct explore_outcome {
     enum cluster_shape shape;
     enum project_lines project_lines;
     struct call_census census;
+    struct deeds deeds;
     unsigned reached;        /* enum reach_goal */
     size_t features;
     uint64_t feature[EXPLORE_FEATURES]; /* hashes of the cluster states that it reached */

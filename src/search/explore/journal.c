@@ -123,6 +123,7 @@ static bool case_read(struct search_case *c, const json_t *line)
     c->plan = *plan ? xstrdup(plan) : NULL;
     c->shape = journal_number(line, "cluster") <= CLUSTER_STRUCK ? journal_number(line, "cluster") : CLUSTER_NONE;
     c->reached = json_object_get(line, "reached") ? (unsigned)journal_number(line, "reached") : REACH_UNKNOWN;
+    deeds_load(&c->deeds, line);
     c->project_lines = (enum project_lines)journal_number(line, "project_lines");
     c->trials = journal_number(line, "trials");
     c->is_of_sweep = json_is_true(json_object_get(line, "sweep"));
@@ -275,6 +276,8 @@ bool journal_write(struct search *s, const struct search_case *c)
     jw_put_uint(&j, "elapsed", c->elapsed);
     jw_put_uint(&j, "cluster", c->shape);
     jw_put_uint(&j, "reached", c->reached);
+    if (s->options.is_service)
+        deeds_json(&c->deeds, &j);
     jw_put_uint(&j, "project_lines", c->project_lines);
     if (c->trials)
         jw_put_uint(&j, "trials", c->trials);

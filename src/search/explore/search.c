@@ -172,6 +172,7 @@ void search_take(struct search *s, struct search_case *c)
     if (c->project_lines > s->project_lines)
         s->project_lines = c->project_lines;
     if (c->kind != TRIAGE_BROKEN) {
+        deeds_add(&s->deeds, &c->deeds);
         s->unstruck += c->is_unstruck;
         s->calm += !strcmp(c->tactic, AIM_CALM);
     }
@@ -330,6 +331,7 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     c->elapsed = o->elapsed;
     c->shape = o->shape;
     c->reached = o->reached;
+    c->deeds = o->deeds;
     c->project_lines = o->project_lines;
     if (c->kind == TRIAGE_BROKEN)
         text_copy(o->done ? r->note : o->why, c->note, sizeof c->note);
@@ -631,10 +633,17 @@ bool search_struck_nothing(const struct search *s)
     return s->unstruck && s->unstruck == s->done - s->count[TRIAGE_BROKEN];
 }
 
+bool search_checked_nothing(const struct search *s)
+{
+    return s->options.lacks_requests && s->done > s->count[TRIAGE_BROKEN] && !s->seen.count;
+}
+
 int search_exit(const struct search *s)
 {
     if (search_failures(s))
         return DRD_EXIT_DIFFERS;
+    if (search_checked_nothing(s))
+        return DRD_EXIT_CANNOT;
     if (search_struck_nothing(s) && s->unstruck > s->calm)
         return DRD_EXIT_CANNOT;
     return s->count[TRIAGE_BROKEN] == s->done ? DRD_EXIT_CANNOT : DRD_EXIT_OK;

@@ -37,6 +37,7 @@ struct search_case {
     struct opening *opening; /* of an aimed run; owned */
     size_t openings;
     uint64_t election_timeout; /* of an aimed run; 0: not seen */
+    struct deeds deeds;
     unsigned reached;          /* enum reach_goal */
     enum project_lines project_lines;
     bool is_of_sweep;
@@ -92,6 +93,7 @@ struct search_options {
     bool has_workload;       /* The command is known to say "DRD ready" before any run has shown that. */
     bool is_shipped;         /* The workload is DRD's own, so the user cannot change it. */
     bool is_service;         /* The command runs a Procfile. A rule that its library breaks without harm is no failure. */
+    bool lacks_requests;     /* of a service: only Raft can be checked */
     bool is_go_test;         /* the command is a Go test program */
     char *const *tests;      /* of that program, which take turns under faults; NULL: it runs as a whole */
     const char *check;       /* "x_test.go:26": the sweep aims at this check; NULL: at the end of the test */
@@ -131,6 +133,7 @@ struct search {
     struct go_batches batches;
     bool is_swept;           /* Every planned sleep of at least one passing run has been tried. */
     uint64_t aimed, sweep_runs; /* of `started` */
+    struct deeds deeds;
     unsigned reached;        /* by any run (enum reach_goal) */
     enum project_lines project_lines;
     struct raft_seen raft_seen; /* in the runs of this start */
@@ -148,6 +151,8 @@ bool search_run(struct search *s, struct drd_error *e);
 void search_close(struct search *s);
 size_t search_failures(const struct search *s); /* that are not known */
 bool search_struck_nothing(const struct search *s);
+#define SEARCH_NOTHING_CHECKED "DRD found no Raft in this service; give --put and --get to check its writes"
+bool search_checked_nothing(const struct search *s);
 int search_exit(const struct search *s);
 bool search_has_found(const struct search *s); /* what `until` asks for */
 

@@ -214,6 +214,7 @@ struct look {
     struct opening_finder *finder;
     struct exposure_finder exposures;
     struct reach reach;
+    struct deed_counter deeds;
     struct explore_outcome *out;
     uint64_t begin; /* ns: its first process started */
     struct raft_witness violation, broken[EXPLORE_BREAKS];
@@ -239,6 +240,8 @@ static void look_begin(void *context, const struct store_process *process, size_
         if (!store_process_is_helper(&process[i]))
             l->out->shape = CLUSTER_SEPARATE;
     l->reach = (struct reach){0};
+    free(l->deeds.snapshot);
+    l->deeds = (struct deed_counter){0};
     coverage_begin(l->coverage, process, count);
     opening_finder_begin(l->finder, process, count);
     const uint64_t ready = l->begin + l->out->ready;
@@ -263,6 +266,7 @@ static void look_fact(void *context, const struct raft_fact *fact)
     coverage_fact(l->coverage, fact);
     opening_finder_see(l->finder, fact);
     reach_see(&l->reach, fact);
+    deeds_see(&l->deeds, fact);
     if (fact->kind == RAFT_FACT_SENT && fact->message)
         look_sent(l, fact);
 }
@@ -454,6 +458,9 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
     triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);
     coverage_destroy(l.coverage);
     out->reached = l.reach.goals;
+    out->deeds = l.deeds.deeds;
+    deeds_see_actions(&out->deeds, &out->actions);
+    free(l.deeds.snapshot);
     if (t->census_length && out->result.kind >= TRIAGE_RULE)
         call_census_take(&out->census, path, l.finder, MAX(t->aimed_at, out->ready + s->first_strike), t->census_length);
     opening_finder_destroy(l.finder);

@@ -106,6 +106,20 @@ bool cluster_stop(int node, struct drd_error *e)
     return cluster_signal(node, SIGTERM, e);
 }
 
+bool cluster_ask(const char *line, char *answer, size_t size, struct drd_error *e)
+{
+    /* The command `drd fault` does the same, at the cost of a process. */
+    char path[PATH_MAX];
+    const int fd = inside_control(path) ? unix_socket_connect(path, SOCK_STREAM | SOCK_CLOEXEC) : -1;
+    if (fd < 0)
+        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot connect to the simulator");
+    const bool is_answered = dprintf(fd, "%s\n", line) > 0 && read(fd, answer, size - 1) > 0;
+    close(fd);
+    if (is_answered && text_starts(answer, "ok"))
+        return true;
+    return error_set(e, DRD_EXIT_CANNOT, "%s: %.*s", line, (int)strcspn(answer, "\n"), answer);
+}
+
 bool cluster_fault(struct drd_error *e, const char *format, ...)
 {
     char words[200], answer[400] = "";
@@ -113,17 +127,7 @@ bool cluster_fault(struct drd_error *e, const char *format, ...)
     va_start(arguments, format);
     vsnprintf(words, sizeof words, format, arguments);
     va_end(arguments);
-
-    /* The command `drd fault` does the same, at the cost of a process. */
-    char path[PATH_MAX];
-    const int fd = inside_control(path) ? unix_socket_connect(path, SOCK_STREAM | SOCK_CLOEXEC) : -1;
-    if (fd < 0)
-        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot connect to the simulator");
-    const bool is_answered = dprintf(fd, "%s\n", words) > 0 && read(fd, answer, sizeof answer - 1) > 0;
-    close(fd);
-    if (is_answered && text_starts(answer, "ok"))
-        return true;
-    return error_set(e, DRD_EXIT_CANNOT, "%s: %.*s", words, (int)strcspn(answer, "\n"), answer);
+    return cluster_ask(words, answer, sizeof answer, e);
 }
 
 static bool restart_attempt(void *context, struct drd_error *e)
@@ -137,14 +141,18 @@ bool cluster_restart(int node, struct drd_error *e)
            error_set(e, DRD_EXIT_CANNOT, "n%d does not exit", node);
 }
 
+void cluster_node_repair(const char *name)
+{
+    cluster_fault(NULL, "disk %s well", name);
+    cluster_fault(NULL, "resume %s", name);
+    cluster_fault(NULL, "restart %s", name);
+}
+
 void cluster_repair(void)
 {
     cluster_fault(NULL, "heal");
     for (int node = 1; node <= WORKLOAD_NODES; node++) {
-        if (!is_started[node])
-            continue;
-        cluster_fault(NULL, "disk n%d well", node);
-        cluster_fault(NULL, "resume n%d", node);
-        cluster_fault(NULL, "restart n%d", node);
+        if (is_started[node])
+            cluster_node_repair((char[]){'n', (char)('0' + node), 0});
     }
 }

@@ -1,4 +1,5 @@
-/* drd_workload etcd|nats-server --server PROGRAM [OPTION]... [-- FLAG...] */
+/* drd_workload etcd|nats-server --server PROGRAM [OPTION]... [-- FLAG...]
+ * drd_workload service [OPTION]... PROCFILE */
 #include "workload/workload.h"
 
 #include <stdio.h>
@@ -42,11 +43,26 @@ static int nodes_draw(struct chance *c, enum workload_profile p)
     return drawn == 1 && p == PROFILE_DAMAGE ? 3 : drawn;
 }
 
+static struct chance chance_of_run(void)
+{
+    uint64_t seed = 0;
+    if (getrandom(&seed, sizeof seed, 0) != sizeof seed)
+        workload_unchecked("cannot get random numbers");
+    struct chance c;
+    chance_init(&c, seed, 0);
+    return c;
+}
+
 int main(int argc, char **argv)
 {
     setvbuf(stdout, NULL, _IOLBF, 0);
     if (argc == 3 && text_is(argv[1], "--node"))
         return cluster_node_main(argv[2]);
+    if (argc > 1 && text_is(argv[1], "service")) {
+        struct chance c = chance_of_run();
+        workload_begin();
+        return service_main(argc - 1, argv + 1, &c);
+    }
     if (argc < 2 || !(text_is(argv[1], "etcd") || text_is(argv[1], "nats-server")))
         return usage("expected etcd or nats-server");
 
@@ -64,11 +80,7 @@ int main(int argc, char **argv)
     if (!inside_control((char[PATH_MAX]){0}))
         return usage("this program runs only in the simulator; use drd explore --server");
 
-    uint64_t seed = 0;
-    if (getrandom(&seed, sizeof seed, 0) != sizeof seed)
-        workload_unchecked("cannot get random numbers");
-    struct chance c;
-    chance_init(&c, seed, 0);
+    struct chance c = chance_of_run();
     struct workload_options o = {.server = server, .profile = profile_of(profile), .flags = argv, .actions = actions};
     o.nodes = nodes_draw(&c, o.profile);
     if (nodes)

@@ -36,6 +36,8 @@ void workload_broken(const struct promise *p, const char *format, ...)
     printf("DRD broken %s", p->name);
     if (p->node)
         printf(" node=n%d", p->node);
+    if (p->node_name)
+        printf(" node=%s", p->node_name);
     if (p->data)
         printf(" data=%s", p->data);
     if (p->acknowledged)

@@ -1,5 +1,6 @@
 #include "workload/workload.h"
 
+#include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/in.h>
 #include <netinet/tcp.h>
@@ -12,9 +13,9 @@ static bool await(int fd, short events, uint64_t deadline, struct drd_error *e)
     return workload_poll(&wanted, 1, deadline) || error_set(e, DRD_EXIT_TIMEOUT, "no answer in time");
 }
 
-static bool connect_finish(int fd, const struct sockaddr_in *address, uint64_t deadline, struct drd_error *e)
+static bool connect_finish(int fd, const void *address, socklen_t size, uint64_t deadline, struct drd_error *e)
 {
-    int problem = connect(fd, (const struct sockaddr *)address, sizeof *address) ? errno : 0;
+    int problem = connect(fd, (const struct sockaddr *)address, size) ? errno : 0;
     if (problem == EINPROGRESS) {
         if (!await(fd, POLLOUT, deadline, e))
             return false;
@@ -41,14 +42,22 @@ static void silence_limit(int fd)
 
 int tcp_connect(uint16_t port, uint64_t deadline, struct drd_error *e)
 {
-    const struct sockaddr_in address = {
-        .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
+    return tcp_connect_to("127.0.0.1", port, deadline, e);
+}
+
+int tcp_connect_to(const char *host, uint16_t port, uint64_t deadline, struct drd_error *e)
+{
+    struct sockaddr_in ipv4 = {.sin_family = AF_INET, .sin_port = htons(port)};
+    struct sockaddr_in6 ipv6 = {.sin6_family = AF_INET6, .sin6_port = htons(port)};
+    const bool is_ipv6 = inet_pton(AF_INET6, host, &ipv6.sin6_addr) == 1;
+    inet_pton(AF_INET, host, &ipv4.sin_addr);
+    const int fd = socket(is_ipv6 ? AF_INET6 : AF_INET, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         workload_unchecked("cannot create a socket");
     if (tcp_keeps_alive)
         silence_limit(fd);
-    if (connect_finish(fd, &address, deadline, e))
+    if (is_ipv6 ? connect_finish(fd, &ipv6, sizeof ipv6, deadline, e)
+                : connect_finish(fd, &ipv4, sizeof ipv4, deadline, e))
         return fd;
     close(fd);
     return -1;

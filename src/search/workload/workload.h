@@ -30,6 +30,7 @@ struct workload_options {
 /* Each returns if all promises were kept. */
 void etcd_workload(const struct workload_options *o, struct chance *c);
 void nats_workload(const struct workload_options *o, struct chance *c);
+int service_main(int argc, char **argv, struct chance *c);
 
 /* ---- threads.c. Times are ns since the workload began. ---- */
 
@@ -53,6 +54,7 @@ bool workload_within(uint64_t ns, bool (*attempt)(void *context, struct drd_erro
 struct promise {
     const char *name;      /* one word, which is the same in all runs */
     int node;              /* that broke it; 0: not known */
+    const char *node_name; /* the same, for a node without a number */
     const char *data;      /* of a value that is lost, without blanks; may be NULL */
     uint64_t acknowledged; /* when that value was; 0: not known */
     const char *setting;   /* NAME=VALUE, which documents the loss; may be NULL */
@@ -79,6 +81,8 @@ void workload_operate(const struct workload_options *o, const struct action *tab
 
 /* ---- cluster.c ---- */
 
+#define CONTROL_LINE 800
+
 const char *cluster_directory(void); /* new and empty, for data and configurations */
 /* Sets the words with which a node starts from now on, also after a fault. NULL: a start ends at once. */
 void cluster_configure(int node, const char *const *argv);
@@ -86,6 +90,8 @@ void cluster_start(int node);                        /* for the first time */
 bool cluster_stop(int node, struct drd_error *e);    /* sends SIGTERM */
 bool cluster_restart(int node, struct drd_error *e); /* waits until the node has ended, and starts it */
 void cluster_repair(void);                           /* undoes all faults, and starts the nodes that are down */
+void cluster_node_repair(const char *name);
+bool cluster_ask(const char *line, char *answer, size_t size, struct drd_error *e); /* asks the simulator */
 bool cluster_signal(int node, int number, struct drd_error *e);
 bool cluster_fault(struct drd_error *e, const char *format, ...) __attribute__((format(printf, 2, 3))); /* drd fault */
 int cluster_node_main(const char *path); /* the first program of a node */
@@ -93,6 +99,7 @@ int cluster_node_main(const char *path); /* the first program of a node */
 /* ---- tcp.c ---- */
 
 int tcp_connect(uint16_t port, uint64_t deadline, struct drd_error *e); /* a nonblocking socket on 127.0.0.1, or -1 */
+int tcp_connect_to(const char *host, uint16_t port, uint64_t deadline, struct drd_error *e); /* a numeric host */
 bool tcp_send(int fd, const void *data, size_t size, uint64_t deadline, struct drd_error *e);
 /* Returns the number of bytes; 0 at the deadline; -1 if the connection has ended. `e` says which. */
 long tcp_receive(int fd, void *data, size_t size, uint64_t deadline, struct drd_error *e);

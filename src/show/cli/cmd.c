@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "cli/service_command.h"
 #include "explore/simulator.h"
 #include "explain/explain.h"
 #include "jvm/option.h"
@@ -62,7 +63,7 @@ const struct drd_command *cmd_find(const char *name)
 }
 
 /* These commands make runs from the user's command. */
-static bool starts_jvms(const struct drd_command *command)
+static bool makes_runs(const struct drd_command *command)
 {
     return (command->flags & CMD_COMMAND) && (command->flags & CMD_PROBES);
 }
@@ -71,9 +72,11 @@ void cmd_options(const struct drd_command *command, const struct args_option *ta
 {
     if (command->options)
         *tables++ = command->options;
+    if (makes_runs(command))
+        *tables++ = service_options;
     if (command->flags & CMD_PROBES)
         *tables++ = probes_options;
-    if (starts_jvms(command))
+    if (makes_runs(command))
         *tables++ = jvm_options;
     if (command->flags & CMD_JSON)
         *tables++ = cmd_json_options;
@@ -286,6 +289,8 @@ static int run_command(const struct drd_command *command, int argc, char **argv)
     for (int i = argc; --i > 0;) /* before the parser reorders the words */
         c.dashed = strcmp(argv[i], "--") ? c.dashed : argc - 1 - i;
     if (!args_parse(tables, command->flags & CMD_COMMAND, &c.argc, &c.argv, &c.error))
+        return usage_error(command, &c.error);
+    if (makes_runs(command) && !service_command_parse(&c, tables))
         return usage_error(command, &c.error);
     c.dashed = c.dashed < c.argc ? c.dashed : c.argc; /* "--" may have been the value of an option */
     if (common.help) {

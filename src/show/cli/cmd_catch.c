@@ -11,9 +11,11 @@
 #include "cli/duration.h"
 #include "cli/keep_failure.h"
 #include "cli/run_view.h"
+#include "cli/service_command.h"
 #include "explain/explain.h"
 #include "explain/fold.h"
 #include "store/fruitless.h"
+#include "util/alloc.h"
 #include "util/processors.h"
 #include "util/term.h"
 
@@ -141,6 +143,12 @@ static bool options_read(struct session *s, struct catch_options *o, struct drd_
     o->search.setting.faults = faults;
     o->search.setting.strikes = faults ? model_default.until : 0;
     o->search.model = faults ? &model_default : NULL;
+    if (service_command() && reports.count)
+        return error_set(e, DRD_EXIT_USAGE, "--failed needs a test command, not a Procfile");
+    if (!service_command_prepare(s->cmd, NULL, true))
+        return false;
+    if (service_command())
+        service_command_aim(&o->search);
     o->are_flaky = reports.count > 0;
     o->search.known = known ? &s->known : NULL;
     return !known || known_read(&s->known, known, e);
@@ -157,13 +165,18 @@ static bool tests_build(struct session *s, const volatile int *stop, struct drd_
     words_add_all(&s->command, s->cmd->argv);
     if (!s->command.count && !runner_guess(&s->command))
         return error_set(e, DRD_EXIT_USAGE, "no command to run: give the one that runs your tests after --");
-    if (isatty(STDERR_FILENO))
+    if (isatty(STDERR_FILENO) && !service_command())
         fputs("drd: building the tests\n", stderr);
 
     const struct runner_request request = {
         .command = s->command.word, .failed = reports.count ? &s->failed : NULL, .stop = stop};
     if (!runner_build(&request, &s->tests, e))
         return false;
+    if (service_command()) {
+        free(s->tests.test->name);
+        s->tests.test->name = xstrdup(service_command()->procfile);
+        return true;
+    }
     if (s->tests.runner || (faults && runner_go_split(&s->tests)))
         return true;
 
@@ -256,6 +269,10 @@ const struct drd_command cmd_catch = {
             "CMD is go test, gotestsum, cargo test, cargo nextest run, ctest, pytest, mvn or\n"
             "gradle, with your usual flags. Any other command counts as one test. The default\n"
             "is the usual command for the project in the current directory.\n"
+            "\n"
+            "CMD may be a Procfile. DRD then runs its nodes under kills, partitions and power\n"
+            "failures, and checks with --put and --get that no acknowledged write is lost.\n"
+            "A request is HTTP, a Redis command, or a shell command with the word PORT.\n"
             "\n"
             "Exit status: 0 no new failure, 1 new failures, 5 CMD selects no test, 125 the\n"
             "tests do not build, or no run could be checked, 130 Ctrl-C.\n",

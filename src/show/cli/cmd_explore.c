@@ -12,6 +12,7 @@
 #include "cli/keep_failure.h"
 #include "cli/plan_file.h"
 #include "cli/server_command.h"
+#include "cli/service_command.h"
 #include "cli/test_command.h"
 #include "explore/passing.h"
 #include "explore/search_plan.h"
@@ -143,7 +144,7 @@ static bool options_read(struct search_options *o, struct drd_error *e)
     o->batches_until = o->runs ? o->runs : UINT64_MAX;
     o->first = (uint64_t)first;
     /* Holds make a run of etcd or nats-server cost two to four times as much. */
-    o->holds = seeds || server.program ? "delays" : "mixed";
+    o->holds = seeds || o->is_shipped ? "delays" : "mixed";
     if (holds)
         o->holds = holds;
     o->jobs = jobs ? (unsigned)(jobs < EXPLORE_JOBS ? jobs : EXPLORE_JOBS) : processors_usable();
@@ -342,6 +343,10 @@ static int run_search(struct cmd_context *c, const struct known *baseline)
         .accept = check_first_run,
         .progress = show_progress,
         .context = &w};
+    if (service_command()) {
+        service_command_aim(&o);
+        model = o.setting.model;
+    }
     o.keeps_passing = !shard && !o.keep_all;
     struct test_command test = {0};
     struct words tests = {0};
@@ -365,7 +370,7 @@ static int run_explore(struct cmd_context *c)
     int code;
     if (until_failure && !until)
         until = "failure";
-    if (known && !known_read(&file, known, &c->error))
+    if (!service_command_prepare(c, model, true) || (known && !known_read(&file, known, &c->error)))
         code = cmd_failed(c);
     else
         code = merge ? run_merge(c, baseline) : run_search(c, baseline);
@@ -388,6 +393,7 @@ const struct drd_command cmd_explore = {
             "\n"
             "With --server, DRD starts a cluster of that program, and runs clients and an\n"
             "operator against it. The words after -- are flags for each server.\n"
+            "For any other service, CMD may be a Procfile, as for drd catch.\n"
             "\n"
             "With --faults, the tests of a Go test program take turns, and nodes that share\n"
             "its process get faults too. The tests' own checks then do not count.\n"

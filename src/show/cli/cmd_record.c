@@ -11,6 +11,7 @@
 #include "cli/next.h"
 #include "cli/record_series.h"
 #include "cli/run_view.h"
+#include "cli/service_command.h"
 #include "record/plain.h"
 #include "record/recorder.h"
 #include "runner/gradle_whole.h"
@@ -236,7 +237,7 @@ static int run(struct cmd_context *c)
         setenv(CPU_ENV_FEATURES, "all", 1);
     until_failure = until_failure || until;
     chaos = chaos || (holds && !strcmp(holds, "mixed"));
-    if (!series_options_fit(c))
+    if (!service_command_prepare(c, NULL, false) || !series_options_fit(c))
         return cmd_failed(c);
 
     struct words command = {0};
@@ -275,6 +276,7 @@ const struct drd_command cmd_record = {
             "Set DRD_NODE in a process's environment to name it as a node. A process that\n"
             "starts later with the same name is a restart of that node. Other processes are\n"
             "named after their program, such as \"sh#1\".\n"
+            "CMD may be a Procfile. With --put and --get, clients then run for some seconds.\n"
             "With --node or --procfile, CMD is optional; press Ctrl-C to stop.\n"
             "Inside CMD, use `drd fault` to partition and kill nodes.\n",
     .run = run,

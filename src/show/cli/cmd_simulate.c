@@ -11,6 +11,7 @@
 #include "cli/node_names.h"
 #include "cli/plan_file.h"
 #include "cli/run_view.h"
+#include "cli/service_command.h"
 #include "cli/test_command.h"
 #include "jvm/option.h"
 #include "probe/fault_sites.h"
@@ -162,6 +163,11 @@ static bool simulate_in(const char *directory, struct recorder_options o, const 
 
 static int run(struct cmd_context *c)
 {
+    if (!service_command_prepare(c, model_file, true))
+        return cmd_failed(c);
+    if (service_command() && faults)
+        model_file = service_command()->model_path;
+
     struct recorder_options o = {.carries = !no_loader, .keep_failures_only = !strcmp(keep, "failure"),
                                  .masked = masked.item, .maskeds = masked.count, .keeps_secrets = no_mask,
                                  .command = c->argc ? c->argv : NULL, .warn = cmd_warn_text};

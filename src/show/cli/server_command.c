@@ -52,7 +52,7 @@ static bool request_check(const struct server_request *r, struct drd_error *e)
     return true;
 }
 
-static bool part_find(const char *name, char path[PATH_MAX], struct drd_error *e)
+bool server_part_find(const char *name, char path[PATH_MAX], struct drd_error *e)
 {
     return installed_find(name, path) ||
            error_set(e, DRD_EXIT_CANNOT, "cannot find %s in DRD's installation; install DRD again", name);
@@ -68,13 +68,13 @@ bool server_command_make(struct server_command *c, const struct server_request *
     const struct server *s = server_recognize(program);
     if (!s)
         return error_set(e, DRD_EXIT_USAGE,
-                         "--server %.200s: not the program of etcd or nats-server; other servers need a workload of "
-                         "your own (docs/workloads.md)",
+                         "--server %.200s: not the program of etcd or nats-server; other servers need a Procfile "
+                         "(docs/service.md)",
                          r->program);
 
     const char *profile = r->profile ? r->profile : "process";
     snprintf(model, sizeof model, "%s-%s.model", s->name, profile);
-    if (!part_find("drd_workload", workload, e) || !part_find(model, c->model, e))
+    if (!server_part_find("drd_workload", workload, e) || !server_part_find(model, c->model, e))
         return false;
 
     const char *const start[] = {workload, s->name, "--keepalive", "--server", program, "--profile", profile};

@@ -23,5 +23,6 @@ struct server_command {
 };
 
 bool server_command_make(struct server_command *c, const struct server_request *r, struct drd_error *e);
+bool server_part_find(const char *name, char path[PATH_MAX], struct drd_error *e); /* the workload, or a model */
 
 #endif

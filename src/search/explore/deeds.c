@@ -1,0 +1,135 @@
+#include "explore/deeds.h"
+
+#include <jansson.h>
+#include <stdlib.h>
+
+#include "explain/fold.h"
+#include "explore/actions.h"
+#include "protocol/protocol.h"
+#include "store/workload_line.h"
+#include "util/alloc.h"
+#include "util/json.h"
+#include "util/json_read.h"
+#include "util/text.h"
+
+#define KEY "totals"
+#define ROLE_LEADER 2
+
+static const struct {
+    const char *id, *one, *several;
+} names[DEEDS] = {
+    [DEED_READ_BACK] = {"writes_read_back", "acknowledged write read back", "acknowledged writes read back"},
+    [DEED_COMPARISON] = {"comparisons", "comparison of the nodes' data", "comparisons of the nodes' data"},
+    [DEED_KILL] = {"kills", "kill", "kills"},
+    [DEED_PARTITION] = {"partitions", "partition", "partitions"},
+    [DEED_POWER_FAILURE] = {"power_failures", "power failure", "power failures"},
+    [DEED_ELECTION] = {"elections", "new election", "new elections"},
+    [DEED_SNAPSHOT] = {"snapshots", "snapshot", "snapshots"},
+    [DEED_RESTORE] = {"restores", "restore", "restores"},
+};
+
+static struct deed_snapshot *snapshot_of(struct deed_counter *c, uint32_t process)
+{
+    for (size_t i = 0; i < c->snapshots; i++) {
+        if (c->snapshot[i].process == process)
+            return &c->snapshot[i];
+    }
+    *ARRAY_ADD(c->snapshot, c->snapshots) = (struct deed_snapshot){.process = process};
+    return &c->snapshot[c->snapshots - 1];
+}
+
+/* Several sources may show one snapshot. A node that starts may read several, and restores only the last. */
+static void snapshot_see(struct deed_counter *c, const struct raft_fact *fact)
+{
+    struct deed_snapshot *s = snapshot_of(c, fact->process);
+    if (fact->index <= s->latest)
+        return;
+    if (fact->loaded)
+        c->deeds.count[DEED_RESTORE] += !s->latest;
+    else
+        c->deeds.count[fact->index == s->offered ? DEED_RESTORE : DEED_SNAPSHOT]++;
+    s->latest = fact->index;
+}
+
+static void leader_see(struct deed_counter *c, uint64_t term)
+{
+    if (term <= c->leader_term)
+        return;
+    c->deeds.count[DEED_ELECTION] += c->leader_term != 0;
+    c->leader_term = term;
+}
+
+void deeds_see(struct deed_counter *c, const struct raft_fact *fact)
+{
+    const struct raft_message *m = fact->message;
+    if (fact->kind == RAFT_FACT_FAULT && !fact->process) {
+        c->deeds.count[DEED_KILL] += fact->fault == FAULT_KILL;
+        c->deeds.count[DEED_PARTITION] += fact->fault == FAULT_CUT || fact->fault == FAULT_CUT_ONE_WAY;
+        c->deeds.count[DEED_POWER_FAILURE] += fact->fault == FAULT_CRASH;
+    } else if (fact->kind == RAFT_FACT_SNAPSHOT) {
+        snapshot_see(c, fact);
+    } else if (fact->kind == RAFT_FACT_ROLE && fact->role == ROLE_LEADER) {
+        leader_see(c, fact->term);
+    } else if (fact->kind == RAFT_FACT_SENT && m->type == RAFT_APPEND_ENTRIES) {
+        leader_see(c, m->term);
+    } else if (fact->kind == RAFT_FACT_RECEIVED && m->type == RAFT_INSTALL_SNAPSHOT) {
+        snapshot_of(c, fact->process)->offered = m->prev_index;
+    }
+}
+
+void deeds_see_actions(struct deeds *d, const struct actions *all)
+{
+    for (const struct action_count *a = all->action; a < all->action + all->count; a++) {
+        d->count[DEED_READ_BACK] += text_is(a->name, WORKLOAD_READ_BACK) ? a->done : 0;
+        d->count[DEED_COMPARISON] += text_is(a->name, WORKLOAD_COMPARED) ? a->done : 0;
+    }
+}
+
+void deeds_add(struct deeds *to, const struct deeds *more)
+{
+    for (int i = 0; i < DEEDS; i++)
+        to->count[i] += more->count[i];
+}
+
+void deeds_json(const struct deeds *d, struct json_writer *j)
+{
+    jw_put_object(j, KEY);
+    for (int i = 0; i < DEEDS; i++)
+        jw_put_uint(j, names[i].id, d->count[i]);
+    jw_end(j);
+}
+
+void deeds_load(struct deeds *d, const json_t *parent)
+{
+    for (int i = 0; i < DEEDS; i++)
+        d->count[i] = jr_uint(json_object_get(parent, KEY), names[i].id);
+}
+
+static void list_print(const struct deeds *d, bool are_seen, size_t width, FILE *out)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *line = xopen_memstream(&text, &size);
+    size_t count = 0;
+    fputs(are_seen ? "The runs had " : "Never seen, so perhaps not tested: ", line);
+    for (int i = 0; i < DEEDS; i++) {
+        char number[TEXT_MAX];
+        if (are_seen != (d->count[i] > 0))
+            continue;
+        fputs(count++ ? ", " : "", line);
+        if (are_seen)
+            fprintf(line, "%s ", text_count(d->count[i], number, sizeof number));
+        fputs(d->count[i] == 1 ? names[i].one : names[i].several, line);
+    }
+    fputc('.', line);
+    fclose(line);
+    if (count)
+        fold_sentence(text, width, out);
+    free(text);
+}
+
+void deeds_print(const struct deeds *d, size_t width, FILE *out)
+{
+    list_print(d, true, width, out);
+    list_print(d, false, width, out);
+}

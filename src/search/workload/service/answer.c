@@ -1,0 +1,191 @@
+#include "workload/service/request.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "util/alloc.h"
+#include "util/text.h"
+
+enum { HTTP_OK = 200, HTTP_ACCEPTED = 202, HTTP_NO_CONTENT = 204, HTTP_REDIRECT = 300 };
+
+char *answer_text(const void *bytes, size_t size)
+{
+    char *text = xcalloc(size + 1, 1);
+    for (size_t i = 0; i < size; i++)
+        text[i] = (char)(((const char *)bytes)[i] ? ((const char *)bytes)[i] : ' ');
+    return text;
+}
+
+/* NULL: the line has no end yet. */
+static const char *line_after(const char *at)
+{
+    const char *end = strchr(at, '\n');
+    return end ? end + 1 : NULL;
+}
+
+/* Skips a counted string and the line's end after it. NULL: it is incomplete. */
+static const char *counted_skip(const char *at, size_t size)
+{
+    return at && strnlen(at, size) == size ? line_after(at + size) : NULL;
+}
+
+static char *chunks_join(const char *at)
+{
+    struct buffer body = {0};
+    while (at && line_after(at)) {
+        const size_t size = strtoul(at, NULL, 16);
+        const char *data = line_after(at);
+        if (!size) {
+            buffer_add(&body, "", 1);
+            return (char *)body.data;
+        }
+        at = counted_skip(data, size);
+        if (at)
+            buffer_add(&body, data, size);
+    }
+    free(body.data);
+    return NULL;
+}
+
+static const char *header_find(const char *head, const char *body, const char *name)
+{
+    const char *at = strcasestr(head, name);
+    return at && at < body ? at + strlen(name) : NULL;
+}
+
+/* This function and the next set the text only if the answer is complete. */
+static void http_parse(struct answer *a, const char *text, bool has_ended)
+{
+    const char *body = text;
+    while (body && *body != '\r' && *body != '\n')
+        body = line_after(body);
+    body = body ? line_after(body) : NULL;
+    if (!body)
+        return;
+
+    a->status = (int)strtol(text + strcspn(text, " "), NULL, 10);
+    a->kind = a->status >= HTTP_OK && a->status < HTTP_REDIRECT ? ANSWER_GIVEN : ANSWER_REFUSED;
+    const char *length = a->status == HTTP_NO_CONTENT ? "0" : header_find(text, body, "\nContent-Length:");
+    const size_t size = length ? strtoul(length, NULL, 10) : strlen(body);
+    if (!length && header_find(text, body, "\nTransfer-Encoding:"))
+        a->text = chunks_join(body);
+    else if (length ? strlen(body) >= size : has_ended)
+        a->text = xstrndup(body, size);
+}
+
+static void redis_parse(struct answer *a, const char *text)
+{
+    const char *at = text;
+    for (long values = 1; at && values; values--) {
+        const char type = *at;
+        const long number = type ? strtol(at + 1, NULL, 10) : 0;
+        at = line_after(at);
+        if (type == '$' && number >= 0)
+            at = counted_skip(at, (size_t)number);
+        else if (type == '*' && number > 0)
+            values += MIN(number, INT_MAX);
+    }
+    a->status = (unsigned char)*text;
+    a->kind = *text == '-' ? ANSWER_REFUSED : ANSWER_GIVEN;
+    a->text = at ? xstrndup(text, (size_t)(at - text)) : NULL;
+}
+
+bool answer_parse(struct answer *a, enum request_kind kind, const struct buffer *bytes, bool has_ended)
+{
+    char *text = answer_text(bytes->data, bytes->length);
+    const bool is_foreign = kind == REQUEST_HTTP ? strncmp(text, "HTTP/", MIN(bytes->length, strlen("HTTP/"))) != 0
+                                                 : !strchr("+-:$*_", *text);
+    *a = (struct answer){0};
+    if (is_foreign)
+        *a = (struct answer){.kind = ANSWER_NONE, .text = xasprintf("an answer in another protocol: %s", text)};
+    else if (kind == REQUEST_HTTP)
+        http_parse(a, text, has_ended);
+    else
+        redis_parse(a, text);
+    if (!a->text && has_ended)
+        *a = (struct answer){.kind = ANSWER_NONE, .text = xstrdup("the connection ended without an answer")};
+    free(text);
+    return a->text != NULL;
+}
+
+/* JSON has no type for bytes, so many services return a value in base64. */
+bool answer_shows(const struct answer *a, const char *value)
+{
+    static const char digit[] = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    char encoded[TEXT_MAX] = "";
+    for (size_t i = 0; i < MIN(strlen(value) / 3 * 4, sizeof encoded - 1); i++) {
+        const uint8_t *group = (const uint8_t *)value + i / 4 * 3;
+        encoded[i] = digit[(group[0] << 16 | group[1] << 8 | group[2]) >> (18 - i % 4 * 6) & 63];
+    }
+    return a->kind == ANSWER_GIVEN && (strstr(a->text, value) || strstr(a->text, encoded));
+}
+
+/* ---- acknowledgements ---- */
+
+/* A word, or one other character. Dates, fractions and UUIDs are one word. */
+struct token {
+    const char *text;
+    size_t length;
+    bool has_digit;
+};
+
+static struct token token_take(const char **at)
+{
+    struct token t = {.text = *at};
+    while (isalnum((unsigned char)**at) || (*at > t.text && (**at == '-' || **at == '.')))
+        t.has_digit |= isdigit((unsigned char)*(*at)++) != 0;
+    *at += *at == t.text && **at;
+    t.length = (size_t)(*at - t.text);
+    return t;
+}
+
+/* Whether the answers differ only in words with digits. `differs` gets a mark for each such word of `sample`. */
+static bool are_alike(const struct answer *sample, const struct answer *other, bool *differs)
+{
+    const char *left = sample->text;
+    const char *right = other->text;
+    while (*left || *right) {
+        const struct token a = token_take(&left);
+        const struct token b = token_take(&right);
+        if (a.length == b.length && !memcmp(a.text, b.text, a.length))
+            continue;
+        if (!a.has_digit || !b.has_digit)
+            return false;
+        if (differs)
+            differs[a.text - sample->text] = true;
+    }
+    return sample->status == other->status;
+}
+
+static bool sample_matches(const struct acknowledgements *known, const struct answer *sample, const struct answer *a)
+{
+    const size_t size = strlen(sample->text) + 1;
+    bool *varies = xcalloc(2, size);
+    bool *differs = varies + size;
+    bool matches = are_alike(sample, a, differs);
+    for (size_t i = 0; matches && i < known->count; i++) {
+        if (are_alike(sample, &known->sample[i], NULL))
+            are_alike(sample, &known->sample[i], varies);
+    }
+    for (size_t i = 0; i < size; i++)
+        matches = matches && (varies[i] || !differs[i]);
+    free(varies);
+    return matches;
+}
+
+/* Status 202 says that the work is not done yet, so it promises nothing. */
+void acknowledgements_learn(struct acknowledgements *known, const struct answer *a)
+{
+    if (a->kind == ANSWER_GIVEN && a->status != HTTP_ACCEPTED)
+        *ARRAY_ADD(known->sample, known->count) = (struct answer){a->kind, a->status, xstrdup(a->text)};
+}
+
+bool acknowledgements_match(const struct acknowledgements *known, const struct answer *a)
+{
+    for (size_t i = 0; a->kind == ANSWER_GIVEN && i < known->count; i++) {
+        if (sample_matches(known, &known->sample[i], a))
+            return true;
+    }
+    return false;
+}

@@ -1,0 +1,246 @@
+/* After the faults: the service recovers, keeps what it acknowledged, and its nodes are equal.
+ *
+ * A node that is down or behind has lost nothing. So a node is judged only while it shows a mark, which is a write
+ * from after the faults. Even then, a difference counts only if it lasts. */
+#include "workload/service/service.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "store/workload_line.h"
+#include "util/text.h"
+
+#define RECOVERY_SECONDS 60
+#define LASTING (5 * SECOND)
+#define PAUSE_LEAST (250 * MILLISECOND)
+#define PAUSE_MOST (4 * SECOND)
+
+struct ending {
+    struct service *service;
+    size_t writes;                       /* before the marks */
+    struct write *shown[PROCFILE_NODES]; /* the mark that each node shows now, or NULL */
+    size_t current;                      /* nodes that show one */
+    size_t read_back;
+};
+
+struct difference {
+    const struct write *write; /* NULL: there is none */
+    const struct node *lacks, *has;
+    bool is_unanswered;
+};
+
+/* Most supervisors start a server again that has exited. */
+static void nodes_repair(const struct service *s, bool is_first)
+{
+    if (is_first)
+        cluster_fault(NULL, "heal");
+    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
+        if (!n->pid)
+            continue;
+        if (is_first)
+            cluster_node_repair(n->line->name);
+        else
+            cluster_fault(NULL, "restart %s", n->line->name);
+    }
+}
+
+/* Some followers apply an entry only when the next one arrives, so the marks of the round before count too. */
+static void marks_look(struct ending *e)
+{
+    struct service *s = e->service;
+    const size_t first = MAX(e->writes, s->writes - 2 * s->nodes);
+    e->current = 0;
+    for (size_t n = 0; n < s->nodes; n++) {
+        e->shown[n] = NULL;
+        for (size_t i = first; i < s->writes && !e->shown[n] && s->node[n].answers; i++) {
+            if (s->write[i]->answer.kind == ANSWER_GIVEN && service_shows(&s->node[n], s->write[i]))
+                e->shown[n] = s->write[i];
+        }
+        e->current += e->shown[n] != NULL;
+    }
+}
+
+/* If only one node served reads, that was the leader, and any node may lead now. */
+static struct node *node_behind(const struct ending *e)
+{
+    for (size_t n = 0; e->service->readers > 1 && n < e->service->nodes; n++) {
+        if (e->service->node[n].is_reader && !e->shown[n])
+            return &e->service->node[n];
+    }
+    return NULL;
+}
+
+static bool marks_stay(const struct ending *e)
+{
+    for (size_t n = 0; n < e->service->nodes; n++) {
+        if (e->shown[n] && !service_shows(&e->service->node[n], e->shown[n]))
+            return false;
+    }
+    return true;
+}
+
+static bool is_before(const struct write *a, const struct write *b)
+{
+    return b && (!a || strcmp(a->value, b->value) < 0);
+}
+
+/* `last` is the last write of its key. */
+static struct difference key_compare(struct ending *e, struct write *last)
+{
+    struct service *s = e->service;
+    const struct write *promised = write_is_acknowledged(last) ? last : last->replaces;
+    const struct write *oldest = NULL;
+    struct difference d = {0};
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        if (!e->shown[n - s->node])
+            continue;
+        const struct answer a = service_get(n, last);
+        const struct write *w = write_shown(&a, last);
+        free(a.text);
+        if (a.kind < ANSWER_REFUSED)
+            return (struct difference){.write = promised, .lacks = n, .is_unanswered = true};
+        if (!d.lacks || is_before(w, oldest)) {
+            d.lacks = n;
+            oldest = w;
+        }
+        if (is_before(d.write, w)) {
+            d.has = n;
+            d.write = w;
+        }
+    }
+    if (is_before(d.write, promised))
+        return (struct difference){.write = promised};
+    e->read_back += promised != NULL;
+    return oldest == d.write ? (struct difference){0} : d;
+}
+
+/* A lost write says more than nodes that differ. */
+static struct difference keys_compare(struct ending *e)
+{
+    const struct service *s = e->service;
+    struct difference first = {0};
+    e->read_back = 0;
+    for (size_t i = s->first_checked; i < e->writes; i++) {
+        struct write *w = s->write[i];
+        const bool may_exist = w->replaces || w->answer.kind == ANSWER_GIVEN || w->answer.kind == ANSWER_NONE;
+        if (w->replaced_by || !may_exist || (w->replaces && !s->can_replace))
+            continue;
+        const struct difference d = key_compare(e, w);
+        if (d.write && !d.has)
+            return d;
+        first = first.write ? first : d;
+    }
+    return first;
+}
+
+static void difference_report(const struct ending *e, const struct difference *d)
+{
+    const struct write *w = d->write;
+    struct promise p = {
+        .name = "durable", .data = w->value, .acknowledged = write_is_acknowledged(w) ? w->answered : 0};
+    if (d->is_unanswered)
+        workload_unchecked("%s does not answer a read of \"%s\"", d->lacks->line->name, w->key);
+    if (!d->has)
+        workload_broken(&p, "%s acknowledged \"%s\", and %s", w->node->line->name, w->key,
+                        e->current == e->service->nodes ? "no node has it" : "it cannot be read");
+    p.name = "equal";
+    p.node_name = d->lacks->line->name;
+    workload_broken(&p, "%s lacks the write of \"%s\", which %s has", p.node_name, w->key, d->has->line->name);
+}
+
+static bool reaches_each_node(const char *request, enum request_kind kind)
+{
+    return kind != REQUEST_COMMAND || request_names(request, "PORT") || request_names(request, "NODE") ||
+           request_names(request, "HOST");
+}
+
+/* Otherwise the new leader may be a node that no request reaches. */
+static bool reaches_all(const struct service *s)
+{
+    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
+        if (n->pid && !n->answers)
+            return false;
+    }
+    return reaches_each_node(s->put, s->put_kind) && reaches_each_node(s->get, s->get_kind);
+}
+
+static void outage_report(const struct ending *e)
+{
+    const struct service *s = e->service;
+    char words[WORDS_SIZE];
+    struct promise p = {.name = "recovers"};
+    const struct write *w = s->write[s->writes - 1];
+    for (size_t n = 0; n < s->nodes; n++) {
+        const struct write *other = e->current ? e->shown[n] : s->write[s->writes - s->nodes + n];
+        w = other && other->answer.kind >= w->answer.kind ? other : w;
+    }
+    struct node *behind = e->current ? node_behind(e) : NULL;
+    if (e->current && !behind)
+        workload_unchecked("the nodes' answers did not settle within %d s after the faults", RECOVERY_SECONDS);
+    if (behind) {
+        p.node_name = behind->line->name;
+        workload_log("%s", get_words(behind, w, words));
+        workload_broken(&p, "%s shows no new write, %d s after the faults", p.node_name, RECOVERY_SECONDS);
+    }
+    workload_log("%s", put_words(w, words));
+    if (!reaches_all(s))
+        workload_unchecked("no write succeeds after the faults, but the requests may miss the leader; a command "
+                           "needs PORT or NODE to reach each node");
+    workload_broken(&p, "no write succeeds, %d s after the faults", RECOVERY_SECONDS);
+}
+
+/* An acknowledgement may name the term or the leader, which have changed. A mark's own answer may be a timeout. */
+static void acknowledgements_renew(const struct ending *e)
+{
+    struct service *s = e->service;
+    for (size_t n = 0; n < s->nodes; n++) {
+        if (!e->shown[n] || write_is_acknowledged(e->shown[n]))
+            continue;
+        const struct write *w = service_put(e->shown[n]->node, NULL);
+        workload_sleep(PAUSE_LEAST);
+        if (service_shows(&s->node[n], w))
+            acknowledgements_learn(&s->acknowledgements, &w->answer);
+        return;
+    }
+}
+
+static void kept_report(const struct ending *e)
+{
+    workload_log("DRD done " WORKLOAD_READ_BACK " count=%zu", e->read_back);
+    if (e->current > 1 && reaches_each_node(e->service->get, e->service->get_kind))
+        workload_log("DRD done " WORKLOAD_COMPARED);
+}
+
+void service_check(struct service *s)
+{
+    struct ending e = {.service = s, .writes = s->writes};
+    struct difference before = {0};
+    uint64_t since = 0;
+    const uint64_t began = workload_now();
+    s->patience *= 2;
+    for (uint64_t waited = 0;; waited = workload_now() - began) {
+        if (s->is_simulated)
+            nodes_repair(s, !waited);
+        for (struct node *n = s->node; n < s->node + s->nodes; n++)
+            service_put(n, NULL);
+        workload_sleep(MIN(PAUSE_LEAST + waited / 4, PAUSE_MOST));
+        marks_look(&e);
+
+        if (e.current && !node_behind(&e)) {
+            acknowledgements_renew(&e);
+            const struct difference d = keys_compare(&e);
+            if (!d.write)
+                break;
+            const bool is_same =
+                d.write == before.write && d.lacks == before.lacks && d.is_unanswered == before.is_unanswered;
+            before = marks_stay(&e) ? d : (struct difference){0};
+            if (!is_same || !before.write)
+                since = workload_now();
+            if (workload_now() - since >= LASTING)
+                difference_report(&e, &d);
+        }
+        if (waited > RECOVERY_SECONDS * SECOND)
+            outage_report(&e);
+    }
+    kept_report(&e);
+}

@@ -1,0 +1,184 @@
+/* Before the faults: which ports serve clients, what an acknowledgement looks like, and which nodes serve reads. */
+#include "workload/service/service.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "util/text.h"
+
+#define LEARN_PATIENCE (45 * SECOND)
+#define PEERS_SPARED (20 * SECOND) /* if another port answers */
+#define FIRST_PATIENCE (8 * SECOND)
+#define PATIENCE_LEAST SECOND
+#define SPREAD (250 * MILLISECOND) /* A follower learns of a commit with the next heartbeat. */
+#define SPREAD_ROUNDS 4            /* Each is twice as long as the one before. */
+#define SAMPLE_ROUNDS 2
+
+/* Of all attempts, the one that came furthest. */
+struct best {
+    int kind;
+    char put[WORDS_SIZE], get[WORDS_SIZE];
+};
+
+static size_t round_put(struct service *s)
+{
+    const size_t first = s->writes;
+    for (struct node *n = s->node; n < s->node + s->nodes; n++)
+        service_put(n, NULL);
+    return first;
+}
+
+static bool is_readable(struct service *s, const struct write *w)
+{
+    for (struct node *n = s->node; w->answer.kind == ANSWER_GIVEN && n < s->node + s->nodes; n++) {
+        if (service_shows(n, w))
+            return true;
+    }
+    return false;
+}
+
+static void best_note(struct best *b, const struct write *w, size_t rank)
+{
+    if ((int)w->answer.kind < b->kind ||
+        ((int)w->answer.kind == b->kind && (rank || w->node != w->node->service->node)))
+        return;
+    b->kind = (int)w->answer.kind;
+    put_words(w, b->put);
+    if (w->answer.kind == ANSWER_GIVEN)
+        get_words(w->node, w, b->get);
+}
+
+/* Asks each node at its port of this rank. Returns a write that could be read back, or NULL. */
+static struct write *rank_try(struct service *s, size_t rank, uint64_t pause, struct best *b)
+{
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        n->target = n->ports ? n->port[MIN(rank, n->ports - 1)] : (struct port){0};
+        n->answers = false;
+    }
+    const size_t first = round_put(s);
+    workload_sleep(pause);
+    for (size_t i = first; i < s->writes; i++) {
+        if (is_readable(s, s->write[i]))
+            return s->write[i];
+        best_note(b, s->write[i], rank);
+    }
+    return NULL;
+}
+
+static bool has_rank(const struct service *s, size_t rank, bool spares_peers)
+{
+    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
+        if (rank < n->ports && (!spares_peers || n->port[rank].peers == n->port->peers))
+            return true;
+    }
+    return !rank;
+}
+
+static struct write *first_write(struct service *s)
+{
+    const uint64_t began = workload_now();
+    struct best b = {.kind = -1};
+    for (uint64_t waited = 0; waited < LEARN_PATIENCE; waited = workload_now() - began) {
+        nodes_tend(s);
+        ports_rank(s);
+        for (size_t rank = 0; has_rank(s, rank, b.kind >= ANSWER_REFUSED && waited < PEERS_SPARED); rank++) {
+            struct write *w = rank_try(s, rank, SPREAD + waited / 4, &b);
+            if (w)
+                return w;
+        }
+    }
+    if (*b.get)
+        workload_unchecked("no write could be read back: %s, and then %s", b.put, b.get);
+    workload_unchecked("no write succeeded: %s", b.put);
+}
+
+/* A node may have begun to listen late, or have other ports than the node that took the write. */
+static void target_mend(struct node *n, const struct write *w)
+{
+    if (n->answers && n->ports == w->node->ports)
+        return;
+    struct port chosen = n->answers ? n->target : (struct port){0};
+    for (size_t i = 0; i < n->ports && n->port[i].peers <= MAX(n->port->peers, w->node->target.peers); i++) {
+        n->target = n->port[i];
+        n->answers = false;
+        if (service_shows(n, w))
+            return;
+        if (n->answers && !chosen.number)
+            chosen = n->target;
+    }
+    n->answers = chosen.number != 0;
+    n->target = n->answers ? chosen : *n->port;
+}
+
+/* Returns how many nodes answer, but lack a write that another shows. */
+static size_t readers_find(struct service *s, size_t first, size_t end)
+{
+    size_t lacking = 0;
+    for (size_t i = first; i < end; i++) {
+        if (!s->write[i]->known && is_readable(s, s->write[i])) {
+            s->write[i]->known = workload_now();
+            acknowledgements_learn(&s->acknowledgements, &s->write[i]->answer);
+        }
+    }
+    s->readers = 0;
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        n->is_reader = false;
+        for (size_t i = first; n->answers && i < end; i++) {
+            if (!s->write[i]->known)
+                continue;
+            n->is_reader = service_shows(n, s->write[i]);
+            if (!n->is_reader)
+                break;
+        }
+        s->readers += n->is_reader;
+        lacking += n->answers && !n->is_reader;
+    }
+    return lacking;
+}
+
+static void patience_learn(struct service *s, size_t first)
+{
+    s->patience = PATIENCE_LEAST;
+    for (size_t i = first + 1; i < s->writes; i++) {
+        if (s->write[i]->known && !s->write[i]->replaces)
+            s->patience = MAX(s->patience, 3 * (s->write[i]->answered - s->write[i - 1]->answered));
+    }
+}
+
+/* A service that keeps only one value, or nodes that never joined, would seem to lose writes. */
+void service_learn(struct service *s)
+{
+    s->patience = FIRST_PATIENCE;
+    struct write *opening = first_write(s);
+    ports_rank(s);
+    for (struct node *n = s->node; n < s->node + s->nodes; n++)
+        target_mend(n, opening);
+
+    const size_t first = s->writes;
+    for (int round = 0; round < SAMPLE_ROUNDS; round++)
+        round_put(s);
+    const size_t end = s->writes;
+    const bool is_kept = is_readable(s, opening);
+    const struct write *again = service_put(opening->node, opening);
+    for (int round = 0; round < SPREAD_ROUNDS; round++) {
+        workload_sleep(SPREAD << round);
+        if (!readers_find(s, first, end))
+            break;
+    }
+    if (!is_kept)
+        workload_unchecked("a write of another key replaced %s; both requests need KEY where the key belongs",
+                           opening->key);
+    if (!s->readers)
+        workload_unchecked("no node shows all writes, even without faults; if nodes must be told to join, do that in "
+                           "a line \"release: COMMAND\"");
+
+    acknowledgements_learn(&s->acknowledgements, &opening->answer);
+    s->can_replace = is_readable(s, again);
+    if (s->can_replace)
+        acknowledgements_learn(&s->acknowledgements, &again->answer);
+    else if (s->is_linearizable)
+        workload_unchecked("--linearizable needs writes that replace a value: %s",
+                           put_words(again, (char[WORDS_SIZE]){0}));
+    patience_learn(s, first);
+    s->first_checked = first;
+}

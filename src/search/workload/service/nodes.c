@@ -1,0 +1,161 @@
+/* Starts the lines of a Procfile. */
+#include "workload/service/service.h"
+
+#include <errno.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include "record/launch.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define LOOK (100 * MILLISECOND)
+#define LISTEN_PATIENCE (10 * SECOND)
+#define FIRST_ELECTION (3 * SECOND) /* hashicorp/raft and etcd's library need up to 2 s. */
+#define JOIN (500 * MILLISECOND)
+#define STARTS_MOST 6
+#define RELEASE_PATIENCE (60 * SECOND)
+#define NOT_FOUND 127
+
+/* A shell that waited for the server would be a process of the node too. */
+static void shell_become(const char *command)
+{
+    char **word = launch_words(command);
+    if (word)
+        execvp(*word, word);
+    const bool is_simple = !word && !strpbrk(command, ";&|()\n") && !text_starts(command, "exec ");
+    const bool sets_variable = command[strcspn(command, "= \t")] == '=';
+    if (is_simple)
+        command = xasprintf("exec %s%s", sets_variable ? "env " : "", command);
+    execl("/bin/sh", "sh", "-c", command, NULL);
+}
+
+pid_t shell_start(const char *command, const char *directory, char *const *variables, int output)
+{
+    const pid_t pid = fork();
+    if (pid < 0)
+        workload_unchecked("cannot start %s: %s", command, strerror(errno));
+    if (pid)
+        return pid;
+
+    setpgid(0, 0);
+    dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
+    if (output >= 0) {
+        dup2(output, STDOUT_FILENO);
+        dup2(output, STDERR_FILENO);
+    }
+    for (; variables && *variables; variables++)
+        putenv(*variables);
+    if (!directory || !chdir(directory))
+        shell_become(command);
+    _exit(NOT_FOUND);
+}
+
+static void node_start(struct node *n)
+{
+    const struct procfile *p = &n->service->procfile;
+    char *variable[] = {xasprintf("DRD_NODE=%s", n->line->name), xasprintf("PORT=%ld", procfile_port(p, n->line)),
+                        xasprintf("PS=%s.1", n->line->name), NULL};
+    n->pid = shell_start(n->line->command, p->directory, variable, -1);
+    n->starts++;
+    for (size_t i = 0; variable[i]; i++)
+        free(variable[i]);
+}
+
+static bool node_runs(struct node *n)
+{
+    if (n->pid && waitpid(n->pid, &n->status, WNOHANG))
+        n->pid = 0;
+    return n->pid != 0;
+}
+
+static void node_await(struct node *n)
+{
+    const uint64_t deadline = workload_now() + LISTEN_PATIENCE;
+    while (!n->ports && !n->seeks_peer && node_runs(n) && workload_now() < deadline) {
+        workload_sleep(LOOK);
+        ports_read(n);
+    }
+}
+
+/* Some nodes ask only once to join the first, which must lead by then. Others need their peers at once. */
+static void node_settle(struct node *n, uint64_t ns)
+{
+    node_await(n);
+    const uint64_t deadline = workload_now() + ns;
+    while (n->ports && !n->seeks_peer && node_runs(n) && workload_now() < deadline) {
+        workload_sleep(LOOK);
+        ports_read(n);
+    }
+}
+
+/* A line that ends with status 0 has done its job. */
+bool nodes_tend(struct service *s)
+{
+    bool any_runs = false;
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        const bool has_failed = !node_runs(n) && n->status;
+        if (has_failed && n->starts == STARTS_MOST) {
+            char how[2 * TEXT_MAX];
+            text_end(n->status, how, sizeof how);
+            workload_unchecked("%s %s each time that it starts", n->line->name, how);
+        }
+        if (has_failed)
+            node_start(n);
+        any_runs |= n->pid != 0;
+    }
+    return any_runs;
+}
+
+static bool nodes_stay(struct service *s)
+{
+    nodes_tend(s);
+    workload_sleep(JOIN);
+    bool stay = true;
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        ports_read(n);
+        n->seeks_peer = false;
+        node_await(n);
+        stay = stay && (node_runs(n) || !n->status);
+    }
+    return stay;
+}
+
+static void release(const struct service *s, const char *command)
+{
+    for (unsigned attempt = 1;; attempt++) {
+        const struct answer a = command_ask(command, s->procfile.directory, RELEASE_PATIENCE);
+        if (a.kind == ANSWER_NONE || (a.kind == ANSWER_REFUSED && attempt == STARTS_MOST))
+            workload_unchecked("the release line %s", answer_words(REQUEST_COMMAND, &a, (char[WORDS_SIZE]){0}));
+        free(a.text);
+        if (a.kind == ANSWER_GIVEN)
+            return;
+        workload_sleep(SECOND);
+    }
+}
+
+void nodes_start(struct service *s)
+{
+    const struct node_list *lines = &s->procfile.lines;
+    const char *last = NULL;
+    for (const struct recorder_node *line = lines->item; line < lines->item + lines->count; line++) {
+        if (text_is(line->name, PROCFILE_RELEASE))
+            last = line->command;
+        else
+            s->node[s->nodes++] = (struct node){.service = s, .line = line};
+    }
+
+    bool has_server = false;
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        node_start(n);
+        if (n + 1 < s->node + s->nodes)
+            node_settle(n, has_server ? JOIN : FIRST_ELECTION);
+        has_server |= n->ports > 0;
+    }
+    while (!nodes_stay(s))
+        workload_sleep(JOIN);
+    if (last)
+        release(s, last);
+}

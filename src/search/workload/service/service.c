@@ -1,0 +1,127 @@
+/* drd_workload service [OPTION]... PROCFILE: the phases of a run, and its clients. */
+#include "workload/service/service.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "trace/spool.h"
+#include "util/args.h"
+#include "util/text.h"
+
+#define PAUSE (350 * MILLISECOND) /* A leader that is cut off may step down within half a second. */
+#define COMMAND_PAUSES 2          /* A process costs as much as dozens of requests. */
+#define REPLACES_EVERY 4
+#define AFTER_FAULTS (2 * SECOND)
+#define ELECTION (4 * SECOND)
+
+static struct service service;
+static int64_t seconds;
+
+static const struct args_option options[] = {
+    {ARGS_STRING, 0, "put", "REQUEST", "write with this request", &service.put},
+    {ARGS_STRING, 0, "get", "REQUEST", "read with this request", &service.get},
+    {ARGS_FLAG, 0, "linearizable", NULL, "check reads during the faults too", &service.is_linearizable},
+    {ARGS_SECONDS, 0, "for", "SECONDS", "expect faults for this time", &seconds},
+    {0},
+};
+
+/* The latest write that is known to have taken effect, and that `replaces` another or can be replaced. */
+static struct write *known_find(const struct service *s, bool replaces)
+{
+    for (size_t i = s->writes; i-- > s->first_checked;) {
+        struct write *w = s->write[i];
+        if (replaces ? w->known && w->replaces : !w->replaced_by && write_is_acknowledged(w))
+            return w;
+    }
+    return NULL;
+}
+
+/* Each node has its own writer, so none needs to find the leader. Faults aim at the writes that may succeed. */
+static void writer_step(void *context, struct chance *c)
+{
+    struct node *n = context;
+    const struct service *s = n->service;
+    const bool replaces = s->can_replace && !chance_below(c, s->is_linearizable ? 2 : REPLACES_EVERY);
+    const bool is_action = s->is_simulated && (!n->last || n->last->known);
+    if (is_action)
+        workload_log("DRD action write node=%s", n->line->name);
+    n->last = service_put(n, replaces ? known_find(s, false) : NULL);
+    if (is_action && n->last->known)
+        workload_log("DRD done write");
+    else if (is_action)
+        workload_log("DRD failed write: %s", put_words(n->last, (char[WORDS_SIZE]){0}));
+}
+
+/* Only an older value proves a stale read. An answer without a value may be a refusal. */
+static void reader_step(void *context, struct chance *c)
+{
+    (void)c;
+    struct node *n = context;
+    struct write *known = known_find(n->service, true);
+    if (!known)
+        return;
+    const struct answer a = service_get(n, known);
+    struct write *shown = write_shown(&a, known);
+    free(a.text);
+    if (shown && !shown->known)
+        shown->known = workload_now();
+    if (shown && strcmp(shown->value, known->value) < 0) {
+        workload_broken(&(struct promise){.name = "linearizable", .node_name = n->line->name},
+                        "a stale read: %s returned %s for \"%s\" after %s was %s", n->line->name, shown->value,
+                        known->key, known->value, known->known == known->answered ? "acknowledged" : "read");
+    }
+}
+
+static void clients_run(struct service *s, struct chance *c)
+{
+    for (size_t i = 0; i + 1 < sizeof s->tag; i++)
+        s->tag[i] = (char)('a' + chance_below(c, 'z' - 'a' + 1));
+    s->put_kind = request_kind_of(s->put);
+    s->get_kind = request_kind_of(s->get);
+    service_learn(s);
+
+    workload_ready();
+    const uint64_t end = workload_now() + (uint64_t)seconds * SECOND + AFTER_FAULTS;
+    const uint64_t pause = s->put_kind == REQUEST_COMMAND ? COMMAND_PAUSES * PAUSE : PAUSE;
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        if (n->target.number)
+            workload_loop(c, end, pause, writer_step, n);
+        if (n->target.number && s->is_linearizable)
+            workload_loop(c, end, pause / 2, reader_step, n);
+    }
+    workload_join();
+    service_check(s);
+    workload_log("All promises were kept.");
+}
+
+/* A real run lasts until it is stopped, as under foreman. */
+static void idle(struct service *s)
+{
+    while (!s->is_simulated && nodes_tend(s))
+        workload_sleep(SECOND);
+    if (!s->is_simulated)
+        return;
+
+    workload_sleep(ELECTION / 2);
+    if (!nodes_tend(s))
+        workload_unchecked("all lines have ended; each must keep its server in the foreground");
+    workload_ready();
+    workload_sleep((uint64_t)seconds * SECOND + AFTER_FAULTS + ELECTION);
+}
+
+int service_main(int argc, char **argv, struct chance *c)
+{
+    struct service *s = &service;
+    struct drd_error e = {.message = "expected a Procfile, and both requests or none"};
+    const bool is_parsed = args_parse((const struct args_option *const[]){options, NULL}, true, &argc, &argv, &e);
+    if (!is_parsed || argc != 1 || !s->put != !s->get || !procfile_open(&s->procfile, *argv, NULL, &e))
+        workload_unchecked("%s", e.message);
+
+    s->is_simulated = !access(SPOOL_WORLD SPOOL_CONTROL, F_OK);
+    nodes_start(s);
+    if (s->put)
+        clients_run(s, c);
+    else
+        idle(s);
+    return DRD_EXIT_OK;
+}

@@ -1,0 +1,174 @@
+#include "cli/service_command.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "cli/plan_file.h"
+#include "cli/server_command.h"
+#include "explore/search.h"
+#include "jvm/option.h"
+#include "record/procfile.h"
+#include "runner/jvm_flags.h"
+#include "util/alloc.h"
+#include "util/secret.h"
+#include "util/text.h"
+#include "util/units.h"
+
+#define STANDARD_NAME "Procfile"
+
+static struct service_command given, chosen;
+
+const struct args_option service_options[] = {
+    {ARGS_STRING, 0, "put", "REQUEST", "with a Procfile, write like this: 'PUT /keys/KEY VALUE'", &given.put},
+    {ARGS_STRING, 0, "get", "REQUEST", "and read like this: 'GET /keys/KEY'", &given.get},
+    {ARGS_FLAG, 0, "linearizable", NULL, "with --get, count a stale read as a failure", &given.is_linearizable},
+    {0},
+};
+
+static bool is_program(const char *path)
+{
+    char start[5] = "";
+    FILE *in = access(path, X_OK) ? NULL : fopen(path, "re");
+    const bool is_read = in && fgets(start, sizeof start, in);
+    if (in)
+        fclose(in);
+    return is_read && (text_starts(start, "#!") || text_is(start, "\177ELF"));
+}
+
+/* A Procfile from a Windows drive is executable. With requests, it may have any name. */
+static bool names_procfile(const struct cmd_context *c)
+{
+    const char *name = text_base_name(*c->argv);
+    const char *dot = strrchr(name, '.');
+    const bool has_name =
+        !strncasecmp(name, STANDARD_NAME, strlen(STANDARD_NAME)) || (dot && !strcasecmp(dot + 1, STANDARD_NAME));
+    const bool has_request = given.put || (!c->dashed && words_value(c->argv, "--put"));
+    return (has_name || (has_request && !access(*c->argv, R_OK))) && !is_program(*c->argv);
+}
+
+static bool requests_check(const struct service_command *s, struct drd_error *e)
+{
+    if (!s->put != !s->get || (s->is_linearizable && !s->put))
+        return error_set(e, DRD_EXIT_USAGE, "give both --put and --get, so that writes can be read back");
+    if (!s->put)
+        return true;
+    if (!s->procfile)
+        return error_set(e, DRD_EXIT_USAGE, "--put and --get need a Procfile in place of the command");
+    if (!strstr(s->put, "VALUE"))
+        return error_set(e, DRD_EXIT_USAGE,
+                         "--put lacks the word VALUE; expected a request such as 'PUT /keys/KEY VALUE'");
+    if (!s->get[strspn(s->get, " \t")])
+        return error_set(e, DRD_EXIT_USAGE, "--get is empty; expected a request such as 'GET /keys/KEY'");
+    if (text_starts(s->put + strspn(s->put, "ACEGHOPSTU"), " https://"))
+        return error_set(e, DRD_EXIT_USAGE, "--put: DRD's client has no TLS; use a command, such as curl with PORT");
+    return true;
+}
+
+bool service_command_parse(struct cmd_context *c, const struct args_option *const *tables)
+{
+    if (!c->argc && (given.put || given.get)) {
+        given.procfile = STANDARD_NAME;
+    } else if (c->argc && names_procfile(c)) {
+        given.procfile = *c->argv;
+        if (!args_parse(tables, true, &c->argc, &c->argv, &c->error))
+            return false;
+        if (c->argc)
+            return error_set(&c->error, DRD_EXIT_USAGE,
+                             "%.64s: unexpected after a Procfile; put each request in quotes%s", *c->argv,
+                             text_is(c->command->name, "record") ? ", or use --procfile FILE -- CMD" : "");
+    }
+    chosen = given;
+    given = (struct service_command){0}; /* A search runs drd simulate in a fork of this process. */
+    return requests_check(&chosen, &c->error);
+}
+
+const struct service_command *service_command(void)
+{
+    return chosen.procfile ? &chosen : NULL;
+}
+
+/* Each restart would compile again, under faults. */
+static bool lines_check(const struct node_list *lines, struct drd_error *e)
+{
+    static const char *const builder[] = {"go run ", "cargo run", "mvn ", "./mvnw ", "gradle ", "./gradlew ", NULL};
+    for (const struct recorder_node *line = lines->item; line < lines->item + lines->count; line++) {
+        for (const char *at = line->command; *at; at++) {
+            if ((at == line->command || at[-1] == ' ') && text_starts_any(at, builder))
+                return error_set(e, DRD_EXIT_USAGE, "%s runs a build tool; build first, and name the program there",
+                                 line->name);
+        }
+    }
+    return true;
+}
+
+/* The user's own options come last, and so they win. No thread is delayed, so the agent for lines is left out. */
+static void jvm_flags_export(void)
+{
+    struct words flags = {0};
+    jvm_own_flags(&flags);
+    for (size_t i = flags.count; i-- > 0;) {
+        if (text_starts(flags.word[i], "-javaagent:"))
+            words_remove(&flags, i);
+    }
+    const char *theirs = getenv(JVM_VARIABLE);
+    char *own = words_shell(flags.word);
+    char *all = xasprintf("%s %s", own, theirs ? theirs : "");
+    setenv(JVM_VARIABLE, all, 1);
+    free(all);
+    free(own);
+    words_fini(&flags);
+}
+
+/* The workload does not read .env itself, because only secrets of the environment are masked. */
+static bool environment_export(bool is_simulated, struct drd_error *e)
+{
+    struct procfile p = {0};
+    bool is_good = procfile_open(&p, chosen.procfile, cmd_warn_text, e) && dotenv_export(p.directory, e);
+    if (is_good && is_simulated) {
+        is_good = lines_check(&p.lines, e) || error_wrap(e, "%s", chosen.procfile);
+        setenv("PYTHONDONTWRITEBYTECODE", "1", 0); /* One node's power failure would tear the files of all. */
+        jvm_flags_export();
+    }
+    setenv("PYTHONUNBUFFERED", "1", 0); /* A killed node would never print its last lines. */
+    node_list_fini(&p.lines);
+    return is_good;
+}
+
+bool service_command_prepare(struct cmd_context *c, const char *model, bool is_simulated)
+{
+    struct service_command *s = &chosen;
+    struct drd_error *e = &c->error;
+    char workload[PATH_MAX];
+    if (!s->procfile)
+        return true;
+    if (!environment_export(is_simulated, e) || !server_part_find("drd_workload", workload, e))
+        return false;
+    text_copy(model ? model : "", s->model_path, sizeof s->model_path);
+    if ((!model && !server_part_find("service.model", s->model_path, e)) ||
+        !model_file_read(&s->model, s->model_path, e))
+        return false;
+
+    words_add_all(&s->words, (char *[]){workload, "service", NULL});
+    if (is_simulated)
+        words_take(&s->words, xasprintf("--for=%" PRIu64, (uint64_t)((s->model.until + SECOND - 1) / SECOND)));
+    if (s->put)
+        words_add_all(&s->words, (char *[]){"--put", (char *)s->put, "--get", (char *)s->get, NULL});
+    if (s->is_linearizable)
+        words_add(&s->words, "--linearizable");
+    words_add(&s->words, s->procfile);
+    c->argv = s->words.word;
+    c->argc = (int)s->words.count;
+    secrets_note(c->argv);
+    return true;
+}
+
+void service_command_aim(struct search_options *o)
+{
+    o->setting.model = chosen.model_path;
+    o->setting.strikes = chosen.model.until;
+    o->model = &chosen.model;
+    o->holds = "delays";
+    o->setting.faults = o->has_workload = o->is_shipped = o->is_service = true;
+    o->lacks_requests = !chosen.put;
+}

@@ -1,0 +1,32 @@
+/* A Procfile in place of a command (docs/service.md). The command becomes drd_workload, which runs the service. */
+#ifndef DRD_CLI_SERVICE_COMMAND_H
+#define DRD_CLI_SERVICE_COMMAND_H
+
+#include <limits.h>
+
+#include "cli/cmd.h"
+#include "runner/words.h"
+#include "simulate/model.h"
+
+extern const struct args_option service_options[];
+
+struct service_command {
+    const char *procfile; /* NULL: the command is no service */
+    const char *put, *get;
+    bool is_linearizable;
+    char model_path[PATH_MAX];
+    struct model model;
+    struct words words;
+};
+
+/* If the words after the options begin with a Procfile, this reads the options that follow it. */
+bool service_command_parse(struct cmd_context *c, const struct args_option *const *tables);
+/* NULL if no Procfile was given. */
+const struct service_command *service_command(void);
+/* If one was, this replaces the words of `c`, and gives this process the service's environment. `model` is the user's
+ * file, or NULL. */
+bool service_command_prepare(struct cmd_context *c, const char *model, bool is_simulated);
+struct search_options;
+void service_command_aim(struct search_options *o); /* makes it the search of the prepared service */
+
+#endif
