@@ -17,12 +17,12 @@
 
 #define STANDARD_NAME "Procfile"
 
-static struct service_command given, chosen;
+static struct service_command chosen;
 
 const struct args_option service_options[] = {
-    {ARGS_STRING, 0, "put", "REQUEST", "with a Procfile, write like this: 'PUT /keys/KEY VALUE'", &given.put},
-    {ARGS_STRING, 0, "get", "REQUEST", "and read like this: 'GET /keys/KEY'", &given.get},
-    {ARGS_FLAG, 0, "linearizable", NULL, "with --get, count a stale read as a failure", &given.is_linearizable},
+    {ARGS_STRING, 0, "put", "REQUEST", "with a Procfile, write like this: 'PUT /keys/KEY VALUE'", &chosen.put},
+    {ARGS_STRING, 0, "get", "REQUEST", "and read like this: 'GET /keys/KEY'", &chosen.get},
+    {ARGS_FLAG, 0, "linearizable", NULL, "with --get, count a stale read as a failure", &chosen.is_linearizable},
     {0},
 };
 
@@ -43,7 +43,7 @@ static bool names_procfile(const struct cmd_context *c)
     const char *dot = strrchr(name, '.');
     const bool has_name =
         !strncasecmp(name, STANDARD_NAME, strlen(STANDARD_NAME)) || (dot && !strcasecmp(dot + 1, STANDARD_NAME));
-    const bool has_request = given.put || (!c->dashed && words_value(c->argv, "--put"));
+    const bool has_request = chosen.put || (!c->dashed && words_value(c->argv, "--put"));
     return (has_name || (has_request && !access(*c->argv, R_OK))) && !is_program(*c->argv);
 }
 
@@ -67,10 +67,10 @@ static bool requests_check(const struct service_command *s, struct drd_error *e)
 
 bool service_command_parse(struct cmd_context *c, const struct args_option *const *tables)
 {
-    if (!c->argc && (given.put || given.get)) {
-        given.procfile = STANDARD_NAME;
+    if (!c->argc && (chosen.put || chosen.get)) {
+        chosen.procfile = STANDARD_NAME;
     } else if (c->argc && names_procfile(c)) {
-        given.procfile = *c->argv;
+        chosen.procfile = *c->argv;
         if (!args_parse(tables, true, &c->argc, &c->argv, &c->error))
             return false;
         if (c->argc)
@@ -78,8 +78,6 @@ bool service_command_parse(struct cmd_context *c, const struct args_option *cons
                              "%.64s: unexpected after a Procfile; put each request in quotes%s", *c->argv,
                              text_is(c->command->name, "record") ? ", or use --procfile FILE -- CMD" : "");
     }
-    chosen = given;
-    given = (struct service_command){0}; /* A search runs drd simulate in a fork of this process. */
     return requests_check(&chosen, &c->error);
 }
 
@@ -140,7 +138,7 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
     struct service_command *s = &chosen;
     struct drd_error *e = &c->error;
     char workload[PATH_MAX];
-    if (!s->procfile)
+    if (!s->procfile || s->words.count) /* A search runs drd simulate in a fork, with the prepared words. */
         return true;
     if (!environment_export(is_simulated, e) || !server_part_find("drd_workload", workload, e))
         return false;
