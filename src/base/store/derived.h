@@ -10,6 +10,7 @@ enum derived_kind {
     DERIVED_NONE = 0,       /* has no records: derived_replace then only sets the fact */
     DERIVED_FACT = 1,       /* a probed fact: protocol/probed.h */
     DERIVED_PLAIN_TEXT = 2, /* bytes of a connection before encryption; `position` is their offset */
+    DERIVED_GENERIC = 3,    /* messages that were read by their field names: protocol/generic.h */
 };
 
 struct derived_record {

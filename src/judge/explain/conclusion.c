@@ -187,6 +187,7 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         c->verdict.history = history;
         c->verdict.moment = c->moment;
         c->has_tls = unread.has_tls;
+        c->hint = unread.hint;
         verdict_unread(&c->verdict, &unread);
         verdict_evidence(&c->verdict, &evidence);
         last_steps_finish(last_steps, c->model);

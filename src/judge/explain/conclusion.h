@@ -62,7 +62,8 @@ struct conclusion {
     char state[64];  /* of the run: "complete", "recording", ...; "" if it is not known */
     int exit_status; /* of the command; -1: not recorded */
     uint64_t end;    /* ns: when the last process or fact was */
-    bool has_tls;    /* that was not decrypted */
+    struct generic_hint hint;
+    bool has_tls; /* that was not decrypted */
 
     /* What the failure is named by, where no property broke. */
     const struct failure_item *item;     /* the words that name it, one of failure.item; NULL: none */

@@ -140,7 +140,7 @@ bool guessing_hide(struct conclusion *c, struct store *s, struct guessing *state
 {
     if (state->has_hidden)
         unread_note(&c->verdict, REFUSAL);
-    if (!has_guessed_facts(s) || !is_refused(s))
+    if (!has_guessed_facts(s) || !is_refused(s) || generic_is_used(s))
         return false;
     derived_hide(s, true);
     state->has_hidden = true;

@@ -138,7 +138,9 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
     const struct raft_model *m = c->model;
     const bool is_probed = store_fact(r.store, PROBED_FACT, NULL, 0);
     const bool is_unseen = !m->messages && !has_led(m);
-    const bool is_blind = v->status == VERDICT_UNKNOWN && !v->finding && (is_unseen || m->shared.processes);
+    const bool is_generic = generic_is_used(r.store); /* Probes see more. */
+    const bool is_blind =
+        is_generic || (v->status == VERDICT_UNKNOWN && !v->finding && (is_unseen || m->shared.processes));
     const bool is_unexplained = conclusion_is_red(c) && (!v->cause.rule_break || v->cause.rule_break->is_latent);
     const bool wants_more = wanted & CONCLUSION_APPLIES || (wanted & CONCLUSION_READS && verifies_leader(m));
     const bool lacks_reads = wants_more && !conclusion_is_red(c);
@@ -156,7 +158,7 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
             is_read[i] = has_adapted_node(m, number);
         else
             is_read[i] = !is_blind || is_read_alone(m, number);
-        is_read[i] &= !is_test_program(m, number);
+        is_read[i] &= !is_generic && !is_test_program(m, number);
     }
     r.is_read = is_read;
     const bool is_applied = facts_read(c, &r);
@@ -187,10 +189,26 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
 {
     const struct probe_request r = request_of(run, wanted);
     /* An adapter may take a project's own protobuf messages for those of a library. */
-    const bool is_needed = !c->model->nodes || has_test_program(c->model);
+    const bool is_needed = !c->model->nodes || has_test_program(c->model) || generic_is_used(run->store);
     const bool is_applied = guessing_extend(c, &r, is_needed, guessing);
     progress_finish(&bar);
     return is_applied;
+}
+
+/* Messages are read by their field names if no probes apply, if those found no node, or if a guess found no leader. */
+static bool generic_extend(struct conclusion *c, struct store *s)
+{
+    if (!store_fact(s, PROBED_FACT, NULL, 0))
+        return generic_derive(s, &c->hint);
+    const bool lacks_leader = c->model->has_wrong_roles || !(c->verdict.raft_seen.parts & PART_LEADERS);
+    const bool is_poor = !c->model->nodes || (*c->verdict.raft_seen.guessed && lacks_leader && !c->verdict.finding);
+    if (!is_poor || generic_is_used(s))
+        return false;
+    generic_derive(s, &c->hint);
+    if (!generic_prefer(s))
+        return false;
+    former_names_keep(c, s);
+    return true;
 }
 
 /* The first gap says "no Raft in this run". */
@@ -245,8 +263,8 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsi
         return true;
     if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY)
         return false;
-    if (can_replay(run->store) &&
-        (tls_extend(c, run, wanted) || files_extend(c, run, wanted) || guess_extend(c, run, wanted, guessing)))
+    if (can_replay(run->store) && (tls_extend(c, run, wanted) || files_extend(c, run, wanted) ||
+                                   guess_extend(c, run, wanted, guessing) || generic_extend(c, run->store)))
         return true;
     if (!c->model->nodes && !c->verdict.is_unread && !c->model->shared.nobodys && store_has(run->store, STORE_STREAMS))
         library_report(&c->verdict, run);
@@ -268,10 +286,10 @@ bool probing_may_extend(const struct conclusion_run *run)
     return may_probe || needs_decryption(run->store);
 }
 
-/* The notes come early, since the list of gaps may be full. Without nodes, the first gap says that there are none. */
-static void notes_add(struct verdict *v, struct store *s)
+/* The notes come early, since the list of gaps may be full. Without nodes, the first gap says that there are none.
+ * Frees `notes`. */
+static void notes_add(struct verdict *v, char *notes)
 {
-    char *notes = probe_notes(s);
     size_t at = !v->model->nodes && v->gaps;
     for (char *rest = notes, *line; at < VERDICT_GAPS / 2 && (line = strsep(&rest, "\n")) != NULL && *line; at++) {
         v->gaps += v->gaps < VERDICT_GAPS;
@@ -284,9 +302,13 @@ static void notes_add(struct verdict *v, struct store *s)
 
 void probing_note(struct conclusion *c, struct store *s)
 {
+    if (generic_is_used(s)) {
+        notes_add(&c->verdict, generic_notes(s));
+        return;
+    }
     if (derived_is_hidden(s) || !store_fact(s, PROBED_FACT, NULL, 0))
         return;
-    notes_add(&c->verdict, s);
+    notes_add(&c->verdict, probe_notes(s));
     store_fact(s, PROBE_LEGEND_FACT, c->verdict.numbers_legend, sizeof c->verdict.numbers_legend);
     guessing_note(c, s);
 }

@@ -23,6 +23,7 @@ static const struct raft_dialect dialects[] = {
      .verifies_leader = true},
     {.protocol = "probe", .serial_votes = true, .acknowledges_commit = true, .commits_to_log_end = true},
     {.protocol = "nuraft", .serial_votes = true, .commits_configuration = true, .custom_quorums = true},
+    {.protocol = "generic", .serial_votes = true, .shows_late = true, .infers_members = true},
     {.protocol = "kraft", .serial_votes = true, .observers_skip_sync = true, .followers_pull = true},
 };
 

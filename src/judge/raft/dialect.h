@@ -24,6 +24,8 @@ struct raft_dialect {
     bool commits_configuration;
     /* The application can set quorum sizes other than a majority. */
     bool custom_quorums;
+    /* The members are taken to be the nodes that exchange messages, so the removal of a member is not seen. */
+    bool infers_members;
     /* Messages are seen where a call begins and ends, not where the node acts on them. They are shown, but no rule uses
      * them. */
     bool unchecked_messages;

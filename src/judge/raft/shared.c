@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/generic.h"
 #include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
@@ -58,6 +59,8 @@ static void member_add(struct raft_shared *s, const struct raft_fact *fact, cons
 static uint64_t own_term(const struct raft_fact *fact)
 {
     const struct raft_message *m = fact->message;
+    if (protocol_is_generic(fact->protocol)) /* Calls overtake each other, and this adapter stops at a restart. */
+        return 0;
     if (fact->kind == RAFT_FACT_SENT)
         return m && m->type != RAFT_NONE && m->type < RAFT_OTHER && !m->pre_vote ? m->term : 0;
     return fact->kind == RAFT_FACT_TERM || fact->kind == RAFT_FACT_ROLE || fact->kind == RAFT_FACT_VOTE ? fact->term

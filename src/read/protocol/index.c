@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/generic.h"
 #include "protocol/index_tables.h"
 #include "protocol/mark.h"
 #include "util/map.h"
@@ -46,6 +47,7 @@ struct index {
     size_t saids;
     int64_t synced;                     /* path that the event at hand made durable; -1: none, or many */
     size_t synceds;
+    struct generic_hint hint;
     bool has_tls;
     bool failed;
 };
@@ -566,6 +568,7 @@ struct index *index_create(sqlite3 *db, enum index_place place, struct drd_error
     const struct walk_listener listener = {
         .context = x, .fact = on_fact, .message = on_message, .opened = on_opened, .closed = on_closed, .freed = on_freed,
         .written = on_written, .synced = on_synced, .file_freed = on_file_freed, .file_read = on_file_read, .bytes = on_bytes,
+        .hint = &x->hint,
     };
     x->db = db;
     x->begin = run_begin(db);
@@ -630,7 +633,7 @@ static bool index_run(struct store *s, struct index *x, void (*progress)(void *c
 {
     const uint64_t step = 1 << 16;
     x->run = s;
-    walk_attach_plain_text(x->walk, s);
+    walk_attach_traffic(x->walk, s);
     struct timeline *t = timeline_open(s, e);
     struct trace_event event;
     uint64_t done = 0, total = progress ? events_total(s) : 0;
@@ -655,9 +658,10 @@ bool protocol_index(struct store *s, void (*progress)(void *context, uint64_t do
     struct index *x = index_create(store_database(s), INDEX_IN_RUN, e);
     bool good = x && index_run(s, x, progress, context, e) &&
                 store_fact_set(s, PLAIN_TEXT_SEEN_FACT, x->has_tls ? "1" : "0", e);
+    const struct generic_hint hint = x ? x->hint : (struct generic_hint){0};
     index_destroy(x);
     if (good && store_fact_set(s, "index_version", INDEX_VERSION, e))
-        return store_commit(s, e);
+        return store_commit(s, e) && (!generic_derive(s, &hint) || protocol_index(s, progress, context, e));
     sqlite3_exec(store_database(s), "ROLLBACK", NULL, NULL, NULL);
     return false;
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "store/mask.h"
+#include "protocol/generic.h"
 #include "util/alloc.h"
 #include "util/search.h"
 
@@ -258,6 +259,7 @@ bool plain_text_make(struct plain_text *out, struct store *s, const struct store
 bool plain_text_store(const struct plain_text *t, struct store *s, const char *problem, struct drd_error *e)
 {
     return (!t->records || derived_replace(s, DERIVED_NONE, NULL, 0, "index_version", "", e)) &&
+           (!t->records || derived_replace(s, DERIVED_GENERIC, NULL, 0, GENERIC_FACT, "", e)) &&
            derived_replace(s, DERIVED_PLAIN_TEXT, t->record, t->records, PLAIN_TEXT_FACT, problem, e);
 }
 

@@ -4,6 +4,7 @@
 
 #include "protocol/fact_parts.h"
 #include "protocol/facts.h"
+#include "protocol/generic.h"
 #include "util/map.h"
 #include "protocol/pairing.h"
 #include "store/derived.h"
@@ -21,9 +22,14 @@ struct probed {
     void *context;
 };
 
+static struct derived *records_open(struct store *s)
+{
+    return generic_is_used(s) ? NULL : derived_open(s, DERIVED_FACT);
+}
+
 struct probed *probed_open(struct store *s)
 {
-    struct derived *records = derived_open(s, DERIVED_FACT);
+    struct derived *records = records_open(s);
     return records ? xmemdup(&(struct probed){.records = records}, sizeof(struct probed)) : NULL;
 }
 
@@ -75,7 +81,7 @@ void probed_nodes_tell(struct store *s, const struct store_process *process, siz
                        void *context)
 {
     struct trace_event start = {0};
-    struct probed p = {derived_open(s, DERIVED_FACT), .event = &start, .fn = fn, .context = context};
+    struct probed p = {records_open(s), .event = &start, .fn = fn, .context = context};
     struct derived_record r;
     for (size_t i = 0; p.records && i < processes; i++) {
         start.process = process[i].number;

@@ -325,7 +325,8 @@ bool protocol_walk_unread(struct store *s, raft_fact_fn fn, void *context, struc
                                            .message = on_message,
                                            .frame = latencies ? on_frame : NULL,
                                            .closed = latencies ? on_closed : NULL,
-                                           .freed = on_freed};
+                                           .freed = on_freed,
+                                           .hint = &u->hint};
     *u = (struct protocol_unread){0};
     bool good = protocol_walk_all(s, &listener, e);
     if (!good)

@@ -6,7 +6,7 @@
 #ifndef DRD_PROTOCOL_UNREAD_H
 #define DRD_PROTOCOL_UNREAD_H
 
-#include "protocol/protocol.h"
+#include "protocol/generic.h"
 
 struct latencies;
 
@@ -50,6 +50,7 @@ struct protocol_unread {
     bool has_tls;             /* plain_text_is_hello held for bytes that are not decrypted */
     struct unread_rest *rest; /* the first from one process to another */
     size_t rests;
+    struct generic_hint hint;
 };
 
 enum unread_look unread_look(const uint8_t *bytes, size_t length);

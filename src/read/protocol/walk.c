@@ -6,6 +6,7 @@
 
 #include "protocol/fact_parts.h"
 #include "protocol/facts.h"
+#include "protocol/generic.h"
 #include "protocol/http2.h"
 #include "util/map.h"
 #include "protocol/mark.h"
@@ -22,6 +23,8 @@
 #define READERS_MAX 8           /* of one file */
 #define PROGRAMS_MAX 65536      /* processes whose names are remembered for their children */
 
+static const struct protocol_adapter generic = {.name = GENERIC_PROTOCOL};
+
 #define LISTED(name) &adapter_##name,
 static const struct protocol_adapter *const protocol_adapters[] = {PROTOCOL_ADAPTERS(LISTED) NULL};
 #define ADAPTERS (sizeof protocol_adapters / sizeof *protocol_adapters - 1)
@@ -33,6 +36,8 @@ struct name {
 
 struct connection_state {
     struct way way[2][2]; /* by side and direction */
+    bool is_generic;      /* Its messages come from derived records. */
+    uint64_t told[2][2];  /* the end of the last message that the listener got */
     void *user;
 };
 
@@ -67,7 +72,8 @@ struct walk {
     bool hides_marked_messages; /* with the facts of other probe files */
     struct probed *probed; /* NULL: the run has no probed facts */
     struct derived *plain_text; /* protocol/plain_text.h; may be NULL */
-    bool is_damaged;            /* the plain text is */
+    struct derived *generic;    /* protocol/generic.h; may be NULL */
+    bool is_damaged;            /* one of these two is */
     void *state[ADAPTERS];
     struct map nodes;     /* process number to struct name */
     struct map clusters;  /* process number to struct name */
@@ -102,6 +108,10 @@ void walk_fact(struct walk *w, const struct protocol_adapter *a, const struct fl
     fact->sequence = at->sequence;
     fact->time = at->time;
     fact->protocol = a->name;
+    if (w->on.hint)
+        generic_hint_fact(w->on.hint, fact);
+    if (w->generic && a == &adapter_etcd) /* See generic_hint_fact. */
+        return;
     bool is_replaced = w->probed && fact->kind != RAFT_FACT_START && fact->kind != RAFT_FACT_FAULT &&
                        probed_replaces(w->probed, at->process);
     fact_part_set(&w->parts, fact);
@@ -284,6 +294,8 @@ bool walk_call(struct walk *w, struct way *way, struct http2_call *call, const u
 {
     const struct protocol_adapter *carrier = way->adapter;
     bool known = false;
+    if (w->on.call && way->end)
+        w->on.call(w->on.context, way, call, bytes, length, at);
     for (size_t i = 0; i < ADAPTERS && !known; i++) {
         if (!protocol_adapters[i]->call)
             continue;
@@ -291,6 +303,8 @@ bool walk_call(struct walk *w, struct way *way, struct http2_call *call, const u
         known = protocol_adapters[i]->call(w->state[i], w, way, call, bytes, length, at, name);
     }
     way->adapter = carrier;
+    if (!known && w->on.hint)
+        generic_hint_call(w->on.hint, call->path);
     return known;
 }
 
@@ -628,8 +642,14 @@ static void tell_message(void *context, struct way *way, uint64_t end_offset, si
                          const struct flow_at *at)
 {
     struct walk *w = context;
-    if (w->on.message && way->end)
-        w->on.message(w->on.context, way->end, way->direction, end_offset, length, name, at);
+    if (!w->on.message || !way->end)
+        return;
+    struct connection_state *cs = w->generic ? way->end->connection->user : NULL;
+    if (cs && cs->is_generic)
+        return;
+    if (cs)
+        cs->told[way->end->side][way->direction] = end_offset;
+    w->on.message(w->on.context, way->end, way->direction, end_offset, length, name, at);
 }
 
 void walk_frame(struct walk *w, const struct way *way, const struct http2_frame *frame, const struct flow_at *at)
@@ -644,25 +664,63 @@ void walk_way_bytes(struct walk *w, struct way *way, const uint8_t *data, size_t
     way_bytes(&in, way, data, length);
 }
 
+/* A walk may leave out events, so records of earlier events are skipped. */
+static bool record_find(struct walk *w, struct derived *records, const struct flow_at *at, struct derived_record *out)
+{
+    int found = 0;
+    while (records && (found = derived_next(records, at->process, at->sequence, out)) > 0) {
+        if (out->sequence == at->sequence)
+            return true;
+    }
+    w->is_damaged |= found < 0;
+    return false;
+}
+
+struct generic_place {
+    struct walk *walk;
+    const struct way *way;
+    const struct flow_at *at;
+    struct derived_record record;
+};
+
+static void generic_fact_tell(void *context, const struct raft_fact *stored)
+{
+    const struct generic_place *p = context;
+    struct flow_end *end = p->way->end;
+    struct connection_state *cs = end->connection->user;
+    struct raft_fact fact = *stored;
+    walk_fact(p->walk, &generic, p->at, &fact);
+    if (!fact.message || !p->walk->on.message)
+        return;
+    uint64_t *told = &cs->told[end->side][p->way->direction];
+    const uint64_t length = p->record.position > *told ? p->record.position - *told : 1;
+    *told += length;
+    cs->is_generic = true;
+    p->walk->on.message(p->walk->on.context, end, p->way->direction, *told, length, fact.message->name, p->at);
+}
+
+static void generic_tell(struct walk *w, const struct way *way, const struct flow_at *at)
+{
+    struct generic_place p = {w, way, .at = at};
+    while (record_find(w, w->generic, at, &p.record)) {
+        if (p.record.channel == GENERIC_CONTENT) /* for those who search entries: protocol/entry_names.h */
+            entry_content(&(struct raft_entry){0}, 'c', p.record.data, p.record.length);
+        else if (!facts_decode(p.record.data, p.record.length, *FACTS_VERSION - '0', generic_fact_tell, &p))
+            w->is_damaged = true;
+    }
+}
+
 static void content_pass(struct walk *w, struct way *way, const uint8_t *data, size_t length, const struct flow_at *at)
 {
     if (!length)
         return;
     if (w->on.content)
         w->on.content(w->on.context, way->end, way->direction, way->total, data, length, at);
+    if (w->on.hint && way->direction == FLOW_SENT)
+        generic_hint_bytes(w->on.hint, way->total, data, length);
+    if (w->generic)
+        generic_tell(w, way, at);
     walk_way_bytes(w, way, data, length, at);
-}
-
-/* A walk may leave out events, so records of earlier events are skipped. */
-static bool plain_text_find(struct walk *w, const struct flow_at *at, struct derived_record *out)
-{
-    int found = 0;
-    while (w->plain_text && (found = derived_next(w->plain_text, at->process, at->sequence, out)) > 0) {
-        if (out->sequence == at->sequence)
-            return true;
-    }
-    w->is_damaged |= found < 0;
-    return false;
 }
 
 static void on_bytes(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
@@ -677,7 +735,7 @@ static void on_bytes(void *context, struct flow_end *end, enum flow_way way, con
 
     struct way *to = &cs->way[end->side][way];
     struct derived_record plain;
-    if (!plain_text_find(w, at, &plain)) {
+    if (!record_find(w, w->plain_text, at, &plain)) {
         content_pass(w, to, data, length, at);
         return;
     }
@@ -796,14 +854,15 @@ void walk_event(struct walk *w, const struct trace_event *event)
     flow_event(w->flow, event);
 }
 
-void walk_attach_plain_text(struct walk *w, struct store *s)
+void walk_attach_traffic(struct walk *w, struct store *s)
 {
     w->plain_text = derived_open(s, DERIVED_PLAIN_TEXT);
+    w->generic = generic_is_used(s) ? derived_open(s, DERIVED_GENERIC) : NULL;
 }
 
 void walk_attach(struct walk *w, struct store *s)
 {
-    walk_attach_plain_text(w, s);
+    walk_attach_traffic(w, s);
     w->probed = probed_open(s);
     w->hides_marked_messages = derived_is_hidden(s);
 }
@@ -841,6 +900,7 @@ void walk_destroy(struct walk *w)
     flow_destroy(w->flow);
     probed_close(w->probed);
     derived_close(w->plain_text);
+    derived_close(w->generic);
     for (size_t i = 0; i < ADAPTERS; i++)
         if (protocol_adapters[i]->destroy)
             protocol_adapters[i]->destroy(w->state[i]);
@@ -860,6 +920,8 @@ const char *protocol_name(const char *name)
             return protocol_adapters[i]->name;
     if (!strcmp(name, PROBED_PROTOCOL))
         return PROBED_PROTOCOL;
+    if (protocol_is_generic(name))
+        return generic.name;
     return strcmp(process.name, name) ? "" : process.name;
 }
 

@@ -4,6 +4,7 @@
 
 #include "protocol/adapter.h"
 
+struct generic_hint;
 struct http2_frame;
 
 /* What the walk tells. All may be NULL. */
@@ -34,6 +35,9 @@ struct walk_listener {
     void (*file_read)(void *context, const char *path, struct trace_bytes bytes, const struct flow_at *at);
     /* Only in protocol_walk_all: each event, after its facts. False ends the walk. */
     bool (*event)(void *context, const struct trace_event *event);
+    /* A message of gRPC, before the adapters get it. */
+    void (*call)(void *context, const struct way *way, const struct http2_call *call, const uint8_t *data, size_t length, const struct flow_at *at);
+    struct generic_hint *hint; /* is filled in */
 };
 
 struct walk *walk_create(const struct walk_listener *listener);
@@ -43,7 +47,8 @@ bool walk_wants(int32_t code);
 /* Adds the run's derived records to the walk. Every event must then go to walk_step, which reports the records that
  * precede it and calls walk_event if that wants it. False: the records are damaged. */
 void walk_attach(struct walk *w, struct store *s);
-void walk_attach_plain_text(struct walk *w, struct store *s); /* only that of TLS, for which walk_event is enough */
+/* Adds only the plain text of TLS and the generic messages, for which walk_event is enough. */
+void walk_attach_traffic(struct walk *w, struct store *s);
 bool walk_step(struct walk *w, const struct trace_event *event);
 
 /* protocol_walk for one who listens to more than facts. A run without contents (drd pack --redact) has nothing else. */

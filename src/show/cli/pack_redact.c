@@ -11,6 +11,7 @@
 #include "explain/link.h"
 #include "explain/moment.h"
 #include "failure/failure.h"
+#include "protocol/generic.h"
 #include "protocol/redact.h"
 #include "replay/frames.h"
 #include "waits/waits.h"
@@ -24,7 +25,7 @@
 static const char *const bare[] = {
     "started", "ended", "host", "kernel", "drd_version", "exit_status", "unrecorded", "incomplete", "addresses", "spool", "state",
     FAILURE_STOP_FACT, LIVE_COPY_FACT, "cut_short", "world_end", "world_end_ns",
-    "recover_within", "probes", MOMENT_FACT, LINKS_FACT, HOST_COMMAND_FACT, PASSED_WITH_FAILED_TEST,
+    "recover_within", "probes", GENERIC_FACT, MOMENT_FACT, LINKS_FACT, HOST_COMMAND_FACT, PASSED_WITH_FAILED_TEST,
 };
 
 static bool copy_facts(struct store *run, struct store *out, const struct redact_key *key, struct drd_error *e)

@@ -28,6 +28,10 @@ void quorum_doubt(const struct step *s, struct raft_break *b)
 {
     if (b)
         b->assumes_voters = !members_are_known(s->node, b->index ? b->index : UINT64_MAX);
+    if (b && step_dialect(s)->infers_members) {
+        b->harmless = true;
+        break_likely(b, "DRD took all nodes that exchanged messages for voters");
+    }
     if (!b || !step_dialect(s)->custom_quorums)
         return;
 

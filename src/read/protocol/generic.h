@@ -1,0 +1,45 @@
+/* The adapter of last resort: it reads any Raft's messages by the names of the paper's Figure 2.
+ *
+ * Only a whole run shows where its indexes begin, who the members are, and whether the reading holds together. So this
+ * adapter has a pass of its own. It leaves its facts in the run as derived records, and later walks report them. */
+#ifndef DRD_PROTOCOL_GENERIC_H
+#define DRD_PROTOCOL_GENERIC_H
+
+#include <string.h>
+
+#include "protocol/protocol.h"
+
+#define GENERIC_PROTOCOL "generic"
+#define GENERIC_FACT "generic" /* of the run: the reader's version, and a bit for each of its doubts */
+
+/* The channel of a record. */
+enum generic_channel {
+    GENERIC_STATED,  /* a fact; `position` is the end of its message in the connection */
+    GENERIC_CONTENT, /* the bytes of an entry in the next fact */
+};
+
+/* What an ordinary walk notes, so that other runs do not pay for the pass. */
+struct generic_hint {
+    bool has_words;     /* A connection mentions terms or votes. */
+    bool has_vote_call; /* No adapter knew a gRPC method for votes. */
+    bool has_other;     /* Another adapter, or marks, show Raft. */
+};
+
+void generic_hint_bytes(struct generic_hint *h, uint64_t offset, const uint8_t *data, size_t length);
+void generic_hint_call(struct generic_hint *h, const char *path);
+void generic_hint_fact(struct generic_hint *h, const struct raft_fact *f);
+
+/* Makes the pass if the hint calls for it, and the run has not had it. True: the run must be read again. */
+bool generic_derive(struct store *s, const struct generic_hint *h);
+/* Probed facts take the place of these messages, unless generic_prefer was called since they were stored. */
+bool generic_is_used(struct store *s);
+bool generic_prefer(struct store *s); /* false: the run has no such messages */
+/* What was left unchecked and why, one line each; to be freed. */
+char *generic_notes(struct store *s);
+
+static inline bool protocol_is_generic(const char *protocol)
+{
+    return protocol && *protocol == *GENERIC_PROTOCOL && !strcmp(protocol, GENERIC_PROTOCOL);
+}
+
+#endif

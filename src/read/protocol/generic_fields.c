@@ -1,0 +1,288 @@
+/* The fields of a message by their names, and its kind by its fields. */
+#include "protocol/generic_parts.h"
+
+#include <ctype.h>
+#include <pthread.h>
+#include <regex.h>
+#include <stdlib.h>
+
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define NUMBER_MOST 1e15 /* Sums of indexes cannot overflow, and a double is exact. */
+#define NAME_MOST 64
+#define INDEX "(index|idx|ind|id|len|length)"
+#define PREV "(leader)?(prev|previous|pre|prefix)(log)?(entry)?"
+#define SNAPSHOT "(lastincluded?|(last)?snapshot(last)?)"
+#define ID "(node|server)?(id|name|addr|address|port|url)?"
+#define WHOLE(pattern) "^(" pattern ")$"
+
+/* Names are compared in lower case, and with their letters only. */
+static const char *const spellings[MEANINGS] = {
+    [MEANS_TERM] =
+        WHOLE("(current|curr?|leaders?|candidates?|election|sender|follower|voter|my|reply)?term(number|num|no|id)?"),
+    [MEANS_PREV_INDEX] = WHOLE(PREV INDEX),
+    [MEANS_PREV_TERM] = WHOLE(PREV "term"),
+    [MEANS_LAST_INDEX] = WHOLE("(candidate)?(last(log)?(entry)?" INDEX "|log(len|length))"),
+    [MEANS_LAST_TERM] = WHOLE("(candidate)?(last(log)?(entry)?|log)term"),
+    [MEANS_SNAPSHOT_INDEX] = WHOLE(SNAPSHOT INDEX),
+    [MEANS_SNAPSHOT_TERM] = WHOLE(SNAPSHOT "term"),
+    [MEANS_COMMIT] = WHOLE("(leaders?)?(last)?commit(t?ed)?" INDEX "?"),
+    [MEANS_MATCH] = WHOLE("(match(ed)?|ack(ed)?)" INDEX "?"),
+    [MEANS_INDEX] = WHOLE("(log|entry)?(index|idx)"),
+    [MEANS_GRANTED] = WHOLE("(is)?(vote)?grant(ed)?|grantvote"),
+    [MEANS_SUCCESS] = WHOLE("(is)?(success(ful)?|succeed(ed)?|ok|accept(ed)?)"),
+    [MEANS_PRE_VOTE] = WHOLE("(is)?prevote"),
+    [MEANS_DONE] = WHOLE("done"),
+    [MEANS_OUTCOME] = WHOLE("voted?|result|status|response|ack"),
+    [MEANS_CANDIDATE] = WHOLE("candidate" ID),
+    [MEANS_LEADER] = WHOLE("leader" ID),
+    [MEANS_SENDER] = WHOLE("(sender|source|src|from)" ID),
+    [MEANS_CALL] = WHOLE("(request|req|rpc|msg|message|correlation)?id|seq"),
+    [MEANS_GROUP] = WHOLE("(raft)?(group|shard|partition|region)(id|name)?"),
+    [MEANS_TAG] = WHOLE("(msg|message|rpc|request)?(type|kind|method|name)|rpc|action|event|cmd|op"),
+    [MEANS_ENTRIES] = WHOLE("(log|new)?(entries|entry|entrys)(list)?|logs?|suffix"),
+    [MEANS_LOCAL] = "commit|applied|time|created|^acks?$", /* parts of an entry that each node may set itself */
+    [MEANS_WORD_VOTE] = "vote",
+    [MEANS_WORD_PRE_VOTE] = "pre(request)?vote",
+    [MEANS_WORD_APPEND] = "append|heartbeat",
+    [MEANS_WORD_SNAPSHOT] = "snapshot",
+    [MEANS_WORD_REQUEST] = "req",
+    [MEANS_WORD_REPLY] = "reply|resp|result|(res|ack)$",
+};
+
+#define WORDS (~(BIT(WORD_VOTE) - 1))
+#define VERDICTS (BIT(GRANTED) | BIT(SUCCESS) | BIT(OUTCOME))
+
+static regex_t compiled[MEANINGS];
+
+static void spellings_compile(void)
+{
+    for (size_t i = 0; i < MEANINGS; i++) {
+        if (regcomp(&compiled[i], spellings[i], REG_EXTENDED | REG_NOSUB))
+            out_of_memory(0);
+    }
+}
+
+static uint32_t meanings_of(struct generic *g, const char *name)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
+    char letters[NAME_MOST] = "";
+    for (size_t length = 0; *name && length + 1 < sizeof letters; name++) {
+        if (isalpha((unsigned char)*name))
+            letters[length++] = (char)tolower(*name);
+    }
+    uint32_t *known = map_get(&g->meanings, map_text_key(letters));
+    if (known)
+        return *known;
+    pthread_once(&once, spellings_compile);
+    known = xcalloc(1, sizeof *known);
+    for (size_t i = 0; i < MEANINGS; i++)
+        *known |= (uint32_t)!regexec(&compiled[i], letters, 0, NULL, 0) << i;
+    map_put(&g->meanings, map_text_key(letters), known);
+    return *known;
+}
+
+bool generic_is_rpc_name(struct generic *g, const char *name)
+{
+    return meanings_of(g, name) & (BIT(WORD_VOTE) | BIT(WORD_APPEND));
+}
+
+/* ---- fields ---- */
+
+/* Protobuf's JSON has large numbers in strings. An unsigned -1 is -1. */
+static bool number_read(const json_t *value, int64_t *out)
+{
+    char *end = NULL;
+    const double number = json_string_length(value) ? strtod(json_string_value(value), &end) : json_number_value(value);
+    const bool is_number = (end ? !*end : json_is_number(value)) && number > -NUMBER_MOST && number < NUMBER_MOST;
+    if (is_number)
+        *out = number == UINT32_MAX ? -1 : (int64_t)number;
+    return is_number;
+}
+
+static bool value_read(enum meaning meaning, json_t *value, int64_t *out)
+{
+    if (meaning < MEANS_GRANTED) {
+        *out = 0;
+        return number_read(value, out) || (json_is_null(value) && meaning != MEANS_TERM);
+    }
+    if (meaning < MEANS_CANDIDATE) {
+        *out = json_is_true(value);
+        return json_is_boolean(value) || (meaning != MEANS_OUTCOME && number_read(value, out) && (uint64_t)*out <= 1);
+    }
+    struct buffer flat = {0};
+    tree_flatten(value, &flat);
+    *out = flat.length ? (int64_t)map_key(flat.data, flat.length) : 0;
+    free(flat.data);
+    return meaning != MEANS_TAG || !json_is_object(value);
+}
+
+/* An entry that cannot be read has term 0. */
+static void entry_add(struct generic *g, struct generic_message *m, json_t *item)
+{
+    struct generic_entry head = {0};
+    json_t *tree = tree_unwrap(item);
+    json_t *rest = json_object();
+    for (void *i = json_object_iter(tree); i; i = json_object_iter_next(tree, i)) {
+        const uint32_t means = meanings_of(g, json_object_iter_key(i));
+        if (means & (BIT(TERM) | BIT(LAST_TERM) | BIT(INDEX)))
+            number_read(json_object_iter_value(i), means & BIT(INDEX) ? &head.index : &head.term);
+        else if (!(means & BIT(LOCAL)))
+            json_object_set(rest, json_object_iter_key(i), json_object_iter_value(i));
+    }
+    struct buffer content = {0};
+    tree_flatten(rest, &content);
+    head.length = content.length;
+    head.digest = map_key(content.data, content.length);
+
+    const uint64_t key = KEY(head.term, head.index, head.digest);
+    struct generic_entry *entry = map_get(&g->entries, key);
+    if (!entry) {
+        entry = memcpy(xmalloc(sizeof head + head.length), &head, sizeof head);
+        if (head.length)
+            memcpy(entry->content, content.data, head.length);
+        map_put(&g->entries, key, entry);
+    }
+    *ARRAY_ADD(m->entry, m->entries) = entry;
+    free(content.data);
+    json_decref(rest);
+    json_decref(tree);
+}
+
+static void entries_add(struct generic *g, struct generic_message *m, json_t *value)
+{
+    json_t *quoted = json_is_string(value) ? json_loads(json_string_value(value), 0, NULL) : NULL;
+    json_t *list = quoted ?: value;
+    for (size_t i = 0; i < json_array_size(list); i++)
+        entry_add(g, m, json_array_get(list, i));
+    if (!json_is_array(list) && !tree_is_zero(list))
+        entry_add(g, m, list);
+    m->has |= BIT(ENTRIES);
+    m->is_set |= m->entries ? BIT(ENTRIES) : 0;
+    json_decref(quoted);
+}
+
+static void words_add(struct generic *g, struct generic_message *m, const char *name)
+{
+    m->has |= meanings_of(g, name) & WORDS;
+    m->form += map_text_key(name);
+}
+
+/* False: the member is no field, but it may hold some. */
+static bool field_add(struct generic *g, struct generic_message *m, const char *name, json_t *value)
+{
+    const uint32_t means = meanings_of(g, name);
+    if (means & BIT(ENTRIES)) {
+        entries_add(g, m, value);
+        return true;
+    }
+    for (enum meaning i = 0; i < MEANS_ENTRIES; i++) {
+        int64_t number;
+        if (!(means >> i & 1) || !value_read(i, value, &number))
+            continue;
+        if (i == MEANS_TAG) {
+            m->form += (uint64_t)number;
+            words_add(g, m, json_string_value(value) ?: "");
+        }
+        if (!(m->has >> i & 1)) {
+            m->value[i] = number;
+            m->is_set |= (uint32_t)(number != 0) << i;
+        }
+        m->has |= UINT32_C(1) << i;
+        return true;
+    }
+    m->flags += json_is_true(value) ? map_text_key(name) : 0;
+    return false;
+}
+
+/* Looks through envelopes. The outermost field of a name counts. */
+static void fields_gather(struct generic *g, struct generic_message *m, const char *name, json_t *value, unsigned depth)
+{
+    /* An envelope may have an empty member for each other kind of message. */
+    if (depth == TREE_DEPTH_MOST || (depth && tree_is_zero(value)))
+        return;
+    json_t *tree = tree_unwrap(value);
+    json_t *inner = json_object();
+    const uint32_t before = m->has;
+    if (json_is_object(tree) && !(m->has & BIT(TERM))) /* An envelope's "ok" only says that the call arrived. */
+        m->has &= ~(BIT(SUCCESS) | BIT(OUTCOME));
+    for (void *i = json_object_iter(tree); i; i = json_object_iter_next(tree, i)) {
+        if (!field_add(g, m, json_object_iter_key(i), json_object_iter_value(i)))
+            json_object_set(inner, json_object_iter_key(i), json_object_iter_value(i));
+    }
+    for (void *i = json_object_iter(inner); i; i = json_object_iter_next(inner, i))
+        fields_gather(g, m, json_object_iter_key(i), json_object_iter_value(i), depth + 1);
+    for (size_t i = 0; i < json_array_size(tree) && !(m->has & BIT(TERM)); i++)
+        fields_gather(g, m, "", json_array_get(tree, i), depth + 1);
+    if (m->has != before)
+        words_add(g, m, name);
+    json_decref(inner);
+    json_decref(tree);
+}
+
+struct generic_message *generic_add(struct generic *g, const struct tree_message *t)
+{
+    struct generic_message m = {.end = t->end, .call = t->call, .is_answer = t->is_answer};
+    fields_gather(g, &m, t->label, t->tree, 0);
+    m.term = m.value[MEANS_TERM];
+    if (m.has & (BIT(TERM) | VERDICTS))
+        return memcpy(ARRAY_ADD(g->message, g->messages), &m, sizeof m);
+    free(m.entry);
+    return NULL;
+}
+
+/* ---- kinds ---- */
+
+static enum raft_type request_kind(uint32_t has)
+{
+    const bool has_log_end = has & BIT(LAST_INDEX) && has & BIT(LAST_TERM);
+    const bool has_previous = has & (BIT(PREV_INDEX) | BIT(PREV_TERM));
+    if (has & BIT(WORD_SNAPSHOT))
+        return has & BIT(SNAPSHOT_INDEX) ? RAFT_INSTALL_SNAPSHOT : RAFT_OTHER;
+    if (has & BIT(WORD_APPEND))
+        return RAFT_APPEND_ENTRIES;
+    if (has & BIT(WORD_VOTE))
+        return has_log_end || has_previous || has & (BIT(CANDIDATE) | BIT(WORD_REQUEST)) ? RAFT_REQUEST_VOTE
+                                                                                         : RAFT_OTHER;
+    if (has_previous)
+        return has & BIT(CANDIDATE) ? RAFT_REQUEST_VOTE : RAFT_APPEND_ENTRIES;
+    if (has & BIT(SNAPSHOT_INDEX))
+        return RAFT_INSTALL_SNAPSHOT;
+    if (has & (BIT(LEADER) | BIT(ENTRIES) | BIT(COMMIT)))
+        return has & BIT(LEADER) && has & BIT(ENTRIES) ? RAFT_APPEND_ENTRIES : RAFT_OTHER;
+    return has_log_end || has & BIT(CANDIDATE) ? RAFT_REQUEST_VOTE : RAFT_OTHER;
+}
+
+/* RAFT_OTHER: only its request can tell. */
+static enum raft_type reply_kind(uint32_t has)
+{
+    if (has & BIT(WORD_SNAPSHOT))
+        return RAFT_INSTALL_SNAPSHOT_RESULT;
+    if (has & BIT(WORD_APPEND))
+        return RAFT_APPEND_ENTRIES_RESULT;
+    return has & (BIT(WORD_VOTE) | BIT(GRANTED)) ? RAFT_REQUEST_VOTE_RESULT : RAFT_OTHER;
+}
+
+static void kind_set(struct generic_message *m, uint32_t has)
+{
+    m->is_reply = m->is_answer || has & (VERDICTS | BIT(WORD_REPLY));
+    m->type = m->is_reply ? reply_kind(has) : m->term > 0 ? request_kind(has) : RAFT_NONE;
+    m->is_pre_vote = m->value[MEANS_PRE_VOTE] || has & BIT(WORD_PRE_VOTE);
+}
+
+/* One struct may serve all kinds. It then has too many fields, or too few if zeros are omitted. The fields that
+ * messages with the same tag ever set tell the kind. */
+void generic_kinds_find(struct generic *g)
+{
+    struct map used = {0};
+    EACH_MESSAGE (m, g)
+        map_put(&used, m->form, (void *)((uintptr_t)map_get(&used, m->form) | m->is_set | BIT(TERM)));
+    EACH_MESSAGE (m, g) {
+        const bool is_wide = m->has & BIT(ENTRIES) && m->has & (VERDICTS | BIT(CANDIDATE));
+        kind_set(m, m->has);
+        if (is_wide || (m->type == RAFT_OTHER && !m->is_reply && m->has & BIT(TAG)))
+            kind_set(m, (uint32_t)(uintptr_t)map_get(&used, m->form) | (m->has & WORDS));
+    }
+    map_fini(&used);
+}

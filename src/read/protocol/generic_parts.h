@@ -1,0 +1,146 @@
+/* The steps of the generic adapter: trees -> fields -> kinds -> nodes -> pairs -> checks -> facts. */
+#ifndef DRD_PROTOCOL_GENERIC_PARTS_H
+#define DRD_PROTOCOL_GENERIC_PARTS_H
+
+#include "protocol/adapter.h"
+#include "protocol/tree.h"
+#include "util/map.h"
+
+/* What a name can mean: a field, or a word in the name of a message. */
+enum meaning {
+    MEANS_TERM,
+    MEANS_PREV_INDEX,
+    MEANS_PREV_TERM,
+    MEANS_LAST_INDEX,
+    MEANS_LAST_TERM,
+    MEANS_SNAPSHOT_INDEX,
+    MEANS_SNAPSHOT_TERM,
+    MEANS_COMMIT,
+    MEANS_MATCH,
+    MEANS_INDEX,
+    MEANS_GRANTED, /* From here on the values are booleans. */
+    MEANS_SUCCESS,
+    MEANS_PRE_VOTE,
+    MEANS_DONE,
+    MEANS_OUTCOME,
+    MEANS_CANDIDATE, /* From here on the values are only compared. */
+    MEANS_LEADER,
+    MEANS_SENDER,
+    MEANS_CALL,
+    MEANS_GROUP,
+    MEANS_TAG,
+    MEANS_ENTRIES, /* From here on there are no values. */
+    MEANS_LOCAL,
+    MEANS_WORD_VOTE,
+    MEANS_WORD_PRE_VOTE,
+    MEANS_WORD_APPEND,
+    MEANS_WORD_SNAPSHOT,
+    MEANS_WORD_REQUEST,
+    MEANS_WORD_REPLY,
+    MEANINGS
+};
+#define BIT(meaning) (UINT32_C(1) << MEANS_##meaning)
+
+/* Runs store these bits. */
+enum doubt {
+    DOUBT_EMPTY = 1 << 0,
+    DOUBT_SCHEMA = 1 << 1,
+    DOUBT_BYTES = 1 << 2,
+    DOUBT_NODES = 1 << 3,
+    DOUBT_GROUPS = 1 << 4,
+    DOUBT_ENTRIES = 1 << 5,
+    DOUBT_CONTRADICTION = 1 << 6,
+    DOUBT_REPLIES = 1 << 7,
+    DOUBT_MEMBERS = 1 << 8,
+    DOUBT_HEARTBEATS = 1 << 9,
+    DOUBT_RESTART = 1 << 10,
+    DOUBTS_OF_ALL = DOUBT_EMPTY | DOUBT_SCHEMA | DOUBT_BYTES | DOUBT_NODES | DOUBT_GROUPS,
+    DOUBTS_OF_LOGS = DOUBT_ENTRIES | DOUBT_CONTRADICTION | DOUBT_REPLIES,
+};
+
+struct generic_entry {
+    int64_t term, index; /* as written; 0 if it is not */
+    uint64_t digest;
+    size_t length;
+    uint8_t content[];
+};
+
+struct generic_node {
+    char id[RAFT_NODE_NAME];
+    struct generic_node *joined; /* leads to the node that stands for its cluster; NULL in that node */
+    bool is_member, is_founder;
+    int64_t first_led; /* of the cluster: the term of its first leader */
+};
+
+/* A message at one end of its connection. */
+struct passage {
+    struct flow_at at; /* Only the process is set if it never read the message. */
+    uint64_t order;    /* in the run, from 1; 0: it did not pass */
+    struct generic_node *node;
+};
+
+struct generic_message {
+    struct passage sent, received;
+    uint64_t connection, end, call;
+    const char *server; /* the address that was dialled */
+    bool is_from_server, is_answer;
+
+    uint32_t has, is_set; /* meanings that occur, and those with a value other than zero */
+    int64_t value[MEANS_ENTRIES];
+    uint64_t form;  /* a digest of its label and tags */
+    uint64_t flags; /* a digest of the unknown booleans that are true */
+    const struct generic_entry **entry;
+    size_t entries;
+
+    enum raft_type type; /* RAFT_NONE: it is left out */
+    bool is_reply, is_pre_vote, is_success;
+    bool is_bare;                          /* AppendEntries that says nothing about logs */
+    bool seems_answered;                   /* while replies are paired */
+    struct generic_message *pair;          /* its reply or its request */
+    int64_t term, index, log_term, commit; /* The first entry has index 1. */
+};
+
+struct generic_process {
+    const char *name;    /* DRD_NODE; may be NULL */
+    const char *address; /* one that it bound; may be NULL */
+    bool is_server, is_shared;
+    uint64_t *listened; /* the orders of its calls of listen */
+    size_t listens;
+};
+
+struct generic {
+    struct generic_message *message; /* generic_interpret sorts them by the order of sending */
+    size_t messages;
+    struct map processes; /* by number */
+    struct map nodes, entries, meanings, addresses;
+    json_t *kept_schema, *used_schema;
+    unsigned doubts;
+};
+
+#define EACH_MESSAGE(m, g) for (struct generic_message *m = (g)->message; m && m < (g)->message + (g)->messages; m++)
+#define KEY(...) map_key((const uint64_t[]){__VA_ARGS__}, sizeof((const uint64_t[]){__VA_ARGS__}))
+
+static inline bool generic_is_request(const struct generic_message *m)
+{
+    return !m->is_reply && m->type != RAFT_NONE && m->type != RAFT_OTHER;
+}
+
+/* generic_pass.c. False: the run is damaged. */
+bool generic_collect(struct generic *g, struct store *s, const struct store_process *process, size_t processes);
+
+/* generic_fields.c. NULL: the tree is nothing like a message of Raft. */
+struct generic_message *generic_add(struct generic *g, const struct tree_message *t);
+bool generic_is_rpc_name(struct generic *g, const char *name);
+void generic_kinds_find(struct generic *g);
+
+/* generic_nodes.c */
+struct generic_process *generic_process(struct generic *g, uint32_t number);
+void generic_nodes_find(struct generic *g);
+void generic_members_find(struct generic *g);
+char *generic_members(struct generic *g, struct generic_node *n); /* to be freed; NULL: they are not known */
+
+/* generic_raft.c: all steps from the kinds to the checks. */
+void generic_interpret(struct generic *g);
+void generic_fini(struct generic *g);
+
+#endif

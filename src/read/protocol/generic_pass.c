@@ -1,0 +1,219 @@
+/* The generic adapter's pass: collects the trees that processes sent, each with the events that sent and read it. */
+#include "protocol/generic_parts.h"
+
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "protocol/http2.h"
+#include "protocol/schema.h"
+#include "protocol/walk.h"
+#include "trace/numbers.h"
+#include "util/alloc.h"
+#include "util/search.h"
+#include "util/text.h"
+
+#define HELD_MOST (256u << 20)   /* bytes of open connections */
+#define MESSAGES_MOST (1u << 19) /* Each takes about 1 KiB until its facts are stored. */
+
+struct piece {
+    uint64_t end;
+    struct passage passage;
+};
+
+/* What one side of a connection says. */
+struct speech {
+    struct buffer bytes;
+    struct piece *piece[2]; /* by enum flow_way */
+    size_t pieces[2];
+    size_t *message; /* places in generic.message */
+    size_t messages;
+    bool is_http2;
+};
+
+struct pass {
+    struct generic *g;
+    const struct store_process *process;
+    size_t processes;
+    struct map schemas;     /* by the path of a program or a directory */
+    struct map directories; /* by process */
+    struct speech *speech;  /* at hand */
+    uint64_t order;
+    size_t held;
+};
+
+static struct speech *speech_of(struct flow_end *end, enum flow_way way)
+{
+    void **both = walk_connection_user(end->connection);
+    if (!*both)
+        *both = xcalloc(2, sizeof(struct speech));
+    return (struct speech *)*both + (way == FLOW_SENT ? end->side : !end->side);
+}
+
+static void on_content(void *context, struct flow_end *end, enum flow_way way, uint64_t offset, const uint8_t *data,
+                       size_t length, const struct flow_at *at)
+{
+    struct pass *p = context;
+    struct speech *s = speech_of(end, way);
+    /* The rest of a write that failed may be written again. */
+    for (size_t i = s->pieces[way]; i-- > 0 && s->piece[way][i].end > offset;)
+        s->piece[way][i].end = offset;
+    *ARRAY_ADD(s->piece[way], s->pieces[way]) = (struct piece){offset + length, {*at, .order = ++p->order}};
+    generic_process(p->g, at->process)->is_server |= end->side == FLOW_ACCEPTED;
+    if (!data || s->is_http2 || offset > s->bytes.length || offset + length <= s->bytes.length)
+        return;
+    const size_t known = s->bytes.length - offset;
+    buffer_add(&s->bytes, data + known, length - known);
+    p->held += length - known;
+}
+
+static void on_frame(void *context, struct flow_end *end, enum flow_way way, const struct http2_frame *frame,
+                     const struct flow_at *at)
+{
+    (void)context, (void)frame, (void)at;
+    speech_of(end, way)->is_http2 = true;
+}
+
+static void on_tree(void *context, const struct tree_message *t)
+{
+    struct pass *p = context;
+    if (p->g->messages < MESSAGES_MOST && generic_add(p->g, t))
+        *ARRAY_ADD(p->speech->message, p->speech->messages) = p->g->messages - 1;
+}
+
+static json_t *schema_of(struct pass *p, const char *path, void (*add)(json_t *, const char *))
+{
+    if (!path || !*path)
+        return NULL;
+    if (!map_get(&p->schemas, map_text_key(path))) {
+        json_t *schema = json_object();
+        add(schema, path);
+        map_put(&p->schemas, map_text_key(path), schema);
+    }
+    return map_get(&p->schemas, map_text_key(path));
+}
+
+/* The run's own schema comes first. Then the source that is nearest to what ran. */
+static json_t *call_decode(struct pass *p, const struct http2_call *call, uint32_t number, const uint8_t *data,
+                           size_t length)
+{
+    const struct store_process *process = store_process_find(p->process, p->processes, number);
+    const char *source[] = {process ? process->exe : NULL, map_get(&p->directories, number),
+                            map_get(&p->directories, 0)};
+    struct schema_call c = {p->g->kept_schema, p->g->used_schema, call->path, call->answer};
+    json_t *tree = schema_decode(&c, data, length);
+    for (size_t i = 0; !tree && i < sizeof source / sizeof *source; i++) {
+        c.schema = schema_of(p, source[i], i ? schema_add_project : schema_add_program);
+        tree = schema_decode(&c, data, length);
+    }
+    return tree;
+}
+
+static void on_call(void *context, const struct way *way, const struct http2_call *call, const uint8_t *data,
+                    size_t length, const struct flow_at *at)
+{
+    struct pass *p = context;
+    p->speech = speech_of(way->end, way->direction);
+    if (way->direction == FLOW_RECEIVED && p->speech->pieces[FLOW_SENT])
+        return;
+    struct tree_message t = {call_decode(p, call, at->process, data, length), way->end_offset, .call = call->stream,
+                             call->answer};
+    text_copy(text_base_name(call->path), t.label, sizeof t.label);
+    if (t.tree)
+        on_tree(p, &t);
+    else if (length && generic_is_rpc_name(p->g, t.label))
+        p->g->doubts |= DOUBT_SCHEMA;
+    json_decref(t.tree);
+}
+
+/* One port of this host has several addresses. */
+static const char *address_keep(struct generic *g, const struct flow_address *a)
+{
+    static const char *const local[] = {"127.0.0.1:", "0.0.0.0:", "[::1]:", "[::]:", NULL};
+    char text[FLOW_ADDRESS_MAX + 16];
+    flow_address_text(a, text, sizeof text);
+    if (!map_get(&g->addresses, map_text_key(text)))
+        map_put(&g->addresses, map_text_key(text),
+                xstrdup(text_starts_any(text, local) ? strrchr(text, ':') + 1 : text));
+    return map_get(&g->addresses, map_text_key(text));
+}
+
+static struct passage passage_of(const struct speech *s, enum flow_way way, uint64_t offset, const struct flow_end *end)
+{
+    const size_t at = COUNT_BEFORE(i, s->pieces[way], s->piece[way][i].end < offset);
+    return at < s->pieces[way] ? s->piece[way][at].passage
+                               : (struct passage){.at.process = end ? end->opened.process : 0};
+}
+
+static void on_freed(void *context, struct flow_connection *c, void *both)
+{
+    struct pass *p = context;
+    for (int side = 0; both && side < 2; side++) {
+        struct speech *s = p->speech = (struct speech *)both + side;
+        if (!s->is_http2)
+            trees_find(s->bytes.data, s->bytes.length, on_tree, p);
+        for (size_t i = 0; i < s->messages; i++) {
+            struct generic_message *m = &p->g->message[s->message[i]];
+            m->sent = passage_of(s, FLOW_SENT, m->end, c->end[side]);
+            m->received = passage_of(s, FLOW_RECEIVED, m->end, c->end[!side]);
+            m->connection = c->id;
+            m->is_from_server = side == FLOW_ACCEPTED;
+            m->server = address_keep(p->g, c->end[FLOW_CONNECTED] ? &c->end[FLOW_CONNECTED]->peer
+                                                                  : &c->end[FLOW_ACCEPTED]->local);
+        }
+        p->held -= s->bytes.length;
+        free(s->bytes.data);
+        free(s->piece[FLOW_SENT]);
+        free(s->piece[FLOW_RECEIVED]);
+        free(s->message);
+    }
+    free(both);
+}
+
+static void bind_see(struct generic *g, const struct trace_event *event)
+{
+    struct generic_process *process = generic_process(g, event->process);
+    struct flow_address bound = {.length = (uint8_t)MIN(event->input[1].length, FLOW_ADDRESS_MAX)};
+    memcpy(bound.bytes, event->input[1].data, bound.length);
+    const char *address = address_keep(g, &bound);
+    /* The lowest one is the same in each life. Port 0 lets the kernel choose. */
+    if (*address && !text_is(address, "0") && (!process->address || strcmp(address, process->address) < 0))
+        process->address = address;
+}
+
+static bool on_event(void *context, const struct trace_event *event)
+{
+    struct pass *p = context;
+    struct unpack cwd;
+    if (event->code == SYS_listen && !event->result) {
+        struct generic_process *process = generic_process(p->g, event->process);
+        *ARRAY_ADD(process->listened, process->listens) = p->order;
+        process->is_server = true;
+    } else if (event->code == SYS_bind && !event->result && event->input[1].data) {
+        bind_see(p->g, event);
+    } else if (event->code == TRACE_START && trace_map_find(event->field_bytes[0], "cwd", &cwd) &&
+               cwd.type == UNPACK_STR) {
+        free(map_get(&p->directories, event->process));
+        map_put(&p->directories, event->process, xstrndup((const char *)cwd.data, cwd.length));
+    }
+    p->g->doubts |= p->held > HELD_MOST ? DOUBT_BYTES : 0;
+    return p->held <= HELD_MOST;
+}
+
+bool generic_collect(struct generic *g, struct store *s, const struct store_process *process, size_t processes)
+{
+    struct pass p = {g, process, .processes = processes};
+    const struct walk_listener listener = {
+        .context = &p, .content = on_content, .frame = on_frame, .call = on_call, .freed = on_freed, .event = on_event};
+    map_put(&p.directories, 0, store_fact_text(s, "directory"));
+    for (size_t i = 0; i < processes; i++) {
+        if (!store_process_is_helper(&process[i]))
+            generic_process(g, process[i].number)->name = process[i].node;
+    }
+    const bool is_read = protocol_walk_all(s, &listener, NULL);
+    g->doubts |= g->messages == MESSAGES_MOST ? DOUBT_BYTES : 0;
+    for (size_t i = 0; i < p.schemas.capacity; i++)
+        json_decref(p.schemas.slot[i].value);
+    map_fini(&p.schemas);
+    map_free(&p.directories);
+    return is_read;
+}
