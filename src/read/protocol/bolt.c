@@ -15,6 +15,7 @@ enum { META_FREE_LIST = 48, META_PAGES = 56, PAGE_FREE_LIST = 16 };
 #define MAGIC 0xed0cdaedu
 #define DEPTH_MAX 32
 #define PAGE_SIZE_MAX 65536u
+#define PROBE_LENGTH 4096 /* bolt reads this much to learn the page size, and then maps the file */
 #define SPACE_LEAST (1u << 20)
 
 /* A tree, as a page of the file or as bytes in the value of a bucket that is small. */
@@ -320,9 +321,10 @@ bool bolt_write(struct bolt *b, uint64_t offset, const uint8_t *data, size_t len
     return true;
 }
 
+/* The first page alone does not count: after a power failure, the other pages may differ from those last written. */
 bool bolt_read(struct bolt *b, uint64_t offset, const uint8_t *data, size_t length)
 {
-    if (!data || !put(b, offset, data, length))
+    if (!data || length <= PROBE_LENGTH || !put(b, offset, data, length))
         return false;
     map_fini(&b->changed);
     map_fini(&b->written);

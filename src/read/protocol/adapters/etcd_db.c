@@ -17,7 +17,6 @@
 #include "util/bytes.h"
 
 #define DATABASES_MAX 4096
-#define PROBE_LENGTH 4096 /* bolt reads this much to learn the page size, and then maps the file */
 
 struct database {
     struct bolt *bolt;
@@ -190,13 +189,12 @@ static void file_write(void *state, struct walk *w, void *file, const struct flo
         state_tell(w, d, &write->done, false);
 }
 
-/* What is there when it is opened. Later reads are of a file that grew. The first page alone does not count: after a
- * power failure, the other pages may differ from those that were last written. */
+/* What is there when it is opened. Later reads are of a file that grew. */
 static void file_read(void *state, struct walk *w, void *file, const struct flow_write *content)
 {
     struct database *d = database_of(file, content->file);
     (void)state;
-    if (!d || content->read_only || d->process == content->done.process || content->length <= PROBE_LENGTH ||
+    if (!d || content->read_only || d->process == content->done.process ||
         !bolt_read(d->bolt, content->offset, content->data, content->length))
         return;
     d->process = content->done.process;
