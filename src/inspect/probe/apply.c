@@ -19,6 +19,7 @@
 
 #define DIGEST_FACT "probes_digest"
 #define NOTES_FACT "probes_notes"
+#define VENDOR "/vendor/"
 #define DIGEST_SIZE 32
 #define FILE_QUESTION 0x70726f626500 /* for memo_key */
 #define ENGINE_VERSION 5             /* Raise it when the same file gives other facts. */
@@ -211,10 +212,41 @@ bool probe_has_file(const struct probe_request *r, enum probe_need need, char na
     return has;
 }
 
+/* A build without modules puts the folder in front of the import path. */
+char *probe_package_linked(const struct probe_file *f, struct program *p)
+{
+    const char *package = probe_file_package(f, p, false);
+    if (package)
+        return xstrdup(package);
+
+    struct pclntab_function function;
+    for (uint64_t i = 0; p->go && pclntab_function_at(&p->go->table, i, &function); i++) {
+        const char *name = pclntab_name(&p->go->table, &function);
+        const char *path = strstr(name, VENDOR);
+        for (size_t k = 0; path && k < f->packages; k++) {
+            const size_t length = strlen(VENDOR) + strlen(f->package[k]);
+            if (text_starts(path + strlen(VENDOR), f->package[k]) && path[length] == '.')
+                return xstrndup(name, (size_t)(path - name) + length);
+        }
+    }
+    return NULL;
+}
+
+static bool package_note(void *context, struct program *p)
+{
+    const struct choice *c = context;
+    char *package = probe_package_linked(c->own, p);
+    const char *vendor = package ? strstr(package, VENDOR) : NULL;
+    if (package)
+        text_copy(vendor ? vendor + strlen(VENDOR) : package, c->name, RAFT_NODE_NAME);
+    free(package);
+    return *c->name;
+}
+
 void probe_package_find(const struct probe_request *r, const struct probe_file *f, char name[RAFT_NODE_NAME])
 {
     *name = '\0';
-    probe_programs_each(r, has_file, &(struct choice){f, PROBE_NEEDS_NODES, .name = name}, NULL);
+    probe_programs_each(r, package_note, &(struct choice){f, .name = name}, NULL);
 }
 
 /* ---- storing ---- */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "probe/apply.h"
 #include "probe/nodes.h"
 #include "store/own_probes.h"
 #include "util/alloc.h"
@@ -262,7 +263,7 @@ static bool settings_fit(const struct probe_file *file, const struct site *site,
 static bool settings_apply(const struct probe_file *file, struct program *program, void *result)
 {
     struct lowering *out = result;
-    const char *package = file->settings ? probe_file_package(file, program, false) : NULL;
+    char *package = file->settings ? probe_package_linked(file, program) : NULL;
     if (!file->settings || (file->packages && !package))
         return false;
 
@@ -273,6 +274,7 @@ static bool settings_apply(const struct probe_file *file, struct program *progra
     if (is_found && function.entry <= UINT32_MAX && settings_fit(file, found.site, out))
         out->address = (uint32_t)function.entry;
     sites_fini(&found);
+    free(package);
     return out->address != 0;
 }
 

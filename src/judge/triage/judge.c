@@ -502,6 +502,9 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
         tell_exhaustion(j);
     else if (kinds[c->kind].tell)
         kinds[c->kind].tell(j);
+    const size_t used = strlen(out->story);
+    if (used && c->verdict.lowered.result == LOWERING_DONE)
+        text_copy(" (with lowered settings)", out->story + used, sizeof out->story - used);
     tell_waiting_test(c->verdict.hangs, out);
     fingerprint_tell(j, run);
     if (*out->fingerprint && c->kind != CONCLUSION_CRASH && !out->is_promise)

@@ -137,7 +137,8 @@ static const struct stage {
     {"late", " of 32 parts", late_now, late},
 };
 
-/* It comes after the faults are reduced: without snapshots a run takes another course, which few faults survive best. */
+/* It runs first, because time may run out. Without snapshots a run takes another course, which a failure with few
+ * faults survives best, so it also runs last. */
 static const struct stage settings_stage = {"settings", "", settings_now, settings};
 
 static void tell(struct shrinker *s, const struct shrink_stage *told)
@@ -236,6 +237,7 @@ static void stages_run(struct shrinker *s)
         shrink_holds_conclude(s);
         return;
     }
+    stage_run(s, &settings_stage);
     if (!s->from->result.is_promise) /* The run ends at a broken promise anyway. */
         tail_run(s);
     if (s->has_workload) {
