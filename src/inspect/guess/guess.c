@@ -67,7 +67,7 @@ static void samples_read(struct samples *samples, struct probe_file *file, const
 {
     enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
     bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
-    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, r->progress};
+    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, .progress = r->progress};
     struct table table = {0};
     struct nodes n = {&run, &file, 1, mode, .sampled = table_add, .context = &table};
     const bool has_nodes = probe_programs_each(r, program_is_for, file, wanted);

@@ -462,7 +462,7 @@ bool guess_survey(struct guess *g, const struct probe_request *run, size_t runs,
     const struct session_client client = {s, begin, hit, .end = end};
     bool is_replayed = true;
     for (const struct probe_request *r = run; is_replayed && r < run + runs && !is_done(s); r++) {
-        const struct probe_run replay = {r->store, r->process, r->processes, r->is_implicit, NULL};
+        const struct probe_run replay = {r->store, r->process, r->processes, r->is_implicit, .progress = NULL};
         bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
         is_replayed = !probe_programs_each(r, program_see, s, wanted) || session_run(&replay, wanted, &client, e);
         free(wanted);

@@ -411,7 +411,7 @@ static bool nodes_find(const struct probe_request *r, struct nodes *n, bool *wan
 bool probe_apply(const struct probe_request *r, struct probe_summary *summary, struct drd_error *e)
 {
     struct probe_file *file[FILES_MOST];
-    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, r->progress};
+    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, r->progress, r->sought};
     enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
     bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
     struct nodes n = {&run, file, probe_files_load(r, file, e), .mode = mode};

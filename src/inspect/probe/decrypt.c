@@ -75,7 +75,7 @@ static bool is_wanted(const struct decryption *d, size_t i, bool with_clients)
 static bool round_run(struct decryption *d, bool with_clients, struct drd_error *e)
 {
     const struct probe_request *r = d->request;
-    const struct probe_run run = {r->store, r->process, r->processes, true, progress_pass};
+    const struct probe_run run = {r->store, r->process, r->processes, true, .progress = progress_pass};
     bool has_news = false;
     for (size_t i = 0; i < r->processes; i++)
         d->total += is_wanted(d, i, with_clients) ? r->process[i].events : 0;

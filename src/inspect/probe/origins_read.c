@@ -66,7 +66,7 @@ void origins_read(struct origins *out, const struct probe_request *r, uint32_t p
     char applied[64] = "";
     char *text = store_fact_text(r->store, OWN_PROBES_FACT);
     const struct probe_request own = {r->store, p, 1, "the probe file", .text = *text ? text : NULL};
-    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, r->progress};
+    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, .progress = r->progress};
     struct nodes n = {&run, file, probe_files_load(&own, file, NULL), .origins = out};
     out->wanted = (struct origins_wanted){from, .until = until};
     store_fact(r->store, PROBED_FACT, applied, sizeof applied);

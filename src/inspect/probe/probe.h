@@ -18,6 +18,7 @@ struct probe_request {
     void (*progress)(uint64_t done, uint64_t total);
     bool accepts_old_go; /* before 1.18, whose arguments probes cannot read */
     bool is_implicit;    /* The user did not ask for this replay: see replay_options. */
+    const char *sought;  /* An entry with these bytes gets them as its text, instead of its start. May be NULL. */
 };
 
 struct probe_summary {

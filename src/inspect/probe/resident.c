@@ -35,6 +35,7 @@ static struct buffer request_make(const struct nodes *n, const struct store_proc
     buffer_add(&request, &head, offsetof(struct resident_request, text));
     text_add(&request, p->node);
     text_add(&request, p->exe);
+    text_add(&request, n->run->sought ? n->run->sought : "");
     for (size_t i = 0; i < n->files; i++) {
         text_add(&request, n->file[i]->name);
         text_add(&request, n->file[i]->text);

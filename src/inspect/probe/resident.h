@@ -13,7 +13,7 @@ struct resident_request {
     size_t files;
     bool fills_table;
     struct origins_wanted origins; /* Its `until` is 0 if none are. */
-    char text[]; /* the process's node and program, then the name and the text of each file; each ends with a zero */
+    char text[]; /* the node, its program, `sought`, then the name and the text of each file; each ends with a zero */
 };
 
 /* It lies at the start of the engine's heap, and is complete after each hit. */

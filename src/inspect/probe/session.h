@@ -13,6 +13,7 @@ struct probe_run {
     size_t processes;
     bool is_implicit;                                /* as in replay_options */
     void (*progress)(uint64_t done, uint64_t total); /* in events; may be NULL */
+    const char *sought;                              /* as in probe_request */
 };
 
 struct session;

@@ -354,6 +354,9 @@ static bool entry_fill(struct action *a, const struct statement *s, void *contex
         return false;
     const char type = length ? 'c' : 'n';
     entry_content(e, is_membership ? 'm' : type, text, length);
+    const char *sought = a->nodes->run->sought;
+    if (sought && length && !strstr(e->text, sought) && memmem(text, length, sought, strlen(sought)))
+        snprintf(e->text, sizeof e->text, "...%s", sought);
     if (is_membership || !length)
         text_copy(is_membership ? "configuration" : "no-op", e->text, sizeof e->text);
     if (is_membership && e->term == 1) /* Each server makes the first configuration by itself. */

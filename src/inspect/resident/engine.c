@@ -99,7 +99,7 @@ static const char *text_take(const char **at)
 void resident_begin(void)
 {
     static struct store_process process;
-    static const struct probe_run run = {.process = &process, .processes = 1};
+    static struct probe_run run = {.process = &process, .processes = 1};
     static struct session_client client;
     const struct resident_request *request = (const void *)(START->switched + START->switches);
     struct resident_result *result = heap_begin(sizeof *result);
@@ -108,6 +108,7 @@ void resident_begin(void)
     process.events = request->events;
     process.node = xstrdup(text_take(&text));
     process.exe = xstrdup(text_take(&text));
+    run.sought = text_take(&text);
     for (size_t i = 0; i < request->files; i++) {
         const char *name = text_take(&text);
         result->file[i] = probe_file_parse(name, text_take(&text), NULL);

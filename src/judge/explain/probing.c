@@ -94,7 +94,9 @@ static bool facts_read(struct conclusion *c, const struct probe_request *r)
     struct probe_summary summary;
     struct drd_error why = {0};
     const bool had_facts = store_fact(r->store, PROBED_FACT, NULL, 0);
-    const bool is_applied = probe_apply(r, &summary, &why);
+    struct probe_request seeking = *r;
+    seeking.sought = c->failure.workload.broken ? c->failure.workload.broken->line.data : NULL;
+    const bool is_applied = probe_apply(&seeking, &summary, &why);
     progress_finish(&bar);
     if (is_applied && had_facts)
         former_names_keep(c, r->store);
