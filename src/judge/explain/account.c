@@ -12,6 +12,7 @@
 #include "explain/exit_groups.h"
 #include "explain/observed.h"
 #include "explain/panics.h"
+#include "explain/promise.h"
 #include "log/last_lines.h"
 #include "log/problem.h"
 #include "store/redact.h"
@@ -135,7 +136,8 @@ static const struct store_process *find_failed_node(const struct account *a, con
         return &run->process[which];
     }
     for (const struct incident *i = NULL; (i = incidents_next(a->incidents, i, INCIDENT_END, NULL));) {
-        if (c->verdict.promise && i->until != INCIDENT_NEVER) /* An operator's workload restarts nodes all the time. */
+        const struct promise *p = c->verdict.promise; /* An operator's workload restarts nodes all the time. */
+        if (p && (i->until != INCIDENT_NEVER || (*p->line->node && !incident_is_of(i, p->line->node))))
             continue;
         if (!i->signal && i->status > 0 && i->process != command &&
             !is_failed_test(a, i->process)) { /* a server without a name */
@@ -143,7 +145,14 @@ static const struct store_process *find_failed_node(const struct account *a, con
             return i->process;
         }
     }
-    return NULL;
+
+    bool *member = conclusion_members(c, run->process, run->processes);
+    const long crashed = c->verdict.promise ? ends_panic(endings, run->process, run->processes, member) : -1;
+    free(member);
+    if (crashed < 0 || !incidents_end_of(a->incidents, &run->process[crashed]))
+        return NULL;
+    *status = endings->status[crashed];
+    return &run->process[crashed];
 }
 
 static void tell_last_lines(struct account *a, const struct conclusion_run *run, const struct store_process *p,

@@ -13,6 +13,7 @@
 #include "explain/inside.h"
 #include "explain/last_steps.h"
 #include "explain/library.h"
+#include "explain/lost_entry.h"
 #include "explain/observed.h"
 #include "explain/places.h"
 #include "explain/probing.h"
@@ -443,6 +444,8 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
     char of_other_runs[ALLOWANCE_TEXT];
     allowance_cuts_take(of_other_runs);
     bool good = read_probed(c, run, wanted, shortcut, e);
+    if (good && c->verdict.promise)
+        c->verdict.promise->entry = lost_entry_read(c, run);
     if (good && is_settled(c, wanted)) {
         failed_tests_conclude(c, run);
         return true;

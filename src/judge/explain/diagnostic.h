@@ -28,7 +28,6 @@
 #define DIAGNOSTIC_NOTES 16
 #define DIAGNOSTIC_COMMANDS 4
 #define DIAGNOSTIC_FACTS 16
-#define DIAGNOSTIC_FACTS_HEADING "Last seen:"
 #define DIAGNOSTIC_MARK 32
 #define DIAGNOSTIC_LOGS 5
 #define DIAGNOSTIC_TEXT 600
@@ -79,7 +78,7 @@ struct diagnostic_logs {
     } log[DIAGNOSTIC_LOGS];
 };
 
-enum diagnostic_fact_kind { FACT_STEP, FACT_STATE, FACT_PROGRESS, FACT_WAIT, FACT_LINE, FACT_KINDS };
+enum diagnostic_fact_kind { FACT_STEP, FACT_STATE, FACT_PROGRESS, FACT_WAIT, FACT_LINE, FACT_WRITE, FACT_KINDS };
 
 /* A screen that is too full loses facts in this order, and the oldest step first. */
 enum diagnostic_need { NEED_SPARE, NEED_USEFUL, NEED_IMPORTANT, NEED_KEY };
@@ -88,7 +87,7 @@ enum diagnostic_need { NEED_SPARE, NEED_USEFUL, NEED_IMPORTANT, NEED_KEY };
 struct diagnostic_fact {
     enum diagnostic_fact_kind kind;
     enum diagnostic_need need;
-    char name[128]; /* of the step, or else of the node */
+    char name[128]; /* of the step, or else of the node; FACT_WRITE: its time */
     char text[DIAGNOSTIC_TEXT];
     uint64_t count;             /* of equal steps, from this one on */
     char mark[DIAGNOSTIC_MARK]; /* "T17"; may be "" */
@@ -132,6 +131,7 @@ char *diagnostic_text(const struct diagnostic *d);        /* 80 columns, without
 void diagnostic_fit(struct diagnostic *d);                /* removes what matters least, until it has DIAGNOSTIC_ROWS */
 const char *diagnostic_level(const struct diagnostic *d); /* "error" or "warning" */
 const char *diagnostic_prefix(const struct diagnostic *d, enum diagnostic_note_kind kind); /* "help"; may be "" */
+const char *diagnostic_facts_heading(const struct diagnostic *d);
 char *diagnostic_fact_suffix(const struct diagnostic_fact *f); /* " (3 times) <-- T17"; to be freed */
 
 /* Returns the source line of a place, or NULL if the screen does not show it. Accepts NULL for `d`. */
@@ -154,9 +154,13 @@ void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const
 bool diagnostic_from_reruns(struct diagnostic *d, const struct verdict *v);
 /* The pause that exposes a cause which another source has named. */
 void diagnostic_add_pause(struct diagnostic *d, const struct verdict *v);
-/* diagnostic_workload.c: a broken promise, the memory limit, or a workload that checked nothing. These fill all but the
- * commands. */
-bool diagnostic_from_promise(struct diagnostic *d, const struct verdict *v);
+/* diagnostic_loss.c: a lost write. If only its files explain it, the first function is true and sets no title. */
+bool diagnostic_from_loss(struct diagnostic *d, const struct verdict *v);
+bool diagnostic_loss_title(const struct verdict *v, char *out, size_t size); /* needs a promise, and no account */
+void diagnostic_add_write(struct diagnostic *d, const struct verdict *v);    /* needs the promise's entry */
+/* diagnostic_workload.c: a broken promise as the failure. The functions for the memory limit and for a workload that
+ * checked nothing fill all but the commands. */
+void diagnostic_add_promise(struct diagnostic *d, const struct verdict *v);
 bool diagnostic_from_exhaustion(struct diagnostic *d, const struct verdict *v);
 bool diagnostic_from_unchecked(struct diagnostic *d, const struct verdict *v);
 void diagnostic_add_refusals(struct diagnostic *d, const struct verdict *v);

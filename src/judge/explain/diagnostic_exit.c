@@ -9,6 +9,7 @@
 #include "explain/explain.h"
 #include "explain/last_steps.h"
 #include "explain/link.h"
+#include "explain/promise.h"
 #include "log/quote.h"
 #include "util/text.h"
 #include "util/units.h"
@@ -42,9 +43,30 @@ static bool is_asked_in_vain(const struct account *a, const char *node)
     return a->answers && !a->answer->is_answered && !strcmp(a->answer->node, node);
 }
 
+/* Whether the exit keeps down the node that a promise names, or else a majority. */
+static bool breaks_promise(const struct account *a, const struct exit_group *g)
+{
+    const char *named = a->verdict->promise->line->node;
+    size_t down = 0;
+    for (size_t i = 0; i < g->nodes; i++) {
+        const struct incident *trouble = incidents_trouble(a->incidents, g->node[i], a->incidents->end - 1);
+        down += trouble && trouble->kind == INCIDENT_END && (!*named || text_is(named, g->node[i]));
+    }
+    return *named ? down > 0 : down > 1 && 2 * down >= a->verdict->model->nodes;
+}
+
+static bool is_of_one_server(const struct exit_group *g)
+{
+    return g->nodes == 1 && g->last->is_server;
+}
+
 /* A test may remove a node on purpose, so one exit needs a closer link to the failure than a crash loop does. */
 static bool is_missed(const struct account *a, const struct exit_group *g)
 {
+    if (a->verdict->promise)
+        return breaks_promise(a, g);
+    if (!is_of_one_server(g))
+        return false;
     if (a->answers)
         return is_asked_in_vain(a, *g->node);
     if (!a->item)
@@ -104,9 +126,9 @@ void diagnostic_from_exit(struct diagnostic *d, const struct account *a)
     const struct exit_group *latest = NULL;
     for (size_t i = 0; a->exits && i < a->exits->count; i++) {
         const struct exit_group *g = &a->exits->item[i];
-        if (g->nodes != 1 || g->last->stop_signal || !g->last->is_server || (latest && g->last < latest->last))
+        if (g->last->stop_signal || (latest && g->last < latest->last))
             continue;
-        if (is_by_node ? text_is(speaker->node, *g->node) : is_missed(a, g))
+        if (is_by_node ? is_of_one_server(g) && text_is(speaker->node, *g->node) : is_missed(a, g))
             latest = g;
     }
     if (!latest || !stays_down(a, latest->last->process))
@@ -119,7 +141,7 @@ void diagnostic_from_exit(struct diagnostic *d, const struct account *a)
         damage_describe(d, a, latest);
     } else if (!is_by_node && *latest->last->message) { /* A node's own message has a title with its source line. */
         exit_loop_text(latest, text, sizeof text);
-        diagnostic_title(d, CLAIM_POSSIBLE, "%s", text);
+        diagnostic_title(d, a->verdict->promise ? CLAIM_SEEN : CLAIM_POSSIBLE, "%s", text);
     }
 }
 

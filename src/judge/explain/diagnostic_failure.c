@@ -7,6 +7,7 @@
 #include "explain/exit_groups.h"
 #include "explain/explain.h"
 #include "explain/java_pause.h"
+#include "explain/promise.h"
 #include "explain/reproduce.h"
 #include "explain/states.h"
 #include "program/helper.h"
@@ -205,8 +206,14 @@ static void nodes_describe(struct diagnostic *d, const struct verdict *v)
 void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v)
 {
     const struct account *a = v->account;
-    if (a->failed && !*d->title)
+    if (a->failed && !*d->title && (!v->promise || v->promise->is_about_progress))
         diagnostic_from_exit(d, a);
+    if (v->promise) {
+        diagnostic_add_promise(d, v);
+        if (!v->promise->entry)
+            nodes_describe(d, v);
+        return;
+    }
     const bool has_title = *d->title;
     const bool is_about_raft = v->finding || v->inside;
     if (!a->failed || (is_about_raft && has_title && !account_is_telling(a)))

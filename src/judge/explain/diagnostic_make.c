@@ -9,6 +9,7 @@
 #include "explain/explain.h"
 #include "explain/first_answer.h"
 #include "explain/inside.h"
+#include "explain/lost_entry.h"
 #include "explain/member_ids.h"
 #include "explain/names.h"
 #include "explain/promise.h"
@@ -16,18 +17,15 @@
 #include "explain/states.h"
 #include "util/text.h"
 
-/* The first source that knows a cause sets the title. */
+/* The first source that knows a cause sets the title. A workload's faults make nodes stall and bend rules all the
+ * time, which explains few of its promises. */
 static bool cause_describe(struct diagnostic *d, const struct verdict *v)
 {
-    static bool (*const sources[])(struct diagnostic *, const struct verdict *) = {
-        diagnostic_from_raft,   diagnostic_from_waits,   diagnostic_from_race,
-        diagnostic_from_reruns, diagnostic_from_cluster,
-    };
-    for (size_t i = 0; i < sizeof sources / sizeof *sources; i++) {
-        if (sources[i](d, v))
-            return true;
-    }
-    return false;
+    const bool may_be_raft = !v->promise || (v->finding && !v->is_after_failure);
+    const bool may_be_stuck = !v->promise || v->promise->is_about_progress;
+    return diagnostic_from_loss(d, v) || (may_be_raft && diagnostic_from_raft(d, v)) || diagnostic_from_waits(d, v) ||
+           diagnostic_from_race(d, v) || diagnostic_from_reruns(d, v) ||
+           (may_be_stuck && diagnostic_from_cluster(d, v));
 }
 
 __attribute__((format(printf, 3, 4))) static void command_add(struct diagnostic *d, const char *label,
@@ -94,7 +92,10 @@ static void commands_add(struct diagnostic *d, const struct verdict *v, const ch
 {
     char run[PATH_MAX];
     text_shell_word(name, run, sizeof run);
-    if (replays && first_answer_is_offered(d, v))
+    const struct lost_entry *lost = v->promise ? v->promise->entry : NULL;
+    if (lost && lost->first)
+        command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, lost->entry.index);
+    else if (replays && !lost && first_answer_is_offered(d, v))
         command_add(d, "ask why", "drd why %s", run);
     if (d->evidence == CLAIM_POSSIBLE || !replays)
         search_add(d, v, run, replays);
@@ -166,12 +167,16 @@ static bool seems_to_have_raft(const struct verdict *v)
 /* False: there is no failure, and nothing to warn of. */
 static bool failure_describe(struct diagnostic *d, const struct verdict *v)
 {
-    if (diagnostic_from_promise(d, v) || diagnostic_from_exhaustion(d, v) || diagnostic_from_unchecked(d, v))
+    if (diagnostic_from_exhaustion(d, v) || diagnostic_from_unchecked(d, v))
         return true;
     if (!cause_describe(d, v) && !v->account->failed)
         return false;
 
     diagnostic_add_failure(d, v);
+    if (v->promise && v->promise->entry)
+        diagnostic_add_write(d, v);
+    if (v->promise && v->promise->loss) /* The rest is about the end of the run, long after the loss. */
+        return true;
     first_answer_describe(d, v);
     ids_describe(d, v);
     const struct diagnosis *found = v->account->diagnosis;

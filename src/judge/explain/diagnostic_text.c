@@ -160,6 +160,11 @@ static void logs_print(const struct canvas *c)
     }
 }
 
+const char *diagnostic_facts_heading(const struct diagnostic *d)
+{
+    return d->fact->kind == FACT_WRITE ? "The write:" : "Last seen:";
+}
+
 char *diagnostic_fact_suffix(const struct diagnostic_fact *f)
 {
     char times[TEXT_MAX + sizeof " ( times)"] = "", count[TEXT_MAX];
@@ -246,7 +251,8 @@ void diagnostic_print(const struct diagnostic *d, const struct verdict_style *st
         if (is_last_harm && d->logs.nodes)
             logs_print(&c);
     }
-    fputs(d->facts ? DIAGNOSTIC_FACTS_HEADING "\n" : "", out);
+    if (d->facts)
+        fprintf(out, "%s\n", diagnostic_facts_heading(d));
     facts_print(&c);
     fputs(d->commands ? "\n" : "", out);
     commands_print(&c);

@@ -1,36 +1,49 @@
 /* The first screen for a broken promise, for the memory limit, and for a workload that checked nothing. */
+#include <stdlib.h>
+
 #include "explain/diagnostic.h"
 #include "explain/exhaustion.h"
 #include "explain/explain.h"
 #include "explain/incident_words.h"
+#include "explain/lost_entry.h"
+#include "explain/names.h"
 #include "explain/promise.h"
 #include "explain/refusal.h"
 #include "util/text.h"
 
-bool diagnostic_from_promise(struct diagnostic *d, const struct verdict *v)
+void diagnostic_add_promise(struct diagnostic *d, const struct verdict *v)
 {
     static const enum diagnostic_note_kind kinds[] = {
         [CLAIM_POSSIBLE] = NOTE_POSSIBLE, [CLAIM_SEEN] = NOTE_EVIDENCE, [CLAIM_PROVED] = NOTE_PROOF};
     const struct promise *p = v->promise;
-    if (!p)
-        return false;
-
-    char time[TEXT_MAX];
     const char *node = p->line->node;
-    diagnostic_title(d, CLAIM_POSSIBLE, "%s", p->headline); /* It names the failure, and no cause. */
-    diagnostic_note(d, NOTE_HARM, "The workload found the promise \"%s\" broken%s%s at %s.", p->line->name,
-                    *node ? " on " : "", node, incident_seconds(p->time, time, sizeof time));
+    const bool has_title = *d->title;
+    const bool shows_violation = v->finding && d->stop_label;
+    const bool is_unlinked = shows_violation && !lost_entry_follows_violation(p->entry, v);
+    char time[TEXT_MAX];
+    if (!has_title)
+        diagnostic_title(d, CLAIM_POSSIBLE, "%s", p->headline); /* It names the failure, and no cause. */
+    diagnostic_note(d, NOTE_HARM, "%s workload found the promise \"%s\" broken%s%s at %s%s%s",
+                    is_unlinked ? "Possibly as a result, the" : "The", p->line->name, *node ? " on " : "", node,
+                    incident_seconds(p->time, time, sizeof time), has_title ? ": " : ".", has_title ? p->headline : "");
     if (p->is_documented)
         diagnostic_note(d, NOTE_HARM,
                         "The server's setting %s documents this loss: a power failure discards what was not synced.",
                         p->line->setting);
-    for (size_t i = 0; i < p->leads; i++)
-        diagnostic_note(d, kinds[p->lead[i].evidence], "%s", p->lead[i].text);
+    for (size_t i = 0; i < p->leads; i++) {
+        if (p->lead[i].evidence != CLAIM_POSSIBLE || !d->class || is_unlinked)
+            diagnostic_note(d, kinds[p->lead[i].evidence], "%s", p->lead[i].text);
+    }
+    if (v->finding && !shows_violation) {
+        char *headline = verdict_short_headline(v, v->finding);
+        diagnostic_note(d, NOTE_DETAIL, "also in this run: %s", headline);
+        free(headline);
+    }
     if (*p->line->setting && !p->is_documented)
         diagnostic_note(d, NOTE_DETAIL, "the setting %s documents only the loss of unsynced data in a power failure",
                         p->line->setting);
-    d->stop_label = *p->stop ? p->stop_label : NULL;
-    return true;
+    if (!*d->stop_event)
+        d->stop_label = *p->stop ? p->stop_label : NULL;
 }
 
 bool diagnostic_from_exhaustion(struct diagnostic *d, const struct verdict *v)

@@ -56,7 +56,7 @@ void exhaustion_explain(struct conclusion *c, const struct conclusion_run *run)
     const struct incident *damage = NULL;
     for (const struct incident *i = NULL; (i = incidents_next(story.incidents, i, INCIDENT_FAULT, x->process->node));)
         damage = incident_is_damage(i) ? i : damage;
-    const struct incident *other = fault_story_last(&story, x->process->node, false);
+    const struct incident *other = fault_story_last(&story, x->process->node, false, INCIDENT_NEVER);
     if (damage)
         x->fault[x->faults++] = fault_story_say(&story, damage);
     if (other)

@@ -211,8 +211,12 @@ struct exit_groups *exit_groups_find(const struct account *a, const struct concl
 {
     struct exit_groups *all = xcalloc(1, sizeof *all);
     all->begin = store_processes_begin(run->process, run->processes);
-    for (const struct node_exit *x = a->incidents->exit; x < a->incidents->exit + a->incidents->exits; x++) {
-        if (only ? x->process == only : !is_test(a, x))
+    const struct node_exit *end = a->incidents->exit + a->incidents->exits;
+    const struct node_exit *like = a->incidents->exit;
+    while (like < end && like->process != only)
+        like++;
+    for (const struct node_exit *x = a->incidents->exit; x < end; x++) {
+        if (only ? like < end && group_key(run, x) == group_key(run, like) : !is_test(a, x))
             exit_add(all, x, group_key(run, x));
     }
     if (!only && a->verdict->model->clusters && !a->verdict->finding && store_has(run->store, STORE_STREAMS))

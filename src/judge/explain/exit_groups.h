@@ -38,7 +38,7 @@ struct exit_groups {
     uint64_t begin; /* ns: the start of the run */
 };
 
-/* `only` is the one process whose exit counts, or NULL for all. The caller frees the result. */
+/* Only exits like that of `only` count, unless it is NULL. The caller frees the result. */
 struct exit_groups *exit_groups_find(const struct account *a, const struct conclusion_run *run,
                                      const struct store_process *only);
 /* The first groups and the latest one are shown. */

@@ -183,10 +183,11 @@ static bool prepares_damage(const struct fault_story *s, const struct incident *
 }
 
 /* A node forgets state when it goes down, so that outranks a later fault that only delays it. */
-const struct incident *fault_story_last(const struct fault_story *s, const char *node, bool has_signals)
+const struct incident *fault_story_last(const struct fault_story *s, const char *node, bool has_signals, uint64_t until)
 {
     const struct incident *last = NULL;
-    for (const struct incident *i = s->incidents->item; i < s->incidents->item + s->incidents->count; i++) {
+    for (const struct incident *i = s->incidents->item;
+         i < s->incidents->item + s->incidents->count && i->at.time <= until; i++) {
         const bool is_signal = i->kind == INCIDENT_END && i->signal && has_signals;
         if ((!incident_is_injected(i) && !is_signal) || incident_is_damage(i) || (node && !incident_is_of(i, node)))
             continue;

@@ -29,7 +29,8 @@ bool incident_is_damage(const struct incident *i);
 /* The fault with these words, at `time` after the run's start. NULL: there is none. */
 const struct incident *fault_story_find(const struct fault_story *s, uint64_t time, const char *words);
 /* The last fault on the node (NULL: any node), other than damage. With `has_signals`, also a signal that ended it. */
-const struct incident *fault_story_last(const struct fault_story *s, const char *node, bool has_signals);
+const struct incident *fault_story_last(const struct fault_story *s, const char *node, bool has_signals,
+                                        uint64_t until);
 /* The node's first complaint about that damage. NULL: there is none. */
 const struct incident *fault_story_complaint(const struct fault_story *s, const struct incident *damage);
 /* How much of the damaged file's path a text mentions: the bytes of those components. */

@@ -252,7 +252,9 @@ struct loss *loss_read(struct store *s, const struct store_process *process, siz
     if (broken->line.has_age && broken->line.age < broken->time - l->begin)
         l->acknowledged = broken->time - broken->line.age;
 
-    const struct copies_query query = {l->value, broken->process, broken->time, l->acknowledged};
+    l->reported = broken->time;
+    sscanf(broken->line.text + strcspn(broken->line.text, "\""), "\"%63[^\"]", l->key);
+    const struct copies_query query = {l->value, broken->process, broken->time, l->acknowledged, l->key};
     if (!copies_read(&l->copies, s, process, processes, &query, &(struct drd_error){0})) {
         loss_free(l);
         return NULL;
@@ -274,6 +276,22 @@ struct loss *loss_read(struct store *s, const struct store_process *process, siz
         conclude_unwritten(l);
     stop_choose(l);
     return l;
+}
+
+uint64_t loss_time(const struct loss *l)
+{
+    return l->last ? l->last->ended.time : l->dropped ? l->dropped->ended.time : 0;
+}
+
+const struct copy *loss_copy_beside_log(const struct loss *l, const char *node, uint64_t committed, uint64_t time)
+{
+    for (size_t i = l->copies.count; i-- > 0;) {
+        const struct copy *c = &l->copies.copy[i];
+        const bool is_there = c->stored.time <= time && (c->end == COPY_KEPT || c->ended.time >= time);
+        if (is_there && text_is(c->node, node) && first_of_kind(&l->copies, c)->stored.time > committed)
+            return c;
+    }
+    return NULL;
 }
 
 void loss_free(struct loss *l)

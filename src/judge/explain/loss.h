@@ -34,6 +34,8 @@ struct loss {
 
     struct copies copies;
     char value[COPIES_VALUE_MOST];
+    char key[64];            /* the first quoted word of the report; may be "" */
+    uint64_t reported;       /* ns */
     uint64_t begin;          /* ns: the start of the run */
     uint64_t acknowledged;   /* ns; 0: unknown */
     char scope[64];          /* the node whose copies are in question; "": all nodes */
@@ -60,6 +62,11 @@ const char *loss_kind_id(enum loss_kind kind); /* "never-written"; it never chan
 
 /* Whether a fault ended the copy, or the node did as the first thing after a fault had changed the file. */
 bool loss_is_by_fault(const struct copy *c);
+
+uint64_t loss_time(const struct loss *l); /* ns: when `last` or `dropped` ended; 0: neither did */
+/* The node's newest copy at `time`, unless that kind of file had the value by `committed`, as a log has. May be NULL.
+ */
+const struct copy *loss_copy_beside_log(const struct loss *l, const char *node, uint64_t committed, uint64_t time);
 
 /* loss_words.c. Sentences for the first screen, in order of time. Returns how many there are. */
 struct loss_note {

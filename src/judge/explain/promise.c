@@ -4,7 +4,8 @@
 #include <string.h>
 
 #include "explain/conclusion.h"
-#include "explain/loss.h"
+#include "explain/diagnostic.h"
+#include "explain/lost_entry.h"
 #include "store/fault.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -62,13 +63,16 @@ struct promise *promise_read(const struct conclusion *c, const struct conclusion
     account_name_event(run, broken->process, broken->sequence, p->event, sizeof p->event);
     p->loss = loss_read(run->store, run->process, run->processes, &c->failure.workload);
     p->is_documented = *p->line->setting && !shows_other_cause(p->loss) && power_has_failed(run);
+    p->is_about_progress = !*p->line->data && (text_is(p->line->name, "recovers") || link_reports_wait(p->headline));
     return p;
 }
 
 void promise_free(struct promise *p)
 {
-    if (p)
-        loss_free(p->loss);
+    if (!p)
+        return;
+    lost_entry_free(p->entry);
+    loss_free(p->loss);
     free(p);
 }
 
@@ -102,7 +106,16 @@ void promise_cause(const struct promise *p, char *out, size_t size)
     }
 }
 
-void promise_json(const struct promise *p, struct json_writer *j)
+static void lead_json(enum claim_evidence evidence, const char *text, const char *event, struct json_writer *j)
+{
+    jw_object(j);
+    jw_put_string(j, "evidence", claim_evidence_id(evidence));
+    jw_put_string(j, "text", text);
+    jw_put_text(j, "event", event);
+    jw_end(j);
+}
+
+void promise_json(const struct promise *p, const struct diagnostic *d, struct json_writer *j)
 {
     if (!p)
         return;
@@ -116,13 +129,10 @@ void promise_json(const struct promise *p, struct json_writer *j)
     jw_put_uint(j, "time_ns", p->time);
     loss_json(p->loss, j);
     jw_put_array(j, "leads");
-    for (const struct promise_lead *lead = p->lead; lead < p->lead + p->leads; lead++) {
-        jw_object(j);
-        jw_put_string(j, "evidence", claim_evidence_id(lead->evidence));
-        jw_put_string(j, "text", lead->text);
-        jw_put_text(j, "event", lead->event);
-        jw_end(j);
-    }
+    if (d && !text_is(d->title, p->headline))
+        lead_json(d->evidence, d->title, *d->stop_event ? d->stop_event : p->stop, j);
+    for (const struct promise_lead *lead = p->lead; lead < p->lead + p->leads; lead++)
+        lead_json(lead->evidence, lead->text, lead->event, j);
     jw_end(j);
     jw_end(j);
 }

@@ -14,7 +14,9 @@
 #define PROMISE_LEADS 16
 #define PROMISE_LEAD_TEXT 600
 
+struct diagnostic;
 struct loss;
+struct lost_entry;
 
 /* Something that led, or may have led, to the broken promise. */
 struct promise_lead {
@@ -30,6 +32,8 @@ struct promise {
     uint64_t time;                           /* ns from the run's start to that event */
     bool is_documented;                      /* The run fits the loss that line->setting documents. */
     struct loss *loss;                       /* owned; NULL: the line names no data */
+    struct lost_entry *entry;                /* owned; NULL: Raft shows nothing of that data */
+    bool is_about_progress;                  /* A stall or an exit can break it. */
     struct promise_lead lead[PROMISE_LEADS]; /* from promise_explain, the most telling first */
     size_t leads;
     bool is_reduced;        /* likewise: drd shrink could remove no more faults */
@@ -44,11 +48,12 @@ void promise_free(struct promise *p); /* accepts NULL */
 void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *out);
 /* The same words for all runs with that fingerprint. */
 void promise_title(const struct promise *p, char *out, size_t size);
-/* What promise_read knows of the cause; may be "". */
+/* What the files show of the cause; may be "". */
 void promise_cause(const struct promise *p, char *out, size_t size);
-void promise_json(const struct promise *p, struct json_writer *j); /* the key "promise"; nothing for NULL */
+void promise_json(const struct promise *p, const struct diagnostic *d,
+                  struct json_writer *j); /* the key "promise"; nothing for NULL */
 
-/* promise_leads.c: fills in the leads of c->verdict.promise, if there is one. The verdict must have its account. */
+/* promise_evidence.c: fills in the leads of c->verdict.promise, if there is one. The verdict must have its account. */
 void promise_explain(struct conclusion *c, const struct conclusion_run *run);
 
 #endif

@@ -352,7 +352,7 @@ void verdict_json(const struct verdict *v, const struct diagnostic *d, const cha
     json_verdict(j, v);
     if (d)
         diagnostic_json(d, j);
-    promise_json(v->promise, j);
+    promise_json(v->promise, d, j);
     exhaustion_json(v->exhaustion, j);
     if (v->unchecked)
         jw_put_string(j, "unchecked", v->unchecked);

@@ -12,6 +12,7 @@
 #include "explain/exhaustion.h"
 #include "explain/failed_tests.h"
 #include "explain/library.h"
+#include "explain/diagnostic.h"
 #include "explain/loss.h"
 #include "explain/promise.h"
 #include "explain/reproduce.h"
@@ -253,7 +254,8 @@ static void tell_promise(struct judged *j)
     out->is_promise = true;
     out->is_documented = p->is_documented;
     promise_title(p, out->title, sizeof out->title);
-    promise_cause(p, out->cause, sizeof out->cause);
+    if (p->is_documented || !diagnostic_loss_title(&j->conclusion->verdict, out->cause, sizeof out->cause))
+        promise_cause(p, out->cause, sizeof out->cause);
     text_copy(j->item->message, out->story, sizeof out->story);
     stop_at_item(j, j->item);
     if (p->loss && event_is_of_node(&j->conclusion->verdict, p->loss->stop)) {

@@ -72,7 +72,7 @@ static void tracker_fini(struct tracker *t)
     free(t->renaming);
     free(t->holder);
     free(t->node);
-    map_fini(&t->carriers);
+    map_free(&t->answers);
     rebuild_fini(&t->disk);
 }
 

@@ -78,6 +78,15 @@ struct copies_query {
     uint32_t client;       /* the process that reports the loss */
     uint64_t reported;     /* ns; the reading stops after this time */
     uint64_t acknowledged; /* ns; 0: unknown */
+    const char *key;       /* a word that may name the write; "": none */
+};
+
+/* What a node sent last on a client's connection. */
+struct copies_answer {
+    struct copies_event sent;
+    char status[4];          /* of HTTP; else "" */
+    bool has_key, has_value; /* The client has sent them on this connection. */
+    bool is_awaited;         /* No status has followed the value yet. */
 };
 
 struct copies {
@@ -87,6 +96,7 @@ struct copies {
     size_t faults;
     struct copies_event acknowledgement; /* the client's receive */
     const char *acknowledger;            /* the node that sent it; NULL: unknown */
+    struct copies_answer answer;         /* its sending. Without its time, the last success of HTTP for the value. */
     enum copies_doubt doubt;
     struct disk_effects effects; /* owns the paths of faults */
 };

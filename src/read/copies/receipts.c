@@ -2,40 +2,67 @@
 #include <string.h>
 
 #include "copies/tracker.h"
+#include "util/alloc.h"
 
 #define LATEST_NOTICE UINT64_C(100000000) /* ns that a client may take from the receive to reading its clock */
 #define ROUNDING UINT64_C(1000)           /* ns: of an age with six decimals */
 #define TOO_CLOSE UINT64_C(50000)         /* ns between answers of two nodes, within which either may be meant */
 
-static void receipt_note(struct receipt *r, struct copies_event at, const char *node)
+static void receipt_note(struct receipt *r, struct copies_event at, const char *node, const struct copies_answer *a)
 {
     if (r->node && strcmp(r->node, node) != 0)
         r->rival = r->at.time;
     r->at = at;
     r->node = node;
+    r->answer = *a;
+}
+
+static void answer_see(struct tracker *t, struct copies_answer *a, const uint8_t *data, size_t length)
+{
+    a->sent = t->now;
+    if (!data || length < strlen("HTTP/1.1 200") || memcmp(data, "HTTP/1.", strlen("HTTP/1.")) != 0)
+        return;
+    memcpy(a->status, data + strlen("HTTP/1.1 "), sizeof a->status - 1);
+    if (a->is_awaited && *a->status == '2' && !t->query->acknowledged)
+        t->all->answer = *a;
+    a->is_awaited &= *a->status == '1';
+}
+
+static void request_see(const struct tracker *t, struct copies_answer *a, const uint8_t *data, size_t length)
+{
+    a->has_key |= *t->query->key && memmem(data, length, t->query->key, strlen(t->query->key));
+    if (memmem(data, length, t->query->value, t->length))
+        a->has_value = a->is_awaited = true;
 }
 
 void receipts_see(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length)
 {
     struct tracker *t = context;
-    if (t->is_of_node || !t->now.process || t->now.time > t->query->acknowledged + ROUNDING)
+    const struct flow_connection *c = end->connection;
+    if (!c || !t->now.process)
         return;
 
-    const struct flow_connection *c = end->connection;
-    if (way == FLOW_SENT) {
-        if (data && memmem(data, length, t->query->value, t->length))
-            map_put(&t->carriers, c->id, t);
+    struct copies_answer *a = map_get(&t->answers, c->id);
+    if (t->is_of_node) {
+        if (a && way == FLOW_SENT)
+            answer_see(t, a, data, length);
         return;
     }
+    if (!a)
+        map_put(&t->answers, c->id, a = xcalloc(1, sizeof *a));
+    if (way == FLOW_SENT && data)
+        request_see(t, a, data, length);
+    if (way == FLOW_SENT || t->now.time > t->query->acknowledged + ROUNDING)
+        return;
 
     const struct flow_end *other = c->end[!end->side];
     const struct store_process *peer =
         other ? store_process_find(t->process, t->processes, other->opened.process) : NULL;
     if (!peer || store_process_is_helper(peer))
         return;
-    receipt_note(t->now.process->number == t->query->client ? &t->of_client : &t->of_helper, t->now, peer->node);
-    if (map_get(&t->carriers, c->id))
-        receipt_note(&t->on_connection, t->now, peer->node);
+    receipt_note(t->now.process->number == t->query->client ? &t->of_client : &t->of_helper, t->now, peer->node, a);
+    if (a->has_value)
+        receipt_note(&t->on_connection, t->now, peer->node, a);
 }
 
 void receipts_finish(struct tracker *t)
@@ -49,6 +76,7 @@ void receipts_finish(struct tracker *t)
         if (r->rival + TOO_CLOSE < r->at.time) {
             t->all->acknowledgement = r->at;
             t->all->acknowledger = r->node;
+            t->all->answer = r->answer;
         }
         return;
     }

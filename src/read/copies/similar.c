@@ -1,9 +1,11 @@
 #include "copies/similar.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "copies/copies.h"
+#include "util/alloc.h"
 #include "util/map.h"
 #include "util/text.h"
 
@@ -58,6 +60,59 @@ bool similar_is_in(const char *value, const uint8_t *data, size_t length)
             return true;
     }
     return false;
+}
+
+/* Any other byte counts as a digit too, so nobody needs to know where the encoded text begins. */
+static size_t digits_decode(const uint8_t *data, size_t length, unsigned width, uint8_t *out)
+{
+    const char *digits =
+        width == 4 ? "0123456789abcdef" : "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
+    unsigned pending = 0, bits = 0;
+    size_t count = 0;
+    for (size_t i = 0; i < length; i++) {
+        const char *digit = memchr(digits, width == 4 ? tolower(data[i]) : data[i], 1U << width);
+        pending = pending << width | (digit ? (unsigned)(digit - digits) : 0);
+        bits += width;
+        if (bits >= 8) {
+            bits -= 8;
+            out[count++] = (uint8_t)(pending >> bits);
+        }
+    }
+    return count;
+}
+
+static size_t numbers_decode(const uint8_t *data, size_t length, uint8_t *out)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < length; i++) {
+        const size_t begin = i;
+        for (out[count] = 0; i < length && isdigit(data[i]); i++)
+            out[count] = (uint8_t)(10 * out[count] + data[i] - '0');
+        count += i > begin;
+    }
+    return count;
+}
+
+static uint64_t plain_search(const char *value, const uint8_t *data, size_t length)
+{
+    if (memmem(data, length, value, strlen(value)))
+        return SIMILAR_SAME;
+    return similar_is_in(value, data, length) ? SIMILAR_OTHER : 0;
+}
+
+uint64_t similar_search(const char *value, const uint8_t *data, size_t length)
+{
+    if (length < COPIES_VALUE_LEAST)
+        return 0;
+    uint8_t *decoded = xmalloc(length);
+    uint64_t found =
+        plain_search(value, data, length) | plain_search(value, decoded, numbers_decode(data, length, decoded));
+    for (size_t skipped = 0; skipped < 4; skipped++) {
+        found |= plain_search(value, decoded, digits_decode(data + skipped, length - skipped, 6, decoded));
+        found |= plain_search(value, decoded, digits_decode(data + skipped, length - skipped, 4, decoded));
+    }
+    free(decoded);
+    return memcmp(data + length - 3, "...", 3) != 0 ? found : found | SIMILAR_CUT;
 }
 
 const char *similar_path_tail(const char *path)

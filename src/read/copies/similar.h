@@ -11,6 +11,11 @@
  * fixed text to be recognized. */
 bool similar_is_in(const char *value, const uint8_t *data, size_t length);
 
+/* Returns bits for what `data` holds: as plain bytes, in base64, in hexadecimal, or as a list of decimal numbers.
+ * SIMILAR_CUT: it ends with "...", so the value may be in the rest. */
+enum { SIMILAR_SAME = 1, SIMILAR_OTHER = 2, SIMILAR_CUT = 4, SIMILAR_BITS = 3 };
+uint64_t similar_search(const char *value, const uint8_t *data, size_t length);
+
 /* The last three parts of a path, which mostly tell a server's files apart. */
 const char *similar_path_tail(const char *path);
 /* Equal for the files that have the same job on several nodes, such as n1/wal/0007.log and n2/wal/000a.log. It is a

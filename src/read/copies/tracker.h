@@ -53,6 +53,7 @@ struct tracked_node {
 struct receipt {
     struct copies_event at;
     const char *node;
+    struct copies_answer answer;
     uint64_t rival; /* the time of the latest receipt from another node */
 };
 
@@ -79,7 +80,7 @@ struct tracker {
     bool has_similar, has_unrecorded, has_unknown_fault;
 
     struct receipt of_client, of_helper, on_connection;
-    struct map carriers; /* the connections on which a client sent the value, by their id */
+    struct map answers; /* struct copies_answer, by the id of a client's connection */
 };
 
 /* places.c: the content of files. The functions with a `context` are those of a rebuild_observer. */

@@ -115,6 +115,9 @@ static bool has_number(const char *bytes, size_t length, uint64_t number)
 
 static uint64_t names_in(const struct entry_names *all, const char *bytes, size_t length)
 {
+    if (all->search)
+        return length ? all->search(all->value, (const uint8_t *)bytes, length) : 0;
+
     uint64_t found = 0;
     for (size_t i = 0; length && i < all->count; i++) {
         const struct entry_name *n = &all->name[i];

@@ -21,6 +21,9 @@ struct entry_name {
 struct entry_names {
     struct entry_name name[ENTRY_NAMES];
     size_t count;
+    /* If set, it decides which of `count` bits an entry has, and `name` is not used. */
+    uint64_t (*search)(const char *value, const uint8_t *content, size_t length);
+    const char *value;
     struct {
         uint64_t digest, names;
     } recent[ENTRY_NAMES_RECENT];

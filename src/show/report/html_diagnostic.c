@@ -41,7 +41,7 @@ static void put_facts(const struct diagnostic *d, FILE *out)
     if (!d->facts)
         return;
 
-    fputs("<ul class=\"outcome\">\n<li><strong>" DIAGNOSTIC_FACTS_HEADING "</strong></li>\n", out);
+    fprintf(out, "<ul class=\"outcome\">\n<li><strong>%s</strong></li>\n", diagnostic_facts_heading(d));
     for (const struct diagnostic_fact *f = d->fact; f < d->fact + d->facts; f++) {
         char *suffix = diagnostic_fact_suffix(f);
         fputs("<li><code>", out);

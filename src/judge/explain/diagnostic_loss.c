@@ -1,0 +1,182 @@
+/* The first screen for a lost write: its steps from the request to the loss, and the cause that they show. */
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "explain/diagnostic.h"
+#include "explain/incident_words.h"
+#include "explain/lost_entry.h"
+#include "explain/names.h"
+#include "explain/promise.h"
+#include "util/text.h"
+#include "util/units.h"
+
+#define IN_FLIGHT (100 * MILLISECOND) /* A later fault does not explain why a request never reached a log. */
+
+struct story {
+    struct diagnostic *out;
+    const struct verdict *v;
+    const struct lost_entry *x;
+    uint64_t time[DIAGNOSTIC_FACTS]; /* of each row */
+};
+
+static const char *node_name(const struct verdict *v, size_t node)
+{
+    return verdict_short_name(v, v->model->node[node].name);
+}
+
+/* Rows stay in order of time. */
+__attribute__((format(printf, 5, 6))) static void row_add(struct story *s, uint64_t time, enum diagnostic_need need,
+                                                          const char *mark, const char *format, ...)
+{
+    struct diagnostic *d = s->out;
+    struct diagnostic_fact row = {.kind = FACT_WRITE, .need = need, .count = 1};
+    snprintf(row.name, sizeof row.name, "%.3f s", (double)(time - s->x->loss->begin) / SECOND);
+    text_copy(mark, row.mark, sizeof row.mark);
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(row.text, sizeof row.text, format, arguments);
+    va_end(arguments);
+    for (size_t i = 0; i < d->facts; i++) {
+        if (i + 1 == DIAGNOSTIC_FACTS || (s->time[i] == time && text_is(d->fact[i].text, row.text)))
+            return;
+    }
+
+    size_t at = d->facts++;
+    for (; at && s->time[at - 1] > time; at--) {
+        d->fact[at] = d->fact[at - 1];
+        s->time[at] = s->time[at - 1];
+    }
+    d->fact[at] = row;
+    s->time[at] = time;
+}
+
+static void fault_add(struct story *s, const struct incident *i)
+{
+    char text[INCIDENT_WORDS];
+    if (!i)
+        return;
+    incident_words(i, text, sizeof text);
+    row_add(s, i->at.time, NEED_IMPORTANT, "", "%s", text);
+}
+
+/* Adds the first time in this period that the node went down. A partition matters only before a commit. */
+static void trouble_add(struct story *s, const char *node, uint64_t from, uint64_t until)
+{
+    const struct incidents *all = s->v->account->incidents;
+    const bool is_early = lost_entry_is_early(s->x);
+    for (const struct incident *i = all->item; i < all->item + all->count && i->at.time <= until; i++) {
+        const bool is_cut = i->kind == INCIDENT_FAULT && (i->fault == FAULT_CUT || i->fault == FAULT_CUT_ONE_WAY);
+        if (is_early && is_cut && i->until > from && incident_is_of(i, node))
+            fault_add(s, i);
+        if (incident_is_down(i) && i->at.time >= from && incident_is_of(i, node)) {
+            fault_add(s, i);
+            return;
+        }
+    }
+}
+
+static void answer_add(struct story *s)
+{
+    const struct lost_entry *x = s->x;
+    const struct copies_answer *a = &x->loss->copies.answer;
+    if (!a->sent.process)
+        return;
+
+    char reach[DIAGNOSTIC_COLUMNS] = "no entry has the value, then or later";
+    unsigned followers = 0;
+    for (size_t i = 0; x->first && i < x->seats; i++)
+        followers += x->seat[i].was_reached && i != x->first->at.node;
+    if (followers)
+        snprintf(reach, sizeof reach, "the entry has reached %u follower%s", followers, followers == 1 ? "" : "s");
+    else if (x->first)
+        text_copy(x->voters > 1 ? "no follower has the entry" : "it is the only voter", reach, sizeof reach);
+    row_add(s, a->sent.time, NEED_KEY, lost_entry_is_early(x) ? "too early" : "", "%s answers %s; %s",
+            a->sent.process->node, *a->status ? a->status : "the client", reach);
+    if (lost_entry_is_early(x))
+        trouble_add(s, a->sent.process->node, a->sent.time, a->sent.time + (x->first ? 0 : IN_FLIGHT));
+}
+
+static void node_add(struct story *s, int node)
+{
+    const struct lost_entry *x = s->x;
+    const struct lost_seat *seat = &x->seat[node];
+    const char *name = node_name(s->v, (size_t)node);
+    const struct blame_event *held = lost_entry_event(x, BLAME_HELD, node);
+    const struct blame_event *lost = lost_entry_event(x, BLAME_LOST, node);
+    const struct blame_event *applied = lost_entry_event(x, BLAME_APPLIED, node);
+    if (x->kind == LOST_UNCOMMITTED || x->kind == LOST_FROM_LOGS) {
+        if (held)
+            trouble_add(s, name, held->time, x->rival ? x->rival->time : loss_time(x->loss));
+        if (lost)
+            row_add(s, lost->time, NEED_USEFUL, "", "%s's log no longer has the entry", name);
+        return;
+    }
+    if (*x->node && !text_is(x->node, name))
+        return;
+    if (applied)
+        row_add(s, applied->time, NEED_USEFUL, "", "%s applies it", name);
+    if (seat->restored.process)
+        row_add(s, seat->restored.time, NEED_KEY,
+                x->kind == LOST_BY_RESTORE && node == x->restorer ? "the restore" : "",
+                "%s %s snapshot of index %" PRIu64, name,
+                seat->is_installed ? "installs the leader's" : "restarts from its", seat->snapshot);
+}
+
+void diagnostic_add_write(struct diagnostic *d, const struct verdict *v)
+{
+    const struct lost_entry *x = v->promise->entry;
+    struct story s = {.out = d, .v = v, .x = x};
+    if (x->first)
+        row_add(&s, x->first->time, NEED_KEY, "", "%s appends the value at index %" PRIu64 " in term %" PRIu64,
+                node_name(v, x->first->at.node), x->entry.index, x->entry.term);
+    if (x->commit)
+        row_add(&s, x->commit->time, NEED_IMPORTANT, "", "%s shows that it is committed",
+                node_name(v, x->commit->at.node));
+    answer_add(&s);
+    for (int i = 0; x->first && (size_t)i < x->seats; i++)
+        node_add(&s, i);
+    if (x->rival)
+        row_add(&s, x->rival->time, NEED_KEY, "", "%s commits %s of term %" PRIu64 " at index %" PRIu64,
+                node_name(v, x->rival->at.node), x->rival->variant->type == 'n' ? "a no-op" : "another entry",
+                x->rival->variant->term, x->entry.index);
+}
+
+bool diagnostic_loss_title(const struct verdict *v, char *out, size_t size)
+{
+    const struct lost_entry *x = v->promise->entry;
+    if (!x || x->kind == LOST_UNEXPLAINED)
+        return false;
+
+    const struct loss *l = x->loss;
+    const char *who = l->copies.answer.sent.process ? l->copies.answer.sent.process->node : "the service";
+    const char *write = l->copies.answer.has_key ? l->key : l->value;
+    if (x->kind == LOST_UNAPPENDED)
+        snprintf(out, size, "%s acknowledged \"%s\" before it was committed, and no log shows it", who, write);
+    else if (x->kind == LOST_UNCOMMITTED)
+        snprintf(out, size, "%s acknowledged \"%s\" before it was committed, and it was lost", who, write);
+    else if (x->kind == LOST_BY_RESTORE)
+        snprintf(out, size, "%s restored a snapshot that should hold \"%s\", and then lacked it",
+                 node_name(v, (size_t)x->restorer), write);
+    else if (x->kind == LOST_UNSERVED)
+        snprintf(out, size, "\"%s\" is committed, but %s does not serve it", write, *x->node ? x->node : "the cluster");
+    else if (l->harmed && l->evidence == CLAIM_SEEN)
+        snprintf(out, size, "%s acknowledged \"%s\", and %s destroyed it", who, write,
+                 l->has_power_failure ? "a power failure" : "damage to a file");
+    else
+        snprintf(out, size, "%s acknowledged \"%s\", and another entry was committed in its place", who, write);
+    return true;
+}
+
+/* A violation that leads to the loss is the deeper cause. So may any violation be, if the loss has no other. */
+bool diagnostic_from_loss(struct diagnostic *d, const struct verdict *v)
+{
+    const struct promise *p = v->promise;
+    if (!p || !p->loss || (lost_entry_follows_violation(p->entry, v) && !p->is_documented))
+        return false;
+    if (!diagnostic_loss_title(v, d->title, sizeof d->title))
+        return p->loss->evidence == CLAIM_SEEN;
+    d->evidence = p->entry->kind == LOST_UNSERVED ? CLAIM_POSSIBLE : CLAIM_SEEN;
+    return true;
+}

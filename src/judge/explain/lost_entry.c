@@ -1,0 +1,225 @@
+#include "explain/lost_entry.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "copies/similar.h"
+#include "explain/conclusion.h"
+#include "explain/names.h"
+#include "explain/promise.h"
+#include "raft/named_entries.h"
+#include "raft/parts.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+/* ---- finding it ---- */
+
+/* A client that retries makes several entries. The write is safe if any of them is committed. */
+static bool entry_choose(struct lost_entry *x, const struct raft_reading *reading, uint64_t until)
+{
+    struct entry_names *names = xcalloc(1, sizeof *names);
+    struct named_entries all;
+    uint64_t found = 0;
+    bool is_committed = false;
+    names->count = SIMILAR_BITS;
+    names->search = similar_search;
+    names->value = x->loss->value;
+    const bool is_read = named_entries_read(&all, *reading, names, until);
+    for (const struct named_entry *e = all.item; is_read && !is_committed && e < all.item + all.count; e++) {
+        found |= e->names;
+        if (e->names & SIMILAR_SAME) {
+            x->entry = e->entry;
+            x->cluster = e->cluster;
+            is_committed = e->fate == ENTRY_COMMITTED;
+        }
+    }
+    if (found == SIMILAR_OTHER && !x->loss->copies.count && !*x->node && reading->like->nodes > 1)
+        x->kind = LOST_UNAPPENDED;
+    free(all.item);
+    free(names);
+    return found & SIMILAR_SAME;
+}
+
+/* ---- following it ---- */
+
+/* Nodes that have forgotten their term make other entries in it. */
+static bool is_entry(const struct lost_entry *x, const struct raft_variant *v)
+{
+    const uint64_t digest = x->entry.digest;
+    return v->term == x->entry.term && (!digest || !v->digest || v->digest == digest || v->second_digest == digest);
+}
+
+static bool carries_entry(const struct lost_entry *x, const struct raft_message *m)
+{
+    for (size_t i = 0; m && m->entry && i < m->entries; i++) {
+        if (m->entry[i].index == x->entry.index && m->entry[i].term == x->entry.term)
+            return true;
+    }
+    return false;
+}
+
+static void restore_see(const struct lost_entry *x, struct lost_seat *seat, const struct raft_fact *f)
+{
+    const struct raft_message *m = f->message;
+    seat->has_database |= f->from_database;
+    uint64_t index = f->kind == RAFT_FACT_SNAPSHOT && f->loaded && !seat->has_database ? f->index : 0;
+    if (f->kind == RAFT_FACT_RECEIVED && m->type == RAFT_INSTALL_SNAPSHOT)
+        seat->offered = m->prev_index;
+    if (f->kind == RAFT_FACT_SENT && m->success && m->match >= seat->offered)
+        index = seat->offered;
+    if (index || f->kind == RAFT_FACT_START)
+        seat->offered = 0;
+    if (index < x->entry.index || seat->restored.process)
+        return;
+    seat->restored = raft_fact_at(f);
+    seat->snapshot = index;
+    seat->is_installed = !f->loaded;
+}
+
+static void fact_see(void *context, const struct raft_observation *seen)
+{
+    struct lost_entry *x = context;
+    if (seen->node < 0 || (size_t)seen->node >= x->seats || seen->cluster != x->cluster)
+        return;
+
+    blame_see(&x->blame, seen);
+    restore_see(x, &x->seat[seen->node], seen->fact);
+    const struct raft_variant *held = blame_holds(&x->blame, (size_t)seen->node);
+    if (!(held && is_entry(x, held)) && !carries_entry(x, seen->fact->message))
+        return;
+
+    /* The first node may have had the entry in memory long before it showed it. */
+    x->seat[seen->node].was_reached |= !x->is_answered || !x->voters;
+    if (!x->voters) {
+        const struct raft_members *members = members_at(&seen->model->node[seen->node].book, x->entry.index);
+        x->voters = members ? members_voters(members->text) : (unsigned)seen->model->cluster[x->cluster].peers;
+    }
+}
+
+/* The walk is in causal order. The clocks of two processes are too rough to order an answer and a message. */
+static bool event_see(void *context, const struct trace_event *event)
+{
+    struct lost_entry *x = context;
+    const struct copies_event *sent = &x->loss->copies.answer.sent;
+    x->is_answered |= sent->process && event->process == sent->process->number && event->sequence >= sent->sequence;
+    return event->time <= x->loss->reported;
+}
+
+static void pass_begin(void *context, struct raft_model *model)
+{
+    struct lost_entry *x = context;
+    blame_init(&x->blame, model, x->entry.index);
+}
+
+const struct blame_event *lost_entry_event(const struct lost_entry *x, enum blame_kind kind, int node)
+{
+    for (const struct blame_event *e = x->blame.event; e < x->blame.event + x->blame.events; e++) {
+        if (e->kind == kind && is_entry(x, e->variant) && (node < 0 || e->at.node == node))
+            return e;
+    }
+    return NULL;
+}
+
+/* ---- concluding ---- */
+
+/* A node that never restored a snapshot, and lacks the value too, clears the snapshots. */
+static enum lost_kind state_judge(struct lost_entry *x, const struct verdict *v)
+{
+    size_t lacking = 0, restored = 0, committed = 0;
+    for (int i = 0; (size_t)i < x->seats; i++) {
+        const struct raft_node *n = &v->model->node[i];
+        const bool is_meant =
+            !*x->node || text_is(n->name, x->node) || text_is(verdict_short_name(v, n->name), x->node);
+        if (n->cluster != x->cluster || !n->speaks || !is_meant)
+            continue;
+        const struct flow_at *at = &x->seat[i].restored;
+        lacking++;
+        restored += at->process != 0;
+        committed += n->commit >= x->entry.index;
+        if (at->process && (x->restorer < 0 || at->time > x->seat[x->restorer].restored.time))
+            x->restorer = i;
+    }
+    if (lacking && restored == lacking)
+        return LOST_BY_RESTORE;
+    return lacking && committed == lacking ? LOST_UNSERVED : LOST_UNEXPLAINED;
+}
+
+static enum lost_kind entry_judge(struct lost_entry *x, const struct verdict *v)
+{
+    unsigned reached = 0;
+    for (size_t i = 0; i < x->seats; i++)
+        reached += x->seat[i].was_reached;
+    x->commit = lost_entry_event(x, BLAME_COMMITTED, -1);
+    for (const struct blame_event *e = x->blame.event; e < x->blame.event + x->blame.events; e++) {
+        if (e->kind == BLAME_COMMITTED && !is_entry(x, e->variant) && (!x->rival || x->rival < x->first))
+            x->rival = e;
+    }
+
+    const bool is_overtaken = x->rival || x->blame.model->cluster[x->cluster].committed < x->entry.index;
+    if (!x->commit && is_overtaken && 2 * reached <= x->voters && !*x->node)
+        return LOST_UNCOMMITTED;
+    if (x->rival || (x->loss->harmed && x->loss->evidence == CLAIM_SEEN))
+        return LOST_FROM_LOGS;
+    return x->commit ? state_judge(x, v) : LOST_UNEXPLAINED;
+}
+
+struct lost_entry *lost_entry_read(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct promise *p = c->verdict.promise;
+    if (!p->loss || p->loss->copies.doubt == COPIES_TOO_SHORT || !c->model->nodes ||
+        !store_has(run->store, STORE_STREAMS))
+        return NULL;
+
+    struct lost_entry *x = xmalloc(sizeof *x);
+    *x = (struct lost_entry){.loss = p->loss, .node = p->line->node, .seats = c->model->nodes, .restorer = -1};
+    x->seat = xcalloc(x->seats, sizeof *x->seat);
+    const struct raft_observer observer = {x, pass_begin, fact_see};
+    struct raft_reading reading = {run->store, run->process, run->processes, &observer, 1, .like = c->model};
+    if (entry_choose(x, &reading, p->loss->reported)) {
+        reading.keep = (struct raft_keep){x->entry.index, x->entry.index};
+        reading.event = event_see;
+        reading.event_context = x;
+        x->blame.model = raft_read(&reading, NULL);
+        x->first = x->blame.model ? lost_entry_event(x, BLAME_HELD, -1) : NULL;
+    }
+    if (x->first)
+        x->kind = entry_judge(x, &c->verdict);
+    if (x->first || x->kind == LOST_UNAPPENDED)
+        return x;
+    lost_entry_free(x);
+    return NULL;
+}
+
+void lost_entry_free(struct lost_entry *x)
+{
+    if (!x)
+        return;
+    blame_fini(&x->blame);
+    free(x->seat);
+    free(x);
+}
+
+bool lost_entry_is_early(const struct lost_entry *x)
+{
+    return x && (x->kind == LOST_UNAPPENDED || x->kind == LOST_UNCOMMITTED);
+}
+
+bool lost_entry_follows_violation(const struct lost_entry *x, const struct verdict *v)
+{
+    const struct raft_finding *f = v->finding;
+    if (!x || !f || f->cluster != x->cluster || lost_entry_is_early(x) || v->cause.evidence == CLAIM_POSSIBLE)
+        return false;
+    if (f->index == x->entry.index || v->key_difference.entry.entry.index == x->entry.index)
+        return true;
+
+    /* The verdict has the first index at which the logs went wrong. Its cause may reach this one too. */
+    const struct raft_finding here = {.property = RAFT_STATE_MACHINE_SAFETY,
+                                      .cluster = x->cluster,
+                                      .index = x->entry.index,
+                                      .term = x->entry.term,
+                                      .order = f->order,
+                                      .side = {{x->rival ? x->rival->variant : NULL}},
+                                      .sides = 1};
+    return x->rival && cause_depends(v->model, &here, v->cause.rule_break);
+}
