@@ -173,15 +173,24 @@ shows 'n1 was killed at [.0-9]* s, during the action update'
 lacks 'last action'
 simulate crashed 'DRD_NODE=n1 sh panic.sh; echo DRD ready; sleep 1; echo "DRD broken alive node=n1: n1 is down"'
 explain 1 crashed
-shows '^error: n1 is down' 'possible: n1 crashed (exit 2) .*index 3 is out of range'
+shows '^error: n1 is down' 'n1 exited with status 2: .*index 3 is out of range'
 refuse='DRD_NODE=n1 sh -c "echo error: cannot read the log >&2; exit 1"; echo DRD ready'
 down='sleep 1; echo "DRD broken alive node=n1: n1 is down"'
 simulate exited "$refuse; $down"
 explain 1 exited
-shows 'possible: n1 stopped with an error (exit 1) .*cannot read the log'
+shows 'n1 exited with status 1: cannot read the log'
 simulate returned "$refuse; DRD_NODE=n1 sleep 9 & $down"
 explain 1 returned
-lacks 'stopped with an error'
+lacks 'exited'
+once='for n in 1 2 3; do DRD_NODE=n$n sh -c "mkdir d$n || . ./panic.sh; sleep 9" & done
+    echo DRD ready; sleep 5; echo DRD broken recovers: writes fail'
+simulate majority "$once" 'at 1s kill n1 n2\nat 2s restart n1 n2\nat 4s pause n3\n'
+explain 1 majority
+shows '^error: n1 and n2 exit with the same error: .*index 3'
+lacks 'possible'
+simulate minority "$once" 'at 1s kill n1\nat 2s restart n1\n'
+explain 1 minority
+shows '^error: writes fail' 'n1 exited with status 2: .*index 3'
 
 # ---- a lost value: a power failure is documented, a deletion is not ----
 writer='DRD_NODE=n1 sh -c "echo value-000001. >log; sleep 1; \$THEN; sleep 9" & echo DRD ready; sleep 3

@@ -84,7 +84,7 @@ static void answer_add(struct story *s)
     if (!a->sent.process)
         return;
 
-    char reach[DIAGNOSTIC_COLUMNS] = "no entry has the value, then or later";
+    char reach[DIAGNOSTIC_COLUMNS] = "no entry gets the value";
     unsigned followers = 0;
     for (size_t i = 0; x->first && i < x->seats; i++)
         followers += x->seat[i].was_reached && i != x->first->at.node;

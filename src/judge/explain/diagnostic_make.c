@@ -183,7 +183,9 @@ static bool failure_describe(struct diagnostic *d, const struct verdict *v)
     if (found && *found->second.place)
         diagnostic_note(d, NOTE_HARM, "A second check is flaky too, at %s: %s", found->second.place,
                         found->second.message);
-    if (d->evidence == CLAIM_POSSIBLE && !v->finding && !states_are_verdict(v))
+    if (v->promise) /* Its faults are a cause of some kind. */
+        diagnostic_add_waits(d, v);
+    else if (d->evidence == CLAIM_POSSIBLE && !v->finding && !states_are_verdict(v))
         no_cause_describe(d, v);
     else if (unread_words(v) && seems_to_have_raft(v))
         diagnostic_note(d, NOTE_DETAIL, "DRD %s", unread_words(v));

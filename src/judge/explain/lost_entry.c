@@ -59,22 +59,30 @@ static bool carries_entry(const struct lost_entry *x, const struct raft_message 
     return false;
 }
 
+/* A node that starts may look at several snapshots, and uses the latest. A leader also reads one in order to send it.
+ */
 static void restore_see(const struct lost_entry *x, struct lost_seat *seat, const struct raft_fact *f)
 {
     const struct raft_message *m = f->message;
     seat->has_database |= f->from_database;
-    uint64_t index = f->kind == RAFT_FACT_SNAPSHOT && f->loaded && !seat->has_database ? f->index : 0;
-    if (f->kind == RAFT_FACT_RECEIVED && m->type == RAFT_INSTALL_SNAPSHOT)
-        seat->offered = m->prev_index;
-    if (f->kind == RAFT_FACT_SENT && m->success && m->match >= seat->offered)
-        index = seat->offered;
-    if (index || f->kind == RAFT_FACT_START)
+    seat->has_sent |= f->kind == RAFT_FACT_SENT;
+    if (f->kind == RAFT_FACT_START) {
+        seat->has_sent = false;
         seat->offered = 0;
-    if (index < x->entry.index || seat->restored.process)
+    } else if (f->kind == RAFT_FACT_RECEIVED && m->type == RAFT_INSTALL_SNAPSHOT) {
+        seat->offer = raft_fact_at(f);
+        seat->offered = m->prev_index;
+    }
+
+    const bool loads = f->kind == RAFT_FACT_SNAPSHOT && f->loaded && !seat->has_database && !seat->has_sent;
+    const bool installs = f->kind == RAFT_FACT_SENT && m->success && m->match >= seat->offered;
+    const uint64_t index = loads ? f->index : installs ? seat->offered : 0;
+    const bool is_first = !seat->restored.process || (loads && seat->restored.process == f->process);
+    if (!is_first || index < x->entry.index || index <= seat->snapshot)
         return;
-    seat->restored = raft_fact_at(f);
+    seat->restored = loads ? raft_fact_at(f) : seat->offer;
     seat->snapshot = index;
-    seat->is_installed = !f->loaded;
+    seat->is_installed = installs;
 }
 
 static void fact_see(void *context, const struct raft_observation *seen)
@@ -213,7 +221,8 @@ bool lost_entry_follows_violation(const struct lost_entry *x, const struct verdi
     if (f->index == x->entry.index || v->key_difference.entry.entry.index == x->entry.index)
         return true;
 
-    /* The verdict has the first index at which the logs went wrong. Its cause may reach this one too. */
+    /* The verdict has the first index at which the logs went wrong. Its cause may reach this one too. A log that
+     * was lost in a restart is noticed at any of its indexes. */
     const struct raft_finding here = {.property = RAFT_STATE_MACHINE_SAFETY,
                                       .cluster = x->cluster,
                                       .index = x->entry.index,
@@ -221,5 +230,5 @@ bool lost_entry_follows_violation(const struct lost_entry *x, const struct verdi
                                       .order = f->order,
                                       .side = {{x->rival ? x->rival->variant : NULL}},
                                       .sides = 1};
-    return x->rival && cause_depends(v->model, &here, v->cause.rule_break);
+    return x->rival && (v->cause.rule_break->class == RAFT_T14 || cause_depends(v->model, &here, v->cause.rule_break));
 }

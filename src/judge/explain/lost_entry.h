@@ -16,9 +16,11 @@ enum lost_kind {
 };
 
 struct lost_seat {
-    bool was_reached;        /* The node had held or received the entry by the time of the answer. */
-    bool has_database;       /* Its state outlives a restart, which therefore restores no snapshot. */
-    uint64_t offered;        /* the index of the snapshot that it has received and not answered; 0: none */
+    bool was_reached;  /* The node had held or received the entry by the time of the answer. */
+    bool has_database; /* Its state outlives a restart, which therefore restores no snapshot. */
+    bool has_sent;     /* a message, since its start */
+    struct flow_at offer;
+    uint64_t offered;        /* the index of the snapshot received at `offer` in this life; 0: none */
     struct flow_at restored; /* its first restore of a snapshot that covers the entry; process 0: none */
     uint64_t snapshot;       /* the index of that snapshot */
     bool is_installed;       /* That snapshot came from the leader. */

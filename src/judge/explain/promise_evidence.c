@@ -10,7 +10,6 @@
 #include "explain/incident_words.h"
 #include "explain/inside.h"
 #include "explain/lost_entry.h"
-#include "explain/names.h"
 #include "explain/promise.h"
 #include "util/text.h"
 #include "util/units.h"
@@ -303,11 +302,12 @@ static void stop_choose(const struct promise_inquiry *q)
         p->stop_label = "stop at the answer";
         return;
     }
-    const struct blame_event *applied =
-        x && x->kind == LOST_UNSERVED && !*x->node ? lost_entry_event(x, BLAME_APPLIED, -1) : NULL;
-    if (applied) {
-        verdict_short_event(&q->conclusion->verdict, &applied->at, p->stop, sizeof p->stop);
-        p->stop_label = "stop at the apply";
+    const struct blame_event *e = x && !p->loss->harmed ? x->rival : NULL;
+    if (x && x->kind == LOST_UNSERVED && !*x->node)
+        e = lost_entry_event(x, BLAME_APPLIED, -1);
+    if (e) {
+        account_name_event(q->run, e->at.process, e->at.sequence, p->stop, sizeof p->stop);
+        p->stop_label = e == x->rival ? "stop at the other commit" : "stop at the apply";
         return;
     }
 
