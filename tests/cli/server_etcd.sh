@@ -50,7 +50,7 @@ if "$etcd" --version | grep -q 'Version: 3\.4\.23$'; then
         "$drd" explore --server "$etcd" --nodes 1 --jobs 1 --runs 4 --first "$first" --until failure >out 2>err </dev/null || :
         ! grep -q 'broken promise: watch_' out || break
     done
-    said '^error: a \(watch\|progress notification\) '
+    said ': a \(watch\|progress notification\) '
 else
     "$drd" explore --server "$etcd" --nodes 1 --jobs 1 --runs 2 >out 2>err </dev/null || [ $? = 1 ] || wrong "no run was checked"
     said '^2 runs'

@@ -8,6 +8,7 @@
 #include "explain/exit_groups.h"
 #include "explain/explain.h"
 #include "explain/names.h"
+#include "explain/promise.h"
 #include "explain/reproduce.h"
 #include "explain/stale_lead.h"
 #include "explain/states.h"
@@ -341,7 +342,7 @@ void diagnostic_add_leads(struct diagnostic *d, const struct verdict *v)
         const struct sentence says = verdict_short_sentence(v, &b->says);
         diagnostic_note(d, NOTE_POSSIBLE, "a broken rule of Raft [%s]: %s", raft_classes[b->class].id,
                         sentence_text(&says, text, sizeof text));
-        if (v->frames && !verdict_site_words(v))
+        if (v->frames && !verdict_site_words(v) && !v->promise)
             diagnostic_place(d, &v->frame[verdict_frame_first(v)], v->excerpt, "the broken rule; it may be unrelated");
         d->names_nodes = true;
     }
@@ -351,6 +352,8 @@ void diagnostic_add_leads(struct diagnostic *d, const struct verdict *v)
         states_headline(v->states->shown[0], text, sizeof text);
         diagnostic_note(d, NOTE_POSSIBLE, "%s", text);
     }
+    if (v->promise && !v->promise->is_about_progress)
+        return;
     account_leads(d, v->account);
     stall_leads(d, v);
     if (v->clues)

@@ -142,6 +142,8 @@ void diagnostic_from_exit(struct diagnostic *d, const struct account *a)
     } else if (!is_by_node && *latest->last->message) { /* A node's own message has a title with its source line. */
         exit_loop_text(latest, text, sizeof text);
         diagnostic_title(d, a->verdict->promise ? CLAIM_SEEN : CLAIM_POSSIBLE, "%s", text);
+    } else if (a->verdict->promise) { /* The account quotes its last line. */
+        diagnostic_title(d, CLAIM_SEEN, "%s", a->line[1].text);
     }
 }
 

@@ -212,6 +212,8 @@ void diagnostic_add_failure(struct diagnostic *d, const struct verdict *v)
         diagnostic_add_promise(d, v);
         if (!v->promise->entry)
             nodes_describe(d, v);
+        if (v->promise->is_about_progress && !a->quoted && !v->finding)
+            diagnostic_add_last_lines(d, a);
         return;
     }
     const bool has_title = *d->title;

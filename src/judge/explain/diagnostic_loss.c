@@ -12,7 +12,7 @@
 #include "util/text.h"
 #include "util/units.h"
 
-#define IN_FLIGHT (100 * MILLISECOND) /* A later fault does not explain why a request never reached a log. */
+#define IN_FLIGHT (100 * MILLISECOND) /* A later fault does not explain why a request was not committed. */
 
 struct story {
     struct diagnostic *out;
@@ -61,19 +61,25 @@ static void fault_add(struct story *s, const struct incident *i)
     row_add(s, i->at.time, NEED_IMPORTANT, "", "%s", text);
 }
 
-/* Adds the first time in this period that the node went down. A partition matters only before a commit. */
-static void trouble_add(struct story *s, const char *node, uint64_t from, uint64_t until)
+/* Adds the first time in this period that the node went down. */
+static void down_add(struct story *s, const char *node, uint64_t from, uint64_t until)
 {
     const struct incidents *all = s->v->account->incidents;
-    const bool is_early = lost_entry_is_early(s->x);
     for (const struct incident *i = all->item; i < all->item + all->count && i->at.time <= until; i++) {
-        const bool is_cut = i->kind == INCIDENT_FAULT && (i->fault == FAULT_CUT || i->fault == FAULT_CUT_ONE_WAY);
-        if (is_early && is_cut && i->until > from && incident_is_of(i, node))
-            fault_add(s, i);
         if (incident_is_down(i) && i->at.time >= from && incident_is_of(i, node)) {
             fault_add(s, i);
             return;
         }
+    }
+}
+
+/* A fault on any node may have kept the request from the leader, or the entry from a majority. */
+static void obstacles_add(struct story *s, uint64_t answered)
+{
+    for (int i = 0; (size_t)i < s->x->seats; i++) {
+        const char *node = lost_entry_server(s->v->model, i);
+        fault_add(s, incidents_trouble(s->v->account->incidents, node, answered));
+        fault_add(s, incidents_trouble(s->v->account->incidents, node, answered + IN_FLIGHT));
     }
 }
 
@@ -95,7 +101,7 @@ static void answer_add(struct story *s)
     row_add(s, a->sent.time, NEED_KEY, lost_entry_is_early(x) ? "too early" : "", "%s answers %s; %s",
             a->sent.process->node, *a->status ? a->status : "the client", reach);
     if (lost_entry_is_early(x))
-        trouble_add(s, a->sent.process->node, a->sent.time, a->sent.time + (x->first ? 0 : IN_FLIGHT));
+        obstacles_add(s, a->sent.time);
 }
 
 static void node_add(struct story *s, int node)
@@ -108,7 +114,8 @@ static void node_add(struct story *s, int node)
     const struct blame_event *applied = lost_entry_event(x, BLAME_APPLIED, node);
     if (x->kind == LOST_UNCOMMITTED || x->kind == LOST_FROM_LOGS) {
         if (held)
-            trouble_add(s, name, held->time, x->rival ? x->rival->time : loss_time(x->loss));
+            down_add(s, lost_entry_server(s->v->model, node), held->time,
+                     x->rival ? x->rival->time : loss_time(x->loss));
         if (lost)
             row_add(s, lost->time, NEED_USEFUL, "", "%s's log no longer has the entry", name);
         return;
@@ -160,7 +167,7 @@ bool diagnostic_loss_title(const struct verdict *v, char *out, size_t size)
         snprintf(out, size, "%s restored a snapshot that should hold \"%s\", and then lacked it",
                  node_name(v, (size_t)x->restorer), write);
     else if (x->kind == LOST_UNSERVED)
-        snprintf(out, size, "\"%s\" is committed, but %s does not serve it", write, *x->node ? x->node : "the cluster");
+        snprintf(out, size, "%s, although that write is committed", v->promise->headline);
     else if (l->harmed && l->evidence == CLAIM_SEEN)
         snprintf(out, size, "%s acknowledged \"%s\", and %s destroyed it", who, write,
                  l->has_power_failure ? "a power failure" : "damage to a file");
@@ -175,8 +182,11 @@ bool diagnostic_from_loss(struct diagnostic *d, const struct verdict *v)
     const struct promise *p = v->promise;
     if (!p || !p->loss || (lost_entry_follows_violation(p->entry, v) && !p->is_documented))
         return false;
+    const bool lacks_cause = p->entry && p->entry->kind == LOST_UNSERVED;
+    if (lacks_cause && v->finding && v->finding->cluster == p->entry->cluster)
+        return false;
     if (!diagnostic_loss_title(v, d->title, sizeof d->title))
         return p->loss->evidence == CLAIM_SEEN;
-    d->evidence = p->entry->kind == LOST_UNSERVED ? CLAIM_POSSIBLE : CLAIM_SEEN;
+    d->evidence = lacks_cause ? CLAIM_POSSIBLE : CLAIM_SEEN;
     return true;
 }

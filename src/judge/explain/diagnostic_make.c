@@ -175,8 +175,11 @@ static bool failure_describe(struct diagnostic *d, const struct verdict *v)
     diagnostic_add_failure(d, v);
     if (v->promise && v->promise->entry)
         diagnostic_add_write(d, v);
-    if (v->promise && v->promise->loss) /* The rest is about the end of the run, long after the loss. */
+    if (v->promise && !v->promise->is_about_progress) { /* The rest is about the end of the run, long after the harm. */
+        if (d->evidence == CLAIM_POSSIBLE)
+            diagnostic_add_leads(d, v);
         return true;
+    }
     first_answer_describe(d, v);
     ids_describe(d, v);
     const struct diagnosis *found = v->account->diagnosis;

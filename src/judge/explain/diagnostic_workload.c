@@ -1,12 +1,9 @@
 /* The first screen for a broken promise, for the memory limit, and for a workload that checked nothing. */
-#include <stdlib.h>
-
 #include "explain/diagnostic.h"
 #include "explain/exhaustion.h"
 #include "explain/explain.h"
 #include "explain/incident_words.h"
 #include "explain/lost_entry.h"
-#include "explain/names.h"
 #include "explain/promise.h"
 #include "explain/refusal.h"
 #include "util/text.h"
@@ -17,11 +14,11 @@ void diagnostic_add_promise(struct diagnostic *d, const struct verdict *v)
         [CLAIM_POSSIBLE] = NOTE_POSSIBLE, [CLAIM_SEEN] = NOTE_EVIDENCE, [CLAIM_PROVED] = NOTE_PROOF};
     const struct promise *p = v->promise;
     const char *node = p->line->node;
-    const bool has_title = *d->title;
+    const bool has_title = *d->title && !text_starts(d->title, p->headline);
     const bool shows_violation = v->finding && d->stop_label;
     const bool is_unlinked = shows_violation && !lost_entry_follows_violation(p->entry, v);
     char time[TEXT_MAX];
-    if (!has_title)
+    if (!*d->title)
         diagnostic_title(d, CLAIM_POSSIBLE, "%s", p->headline); /* It names the failure, and no cause. */
     diagnostic_note(d, NOTE_HARM, "%s workload found the promise \"%s\" broken%s%s at %s%s%s",
                     is_unlinked ? "Possibly as a result, the" : "The", p->line->name, *node ? " on " : "", node,
@@ -34,11 +31,8 @@ void diagnostic_add_promise(struct diagnostic *d, const struct verdict *v)
         if (p->lead[i].evidence != CLAIM_POSSIBLE || !d->class || is_unlinked)
             diagnostic_note(d, kinds[p->lead[i].evidence], "%s", p->lead[i].text);
     }
-    if (v->finding && !shows_violation) {
-        char *headline = verdict_short_headline(v, v->finding);
-        diagnostic_note(d, NOTE_DETAIL, "also in this run: %s", headline);
-        free(headline);
-    }
+    if (v->finding && !shows_violation)
+        diagnostic_note(d, NOTE_DETAIL, "this run also violates %s", raft_property_names[v->finding->property].name);
     if (*p->line->setting && !p->is_documented)
         diagnostic_note(d, NOTE_DETAIL, "the setting %s documents only the loss of unsynced data in a power failure",
                         p->line->setting);

@@ -283,12 +283,17 @@ uint64_t loss_time(const struct loss *l)
     return l->last ? l->last->ended.time : l->dropped ? l->dropped->ended.time : 0;
 }
 
+bool loss_is_in_log(const struct loss *l, const struct copy *c, uint64_t committed)
+{
+    return is_same_kind(l->copies.copy, c) && l->copies.copy->stored.time <= committed;
+}
+
 const struct copy *loss_copy_beside_log(const struct loss *l, const char *node, uint64_t committed, uint64_t time)
 {
     for (size_t i = l->copies.count; i-- > 0;) {
         const struct copy *c = &l->copies.copy[i];
         const bool is_there = c->stored.time <= time && (c->end == COPY_KEPT || c->ended.time >= time);
-        if (is_there && text_is(c->node, node) && first_of_kind(&l->copies, c)->stored.time > committed)
+        if (is_there && text_is(c->node, node) && !loss_is_in_log(l, c, committed))
             return c;
     }
     return NULL;

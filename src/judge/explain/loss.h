@@ -64,8 +64,9 @@ const char *loss_kind_id(enum loss_kind kind); /* "never-written"; it never chan
 bool loss_is_by_fault(const struct copy *c);
 
 uint64_t loss_time(const struct loss *l); /* ns: when `last` or `dropped` ended; 0: neither did */
-/* The node's newest copy at `time`, unless that kind of file had the value by `committed`, as a log has. May be NULL.
- */
+/* Whether the copy is in the kind of file that got the value first, and no later than its commit. */
+bool loss_is_in_log(const struct loss *l, const struct copy *c, uint64_t committed);
+/* The node's newest other copy at `time`. May be NULL. */
 const struct copy *loss_copy_beside_log(const struct loss *l, const char *node, uint64_t committed, uint64_t time);
 
 /* loss_words.c. Sentences for the first screen, in order of time. Returns how many there are. */

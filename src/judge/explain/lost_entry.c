@@ -12,6 +12,9 @@
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/units.h"
+
+#define SNAPSHOT_WRITING (200 * MILLISECOND) /* from the write of a snapshot's data to its completion */
 
 /* ---- finding it ---- */
 
@@ -43,6 +46,15 @@ static bool entry_choose(struct lost_entry *x, const struct raft_reading *readin
 
 /* ---- following it ---- */
 
+const char *lost_entry_server(const struct raft_model *m, int node)
+{
+    for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
+        if (p->number == m->node[node].process && !*p->self && !p->named_group)
+            return p->name;
+    }
+    return m->node[node].name;
+}
+
 /* Nodes that have forgotten their term make other entries in it. */
 static bool is_entry(const struct lost_entry *x, const struct raft_variant *v)
 {
@@ -59,12 +71,23 @@ static bool carries_entry(const struct lost_entry *x, const struct raft_message 
     return false;
 }
 
+/* A file that is no log, and had the value well before any snapshot did, belongs to the state machine. */
+static void database_see(const struct lost_entry *x, struct lost_seat *seat, const struct raft_observation *seen)
+{
+    const struct raft_fact *f = seen->fact;
+    seat->has_database |= f->from_database;
+    if (f->kind != RAFT_FACT_SNAPSHOT || f->index < x->entry.index || seat->has_snapshot)
+        return;
+    seat->has_snapshot = true;
+    const char *node = lost_entry_server(seen->model, seen->node);
+    seat->has_database |= !f->loaded && loss_copy_beside_log(x->loss, node, f->time, f->time - SNAPSHOT_WRITING);
+}
+
 /* A node that starts may look at several snapshots, and uses the latest. A leader also reads one in order to send it.
  */
 static void restore_see(const struct lost_entry *x, struct lost_seat *seat, const struct raft_fact *f)
 {
     const struct raft_message *m = f->message;
-    seat->has_database |= f->from_database;
     seat->has_sent |= f->kind == RAFT_FACT_SENT;
     if (f->kind == RAFT_FACT_START) {
         seat->has_sent = false;
@@ -92,6 +115,7 @@ static void fact_see(void *context, const struct raft_observation *seen)
         return;
 
     blame_see(&x->blame, seen);
+    database_see(x, &x->seat[seen->node], seen);
     restore_see(x, &x->seat[seen->node], seen->fact);
     const struct raft_variant *held = blame_holds(&x->blame, (size_t)seen->node);
     if (!(held && is_entry(x, held)) && !carries_entry(x, seen->fact->message))
@@ -137,8 +161,8 @@ static enum lost_kind state_judge(struct lost_entry *x, const struct verdict *v)
     size_t lacking = 0, restored = 0, committed = 0;
     for (int i = 0; (size_t)i < x->seats; i++) {
         const struct raft_node *n = &v->model->node[i];
-        const bool is_meant =
-            !*x->node || text_is(n->name, x->node) || text_is(verdict_short_name(v, n->name), x->node);
+        const bool is_meant = !*x->node || text_is(lost_entry_server(v->model, i), x->node) ||
+                              text_is(verdict_short_name(v, n->name), x->node);
         if (n->cluster != x->cluster || !n->speaks || !is_meant)
             continue;
         const struct flow_at *at = &x->seat[i].restored;
@@ -150,7 +174,9 @@ static enum lost_kind state_judge(struct lost_entry *x, const struct verdict *v)
     }
     if (lacking && restored == lacking)
         return LOST_BY_RESTORE;
-    return lacking && committed == lacking ? LOST_UNSERVED : LOST_UNEXPLAINED;
+    const struct copy *ended = x->loss->last ? x->loss->last : x->loss->dropped;
+    const bool is_lost_in_files = ended && (ended->directory || !loss_is_in_log(x->loss, ended, x->commit->time));
+    return lacking && committed == lacking && !is_lost_in_files ? LOST_UNSERVED : LOST_UNEXPLAINED;
 }
 
 static enum lost_kind entry_judge(struct lost_entry *x, const struct verdict *v)

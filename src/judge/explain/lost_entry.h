@@ -18,6 +18,7 @@ enum lost_kind {
 struct lost_seat {
     bool was_reached;  /* The node had held or received the entry by the time of the answer. */
     bool has_database; /* Its state outlives a restart, which therefore restores no snapshot. */
+    bool has_snapshot; /* that covers the entry */
     bool has_sent;     /* a message, since its start */
     struct flow_at offer;
     uint64_t offered;        /* the index of the snapshot received at `offer` in this life; 0: none */
@@ -50,6 +51,7 @@ struct verdict;
 struct lost_entry *lost_entry_read(const struct conclusion *c, const struct conclusion_run *run);
 void lost_entry_free(struct lost_entry *x); /* accepts NULL */
 
+const char *lost_entry_server(const struct raft_model *m, int node); /* the name by which files and faults know it */
 /* The first event of this kind for the entry, on one node or on any (-1). NULL: there is none. */
 const struct blame_event *lost_entry_event(const struct lost_entry *x, enum blame_kind kind, int node);
 bool lost_entry_is_early(const struct lost_entry *x); /* The answer is the cause. Accepts NULL, as the next does. */

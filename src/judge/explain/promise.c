@@ -129,7 +129,7 @@ void promise_json(const struct promise *p, const struct diagnostic *d, struct js
     jw_put_uint(j, "time_ns", p->time);
     loss_json(p->loss, j);
     jw_put_array(j, "leads");
-    if (d && !text_is(d->title, p->headline))
+    if (d && !text_starts(d->title, p->headline))
         lead_json(d->evidence, d->title, *d->stop_event ? d->stop_event : p->stop, j);
     for (const struct promise_lead *lead = p->lead; lead < p->lead + p->leads; lead++)
         lead_json(lead->evidence, lead->text, lead->event, j);

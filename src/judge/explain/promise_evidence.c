@@ -59,7 +59,7 @@ static void restore_add(const struct promise_inquiry *q, const struct lost_entry
 {
     char event[96], path[INCIDENT_TEXT];
     const struct flow_at *at = &x->seat[x->restorer].restored;
-    const char *node = q->conclusion->model->node[x->restorer].name;
+    const char *node = lost_entry_server(q->conclusion->model, x->restorer);
     const struct copy *c = loss_copy_beside_log(x->loss, node, x->commit->time, at->time);
     account_name_event(q->run, at->process, at->sequence, event, sizeof event);
     if (c)
@@ -321,7 +321,7 @@ static void stop_choose(const struct promise_inquiry *q)
         p->loss && *p->loss->stop && text_is(p->stop, p->loss->stop) ? "stop at the loss" : "stop in the node";
     if (x && x->kind == LOST_BY_RESTORE)
         p->stop_label = "stop at the restore";
-    for (size_t i = 0; i < a->answers && !a->exits->count && !*p->stop; i++) {
+    for (size_t i = 0; i < a->answers && !*p->stop && !(p->is_about_progress && a->exits->count); i++) {
         if (a->answer[i].is_answered && q->node && text_is(a->answer[i].node, q->node)) {
             text_copy(a->answer[i].event, p->stop, sizeof p->stop);
             p->stop_label = "stop at its last answer";
@@ -342,14 +342,15 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
     /* Logs are truncated and compacted as a matter of course, so the end of a copy may mean nothing. */
     const enum lost_kind kind = p->entry ? p->entry->kind : LOST_UNEXPLAINED;
     const bool has_named_fault = p->loss && (p->loss->harmed || p->loss->suspect);
+    const bool lacks_cause = kind == LOST_UNEXPLAINED || kind == LOST_UNSERVED;
     if (kind == LOST_BY_RESTORE)
         restore_add(&q, p->entry);
-    else if (p->loss && !lost_entry_is_early(p->entry) && (!kind || has_named_fault || p->loss->elsewhere))
+    else if (p->loss && !lost_entry_is_early(p->entry) && (!kind || has_named_fault || (lacks_cause && p->loss->kept)))
         loss_add(p);
 
-    const bool wants_faults = !proof_add(&q) && !has_named_fault && !kind;
+    const bool wants_faults = !proof_add(&q) && !has_named_fault && lacks_cause;
     const bool has_damage = wants_faults && damage_add(&q);
-    if (!has_named_fault && !kind)
+    if (!has_named_fault && lacks_cause)
         actions_add(&q);
     if (wants_faults && !has_damage && !c->verdict.account->exits->count)
         last_fault_add(&q, !names_actions(&c->failure.workload));

@@ -66,7 +66,7 @@ const char *reproduce_event(const struct verdict *v)
         return "";
 
     /* A debugger shows nothing useful at the `echo` of a test script. */
-    if (!a->is_by_shell)
+    if (!a->is_by_shell && !(v->promise && v->promise->is_about_progress))
         return a->event;
     const char *event = node_event(v);
     return event ? event : "";
