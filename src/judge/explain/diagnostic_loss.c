@@ -112,7 +112,7 @@ static void node_add(struct story *s, int node)
     const struct blame_event *held = lost_entry_event(x, BLAME_HELD, node);
     const struct blame_event *lost = lost_entry_event(x, BLAME_LOST, node);
     const struct blame_event *applied = lost_entry_event(x, BLAME_APPLIED, node);
-    if (x->kind == LOST_UNCOMMITTED || x->kind == LOST_FROM_LOGS) {
+    if (x->rival || x->kind == LOST_UNCOMMITTED || x->kind == LOST_FROM_LOGS) {
         if (held)
             down_add(s, lost_entry_server(s->v->model, node), held->time,
                      x->rival ? x->rival->time : loss_time(x->loss));
@@ -168,11 +168,13 @@ bool diagnostic_loss_title(const struct verdict *v, char *out, size_t size)
                  node_name(v, (size_t)x->restorer), write);
     else if (x->kind == LOST_UNSERVED)
         snprintf(out, size, "%s, although that write is committed", v->promise->headline);
+    else if (x->kind == LOST_IN_RESTARTS)
+        snprintf(out, size, "\"%s\" did not survive the nodes' restarts; DRD saw it in no file", write);
     else if (l->harmed && l->evidence == CLAIM_SEEN)
-        snprintf(out, size, "%s acknowledged \"%s\", and %s destroyed it", who, write,
-                 l->has_power_failure ? "a power failure" : "damage to a file");
+        snprintf(out, size, "%s destroyed \"%s\"%s", l->has_power_failure ? "a power failure" : "damage to a file",
+                 write, l->has_power_failure ? ", which was not yet durable" : "");
     else
-        snprintf(out, size, "%s acknowledged \"%s\", and another entry was committed in its place", who, write);
+        snprintf(out, size, "another entry was committed in the place of \"%s\"", write);
     return true;
 }
 

@@ -18,6 +18,17 @@
 
 /* ---- finding it ---- */
 
+/* A write that a crash interrupts leaves bytes in one node's file, and no entry. `readable` is the time of the first
+ * entry with a similar value: before it, a sole voter may have committed entries unseen. */
+static bool is_unreplicated(const struct loss *l, uint64_t readable)
+{
+    for (size_t i = 1; i < l->copies.count; i++) {
+        if (!text_is(l->copies.copy[i].node, l->copies.copy->node))
+            return false;
+    }
+    return readable < l->copies.answer.sent.time;
+}
+
 /* A client that retries makes several entries. The write is safe if any of them is committed. */
 static bool entry_choose(struct lost_entry *x, const struct raft_reading *reading, uint64_t until)
 {
@@ -37,11 +48,11 @@ static bool entry_choose(struct lost_entry *x, const struct raft_reading *readin
             is_committed = e->fate == ENTRY_COMMITTED;
         }
     }
-    if (found == SIMILAR_OTHER && !x->loss->copies.count && !*x->node && reading->like->nodes > 1)
+    if (found == SIMILAR_OTHER && reading->like->nodes > 1 && is_unreplicated(x->loss, all.item->at.time))
         x->kind = LOST_UNAPPENDED;
     free(all.item);
     free(names);
-    return found & SIMILAR_SAME;
+    return x->entry.index || x->kind == LOST_UNAPPENDED;
 }
 
 /* ---- following it ---- */
@@ -108,10 +119,26 @@ static void restore_see(const struct lost_entry *x, struct lost_seat *seat, cons
     seat->is_installed = installs;
 }
 
+/* Compression may hide one value and spare its neighbours. So a command that reached a follower between the request
+ * and its answer may have been the write. */
+static bool may_hide_value(const struct raft_observation *seen)
+{
+    const struct raft_fact *f = seen->fact;
+    for (size_t i = 0;
+         f->kind == RAFT_FACT_RECEIVED && f->message->type == RAFT_APPEND_ENTRIES && i < f->message->entries; i++) {
+        if (!f->message->entry || f->message->entry[i].type != 'n')
+            return true;
+    }
+    return f->kind == RAFT_FACT_APPEND && !f->again && f->entry.type != 'n' &&
+           !node_leads(&seen->model->node[seen->node]);
+}
+
 static void fact_see(void *context, const struct raft_observation *seen)
 {
     struct lost_entry *x = context;
-    if (seen->node < 0 || (size_t)seen->node >= x->seats || seen->cluster != x->cluster)
+    if (seen->node >= 0 && x->is_asked && !x->is_answered && may_hide_value(seen))
+        x->kind = LOST_UNEXPLAINED;
+    if (!x->entry.index || seen->node < 0 || (size_t)seen->node >= x->seats || seen->cluster != x->cluster)
         return;
 
     blame_see(&x->blame, seen);
@@ -129,12 +156,17 @@ static void fact_see(void *context, const struct raft_observation *seen)
     }
 }
 
+static bool has_come(const struct copies_event *at, const struct trace_event *event)
+{
+    return at->process && event->process == at->process->number && event->sequence >= at->sequence;
+}
+
 /* The walk is in causal order. The clocks of two processes are too rough to order an answer and a message. */
 static bool event_see(void *context, const struct trace_event *event)
 {
     struct lost_entry *x = context;
-    const struct copies_event *sent = &x->loss->copies.answer.sent;
-    x->is_answered |= sent->process && event->process == sent->process->number && event->sequence >= sent->sequence;
+    x->is_asked |= has_come(&x->loss->copies.answer.asked, event);
+    x->is_answered |= has_come(&x->loss->copies.answer.sent, event);
     return event->time <= x->loss->reported;
 }
 
@@ -179,6 +211,18 @@ static enum lost_kind state_judge(struct lost_entry *x, const struct verdict *v)
     return lacking && committed == lacking && !is_lost_in_files ? LOST_UNSERVED : LOST_UNEXPLAINED;
 }
 
+static bool is_lost_in_restarts(const struct lost_entry *x, const struct verdict *v)
+{
+    unsigned restarted = 0, others = 0;
+    for (int i = 0; (size_t)i < x->seats; i++) {
+        const struct blame_event *held = lost_entry_event(x, BLAME_HELD, i);
+        const struct store_process *p = held ? store_process_find(v->process, v->processes, held->at.process) : NULL;
+        restarted += p && p->end < x->rival->time;
+        others += p && p->end >= x->rival->time;
+    }
+    return restarted && 2 * others <= x->voters && !x->loss->copies.count;
+}
+
 static enum lost_kind entry_judge(struct lost_entry *x, const struct verdict *v)
 {
     unsigned reached = 0;
@@ -190,9 +234,12 @@ static enum lost_kind entry_judge(struct lost_entry *x, const struct verdict *v)
             x->rival = e;
     }
 
+    const bool is_acknowledged = x->is_answered || !*x->node; /* Nodes may also differ in a write that failed. */
     const bool is_overtaken = x->rival || x->blame.model->cluster[x->cluster].committed < x->entry.index;
-    if (!x->commit && is_overtaken && 2 * reached <= x->voters && !*x->node)
+    if (!x->commit && is_overtaken && 2 * reached <= x->voters && is_acknowledged)
         return LOST_UNCOMMITTED;
+    if (x->rival && is_lost_in_restarts(x, v))
+        return LOST_IN_RESTARTS;
     if (x->rival || (x->loss->harmed && x->loss->evidence == CLAIM_SEEN))
         return LOST_FROM_LOGS;
     return x->commit ? state_judge(x, v) : LOST_UNEXPLAINED;

@@ -8,8 +8,9 @@
 
 enum lost_kind {
     LOST_UNEXPLAINED, /* The logs show no loss. */
-    LOST_UNAPPENDED,  /* No entry and no file had the value, though entries had similar values. */
+    LOST_UNAPPENDED,  /* No entry had the value, though earlier entries had similar values. */
     LOST_UNCOMMITTED, /* The answer came before a majority had the entry, and no commit followed. */
+    LOST_IN_RESTARTS, /* As the next. No file showed it, and restarts left it in the memory of no majority. */
     LOST_FROM_LOGS,   /* Another entry was committed in its place, or faults destroyed its last copy. */
     LOST_BY_RESTORE,  /* It was committed, and each node in question has restored a snapshot that covers it. */
     LOST_UNSERVED,    /* It was committed, and each node in question knew that. */
@@ -40,7 +41,7 @@ struct lost_entry {
     size_t seats;
     int restorer;    /* the node in question that restored such a snapshot last; -1: none did */
     unsigned voters; /* when the entry was new */
-    bool is_answered;
+    bool is_asked, is_answered;
 };
 
 struct conclusion;

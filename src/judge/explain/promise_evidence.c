@@ -290,42 +290,48 @@ static void stalls_weigh(const struct promise_inquiry *q)
     }
 }
 
-/* A debugger shows nothing of the server at the workload's own line. */
+/* The first stop that is offered stays. A debugger shows nothing of the server at the workload's own line. */
+static void stop_offer(struct promise *p, const char *label, const char *event)
+{
+    if (*p->stop || !strncmp(event, p->event, strcspn(p->event, "@") + 1))
+        return;
+    text_copy(event, p->stop, sizeof p->stop);
+    p->stop_label = label;
+}
+
+static void step_offer(const struct promise_inquiry *q, const char *label, const struct blame_event *e)
+{
+    char event[96] = "";
+    if (e)
+        account_name_event(q->run, e->at.process, e->at.sequence, event, sizeof event);
+    stop_offer(q->promise, label, event);
+}
+
 static void stop_choose(const struct promise_inquiry *q)
 {
     struct promise *p = q->promise;
     const struct account *a = q->conclusion->verdict.account;
     const struct lost_entry *x = p->entry;
+    char event[96];
     if (lost_entry_is_early(x) && p->loss->copies.answer.sent.process) {
-        const struct copies_event *sent = &p->loss->copies.answer.sent;
-        event_name(sent->process, sent->sequence, p->stop, sizeof p->stop);
-        p->stop_label = "stop at the answer";
-        return;
+        event_name(p->loss->copies.answer.sent.process, p->loss->copies.answer.sent.sequence, event, sizeof event);
+        stop_offer(p, "stop at the answer", event);
     }
-    const struct blame_event *e = x && !p->loss->harmed ? x->rival : NULL;
-    if (x && x->kind == LOST_UNSERVED && !*x->node)
-        e = lost_entry_event(x, BLAME_APPLIED, -1);
-    if (e) {
-        account_name_event(q->run, e->at.process, e->at.sequence, p->stop, sizeof p->stop);
-        p->stop_label = e == x->rival ? "stop at the other commit" : "stop at the apply";
-        return;
-    }
-
-    char workload[sizeof p->event];
-    snprintf(workload, sizeof workload, "%.*s@", (int)strcspn(p->event, "@"), p->event);
-    for (size_t i = 0; i < p->leads && !*p->stop; i++) {
-        if (!text_starts(p->lead[i].event, workload))
-            text_copy(p->lead[i].event, p->stop, sizeof p->stop);
-    }
-    p->stop_label =
-        p->loss && *p->loss->stop && text_is(p->stop, p->loss->stop) ? "stop at the loss" : "stop in the node";
     if (x && x->kind == LOST_BY_RESTORE)
-        p->stop_label = "stop at the restore";
-    for (size_t i = 0; i < a->answers && !*p->stop && !(p->is_about_progress && a->exits->count); i++) {
-        if (a->answer[i].is_answered && q->node && text_is(a->answer[i].node, q->node)) {
-            text_copy(a->answer[i].event, p->stop, sizeof p->stop);
-            p->stop_label = "stop at its last answer";
-        }
+        stop_offer(p, "stop at the restore", p->lead->event);
+    for (const struct promise_lead *lead = p->lead; lead < p->lead + p->leads; lead++)
+        stop_offer(p, p->loss && text_is(lead->event, p->loss->stop) ? "stop at the loss" : "stop in the node",
+                   lead->event);
+    if (x) {
+        step_offer(q, "stop at the other commit", x->rival);
+        step_offer(q, "stop at the apply", lost_entry_event(x, BLAME_APPLIED, -1));
+        step_offer(q, "stop at the append", x->first);
+    }
+    if (a->exits->count)
+        stop_offer(p, "stop at the exit", a->line[1].event);
+    for (size_t i = 0; i < a->answers; i++) {
+        if (a->answer[i].is_answered && q->node && text_is(a->answer[i].node, q->node))
+            stop_offer(p, "stop at its last answer", a->answer[i].event);
     }
 }
 

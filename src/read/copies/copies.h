@@ -84,9 +84,10 @@ struct copies_query {
 /* What a node sent last on a client's connection. */
 struct copies_answer {
     struct copies_event sent;
-    char status[4];          /* of HTTP; else "" */
-    bool has_key, has_value; /* The client has sent them on this connection. */
-    bool is_awaited;         /* No status has followed the value yet. */
+    struct copies_event asked; /* the client's first sending of the value */
+    char status[4];            /* of HTTP; else "" */
+    bool has_key;              /* The client has sent it on this connection. */
+    bool is_awaited;           /* No status has followed the value yet. */
 };
 
 struct copies {
@@ -96,7 +97,7 @@ struct copies {
     size_t faults;
     struct copies_event acknowledgement; /* the client's receive */
     const char *acknowledger;            /* the node that sent it; NULL: unknown */
-    struct copies_answer answer;         /* its sending. Without its time, the last success of HTTP for the value. */
+    struct copies_answer answer;         /* the last success of HTTP for the value; else the sending of that receive */
     enum copies_doubt doubt;
     struct disk_effects effects; /* owns the paths of faults */
 };

@@ -23,7 +23,7 @@ static void answer_see(struct tracker *t, struct copies_answer *a, const uint8_t
     if (!data || length < strlen("HTTP/1.1 200") || memcmp(data, "HTTP/1.", strlen("HTTP/1.")) != 0)
         return;
     memcpy(a->status, data + strlen("HTTP/1.1 "), sizeof a->status - 1);
-    if (a->is_awaited && *a->status == '2' && !t->query->acknowledged)
+    if (a->is_awaited && *a->status == '2')
         t->all->answer = *a;
     a->is_awaited &= *a->status == '1';
 }
@@ -31,8 +31,10 @@ static void answer_see(struct tracker *t, struct copies_answer *a, const uint8_t
 static void request_see(const struct tracker *t, struct copies_answer *a, const uint8_t *data, size_t length)
 {
     a->has_key |= *t->query->key && memmem(data, length, t->query->key, strlen(t->query->key));
-    if (memmem(data, length, t->query->value, t->length))
-        a->has_value = a->is_awaited = true;
+    if (!memmem(data, length, t->query->value, t->length))
+        return;
+    a->asked = a->asked.process ? a->asked : t->now;
+    a->is_awaited = true;
 }
 
 void receipts_see(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length)
@@ -61,7 +63,7 @@ void receipts_see(void *context, struct flow_end *end, enum flow_way way, const 
     if (!peer || store_process_is_helper(peer))
         return;
     receipt_note(t->now.process->number == t->query->client ? &t->of_client : &t->of_helper, t->now, peer->node, a);
-    if (a->has_value)
+    if (a->asked.process)
         receipt_note(&t->on_connection, t->now, peer->node, a);
 }
 
@@ -76,7 +78,8 @@ void receipts_finish(struct tracker *t)
         if (r->rival + TOO_CLOSE < r->at.time) {
             t->all->acknowledgement = r->at;
             t->all->acknowledger = r->node;
-            t->all->answer = r->answer;
+            if (r->answer.asked.process && !*r->answer.status)
+                t->all->answer = r->answer;
         }
         return;
     }

@@ -59,9 +59,27 @@ static void effects_survive_their_text_and_its_damage(void **state)
     free(text);
 }
 
+static uint64_t search(const char *text)
+{
+    return similar_search("value-12;", (const uint8_t *)text, strlen(text));
+}
+
+static void values_are_found_in_encodings(void **state)
+{
+    (void)state;
+    const char *const same[] = {"k=value-12;",         "dmFsdWUtMTI7",        "\"PXZhbHVlLTEyOw==\"",
+                                "d: az12YWx1ZS0xMjs=", "x76616C75652D31323B", "[1, 118,97,108,117,101,45,49,50,59]"};
+    for (size_t i = 0; i < sizeof same / sizeof *same; i++)
+        assert_int_equal(search(same[i]), SIMILAR_SAME);
+    assert_int_equal(search("dmFsdWUtMTM7"), SIMILAR_OTHER);
+    assert_int_equal(search("k=value-1..."), SIMILAR_CUT);
+    assert_int_equal(search("another text"), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {cmocka_unit_test(values_differ_only_in_numbers),
+                                       cmocka_unit_test(values_are_found_in_encodings),
                                        cmocka_unit_test(paths_differ_only_in_numbers_and_nodes),
                                        cmocka_unit_test(effects_survive_their_text_and_its_damage)};
     return cmocka_run_group_tests(tests, NULL, NULL);

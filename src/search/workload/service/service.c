@@ -75,7 +75,7 @@ static void reader_step(void *context, struct chance *c)
 static void clients_run(struct service *s, struct chance *c)
 {
     for (size_t i = 0; i + 1 < sizeof s->tag; i++)
-        s->tag[i] = (char)('a' + chance_below(c, 'z' - 'a' + 1));
+        s->tag[i] = (char)('g' + chance_below(c, 'z' - 'g' + 1)); /* no hexadecimal digit: see copies/similar.h */
     s->put_kind = request_kind_of(s->put);
     s->get_kind = request_kind_of(s->get);
     service_learn(s);
