@@ -64,7 +64,10 @@ void unchecked_conclude(struct conclusion *c, const struct conclusion_run *run)
     char *ending = store_fact_text(run->store, "world_end_text");
     if (log->unchecked) {
         char *why = text_visible(log->unchecked->line.text, strlen(log->unchecked->line.text), REASON_MOST);
-        v->unchecked = xasprintf("%sthe workload checked nothing%s%s", node, *why ? ": " : "", why);
+        if (v->is_service) /* Its user wrote no workload. */
+            v->unchecked = xasprintf("%s%s", node, why);
+        else
+            v->unchecked = xasprintf("%sthe workload checked nothing%s%s", node, *why ? ": " : "", why);
         free(why);
     } else {
         v->unchecked = xasprintf("%sthe workload never printed \"DRD ready\"%s%s", node, *ending ? ": " : "", ending);

@@ -381,6 +381,10 @@ static bool is_cut_short(struct judged *j)
 {
     char why[256] = "", text[300];
     bool says_nothing = j->conclusion->kind == CONCLUSION_RULE || j->conclusion->kind == CONCLUSION_HEALTHY;
+    /* A service that never worked has a mistake in its set-up. Its stalls and exits follow from that. */
+    const struct conclusion *c = j->conclusion;
+    const bool never_worked = c->verdict.is_service && c->verdict.unchecked && !c->failure.workload.ready;
+    says_nothing |= never_worked && c->kind != CONCLUSION_VIOLATION;
     if (!says_nothing)
         return false;
     if (j->conclusion->verdict.unchecked) {

@@ -78,6 +78,7 @@ struct catch_test {
     double checking; /* seconds in which its failures were confirmed and weighed */
     struct raft_seen raft_seen;
     struct deeds deeds;
+    bool polls_briefly;
     size_t repeats; /* 1 + the index of another test's violation that it showed too; 0: none */
     char *note;     /* why a method does not work for it; NULL: no problem was seen */
 };

@@ -155,6 +155,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     const size_t unchecked_before = s.search.count[TRIAGE_BROKEN];
     const uint64_t world_before = s.search.world;
     const size_t states_before = s.search.seen.count;
+    s.search.deeds = (struct deeds){0};
     const bool is_good = is_open && search_run(&s.search, &e);
     const uint64_t done = s.search.done - s.search.resumed;
     out->unchecked = MIN(done, s.search.count[TRIAGE_BROKEN] - unchecked_before + out->is_left_out);
@@ -167,11 +168,12 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     out->project_lines = s.search.project_lines;
     out->raft_seen = s.search.raft_seen;
     out->deeds = s.search.deeds;
+    out->polls_briefly = s.search.polls_briefly;
     out->checks_nothing = search_checked_nothing(&s.search);
     go_batch_unconfirmed(&s.search, out->unconfirmed, sizeof out->unconfirmed);
     out->is_swept = s.search.is_swept;
     out->unchecked += !is_good;
-    text_copy(is_good ? s.search.note : e.message, out->note, sizeof out->note);
+    text_copy(is_good || (o.is_service && *s.search.note) ? s.search.note : e.message, out->note, sizeof out->note);
     search_close(&s.search);
 
     job_path(c, job->test, JOB_FOUND, path);

@@ -62,15 +62,8 @@ static void simulations_take(struct catch_test *t, const struct job_result *r)
     t->searched += r->tally.runs + r->unchecked;
     t->world += r->world;
     t->is_swept = r->is_swept;
-    if (r->is_done) {
+    if (r->is_done)
         text_copy(r->unconfirmed, t->unconfirmed, sizeof t->unconfirmed);
-        t->deeds = r->deeds;
-    }
-    if (r->checks_nothing) {
-        t->simulated.passes = 0;
-        t->is_excluded = true;
-        note_set(t, SEARCH_NOTHING_CHECKED);
-    }
     t->debt += inside_debt(r->tally.seconds, (double)r->new_states / (double)(r->tally.runs ? r->tally.runs : 1));
     if (r->project_lines > t->project_lines)
         t->project_lines = r->project_lines;
@@ -355,6 +348,21 @@ static void failure_take(struct catch *c, const struct job *job, const struct jo
     }
 }
 
+/* Only a service that never worked is given up, and that is an error. */
+static bool service_take(const struct catch *c, struct catch_test *t, const struct job_result *r, struct drd_error *e)
+{
+    deeds_add(&t->deeds, &r->deeds);
+    t->polls_briefly |= r->polls_briefly;
+    t->skips_simulator = false;
+    if (r->unchecked)
+        note_set(t, r->note);
+    if (r->checks_nothing && !r->has_failure && !c->failures)
+        return error_set(e, DRD_EXIT_CANNOT, "%s: " SEARCH_NOTHING_CHECKED, t->runner->name);
+    if (!t->simulated.runs && t->note && (t->searched >= HOPELESS || has_had_enough(c, t)))
+        return error_set(e, DRD_EXIT_CANNOT, "%s: %s", t->runner->name, t->note);
+    return true;
+}
+
 static bool runs_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e)
 {
     struct catch_test *t = &c->test[job->test];
@@ -363,10 +371,8 @@ static bool runs_take(struct catch *c, const struct job *job, struct job_result 
         recording_take(t, r);
     else
         simulations_take(t, r);
-    if (catch_is_of_service(c) && r->unchecked) { /* Only a service that never worked is given up. */
-        t->skips_simulator = !t->simulated.runs && t->searched >= HOPELESS;
-        note_set(t, r->note);
-    }
+    if (catch_is_of_service(c) && !service_take(c, t, r, e))
+        return false;
     if (job->kind == JOB_BATCH)
         batch_job_take(t, r);
     if (!r->tally.runs && !r->unchecked && !r->trials.is_unsuited) {

@@ -60,6 +60,8 @@ static void reason_print(const struct catch *c, const struct catch_failure *f, F
     if (defect[reason]) {
         fputs(defect[reason], out);
         place_print(" at ", f->defect.place, out);
+    } else if (f->result.is_promise && *f->diagnostic->title && !has_title) {
+        text_plain(f->diagnostic->title, out);
     } else if (reason == REASON_VIOLATION || reason == REASON_RULE || reason == REASON_FAULTS) {
         text_plain(has_title ? raft_classes[f->diagnostic->class].title : f->result.title, out);
         fputs(reason == REASON_RULE ? ", without harm" : "", out);

@@ -379,7 +379,7 @@ static void raft_print(const struct catch *c, FILE *out)
         with_nodes += (t->raft_seen.parts & PART_NODES) != 0;
         given_up += *t->raft_seen.problem != '\0';
     }
-    const bool expects_raft = !catch_has_faults(c) || (catch_is_of_service(c) && !c->test->is_excluded);
+    const bool expects_raft = !catch_has_faults(c) || catch_is_of_service(c);
     if (!ran || (!with_nodes && (!expects_raft || (!*all.problem && catch_failed(c)))))
         return;
 
@@ -392,11 +392,12 @@ static void raft_print(const struct catch *c, FILE *out)
         free(text);
         return;
     }
-    fprintf(out, "DRD checked Raft's %s in %zu", seen ? raft_parts_words(seen, "and", words, sizeof words) : "terms",
-            with_nodes);
+    fprintf(out, "DRD checked Raft's %s", seen ? raft_parts_words(seen, "and", words, sizeof words) : "terms");
     if (with_nodes < ran)
-        fprintf(out, " of %zu", ran);
-    fprintf(out, " test%s.\n", plural(ran));
+        fprintf(out, " in %zu of %zu tests", with_nodes, ran);
+    else if (!catch_is_of_service(c))
+        fprintf(out, " in %zu test%s", ran, plural(ran));
+    fputs(".\n", out);
     if (with_nodes < ran)
         fputs("It found no node in the others; --json names them.\n", out);
     if (all.parts != PARTS_ALL)
@@ -425,6 +426,8 @@ static void service_print(const struct catch *c, FILE *out)
 {
     const struct catch_test *t = c->test;
     const uint64_t unchecked = t->searched - t->simulated.runs;
+    if (t->polls_briefly)
+        fputs(SEARCH_POLLS_NOTE "\n", out);
     if (catch_new(c) || catch_outcome(c, 0) == CATCH_NOT_CHECKED || !catch_runs(t))
         return;
     deeds_print(&t->deeds, 0, out);

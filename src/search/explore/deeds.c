@@ -77,8 +77,12 @@ void deeds_see(struct deed_counter *c, const struct raft_fact *fact)
     }
 }
 
-void deeds_see_actions(struct deeds *d, const struct actions *all)
+void deeds_see_run(struct deeds *d, struct store *run, const struct actions *all)
 {
+    struct lowered settings;
+    lowered_read(&settings, run);
+    if (settings.result == LOWERING_RAISED)
+        lowered_text(&settings, d->raised);
     for (const struct action_count *a = all->action; a < all->action + all->count; a++) {
         d->count[DEED_READ_BACK] += text_is(a->name, WORKLOAD_READ_BACK) ? a->done : 0;
         d->count[DEED_COMPARISON] += text_is(a->name, WORKLOAD_COMPARED) ? a->done : 0;
@@ -89,6 +93,8 @@ void deeds_add(struct deeds *to, const struct deeds *more)
 {
     for (int i = 0; i < DEEDS; i++)
         to->count[i] += more->count[i];
+    if (*more->raised)
+        text_copy(more->raised, to->raised, sizeof to->raised);
 }
 
 void deeds_json(const struct deeds *d, struct json_writer *j)
@@ -132,4 +138,9 @@ void deeds_print(const struct deeds *d, size_t width, FILE *out)
 {
     list_print(d, true, width, out);
     list_print(d, false, width, out);
+    if (*d->raised) {
+        char *text = xasprintf("%s.", d->raised);
+        fold_sentence(text, width, out);
+        free(text);
+    }
 }

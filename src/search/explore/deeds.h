@@ -6,6 +6,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
+#include "store/lowered.h"
+
 enum deed {
     DEED_READ_BACK,
     DEED_COMPARISON,
@@ -20,6 +22,7 @@ enum deed {
 
 struct deeds {
     uint64_t count[DEEDS];
+    char raised[LOWERED_TEXT]; /* why no setting was lowered; not in the journal */
 };
 
 /* Of one run. */
@@ -39,7 +42,7 @@ struct json_writer;
 struct raft_fact;
 
 void deeds_see(struct deed_counter *c, const struct raft_fact *fact);
-void deeds_see_actions(struct deeds *d, const struct actions *all);
+void deeds_see_run(struct deeds *d, struct store *run, const struct actions *all);
 void deeds_add(struct deeds *to, const struct deeds *more);
 void deeds_json(const struct deeds *d, struct json_writer *j);
 void deeds_load(struct deeds *d, const struct json_t *parent);

@@ -151,6 +151,7 @@ bool search_run(struct search *s, struct drd_error *e);
 void search_close(struct search *s);
 size_t search_failures(const struct search *s); /* that are not known */
 bool search_struck_nothing(const struct search *s);
+#define SEARCH_POLLS_NOTE "A loop polls the clock, so DRD ran fewer rounds of it (`polls brief`)."
 #define SEARCH_NOTHING_CHECKED "DRD found no Raft in this service; give --put and --get to check its writes"
 bool search_checked_nothing(const struct search *s);
 int search_exit(const struct search *s);

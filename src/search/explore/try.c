@@ -459,7 +459,7 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
     coverage_destroy(l.coverage);
     out->reached = l.reach.goals;
     out->deeds = l.deeds.deeds;
-    deeds_see_actions(&out->deeds, &out->actions);
+    deeds_see_run(&out->deeds, run, &out->actions);
     free(l.deeds.snapshot);
     if (t->census_length && out->result.kind >= TRIAGE_RULE)
         call_census_take(&out->census, path, l.finder, MAX(t->aimed_at, out->ready + s->first_strike), t->census_length);

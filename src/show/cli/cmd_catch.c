@@ -204,7 +204,7 @@ static bool search(struct session *s, struct drd_error *e)
     progress_finish(&s->bar);
     if (is_good && !c->failures)
         fruitless_note();
-    if (has_text) {
+    if (has_text && (is_good || c->failures || !catch_is_of_service(c))) {
         catch_text_end(c, verdict_width(), term_screen() ? SCREEN_ROWS : SIZE_MAX, stdout);
     }
     if (has_text && github) {

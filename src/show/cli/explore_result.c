@@ -189,7 +189,7 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
     if (!found && !s->options.is_shipped && s->project_lines == PROJECT_LINES_NONE)
         puts("DRD could delay no line of the project, so it can miss races between threads.\n" PROJECT_LINES_ADVICE);
     if (s->polls_briefly)
-        puts("A loop polls the clock, so DRD ran fewer rounds of it (`polls brief`).");
+        puts(SEARCH_POLLS_NOTE);
     print_unjudged(s);
     char unconfirmed[PATH_MAX];
     if (go_batch_unconfirmed(s, unconfirmed, sizeof unconfirmed))

@@ -96,7 +96,7 @@ install(CODE "
 install(FILES ${PROJECT_SOURCE_DIR}/README.md copyright ${CMAKE_CURRENT_BINARY_DIR}/changelog.gz DESTINATION ${DOC})
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${DOC} FILES_MATCHING
   PATTERN *.md PATTERN *.json PATTERN *.png PATTERN *.go PATTERN go.mod PATTERN explore-slurm.sh PATTERN install.sh PATTERN workload.sh
-  PATTERN Cargo.toml PATTERN *.model PATTERN *.yml PATTERN entrypoint.sh PATTERN Dockerfile
+  PATTERN Cargo.toml PATTERN *.model PATTERN *.yml PATTERN entrypoint.sh PATTERN Dockerfile PATTERN Procfile
   PATTERN *.c PATTERN *.py PATTERN *.rs PATTERN *.java PATTERN dev EXCLUDE PATTERN .drd EXCLUDE PATTERN benchmarks.md EXCLUDE)
 # Users' scripts also read the schemas from docs/ itself.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/schemas/ DESTINATION ${DOC}/docs)

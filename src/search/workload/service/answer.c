@@ -127,16 +127,17 @@ bool answer_shows(const struct answer *a, const char *value)
 struct token {
     const char *text;
     size_t length;
-    bool has_digit;
+    bool may_vary;
 };
 
 static struct token token_take(const char **at)
 {
     struct token t = {.text = *at};
     while (isalnum((unsigned char)**at) || (*at > t.text && (**at == '-' || **at == '.')))
-        t.has_digit |= isdigit((unsigned char)*(*at)++) != 0;
+        t.may_vary |= isdigit((unsigned char)*(*at)++) != 0;
     *at += *at == t.text && **at;
     t.length = (size_t)(*at - t.text);
+    t.may_vary &= t.length > 1 || *t.text != '0'; /* An index of 0 often means a refusal. */
     return t;
 }
 
@@ -150,7 +151,7 @@ static bool are_alike(const struct answer *sample, const struct answer *other, b
         const struct token b = token_take(&right);
         if (a.length == b.length && !memcmp(a.text, b.text, a.length))
             continue;
-        if (!a.has_digit || !b.has_digit)
+        if (!a.may_vary || !b.may_vary)
             return false;
         if (differs)
             differs[a.text - sample->text] = true;

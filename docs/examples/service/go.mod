@@ -1,0 +1,8 @@
+module kv
+
+go 1.22
+
+require (
+	github.com/hashicorp/raft v1.7.3
+	github.com/hashicorp/raft-boltdb/v2 v2.3.1
+)

@@ -1,0 +1,84 @@
+#!/bin/sh
+# A service from a Procfile: each kind of request, each promise, and mistakes in the set-up.
+#   service.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+export DRD_STORE="$scratch/.drd"
+unset PORT MODE
+cc -o store "$here/service/store.c"
+put='PUT /KEY/VALUE' get='GET /KEY'
+
+nodes() { printf '%s: ./store %s\n' a "$1" b "$1" c "$1" >Procfile; }
+has() { cat out err | grep -q -- "$1" || wrong "missing '$1': $(tail -n 3 out err)"; }
+
+# simulate STATUS MODE [OPTION]...: the leader is killed once.
+simulate() {
+    wanted=$1
+    nodes "$2"
+    shift 2
+    printf 'simulator 1\nworkload\nat 12 kill a\n' >plan
+    expect "$wanted" "$drd" simulate --plan plan Procfile --put "$put" --get "$get" "$@"
+}
+
+# Refusals with status 200 are no lost writes, and the workload restarts the node.
+simulate 0 good --linearizable
+has 'DRD done read_back count=[1-9]'
+has 'DRD done compare'
+expect 0 "$drd" replay
+simulate 1 memory --put 'SET KEY VALUE' --get 'get KEY'
+has 'DRD broken durable data=v.*: a acknowledged "k0.*", and it cannot be read'
+simulate 1 diverges
+has 'DRD broken equal node=b .* which a has'
+simulate 1 stale --linearizable
+has 'DRD broken linearizable node=[bc]: a stale read'
+simulate 125 single
+has 'a write of another key replaced'
+simulate 125 apart
+has 'no node shows all writes'
+
+printf 'a: mkdir once && ./store good\nb: ./store good\n' >Procfile
+expect 1 "$drd" simulate --plan plan --put "$put" --get "$get"
+has 'DRD broken recovers: no write succeeds'
+
+# Requests as commands, and a Procfile from Windows in another directory, with its .env.
+mkdir sub
+printf '\357\273\277# nodes\r\nrelease: echo $PORT >../joined\r\nwhat is this\r\na : ../store $MODE # first\r\n' >sub/Procfile.dev
+printf 'export HALF=go # comment\r\nMODE="${HALF}od"\r\nPORT=6000\r\n' >sub/.env
+expect 0 "$drd" simulate sub/Procfile.dev --put 'test -s joined && echo VALUE >NODE-$PORT-KEY' --get 'cat a-6100-KEY'
+has 'line 3 is skipped'
+has 'DRD done read_back count=[1-9]'
+
+# A search says what it did, and what it did not.
+nodes good
+printf 'until 4s\nevery 500ms\nvary 0\ncrash 0\nkill 100 100ms\n' >model
+expect 0 "$drd" explore Procfile --put "$put" --get "$get" --model model --runs 2 --jobs 1
+has 'The runs had [1-9][0-9]* acknowledged writes read back, 2 comparisons.* kills'
+has '^Never seen.*power failures, new elections, snapshots, restores'
+
+# The store never syncs.
+expect 1 "$drd" catch Procfile --put "$put" --get "$get" --json --jobs 1
+jq -e '.new == 1 and .tests[0].totals.power_failures > 0 and .tests[0].native.runs == 0' out >/dev/null || wrong "$(cat out)"
+! ls key-* 2>/dev/null || wrong "a search wrote to the machine's files"
+
+refuse 125 "*no write succeeded: 'POST /k0*' to a (port 5000) got status 405 and 'use ?x1b?1mPUT'*" \
+    "$drd" catch Procfile --put 'POST /KEY VALUE' --get "$get" --json
+refuse 125 "*no write could be read back: 'PUT /k0*, and then 'GET /xk0* got status 200 and ''*" \
+    "$drd" catch Procfile --put "$put" --get 'GET /xKEY' --json
+refuse 125 '*found no Raft*--put*' "$drd" catch Procfile --json
+nodes ''
+refuse 125 '*a exited with status 2: fatal: no mode*' "$drd" catch Procfile --json
+refuse 129 '*both --put and --get*' "$drd" catch Procfile --put "$put"
+refuse 129 '*lacks the word VALUE*' "$drd" catch Procfile --put 'PUT /a b' --get "$get"
+refuse 129 '*in quotes*' "$drd" catch Procfile --put PUT /KEY VALUE
+refuse 129 '*need a Procfile*' "$drd" catch --put "$put" --get "$get" -- true
+refuse 128 '*Procfile.none: No such file*' "$drd" catch Procfile.none
+echo 'a: cd sub && go run .' >Procfile
+refuse 129 '*a runs a build tool*' "$drd" catch Procfile
+
+# A real run. Its ports are below those that the kernel hands out.
+nodes good
+expect 0 env PORT=$((20000 + $$ % 20 * 500)) "$drd" record Procfile --put "$put" --get "$get"
+has 'DRD done compare'
+has '3 nodes'
+expect 0 "$drd" replay
+leave
