@@ -25,7 +25,7 @@ simulate 0 good --linearizable
 has 'DRD done read_back count=[1-9]'
 has 'DRD done compare'
 expect 0 "$drd" replay
-simulate 1 memory --put 'SET KEY VALUE' --get 'get KEY'
+simulate 1 memory --put 'SET KEY VALUE' --get 'GET KEY'
 has 'DRD broken durable data=v.*: a acknowledged "k0.*", and it cannot be read'
 simulate 1 diverges
 has 'DRD broken equal node=b .* which a has'
@@ -66,7 +66,7 @@ refuse 125 "*no write could be read back: 'PUT /k0*, and then 'GET /xk0* got sta
     "$drd" catch Procfile --put "$put" --get 'GET /xKEY' --json
 refuse 125 '*found no Raft*--put*' "$drd" catch Procfile --json
 nodes ''
-refuse 125 '*a exited with status 2: fatal: no mode*' "$drd" catch Procfile --json
+refuse 125 '*[abc] exited with status 2: fatal: no mode*' "$drd" catch Procfile --json
 refuse 129 '*both --put and --get*' "$drd" catch Procfile --put "$put"
 refuse 129 '*lacks the word VALUE*' "$drd" catch Procfile --put 'PUT /a b' --get "$get"
 refuse 129 '*in quotes*' "$drd" catch Procfile --put PUT /KEY VALUE

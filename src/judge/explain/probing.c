@@ -263,7 +263,8 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsi
         fingerprint_aliases_add(c, former);
     if (guessing_hide(c, run->store, guessing))
         return true;
-    if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY)
+    const bool is_unchecked = c->verdict.is_service && !c->model->nodes;
+    if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY && !is_unchecked)
         return false;
     if (can_replay(run->store) && (tls_extend(c, run, wanted) || files_extend(c, run, wanted) ||
                                    guess_extend(c, run, wanted, guessing) || generic_extend(c, run->store)))

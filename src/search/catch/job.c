@@ -169,7 +169,6 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     out->raft_seen = s.search.raft_seen;
     out->deeds = s.search.deeds;
     out->polls_briefly = s.search.polls_briefly;
-    out->checks_nothing = search_checked_nothing(&s.search);
     go_batch_unconfirmed(&s.search, out->unconfirmed, sizeof out->unconfirmed);
     out->is_swept = s.search.is_swept;
     out->unchecked += !is_good;

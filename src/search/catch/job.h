@@ -57,7 +57,7 @@ struct job_result {
     enum project_lines project_lines;
     struct raft_seen raft_seen;
     struct deeds deeds;
-    bool checks_nothing, polls_briefly;
+    bool polls_briefly;
     size_t repeats;     /* as in a test */
     bool is_repeat_red; /* the test failed in such a run */
     bool has_failure;   /* a new one or a new warning, whose run is at job_path(..., JOB_FOUND) */

@@ -136,7 +136,7 @@ static bool has_looked_past(const struct catch *c, const struct catch_failure *f
 
 static bool has_done_harm(const struct catch_failure *f)
 {
-    return f->result.kind == TRIAGE_VIOLATION || f->result.is_promise;
+    return f->result.kind == TRIAGE_VIOLATION || f->result.is_loss;
 }
 
 /* A known failure must not hide a new one. Nor must a note, a bug that the test does not notice, or a failure that CI
@@ -145,7 +145,7 @@ static bool ends_search(const struct catch *c, const struct catch_failure *f)
 {
     if (f->stage < CATCH_RANKED || f->stage == CATCH_DROPPED)
         return false;
-    if (catch_is_of_service(c)) /* A broken rule or a crash may lead to a loss in a later run. */
+    if (catch_is_of_service(c)) /* Another failure may hide a loss, or lead to one in a later run. */
         return !f->is_known && !f->is_warning && (has_done_harm(f) || catch_runs(c->test) >= f->number + HARM_RUNS);
     if (catch_is_constant(c, f))
         return true;
@@ -356,9 +356,11 @@ static bool service_take(const struct catch *c, struct catch_test *t, const stru
     t->skips_simulator = false;
     if (r->unchecked)
         note_set(t, r->note);
-    if (r->checks_nothing && !r->has_failure && !c->failures)
+    if ((t->searched < HOPELESS && !has_had_enough(c, t) && !catch_is_out_of_time(c)) || r->has_failure || c->failures)
+        return true;
+    if (t->simulated.runs && c->options.search.lacks_requests && !(t->raft_seen.parts & PART_NODES))
         return error_set(e, DRD_EXIT_CANNOT, "%s: " SEARCH_NOTHING_CHECKED, t->runner->name);
-    if (!t->simulated.runs && t->note && (t->searched >= HOPELESS || has_had_enough(c, t)))
+    if (!t->simulated.runs && t->note)
         return error_set(e, DRD_EXIT_CANNOT, "%s: %s", t->runner->name, t->note);
     return true;
 }

@@ -406,6 +406,8 @@ static bool over(const struct search *s, double begun)
     const struct search_share *share = s->options.share;
     if (search_has_found(s) || (share && share->is_needless(share->context)))
         return true;
+    if (s->done - s->resumed >= HOPELESS && search_checked_nothing(s))
+        return true;
     return *s->options.stop || (s->options.seconds && monotonic_seconds() - begun >= (double)s->options.seconds);
 }
 
@@ -635,7 +637,8 @@ bool search_struck_nothing(const struct search *s)
 
 bool search_checked_nothing(const struct search *s)
 {
-    return s->options.lacks_requests && s->done > s->count[TRIAGE_BROKEN] && !s->seen.count;
+    const bool has_raft = (s->raft_seen.parts & PART_NODES) || s->reached;
+    return s->options.lacks_requests && !has_raft && s->done > s->count[TRIAGE_BROKEN];
 }
 
 int search_exit(const struct search *s)

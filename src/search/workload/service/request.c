@@ -51,7 +51,8 @@ static bool is_part_of_name(const char *start, const char *at, size_t length)
     const size_t joint = before && strchr("-_", at[-1]);
     const bool follows_escape = before >= 3 && at[-3] == '%';
     const bool follows_name = before > joint && isupper((unsigned char)*(at - joint - 1)) && !follows_escape;
-    return follows_name || isupper((unsigned char)at[length + (at[length] == '_')]);
+    const bool is_variable = before && at[-1] == '$';
+    return follows_name || isupper((unsigned char)at[length + (is_variable && at[length] == '_')]);
 }
 
 /* The length of PORT, $PORT or ${PORT} at this place, or 0. */
@@ -85,7 +86,9 @@ char *request_fill(const char *request, const struct request_words *with)
             if (length)
                 buffer_add(&out, word[i][1], strlen(word[i][1]));
         }
-        if (!length)
+        if (length)
+            request = at + length; /* KEY-VALUE has two placeholders. */
+        else
             buffer_add(&out, at, ++length);
         at += length;
     }
