@@ -1,5 +1,6 @@
 #include "protocol/generic.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
@@ -12,7 +13,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define VERSION "1." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
+#define VERSION "3." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
 #define SCHEMA_FACT "generic_schema"
 #define PREFERRED_FACT "generic_preferred" /* a digest of the probe file whose facts are not used */
 #define HINT_BYTES 2048                    /* of a direction: room for a greeting and the headers of HTTP */
@@ -90,12 +91,28 @@ static void node_introduce(struct writer *w, const struct sighting *s)
     free(members);
 }
 
+/* Keys and values often stand between binary bytes, and say more than those in hexadecimal. */
+static void text_fill(struct raft_entry *entry, const struct generic_entry *e)
+{
+    char text[2 * sizeof entry->text];
+    size_t length = 0;
+    for (size_t i = 0; i < e->length && length < sizeof text; i++) {
+        if (isgraph(e->content[i]))
+            text[length++] = (char)e->content[i];
+        else if (length && text[length - 1] != ' ')
+            text[length++] = ' ';
+    }
+    if (2 * length > MIN(e->length, sizeof text))
+        entry_text(entry->text, sizeof entry->text, text, length);
+}
+
 static void entries_fill(struct writer *w, const struct sighting *s, struct raft_message *out)
 {
     struct raft_entry *entry;
     for (size_t i = 0; i < s->message->entries && (entry = message_entry(out)); i++) {
         const struct generic_entry *e = s->message->entry[i];
         entry_content(entry, 'c', e->content, e->length);
+        text_fill(entry, e);
         entry->index = out->prev_index + 1 + i;
         entry->term = (uint64_t)e->term;
         if (s->passage == &s->message->sent)
@@ -173,17 +190,27 @@ static int by_event(const void *one, const void *other)
 
 static void records_make(struct writer *w)
 {
-    struct sighting *all = xcalloc(2 * w->g->messages + 1, sizeof *all);
+    struct sighting *all = xcalloc(3 * w->g->messages + 1, sizeof *all);
+    struct map claimed = {0};
     size_t count = 0;
     EACH_MESSAGE (m, w->g) {
-        if (m->type)
-            all[count++] = (struct sighting){m, &m->sent};
-        if (m->type && m->received.order)
+        if (!m->type)
+            continue;
+        if (m->opened.order && !map_get(&claimed, m->connection))
+            all[count++] = (struct sighting){m, &m->opened};
+        map_put(&claimed, m->connection, m);
+        all[count++] = (struct sighting){m, &m->sent};
+        if (m->received.order)
             all[count++] = (struct sighting){m, &m->received};
     }
     qsort(all, count, sizeof *all, by_event);
-    for (size_t i = 0; i < count; i++)
-        sighting_add(w, &all[i]);
+    for (size_t i = 0; i < count; i++) {
+        if (all[i].passage->node)
+            sighting_add(w, &all[i]);
+        else
+            record_add(w, &all[i], GENERIC_CLAIM, NULL, 0);
+    }
+    map_fini(&claimed);
     free(all);
     map_fini(&w->introduced);
 }

@@ -16,6 +16,7 @@
 enum generic_channel {
     GENERIC_STATED,  /* a fact; `position` is the end of its message in the connection */
     GENERIC_CONTENT, /* the bytes of an entry in the next fact */
+    GENERIC_CLAIM,   /* These are the first bytes of a connection that will carry such messages. */
 };
 
 /* What an ordinary walk notes, so that other runs do not pay for the pass. */

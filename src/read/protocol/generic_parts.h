@@ -81,6 +81,7 @@ struct passage {
 
 struct generic_message {
     struct passage sent, received;
+    struct passage opened; /* the first bytes on its connection */
     uint64_t connection, end, call;
     const char *server; /* the address that was dialled */
     bool is_from_server, is_answer;

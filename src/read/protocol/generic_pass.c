@@ -147,7 +147,11 @@ static struct passage passage_of(const struct speech *s, enum flow_way way, uint
 static void on_freed(void *context, struct flow_connection *c, void *both)
 {
     struct pass *p = context;
-    for (int side = 0; both && side < 2; side++) {
+    if (!both)
+        return;
+    const struct passage asked = passage_of((struct speech *)both + FLOW_CONNECTED, FLOW_SENT, 0, NULL);
+    const struct passage greeted = passage_of((struct speech *)both + FLOW_ACCEPTED, FLOW_SENT, 0, NULL);
+    for (int side = 0; side < 2; side++) {
         struct speech *s = p->speech = (struct speech *)both + side;
         if (!s->is_http2)
             trees_find(s->bytes.data, s->bytes.length, on_tree, p);
@@ -155,6 +159,7 @@ static void on_freed(void *context, struct flow_connection *c, void *both)
             struct generic_message *m = &p->g->message[s->message[i]];
             m->sent = passage_of(s, FLOW_SENT, m->end, c->end[side]);
             m->received = passage_of(s, FLOW_RECEIVED, m->end, c->end[!side]);
+            m->opened = greeted.order && greeted.order < asked.order ? greeted : asked;
             m->connection = c->id;
             m->is_from_server = side == FLOW_ACCEPTED;
             m->server = address_keep(p->g, c->end[FLOW_CONNECTED] ? &c->end[FLOW_CONNECTED]->peer

@@ -11,6 +11,7 @@
 
 #define WORD_LEAST 4      /* Fewer letters may be the bytes of a length. */
 #define ENCODED_LEAST 8   /* bytes of a string that holds a tree */
+#define TEXT_CERTAIN 12   /* Noise has so many printable bytes in a row at one place of 100,000. */
 #define STEPS_PER_BYTE 64 /* Failed attempts overlap, so their work needs a bound. */
 
 struct finder {
@@ -254,22 +255,30 @@ static void members_flatten(json_t *object, struct buffer *out)
     free(names);
 }
 
+/* A plain word may be valid base64 too, but it then decodes to noise. */
+static size_t longest_text(const struct buffer *bytes)
+{
+    size_t longest = 0;
+    for (size_t i = 0, length = 0; i < bytes->length; i++) {
+        length = isprint(bytes->data[i]) ? length + 1 : 0;
+        longest = MAX(longest, length);
+    }
+    return longest;
+}
+
 void tree_flatten(json_t *value, struct buffer *out)
 {
     char number[TEXT_MAX];
     struct buffer bytes = bytes_decode(value);
-    size_t printable = 0;
-    while (printable < bytes.length && isprint(bytes.data[printable]))
-        printable++;
-    const bool is_text = printable && printable == bytes.length;
+    const bool is_bytes = json_is_array(value) || (bytes.length && strchr(json_string_value(value), '='));
 
     if (json_is_object(value))
         members_flatten(value, out);
     else if (json_number_value(value) != 0)
         word_add(out, number, (size_t)snprintf(number, sizeof number, "%.17g", json_number_value(value)));
-    else if (!is_text) /* A plain word may be valid base64 too. */
+    else if (!is_bytes && longest_text(&bytes) < TEXT_CERTAIN)
         word_add(out, json_string_value(value), json_string_length(value));
-    if (is_text || bytes.length >= ENCODED_LEAST || json_is_array(value))
+    if (is_bytes || longest_text(&bytes) >= ENCODED_LEAST)
         word_add(out, bytes.data, bytes.length);
     for (size_t i = 0; !bytes.length && i < json_array_size(value); i++)
         tree_flatten(json_array_get(value, i), out);

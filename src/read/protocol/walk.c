@@ -37,7 +37,7 @@ struct name {
 struct connection_state {
     struct way way[2][2]; /* by side and direction */
     bool is_generic;      /* Its messages come from derived records. */
-    uint64_t told[2][2];  /* the end of the last message that the listener got */
+    uint64_t told[2][2];  /* the end of the last one of those */
     void *user;
 };
 
@@ -642,14 +642,9 @@ static void tell_message(void *context, struct way *way, uint64_t end_offset, si
                          const struct flow_at *at)
 {
     struct walk *w = context;
-    if (!w->on.message || !way->end)
-        return;
-    struct connection_state *cs = w->generic ? way->end->connection->user : NULL;
-    if (cs && cs->is_generic)
-        return;
-    if (cs)
-        cs->told[way->end->side][way->direction] = end_offset;
-    w->on.message(w->on.context, way->end, way->direction, end_offset, length, name, at);
+    const struct connection_state *cs = w->generic && way->end ? way->end->connection->user : NULL;
+    if (w->on.message && way->end && !(cs && cs->is_generic))
+        w->on.message(w->on.context, way->end, way->direction, end_offset, length, name, at);
 }
 
 void walk_frame(struct walk *w, const struct way *way, const struct http2_frame *frame, const struct flow_at *at)
@@ -695,7 +690,6 @@ static void generic_fact_tell(void *context, const struct raft_fact *stored)
     uint64_t *told = &cs->told[end->side][p->way->direction];
     const uint64_t length = p->record.position > *told ? p->record.position - *told : 1;
     *told += length;
-    cs->is_generic = true;
     p->walk->on.message(p->walk->on.context, end, p->way->direction, *told, length, fact.message->name, p->at);
 }
 
@@ -703,7 +697,9 @@ static void generic_tell(struct walk *w, const struct way *way, const struct flo
 {
     struct generic_place p = {w, way, .at = at};
     while (record_find(w, w->generic, at, &p.record)) {
-        if (p.record.channel == GENERIC_CONTENT) /* for those who search entries: protocol/entry_names.h */
+        if (p.record.channel == GENERIC_CLAIM)
+            ((struct connection_state *)way->end->connection->user)->is_generic = true;
+        else if (p.record.channel == GENERIC_CONTENT) /* for those who search entries: protocol/entry_names.h */
             entry_content(&(struct raft_entry){0}, 'c', p.record.data, p.record.length);
         else if (!facts_decode(p.record.data, p.record.length, *FACTS_VERSION - '0', generic_fact_tell, &p))
             w->is_damaged = true;
