@@ -44,9 +44,12 @@ has 'DRD broken recovers: no write succeeds'
 mkdir sub
 printf '\357\273\277# nodes\r\nrelease: echo $PORT >../joined\r\nwhat is this\r\na : ../store $MODE # first\r\n' >sub/Procfile.dev
 printf 'export HALF=go # comment\r\nMODE="${HALF}od"\r\nPORT=6000\r\n' >sub/.env
-expect 0 "$drd" simulate sub/Procfile.dev --put 'test -s joined && echo VALUE >NODE-$PORT-KEY' --get 'cat a-6100-KEY'
+expect 0 "$drd" simulate sub/Procfile.dev --put 'test -s joined -a PORT != 1 && echo VALUE >NODE-$PORT-KEY' --get 'cat a-6100-KEY'
 has 'line 3 is skipped'
 has 'DRD done read_back count=[1-9]'
+
+expect 125 "$drd" simulate sub/Procfile.dev --put 'echo VALUE >PORT-KEY' --get 'cat PORT-KEY'
+has 'answers alike whether or not it wrote'
 
 # A search says what it did, and what it did not.
 nodes good

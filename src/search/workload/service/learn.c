@@ -13,6 +13,7 @@
 #define SPREAD (250 * MILLISECOND) /* A follower learns of a commit with the next heartbeat. */
 #define SPREAD_ROUNDS 4            /* Each is twice as long as the one before. */
 #define SAMPLE_ROUNDS 2
+#define CLOSED_PORT 1
 
 /* Of all attempts, the one that came furthest. */
 struct best {
@@ -145,6 +146,24 @@ static void patience_learn(struct service *s, size_t first)
     }
 }
 
+/* A command may hide a failure, as curl does without --fail. That loss would not be the service's. */
+static void command_check(struct service *s, struct node *n, size_t first)
+{
+    if (s->is_simulated && request_names(s->put, "PORT")) {
+        const unsigned port = n->target.number;
+        n->target.number = CLOSED_PORT;
+        service_put(n, NULL);
+        n->target.number = port;
+        workload_sleep(SPREAD);
+    }
+    for (size_t i = first; i < s->writes; i++) {
+        const struct write *w = s->write[i];
+        if (!w->replaces && write_is_acknowledged(w) && !is_readable(s, w))
+            workload_unchecked("the command of --put answers alike whether or not it wrote; let its output or exit "
+                               "status tell: %s", put_words(w, (char[WORDS_SIZE]){0}));
+    }
+}
+
 /* A service that keeps only one value, or nodes that never joined, would seem to lose writes. */
 void service_learn(struct service *s)
 {
@@ -180,5 +199,7 @@ void service_learn(struct service *s)
         workload_unchecked("--linearizable needs writes that replace a value: %s",
                            put_words(again, (char[WORDS_SIZE]){0}));
     patience_learn(s, first);
+    if (s->put_kind == REQUEST_COMMAND)
+        command_check(s, opening->node, first);
     s->first_checked = first;
 }

@@ -1,0 +1,16 @@
+#!/bin/sh
+# The guide "Test your service": three processes on hashicorp/raft lose a write in a snapshot, and pass after the fix.
+#   service_guide.sh BUILD SCRATCH
+# long: builds the Go module of hashicorp/raft
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+. "$here/guide.inc"
+[ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || { echo "no go, or no x86-64"; exit 77; }
+export GOFLAGS=-buildvcs=false GO111MODULE=on GOTOOLCHAIN=local DRD_STORE="$scratch/store"
+unset PORT
+
+examples
+(cd docs/examples/service && go mod tidy) >out 2>&1 ||
+    { echo "the module cannot be fetched, or needs a newer Go: $(tail -n 1 out)"; exit 77; }
+follow docs/service.md 'catch Procfile=>catch Procfile --jobs 1'
+leave
