@@ -22,11 +22,16 @@
 
 void generic_hint_bytes(struct generic_hint *h, uint64_t offset, const uint8_t *data, size_t length)
 {
-    static const char *const marks[] = {"term", "Term", "vote", "Vote", "\"eyJ" /* JSON in base64 */};
-    if (h->has_other || !data || offset >= HINT_BYTES)
+    static const char *const beside_term[] = {"vote", "candidate", "prev", "entries", NULL};
+    if (h->has_other || h->has_words || !data || offset >= HINT_BYTES)
         return;
-    for (size_t i = 0; i < sizeof marks / sizeof *marks && !h->has_words; i++)
-        h->has_words = memmem(data, MIN(length, HINT_BYTES), marks[i], strlen(marks[i])) != NULL;
+    char text[HINT_BYTES + 1];
+    length = MIN(length, HINT_BYTES);
+    for (size_t i = 0; i < length; i++)
+        text[i] = (char)(data[i] ?: ' ');
+    text[length] = '\0';
+    const bool has_json_in_base64 = strstr(text, "\"eyJ");
+    h->has_words = has_json_in_base64 || (strcasestr(text, "term") && text_mentions_any(text, beside_term));
 }
 
 void generic_hint_call(struct generic_hint *h, const char *path)
