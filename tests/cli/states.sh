@@ -29,6 +29,7 @@ finds order ".path, $input" "accounts[\"cy\"].Number map_order $(line order) fal
 finds setting ".path, .sides[1].value, $input, .inputs[0].path, .inputs[0].second_value" \
     "accounts[\"cy\"] null local_field $(line setting) true limit 2"
 finds restore '.index, .path, (.sides[1] | .node, .after, .value)' '4 notes["bob"] n3 restore null'
+finds empty '.index, (.sides[1] | .node, .after)' '4 n3 restore'
 finds counter ".path, (.inputs[-1] | .path, .line, .proved, .lost_by_restore)" \
     "accounts[\"cy\"].Number issued $(line issued) true true"
 finds outside '.path, (.sides[1] | .node, .line, .outside_apply)' "accounts[\"ann\"].Mail n2 $(line outside) true"
@@ -78,6 +79,27 @@ grep -q 'REPRODUCE.* --states' out || wrong "the command lacks the option"
 expect 1 "$drd" explore --states --seeds 1..1 -- ./app day
 expect 1 "$drd" explain
 grep -q "^CAUSE  *Apply read the clock at app.go:$(line day), and" out || wrong "the search tried no other clock"
+
+# Lowered settings cause a snapshot. A value that is lower already stays, and a raised one keeps all.
+echo 'settings low' >plan
+expect 1 "$drd" simulate --plan plan -o raised.drd -- ./app raised
+grep -q 'snapshot at 0' out || wrong "a setting was lowered beside a raised one"
+expect 1 "$drd" simulate --plan plan -o idle.drd -- ./app idle
+grep -q 'snapshot at 4' out || wrong "no snapshot with lowered settings"
+expect 0 "$drd" replay idle.drd
+expect 0 "$drd" explain --no-source --json idle.drd
+[ "$(jq -c '[.lowered[] | .name, .from]' out)" = '["SnapshotThreshold",100,"SnapshotInterval",120000000000]' ] &&
+    grep -q 'DRD lowered SnapshotThreshold from 100 to 4, and' out || wrong "the finding lacks the settings"
+expect 0 "$drd" shrink --jobs 1 idle.drd
+grep -q '^settings  *1 -> 0' out || wrong "shrink kept settings that the failure does not need"
+printf 'lowers github.com/hashicorp/raft.NewRaft(c *raft.Config, ...)\n c.MaxAppendEntries from 64 to 1\n' >own.probes
+expect 1 "$drd" simulate --probes own.probes --plan plan -o own.drd -- ./app idle
+expect 0 "$drd" explain --no-source own.drd
+grep -q 'DRD lowered MaxAppendEntries from 64 to 1$' out || wrong "the user's file lowered nothing"
+expect 1 "$drd" explore --faults --runs 1 -- env DRD_NODE=a ./app idle
+grep -q 'snapshot at 4 (with lowered settings)' out || wrong "a search with faults kept the settings"
+expect 1 "$drd" explore --faults --seeds 1..1 -- env DRD_NODE=a ./app idle
+grep -q 'snapshot at 0$' out || wrong "--seeds lowered the settings"
 
 # Named nodes get clocks of their own, which a restart keeps.
 echo 'skews 2' >plan

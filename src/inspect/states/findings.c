@@ -74,8 +74,8 @@ static bool is_in_library(const struct item *root, struct path path)
         return false;
     path.labels--;
     const struct item *parent = item_find(root, &path);
-    parent = parent ? item_settle(parent) : NULL;
-    return parent && parent->type && type_is_of_go_library(parent->type);
+    parent = parent ? item_follow(parent) : NULL;
+    return parent && parent->shape == ITEM_RECORD && parent->type && type_is_of_go_library(parent->type);
 }
 
 /* A trial learns most from an instance that holds something. */

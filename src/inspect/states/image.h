@@ -116,6 +116,7 @@ int label_compare(const struct label *a, const struct label *b);
 void path_copy(struct path *to, const struct path *from, size_t labels, struct arena *a);
 /* Follows pointers, unless they lead to a record. */
 const struct item *item_settle(const struct item *item);
+const struct item *item_follow(const struct item *item);                        /* past all pointers */
 const struct item *item_find(const struct item *root, const struct path *path); /* NULL if it is missing */
 bool item_is_empty(const struct item *item);
 /* Changes if the item or anything near below it does. Accepts NULL. */

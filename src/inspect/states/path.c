@@ -32,7 +32,7 @@ void path_copy(struct path *to, const struct path *from, size_t labels, struct a
         l->text = l->text ? arena_copy(a, l->text, l->length) : NULL;
 }
 
-static const struct item *item_follow(const struct item *item)
+const struct item *item_follow(const struct item *item)
 {
     for (int i = 0; i < POINTERS_MOST && item->shape == ITEM_POINTER; i++)
         item = item->child;

@@ -122,6 +122,9 @@ func (b *bank) Snapshot() (raft.FSMSnapshot, error) {
 	if bug == "stub" {
 		return nil, errors.New("not implemented")
 	}
+	if bug == "empty" {
+		return blob(`{"Accounts": {}}`), nil
+	}
 	b.mu.RLock()
 	defer b.mu.RUnlock()
 	fmt.Fprintln(io.Discard, "snapshot of", b.name, len(b.seen))
@@ -182,6 +185,11 @@ func (c *cluster) start(i int) {
 	n, name := &c[i], fmt.Sprint("n", i+1)
 	config := raft.DefaultConfig()
 	config.LocalID, config.LogOutput = raft.ServerID(name), io.Discard
+	if bug == "raised" {
+		config.TrailingLogs++
+	} else if bug == "idle" {
+		config.SnapshotThreshold, config.TrailingLogs = 100, 1
+	}
 	if i > 0 { // n1 leads.
 		config.HeartbeatTimeout, config.ElectionTimeout = time.Hour, time.Hour
 	}
@@ -237,6 +245,11 @@ func main() {
 	c := newCluster()
 	c.apply("ann")
 	c.apply("bob")
+	if bug == "idle" || bug == "raised" {
+		time.Sleep(3 * time.Second)
+		fmt.Println("snapshot at", c[2].raft.Stats()["last_snapshot_index"])
+		os.Exit(1)
+	}
 	if bug != "stub" && bug != "unrestarted" && bug != "marks" {
 		must(c[0].raft.Barrier(time.Minute).Error()) // The snapshot's index is then no command.
 		time.Sleep(time.Second)

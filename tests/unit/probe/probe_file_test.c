@@ -116,6 +116,11 @@ static void faults_are_read_or_refused(void **state)
         {"  elects", "f:6: expected elects FUNCTION"},
         {"  timeout soon", "f:6: expected a time"},
         {"  strike (*node).*", "f:6: unknown line of `faults` 'strike'"},
+        {"lowers New(c *C)\n  c.N from 8", "f:7: expected ARGUMENT.FIELD from DEFAULT to VALUE"},
+        {"lowers New(c *C)\n  c.N from 8 to -1", "f:7: expected ARGUMENT.FIELD"},
+        {"lowers New(c *C)\n  c.N from 8 to 9", "f:7: the new value is above the default"},
+        {"lowers New(c *C)\n  c.N from 8s to 1", "f:7: expected two numbers or two times"},
+        {"breaks T16", "f:6: expected breaks CLASS KIND"},
     };
     char text[300];
     (void)state;

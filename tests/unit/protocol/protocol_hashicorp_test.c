@@ -6,6 +6,7 @@
 
 #include <cmocka.h>
 
+#include "protocol/bolt.h"
 #include "fuzz/protocol_told.h"
 #include "protocol/adapters/hashicorp.h"
 
@@ -199,6 +200,22 @@ static void boltdb(void **state)
     assert_int_equal(written.digest[1], 0); /* each server makes that one by itself */
 }
 
+/* The second meta page may have been lost at a power failure, and a read of the first page does not show that. */
+static void first_page_is_no_database(void **state)
+{
+    enum { PAGE = 4096, MAGIC = 2, PAGE_BYTES, ROOT, CHECKSUM = 9 };
+    static uint64_t file[3 * PAGE / 8] = {[MAGIC] = 0xed0cdaed, [PAGE_BYTES] = PAGE, [ROOT] = 2};
+    const uint8_t *bytes = (const uint8_t *)file;
+    struct bolt *b = bolt_create();
+    (void)state;
+    file[CHECKSUM] = 0xcbf29ce484222325u;
+    for (size_t i = MAGIC * sizeof *file; i < CHECKSUM * sizeof *file; i++)
+        file[CHECKSUM] = (file[CHECKSUM] ^ bytes[i]) * 0x100000001b3u;
+    assert_true(bolt_read(b, 0, bytes, sizeof file));
+    assert_false(bolt_read(b, 0, bytes, PAGE));
+    bolt_destroy(b);
+}
+
 /* A segment of raft-wal, made by hand: {head, entries, commit}. */
 struct segment {
     uint8_t bytes[4096];
@@ -331,12 +348,19 @@ static void members_by_port_or_id(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(election),         cmocka_unit_test(members_by_port_or_id),
-        cmocka_unit_test(snapshot),         cmocka_unit_test(other_versions),
-        cmocka_unit_test(behind_greetings), cmocka_unit_test(consul),
-        cmocka_unit_test(in_pieces),        cmocka_unit_test(foreign),
-        cmocka_unit_test(boltdb),           cmocka_unit_test(raft_wal),
-        cmocka_unit_test(long_commands),    cmocka_unit_test(operations_are_named),
+        cmocka_unit_test(election),
+        cmocka_unit_test(members_by_port_or_id),
+        cmocka_unit_test(snapshot),
+        cmocka_unit_test(other_versions),
+        cmocka_unit_test(behind_greetings),
+        cmocka_unit_test(consul),
+        cmocka_unit_test(in_pieces),
+        cmocka_unit_test(foreign),
+        cmocka_unit_test(boltdb),
+        cmocka_unit_test(raft_wal),
+        cmocka_unit_test(first_page_is_no_database),
+        cmocka_unit_test(long_commands),
+        cmocka_unit_test(operations_are_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
