@@ -31,11 +31,11 @@ expect 0 "$drd" pack --redact -o redacted.drd bad.drd
 for run in bad.drd redacted.drd; do
     expect 1 "$drd" explain --no-passing $run
     has 'violated'
-    has 'after a restart.*T1[45]'
+    has '^CAUSE.*after a restart.*T1[45]'
 done
 
 # A list of known failures may hold the name that the run had when its Raft was not read.
-"$drd" explain --no-probes --json bad.drd | jq -r .fingerprint.value >known.txt
+"$drd" explain --no-probes --json bad.drd | jq -r '.fingerprint | "\(.algorithm):\(.value)"' >known.txt
 grep -q CHECK known.txt || wrong "the former fingerprint is $(cat known.txt)"
 expect 0 "$drd" triage --known known.txt bad.drd
 

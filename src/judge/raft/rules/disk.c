@@ -412,11 +412,13 @@ static void sent(struct step *s, struct disk *d)
         vote = m->from;
         check_request_vote(s, d, m);
         restart_announces(s, d, m);
+        restart_elects(s, d, m);
     } else if (m->type == RAFT_APPEND_ENTRIES) {
         restart_leads(s, d, m);
     } else if (m->type == RAFT_REQUEST_VOTE_RESULT && m->success) {
         vote = m->vote[0] ? m->vote : m->to;
         check_vote(s, d, m);
+        restart_elects(s, d, m);
     } else if (m->type == RAFT_APPEND_ENTRIES_RESULT) {
         check_append_result(s, d, m);
     } else if (m->type == RAFT_INSTALL_SNAPSHOT_RESULT) {

@@ -82,6 +82,7 @@ void restart_vote(struct step *s, struct disk *d, uint64_t term, const char *can
 void restart_recovers(struct step *s, struct disk *d, uint64_t term, bool binds);
 void restart_states_log(struct step *s, struct disk *d);       /* a mark tells of its log */
 void restart_leads(struct step *s, const struct disk *d, const struct raft_message *m);
+void restart_elects(struct step *s, const struct disk *d, const struct raft_message *m);
 void restart_votes(struct step *s, struct disk *d);            /* with the log that it has now */
 /* It says that its log reaches up to `index`: whether that can only be from before. */
 bool restart_brought_back(struct step *s, const struct disk *d, const struct raft_message *m, uint64_t index);

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "protocol/generic.h"
 #include "protocol/probed.h"
 #include "raft/rules/disk.h"
 
@@ -389,6 +390,22 @@ void restart_leads(struct step *s, const struct disk *d, const struct raft_messa
     before_crash(b, d);
     break_likely(b, "the files that it read back were not seen: they may already have been lost; its data directory "
                     "before the restart would show it");
+}
+
+/* If only messages are read, an election is the first sign of a lost log. `m` asks for a vote, or grants one. */
+void restart_elects(struct step *s, const struct disk *d, const struct raft_message *m)
+{
+    const struct raft_exchange *x = m->success ? book_find(&s->node->book, m->to) : NULL;
+    const uint64_t end = x ? x->vote_asked.index : m->prev_index;
+    if (!protocol_is_generic(s->fact->protocol) || !d->restarted || end >= d->committed || s->node->last >= d->committed)
+        return;
+    struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, m->term, end + 1, "");
+    break_text(b, "elects", "{}, after a restart, {} a log that ends at index {}; it had committed index {}",
+               say_subject(s->node->name), say_text(x ? "votes for" : "asks for votes with"), say_index(end),
+               say_index(d->committed));
+    break_reason(b, &d->committed_at, "has committed index {}", say_index(d->committed));
+    before_crash(b, d);
+    break_likely(b, "its files were not read: check that it syncs its log, and loads it at a restart");
 }
 
 /* A second vote in a term, after the first was given before the restart. */
