@@ -7,7 +7,6 @@
 #include "explain/conclusion.h"
 #include "explain/names.h"
 #include "explain/promise.h"
-#include "raft/named_entries.h"
 #include "raft/parts.h"
 #include "store/redact.h"
 #include "util/alloc.h"
@@ -53,6 +52,21 @@ static bool entry_choose(struct lost_entry *x, const struct raft_reading *readin
     free(all.item);
     free(names);
     return x->entry.index || x->kind == LOST_UNAPPENDED;
+}
+
+/* Writes that are answered early may reach the log in another order. */
+static void next_find(struct lost_entry *x, const struct raft_reading *reading)
+{
+    struct entry_names *names = xcalloc(1, sizeof *names);
+    struct named_entries all = {0};
+    if (entry_names_add(names, x->loss->key, strlen(x->loss->key)))
+        named_entries_read(&all, *reading, names, x->loss->reported);
+    for (const struct named_entry *e = all.item; e < all.item + all.count && !x->next.entry.index; e++) {
+        if (e->cluster == x->cluster && e->entry.index > x->entry.index && e->fate == ENTRY_COMMITTED)
+            x->next = *e;
+    }
+    free(all.item);
+    free(names);
 }
 
 /* ---- following it ---- */
@@ -266,6 +280,8 @@ struct lost_entry *lost_entry_read(const struct conclusion *c, const struct conc
     }
     if (x->first)
         x->kind = entry_judge(x, &c->verdict);
+    if (x->kind == LOST_UNSERVED && p->loss->copies.answer.has_key)
+        next_find(x, &reading);
     if (x->first || x->kind == LOST_UNAPPENDED)
         return x;
     lost_entry_free(x);
@@ -301,7 +317,7 @@ bool lost_entry_follows_violation(const struct lost_entry *x, const struct verdi
                                       .index = x->entry.index,
                                       .term = x->entry.term,
                                       .order = f->order,
-                                      .side = {{x->rival ? x->rival->variant : NULL}},
+                                      .side = {{.variant = x->rival ? x->rival->variant : NULL}},
                                       .sides = 1};
     return x->rival && (v->cause.rule_break->class == RAFT_T14 || cause_depends(v->model, &here, v->cause.rule_break));
 }

@@ -356,7 +356,7 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
 
     const bool wants_faults = !proof_add(&q) && !has_named_fault && lacks_cause;
     const bool has_damage = wants_faults && damage_add(&q);
-    if (!has_named_fault && lacks_cause)
+    if (!p->loss) /* A loss names the action during which it happened. */
         actions_add(&q);
     if (wants_faults && !has_damage && !c->verdict.account->exits->count)
         last_fault_add(&q, !names_actions(&c->failure.workload));
