@@ -144,8 +144,9 @@ void diagnostic_add_write(struct diagnostic *d, const struct verdict *v)
     answer_add(&s);
     for (int i = 0; x->first && (size_t)i < x->seats; i++)
         node_add(&s, i);
-    if (x->next.entry.index)
-        row_add(&s, x->next.fate_time, NEED_KEY, "", "index %" PRIu64 " is committed, with the same key: %s", x->next.entry.index, x->next.entry.text);
+    if (x->next_time && !x->rival && x->commit)
+        row_add(&s, x->next_time, NEED_IMPORTANT, "", "index %" PRIu64 " is committed, with the same key: %s",
+                x->next.index, x->next.text);
     if (x->rival)
         row_add(&s, x->rival->time, NEED_KEY, "", "%s commits %s of term %" PRIu64 " at index %" PRIu64,
                 node_name(v, x->rival->at.node), x->rival->variant->type == 'n' ? "a no-op" : "another entry",
@@ -187,10 +188,10 @@ bool diagnostic_from_loss(struct diagnostic *d, const struct verdict *v)
     if (!p || !p->loss || (lost_entry_follows_violation(p->entry, v) && !p->is_documented))
         return false;
     const bool lacks_cause = p->entry && p->entry->kind == LOST_UNSERVED;
-    if (lacks_cause && v->finding && v->finding->cluster == p->entry->cluster && !p->entry->next.entry.index)
+    if (lacks_cause && v->finding && v->finding->cluster == p->entry->cluster && !p->entry->next_time)
         return false;
     if (!diagnostic_loss_title(v, d->title, sizeof d->title))
-        return p->loss->evidence == CLAIM_SEEN;
+        return p->loss->evidence == CLAIM_SEEN && (!v->finding || p->loss->harmed || p->is_documented);
     d->evidence = lacks_cause ? CLAIM_POSSIBLE : CLAIM_SEEN;
     return true;
 }

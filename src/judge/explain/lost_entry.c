@@ -1,18 +1,22 @@
 #include "explain/lost_entry.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "copies/similar.h"
 #include "explain/conclusion.h"
 #include "explain/names.h"
 #include "explain/promise.h"
+#include "raft/named_entries.h"
 #include "raft/parts.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
 
+#define NEXT_WITHIN 10000                    /* entries; a damaged run may have any commit index */
 #define SNAPSHOT_WRITING (200 * MILLISECOND) /* from the write of a snapshot's data to its completion */
 
 /* ---- finding it ---- */
@@ -42,7 +46,7 @@ static bool entry_choose(struct lost_entry *x, const struct raft_reading *readin
     for (const struct named_entry *e = all.item; is_read && !is_committed && e < all.item + all.count; e++) {
         found |= e->names;
         if (e->names & SIMILAR_SAME) {
-            x->entry = e->entry;
+            x->entry = x->next = e->entry;
             x->cluster = e->cluster;
             is_committed = e->fate == ENTRY_COMMITTED;
         }
@@ -52,21 +56,6 @@ static bool entry_choose(struct lost_entry *x, const struct raft_reading *readin
     free(all.item);
     free(names);
     return x->entry.index || x->kind == LOST_UNAPPENDED;
-}
-
-/* Writes that are answered early may reach the log in another order. */
-static void next_find(struct lost_entry *x, const struct raft_reading *reading)
-{
-    struct entry_names *names = xcalloc(1, sizeof *names);
-    struct named_entries all = {0};
-    if (entry_names_add(names, x->loss->key, strlen(x->loss->key)))
-        named_entries_read(&all, *reading, names, x->loss->reported);
-    for (const struct named_entry *e = all.item; e < all.item + all.count && !x->next.entry.index; e++) {
-        if (e->cluster == x->cluster && e->entry.index > x->entry.index && e->fate == ENTRY_COMMITTED)
-            x->next = *e;
-    }
-    free(all.item);
-    free(names);
 }
 
 /* ---- following it ---- */
@@ -147,6 +136,22 @@ static bool may_hide_value(const struct raft_observation *seen)
            !node_leads(&seen->model->node[seen->node]);
 }
 
+/* Writes that are answered early may reach the log in another order. */
+static void next_see(struct lost_entry *x, const struct raft_observation *seen)
+{
+    struct raft_cluster *c = &seen->model->cluster[x->cluster];
+    const char *key = x->loss->key;
+    while (x->loss->copies.answer.has_key && !x->next_time &&
+           x->next.index < MIN(c->committed, x->entry.index + NEXT_WITHIN)) {
+        const struct raft_variant *v = raft_cluster_entries(c, ++x->next.index);
+        const char *found = v && v->committed.how ? strstr(v->text, key) : NULL;
+        if (found && !isalnum((unsigned char)found[strlen(key)])) {
+            text_copy(v->text, x->next.text, sizeof x->next.text);
+            x->next_time = seen->fact->time;
+        }
+    }
+}
+
 static void fact_see(void *context, const struct raft_observation *seen)
 {
     struct lost_entry *x = context;
@@ -156,6 +161,7 @@ static void fact_see(void *context, const struct raft_observation *seen)
         return;
 
     blame_see(&x->blame, seen);
+    next_see(x, seen);
     database_see(x, &x->seat[seen->node], seen);
     restore_see(x, &x->seat[seen->node], seen->fact);
     const struct raft_variant *held = blame_holds(&x->blame, (size_t)seen->node);
@@ -280,8 +286,6 @@ struct lost_entry *lost_entry_read(const struct conclusion *c, const struct conc
     }
     if (x->first)
         x->kind = entry_judge(x, &c->verdict);
-    if (x->kind == LOST_UNSERVED && p->loss->copies.answer.has_key)
-        next_find(x, &reading);
     if (x->first || x->kind == LOST_UNAPPENDED)
         return x;
     lost_entry_free(x);
@@ -305,8 +309,10 @@ bool lost_entry_is_early(const struct lost_entry *x)
 bool lost_entry_follows_violation(const struct lost_entry *x, const struct verdict *v)
 {
     const struct raft_finding *f = v->finding;
-    if (!x || !f || f->cluster != x->cluster || lost_entry_is_early(x) || v->cause.evidence == CLAIM_POSSIBLE)
+    if (!x || !f || f->cluster != x->cluster || lost_entry_is_early(x))
         return false;
+    if (v->cause.evidence == CLAIM_POSSIBLE) /* Without a broken rule, a fault or a restart says more. */
+        return x->kind == LOST_FROM_LOGS && !x->loss->harmed && f->index && f->index <= x->entry.index;
     if (f->index == x->entry.index || v->key_difference.entry.entry.index == x->entry.index)
         return true;
 

@@ -3,8 +3,8 @@
 #define DRD_EXPLAIN_LOST_ENTRY_H
 
 #include "explain/loss.h"
+#include "flow/flow.h"
 #include "raft/blame.h"
-#include "raft/named_entries.h"
 
 enum lost_kind {
     LOST_UNEXPLAINED, /* The logs show no loss. */
@@ -37,7 +37,8 @@ struct lost_entry {
     struct blame blame;
     const struct blame_event *first, *commit; /* of the entry; NULL: not seen */
     const struct blame_event *rival;          /* the commit of another entry at its index; likewise */
-    struct named_entry next; /* LOST_UNSERVED: the next committed entry with its key; index 0: none */
+    struct raft_entry next;                   /* the next committed entry whose text has the key */
+    uint64_t next_time;                       /* of its commit; 0: there is none */
     struct lost_seat *seat;                   /* by node */
     size_t seats;
     int restorer;    /* the node in question that restored such a snapshot last; -1: none did */
@@ -49,7 +50,7 @@ struct conclusion;
 struct conclusion_run;
 struct verdict;
 
-/* Reads the run up to three times. NULL: no value is lost, or the entries say nothing about it. */
+/* Reads the run twice. NULL: no value is lost, or the entries say nothing about it. */
 struct lost_entry *lost_entry_read(const struct conclusion *c, const struct conclusion_run *run);
 void lost_entry_free(struct lost_entry *x); /* accepts NULL */
 

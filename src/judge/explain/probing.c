@@ -54,6 +54,14 @@ static struct probe_request request_of(const struct conclusion_run *run, unsigne
                                   .progress = wanted & CONCLUSION_QUIET ? NULL : bar_step, .is_implicit = true};
 }
 
+/* The facts will show which entry has the value that a workload lost. */
+static struct probe_request request_for(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    struct probe_request r = request_of(run, wanted);
+    r.sought = c->failure.workload.broken ? c->failure.workload.broken->line.data : NULL;
+    return r;
+}
+
 static bool is_probed_cluster(const struct raft_cluster *c)
 {
     return c->protocol && !strcmp(c->protocol, PROBED_PROTOCOL);
@@ -94,9 +102,7 @@ static bool facts_read(struct conclusion *c, const struct probe_request *r)
     struct probe_summary summary;
     struct drd_error why = {0};
     const bool had_facts = store_fact(r->store, PROBED_FACT, NULL, 0);
-    struct probe_request seeking = *r;
-    seeking.sought = c->failure.workload.broken ? c->failure.workload.broken->line.data : NULL;
-    const bool is_applied = probe_apply(&seeking, &summary, &why);
+    const bool is_applied = probe_apply(r, &summary, &why);
     progress_finish(&bar);
     if (is_applied && had_facts)
         former_names_keep(c, r->store);
@@ -171,7 +177,7 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
 /* The user's own file always applies. If it does not fit, a run without probed facts still gets the shipped files. */
 static bool files_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
-    struct probe_request r = request_of(run, wanted);
+    struct probe_request r = request_for(c, run, wanted);
     struct own_probes own;
     own_file_set(&r, &own);
     if (r.text && *own.far_path)
@@ -189,7 +195,7 @@ static bool files_extend(struct conclusion *c, const struct conclusion_run *run,
 static bool guess_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
                          struct guessing *guessing)
 {
-    const struct probe_request r = request_of(run, wanted);
+    const struct probe_request r = request_for(c, run, wanted);
     /* An adapter may take a project's own protobuf messages for those of a library. */
     const bool is_needed = !c->model->nodes || has_test_program(c->model) || generic_is_used(run->store);
     const bool is_applied = guessing_extend(c, &r, is_needed, guessing);
