@@ -36,6 +36,11 @@ has 'a write of another key replaced'
 simulate 125 apart
 has 'no node shows all writes'
 
+# A fault during the set-up does not start a node twice.
+nodes good
+printf 'simulator 1\nworkload\nat 1 kill a\nat 1.2 restart a\n' >early
+expect 0 "$drd" simulate --plan early --put "$put" --get "$get"
+
 printf 'a: mkdir once && ./store good\nb: ./store good\n' >Procfile
 expect 1 "$drd" simulate --plan plan --put "$put" --get "$get"
 has 'DRD broken recovers: no write succeeds'
@@ -78,10 +83,13 @@ refuse 128 '*Procfile.none: No such file*' "$drd" catch Procfile.none
 echo 'a: cd sub && go run .' >Procfile
 refuse 129 '*a runs a build tool*' "$drd" catch Procfile
 
-# A real run. Its ports are below those that the kernel hands out.
+# Real runs, which must not leave a node on its port. These ports are below those that the kernel hands out.
 nodes good
-expect 0 env PORT=$((20000 + $$ % 20 * 500)) "$drd" record Procfile --put "$put" --get "$get"
+export PORT=$((20000 + $$ % 20 * 500))
+expect 124 "$drd" record Procfile --timeout 1
+expect 0 "$drd" record Procfile --put "$put" --get "$get"
 has 'DRD done compare'
 has '3 nodes'
 expect 0 "$drd" replay
+! grep ":$(printf %04X $PORT) 00000000:0000 0A" /proc/net/tcp || wrong "a node still runs"
 leave

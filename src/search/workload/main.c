@@ -61,7 +61,8 @@ int main(int argc, char **argv)
     if (argc > 1 && text_is(argv[1], "service")) {
         struct chance c = chance_of_run();
         workload_begin();
-        return service_main(argc - 1, argv + 1, &c);
+        service_workload(argc - 1, argv + 1, &c);
+        workload_end(DRD_EXIT_OK);
     }
     if (argc < 2 || !(text_is(argv[1], "etcd") || text_is(argv[1], "nats-server")))
         return usage("expected etcd or nats-server");

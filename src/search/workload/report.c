@@ -8,6 +8,15 @@
 
 #define TEXT_MOST 500
 
+void (*workload_at_end)(void);
+
+void workload_end(int status)
+{
+    if (workload_at_end)
+        workload_at_end();
+    _exit(status);
+}
+
 /* Texts quote servers, whose messages may have several lines. */
 static void line_end(const char *format, va_list arguments)
 {
@@ -50,7 +59,7 @@ void workload_broken(const struct promise *p, const char *format, ...)
     va_start(arguments, format);
     line_end(format, arguments);
     va_end(arguments);
-    _exit(DRD_EXIT_DIFFERS);
+    workload_end(DRD_EXIT_DIFFERS);
 }
 
 void workload_unchecked(const char *format, ...)
@@ -60,5 +69,5 @@ void workload_unchecked(const char *format, ...)
     va_start(arguments, format);
     line_end(format, arguments);
     va_end(arguments);
-    _exit(DRD_EXIT_CANNOT);
+    workload_end(DRD_EXIT_CANNOT);
 }

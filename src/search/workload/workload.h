@@ -30,7 +30,7 @@ struct workload_options {
 /* Each returns if all promises were kept. */
 void etcd_workload(const struct workload_options *o, struct chance *c);
 void nats_workload(const struct workload_options *o, struct chance *c);
-int service_main(int argc, char **argv, struct chance *c);
+void service_workload(int argc, char **argv, struct chance *c);
 
 /* ---- threads.c. Times are ns since the workload began. ---- */
 
@@ -60,6 +60,8 @@ struct promise {
     const char *setting;   /* NAME=VALUE, which documents the loss; may be NULL */
 };
 
+extern void (*workload_at_end)(void); /* may be NULL */
+void workload_end(int status) __attribute__((noreturn));
 void workload_log(const char *format, ...) __attribute__((format(printf, 1, 2)));
 void workload_ready(void);
 void workload_broken(const struct promise *p, const char *format, ...) __attribute__((noreturn, format(printf, 2, 3)));

@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -17,6 +18,8 @@
 #define JOIN (500 * MILLISECOND)
 #define STARTS_MOST 6
 #define RELEASE_PATIENCE (60 * SECOND)
+#define STOP_LOOKS 75
+#define STOP_LOOK_MS 20
 #define NOT_FOUND 127
 
 /* A shell that waited for the server would be a process of the node too. */
@@ -58,7 +61,7 @@ static void node_start(struct node *n)
     const struct procfile *p = &n->service->procfile;
     char *variable[] = {xasprintf("DRD_NODE=%s", n->line->name), xasprintf("PORT=%ld", procfile_port(p, n->line)),
                         xasprintf("PS=%s.1", n->line->name), NULL};
-    n->pid = shell_start(n->line->command, p->directory, variable, -1);
+    n->pid = n->group = shell_start(n->line->command, p->directory, variable, -1);
     n->starts++;
     for (size_t i = 0; variable[i]; i++)
         free(variable[i]);
@@ -66,8 +69,12 @@ static void node_start(struct node *n)
 
 static bool node_runs(struct node *n)
 {
-    if (n->pid && waitpid(n->pid, &n->status, WNOHANG))
-        n->pid = 0;
+    if (n->pid && !n->is_struck && waitpid(n->pid, &n->status, WNOHANG)) {
+        n->is_struck = n->service->is_simulated && WIFSIGNALED(n->status) && WTERMSIG(n->status) == SIGKILL;
+        n->pid = n->is_struck ? n->pid : 0;
+    }
+    if (!n->pid && n->group && kill(-n->group, 0)) /* Another process may get the number. */
+        n->group = 0;
     return n->pid != 0;
 }
 
@@ -104,7 +111,7 @@ bool nodes_tend(struct service *s)
         }
         if (has_failed)
             node_start(n);
-        any_runs |= n->pid != 0;
+        any_runs |= n->group != 0;
     }
     return any_runs;
 }
@@ -158,4 +165,22 @@ void nodes_start(struct service *s)
         workload_sleep(JOIN);
     if (last)
         release(s, last);
+}
+
+static bool groups_signal(const struct service *s, int number)
+{
+    bool any_exists = false;
+    while (waitpid(-1, NULL, WNOHANG) > 0)
+        continue;
+    for (const struct node *n = s->node; n < s->node + s->nodes; n++)
+        any_exists |= n->group && !kill(-n->group, number);
+    return any_exists;
+}
+
+void nodes_stop(const struct service *s)
+{
+    for (const int *number = (const int[]){SIGTERM, SIGKILL, 0}; *number; number++) {
+        for (int look = 0; look < STOP_LOOKS && groups_signal(s, look ? 0 : *number); look++)
+            poll(NULL, 0, STOP_LOOK_MS);
+    }
 }

@@ -45,7 +45,7 @@ static void sockets_list(struct node *n, struct map *inodes)
     glob_t processes = {0};
     glob("/proc/[0-9]*", GLOB_NOSORT, NULL, &processes);
     for (size_t i = 0; i < processes.gl_pathc; i++) {
-        if (getpgid((pid_t)strtol(text_base_name(processes.gl_pathv[i]), NULL, 10)) != n->pid)
+        if (getpgid((pid_t)strtol(text_base_name(processes.gl_pathv[i]), NULL, 10)) != n->group)
             continue;
         glob_t files = {0};
         char *pattern = xasprintf("%s/fd/*", processes.gl_pathv[i]);
@@ -90,7 +90,7 @@ void ports_read(struct node *n)
     n->ports = 0;
     if (n->service->is_simulated) {
         simulator_ask(n);
-    } else if (n->pid) {
+    } else if (n->group) {
         struct map inodes = {0};
         sockets_list(n, &inodes);
         table_read(n, &inodes, "/proc/net/tcp", AF_INET);

@@ -1,6 +1,7 @@
 /* drd_workload service [OPTION]... PROCFILE: the phases of a run, and its clients. */
 #include "workload/service/service.h"
 
+#include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>
 
@@ -109,7 +110,19 @@ static void idle(struct service *s)
     workload_sleep((uint64_t)seconds * SECOND + AFTER_FAULTS + ELECTION);
 }
 
-int service_main(int argc, char **argv, struct chance *c)
+static void service_stop(void)
+{
+    nodes_stop(&service);
+}
+
+static void signal_end(int number)
+{
+    service_stop();
+    signal(number, SIG_DFL);
+    raise(number);
+}
+
+void service_workload(int argc, char **argv, struct chance *c)
 {
     struct service *s = &service;
     struct drd_error e = {.message = "expected a Procfile, and both requests or none"};
@@ -118,10 +131,14 @@ int service_main(int argc, char **argv, struct chance *c)
         workload_unchecked("%s", e.message);
 
     s->is_simulated = !access(SPOOL_WORLD SPOOL_CONTROL, F_OK);
+    if (!s->is_simulated) { /* The simulator ends all processes itself. */
+        workload_at_end = service_stop;
+        for (const int *number = (const int[]){SIGINT, SIGTERM, SIGHUP, SIGPIPE, 0}; *number; number++)
+            signal(*number, signal_end);
+    }
     nodes_start(s);
     if (s->put)
         clients_run(s, c);
     else
         idle(s);
-    return DRD_EXIT_OK;
 }

@@ -23,7 +23,9 @@ struct node {
     struct service *service;
     const struct recorder_node *line;
     pid_t pid; /* of the last start by the workload; 0: that has ended */
+    pid_t group;
     int status;
+    bool is_struck; /* A fault has killed it, so the simulator starts it from then on. */
     unsigned starts;
     bool seeks_peer; /* A connection of it was refused. */
     struct port port[PORTS_MOST];
@@ -64,6 +66,7 @@ struct service {
 /* ---- nodes.c ---- */
 
 void nodes_start(struct service *s);
+void nodes_stop(const struct service *s); /* A signal handler may call it. */
 bool nodes_tend(struct service *s); /* before the faults: starts nodes that have failed again. False: none runs. */
 pid_t shell_start(const char *command, const char *directory, char *const *variables, int output);
 
