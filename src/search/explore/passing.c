@@ -15,6 +15,7 @@
 #define SUFFIX ".passed"
 #define TRIES 4
 #define TRIES_SECONDS 2
+#define WORKLOAD_SECONDS 6 /* One run of three servers takes about two. */
 
 struct choice {
     struct shrink_origin failed;
@@ -70,10 +71,11 @@ static enum again_next try_ended(void *context, size_t job, const struct explore
 /* With a passing run at hand, only a shrunk run is worth a twin: its few pauses are then all that differs. */
 static void tries_run(struct choice *c, const char *directory)
 {
+    const int seconds = plan_find(&c->failed.plan, PLAN_WORKLOAD) ? WORKLOAD_SECONDS : TRIES_SECONDS;
     const struct again again = {.setting = again_setting_of(&c->failed),
                                 .jobs = 1,
                                 .scratch = directory,
-                                .deadline = monotonic_seconds() + TRIES_SECONDS,
+                                .deadline = monotonic_seconds() + seconds,
                                 .make = try_make,
                                 .ended = try_ended,
                                 .context = c};

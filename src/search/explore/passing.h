@@ -8,7 +8,7 @@
 void passing_offer(const char *directory, const char *plan, const struct explore_outcome *o, const char *path);
 
 /* Keeps a passing run of the test that failed in the run `failed`, and deletes the others. `failed` may be NULL.
- * If `may_simulate` is set, this can take a few runs and two seconds. */
+ * If `may_simulate` is set, this can take a few runs and seconds. */
 void passing_choose(const char *directory, const char *failed, bool may_simulate);
 
 #endif
