@@ -161,14 +161,18 @@ static void reply_pair(struct generic *g, struct lane open, struct generic_messa
     reply->pair = best;
 }
 
-/* If replies are calls of their own, the answer to a call only says that it arrived. */
+/* If replies are calls of their own, the answer to a call only says that it arrived. If replies have terms, a
+ * "success" without one answers something else, such as a forwarded write. */
 static void receipts_drop(struct generic *g)
 {
-    bool are_calls = false;
-    EACH_MESSAGE (m, g)
-        are_calls |= m->type == RAFT_REQUEST_VOTE_RESULT && m->call && !m->is_answer;
+    bool are_calls = false, have_terms = false;
     EACH_MESSAGE (m, g) {
-        if (are_calls && m->is_answer && !m->term)
+        are_calls |= m->type == RAFT_REQUEST_VOTE_RESULT && m->call && !m->is_answer;
+        have_terms |= m->type == RAFT_OTHER && m->is_reply && m->term;
+        have_terms |= m->type == RAFT_APPEND_ENTRIES_RESULT;
+    }
+    EACH_MESSAGE (m, g) {
+        if (!m->term && (m->is_answer ? are_calls : have_terms && m->type == RAFT_OTHER))
             m->type = RAFT_NONE;
     }
 }

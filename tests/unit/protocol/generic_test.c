@@ -98,6 +98,8 @@ static void replies_skip_unanswered_requests(void **state)
     assert_int_equal(g.message[4].pair->entries, 2);
     assert_int_equal(BURST(ELECTION, one, two, "21{'term':1,'success':true,'matchIndex':1}"), 0);
     assert_int_equal(g.message[4].pair->entries, 1);
+    assert_int_equal(TALK(ELECTION, one, "21{'success':true}", "21{'term':1,'success':false}"), 0);
+    assert_false(g.message[2].pair->is_success);
     assert_int_equal(BURST(ELECTION, one, two, "21" YES), DOUBT_REPLIES);
     assert_int_equal(TALK(ELECTION, one, "21{'term':1,'fine':true}"), DOUBT_REPLIES);
 }
