@@ -418,7 +418,7 @@ static void client_asked(struct blame *b, struct step *s, const struct raft_vari
     struct blame_request *r = request_find(b, v);
     if (!r || (r->same && fits == 1))
         return;
-    *r = (struct blame_request){.variant = v, .same = fits == 2, .is_call = fact_is_probed(s->fact)};
+    *r = (struct blame_request){.variant = v, .same = fits == 2, .is_call = !m->length};
     r->received = step_witness(s, RAFT_HOW_STATED, true);
     r->time = s->fact->time;
     memcpy(r->id, m->client.request, sizeof r->id);

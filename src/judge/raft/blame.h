@@ -43,7 +43,7 @@ struct blame_request {
     struct raft_witness received, answered; /* how is RAFT_HOW_NONE: not seen */
     uint64_t time, answered_time;
     bool same;      /* its command is that of the entry; false: no more is known than that it came last */
-    bool is_call;   /* of a library, by the program around it: its own answer to its client is not seen */
+    bool is_call;   /* inside the process, whose own answer to its client is not seen */
     bool confirmed; /* the answer names the index */
 };
 

@@ -202,7 +202,7 @@ static void print_request(const struct blame_report *r, const struct raft_varian
         verdict_event(&r->names, &q->answered, event, sizeof event);
         fprintf(out, "; answered %s, %s\n", event, text_duration(q->answered_time - r->begin, when, sizeof when));
     } else {
-        fputs(q->is_call ? "; the library reported no success to its caller\n" : "; no answer with success was seen\n", out);
+        fputs(q->is_call ? "; Raft reported no success to the calling code\n" : "; no answer with success was seen\n", out);
     }
 }
 
