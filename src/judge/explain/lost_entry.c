@@ -168,8 +168,7 @@ static void fact_see(void *context, const struct raft_observation *seen)
     if (!(held && is_entry(x, held)) && !carries_entry(x, seen->fact->message))
         return;
 
-    /* The first node may have had the entry in memory long before it showed it. */
-    x->seat[seen->node].was_reached |= !x->is_answered || !x->voters;
+    x->seat[seen->node].was_reached |= !x->is_answered;
     if (!x->voters) {
         const struct raft_members *members = members_at(&seen->model->node[seen->node].book, x->entry.index);
         x->voters = members ? members_voters(members->text) : (unsigned)seen->model->cluster[x->cluster].peers;
@@ -245,6 +244,9 @@ static bool is_lost_in_restarts(const struct lost_entry *x, const struct verdict
 
 static enum lost_kind entry_judge(struct lost_entry *x, const struct verdict *v)
 {
+    /* The leader may have had the entry in memory long before it showed it. */
+    x->first = blame_origin(&x->blame, x->first->variant, x->cluster).event ?: x->first;
+    x->seat[x->first->at.node].was_reached = true;
     unsigned reached = 0;
     for (size_t i = 0; i < x->seats; i++)
         reached += x->seat[i].was_reached;

@@ -20,6 +20,10 @@ static void receipt_note(struct receipt *r, struct copies_event at, const char *
 static void answer_see(struct tracker *t, struct copies_answer *a, const uint8_t *data, size_t length)
 {
     a->sent = t->now;
+    if (a == t->overtaken) {
+        t->on_connection.answer.sent = t->now;
+        t->overtaken = NULL;
+    }
     if (!data || length < strlen("HTTP/1.1 200") || memcmp(data, "HTTP/1.", strlen("HTTP/1.")) != 0)
         return;
     memcpy(a->status, data + strlen("HTTP/1.1 "), sizeof a->status - 1);
@@ -63,8 +67,10 @@ void receipts_see(void *context, struct flow_end *end, enum flow_way way, const 
     if (!peer || store_process_is_helper(peer))
         return;
     receipt_note(t->now.process->number == t->query->client ? &t->of_client : &t->of_helper, t->now, peer->node, a);
-    if (a->asked.process)
-        receipt_note(&t->on_connection, t->now, peer->node, a);
+    if (!a->asked.process)
+        return;
+    receipt_note(&t->on_connection, t->now, peer->node, a);
+    t->overtaken = other->offset[FLOW_SENT] < end->offset[FLOW_RECEIVED] + length ? a : NULL;
 }
 
 void receipts_finish(struct tracker *t)

@@ -80,7 +80,8 @@ struct tracker {
     bool has_similar, has_unrecorded, has_unknown_fault;
 
     struct receipt of_client, of_helper, on_connection;
-    struct map answers; /* struct copies_answer, by the id of a client's connection */
+    const struct copies_answer *overtaken; /* The walk has shown the receive of `on_connection` before its sending. */
+    struct map answers;                    /* struct copies_answer, by the id of a client's connection */
 };
 
 /* places.c: the content of files. The functions with a `context` are those of a rebuild_observer. */
