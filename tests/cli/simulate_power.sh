@@ -60,4 +60,15 @@ expect 0 "$drd" simulate --no-rows --seed 1 --plan power.plan -o power.drd -- \
 LC_ALL=C sort -u out | diff wanted - || wrong "other contents were left"
 expect 0 "$drd" replay power.drd
 
+# A large mapped file has holes, so that mapping it does not read all of it.
+echo 'simulator 1' >plain.plan
+expect 0 "$drd" simulate --no-rows --seed 1 --plan plain.plan -o sparse.drd -- python3 -c '
+import mmap, os
+fd = os.open("sparse", os.O_CREAT | os.O_RDWR)
+os.ftruncate(fd, 1 << 31)
+os.pwrite(fd, b"x", 1 << 30)
+assert mmap.mmap(fd, 0)[1 << 30] == ord("x")
+assert os.lseek(fd, 0, os.SEEK_DATA) == 1 << 30'
+expect 0 "$drd" replay sparse.drd
+
 leave

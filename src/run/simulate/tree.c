@@ -6,9 +6,24 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "trace/numbers.h"
+
+/* Badger maps an empty file of 2 GB, and the shim reads all that is no hole. Every page of zeros counts as a hole,
+ * because the real holes depend on the kernel. Returns the size if no data follows. */
+static uint64_t data_seek(const struct inode *i, uint64_t from)
+{
+    if (!i->shared)
+        return from;
+    for (struct page_walk w = {.rest = {from, i->size}}; content_next_page(i, &w);) {
+        const uint64_t at = w.number * FILE_PAGE;
+        if (i->data[at] || memcmp(i->data + at, i->data + at + 1, MIN(FILE_PAGE, i->size - at) - 1) != 0)
+            return MAX(at, from);
+    }
+    return i->size;
+}
 
 static long tree_seek(const struct machine *m, struct task *t)
 {
@@ -21,7 +36,12 @@ static long tree_seek(const struct machine *m, struct task *t)
     if (m->version >= SIMULATOR_LINUX && t->arg[2] > SEEK_END) {
         if ((uint64_t)t->arg[1] >= f->inode->size)
             return -ENXIO;
-        f->place = t->arg[2] == SEEK_DATA ? (uint64_t)t->arg[1] : f->inode->size;
+        const bool seeks_data = t->arg[2] == SEEK_DATA;
+        const uint64_t place = seeks_data ? data_seek(f->inode, (uint64_t)t->arg[1]) : f->inode->size;
+        if (seeks_data && place == f->inode->size)
+            return -ENXIO;
+        f->state = NULL;
+        return t->arg[2] > SEEK_HOLE ? -EINVAL : (long)(f->place = place);
     }
     f->state = NULL; /* tree_list */
     if (t->arg[2] == SEEK_DATA)
