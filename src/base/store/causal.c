@@ -34,7 +34,8 @@ struct way {
     unsigned senders; /* those of them that send this way */
     bool unseen;      /* bytes arrived that nobody sent: the sender is not recorded */
     bool is_left;     /* in causal.left */
-    unsigned unclear; /* sends whose result is not known yet: anything may arrive */
+    unsigned unclear; /* sends whose result is not known yet: their bytes may arrive */
+    uint64_t offered; /* by such a send, if it is the only one and its size is known; else 0 */
     enum way_kind kind;
     struct writes writes;
     bool is_only_counted; /* `writes` is not kept: this is TCP, or some content was not seen */
@@ -144,8 +145,11 @@ static void end_close_out(struct causal *c, struct end *end)
     if (!end->out)
         return;
 
-    if (end->unclear)
+    if (end->unclear) {
         end->out->unclear--;
+        end->out->sent += end->out->offered;
+        end->out->offered = 0;
+    }
     if (end->unclear && end->out->is_link) /* The sender was killed in a send: nobody must wait for those bytes. */
         end->out->sent = INT64_MAX;
     end->out->senders--;
@@ -419,11 +423,11 @@ enum causal_answer causal_ask(const struct causal *c, const struct trace_event *
     if (source < 0)
         return CAUSAL_READY;
     const struct end *end = end_find(c, event, source);
-    if (!end || !end->in || end->in->unclear || end->in->unseen)
+    if (!end || !end->in || (end->in->unclear && !end->in->offered) || end->in->unseen)
         return CAUSAL_READY;
     if (end->in->kind != WAY_TCP)
         return ask_by_content(c, end, event);
-    if (end->in->received + moved <= end->in->sent)
+    if (end->in->received + moved <= end->in->sent + end->in->offered)
         return CAUSAL_READY;
     const bool has_sender_left = end->in->is_link && !end->in->senders;
     if (end->in->received + moved <= end->in->expected && !has_sender_left)
@@ -460,6 +464,8 @@ static void apply_send(struct causal *c, const struct trace_event *event, int64_
     end->listener = 0;
     write_keep(end, event);
     end->out->sent += bytes_moved(event);
+    const bool is_sized = end->out->kind == WAY_TCP && (event->call == SYS_write || event->call == SYS_sendto);
+    end->out->offered = is_sized && !event->complete && !end->out->unclear ? event->input[1].length : 0;
     if (end->unclear == !event->complete)
         return;
     end->unclear = !event->complete;
@@ -498,7 +504,7 @@ static void apply_receive(struct causal *c, const struct trace_event *event, int
         return;
     write_take(end, data);
     in->received += bytes_moved(event);
-    if (in->sent >= in->received || (in->kind != WAY_TCP && in->unclear))
+    if (in->sent + in->offered >= in->received || (in->kind != WAY_TCP && in->unclear))
         return;
     in->sent = in->received; /* sent by somebody unseen; what comes next is counted from here */
     if (in->kind != WAY_UDP)

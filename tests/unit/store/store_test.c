@@ -1,6 +1,9 @@
+#include "store/causal.h"
+#include "store/connection.h"
 #include "store/store.h"
 
 #include <fcntl.h>
+#include <netinet/in.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -359,6 +362,38 @@ static void a_receive_comes_after_its_send(void **unused)
     assert_string_equal(order, "wr?");
     timeline_close(t);
     store_close(s);
+}
+
+static void connection_apply(struct causal *c, uint32_t process, int role)
+{
+    const struct sockaddr_in address[] = {{.sin_family = AF_INET, .sin_port = 1}, {.sin_family = AF_INET, .sin_port = 2}};
+    struct trace_event e = {.process = process, .code = TRACE_CONNECTION, .call = -1};
+    e.field[CONNECTION_FD] = 3;
+    e.field[CONNECTION_ROLE] = role;
+    e.field_bytes[CONNECTION_LOCAL] = (struct trace_bytes){(const uint8_t *)&address[process - 1], sizeof *address};
+    e.field_bytes[CONNECTION_PEER] = (struct trace_bytes){(const uint8_t *)&address[2 - process], sizeof *address};
+    causal_apply(c, &e);
+}
+
+/* Otherwise a leader would read a reply before the follower has appended the entry. */
+static void a_pending_send_explains_only_its_own_bytes(void **unused)
+{
+    (void)unused;
+    struct causal *c = causal_create();
+    connection_apply(c, 1, CONNECTION_CONNECTED);
+    connection_apply(c, 2, CONNECTION_ACCEPTED);
+    struct trace_event begun = {.process = 1, .code = TRACE_ENTER, .call = SYS_write, .argument = {3}};
+    struct trace_event sent = {.process = 1, .code = SYS_write, .call = SYS_write, .argument = {3}, .complete = true, .result = 4};
+    struct trace_event got = {.process = 2, .code = SYS_read, .call = SYS_read, .argument = {3}, .complete = true, .result = 4};
+    begun.input[1] = (struct trace_bytes){(const uint8_t *)"ping", 4};
+
+    causal_apply(c, &begun);
+    assert_int_equal(causal_ask(c, &got), CAUSAL_READY);
+    causal_apply(c, &got);
+    assert_int_equal(causal_ask(c, &got), CAUSAL_EXPECTED);
+    causal_apply(c, &sent);
+    assert_int_equal(causal_ask(c, &got), CAUSAL_EXPECTED);
+    causal_destroy(c);
 }
 
 /* All that the reader did has the time of its last stamp, which is older than the process that it reads from. */
@@ -820,6 +855,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(seeking_and_reading_agree, setup, teardown),
         cmocka_unit_test_setup_teardown(the_timeline_holds_everything_in_order, setup, teardown),
         cmocka_unit_test_setup_teardown(a_receive_comes_after_its_send, setup, teardown),
+        cmocka_unit_test_setup_teardown(a_pending_send_explains_only_its_own_bytes, setup, teardown),
         cmocka_unit_test_setup_teardown(a_sender_that_has_not_begun_is_waited_for, setup, teardown),
         cmocka_unit_test_setup_teardown(who_waits_for_one_that_waits_comes_after_it, setup, teardown),
         cmocka_unit_test_setup_teardown(a_number_that_is_used_again_is_another_descriptor, setup, teardown),
