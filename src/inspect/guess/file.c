@@ -79,6 +79,18 @@ static void end_write(const struct guess *g, FILE *out)
         fprintf(out, "    %-10s if %s == %s\n", word, l->role->path, l->dead);
 }
 
+/* The caller of a method may change a log to which the node only points, and then reply. The next sample shows that
+ * change too late, unless the nodes share a process and are sampled together. */
+static void dialect_write(const struct guess *g, FILE *out)
+{
+    const struct layout_field *log = layout_find(&g->layout, MEANS_LOG);
+    const bool is_unguarded = g->sampling.after_methods && !g->sampling.lock && !g->rust.is_rust;
+    const bool is_late = is_unguarded && log && log->is_indirect && !g->learned.shares_process;
+    if (g->calls.has_messages || is_late)
+        fprintf(out, "dialect serial_votes, acknowledges_commit, commits_to_log_end%s%s\n",
+                g->calls.has_messages ? ", unchecked_messages" : "", is_late ? ", shows_late" : "");
+}
+
 char *guess_file_write(const struct guess *g)
 {
     const struct learned *l = &g->learned;
@@ -91,8 +103,7 @@ char *guess_file_write(const struct guess *g)
             "guessed\npackage %s\n",
             g->package);
     guess_notes_write(g, out);
-    if (g->calls.has_messages)
-        fputs("dialect serial_votes, acknowledges_commit, commits_to_log_end, unchecked_messages\n", out);
+    dialect_write(g, out);
     fprintf(out, "\nnode n *%s\n", g->type);
     guess_field_write("id", l->id, out);
     guess_field_write("group", l->group, out);

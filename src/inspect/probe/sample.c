@@ -9,6 +9,7 @@
 #include "probe/rust_value.h"
 #include "probe/statements.h"
 #include "protocol/adapter.h"
+#include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -281,6 +282,16 @@ static bool is_misnumbered(const struct action *a, const struct raw_list *list, 
     return keeps_last || (stays_leader && !is_prefix && list->first + list->count < l->raw_first + had);
 }
 
+/* Nodes in other processes are still checked, and their commits must not be compared with this node's last log. */
+static void log_abandon(struct action *a, const struct sample *now)
+{
+    for (size_t i = now->first_fact; i < a->nodes->facts; i++)
+        a->nodes->fact[i].length = 0;
+    const unsigned dialect = a->file->dialect | PROBED_DIALECT_STATED | 1u << PROBED_FLAG_shows_late;
+    action_fact(a, (struct raft_fact){.kind = RAFT_FACT_NODE, .index = dialect});
+    action_abandon(a, a->nodes->facts, MISNUMBERED);
+}
+
 /* A guess may have found no field for the snapshot. The entries before the list are in one all the same, and it may
  * have replaced entries that the node had not committed. */
 static void unseen_snapshot_report(struct action *a, const struct sample *now, uint64_t index)
@@ -295,7 +306,7 @@ static void unseen_snapshot_report(struct action *a, const struct sample *now, u
     if (term)
         action_snapshot(a, index, term);
     else if (may_have_replaced && l->role != LEADER)
-        action_abandon(a, now->first_fact, MISNUMBERED);
+        log_abandon(a, now);
 }
 
 /* Most samples of a long log find nothing new. An entry that is overwritten in the middle shows at the next change. */
@@ -358,7 +369,7 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     if (!raw || !list_bytes_read(r, list, element, skipped, count, raw))
         return reader_fails(r, PROBLEM_UNREADABLE, NULL);
     if (!skipped && is_misnumbered(a, &(struct raw_list){raw, first, count}, now->commit)) {
-        action_abandon(a, now->first_fact, MISNUMBERED);
+        log_abandon(a, now);
         return true;
     }
 
@@ -424,6 +435,15 @@ static bool followers_sample(struct action *a)
     return true;
 }
 
+/* With `shows_late`, a follower may have its new commit index before its conflicting entries are replaced. */
+static bool is_commit_early(const struct action *a, const struct sample *now)
+{
+    const struct life *l = a->life;
+    if (!(a->file->dialect >> PROBED_FLAG_shows_late & 1) || l->role == LEADER || !now->has_list)
+        return false;
+    return !holds_index(l, now->commit) || l->log[life_log_place(l, now->commit)].term != now->term;
+}
+
 /* In the order in which the changes can have happened. */
 static bool changes_report(struct action *a, struct sample *now)
 {
@@ -458,6 +478,8 @@ static bool changes_report(struct action *a, struct sample *now)
     const bool has_last = block_find(&a->file->node, WORD_last) && a->hit->reader->read;
     if (has_last && (!log_end_report(a, now->last, now->last_term) || now->commit > now->last))
         now->commit = l->commit; /* It would commit entries that the log may no longer have. */
+    if (now->commit > l->commit && is_commit_early(a, now))
+        now->commit = l->commit;
     const bool has_new_commit = now->commit != l->commit && now->commit <= INT64_MAX;
     if (!members_sample(a, now, has_new_term || has_new_commit))
         return false;

@@ -590,8 +590,10 @@ static void fact_snapshot(struct step *s)
 static void fact_node(struct step *s)
 {
     peer_self(s, s->fact->peer);
+    const bool shows_late = s->cluster->stated_dialect.shows_late; /* One such node is enough. */
     if (s->fact->index & PROBED_DIALECT_STATED)
         s->cluster->stated_dialect = raft_dialect_stated((unsigned)s->fact->index);
+    s->cluster->stated_dialect.shows_late |= shows_late;
     if (s->fact->text && !*s->cluster->id)
         snprintf(s->cluster->id, sizeof s->cluster->id, "%s", s->fact->text);
 }

@@ -129,7 +129,7 @@ void stated_leader(struct step *s, uint64_t index)
     if (!slot || s->fact->is_unordered || s->fact->written || s->fact->durable)
         return;
     early_commits_repair(s, slot->variant);
-    if (is_protected(s, index))
+    if (s->cluster->stated_dialect.shows_late || is_protected(s, index))
         return;
     struct holders h = {.step = s, .index = index, .entry = slot->variant};
     bool majority = majority_holds(&h);
