@@ -59,7 +59,8 @@ has 'answers alike whether or not it wrote'
 # A search says what it did, and what it did not.
 nodes good
 printf 'until 4s\nevery 500ms\nvary 0\ncrash 0\nkill 100 100ms\n' >model
-expect 0 "$drd" explore Procfile --put "$put" --get "$get" --model model --runs 2 --jobs 1
+expect 0 "$drd" explore Procfile --put "$put" --get "$get" --model model --runs 2 --shard 1/1 -o shards
+expect 0 "$drd" explore --merge shards
 has 'The runs had [1-9][0-9]* acknowledged writes read back, 2 comparisons.* kills'
 has '^Never seen.*power failures, new elections, snapshots, restores'
 

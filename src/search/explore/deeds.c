@@ -89,6 +89,11 @@ void deeds_see_run(struct deeds *d, struct store *run, const struct actions *all
     }
 }
 
+bool deeds_exist(const struct deeds *d)
+{
+    return memcmp(d->count, (uint64_t[DEEDS]){0}, sizeof d->count) != 0;
+}
+
 void deeds_add(struct deeds *to, const struct deeds *more)
 {
     for (int i = 0; i < DEEDS; i++)

@@ -43,6 +43,7 @@ struct raft_fact;
 
 void deeds_see(struct deed_counter *c, const struct raft_fact *fact);
 void deeds_see_run(struct deeds *d, struct store *run, const struct actions *all);
+bool deeds_exist(const struct deeds *d);
 void deeds_add(struct deeds *to, const struct deeds *more);
 void deeds_json(const struct deeds *d, struct json_writer *j);
 void deeds_load(struct deeds *d, const struct json_t *parent);

@@ -331,7 +331,8 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     c->elapsed = o->elapsed;
     c->shape = o->shape;
     c->reached = o->reached;
-    c->deeds = o->deeds;
+    if (s->options.is_service)
+        c->deeds = o->deeds;
     c->project_lines = o->project_lines;
     if (c->kind == TRIAGE_BROKEN)
         text_copy(o->done ? r->note : o->why, c->note, sizeof c->note);

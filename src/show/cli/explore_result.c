@@ -181,7 +181,7 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
     if (s->has_workload && s->done > s->resumed && s->processor > 0)
         printf(", %.1f processor-seconds per run", s->processor / (double)(s->done - s->resumed));
     printf(s->resumed ? ", %" PRIu64 " runs from the earlier search\n" : "\n", s->resumed);
-    if (!found && s->options.is_service)
+    if (!found && deeds_exist(&s->deeds))
         deeds_print(&s->deeds, verdict_width(), stdout);
     if (search_checked_nothing(s))
         puts(SEARCH_NOTHING_CHECKED ".");
@@ -297,7 +297,7 @@ void explore_result_json(const struct search *s, const struct merged *m, int cod
     jw_end(&j);
     jw_put_bool(&j, "no_project_lines", s->project_lines == PROJECT_LINES_NONE);
     jw_put_bool(&j, "no_faults", search_struck_nothing(s));
-    if (s->options.is_service)
+    if (deeds_exist(&s->deeds))
         deeds_json(&s->deeds, &j);
     json_actions(&j, &s->actions);
     json_unjudged(&j, &s->unjudged);

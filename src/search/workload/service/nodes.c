@@ -107,7 +107,8 @@ bool nodes_tend(struct service *s)
         if (has_failed && n->starts == STARTS_MOST) {
             char how[2 * TEXT_MAX];
             text_end(n->status, how, sizeof how);
-            workload_unchecked("%s %s each time that it starts", n->line->name, how);
+            workload_log("%s %s.", n->line->name, how);
+workload_unchecked("a node failed in all its %d starts, so check its line", STARTS_MOST);
         }
         if (has_failed)
             node_start(n);
