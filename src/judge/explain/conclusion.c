@@ -350,8 +350,8 @@ static bool moment_extend(const struct conclusion *c, const struct conclusion_ru
  * nothing else. */
 static bool is_settled(const struct conclusion *c, unsigned wanted)
 {
-    return (c->verdict.promise || c->verdict.exhaustion) && (wanted & CONCLUSION_QUIET) &&
-           !(wanted & CONCLUSION_ACCOUNT);
+    const bool is_named = c->verdict.promise && !c->verdict.is_service; /* see promise_rename */
+    return (is_named || c->verdict.exhaustion) && (wanted & CONCLUSION_QUIET) && !(wanted & CONCLUSION_ACCOUNT);
 }
 
 /* The file is not held during a replay, which stores its results in it. */
@@ -446,6 +446,8 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
     bool good = read_probed(c, run, wanted, shortcut, e);
     if (good && c->verdict.promise)
         c->verdict.promise->entry = lost_entry_read(c, run);
+    if (good && c->verdict.promise && c->verdict.is_service)
+        promise_rename(c);
     if (good && is_settled(c, wanted)) {
         failed_tests_conclude(c, run);
         return true;

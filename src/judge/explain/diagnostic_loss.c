@@ -57,7 +57,11 @@ static void fault_add(struct story *s, const struct incident *i)
     char text[INCIDENT_WORDS];
     if (!i)
         return;
-    incident_words(i, text, sizeof text);
+    if (i->kind == INCIDENT_FAULT && i->fault == FAULT_KILL &&
+        !strchr(i->text, ' ')) /* without the name of a command */
+        snprintf(text, sizeof text, "%.64s is killed", i->text);
+    else
+        incident_words(i, text, sizeof text);
     row_add(s, i->at.time, NEED_IMPORTANT, "", "%s", text);
 }
 

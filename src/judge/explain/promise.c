@@ -85,9 +85,33 @@ void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *ou
     fingerprint_make(text, PROMISE_CLASS, out);
 }
 
+void promise_rename(struct conclusion *c)
+{
+    static const struct loss_origin origins[LOST_UNSERVED + 1] = {
+        [LOST_UNAPPENDED] = {"promise; early answer", "an answer before the commit"},
+        [LOST_UNCOMMITTED] = {"promise; early answer", "an answer before the commit"},
+        [LOST_IN_RESTARTS] = {"promise; restarts", "a write lost in restarts"},
+        [LOST_BY_RESTORE] = {"promise; restore", "a write lost after a restore"},
+    };
+    struct verdict *v = &c->verdict;
+    struct promise *p = v->promise;
+    const struct loss_origin *origin = &origins[p->entry ? p->entry->kind : LOST_UNEXPLAINED];
+    *c->aliases = '\0'; /* The name of the bare promise would join different bugs. */
+    if (v->finding && !v->is_after_failure && (!origin->id || lost_entry_follows_violation(p->entry, v))) {
+        fingerprint_raft(v, &v->fingerprint);
+        p->origin = "a violation of Raft";
+    } else if (origin->id) {
+        fingerprint_make(origin->id, PROMISE_CLASS, &v->fingerprint);
+        p->origin = origin->words;
+    }
+}
+
 void promise_title(const struct promise *p, char *out, size_t size)
 {
-    snprintf(out, size, "broken promise: %s%s", p->line->name, loss_origin(p).words);
+    if (p->origin)
+        snprintf(out, size, "broken promise: %s", p->origin);
+    else
+        snprintf(out, size, "broken promise: %s%s", p->line->name, loss_origin(p).words);
 }
 
 void promise_cause(const struct promise *p, char *out, size_t size)

@@ -26,14 +26,15 @@ struct promise_lead {
 };
 
 struct promise {
-    const struct workload_line *line;        /* of the conclusion's failure */
-    const char *headline;                    /* likewise */
-    char event[96];                          /* that reported it */
-    uint64_t time;                           /* ns from the run's start to that event */
-    bool is_documented;                      /* The run fits the loss that line->setting documents. */
-    struct loss *loss;                       /* owned; NULL: the line names no data */
-    struct lost_entry *entry;                /* owned; NULL: Raft shows nothing of that data */
-    bool is_about_progress;                  /* A stall or an exit can break it. */
+    const struct workload_line *line; /* of the conclusion's failure */
+    const char *headline;             /* likewise */
+    char event[96];                   /* that reported it */
+    uint64_t time;                    /* ns from the run's start to that event */
+    bool is_documented;               /* The run fits the loss that line->setting documents. */
+    struct loss *loss;                /* owned; NULL: the line names no data */
+    struct lost_entry *entry;         /* owned; NULL: Raft shows nothing of that data */
+    const char *origin;     /* a constant: the kind of loss after which promise_rename has named it; or NULL */
+    bool is_about_progress; /* A stall or an exit can break it. */
     struct promise_lead lead[PROMISE_LEADS]; /* from promise_explain, the most telling first */
     size_t leads;
     bool is_reduced;        /* likewise: drd shrink could remove no more faults */
@@ -46,6 +47,8 @@ struct promise *promise_read(const struct conclusion *c, const struct conclusion
 void promise_free(struct promise *p); /* accepts NULL */
 
 void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *out);
+/* A service has few promises and many ways to break them, so its cause names its failure. Needs the entry. */
+void promise_rename(struct conclusion *c);
 /* The same words for all runs with that fingerprint. */
 void promise_title(const struct promise *p, char *out, size_t size);
 /* What the files show of the cause; may be "". */

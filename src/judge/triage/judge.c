@@ -252,6 +252,7 @@ static void tell_promise(struct judged *j)
     struct triage_result *out = j->out;
     const struct promise *p = j->conclusion->verdict.promise;
     out->is_promise = true;
+    out->is_named_by_cause = j->conclusion->verdict.is_service;
     out->is_loss = *j->conclusion->failure.workload.broken->line.data;
     out->is_documented = p->is_documented;
     promise_title(p, out->title, sizeof out->title);

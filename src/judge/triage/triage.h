@@ -72,6 +72,7 @@ struct triage_result {
     bool is_deadlock;                     /* a deadlock names the failure */
     bool is_promise;                      /* a workload reported a broken promise; the kind is TRIAGE_CHECK */
     bool is_loss;                      /* That promise names a lost value. */
+    bool is_named_by_cause;               /* of that promise, which may need probes */
     bool is_documented;                   /* a setting of the server documents that loss */
     bool is_unchecked;                    /* its workload checked nothing; the kind is TRIAGE_BROKEN */
     bool is_data_race;                    /* the race detector reported the failure */

@@ -124,7 +124,7 @@ static bool needs_no_replay(void *context, const char *fingerprint, bool is_over
 void shrink_workload_prepare(struct shrinker *s)
 {
     const struct triage_result *wanted = &s->from->result;
-    if (wanted->is_promise)
+    if (wanted->is_promise && !wanted->is_named_by_cause)
         s->setting.checks = CONCLUSION_UNPROBED;
     else if (!wanted->needs_probes)
         s->setting.checks = CONCLUSION_PROBED_IF_FAILED;
