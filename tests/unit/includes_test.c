@@ -90,7 +90,7 @@ static const struct arrow {
     {"workload", "simulate record"},
     {"workload/etcd", "workload protocol"},
     {"workload/nats", "workload"},
-    {"workload/service", "workload record"},
+    {"workload/service", "workload record store trace"},
     {"jvm", "trace"},
     {"jvm/agent", "jvm trace"},
     {"cli", "*"},

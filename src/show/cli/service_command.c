@@ -100,7 +100,8 @@ static bool lines_check(const struct node_list *lines, struct drd_error *e)
     return true;
 }
 
-/* The user's own options come last, and so they win. They may need two compilers. No thread is delayed, so the agent for lines is left out. */
+/* The user's own options come last, and so they win. They may need two compilers. No thread is delayed, so the agent
+ * for lines is left out. */
 static void jvm_flags_export(void)
 {
     struct words flags = {0};
@@ -126,7 +127,7 @@ static bool environment_export(bool is_simulated, struct drd_error *e)
     if (is_good && is_simulated) {
         is_good = lines_check(&p.lines, e) || error_wrap(e, "%s", chosen.procfile);
         setenv("PYTHONDONTWRITEBYTECODE", "1", 0); /* One node's power failure would tear the files of all. */
-        setenv("GOMAXPROCS", "4", 0); /* A goroutine that polls would hold the only processor. */
+        setenv("GOMAXPROCS", "4", 0);              /* A goroutine that polls would hold the only processor. */
         jvm_flags_export();
     }
     setenv("PYTHONUNBUFFERED", "1", 0); /* A killed node would never print its last lines. */

@@ -160,7 +160,8 @@ static void command_check(struct service *s, struct node *n, size_t first)
         const struct write *w = s->write[i];
         if (!w->replaces && write_is_acknowledged(w) && !is_readable(s, w))
             workload_unchecked("the command of --put answers alike whether or not it wrote; let its output or exit "
-                               "status tell: %s", put_words(w, (char[WORDS_SIZE]){0}));
+                               "status tell: %s",
+                               put_words(w, (char[WORDS_SIZE]){0}));
     }
 }
 

@@ -108,7 +108,7 @@ bool nodes_tend(struct service *s)
             char how[2 * TEXT_MAX];
             text_end(n->status, how, sizeof how);
             workload_log("%s %s.", n->line->name, how);
-workload_unchecked("a node failed in all its %d starts, so check its line", STARTS_MOST);
+            workload_unchecked("a node failed in all its %d starts, so check its line", STARTS_MOST);
         }
         if (has_failed)
             node_start(n);
