@@ -277,7 +277,7 @@ static void apply_connection(struct causal *c, const struct trace_event *event)
         datagram_aim(c, end, event->field_bytes[CONNECTION_PEER]);
     } else if (!connection_address(event->field_bytes[CONNECTION_LOCAL], address)) {
         apply_unix_connection(c, end, key, role);
-    } else if (role != CONNECTION_LISTENING) {
+    } else if (role != CONNECTION_LISTENING && end->file.connected_at == event->sequence) { /* not a repeated connect */
         const uint64_t out = key ^ (role != CONNECTION_CONNECTED);
         end_close(c, &end->file);
         end->out = way_use(c, out, WAY_TCP, true);

@@ -31,6 +31,7 @@ struct open_file {
     bool is_datagram;
     bool is_connected;
     uint64_t connected_at; /* the number of that event */
+    uint64_t dialed;       /* the connection_key of its connect(2); else 0 */
 };
 
 /* A reader that keeps its own data makes `struct open_file` the first member of a struct. The rest starts as zeros. */

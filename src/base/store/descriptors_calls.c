@@ -185,12 +185,18 @@ void descriptors_see_connection(struct descriptors *all, struct descriptor_table
         return;
 
     struct descriptor descriptor = descriptor_table_get(table, fd);
+    /* gevent and others call connect(2) again to learn that it has succeeded. That is no second connection. */
+    const uint64_t dialed = event->field[CONNECTION_ROLE] == CONNECTION_CONNECTED ? connection_key(event) : 0;
+    if (dialed && descriptor.file && descriptor.file->is_connected && descriptor.file->dialed == dialed)
+        return;
+
     const bool is_fresh = descriptor.file && descriptor.file->kind == OPEN_SOCKET && !descriptor.file->is_connected;
     if (!is_fresh) {
         descriptor.file = open_file_create(all, OPEN_SOCKET, event, NO_PATH);
         descriptor_table_put(all, table, fd, descriptor);
     }
     descriptor.file->is_connected = !descriptor.file->is_datagram;
+    descriptor.file->dialed = dialed;
     descriptor.file->connected_at = event->sequence;
 }
 

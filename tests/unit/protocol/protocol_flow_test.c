@@ -232,6 +232,18 @@ static void reconnect_with_the_same_ports(void **state)
     rows(r, MESSAGES, "1 1 3 2 2 3 data\n2 1 8 2 6 3 data\n");
 }
 
+static void connect_is_repeated(void **state)
+{
+    struct run *r = *state;
+    struct sockaddr_in client = ip(40000), server = ip(7000);
+    pair(r);
+    connection(r, 1, 5, 0, &client, &server, sizeof client);
+    send_bytes(r, 1, 5, "one", 3);
+    receive_bytes(r, 2, 6, "one");
+    finish(r);
+    rows(r, MESSAGES, "1 1 4 2 2 3 data\n");
+}
+
 /* The first connection was never accepted: the second one with the same ports is another. */
 static void never_accepted(void **state)
 {
@@ -645,7 +657,8 @@ static void links_are_bounded(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        IN_RUN(messages), IN_RUN(reconnect_with_the_same_ports), IN_RUN(never_accepted), IN_RUN(late_accept),
+        IN_RUN(messages), IN_RUN(reconnect_with_the_same_ports), IN_RUN(never_accepted),
+        IN_RUN(connect_is_repeated), IN_RUN(late_accept),
         IN_RUN(unix_sockets), IN_RUN(unix_clients_out_of_order), IN_RUN(only_one_end_recorded), IN_RUN(blocking_send), IN_RUN(fork_and_dup),
         IN_RUN(exec_and_vfork), IN_RUN(peek_and_sendfile), IN_RUN(durable_writes), IN_RUN(fsync_in_another_thread),
         IN_RUN(directory_of_vfork_child),
