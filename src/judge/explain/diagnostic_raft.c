@@ -138,11 +138,21 @@ static void callers_describe(struct diagnostic_place *p, const char *callers)
     p->only_names_callers = true;
 }
 
+/* A thread of net/rpc or net/http moves the bytes for the program. Its lines say nothing about the bug. */
+static bool has_only_runtime_frames(const struct verdict *v)
+{
+    for (size_t i = 0; i < v->frames; i++) {
+        if (program_owner(NULL, v->frame[i].file, v->frame[i].function) != CODE_RUNTIME)
+            return false;
+    }
+    return true;
+}
+
 /* A stack at a system call shows where the decision took effect, and not where it was made. */
 static void decision_describe(struct diagnostic *d, const struct verdict *v)
 {
     const size_t first = verdict_frame_first(v);
-    if (!v->frames)
+    if (!v->frames || (verdict_site_words(v) && has_only_runtime_frames(v)))
         return;
 
     char callers[DIAGNOSTIC_TEXT] = "";
