@@ -13,7 +13,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define VERSION "3." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
+#define VERSION "5." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
 #define SCHEMA_FACT "generic_schema"
 #define PREFERRED_FACT "generic_preferred" /* a digest of the probe file whose facts are not used */
 #define HINT_BYTES 2048                    /* of a direction: room for a greeting and the headers of HTTP */
@@ -324,6 +324,8 @@ char *generic_notes(struct store *s)
         {DOUBT_MEMBERS, "majorities: the first election does not show the members, so nodes may have joined later"},
         {DOUBT_HEARTBEATS,
          "some heartbeats were not checked: a follower accepted them, but was not seen to get their previous entry"},
+        {DOUBT_FROM_ZERO,
+         "index 0: the program counts its entries from 0, so each index here is 1 higher than its own"},
         {DOUBT_RESTART, "later messages: the nodes' process opened another port, as for a restart or the next test"},
     };
     unsigned doubts;

@@ -196,6 +196,17 @@ static bool field_add(struct generic *g, struct generic_message *m, const char *
     return false;
 }
 
+/* An answer may be a tuple without names. Its only boolean is the outcome; nothing tells which number is the term. */
+static void tuple_read(struct generic_message *m, const json_t *tuple)
+{
+    size_t booleans = 0;
+    for (size_t i = 0; i < json_array_size(tuple); i++) {
+        booleans += json_is_boolean(json_array_get(tuple, i));
+        m->value[MEANS_OUTCOME] |= json_is_true(json_array_get(tuple, i));
+    }
+    m->has |= booleans == 1 ? BIT(OUTCOME) : 0;
+}
+
 /* Looks through envelopes. The outermost field of a name counts. */
 static void fields_gather(struct generic *g, struct generic_message *m, const char *name, json_t *value, unsigned depth)
 {
@@ -225,6 +236,8 @@ struct generic_message *generic_add(struct generic *g, const struct tree_message
 {
     struct generic_message m = {.end = t->end, .call = t->call, .is_answer = t->is_answer};
     fields_gather(g, &m, t->label, t->tree, 0);
+    if (t->is_answer && !(m.has & VERDICTS))
+        tuple_read(&m, json_object_get(t->tree, "result") ?: t->tree);
     m.term = m.value[MEANS_TERM];
     if (m.has & (BIT(TERM) | VERDICTS))
         return memcpy(ARRAY_ADD(g->message, g->messages), &m, sizeof m);

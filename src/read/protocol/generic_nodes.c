@@ -36,7 +36,9 @@ static struct generic_node *node_of_process(struct generic *g, uint32_t number)
     char text[TEXT_MAX];
     const struct generic_process *p = generic_process(g, number);
     snprintf(text, sizeof text, "process%u", number);
-    return p->is_server ? node_named(g, p->name ?: p->address ?: text) : NULL;
+    /* A restarted node may speak before it listens, and be killed in between. */
+    const bool has_served = p->name && map_get(&g->nodes, map_text_key(p->name));
+    return p->is_server || has_served ? node_named(g, p->name ?: p->address ?: text) : NULL;
 }
 
 static struct generic_node *cluster_of(struct generic_node *n)

@@ -279,6 +279,7 @@ static void indexes_count(struct generic *g)
             scale_see(&last, m->index, end);
         }
     }
+    g->doubts |= is_from_zero ? DOUBT_FROM_ZERO : 0;
     EACH_MESSAGE (m, g) {
         if (m->type == RAFT_REQUEST_VOTE)
             m->index = m->log_term ? scale_apply(&last, m->index, is_from_zero || last.least < 0) : 0;
@@ -372,7 +373,7 @@ static void logs_check(struct generic *g)
     if (!l.placed.count && g->doubts & DOUBT_HEARTBEATS)
         g->doubts |= DOUBT_ENTRIES;
     if (g->doubts & DOUBTS_OF_LOGS)
-        g->doubts &= ~(unsigned)DOUBT_HEARTBEATS;
+        g->doubts &= ~(unsigned)(DOUBT_HEARTBEATS | DOUBT_FROM_ZERO);
     map_fini(&l.led);
     map_fini(&l.offered);
     map_fini(&l.contents);

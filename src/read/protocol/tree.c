@@ -12,6 +12,7 @@
 #define WORD_LEAST 4      /* Fewer letters may be the bytes of a length. */
 #define ENCODED_LEAST 8   /* bytes of a string that holds a tree */
 #define TEXT_CERTAIN 12   /* Noise has so many printable bytes in a row at one place of 100,000. */
+#define TUPLE_MOST 256    /* bytes */
 #define STEPS_PER_BYTE 64 /* Failed attempts overlap, so their work needs a bound. */
 
 struct finder {
@@ -31,7 +32,9 @@ static size_t json_read(const uint8_t *data, size_t length, json_t **tree)
         second++;
     const bool is_object = *data == '{' && second < length && data[second] == '"';
     const bool is_quoted = length > 3 && !memcmp(data, "\"{\\", 3);
-    if (!is_object && !is_quoted)
+    /* The items of other lists are found one by one, since they may be a batch of messages. */
+    const bool is_tuple = *data == '[' && length < TUPLE_MOST && !memchr(data, '{', length);
+    if (!is_object && !is_quoted && !is_tuple)
         return 0;
 
     json_error_t error;

@@ -68,6 +68,16 @@ static void fields_are_found_in_envelopes(void **state)
     }
 }
 
+static void a_tuple_has_one_outcome(void **state)
+{
+    forget(state);
+    struct tree_message t = {json_pack("[ibi]", 4, true, 2), .is_answer = true};
+    assert_true(generic_add(&g, &t)->value[MEANS_OUTCOME]);
+    json_array_append(t.tree, json_false());
+    assert_null(generic_add(&g, &t));
+    json_decref(t.tree);
+}
+
 static void other_messages_make_no_leader(void **state)
 {
     (void)state;
@@ -110,7 +120,7 @@ static void indexes_may_begin_at_zero(void **state)
     assert_int_equal(TALK(ELECTION, "12" APPEND(-1, -1, ENTRY(a) "," ENTRY(b)), "21" YES,
                           "12{'term':1,'prevLogIndex':1,'prevLogTerm':1,'leaderCommit':1}",
                           "21{'term':2,'logLength':2,'lastTerm':1}"),
-                     0);
+                     DOUBT_FROM_ZERO);
     assert_int_equal(g.message[4].index, 2);
     assert_int_equal(g.message[4].commit, 2);
     assert_int_equal(g.message[5].index, 2);
@@ -141,10 +151,10 @@ static void doubtful_nodes_are_not_judged(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fields_are_found_in_envelopes),  cmocka_unit_test(other_messages_make_no_leader),
-        cmocka_unit_test(a_pre_vote_needs_no_known_name), cmocka_unit_test(replies_skip_unanswered_requests),
-        cmocka_unit_test(indexes_may_begin_at_zero),      cmocka_unit_test(doubtful_logs_are_not_checked),
-        cmocka_unit_test(doubtful_nodes_are_not_judged),
+        cmocka_unit_test(fields_are_found_in_envelopes),    cmocka_unit_test(a_tuple_has_one_outcome),
+        cmocka_unit_test(other_messages_make_no_leader),    cmocka_unit_test(a_pre_vote_needs_no_known_name),
+        cmocka_unit_test(replies_skip_unanswered_requests), cmocka_unit_test(indexes_may_begin_at_zero),
+        cmocka_unit_test(doubtful_logs_are_not_checked),    cmocka_unit_test(doubtful_nodes_are_not_judged),
     };
     return cmocka_run_group_tests(tests, NULL, forget);
 }
