@@ -13,7 +13,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define VERSION "5." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
+#define VERSION "6." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
 #define SCHEMA_FACT "generic_schema"
 #define PREFERRED_FACT "generic_preferred" /* a digest of the probe file whose facts are not used */
 #define HINT_BYTES 2048                    /* of a direction: room for a greeting and the headers of HTTP */
@@ -321,7 +321,7 @@ char *generic_notes(struct store *s)
         {DOUBT_CONTRADICTION, "only elections were checked: a leader's messages contradict each other about its log"},
         {DOUBT_REPLIES,
          "only elections were checked: DRD could not pair the replies to AppendEntries with their requests"},
-        {DOUBT_MEMBERS, "majorities: the first election does not show the members, so nodes may have joined later"},
+        {DOUBT_MEMBERS, "majorities: the votes that DRD read do not show the members; nodes may have joined later"},
         {DOUBT_HEARTBEATS,
          "some heartbeats were not checked: a follower accepted them, but was not seen to get their previous entry"},
         {DOUBT_FROM_ZERO,

@@ -198,6 +198,39 @@ static void replies_pair(struct generic *g)
     map_free(&lanes);
 }
 
+static bool is_nameless_vote(const struct generic_message *m)
+{
+    return m->is_reply && m->pair && m->pair->type == RAFT_REQUEST_VOTE && verdict_of(m, RAFT_REQUEST_VOTE) < 0;
+}
+
+/* A boolean of an unknown name grants a vote if it is true in most replies to the candidates that won. */
+static void grants_learn(struct generic *g)
+{
+    struct map led = {0};
+    uint64_t flags = 0;
+    int64_t lead = 0;
+    bool is_refuted = false;
+    EACH_MESSAGE (m, g) {
+        if (m->type == RAFT_APPEND_ENTRIES)
+            map_put(&led, KEY((uintptr_t)m->sent.node, m->term), m);
+    }
+    EACH_MESSAGE (m, g) {
+        if (!is_nameless_vote(m))
+            continue;
+        flags = flags ?: m->flags;
+        is_refuted |= m->flags && (m->flags != flags || m->term > m->pair->term);
+        if (map_get(&led, KEY((uintptr_t)m->received.node, m->pair->term)))
+            lead += m->flags ? 1 : -1;
+    }
+    EACH_MESSAGE (m, g) {
+        if (lead > 0 && !is_refuted && is_nameless_vote(m)) {
+            m->has |= BIT(GRANTED);
+            m->value[MEANS_GRANTED] = m->is_success = m->flags != 0;
+        }
+    }
+    map_fini(&led);
+}
+
 /* A refusal without the request's term may come from a node that has disregarded the request (section 6). Many
  * programs fill in the term of a reply before they adopt the request's, which does no harm. */
 static void reply_finish(struct generic_message *m)
@@ -227,6 +260,10 @@ static void replies_check(struct generic *g)
         if (m->type != RAFT_OTHER && m->term > 0 && verdict_of(m, m->type - 1) > 0)
             g->doubts |= m->type == RAFT_REQUEST_VOTE_RESULT ? DOUBT_MEMBERS : DOUBT_REPLIES;
         m->type = m->term > 0 ? RAFT_OTHER : RAFT_NONE;
+    }
+    EACH_MESSAGE (m, g) {
+        if (!has_verdict[RAFT_REQUEST_VOTE] && m->type == RAFT_REQUEST_VOTE_RESULT)
+            m->type = RAFT_OTHER;
     }
     if (!has_verdict[RAFT_REQUEST_VOTE])
         g->doubts |= has_verdict[RAFT_APPEND_ENTRIES] ? DOUBT_MEMBERS : DOUBT_EMPTY;
@@ -372,6 +409,8 @@ static void logs_check(struct generic *g)
         g->doubts |= DOUBT_ENTRIES;
     if (!l.placed.count && g->doubts & DOUBT_HEARTBEATS)
         g->doubts |= DOUBT_ENTRIES;
+    if (g->doubts & DOUBT_ENTRIES) /* The contradiction is then DRD's own. */
+        g->doubts &= ~(unsigned)DOUBT_CONTRADICTION;
     if (g->doubts & DOUBTS_OF_LOGS)
         g->doubts &= ~(unsigned)(DOUBT_HEARTBEATS | DOUBT_FROM_ZERO);
     map_fini(&l.led);
@@ -398,6 +437,7 @@ void generic_interpret(struct generic *g)
     pre_votes_find(g);
     receipts_drop(g);
     replies_pair(g);
+    grants_learn(g);
     replies_check(g);
     indexes_count(g);
     logs_check(g);

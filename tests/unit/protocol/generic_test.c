@@ -98,6 +98,16 @@ static void a_pre_vote_needs_no_known_name(void **state)
     assert_false(g.message[3].is_pre_vote);
 }
 
+static void a_grant_needs_no_known_name(void **state)
+{
+    (void)state;
+    assert_int_equal(TALK("12" ASK, "21{'type':'VoteReply','term':1,'aye':true}", "12" APPEND(0, 0, ""), "21" YES), 0);
+    assert_true(g.message[1].is_success);
+    assert_int_equal(TALK("12" ASK, "21{'type':'VoteReply','term':1,'nay':false}", "12" APPEND(0, 0, ""), "21" YES),
+                     DOUBT_MEMBERS);
+    assert_int_equal(g.message[1].type, RAFT_OTHER);
+}
+
 static void replies_skip_unanswered_requests(void **state)
 {
     (void)state;
@@ -151,10 +161,11 @@ static void doubtful_nodes_are_not_judged(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fields_are_found_in_envelopes),    cmocka_unit_test(a_tuple_has_one_outcome),
-        cmocka_unit_test(other_messages_make_no_leader),    cmocka_unit_test(a_pre_vote_needs_no_known_name),
-        cmocka_unit_test(replies_skip_unanswered_requests), cmocka_unit_test(indexes_may_begin_at_zero),
-        cmocka_unit_test(doubtful_logs_are_not_checked),    cmocka_unit_test(doubtful_nodes_are_not_judged),
+        cmocka_unit_test(fields_are_found_in_envelopes), cmocka_unit_test(a_tuple_has_one_outcome),
+        cmocka_unit_test(other_messages_make_no_leader), cmocka_unit_test(a_pre_vote_needs_no_known_name),
+        cmocka_unit_test(a_grant_needs_no_known_name),   cmocka_unit_test(replies_skip_unanswered_requests),
+        cmocka_unit_test(indexes_may_begin_at_zero),     cmocka_unit_test(doubtful_logs_are_not_checked),
+        cmocka_unit_test(doubtful_nodes_are_not_judged),
     };
     return cmocka_run_group_tests(tests, NULL, forget);
 }
