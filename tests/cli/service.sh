@@ -41,9 +41,13 @@ nodes good
 printf 'simulator 1\nworkload\nat 1 kill a\nat 1.2 restart a\n' >early
 expect 0 "$drd" simulate --plan early --put "$put" --get "$get"
 
-printf 'a: mkdir once && ./store good\nb: ./store good\n' >Procfile
+printf 'a: mkdir once || kill -ABRT $$; exec ./store good\nb: ./store good\n' >Procfile
 expect 1 "$drd" simulate --plan plan --put "$put" --get "$get"
 has 'DRD broken recovers: no write succeeds'
+"$drd" explain >out || true
+has SIGABRT
+! grep 'answered restart' out || wrong "DRD's own request is shown"
+expect 0 "$drd" replay
 
 # Requests as commands, and a Procfile from Windows in another directory, with its .env.
 mkdir sub

@@ -8,6 +8,7 @@
 #include "explain/conclusion.h"
 #include "explain/incident_words.h"
 #include "explain/observed.h"
+#include "trace/spool.h"
 #include "util/text.h"
 
 #define ANSWER_WORDS 100
@@ -182,7 +183,7 @@ void account_ask(struct account *a, const struct conclusion *c, const struct obs
         bool is_one = x[i].is_answered || x[i].is_refused || x[i].sent_length;
         if (!is_one || time_of(&x[i]) + OLD_NS <= o->until)
             break;
-        if (!is_of_check(a, o, &x[i]))
+        if (text_ends(x[i].address, SPOOL_WORLD SPOOL_CONTROL) || !is_of_check(a, o, &x[i]))
             continue;
         tell(a, o, &x[i]);
         struct account_answer *answer = &a->answer[a->answers - 1];

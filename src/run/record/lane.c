@@ -435,6 +435,8 @@ bool lane_finish(struct lanes *l, uint32_t process, const char *reason, struct d
         lane->row.complete = true;
     if (killed && slot->killed & SPOOL_KILL_SENT && lane->row.status == -1)
         lane->row.status = SIGKILL;
+    if (killed && l->spool->run->simulated && lane->row.status == -1 && slot->status > 0)
+        lane->row.status = slot->status;
     lane->phase = LANE_DONE;
     lane->changed = true;
     if (lane->pidfd >= 0)

@@ -447,6 +447,14 @@ static void world_name(void *context, uint32_t process, const char *node)
     lanes_leave(r);
 }
 
+/* The real process still lives, so lane_finish will find this status. */
+static void world_crash(void *context, uint32_t process, int status)
+{
+    struct recorder *r = context;
+    if (process && process < spool_count(&r->spool))
+        __atomic_store_n(&spool_slot(&r->spool, process)->status, status, __ATOMIC_RELEASE);
+}
+
 static bool world_begin(struct recorder *r, struct drd_error *e)
 {
     if (!r->options->world)
@@ -454,7 +462,7 @@ static bool world_begin(struct recorder *r, struct drd_error *e)
     r->directory = open(r->spool.dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     if (r->directory < 0)
         return error_set_errno(e, DRD_EXIT_CANNOT, "%s", r->spool.dir);
-    const struct recorder_notes notes = {world_fault, world_fact, world_name, r};
+    const struct recorder_notes notes = {world_fault, world_fact, world_name, world_crash, r};
     return r->options->world->begin(r->options->world->context, r->directory, &notes, e);
 }
 

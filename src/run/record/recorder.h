@@ -14,6 +14,7 @@ struct recorder_notes {
     void (*fault)(void *recorder, int count, char **word, uint64_t now);
     bool (*fact)(void *recorder, const char *name, const char *value, struct drd_error *e); /* of the run */
     void (*name)(void *recorder, uint32_t process, const char *node); /* of a process without DRD_NODE */
+    void (*crash)(void *recorder, uint32_t process, int status);
     void *recorder;
 };
 

@@ -162,6 +162,7 @@ struct machine_options {
     void (*warn)(const char *text);
     /* a fault was asked for; `now`: of the world, ns */
     void (*note)(void *context, int count, char **word, uint64_t now);
+    void (*note_crash)(void *context, uint32_t stream, int status);
     void *note_context;
 };
 

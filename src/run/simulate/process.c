@@ -23,6 +23,7 @@
 #include <unistd.h>
 
 #include "trace/numbers.h"
+#include "trace/reader.h"
 #include "util/alloc.h"
 #include "util/word.h"
 
@@ -164,6 +165,11 @@ void process_end(struct machine *m, struct process *p, int status)
     p->state = PROCESS_ZOMBIE;
     p->status = status;
     m->changes++;
+    /* No record shows an abort. A workload's promise keeps its fingerprint with this status; a script's failure would not. */
+    const bool is_of_workload = p->node && workload_output_applies(&m->workload);
+    const bool crashes_unseen = first && !parent && !p->died && trace_is_crash(status);
+    if (crashes_unseen && is_of_workload && m->options.note_crash)
+        m->options.note_crash(m->options.note_context, task_mail(m, first)->stream, status);
     if (parent) { /* the child of a vfork lives on its parent's thread: that goes on now */
         p->real = p->real ? p->real : (pid_t)task_mail(m, first)->child;
         if (!WIFEXITED(status) && p->real && !p->died) /* it would wait for an answer for ever */

@@ -79,6 +79,7 @@ static bool begin(void *context, int directory, const struct recorder_notes *not
     struct simulation *s = context;
     s->notes = *notes;
     s->options.note = notes->fault;
+    s->options.note_crash = notes->crash;
     s->options.note_context = notes->recorder;
     s->machine = machine_create(&s->options, directory, e);
     return s->machine && facts_begin(s, e);
