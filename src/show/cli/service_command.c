@@ -110,6 +110,10 @@ static void jvm_flags_export(void)
         if (text_starts(flags.word[i], "-javaagent:") || text_starts(flags.word[i], "-XX:CICompilerCount"))
             words_remove(&flags, i);
     }
+    /* Servers size their pools by the processors, and a task that waits for another would block a pool of one thread.
+     * The second flag keeps the cheap collector. */
+    words_add(&flags, "-XX:ActiveProcessorCount=4");
+    words_add(&flags, "-XX:+NeverActAsServerClassMachine");
     const char *theirs = getenv(JVM_VARIABLE);
     char *own = words_shell(flags.word);
     char *all = xasprintf("%s %s", own, theirs ? theirs : "");
