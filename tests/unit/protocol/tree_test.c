@@ -27,8 +27,10 @@ static size_t sample_load(const char *name)
 static void tree_show(json_t *tree)
 {
     char *text = json_dumps(tree, JSON_COMPACT | JSON_SORT_KEYS);
-    for (const char *p = text ?: "?"; *p; p++)
-        strncat(shown, p, *p != '"');
+    for (const char *p = text ?: "?"; *p; p++) {
+        if (*p != '"')
+            strcat(shown, (char[]){*p, 0});
+    }
     free(text);
     json_decref(tree);
 }

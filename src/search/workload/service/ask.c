@@ -161,7 +161,8 @@ static char *text_shorten(const char *text)
 
 const char *answer_words(enum request_kind kind, const struct answer *a, char out[WORDS_SIZE])
 {
-    char *text = text_shorten(a->text);
+    const bool is_of_jvm = text_starts(a->text, "Picked up JAVA_TOOL_OPTIONS"); /* which DRD has set */
+    char *text = text_shorten(a->text + (is_of_jvm ? strcspn(a->text, "\n") : 0));
     if (a->kind < ANSWER_REFUSED)
         snprintf(out, WORDS_SIZE, "failed: %s", text);
     else if (kind == REQUEST_REDIS)

@@ -165,7 +165,19 @@ static void command_check(struct service *s, struct node *n, size_t first)
     }
 }
 
-/* A service that keeps only one value, or nodes that never joined, would seem to lose writes. */
+/* A service that keeps only one value would seem to lose writes. */
+static void keys_check(struct service *s, const struct write *opening, size_t first)
+{
+    workload_sleep(SPREAD);
+    const struct answer a = service_get(opening->node, opening);
+    for (size_t i = first; i < s->writes && !answer_shows(&a, opening->value); i++) {
+        if (answer_shows(&a, s->write[i]->value))
+            workload_unchecked("a write of another key replaced %s; both requests need KEY where the key belongs",
+                               opening->key);
+    }
+    free(a.text);
+}
+
 void service_learn(struct service *s)
 {
     s->patience = FIRST_PATIENCE;
@@ -178,16 +190,13 @@ void service_learn(struct service *s)
     for (int round = 0; round < SAMPLE_ROUNDS; round++)
         round_put(s);
     const size_t end = s->writes;
-    const bool is_kept = is_readable(s, opening);
+    keys_check(s, opening, first);
     const struct write *again = service_put(opening->node, opening);
     for (int round = 0; round < SPREAD_ROUNDS; round++) {
         workload_sleep(SPREAD << round);
         if (!readers_find(s, first, end))
             break;
     }
-    if (!is_kept)
-        workload_unchecked("a write of another key replaced %s; both requests need KEY where the key belongs",
-                           opening->key);
     if (!s->readers)
         workload_unchecked("no node shows all writes, even without faults; if nodes must be told to join, do that in "
                            "a line \"release: COMMAND\"");
