@@ -41,11 +41,12 @@ nodes good
 printf 'simulator 1\nworkload\nat 1 kill a\nat 1.2 restart a\n' >early
 expect 0 "$drd" simulate --plan early --put "$put" --get "$get"
 
-printf 'a: mkdir once || kill -ABRT $$; exec ./store good\nb: ./store good\n' >Procfile
+printf 'a: mkdir once || { echo fatal: no index; kill -ABRT $$; }; exec ./store good\nb: ./store good\n' >Procfile
 expect 1 "$drd" simulate --plan plan --put "$put" --get "$get"
 has 'DRD broken recovers: no write succeeds'
 "$drd" explain >out || true
 has SIGABRT
+"$drd" explain --json | jq -r .fingerprint.text | grep -q "exit; .*no index" || wrong "all outages have one fingerprint"
 ! grep 'answered restart' out || wrong "DRD's own request is shown"
 expect 0 "$drd" replay
 

@@ -447,7 +447,7 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
     if (good && c->verdict.promise)
         c->verdict.promise->entry = lost_entry_read(c, run);
     if (good && c->verdict.promise && c->verdict.is_service)
-        promise_rename(c);
+        promise_rename(c, run);
     if (good && is_settled(c, wanted)) {
         failed_tests_conclude(c, run);
         return true;

@@ -2,10 +2,13 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include "explain/conclusion.h"
 #include "explain/diagnostic.h"
 #include "explain/lost_entry.h"
+#include "failure/phrase.h"
+#include "incident/incident.h"
 #include "store/fault.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -85,7 +88,33 @@ void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *ou
     fingerprint_make(text, PROMISE_CLASS, out);
 }
 
-void promise_rename(struct conclusion *c)
+#define RECOVERS "recovers" /* a promise of a service */
+
+/* The last error with which a node ended by itself. NULL: there is none. */
+static const struct incident *fatal_error_find(const struct incidents *all)
+{
+    const struct incident *found = NULL;
+    for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_END, NULL));) {
+        const bool has_failed = i->status > 0 && (WIFEXITED(i->status) || trace_is_crash(i->status));
+        if (has_failed && !i->signal && !store_process_is_helper(i->process))
+            found = incidents_last_error(all, i->process) ?: found;
+    }
+    return found;
+}
+
+static void outage_rename(struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct incident *error = fatal_error_find(conclusion_incidents(c, run));
+    if (!error)
+        return;
+    char phrase[PHRASE_MAX];
+    char text[sizeof c->verdict.fingerprint.text];
+    phrase_make(run->process, run->processes, error->text, phrase, sizeof phrase);
+    snprintf(text, sizeof text, "promise; exit; %s", phrase);
+    fingerprint_make(text, PROMISE_CLASS, &c->verdict.fingerprint);
+}
+
+void promise_rename(struct conclusion *c, const struct conclusion_run *run)
 {
     static const struct loss_origin origins[LOST_UNSERVED + 1] = {
         [LOST_UNAPPENDED] = {"promise; early answer", "an answer before the commit"},
@@ -103,6 +132,8 @@ void promise_rename(struct conclusion *c)
     } else if (origin->id) {
         fingerprint_make(origin->id, PROMISE_CLASS, &v->fingerprint);
         p->origin = origin->words;
+    } else if (text_is(p->line->name, RECOVERS)) {
+        outage_rename(c, run);
     }
 }
 

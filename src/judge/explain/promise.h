@@ -48,7 +48,7 @@ void promise_free(struct promise *p); /* accepts NULL */
 
 void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *out);
 /* A service has few promises and many ways to break them, so its cause names its failure. Needs the entry. */
-void promise_rename(struct conclusion *c);
+void promise_rename(struct conclusion *c, const struct conclusion_run *run);
 /* The same words for all runs with that fingerprint. */
 void promise_title(const struct promise *p, char *out, size_t size);
 /* What the files show of the cause; may be "". */
