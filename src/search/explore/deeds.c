@@ -74,6 +74,8 @@ void deeds_see(struct deed_counter *c, const struct raft_fact *fact)
         leader_see(c, m->term);
     } else if (fact->kind == RAFT_FACT_RECEIVED && m->type == RAFT_INSTALL_SNAPSHOT) {
         snapshot_of(c, fact->process)->offered = m->prev_index;
+    } else if (fact->kind == RAFT_FACT_SENT && m->type == RAFT_INSTALL_SNAPSHOT_RESULT && m->success) {
+        snapshot_see(c, &(struct raft_fact){.process = fact->process, .index = snapshot_of(c, fact->process)->offered});
     }
 }
 
