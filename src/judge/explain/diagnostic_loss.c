@@ -57,9 +57,11 @@ static void fault_add(struct story *s, const struct incident *i)
     char text[INCIDENT_WORDS];
     if (!i)
         return;
-    if (i->kind == INCIDENT_FAULT && i->fault == FAULT_KILL &&
-        !strchr(i->text, ' ')) /* without the name of a command */
-        snprintf(text, sizeof text, "%.64s is killed", i->text);
+    char node[FAULT_NAME];
+    const char *others = i->text;
+    const bool is_kill = i->kind == INCIDENT_FAULT && i->fault == FAULT_KILL;
+    if (is_kill && fault_next_name(&others, node, sizeof node) && !*others) /* The usual words name a command. */
+        snprintf(text, sizeof text, "%s is killed", node);
     else
         incident_words(i, text, sizeof text);
     row_add(s, i->at.time, NEED_IMPORTANT, "", "%s", text);
