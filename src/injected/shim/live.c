@@ -240,6 +240,27 @@ static long wait_for(struct wait *w, struct call *call)
     }
 }
 
+/* Only a request for the baton has ended this write early. It was sent just before the thread began to wait. */
+static bool write_is_cut_short(const struct call *asked, long result)
+{
+    const bool is_write = (asked->nr == SYS_write || asked->nr == SYS_sendto) && !asked->is_file_call;
+    const bool is_undisturbed = !simulated && shim_world == WORLD_LIVE && !tracee_is_wanted;
+    return self.pending == PENDING_KICK && is_write && is_undisturbed && result > 0 && result < asked->arg[2] &&
+           stream.run->cut_generation == faults_seen;
+}
+
+static long write_finish(struct wait *w, struct call *call, long done)
+{
+    for (long result = done; write_is_cut_short(&w->asked, result); done += result > 0 ? result : 0) {
+        w->asked.arg[1] += result;
+        w->asked.arg[2] -= result;
+        faults_apply();
+        wait_again(w);
+        result = wait_for(w, call);
+    }
+    return done;
+}
+
 /* The call for real, as often as it takes: `drd fault` and handlers with SA_RESTART interrupt it unnoticed. */
 static HOT long live_wait(struct call *call)
 {
@@ -247,6 +268,8 @@ static HOT long live_wait(struct call *call)
     const uint64_t mask = self.program_mask;
     wait_begin(&wait, call);
     long result = wait_for(&wait, call);
+    if (RARELY(self.pending))
+        result = write_finish(&wait, call, result);
     call->entered = wait.asked.entered;
     call->is_announced = wait.asked.is_announced;
     call->is_file_call = wait.asked.is_file_call;
