@@ -93,6 +93,13 @@ refuse 129 '*a runs a build tool*' "$drd" catch Procfile
 nodes good
 export PORT=$((20000 + $$ % 20 * 500))
 expect 124 "$drd" record Procfile --timeout 1
+"$drd" record Procfile -o stopped.drd >out 2>err &
+wait_for grep -q ":$(printf %04X $PORT) 00000000:0000 0A" /proc/net/tcp
+kill $!
+wait $! || true
+"$drd" explain stopped.drd >out || true
+has '^VERDICT *passed'
+! grep '^error\|^FAILED' out || wrong "a stopped service counts as a failure"
 expect 0 "$drd" record Procfile --put "$put" --get "$get"
 has 'DRD done compare'
 has '3 nodes'

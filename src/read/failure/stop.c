@@ -406,7 +406,9 @@ static void stop_search_run(struct failure *f, struct store *store, const struct
     processes_read(&s, store);
     roles_find(&s);
 
-    char *command = store_fact_text(store, "command");
+    /* Until it prints a line, DRD's own workload only starts nodes, as the recorder does without a command. */
+    const bool only_starts = n->count && text_is(text_base_name(n->process->exe), "drd_workload");
+    char *command = only_starts ? xstrdup("") : store_fact_text(store, "command");
     f->stop = is_merged(n) && !f->failed ? STOP_NONE : stop_classify(&s, f, command);
     if (f->stop == STOP_SERVERS || !f->failed)
         f->stopped = beginning_find(&s);
