@@ -15,10 +15,11 @@ if [ -z "$chromium" ] || [ -z "$driver" ] || [ ! -x $python ]; then
 fi
 
 mkdir pages shots
-for run in "$root"/traces/T*.drd; do
+cp "$root"/traces/T*.drd . # drd report stores its answers in the run
+for run in T*.drd; do
     expect 0 "$drd" report -o "pages/$(basename "$run" .drd).html" "$run"
 done
-expect 0 "$drd" report -o pages/two.html "$root/traces/T05.drd" "$root/traces/T09.drd"
+expect 0 "$drd" report -o pages/two.html T05.drd T09.drd
 expect 0 "$drd" record -o hostile.drd -- "$build/tests/nodes/hostile"
 cp hostile.drd 'a"><script>hostile=7<!--.drd'
 expect 0 "$drd" report -o pages/hostile.html 'a"><script>hostile=7<!--.drd'
