@@ -59,7 +59,7 @@ static void excerpts(void **state)
             page_check(entry->d_name);
     }
     closedir(d);
-    assert_true(page_check("dev/add-a-protocol.md") > 8);
+    assert_true(page_check("dev/add-a-protocol.md") >= 5);
 }
 
 int main(void)

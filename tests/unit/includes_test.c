@@ -1,4 +1,4 @@
-/* Who may know whom: the #include lines of src/ must not point against the arrows of docs/dev/architecture.md. */
+/* The #include lines of src/ must follow the tables below. docs/dev/architecture.md describes the folders. */
 #include <dirent.h>
 #include <glob.h>
 #include <limits.h>
