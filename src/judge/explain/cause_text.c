@@ -4,6 +4,7 @@
 
 #include "explain/explain.h"
 #include "explain/inside.h"
+#include "explain/names.h"
 #include "util/text.h"
 
 #define BREAKS_SHOWN 6
@@ -85,14 +86,26 @@ static void step_text(const struct verdict *v, const struct chain_step *step, ch
     sentence_text(&whole, text, SENTENCE_MAX);
 }
 
+/* A terminal has no room for long names. The event is named after its node, and so says who acts. */
+static void step_short_text(const struct verdict *v, const struct chain_step *step, char text[SENTENCE_MAX])
+{
+    const struct sentence says = verdict_short_sentence(v, &step->says);
+    sentence_predicate(&says, verdict_short_name(v, v->model->node[step->at.node].name), text, SENTENCE_MAX);
+}
+
 void verdict_chain_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
 {
     enum section section = v->cause.steps ? print_heads(v, style, out) : SECTION_CONTINUED;
     for (size_t i = 0; i < v->cause.steps; i++, section = SECTION_CONTINUED) {
         const struct chain_step *step = &v->cause.step[i];
         char event[RAFT_NODE_NAME + 32], text[SENTENCE_MAX];
-        verdict_event(v, &step->at, event, sizeof event);
-        step_text(v, step, text);
+        if (style->width || v->beside) {
+            verdict_short_event(v, &step->at, event, sizeof event);
+            step_short_text(v, step, text);
+        } else {
+            verdict_event(v, &step->at, event, sizeof event);
+            step_text(v, step, text);
+        }
         verdict_label(section, style, out);
         if (v->beside)
             v->beside->step(v->beside->context, i, false, out);

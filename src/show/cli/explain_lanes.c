@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/names.h"
 #include "util/term.h"
 
 #define LABEL 11   /* columns before the drawing */
@@ -38,7 +39,7 @@ static void put_head(void *context, size_t line, FILE *out)
     some.count = line;
     lanes_put(&some, NULL, out);
     fputs(term_code(some.color, TERM_NAME), out);
-    lanes_text(&some, l->verdict->model->node[l->node[line]].name, 0, out);
+    lanes_text(&some, verdict_short_name(l->verdict, l->verdict->model->node[l->node[line]].name), 0, out);
     fputs(term_code(some.color, TERM_PLAIN), out);
 }
 
