@@ -1,7 +1,6 @@
 #!/bin/sh
 # From a clean checkout to an explained failure, on a bare Debian 12 or 13: installs what is missing (and says what), builds
-# DRD, records three Raft servers of which one commits as Figure 8 of the Raft paper warns, replays every process, and
-# explains it.
+# DRD, and takes the first steps of the README in a copy of its example: record, replay and explain.
 #   sh docs/quickstart.sh        BUILD=DIRECTORY puts the build elsewhere than build/
 set -eu
 cd "$(dirname "$0")/.."
@@ -9,50 +8,52 @@ cd "$(dirname "$0")/.."
 . tests/lib/build.sh
 
 build=${BUILD:-build}
-runs=$(mktemp -d "${TMPDIR:-/tmp}/drd-quickstart.XXXXXX")
-export DRD_STORE="$runs" DRD_PAGER=cat
+unset DRD_STORE
 
 say() {
     printf '\n# %s\n' "$*"
 }
 
-# try STATUS HEADING COMMAND...: runs the command, and prints its output up to the heading, or all of it if that is "".
-# Any other exit status ends the script.
+# try STATUSES HEADING COMMAND...: runs the command, and prints its output up to the heading, or all of it if that is "".
+# An exit status that is not listed ends the script.
 try() {
     wanted=$1 heading=$2 status=0
     shift 2
     echo "\$ $*"
     output=$("$@" 2>&1) || status=$?
-    if [ "$status" -ne "$wanted" ]; then
+    if ! echo "$wanted" | grep -qw "$status"; then
         printf '%s\n' "$output" "quickstart: $* exited with status $status, not $wanted"
         exit 1
     fi
     [ -z "$heading" ] || output=$(printf '%s\n' "$output" | sed "/^$heading/,\$d")
-    printf '%s\n' "$output"
+    [ -z "$output" ] || printf '%s\n' "$output"
 }
 
 say "Install packages, and build DRD in $build"
 packages_need $PACKAGES_BUILD golang-go # Go is for docs/examples
 build_configure "$build" ON
-build_targets "$build" drd raftkv kv_client
+build_targets "$build" drd
 build=$(cd "$build" && pwd)
 PATH=$build:$PATH
-export PATH DRD_BUILD="$build"
 
 say "Check this machine"
 try 0 'System calls' drd doctor
 
-say "Record a test of three Raft servers. It fails, because their state machines differ."
-try 1 '' drd record -- sh tests/cluster/raftkv/T07a.sh
+example=$(mktemp -d "${TMPDIR:-/tmp}/drd-quickstart.XXXXXX")
+cp docs/examples/raft/*.go docs/examples/raft/go.mod "$example"
+cd "$example"
+mkdir .drd
 
-say "List what was recorded"
-try 0 'EVENTS BY KIND' drd show
+say "Record a test of three Raft nodes. It fails only sometimes."
+try 0 '' go test -c
+try 1 '' drd record --runs 40 --jobs 8 -- ./raft.test
 
-say "Replay every process from the recording alone: no network, no disk, no clock"
-try 0 '' drd replay @
+say "Replay the failure from the recording alone"
+try 0 '' drd replay
 
-say "To use this build and this run in your shell, type:"
-echo "export PATH=\"$build:\$PATH\" DRD_STORE=\"$runs\""
+say "To continue with step 3 of the README in your shell, type:"
+echo "export PATH=\"$build:\$PATH\"; cd \"$example\""
 
-say "Explain the failure. This is the first screen; the command prints more."
-try 1 VERDICT drd explain @
+# On arm64 or without ptrace, DRD cannot read the nodes' state. It then names only the failed check, and exits with 2.
+say "Explain the failure"
+try '1 or 2' VERDICT drd explain

@@ -1,3 +1,5 @@
+# A workload whose server never syncs its log: drd explore --faults --until failure -- sh workload.sh
+
 # The server appends each request to its log, and acknowledges it by removing it.
 DRD_NODE=n1 sh -c 'while sleep 1; do
     for f in *.put; do [ -f "$f" ] && cat "$f" >>log && rm "$f"; done

@@ -3,8 +3,9 @@
 # Its runs open with the dynamically linked drd, which is the one in the Debian package, and the reverse.
 #   archive.sh BUILD SCRATCH
 # long: the archive is built only with --all
-root=$(cd "$(dirname "$0")/../.." && pwd)
-. "$(dirname "$0")/lib.sh"
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+. "$here/guide.inc"
 export DRD_PAGER= DRD_STORE="$scratch/store" GOFLAGS= GOTOOLCHAIN=local
 set -- "$1"/drd-*-linux-*.tar.gz
 [ -f "$1" ] || { echo "no archive: build the target archive"; exit 1; }
@@ -22,8 +23,11 @@ for package in libc6-dev libsqlite3-dev libdw-dev; do
 done
 [ "$(uname -m)" != x86_64 ] || grep -q '^zydis=' "$manual/licences/README" || wrong "no licence of Zydis"
 expect 0 /usr/bin/python3 "$root/tests/tools/manual_check.py" "$manual"
-(cd "$manual" && DEBUGINFOD_URLS='' /usr/bin/python3 "$root/tests/tools/pages_check.py" "$manual" "$static" README.md \
-    'drd catch=>drd catch --jobs 1 --runs 1000') || wrong "the installed README does not work"
+cp -R "$manual" copy
+cd copy
+export DEBUGINFOD_URLS=''
+follow_readme "$manual" "$static"
+cd "$scratch"
 
 # travels RECORDER READER
 travels() {

@@ -6,13 +6,9 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/guide.inc"
 export DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
 
-mkdir traces
-cp "$root/traces/T07.drd" "$root/traces/T21.drd" traces/
-follow docs/logs-diverged.md
-follow docs/clients.md
-
 tar -xzf "$here/autopsy/samples.tar.gz" etcd-skipped
 follow docs/drd-autopsy.md '/backup/a=>etcd-skipped/n1' '/backup/b=>etcd-skipped/n2' '/backup/c=>etcd-skipped/n3'
+grep -q '^DATABASES  *The database of n1 differs' out || wrong "the autopsy finds no difference"
 
 echo damaged >segment
 echo "DRD_NODE=n1 sh -c 'read -r x <segment; echo \"fatal: cannot load segment\" >&2; exit 1' || exit 1" >test.sh

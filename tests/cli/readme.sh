@@ -9,18 +9,17 @@ command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; 
 . "$here/guide.inc"
 export GOFLAGS='' GOTOOLCHAIN=local DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
 
-# The searches count runs, because a time limit would depend on the machine's load.
-counted='drd catch=>drd catch --jobs 1 --runs 1000'
 examples
-follow README.md "$counted"
+follow_readme
 
 cd docs/examples/raft
-follow docs/drd-probe.md
+cmp -s raft.go "$root/docs/examples/raft/raft.go" || wrong "the other pages need the example's bug"
 follow docs/drd-why.md
-follow 'docs/drd-diff.md#' 'fixed.test @=>fixed.test @~1' # It fixes the bug. The caught run came before the recorded one.
-expect 0 "$drd" verify @ -- go test
-grep -q '^CURED' out || wrong "the example has another bug than the one that it names"
+
+DRD_PAGER='' NO_COLOR=1 script -qec "stty cols 80; '$drd' explain" /dev/null </dev/null | tr -d '\r' >out
+grep -q ' > n2@[0-9]*  *voted for n0 ' out && ! grep -q 'raft.test#' out || wrong "the chain does not use the screen's names"
 cd "$scratch"
+follow 'docs/drd-diff.md#' 'drd catch -- go test=>true' # @ is the README's caught run.
 
 examples
 follow 'docs/drd-simulate.md#'

@@ -12,5 +12,5 @@ unset PORT
 examples
 (cd docs/examples/service && go mod tidy) >out 2>&1 ||
     { echo "the module cannot be fetched, or needs a newer Go: $(tail -n 1 out)"; exit 77; }
-follow docs/service.md 'catch Procfile=>catch Procfile --jobs 1'
+follow 'docs/service.md#' 'catch Procfile=>catch Procfile --jobs 1'
 leave

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The guide to workloads, and drd shrink on a workload's run: repairs stay with their faults, and claims need reruns.
+# The example workload, and drd shrink on a workload's run: repairs stay with their faults, and claims need reruns.
 #   shrink_workload.sh BUILD SCRATCH
 # long: its experiments need many reruns
 here=$(cd "$(dirname "$0")" && pwd)
@@ -8,9 +8,10 @@ here=$(cd "$(dirname "$0")" && pwd)
 export DRD_STORE="$scratch/store"
 
 examples
-follow 'docs/workloads.md#Search and shrink' '--until failure=>--until failure --jobs 1'
-[ "$(sed -n '/^```sh$/,/^```$/p' "$root/docs/workloads.md" | sed '1d; $d')" = "$(cat docs/examples/workload.sh)" ] ||
-    wrong "the guide shows another workload"
+expect 1 "$drd" explore --faults --until failure --jobs 1 -- sh docs/examples/workload.sh
+grep -q '^error: the log lacks value' out && grep -q '^seen: the last copy was lost .* a power failure' out || wrong "another failure"
+expect 0 "$drd" shrink
+grep -q '^needed  *crash n1 at' out || wrong "the power failure is not needed"
 
 # shrinks NAME: simulates NAME.sh with NAME.plan, and reduces the run to NAME-small.drd.
 shrinks() {

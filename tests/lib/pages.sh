@@ -2,9 +2,7 @@
 # Parts of pages that programs write. Sourced, with the root of the sources as the current directory.
 #   <!-- classes -->          followed by the table of root causes
 #   <!-- traces -->           followed by the table of the runs in traces/
-#   <!-- traces/T07.txt -->   followed by a block with that file
-#   <!-- traces/T07.txt: VERDICT CAUSE -->   only these parts of it
-PAGES="docs/classes.md docs/drd-explain.md traces/README.md"
+PAGES="docs/classes.md traces/README.md"
 
 # traces_table: a row for each run of traces.list.
 traces_table() {
@@ -30,17 +28,7 @@ page_fill() {
     awk -v scratch="$scratch" '
         function copy(file,   line) { while ((getline line <file) > 0) print line; close(file) }
         skipping == "table" && /^\|/ { next }
-        skipping == "block" { if (/^```$/) { skipping = ""; print } next }
         { skipping = ""; print }
         /^<!-- (classes|traces) -->$/ { copy(scratch "/part." $2); skipping = "table" }
-        function parts(file, names,   line, part) {
-            while ((getline line <file) > 0) {
-                if (line ~ /^[A-Z]/) part = substr(line, 1, index(line, "  ") - 1)
-                if (index(names, " " part " ")) print line
-            }
-            close(file)
-        }
-        /^<!-- traces\/[A-Z0-9]*\.txt -->$/ { file = $2; getline; print; copy(file); skipping = "block" }
-        /^<!-- traces\/[A-Z0-9]*\.txt: [A-Z ]* -->$/ { file = $2; sub(":", "", file); names = $0; getline; print; parts(file, names); skipping = "block" }
     ' "$1"
 }

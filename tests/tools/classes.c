@@ -5,10 +5,10 @@
 
 int main(void)
 {
-    puts("| class | what went wrong | the paper |\n| --- | --- | --- |");
+    puts("| class | what went wrong |\n| --- | --- |");
     for (int i = RAFT_T01; i < RAFT_CLASS_COUNT; i++) {
         const struct raft_class_row *row = &raft_classes[i];
-        printf("| %s | %s | %s |\n", row->id, row->title, row->reference);
+        printf("| %s | %s |\n", row->id, row->title);
     }
     return 0;
 }

@@ -2,6 +2,7 @@
 
 import pathlib
 import re
+import subprocess
 import sys
 
 root = pathlib.Path(sys.argv[1])
@@ -16,5 +17,10 @@ for page in pages:
     for script in re.findall(r"(?<![\w/.])(?:tests|docs)/[\w/*.-]+\.(?:sh|py)\b", text):
         if not (root / script).exists():
             problems.append(f"{page.relative_to(root)}: {script} is not installed")
+
+# Outside a git checkout, the sources cannot be told from what the examples have built.
+sources = pathlib.Path(__file__).resolve().parents[2]
+tracked = subprocess.run(["git", "-C", sources, "ls-files", "docs/examples"], capture_output=True, text=True)
+problems += [f"{name} is not installed" for name in tracked.stdout.splitlines() if not (root / name).exists()]
 print("\n".join(problems))
 sys.exit(bool(problems))

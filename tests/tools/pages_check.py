@@ -4,12 +4,12 @@ links     lead to files and headings that are there, and every page can be reach
 commands  of drd take their options: each is asked with --help before its first word that is no option, and before "--"
 outputs   of commands on the runs of traces/ are shown as they are: the lines below "$ drd ...", where "..." stands for some
 messages  of docs/troubleshooting.md are in the program
-guides    that README.md lists are followed by a test, and so is README.md
-size      of README.md and docs/*.md stays within WORDS_MOST
+guides    that README.md lists are followed by a test, and so is every page with a "$ " command that needs more than traces/
+size      of each manual stays within WORDS_MOST
 
-pages_check.py SOURCES DRD PAGE[#HEADING] [--headings] ['OLD=>NEW']... follows a guide instead: it runs every command of the page or
-section (PAGE# is the text before the first section), with OLD replaced, and compares the lines that are shown. With --headings, the test stands in for the reader's program, so
-only the first word of a line such as "FAILED  ..." counts. The last command's output is left in the files out and err.
+pages_check.py SOURCES DRD PAGE[#HEADING] [--prompted] ['OLD=>NEW']... follows a guide instead: it runs every command of the page or
+section (PAGE# is the text before the first section), with OLD replaced, and compares the lines that are shown. With --prompted, it runs only
+the commands after a "$ ", and not the patterns for the reader's own files. The last command's output is left in the files out and err.
 """
 
 import os
@@ -17,9 +17,10 @@ import re
 import shlex
 import subprocess
 import sys
+import textwrap
 from collections.abc import Iterator
 
-WORDS_MOST = 30_000
+WORDS_MOST = {"README.md and docs/*.md": (("", "docs"), 24_000), "docs/dev": (("docs/dev",), 20_000)}
 
 sources, drd = sys.argv[1:3]
 start = os.getcwd()
@@ -160,7 +161,7 @@ def check_output(page: str, command: str, shown: list[str]) -> None:
         at, leaves_out = found + 1, False
 
 
-def session(block: list[str]) -> Iterator[tuple[str, list[str]]]:
+def session(block: list[str], only_prompted: bool = False) -> Iterator[tuple[str, list[str]]]:
     """Each command of a block, and the output that is shown below it. A command that goes on ends its line with a backslash."""
     at = 0
     while at < len(block):
@@ -176,7 +177,7 @@ def session(block: list[str]) -> Iterator[tuple[str, list[str]]]:
             at += 1
         while shown and not shown[-1].strip():
             shown.pop()
-        if has_prompt or re.match(r"(\w+=\S* )*(drd|go|cargo|mvn|sh|git|cd) ", line):
+        if has_prompt or (not only_prompted and re.match(r"(\w+=\S* )*(drd|go|cargo|mvn|sh|git|cd) ", line)):
             yield line.removeprefix("$ "), shown
 
 
@@ -189,8 +190,8 @@ def check_block(page: str, block: list[str]) -> None:
 
 
 def constant_part(line: str) -> str:
-    """The line without what differs between runs: events, durations and spacing."""
-    return " ".join(re.sub(r"\S+@\d+|[\d.,]+ ([KM]iB|[mu]?s)\b", "", line).split())
+    """The line without what differs between runs: their ids, events, durations and spacing."""
+    return " ".join(re.sub(r"\b[0-9a-f]{7}\b|\S+@\d+(\.\d+)?|\d[\d.,]* ?(events|[KM]iB|[mu]?s)\b", "", line).split())
 
 
 def first_missing(shown: list[str], real: list[str]) -> str | None:
@@ -226,14 +227,13 @@ def follow(target: str, options: list[str]) -> None:
     if has_part:
         markdown = markdown.partition("\n## ")[0]
 
-    steps = [step for block in code(markdown) for step in session(block)]
+    blocks = [textwrap.dedent("\n".join(block)).splitlines() for block in code(markdown)]  # A block may be in a list.
+    steps = [step for block in blocks for step in session(block, "--prompted" in options)]
     if not steps:
         wrong(f"{target} has no commands")
     for command, shown in steps:
         for old, _, new in (option.partition("=>") for option in options if "=>" in option):
             command = command.replace(old, new)
-        if "--headings" in options:
-            shown = [part for line in shown if re.match(r"[A-Z]{3}", line) for part in ("...", line.split()[0] + "...")]
         if command.startswith("cd "):
             os.chdir(command[3:])
         else:
@@ -244,15 +244,17 @@ def check_guides() -> None:
     folder = os.path.join(sources, "tests/cli")
     scripts = "".join(text(f"tests/cli/{name}") for name in os.listdir(folder) if name.endswith(".sh"))
     listed = text("README.md").partition("## Guides\n")[2].partition("\n## ")[0]
-    for page in ["README.md", *re.findall(r"\]\((docs/[\w-]+\.md)\)", listed)]:
+    prompted = [page for page in pages() if os.path.dirname(page) == "docs" and re.search(r"^ +\$ (?!.*traces/)", text(page), re.M)]
+    for page in [*prompted, *re.findall(r"\]\((docs/[\w-]+\.md)\)", listed)]:
         if not re.search(rf"\bfollow '?{re.escape(page)}", scripts):
             wrong(f"{page}: no test in tests/cli follows this guide")
 
 
 def check_size() -> None:
-    words = sum(len(text(page).split()) for page in pages() if os.path.dirname(page) in ("", "docs"))
-    if words > WORDS_MOST:
-        wrong(f"README.md and docs/*.md have {words} words, more than {WORDS_MOST}: join or shorten pages")
+    for manual, (folders, most) in WORDS_MOST.items():
+        words = sum(len(text(page).split()) for page in pages() if os.path.dirname(page) in folders)
+        if words > most:
+            wrong(f"{manual}: {words} words, more than {most}: cut a topic")
 
 
 def check_messages() -> None:

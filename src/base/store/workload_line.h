@@ -1,4 +1,4 @@
-/* The lines by which a workload reports to DRD on its standard output or error (docs/workloads.md):
+/* The lines by which a workload reports to DRD on its standard output or error (docs/service.md):
  *
  *   DRD VERB [NAME] [KEY=VALUE]... [: TEXT]
  */

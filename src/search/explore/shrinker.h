@@ -96,7 +96,7 @@ void shrink_holds(struct shrinker *s);
 void shrink_holds_conclude(struct shrinker *s); /* notes in the best run what its holds are needed for */
 void shrink_delays(struct shrinker *s, bool (*of)(const struct plan_step *));
 
-/* ---- shrink_workload.c: in place of those stages, for a run with the lines of docs/workloads.md ---- */
+/* ---- shrink_workload.c: in place of those stages, for a run with the lines of docs/service.md ---- */
 bool shrink_has_workload(const struct shrink_origin *from);
 bool shrink_is_costly(const struct shrink_origin *from); /* too much so for further stages */
 void shrink_workload_prepare(struct shrinker *s);        /* switches off the checks that trials do not need */

@@ -1,5 +1,5 @@
 /* A case: all that is needed to provoke one failure in any build. It is made from a run (verify/baseline.c), and can be
- * saved as a few lines of text (docs/drd-verify.md). */
+ * saved as a few lines of text (docs/dev/searching.md). */
 #ifndef DRD_VERIFY_CASE_H
 #define DRD_VERIFY_CASE_H
 

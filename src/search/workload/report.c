@@ -1,4 +1,4 @@
-/* The lines of docs/workloads.md. */
+/* The lines of docs/service.md. */
 #include "workload/workload.h"
 
 #include <stdarg.h>

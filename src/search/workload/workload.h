@@ -1,5 +1,5 @@
 /* drd_workload: clients and an operator for a real server. It is an ordinary program that runs in the simulator, and
- * uses only what docs/workloads.md offers to every workload.
+ * uses only what docs/service.md offers to every workload.
  *
  * Its threads share one lock, which a thread releases only in workload_sleep and workload_poll. So the records of a
  * workload need no locks of their own. */
