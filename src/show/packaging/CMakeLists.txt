@@ -98,6 +98,8 @@ install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${DOC} FILES_MATCHING
   PATTERN *.md PATTERN *.json PATTERN *.png PATTERN *.go PATTERN go.mod PATTERN explore-slurm.sh PATTERN install.sh PATTERN workload.sh
   PATTERN Cargo.toml PATTERN *.model PATTERN *.yml PATTERN entrypoint.sh PATTERN Dockerfile PATTERN Procfile
   PATTERN *.c PATTERN *.py PATTERN *.rs PATTERN *.java PATTERN dev EXCLUDE PATTERN .drd EXCLUDE PATTERN benchmarks.md EXCLUDE)
+# This page has the formats of plans and saved cases.
+install(FILES ${PROJECT_SOURCE_DIR}/docs/dev/searching.md DESTINATION ${DOC}/docs/dev)
 # Users' scripts also read the schemas from docs/ itself.
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs/schemas/ DESTINATION ${DOC}/docs)
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/traces DESTINATION ${DOC}
