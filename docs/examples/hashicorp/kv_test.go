@@ -36,7 +36,7 @@ func (s *store) Snapshot() (raft.FSMSnapshot, error) {
 func (s *store) Restore(in io.ReadCloser) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	clear(s.values)
+	s.values = map[string]string{}
 	return json.NewDecoder(in).Decode(&s.values)
 }
 

@@ -46,7 +46,7 @@ func (s *server) check(t *testing.T, count int64) bool {
 
 	s.state.mu.Lock()
 	defer s.state.mu.Unlock()
-	for i := range count {
+	for i := int64(0); i < count; i++ {
 		if _, found := s.state.values[fmt.Sprint(i)]; !found {
 			fmt.Printf("DRD broken missed-write: a read from %s missed the acknowledged key %d\n", s.name, i)
 			t.Fail()
@@ -97,12 +97,12 @@ func TestPromises(t *testing.T) {
 	end := time.Now().Add(15 * time.Second)
 	for _, request := range []func() bool{write, read} {
 		clients.Add(1)
-		go func() {
+		go func(request func() bool) {
 			defer clients.Done()
 			for ; time.Now().Before(end); time.Sleep(50 * time.Millisecond) {
 				request()
 			}
-		}()
+		}(request)
 	}
 
 	for ; time.Now().Before(end); time.Sleep(time.Second) {

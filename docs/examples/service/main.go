@@ -41,7 +41,7 @@ func (m *machine) Snapshot() (raft.FSMSnapshot, error) {
 func (m *machine) Restore(source io.ReadCloser) error {
 	m.lock.Lock()
 	defer m.lock.Unlock()
-	clear(m.pairs)
+	m.pairs = map[string]string{}
 	return json.NewDecoder(source).Decode(m)
 }
 
