@@ -11,8 +11,9 @@ project ranks
 # The crash needs as long a pause as the missed deadline, and still comes first.
 expect 1 "$drd" catch -j 1 --runs 60 --junit catch.xml -- go test -run 'Deadline|Nap|Crash|Broker|Steady'
 sed -n '/^rank  test/,$p' out >table
-[ "$(awk 'NR > 1 { printf "%s %s,", $1, $2 }' table)" = '1 TestCrash,3 TestNap,4 TestDeadline,' ] || wrong "the ranks"
-has "crash at queue.go:$(grep -n CRASH queue.go | cut -d: -f1) .* drd explain " table
+[ "$(awk '/^[1-4]/ { printf "%s %s,", $1, $2 }' table)" = '1 TestCrash,3 TestNap,4 TestDeadline,' ] || wrong "the ranks"
+has "crash at queue.go:$(grep -n CRASH queue.go | cut -d: -f1) .* [0-9a-f]\{7\}$" table
+[ "$(wc -L <table)" -le 80 ] || wrong "the table is too wide for a log"
 has 'TestNap  *fails after a pause of [0-9.]* ms at queue_test.go' table
 has 'TestDeadline  *fails after a long pause of' table
 [ "$(grep -c '^error' out)" = 2 ] || wrong "not two screens"

@@ -407,7 +407,7 @@ char *text_signal(int signal, char *out, size_t size)
 void text_end(int status, char *out, size_t size)
 {
     if (status < 0)
-        snprintf(out, size, "ends with an unknown status");
+        snprintf(out, size, "ends");
     else if (WIFSIGNALED(status))
         snprintf(out, size, "is killed by signal %d", WTERMSIG(status));
     else

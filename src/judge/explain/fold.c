@@ -4,14 +4,18 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "explain/explain.h"
 #include "util/alloc.h"
+#include "util/buffer.h"
 #include "util/term.h"
 #include "util/text.h"
 
 #define LABEL_WIDTH 11
 #define WIDTH_LEAST 50 /* A narrower terminal breaks lines itself. */
+#define LOG_WIDTH 80
+#define CELL_LEAST 28  /* columns that a wrapped cell needs */
 #define TABLE_WIDTH 32 /* The columns of a table, such as a time and an event, end before this column. */
 
 /* Escape sequences take no column. */
@@ -29,13 +33,15 @@ static bool takes_column(char byte)
     return (byte & 0xc0) != 0x80; /* not a continuation byte of UTF-8 */
 }
 
-/* Returns the column at which the last cell of a table row begins. Two blanks separate cells. */
-static size_t last_cell(const char *line, const char *end)
+/* Returns the column at which the last cell of a table row begins. Two blanks separate cells. It is before
+ * `limit`, and `cell` if the row has none. A program's output follows "| ", and its blanks do not count. */
+static size_t last_cell(const char *line, const char *end, size_t cell, size_t limit)
 {
-    size_t cell = LABEL_WIDTH;
     size_t column = 0;
     size_t blanks = 0;
-    for (const char *p = line; column < TABLE_WIDTH && (p = skip_escapes(p, end)) < end; p++) {
+    for (const char *p = line; column < limit && (p = skip_escapes(p, end)) < end; p++) {
+        if (*p == '|' && blanks > 1)
+            return column + 2;
         if (*p != ' ' && blanks > 1)
             cell = column;
         blanks = *p == ' ' ? blanks + 1 : 0;
@@ -54,7 +60,7 @@ static size_t hanging_indent(const char *heading, const char *line, const char *
         return 0;
     if (text_starts(heading, "SOURCE") || text_starts(heading, "FAILED"))
         return LABEL_WIDTH;
-    return last_cell(line, end);
+    return last_cell(line, end, LABEL_WIDTH, TABLE_WIDTH);
 }
 
 static bool ends_with(const char *line, const char *end, const char *suffix)
@@ -63,10 +69,13 @@ static bool ends_with(const char *line, const char *end, const char *suffix)
     return (size_t)(end - line) >= length && !memcmp(end - length, suffix, length);
 }
 
-/* Whether the blank joins a number to its unit or its noun, as in "1.5 s" and "term 4". */
+/* Whether the blank joins a number to its unit or its noun, as in "1.5 s" and "term 4", or is in a hint. */
 static bool is_tie(const char *line, const char *blank)
 {
     static const char *const units[] = {"s", "ms", "us", "ns"};
+    const char *hint = memmem(line, (size_t)(blank - line), "next:", strlen("next:"));
+    if (ends_with(line, blank, "<--") || (hint && text_starts(hint, "next: drd ")))
+        return true;
     if (isdigit((unsigned char)blank[1]))
         return ends_with(line, blank, "term") || ends_with(line, blank, "index");
 
@@ -97,7 +106,12 @@ static const char *piece_end(const char *line, const char *end, size_t column, s
 
 size_t verdict_width(void)
 {
-    return term_screen() && term_width() >= WIDTH_LEAST ? (size_t)term_width() : 0;
+    return (term_screen() || getenv("COLUMNS")) && term_width() >= WIDTH_LEAST ? (size_t)term_width() : 0;
+}
+
+size_t fold_summary_width(void)
+{
+    return verdict_width() ? verdict_width() : LOG_WIDTH;
 }
 
 size_t fold_row(const char *text, size_t columns)
@@ -130,6 +144,21 @@ void fold_sentence(const char *text, size_t width, FILE *out)
     } while (*text);
 }
 
+static void line_fold(const char *line, const char *end, size_t width, size_t indent, FILE *out)
+{
+    const char *piece = (size_t)(end - line) > width ? piece_end(line, end, 0, width, indent) : end;
+    fwrite(line, 1, (size_t)(piece - line), out);
+    while ((piece += strspn(piece, " ")) < end) {
+        const char *next = piece_end(piece, end, indent, width, indent);
+        const size_t length = (size_t)(next - piece);
+        const bool is_long_word = indent + length > width && next == piece_end(piece, end, indent, 0, indent);
+        const size_t margin = is_long_word ? width - MIN(length, width) : indent; /* A path stays whole. */
+        fprintf(out, "\n%*s%.*s", (int)margin, "", (int)length, piece);
+        piece = next;
+    }
+    fputc('\n', out);
+}
+
 void verdict_fold(const char *text, size_t width, FILE *out)
 {
     const char *heading = "";
@@ -139,13 +168,51 @@ void verdict_fold(const char *text, size_t width, FILE *out)
             heading = skip_escapes(line, end);
 
         const size_t indent = hanging_indent(heading, line, end);
-        const char *piece = indent ? piece_end(line, end, 0, width, indent) : end;
-        fwrite(line, 1, (size_t)(piece - line), out);
-        while ((piece += strspn(piece, " ")) < end) {
-            const char *next = piece_end(piece, end, indent, width, indent);
-            fprintf(out, "\n%*s%.*s", (int)indent, "", (int)(next - piece), piece);
-            piece = next;
-        }
-        fputc('\n', out);
+        line_fold(line, end, indent ? width : SIZE_MAX, indent, out);
     }
+}
+
+struct folder {
+    FILE *out;
+    size_t width;
+    struct buffer line;
+};
+
+static void folder_print(struct folder *f)
+{
+    buffer_add(&f->line, "", 1);
+    const char *line = (const char *)f->line.data;
+    const char *end = line + f->line.length - 1;
+    line_fold(line, end, strstr(line, "  drd ") ? SIZE_MAX : f->width, last_cell(line, end, 2, f->width - CELL_LEAST),
+              f->out);
+    f->line.length = 0;
+}
+
+static ssize_t folder_write(void *cookie, const char *data, size_t size)
+{
+    struct folder *f = cookie;
+    const char *end = data + size;
+    for (const char *newline; (newline = memchr(data, '\n', (size_t)(end - data))); data = newline + 1) {
+        buffer_add(&f->line, data, (size_t)(newline - data));
+        folder_print(f);
+    }
+    buffer_add(&f->line, data, (size_t)(end - data));
+    return fflush(f->out) ? 0 : (ssize_t)size;
+}
+
+static int folder_close(void *cookie)
+{
+    struct folder *f = cookie;
+    free(f->line.data);
+    free(f);
+    return 0;
+}
+
+FILE *fold_open(FILE *out, size_t width)
+{
+    struct folder *f = xmemdup(&(struct folder){.out = out, .width = width}, sizeof *f);
+    FILE *stream = fopencookie(f, "w", (cookie_io_functions_t){.write = folder_write, .close = folder_close});
+    if (!stream)
+        out_of_memory(sizeof *f);
+    return stream;
 }

@@ -9,8 +9,13 @@
  * one word is longer than the row. The text must be valid UTF-8 without control characters. */
 size_t fold_row(const char *text, size_t columns);
 
-/* The width for a verdict_style on standard output. */
+/* The width for text on standard output: that of the terminal, or COLUMNS. 0: lines stay whole. */
 size_t verdict_width(void);
+/* The same for a summary, which people also read in a CI log. It is never 0. */
+size_t fold_summary_width(void);
+/* Opens a stream that writes complete lines to `out`. A long line continues under its last cell, unless that is a drd
+ * command. Closing the stream leaves `out` open. */
+FILE *fold_open(FILE *out, size_t width);
 /* Prints text without a label, which may hold any character. `width` 0: as one line. */
 void fold_sentence(const char *text, size_t width, FILE *out);
 

@@ -143,6 +143,9 @@ static void terminate(struct triage_result *r)
     END(title);
     END(story);
     END(cause);
+    END(shown.story);
+    END(shown.cause);
+    END(shown.event);
     END(reference);
     END(location);
     END(proof);

@@ -118,16 +118,16 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
     escape_property(": ", out);
     escape_property(r->title, out);
     fputs("::", out);
-    escape_annotation(*r->story ? r->story : r->title, out);
+    escape_annotation(*r->shown.story ? r->shown.story : r->title, out);
     const char *rest = r->also;
     char other[600];
     while (triage_also(&rest, other, sizeof other)) {
         fputs("%0AAlso failed: ", out);
         escape_annotation(other, out);
     }
-    if (*r->cause) {
+    if (*r->shown.cause) {
         fputs("%0ACause: ", out);
-        escape_annotation(r->cause, out);
+        escape_annotation(r->shown.cause, out);
     }
     fprintf(out, "%%0A%s%s%%0A", share, g->flaky ? ", flaky" : "");
     escape_annotation(line, out);

@@ -173,6 +173,16 @@ void triage_reproduce(const struct triage_run *r, char *out, size_t size)
     out[size - 1] = '\0';
 }
 
+void triage_reproduce_briefly(const struct triage_run *r, char *out, size_t size)
+{
+    char run[PATH_MAX], event[2 * sizeof r->result.event];
+    if (*r->result.shown.event)
+        snprintf(out, size, "drd replay %s --until %s --gdb", text_shell_word(r->name, run, sizeof run),
+                 text_shell_word(r->result.shown.event, event, sizeof event));
+    else
+        triage_reproduce(r, out, size);
+}
+
 void triage_share(const struct triage *t, const struct triage_group *g, char *out, size_t size)
 {
     snprintf(out, size, "%zu of %zu run%s", g->runs, t->runs, t->runs == 1 ? "" : "s");

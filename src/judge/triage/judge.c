@@ -1,6 +1,7 @@
 /* What one run is. */
 #include "triage/triage.h"
 
+#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -422,8 +423,10 @@ static void note_gap(struct judged *j)
     for (size_t i = 0; i < v->gaps; i++)
         if (v->gap[i].decisive && !decisive++)
             snprintf(j->out->note, sizeof j->out->note, "%s", v->gap[i].text);
-    for (size_t i = 0; i < v->model->nodes; i++)
+    for (size_t i = 0; i < v->model->nodes; i++) {
         members += verdict_member(v, i);
+        j->out->nodes += v->model->node[i].speaks;
+    }
     j->out->idle = !j->out->judged && !v->finding && decisive == 1 && members > 1 && !v->model->compared;
 }
 
@@ -475,6 +478,43 @@ static void tell_proof(struct judged *j)
     snprintf(j->out->proof, sizeof j->out->proof, "%s%s", p->state == PROOF_PROVED ? "proved: " : "", words);
 }
 
+/* The node whose long name begins the text. Only names that DRD made count, since triage prints no legend. */
+static const struct short_name *name_at(const struct short_names *names, const char *text)
+{
+    const struct short_name *longest = NULL;
+    for (const struct short_name *n = names->item; n < names->item + names->count; n++) {
+        const size_t length = strlen(n->node);
+        const bool is_there = text_starts(text, n->node) && !isalnum((unsigned char)text[length]);
+        if (is_there && strchr(n->node, '#') && (!longest || length > strlen(longest->node)))
+            longest = n;
+    }
+    return longest;
+}
+
+static void names_shorten(const struct short_names *names, const char *text, char *out, size_t size)
+{
+    *out = '\0';
+    for (size_t used = 0; *text; used += strlen(out + used)) {
+        const struct short_name *n = used && isalnum((unsigned char)text[-1]) ? NULL : name_at(names, text);
+        text_copy(n ? n->name : (char[]){*text, '\0'}, out + used, size - used);
+        text += n ? strlen(n->node) : 1;
+    }
+}
+
+static void tell_shown(struct judged *j)
+{
+    const struct short_names *names = &j->conclusion->model->short_names;
+    struct triage_result *out = j->out;
+    names_shorten(names, out->story, out->shown.story, sizeof out->shown.story);
+    names_shorten(names, out->cause, out->shown.cause, sizeof out->shown.cause);
+    text_copy(out->event, out->shown.event, sizeof out->shown.event);
+
+    const struct short_name *n = name_at(names, out->node);
+    const char *at = strrchr(out->event, '@');
+    if (n && at && !strncmp(n->node, out->event, (size_t)(at - out->event))) /* A fault is an event of the recorder. */
+        snprintf(out->shown.event, sizeof out->shown.event, "%s%.40s", n->name, at);
+}
+
 static void judge(struct judged *j, const struct conclusion_run *run, bool where)
 {
     static const struct {
@@ -521,6 +561,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     tell_proof(j);
     if (where)
         locate(j);
+    tell_shown(j);
 }
 
 static void other_tell(struct judged *j, const struct triage_result *first, const struct failed_test *test)
@@ -553,15 +594,15 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
         text_copy(first->word, out->word, sizeof out->word);
         tell_verdict(j, test->violation);
     }
-    if (!test->item)
-        return;
-
-    j->item = test->item;
-    text_copy(test->item->test, out->test, sizeof out->test);
-    j->is_after_tests = test->step && test->step->is_after_tests;
-    tell_also(j);
-    if (!test->violation)
-        tell_check(j);
+    if (test->item) {
+        j->item = test->item;
+        text_copy(test->item->test, out->test, sizeof out->test);
+        j->is_after_tests = test->step && test->step->is_after_tests;
+        tell_also(j);
+        if (!test->violation)
+            tell_check(j);
+    }
+    tell_shown(j);
 }
 
 size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *conclusion,

@@ -51,7 +51,7 @@ void junit_element(const char *element, const char *type, const char *message, c
 void junit_failure(const struct triage_run *run, const char *text, FILE *out)
 {
     const struct triage_result *r = &run->result;
-    junit_element("failure", triage_kinds[r->kind].id, *r->story ? r->story : r->title, text, out);
+    junit_element("failure", triage_kinds[r->kind].id, *r->shown.story ? r->shown.story : r->title, text, out);
 
     char here[PATH_MAX];
     const size_t length = getcwd(here, sizeof here) ? strlen(here) : 0;
@@ -78,11 +78,11 @@ static char *group_text(const struct triage *t, const struct triage_group *g)
     size_t size;
     FILE *out = xopen_memstream(&all, &size);
     fprintf(out, "%s: %s\n", triage_kind_title(r), r->title);
-    line("Run", r->story, out);
+    line("Run", r->shown.story, out);
     const char *rest = r->also;
     while (triage_also(&rest, text, sizeof text))
         line("Also failed", text, out);
-    line("Cause", r->cause, out);
+    line("Cause", r->shown.cause, out);
     line("Rule", r->reference, out);
     line("Source", r->location, out);
     line("Proof", triage_group_proof(g), out);

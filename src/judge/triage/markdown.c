@@ -84,11 +84,11 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
         fputc('\n', out);
     }
     item("Kind", triage_kind_title(r), false, out);
-    item("Run", r->story, false, out);
+    item("Run", r->shown.story, false, out);
     const char *rest = r->also;
     while (triage_also(&rest, text, sizeof text))
         item("Also failed", text, false, out);
-    item("Cause", r->cause, false, out);
+    item("Cause", r->shown.cause, false, out);
     item("Rule", r->reference, false, out);
     item("Source", r->location, true, out);
     item("Proof", triage_group_proof(g), false, out);

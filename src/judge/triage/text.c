@@ -93,12 +93,12 @@ static void print_what(const struct triage_group *g, FILE *out)
         fprintf(out, "%s: ", triage_kind_title(r));
     escape_terminal(r->title, out);
     fputc('\n', out);
-    print_row("RUN", r->story, out);
+    print_row("RUN", r->shown.story, out);
     print_tests(g, out);
     print_also(r, out);
-    if (*r->cause) {
+    if (*r->shown.cause) {
         print_label("CAUSE", out);
-        escape_terminal(r->cause, out);
+        escape_terminal(r->shown.cause, out);
         if (*r->reference)
             fprintf(out, "  [%s]", r->reference);
         fputc('\n', out);
@@ -123,7 +123,7 @@ static void print_group(const struct triage *t, const struct triage_group *g, co
     print_what(g, out);
     print_seen(g, out);
     print_runs(g, t->all_runs ? g->runs : RUNS_SHOWN, out);
-    triage_reproduce(g->least, line, sizeof line);
+    triage_reproduce_briefly(g->least, line, sizeof line);
     print_row("REPRODUCE", line, out);
     fputc('\n', out);
 }

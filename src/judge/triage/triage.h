@@ -38,6 +38,11 @@ extern const struct triage_kind_row triage_kinds[TRIAGE_KINDS];
 #define TRIAGE_ALIASES 320
 #define TRIAGE_FAILURES 66 /* of one run, at most */
 
+/* A result's words for people, with "n2" for "raft.test#1/2". JSON has the long names. */
+struct triage_shown {
+    char story[520], cause[400], event[96];
+};
+
 /* What is known of one run. If several of its tests failed, each has a result, and the first is that of the run. */
 struct triage_result {
     enum triage_kind kind;
@@ -81,6 +86,8 @@ struct triage_result {
     bool is_by_source;                    /* its fingerprint depends on the text of its check */
     bool is_other;                        /* it is not the run's first result */
     bool needs_probes;                    /* without probed facts the run has no fingerprint */
+    struct triage_shown shown;
+    unsigned nodes;                       /* that spoke Raft */
     struct raft_seen raft_seen;
     int exit_status;                      /* of the command; -1: not recorded */
     uint64_t events, bytes;
@@ -226,6 +233,7 @@ enum triage_kind triage_group_kind(const struct triage_group *g);
 int triage_exit(const struct triage *t);
 /* The line to copy that shows it again. */
 void triage_reproduce(const struct triage_run *r, char *out, size_t size);
+void triage_reproduce_briefly(const struct triage_run *r, char *out, size_t size); /* for a screen */
 /* The next line of `also`, cut off its end; NULL: no more. `rest` begins as the text. */
 const char *triage_also(const char **rest, char *line, size_t size);
 /* "3 of 40 runs" */

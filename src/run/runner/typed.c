@@ -103,6 +103,34 @@ void typed_fini(struct typed_command *t)
     *t = (struct typed_command){0};
 }
 
+bool typed_is_service(char *const *command)
+{
+    const bool is_workload = command && *command && text_is(text_base_name(*command), "drd_workload");
+    return is_workload && command[1] && text_is(command[1], "service") && command[2];
+}
+
+char *typed_service_text(char *const *command)
+{
+    char *const *procfile = command;
+    while (procfile[1])
+        procfile++;
+
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    text_shell(*procfile, out);
+    for (char *const *word = command + 2; word < procfile; word++) {
+        if (words_listed("--put --get --linearizable", *word, strlen(*word))) {
+            fprintf(out, " %s", *word);
+        } else if (!text_starts(*word, "--for=")) {
+            fputc(' ', out);
+            text_shell(*word, out);
+        }
+    }
+    fclose(out);
+    return text;
+}
+
 /* ---- masked secrets ---- */
 
 void typed_restore(struct words *out, char *const *command)

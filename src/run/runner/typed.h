@@ -22,6 +22,11 @@ bool typed_inherit(const char *run, const char *parent, struct drd_error *e);
 bool typed_read(struct typed_command *t, struct store *run);
 void typed_fini(struct typed_command *t);
 
+/* Whether DRD made this command from a Procfile, which is then its last word. Accepts NULL. */
+bool typed_is_service(char *const *command);
+/* The Procfile and the requests of such a command, as the user gave them; to be freed. */
+char *typed_service_text(char *const *command);
+
 /* Adds the words of the command to `out`, with the secrets of the environment in place of their placeholders. */
 void typed_restore(struct words *out, char *const *command);
 /* Each warns in one line if the command has a masked secret whose variable is not set. */

@@ -232,5 +232,5 @@ void catch_text_end(const struct catch *c, size_t width, size_t rows, FILE *out)
     if (size && *finding)
         fputc('\n', out);
     free(finding);
-    catch_text_table(c, width, out);
+    catch_text_table(c, fold_summary_width(), out);
 }

@@ -118,6 +118,9 @@ static bool case_read(struct search_case *c, const json_t *line)
     snprintf(c->title, sizeof c->title, "%s", jr_text(line, "title"));
     snprintf(c->story, sizeof c->story, "%s", jr_text(line, "text"));
     snprintf(c->cause, sizeof c->cause, "%s", jr_text(line, "cause"));
+    const char *story = jr_text(line, "shown_text"), *cause = jr_text(line, "shown_cause");
+    text_copy(*story ? story : c->story, c->shown.story, sizeof c->shown.story);
+    text_copy(*cause ? cause : c->cause, c->shown.cause, sizeof c->shown.cause);
     snprintf(c->reference, sizeof c->reference, "%s", jr_text(line, "reference"));
     snprintf(c->run, sizeof c->run, "%s", jr_text(line, "run"));
     c->plan = *plan ? xstrdup(plan) : NULL;
@@ -269,6 +272,8 @@ bool journal_write(struct search *s, const struct search_case *c)
     put_known(&j, "title", c->title);
     put_known(&j, "text", c->story);
     put_known(&j, "cause", c->cause);
+    put_known(&j, "shown_text", text_is(c->shown.story, c->story) ? "" : c->shown.story);
+    put_known(&j, "shown_cause", text_is(c->shown.cause, c->cause) ? "" : c->shown.cause);
     put_known(&j, "reference", c->reference);
     put_known(&j, "run", c->run);
     jw_put_uint(&j, "events", c->events);

@@ -325,6 +325,7 @@ static void case_make(struct search_case *c, const struct search *s, const struc
     snprintf(c->story, sizeof c->story, "%s", r->story);
     snprintf(c->cause, sizeof c->cause, "%s", r->cause);
     snprintf(c->reference, sizeof c->reference, "%s", r->reference);
+    c->shown = r->shown;
     c->is_red = r->red;
     c->events = r->events;
     c->world = o->world;

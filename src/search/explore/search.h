@@ -28,6 +28,7 @@ struct search_case {
     char fingerprint[TRIAGE_FINGERPRINT], fingerprint_text[256];
     char aliases[TRIAGE_ALIASES];
     char title[256], story[520], cause[400], reference[128];
+    struct triage_shown shown;
     char run[REFS_ID + 1];   /* id of the kept run, "" */
     uint64_t events, world, elapsed;
     enum cluster_shape shape;

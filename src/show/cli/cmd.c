@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "cli/service_command.h"
+#include "explain/fold.h"
 #include "explore/simulator.h"
 #include "explain/explain.h"
 #include "jvm/option.h"
@@ -270,6 +271,8 @@ static int run(struct cmd_context *c)
     if ((c->command->flags & CMD_PAGER) && !common.json && !common.no_pager)
         pager_start();
     c->color = term_color(stdout, common.color);
+    if ((c->command->flags & CMD_FOLDS) && !c->json && verdict_width())
+        stdout = fold_open(stdout, verdict_width()); /* Secrets are masked first, while they are whole. */
     secret_filter_standard();
     guard_stdout();
     bool can_run = !(c->command->flags & CMD_DRIVES) || installed_drives(&c->error);

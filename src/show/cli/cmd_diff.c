@@ -9,6 +9,7 @@
 #include "cli/diff_runs.h"
 #include "cli/diff_screen.h"
 #include "cli/diff_with.h"
+#include "cli/log_kinds.h"
 #include "cli/node_names.h"
 #include "cli/run_view.h"
 #include "store/live.h"
@@ -145,7 +146,7 @@ static bool check_options(struct diff_options *o, struct drd_error *e)
     for (size_t i = 0; i < options.kinds.count; i++) {
         int kind = kind_of(options.kinds.item[i]);
         if (kind < 0)
-            return error_set(e, DRD_EXIT_USAGE, "unknown event kind '%s' (docs/drd-diff.md lists them)",
+            return error_set(e, DRD_EXIT_USAGE, "unknown event kind '%s' (see 'drd diff --help')",
                              options.kinds.item[i]);
         wanted |= 1u << kind;
     }
@@ -154,7 +155,7 @@ static bool check_options(struct diff_options *o, struct drd_error *e)
         int kind = kind_of(options.ignored.item[i]);
         bool field = fields_of(options.ignored.item[i], &o->fields);
         if (kind < 0 && !field)
-            return error_set(e, DRD_EXIT_USAGE, "unknown event kind or field '%s' (docs/drd-diff.md lists them)",
+            return error_set(e, DRD_EXIT_USAGE, "unknown event kind or field '%s' (see 'drd diff --help')",
                              options.ignored.item[i]);
         if (kind >= 0)
             o->ignored |= 1u << kind;
@@ -391,6 +392,10 @@ const struct drd_command cmd_diff = {
             "RUN:n1 RUN:n2 shows the logs of two nodes side by side.\n"
             "--with BINARY RUN makes the twin of a simulated run with another build, or\n"
             "replays a recording with it. RUN:NODE replaces the program of one node.\n"
+            "\n"
+            "Kinds, for --kind and --ignore:\n" LOG_KINDS_HELP
+            "An ack acknowledges entries that are not on disk or were not sent. A send has\n"
+            "entries that are not in the sender's log.\n"
             "\n"
             "Exit status: 0 same, 1 different, 2 Raft is missing where it is needed,\n"
             "125 the runs cannot be compared.\n",

@@ -132,7 +132,7 @@ const struct drd_command cmd_doctor = {
     .name = "doctor",
     .summary = "check whether DRD works on this machine",
     .positional = "",
-    .flags = CMD_PAGER | CMD_JSON,
+    .flags = CMD_PAGER | CMD_JSON | CMD_FOLDS,
     .options = rows,
     .help = "Tests what this machine or container allows, and records, replays and simulates\n"
             "a trivial command. For each problem it says what will not work, and what to do.\n"

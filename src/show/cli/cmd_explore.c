@@ -172,7 +172,7 @@ static void failures_announce(struct watch *w)
             continue;
         progress_finish(&w->bar);
         fprintf(stderr, "drd: run %" PRIu64 " failed: ", c->number);
-        escape_terminal(c->story, stderr);
+        escape_terminal(c->shown.story, stderr);
         fputc('\n', stderr);
     }
     w->announced = s->done;
@@ -384,7 +384,7 @@ const struct drd_command cmd_explore = {
     .positional = "[CMD [ARGUMENT...]]",
     .min = 0,
     .max = -1,
-    .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES | CMD_PROBES,
+    .flags = CMD_COMMAND | CMD_JSON | CMD_DRIVES | CMD_PROBES | CMD_FOLDS,
     .options = options,
     .hidden = hidden_options,
     .help = "Simulates CMD many times and explains each run. Most early runs with faults\n"

@@ -150,7 +150,7 @@ const struct drd_command cmd_gc = {
     .name = "gc",
     .summary = "delete old runs from .drd/",
     .positional = "",
-    .flags = CMD_JSON,
+    .flags = CMD_JSON | CMD_FOLDS,
     .options = rows,
     .help = "Deletes the oldest runs in .drd/ until every given limit is met. Tagged runs,\n"
             "runs in use, and unfinished runs (see drd fsck --repair) are never deleted and\n"

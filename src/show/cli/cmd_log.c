@@ -11,6 +11,7 @@
 #include "cli/log_kinds.h"
 #include "cli/node_names.h"
 #include "cli/run_view.h"
+#include "explain/fold.h"
 #include "protocol/probed.h"
 #include "raft/view_nodes.h"
 #include "replay/symbols.h"
@@ -76,7 +77,7 @@ static bool kind_parse(struct log *l, const char *pattern)
     if (kinds && options.graph)
         return error_set(&l->c->error, DRD_EXIT_USAGE, "--kind %s selects steps; leave out --graph", pattern);
     return is_of_events || kinds ||
-           error_set(&l->c->error, DRD_EXIT_USAGE, "unknown event kind '%s' (docs/runs.md lists them)", pattern);
+           error_set(&l->c->error, DRD_EXIT_USAGE, "unknown event kind '%s' (see 'drd log --help')", pattern);
 }
 
 static bool check_filters(struct log *l)
@@ -110,7 +111,9 @@ static bool steps_open(struct log *l, bool wants_cause)
     if (!step_view_open(&l->steps, &l->view, wants_cause, &l->c->error))
         return false;
     const int longest = step_view_name_width(&l->steps);
-    l->style.width = longest > l->style.width ? longest : l->style.width;
+    const bool has_only_steps = !options.all && !options.grep && !options.graph && !l->has_event_kinds;
+    if (longest > l->style.width || (longest && l->style.is_narrow && has_only_steps))
+        l->style.width = longest;
     return true;
 }
 
@@ -168,6 +171,21 @@ static int report(struct log *l, bool ok)
     return DRD_EXIT_OK;
 }
 
+/* The user may have given a node in place of the run. */
+static int open_failed(struct cmd_context *c)
+{
+    struct run_view latest;
+    struct named_node node;
+    struct drd_error ignored = {0};
+    if (!c->argc || refs_resolve(*c->argv, latest.path, NULL) || !run_view_open(&latest, NULL, &ignored))
+        return cmd_failed(c);
+    if (named_node_find(latest.store, *c->argv, &node, &ignored))
+        error_set(&c->error, DRD_EXIT_FATAL, "no such run: %s; for that node, use 'drd log --node %s'", *c->argv,
+                  *c->argv);
+    run_view_close(&latest);
+    return cmd_failed(c);
+}
+
 static int run_log(struct cmd_context *c)
 {
     struct log l = {&options, .c = c};
@@ -178,14 +196,15 @@ static int run_log(struct cmd_context *c)
     if (!c->json)
         guard_text(c->color);
     if (!run_view_open(&l.view, c->argc ? c->argv[0] : NULL, &c->error))
-        return cmd_failed(c);
+        return open_failed(c);
     if (*l.view.event && !options.from)
         options.from = l.view.event;
     run_view_decrypt(&l.view);
     if (options.graph && view_is_one_process(l.view.process, l.view.count))
         run_view_probe(&l.view);
     l.line = xopen_memstream(&l.text, &l.size);
-    l.style = (struct log_style){name_width(&l.view, options.all || options.grep || options.kinds.count), c->color};
+    l.style = (struct log_style){name_width(&l.view, options.all || options.grep || options.kinds.count), c->color,
+                                 verdict_width() != 0};
     l.descriptors = descriptors_create(NULL);
     l.symbols = symbols_create(l.view.store);
     bool ok = check_filters(&l) && print_log(&l);
@@ -205,13 +224,19 @@ const struct drd_command cmd_log = {
     .summary = "print what the cluster did, step by step",
     .positional = "[RUN[@EVENT]]",
     .max = 1,
-    .flags = CMD_PAGER | CMD_JSON,
+    .flags = CMD_PAGER | CMD_JSON | CMD_FOLDS,
     .options = rows,
     .help = "Prints the Raft steps of the nodes, their starts and exits, faults, and lines\n"
             "that they printed. Causes come before their effects, and repeats fold into one\n"
             "row. --all, --json, --grep and --kind reach every event, such as system calls.\n"
             "\n"
             "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
-            "default) or @~1 (the run before it). Append an event to start there: @@n2@4711.\n",
+            "default) or @~1 (the run before it). Append an event to start there: @@n2@4711.\n"
+            "\n"
+            "Kinds of rows: step, output,\n" LOG_KINDS_HELP "Kinds of events: a system call, or\n"
+            "  start, end, fork, vfork-begin, vfork-end, exec, exec-failed, signal, switch,\n"
+            "  thread-start, thread-exit, hold, resume, enter (a blocking call began),\n"
+            "  interrupted, connection, clock, time, tsc, timer, draw (a random number),\n"
+            "  mark, fault, unhandled, incomplete; for memory: image, content, mapped, common\n",
     .run = run_log,
 };

@@ -10,7 +10,10 @@
 #include <sqlite3.h>
 
 #include "cli/cmd.h"
+#include "cli/service_command.h"
 #include "cli/text_table.h"
+#include "explain/fold.h"
+#include "protocol/probed.h"
 #include "triage/triage.h"
 #include "store/passed.h"
 #include "store/keep.h"
@@ -19,6 +22,7 @@
 #include "store/tags.h"
 #include "util/alloc.h"
 #include "util/json.h"
+#include "util/map.h"
 #include "util/term.h"
 #include "util/text.h"
 
@@ -39,6 +43,7 @@ static const struct args_option options[] = {
 struct listed_run {
     const char *path, *name;
     char *command, *notes, *tags; /* "" for none; tags separated by ", " */
+    char *typed;                  /* the command as the user knows it */
     const char *verdict;          /* a word of static storage; "?": nobody asked */
     char word[16];                /* the verdict as drd explain words it; "": the same */
     char fingerprint[TRIAGE_FINGERPRINT];
@@ -51,6 +56,7 @@ struct listed_run {
 static void listed_run_fini(struct listed_run *r)
 {
     free(r->command);
+    free(r->typed);
     free(r->notes);
     free(r->tags);
 }
@@ -69,10 +75,31 @@ static void count_nodes(struct store *s, struct listed_run *r)
     sqlite3_finalize(st);
 }
 
+static void node_see(void *nodes, const struct raft_fact *fact)
+{
+    if (fact->kind == RAFT_FACT_NODE)
+        map_put(nodes, map_text_key(fact->peer), nodes);
+}
+
+/* Nodes that share a process are known once a command has probed the run. */
+static uint64_t count_probed_nodes(struct store *s)
+{
+    struct store_process *process = NULL;
+    size_t processes = 0;
+    struct map nodes = {0};
+    if (store_fact(s, PROBED_FACT, NULL, 0) && store_processes(s, &process, &processes, NULL))
+        probed_nodes_tell(s, process, processes, node_see, &nodes);
+    const uint64_t count = nodes.count;
+    map_fini(&nodes);
+    store_processes_free(process, processes);
+    return count;
+}
+
 static void run_read(struct listed_run *r, struct store *s)
 {
     struct tm utc = {0};
     r->command = store_fact_text(s, "command");
+    r->typed = service_command_text(s);
     r->notes = store_fact_text(s, "notes");
     store_fact(s, "started", r->started, sizeof r->started);
     store_fact(s, "exit_status", r->exit_status, sizeof r->exit_status);
@@ -106,6 +133,7 @@ static const char *verdict_known(struct listed_run *r, struct store *s, const ch
         return "?";
     snprintf(r->fingerprint, sizeof r->fingerprint, "%s", result.fingerprint);
     snprintf(r->word, sizeof r->word, "%.15s", result.word);
+    r->nodes = r->nodes ? r->nodes : result.nodes;
     return triage_kinds[result.kind].id;
 }
 
@@ -135,10 +163,13 @@ static void run_look(struct listed_run *r, const char *directory)
     } else {
         r->verdict = keep_in_use(r->path) ? "recording" : "damaged";
         r->command = xstrdup("");
+        r->typed = xstrdup("");
         r->notes = xstrdup("");
     }
     if (!r->verdict)
         r->verdict = verdict_known(r, s, directory);
+    if (s && !live && !r->nodes)
+        r->nodes = count_probed_nodes(s);
     store_close(s);
 }
 
@@ -213,7 +244,7 @@ static void put(struct text_table *t, const char *text, bool is_number)
     text_table_put(t, text, strlen(text), is_number);
 }
 
-static void row_print(struct text_table *t, const struct listed_run *r, time_t now)
+static void row_print(struct text_table *t, const struct listed_run *r, time_t now, bool has_notes)
 {
     char name[PATH_MAX + 256], age[TEXT_MAX], size[TEXT_MAX], nodes[TEXT_MAX];
     snprintf(name, sizeof name, *r->tags ? "%s (%.200s)" : "%s", r->name, r->tags);
@@ -222,23 +253,28 @@ static void row_print(struct text_table *t, const struct listed_run *r, time_t n
     put(t, name, false);
     put(t, age_text(now - r->began, age, sizeof age), true);
     put(t, text_size(r->bytes, size, sizeof size), true);
-    put(t, nodes, true);
+    put(t, r->nodes ? nodes : "?", true);
     put(t, r->exit_status, true);
     put(t, word_of(r), false);
-    put(t, r->command, false);
-    text_table_put(t, r->notes, (size_t)(end_of_line - r->notes), false);
+    put(t, r->typed, false);
+    if (has_notes)
+        text_table_put(t, r->notes, (size_t)(end_of_line - r->notes), false);
 }
 
 static void print_table(const struct cmd_context *c, const struct listed_run *run, size_t runs)
 {
     static const char *const heading[] = {"RUN", "AGE", "SIZE", "NODES", "EXIT", "VERDICT", "COMMAND", "NOTE"};
-    const size_t columns = sizeof heading / sizeof *heading;
+    bool has_notes = false;
+    for (size_t i = 0; i < runs; i++)
+        has_notes |= *run[i].notes != '\0';
+    const size_t columns = sizeof heading / sizeof *heading - !has_notes;
     struct text_table *t = text_table_create(columns, term_screen() ? 60 : 0, c->color, stdout);
+    text_table_fit(t, verdict_width()); /* A script gets one line for each run. */
     time_t now = time(NULL);
     for (size_t i = 0; i < columns; i++)
         put(t, heading[i], false);
     for (size_t i = 0; i < runs; i++)
-        row_print(t, &run[i], now);
+        row_print(t, &run[i], now, has_notes);
     text_table_finish(t);
 }
 
@@ -365,6 +401,6 @@ const struct drd_command cmd_ls = {
     .options = options,
     .help = "Lists the runs in .drd/, latest first, or the runs in the given files and\n"
             "directories. VERDICT is the last result of drd explain or drd triage, or ? if\n"
-            "neither has read the run.\n",
+            "neither has read the run. NODES is ? if no node is known.\n",
     .run = run_ls,
 };

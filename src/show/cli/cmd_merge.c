@@ -168,7 +168,7 @@ const struct drd_command cmd_merge = {
     .positional = "[HOST=]RUN [HOST=]RUN...",
     .min = 2,
     .max = -1,
-    .flags = CMD_JSON,
+    .flags = CMD_JSON | CMD_FOLDS,
     .options = rows,
     .help = "Joins the runs that were recorded on several hosts or in several containers.\n"
             "Connections are matched by their addresses and bytes, also through address\n"

@@ -177,7 +177,7 @@ const struct drd_command cmd_show = {
     .summary = "summarize a run, or print one step or event in full",
     .positional = "[RUN[@EVENT]]",
     .max = 1,
-    .flags = CMD_PAGER | CMD_JSON,
+    .flags = CMD_PAGER | CMD_JSON | CMD_FOLDS,
     .options = rows,
     .help = "For a run, prints its nodes and their restarts, its duration, counts of events\n"
             "and Raft messages, and anything that was not recorded. For a step of drd log,\n"

@@ -5,9 +5,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "cli/service_command.h"
 #include "store/store.h"
 #include "store/tags.h"
 #include "util/json.h"
+#include "util/text.h"
 
 static struct {
     bool delete, force;
@@ -24,7 +26,9 @@ static void read_facts(const char *path, char started[64], char command[256])
     struct store *s = store_open(path, STORE_READ, NULL);
     if (s) {
         store_fact(s, "started", started, 64);
-        store_fact(s, "command", command, 256);
+        char *typed = service_command_text(s);
+        text_copy(typed, command, 256);
+        free(typed);
     }
     store_close(s);
 }
@@ -45,7 +49,7 @@ static void list_line(const struct tags_entry *t, const char *name, const char *
     if (access(t->path, F_OK))
         printf("%-20s its run no longer exists: %s\n", t->name, t->path);
     else
-        printf("%-20s %-8s %-26s %s\n", t->name, name, started, command);
+        printf("%-20s  %-8s %-24s %s\n", t->name, name, started, command);
 }
 
 static bool list(struct cmd_context *c)
@@ -100,7 +104,7 @@ const struct drd_command cmd_tag = {
     .summary = "name a run, or list or delete names",
     .positional = "[NAME [RUN]]",
     .max = 2,
-    .flags = CMD_JSON,
+    .flags = CMD_JSON | CMD_FOLDS,
     .options = rows,
     .help = "Gives a run in .drd/ a name that all commands accept. drd gc never deletes a\n"
             "tagged run. Without NAME, lists the tags.\n"

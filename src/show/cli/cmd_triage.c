@@ -10,10 +10,12 @@
 #include "cli/ci_output.h"
 #include "cli/run_view.h"
 #include "explain/explain.h"
+#include "explain/fold.h"
 #include "triage/known.h"
 #include "triage/triage.h"
 #include "store/refs.h"
 #include "util/processors.h"
+#include "util/secret.h"
 #include "util/term.h"
 
 static const char *known, *junit, *markdown, *cache, *fingerprint;
@@ -77,7 +79,10 @@ static void print(const struct cmd_context *c, const struct triage *t)
         return;
     if (github)
         ci_commands_suspend();
-    triage_text(t, &style, stdout);
+    style.width = fold_summary_width();
+    FILE *out = secret_stream(fold_open(stdout, style.width));
+    triage_text(t, &style, out);
+    fclose(out);
     if (github) {
         ci_commands_resume();
         triage_github(t, stdout);

@@ -318,7 +318,7 @@ const struct drd_command cmd_verify = {
     .summary = "check whether a change cured a failure",
     .positional = "[RUN | FILE... | DIR] [-- CMD [ARGUMENT...]]",
     .max = -1,
-    .flags = CMD_JSON | CMD_DRIVES | CMD_PROBES,
+    .flags = CMD_JSON | CMD_DRIVES | CMD_PROBES | CMD_FOLDS,
     .options = options,
     .help = "Simulates the build that failed in RUN, and then CMD, with the failure's delay\n"
             "lengthened, with its faults, and with new seeds. CMD may be a test runner such\n"

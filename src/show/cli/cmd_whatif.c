@@ -477,7 +477,7 @@ const struct drd_command cmd_whatif = {
     .positional = "[RUN]",
     .min = 0,
     .max = 1,
-    .flags = CMD_JSON | CMD_DRIVES,
+    .flags = CMD_JSON | CMD_DRIVES | CMD_FOLDS,
     .options = options,
     .help = "Repeats RUN exactly up to the changed event, applies the change, and simulates\n"
             "the rest. With --seeds, continues K times with the change and K times without\n"

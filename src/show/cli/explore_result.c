@@ -56,7 +56,7 @@ static bool print_screen(const struct cmd_context *c, const struct search *s, co
 static void print_headline(const struct cmd_context *c, const struct search_group *g)
 {
     printf("%serror%s: ", term_code(c->color, TERM_BAD), term_code(c->color, TERM_PLAIN));
-    escape_terminal(g->first.story, stdout);
+    escape_terminal(g->first.shown.story, stdout);
     putchar('\n');
 }
 
@@ -78,9 +78,9 @@ static void print_group(const struct cmd_context *c, const struct search *s, con
     escape_terminal(g->least.title, stdout);
     putchar('\n');
     if (!g->first.is_promise || g->known)
-        print_row("RUN", g->first.story, "");
+        print_row("RUN", g->first.shown.story, "");
     if (!has_screen)
-        print_row("CAUSE", g->first.cause, g->first.reference);
+        print_row("CAUSE", g->first.shown.cause, g->first.reference);
     if (g->kept) {
         printf("   %-10s %s", "KEPT", run_name(g));
         for (size_t i = 1; i < g->kept; i++)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "cli/text_table.h"
+#include "explain/fold.h"
 #include "store/hosts.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -69,6 +70,7 @@ void host_table_print(const struct run_view *v, bool color)
         return;
 
     struct text_table *t = text_table_create(sizeof heading / sizeof *heading, CELL_LONGEST, color, stdout);
+    text_table_fit(t, verdict_width());
     for (size_t i = 0; i < sizeof heading / sizeof *heading; i++)
         put(t, heading[i], i >= 2);
     for (size_t i = 0; i < count; i++)

@@ -16,4 +16,10 @@ uint64_t log_shape_of(const struct raft_step *step);
 /* Whether the step only takes an answer in, so that the row of its sender says all. */
 bool log_is_plain_receipt(const struct raft_step *step);
 
+/* diff_kind_names, for the help of drd log and drd diff */
+#define LOG_KINDS_HELP                                                                                                 \
+    "  start, exit, fault, write-failed, recovered, term, candidate, vote, refusal,\n"                                 \
+    "  leader, follower, append, truncate, snapshot, members, commit, apply,\n"                                        \
+    "  request, result, ack, send, message\n"
+
 #endif

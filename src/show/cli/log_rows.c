@@ -18,9 +18,9 @@ struct shape {
 void log_row_begin(const struct log_style *style, const char *name, uint64_t time, FILE *out)
 {
     const bool color = style->color;
-    fprintf(out, "%s%-*s%s %s%8" PRIu64 ".%03" PRIu64 " s%s  ", term_code(color, TERM_NAME), style->width, name,
-            term_code(color, TERM_PLAIN), term_code(color, TERM_FAINT), time / 1000000000, time / 1000000 % 1000,
-            term_code(color, TERM_PLAIN));
+    fprintf(out, "%s%-*s%s %s%*" PRIu64 ".%03" PRIu64 " s%s  ", term_code(color, TERM_NAME), style->width, name,
+            term_code(color, TERM_PLAIN), term_code(color, TERM_FAINT), style->is_narrow ? 3 : 8, time / 1000000000,
+            time / 1000000 % 1000, term_code(color, TERM_PLAIN));
 }
 
 static void row_print(const struct log_style *style, const struct log_row *row)

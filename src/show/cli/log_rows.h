@@ -12,6 +12,7 @@
 struct log_style {
     int width; /* of the column of names */
     bool color;
+    bool is_narrow; /* Rows are wrapped, so the first columns take little room. */
 };
 
 /* Prints the name and the time, which is in ns since the run began. */

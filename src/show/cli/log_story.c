@@ -221,6 +221,8 @@ static void ends_add(struct teller *t, uint64_t before)
             continue;
         if (p->status >= 0)
             text_end(p->status, text, sizeof text);
+        else if (show_is_killed(t->run, p))
+            text_copy("is killed by DRD after this event", text, sizeof text);
         note_add(t, &(struct flow_at){p->number, p->events - 1, p->end, 0}, LOG_KIND(EXIT), IS_LANDMARK, text);
     }
 }

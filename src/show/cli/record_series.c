@@ -157,7 +157,8 @@ static bool jobs_run(struct state *s, const volatile int *stop, struct drd_error
         const int place = workers_wait(s->workers, 200, &end);
         if (place >= 0 && !*stop && !job_end(s, place, e))
             return false;
-        snprintf(s->progress, sizeof s->progress, "%" PRIu64 " runs, %" PRIu64 " failed", s->done, s->failures);
+        snprintf(s->progress, sizeof s->progress, "%" PRIu64 " run%s, %" PRIu64 " failed", s->done,
+                 s->done == 1 ? "" : "s", s->failures);
         s->bar.what = s->progress;
         progress_step(&s->bar, s->done, series->runs);
     }

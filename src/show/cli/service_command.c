@@ -10,6 +10,8 @@
 #include "jvm/option.h"
 #include "record/procfile.h"
 #include "runner/jvm_flags.h"
+#include "runner/typed.h"
+#include "simulate/environment.h"
 #include "util/alloc.h"
 #include "util/secret.h"
 #include "util/text.h"
@@ -124,12 +126,12 @@ static void jvm_flags_export(void)
 }
 
 /* The workload does not read .env itself, because only secrets of the environment are masked. */
-static bool environment_export(bool is_simulated, struct drd_error *e)
+static bool environment_export(const char *procfile, bool is_simulated, struct drd_error *e)
 {
     struct procfile p = {0};
-    bool is_good = procfile_open(&p, chosen.procfile, cmd_warn_text, e) && dotenv_export(p.directory, e);
+    bool is_good = procfile_open(&p, procfile, cmd_warn_text, e) && dotenv_export(p.directory, e);
     if (is_good && is_simulated) {
-        is_good = lines_check(&p.lines, e) || error_wrap(e, "%s", chosen.procfile);
+        is_good = lines_check(&p.lines, e) || error_wrap(e, "%s", procfile);
         setenv("PYTHONDONTWRITEBYTECODE", "1", 0); /* One node's power failure would tear the files of all. */
         setenv("GOMAXPROCS", "4", 0);              /* A goroutine that polls would hold the only processor. */
         jvm_flags_export();
@@ -146,7 +148,7 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
     char workload[PATH_MAX];
     if (!s->procfile || s->words.count) /* A search runs drd simulate in a fork, with the prepared words. */
         return true;
-    if (!environment_export(is_simulated, e) || !server_part_find("drd_workload", workload, e))
+    if (!environment_export(s->procfile, is_simulated, e) || !server_part_find("drd_workload", workload, e))
         return false;
     text_copy(model ? model : "", s->model_path, sizeof s->model_path);
     if ((!model && !server_part_find("service.model", s->model_path, e)) ||
@@ -165,6 +167,35 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
     c->argc = (int)s->words.count;
     secrets_note(c->argv);
     return true;
+}
+
+char *service_command_text(struct store *run)
+{
+    char *text = store_fact_text(run, "command");
+    char **command = strstr(text, "drd_workload") ? environment_command(run, &(struct drd_error){0}) : NULL;
+    if (typed_is_service(command)) {
+        free(text);
+        text = typed_service_text(command);
+    }
+    words_free(command);
+    return text;
+}
+
+bool service_command_renew(struct words *command, const char *directory, struct drd_error *e)
+{
+    char workload[PATH_MAX];
+    if (!typed_is_service(command->word))
+        return true;
+    if (!server_part_find("drd_workload", workload, e))
+        return false;
+    words_remove(command, 0);
+    words_insert(command, 0, workload);
+
+    const char *name = command->word[command->count - 1];
+    char *procfile = *name != '/' && *directory ? xasprintf("%s/%s", directory, name) : xstrdup(name);
+    const bool is_good = environment_export(procfile, true, e);
+    free(procfile);
+    return is_good;
 }
 
 void service_command_aim(struct search_options *o)

@@ -203,6 +203,32 @@ const struct store_process *show_successor(const struct run_view *v, const struc
     return NULL;
 }
 
+bool show_is_killed(const struct run_view *v, const struct store_process *p)
+{
+    static const char query[] = "SELECT 1 FROM fault WHERE fault IN ('kill', 'crash') AND peer = ?"
+                                " AND time * 1e9 + 1000 BETWEEN ? AND ?"; /* The rows have whole microseconds. */
+    if (p->status >= 0 || !p->end || !p->complete || store_process_is_helper(p) || show_successor(v, p))
+        return false;
+
+    uint64_t restart = INT64_MAX;
+    for (const struct store_process *q = v->process; q < v->process + v->count; q++) {
+        if (!text_is(q->node, p->node) || q->end <= p->end)
+            continue;
+        if (q->incarnation == p->incarnation) /* The node outlived the process's last event. */
+            return false;
+        restart = q->start < restart ? q->start : restart;
+    }
+    sqlite3_stmt *statement;
+    if (sqlite3_prepare_v2(store_database(v->store), query, -1, &statement, NULL))
+        return false;
+    sqlite3_bind_text(statement, 1, p->node, -1, SQLITE_STATIC);
+    sqlite3_bind_int64(statement, 2, (int64_t)run_view_since(v, p->end));
+    sqlite3_bind_int64(statement, 3, (int64_t)run_view_since(v, restart));
+    const bool is_killed = sqlite3_step(statement) == SQLITE_ROW;
+    sqlite3_finalize(statement);
+    return is_killed;
+}
+
 const char *show_status(const struct run_view *v, const struct store_process *p, char out[SHOW_STATUS])
 {
     char signal[TEXT_MAX];

@@ -35,6 +35,8 @@ bool show_message_types(struct run_view *v, void (*each)(void *, const char *, u
 /* "exit 0", "killed by SIGKILL", "became ls", "unknown" */
 const char *show_status(const struct run_view *v, const struct store_process *p, char out[SHOW_STATUS]);
 const struct store_process *show_successor(const struct run_view *v, const struct store_process *p); /* after execve */
+/* Whether a fault killed a process that has no status. The simulator stores none for such a process. */
+bool show_is_killed(const struct run_view *v, const struct store_process *p);
 uint64_t show_file_size(const char *path);
 
 /* The stack behind an event; NULL only for a damaged run. Free with free(3). */

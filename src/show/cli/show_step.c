@@ -4,6 +4,7 @@
 #include "cli/step_fields.h"
 #include "cli/step_moment.h"
 #include "cli/text_table.h"
+#include "explain/fold.h"
 #include "explain/names.h"
 #include "protocol/fact_words.h"
 #include "util/term.h"
@@ -170,6 +171,7 @@ void show_cluster_print(const struct step_moment *m, const struct step_view *v, 
 
     putchar('\n');
     struct text_table *t = text_table_create(columns, 0, color, stdout);
+    text_table_fit(t, verdict_width());
     for (size_t i = 0; i < columns; i++)
         text_put(t, headings[i]);
     for (; node >= 0; node = node_next(m, &v->names, node))

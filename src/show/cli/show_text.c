@@ -1,15 +1,21 @@
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "cli/host_table.h"
+#include "cli/service_command.h"
 #include "cli/show.h"
+#include "cli/text_table.h"
+#include "explain/fold.h"
 #include "store/hosts.h"
 #include "store/missing.h"
 #include "util/term.h"
 #include "util/text.h"
 
-#define COLUMN 26 /* characters for a count and its word */
+#define COUNT 12 /* characters for a count, before its word */
+#define WIDE 100   /* A narrower screen has no room for PID and STREAM. */
 
 static void print_fact(struct run_view *v, const char *label, const char *key)
 {
@@ -35,7 +41,10 @@ static void print_head(struct run_view *v, const struct census *census, bool col
     const char *name = refs_name(v->path, id);
     printf("%-11s%s%s%s%s%s%s\n", "run", term_code(color, TERM_STRONG), name, term_code(color, TERM_PLAIN),
            name == id ? "  (" : "", name == id ? v->path : "", name == id ? ")" : "");
-    print_fact(v, "command", "command");
+    char *command = service_command_text(v->store);
+    if (*command)
+        printf("%-11s%s\n", "command", command);
+    free(command);
     print_fact(v, "recorded", "started");
     print_fact(v, "host", "host");
     print_fact(v, "kernel", "kernel");
@@ -57,25 +66,46 @@ static size_t count_helpers(const struct run_view *v)
     return n;
 }
 
-static void print_process(const struct run_view *v, const struct store_process *p)
+enum { NODE, INCARNATION, PROGRAM, PID, START, DURATION, EVENTS, STREAM, END, CELLS };
+
+static bool is_narrow(void)
 {
-    char start[TEXT_MAX], length[TEXT_MAX], events[TEXT_MAX], bytes[TEXT_MAX], status[SHOW_STATUS];
-    printf("%-16s %3" PRIu32 " %-16s %8d %10s %10s %12s %10s  %s\n", p->node, p->incarnation, text_base_name(p->exe), p->pid,
-           text_duration(run_view_since(v, p->start), start, sizeof start),
-           p->end ? text_duration(p->end > p->start ? p->end - p->start : 0, length, sizeof length) : "?",
-           text_count(p->events, events, sizeof events), text_size(p->bytes, bytes, sizeof bytes),
-           show_status(v, p, status));
+    return verdict_width() && verdict_width() < WIDE;
+}
+
+static void row_put(struct text_table *t, const char *const cell[CELLS])
+{
+    for (int i = 0; i < CELLS; i++)
+        if ((i != PID && i != STREAM) || !is_narrow())
+            text_table_put(t, cell[i], strlen(cell[i]), i != NODE && i != PROGRAM && i != END);
+}
+
+static void process_put(struct text_table *t, const struct run_view *v, const struct store_process *p)
+{
+    char text[CELLS][SHOW_STATUS];
+    text_number(p->incarnation, text[INCARNATION], TEXT_MAX);
+    snprintf(text[PID], TEXT_MAX, "%d", p->pid);
+    const char *const cell[CELLS] = {
+        p->node, text[INCARNATION], text_base_name(p->exe), text[PID],
+        text_duration(run_view_since(v, p->start), text[START], TEXT_MAX),
+        p->end ? text_duration(p->end > p->start ? p->end - p->start : 0, text[DURATION], TEXT_MAX) : "?",
+        text_count(p->events, text[EVENTS], TEXT_MAX), text_size(p->bytes, text[STREAM], TEXT_MAX),
+        show_is_killed(v, p) ? "killed by DRD" : show_status(v, p, text[END])};
+    row_put(t, cell);
 }
 
 static void print_processes(const struct run_view *v, bool color, bool all)
 {
     size_t helpers = count_helpers(v);
     all = all || helpers == v->count;
-    printf("\n%s%-16s %3s %-16s %8s %10s %10s %12s %10s  %s%s\n", term_code(color, TERM_STRONG), "NODE", "#", "PROGRAM", "PID",
-           "START", "DURATION", "EVENTS", "STREAM", "END", term_code(color, TERM_PLAIN));
+    struct text_table *t = text_table_create(is_narrow() ? CELLS - 2 : CELLS, 0, color, stdout);
+    text_table_fit(t, verdict_width());
+    putchar('\n');
+    row_put(t, (const char *[]){"NODE", "#", "PROGRAM", "PID", "START", "DURATION", "EVENTS", "STREAM", "END"});
     for (size_t i = 0; i < v->count; i++)
         if (all || !store_process_is_helper(&v->process[i]))
-            print_process(v, &v->process[i]);
+            process_put(t, v, &v->process[i]);
+    text_table_finish(t);
     if (!all && helpers)
         printf("and %zu other process%s (--all lists them)\n", helpers, helpers == 1 ? "" : "es");
 }
@@ -83,14 +113,17 @@ static void print_processes(const struct run_view *v, bool color, bool all)
 /* In columns, downwards: the kinds of a run fit on a screen. */
 static void print_tallies(const char *title, const struct tally *t, size_t n, bool color)
 {
-    size_t columns = (size_t)term_width() / COLUMN ? (size_t)term_width() / COLUMN : 1;
+    size_t longest = 0;
+    for (size_t i = 0; i < n; i++)
+        longest = MAX(longest, strlen(t[i].name));
+    size_t columns = MAX(1, (size_t)term_width() / (COUNT + longest));
     size_t lines = (n + columns - 1) / columns;
     printf("\n%s%s%s\n", term_code(color, TERM_STRONG), title, term_code(color, TERM_PLAIN));
     for (size_t line = 0; line < lines; line++) {
         for (size_t i = line; i < n; i += lines) {
             char count[TEXT_MAX];
             bool last = i + lines >= n;
-            printf("%10s  %-*s", text_count(t[i].count, count, sizeof count), last ? 0 : COLUMN - 12, t[i].name);
+            printf("%10s  %-*s", text_count(t[i].count, count, sizeof count), last ? 0 : (int)longest, t[i].name);
         }
         putchar('\n');
     }

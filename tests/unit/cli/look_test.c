@@ -89,7 +89,7 @@ static void log_refuses(void **state)
     (void)state;
     says("log --grep nothing a.drd", 5, "drd: no event matches\n");
     says("log --node n3 a.drd", 128, "drd: no such node: n3 (the run has n1, n2)\n");
-    says("log --kind recvform a.drd", 129, "drd: unknown event kind 'recvform' (docs/runs.md lists them)\n");
+    says("log --kind recvform a.drd", 129, "drd: unknown event kind 'recvform' (see 'drd log --help')\n");
     says("log --from soon a.drd", 129, "drd: --from expects an event such as n2@4711 or seconds such as 12.5, not 'soon'\n");
     says("log b.drd", 128, "drd: no such run: b.drd: No such file or directory\n");
     says("log .", 128, "drd: not a DRD run: . is a directory; 'drd autopsy' reads data directories\n");

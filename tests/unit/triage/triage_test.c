@@ -413,7 +413,7 @@ static void at_most_ten_annotations_a_line_each(void **state)
     for (int i = 0; i < 13; i++) {
         snprintf(fingerprint, sizeof fingerprint, "4:%06x-T07", i);
         struct triage_result *r = &run_add(&t, TRIAGE_VIOLATION, fingerprint, 1)->result;
-        snprintf(r->story, sizeof r->story, "said \"\n::error::no\"\r and 100%%");
+        snprintf(r->shown.story, sizeof r->shown.story, "said \"\n::error::no\"\r and 100%%");
         snprintf(r->title, sizeof r->title, "one, two: three\n");
     }
     group(&t);
@@ -440,7 +440,7 @@ static void markdown_stays_under_its_limit(void **state)
         bool failed = i < 4000;
         struct triage_run *run = run_add(&t, failed ? TRIAGE_VIOLATION : TRIAGE_BROKEN, failed ? fingerprint : "", 1);
         struct triage_result *r = &run->result;
-        memset(r->story, '<', sizeof r->story - 1); /* four bytes each */
+        memset(r->shown.story, '<', sizeof r->shown.story - 1); /* four bytes each */
         memset(r->note, '`', sizeof r->note - 1);
     }
     group(&t);

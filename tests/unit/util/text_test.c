@@ -98,7 +98,7 @@ static void ends(void **state)
     (void)state;
     char t[40];
     text_end(-1, t, sizeof t);
-    assert_string_equal(t, "ends with an unknown status");
+    assert_string_equal(t, "ends");
     text_end(3 << 8, t, sizeof t);
     assert_string_equal(t, "exits with status 3");
     text_end(9, t, sizeof t);
