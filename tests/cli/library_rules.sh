@@ -18,7 +18,7 @@ grep -q '^warning.T01' out && grep -q '^The bug is in the library main' out || w
 echo 'a: ./rule_breaker both wait' >Procfile
 expect 0 "$drd" simulate -o both.drd Procfile
 expect 1 "$drd" triage --no-source --probes library.probes both.drd
-grep -q 'CAUSE.*T19' out || wrong "the library's break hides another"
+grep -q '\[T19,' out || wrong "the library's break hides another"
 
 expect 1 "$drd" simulate -o promise.drd -- sh -c 'echo DRD ready; ./rule_breaker twice; echo DRD broken equal: x'
 "$drd" explain --no-source --json --probes library.probes promise.drd >out || true

@@ -83,14 +83,14 @@ refuse 128 "drd: *nosuch*" "$drd" log --graph --node nosuch T07.drd
 for run in T01 T07 T19 T25; do
     status=0
     "$drd" explain --no-source --json $run.drd >/dev/null 2>&1 || status=$?
-    expect "$status" "$drd" explain --no-source $run.drd
+    expect "$status" env COLUMNS=100 "$drd" explain --no-source $run.drd
     mv out plain
     expect "$status" env COLUMNS=100 "$drd" explain --no-source --lanes always $run.drd
     grep -q '●' out || wrong "$run: no lanes"
     grep '[│●◦]' out >drawn
     [ "$(widest drawn)" -le 100 ] || wrong "$run: $(widest drawn) columns of 100"
     grep -v '[│●◦]' out | grep -v '^CHAIN' >rest
-    grep -v '^           [0-9]\|^CHAIN' plain >wanted
+    awk '!/^ / { chain = /^CHAIN/ } !chain' plain >wanted
     cmp -s rest wanted || wrong "$run: lanes change more than the chain"
     for word in $(sed -n '/^CHAIN/,/^\(SAID\|EVENTS\)/p' plain | grep '^CHAIN\|^  ' | tr ' ' '\n' | grep -v CHAIN | grep . | sort -u | grep '^[a-z0-9@]*$'); do
         grep -q -- "$word" drawn || wrong "$run: '$word' is not beside the lanes"

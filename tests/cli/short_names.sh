@@ -15,6 +15,8 @@ int main(int count, char **word)
         drd_mark(DRD_MARK_NODE, strtoul(word[i], NULL, 10), 0, 0, name ? name + 1 : NULL, name ? DRD_MARK_STRING : 0);
         drd_term(i);
         drd_append_entry(1, i, "x", 1);
+        if (getenv("COMMITS"))
+            drd_commit(1);
     }
     return 0;
 }
@@ -66,6 +68,23 @@ expect 0 "$drd" diff long.drd:n4 numbers.drd:n10
 expect 1 "$drd" diff long.drd:n4 numbers.drd:n7
 refuse 129 "drd: nodes#1 holds several Raft nodes*" "$drd" diff long.drd:n4 'numbers.drd:nodes#1'
 refuse 2 "drd: no Raft at sh#1*" "$drd" diff long.drd:n4 'long.drd:sh#1'
+
+# People read the short names, and JSON keeps the long ones.
+export DRD_STORE="$scratch/store"
+expect 0 env COMMITS=1 "$drd" record -- ./nodes 1 2
+expect 1 "$drd" triage @
+grep -q 'RUN .* n1 committed' out && ! grep -q 'nodes#' out || wrong "triage has long names"
+expect 0 "$drd" replay --until "$(sed -n 's/.*--until \(.*\) --gdb/\1/p' out)"
+expect 1 "$drd" triage --json @
+grep -q 'nodes#1/1 committed' out || wrong "JSON has short names"
+expect 0 "$drd" ls
+grep -q ' 2  *0  violated' out || wrong "drd ls does not count the nodes"
+refuse 128 "drd: no such run: n1; *'drd log --node n1'" "$drd" log n1
+refuse 128 "drd: no such run: n3: No such file*" "$drd" log n3
+for resume in '' --resume; do
+    expect 1 env COMMITS=1 "$drd" explore --runs 1 $resume -- ./nodes 1 2
+    grep -q 'RUN .* n1 committed' out || wrong "explore $resume has long names"
+done
 
 # The shell that starts a node is not its program.
 expect 0 env DRD_NODE=n1 "$drd" record -o direct.drd -- ./nodes 1

@@ -5,7 +5,9 @@
 #include <string.h>
 
 #include "explain/explain.h"
+#include "explain/fold.h"
 #include "triage/kind_title.h"
+#include "util/secret.h"
 
 #define RUNS_SHOWN 3
 #define TESTS_SHOWN 5
@@ -197,10 +199,16 @@ static void print_sum(const struct triage *t, const struct verdict_style *style,
                 t->other_algorithm, t->other_algorithm == 1 ? " was made" : "s were made");
 }
 
+/* Scripts search a log for error messages, so this function leaves the rows whole that may quote one. */
 void triage_text(const struct triage *t, const struct verdict_style *style, FILE *out)
 {
-    for (size_t i = 0; i < t->groups; i++)
-        print_group(t, &t->group[i], style, out);
+    for (size_t i = 0; i < t->groups; i++) {
+        const struct triage_result *r = &t->group[i].least->result;
+        const bool quotes = (r->kind == TRIAGE_CHECK || r->kind == TRIAGE_CRASH) && !r->is_promise;
+        FILE *rows = secret_stream(fold_open(out, quotes || !style->width ? SIZE_MAX : style->width));
+        print_group(t, &t->group[i], style, rows);
+        fclose(rows);
+    }
     print_broken(t, style, out);
     print_unused(t, style, out);
     print_sum(t, style, out);

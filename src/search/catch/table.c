@@ -166,6 +166,14 @@ static void cell_print(const char *text, size_t length, size_t columns, FILE *ou
     free(cell);
 }
 
+/* A wrapped finding breaks between its clauses, so that a search of the log finds each. */
+static size_t clause_length(const char *text, size_t columns)
+{
+    const size_t length = fold_row(text, columns);
+    const char *end = text[length] ? memmem(text, length, "; ", 2) : NULL;
+    return end ? (size_t)(end + 1 - text) : length;
+}
+
 static void row_print(const struct layout *l, unsigned rank, const struct row *row, const char *run, FILE *out)
 {
     const int indent = (int)(RANK_COLUMNS + l->names + GAP);
@@ -176,11 +184,11 @@ static void row_print(const struct layout *l, unsigned rank, const struct row *r
     else
         cell_print(row->name, strlen(row->name), l->names, out);
 
-    size_t length = l->is_narrow ? fold_row(rest, l->findings) : strlen(rest);
+    size_t length = l->is_narrow ? clause_length(rest, l->findings) : strlen(rest);
     cell_print(rest, length, l->findings, out);
     fprintf(out, "%s%s\n", *run && !l->is_narrow ? COMMAND : "", *run ? run : "no run");
     while (*(rest += length + strspn(rest + length, " "))) {
-        length = fold_row(rest, l->findings);
+        length = clause_length(rest, l->findings);
         fprintf(out, "%*s%.*s\n", indent, "", (int)length, rest);
     }
 }

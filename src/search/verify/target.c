@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "diff/noise.h"
 #include "jvm/option.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -80,15 +81,13 @@ void target_close(struct target *t)
     runner_tests_fini(&t->tests);
 }
 
-/* DRD itself sets the options of sanitizers. */
-static bool is_of_session(const char *name)
+/* `value` may be NULL. The result is "" if the user did not set the variable. */
+static char *variable_as_given(const char *name, const char *value)
 {
-    static const char *const prefixes[] = {"DRD_", "SSH_", "XDG_", "TERM", "TMUX", "DBUS_", "GNOME_", "VSCODE_"};
-    for (size_t i = 0; i < sizeof prefixes / sizeof *prefixes; i++)
-        if (text_starts(name, prefixes[i]))
-            return true;
-    return words_listed("_ PWD OLDPWD SHLVL PATH DISPLAY WINDOWID COLUMNS LINES ASAN_OPTIONS LSAN_OPTIONS", name,
-                        strlen(name));
+    char *entry = value ? xasprintf("%s=%s", name, value) : NULL;
+    char *given = entry ? noise_variable_as_given(entry) : NULL;
+    free(entry);
+    return given ? given : xstrdup("");
 }
 
 void target_compare_environment(struct words *environment)
@@ -97,9 +96,13 @@ void target_compare_environment(struct words *environment)
     for (size_t i = 0; i < environment->count; i++) {
         char *value = environment->word[i];
         const char *name = strsep(&value, "=");
-        const char *now = getenv(name);
-        if (value && !is_of_session(name) && (!now || strcmp(now, value) != 0))
+        char *then = variable_as_given(name, value), *now = variable_as_given(name, getenv(name));
+        /* The fix may be tried in another terminal, and go test extends PATH. */
+        const bool is_of_session = text_starts(name, "TERM") || words_listed("PATH DISPLAY", name, strlen(name));
+        if (!is_of_session && !noise_is_variable(name) && !text_is(then, now))
             words_add(&changed, name);
+        free(then);
+        free(now);
     }
     words_fini(environment);
     *environment = changed;

@@ -15,7 +15,6 @@
 #include "triage/triage.h"
 #include "store/refs.h"
 #include "util/processors.h"
-#include "util/secret.h"
 #include "util/term.h"
 
 static const char *known, *junit, *markdown, *cache, *fingerprint;
@@ -80,9 +79,7 @@ static void print(const struct cmd_context *c, const struct triage *t)
     if (github)
         ci_commands_suspend();
     style.width = fold_summary_width();
-    FILE *out = secret_stream(fold_open(stdout, style.width));
-    triage_text(t, &style, out);
-    fclose(out);
+    triage_text(t, &style, stdout);
     if (github) {
         ci_commands_resume();
         triage_github(t, stdout);
@@ -136,7 +133,7 @@ const struct drd_command cmd_triage = {
     .summary = "group failed runs by bug, and report which bugs are new",
     .positional = "[PATH...]",
     .max = -1,
-    .flags = CMD_PAGER | CMD_JSON | CMD_PROBES,
+    .flags = CMD_PAGER | CMD_JSON | CMD_PROBES | CMD_FOLDS,
     .options = rows,
     .help = "Explains runs in parallel and groups those that failed because of the same bug.\n"
             "PATH is a run file, a run id, or a directory of .drd files (default: the\n"

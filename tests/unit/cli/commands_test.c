@@ -7,7 +7,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "diff/run.h"
 #include "lib/check.h"
+#include "trace/reader.h"
 
 static void every_command_is_found_by_its_name(void **state)
 {
@@ -97,6 +99,45 @@ static int drd(const char *words, char *out, size_t size)
     return WIFEXITED(status) ? WEXITSTATUS(status) : -1;
 }
 
+static size_t rows_check(const char *text)
+{
+    size_t rows = 0;
+    for (; *text; text = strchr(text, '\n') + 1, rows++)
+        if (strcspn(text, "\n") > 80)
+            fail_msg("too wide: %.80s", text);
+    return rows;
+}
+
+static void help_fits_a_screen(void **state)
+{
+    static const char *const shown[] = {"record", "replay", "log",     "explain", "why",    "diff",  "verify",
+                                        "triage", "catch",  "explore", "probe",   "report", "doctor"};
+    char out[8192], words[64];
+    (void)state;
+    drd("help", out, sizeof out);
+    assert_true(rows_check(out) < 24);
+    const char *at = out;
+    for (size_t i = 0; i < sizeof shown / sizeof *shown; i++) {
+        snprintf(words, sizeof words, "\n  %s ", shown[i]);
+        assert_non_null(at = strstr(at, words));
+    }
+    for (size_t i = 0; i < cmd_count; i++) {
+        snprintf(words, sizeof words, "help --all %s", cmd_table[i]->name);
+        assert_int_equal(drd(words, out, sizeof out), 0);
+        rows_check(out);
+    }
+}
+
+static void help_lists_the_kinds(void **state)
+{
+    const char *log = strstr(cmd_find("log")->help, "Kinds"), *diff = strstr(cmd_find("diff")->help, "Kinds");
+    (void)state;
+    for (int i = 0; i < DIFF_KINDS; i++)
+        assert_true(strstr(log, diff_kind_names[i]) && strstr(diff, diff_kind_names[i]));
+    for (int32_t code = TRACE_CODE_MIN; code < 0; code++)
+        assert_true(strstr(log, trace_code_name(code)) || !strcmp(trace_code_name(code), "unknown-event"));
+}
+
 static void the_program_answers(void **state)
 {
     (void)state;
@@ -141,7 +182,7 @@ static void help_shows_only_the_main_commands(void **state)
         snprintf(line, sizeof line, "\n  %s ", cmd_table[i]->name);
         shown += strstr(out, line) != NULL;
     }
-    assert_int_equal(shown, 9);
+    assert_int_equal(shown, 13);
     assert_non_null(strstr(out, "\n  catch "));
     assert_non_null(strstr(out, "drd help --all"));
 }
@@ -206,6 +247,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_command_is_found_by_its_name), cmocka_unit_test(every_command_describes_itself),
         cmocka_unit_test(every_command_is_documented),  cmocka_unit_test(the_program_answers),
+        cmocka_unit_test(help_fits_a_screen),
+        cmocka_unit_test(help_lists_the_kinds),
         cmocka_unit_test(every_command_has_help),       cmocka_unit_test(the_calls_are_listed),
         cmocka_unit_test(help_fits_80_columns),         cmocka_unit_test(help_shows_only_the_main_commands),
         cmocka_unit_test(hidden_options_are_listed_only_on_request), cmocka_unit_test(options_have_both_names),
