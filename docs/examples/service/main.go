@@ -88,21 +88,24 @@ func main() {
 	m := &machine{pairs: map[string]string{}}
 	node := start(os.Args[1], m)
 
-	http.HandleFunc("PUT /keys/{key}", func(w http.ResponseWriter, r *http.Request) {
+	http.HandleFunc("/keys/", func(w http.ResponseWriter, r *http.Request) {
+		key := filepath.Base(r.URL.Path)
+		if r.Method != http.MethodPut {
+			m.lock.Lock()
+			value := m.pairs[key]
+			m.lock.Unlock()
+			io.WriteString(w, value)
+			return
+		}
+
 		value, err := io.ReadAll(r.Body)
 		if err == nil {
-			entry, _ := json.Marshal(command{r.PathValue("key"), string(value)})
+			entry, _ := json.Marshal(command{key, string(value)})
 			err = node.Apply(entry, time.Second).Error()
 		}
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		}
-	})
-	http.HandleFunc("GET /keys/{key}", func(w http.ResponseWriter, r *http.Request) {
-		m.lock.Lock()
-		value := m.pairs[r.PathValue("key")]
-		m.lock.Unlock()
-		io.WriteString(w, value)
 	})
 	check(http.ListenAndServe("127.0.0.1:"+os.Args[2], nil))
 }
