@@ -103,8 +103,8 @@ bool delve_run(struct debugger *d, struct drd_error *e)
 
     const bool goes_back = may_go_back();
     if (!goes_back)
-        debugger_notice(d,
-                        "delve runs only forwards here; `sysctl kernel.perf_event_paranoid=1` enables rewind and rev");
+        debugger_notice(d, "delve runs only forwards here; to go back, use --gdb, or run "
+                           "`sysctl kernel.perf_event_paranoid=1`");
     const bool ok = goes_back ? run_both_ways(d, e) : run_forwards(d, e);
     close(alive);
     return ok;

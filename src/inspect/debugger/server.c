@@ -4,6 +4,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include "debugger/debugger.h"
 #include "util/alloc.h"
@@ -253,11 +254,17 @@ static void hit_note(struct server *s, const struct tracer_stop *stop, const str
     stop_note(s, GDB_TRAP, why);
 }
 
+/* As a shell reports it. The protocol cannot say that a status is unknown, so that is 255. */
+static int exit_status(const struct store_process *p)
+{
+    return WIFSIGNALED(p->status) ? 128 + WTERMSIG(p->status) : WEXITSTATUS(p->status);
+}
+
 /* delve knows the beginning by signal 0, and the end by SIGKILL from rr or by an exit from others. */
 static void end_note(struct server *s, const struct tracer_stop *stop, bool was_step)
 {
     if (s->is_delve && !s->d->acts_as_rr)
-        snprintf(s->last_stop, sizeof s->last_stop, "W00");
+        snprintf(s->last_stop, sizeof s->last_stop, "W%02x", exit_status(s->d->process));
     else if (s->is_delve)
         stop_note(s, was_step ? GDB_TRAP : GDB_KILL, "");
     else if (stop->signal == SIGBUS || stop->signal == SIGSYS)
