@@ -1,5 +1,5 @@
 #!/bin/sh
-# For a test that `go test` has linked without DWARF, gdb and delve start at the failed assertion with its variables.
+# For a test that `go test` has linked without DWARF, gdb, delve and an editor start at the failed assertion with its variables.
 #   debug_go.sh BUILD SCRATCH
 # long: builds a Go test, and links it again for each debugger
 here=$(cd "$(dirname "$0")" && pwd)
@@ -27,6 +27,15 @@ printf '%s\n' 'print t.common.name' 'print leader.term' next exit |
 says "^=> *$fails:" '[-]1$' "^=> *$((fails + 2)):"
 # Debian's delve cannot read the local variables of a current Go, and warns of that.
 grep -q 'Delve is too old' out || says '"TestTerm"'
+
+# An editor stops at the same line. At the end, it learns the recorded exit status.
+in_editor go go.drd "$event" 'print leader' locals next continue
+says "^entry: kv.TestTerm:$fails <- testing.tRunner" '^  term = -1$' "^step: kv.TestTerm:$((fails + 2)) " '^terminated' 'exited with status 1$'
+grep -q 'Delve is too old' out || says '^  t = .*testing.T'
+
+# From the start, it reaches a breakpoint in another goroutine, and disconnects there.
+in_editor go go.drd "${event%@*}@1" "break kv/kv_test.go:$corrupts" continue 'print leader.term' next 'print leader.term'
+says "^breakpoint: kv.(\*node).add:$corrupts " '^leader.term = 7$' '^step: ' '^leader.term = -1$'
 
 # At any other event, gdb selects the program's own frame.
 last=$("$drd" log --grep @ go.drd --node "${event%@*}" | sed -n '$s/ .*//p')

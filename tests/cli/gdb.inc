@@ -17,6 +17,12 @@ debug() {
     run="gdb $*"
 }
 
+# in_editor TYPE RUN EVENT ACTION...: see editor.py; leaves what the editor shows in `out`.
+in_editor() {
+    run="editor $*"
+    python3 "$here/editor.py" "$drd" "$@" >out 2>&1 </dev/null || wrong "$run: status $?: $(tail out)"
+}
+
 # says WORDS...: lines that fit these regular expressions, in this order, others between them.
 says() {
     cp out rest

@@ -19,8 +19,15 @@ event=$(printed c.drd balance)
 debug "c.drd@$event" 'watch -l state.term' reverse-continue 'print state.term' delete reverse-finish reverse-next reverse-step \
     'watch -l state.term' reverse-continue reverse-continue continue continue
 says '^Old value = -1' '^New value = 7' "^$(line corrupts)" '= 7$' "^$(line pays)" '^New value = 0' "^$(line begins)" \
-    '^No more reverse-execution history' '^New value = 7' '^New value = -1'
+    '^No more reverse-execution history\|^Reached end of recorded history' '^New value = 7' '^New value = -1'
 never 'is approximate'
+
+# Debian 13's gdb speaks the protocol of editors, and Debian 12's does not.
+has_dap() { gdb -batch -ex 'python import gdb.dap' >/dev/null 2>&1; }
+if has_dap; then
+    in_editor gdb c.drd "${event%@*}@1" "break $source:$(line corrupts)" continue 'print state.term' next 'print state'
+    says '^attach: ' "^breakpoint: [a-z_]*:$(line corrupts) " '^state.term = 7$' '^step: ' '^  term = -1$'
+fi
 
 # One step back from a preemption is in the loop, and further steps show an earlier round. No step enters the stub.
 expect 0 "$drd" record -o computes.drd -- "$node" computes
@@ -79,4 +86,8 @@ rustc -g -o debugged "$source"
 expect 0 "$drd" record -o rust.drd -- ./debugged
 debug "rust.drd@$(printed rust.drd term)" 'set language c' 'watch -l *(long *)&TERM' reverse-continue 'print who' 'print round'
 says '^Old value = -1' '^New value = 7' "^$(line corrupts)" '= 2$' '= 13$'
+if has_dap; then
+    in_editor gdb rust.drd 'debugged#1@1' "break $source:$(line corrupts)" continue locals 'print who'
+    says "^breakpoint: debugged::work:$(line corrupts) " '^  round = 13$' '^who = 2$'
+fi
 leave
