@@ -1,12 +1,13 @@
 #!/bin/sh
-# The commands of the guides that search a test, or wait for a cluster.
+# The commands of the guides that build a Go test.
 #   guides_long.sh BUILD SCRATCH
-# long: three searches with their experiments, and a cluster that has no leader for 12 s
+# long: three searches with their experiments, and forty recordings
 here=$(cd "$(dirname "$0")" && pwd)
 for tool in go cargo; do command -v $tool >/dev/null || { echo "no $tool: see tests/lib/packages.sh"; exit 77; }; done
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$here/lib.sh"
 . "$here/guide.inc"
+. "$here/gdb.inc"
 export GOFLAGS='' GOTOOLCHAIN=local DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
 examples
 
@@ -22,6 +23,10 @@ follow docs/agents.md '--for 2min=>--jobs 1 --runs 1000' "drd verify=>sed -i '19
 grep -q '^CURED' out || wrong "the agent's fix is not verified"
 cd "$scratch"
 
-echo "STALL=leaderless STATUS=1 WITHIN=60000 sh '$here/../cluster/workload/stalls.sh' '$1'" >failover.sh
-follow docs/no-leader.md --headings
+follow docs/hangs.md
+
+follow 'docs/drd-replay.md#'
+sed -n 's/^    (gdb) //p' "$root/docs/drd-replay.md" >typed.gdb
+debug "@:$("$drd" explain --json | jq -r .cause.event)" 'source typed.gdb' backtrace
+says 'RequestVote .*raft.go:144$' '^Old value = ' '^New value = ' 'adoptTerm'
 leave

@@ -12,5 +12,12 @@ unset PORT
 examples
 (cd docs/examples/service && go mod tidy) >out 2>&1 ||
     { echo "the module cannot be fetched, or needs a newer Go: $(tail -n 1 out)"; exit 77; }
+
+# Two more guides use this build.
+follow docs/node-does-not-start.md
+follow docs/no-leader.md
+sed 's/kv 4/kv 3/' docs/examples/service/failover.sh >fixed.sh
+expect 0 env -C docs/examples/service "$drd" simulate -- sh "$scratch/fixed.sh"
+
 follow 'docs/service.md#' 'catch Procfile=>catch Procfile --jobs 1'
 leave

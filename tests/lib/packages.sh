@@ -43,7 +43,7 @@ PACKAGES_JAVA="default-jdk-headless libasm-java"
 if has_jdk; then PACKAGES_BUILD="$PACKAGES_BUILD libasm-java"; fi
 # The programs that the tests record, and what watches a replay.
 PACKAGES_TESTS="libraft-dev openvswitch-common python3 python3-pysyncobj python3-jsonschema strace procps
-    libxml2-utils jq gdb git"
+    libxml2-utils jq gdb git curl"
 # etcd-server starts a server of its own, which the tests leave alone: `service etcd stop` ends it.
 PACKAGES_TESTS="$PACKAGES_TESTS etcd-server etcd-client golang-etcd-server-dev"
 # Networks of namespaces, with address translation.
