@@ -146,7 +146,7 @@ def is_shown(shown: str, real: str) -> bool:
 
 
 def check_output(page: str, command: str, shown: list[str]) -> None:
-    environment = {**os.environ, "PATH": os.path.dirname(drd) + ":" + os.environ["PATH"], "COLUMNS": "200"}
+    environment = {**os.environ, "PATH": os.path.dirname(drd) + ":" + os.environ["PATH"], "COLUMNS": ""}
     said = subprocess.run(["sh", "-c", command], capture_output=True, text=True, env=environment, stdin=subprocess.DEVNULL)
     real = said.stdout.splitlines() + said.stderr.splitlines()
     at, leaves_out = 0, False
@@ -206,7 +206,7 @@ def first_missing(shown: list[str], real: list[str]) -> str | None:
 
 
 def follow_command(command: str, shown: list[str]) -> None:
-    environment = {**os.environ, "PATH": os.path.dirname(drd) + ":" + os.environ["PATH"], "COLUMNS": "200", "DRD_PAGER": ""}
+    environment = {**os.environ, "PATH": os.path.dirname(drd) + ":" + os.environ["PATH"], "COLUMNS": "", "DRD_PAGER": ""}
     said = subprocess.run(["sh", "-c", command], capture_output=True, text=True, errors="replace", env=environment, stdin=subprocess.DEVNULL)
     for name, content in (("out", said.stdout), ("err", said.stderr)):
         with open(os.path.join(start, name), "w", encoding="utf-8") as file:
