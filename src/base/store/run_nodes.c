@@ -141,9 +141,3 @@ const char *run_node_own_event(const struct run_nodes *c, int node, uint32_t num
     event_name(&renamed, sequence, out, RUN_NODES_EVENT);
     return out;
 }
-
-const char *run_node_word(const struct run_nodes *c, uint32_t number)
-{
-    int node = run_node_of(c, number);
-    return node < 0 ? "?" : c->word[node];
-}

@@ -43,7 +43,5 @@ const char *run_node_event(const struct run_nodes *c, uint32_t number, uint64_t 
 /* The same, but an inner node gives the event its own name. */
 const char *run_node_own_event(const struct run_nodes *c, int node, uint32_t number, uint64_t sequence,
                                char out[RUN_NODES_EVENT]);
-/* The name of a process's node as one word. "?" if there is none. */
-const char *run_node_word(const struct run_nodes *c, uint32_t number);
 
 #endif

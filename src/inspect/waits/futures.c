@@ -254,8 +254,6 @@ static bool async_function_walk(struct walk *w, struct rust_value value, Dwarf_D
         !member_value(&member, value.address, &state) || !text_starts(name_of(&state.type), "Suspend"))
         return false;
 
-    if (!w->out->frames)
-        w->out->address = value.address;
     const bool has_awaited = rust_field(&state, "__awaitee");
     const struct replay_frame *frame = frame_of(w->futures, &value.type, &member, has_awaited ? &state.type : NULL);
     w->out->frame[w->out->frames++] = *frame;

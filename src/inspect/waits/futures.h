@@ -16,7 +16,6 @@ struct rust_value {
 };
 
 struct future_stack {
-    uint64_t address;                         /* of the outermost async function's state */
     struct replay_frame frame[FUTURE_FRAMES]; /* outermost first */
     size_t frames;
     enum wait_kind kind;

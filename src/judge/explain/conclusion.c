@@ -506,7 +506,7 @@ static struct exchange_listener *requests_begin(struct conclusion *c, const stru
 {
     struct observed **o = &c->requests[!is_same_event(until, &c->moment.at)];
     observed_free(*o);
-    *o = observed_create(run->store, run->process, run->processes, until);
+    *o = observed_create(run->process, run->processes, until);
     (*o)->history = o == c->requests ? http_history_create(c->progress.until) : NULL;
     return &(*o)->listener;
 }

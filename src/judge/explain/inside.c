@@ -36,7 +36,7 @@ static void fault_add(struct inside_run *r, const struct trace_event *event)
         return;
 
     struct inside_event *f = ARRAY_ADD(r->fault, r->faults);
-    *f = (struct inside_event){.node = (uint32_t)field[ROUND], .event = event->sequence, .time = event->time};
+    *f = (struct inside_event){.node = (uint32_t)field[ROUND], .event = event->sequence};
     place_copy(event, f->place);
     f->step = (struct schedule_sleep){.process = event->process,
                                       .key = schedule_key(f->place),

@@ -22,7 +22,7 @@ struct inside_event {
     struct schedule_sleep step; /* that repeats it */
     char place[SCHEDULE_PLACE];
     uint32_t node; /* of the goroutine that ran the line; 0: none */
-    uint64_t event, time;
+    uint64_t event;
 };
 
 struct inside_run {

@@ -193,11 +193,10 @@ static int earliest_first(const void *a, const void *b)
     return (x->at.time > y->at.time) - (x->at.time < y->at.time);
 }
 
-struct observed *observed_create(struct store *s, const struct store_process *process, size_t processes,
-                                 const struct flow_at *until)
+struct observed *observed_create(const struct store_process *process, size_t processes, const struct flow_at *until)
 {
     struct observed *o = xmalloc(sizeof *o);
-    *o = (struct observed){.store = s, .process = process, .processes = processes, .client = until->process};
+    *o = (struct observed){.process = process, .processes = processes, .client = until->process};
     o->listener = (struct exchange_listener){.see = exchange_see, .context = o, .until = *until};
     return o;
 }

@@ -31,8 +31,7 @@ struct observed_request {
 };
 
 struct observed {
-    struct store *store; /* not owned, nor is `process` */
-    const struct store_process *process;
+    const struct store_process *process; /* not owned */
     size_t processes;
     uint32_t client;                                       /* whose words tell of the failure; 0: none */
     uint32_t thread;                                       /* of `client`, at the failure */
@@ -46,8 +45,7 @@ struct observed {
 };
 
 /* Up to this event; process 0: to the end. */
-struct observed *observed_create(struct store *s, const struct store_process *process, size_t processes,
-                                 const struct flow_at *until);
+struct observed *observed_create(const struct store_process *process, size_t processes, const struct flow_at *until);
 /* Call it after the walk. NULL: the walk did not get that far. */
 const struct observed *observed_finish(struct observed *o, const struct incidents *incidents);
 void observed_free(struct observed *o); /* accepts NULL */

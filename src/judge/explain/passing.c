@@ -39,7 +39,7 @@ static bool pair_open(struct pair *p, const char *path, const struct account *a,
         both[1].last_sequence = a->item->event;
     }
     p->inputs = inputs_create(both, NULL);
-    p->requests = observed_create(p->store, p->process, p->count, &(struct flow_at){0});
+    p->requests = observed_create(p->process, p->count, &(struct flow_at){0});
     if (p->inputs)
         p->incidents = incidents_read(p->store, p->process, p->count, NULL, true, &p->requests->listener);
     return p->inputs != NULL;

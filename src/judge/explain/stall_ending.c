@@ -12,7 +12,6 @@
 struct ending {
     enum ending_kind kind;
     const struct progress_reign *reign;
-    uint64_t time;
     const struct stall_deposal *deposal;
     const struct stall_transfer *transfer;
     const struct stall_change *removal;
@@ -35,7 +34,7 @@ static struct ending ending_of(const struct stall_inquiry *q, const struct progr
     const struct stall_deposal *d = &seen->deposal;
     const uint64_t transferred = seen->transfer.at.time;
     const bool is_in_time = d->at.time && d->at.time <= time;
-    struct ending e = {.reign = r, .time = time, .deposal = d, .transfer = &seen->transfer};
+    struct ending e = {.reign = r, .deposal = d, .transfer = &seen->transfer};
     e.removal = stall_demotion(q, stall_evidence_node(q->evidence, r->leader)->id, r->begin.time, time);
 
     if (e.removal)

@@ -301,7 +301,6 @@ static void look_sent(struct blame *b, struct step *s, const struct raft_variant
     if (!e)
         return;
     e->term = m->term;
-    e->message = m->id;
     snprintf(e->peer, sizeof e->peer, "%s", step_peer(s, m->to));
 }
 

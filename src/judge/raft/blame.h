@@ -23,7 +23,6 @@ struct blame_event {
     uint64_t time;                 /* ns */
     const struct raft_variant *by; /* LOST, ACKNOWLEDGED: what the node held instead; NULL: none, or not known */
     uint64_t term;                 /* ACKNOWLEDGED: of the message. COMMITTED by a leader: that it leads; 0: not a leader */
-    uint64_t message;              /* ACKNOWLEDGED: its id, 0 unknown */
     char peer[RAFT_NODE_NAME];     /* ACKNOWLEDGED: the leader it went to; of an unrecorded node, that node */
     struct raft_witness got;       /* ACKNOWLEDGED: the leader received it; how is RAFT_HOW_NONE: it never did */
     uint64_t got_time;

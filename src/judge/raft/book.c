@@ -358,9 +358,7 @@ static void sent(struct step *s, const struct raft_message *m)
         x->has_opaque = false;
     else if (m->type == RAFT_APPEND_ENTRIES_RESULT)
         s->node->book.rejected = l.at.order;
-    if (m->type == RAFT_REQUEST_VOTE_RESULT && m->success)
-        x->vote_given = l;
-    else if (m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT)
+    if (m->type == RAFT_APPEND_ENTRIES || m->type == RAFT_INSTALL_SNAPSHOT)
         x->append_sent = l;
     else if (m->type == RAFT_APPEND_ENTRIES_RESULT || m->type == RAFT_INSTALL_SNAPSHOT_RESULT)
         x->result_sent = l;

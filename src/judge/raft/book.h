@@ -32,7 +32,6 @@ struct raft_letter {
 struct raft_exchange {
     char id[RAFT_NODE_NAME];
     struct raft_letter vote_asked;    /* received: RequestVote */
-    struct raft_letter vote_given;    /* sent: RequestVoteResult that grants */
     struct raft_letter vote_got;      /* received: RequestVoteResult that grants; no pre-vote */
     struct raft_letter append_got;    /* received: AppendEntries or InstallSnapshot */
     struct raft_letter append_sent;   /* sent: AppendEntries or InstallSnapshot */

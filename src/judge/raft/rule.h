@@ -102,9 +102,8 @@ void *each_of(struct step *s, struct each *all, size_t size);
 void *each_at(const struct each *all, size_t node); /* NULL: none */
 void each_fini(struct each *all);
 
-/* A family of rules. All functions but `name` may be NULL. */
+/* A family of rules. All functions may be NULL. */
 struct raft_rules {
-    const char *name;
     size_t size;                                        /* of the state that the family keeps for a model; zeroed */
     size_t each; /* what the state begins with is a struct each, of items of this size,
                     one a node, freed with the state; 0: it does not */

@@ -157,8 +157,8 @@ static void see_candidacy(const struct sight *s)
 
     const struct stall_tally *heard = &state->heard;
     const uint64_t since = heard->count ? heard->last.time : s->evidence->from;
-    state->challenge = (struct stall_challenge){raft_fact_at(s->fact), heard->last, s->evidence->leader_act,
-                                                now > since ? now - since : 0};
+    state->challenge =
+        (struct stall_challenge){raft_fact_at(s->fact), s->evidence->leader_act, now > since ? now - since : 0};
     if (heard->longest_gap_end + WAKE_UP > now && heard->longest_gap > state->challenge.silence + 2 * WAKE_UP)
         state->challenge.silence += heard->longest_gap;
 }

@@ -77,7 +77,6 @@ struct stall_act {
 /* A node's first candidacy since it last followed the leader. */
 struct stall_challenge {
     struct flow_at at;       /* time 0: it has none */
-    struct flow_at heard;    /* the leader's last message before it */
     struct stall_act leader; /* the last thing that the leader did before it */
     uint64_t silence;        /* ns without a message of the leader */
 };

@@ -76,10 +76,8 @@ static void sent_append(const struct viewing *t, const struct raft_message *m)
     struct raft_view_node *n = t->node;
     uint64_t end = m->prev_index + m->entries;
     become(t, RAFT_VIEW_IS_LEADER, m->term);
-    if (m->type == RAFT_APPEND_ENTRIES && end > n->last) {
+    if (m->type == RAFT_APPEND_ENTRIES && end > n->last)
         n->last = end;
-        n->last_term = m->entries && m->entry ? m->entry[m->entries - 1].term : m->prev_term;
-    }
     if (m->type == RAFT_APPEND_ENTRIES)
         commit(t, m->commit);
 }
@@ -145,10 +143,8 @@ static void on_append(const struct viewing *t, const struct raft_entry *e)
         return;
     n->shown = e->index;
     n->shown_term = e->term;
-    if (replaces || e->index >= n->last) {
+    if (replaces || e->index >= n->last)
         n->last = e->index;
-        n->last_term = e->term;
-    }
     if (!t->fact->loaded)
         tell(t, RAFT_VIEW_APPEND);
 }
@@ -158,7 +154,7 @@ static void on_truncate(const struct viewing *t, uint64_t index)
     if (index >= t->node->last)
         return;
     t->node->last = t->node->shown = index;
-    t->node->last_term = t->node->shown_term = 0;
+    t->node->shown_term = 0;
     if (!t->fact->loaded)
         tell(t, RAFT_VIEW_TRUNCATE);
 }

@@ -21,7 +21,7 @@ struct raft_view_node {
     uint64_t term, vote_term;
     char vote[RAFT_NODE_NAME]; /* in vote_term */
     uint64_t commit, applied;
-    uint64_t last, last_term;   /* of the log, as far as it is known; last_term 0: not known */
+    uint64_t last;              /* of the log, as far as it is known */
     uint64_t shown, shown_term; /* the same, by entries that it wrote or stated itself */
     uint64_t offered;           /* commit index that the latest AppendEntries received brought */
     char members[2][256];       /* ids, with blanks between; the second: the older one of a joint configuration */

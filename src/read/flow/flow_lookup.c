@@ -40,16 +40,6 @@ void flow_tag(struct flow *f, uint32_t process, int64_t descriptor, uint64_t tag
         d->tag = tag;
 }
 
-struct trace_bytes flow_lookup_input(const struct flow *f, const struct trace_event *event, int argument)
-{
-    const struct process *p = map_get(&f->processes, event->process);
-    for (const struct begun *b = p ? p->begun : NULL; b && !event->input[argument].data; b = b->next) {
-        if (b->thread == event->thread && b->call == event->code)
-            return b->input[argument];
-    }
-    return event->input[argument];
-}
-
 bool flow_has_copy(const struct flow *f, const struct trace_event *event, int64_t descriptor)
 {
     return descriptors_has_copy(f->descriptors, descriptors_user(event), descriptor);

@@ -28,9 +28,6 @@ int flow_output(const struct flow *f, uint32_t process, int64_t descriptor);
 /* Attaches a number to what the descriptor means. Its copies, also those in other processes, have the same number. */
 void flow_tag(struct flow *f, uint32_t process, int64_t descriptor, uint64_t tag);
 
-/* An input of a call that the flow has not been given yet. A call that blocked has its inputs in an earlier event. */
-struct trace_bytes flow_lookup_input(const struct flow *f, const struct trace_event *event, int argument);
-
 /* Whether the event's process would still have the file or socket open without this descriptor. */
 bool flow_has_copy(const struct flow *f, const struct trace_event *event, int64_t descriptor);
 

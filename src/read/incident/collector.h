@@ -118,8 +118,7 @@ struct collector {
     size_t unaddressed_count;
     struct bound_socket socket[COLLECTOR_SOCKETS];
     uint64_t sockets;
-    struct map files;               /* struct tracked_file, by path */
-    struct map removed_directories; /* a set, with the same keys */
+    struct map files; /* struct tracked_file, by path */
     struct complaints *complaints, *warnings;
     struct work *work; /* NULL: nobody asked for it */
     struct usage *usage;

@@ -50,7 +50,6 @@ struct direction {
     nghttp2_hd_inflater *inflater;
     struct map streams; /* by number */
     size_t held;
-    uint32_t headers_of; /* the stream whose headers go on; 0: none */
 };
 
 struct head {

@@ -111,7 +111,7 @@ struct direction {
     uint8_t first[UNREAD_FIRST];
     size_t length;
     uint32_t speaker, hearer; /* the processes that sent and received last; 0: none was seen */
-    uint64_t messages, bytes; /* that passed between these two */
+    uint64_t messages;        /* that passed between these two */
     bool understood;
     bool is_hidden;           /* the content of some received bytes is not known */
     struct unread_rest doubt; /* the first that was not read, until more was: then it was a greeting. `to` 0: none */
@@ -196,11 +196,9 @@ static void direction_settle(struct listener *l, struct direction *d)
     struct unread_pair *pair = NULL;
     if (d->messages && !d->understood)
         pair = pair_of(l, d->speaker, d->hearer, unread_look(d->first, d->length));
-    if (pair) {
+    if (pair)
         pair->messages += d->messages;
-        pair->bytes += d->bytes;
-    }
-    d->messages = d->bytes = 0;
+    d->messages = 0;
 }
 
 static void on_content(void *context, struct flow_end *end, enum flow_way way, uint64_t offset, const uint8_t *data,
@@ -224,7 +222,6 @@ static void on_content(void *context, struct flow_end *end, enum flow_way way, u
     if (way == FLOW_SENT || !d->speaker || d->speaker == d->hearer)
         return;
     d->messages++;
-    d->bytes += length;
 }
 
 static void rest_add(struct protocol_unread *u, const struct unread_rest *rest)

@@ -31,7 +31,6 @@ enum unread_look {
 struct unread_pair {
     uint32_t from, to; /* process numbers */
     uint64_t messages; /* reads that got some of it */
-    uint64_t bytes;
     enum unread_look look;
 };
 

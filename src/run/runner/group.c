@@ -16,8 +16,7 @@ struct group *group_make(struct runner_tests *tests, const struct group_kind *ki
 
 void group_add(struct group *g, const char *name, const char *selector, const char *reported)
 {
-    *ARRAY_ADD(g->test, g->count) =
-        (struct group_test){xstrdup(name), xstrdup(selector), reported ? xstrdup(reported) : NULL};
+    *ARRAY_ADD(g->test, g->count) = (struct group_test){xstrdup(name), xstrdup(selector)};
     void *number = (void *)(uintptr_t)g->count; /* The index plus 1, because a map cannot hold NULL. */
     map_put(&g->by_name, map_text_key(name), number);
     if (reported)
@@ -37,7 +36,6 @@ void groups_free(struct group *first)
         for (size_t i = 0; i < g->count; i++) {
             free(g->test[i].name);
             free(g->test[i].selector);
-            free(g->test[i].reported);
         }
         free(g->test);
         map_fini(&g->by_name);

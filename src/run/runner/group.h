@@ -14,7 +14,6 @@
 struct group_test {
     char *name;     /* as in struct runner_test */
     char *selector; /* Go: the patterns of its wanted subtests, such as "/x", one per line. pytest: its argument. */
-    char *reported; /* "CLASSNAME::NAME" in a JUnit report; may be NULL */
 };
 
 struct group {
@@ -52,7 +51,6 @@ struct group_result {
     double last_seconds; /* how long the subject or the blocker had run by then, at most */
     struct group_outcome {
         enum group_relation relation;
-        double seconds;
     } *test; /* for each test of the group; owned */
 };
 
@@ -61,8 +59,6 @@ struct group_command {
 };
 
 struct group_kind {
-    bool takes_order; /* The tests run in the order of the plan. */
-    bool has_threads; /* `parallel` has an effect. */
     /* False: the selection is too long for a command line, or a file in `scratch` cannot be written. */
     bool (*command)(const struct group *g, const struct group_plan *p, const char *scratch, struct group_command *out);
     void (*read)(const struct group *g, const struct group_plan *p, const char *scratch, const struct native_result *r,
@@ -94,6 +90,7 @@ void group_siblings_add(struct group *g, const struct words *subtests, const cha
 
 /* The group belongs to `tests`. */
 struct group *group_make(struct runner_tests *tests, const struct group_kind *kind);
+/* `reported` is "CLASSNAME::NAME" in a JUnit report, and may be NULL. */
 void group_add(struct group *g, const char *name, const char *selector, const char *reported);
 void groups_free(struct group *first);
 

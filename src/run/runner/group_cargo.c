@@ -64,5 +64,4 @@ static void cargo_read(const struct group *g, const struct group_plan *p, const 
         out->ending = TEST_STOPPED;
 }
 
-const struct group_kind group_cargo = {
-    .has_threads = true, .command = cargo_command, .read = cargo_read, .typed = selection_add};
+const struct group_kind group_cargo = {.command = cargo_command, .read = cargo_read, .typed = selection_add};

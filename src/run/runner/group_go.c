@@ -198,10 +198,8 @@ static void member_see(struct reading *r, const struct result *t)
     if (is_subtest)
         return;
 
-    if (t->ended) {
-        outcome->seconds = t->seconds;
+    if (t->ended)
         r->result->last_seconds -= t->is_parallel ? 0 : t->seconds;
-    }
     if (!r->blocker || blocks_more(t, r->blocker))
         r->blocker = t;
 }
@@ -241,4 +239,4 @@ static void go_read(const struct group *g, const struct group_plan *p, const cha
     results_fini(&all);
 }
 
-const struct group_kind group_go = {.has_threads = true, .command = go_command, .read = go_read, .typed = go_typed};
+const struct group_kind group_go = {.command = go_command, .read = go_read, .typed = go_typed};

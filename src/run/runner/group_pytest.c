@@ -116,7 +116,7 @@ static void pytest_read(const struct group *g, const struct group_plan *p, const
             began = time;
         if (test == GROUP_NONE || running != GROUP_NONE)
             continue;
-        out->test[test] = (struct group_outcome){GROUP_BEFORE, time - began};
+        out->test[test] = (struct group_outcome){GROUP_BEFORE};
         if (test == p->subject && out->ending != TEST_FAILED)
             out->ending = !strcmp(event, "failed")   ? TEST_FAILED
                           : !strcmp(event, "passed") ? TEST_PASSED
@@ -135,5 +135,4 @@ static void pytest_read(const struct group *g, const struct group_plan *p, const
         out->ending = r->is_stopped ? TEST_STOPPED : TEST_FAILED;
 }
 
-const struct group_kind group_pytest = {
-    .takes_order = true, .command = pytest_command, .read = pytest_read, .typed = pytest_typed};
+const struct group_kind group_pytest = {.command = pytest_command, .read = pytest_read, .typed = pytest_typed};

@@ -18,7 +18,6 @@
 #include "util/alloc.h"
 
 struct timer {
-    struct machine *machine;
     struct process *process;
     bool used;
     int signo, id;
@@ -164,7 +163,7 @@ static long timer_make(struct machine *m, struct task *t)
     for (int i = 0; i < TIMERS; i++) {
         if (p->timers[i].used)
             continue;
-        p->timers[i] = (struct timer){m, p, true, event.sigev_notify == SIGEV_NONE ? 0 : event.sigev_signo, i, event.sigev_value,
+        p->timers[i] = (struct timer){p, true, event.sigev_notify == SIGEV_NONE ? 0 : event.sigev_signo, i, event.sigev_value,
                                        event.sigev_notify == SIGEV_THREAD_ID ? (uint32_t)event._sigev_un._tid : 0, NEVER, 0};
         return user_put(m, t, t->arg[2], &i, 4) ? 0 : -EFAULT;
     }

@@ -103,7 +103,6 @@ static long sync_mapping(struct machine *m, struct task *t)
 
 struct operation {
     struct operation *next;
-    struct machine *machine;
     uint64_t context, at;
     uint32_t node;
     struct inode *sync; /* durable when it is done, NULL none */
@@ -122,7 +121,6 @@ static void operation_done(struct machine *m, void *what)
 {
     struct operation *o = what;
     uint64_t one = 1;
-    m->changes++;
     if (o->sync) {
         durable_sync_end(m, o->sync, o->node, o->begun);
         tree_let_go(m, o->sync);
@@ -180,7 +178,7 @@ static void operation_put(struct machine *m, struct operation *o)
 static struct operation *operation_make(struct machine *m, struct process *p, uint64_t context, const struct io_event *event)
 {
     struct operation *o = xcalloc(1, sizeof *o);
-    *o = (struct operation){.machine = m, .context = context, .node = p->node, .at = machine_now(m) + disk_time(m, p), .event = *event};
+    *o = (struct operation){.context = context, .node = p->node, .at = machine_now(m) + disk_time(m, p), .event = *event};
     return o;
 }
 

@@ -75,7 +75,6 @@ static void cuts_set(struct machine *m, const uint32_t *node, int count, bool on
             }
     socket_cut(m);
     sockets_let_go(m);
-    m->changes++;
 }
 
 static bool runs(const struct machine *m, uint32_t node)
@@ -191,7 +190,6 @@ static void fault_do(struct machine *m, const struct fault *f, const uint32_t *n
     case FAULT_LATE: m->network.late = (uint32_t)f->value; m->network.later = (uint64_t)f->most; break;
     default: break;
     }
-    m->changes++;
 }
 
 /* The run has it in words: which, and whom or how. */

@@ -37,10 +37,9 @@ void file_release(struct machine *m, struct file *f)
     if (!f || --f->references)
         return;
     ready_forget(m, f);
-    lock_released(m, f);
+    lock_released(f);
     if (f->kind->close)
         f->kind->close(m, f);
-    m->changes++;
     free(f);
 }
 
@@ -54,7 +53,7 @@ void descriptor_close(struct machine *m, struct process *p, int fd)
     struct file *f = p->descriptors->at[fd].file;
     p->descriptors->at[fd].file = NULL;
     if (f && f->inode)
-        lock_closed(m, p, f);
+        lock_closed(p, f);
     file_release(m, f);
 }
 
@@ -396,7 +395,7 @@ long files_answer(struct machine *m, struct task *t, bool *mine)
     case SYS_dup3: return duplicate_to(m, t, true);
     case SYS_fcntl: return control(m, t);
     case SYS_ioctl: return request(m, t);
-    case SYS_flock: return lock_whole(m, t);
+    case SYS_flock: return lock_whole(t);
     }
     *mine = false;
     return -ENOSYS;

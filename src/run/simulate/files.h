@@ -53,8 +53,8 @@ bool file_blocks(const struct file *f);
 
 /* ---- locks.c ---- */
 long lock_control(struct machine *m, struct task *t, struct file *f); /* fcntl(2) */
-long lock_whole(struct machine *m, struct task *t);                   /* flock(2) */
-void lock_closed(struct machine *m, const struct process *p, const struct file *f);
-void lock_released(struct machine *m, const struct file *f);
+long lock_whole(struct task *t);                                      /* flock(2) */
+void lock_closed(const struct process *p, const struct file *f);
+void lock_released(const struct file *f);
 
 #endif

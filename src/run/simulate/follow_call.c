@@ -155,10 +155,8 @@ static bool read_apply(struct follow *f, struct lane *l, struct task *t, const s
     uint8_t *data = xmalloc(n + 1);
     long got = file->kind->read(f->m, t, file, data, n, -1);
     bool counts = data_here(file, &here), same = true;
-    if (counts && got > 0 && was.length == n) {
-        f->compared++;
+    if (counts && got > 0 && was.length == n)
         same = !memcmp(data, was.data, (size_t)got);
-    }
     free(data);
     if (!same)
         return follow_fail(f, l, event, "the data differs from what was sent: an unrecorded process took part");
@@ -253,7 +251,6 @@ static bool address_take(struct trace_bytes from, struct sockaddr_storage *a)
 static bool accept_apply(struct lane *l, struct task *t, const struct trace_event *event)
 {
     l->listener = file_of(t, event->argument[0]);
-    l->accepted = event->result;
     l->accept_flags = event->code == SYS_accept4 ? event->argument[3] : 0;
     return true;
 }

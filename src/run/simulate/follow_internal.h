@@ -38,7 +38,7 @@ struct lane {
     uint32_t connects_size;    /* 0: none has */
     int64_t connects, connect_result; /* its descriptor */
     struct file *listener;     /* an accept that has returned; which connection it was says the record after it */
-    int64_t accepted, accept_flags;
+    int64_t accept_flags;
     bool maps;                 /* a file, shared and to be written: its content is not known */
     int64_t in_flight;         /* asynchronous operations of a disk that nobody has fetched */
     struct {
@@ -74,7 +74,6 @@ struct follow {
     struct machine *m;
     const struct trace_event *now; /* that is being applied */
     struct pairs accepted, connected, listened; /* in all of the recording; listened: of an address with itself */
-    uint64_t compared;         /* reads whose bytes were known here: they were the same */
     struct stranger stranger[STRANGERS];
     size_t strangers;          /* ever */
     bool faults_inside;        /* recorded programs start drd fault */

@@ -56,7 +56,6 @@ static long wake(struct machine *m, const struct process *p, uint64_t word, uint
             t->woken = true;
             jvm_note_wake(m, t);
             woken++;
-            m->changes++;
         }
     return woken;
 }

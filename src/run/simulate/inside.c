@@ -40,7 +40,6 @@ static void links_update(struct machine *m, void *unused)
             link_update(m, a, b);
     socket_cut(m);
     sockets_let_go(m);
-    m->changes++;
 }
 
 /* A test may wait for ever for something that a fault has prevented. The process knows how long is enough. */

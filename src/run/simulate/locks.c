@@ -44,7 +44,7 @@ static void lock_add(const struct lock *like, int64_t first, int64_t last)
 }
 
 /* The owner holds nothing of this range any more. */
-static void range_clear(struct machine *m, const struct lock *of)
+static void range_clear(const struct lock *of)
 {
     for (struct lock **at = &locks, *l; (l = *at);) {
         if (l->inode != of->inode || l->owner != of->owner || l->whole != of->whole || l->last < of->first || of->last < l->first) {
@@ -57,16 +57,15 @@ static void range_clear(struct machine *m, const struct lock *of)
         if (l->last > of->last)
             lock_add(l, of->last + 1, l->last);
         free(l);
-        m->changes++;
         at = &locks; /* the list is another */
     }
 }
 
-static long lock_take(struct machine *m, const struct lock *want, bool waits)
+static long lock_take(const struct lock *want, bool waits)
 {
     if (conflict_find(want))
         return waits ? ANSWER_WAIT : -EAGAIN;
-    range_clear(m, want);
+    range_clear(want);
     lock_add(want, want->first, want->last);
     return 0;
 }
@@ -107,15 +106,15 @@ long lock_control(struct machine *m, struct task *t, struct file *f)
         return user_put(m, t, t->arg[2], &l, sizeof l) ? 0 : -EFAULT;
     }
     if (l.l_type == F_UNLCK)
-        return range_clear(m, &want), 0;
+        return range_clear(&want), 0;
     if ((l.l_type == F_RDLCK && (f->flags & O_ACCMODE) == O_WRONLY) || (l.l_type == F_WRLCK && (f->flags & O_ACCMODE) == O_RDONLY))
         return -EBADF;
     if (l.l_type != F_RDLCK && l.l_type != F_WRLCK)
         return -EINVAL;
-    return lock_take(m, &want, command == F_SETLKW || command == F_OFD_SETLKW);
+    return lock_take(&want, command == F_SETLKW || command == F_OFD_SETLKW);
 }
 
-long lock_whole(struct machine *m, struct task *t)
+long lock_whole(struct task *t)
 {
     const struct file *f = file_of(t, t->arg[0]);
     int64_t what = t->arg[1] & ~(int64_t)LOCK_NB;
@@ -123,23 +122,23 @@ long lock_whole(struct machine *m, struct task *t)
         return f ? -EINVAL : -EBADF;
     const struct lock want = {.inode = f->inode, .owner = f, .pid = t->process->pid, .whole = true, .exclusive = what == LOCK_EX, .last = END};
     if (what == LOCK_UN)
-        return range_clear(m, &want), 0;
-    return what == LOCK_SH || what == LOCK_EX ? lock_take(m, &want, !(t->arg[1] & LOCK_NB)) : -EINVAL;
+        return range_clear(&want), 0;
+    return what == LOCK_SH || what == LOCK_EX ? lock_take(&want, !(t->arg[1] & LOCK_NB)) : -EINVAL;
 }
 
 /* Whatever descriptor of the file a process closes, it holds none of its own locks there any more: fcntl(2). */
-void lock_closed(struct machine *m, const struct process *p, const struct file *f)
+void lock_closed(const struct process *p, const struct file *f)
 {
     const struct lock all = {.inode = f->inode, .owner = p, .last = END};
-    range_clear(m, &all);
+    range_clear(&all);
 }
 
-void lock_released(struct machine *m, const struct file *f)
+void lock_released(const struct file *f)
 {
     struct lock all = {.inode = f->inode, .owner = f, .last = END};
     if (!f->inode)
         return;
-    range_clear(m, &all);
+    range_clear(&all);
     all.whole = true;
-    range_clear(m, &all);
+    range_clear(&all);
 }

@@ -69,7 +69,6 @@ void machine_due_now(struct machine *m)
     while (m->dues && m->due[0].time <= m->box->now) {
         struct due first;
         heap_pop(m->due, &m->dues, sizeof first, &first, due_before);
-        m->changes++;
         m->is_alone &= !first.happen && first.time <= m->granted_at;
         if (first.happen)
             first.happen(m, first.what);

@@ -86,7 +86,6 @@ struct task {
     size_t steps;
     long result;           /* TASK_READY */
     uint64_t queued;       /* with ordered turns: its place in the queue; 0: it is not in it */
-    uint64_t since;        /* it had its turn last, for fairness */
     uint32_t number;       /* of a process that is followed: of the thread in its stream */
     uint64_t began;        /* ... and when its last record was: it has waited since then, 0: no more */
     uint8_t *entered;      /* ... record of what the call under way was given, where that is one of its own */
@@ -218,7 +217,6 @@ struct machine {
     struct due *due;      /* a heap */
     size_t dues, due_capacity;
     uint64_t due_order;
-    uint64_t changes;     /* raised by whatever could let a waiting thread go on */
     /* files */
     struct inode *tree;
     uint32_t user;           /* and group of all processes; 0 unless the plan has `permissions` */
@@ -230,7 +228,6 @@ struct machine {
     uint64_t next_inode;
     uint32_t next_port;
     struct socket *sockets;
-    char **environment;   /* not ours */
     struct {
         char name[64];
         bool paused;
@@ -262,7 +259,6 @@ struct machine {
     struct drd_error failure; /* something that cannot be simulated: the end of the world */
     bool waits, spins;        /* every process waits for ever; a thread goes on without a system call: its end, too */
     bool is_overdue;          /* the command ran past the plan's limit */
-    bool over;
     uint64_t crawl_began;     /* `crawl_waits` counts the waits in loops since then */
     unsigned crawl_waits;
     bool crawls, polls;
@@ -277,7 +273,6 @@ struct machine {
     uint32_t inside_faults;                  /* ... that were applied */
     uint64_t inside_ends_at, inside_events;
     uint64_t ending_at;
-    char unknown[512];    /* calls nobody answers here, told once each */
     uint8_t told[512];
     uint8_t *scratch;     /* for data on its way */
     size_t scratch_size;

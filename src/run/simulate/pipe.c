@@ -33,15 +33,15 @@ struct pipe {
     struct file *reader, *writer; /* to tell that they are ready */
 };
 
-static void told(struct machine *m, struct file *f)
+static void told(struct file *f)
 {
-    m->changes++;
     if (f)
         f->changes++;
 }
 
 static long pipe_read(struct machine *m, struct task *t, struct file *f, uint8_t *to, size_t size, int64_t at)
 {
+    (void)m;
     struct pipe *p = f->state;
     (void)t;
     if (at >= 0)
@@ -53,7 +53,7 @@ static long pipe_read(struct machine *m, struct task *t, struct file *f, uint8_t
         to[i] = p->data[(p->start + i) % PIPE_SIZE];
     p->start = (p->start + size) % PIPE_SIZE;
     p->size -= size;
-    told(m, p->writer);
+    told(p->writer);
     return (long)size;
 }
 
@@ -83,7 +83,7 @@ static long pipe_write(struct machine *m, struct task *t, struct file *f, const 
     for (size_t i = 0; i < size; i++)
         p->data[(p->start + p->size + i) % PIPE_SIZE] = from[i];
     p->size += size;
-    told(m, p->reader);
+    told(p->reader);
     return (long)(owed + size);
 }
 
@@ -112,13 +112,14 @@ static uint32_t pipe_poll(struct machine *m, struct file *f)
 
 static void pipe_close(struct machine *m, struct file *f)
 {
+    (void)m;
     struct pipe *p = f->state;
     if ((f->flags & O_ACCMODE) == O_WRONLY) {
         p->writers--, p->writer = NULL;
-        told(m, p->reader);
+        told(p->reader);
     } else {
         p->readers--, p->reader = NULL;
-        told(m, p->writer);
+        told(p->writer);
     }
     if (!p->readers && !p->writers)
         free(p);
@@ -152,6 +153,7 @@ struct counter {
 
 static long counter_read(struct machine *m, struct task *t, struct file *f, uint8_t *to, size_t size, int64_t at)
 {
+    (void)m;
     struct counter *c = f->state;
     (void)t, (void)at;
     if (size < 8)
@@ -161,12 +163,13 @@ static long counter_read(struct machine *m, struct task *t, struct file *f, uint
     uint64_t taken = c->semaphore ? 1 : c->value;
     c->value -= taken;
     memcpy(to, &taken, 8);
-    told(m, f);
+    told(f);
     return 8;
 }
 
 static long counter_write(struct machine *m, struct task *t, struct file *f, const uint8_t *from, size_t size, int64_t at)
 {
+    (void)m;
     struct counter *c = f->state;
     uint64_t more;
     (void)t, (void)at;
@@ -178,7 +181,7 @@ static long counter_write(struct machine *m, struct task *t, struct file *f, con
     if (UINT64_MAX - 1 - c->value < more)
         return -EAGAIN;
     c->value += more;
-    told(m, f);
+    told(f);
     return 8;
 }
 

@@ -164,7 +164,6 @@ void process_end(struct machine *m, struct process *p, int status)
     struct task *parent = first ? first->vfork_parent : NULL;
     p->state = PROCESS_ZOMBIE;
     p->status = status;
-    m->changes++;
     /* No record shows an abort. A workload's promise keeps its fingerprint with this status; a script's failure would not. */
     const bool is_of_workload = p->node && workload_output_applies(&m->workload);
     const bool crashes_unseen = first && !parent && !p->died && trace_is_crash(status);
@@ -325,7 +324,6 @@ static long thread_exit(struct machine *m, struct task *t)
     task_destroy(m, t);
     if (!task_of(m, p))
         process_end(m, p, 0);
-    m->changes++;
     return 0;
 }
 

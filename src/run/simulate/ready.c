@@ -243,7 +243,6 @@ static long set_change(struct machine *m, struct task *t)
         return -EFAULT;
     struct set *s = f->state;
     struct watched *w = watched_find(s, target, (int)t->arg[2]);
-    m->changes++;
     if (t->arg[1] == EPOLL_CTL_ADD) {
         if (w)
             return -EEXIST;

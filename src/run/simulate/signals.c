@@ -103,7 +103,6 @@ static long send(struct machine *m, struct process *p, struct task *to, const si
     size_t count = 0;
     if (p->state != PROCESS_ALIVE || p == m->deaf || signo < 1 || signo > 64)
         return 0;
-    m->changes++;
     if (signo == SIGKILL)
         return process_end(m, p, SIGKILL), 0;
     if (signo == SIGSTOP)

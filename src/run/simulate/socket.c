@@ -24,7 +24,6 @@ struct socket *socket_create(struct machine *m, const struct process *p, int fam
     s->node = p->node;
     s->owner_pid = p->pid;
     s->end_arrives = NEVER;
-    s->references = 1;
     s->is_strict = sockets_are_strict(m) && family != AF_NETLINK;
     if (type == SOCK_DGRAM)
         chance_named(m, &s->chance, CHANCE_DATAGRAMS, process_who(m, p), "");
@@ -135,7 +134,7 @@ static void connection_close(struct machine *m, struct socket *s)
     if (s->is_strict) {
         peer->no_write = true;
         peer->error = s->first || s->listener ? ECONNRESET : 0;
-        socket_told(m, peer);
+        socket_told(peer);
     } else if (s->type != SOCK_DGRAM && (s->first || (s->linger.l_onoff && !s->linger.l_linger))) {
         peer->reset = true; /* unread data: the peer hears of it as a reset */
     }

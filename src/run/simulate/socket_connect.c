@@ -67,7 +67,7 @@ static void connection_make(struct machine *m, struct socket *s, struct socket *
     struct socket *c = xcalloc(1, sizeof *c);
     *c = (struct socket){.next = m->sockets, .family = l->family, .type = l->type, .state = SOCKET_CONNECTED, .node = l->node,
                          .local = s->remote, .local_size = s->remote_size, .remote = s->local, .remote_size = s->local_size,
-                         .peer = s, .end_arrives = NEVER, .owner_pid = l->owner_pid, .references = 1, .latest = there,
+                         .peer = s, .end_arrives = NEVER, .owner_pid = l->owner_pid, .latest = there,
                          .connected_at = there, .is_strict = s->is_strict, .told_connected = s->is_strict};
     if (socket_is_tcp(c)) {
         c->local_size = route_convert(&c->local, c->family);
@@ -90,7 +90,7 @@ static void connection_make(struct machine *m, struct socket *s, struct socket *
     if (there > machine_now(m))
         machine_due(m, there, socket_arrives, l);
     else
-        socket_told(m, l);
+        socket_told(l);
 }
 
 /* Its answer is on the way: a connection, or a refusal. `l` NULL: there is nobody. */
@@ -346,8 +346,6 @@ long accept_call(struct machine *m, struct task *t, struct socket *s, int64_t fl
     }
     struct socket *c = s->waiting[0];
     connection_dequeue(c);
-    if (s->is_strict && s->family == AF_UNIX)
-        m->changes++; /* A connect may wait for the room. */
     c->owner_pid = t->process->pid;
     c->node = m->inside && !t->process->node ? s->node : t->process->node;
     if (c->family == AF_UNIX && !c->remote_size) { /* it has no name */

@@ -49,10 +49,10 @@ static long deliver(struct machine *m, struct socket *s, struct socket *target, 
 }
 
 /* Nobody listens there. The answer says so to the next call: udp(7). */
-static void refuse(struct machine *m, struct socket *s)
+static void refuse(struct socket *s)
 {
     s->error = ECONNREFUSED;
-    socket_told(m, s);
+    socket_told(s);
 }
 
 static long udp_give(struct machine *m, struct socket *s, const struct given *g)
@@ -70,7 +70,7 @@ static long udp_give(struct machine *m, struct socket *s, const struct given *g)
         return s->error ? socket_error_take(s) : -EPIPE;
     struct socket *target = route_find(m, SOCK_DGRAM, &from, &to);
     if (!target && s->remote_size && route_equal(&to, &s->remote))
-        refuse(m, s);
+        refuse(s);
     return deliver(m, s, target, &(struct given){.data = g->data, .size = g->size, .from = &from});
 }
 
@@ -87,7 +87,7 @@ static void target_set(struct machine *m, struct socket *s, struct socket *targe
         stream_drop_after(m, s, 0);
         if (old && old != s && old->target == s) {
             old->error = ECONNRESET;
-            socket_told(m, old);
+            socket_told(old);
         }
     }
     s->state = SOCKET_NEW;
@@ -150,6 +150,6 @@ long datagram_give(struct machine *m, struct task *t, struct socket *s, struct g
         return error;
     port_give(m, s);
     if (!target && !g->to)
-        refuse(m, s);
+        refuse(s);
     return deliver(m, s, target, g);
 }

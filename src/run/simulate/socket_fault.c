@@ -22,7 +22,7 @@ static void connection_break(struct machine *m, struct socket *s)
         stream_drop_after(m, s, 0);
     s->no_read = s->no_write = true;
     s->end_arrives = machine_now(m);
-    socket_told(m, s);
+    socket_told(s);
 }
 
 void socket_cut(struct machine *m)
@@ -105,7 +105,7 @@ static void datagrams_go_on(struct machine *m, struct socket *s)
         if (c->arrives == NEVER)
             c->arrives = machine_now(m);
     s->latest = machine_now(m);
-    socket_told(m, s);
+    socket_told(s);
 }
 
 void sockets_go_on(struct machine *m, const struct plan_step *step)

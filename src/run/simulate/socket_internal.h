@@ -77,7 +77,7 @@ struct socket {
     size_t queued;           /* bytes in the chunks */
     size_t owed;             /* read before they were sent, in a recording that is gone through */
     uint64_t latest;         /* when the last of them arrives: streams do not overtake themselves */
-    bool ended, no_read, no_write;
+    bool no_read, no_write;
     uint64_t end_arrives;    /* the peer's end, NEVER: not ended */
     const struct plan_step *waits_for; /* what is on its way waits for that, NULL: for nothing */
     bool held_end;           /* ... or it ended, and that cannot come through */
@@ -104,7 +104,6 @@ struct socket {
     struct socket *target;   /* to which a unix datagram socket is connected; NULL: it is closed */
     uint32_t owner_pid;
     char who[64];            /* of a listener: the node or program that listens */
-    uint32_t references;
     struct chance chance;    /* of what it sends */
     bool service;            /* the machine itself: a listener, or its end of a connection */
     char line[600];
@@ -171,7 +170,7 @@ size_t stream_window(const struct socket *s);      /* bytes that it can send whi
 size_t stream_room(const struct socket *s);        /* what is left of them */
 void stream_unlink(struct socket *s);
 void stream_drop_after(struct machine *m, struct socket *s, uint64_t time); /* the data and the end that would arrive later */
-void socket_told(struct machine *m, struct socket *s); /* whoever waits for it is to look again */
+void socket_told(struct socket *s); /* whoever waits for it is to look again */
 void socket_arrives(struct machine *m, void *what);    /* the same, when something is due */
 uint64_t delay_between(const struct machine *m, struct socket *a, const struct socket *b);
 void send_chunk(struct machine *m, struct socket *from, struct socket *to, struct given *g); /* its rights go with it */

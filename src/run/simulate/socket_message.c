@@ -24,7 +24,6 @@ struct message {
     struct iovec part[PARTS_MOST];
     size_t size;
     struct sockaddr_storage name;
-    bool named;
 };
 
 /* A blocking call must not return a part of its bytes. */
@@ -68,13 +67,12 @@ static long record_take(struct machine *m, struct socket *s, struct taken *taken
     const size_t freed = c->size;
     s->queued -= freed;
     free(c);
-    m->changes++; /* there is room for another one */
     if (s->peer)
-        socket_told(m, s->peer);
+        socket_told(s->peer);
     const bool was_full = s->is_strict && s->queued + freed >= WINDOW;
     for (struct socket *o = m->sockets; was_full && o; o = o->next)
         if (o->target == s)
-            socket_told(m, o);
+            socket_told(o);
     return result;
 }
 
@@ -84,7 +82,7 @@ static bool all_await(struct machine *m, struct socket *s, size_t size, int flag
     const bool wants_all = flags & MSG_WAITALL && !(flags & MSG_DONTWAIT) && !s->no_read && !end_is_here(m, s);
     const bool waits = wants_all && bytes_here(m, s) < size && socket_blocks(m, m->asking, s->file, true);
     if (waits && !s->awaited)
-        socket_told(m, s->peer);
+        socket_told(s->peer);
     s->awaited = waits ? size : 0;
     return waits;
 }

@@ -172,7 +172,7 @@ long option_set(struct machine *m, struct task *t, struct socket *s)
         return -EINVAL;
     if (s->is_strict && is_buffer(level, name)) {
         value = 2 * (int)MAX(MIN((unsigned)value, BUFFER_MOST), BUFFER_LEAST);
-        socket_told(m, name == SO_SNDBUF ? s : s->peer);
+        socket_told(name == SO_SNDBUF ? s : s->peer);
     }
     option_keep(s, level, name, level == SOL_SOCKET && name < SO_SNDBUF ? !!value : value);
     tcp_watch(m, s);

@@ -13,16 +13,16 @@
 
 #include "util/alloc.h"
 
-void socket_told(struct machine *m, struct socket *s)
+void socket_told(struct socket *s)
 {
-    m->changes++;
     if (s && s->file)
         s->file->changes++;
 }
 
 void socket_arrives(struct machine *m, void *what)
 {
-    socket_told(m, what);
+    (void)m;
+    socket_told(what);
 }
 
 uint64_t delay_between(const struct machine *m, struct socket *a, const struct socket *b)
@@ -122,7 +122,7 @@ void send_chunk(struct machine *m, struct socket *from, struct socket *to, struc
     if (c->arrives > machine_now(m))
         machine_due(m, c->arrives, socket_arrives, to);
     else
-        socket_told(m, to);
+        socket_told(to);
     if (from->node != to->node)
         model_sent(m, from->node, to->node);
 }
@@ -183,7 +183,7 @@ long stream_take(struct machine *m, struct socket *s, struct taken *taken, size_
         }
     }
     if (!peek && done && s->peer)
-        socket_told(m, s->peer); /* room again */
+        socket_told(s->peer); /* room again */
     return (long)done;
 }
 
@@ -273,7 +273,7 @@ long stream_give(struct machine *m, struct task *t, struct socket *s, struct giv
     if (!s->peer) { /* gone: the first is lost, what comes back breaks the connection */
         if (end_is_here(m, s)) {
             s->reset = true;
-            socket_told(m, s);
+            socket_told(s);
         }
         return (long)g->size;
     }
@@ -306,7 +306,7 @@ void stream_end(struct machine *m, struct socket *s)
     if (peer->end_arrives > machine_now(m))
         machine_due(m, peer->end_arrives, socket_arrives, peer);
     else
-        socket_told(m, peer);
+        socket_told(peer);
 }
 
 /* A listener that is shut listens no more. */
@@ -317,7 +317,7 @@ static long listener_shut(struct machine *m, struct socket *s, int64_t how)
     s->state = SOCKET_NEW;
     while (s->waits)
         socket_end(m, s->waiting[s->waits - 1]);
-    socket_told(m, s);
+    socket_told(s);
     return 0;
 }
 
@@ -329,7 +329,7 @@ static void shut_tell(struct machine *m, struct socket *s, int64_t how)
         tcp_sent(m, s, 1);
     if (s->family == AF_UNIX && s->peer && how != SHUT_WR) {
         s->peer->no_write = true;
-        socket_told(m, s->peer);
+        socket_told(s->peer);
     }
 }
 
@@ -361,6 +361,6 @@ long shut(struct machine *m, struct socket *s, int64_t how)
         s->no_write = true;
         stream_end(m, s);
     }
-    socket_told(m, s);
+    socket_told(s);
     return is_connected || s->family == AF_UNIX ? 0 : -ENOTCONN;
 }

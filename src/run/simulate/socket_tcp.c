@@ -49,7 +49,7 @@ void tcp_abort(struct machine *m, struct socket *s, int error)
     s->error = error == ECONNRESET && state == TCP_CLOSE_WAIT ? EPIPE : error;
     s->no_read = s->no_write = true;
     s->tcp = (struct tcp){.is_aborted = true};
-    socket_told(m, s);
+    socket_told(s);
 }
 
 static void reset_arrives(struct machine *m, void *what)

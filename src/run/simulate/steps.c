@@ -69,7 +69,6 @@ static void rest_ends(struct machine *m, void *what)
     struct process *p = by_stream(m, s->process);
     if (p && p->rests)
         p->rests--;
-    m->changes++;
 }
 
 static void rest_happens(struct machine *m, void *what)
@@ -277,7 +276,6 @@ static void after_goes_on(struct machine *m, struct plan_step *s, bool happened)
         return;
     s->done = true;
     s->met = s->waits && happened;
-    m->changes++;
     sockets_go_on(m, s);
 }
 

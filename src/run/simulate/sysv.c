@@ -284,7 +284,6 @@ static long values_set(struct machine *m, struct task *t, struct semaphores *s)
             return -ERANGE;
     for (uint32_t i = 0; i < s->count; i++)
         s->at[i].value = value[i];
-    m->changes++;
     return 0;
 }
 
@@ -295,7 +294,6 @@ static void set_remove(struct machine *m, struct semaphores *s)
         at = &(*at)->next;
     *at = s->next;
     free(s);
-    m->changes++; /* who waits for it gets EIDRM */
 }
 
 /* How many wait for this one to grow, or to be 0. */
@@ -333,7 +331,6 @@ static long set_control(struct machine *m, struct task *t)
         if ((int)t->arg[3] < 0 || (int)t->arg[3] > SEMAPHORE_TOP)
             return -ERANGE;
         s->at[t->arg[1]].value = (int)t->arg[3];
-        m->changes++;
         return 0;
     default: return -EINVAL;
     }
@@ -375,7 +372,6 @@ static void operations_done(struct machine *m, const struct task *t, struct sema
         m->sysv->undos = u;
     }
     s->used = seconds(m);
-    m->changes++;
 }
 
 static long operate(struct machine *m, struct task *t)
@@ -447,7 +443,6 @@ void sysv_end(struct machine *m, const struct process *p)
         int value = s ? s->at[u->number].value + u->by : 0;
         if (s)
             s->at[u->number].value = value < 0 ? 0 : value;
-        m->changes++;
         *at = u->next;
         free(u);
     }

@@ -32,7 +32,6 @@ struct operation {
     struct content asked;
     size_t process;       /* of the history */
     uint64_t connection;
-    uint32_t client;
 };
 
 /* A line of the history. */
@@ -184,7 +183,7 @@ static void invoke(struct jepsen *x, const struct line *l)
     if (map_get(&x->open, key))
         return;
     struct operation *o = xmalloc(sizeof *o);
-    *o = (struct operation){.asked = l->content, .connection = l->connection, .client = l->process};
+    *o = (struct operation){.asked = l->content, .connection = l->connection};
     o->process = logical_take(x, l->process);
     map_put(&x->open, key, o);
     put_line(x, o, l, NULL);

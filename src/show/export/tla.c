@@ -13,7 +13,6 @@
 #include "util/json.h"
 
 struct tla {
-    const struct export_run *run;
     struct run_nodes nodes;
     struct raft_view view;
     char (*members)[2][256]; /* by node: before the change at hand */
@@ -205,7 +204,7 @@ static void on_event(void *context, const struct trace_event *event)
 
 static bool tla_write(const struct export_run *run, FILE *out, struct export_result *result, struct drd_error *e)
 {
-    struct tla x = {.run = run, .out = out};
+    struct tla x = {.out = out};
     const struct feed_listener listener = {
         .context = &x, .out = out, .event = on_event, .fact = on_fact,
     };

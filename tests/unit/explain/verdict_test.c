@@ -324,7 +324,7 @@ static struct verdict unread(const struct facts *f, struct unread_pair *pair, si
 static void unread_messages_are_said_first(void **state)
 {
     struct facts none = {.model = raft_model_create()};
-    struct unread_pair pair[] = {{3, 2, 1000, 0, UNREAD_LOOKS_UNKNOWN}, {2, 3, 500, 0, UNREAD_LOOKS_TLS}, {4, 2, 1, 0, UNREAD_LOOKS_JSON}};
+    struct unread_pair pair[] = {{3, 2, 1000, UNREAD_LOOKS_UNKNOWN}, {2, 3, 500, UNREAD_LOOKS_TLS}, {4, 2, 1, UNREAD_LOOKS_JSON}};
     (void)state;
     raft_model_finish(none.model);
     struct verdict v = unread(&none, pair, 3, false);
@@ -334,12 +334,12 @@ static void unread_messages_are_said_first(void **state)
     assert_ptr_equal(strstr(v.gap[0].text, "1,501 messages between n1 and n2 in a protocol that DRD cannot read: "
                                            "the first bytes look like TLS; record the test without TLS"), v.gap[0].text);
     /* a client and its server are no cluster, nor is a node that speaks with itself */
-    struct unread_pair client[] = {{5, 6, 9, 0, UNREAD_LOOKS_HTTP}, {6, 5, 9, 0, UNREAD_LOOKS_HTTP}, {3, 4, 9, 0, UNREAD_LOOKS_HTTP}};
+    struct unread_pair client[] = {{5, 6, 9, UNREAD_LOOKS_HTTP}, {6, 5, 9, UNREAD_LOOKS_HTTP}, {3, 4, 9, UNREAD_LOOKS_HTTP}};
     v = unread(&none, client, 3, false);
     assert_false(v.is_unread);
     assert_non_null(strstr(v.gap[0].text, "no Raft in this run"));
     /* Servers that exchange ordinary HTTP get no advice about marks, unless a request hints at Raft. */
-    struct unread_pair http[] = {{2, 3, 9, 0, UNREAD_LOOKS_WEB}, {3, 2, 9, 0, UNREAD_LOOKS_WEB}, {2, 3, 1, 0, UNREAD_LOOKS_HTTP}};
+    struct unread_pair http[] = {{2, 3, 9, UNREAD_LOOKS_WEB}, {3, 2, 9, UNREAD_LOOKS_WEB}, {2, 3, 1, UNREAD_LOOKS_HTTP}};
     v = unread(&none, http, 2, false);
     assert_false(v.is_unread);
     assert_null(strstr(v.gap[0].text, "marks"));
@@ -351,7 +351,7 @@ static void unread_messages_are_said_first(void **state)
 static void unread_messages_beside_marks(void **state)
 {
     struct facts *f = *state;
-    struct unread_pair pair[] = {{2, 3, 1, 0, UNREAD_LOOKS_UNKNOWN}};
+    struct unread_pair pair[] = {{2, 3, 1, UNREAD_LOOKS_UNKNOWN}};
     agree(f);
     struct verdict v = unread(f, pair, 1, false);
     assert_int_equal(v.status, VERDICT_NONE);
@@ -365,7 +365,7 @@ static void unread_messages_beside_marks(void **state)
 static void unread_messages_beside_files(void **state)
 {
     struct facts *f = *state;
-    struct unread_pair pair[] = {{2, 3, 9, 0, UNREAD_LOOKS_TLS}};
+    struct unread_pair pair[] = {{2, 3, 9, UNREAD_LOOKS_TLS}};
     for (unsigned node = 0; node < 2; node++) {
         facts_append(f, node, false, 1, 1, "a");
         facts_apply(f, node, 1, 1, 0);

@@ -170,16 +170,16 @@ static void names_are_words(void **state)
     struct run_nodes c;
     run_nodes_init(&c, made, 4);
     assert_int_equal(c.count, 3);
-    assert_string_equal(run_node_word(&c, 1), "x_y");
-    assert_string_equal(run_node_word(&c, 3), "x_y~2");
-    assert_string_equal(run_node_word(&c, 9), "?");
-    assert_string_equal(run_node_word(&c, 12), "x_y");
-    assert_string_equal(run_node_word(&c, 2), "?");
+    assert_string_equal(c.word[run_node_of(&c, 1)], "x_y");
+    assert_string_equal(c.word[run_node_of(&c, 3)], "x_y~2");
+    assert_string_equal(c.word[run_node_of(&c, 9)], "?");
+    assert_string_equal(c.word[run_node_of(&c, 12)], "x_y");
+    assert_int_equal(run_node_of(&c, 2), -1);
     assert_int_equal(run_node_of(&c, 12), 0);
     assert_int_equal(run_node_of(&c, 4), -1);
     assert_string_equal(run_node_event(&c, 12, 7, event), "x y@12");
     run_nodes_fini(&c);
-    assert_string_equal(run_node_word(&nodes, 1), "a_\"___");
+    assert_string_equal(nodes.word[run_node_of(&nodes, 1)], "a_\"___");
 }
 
 static void words_are_printable(void **state)

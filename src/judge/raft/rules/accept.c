@@ -483,7 +483,6 @@ static void before(struct step *s, void *state)
 }
 
 const struct raft_rules rules_accept = {
-    .name = "accept",
     .size = sizeof(struct each),
     .each = sizeof(struct conflict),
     .forgets = true,

@@ -110,7 +110,6 @@ static void before(struct step *s, void *state)
 }
 
 const struct raft_rules rules_alone = {
-    .name = "alone",
     .size = sizeof(struct each),
     .each = sizeof(struct lone_server),
     .forgets = true,

@@ -402,5 +402,5 @@ static void before(struct step *s, void *state)
 }
 
 const struct raft_rules rules_apply = {
-    .name = "apply", .size = sizeof(struct apply), .each = sizeof(struct machine), .forgets = true, .before = before,
+    .size = sizeof(struct apply), .each = sizeof(struct machine), .forgets = true, .before = before,
 };

@@ -98,7 +98,6 @@ static void before(struct step *s, void *state)
 }
 
 const struct raft_rules rules_cleared = {
-    .name = "cleared",
     .size = sizeof(struct each),
     .each = sizeof(struct sources),
     .forgets = true,

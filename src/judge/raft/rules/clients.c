@@ -676,6 +676,6 @@ static void fini(void *state)
 }
 
 const struct raft_rules rules_clients = {
-    .name = "clients", .size = sizeof(struct clients), .each = sizeof(struct machine), .forgets = true, .before = before,
+    .size = sizeof(struct clients), .each = sizeof(struct machine), .forgets = true, .before = before,
     .finish = stale_causes_settle, .fini = fini,
 };

@@ -561,6 +561,6 @@ static void fini(void *state)
 }
 
 const struct raft_rules rules_commit = {
-    .name = "commit", .size = sizeof(struct commits), .each = sizeof(struct committer), .before = before, .after = after,
+    .size = sizeof(struct commits), .each = sizeof(struct committer), .before = before, .after = after,
     .restart = restart, .forgets = true, .fini = fini,
 };

@@ -87,4 +87,4 @@ static void finish(struct raft_model *m, void *state)
     }
 }
 
-const struct raft_rules rules_damage = {.name = "damage", .finish = finish};
+const struct raft_rules rules_damage = {.finish = finish};

@@ -345,7 +345,6 @@ static void before(struct step *s, void *state)
 }
 
 const struct raft_rules rules_database = {
-    .name = "database",
     .size = sizeof(struct databases),
     .each = sizeof(struct database),
     .before = before,

@@ -117,7 +117,6 @@ static void finish(struct raft_model *m, void *state)
 }
 
 const struct raft_rules rules_deleted = {
-    .name = "deleted",
     .size = sizeof(struct each),
     .each = sizeof(struct member),
     .before = before,

@@ -589,6 +589,6 @@ static void restart(struct step *s, void *state)
 }
 
 const struct raft_rules rules_disk = {
-    .name = "disk", .size = sizeof(struct each), .each = sizeof(struct disk), .before = before, .after = after,
+    .size = sizeof(struct each), .each = sizeof(struct disk), .before = before, .after = after,
     .restart = restart,
 };

@@ -411,5 +411,5 @@ static void before(struct step *s, void *state)
 }
 
 const struct raft_rules rules_heard = {
-    .name = "heard", .size = sizeof(struct hearers), .each = sizeof(struct hearer), .forgets = true, .before = before,
+    .size = sizeof(struct hearers), .each = sizeof(struct hearer), .forgets = true, .before = before,
 };

@@ -45,4 +45,4 @@ static void before(struct step *s, void *state)
     }
 }
 
-const struct raft_rules rules_in_hand = {.name = "in_hand", .before = before};
+const struct raft_rules rules_in_hand = {.before = before};

@@ -173,7 +173,6 @@ static void restart(struct step *s, void *state)
 }
 
 const struct raft_rules rules_kept = {
-    .name = "kept",
     .size = sizeof(struct each),
     .each = sizeof(struct kept),
     .before = before,

@@ -751,6 +751,6 @@ static void fini(void *state)
 }
 
 const struct raft_rules rules_log = {
-    .name = "log", .size = sizeof(struct each), .each = sizeof(struct journal), .before = before, .restart = restart,
+    .size = sizeof(struct each), .each = sizeof(struct journal), .before = before, .restart = restart,
     .fini = fini,
 };

@@ -183,7 +183,6 @@ static void after(struct step *s, void *state)
 }
 
 const struct raft_rules rules_log_end = {
-    .name = "log_end",
     .size = sizeof(struct each),
     .each = sizeof(struct log_end),
     .forgets = true,

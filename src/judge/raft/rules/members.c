@@ -212,6 +212,6 @@ static void after(struct step *s, void *state)
 }
 
 const struct raft_rules rules_members = {
-    .name = "members", .size = sizeof(struct changer), .each = sizeof(struct changes), .forgets = true, .before = before,
+    .size = sizeof(struct changer), .each = sizeof(struct changes), .forgets = true, .before = before,
     .after = after,
 };

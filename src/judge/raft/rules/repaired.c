@@ -75,4 +75,4 @@ static void after(struct step *s, void *state)
     }
 }
 
-const struct raft_rules rules_repaired = {.name = "repaired", .after = after};
+const struct raft_rules rules_repaired = {.after = after};

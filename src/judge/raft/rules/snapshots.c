@@ -363,7 +363,6 @@ static void finish(struct raft_model *m, void *state)
 }
 
 const struct raft_rules rules_snapshots = {
-    .name = "snapshots",
     .size = sizeof(struct each),
     .each = sizeof(struct snapshots),
     .before = before,

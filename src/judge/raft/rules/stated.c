@@ -338,7 +338,6 @@ static void finish(struct raft_model *m, void *state)
 }
 
 const struct raft_rules rules_stated = {
-    .name = "stated",
     .size = sizeof(struct each),
     .each = sizeof(struct late),
     .forgets = true,

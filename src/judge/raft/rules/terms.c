@@ -313,5 +313,5 @@ static void before(struct step *s, void *state)
 }
 
 const struct raft_rules rules_terms = {
-    .name = "terms", .size = sizeof(struct terms), .each = sizeof(struct speaker), .forgets = true, .before = before,
+    .size = sizeof(struct terms), .each = sizeof(struct speaker), .forgets = true, .before = before,
 };

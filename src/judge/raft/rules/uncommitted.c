@@ -58,7 +58,6 @@ static void after(struct step *s, void *state)
 }
 
 const struct raft_rules rules_uncommitted = {
-    .name = "uncommitted",
     .size = sizeof(struct each),
     .each = sizeof(struct early),
     .after = after,

@@ -111,7 +111,6 @@ static void fini(void *state)
 }
 
 const struct raft_rules rules_unmatched = {
-    .name = "unmatched",
     .size = sizeof(struct named),
     .restart = restart,
     .finish = finish,

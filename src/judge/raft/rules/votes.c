@@ -625,6 +625,6 @@ static void finish(struct raft_model *m, void *state)
 }
 
 const struct raft_rules rules_votes = {
-    .name = "votes", .size = sizeof(struct votes), .each = sizeof(struct voter), .before = before, .restart = restart,
+    .size = sizeof(struct votes), .each = sizeof(struct voter), .before = before, .restart = restart,
     .finish = finish,
 };
