@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "store/objects.h"
+#include "util/file.h"
 #include "util/sha256.h"
 
 #define LEVEL 1              /* of zstd: 9 takes five times as long, for 3 % */
@@ -188,7 +189,7 @@ int carried_extract(struct store *s, const char *name, const char *build_id, int
     void *data = result ? content(s, st, &size, e) : NULL;
     if (result && !data)
         result = -1;
-    else if (result && !pack_write(fd, data, size))
+    else if (result && !file_write_all(fd, data, size))
         result = error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", name) - 1;
     free(data);
     sqlite3_finalize(st);

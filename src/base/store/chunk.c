@@ -6,6 +6,7 @@
 #include "store/internal.h"
 #include "store/page.h"
 #include "store/workload_index.h"
+#include "util/bytes.h"
 
 /* Measured on recordings of ovsdb-server and libraft, whose nodes need the processors meanwhile. With levels 6 and 3 files
  * get 1 to 2 % smaller, for three times the work: 13 us a command of libraft instead of 4. */
@@ -247,11 +248,6 @@ static void put_u32(uint8_t *to, uint32_t value)
         to[i] = (uint8_t)(value >> 8 * i);
 }
 
-static uint32_t get_u32(const uint8_t *from)
-{
-    return (uint32_t)from[0] | (uint32_t)from[1] << 8 | (uint32_t)from[2] << 16 | (uint32_t)from[3] << 24;
-}
-
 #define MODEL_HEAD 12
 static bool model_name(struct buffer *out, uint32_t process, struct drd_error *e)
 {
@@ -264,7 +260,7 @@ static bool model_name(struct buffer *out, uint32_t process, struct drd_error *e
 
 static bool model_is_named(const uint8_t *data, size_t size)
 {
-    return size >= MODEL_HEAD && get_u32(data) == MODEL_MAGIC && get_u32(data + 4) == 4;
+    return size >= MODEL_HEAD && le32(data) == MODEL_MAGIC && le32(data + 4) == 4;
 }
 
 static bool model_keep(struct chunk_model *m, uint32_t process, const struct buffer column[COLUMN_COUNT], struct drd_error *e)
@@ -423,7 +419,7 @@ static bool expand_columns(struct store *s, const struct chunk_row *row, struct 
     size_t size = row->size;
     const bool has_model = model_is_named(data, size);
     if (has_model) {
-        if (!model_load(s, get_u32(data + 8), e))
+        if (!model_load(s, le32(data + 8), e))
             return false;
         data += MODEL_HEAD;
         size -= MODEL_HEAD;

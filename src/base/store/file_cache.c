@@ -16,6 +16,7 @@
 #include "store/internal.h"
 #include "store/objects.h"
 #include "trace/slow.h"
+#include "util/file.h"
 #include "util/memo.h"
 
 #define DIGEST_QUESTION 0x646967657374 /* for memo_key */
@@ -150,7 +151,7 @@ static bool copy(int directory, const char *key, int from, size_t size)
     void *data = n < 0 ? mmap(NULL, size, PROT_READ, MAP_PRIVATE, from, 0) : MAP_FAILED; /* another file system */
     bool ok = (size_t)at == size;
     if (data != MAP_FAILED) {
-        ok = !ftruncate(fd, 0) && lseek(fd, 0, SEEK_SET) == 0 && pack_write(fd, data, size);
+        ok = !ftruncate(fd, 0) && lseek(fd, 0, SEEK_SET) == 0 && file_write_all(fd, data, size);
         munmap(data, size);
     }
     ok = !close(fd) && ok && !renameat(directory, part, directory, key);

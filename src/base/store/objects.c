@@ -13,6 +13,7 @@
 #include "store/pack.h"
 #include "store/refs.h"
 #include "util/alloc.h"
+#include "util/file.h"
 
 /* The directory for a run of the store; false if the run is not in a runs/. */
 static bool objects_of(const char *run, char out[PATH_MAX])
@@ -88,7 +89,7 @@ bool objects_put(const char *run, const uint8_t *digest, const void *data, size_
     int fd = make_directories(objects, path, &ignored) ? mkostemp(part, O_CLOEXEC) : -1;
     if (fd < 0)
         return false;
-    bool ok = pack_write(fd, data, size) && !fchmod(fd, 0500);
+    bool ok = file_write_all(fd, data, size) && !fchmod(fd, 0500);
     ok = !close(fd) && ok && !rename(part, path);
     if (!ok)
         unlink(part);

@@ -15,6 +15,5 @@ bool objects_put(const char *run, const uint8_t *digest, const void *data, size_
 
 /* 1 there is such a table, 0 not, -1 error. */
 int pack_is_table(struct store *s, const char *name, struct drd_error *e);
-bool pack_write(int fd, const void *data, size_t length);
 
 #endif

@@ -17,6 +17,7 @@
 #include "store/mask.h"
 #include "store/objects.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/secret.h"
 #include "util/text.h"
 
@@ -60,27 +61,13 @@ void pack_second_path(const char *path, const char *build_id, char *out, size_t 
 
 /* ---- making one ---- */
 
-bool pack_write(int fd, const void *data, size_t length)
-{
-    for (const uint8_t *p = data; length;) {
-        ssize_t n = write(fd, p, length);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0)
-            return false;
-        p += n;
-        length -= (size_t)n;
-    }
-    return true;
-}
-
 /* Its bytes as they are: SQLite keeps everybody from writing while somebody reads. */
 static bool copy_bytes(struct store *from, const char *path, int fd, struct drd_error *e)
 {
     uint8_t *piece = xmalloc(PIECE);
     off_t at = 0;
     ssize_t n = -1;
-    while ((n = pread(from->lock_fd, piece, PIECE, at)) > 0 && pack_write(fd, piece, (size_t)n))
+    while ((n = pread(from->lock_fd, piece, PIECE, at)) > 0 && file_write_all(fd, piece, (size_t)n))
         at += n;
     bool ok = n == 0 || error_set_errno(e, DRD_EXIT_FATAL, "%s", n < 0 ? from->path : path);
     free(piece);
@@ -344,7 +331,7 @@ static bool expand_object(struct store *s, const struct pack_file *f, const void
         total += out.pos;
         if (ZSTD_isError(left) || total > f->size || (left && !out.pos && in.pos == in.size))
             ok = damaged(s, f, e);
-        else if (!pack_write(fd, piece, out.pos))
+        else if (!file_write_all(fd, piece, out.pos))
             ok = write_failed(f, e);
         sha256_update(&hash, out.pos, piece);
     }
@@ -368,7 +355,7 @@ static bool copy_object(struct store *s, const struct pack_file *f, int fd, stru
     sha256_init(&hash);
     while (ok && (n = read(from, piece, PIECE)) > 0) {
         sha256_update(&hash, (size_t)n, piece);
-        ok = pack_write(fd, piece, (size_t)n) || write_failed(f, e);
+        ok = file_write_all(fd, piece, (size_t)n) || write_failed(f, e);
     }
     sha256_digest(&hash, SHA256_SIZE, digest);
     close(from);

@@ -19,6 +19,7 @@
 #include "store/mask.h"
 #include "store/page.h"
 #include "util/alloc.h"
+#include "util/bytes.h"
 #include "util/monotonic.h"
 #include "util/search.h"
 #include "util/text.h"
@@ -150,11 +151,6 @@ void store_close(struct store *s)
     free(s);
 }
 
-static uint32_t header_number(const uint8_t *p)
-{
-    return (uint32_t)p[0] << 24 | (uint32_t)p[1] << 16 | (uint32_t)p[2] << 8 | p[3];
-}
-
 /* Say what a file is by its first page, before SQLite gets to see it. */
 static bool header_check(int fd, const char *path, struct drd_error *e)
 {
@@ -163,11 +159,11 @@ static bool header_check(int fd, const char *path, struct drd_error *e)
     if (n < 0)
         return error_set_errno(e, DRD_EXIT_FATAL, "%s", path);
     if (n < HEADER_SIZE || memcmp(page, "SQLite format 3", 16) ||
-        header_number(page + HEADER_APPLICATION) != STORE_APPLICATION_ID)
+        be32(page + HEADER_APPLICATION) != STORE_APPLICATION_ID)
         return error_set(e, DRD_EXIT_FATAL, "%s: not a DRD run%s", path, foreign_hint(page, (size_t)n));
     if (n < PAGE_SIZE)
         return error_set(e, DRD_EXIT_FATAL, "%s: damaged: truncated after %zd bytes", path, n);
-    uint32_t version = header_number(page + HEADER_USER_VERSION);
+    uint32_t version = be32(page + HEADER_USER_VERSION);
     if (version >> 16 > STORE_FORMAT_VERSION)
         return error_set(e, DRD_EXIT_FATAL, "%s: written by a newer drd (format %u, this one reads up to %d)", path,
                          version & 0xffff, STORE_FORMAT_VERSION);
@@ -307,10 +303,10 @@ bool store_damage(const char *path, char *out, size_t size)
     if (!is_free || n < (ssize_t)sizeof magic || memcmp(head, magic, sizeof magic) != 0)
         return false;
     bool is_whole = n == HEADER_SIZE; /* else cut so short that nothing says whose file it was */
-    if (is_whole && (header_number(head + HEADER_APPLICATION) != STORE_APPLICATION_ID ||
-                     header_number(head + HEADER_USER_VERSION) >> 16 > STORE_FORMAT_VERSION))
+    if (is_whole && (be32(head + HEADER_APPLICATION) != STORE_APPLICATION_ID ||
+                     be32(head + HEADER_USER_VERSION) >> 16 > STORE_FORMAT_VERSION))
         return false;
-    uint64_t wanted = (uint64_t)header_number(head + HEADER_PAGES) * PAGE_SIZE, have = (uint64_t)st.st_size;
+    uint64_t wanted = (uint64_t)be32(head + HEADER_PAGES) * PAGE_SIZE, have = (uint64_t)st.st_size;
     if (!is_whole)
         snprintf(out, size, "truncated: it has only %" PRIu64 " bytes", have);
     else if (have < wanted)
@@ -430,12 +426,8 @@ void store_let_in(struct store *s)
 bool store_fact_is_unmasked(const char *key)
 {
     static const char *const exempt[] = {MASKED_FACT, MASK_DIGESTS_FACT, "state", "origin", "spool", "directory", "seed",
-                                         LIVE_CUT_FACT};
-    for (size_t i = 0; i < sizeof exempt / sizeof *exempt; i++) {
-        if (!strcmp(key, exempt[i]))
-            return true;
-    }
-    return false;
+                                         LIVE_CUT_FACT, NULL};
+    return text_is_any(key, exempt);
 }
 
 static void fact_mask(struct store *s, const char *key, bool is_writing, char *value)

@@ -7,6 +7,7 @@
 #include "store/hosts.h"
 #include "store/internal.h"
 #include "trace/slow.h"
+#include "util/file.h"
 
 struct stream {
     struct store *store;
@@ -249,16 +250,7 @@ const struct trace_state *stream_state(const struct stream *st)
 
 static bool write_all(int fd, const uint8_t *p, size_t length, struct drd_error *e)
 {
-    while (length) {
-        ssize_t n = write(fd, p, length);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0)
-            return error_set_errno(e, DRD_EXIT_FATAL, "cannot write the recording");
-        p += n;
-        length -= (size_t)n;
-    }
-    return true;
+    return file_write_all(fd, p, length) || error_set_errno(e, DRD_EXIT_FATAL, "cannot write the recording");
 }
 
 /* Write the rest of the current chunk. Without references its bytes are the stream. */

@@ -41,13 +41,9 @@ static char *variable_name(const char *name, size_t length)
 /* This is stricter than for variables, since a store's command has keys, and etcd's cluster token is a name. */
 static bool is_secret_flag(const char *name)
 {
-    static const char *const endings[] = {"TOKEN",  "SECRET",  "PASSWORD",   "PASSWD",    "PASSPHRASE",
-                                          "APIKEY", "API_KEY", "ACCESS_KEY", "SECRET_KEY"};
-    for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
-        if (text_ends(name, endings[i]))
-            return !text_ends(name, "CLUSTER_TOKEN");
-    }
-    return false;
+    static const char *const endings[] = {"TOKEN",  "SECRET",  "PASSWORD",   "PASSWD",     "PASSPHRASE",
+                                          "APIKEY", "API_KEY", "ACCESS_KEY", "SECRET_KEY", NULL};
+    return text_ends_any(name, endings) && !text_ends(name, "CLUSTER_TOKEN");
 }
 
 static void value_report(const struct scan *s, const char *name, size_t length, bool is_assigned, const char *value)

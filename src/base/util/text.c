@@ -126,6 +126,34 @@ bool text_starts_any(const char *text, const char *const *start)
     return *start != NULL;
 }
 
+bool text_is_any(const char *text, const char *const *word)
+{
+    while (*word && !text_is(text, *word))
+        word++;
+    return *word != NULL;
+}
+
+bool text_ends_any(const char *text, const char *const *end)
+{
+    while (*end && !text_ends(text, *end))
+        end++;
+    return *end != NULL;
+}
+
+bool text_has_any(const char *text, const char *const *word)
+{
+    while (*word && !strstr(text, *word))
+        word++;
+    return *word != NULL;
+}
+
+bool text_bytes_have_any(const void *bytes, size_t length, const char *const *word)
+{
+    while (*word && !memmem(bytes, length, *word, strlen(*word)))
+        word++;
+    return *word != NULL;
+}
+
 bool text_mentions_any(const char *text, const char *const *word)
 {
     while (*word && !strcasestr(text, *word))
@@ -187,6 +215,11 @@ bool text_ends(const char *text, const char *end)
 {
     const size_t length = strlen(text);
     return length >= strlen(end) && !strcmp(text + length - strlen(end), end);
+}
+
+bool text_is_below(const char *path, const char *parent)
+{
+    return text_starts(path, parent) && path[strlen(parent)] == '/';
 }
 
 bool text_ends_path(const char *path, const char *end)

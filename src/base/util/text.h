@@ -23,10 +23,18 @@ static inline bool text_is(const char *one, const char *other)
     return *one == *other && strcmp(one, other) == 0;
 }
 bool text_starts(const char *text, const char *start);
-bool text_starts_any(const char *text, const char *const *start);  /* The list ends with NULL. */
-bool text_mentions_any(const char *text, const char *const *word); /* likewise; anywhere, in either case */
 bool text_ends(const char *text, const char *end);
 bool text_ends_path(const char *path, const char *end); /* with whole components: "raft/node.go", but not "ode.go" */
+bool text_is_below(const char *path, const char *parent); /* "a/b" is below "a", but "a" and "ab" are not */
+
+/* These try each word of a list that ends with NULL. */
+bool text_is_any(const char *text, const char *const *word);
+bool text_starts_any(const char *text, const char *const *start);
+bool text_ends_any(const char *text, const char *const *end);
+bool text_has_any(const char *text, const char *const *word);
+bool text_mentions_any(const char *text, const char *const *word); /* ignores case */
+bool text_bytes_have_any(const void *bytes, size_t length, const char *const *word);
+
 /* These sort pointers to strings with qsort. The second puts "n9" before "n10". */
 int text_order(const void *a, const void *b);
 int text_version_order(const void *a, const void *b);

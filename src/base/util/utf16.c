@@ -7,14 +7,14 @@ static uint32_t unit_at(const uint8_t *p, bool is_big)
     return is_big ? (uint32_t)p[0] << 8 | p[1] : (uint32_t)p[1] << 8 | p[0];
 }
 
-static char *put_code(char *out, uint32_t code)
+size_t utf8_put(uint8_t *out, uint32_t c)
 {
-    static const uint8_t lead[] = {0, 0, 0xc0, 0xe0, 0xf0};
-    int bytes = code < 0x80 ? 1 : code < 0x800 ? 2 : code < 0x10000 ? 3 : 4;
-    for (int i = bytes - 1; i > 0; i--, code >>= 6)
-        out[i] = (char)(0x80 | (code & 0x3f));
-    out[0] = (char)(lead[bytes] | code);
-    return out + bytes;
+    size_t more = c < 0x80 ? 0 : c < 0x800 ? 1 : c < 0x10000 ? 2 : 3; /* bytes of six bits behind the first */
+    static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
+    out[0] = (uint8_t)(lead[more] | (c >> 6 * more & (more < 3 ? 0x7f : 7)));
+    for (size_t i = 1; i <= more; i++)
+        out[i] = (uint8_t)(0x80 | (c >> 6 * (more - i) & 63));
+    return more + 1;
 }
 
 char *utf16_text(const uint8_t *p, size_t length, bool is_big)
@@ -31,7 +31,7 @@ char *utf16_text(const uint8_t *p, size_t length, bool is_big)
         } else if (code >= 0xd800 && code < 0xe000) {
             code = 0xfffd; /* a half alone */
         }
-        out = put_code(out, code);
+        out += utf8_put((uint8_t *)out, code);
     }
     if (text)
         *out = '\0';

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "probe/expr.h"
+#include "probe/resolve.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/textfile.h"
@@ -14,23 +15,14 @@
 #define BLANKS " \t\n"
 #define EMBEDDED_MOST 3
 
-/* The length up to the next comma or closing parenthesis of this level. */
-static size_t item_length(const char *text)
-{
-    size_t n = 0;
-    for (int depth = 0; text[n] && (depth || (text[n] != ',' && text[n] != ')')); n++)
-        depth += (strchr("([{", text[n]) != NULL) - (strchr(")]}", text[n]) != NULL);
-    return n;
-}
-
 /* Reads "a, b int, c *T" or "int, error" up to the closing parenthesis. Returns NULL if there are too many. */
 static const char *list_read(const char *at, struct parameter *out, size_t *count)
 {
     bool is_bare[SIGNATURE_MOST], has_names = false;
-    for (*count = 0; *(at += strspn(at, BLANKS ",")) && *at != ')'; at += item_length(at)) {
+    for (*count = 0; *(at += strspn(at, BLANKS ",")) && *at != ')'; at += go_item_length(at)) {
         if (*count == SIGNATURE_MOST)
             return NULL;
-        size_t length = item_length(at);
+        size_t length = go_item_length(at);
         while (strchr(BLANKS, at[length - 1]))
             length--;
         const size_t word = strcspn(at, BLANKS);
@@ -77,7 +69,7 @@ static void parameter_resolve(struct program *p, const struct pclntab_function *
 static bool signature_read(struct program *p, const struct pclntab_function *f, const char *text, const char *package,
                            struct method *m)
 {
-    const char *at = list_read(text + 1 + item_length(text + 1), m->argument, &m->arguments);
+    const char *at = list_read(text + 1 + go_item_length(text + 1), m->argument, &m->arguments);
     if (!at || !list_read(at + strspn(at, " ("), m->result, &m->results))
         return false;
     for (size_t i = 0; i < m->arguments; i++)

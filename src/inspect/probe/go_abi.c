@@ -14,8 +14,7 @@ static const uint8_t integer_registers[] = {RAX, RBX, RCX, RDI, RSI, 8, 9, 10, 1
 
 /* ---- signatures ---- */
 
-/* The length up to the next comma or closing parenthesis of this level. */
-static size_t item_length(const char *text)
+size_t go_item_length(const char *text)
 {
     size_t n = 0;
     for (int depth = 0; text[n] && (depth || (text[n] != ',' && text[n] != ')')); n++)
@@ -41,8 +40,8 @@ static bool list_read(struct program *p, const char **text, const char *package,
 {
     size_t untyped = site->variables;
     const char *at = *text + 1;
-    for (; *(at += strspn(at, " \t\n,")) && *at != ')'; at += item_length(at)) {
-        const size_t length = item_length(at), name = expr_name_length(at);
+    for (; *(at += strspn(at, " \t\n,")) && *at != ')'; at += go_item_length(at)) {
+        const size_t length = go_item_length(at), name = expr_name_length(at);
         const char *type = at + name + strspn(at + name, " \t");
         if (length == 3 && !strncmp(at, "...", 3)) {
             *is_open = true;
@@ -65,8 +64,9 @@ static bool list_read(struct program *p, const char **text, const char *package,
 /* Reads "(int, error)". */
 static bool unnamed_results_read(struct program *p, const char *at, const char *package, struct site *site)
 {
-    for (const char *name = "result"; *(at += strspn(at, " \t\n,")) && *at != ')'; at += item_length(at), name = "_") {
-        struct type *t = type_read(p, at, item_length(at), package);
+    for (const char *name = "result"; *(at += strspn(at, " \t\n,")) && *at != ')';
+         at += go_item_length(at), name = "_") {
+        struct type *t = type_read(p, at, go_item_length(at), package);
         if (!t)
             return false;
         site_variable_add(site, name, strlen(name), t)->is_result = true;
@@ -92,7 +92,7 @@ static char *signature_of_declaration(const char *at, const char *name)
     if (!expr_word(&at, "func"))
         return NULL;
     const char *receiver = *at == '(' ? at + 1 : "";
-    const size_t length = item_length(receiver);
+    const size_t length = go_item_length(receiver);
     at = length && receiver[length] ? receiver + length + 1 : at;
     if (!expr_word(&at, name) || *at != '(')
         return NULL;

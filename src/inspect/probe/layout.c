@@ -71,7 +71,7 @@ static const char foreign_pattern[] = "snap|last|entry|prev|leader|peer|msg|args
 /* What is behind such a field is no part of the consensus. */
 static const char outside_pattern[] = "fsm|machine|^sm$|appl|trans|rpc|net|conn|client|logger|metric|trac|cache|pool";
 /* The one value of a struct that guards, saves or watches it. */
-static const char *const wrapped_names[] = {"v", "val", "value", "item", "inner"};
+static const char *const wrapped_names[] = {"v", "val", "value", "item", "inner", NULL};
 
 void layout_names_init(struct layout_names *names)
 {
@@ -462,11 +462,7 @@ static void field_keep(struct layout *l, const struct layout_field *field)
 
 static bool is_wrapped(const struct nesting *in, const char *name)
 {
-    for (size_t i = 0; in->named_in && i < sizeof wrapped_names / sizeof *wrapped_names; i++) {
-        if (text_is(name, wrapped_names[i]))
-            return true;
-    }
-    return false;
+    return in->named_in && text_is_any(name, wrapped_names);
 }
 
 /* `cur Term` and `st NodeState` say what they are by their types. */
@@ -749,8 +745,9 @@ unsigned layout_read(struct layout *l, struct layout_names *names, struct type *
 
 bool layout_is_message(const struct layout *l)
 {
-    static const char *const endings[] = {"args",    "request", "req", "reply",  "response", "resp",  "result",
-                                          "message", "msg",     "rpc", "status", "info",     "stats", "event"};
+    static const char *const endings[] = {"args",   "request", "req",     "reply", "response",
+                                          "resp",   "result",  "message", "msg",   "rpc",
+                                          "status", "info",    "stats",   "event", NULL};
     const struct layout_field *lock = layout_find(l, MEANS_LOCK);
     uint64_t offset;
     char name[LAYOUT_NAME];
@@ -760,9 +757,5 @@ bool layout_is_message(const struct layout *l)
         return false;
 
     name_simplify(l->type->name, name);
-    for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
-        if (text_ends(name, endings[i]))
-            return true;
-    }
-    return false;
+    return text_ends_any(name, endings);
 }

@@ -118,6 +118,8 @@ bool go_signature_read(struct program *p, const char *signature, const char *pac
 char *go_signature_of_source(const struct program *p, const struct pclntab_function *f);
 /* Assigns registers and stack to the site's variables. Returns the size of the arguments, as the table has it. */
 uint64_t go_abi_assign(struct site *site);
+/* The length up to the next comma or closing parenthesis of this level. */
+size_t go_item_length(const char *text);
 
 /* ---- resolve_dwarf.c ---- */
 

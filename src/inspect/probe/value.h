@@ -125,6 +125,7 @@ bool value_deref(struct reader *r, struct value v, struct value *out);
 /* Follows all of them. */
 bool value_settle(struct reader *r, struct value v, struct value *out);
 bool value_field(struct reader *r, struct value v, const char *name, struct value *out);
+bool value_field_number(struct reader *r, struct value v, const char *name, uint64_t *number);
 /* A struct with one field that has a size, such as an atomic, stands for that field. */
 struct value value_struct_unwrapped(struct value v);
 static inline struct value value_unwrapped(struct value v)

@@ -24,7 +24,7 @@ static bool pair_add(struct scan *s, uint64_t key, uint64_t element)
     return true;
 }
 
-static bool field_number(struct reader *r, struct value v, const char *name, uint64_t *number)
+bool value_field_number(struct reader *r, struct value v, const char *name, uint64_t *number)
 {
     bool is_signed;
     return value_field(r, v, name, &v) && value_integer(r, v, number, &is_signed);
@@ -36,7 +36,8 @@ static bool hashbrown_read(struct scan *s, struct value table)
     struct type *tuple = type_first_parameter(table.type);
     uint64_t control, mask;
     if (tuple->fields != 2 || !value_field(s->reader, table, "table", &table) ||
-        !field_number(s->reader, table, "ctrl", &control) || !field_number(s->reader, table, "bucket_mask", &mask))
+        !value_field_number(s->reader, table, "ctrl", &control) ||
+        !value_field_number(s->reader, table, "bucket_mask", &mask))
         return false;
 
     for (uint64_t i = 0; i <= mask && i < 16 * ENTRIES_MOST && s->count < s->room; i++) {
@@ -55,7 +56,7 @@ static bool btree_node_read(struct scan *s, struct value node, uint64_t height)
 {
     struct value keys, elements;
     uint64_t length;
-    if (!field_number(s->reader, node, "len", &length) || !value_field(s->reader, node, "keys", &keys) ||
+    if (!value_field_number(s->reader, node, "len", &length) || !value_field(s->reader, node, "keys", &keys) ||
         !value_field(s->reader, node, "vals", &elements) || !length || length > keys.type->count)
         return false;
 
@@ -74,7 +75,7 @@ static bool btree_read(struct scan *s, struct value root)
 {
     struct value node;
     uint64_t height;
-    return field_number(s->reader, root, "height", &height) && height < DEPTH_MOST &&
+    return value_field_number(s->reader, root, "height", &height) && height < DEPTH_MOST &&
            value_field(s->reader, root, "node", &node) && value_deref(s->reader, value_unwrapped(node), &node) &&
            btree_node_read(s, node, height);
 }
@@ -111,8 +112,8 @@ static bool ring_read(struct scan *s, struct value buffer)
     uint64_t head, start, capacity, start_at, capacity_at;
     if (!type_inner_find(buffer.type, NULL, &start_at) || !type_inner_find(buffer.type, "cap", &capacity_at) ||
         !value_copy(s->reader, buffer, start_at, &start, 8) ||
-        !value_copy(s->reader, buffer, capacity_at, &capacity, 8) || !field_number(s->reader, s->map, "head", &head) ||
-        !capacity)
+        !value_copy(s->reader, buffer, capacity_at, &capacity, 8) ||
+        !value_field_number(s->reader, s->map, "head", &head) || !capacity)
         return false;
 
     for (; s->count < s->room; s->count++) {

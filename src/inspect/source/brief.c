@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "probe/value.h"
 #include "util/secret.h"
 #include "util/text.h"
 
@@ -63,10 +64,7 @@ static bool names_secret(const char *name)
 {
     static const char *const words[] = {"passw",  "passphrase", "secret",     "token",       "credential",
                                         "apikey", "api_key",    "privatekey", "private_key", NULL};
-    for (const char *const *word = words; *word; word++)
-        if (strcasestr(name, *word))
-            return true;
-    return false;
+    return text_mentions_any(name, words);
 }
 
 /* As a probe prints it. False if that is wider than `width`, or has a part that could not be read. */
@@ -122,19 +120,13 @@ static bool write_collection(struct reader *r, struct value v, const char *name,
     return true;
 }
 
-static bool field_number(struct reader *r, struct value v, const char *name, uint64_t *number)
-{
-    bool is_signed;
-    return value_field(r, v, name, &v) && value_integer(r, v, number, &is_signed);
-}
-
 static bool write_channel(struct reader *r, struct value v, char out[BRIEF])
 {
     uint64_t length;
     uint64_t capacity;
     uint64_t is_closed;
-    if (!field_number(r, v, "qcount", &length) || !field_number(r, v, "dataqsiz", &capacity) ||
-        !field_number(r, v, "closed", &is_closed))
+    if (!value_field_number(r, v, "qcount", &length) || !value_field_number(r, v, "dataqsiz", &capacity) ||
+        !value_field_number(r, v, "closed", &is_closed))
         return false;
     if (capacity)
         snprintf(out, BRIEF, "(%slen %" PRIu64 ", cap %" PRIu64 ")", is_closed ? "closed, " : "", length, capacity);

@@ -265,16 +265,14 @@ void cursor_write(struct cursor *c, uint64_t address, const void *from, size_t s
 /* A line in a library of containers or ids says nothing about the application. */
 static bool is_application(const struct cursor *c, const struct stack_frame *f)
 {
-    static const char *const libraries[] = {"radix",           "go-memdb", "uuid",          "/ulid",      "/xid",
-                                            "/btree",          "bolt.",    "golang.org/x/", "go-metrics", "go-hclog",
-                                            "go.uber.org/zap", "protobuf"};
+    static const char *const libraries[] = {
+        "radix",         "go-memdb",   "uuid",     "/ulid",           "/xid",     "/btree", "bolt.",
+        "golang.org/x/", "go-metrics", "go-hclog", "go.uber.org/zap", "protobuf", NULL};
     const char *function = f->frame.function;
     if (!c->in->go)
         return stack_frame_is_own(f) && !function_runs_tasks(function);
-    for (size_t i = 0; f->owner != CODE_PROJECT && i < sizeof libraries / sizeof *libraries; i++) {
-        if (strstr(function, libraries[i]))
-            return false;
-    }
+    if (f->owner != CODE_PROJECT && text_has_any(function, libraries))
+        return false;
     return f->owner != CODE_RUNTIME && !f->carries;
 }
 

@@ -104,9 +104,9 @@ uint64_t item_digest(const struct item *item)
 
 static bool is_secret_name(const struct label *label)
 {
-    static const char *const words[] = {"secret",    "password",   "passwd",        "passphrase",
-                                        "token",     "credential", "privatekey",    "apikey",
-                                        "accesskey", "signingkey", "encryptionkey", "rootkey"};
+    static const char *const words[] = {"secret",        "password",   "passwd", "passphrase", "token",
+                                        "credential",    "privatekey", "apikey", "accesskey",  "signingkey",
+                                        "encryptionkey", "rootkey",    NULL};
     char name[QUOTED_MOST];
     size_t length = 0;
     for (size_t i = 0; label->text && i < label->length && length + 1 < sizeof name; i++) {
@@ -114,11 +114,7 @@ static bool is_secret_name(const struct label *label)
             name[length++] = (char)tolower((unsigned char)label->text[i]);
     }
     name[length] = 0;
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strstr(name, words[i]))
-            return true;
-    }
-    return false;
+    return text_has_any(name, words);
 }
 
 /* The names after the last field count: `Password`, `secrets["db"]` and `items["password"]`, but not

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/bytes.h"
 
 #define G_BYTES 1024 /* of runtime.g, at most */
 #define GOROUTINES_MOST (1u << 20)
@@ -77,29 +78,21 @@ static bool memory_read(int memory, uint64_t address, void *to, size_t size)
     return pread(memory, to, size, (off_t)address) == (ssize_t)size;
 }
 
-static uint64_t word_at(const uint8_t *bytes, uint64_t offset)
-{
-    uint64_t word;
-    memcpy(&word, bytes + offset, sizeof word);
-    return word;
-}
-
 static bool goroutine_read(const struct go_runtime *r, int memory, uint64_t address, struct goroutine *out)
 {
     uint8_t g[G_BYTES] = {0};
-    if (!memory_read(memory, address, g, r->g.size) || word_at(g, r->g.self) != address)
+    if (!memory_read(memory, address, g, r->g.size) || le64(g + r->g.self) != address)
         return false;
 
-    *out = (struct goroutine){
-        .address = address,
-        .id = word_at(g, r->g.id),
-        .place = {.pc = word_at(g, r->g.pc), .stack = word_at(g, r->g.sp), .base = word_at(g, r->g.bp)},
-        .stack_low = word_at(g, 0),
-        .stack_high = word_at(g, 8),
-        .waiting = word_at(g, r->g.waiting),
-        .started = r->g.started ? word_at(g, r->g.started) : 0,
-        .runs = r->g.runs ? g[r->g.runs] : 0};
-    switch ((uint32_t)word_at(g, r->g.status) & ~(uint32_t)G_SCAN) {
+    *out = (struct goroutine){.address = address,
+                              .id = le64(g + r->g.id),
+                              .place = {.pc = le64(g + r->g.pc), .stack = le64(g + r->g.sp), .base = le64(g + r->g.bp)},
+                              .stack_low = le64(g),
+                              .stack_high = le64(g + 8),
+                              .waiting = le64(g + r->g.waiting),
+                              .started = r->g.started ? le64(g + r->g.started) : 0,
+                              .runs = r->g.runs ? g[r->g.runs] : 0};
+    switch ((uint32_t)le64(g + r->g.status) & ~(uint32_t)G_SCAN) {
     case G_RUNNABLE:
     case G_PREEMPTED: out->state = GOROUTINE_RUNNABLE; return true;
     case G_RUNNING:

@@ -52,13 +52,9 @@ bool java_is_test(const struct replay_frame *f)
 
 static bool is_platform(const char *function)
 {
-    static const char *const packages[] = {"java.",    "javax.",     "jdk.",        "sun.",
-                                           "com.sun.", "org.junit.", "org.testng.", "org.apache.maven."};
-    for (size_t i = 0; i < sizeof packages / sizeof *packages; i++) {
-        if (text_starts(function, packages[i]))
-            return true;
-    }
-    return strstr(function, "$$Lambda") != NULL;
+    static const char *const packages[] = {
+        "java.", "javax.", "jdk.", "sun.", "com.sun.", "org.junit.", "org.testng.", "org.apache.maven.", NULL};
+    return text_starts_any(function, packages) || strstr(function, "$$Lambda") != NULL;
 }
 
 /* The innermost frames of the platform show what a thread waits for. */

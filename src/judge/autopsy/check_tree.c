@@ -121,12 +121,8 @@ static void contents_compare(struct comparison *c, const struct tree_file *first
 
 static bool is_temporary(const char *name)
 {
-    static const char *const ends[] = {".temp", ".new", ".part", ".partial", ".broken", "~"};
-    for (size_t i = 0; i < sizeof ends / sizeof *ends; i++) {
-        if (text_ends(name, ends[i]))
-            return true;
-    }
-    return strstr(name, ".tmp") || text_starts(text_base_name(name), "tmp");
+    static const char *const ends[] = {".temp", ".new", ".part", ".partial", ".broken", "~", NULL};
+    return text_ends_any(name, ends) || strstr(name, ".tmp") || text_starts(text_base_name(name), "tmp");
 }
 
 /* The name that a file would have on another node. */

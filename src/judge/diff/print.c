@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "diff/align.h"
 #include "diff/diff.h"
@@ -115,11 +116,6 @@ static void print_gap(struct printer *p, const struct diff_lane *lane, const str
     print_stretch(p, 1, ' ', b, gap->to[1], gap->to[1] + after);
 }
 
-static size_t at_most(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 static void print_lane(struct printer *p, const struct diff_lane *lane, bool all)
 {
     size_t context = p->view->context;
@@ -138,8 +134,8 @@ static void print_lane(struct printer *p, const struct diff_lane *lane, bool all
         }
         titled = true;
         /* what lies between two gaps is shown once, before the second */
-        size_t after = at_most(context, g + 1 == lane->gaps ? until : until > context ? until - context : 0);
-        print_gap(p, lane, gap, at_most(context, since), after);
+        size_t after = MIN(context, g + 1 == lane->gaps ? until : until > context ? until - context : 0);
+        print_gap(p, lane, gap, MIN(context, since), after);
     }
 }
 

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define SECRETS_MOST 256
 #define VALUE_LEAST 4  /* Hiding each "1" would hide everything. */
@@ -19,28 +20,26 @@ void secrets_fini(struct secrets *s)
 
 bool secrets_is_name(const char *name, size_t length)
 {
-    static const char *const parts[] = {"token",  "secret",    "passw", "passphrase", "key",     "credential",
-                                        "cookie", "signature", "auth",  "private",    "encrypt", "webhook"};
-    static const char *const words[] = {"pass", "pwd", "pw", "pat", "dsn", "jwt", "cred", "creds", "salt", "session"};
+    static const char *const parts[] = {"token",      "secret",  "passw",     "passphrase", "key",
+                                        "credential", "cookie",  "signature", "auth",       "private",
+                                        "encrypt",    "webhook", NULL};
+    static const char *const words[] = {"pass", "pwd",   "pw",   "pat",     "dsn", "jwt",
+                                        "cred", "creds", "salt", "session", NULL};
     char lower[128];
     snprintf(lower, sizeof lower, "%.*s", (int)length, name);
     for (char *c = lower; *c; c++)
         *c = (char)tolower((unsigned char)*c);
 
-    for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
-        if (strstr(lower, parts[i]))
-            return true;
-    }
+    if (text_has_any(lower, parts))
+        return true;
     if (!strcmp(lower, "pwd")) /* the working directory */
         return false;
     if (!strncmp(lower, "pg", 2) || !strncmp(lower, "ssh", 3)) /* PGPASS, SSHPASS */
         memset(lower, '_', lower[0] == 'p' ? 2 : 3);
     char *rest = NULL;
     for (const char *word = strtok_r(lower, "_-.", &rest); word; word = strtok_r(NULL, "_-.", &rest)) {
-        for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-            if (!strcmp(word, words[i]))
-                return true;
-        }
+        if (text_is_any(word, words))
+            return true;
     }
     return false;
 }

@@ -58,13 +58,9 @@ static void take_own(struct account *a, const struct replay_frame *frame, size_t
 /* What a shell prints is its script's: the place in the shell itself would help nobody. */
 bool account_is_by_shell(const struct conclusion_run *run, uint32_t process)
 {
-    static const char *const shells[] = {"sh", "dash", "bash", "ksh", "mksh", "zsh", "busybox"};
+    static const char *const shells[] = {"sh", "dash", "bash", "ksh", "mksh", "zsh", "busybox", NULL};
     const struct store_process *p = store_process_find(run->process, run->processes, process);
-    for (size_t i = 0; p && p->exe && i < sizeof shells / sizeof *shells; i++) {
-        if (!strcmp(text_base_name(p->exe), shells[i]))
-            return true;
-    }
-    return false;
+    return p && p->exe && text_is_any(text_base_name(p->exe), shells);
 }
 
 static void add_source(struct account *a, const struct conclusion_run *run)

@@ -18,11 +18,6 @@
 #define RECENT_NS 1000000000u
 #define OLD_NS 60000000000u /* an answer that is a minute old is not what the check had looked at */
 
-static uint64_t time_of(const struct observed_exchange *x)
-{
-    return x->is_answered ? x->arrived.time : x->asked.time;
-}
-
 /* Returns whether the node was down. */
 static bool describe_state(const struct incidents *all, const char *node, uint64_t time, char *out, size_t size)
 {
@@ -92,7 +87,7 @@ static void tell(struct account *a, const struct observed *o, const struct obser
         event_name(is_seen ? server : client, is_seen ? x->answered.sequence : at->sequence, answer->event,
                    sizeof answer->event);
     answer->before = o->until > at->time ? o->until - at->time : 0;
-    const uint64_t when = x->is_answered ? time_of(x) : o->until;
+    const uint64_t when = x->is_answered ? observed_time(x) : o->until;
     const bool is_down =
         server && describe_state(o->incidents, server->node, when, answer->state, sizeof answer->state);
     if (x->is_answered && is_down) /* it cannot have been: times of processes are coarse */
@@ -102,7 +97,7 @@ static void tell(struct account *a, const struct observed *o, const struct obser
 /* What the node was when it answered. */
 static void add_state(struct account_answer *answer, const struct conclusion *c, const struct observed_exchange *x)
 {
-    const uint64_t time = x->answered.process ? x->answered.time : time_of(x);
+    const uint64_t time = x->answered.process ? x->answered.time : observed_time(x);
     const struct role *r = roles_find(&c->roles, answer->node, time);
     char commit[60] = "", state[sizeof answer->state];
     if (!r || x->is_refused) /* a node that refuses connections has no role any more */
@@ -181,7 +176,7 @@ void account_ask(struct account *a, const struct conclusion *c, const struct obs
     const struct observed_exchange *x = o->exchange;
     for (size_t i = 0; i < OBSERVED_EXCHANGES && a->answers < ACCOUNT_ANSWERS; i++) {
         bool is_one = x[i].is_answered || x[i].is_refused || x[i].sent_length;
-        if (!is_one || time_of(&x[i]) + OLD_NS <= o->until)
+        if (!is_one || observed_time(&x[i]) + OLD_NS <= o->until)
             break;
         if (text_ends(x[i].address, SPOOL_WORLD SPOOL_CONTROL) || !is_of_check(a, o, &x[i]))
             continue;

@@ -7,6 +7,7 @@
 #include "diff/secrets.h"
 #include "explain/clue_search.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define LINES_MOST 4
 #define CHANGES_MOST 3
@@ -71,11 +72,9 @@ static bool are_equal(const struct incident_setting *a, const struct incident_se
 static bool is_own_by_nature(const struct incident_setting *x, const struct incident_setting *other)
 {
     static const char *const names[] = {"port", "id",  "name", "dir", "addr", "listen",
-                                        "bind", "url", "http", "rpc", "serf"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++) {
-        if (strcasestr(x->name, names[i]))
-            return true;
-    }
+                                        "bind", "url", "http", "rpc", "serf", NULL};
+    if (text_mentions_any(x->name, names))
+        return true;
     const bool is_port = strspn(x->value, "0123456789") >= 4 && labs(atol(x->value) - atol(other->value)) < 100;
     return is_port || (x->origin != INCIDENT_FROM_PROGRAM && strpbrk(x->value, "/:@") && !is_secret(x));
 }

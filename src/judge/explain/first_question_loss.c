@@ -124,8 +124,7 @@ static void files_read(struct loss *l, struct store *s)
         if (event.process == l->lost->process && event.sequence >= l->lost->sequence)
             break;
     }
-    if (timeline)
-        timeline_close(timeline);
+    timeline_close(timeline);
     flow_destroy(flow);
 }
 

@@ -67,11 +67,8 @@ static bool is_runner(const struct store_process *p)
 {
     static const char *const names[] = {"sh",    "dash",      "bash",  "zsh",   "busybox",       "timeout",
                                         "sleep", "go",        "cargo", "ctest", "cargo-nextest", "make",
-                                        "ninja", "gotestsum", "drd"};
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (!strcmp(text_base_name(p->exe), names[i]))
-            return true;
-    return false;
+                                        "ninja", "gotestsum", "drd",   NULL};
+    return text_is_any(text_base_name(p->exe), names);
 }
 
 /* The end of a killed process is that of its last event, which may be long before the kill. */

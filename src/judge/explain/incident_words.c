@@ -26,13 +26,10 @@ struct words {
 
 static bool is_part_of_test(const struct store_process *p)
 {
-    static const char *const programs[] = {"sh", "dash", "bash", "ksh", "zsh", "busybox", "kill", "pkill", "killall"};
+    static const char *const programs[] = {"sh",      "dash", "bash",  "ksh",     "zsh",
+                                           "busybox", "kill", "pkill", "killall", NULL};
     const char *program = text_base_name(p->exe), *suffix = strrchr(program, '.');
-    for (size_t i = 0; i < sizeof programs / sizeof *programs; i++) {
-        if (!strcmp(program, programs[i]))
-            return true;
-    }
-    return suffix && !strcmp(suffix, ".test");
+    return text_is_any(program, programs) || (suffix && !strcmp(suffix, ".test"));
 }
 
 const char *incident_actor(const struct store_process *p, bool is_server)

@@ -70,12 +70,8 @@ struct moment moment_of_message(const struct moment_run *run)
 static bool is_printed_late(const struct failure_item *item)
 {
     static const char *const endings[] = {".go",  ".py", ".rs",  ".java", ".kt", ".scala", ".groovy", ".js",
-                                          ".mjs", ".ts", ".cjs", ".rb",   ".ex", ".exs",   ".php"};
-    for (size_t i = 0; i < sizeof endings / sizeof *endings; i++) {
-        if (text_ends(item->file, endings[i]))
-            return *item->test;
-    }
-    return false;
+                                          ".mjs", ".ts", ".cjs", ".rb",   ".ex", ".exs",   ".php",    NULL};
+    return text_ends_any(item->file, endings) && *item->test;
 }
 
 /* Deferred calls and `finally` blocks run before a panic or an exception is printed, also outside a test runner. */

@@ -96,7 +96,7 @@ static size_t head_copy(const struct buffer *head, char out[OBSERVED_HEARD + 1])
     return length;
 }
 
-static uint64_t time_of(const struct observed_exchange *x)
+uint64_t observed_time(const struct observed_exchange *x)
 {
     return x->is_answered ? x->arrived.time : x->asked.time;
 }
@@ -120,9 +120,9 @@ static void client_see(struct observed *o, const struct exchange *x)
                                               : kept->connection && kept->connection == x->connection;
         if (is_same && (!kept->is_refused || kept->asked.time <= time))
             *kept = (struct observed_exchange){0};
-        oldest = time_of(kept) < time_of(oldest) ? kept : oldest;
+        oldest = observed_time(kept) < observed_time(oldest) ? kept : oldest;
     }
-    if (time < time_of(oldest))
+    if (time < observed_time(oldest))
         return;
 
     *oldest = (struct observed_exchange){.connection = x->connection,
@@ -184,7 +184,7 @@ static void exchange_see(void *o, const struct exchange *x)
 
 static int latest_first(const void *a, const void *b)
 {
-    return (time_of(a) < time_of(b)) - (time_of(a) > time_of(b));
+    return (observed_time(a) < observed_time(b)) - (observed_time(a) > observed_time(b));
 }
 
 static int earliest_first(const void *a, const void *b)

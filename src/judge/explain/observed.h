@@ -55,5 +55,6 @@ const char *observed_node(const struct observed *o, uint32_t number); /* "" wher
 
 /* The text of a message: of HTTP what was asked for, or the body; of others their words. "" where it is none. */
 void observed_text(const char *text, size_t length, bool is_answer, char *out, size_t size);
+uint64_t observed_time(const struct observed_exchange *x);
 
 #endif

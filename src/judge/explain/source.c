@@ -34,13 +34,9 @@ const char *verdict_site_words(const struct verdict *v)
 /* These libraries carry the calls of every program. */
 static bool is_plumbing(const struct replay_frame *f)
 {
-    static const char *const prefix[] = {"libuv.",     "libev.",    "libevent", "libc.",
-                                         "libpthread", "libstdc++", "libssl",   "libcrypto"};
-    for (size_t i = 0; i < sizeof prefix / sizeof *prefix; i++) {
-        if (!strncmp(f->object, prefix[i], strlen(prefix[i])))
-            return true;
-    }
-    return false;
+    static const char *const prefix[] = {"libuv.",    "libev.", "libevent",  "libc.", "libpthread",
+                                         "libstdc++", "libssl", "libcrypto", NULL};
+    return text_starts_any(f->object, prefix);
 }
 
 /* Returns what follows the bracket that closes the one at `open`. A long name may have been cut before that. */

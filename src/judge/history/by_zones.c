@@ -8,6 +8,7 @@
 #include "history/history.h"
 #include "util/map.h"
 #include "util/alloc.h"
+#include "util/search.h"
 
 struct zone {
     const struct history_op *write; /* NULL for the initial value */
@@ -97,15 +98,7 @@ static int zone_compare(const void *a, const void *b)
 
 static size_t zones_begun_before(const struct zone *zone, size_t count, uint64_t time)
 {
-    size_t low = 0;
-    while (low < count) {
-        size_t middle = low + (count - low) / 2;
-        if (zone_begin(&zone[middle]) < time)
-            low = middle + 1;
-        else
-            count = middle;
-    }
-    return low;
+    return COUNT_BEFORE(i, count, zone_begin(&zone[i]) < time);
 }
 
 /* The operation that was called last is a read. The other value had replaced what it returned. */

@@ -126,13 +126,6 @@ static const char *parameter_find(const char *query, const char *const *names)
     return NULL;
 }
 
-static bool has_any(const char *text, const char *const *words)
-{
-    while (*words && !strcasestr(text, *words))
-        words++;
-    return *words != NULL;
-}
-
 static void target_read(struct call *c, const char *method, const char *target)
 {
     static const char *const key_names[] = {"key", "k", "name", "id", NULL};
@@ -147,12 +140,12 @@ static void target_read(struct call *c, const char *method, const char *target)
     c->key = key ? hash_of(key, strcspn(key, "&")) : hash_of(last + 1, (size_t)(query - last - 1));
     c->collection = key ? 0 : hash_of(target, 1 + strcspn(target + 1, "/?"));
 
-    if (!strcmp(method, "DELETE") || has_any(target, removals))
+    if (!strcmp(method, "DELETE") || text_mentions_any(target, removals))
         c->kind = CALL_REMOVAL;
     else if (strcmp(method, "GET") != 0 || parameter_find(query, value_names))
         c->kind = CALL_WRITE;
     else
-        c->kind = has_any(query, old_data) ? CALL_OTHER : CALL_READ;
+        c->kind = text_mentions_any(query, old_data) ? CALL_OTHER : CALL_READ;
     if (c->kind == CALL_WRITE)
         words_add(c, query, "?&=");
 }

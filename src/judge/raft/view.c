@@ -8,6 +8,7 @@
 #include "protocol/probed.h"
 #include "raft/view_nodes.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 struct viewing {
     struct raft_view *view;
@@ -24,11 +25,6 @@ static void tell(const struct viewing *t, enum raft_view_kind kind)
     const struct raft_view_change change = {kind, t->at, t->node, t->fact, candidate};
     if (t->view->change)
         t->view->change(t->view->context, &change);
-}
-
-static void copy_id(char out[RAFT_NODE_NAME], const char *id)
-{
-    snprintf(out, RAFT_NODE_NAME, "%s", id);
 }
 
 static void become(const struct viewing *t, enum raft_view_role role, uint64_t term)
@@ -50,7 +46,7 @@ static void vote(const struct viewing *t, uint64_t term, const char *id)
     if (n->vote_term == term && !strcmp(n->vote, id))
         return;
     n->vote_term = term;
-    copy_id(n->vote, id);
+    text_copy(id, n->vote, RAFT_NODE_NAME);
     tell(t, RAFT_VIEW_VOTE);
 }
 
@@ -259,7 +255,7 @@ void raft_view_begin(struct raft_view *view, const struct raft_fact *f)
     restart(t.node, run_node_process(view->nodes, f->process)->incarnation,
             f->kind == RAFT_FACT_START && fact_is_probed(f));
     if (f->kind == RAFT_FACT_NODE)
-        copy_id(t.node->id, f->peer);
+        text_copy(f->peer, t.node->id, RAFT_NODE_NAME);
     if (is_raft(f) && !t.node->speaks) {
         t.node->speaks = true;
         tell(&t, RAFT_VIEW_SPEAKS);

@@ -108,8 +108,7 @@ struct links *links_read(struct store *s)
     struct trace_event event;
     while (timeline && l->bytes < LINKS_BYTES_MOST && timeline_next(timeline, &event, &ignored) > 0)
         flow_event(flow, &event);
-    if (timeline)
-        timeline_close(timeline);
+    timeline_close(timeline);
     flow_destroy(flow);
     return l;
 }

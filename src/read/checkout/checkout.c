@@ -12,6 +12,7 @@
 #include "flow/flow.h"
 #include "store/redact.h"
 #include "util/alloc.h"
+#include "util/file.h"
 
 /* A name that belongs to the node. */
 struct entry {
@@ -111,20 +112,10 @@ static bool directory_check(const char *path, struct drd_error *e)
     return is_empty || error_set(e, DRD_EXIT_FATAL, "%s is not empty; name a new directory", path);
 }
 
-/* Makes the directories that lead to the last part of the path. */
-static void parents_make(char *path)
-{
-    for (char *slash = strchr(path + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
-        *slash = '\0';
-        mkdir(path, 0700);
-        *slash = '/';
-    }
-}
-
 /* The flow's paths have no "..", and no symbolic link is made, so nothing is written outside the directory. */
 static bool entry_write(const struct rebuild *disk, const struct disk_file *file, char *path)
 {
-    parents_make(path);
+    file_parents_make(path);
     if (file->is_directory)
         return !mkdir(path, 0700) || errno == EEXIST;
 

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/file.h"
 
 #define BLOCK 65536u
 
@@ -79,24 +80,13 @@ void filedata_fini(struct filedata *c)
 
 /* ---- changes ---- */
 
-static bool write_all(int descriptor, const uint8_t *data, size_t length, uint64_t offset)
-{
-    for (size_t done = 0; done < length;) {
-        const ssize_t written = pwrite(descriptor, data + done, length - done, (off_t)(offset + done));
-        if (written <= 0)
-            return false;
-        done += (size_t)written;
-    }
-    return true;
-}
-
 void filedata_write(struct filedata *c, struct filedata_spill *spill, struct filedata_range range, const void *data,
                     struct filedata_when when)
 {
     if (range.to <= range.from)
         return;
     if (spill->descriptor >= 0 && !spill->error &&
-        !write_all(spill->descriptor, data, range.to - range.from, spill->size))
+        !file_write_at(spill->descriptor, data, range.to - range.from, spill->size))
         spill->error = errno;
     change_add(c, (struct filedata_change){FILEDATA_DATA, when, range, spill->size});
     spill->size += range.to - range.from;
@@ -211,7 +201,7 @@ static bool range_save(const struct filedata_change *change, uint64_t end, const
         const off_t spilled = (off_t)(change->spilled + (at - change->range.from));
         if (change->kind == FILEDATA_DATA && pread(spill->descriptor, block, length, spilled) != (ssize_t)length)
             return false;
-        if (!write_all(descriptor, block, length, at))
+        if (!file_write_at(descriptor, block, length, at))
             return false;
     }
     return true;

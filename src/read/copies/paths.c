@@ -5,13 +5,13 @@
 #include "copies/tracker.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define SAME_REMOVAL UINT64_C(1000000000) /* ns between the removal of a file and that of its directory */
 
 static bool is_below(const char *path, const char *directory)
 {
-    const size_t length = strlen(directory);
-    return path && !strncmp(path, directory, length) && path[length] == '/';
+    return path && text_is_below(path, directory);
 }
 
 static void path_set(struct tracked_file *f, const char *path)

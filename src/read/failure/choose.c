@@ -1,6 +1,7 @@
 /* Of all that was found, one item for each failure, the one to tell first in front. */
 #include "failure/internal.h"
 #include "log/words.h"
+#include "util/text.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -33,8 +34,7 @@ bool choose_same_test(const char *a, const char *b)
 
 static bool is_parent(const char *parent, const char *test)
 {
-    size_t length = strlen(parent);
-    return length && !strncmp(parent, test, length) && test[length] == '/';
+    return *parent && text_is_below(test, parent);
 }
 
 /* "AssertionError: r..." of a summary is the beginning of what was told in full; others quote all of it. */

@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 
 #include "store/fault.h"
+#include "util/text.h"
 #include "util/units.h"
 
 #define REMOVAL_TO_EXIT (10 * SECOND)
@@ -37,12 +38,8 @@ static void fault_see(const struct endings *n, const struct trace_event *event)
 /* DRD's model of Raft has no configurations, so only the member's own log shows its removal. */
 static bool reports_removal(struct trace_bytes printed)
 {
-    static const char *const phrases[] = {"removed from the cluster", "removed from cluster", "removed ourself"};
-    for (size_t i = 0; i < sizeof phrases / sizeof *phrases; i++) {
-        if (memmem(printed.data, printed.length, phrases[i], strlen(phrases[i])))
-            return true;
-    }
-    return false;
+    static const char *const phrases[] = {"removed from the cluster", "removed from cluster", "removed ourself", NULL};
+    return text_bytes_have_any(printed.data, printed.length, phrases);
 }
 
 static void stop_see(const struct endings *n, size_t which, uint64_t time)

@@ -8,6 +8,7 @@
 #include <strings.h>
 
 #include "failure/frames.h"
+#include "util/text.h"
 
 /* ---- data races: Go's race detector and ThreadSanitizer write the same report ---- */
 
@@ -84,14 +85,6 @@ static void race_begin(struct said *w, struct voice *v)
 
 /* ---- leaked goroutines: goleak, and the checks that projects write themselves ---- */
 
-static bool has_any(const char *text, const char *const *words)
-{
-    for (; *words; words++)
-        if (strcasestr(text, *words))
-            return true;
-    return false;
-}
-
 bool failure_names_leak(const char *text)
 {
     static const char *const leaks[] = {"leak",      "unexpected goroutine", "too many goroutines", " left",
@@ -99,7 +92,7 @@ bool failure_names_leak(const char *text)
     static const char *const others[] = {"created by ", "no leak", "no goroutine", "checking", "=== ", "--- ", NULL};
     const char *word = strcasestr(text, "goroutine");
     const bool is_word = word && (word == text || !isalnum((unsigned char)word[-1]));
-    return is_word && has_any(text, leaks) && !has_any(text, others);
+    return is_word && text_mentions_any(text, leaks) && !text_mentions_any(text, others);
 }
 
 /* "goroutine 7 [chan receive]:", "[Goroutine 7 in state chan receive, with ..." */

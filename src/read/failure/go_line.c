@@ -8,6 +8,7 @@
 #include "failure/go_source.h"
 #include "log/line.h"
 #include "log/words.h"
+#include "util/text.h"
 
 #define WEIGHT_REASON 88     /* the source says that the test failed there */
 #define WEIGHT_BLOCK 86      /* of an assertion library: it writes nothing but reasons */
@@ -64,13 +65,9 @@ static bool ends_with(const struct match_text *text, const char *end)
 /* gotest.tools, go-cmp and others write their reasons in one piece. */
 static bool is_of_library(const struct match_text *message)
 {
-    static const char *const words[] = {"assertion failed: ", "(-want +got)", "(-want, +got)", "(-got +want)",
-                                        "(+got -want)"};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (memmem(message->at, message->length, words[i], strlen(words[i])))
-            return true;
-    }
-    return false;
+    static const char *const words[] = {"assertion failed: ", "(-want +got)", "(-want, +got)",
+                                        "(-got +want)",       "(+got -want)", NULL};
+    return text_bytes_have_any(message->at, message->length, words);
 }
 
 static int weigh(const struct said *w, const struct match *m, struct log_line *log)

@@ -9,6 +9,8 @@
 
 #include <jansson.h>
 
+#include "util/text.h"
+
 #define DEEPEST 40 /* of objects in objects */
 #define STEP_MOST 24
 
@@ -163,13 +165,6 @@ static bool read_value(const json_t *o, unsigned depth, const struct report_sink
     return has_found || read_case(o, sink, event, time);
 }
 
-static bool has_word(const char *text, size_t length, const char *const *words)
-{
-    while (*words && !memmem(text, length, *words, strlen(*words)))
-        words++;
-    return *words != NULL;
-}
-
 /* A log is not parsed for each of its lines. */
 static bool may_be_report(const char *text, size_t length)
 {
@@ -178,7 +173,8 @@ static bool may_be_report(const char *text, size_t length)
     static const char *const of_tests[] = {"\"event\"",    "\"outcome\"", "\"status\"", "\"state\"", "\"result\"",
                                            "\"failures\"", "\"failure\"", "\"err\"",    NULL};
     static const char *const of_go[] = {"\"Action\"", NULL};
-    return has_word(text, length, of_failures) && has_word(text, length, of_tests) && !has_word(text, length, of_go);
+    return text_bytes_have_any(text, length, of_failures) && text_bytes_have_any(text, length, of_tests) &&
+           !text_bytes_have_any(text, length, of_go);
 }
 
 bool report_json_read(const char *text, size_t length, const struct report_sink *sink, uint64_t event, uint64_t time)

@@ -6,6 +6,8 @@
 
 #include <expat.h>
 
+#include "util/text.h"
+
 /* An element that has text. */
 struct collected {
     bool is_open;
@@ -24,13 +26,6 @@ struct report_xml {
     struct report_case test;
     struct collected message, text, output;
 };
-
-static bool is_one(const char *name, const char *const *list)
-{
-    while (*list && strcmp(*list, name) != 0)
-        list++;
-    return *list != NULL;
-}
 
 static const char *attribute(const char **attributes, const char *const *names)
 {
@@ -99,13 +94,13 @@ static void on_start(void *context, const char *name, const char **attributes)
 {
     struct report_xml *x = context;
     x->depth++;
-    if (is_one(name, cases))
+    if (text_is_any(name, cases))
         begin_case(x, attributes);
-    else if (is_one(name, failures) && strcmp(attribute(attributes, results), "true") != 0)
+    else if (text_is_any(name, failures) && strcmp(attribute(attributes, results), "true") != 0)
         begin_failure(x, attributes);
     else if (x->failures && !strcmp(name, "message"))
         begin(&x->message, "");
-    else if (is_one(name, outputs))
+    else if (text_is_any(name, outputs))
         x->output.is_open = true;
 }
 
@@ -149,9 +144,9 @@ static void on_end(void *context, const char *name)
         x->failures = 0;
     }
     x->message.is_open = false;
-    if (is_one(name, outputs))
+    if (text_is_any(name, outputs))
         x->output.is_open = false;
-    if (is_one(name, cases))
+    if (text_is_any(name, cases))
         end_case(x);
     x->depth--;
     if (x->depth)

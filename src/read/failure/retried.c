@@ -4,6 +4,8 @@
 
 #include <string.h>
 
+#include "util/text.h"
+
 #define WEIGHT_CHECK 65 /* From here on, words report a failed check even without the name of a test. */
 
 static void add_name(struct retried_names *list, const struct match *m)
@@ -14,8 +16,7 @@ static void add_name(struct retried_names *list, const struct match *m)
 
 static bool is_part(const char *part, const char *test)
 {
-    const size_t length = strlen(test);
-    return length && !strncmp(part, test, length) && part[length] == '/';
+    return *test && text_is_below(part, test);
 }
 
 static bool has_name(const struct retried_names *list, const char *test)

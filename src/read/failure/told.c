@@ -5,6 +5,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "util/text.h"
+
 #define WEIGHT_QUOTED 88
 #define ENOUGH 60 /* weight: words that were found say it better than the report's own */
 #define VOICE "(report)"
@@ -66,12 +68,8 @@ static void read_text(struct said *w, struct voice *v, const char *text)
 /* "FAILED:", "with expansion:", "cm.c:8: error: Failure!" */
 static bool says_nothing(const char *line)
 {
-    static const char *const lines[] = {"FAILED:", "with expansion:", "Failed", "Failure!", "failed"};
-    for (size_t i = 0; i < sizeof lines / sizeof *lines; i++) {
-        if (!strcmp(line, lines[i]))
-            return true;
-    }
-    return !*line;
+    static const char *const lines[] = {"FAILED:", "with expansion:", "Failed", "Failure!", "failed", NULL};
+    return text_is_any(line, lines) || !*line;
 }
 
 /* Tests write what they like, "FAILED: x" among it: of what was found since `order` only what says why is kept. */

@@ -260,8 +260,8 @@ static void see_failure(struct collector *c, const struct store_process *p, cons
 
     const struct trace_bytes name = event->input[0].data ? event->input[0] : event->input[1];
     const bool has_path = call_puts_to(event->call) < 0 && name.data;
-    const uint64_t shape = shape_mix((uint64_t)event->call, (uint64_t)error);
-    const uint64_t key = shape_mix(shape, has_path ? map_key(name.data, name.length) : 0);
+    const uint64_t shape = map_pair_key((uint64_t)event->call, (uint64_t)error);
+    const uint64_t key = map_pair_key(shape, has_path ? map_key(name.data, name.length) : 0);
     struct retry *r = &collector_state(c, p)->calls->retry[key % RETRY_SLOTS];
     if (r->key != key)
         *r = (struct retry){.key = key, .first = flow_at(event)};

@@ -130,7 +130,6 @@ struct collector {
 };
 
 /* records.c */
-uint64_t shape_mix(uint64_t shape, uint64_t value);
 /* A hash of the words that have no digits and are no paths. */
 uint64_t shape_of_words(const char *text);
 struct incident *records_add(struct collector *c, enum incident_kind kind, const struct store_process *p,

@@ -5,15 +5,6 @@
 #include "incident/exits.h"
 #include "util/text.h"
 
-static bool has_ending(const char *name, const char *const *ending)
-{
-    for (; *ending; ending++) {
-        if (text_ends(name, *ending))
-            return true;
-    }
-    return false;
-}
-
 /* A program in PREFIX/bin has its own files in PREFIX/lib and the like. "/var/lib/server" is no such directory. */
 static bool is_installed_with(const char *path, const char *program)
 {
@@ -34,8 +25,8 @@ bool data_file_has_name(const char *path, const char *program)
         "/hsperfdata_", "/site-packages/", "/__pycache__", "/node_modules/", ".so.", "/usr/local/lib/", NULL};
     path = flow_path_local(path);
     const char *name = text_base_name(path);
-    const bool is_settings = has_ending(name, settings) || *name == '.' || text_starts(name, "config");
-    const bool is_code = has_ending(name, code) || is_installed_with(path, program) || files_is_system(path);
+    const bool is_settings = text_ends_any(name, settings) || *name == '.' || text_starts(name, "config");
+    const bool is_code = text_ends_any(name, code) || is_installed_with(path, program) || files_is_system(path);
     return !is_settings && !is_code && !text_mentions_any(path, others);
 }
 

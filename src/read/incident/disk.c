@@ -25,7 +25,7 @@ static void add_failure(struct collector *c, int call, int error, const char *pa
     if (!p || is_virtual)
         return;
 
-    const uint64_t shape = shape_mix((uint64_t)call, (uint64_t)error);
+    const uint64_t shape = map_pair_key((uint64_t)call, (uint64_t)error);
     struct incident *i = records_fold(c, INCIDENT_CALL_FAILED, p, records_key(c, INCIDENT_CALL_FAILED, p, shape), at);
     i->error = error;
     usage_see_failure(c, i, at);

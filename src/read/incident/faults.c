@@ -94,7 +94,7 @@ void faults_see(struct collector *c, const struct trace_event *event)
     i = records_add(c, INCIDENT_FAULT, NULL, &at);
     i->fault = f.kind;
     i->disk = f.disk;
-    i->shape = shape_mix(f.kind, f.disk);
+    i->shape = map_pair_key(f.kind, f.disk);
     if (f.kind == FAULT_DISK && f.disk == FAULT_DISK_SLOW)
         i->duration = (uint64_t)f.value;
     if (f.kind == FAULT_DISK && f.disk == FAULT_DISK_FAIL)

@@ -16,19 +16,13 @@
 #define FILES_MOST 65536
 #define CONFIGURATION_LONGEST 65536 /* bytes */
 
-static bool is_below(const char *path, const char *directory)
-{
-    const size_t length = strlen(directory);
-    return !strncmp(path, directory, length) && path[length] == '/';
-}
-
 bool files_is_system(const char *path)
 {
     static const char *const directories[] = {"/proc", "/sys", "/dev", "/usr/lib", "/usr/share", "/lib", "/etc"};
     path = flow_path_local(path);
     for (size_t i = 0; i < sizeof directories / sizeof *directories; i++) {
-        if (is_below(path, directories[i]))
-            return !is_below(path, "/dev/shm");
+        if (text_is_below(path, directories[i]))
+            return !text_is_below(path, "/dev/shm");
     }
     return false;
 }
@@ -104,7 +98,7 @@ void files_mark_log(struct collector *c, struct flow_file *file)
 /* Shortens `common` to the directory that also holds `path`. */
 static void widen(char *common, const char *path)
 {
-    while (strcmp(common, path) != 0 && !is_below(path, common) && strrchr(common, '/'))
+    while (strcmp(common, path) != 0 && !text_is_below(path, common) && strrchr(common, '/'))
         *strrchr(common, '/') = '\0';
 }
 
@@ -122,7 +116,7 @@ static bool is_foreign(const struct collector *c, const struct tracked_file *f, 
 static void report(struct collector *c, struct tracked_file *f, const struct change *change)
 {
     const uint64_t key = records_key(c, change->kind, f->owner, change->by->number);
-    const uint64_t once = shape_mix(key, change->at.time / MILLISECONDS(1000));
+    const uint64_t once = map_pair_key(key, change->at.time / MILLISECONDS(1000));
     if (f->is_log || (f->counted == once && change->kind != INCIDENT_FILE_TRUNCATED))
         return;
     f->counted = once;
@@ -222,7 +216,7 @@ static void on_written(void *context, const struct flow_write *w)
     f->is_written_since = true;
     see_growth(f, w->offset + w->length, w->length);
     if (w->data && w->offset < CONFIGURATION_LONGEST && !collector_is_server(c, p))
-        f->digest = shape_mix(f->digest, map_key(w->data, w->length));
+        f->digest = map_pair_key(f->digest, map_key(w->data, w->length));
     if (f->early.by == p && f->early.kind == INCIDENT_FILE_TRUNCATED) /* it creates the file */
         f->early.by = NULL;
 
@@ -319,9 +313,9 @@ static void move_directory(struct collector *c, const char *from, const char *to
     size_t count = 0;
     for (size_t i = 0; i < c->files.capacity; i++) {
         struct tracked_file *f = c->files.slot[i].value;
-        if (f && is_below(f->path, from))
+        if (f && text_is_below(f->path, from))
             *ARRAY_ADD(inside, count) = xstrdup(f->path);
-        else if (f && (is_below(f->path, to) || !strcmp(f->path, to)) && is_foreign(c, f, p))
+        else if (f && (text_is_below(f->path, to) || !strcmp(f->path, to)) && is_foreign(c, f, p))
             see_change(c, f, INCIDENT_FILE_REPLACED, at);
     }
     for (size_t i = 0; i < count; i++) {

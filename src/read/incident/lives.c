@@ -74,7 +74,7 @@ void lives_init(struct collector *c)
     c->life = xcalloc(c->processes + 1, sizeof *c->life);
     for (size_t i = 0; i < c->processes; i++) {
         const struct store_process *p = &c->process[i];
-        const uint64_t key = shape_mix(map_text_key(p->node), p->number ? p->incarnation : UINT64_MAX);
+        const uint64_t key = map_pair_key(map_text_key(p->node), p->number ? p->incarnation : UINT64_MAX);
         struct life *life = map_get(&by_name, key);
         if (!life) {
             life = &c->life[c->lives++];
@@ -120,7 +120,7 @@ static void add_word(void *context, const char *word)
 static void see_program(struct collector *c, const struct store_process *p, const struct trace_event *event)
 {
     const struct flow_at at = flow_at(event);
-    const uint64_t key = shape_mix(INCIDENT_PROGRAM, map_text_key(p->exe));
+    const uint64_t key = map_pair_key(INCIDENT_PROGRAM, map_text_key(p->exe));
     struct incident *i = records_fold(c, INCIDENT_PROGRAM, p, key, &at);
     char line[INCIDENT_TEXT] = "";
     if (at.time <= i->at.time + MILLISECONDS(1000))
@@ -322,6 +322,6 @@ void lives_finish(struct collector *c, uint64_t end)
         const struct life *life = collector_state(c, i->process)->life;
         if (life->has_old_files && !life->reads_old_files && life->syncs_new_files)
             i->data = INCIDENT_DATA_UNREAD;
-        i->shape = shape_mix(i->shape, i->data);
+        i->shape = map_pair_key(i->shape, i->data);
     }
 }

@@ -147,7 +147,7 @@ static void see_close(struct collector *c, const struct store_process *p, const 
 
 static uint64_t failure_key(const struct collector *c, const struct store_process *p, int call, const char *address)
 {
-    return records_key(c, INCIDENT_CALL_FAILED, p, shape_mix((uint64_t)call, map_text_key(address)));
+    return records_key(c, INCIDENT_CALL_FAILED, p, map_pair_key((uint64_t)call, map_text_key(address)));
 }
 
 static struct incident *add_failure(struct collector *c, const struct store_process *p, int call, int error,
@@ -162,7 +162,7 @@ static struct incident *add_failure(struct collector *c, const struct store_proc
     struct incident *i = records_fold(c, INCIDENT_CALL_FAILED, p, key, &at);
     i->call = call;
     i->error = error;
-    i->shape = shape_mix((uint64_t)call, (uint64_t)error);
+    i->shape = map_pair_key((uint64_t)call, (uint64_t)error);
     snprintf(i->text, sizeof i->text, "%s", address);
     return i;
 }
@@ -436,7 +436,7 @@ static void on_opened(void *context, struct flow_connection *pair, struct flow_e
     records_close(c, failure_key(c, client, SYS_connect, address), end->opened.time);
 
     struct connection *connection = connection_of(pair);
-    connection->key = records_key(c, INCIDENT_CONNECTED, client, shape_mix(server->number, map_text_key(address)));
+    connection->key = records_key(c, INCIDENT_CONNECTED, client, map_pair_key(server->number, map_text_key(address)));
     struct incident *i =
         records_fold(c, INCIDENT_CONNECTED, client, connection->key, &pair->end[FLOW_CONNECTED]->opened);
     i->other = server;

@@ -107,7 +107,7 @@ static void see_complaint(const struct line_source *from, const struct lines *li
 
 static uint64_t life_key(const struct store_process *p)
 {
-    return shape_mix(map_text_key(p->node), p->incarnation);
+    return map_pair_key(map_text_key(p->node), p->incarnation);
 }
 
 /* A start script reads the output of programs such as date, which is no message. */

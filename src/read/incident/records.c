@@ -12,12 +12,6 @@
 #define SILENCE_DIALING MILLISECONDS(31000)
 #define SILENCE_DISTURBED MILLISECONDS(1000) /* the same, if a fault or a signal came in between */
 
-uint64_t shape_mix(uint64_t shape, uint64_t value)
-{
-    const uint64_t both[] = {shape, value};
-    return map_key(both, sizeof both);
-}
-
 uint64_t shape_of_words(const char *text)
 {
     static const char separators[] = " \t\"'=,:;()[]{}";
@@ -26,7 +20,7 @@ uint64_t shape_of_words(const char *text)
         text += strspn(text, separators);
         const size_t length = strcspn(text, separators);
         if (length && strcspn(text, "0123456789/") >= length) {
-            shape = shape_mix(shape, map_key(text, length));
+            shape = map_pair_key(shape, map_key(text, length));
             words++;
         }
         text += length;
@@ -62,7 +56,7 @@ uint64_t records_key(const struct collector *c, enum incident_kind kind, const s
         subject = collector_state(c, p)->life->first->number;
     else if (p && p->exe)
         subject = map_text_key(p->exe);
-    return shape_mix(shape_mix(kind, subject), what);
+    return map_pair_key(map_pair_key(kind, subject), what);
 }
 
 /* A long record tolerates a long silence, because programs retry with exponential backoff. */
@@ -150,7 +144,7 @@ static void keep(const struct collector *c, struct record *r, struct incidents *
     }
     if (i->until > all->end || (all->has_teardown && i->until == all->end))
         i->until = INCIDENT_NEVER;
-    i->shape = shape_mix(i->kind, i->shape);
+    i->shape = map_pair_key(i->kind, i->shape);
     i->is_server = collector_is_server(c, i->process);
     i->other_is_server = collector_is_server(c, i->other);
     *ARRAY_ADD(all->item, all->count) = *i;

@@ -37,7 +37,7 @@ static void setting_add(struct process_settings *all, enum incident_origin origi
     struct incident_setting s = {.origin = origin, .name = xstrndup(name, name_length)};
     s.value = xstrndup(value, value_length < VALUE_LONGEST ? value_length : VALUE_LONGEST);
     s.digest = map_key(value, value_length);
-    s.key = shape_mix(origin, map_key(name, name_length));
+    s.key = map_pair_key(origin, map_key(name, name_length));
     *ARRAY_ADD(all->item, all->count) = s;
 }
 
@@ -104,14 +104,10 @@ void settings_see_start(struct collector *c, const struct store_process *p, cons
 
 static bool is_source_code(const char *path)
 {
-    static const char *const endings[] = {".py", ".go", ".rs", ".c",   ".h",    ".js",
-                                          ".rb", ".pm", ".sh", ".app", ".html", ".log"};
+    static const char *const endings[] = {".py", ".go", ".rs",  ".c",    ".h",   ".js", ".rb",
+                                          ".pm", ".sh", ".app", ".html", ".log", NULL};
     const char *ending = strrchr(text_base_name(path), '.');
-    for (size_t i = 0; ending && i < sizeof endings / sizeof *endings; i++) {
-        if (!strcmp(ending, endings[i]))
-            return true;
-    }
-    return false;
+    return ending && text_is_any(ending, endings);
 }
 
 /* The C library and the runtimes read these when they first need them, so equal nodes seem to differ in them. */
@@ -243,7 +239,7 @@ static void keys_number(struct process_settings *all)
     struct map seen = {0};
     for (struct incident_setting *s = all->item; s < all->item + all->count; s++) {
         while (map_get(&seen, s->key))
-            s->key = shape_mix(s->key, 1);
+            s->key = map_pair_key(s->key, 1);
         map_put(&seen, s->key, s);
     }
     map_fini(&seen);

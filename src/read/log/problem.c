@@ -9,28 +9,20 @@
 #include "log/words.h"
 #include "results/match.h"
 #include "results/prefix.h"
+#include "util/text.h"
 
 #define DIGITS "0123456789"
 #define LEVEL_WITHIN 5 /* words */
 #define FAREWELL_LONGEST 48
 #define COUNT(list) (sizeof(list) / sizeof *(list))
 
-static bool has_any(const char *text, const char *const *words, size_t count)
-{
-    for (size_t i = 0; i < count; i++) {
-        if (strcasestr(text, words[i]))
-            return true;
-    }
-    return false;
-}
-
 /* Informational lines mention timeouts and limits all the time, so they need one of these words. */
 static bool names_failure(const char *text)
 {
     static const char *const words[] = {"error:",    "failed",    "failure",  "refused", "cannot ",
                                         "can't ",    "unable to", "mismatch", "corrupt", "could not",
-                                        "timed out", "denied",    "rejected"};
-    return has_any(text, words, COUNT(words));
+                                        "timed out", "denied",    "rejected", NULL};
+    return text_mentions_any(text, words);
 }
 
 /* What stands before the time: Consul indents its lines, NATS writes "[4711] ", and etcd's library writes "raft". */
@@ -171,6 +163,7 @@ void problem_read(const char *line, struct problem *out)
 
 bool problem_is_farewell(const char *message)
 {
-    static const char *const words[] = {"exit", "shutting down", "shutdown", "aborting", "terminating", "stopping"};
-    return strlen(message) < FAREWELL_LONGEST && !strchr(message, ':') && has_any(message, words, COUNT(words));
+    static const char *const words[] = {"exit",        "shutting down", "shutdown", "aborting",
+                                        "terminating", "stopping",      NULL};
+    return strlen(message) < FAREWELL_LONGEST && !strchr(message, ':') && text_mentions_any(message, words);
 }

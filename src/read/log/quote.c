@@ -14,14 +14,10 @@
 
 static bool is_standard_field(const char *key)
 {
-    static const char *const keys[] = {"level",   "lvl",   "severity", "ts",     "time",   "timestamp", "msg",
-                                       "message", "error", "err",      "caller", "logger", "module",    "stacktrace"};
+    static const char *const keys[] = {"level", "lvl", "severity", "ts",     "time",   "timestamp",  "msg", "message",
+                                       "error", "err", "caller",   "logger", "module", "stacktrace", NULL};
     key += *key == '@';
-    for (size_t i = 0; i < sizeof keys / sizeof *keys; i++) {
-        if (!strcmp(key, keys[i]))
-            return true;
-    }
-    return false;
+    return text_is_any(key, keys);
 }
 
 static const char *field_text(const json_t *object, const char *const *keys)

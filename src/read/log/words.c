@@ -124,16 +124,12 @@ struct log_template log_template_read(const char *text)
 bool log_sounds_wrong(const char *text)
 {
     static const char *const words[] = {
-        "want",      "expect",     " got",   "fail",       "error",    " not ",     "n't ",     "timeout", "timed out",
-        "mismatch",  "unexpected", "should", "must ",      "lost ",    "missing",   "invalid",  "cannot",  "unable",
-        "refused",   "exceeded",   "too ",   "!=",         "differ",   "wrong",     "killed",   "no such", "no space",
-        "no leader", "never ",     "violat", "stale",      "denied",   "already",   "corrupt",  "illegal", "abort",
-        "overflow",  "unknown",    "broken", "impossible", "conflict", "not found", "undefined"};
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strcasestr(text, words[i]))
-            return true;
-    }
-    return false;
+        "want",      "expect",     " got",   "fail",       "error",    " not ",     "n't ",      "timeout", "timed out",
+        "mismatch",  "unexpected", "should", "must ",      "lost ",    "missing",   "invalid",   "cannot",  "unable",
+        "refused",   "exceeded",   "too ",   "!=",         "differ",   "wrong",     "killed",    "no such", "no space",
+        "no leader", "never ",     "violat", "stale",      "denied",   "already",   "corrupt",   "illegal", "abort",
+        "overflow",  "unknown",    "broken", "impossible", "conflict", "not found", "undefined", NULL};
+    return text_mentions_any(text, words);
 }
 
 /* All its words are those of sums: "67% tests passed, 1 tests failed out of 3". */

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "util/alloc.h"
@@ -9,11 +10,6 @@
 /* A segment's digest is the sum of those of its blocks, so two segments can be joined without their bytes. */
 #define BLOCK_BITS 6
 #define BLOCK (1u << BLOCK_BITS)
-
-static uint64_t least(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static unsigned segment_bits(const struct traffic *t)
 {
@@ -25,7 +21,7 @@ static struct traffic_segment segment_joined(const struct traffic *t, size_t ind
 {
     const unsigned more = bits - segment_bits(t);
     const uint64_t first = (uint64_t)index << more;
-    const uint64_t end = least(first + (UINT64_C(1) << more), t->segments);
+    const uint64_t end = MIN(first + (UINT64_C(1) << more), t->segments);
     struct traffic_segment joined = {.time = first < end ? t->segment[first].time : 0};
     for (uint64_t i = first; i < end; i++) {
         joined.digest += t->segment[i].digest;
@@ -56,7 +52,7 @@ static struct traffic_segment *segment_of_next_byte(struct traffic *t, uint64_t 
 static size_t block_add(struct traffic *t, struct traffic_segment *segment, const uint8_t *data, size_t length)
 {
     const size_t used = t->length % BLOCK;
-    const size_t taken = least(length, BLOCK - used);
+    const size_t taken = MIN(length, BLOCK - used);
     if (!t->block)
         t->block = xcalloc(1, BLOCK);
     memcpy(t->block + used, data, taken);
@@ -68,7 +64,7 @@ static size_t block_add(struct traffic *t, struct traffic_segment *segment, cons
 void traffic_add(struct traffic *t, const uint8_t *data, size_t length, uint64_t time)
 {
     if (data && t->head_length == t->length) {
-        const size_t taken = least(length, TRAFFIC_HEAD - t->head_length);
+        const size_t taken = MIN(length, TRAFFIC_HEAD - t->head_length);
         memcpy(t->head + t->head_length, data, taken);
         t->head_length += (uint8_t)taken;
     }
@@ -77,16 +73,15 @@ void traffic_add(struct traffic *t, const uint8_t *data, size_t length, uint64_t
         struct traffic_segment *segment = segment_of_next_byte(t, time);
         const uint64_t size = UINT64_C(1) << segment_bits(t);
         segment->is_unknown |= !data;
-        taken =
-            data ? block_add(t, segment, data + done, length - done) : least(length - done, size - t->length % size);
+        taken = data ? block_add(t, segment, data + done, length - done) : MIN(length - done, size - t->length % size);
         t->length += taken;
     }
 }
 
 void traffic_take_back(struct traffic *t, size_t length)
 {
-    t->length -= least(length, t->length);
-    t->head_length = (uint8_t)least(t->head_length, t->length);
+    t->length -= MIN(length, t->length);
+    t->head_length = (uint8_t)MIN(t->head_length, t->length);
     for (size_t i = t->length >> segment_bits(t); i < t->segments; i++)
         t->segment[i].is_unknown = true;
 }
@@ -121,13 +116,13 @@ static unsigned common_bits(const struct traffic *a, const struct traffic *b)
 
 int64_t traffic_compare(const struct traffic *a, const struct traffic *b)
 {
-    const uint64_t head = least(a->head_length, b->head_length);
+    const uint64_t head = MIN(a->head_length, b->head_length);
     if (memcmp(a->head, b->head, head) != 0)
         return TRAFFIC_DIFFERS;
 
     const unsigned bits = common_bits(a, b);
     const uint64_t size = UINT64_C(1) << bits;
-    const uint64_t common = a->length == b->length ? a->length : least(a->length, b->length) / size * size;
+    const uint64_t common = a->length == b->length ? a->length : MIN(a->length, b->length) / size * size;
     uint64_t equal = 0;
     for (size_t i = 0; i < TRAFFIC_SEGMENTS && i * size < common; i++) {
         const struct traffic_segment x = segment_joined(a, i, bits);
@@ -136,7 +131,7 @@ int64_t traffic_compare(const struct traffic *a, const struct traffic *b)
             continue;
         if (x.digest != y.digest)
             return TRAFFIC_DIFFERS;
-        equal += least(size, common - i * size);
+        equal += MIN(size, common - i * size);
     }
     return (int64_t)(equal > head ? equal : head);
 }
@@ -153,7 +148,7 @@ size_t traffic_deliveries(const struct traffic *sent, const struct traffic *rece
                           struct traffic_delivery out[TRAFFIC_SEGMENTS])
 {
     const unsigned bits = common_bits(sent, received);
-    const uint64_t common = least(sent->length, received->length);
+    const uint64_t common = MIN(sent->length, received->length);
     size_t count = 0;
     for (uint64_t i = 0; i < TRAFFIC_SEGMENTS && i << bits < common; i++) {
         out[count].sent = segment_joined(sent, i, bits).time;

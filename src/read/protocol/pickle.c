@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/utf16.h"
 
 #define CHUNK (16u << 10)
 #define PROTOCOL_MAX 5
@@ -384,16 +385,6 @@ static void op_string(struct reader *r, uint8_t op)
             out[n++] = *p++;
     }
     push_bytes(r, PICKLE_BYTES, out, n);
-}
-
-static size_t utf8_put(uint8_t *out, uint32_t c)
-{
-    size_t more = c < 0x80 ? 0 : c < 0x800 ? 1 : c < 0x10000 ? 2 : 3; /* bytes of six bits behind the first */
-    static const uint8_t lead[] = {0, 0xc0, 0xe0, 0xf0};
-    out[0] = (uint8_t)(lead[more] | (c >> 6 * more & (more < 3 ? 0x7f : 7)));
-    for (size_t i = 1; i <= more; i++)
-        out[i] = (uint8_t)(0x80 | (c >> 6 * (more - i) & 63));
-    return more + 1;
 }
 
 /* Raw unicode escapes: latin1 but for \uXXXX and \UXXXXXXXX. */

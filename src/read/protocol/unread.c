@@ -9,6 +9,7 @@
 #include "protocol/walk.h"
 #include "trace/msgpack.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define PAIRS_MOST 4096 /* connections among more processes are not told apart */
 #define SERVERS_MOST 4096
@@ -46,16 +47,12 @@ static bool looks_http(const uint8_t *bytes, size_t length)
 
 static bool hints_at_raft(const uint8_t *bytes, size_t length)
 {
-    static const char *const words[] = {"raft",   "vote",     "append",    "entries", "heartbeat", "elect",
-                                        "leader", "replicat", "consensus", "peer",    "rpc",       "term"};
+    static const char *const words[] = {"raft",     "vote",      "append", "entries", "heartbeat", "elect", "leader",
+                                        "replicat", "consensus", "peer",   "rpc",     "term",      NULL};
     char text[UNREAD_FIRST + 1] = "";
     memcpy(text, bytes, length < UNREAD_FIRST ? length : UNREAD_FIRST);
     text[strcspn(text, "\r\n")] = '\0';
-    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
-        if (strcasestr(text, words[i]))
-            return true;
-    }
-    return false;
+    return text_mentions_any(text, words);
 }
 
 /* A map whose first key is a word, or an array that holds one near its beginning: many protocols put a byte for the

@@ -29,10 +29,7 @@ static bool word_is_of_tests(const char *word, size_t length)
         if (at[2] != tolower((unsigned char)at[2]) ? islower((unsigned char)at[1]) : !begins_word && !ends_word)
             *at = '-';
     }
-    for (const char *const *whole = wholes; *whole; whole++)
-        if (!strcmp(text, *whole))
-            return true;
-    return text_mentions_any(text, parts);
+    return text_is_any(text, wholes) || text_mentions_any(text, parts);
 }
 
 bool folders_are_of_tests(const char *path)

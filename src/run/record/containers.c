@@ -4,16 +4,10 @@
 #include <string.h>
 
 #include "trace/msgpack.h"
+#include "util/text.h"
 
 #define LINE_MOST 300
 #define WORDS_MOST 32
-
-static bool is_word(const char *word, const char *const *list)
-{
-    while (*list && strcmp(word, *list))
-        list++;
-    return *list != NULL;
-}
 
 /* Source: Docker Engine API, ContainerStart; Podman has the same below /libpod. */
 void containers_asked(struct missing_list *l, const struct trace_event *event)
@@ -44,17 +38,17 @@ void containers_started(struct missing_list *l, char *const *word)
     static const char *const starts[] = {"run", "start", "restart", "up", NULL};
     const char *slash = *word ? strrchr(*word, '/') : NULL, *client = slash ? slash + 1 : *word;
     char name[MISSING_NAME];
-    if (!client || !is_word(client, clients))
+    if (!client || !text_is_any(client, clients))
         return;
     bool may_be_value = false; /* "-H ADDRESS" */
     for (word++; *word; word++) {
         bool is_option = **word == '-';
-        if (is_word(*word, starts)) {
+        if (text_is_any(*word, starts)) {
             snprintf(name, sizeof name, "%s %s", client, *word);
             missing_add(l, name, "", SPOOL_REASON_CONTAINER);
             return;
         }
-        if (!is_option && !may_be_value && !is_word(*word, groups))
+        if (!is_option && !may_be_value && !text_is_any(*word, groups))
             return;
         may_be_value = is_option && !strchr(*word, '=');
     }

@@ -12,6 +12,7 @@
 #include "store/file_cache.h"
 #include "store/pack.h"
 #include "trace/handed.h"
+#include "util/text.h"
 #include "util/unix_socket.h"
 
 #define HELD_MOST 1000
@@ -177,14 +178,11 @@ static bool is_still_there(const struct executed *one)
 /* What a test has built there will be gone soon. */
 static bool is_temporary(const struct executed *one)
 {
-    static const char *const directory[] = {"/tmp/", "/var/tmp/", "/dev/shm/"};
+    static const char *const directory[] = {"/tmp/", "/var/tmp/", "/dev/shm/", NULL};
     struct stat st;
     if (fstat(one->fd, &st) || st.st_size > TEMPORARY_MOST)
         return false;
-    for (size_t i = 0; i < sizeof directory / sizeof *directory; i++)
-        if (!strncmp(one->path, directory[i], strlen(directory[i])))
-            return true;
-    return false;
+    return text_starts_any(one->path, directory);
 }
 
 /* Has an earlier build stood at this path? */

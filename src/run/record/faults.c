@@ -11,15 +11,9 @@
 
 #include "record/identity.h"
 #include "trace/msgpack.h"
+#include "util/monotonic.h"
 
 /* ---- the recorder's own stream ---- */
-
-static uint64_t now(clockid_t clock)
-{
-    struct timespec t;
-    clock_gettime(clock, &t);
-    return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
-}
 
 static uint8_t *put_text(uint8_t *p, const char *text)
 {
@@ -44,14 +38,14 @@ static bool start_stream(struct faults *f, uint64_t began, struct drd_error *e)
     if (f->started)
         return true;
     slot->pid = (uint32_t)getpid();
-    slot->start = f->stamp = began ? began : now(CLOCK_MONOTONIC);
+    slot->start = f->stamp = began ? began : clock_ns(CLOCK_MONOTONIC);
     snprintf(slot->name, sizeof slot->name, "drd");
     p = pack_map_header(pack_int(pack_array_header(p, 2), TRACE_START), 5);
     p = put_text(put_text(p, "how"), "recorder");
     p = pack_int(put_text(p, "parent"), 0);
     p = pack_int(put_text(p, "pid"), began ? 1 : getpid());
     p = pack_uint(put_text(p, "monotonic"), slot->start);
-    p = pack_uint(put_text(p, "realtime"), began ? began : now(CLOCK_REALTIME));
+    p = pack_uint(put_text(p, "realtime"), began ? began : clock_ns(CLOCK_REALTIME));
     if (!append(f, record, p, 1, e))
         return false;
     __atomic_store_n(&slot->state, SPOOL_RUNNING, __ATOMIC_RELEASE);
@@ -68,7 +62,7 @@ bool faults_note(struct faults *f, int count, char **word, uint64_t at, struct d
         used += (size_t)snprintf(names + used, sizeof names - used, "%s%s", i > 1 ? " " : "", word[i]);
     if (!start_stream(f, at, e))
         return false;
-    uint64_t time = at ? at : now(CLOCK_MONOTONIC);
+    uint64_t time = at ? at : clock_ns(CLOCK_MONOTONIC);
     p = pack_uint(pack_int(pack_array_header(p, 2), TRACE_TIME), time - f->stamp);
     f->stamp = time;
     p = put_text(pack_int(pack_array_header(p, 4), TRACE_FAULT), word[0]);

@@ -12,6 +12,7 @@
 #include <time.h>
 #include <unistd.h>
 
+#include "util/monotonic.h"
 #include "util/units.h"
 
 static bool read_file(pid_t pid, const char *name, char *out, size_t size)
@@ -24,13 +25,6 @@ static bool read_file(pid_t pid, const char *name, char *out, size_t size)
         fclose(f);
     out[n] = 0;
     return n > 0;
-}
-
-static uint64_t now(clockid_t clock)
-{
-    struct timespec t;
-    clock_gettime(clock, &t);
-    return (uint64_t)t.tv_sec * SECOND + (uint64_t)t.tv_nsec;
 }
 
 uint64_t identity_began(pid_t pid)
@@ -102,8 +96,8 @@ static bool was_there(pid_t pid, const struct spool_process *slot)
 
     /* The clocks are read in this order so that a delay between them makes the process older, never younger. The
      * difference is negative in some time namespaces. */
-    uint64_t monotonic = now(CLOCK_MONOTONIC);
-    int64_t asleep = (int64_t)(now(CLOCK_BOOTTIME) - monotonic);
+    uint64_t monotonic = clock_ns(CLOCK_MONOTONIC);
+    int64_t asleep = (int64_t)(clock_ns(CLOCK_BOOTTIME) - monotonic);
     return began && (int64_t)began - asleep <= (int64_t)slot->reported;
 }
 

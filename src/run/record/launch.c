@@ -116,15 +116,7 @@ const char *launch_unrecordable(const char *path)
 
 #define OWN_IA32CAP "OPENSSL_ia32cap=" IA32CAP
 static const char *const replaced[] = {"LD_PRELOAD=", "GLIBC_TUNABLES=", "OPENSSL_ia32cap=", "GOMAXPROCS=",
-                                       SPOOL_ENV_DIR "=", SPOOL_ENV_CONTROL "="};
-
-static bool is_replaced(const char *entry, bool node)
-{
-    for (size_t i = 0; i < sizeof replaced / sizeof *replaced; i++)
-        if (text_starts(entry, replaced[i]))
-            return true;
-    return node && text_starts(entry, SPOOL_ENV_NODE "=");
-}
+                                       SPOOL_ENV_DIR "=", SPOOL_ENV_CONTROL "=", NULL};
 
 static char *entry(const char *name, const char *value, const char *between, const char *more)
 {
@@ -163,7 +155,7 @@ size_t launch_environment_before(char **word, size_t count)
     for (size_t i = 0; i < count; i++)
         has_spool |= text_starts(word[i], SPOOL_ENV_DIR "=");
     for (size_t i = 0; i < count; i++) {
-        bool is_ours = has_spool ? is_replaced(word[i], false) : !strcmp(word[i], OWN_IA32CAP);
+        bool is_ours = has_spool ? text_starts_any(word[i], replaced) : !strcmp(word[i], OWN_IA32CAP);
         if (!is_ours || (has_spool && word_before(word[i])))
             word[left++] = word[i];
         else

@@ -36,13 +36,6 @@ void pace_begin(struct pace *p, const char *directory)
         p->room = least(p->room, memory / 16);
 }
 
-static uint64_t processor_used(void)
-{
-    struct timespec t;
-    clock_gettime(CLOCK_THREAD_CPUTIME_ID, &t);
-    return (uint64_t)t.tv_sec * 1000000000u + (uint64_t)t.tv_nsec;
-}
-
 enum pace_portion pace_portion_at(struct pace *p, uint64_t backlog, uint64_t now, uint64_t used)
 {
     const uint64_t passed = now - p->asked;
@@ -61,5 +54,5 @@ enum pace_portion pace_portion_at(struct pace *p, uint64_t backlog, uint64_t now
 
 enum pace_portion pace_portion(struct pace *p, uint64_t backlog)
 {
-    return pace_portion_at(p, backlog, monotonic_ns(), processor_used());
+    return pace_portion_at(p, backlog, monotonic_ns(), clock_ns(CLOCK_THREAD_CPUTIME_ID));
 }

@@ -2,6 +2,7 @@
 #include "record/sweep.h"
 #include "store/cpu.h"
 #include "trace/slow.h"
+#include "util/file.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -300,29 +301,14 @@ static int segment_open(const struct spool *s, uint32_t process, uint64_t segmen
     return fd;
 }
 
-/* pread, not a mapping: nothing to undo, no SIGBUS where a file was cut, and memory that does not count as ours. */
-static bool segment_read(int fd, uint8_t *out, size_t length, uint64_t at)
-{
-    while (length) {
-        ssize_t n = pread(fd, out, length, (off_t)at);
-        if (n < 0 && errno == EINTR)
-            continue;
-        if (n <= 0)
-            return false;
-        out += n;
-        at += (uint64_t)n;
-        length -= (size_t)n;
-    }
-    return true;
-}
-
 bool spool_read(const struct spool *s, uint32_t process, uint64_t offset, uint8_t *out, size_t length, struct drd_error *e)
 {
     while (length) {
         uint64_t within = offset % SPOOL_SEGMENT;
         size_t part = length < SPOOL_SEGMENT - within ? length : SPOOL_SEGMENT - within;
         int fd = segment_open(s, process, offset / SPOOL_SEGMENT, O_RDONLY);
-        bool ok = fd >= 0 && segment_read(fd, out, part, within);
+        /* pread, not a mapping: nothing to undo, no SIGBUS where a file was cut, and memory that does not count as ours. */
+        bool ok = fd >= 0 && file_read_at(fd, out, part, within);
         if (fd >= 0)
             close(fd);
         if (!ok)

@@ -11,18 +11,13 @@
 #include "replay/session.h"
 #include "replay/stack.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/text.h"
 
 
 bool stack_read(const struct stack_process *p, uint64_t address, void *to, size_t size)
 {
-    for (size_t done = 0; done < size;) {
-        ssize_t n = pread(p->memory, (char *)to + done, size - done, (off_t)(address + done));
-        if (n <= 0)
-            return false;
-        done += (size_t)n;
-    }
-    return true;
+    return file_read_at(p->memory, to, size, address);
 }
 
 /* The process waits, all its threads with it. proc(5): its memory may be read by whoever may trace it, which its parent may. */

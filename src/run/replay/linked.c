@@ -66,8 +66,7 @@ static void shown_stage(const struct stage *stage, struct store *s, uint32_t pro
     struct stream *st = stream_open(s, process, &ignored);
     if (st && stream_next(st, &event, &ignored) > 0 && event.code == TRACE_START)
         shown_write(path, &event);
-    if (st)
-        stream_close(st);
+    stream_close(st);
 }
 
 void linked_stage(const struct stage *stage, struct store *s, const uint8_t *start, size_t length)

@@ -8,6 +8,8 @@
 
 #include "replay/python_layout.h"
 #include "replay/stack.h"
+#include "util/bytes.h"
+#include "util/utf16.h"
 
 enum {
     OWNED_BY_GENERATOR = 1,
@@ -25,20 +27,6 @@ struct python {
     const struct stack_python *symbol;
     struct python_layout at;
 };
-
-static uint64_t word_at(const uint8_t *bytes, size_t offset)
-{
-    uint64_t word;
-    memcpy(&word, bytes + offset, sizeof word);
-    return word;
-}
-
-static uint32_t half_at(const uint8_t *bytes, size_t offset)
-{
-    uint32_t half;
-    memcpy(&half, bytes + offset, sizeof half);
-    return half;
-}
 
 static uint64_t pointer_read(const struct python *py, uint64_t address)
 {
@@ -92,31 +80,16 @@ unsigned python_line(const uint8_t *table, size_t length, unsigned first, uint64
 
 /* ---- objects ---- */
 
-static size_t utf8_put(char *out, uint32_t c)
-{
-    if (c < 0x80)
-        return out[0] = (char)c, 1;
-    if (c < 0x800)
-        return out[0] = (char)(0xc0 | c >> 6), out[1] = (char)(0x80 | (c & 63)), 2;
-    if (c < 0x10000)
-        return out[0] = (char)(0xe0 | c >> 12), out[1] = (char)(0x80 | (c >> 6 & 63)), out[2] = (char)(0x80 | (c & 63)), 3;
-    out[0] = (char)(0xf0 | (c >> 18 & 7));
-    out[1] = (char)(0x80 | (c >> 12 & 63));
-    out[2] = (char)(0x80 | (c >> 6 & 63));
-    out[3] = (char)(0x80 | (c & 63));
-    return 4;
-}
-
 /* A str, cut to fit. "" if it is none. */
 static void text_read(const struct python *py, uint64_t address, char *out, size_t size)
 {
     uint8_t head[TEXT_STATE + 8], data[1024];
     *out = 0;
-    if (!address || !stack_read(py->process, address, head, sizeof head) || word_at(head, OBJECT_TYPE) != py->symbol->unicode_type)
+    if (!address || !stack_read(py->process, address, head, sizeof head) || le64(head + OBJECT_TYPE) != py->symbol->unicode_type)
         return;
-    uint32_t state = half_at(head, TEXT_STATE), width = state >> 2 & 7;
+    uint32_t state = le32(head + TEXT_STATE), width = state >> 2 & 7;
     bool compact = state >> 5 & 1, ascii = state >> 6 & 1;
-    uint64_t length = word_at(head, OBJECT_SIZE);
+    uint64_t length = le64(head + OBJECT_SIZE);
     if (!compact || (width != 1 && width != 2 && width != 4))
         return;
     if (length > size - 1)
@@ -129,7 +102,7 @@ static void text_read(const struct python *py, uint64_t address, char *out, size
     for (size_t i = 0; i < length && used + 5 <= size; i++) {
         uint32_t c = 0;
         memcpy(&c, data + i * width, width);
-        used += utf8_put(out + used, c);
+        used += utf8_put((uint8_t *)out + used, c);
     }
     out[used] = 0;
 }
@@ -137,12 +110,12 @@ static void text_read(const struct python *py, uint64_t address, char *out, size
 static unsigned line_read(const struct python *py, const uint8_t *code, uint64_t unit)
 {
     uint8_t head[BYTES_DATA];
-    uint64_t address = word_at(code, py->at.code_lines);
-    unsigned line = half_at(code, py->at.code_first_line);
-    if (!address || !stack_read(py->process, address, head, sizeof head) || word_at(head, OBJECT_TYPE) != py->symbol->bytes_type ||
-        word_at(head, OBJECT_SIZE) > LINES_MOST)
+    uint64_t address = le64(code + py->at.code_lines);
+    unsigned line = le32(code + py->at.code_first_line);
+    if (!address || !stack_read(py->process, address, head, sizeof head) || le64(head + OBJECT_TYPE) != py->symbol->bytes_type ||
+        le64(head + OBJECT_SIZE) > LINES_MOST)
         return line;
-    size_t length = word_at(head, OBJECT_SIZE);
+    size_t length = le64(head + OBJECT_SIZE);
     uint8_t *table = malloc(length + 1);
     if (table && stack_read(py->process, address + BYTES_DATA, table, length))
         line = python_line(table, length, line, unit);
@@ -158,18 +131,18 @@ static bool frame_read(struct stack *s, const struct python *py, const uint8_t *
     uint8_t code[PYTHON_CODE];
     const struct python_layout *at = &py->at;
     const unsigned owner = frame[at->frame_owner];
-    uint64_t address = word_at(frame, at->frame_code) & ~7ull; /* from 3.14 on, the lowest bits say who counts it */
+    uint64_t address = le64(frame + at->frame_code) & ~7ull; /* from 3.14 on, the lowest bits say who counts it */
     if (owner >= OWNED_BY_NOBODY)
         return true;
-    if (!stack_read(py->process, address, code, at->code_instructions) || word_at(code, OBJECT_TYPE) != py->symbol->code_type)
+    if (!stack_read(py->process, address, code, at->code_instructions) || le64(code + OBJECT_TYPE) != py->symbol->code_type)
         return false;
-    int64_t unit = (int64_t)(word_at(frame, at->frame_instruction) - address - at->code_instructions) / 2;
-    if (owner != OWNED_BY_GENERATOR && unit < (int32_t)half_at(code, at->code_first_traceable))
+    int64_t unit = (int64_t)(le64(frame + at->frame_instruction) - address - at->code_instructions) / 2;
+    if (owner != OWNED_BY_GENERATOR && unit < (int32_t)le32(code + at->code_first_traceable))
         return true;
     struct stack_frame *f = &s->frame[s->frames++];
     *f = (struct stack_frame){ .frame = { .line = line_read(py, code, unit < 0 ? 0 : (uint64_t)unit) } };
-    text_read(py, word_at(code, at->code_qualname), f->frame.function, sizeof f->frame.function);
-    text_read(py, word_at(code, at->code_file), f->frame.file, sizeof f->frame.file);
+    text_read(py, le64(code + at->code_qualname), f->frame.function, sizeof f->frame.function);
+    text_read(py, le64(code + at->code_file), f->frame.file, sizeof f->frame.file);
     snprintf(f->frame.object, sizeof f->frame.object, "%s", py->symbol->object);
     return true;
 }
@@ -183,7 +156,7 @@ static void frames_read(struct stack *s, const struct python *py, uint64_t threa
         uint8_t frame[PYTHON_FRAME];
         if (!stack_read(py->process, address, frame, sizeof frame) || !frame_read(s, py, frame))
             return;
-        address = word_at(frame, py->at.frame_previous);
+        address = le64(frame + py->at.frame_previous);
     }
 }
 

@@ -192,22 +192,16 @@ static const struct stack_object *object_of(Dwfl_Module *module)
 
 static bool is_libc(const struct stack_object *object)
 {
-    static const char *const names[] = { "libc.so.", "ld-linux", "libpthread.so.", "librt.so.", "libc-2" };
+    static const char *const names[] = { "libc.so.", "ld-linux", "libpthread.so.", "librt.so.", "libc-2", NULL };
     const char *name = text_base_name(object->path);
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (!strncmp(name, names[i], strlen(names[i])))
-            return true;
-    return false;
+    return text_starts_any(name, names);
 }
 
 /* What a program calls, and what throws for it. */
 static bool is_cxx_library(const struct stack_object *object)
 {
-    static const char *const names[] = { "libstdc++.so.", "libc++.so.", "libc++abi.so.", "libgcc_s.so." };
-    for (size_t i = 0; i < sizeof names / sizeof *names; i++)
-        if (!strncmp(text_base_name(object->path), names[i], strlen(names[i])))
-            return true;
-    return false;
+    static const char *const names[] = { "libstdc++.so.", "libc++.so.", "libc++abi.so.", "libgcc_s.so.", NULL };
+    return text_starts_any(text_base_name(object->path), names);
 }
 
 static bool is_shim(const struct stack_object *object)

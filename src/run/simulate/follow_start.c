@@ -23,6 +23,7 @@
 #include "trace/numbers.h"
 #include "trace/spool.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/monotonic.h"
 
 #define PATIENCE 30          /* s without progress */
@@ -97,20 +98,12 @@ static bool choose_alive(struct birth *b)
 
 /* ---- the spool ---- */
 
-static bool all_write(int fd, const uint8_t *data, size_t size, off_t at)
-{
-    for (ssize_t n; size; data += n, size -= (size_t)n, at += n)
-        if ((n = pwrite(fd, data, size, at)) <= 0)
-            return false;
-    return true;
-}
-
 static bool segment_write(struct follow *f, uint32_t process, uint64_t segment, const uint8_t *data, size_t size)
 {
     char name[32];
     snprintf(name, sizeof name, "%06u.%06llu", process, (unsigned long long)segment);
     int fd = openat(f->m->directory, name, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    bool ok = fd >= 0 && !ftruncate(fd, SPOOL_SEGMENT) && all_write(fd, data, size, 0);
+    bool ok = fd >= 0 && !ftruncate(fd, SPOOL_SEGMENT) && file_write_at(fd, data, size, 0);
     if (fd >= 0)
         close(fd);
     return ok || error_set_errno(&f->error, DRD_EXIT_CANNOT, "cannot open the recording buffer");
@@ -252,7 +245,7 @@ static bool member_stage(struct birth *b, size_t i)
     stage_file(&b->stage, l->row->number, "", path, sizeof path);
     int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     size_t size = (REPLAY_HEADER + l->done.length + 4095) & ~4095ul;
-    bool written = fd >= 0 && all_write(fd, l->done.data, l->done.length, REPLAY_HEADER);
+    bool written = fd >= 0 && file_write_at(fd, l->done.data, l->done.length, REPLAY_HEADER);
     void *map = !written || ftruncate(fd, (off_t)size) ? MAP_FAILED
                                                                : mmap(NULL, REPLAY_HEADER, PROT_READ | PROT_WRITE, MAP_SHARED, fd, 0);
     if (fd >= 0)

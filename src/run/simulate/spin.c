@@ -16,15 +16,10 @@
 
 #include "replay/frames.h"
 #include "trace/spool.h"
+#include "util/monotonic.h"
 
 #define STILL_MOST (120 * SECOND) /* it does not even compute: something real holds it up, which a busy machine may do for a while */
 #define ANSWER_TIME 2  /* s of ours until the shim has said where it is */
-
-static uint64_t clock_ns(clockid_t clock)
-{
-    struct timespec ts;
-    return clock_gettime(clock, &ts) ? 0 : (uint64_t)ts.tv_sec * SECOND + (uint64_t)ts.tv_nsec;
-}
 
 /* What the process has computed in all. 0: it is gone. */
 static uint64_t computed(pid_t pid)

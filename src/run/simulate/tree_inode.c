@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "util/textfile.h"
 
@@ -188,19 +189,9 @@ static struct inode *host_inode(struct machine *m, const char *path)
 
 static size_t entry_place(const struct inode *d, const char *name, bool *there)
 {
-    size_t low = 0, high = d->entries;
-    *there = false;
-    while (low < high) {
-        size_t middle = (low + high) / 2;
-        int order = strcmp(d->entry[middle].name, name);
-        if (!order)
-            return *there = true, middle;
-        if (order < 0)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low;
+    const size_t place = COUNT_BEFORE(i, d->entries, strcmp(d->entry[i].name, name) < 0);
+    *there = place < d->entries && !strcmp(d->entry[place].name, name);
+    return place;
 }
 
 void entry_set(struct inode *d, const char *name, struct inode *i)

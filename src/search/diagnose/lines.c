@@ -8,6 +8,7 @@
 
 #include "program/hold_lines.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 
 static struct schedule_lines *table_read(const char *file, bool has_paths)
@@ -76,15 +77,8 @@ void lines_fini(struct lines *l)
 
 const struct line *lines_at(const struct lines *l, uint64_t address)
 {
-    size_t low = 0;
-    for (size_t high = l->count; low < high;) {
-        const size_t middle = low + (high - low) / 2;
-        if (l->line[middle].address <= address)
-            low = middle + 1;
-        else
-            high = middle;
-    }
-    return low ? &l->line[low - 1] : NULL;
+    const size_t before = COUNT_BEFORE(i, l->count, l->line[i].address <= address);
+    return before ? &l->line[before - 1] : NULL;
 }
 
 void line_place(const struct line *line, char place[SCHEDULE_PLACE])

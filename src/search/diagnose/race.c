@@ -66,9 +66,8 @@ static bool is_in_any(struct inspector *in, const struct stack_trace *trace, con
     const struct stack_frame *frame;
     const size_t frames = inspector_name(in, trace, &frame);
     for (size_t i = 0; i < frames && !stack_frame_is_own(&frame[i]); i++)
-        for (const char *const *name = names; *name; name++)
-            if (strstr(frame[i].frame.function, *name))
-                return true;
+        if (text_has_any(frame[i].frame.function, names))
+            return true;
     return false;
 }
 

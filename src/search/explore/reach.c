@@ -4,6 +4,7 @@
 
 #include "protocol/protocol.h"
 #include "util/map.h"
+#include "util/text.h"
 
 static const struct reach_row rows[REACH_ROWS] = {
     {REACH_NEW_LEADER, REACH_MESSAGES, "leader_change", "a change of leader"},
@@ -62,11 +63,8 @@ static void see_message(struct reach *r, struct reach_group *g, const struct raf
 /* Other adapters, marks and probe files may lack InstallSnapshot or TimeoutNow. */
 static bool shows_all_messages(const char *protocol)
 {
-    static const char *const adapters[] = {"etcd", "hashicorp", "kraft", "libraft", "ovsdb", "raftkv"};
-    for (size_t i = 0; protocol && i < sizeof adapters / sizeof *adapters; i++)
-        if (!strcmp(adapters[i], protocol))
-            return true;
-    return false;
+    static const char *const adapters[] = {"etcd", "hashicorp", "kraft", "libraft", "ovsdb", "raftkv", NULL};
+    return protocol && text_is_any(protocol, adapters);
 }
 
 void reach_see(struct reach *r, const struct raft_fact *fact)

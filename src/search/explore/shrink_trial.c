@@ -10,6 +10,7 @@
 #include "explore/recurrence.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
+#include "util/text.h"
 
 #define SLACK 16   /* one step less may cost a run this part of its events */
 #define CLEARLY 64 /* a run with fewer events has this part less, at least */
@@ -22,13 +23,6 @@ static double deadline_of(const struct shrinker *s)
 bool shrinker_over(const struct shrinker *s)
 {
     return s->failed || *s->o->stop || (s->o->seconds && monotonic_seconds() >= deadline_of(s));
-}
-
-void command_free(char **command)
-{
-    for (size_t i = 0; command && command[i]; i++)
-        free(command[i]);
-    free(command);
 }
 
 char **command_copy(char *const *command)
@@ -45,7 +39,7 @@ char **command_copy(char *const *command)
 static void trial_fini(struct trial *t)
 {
     plan_fini(&t->plan);
-    command_free(t->command);
+    words_free(t->command);
     *t = (struct trial){0};
 }
 
@@ -160,7 +154,7 @@ static void trial_adopt(struct shrinker *s, struct trial *t)
     t->plan = (struct plan){0};
     s->events = shrinker_size(s, &s->outcome);
     if (t->command) {
-        command_free(s->command);
+        words_free(s->command);
         s->command = t->command;
         t->command = NULL;
     }

@@ -49,11 +49,8 @@ static void summarize(struct symptom *s)
 
 static bool is_of_go(const struct runner_test *t, const char *output)
 {
-    static const char *const marks[] = {"--- FAIL: ", "\ngoroutine ", "panic: test timed out"};
-    for (size_t i = 0; output && i < sizeof marks / sizeof *marks; i++)
-        if (strstr(output, marks[i]))
-            return true;
-    return t->is_go;
+    static const char *const marks[] = {"--- FAIL: ", "\ngoroutine ", "panic: test timed out", NULL};
+    return (output && text_has_any(output, marks)) || t->is_go;
 }
 
 /* ---- runs ---- */

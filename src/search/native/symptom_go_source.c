@@ -1,6 +1,7 @@
 /* Which calls in a Go file can print a message, and whether they log or fail. t.Log and t.Error print alike. */
 #include <ctype.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "native/symptom_internal.h"
 #include "util/text.h"
@@ -49,11 +50,6 @@ static const struct {
     {"Error message not equal", "EqualError", 2},
     {"elements differ", "ElementsMatch", 2},
 };
-
-static int higher(int a, int b)
-{
-    return a > b ? a : b;
-}
 
 /* ---- calls ---- */
 
@@ -126,7 +122,7 @@ static int literals_score(const struct call *c, const char *message)
         const char *literal = c->file->text + at;
         const size_t length = 1 + strcspn(code + at + 1, "\"`");
         const int score = memchr(literal, ' ', length) ? source_literal_score(literal, message, false) : CANNOT;
-        best = score >= LETTERS_SURE ? higher(best, score) : best;
+        best = score >= LETTERS_SURE ? MAX(best, score) : best;
         at += length;
         if (at >= c->close)
             break;
@@ -209,8 +205,8 @@ static struct score helper_score(const struct query *q, struct source_file *f, s
         g->fails = g->logs = CANNOT;
         for (size_t at = g->start; g->is_helper && call_next(f, &at, g->end, &c);) {
             const struct score score = call_score(q, &c);
-            g->fails = higher(g->fails, score.fails);
-            g->logs = higher(g->logs, score.logs);
+            g->fails = MAX(g->fails, score.fails);
+            g->logs = MAX(g->logs, score.logs);
         }
     }
     return (struct score){g->fails, g->logs};
@@ -238,7 +234,7 @@ static struct score call_score(const struct query *q, const struct call *c)
     struct source_function *g = is_testify ? NULL : definition_find(q->sources, c, has_test, &file);
     if (g) {
         struct score score = helper_score(q, file, g);
-        const int passed = higher(score.fails, score.logs) >= MAY ? literals_score(c, m->text) : 0;
+        const int passed = MAX(score.fails, score.logs) >= MAY ? literals_score(c, m->text) : 0;
         score.fails += score.fails >= MAY ? passed : 0;
         score.logs += score.logs >= MAY ? passed : 0;
         return score;
@@ -368,11 +364,11 @@ enum go_role go_message_find(struct sources *s, struct source_file *f, const str
     if (!has_test && fails.best == CANNOT && logs.best == CANNOT && text_ends(site->file, "_test.go"))
         site->standing = STANDING_GONE;
 
-    const bool has_own_words = higher(fails.own, logs.own) > MAY;
+    const bool has_own_words = MAX(fails.own, logs.own) > MAY;
     if (has_own_words && fails.own != logs.own)
         return fails.own > logs.own ? ROLE_FAILURE : ROLE_LOG;
     const bool is_exact = !m->may_be_stale && fails.own != logs.own;
-    if (!is_exact && higher(fails.best, logs.best) >= LETTERS_SURE && fails.best != logs.best)
+    if (!is_exact && MAX(fails.best, logs.best) >= LETTERS_SURE && fails.best != logs.best)
         return fails.best > logs.best ? ROLE_FAILURE : ROLE_LOG;
 
     if (fails.own <= logs.own)

@@ -4,6 +4,8 @@
 #include <string.h>
 #include <time.h>
 
+#include "util/monotonic.h"
+
 #define LOOPS_MOST 32
 #define ATTEMPTS 60 /* in the time of workload_within, if each fails at once */
 
@@ -22,9 +24,7 @@ static uint64_t beginning;
 
 uint64_t workload_now(void)
 {
-    struct timespec t;
-    clock_gettime(CLOCK_MONOTONIC, &t);
-    return (uint64_t)t.tv_sec * SECOND + (uint64_t)t.tv_nsec - beginning;
+    return monotonic_ns() - beginning;
 }
 
 void workload_begin(void)

@@ -7,6 +7,7 @@
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/term.h"
+#include "util/text.h"
 
 #define CELL_MOST 100 /* columns of a terminal; elsewhere a cell is as long as it is */
 
@@ -133,12 +134,9 @@ static bool print_json(sqlite3_stmt *s, FILE *out, struct drd_error *e)
 static bool is_formula(const char *text)
 {
     static const char *const first[] = {
-        "=", "+", "-", "@", "\t", "\r", "\n", "\xef\xbc\x9d", "\xef\xbc\x8b", "\xef\xbc\x8d", "\xef\xbc\xa0"};
+        "=", "+", "-", "@", "\t", "\r", "\n", "\xef\xbc\x9d", "\xef\xbc\x8b", "\xef\xbc\x8d", "\xef\xbc\xa0", NULL};
     text += strspn(text, " ");
-    for (size_t i = 0; i < sizeof first / sizeof *first; i++)
-        if (!strncmp(text, first[i], strlen(first[i])))
-            return true;
-    return false;
+    return text_starts_any(text, first);
 }
 
 static void put_csv(const char *text, bool is_text, FILE *out)

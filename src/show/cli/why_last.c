@@ -6,6 +6,7 @@
 
 #include "triage/triage.h"
 #include "util/alloc.h"
+#include "util/file.h"
 #include "util/json_read.h"
 #include "util/secret.h"
 
@@ -16,11 +17,7 @@ static bool directory_make(char out[PATH_MAX])
     if (!triage_cache_default(out))
         return false;
     memcpy(strrchr(out, '/'), "/why", sizeof "/why");
-    for (char *slash = strchr(out + 1, '/'); slash; slash = strchr(slash + 1, '/')) {
-        *slash = '\0';
-        mkdir(out, S_IRWXU);
-        *slash = '/';
-    }
+    file_parents_make(out);
     mkdir(out, S_IRWXU);
     return !access(out, W_OK);
 }

@@ -6,13 +6,7 @@
 #include <string.h>
 
 #include "raft/parts.h"
-
-static void id_copy(char out[RAFT_NODE_NAME], const char *id)
-{
-    size_t length = strnlen(id, RAFT_NODE_NAME - 1);
-    memcpy(out, id, length);
-    out[length] = 0;
-}
+#include "util/text.h"
 
 /* NULL: no memory. */
 static struct voter *voter_of(struct step *s, struct votes *votes)
@@ -81,7 +75,7 @@ static void asked_add(struct step *s, struct voter *v, const struct raft_message
     *a = (struct vote_asked){.letter = {.at = step_witness(s, RAFT_HOW_HEARD, true), .time = s->fact->time, .term = m->term,
                                         .index = m->prev_index, .log_term = m->prev_term, .thread = s->fact->thread}};
     a->is_outdated = is_outdated;
-    id_copy(a->from, m->from);
+    text_copy(m->from, a->from, RAFT_NODE_NAME);
     if (!log_end(s->node, &a->own_last, &a->own_last_term))
         a->own_last_term = 0;
 }
@@ -392,7 +386,7 @@ static void vote(struct step *s, struct votes *votes, struct voter *v, uint64_t 
         compared = check_up_to_date(s, votes, v, term, candidate);
     struct vote_cast *c = &v->cast[v->casts++ % VOTER_CASTS];
     *c = (struct vote_cast){.term = term, .protocol = protocol, .at = step_witness(s, RAFT_HOW_STATED, true), .unsynced = unsynced};
-    id_copy(c->candidate, candidate);
+    text_copy(candidate, c->candidate, RAFT_NODE_NAME);
     if (!compared && log_end(s->node, &c->own_last, &c->own_last_term))
         c->own_at = raft_node_slot(s->node, s->node->last)->witness;
 }
@@ -493,7 +487,7 @@ static void result_received(struct step *s, struct votes *votes, struct voter *v
     struct vote_ballot *b = &v->ballot[v->ballots++ % VOTER_BALLOTS];
     *b = (struct vote_ballot){
         .term = m->asked ? m->asked : m->term, .pre_vote = m->pre_vote, .at = step_witness(s, RAFT_HOW_HEARD, true)};
-    id_copy(b->from, m->from);
+    text_copy(m->from, b->from, RAFT_NODE_NAME);
     for (size_t i = 0; m->id && i < VOTES_LATE; i++) {
         if (votes->late[i].id == m->id)
             b->term = votes->late[i].term;
@@ -505,7 +499,7 @@ static void result_received(struct step *s, struct votes *votes, struct voter *v
 static void refusal_received(struct step *s, struct voter *v, const struct raft_message *m)
 {
     v->refusal = (struct vote_ballot){.term = m->asked ? m->asked : m->term, .at = step_witness(s, RAFT_HOW_HEARD, true)};
-    id_copy(v->refusal.from, m->from);
+    text_copy(m->from, v->refusal.from, RAFT_NODE_NAME);
 }
 
 /* --- facts --- */
@@ -560,7 +554,7 @@ static void stated(struct step *s, struct votes *votes, struct voter *v)
     adopts(s, v);
     if (f->kind == RAFT_FACT_VOTE) {
         v->filed = (struct vote_cast){.term = f->term, .at = step_witness(s, RAFT_HOW_WRITTEN, true)};
-        id_copy(v->filed.candidate, f->peer);
+        text_copy(f->peer, v->filed.candidate, RAFT_NODE_NAME);
         vote(s, votes, v, f->term, f->peer);
     }
     if (f->kind == RAFT_FACT_ROLE && f->role == 2 && !f->loaded)

@@ -10,6 +10,7 @@
 #include "protocol/protobuf.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 struct hashicorp_vault {
     struct bolt *bolt;
@@ -19,8 +20,7 @@ struct hashicorp_vault {
 
 bool hashicorp_vault_path(const char *path)
 {
-    const char *name = strrchr(path, '/');
-    return name && !strcmp(name, "/vault.db");
+    return text_ends(path, "/vault.db");
 }
 
 bool hashicorp_vault_mine(const struct flow_write *content)

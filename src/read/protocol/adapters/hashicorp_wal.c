@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "protocol/adapters/hashicorp.h"
+#include "protocol/protobuf.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
@@ -45,25 +46,12 @@ struct hashicorp_segment *hashicorp_segment_open(const char *path)
     return s;
 }
 
-/* A number as in protocol buffers. */
-static bool number_take(const uint8_t **p, const uint8_t *end, uint64_t *value)
+static bool bytes_take(struct pb *b, const uint8_t **bytes, uint64_t *length)
 {
-    *value = 0;
-    for (unsigned shift = 0; *p < end && shift < 64; shift += 7) {
-        uint8_t byte = *(*p)++;
-        *value |= (uint64_t)(byte & 0x7f) << shift;
-        if (!(byte & 0x80))
-            return true;
-    }
-    return false;
-}
-
-static bool bytes_take(const uint8_t **p, const uint8_t *end, const uint8_t **bytes, uint64_t *length)
-{
-    if (!number_take(p, end, length) || *length > (uint64_t)(end - *p))
+    if (!pb_varint(b, length) || *length > (uint64_t)(b->end - b->at))
         return false;
-    *bytes = *p;
-    *p += *length;
+    *bytes = b->at;
+    b->at += *length;
     return true;
 }
 
@@ -71,12 +59,12 @@ static bool bytes_take(const uint8_t **p, const uint8_t *end, const uint8_t **by
 static void entry_told(struct hashicorp *state, struct walk *w, struct hashicorp_segment *s, const uint8_t *p,
                        size_t length, bool read)
 {
-    const uint8_t *end = p + length, *data, *extensions;
+    struct pb b = pb_of(p, length);
+    const uint8_t *data, *extensions;
     struct raft_entry entry = {0};
     uint64_t type, size, extensions_size;
-    if (!number_take(&p, end, &entry.index) || !number_take(&p, end, &entry.term) || !number_take(&p, end, &type) ||
-        !bytes_take(&p, end, &data, &size) || !bytes_take(&p, end, &extensions, &extensions_size) || !entry.index ||
-        !entry.term)
+    if (!pb_varint(&b, &entry.index) || !pb_varint(&b, &entry.term) || !pb_varint(&b, &type) ||
+        !bytes_take(&b, &data, &size) || !bytes_take(&b, &extensions, &extensions_size) || !entry.index || !entry.term)
         return;
     if (read && (entry.index <= s->loaded || (s->sealed && entry.index > s->sealed)))
         return;

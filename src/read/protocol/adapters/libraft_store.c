@@ -9,6 +9,7 @@
 #include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/checksum.h"
+#include "util/text.h"
 
 #define DIRECTORIES_MAX 4096
 #define SEGMENT_FORMAT 1
@@ -92,12 +93,6 @@ static struct name name_parse(const char *base)
     return n;
 }
 
-static const char *base_name(const char *path)
-{
-    const char *slash = strrchr(path, '/');
-    return slash ? slash + 1 : path;
-}
-
 /* What is known of the directory; `length` bytes of the path. NULL: unknown, and not made unless `make`. */
 static struct directory *directory_find(struct state *s, const char *path, size_t length, bool make)
 {
@@ -112,7 +107,7 @@ static struct directory *directory_find(struct state *s, const char *path, size_
 
 static struct directory *directory_of(struct state *s, const char *path, bool make)
 {
-    return directory_find(s, path, (size_t)(base_name(path) - path), make);
+    return directory_find(s, path, (size_t)(text_base_name(path) - path), make);
 }
 
 struct file {
@@ -130,7 +125,7 @@ bool libraft_file_mine(const struct flow_write *content)
 {
     if (content->offset || (content->length && (content->length < 8 || le64(content->data) != SEGMENT_FORMAT)))
         return false;
-    struct name n = name_parse(base_name(content->file->path));
+    struct name n = name_parse(text_base_name(content->file->path));
     if (n.kind == NAME_METADATA)
         return !content->length || content->length == METADATA_SIZE;
     return n.kind == NAME_OPEN || n.kind == NAME_CLOSED || n.kind == NAME_SNAPSHOT_META;
@@ -140,7 +135,7 @@ void *libraft_file_create(void *pointer, const char *path)
 {
     struct file *f = xcalloc(1, sizeof *f);
     f->directory = directory_of(pointer, path, true);
-    f->name = name_parse(base_name(path));
+    f->name = name_parse(text_base_name(path));
     f->index = f->name.first - 1;
     return f;
 }
@@ -436,7 +431,7 @@ static bool is_server(const struct directory *d, const struct flow_at *at)
  * part because the log was truncated in it. */
 void libraft_renamed(void *pointer, struct walk *w, const char *from, const char *to, const struct flow_at *at)
 {
-    struct name old = name_parse(base_name(from)), new = name_parse(base_name(to));
+    struct name old = name_parse(text_base_name(from)), new = name_parse(text_base_name(to));
     struct directory *d = directory_of(pointer, to, false);
     if (d && old.kind == NAME_OPEN && new.kind == NAME_CLOSED)
         d->owner = at->process; /* the next incarnation, which closes what it finds open before it writes */
@@ -455,7 +450,7 @@ void libraft_renamed(void *pointer, struct walk *w, const char *from, const char
 /* A closed segment goes when a snapshot covers it, or when the log is truncated at or before its first entry. */
 void libraft_removed(void *pointer, struct walk *w, const char *path, const struct flow_at *at)
 {
-    struct name n = name_parse(base_name(path));
+    struct name n = name_parse(text_base_name(path));
     struct directory *d = n.kind == NAME_CLOSED && !n.temporary ? directory_of(pointer, path, false) : NULL;
     if (d && !is_server(d, at))
         d->known = false; /* the next process that lists the directory says what is left */
@@ -513,7 +508,7 @@ void libraft_listed(void *pointer, struct walk *w, const char *path, struct trac
 static struct file stored_open(void *state, const struct stored_file *stored)
 {
     struct file f = {.directory = directory_of(state, stored->path, true), .reading = true};
-    f.name = name_parse(base_name(stored->path));
+    f.name = name_parse(text_base_name(stored->path));
     f.index = f.name.first - 1;
     return f;
 }
@@ -643,7 +638,7 @@ static void stored_segment(void *state, struct walk *w, struct stored_file *stor
 
 static bool is_stored(const struct stored_file *stored)
 {
-    const struct name n = name_parse(base_name(stored->path));
+    const struct name n = name_parse(text_base_name(stored->path));
     return !n.temporary && (n.kind == NAME_METADATA || n.kind == NAME_OPEN || n.kind == NAME_CLOSED);
 }
 

@@ -357,11 +357,8 @@ static uint64_t request_key(const struct way *way, const char *name)
 
 static bool operation_reads(const json_t *operation)
 {
-    static const char *const reads[] = {"select", "wait", "comment", "assert", "abort"};
-    for (size_t i = 0; i < sizeof reads / sizeof *reads; i++)
-        if (!strcmp(jr_text(operation, "op"), reads[i]))
-            return true;
-    return false;
+    static const char *const reads[] = {"select", "wait", "comment", "assert", "abort", NULL};
+    return text_is_any(jr_text(operation, "op"), reads);
 }
 
 /* Parameters are the name of the database and the operations. The key is the table they are about, if it is one. */

@@ -116,13 +116,6 @@ static void command_text(const struct line *l, char *out, size_t size)
         snprintf(out, size, "%s++%s#%s", l->word[2], l->word[3], l->word[4]);
 }
 
-static bool is_one_of(const char *word, const char *const *list)
-{
-    while (*list && strcmp(*list, word))
-        list++;
-    return *list != NULL;
-}
-
 static void request(struct raftkv *s, struct walk *w, struct way *way, const struct line *l, size_t length, const struct flow_at *at)
 {
     static const char *const told[] = {"PUT", "INCR", "GET", "ADD", "LEARN", "REMOVE", NULL};
@@ -132,7 +125,7 @@ static void request(struct raftkv *s, struct walk *w, struct way *way, const str
     struct request r = {.number = ++s->numbered, .read = m.client.read};
     if (!strcmp(l->word[1], "INCR") && l->words == 5)
         snprintf(r.once, sizeof r.once, "%.20s#%.20s", l->word[3], l->word[4]);
-    if (!is_one_of(l->word[1], told))
+    if (!text_is_any(l->word[1], told))
         return;
     command_text(l, command, sizeof command);
     if (*command || m.client.read) {

@@ -6,6 +6,7 @@
 
 #include "util/alloc.h"
 #include "util/map.h"
+#include "util/text.h"
 
 /* Records whose ends are remembered: only the end of a log is cut, and what is older was compacted long ago. */
 #define RECORDS_KEPT 65536
@@ -76,8 +77,7 @@ static uint64_t shape_last(const struct raftkv_shape *s)
 
 static bool is_log(const char *path)
 {
-    const char *slash = strrchr(path, '/');
-    return strcmp(slash ? slash + 1 : path, "log") == 0;
+    return text_is(text_base_name(path), "log");
 }
 
 /* Cut short, the log ends with the last record that is still whole. */

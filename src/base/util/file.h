@@ -1,0 +1,17 @@
+/* Small operations on files. None allocates memory, so the recorder may use them. */
+#ifndef DRD_UTIL_FILE_H
+#define DRD_UTIL_FILE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+/* These transfer all the bytes, or return false. */
+bool file_write_all(int fd, const void *data, size_t length);
+bool file_write_at(int fd, const void *data, size_t length, uint64_t offset);
+bool file_read_at(int fd, void *out, size_t length, uint64_t offset);
+
+/* Creates the directories above `path` for their owner alone. Errors show when the caller uses the path. */
+void file_parents_make(char *path);
+
+#endif
