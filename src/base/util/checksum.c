@@ -1,7 +1,6 @@
 #include "util/checksum.h"
 
 #include <pthread.h>
-#include <string.h>
 
 #include "util/bytes.h"
 

@@ -7,7 +7,6 @@
 #include "trace/instruction.h"
 #include "util/alloc.h"
 #include "util/search.h"
-#include "util/text.h"
 
 #define PLT_ENTRY_LEAST 8 /* bytes */
 

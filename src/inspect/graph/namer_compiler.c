@@ -1,7 +1,6 @@
 /* The branches that a compiler adds. */
 #include "graph/namer_text.h"
 #include "util/bytes.h"
-#include "util/text.h"
 
 enum { CALL = 0xe8, CALL_SIZE = 5, CALL_REACH = 96, GO_STACK_GUARD = 16, CANARY = 0x28 };
 

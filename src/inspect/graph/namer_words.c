@@ -1,5 +1,4 @@
 /* A number as its type has it. */
-#include <ctype.h>
 #include <dwarf.h>
 #include <inttypes.h>
 #include <stdlib.h>

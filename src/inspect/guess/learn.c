@@ -1,7 +1,5 @@
 #include "guess/learn.h"
 
-#include <string.h>
-
 #include "guess/samples.h"
 
 #define SHARED_COST 100

@@ -3,7 +3,6 @@
 #include "probe/borrows.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "util/alloc.h"
 #include "util/text.h"

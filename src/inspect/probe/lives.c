@@ -1,6 +1,5 @@
 /* The lives of nodes: when one begins or is replaced, and to which one a hit belongs. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "probe/binding.h"
 #include "util/alloc.h"

@@ -3,7 +3,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "probe/binding.h"
 #include "store/mask.h"
 #include "trace/hooks.h"
 #include "util/alloc.h"

@@ -1,7 +1,6 @@
 #include "probe/resolve.h"
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>

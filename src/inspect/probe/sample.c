@@ -8,7 +8,6 @@
 #include "probe/log_end.h"
 #include "probe/rust_value.h"
 #include "probe/statements.h"
-#include "protocol/adapter.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"

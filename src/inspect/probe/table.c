@@ -1,7 +1,6 @@
 #include "probe/table.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "probe/rust_value.h"
 #include "util/alloc.h"

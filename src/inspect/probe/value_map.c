@@ -1,9 +1,6 @@
 /* The entries of a Go map. Sources: runtime/map.go up to Go 1.23, internal/runtime/maps from 1.24 on. */
-#include <stdlib.h>
-#include <string.h>
 
 #include "probe/value.h"
-#include "util/alloc.h"
 
 #define SLOTS 8
 #define GROUPS_MOST (1 << 20) /* that are visited: the memory may hold anything */

@@ -1,6 +1,5 @@
 #include "source/files.h"
 
-#include <stdlib.h>
 #include <sys/stat.h>
 #include <unistd.h>
 

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 
 #include "failure/failure.h"
-#include "failure/frames.h"
 #include "source/syntax.h"
 #include "source/variables.h"
 #include "util/alloc.h"

@@ -1,6 +1,5 @@
 /* Sorts the mismatches of two images into anchors and kinds, and keeps the earliest difference of each kind. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "states/cursor.h"
 #include "util/alloc.h"

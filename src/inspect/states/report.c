@@ -8,7 +8,6 @@
 #include "util/alloc.h"
 #include "util/json_read.h"
 #include "util/search.h"
-#include "util/text.h"
 
 static const char *const input_names[STATES_INPUT_KINDS] = {"random", "map_order", "local_field", "environment",
                                                             "clock"};

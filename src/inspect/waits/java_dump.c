@@ -1,7 +1,6 @@
 /* The format is that of HotSpot 8 to 25: services/threadService.cpp and runtime/vframe.cpp of OpenJDK. */
 #include "waits/java_dump.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -8,7 +8,6 @@
 #include "waits/waits.h"
 #include "util/alloc.h"
 #include "util/json.h"
-#include "util/text.h"
 
 #define TABLE "CREATE TABLE IF NOT EXISTS waits(process INTEGER PRIMARY KEY, json TEXT NOT NULL)"
 

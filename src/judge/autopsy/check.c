@@ -1,7 +1,6 @@
 #include "autopsy/check.h"
 
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "util/alloc.h"

@@ -6,7 +6,6 @@
 
 #include "log/compare.h"
 #include "log/digest.h"
-#include "util/text.h"
 #include "util/units.h"
 
 #define MESSAGE_LONGEST 320

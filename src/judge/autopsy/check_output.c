@@ -1,5 +1,4 @@
 /* Reads what the nodes logged: the files that were given as logs, or else the logs in the data directories. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>

@@ -1,7 +1,6 @@
 /* Matches the revisions of two databases to log entries: did one of them apply entries twice, or skip them? */
 #include "autopsy/check.h"
 
-#include <stdlib.h>
 #include <sys/param.h>
 
 #include "protocol/database.h"

@@ -1,7 +1,6 @@
 #include "autopsy/scratch.h"
 
 #include <errno.h>
-#include <stdlib.h>
 
 #include "util/temporary.h"
 

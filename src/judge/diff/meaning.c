@@ -1,6 +1,5 @@
 #include "diff/meaning.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,7 +10,6 @@
 #include "protocol/walk.h"
 #include "trace/record.h"
 #include "util/alloc.h"
-#include "util/text.h"
 
 #define FACTS_MOST 4 /* told of one event */
 

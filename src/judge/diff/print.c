@@ -1,10 +1,7 @@
 /* The diff for people. Fits a screen unless asked for more. */
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
-#include "diff/align.h"
 #include "diff/diff.h"
 #include "util/text.h"
 

@@ -15,7 +15,6 @@
 #include "explain/promise.h"
 #include "log/last_lines.h"
 #include "log/problem.h"
-#include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

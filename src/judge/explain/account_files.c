@@ -1,5 +1,4 @@
 /* FILES: what had happened to the files of a node that failed, and what a power failure put at risk. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "explain/account.h"

@@ -3,7 +3,6 @@
 
 #include <signal.h>
 #include <stdio.h>
-#include <string.h>
 
 #include "explain/conclusion.h"
 #include "explain/diagnosis.h"

@@ -2,7 +2,6 @@
 #include "explain/account.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "explain/conclusion.h"

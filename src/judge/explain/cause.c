@@ -1,6 +1,5 @@
 #include "explain/cause.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "raft/conflict.h"

@@ -1,5 +1,4 @@
 /* Cause, chain and other breaks of rules, for people. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "explain/explain.h"

@@ -1,13 +1,11 @@
 /* The chain: steps from what set the stage to the violation. Steps come from four places: the break's own reasons, the
  * elections and the entries that the violation speaks of, what happened to the nodes from outside, and the violation. */
-#include <stdio.h>
 #include <string.h>
 #include <sys/wait.h>
 
 #include "explain/data_words.h"
 #include "explain/cause.h"
 #include "protocol/fact_words.h"
-#include "util/text.h"
 
 /* What must stay when there are too many steps. */
 enum rank { RANK_REASON, RANK_INCIDENT, RANK_ELECTION, RANK_ENTRY, RANK_VIOLATION, RANK_CAUSE };

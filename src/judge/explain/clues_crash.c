@@ -1,7 +1,6 @@
 /* What a process accessed when SIGBUS or SIGSEGV ended it. */
 #include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include "explain/clue_search.h"
 #include "trace/handed.h"

@@ -1,5 +1,4 @@
 /* SETTINGS: whoever reports a stuck cluster has no passing run, but has healthy nodes, and a node's earlier start. */
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 

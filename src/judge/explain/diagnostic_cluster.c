@@ -10,7 +10,6 @@
 #include "explain/names.h"
 #include "explain/promise.h"
 #include "explain/reproduce.h"
-#include "explain/stale_lead.h"
 #include "explain/states.h"
 #include "log/quote.h"
 #include "history/http_reads.h"

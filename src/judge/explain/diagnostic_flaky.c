@@ -1,7 +1,6 @@
 /* The first screen of a failure whose cause the reruns of `drd shrink` found. The title says only what is proved or
  * seen. The first place is the likeliest line to change, and the second is what it raced with. */
 #include <stdarg.h>
-#include <stdlib.h>
 
 #include "explain/diagnosis.h"
 #include "explain/diagnosis_words.h"

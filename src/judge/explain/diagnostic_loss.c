@@ -1,8 +1,6 @@
 /* The first screen for a lost write: its steps from the request to the loss, and the cause that they show. */
 #include <inttypes.h>
 #include <stdarg.h>
-#include <stdlib.h>
-#include <string.h>
 
 #include "explain/diagnostic.h"
 #include "explain/incident_words.h"

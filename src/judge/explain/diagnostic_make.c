@@ -8,7 +8,6 @@
 #include "explain/diagnostic.h"
 #include "explain/explain.h"
 #include "explain/first_answer.h"
-#include "explain/inside.h"
 #include "explain/lost_entry.h"
 #include "explain/member_ids.h"
 #include "explain/names.h"

@@ -2,7 +2,6 @@
  * lines, and where it waits. They claim no cause. */
 #include <assert.h>
 #include <stdarg.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "explain/diagnostic.h"

@@ -1,6 +1,5 @@
 #include "explain/differed.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "explain/incident_words.h"

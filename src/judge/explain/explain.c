@@ -14,7 +14,6 @@
 #include "explain/inside.h"
 #include "explain/last_steps.h"
 #include "explain/mark_stack.h"
-#include "explain/probing.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/installed.h"

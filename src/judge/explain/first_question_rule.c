@@ -4,7 +4,6 @@
 
 #include "explain/decision.h"
 #include "explain/first_question.h"
-#include "explain/names.h"
 #include "util/text.h"
 #include "probe/layout.h"
 #include "why/not.h"

@@ -4,7 +4,6 @@
 #include "explain/first_question.h"
 #include "util/alloc.h"
 #include "explain/stall.h"
-#include "util/text.h"
 #include "why/ask.h"
 #include "why/not.h"
 

@@ -1,5 +1,4 @@
 /* What the recording knows beside Raft: every draw, every clock read, every wait of a node. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 #include <time.h>

@@ -1,7 +1,6 @@
 /* Faults inside a process, as steps of the chain and as the section FAULTS. */
 #include "explain/inside.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "explain/conclusion.h"

@@ -2,7 +2,6 @@
 
 #include <ctype.h>
 #include <signal.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "explain/conclusion.h"

@@ -1,7 +1,6 @@
 /* PASSING: what was different when the same command passed. */
 #include "explain/account.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 

@@ -1,6 +1,5 @@
 /* What the servers did and logged while a request waited. */
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "explain/activity_reasons.h"

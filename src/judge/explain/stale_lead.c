@@ -1,6 +1,5 @@
 #include "explain/stale_lead.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "explain/observed.h"

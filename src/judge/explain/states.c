@@ -1,7 +1,6 @@
 #include "explain/states.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "explain/failed_tests.h"
 #include "store/derived.h"

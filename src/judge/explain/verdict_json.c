@@ -13,7 +13,6 @@
 #include "explain/promise.h"
 #include "explain/stale_lead.h"
 #include "explain/states.h"
-#include "util/alloc.h"
 
 static void json_entry(struct json_writer *j, const struct raft_variant *e)
 {
@@ -61,7 +60,6 @@ static void json_nodes(struct json_writer *j, const struct verdict *v, const str
     }
     jw_end(j);
 }
-
 
 /* What a finding is, inside an object that is open. */
 static void json_finding(struct json_writer *j, const struct verdict *v, const struct raft_finding *f)

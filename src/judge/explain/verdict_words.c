@@ -1,7 +1,6 @@
 #include "explain/explain.h"
 
 #include <inttypes.h>
-#include <string.h>
 
 #include "explain/data_words.h"
 #include "explain/names.h"

@@ -1,7 +1,6 @@
 #include "raft/applying.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 
 #include "util/alloc.h"

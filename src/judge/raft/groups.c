@@ -1,6 +1,5 @@
 #include "raft/groups.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 #include "raft/parts.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "util/alloc.h"

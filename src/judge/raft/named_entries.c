@@ -1,7 +1,5 @@
 #include "raft/named_entries.h"
 
-#include <stdlib.h>
-
 #include "util/alloc.h"
 
 #define PROPOSALS_KEPT 256

@@ -1,7 +1,6 @@
 /* What may be settled: entries that no log of the model holds, no message on its way carries, no finding speaks of, and that
  * are well below what was committed. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "raft/parts.h"
 #include "raft/rule.h"

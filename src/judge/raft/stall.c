@@ -1,6 +1,5 @@
 #include "raft/stall.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>

@@ -1,6 +1,5 @@
 #include "raft/step_cause.h"
 
-#include "raft/step_state.h"
 #include "util/text.h"
 
 /* A message that leaves later than this may come from a timer: libraries send heartbeats every 50 ms or more. */

@@ -1,7 +1,6 @@
 #include "raft/parts.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "util/alloc.h"

@@ -1,7 +1,5 @@
 #include "why/listing.h"
 
-#include <stdlib.h>
-
 #include "util/alloc.h"
 #include "util/text.h"
 

@@ -1,5 +1,4 @@
 /* Questions about a field of the program: which memory is meant, and when did it last change? */
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "util/alloc.h"

@@ -1,10 +1,8 @@
 /* Follows a value back by one hop: from a store or a use to the store before it, or to its origin. */
-#include <inttypes.h>
 #include <stdlib.h>
 
 #include "util/alloc.h"
 #include "util/text.h"
-#include "why/anchors.h"
 #include "why/links.h"
 #include "why/trail.h"
 

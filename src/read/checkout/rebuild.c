@@ -14,7 +14,6 @@
 #include "trace/numbers.h"
 #include "util/bytes.h"
 #include "util/temporary.h"
-#include "util/text.h"
 
 #define STAT_MODE 24 /* offsets in struct stat of x86-64, and in struct statx */
 #define STATX_MODE_AT 28

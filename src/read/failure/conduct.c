@@ -2,7 +2,6 @@
 #include "failure/internal.h"
 
 #include <signal.h>
-#include <string.h>
 #include <sys/wait.h>
 
 #include "store/fault.h"

@@ -3,7 +3,6 @@
 #include "log/words.h"
 
 #include <ctype.h>
-#include <string.h>
 
 #define SHAPE_LETTERS 24
 #define WRONG 1   /* what it adds to the weight of a last line that it sounds wrong ... */

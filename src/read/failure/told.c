@@ -2,7 +2,6 @@
  * they are read as such. Where that finds nothing, they are quoted as they stand. */
 #include "failure/internal.h"
 
-#include <stdio.h>
 #include <string.h>
 
 #include "util/text.h"

@@ -1,7 +1,6 @@
 /* Calls that blocked for long, calls that fail again and again, and times without any call. */
 #include <errno.h>
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>

@@ -1,5 +1,4 @@
 /* The table of records: folding of repeats, and the bound on memory. */
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 

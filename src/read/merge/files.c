@@ -1,5 +1,4 @@
 /* The programs, libraries and loaders that the recordings carry. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -9,7 +9,6 @@
 #include "protocol/probed.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
-#include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

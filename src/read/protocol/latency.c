@@ -10,7 +10,6 @@
 #include "protocol/http2.h"
 #include "protocol/latency_kinds.h"
 #include "util/alloc.h"
-#include "util/text.h"
 #include "util/units.h"
 
 #define PAUSE (100 * MILLISECOND) /* Bytes that follow such a silence begin another message. */

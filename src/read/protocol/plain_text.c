@@ -1,7 +1,6 @@
 #include "protocol/plain_text.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "store/mask.h"
 #include "protocol/generic.h"

@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "util/alloc.h"
-
 #define PROBE_MAX 4096    /* bytes looked at before a direction is taken for none of ours */
 #define WAITED_MAX 64     /* pieces of a message that may be missing its end because the connection was cut */
 #define GREETING_MAX 512  /* the longest greeting that a message is looked for behind */

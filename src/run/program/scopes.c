@@ -2,7 +2,6 @@
 
 #include <dwarf.h>
 #include <stdbool.h>
-#include <string.h>
 
 #include "program/rust.h"
 

@@ -1,6 +1,5 @@
 #include "record/containers.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "trace/msgpack.h"

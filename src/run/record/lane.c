@@ -1,6 +1,5 @@
 #include "record/lane.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <signal.h>
 #include <stdlib.h>

@@ -1,7 +1,6 @@
 #include "record/procfile.h"
 
 #include <ctype.h>
-#include <errno.h>
 #include <libgen.h>
 #include <stdio.h>
 #include <stdlib.h>

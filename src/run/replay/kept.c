@@ -1,7 +1,6 @@
 /* Stacks that have been read, in the run: table `frame`, docs/dev/trace-format.md. */
 #include <sqlite3.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 #include "replay/stack.h"

@@ -1,7 +1,6 @@
 /* Over the whole of a staged stream, for the few records the driver itself must know of. A look at two bytes tells them, so
  * that the rest need not be decoded: the longest streams have tens of millions of records. */
 #include <fcntl.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <unistd.h>

@@ -2,7 +2,6 @@
  * more may start a service that the tests need, or have checks of its own, so it stays one test. */
 #include "runner/internal.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "util/alloc.h"

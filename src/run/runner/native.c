@@ -10,7 +10,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "util/alloc.h"
 #include "util/buffer.h"
 #include "util/monotonic.h"
 

@@ -6,7 +6,6 @@
 #include <sys/uio.h>
 #include <unistd.h>
 
-#include "simulate/answer.h"
 #include "simulate/files.h"
 #include "simulate/machine.h"
 #include "simulate/tree.h"

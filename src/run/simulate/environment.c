@@ -1,8 +1,5 @@
 #include "simulate/environment.h"
 
-#include <stdlib.h>
-#include <string.h>
-
 #include "record/launch.h"
 #include "store/mask.h"
 #include "store/store.h"

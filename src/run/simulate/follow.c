@@ -1,5 +1,4 @@
 /* The streams of a recording, one record after the other, in an order in which they can have happened. */
-#include "simulate/files.h"
 #include "simulate/follow_internal.h"
 #include "simulate/steps.h"
 

@@ -1,6 +1,5 @@
 /* What of a recording must be known before it is gone through. Times say only that a record was not made earlier: a process that was
  * kept from running writes down what it knew before. So which connects were accepted is looked up, not concluded from times. */
-#include "simulate/files.h"
 #include "simulate/follow_internal.h"
 
 #include <stdlib.h>

@@ -1,7 +1,6 @@
 /* The processes that live at the moment that following ends are re-driven up to it, each from its stream so far, which stands in
  * the spool of the new run as if it had been recorded there. */
 #include "simulate/disk.h"
-#include "simulate/files.h"
 #include "simulate/follow_internal.h"
 
 #include <errno.h>

@@ -1,7 +1,6 @@
 /* Programs that a recording does not hold though recorded ones started them. `drd fault` is one: what it asked for stands in the
  * recorder's own stream, so one that is under way at the moment that following ends has its effect in the world, at its time. */
 #include "simulate/fault.h"
-#include "simulate/files.h"
 #include "simulate/follow_internal.h"
 #include "simulate/process.h"
 

@@ -1,7 +1,6 @@
 #include "simulate/model_draw.h"
 
 #include <errno.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "simulate/chance.h"

@@ -1,5 +1,4 @@
 /* A thread that has its turn and never asks: it computes, for ever as far as anyone can tell. It is named, with the place where it is. */
-#include "simulate/files.h"
 #include "simulate/machine.h"
 #include "simulate/process.h"
 #include "simulate/spin.h"

@@ -8,9 +8,7 @@
 #include "simulate/user.h"
 
 #include <fcntl.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 #include <sys/wait.h>
 
 #include "record/launch.h"

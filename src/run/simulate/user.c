@@ -6,7 +6,6 @@
 #include "simulate/lease.h"
 #include "simulate/user.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <sys/uio.h>
 

@@ -2,7 +2,6 @@
 #include "catch/job.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
@@ -10,7 +9,6 @@
 #include "explore/again.h"
 #include "explore/search_plan.h"
 #include "runner/output.h"
-#include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/text.h"
 

@@ -1,9 +1,7 @@
 /* The pool of workers of drd catch. */
 #include "catch/job.h"
 
-#include <errno.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 

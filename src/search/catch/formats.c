@@ -2,7 +2,6 @@
 #include "catch/catch.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "catch/target.h"
 #include "explain/explain.h"

@@ -1,7 +1,6 @@
 #include "diagnose/accesses.h"
 
 #include <stdlib.h>
-#include <string.h>
 
 #include "diagnose/operand.h"
 #include "program/owner.h"

@@ -2,7 +2,6 @@
 #include "diagnose/session.h"
 
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 
 #include "util/alloc.h"

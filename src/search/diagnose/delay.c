@@ -1,7 +1,6 @@
 /* The delays that a failure needs: where they are, and how long they must be. */
 #include "diagnose/session.h"
 
-#include <stdlib.h>
 #include <sys/param.h>
 
 #include "diagnose/delay_search.h"

@@ -6,7 +6,6 @@
 #include "program/helper.h"
 #include "replay/allowance.h"
 #include "simulate/plan.h"
-#include "util/alloc.h"
 #include "util/text.h"
 
 #define FUNCTION_LINES_MOST 4000

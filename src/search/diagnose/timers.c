@@ -9,7 +9,6 @@
 #include "program/owner.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
-#include "util/text.h"
 
 #define TIMERS_MOST 20000
 #define WAITS_MOST 200

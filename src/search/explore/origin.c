@@ -3,7 +3,6 @@
 #include "explore/again.h"
 
 #include <jansson.h>
-#include <sqlite3.h>
 #include <stdlib.h>
 #include <string.h>
 

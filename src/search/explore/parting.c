@@ -1,7 +1,6 @@
 #include "explore/parting.h"
 
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "store/store.h"

@@ -1,7 +1,5 @@
 #include "explore/reach.h"
 
-#include <string.h>
-
 #include "protocol/protocol.h"
 #include "util/map.h"
 #include "util/text.h"

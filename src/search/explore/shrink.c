@@ -1,9 +1,7 @@
 /* The stages of drd shrink, one after another, as long as they leave less. */
 #include "explore/shrinker.h"
 
-#include <inttypes.h>
 #include <stdlib.h>
-#include <string.h>
 #include <time.h>
 #include <unistd.h>
 

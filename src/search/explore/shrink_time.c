@@ -1,8 +1,6 @@
 /* Time: what comes after the failure, whole terms before it, and what lies between two steps. */
 #include "explore/shrinker.h"
 
-#include <stdlib.h>
-
 bool step_has_moment(const struct plan_step *step)
 {
     return plan_at_moment(step) && step->kind != PLAN_END;

@@ -2,7 +2,6 @@
 #include "explore/tactic.h"
 
 #include <errno.h>
-#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 

@@ -1,7 +1,6 @@
 /* The state of a process of pytest. A plugin (pytest_state.py) lists the changes, and undoes those that it is given. */
 #include "order/state.h"
 
-#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 

@@ -3,7 +3,6 @@
 #include "workload/workload.h"
 
 #include <assert.h>
-#include <stdio.h>
 #include <string.h>
 
 #define ACTIONS_MOST 32

@@ -11,7 +11,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/event_text.h"
 #include "cli/run_view.h"
 #include "raft/until.h"
 #include "report/state.h"

@@ -2,7 +2,6 @@
 #include "cli/cmd.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "checkout/checkout.h"
 #include "cli/node_names.h"

@@ -1,5 +1,3 @@
-#include <string.h>
-
 #include "cli/cmd.h"
 #include "record/control.h"
 

@@ -2,7 +2,6 @@
 #include "cli/cmd.h"
 
 #include <errno.h>
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -11,12 +10,10 @@
 
 #include "cli/output.h"
 #include "cli/run_view.h"
-#include "cli/show.h"
 #include "explain/first_question.h"
 #include "report/html.h"
 #include "store/redact.h"
 #include "util/alloc.h"
-#include "util/term.h"
 #include "util/text.h"
 
 static struct {

@@ -8,7 +8,6 @@
 #include "explain/first_question.h"
 #include "util/alloc.h"
 #include "util/guard.h"
-#include "util/term.h"
 #include "util/text.h"
 #include "why/ask.h"
 

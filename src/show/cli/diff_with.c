@@ -15,7 +15,6 @@
 #include "cli/run_view.h"
 #include "diff/meaning.h"
 #include "program/go.h"
-#include "record/launch.h"
 #include "replay/frames.h"
 #include "replay/manifest.h"
 #include "replay/replay.h"

@@ -1,6 +1,5 @@
 #include "cli/explain_lanes.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 #include "explain/names.h"

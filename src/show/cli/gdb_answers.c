@@ -10,7 +10,6 @@
 #include "cli/event_text.h"
 #include "cli/gdb_find.h"
 #include "cli/node_names.h"
-#include "cli/show.h"
 #include "explain/conclusion.h"
 #include "replay/frames.h"
 #include "replay/symbols.h"

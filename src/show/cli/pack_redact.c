@@ -3,7 +3,6 @@
 #include "cli/pack_redact.h"
 
 #include <sqlite3.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "cli/keep_failure.h"

@@ -1,6 +1,5 @@
 /* The steps of the explanation as a graph: a column for each node, an edge where one step happens before another and none of
  * the others is between. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,7 +8,6 @@
 #include "export/order.h"
 #include "export/words.h"
 #include "raft/view_nodes.h"
-#include "util/alloc.h"
 
 #define LINE 44 /* characters of a line in a box */
 

@@ -6,7 +6,6 @@
 #include "explain/explain.h"
 #include "export/export.h"
 #include "export/words.h"
-#include "util/alloc.h"
 #include "util/text.h"
 
 /* Every ASCII punctuation character may be escaped by a backslash (CommonMark 2.4). '@' and '#' become entities: nobody is

@@ -1,6 +1,5 @@
 #include "export/pcapng_block.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 enum { SECTION = 0x0a0d0d0a, INTERFACE = 1, NAMES = 4, PACKET = 6 };

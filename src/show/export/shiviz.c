@@ -11,7 +11,6 @@
 #include "export/words.h"
 #include "raft/view_nodes.h"
 #include "util/clocks.h"
-#include "util/json.h"
 #include "util/text.h"
 
 #define CAUSED_MAX 8

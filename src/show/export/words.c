@@ -5,7 +5,6 @@
 #include <string.h>
 
 #include "protocol/fact_words.h"
-#include "util/text.h"
 
 static void add(char *out, size_t size, const char *format, ...) __attribute__((format(printf, 3, 4)));
 

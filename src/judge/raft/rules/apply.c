@@ -1,6 +1,4 @@
 /* What reaches the state machine: T23, T24. What clients are told of it: rules/clients.c. */
-#include <inttypes.h>
-#include <string.h>
 
 #include "raft/rules/families.h"
 

@@ -1,5 +1,4 @@
 /* T01, its first step: a node clears votedFor and stays in the term. It can then vote a second time. */
-#include <string.h>
 
 #include "raft/parts.h"
 #include "raft/rule.h"

@@ -1,6 +1,5 @@
 /* The rules about clients: T21 for reads, and T23 for a command that was sent again. This file also reports the conflicts
  * that the history check found (raft/conflict.h), since their cause depends on what the nodes knew at the time. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 

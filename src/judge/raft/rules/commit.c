@@ -1,7 +1,5 @@
 /* What a node may count as committed: T07, T08, T09, T12, and T05 for a leader that counts itself too early. Also T13, the
  * bookkeeping behind it. */
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 #include <sys/param.h>
 

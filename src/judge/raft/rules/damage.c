@@ -2,7 +2,6 @@
  * T15). The loss was asked for, so it is reported only if a violation follows from it. */
 #include <string.h>
 
-#include "raft/parts.h"
 #include "raft/rule.h"
 
 /* A power failure names all of its nodes. The words after the node of a damage are no nodes. */

@@ -3,7 +3,6 @@
  * A database is written in batches and stores the index of the last entry that changed it, so two nodes seldom show the
  * same index. They can be compared all the same. A later index never has a lower revision, and one revision has one
  * content. The stored index is the state machine's own claim, and says nothing about what Raft has committed. */
-#include <string.h>
 
 #include "raft/rules/database.h"
 

@@ -3,7 +3,6 @@
  *
  * A node's files show what it wrote, when that became durable, and what it read back. Where no file of a node is understood
  * nothing is said about it, but for what its own messages contradict: a term that goes down, a vote given twice. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 

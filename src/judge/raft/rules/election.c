@@ -1,5 +1,4 @@
 /* Candidates: who leads a term has votes for that term of a majority (T02), and was a candidate in it (T06). */
-#include <inttypes.h>
 #include <string.h>
 
 #include "protocol/probed.h"
@@ -102,7 +101,6 @@ static bool is_before(const struct election *e, const struct vote_ballot *b)
     bool stood = v->stood && v->stood_term == e->term;
     return b->at.order < (!stood || b->pre_vote ? (stood ? v->stood_before : v->stood) : v->stood);
 }
-
 
 static enum wrong ballot_judge(const struct election *e, const struct raft_members *members, size_t i)
 {

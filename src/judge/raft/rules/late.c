@@ -1,7 +1,5 @@
 /* T18 of a command: a leader takes it, learns of another leader's term, and appends it all the same, as an entry of a term
  * in which it does not lead. */
-#include <inttypes.h>
-#include <string.h>
 
 #include "raft/parts.h"
 #include "raft/rules/votes.h"

@@ -1,5 +1,4 @@
 /* What a node may do to its log: T10, T11, T16, T17, T20. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,7 +1,5 @@
 /* Changes of the configuration: T19. A majority that is one only by another configuration than the latest in the log is
  * found where majorities are counted (rules/commit.c, rules/votes.c) with members_other. */
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,6 +1,5 @@
 /* What must be there after a restart, and what may not be back: T14, T15, T25. What the node read back is compared with what
  * was on its stable storage before; what it says and does then, with both. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "protocol/generic.h"

@@ -3,7 +3,6 @@
  * Who acknowledged what is not seen. But a leader can only count an entry that a majority holds, and whoever holds it
  * has stated so before: marks stand where the log changes, and bytes between the nodes order them. Facts that only
  * clocks order (is_unordered) say nothing here. */
-#include <inttypes.h>
 #include <string.h>
 
 #include "raft/rules/families.h"

@@ -1,7 +1,5 @@
 /* Terms: a higher one is taken over, by candidates and leaders too (T06), and within an incarnation they never fall (T15).
  * Votes of an old term are in rules/votes.c, leaders without an election in rules/election.c. */
-#include <inttypes.h>
-#include <stdio.h>
 #include <string.h>
 
 #include "protocol/probed.h"

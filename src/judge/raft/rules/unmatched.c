@@ -1,7 +1,6 @@
 /* A configuration may name a member differently than its messages do. If a voter is no recorded node, and a server that
  * no configuration names took part, the two may be the same. No count of a majority can then be trusted. Nor can a
  * count among all known servers, if the members have changed or some servers are only addresses. */
-#include <string.h>
 
 #include "raft/rules/families.h"
 #include "util/map.h"

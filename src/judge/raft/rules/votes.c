@@ -2,7 +2,6 @@
  * was taken over (T06). What candidates make of the votes is in rules/election.c. */
 #include "raft/rules/votes.h"
 
-#include <inttypes.h>
 #include <string.h>
 
 #include "raft/parts.h"

@@ -2,7 +2,6 @@
  * /raft/stream/message/ID" and ".../msgapp/ID", and what is sent on them is the answer's chunked body, which never ends: so
  * messages go from who accepted the connection to who opened it. What finds no stream is sent by "POST /raft", snapshots by "POST
  * /raft/snapshot". Sources: stream.go, msg_codec.go, msgappv2_codec.go, http.go of etcdserver/api/rafthttp. */
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

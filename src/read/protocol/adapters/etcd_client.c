@@ -2,7 +2,6 @@
  * raft-rs. Sources: etcdserverpb/rpc.proto, mvccpb/kv.proto of etcd 3.4 to 3.6. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 #include <strings.h>
 

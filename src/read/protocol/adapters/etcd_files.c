@@ -2,7 +2,6 @@
  * any; Record {1: type, 2: checksum, 3: data}}, all little endian, one behind the other; zeros behind the last. A file is prepared
  * as N.tmp, and the first of all as wal.tmp/..., and begins with a record of type checksum. Sources: wal/encoder.go, wal.go,
  * walpb/record.proto of etcd 3.4. */
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 

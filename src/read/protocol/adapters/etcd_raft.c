@@ -1,7 +1,6 @@
 /* etcd: raftpb, the messages and entries of its Raft library. */
 #include <inttypes.h>
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "protocol/adapters/etcd.h"

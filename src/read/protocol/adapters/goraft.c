@@ -2,7 +2,6 @@
  * leader leads in term 0; as the paper's terms begin at 1, all are told one higher here. Sources:
  * protobuf/seaweed_raft.proto, server.go, peer.go. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "protocol/http2.h"

@@ -10,7 +10,6 @@
 #include "protocol/protobuf.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
-#include "util/bytes.h"
 
 /* --- configurations --- */
 

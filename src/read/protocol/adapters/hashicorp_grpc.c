@@ -1,7 +1,6 @@
 /* hashicorp/raft over gRPC, by Jille/raft-grpc-transport (SeaweedFS and others): the same requests and answers, as
  * protocol buffers. Source: proto/transport.proto of its version 1.6. */
 #include <stdio.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "protocol/adapters/hashicorp.h"

@@ -1,10 +1,7 @@
 /* hashicorp/raft: the bolt database of raft-boltdb, which holds the log, the term and the vote, and that of raft-wal,
  * which holds the latter two and a list of the log's segments. Sources: bolt_store.go of raft-boltdb, metadb.go of
  * raft-wal, raft.go (persistVote). */
-#include <inttypes.h>
-#include <stdio.h>
 #include <stdlib.h>
-#include <string.h>
 
 #include <jansson.h>
 

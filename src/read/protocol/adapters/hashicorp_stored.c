@@ -1,5 +1,4 @@
 /* hashicorp/raft: data directories that nobody recorded, as Consul, Nomad and Vault lay them out. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "protocol/adapters/hashicorp.h"

@@ -2,7 +2,6 @@
  * file. Bucket "config" has under "latest_indexes" {1: term, 2: index} of the last entry that is in it. Source:
  * physical/raft/fsm.go of Vault. */
 #include <stdlib.h>
-#include <string.h>
 
 #include "protocol/adapters/hashicorp.h"
 #include "protocol/bolt.h"

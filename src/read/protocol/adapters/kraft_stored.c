@@ -1,9 +1,7 @@
 /* KRaft: the log directory of a controller or broker that nobody recorded. */
-#include <stdlib.h>
 #include <string.h>
 
 #include "protocol/adapters/kraft.h"
-#include "util/text.h"
 
 #define SEGMENT_NAME "[0-9]*[0-9].log"
 #define SECTOR 512 /* A power failure may keep the size of a file, and lose its last sectors. */

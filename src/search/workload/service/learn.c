@@ -4,8 +4,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "util/text.h"
-
 #define LEARN_PATIENCE (45 * SECOND)
 #define PEERS_SPARED (20 * SECOND) /* if another port answers */
 #define FIRST_PATIENCE (8 * SECOND)

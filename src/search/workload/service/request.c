@@ -2,7 +2,6 @@
 
 #include <ctype.h>
 #include <limits.h>
-#include <stdlib.h>
 
 #include "record/launch.h"
 #include "util/alloc.h"
