@@ -21,6 +21,7 @@
 #include "store/own_probes.h"
 #include "store/store.h"
 #include "util/alloc.h"
+#include "util/file.h"
 
 /* The results follow. */
 struct entry {
@@ -225,13 +226,7 @@ static void make_directories(const char *path)
 {
     char part[PATH_MAX];
     snprintf(part, sizeof part, "%s", path);
-    for (char *p = part + 1; *p; p++) {
-        if (*p != '/')
-            continue;
-        *p = '\0';
-        mkdir(part, 0700);
-        *p = '/';
-    }
+    file_parents_make(part);
     mkdir(part, 0700);
 }
 

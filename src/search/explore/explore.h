@@ -117,7 +117,7 @@ struct explore_outcome {
     struct exposures exposures;
     char added_steps[600];   /* that were put in front of its plan */
     bool is_overdue;         /* the command ran past the plan's limit */
-    uint64_t sleeps, first_sleep; /* sleeps and long delays that happened; when the first began, ns since the run began */
+    uint64_t sleeps;         /* sleeps and long delays that happened */
     uint64_t violated;       /* when the violation told was complete, ns since the run began; 0: there is none */
     struct explore_break broken[EXPLORE_BREAKS]; /* as many as fit */
     size_t breaks;

@@ -12,6 +12,7 @@
 #include "store/pack.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
+#include "util/text.h"
 
 #define ROUNDS 3 /* of all stages: what one leaves may let another leave more out */
 
@@ -372,7 +373,7 @@ bool shrink(const struct shrink_origin *from, const struct shrink_options *o, co
 void shrink_result_fini(struct shrink_result *r)
 {
     plan_fini(&r->plan);
-    command_free(r->command);
+    words_free(r->command);
     free(r->remaining);
     *r = (struct shrink_result){0};
 }

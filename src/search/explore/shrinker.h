@@ -63,7 +63,6 @@ bool trial_aside(struct shrinker *s, const struct plan *plan);
 bool shrinker_over(const struct shrinker *s);
 uint64_t shrinker_size(const struct shrinker *s, const struct explore_outcome *out);
 char **command_copy(char *const *command);
-void command_free(char **command);
 
 /* Delta debugging over whatever a plan can be made of. The base is the best plan when it begins. */
 struct selection {

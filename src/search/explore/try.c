@@ -381,12 +381,8 @@ static void look_sleeps(struct look *l, struct store *s)
 {
     size_t count = 0;
     struct run_hold *hold = holds_read(s, &count);
-    for (size_t i = 0; i < count; i++) {
-        if (hold[i].kind != HOLD_SLEEP)
-            continue;
-        if (!l->out->sleeps++)
-            l->out->first_sleep = hold[i].time > l->begin ? hold[i].time - l->begin : 0;
-    }
+    for (size_t i = 0; i < count; i++)
+        l->out->sleeps += hold[i].kind == HOLD_SLEEP;
     free(hold);
 }
 
