@@ -146,7 +146,7 @@ def is_shown(shown: str, real: str) -> bool:
 
 
 def check_output(page: str, command: str, shown: list[str]) -> None:
-    environment = {**os.environ, "PATH": os.path.dirname(drd) + ":" + os.environ["PATH"], "COLUMNS": ""}
+    environment = {**os.environ, "PATH": os.path.dirname(drd) + ":" + os.environ["PATH"], "COLUMNS": "200"}
     said = subprocess.run(["sh", "-c", command], capture_output=True, text=True, env=environment, stdin=subprocess.DEVNULL)
     real = said.stdout.splitlines() + said.stderr.splitlines()
     at, leaves_out = 0, False
