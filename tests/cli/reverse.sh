@@ -22,13 +22,6 @@ says '^Old value = -1' '^New value = 7' "^$(line corrupts)" '= 7$' "^$(line pays
     '^No more reverse-execution history\|^Reached end of recorded history' '^New value = 7' '^New value = -1'
 never 'is approximate'
 
-# Debian 13's gdb speaks the protocol of editors, and Debian 12's does not.
-has_dap() { gdb -batch -ex 'python import gdb.dap' >/dev/null 2>&1; }
-if has_dap; then
-    in_editor gdb c.drd "${event%@*}@1" "break $source:$(line corrupts)" continue 'print state.term' next 'print state'
-    says '^attach: ' "^breakpoint: [a-z_]*:$(line corrupts) " '^state.term = 7$' '^step: ' '^  term = -1$'
-fi
-
 # One step back from a preemption is in the loop, and further steps show an earlier round. No step enters the stub.
 expect 0 "$drd" record -o computes.drd -- "$node" computes
 preempted=$("$drd" log computes.drd --kind interrupted | sed -n '/preempted at/s/ .*//p' | head -n 1)
@@ -86,8 +79,19 @@ rustc -g -o debugged "$source"
 expect 0 "$drd" record -o rust.drd -- ./debugged
 debug "rust.drd@$(printed rust.drd term)" 'set language c' 'watch -l *(long *)&TERM' reverse-continue 'print who' 'print round'
 says '^Old value = -1' '^New value = 7' "^$(line corrupts)" '= 2$' '= 13$'
-if has_dap; then
-    in_editor gdb rust.drd 'debugged#1@1' "break $source:$(line corrupts)" continue locals 'print who'
-    says "^breakpoint: debugged::work:$(line corrupts) " '^  round = 13$' '^who = 2$'
+
+# Debian 13's gdb speaks the protocol of editors, and Debian 12's does not.
+has_dap() { gdb -batch -ex 'python import gdb.dap' >/dev/null 2>&1; }
+if ! has_dap && command -v micromamba >/dev/null; then
+    [ -x "$1/tests/gdb/bin/gdb" ] || micromamba create -q -y --no-pyc -p "$1/tests/gdb" -c conda-forge gdb
+    PATH=$1/tests/gdb/bin:$PATH
 fi
+has_dap || { echo "no editor is tried: this gdb has no DAP, and micromamba installed no other"; leave; }
+in_editor gdb rust.drd 'debugged#1@1' "break $source:$(line corrupts)" continue locals 'print who'
+says "^breakpoint: debugged::work:$(line corrupts) " '^  round = 13$' '^who = 2$'
+
+source=$here/../nodes/traced_node.c
+event=$(printed c.drd balance)
+in_editor gdb c.drd "${event%@*}@1" "break $source:$(line corrupts)" continue 'print state.term' next 'print state'
+says '^attach: ' "^breakpoint: [a-z_]*:$(line corrupts) " '^state.term = 7$' '^step: ' '^  term = -1$'
 leave
