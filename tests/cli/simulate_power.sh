@@ -60,6 +60,20 @@ expect 0 "$drd" simulate --no-rows --seed 1 --plan power.plan -o power.drd -- \
 LC_ALL=C sort -u out | diff wanted - || wrong "other contents were left"
 expect 0 "$drd" replay power.drd
 
+# A cache that another node has opened is not torn, except with the first simulator.
+cat >cache.sh <<'END'
+for i in 1 2 3 4 5 6 7 8; do : >shared$i; done
+DRD_NODE=n1 sh -c 'seq 9999 | tee shared? >/dev/null; sleep 9' &
+sleep 1
+DRD_NODE=n2 cat shared? >before
+sleep 2
+cat shared? | cmp -s - before
+END
+for version in 0 1; do
+    printf 'simulator %s\nat 2 crash n1\n' $version >cache.plan
+    expect $((1 - version)) "$drd" simulate --no-rows --plan cache.plan -o cache$version.drd -- sh cache.sh
+done
+
 # A large mapped file has holes, so that mapping it does not read all of it.
 echo 'simulator 1' >plain.plan
 expect 0 "$drd" simulate --no-rows --seed 1 --plan plain.plan -o sparse.drd -- python3 -c '

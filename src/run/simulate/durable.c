@@ -100,6 +100,15 @@ void durable_done(struct inode *i)
     *u = (struct unsynced){.generation = u->generation, .resized_in = u->generation, .epoch = u->epoch + 1};
 }
 
+/* On separate machines, each node would have its own copy of a cache such as __pycache__. So one node's power failure
+ * must not tear a file that another node has opened. */
+void durable_open(const struct machine *m, struct inode *i, uint32_t node)
+{
+    const bool is_of_other_node = node && i->unsynced.is_dirty && node != i->node;
+    if (m->version >= SIMULATOR_LINUX && is_of_other_node)
+        durable_done(i);
+}
+
 /* False: no power failure can undo the change. */
 static bool change_begin(const struct machine *m, uint32_t node, struct inode *i)
 {

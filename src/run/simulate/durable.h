@@ -80,6 +80,7 @@ void durable_sync_all(struct machine *m, uint32_t node);
 
 /* ---- faults ---- */
 
+void durable_open(const struct machine *m, struct inode *i, uint32_t node);
 void durable_done(struct inode *i); /* No power failure undoes what has happened to its content so far. */
 /* Notes for the run what a fault of the node did to the file, which may be NULL. */
 void durable_note(struct machine *m, uint32_t node, struct inode *i, struct disk_effect effect);
