@@ -8,6 +8,7 @@
 
 #define WAIT_FRAMES 4
 #define WAIT_LINKS 6
+#define WATCHES_MOST 12
 
 /* The numbers are stored in runs: add new kinds at the end. */
 enum wait_kind {
@@ -85,6 +86,7 @@ struct waits {
     uint64_t time; /* ns; long after the event if the process did nothing more */
     bool is_go, is_rust;
     bool is_all_blocked;      /* Every thread waits for another thread, without a timeout. Not set for Go. */
+    bool has_unwatched;       /* Its threads wait for more than WATCHES_MOST locks and channels. */
     bool is_leak;             /* The process reports leaked goroutines at the event. */
     const uint64_t *reported; /* only for waits_inspect: the ids in that report, if it has any */
     size_t reports;

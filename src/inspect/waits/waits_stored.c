@@ -82,6 +82,7 @@ static bool row_write(struct store *s, const void *context)
     jw_put_bool(&j, "all_blocked", w->is_all_blocked);
     jw_put_bool(&j, "rust", w->is_rust);
     jw_put_bool(&j, "leak", w->is_leak);
+    jw_put_bool(&j, "unwatched", w->has_unwatched);
     jw_put_string(&j, "note", w->note);
     jw_put_array(&j, "waiters");
     for (size_t i = 0; i < w->waiters; i++)
@@ -168,6 +169,7 @@ bool waits_load(struct waits *w, struct store *s, uint32_t process)
                         .time = jr_wide_uint(all, "time"),
                         .is_rust = jr_bool(all, "rust"),
                         .is_leak = jr_bool(all, "leak"),
+                        .has_unwatched = jr_bool(all, "unwatched"),
                         .is_go = jr_bool(all, "go"),
                         .is_all_blocked = jr_bool(all, "all_blocked")};
     jr_text_copy(all, "note", w->note, sizeof w->note);

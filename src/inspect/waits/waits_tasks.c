@@ -7,7 +7,6 @@
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
-#define WATCHES_MOST 12
 #define GLIBC_MUTEX_OWNER 8
 #define GLIBC_READERS_WAITING 4
 
@@ -37,6 +36,7 @@ struct watch *task_watch(struct inspection *in, struct wait_task *t, enum watch_
     size_t i = 0;
     while (i < in->watches && in->watch[i].address != address)
         i++;
+    in->out->has_unwatched |= i == WATCHES_MOST;
     if (i == WATCHES_MOST || t->watches == TASK_WATCHES || address % 4)
         return NULL;
     if (i == in->watches)

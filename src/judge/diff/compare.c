@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <sys/param.h>
 #include <xxhash.h>
 
 #include "diff/align.h"
@@ -383,6 +384,8 @@ static uint64_t *items_make(struct diff *d, int side)
 
 static void gap_add(struct diff *d, struct diff_lane *lane, size_t x, size_t y, size_t end_x, size_t end_y)
 {
+    const bool has_both = end_x > x && end_y > y;
+    d->has_long_gap |= has_both && MAX(end_x - x, end_y - y) > ALIGN_WINDOW;
     if (x == end_x && y == end_y)
         return;
     spill_reserve(&d->gaps, (d->gap_count + 1) * sizeof(struct diff_gap));

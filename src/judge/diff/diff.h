@@ -84,6 +84,7 @@ struct diff {
     struct diff_terms { uint64_t *term; size_t count; } terms[2];
     struct diff_lane *lane;   /* those with differences, by the order in which they begin */
     size_t lanes;
+    bool has_long_gap; /* It exceeds ALIGN_WINDOW, and so may hide equal events. */
     uint8_t *matched[2];      /* by event, in `marks`: enum diff_match */
     uint32_t *rank[2];        /* matched events before each 256th, in `ranks` */
     struct spill items[2];    /* of struct diff_item, lane by lane */

@@ -18,7 +18,6 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define INPUTS_MOST 4096     /* of each type; the first ones are kept */
 #define TEXT_MOST (1u << 18) /* bytes of one input */
 #define TEXTS_MOST (1u << 24)
 #define ANSWER_MOST 2048
@@ -69,6 +68,7 @@ static uint64_t owner_of(const struct reader *r)
 
 static struct input *add(struct reader *r, enum input_type type, uint64_t owner, const char *name)
 {
+    r->list->is_cut |= r->of_type[type] == INPUTS_MOST;
     if (r->of_type[type] == INPUTS_MOST)
         return NULL;
     r->of_type[type]++;

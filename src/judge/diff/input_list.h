@@ -40,6 +40,7 @@ enum input_randomness { RANDOM_DRAWN, RANDOM_BYTES, RANDOM_RUNTIME, RANDOM_SOURC
 struct input_list {
     struct input *input;
     size_t count;
+    bool is_cut;
     struct map owners; /* of all programs that started */
     struct {
         uint64_t digest;

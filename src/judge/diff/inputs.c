@@ -326,6 +326,11 @@ void inputs_destroy(struct inputs *in)
     free(in);
 }
 
+bool inputs_are_cut(const struct inputs *in)
+{
+    return in && (in->list[0].is_cut || in->list[1].is_cut);
+}
+
 const struct inputs_difference *inputs_difference(const struct inputs *in, size_t index)
 {
     for (int rank = 0; rank <= INPUTS_RUNTIME; rank++) {

@@ -6,6 +6,7 @@
 
 #include "store/store.h"
 
+#define INPUTS_MOST 4096 /* of each type; the first ones are kept */
 #define INPUTS_QUOTED 128
 #define INPUTS_TEXT 640
 
@@ -52,7 +53,8 @@ struct inputs;
 
 /* The runs must outlive the result. NULL: a run is damaged. */
 struct inputs *inputs_create(const struct inputs_run run[2], struct drd_error *e);
-void inputs_destroy(struct inputs *in); /* accepts NULL */
+void inputs_destroy(struct inputs *in);       /* accepts NULL */
+bool inputs_are_cut(const struct inputs *in); /* by INPUTS_MOST; accepts NULL */
 
 /* The differences by rank, and by causal order within a rank. NULL: there are no more. */
 const struct inputs_difference *inputs_difference(const struct inputs *in, size_t index);

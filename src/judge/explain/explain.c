@@ -369,6 +369,8 @@ void verdict_init(struct verdict *v, const struct raft_model *m, const struct st
         }
         gaps_limit(v, first, i);
     }
+    if (*m->bounds)
+        verdict_gap_add(v, false, "DRD reached its limit of %s, and ignores any others", m->bounds);
     v->status = judge(v);
     cause_find(&v->cause, m, v->finding, NULL);
     cause_bound(v);

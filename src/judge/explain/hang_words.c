@@ -337,6 +337,9 @@ static void say_waiting(struct hangs *all, const struct hang *h)
     free(rank);
     if (more)
         line_add(all, SECTION_CONTINUED, 0, xasprintf("and %" PRIu64 " more (drd explain --json)", more));
+    if (shown && h->waits.has_unwatched)
+        line_add(all, SECTION_CONTINUED, 0,
+                 xasprintf("DRD inspected only %d of its locks and channels.", WATCHES_MOST));
     if (*h->waits.note && (shown || h->is_awaited || h->waits.is_leak))
         line_add(all, shown ? SECTION_CONTINUED : SECTION_WAITING, 0,
                  xasprintf("%s: %s", h->process->node, h->waits.note));

@@ -21,8 +21,11 @@ struct raft_exchange *book_find(const struct raft_book *b, const char *id)
     return NULL;
 }
 
-struct raft_exchange *book_make(struct raft_book *b, const char *id)
+static struct raft_exchange *book_make(struct step *s, const char *id)
 {
+    struct raft_book *b = &s->node->book;
+    if (b->exchanges == EXCHANGES_MAX)
+        raft_model_bound(s->model, EXCHANGES_MAX, "peers of a node");
     struct raft_exchange *x = book_find(b, id);
     if (x || !id[0] || b->exchanges == EXCHANGES_MAX)
         return x;
@@ -154,6 +157,8 @@ static void configuration_put(struct step *s, uint64_t index, const char *text, 
         configurations_drop_oldest(b);
     if (!b->members)
         b->members = xmalloc(CONFIGURATIONS_MAX * sizeof *b->members);
+    if (b->configurations + 1 == CONFIGURATIONS_MAX)
+        raft_model_bound(s->model, CONFIGURATIONS_MAX, "configurations of a node");
     b->members[b->configurations++] =
         (struct raft_members){.index = index, .at = step_witness(s, how, true), .text = xstrdup(text), .deferred = s->fact->deferred};
 }
@@ -303,7 +308,7 @@ static void result_got(struct step *s, struct raft_exchange *x, struct raft_lett
 
 static void received(struct step *s, const struct raft_message *m)
 {
-    struct raft_exchange *x = book_make(&s->node->book, m->from);
+    struct raft_exchange *x = book_make(s, m->from);
     struct raft_letter l = letter(s, m);
     s->node->book.trigger = l;
     if (!x)
@@ -341,7 +346,7 @@ static bool is_queued(const struct raft_book *b, const struct raft_exchange *x, 
 
 static void sent(struct step *s, const struct raft_message *m)
 {
-    struct raft_exchange *x = book_make(&s->node->book, m->to);
+    struct raft_exchange *x = book_make(s, m->to);
     struct raft_letter l = letter(s, m);
     l.queued = is_queued(&s->node->book, x, m);
     if (m->type == RAFT_REQUEST_VOTE && !m->pre_vote)

@@ -99,9 +99,8 @@ struct raft_book {
 struct raft_node;
 struct step;
 
-/* The exchange of the node with a peer; NULL: none yet (find), too many (make). */
+/* The exchange of the node with a peer; NULL: none yet. */
 struct raft_exchange *book_find(const struct raft_book *b, const char *id);
-struct raft_exchange *book_make(struct raft_book *b, const char *id);
 /* The event at which the node came to know that `index` is committed. NULL: not known, or long ago. */
 const struct raft_witness *book_committed(const struct raft_book *b, uint64_t index);
 /* Whether the node had announced a term later than `term` before the fact `order`, and had not gone back from it. */

@@ -740,3 +740,10 @@ void raft_model_finish(struct raft_model *m)
     short_names_fini(&m->short_names);
     short_names_init(&m->short_names, m);
 }
+
+void raft_model_bound(struct raft_model *m, unsigned most, const char *what)
+{
+    const size_t used = strlen(m->bounds);
+    if (!strstr(m->bounds, what))
+        snprintf(m->bounds + used, sizeof m->bounds - used, "%s%u %s", used ? ", " : "", most, what);
+}

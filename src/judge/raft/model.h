@@ -220,6 +220,7 @@ struct raft_model {
     uint64_t compared;         /* those of them that another node had committed before */
     uint64_t messages;         /* facts that are messages */
     uint64_t late;             /* facts of an incarnation that came after facts of the next one: not used */
+    char bounds[200];          /* that the run exceeded: "512 broken rules, 256 open reads" */
     bool unjudged;             /* set after its creation: the state alone is wanted, no rule is looked at */
     bool has_wrong_roles;      /* The messages contradict the guessed field for the role. */
     bool is_full;              /* too many nodes or processes: steps are ignored from then on */
@@ -227,6 +228,8 @@ struct raft_model {
 
 struct raft_model *raft_model_create(void);
 void raft_model_destroy(struct raft_model *m); /* accepts NULL */
+/* Notes that the model has dropped something, because it keeps only `most` of `what`. */
+void raft_model_bound(struct raft_model *m, unsigned most, const char *what);
 
 /* Tell of a process before its first fact: the node it is, and when it lived (end 0: unknown). A process that was not
  * told of becomes a node "process N" of its own. */

@@ -62,8 +62,12 @@ static struct raft_finding *finding_make(struct raft_model *m, enum raft_propert
                                          const struct raft_change *change, uint64_t index, uint64_t term)
 {
     struct raft_finding *f = finding_find(m, property, change->cluster, index, term);
-    if (f || (m->found[property]++ >= FINDINGS_KEPT && cluster_has_finding(m, property, change->cluster)))
+    if (f)
         return f;
+    if (m->found[property]++ >= FINDINGS_KEPT && cluster_has_finding(m, property, change->cluster)) {
+        raft_model_bound(m, FINDINGS_KEPT, "violations of a property");
+        return NULL;
+    }
     f = ARRAY_ADD(m->finding, m->findings);
     *f = (struct raft_finding){.property = property, .cluster = change->cluster, .index = index, .term = term,
                                .order = change->witness.order, .seen = true};

@@ -209,8 +209,10 @@ static uint64_t highest_term(const struct step *s, uint64_t term)
 static struct raft_break *break_room(struct step *s)
 {
     struct raft_model *m = s->model;
-    if (m->breaks == BREAKS_KEPT)
+    if (m->breaks == BREAKS_KEPT) {
+        raft_model_bound(m, BREAKS_KEPT, "broken rules");
         return NULL;
+    }
     ARRAY_GROW(m->rule_break, m->breaks + 1, m->breaks_capacity);
     return &m->rule_break[m->breaks++];
 }

@@ -8,6 +8,7 @@
 #include "cli/step_fields.h"
 #include "cli/step_moment.h"
 #include "code/code.h"
+#include "diff/align.h"
 #include "explain/fold.h"
 #include "store/redact.h"
 #include "util/alloc.h"
@@ -236,6 +237,14 @@ struct bisection diff_screen_bisection(const struct diff_screen *s)
                           (const struct run_end *const[]){&c->side[0].end, &c->side[1].end}, &c->setup);
 }
 
+static void bounds_print(const struct diff_screen *s, FILE *out)
+{
+    if (s->view->diff->has_long_gap)
+        fprintf(out, "Over %d events in a row differ, so DRD may have missed equal ones among them.\n", ALIGN_WINDOW);
+    if (inputs_are_cut(s->comparison->inputs))
+        fprintf(out, "DRD compared only the first %d inputs of each kind.\n", INPUTS_MOST);
+}
+
 static void foot_print(const struct diff_screen *s, FILE *out)
 {
     const struct comparison *c = s->comparison;
@@ -243,6 +252,7 @@ static void foot_print(const struct diff_screen *s, FILE *out)
     struct bisection b = diff_screen_bisection(s);
     sentence_print(s, "", comparison_timing_text(c), out);
     sentence_print(s, "", comparison_unread_text(c), out);
+    bounds_print(s, out);
     if (comparison_has_step(c))
         rules_print(s, out);
     if (comparison_has_step(c) || worse >= 0 || b.command)

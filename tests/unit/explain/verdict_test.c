@@ -70,6 +70,19 @@ static void two_state_machines(void **state)
     free(text);
 }
 
+static void a_limit_is_printed_when_it_is_exceeded(void **state)
+{
+    struct facts *f = *state;
+    for (unsigned index = 1; index <= 9; index++) {
+        assert_string_equal(f->model->bounds, "");
+        for (unsigned node = 0; node < 2; node++) {
+            facts_append(f, node, false, index, 2 + node, "A");
+            facts_apply(f, node, index, 2 + node, 0);
+        }
+    }
+    assert_says(f, "complete", VERDICT_VIOLATED, "its limit of 8 violations of a property");
+}
+
 static void columns_keep_the_ends_of_long_names(void **state)
 {
     struct facts *f = *state;
@@ -410,7 +423,8 @@ int main(void)
 {
 #define T(name) cmocka_unit_test_setup_teardown(name, setup, facts_teardown)
     const struct CMUnitTest tests[] = {
-        T(two_state_machines), T(each_property_has_its_words), T(one_node_is_not_two_clusters), T(node_against_its_earlier_life),
+        T(two_state_machines),
+        T(a_limit_is_printed_when_it_is_exceeded), T(each_property_has_its_words), T(one_node_is_not_two_clusters), T(node_against_its_earlier_life),
         T(columns_keep_the_ends_of_long_names),
         T(node_of_two_lives_on_one_side), T(nothing_broke),
         T(what_was_not_seen), T(process_not_recorded_to_its_end), T(two_nodes_of_one_name), T(two_clusters_in_doubt), T(what_was_not_heard), T(hostile_text_is_escaped),

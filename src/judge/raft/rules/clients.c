@@ -249,8 +249,10 @@ static void read_open(struct step *s, struct clients *c, const struct raft_messa
 {
     if (!c->read)
         c->read = xmalloc(READS_OPEN * sizeof *c->read);
-    if (c->reads == READS_OPEN)
+    if (c->reads == READS_OPEN) {
+        raft_model_bound(s->model, READS_OPEN, "unanswered reads");
         memmove(c->read, c->read + 1, --c->reads * sizeof *c->read);
+    }
     struct read *r = &c->read[c->reads++];
     *r = (struct read){.node = (uint16_t)(s->node - s->model->node), .via_leader = m->client.via_leader, .asked = s->node->book.trigger};
     r->asked.at = step_witness(s, RAFT_HOW_HEARD, true);

@@ -65,6 +65,8 @@ static void append_keep(struct step *s, struct append *a, const struct raft_mess
     if (slot)
         a->had_term = slot->variant->term;
     a->had_last = s->node->last;
+    if (m->entries > TERMS_KEPT)
+        raft_model_bound(s->model, TERMS_KEPT, "entries of an AppendEntries");
     for (size_t i = 0; i < m->entries && i < TERMS_KEPT; i++)
         a->terms[i] = m->entry[i].term;
 }
