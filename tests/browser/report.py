@@ -78,6 +78,7 @@ def every_trace(b, pages):
                 lands(b, name)
         check(b.js("return document.querySelectorAll('.rows svg .lane').length") >= 3, name, "draws no lanes")
         check(b.js("return document.querySelectorAll('.rows svg .arrow').length") >= 1, name, "draws no messages")
+        check(" t0" not in b.js("return [...document.querySelectorAll('.head')].map((h) => h.textContent).join()"), name, "shows an unknown term as 0")
         check("@-" not in cursor(b), name, "names a negative event")
         check("Showing" in b.js("return document.querySelector('.shown').textContent"), name,
               "does not say how much it shows")

@@ -5,6 +5,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "explain/loss.h"
+#include "explain/promise.h"
 #include "explain/stall.h"
 #include "report/axis.h"
 #include "report/html.h"
@@ -238,8 +240,11 @@ static void choose_window(struct chart *c)
         to = MAX(to, stalls->item[n].period.to);
     }
 
-    if (c->run->verdict->promise && c->run->scene.harm.time)
+    const struct promise *promise = c->run->verdict->promise;
+    if (promise && c->run->scene.harm.time)
         from = MIN(from, c->run->scene.harm.time);
+    if (promise && promise->loss && promise->loss->acknowledged)
+        from = MIN(from, promise->loss->acknowledged);
 
     const uint64_t begin = test_begin(c);
     const bool is_moment = from >= to;

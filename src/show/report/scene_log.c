@@ -56,8 +56,8 @@ static void rows_choose(struct scene *s)
     uint64_t middle = log->divergent ? log->divergent : highest;
     log->highest = highest > middle ? highest : middle;
     log->first = middle > ROWS_BEFORE ? middle - ROWS_BEFORE : 1;
-    if (!log->divergent && highest >= SCENE_ROWS)
-        log->first = highest - SCENE_ROWS + 1;
+    if (!log->divergent)
+        log->first = highest >= SCENE_ROWS ? highest - SCENE_ROWS + 1 : 1;
     log->last = log->first + SCENE_ROWS - 1;
     if (log->last > log->highest)
         log->last = log->highest;

@@ -354,7 +354,7 @@ class View {
     this.run.lanes.forEach((lane, i) => {
       const head = el("div", "head"), span = el("span");
       const role = this.run.role(i, this.cursor), s = this.run.stateAt(i, this.cursor);
-      const term = s >= 0 && !lane.client ? " t" + this.run.states.term[s] : "";
+      const term = s >= 0 && !lane.client && this.run.states.term[s] > 0 ? " t" + this.run.states.term[s] : "";
       span.append(el("i", "key " + role), this.pitch >= 110 ? role + term : this.pitch >= 50 ? term : "");
       head.title = lane.name + ": " + role + term;
       head.append(el("strong", "", lane.name), span);
@@ -727,6 +727,10 @@ class Grid {
       row.th.textContent = (divergent ? "✗ " : differs ? "≠ " : "") + row.index;
     });
   }
+  /* An index just before the end of the logs at the cursor. Later rows are still empty. */
+  end() {
+    return this.rows ? this.first + Math.max(0, ...this.shown.flatMap((cells) => [...cells.keys()].map((row) => row - 3))) : 0;
+  }
   reveal(index) {
     const row = this.rows && this.rows[index - this.first];
     if (row) this.box.scrollTop = row.tr.offsetTop - this.box.clientHeight / 2 + 30;
@@ -770,7 +774,7 @@ class App {
     if (target) this.go(target.run, target.event, { page: true });
     else this.go(this.firstApart && this.firstApart[0] < 0 && this.firstApart[1] >= 0 ? 1 : 0, this.views[this.firstApart && this.firstApart[0] < 0 && this.firstApart[1] >= 0 ? 1 : 0].cursor, { silent: true });
     this.views.forEach((v) => v.reveal());
-    this.grid.reveal(this.runs[0].log.divergent || this.runs[0].log.last);
+    this.grid.reveal(this.runs[0].log.divergent || this.grid.end());
     document.body.dataset.ready = "true";
     performance.mark("ready");
   }
