@@ -30,6 +30,18 @@ expect 1 search
 repeats
 [ "$(find "$scratch/elsewhere/.drd" -name '?*.drd' | wc -l)" -eq 1 ] || wrong "the new run is not in the store of its shell"
 
+# A screen gets a short command.
+export COLUMNS=80
+expect 1 search
+unset COLUMNS
+[ "$(wc -L <out)" -le 80 ] || wrong "the summary is too wide"
+kept=$(sed -n 's/^   REPRODUCE  drd simulate --again //p' out)
+expect 7 "$drd" simulate --again "$kept" -o again.drd
+grep -q 'too bitter' out || wrong "--again prints something else"
+refuse 129 '*takes no command*' "$drd" simulate --again "$kept" -- true
+cp again.drd copy.drd
+expect 125 "$drd" simulate --again copy.drd
+
 expect 1 search --shard 1/1 -o parts
 repeats
 expect 1 "$drd" explore --merge parts

@@ -25,6 +25,10 @@ simulate 0 good --linearizable
 has 'DRD done read_back count=[1-9]'
 has 'DRD done compare'
 expect 0 "$drd" replay
+expect 0 "$drd" ls
+has "  Procfile --put '$put' --get '$get' --linearizable$"
+expect 0 "$drd" show
+[ "$(awk '/killed by DRD/ { print $1, $2, $3 }' out)" = 'a 1 store' ] || wrong "not only the first life of a was killed"
 simulate 1 memory --put 'SET KEY VALUE' --get 'GET KEY'
 has 'DRD broken durable data=v.*: a acknowledged "k0.*", and it cannot be read'
 simulate 1 diverges
@@ -35,6 +39,25 @@ simulate 125 single
 has 'a write of another key replaced'
 simulate 125 apart
 has 'no node shows all writes'
+
+# The search's command has the Procfile, and works elsewhere. The new build gets the variables of a search.
+mkdir project
+cp store project
+echo 'a: test "$GOMAXPROCS" && exec ./store $MODE' >project/Procfile
+echo MODE=memory >project/.env
+expect 1 sh -c 'cd project && exec "$@"' sh "$drd" explore -j 1 --until failure Procfile --put "$put" --get "$get"
+line=$(sed -n 's/^   REPRODUCE  drd//p' out)
+! echo "$line" | grep -q 'drd_workload\|service.model' || wrong "REPRODUCE shows DRD's own files"
+expect 1 sh -c "'$drd' $line"
+has 'DRD broken durable'
+acknowledged=$("$drd" explain | sed -n 's/.*acknowledged the value at \([0-9.]*\) s.*/\1/p' | head -n 1)
+expect 0 "$drd" report -o page.html
+sed -n 's/.*data-window="\([0-9]*\) .*/\1/p' page.html | awk -v at="$acknowledged" '$1 <= at * 1e9 { ok = 1 } END { exit !ok }' ||
+    wrong "the report's timeline begins after the lost write"
+expect 1 "$drd" simulate --plan plan project/Procfile --put "$put" --get "$get"
+echo MODE=good >project/.env
+expect 0 "$drd" verify --runs 2
+has 'another value of MODE\.'
 
 # A fault during the set-up does not start a node twice.
 nodes good

@@ -12,6 +12,7 @@ expect 1 "$drd" explore --faults --until failure --jobs 1 -- sh docs/examples/wo
 grep -q '^error: the log lacks value' out && grep -q '^seen: the last copy was lost .* a power failure' out || wrong "another failure"
 expect 0 "$drd" shrink
 grep -q '^needed  *crash n1 at' out || wrong "the power failure is not needed"
+grep -q '^at .* crash n1' out && ! grep -q '^jvm\|^simulator' out || wrong "the plan is not only the faults"
 
 # shrinks NAME: simulates NAME.sh with NAME.plan, and reduces the run to NAME-small.drd.
 shrinks() {

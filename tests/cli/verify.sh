@@ -64,6 +64,13 @@ says "at replica.c:$((line + 3)), moved from replica.c:$line\$"
 expect 0 "$drd" verify script.drd -n 4
 says 'before: failed 4 of 4   now: failed 0 of 4'
 
+# An old build that always fails gets few runs, unless it may also have the new build's failure.
+expect 0 "$drd" verify failed.drd
+says 'before: failed 6 of 6   now: failed 0 of 26'
+build hangs 's|/\* WAIT \*/|await(2, 10000); pause();|'
+expect 1 "$drd" verify failed.drd -- ./hangs
+says 'before: failed 26 of 26'
+
 # A cure has its limits, and a short sleep is no cure.
 build second "s|/\* WAIT \*/|await(2, 1000);|"
 expect 0 "$drd" verify "$case" --json -- ./second

@@ -80,7 +80,8 @@ static const struct arrow {
     {"diagnose",
      "source runner record explore triage simulate tracer replay program explain incident failure history raft "
      "protocol flow store trace"},
-    {"verify", "diagnose explore triage simulate replay program explain failure runner protocol store trace waits jvm"},
+    {"verify",
+     "diagnose explore triage simulate replay program explain diff failure runner protocol store trace waits jvm"},
     {"export", "explain incident failure history raft protocol flow store trace"},
     {"native", "runner failure program store trace"},
     {"patch", "native diagnose triage source failure replay runner store"},

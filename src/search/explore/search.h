@@ -94,6 +94,7 @@ struct search_options {
     bool has_workload;       /* The command is known to say "DRD ready" before any run has shown that. */
     bool is_shipped;         /* The workload is DRD's own, so the user cannot change it. */
     bool is_service;         /* The command runs a Procfile. A rule that its library breaks without harm is no failure. */
+    bool has_service_model; /* The model is the one that a Procfile gets by default. */
     bool lacks_requests;     /* of a service: only Raft can be checked */
     bool is_go_test;         /* the command is a Go test program */
     char *const *tests;      /* of that program, which take turns under faults; NULL: it runs as a whole */

@@ -3,9 +3,11 @@
 
 #include <glob.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "runner/typed.h"
 #include "store/states_option.h"
 #include "util/text.h"
 
@@ -71,13 +73,16 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
     const char *value = strchr(g->first.fingerprint, ':');
     char path[PATH_MAX], here[PATH_MAX] = "";
     const bool has_directory = getcwd(here, sizeof here);
+    /* The model decides how long a service's workload runs, and the line of a tactic cannot name it. */
+    const bool has_usual_model = s->options.has_service_model;
+    const bool has_procfile = typed_is_service(set->command) && (has_usual_model || !*g->first.tactic);
 
     fprintf(out, "drd simulate --seed %" PRIu64, g->first.seed);
     if (states_option_is_set(NULL))
         fputs(" --states", out);
     if (set->faults && !*g->first.tactic)
         fputs(" --faults", out);
-    if (set->model && !*g->first.tactic)
+    if (set->model && !has_usual_model && !*g->first.tactic)
         option_print("--model", set->model, out);
     if (set->recovery && value && strstr(value, "-L")) /* the stall may be all that is wrong with the run */
         fprintf(out, " --recover-within %" PRIu64, set->recovery);
@@ -93,6 +98,12 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
     if (has_directory)
         option_print("--directory", here, out);
 
+    if (has_procfile) {
+        char *typed = typed_service_text(set->command);
+        fprintf(out, " %s", typed);
+        free(typed);
+        return;
+    }
     fputs(" --", out);
     for (char *const *word = s->options.typed ? s->options.typed : set->command; *word; word++) {
         fputc(' ', out);

@@ -31,6 +31,7 @@ struct baseline {
     struct words command;       /* that starts the old build */
     struct reruns reruns;
     char *copies; /* directory of the old build's programs */
+    bool is_brief;
 };
 
 static unsigned pilot_runs(const struct baseline *b)
@@ -229,7 +230,8 @@ static bool failures_count(struct baseline *b, struct tally *t, unsigned done, s
     const unsigned most = b->options->runs ? batch : (case_is_of_jvm(c) ? RARE_JVM_FACTOR : RARE_FACTOR) * batch;
     b->reruns.stage = "running the old build";
     b->reruns.see = other_note;
-    for (unsigned until = batch; until <= most; until += batch) {
+    const bool may_stop = !b->options->runs && !b->options->is_thorough && batch > PILOT_RUNS;
+    for (unsigned until = may_stop ? PILOT_RUNS : batch; until <= most; until += batch - until % batch) {
         if (!reruns_range(&b->reruns, done, until, 0, RERUN_ALL, t, e))
             return false;
         done = until;
@@ -238,7 +240,8 @@ static bool failures_count(struct baseline *b, struct tally *t, unsigned done, s
 
         /* The failure's own seed is not a sample. */
         const bool is_hopeless = until >= 4 * batch && t->same <= 1;
-        if (case_is_reliable(c) || is_hopeless)
+        b->is_brief = until < batch && t->same == until;
+        if (b->is_brief || is_hopeless || (until >= batch && case_is_reliable(c)))
             break;
     }
     return true;
@@ -407,6 +410,7 @@ bool verify_baseline(struct verify_result *r, const char *run, const struct veri
         error_set(e, DRD_EXIT_NOTHING, "%.300s did not fail; give the run that failed before the change", r->name);
     r->is_foreign = b->origin.is_foreign;
     r->is_from_run = true;
+    r->is_brief = b->is_brief;
     r->site = verify_site_of(&b->origin.result);
     programs_anchor_line(&b->programs, r->site.place, &r->site_anchor);
 

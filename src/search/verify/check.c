@@ -72,10 +72,13 @@ static bool example_keep(struct verify_example *x, const struct case_failure *f,
         return true;
     x->failure = *f;
     story_copy(x, story, path);
+    text_copy(x->story, x->shown, sizeof x->shown);
     struct triage_result result;
     triage_judge_watch(path, &(struct triage_watch){0}, &result);
     if (text_is(result.fingerprint, f->fingerprint))
         x->site = verify_site_of(&result);
+    if (text_is(result.story, x->story))
+        text_copy(result.shown.story, x->shown, sizeof x->shown);
     if (!keeps_run)
         return true;
 
@@ -173,7 +176,8 @@ static bool is_jvm(const struct check *k)
 
 static unsigned runs_wanted(const struct check *k)
 {
-    return k->subject.runs && !k->options->runs ? k->subject.runs : verify_runs(&k->result->subject, k->options);
+    const bool follows_old_build = k->subject.runs && !k->options->runs && !k->result->is_brief;
+    return follows_old_build ? k->subject.runs : verify_runs(&k->result->subject, k->options);
 }
 
 static enum verify_doubt doubt_of(const struct check *k, const struct tally *t)

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "explain/fold.h"
 #include "util/term.h"
 #include "util/text.h"
 
@@ -66,11 +67,12 @@ static const struct place_move *move_find(const struct verify_result *r, const s
 static void counts_print(const struct verify_result *r, FILE *out)
 {
     const struct verify_case *c = &r->subject;
+    char before[TEXT_MAX] = "not measured", counts[3 * TEXT_MAX];
     if (c->runs)
-        fprintf(out, "   before: failed %u of %u", c->failed, c->runs);
-    else
-        fputs("   before: not measured", out);
-    fprintf(out, "   now: failed %u of %u\n", r->failed, r->runs);
+        snprintf(before, sizeof before, "failed %u of %u", c->failed, c->runs);
+    snprintf(counts, sizeof counts, "   before: %s   now: failed %u of %u", before, r->failed, r->runs);
+    const bool fits = !verdict_width() || text_columns(verify_title(r)) + strlen(counts) <= verdict_width();
+    fprintf(out, "%s%s\n", fits ? "" : "\n", counts);
 }
 
 static void survival_print(const struct verify_result *r, FILE *out)
@@ -176,7 +178,7 @@ static void environment_print(const struct words *changed, FILE *out)
 static void example_print(const struct verify_example *x, FILE *out)
 {
     fputs("           ", out);
-    text_plain(*x->story ? x->story : x->failure.title, out);
+    text_plain(*x->shown ? x->shown : x->failure.title, out);
     fputc('\n', out);
     if (*x->run)
         fprintf(out, "           next: drd shrink %s && drd explain\n", x->run);

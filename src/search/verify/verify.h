@@ -16,6 +16,7 @@
 struct verify_options {
     unsigned jobs;
     unsigned runs;       /* of each build; 0: VERIFY_RUNS, and more if the failure is rare */
+    bool is_thorough;    /* The old build gets all runs, even if the first ones all fail. */
     uint64_t delay;      /* ns; 0: chosen by experiment */
     const char *scratch; /* an empty directory; absolute */
     const volatile int *stop;
@@ -47,7 +48,7 @@ struct verify_site {
 
 struct verify_example {
     struct case_failure failure; /* no fingerprint: there is none */
-    char story[520];
+    char story[520], shown[520]; /* for JSON, and with short names */
     struct verify_site site;
     char run[REFS_ID + 1]; /* in the store; "" if it was not kept */
 };
@@ -65,6 +66,7 @@ struct verify_result {
     struct verify_case subject;    /* its lines are those of the new build, unless one is gone */
     bool is_foreign;               /* a run from elsewhere chose the command */
     struct words environment;      /* NAME=value of the failed run; verify_check leaves the names that have changed */
+    bool is_brief;                 /* The old build failed in all of its first runs, and got no more. */
     bool is_from_run;              /* and not from a saved case, which has no site and no anchor for it */
     struct verify_site site;       /* of the failure, in the old build */
     struct anchor site_anchor;     /* no place: the line has none */

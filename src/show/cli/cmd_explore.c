@@ -345,6 +345,7 @@ static int run_search(struct cmd_context *c, const struct known *baseline)
         .context = &w};
     if (service_command()) {
         service_command_aim(&o);
+        o.has_service_model = !model;
         model = o.setting.model;
     }
     o.keeps_passing = !shard && !o.keep_all;

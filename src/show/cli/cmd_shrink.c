@@ -109,9 +109,20 @@ static void print_remaining(const struct shrink_result *r)
         putchar('\n');
 }
 
+/* Every search adds such steps. They set up the simulator, and say nothing about the failure. */
+static bool is_set_up(const struct plan_step *s)
+{
+    static const bool sets_up[PLAN_LIMIT + 1] = {
+        [PLAN_LINES] = true, [PLAN_LOOPS] = true, [PLAN_PLACES] = true, [PLAN_INTERFACES] = true, [PLAN_COUNTER] = true,
+        [PLAN_POLLS] = true, [PLAN_WORKLOAD] = true, [PLAN_MEMORY] = true, [PLAN_PERMISSIONS] = true, [PLAN_SYNCS] = true,
+        [PLAN_JVM] = true, [PLAN_TURNS] = true, [PLAN_BUILT] = true, [PLAN_SIMULATOR] = true, [PLAN_LIMIT] = true, [PLAN_FILES] = true};
+    return sets_up[s->kind];
+}
+
 static void print_end(const struct shrink_origin *from, const struct shrink_result *r, const char *path)
 {
-    char before[TEXT_MAX], after[TEXT_MAX], id[REFS_ID + 1], *text = plan_text(&r->plan);
+    struct plan shown = plan_without(&r->plan, is_set_up);
+    char before[TEXT_MAX], after[TEXT_MAX], id[REFS_ID + 1], *text = plan_text(&shown);
     const struct shrink_size *b = &r->before, *a = &r->after;
     printf("\n%s  %s\n", from->result.fingerprint, from->result.title);
     printf("%s -> %s events, %" PRIu64 " -> %" PRIu64 " faults, %" PRIu64 " -> %" PRIu64
@@ -120,14 +131,15 @@ static void print_end(const struct shrink_origin *from, const struct shrink_resu
            a->faults, b->messages, a->messages, r->tries, r->seconds,
            r->stopped ? "; stopped early, it may shrink further" : "");
     print_remaining(r);
-    if (r->plan.count)
-        puts("The remaining plan (see drd help simulate):");
+    if (shown.count)
+        puts("The remaining plan, without the simulator's settings (--json has all):");
     for (char *rest = text, *line; rest && (line = strsep(&rest, "\n")) && *line;) {
         escape_terminal(line, stdout);
         putchar('\n');
     }
-    printf("%sseed %" PRIu64 ": %s; ", r->plan.count ? "\n" : "", r->seed, path);
+    printf("%sseed %" PRIu64 ": %s; ", shown.count ? "\n" : "", r->seed, path);
     next_print(refs_name(path, id), stdout);
+    plan_fini(&shown);
     free(text);
 }
 

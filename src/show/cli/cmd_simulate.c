@@ -13,6 +13,8 @@
 #include "cli/run_view.h"
 #include "cli/service_command.h"
 #include "cli/test_command.h"
+#include "explore/again.h"
+#include "explore/shrink.h"
 #include "jvm/option.h"
 #include "probe/fault_sites.h"
 #include "runner/output.h"
@@ -20,11 +22,12 @@
 #include "simulate/environment.h"
 #include "simulate/plan_holds.h"
 #include "simulate/simulate.h"
+#include "store/states_option.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
 static const char *output, *keep = "always", *plan_file, *model_file, *like, *start_directory;
-static const char *follow_run, *follow_event, *overlay, *visit_log;
+static const char *follow_run, *follow_event, *overlay, *visit_log, *again;
 static bool faults, no_rows, no_pack, no_mask, no_loader, ends_if_crawling, names_servers;
 static struct args_list masked;
 static int64_t seed, limit, patience, recovery, newest_file;
@@ -33,6 +36,7 @@ static const struct args_option options[] = {
     {ARGS_STRING, 'o', "output", "FILE", "write the run to FILE (default: into .drd/, as @)", &output},
     {ARGS_INT, 's', "seed", "N", "derive all randomness from this seed", &seed},
     {ARGS_STRING, 'p', "plan", "FILE", "read scheduled faults and overrides from FILE, which may be a simulated run", &plan_file},
+    {ARGS_STRING, 0, "again", "RUN", "take the command, seed, plan and environment from this simulated run", &again},
     {ARGS_FLAG, 'f', "faults", NULL, "inject random faults, using the built-in model", &faults},
     {ARGS_STRING, 'm', "model", "FILE", "inject random faults, using the model in FILE", &model_file},
     {ARGS_SECONDS, 0, "limit", "SECONDS", "stop after this much simulated time", &limit},
@@ -77,6 +81,13 @@ static bool environment_load(char ***environment, const char *name, struct drd_e
 {
     char path[PATH_MAX];
     return refs_resolve(name, path, e) && (*environment = environment_of(path, e));
+}
+
+static bool output_choose(struct refs_entry *entry, struct drd_error *e)
+{
+    if (output)
+        text_copy(output, entry->path, sizeof entry->path);
+    return output || refs_new(entry, e);
 }
 
 /* The new run still belongs to the place where the user is, so that the next command finds it. */
@@ -161,8 +172,42 @@ static bool simulate_in(const char *directory, struct recorder_options o, const 
     return (!chdir(here) || error_set_errno(e, DRD_EXIT_FATAL, "cannot enter %s", here)) && is_run;
 }
 
+/* Sets the options that repeat a run. They point into static storage. */
+static bool again_load(struct cmd_context *c)
+{
+    static struct shrink_origin origin;
+    static struct typed_command typed;
+    char path[PATH_MAX];
+    const bool has_own_choice = c->argc || service_command() || seed || plan_file || faults || model_file;
+    if (has_own_choice)
+        return error_set(&c->error, DRD_EXIT_USAGE, "--again takes no command, seed or faults; drd whatif changes a run");
+    if (!refs_resolve(again, path, &c->error) || !again_facts_read(&origin, path, &c->error))
+        return false;
+    if (origin.is_recorded || origin.is_foreign) /* A stranger's command must not run unseen. */
+        return error_set(&c->error, DRD_EXIT_CANNOT, "%s was not simulated here; use drd replay", again);
+
+    struct store *s = store_open(path, STORE_READ, NULL);
+    const bool is_built = s && typed_read(&typed, s) && !*typed.test; /* drd catch ran only one of its tests. */
+    if (s && states_option_is_set(s))
+        states_option_choose();
+    store_close(s);
+    for (c->argv = is_built ? typed.command.word : origin.command; c->argv[c->argc];)
+        c->argc++;
+    start_directory = is_built ? typed.directory : origin.directory;
+    plan_file = like = origin.path;
+    seed = (int64_t)origin.seed;
+    recovery = recovery ? recovery : (int64_t)origin.recovery;
+    limit = limit ? limit : (int64_t)origin.limit;
+    return true;
+}
+
 static int run(struct cmd_context *c)
 {
+    struct refs_entry entry = {0};
+    if (again && !again_load(c))
+        return cmd_failed(c);
+    if (start_directory && !(output_choose(&entry, &c->error) && directory_enter(entry.path, &c->error)))
+        return cmd_failed(c);
     if (!service_command_prepare(c, model_file, true))
         return cmd_failed(c);
     if (service_command() && faults)
@@ -172,7 +217,6 @@ static int run(struct cmd_context *c)
                                  .masked = masked.item, .maskeds = masked.count, .keeps_secrets = no_mask,
                                  .command = c->argc ? c->argv : NULL, .warn = cmd_warn_text};
     struct recorder_result result;
-    struct refs_entry entry = {0};
     struct plan plan = {0};
     struct model model = model_default;
     char **environment = NULL;
@@ -185,10 +229,7 @@ static int run(struct cmd_context *c)
     const char *below = limit < 0 ? "--limit" : patience < 0 ? "--patience" : NULL;
     bool ok = arguments_fit(c) && (!below || error_set(&c->error, DRD_EXIT_USAGE, "%s: a time must not be negative", below));
     ok = ok && (recovery >= 0 || error_set(&c->error, DRD_EXIT_USAGE, "--recover-within must not be negative"));
-    if (output)
-        text_copy(output, entry.path, sizeof entry.path);
-    ok = ok && (output || refs_new(&entry, &c->error));
-    ok = ok && (!start_directory || directory_enter(entry.path, &c->error));
+    ok = ok && (*entry.path || output_choose(&entry, &c->error));
     ok = ok && (!plan_file || plan_load(&plan, plan_file, &c->error));
     if (!plan_file)
         plan_append(&plan, &(struct plan_step){.kind = PLAN_SIMULATOR, .value = SIMULATOR_NEWEST});

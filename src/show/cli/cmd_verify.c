@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "cli/output.h"
+#include "cli/service_command.h"
 #include "explore/explore.h"
 #include "runner/typed.h"
 #include "util/alloc.h"
@@ -69,6 +70,7 @@ static bool options_read(struct session *s, struct drd_error *e)
     s->options = (struct verify_options){.jobs = (unsigned)(wanted < EXPLORE_JOBS ? wanted : EXPLORE_JOBS),
                                          .runs = runs > 0 ? (unsigned)runs : 0,
                                          .delay = delay_ms > 0 ? (uint64_t)delay_ms * 1000000 : 0,
+                                         .is_thorough = save != NULL, /* A case lists the other failures too. */
                                          .scratch = s->scratch,
                                          .stop = cmd_catch_stop(),
                                          .progress = progress_show,
@@ -129,6 +131,8 @@ static bool inputs_read(struct session *s, struct drd_error *e)
         s->is_run = true;
     }
 
+    if (s->command && text_starts(text_base_name(*s->command), "Procfile"))
+        return error_set(e, DRD_EXIT_USAGE, "the run has its Procfile and requests; rebuild, and give no command");
     if (s->is_run && s->is_many)
         return error_set(e, DRD_EXIT_USAGE, "expected one run, or saved cases; put -- before a command");
     if (save && s->is_many)
@@ -216,7 +220,24 @@ static bool subject_read(struct session *s, struct verify_result *r)
     return true;
 }
 
-static bool result_make(struct session *s, struct verify_result *r)
+/* A service's variables must not reach the next case. */
+static bool new_build_check(struct session *s, struct verify_result *r)
+{
+    struct words before = {0};
+    words_add_all(&before, environ);
+    const bool is_good = service_command_renew(&r->subject.command, r->subject.directory, &r->error) &&
+                         verify_check(r, &s->options, &r->error);
+    clearenv();
+    for (size_t i = 0; i < before.count; i++) {
+        char *value = before.word[i];
+        const char *name = strsep(&value, "=");
+        setenv(name, value ? value : "", 0);
+    }
+    words_fini(&before);
+    return is_good;
+}
+
+static bool builds_compare(struct session *s, struct verify_result *r)
 {
     if (!subject_read(s, r))
         return false;
@@ -226,7 +247,26 @@ static bool result_make(struct session *s, struct verify_result *r)
         *r->subject.directory = 0;
         r->is_foreign = false;
     }
-    return verify_check(r, &s->options, &r->error);
+    return new_build_check(s, r);
+}
+
+/* If the new build fails in another way, only all runs of the old build tell whether that failure is new. */
+static bool result_make(struct session *s, struct verify_result *r)
+{
+    char path[PATH_MAX];
+    if (!builds_compare(s, r))
+        return false;
+    if (!r->is_brief || r->verdict != VERIFY_FAILS || case_is_same(&r->subject, &r->failure.failure))
+        return true;
+
+    if (refs_resolve(r->failure.run, path, NULL)) /* It has become @. */
+        unlink(path);
+    char *name = xstrdup(r->name);
+    verify_result_fini(r);
+    r->name = name;
+    s->options.is_thorough = true;
+    temporary_tree_remove(s->scratch);
+    return scratch_make(s, &r->error) && builds_compare(s, r);
 }
 
 /* One of many cases that cannot be run is a result. */

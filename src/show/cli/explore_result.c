@@ -10,6 +10,7 @@
 #include "explain/fold.h"
 #include "explore/reach.h"
 #include "explore/search_plan.h"
+#include "store/origin.h"
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/term.h"
@@ -60,6 +61,15 @@ static void print_headline(const struct cmd_context *c, const struct search_grou
     putchar('\n');
 }
 
+static bool is_made_here(const char *id)
+{
+    char path[PATH_MAX];
+    struct store *run = refs_resolve(id, path, NULL) ? store_open(path, STORE_READ, NULL) : NULL;
+    const bool is_own = run && origin_is_local(run);
+    store_close(run);
+    return is_own;
+}
+
 static void print_group(const struct cmd_context *c, const struct search *s, const struct search_group *g,
                         bool has_screen)
 {
@@ -88,7 +98,10 @@ static void print_group(const struct cmd_context *c, const struct search *s, con
         putchar('\n');
     }
     printf("   %-10s ", "REPRODUCE");
-    search_reproduce(s, g, stdout);
+    if (verdict_width() && g->kept && is_made_here(g->run[0])) /* A log gets a command that needs no store. */
+        printf("drd simulate --again %s", g->run[0]);
+    else
+        search_reproduce(s, g, stdout);
     if (!search_group_run(s, g, (char[PATH_MAX]){0}))
         printf("\n   %-10s No run is left, so this needs the environment that the search had.", "");
     printf("\n\n");
