@@ -78,7 +78,8 @@ char *noise_variable_as_given(const char *entry)
         const size_t length = strlen(own[i].added);
         while (!strncmp(value, own[i].added, length) && strchr(" :", value[length]))
             value += length + (value[length] != '\0');
-        if (!strncmp(value, "-parallel=", strlen("-parallel="))) { /* DRD adds this to GOFLAGS too. */
+        static const char *const go_flags[] = {"-parallel=", "'-ldflags=-s=false", "-w=false'", NULL};
+        while (text_starts_any(value, go_flags)) { /* DRD adds these to GOFLAGS too. */
             value += strcspn(value, " ");
             value += *value != '\0';
         }

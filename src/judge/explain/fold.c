@@ -106,7 +106,9 @@ static const char *piece_end(const char *line, const char *end, size_t column, s
 
 size_t verdict_width(void)
 {
-    return (term_screen() || getenv("COLUMNS")) && term_width() >= WIDTH_LEAST ? (size_t)term_width() : 0;
+    const char *columns = getenv("COLUMNS");
+    const bool is_known = term_screen() || (columns && *columns);
+    return is_known && term_width() >= WIDTH_LEAST ? (size_t)term_width() : 0;
 }
 
 size_t fold_summary_width(void)

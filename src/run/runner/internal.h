@@ -65,8 +65,6 @@ void tests_finish(struct runner_tests *tests, const struct runner *runner);
 /* Adds the settings that undo runner_parallel_export. A name without "=" removes the variable. */
 void variables_of_user(struct words *environment);
 
-/* GOFLAGS with this flag before those of the user, to be freed. */
-char *variables_go_flags(const char *flag);
 bool variables_go_reads_quotes(const char *program);
 
 /* ---- make.c ---- */

@@ -101,6 +101,8 @@ unsigned runner_parallel(void);
 void runner_parallel_export(char *const *command);
 /* Makes go test link its programs with DWARF, so that a run has its variables on every machine. */
 void runner_symbols_export(char *const *command);
+/* GOFLAGS with this flag before those of the user, to be freed. */
+char *variables_go_flags(const char *flag);
 /* Puts a flag before those in GOFLAGS, which so can override it. */
 void runner_go_flag_add(const char *flag);
 

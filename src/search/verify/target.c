@@ -93,10 +93,12 @@ static char *variable_as_given(const char *name, const char *value)
 void target_compare_environment(struct words *environment)
 {
     struct words changed = {0};
+    char *go_flags = variables_go_flags("-count=1"); /* A recording adds those of `go env -w` too. */
     for (size_t i = 0; i < environment->count; i++) {
         char *value = environment->word[i];
         const char *name = strsep(&value, "=");
-        char *then = variable_as_given(name, value), *now = variable_as_given(name, getenv(name));
+        char *then = variable_as_given(name, value);
+        char *now = variable_as_given(name, *then && text_is(name, "GOFLAGS") ? go_flags : getenv(name));
         /* The fix may be tried in another terminal, and go test extends PATH. */
         const bool is_of_session = text_starts(name, "TERM") || words_listed("PATH DISPLAY", name, strlen(name));
         if (!is_of_session && !noise_is_variable(name) && !text_is(then, now))
@@ -104,6 +106,7 @@ void target_compare_environment(struct words *environment)
         free(then);
         free(now);
     }
+    free(go_flags);
     words_fini(environment);
     *environment = changed;
 }

@@ -21,6 +21,8 @@
 #include "util/guard.h"
 #include "util/text.h"
 
+#define WIDE 160 /* columns in which few rows wrap */
+
 static struct log_options options;
 
 static const struct args_option rows[] = {
@@ -204,7 +206,7 @@ static int run_log(struct cmd_context *c)
         run_view_probe(&l.view);
     l.line = xopen_memstream(&l.text, &l.size);
     l.style = (struct log_style){name_width(&l.view, options.all || options.grep || options.kinds.count), c->color,
-                                 verdict_width() != 0};
+                                 verdict_width() && verdict_width() < WIDE};
     l.descriptors = descriptors_create(NULL);
     l.symbols = symbols_create(l.view.store);
     bool ok = check_filters(&l) && print_log(&l);
