@@ -24,7 +24,7 @@ grep -q '^state  *complete' out || wrong "the run is incomplete"
 
 # The spool is lost with the container. The process is far from filling a chunk.
 start killed 'echo "the last words"; echo >killed.ready; exec sleep 600' >/dev/null
-is_stored() { cp killed.drd copy.drd && "$drd" show copy.drd | grep -q '^killed  *1 sleep .* [1-9][0-9]* *[0-9.]* KiB'; }
+is_stored() { cp killed.drd copy.drd && "$drd" show copy.drd | grep -q '^killed  *1  *sleep .* [1-9][0-9]* *[0-9.]* KiB'; }
 wait_for is_stored
 kill -KILL "$recorder"
 wait $outer || true
