@@ -23,6 +23,8 @@ follow 'docs/drd-diff.md#' 'drd catch -- go test=>true' # @ is the README's caug
 
 examples
 follow 'docs/drd-simulate.md#'
+sed -n '/^## Plans/,/^## /s/^    //p' "$root/docs/drd-simulate.md" >plan
+"$drd" simulate --plan plan -- docs/examples/raft/raft.test >out 2>err || [ $? = 1 ] || wrong "the page's plan is refused"
 follow 'docs/drd-explore.md#' 'drd explore=>drd explore --jobs 1'
 
 # The README has tried this catch, so the shrunk run stands for its run.
