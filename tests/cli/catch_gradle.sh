@@ -9,8 +9,8 @@ if ! command -v gradle >/dev/null && command -v micromamba >/dev/null; then
     micromamba create -q -y -p "$1/tests/gradle" -c conda-forge --no-deps gradle
 fi
 command -v gradle >/dev/null || { echo "no Gradle"; exit 77; }
-export GRADLE_USER_HOME="$1/tests/gradle-home" GRADLE_OPTS=-XX:TieredStopAtLevel=1
 . "$here/catch/lib.sh"
+export GRADLE_USER_HOME="$shared_cache/gradle" GRADLE_OPTS=-XX:TieredStopAtLevel=1
 project maven
 
 cat >ci.log <<'END'

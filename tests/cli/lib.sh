@@ -10,6 +10,8 @@ mkdir -p "$scratch/tmp" "$scratch/spool"
 cd "$scratch"
 # All tests share Go's usual cache, because filling another one takes half a minute.
 ! command -v go >/dev/null || GOCACHE=$(go env GOCACHE)
+# Checkouts share what Cargo and Gradle make of other projects' code in the same way.
+shared_cache=${XDG_CACHE_HOME:-${HOME:-$scratch}/.cache}/drd-tests
 export GOCACHE TMPDIR="$scratch/tmp" DRD_SPOOL_BASE="$scratch/spool" XDG_CACHE_HOME="$scratch/cache"
 unset DRD DRD_NODE DRD_SPOOL DRD_CONTROL
 failed=0

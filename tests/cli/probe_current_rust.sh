@@ -7,11 +7,21 @@ sources=$(cd "$(dirname "$0")/../nodes/current" && pwd)
 [ -x /usr/bin/protoc ] || { echo "no protoc: see tests/lib/packages.sh" && exit 77; }
 minor=$(cargo --version 2>/dev/null | cut -d . -f 2)
 [ "${minor:-0}" -ge 85 ] || { echo "needs Rust 1.85 or later" && exit 77; }
-# Checkouts share the compiled libraries, as they share Go's cache. Each run still looks for the latest versions.
-export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-${XDG_CACHE_HOME:-$HOME/.cache}/drd-tests/cargo}"
-mkdir -p "$CARGO_TARGET_DIR"
 . "$(dirname "$0")/lib.sh"
 shift 2
+export CARGO_TARGET_DIR="${CARGO_TARGET_DIR:-$shared_cache/cargo}"
+mkdir -p "$CARGO_TARGET_DIR"
+
+# node_build LIBRARY: makes LIBRARY/node, with the versions that were just fetched. Checkouts share one copy of the crate,
+# so that Cargo compiles it again only if its source, a library or the compiler has changed.
+node_build() (
+    flock 9
+    crate=$CARGO_TARGET_DIR/crates/$1
+    mkdir -p "$crate"
+    install --compare -m 644 "$1"/* "$crate" &&
+        cargo build --offline --manifest-path "$crate/Cargo.toml" &&
+        cp "$CARGO_TARGET_DIR/debug/node" "$1/"
+) 9<"$CARGO_TARGET_DIR"
 
 # Both ends of each message are read alike, or they would not be paired.
 messages_check() {
@@ -30,9 +40,7 @@ emptied_follower_check() {
 for library in ${*:-raft-rs openraft openraft-0.10}; do
     cp -r "$sources/$library" .
     cargo fetch --manifest-path "$library/Cargo.toml" >out 2>&1 || { echo "cannot download $library" && exit 77; }
-    # All these programs are called node, and another checkout may be building one.
-    expect 0 flock "$CARGO_TARGET_DIR" sh -c \
-        'touch "$0/main.rs" && cargo build --offline --manifest-path "$0/Cargo.toml" && cp "$CARGO_TARGET_DIR/debug/node" "$0/"' "$library"
+    expect 0 node_build "$library"
     expect 0 "$drd" simulate -o "$library.drd" -- "$library/node"
     expect 0 "$drd" explain --json --no-passing --no-source "$library.drd"
     got=$(jq -r '[.verdict.status, .cause.class, .checked.nodes] | map(tostring) | join(" ")' out)

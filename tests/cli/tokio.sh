@@ -5,10 +5,18 @@
 project=$(cd "$(dirname "$0")/deadlocks/tasks" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v cargo >/dev/null || { echo "no cargo"; exit 77; }
 . "$(dirname "$0")/lib.sh"
-export CARGO_TARGET_DIR="${scratch%/*}/tokio-target" DEBUGINFOD_URLS=
-cp -pR "$project"/* .
+export CARGO_TARGET_DIR="$shared_cache/tokio" DEBUGINFOD_URLS=
+mkdir -p "$CARGO_TARGET_DIR"
+cp -R "$project"/* .
 cargo fetch -q || { echo "tokio cannot be fetched, or needs a newer Rust"; exit 77; }
-program=$(cargo test -q --lib --no-run --message-format json | jq -r 'select(.executable) | .executable')
+
+# Another checkout may build the same crate, with its own paths in the debug information.
+program=$scratch/tasks
+(
+    flock 9
+    touch src/lib.rs
+    cp "$(cargo test -q --lib --no-run --message-format json | jq -r '.executable // empty')" "$program"
+) 9<"$CARGO_TARGET_DIR"
 
 # shows TEST: each marked line is the first frame of a task that waits like that.
 shows() {
