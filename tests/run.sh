@@ -62,7 +62,8 @@ if [ -n "$all" ]; then
     # What the sanitizers add to the code makes gcc warn of what is not there: no -Werror from outside.
     (
         unset CFLAGS
-        step "Configure $build-asan" build_configure "$build-asan" OFF -DDRD_ASAN=ON -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-Og -g1'
+        step "Configure $build-asan" build_configure "$build-asan" OFF -DDRD_ASAN=ON -DDRD_PLAIN_BUILD="$(realpath "$build")" \
+            -DCMAKE_BUILD_TYPE=Debug -DCMAKE_C_FLAGS_DEBUG='-Og -g1'
     )
     # This build gets only the time that the tests leave idle. The step below repeats any error.
     chrt --idle 0 cmake --build "$build-asan" -j"$jobs" --target checked >/dev/null 2>&1 &
