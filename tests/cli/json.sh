@@ -6,13 +6,13 @@
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 docs=$here/../../docs traces=$here/../../traces
-/usr/bin/python3 -c 'import jsonschema' 2>/dev/null || { echo "no python3-jsonschema: see tests/lib/packages.sh"; exit 77; }
+/usr/bin/python3 -c 'import fastjsonschema, jsonschema' 2>/dev/null || { echo "no validators for JSON Schema: see tests/lib/packages.sh"; exit 77; }
 export DRD_STORE="$scratch/store" XDG_CACHE_HOME="$scratch/kept"
 
 # Members may come within a version, but not without a word in the schema: here, objects have no others.
 cat >valid.py <<'END'
 import json, sys
-import jsonschema
+import fastjsonschema  # A log has thousands of lines, for which jsonschema needs many seconds.
 
 def closed(schema):
     if isinstance(schema, dict):
@@ -24,27 +24,35 @@ def closed(schema):
         for value in schema:
             closed(value)
 
+def fault(value):
+    try:
+        check(value)
+    except fastjsonschema.JsonSchemaValueException as error:
+        return error.message
+    return None
+
 schema = json.load(open(sys.argv[1]))
-jsonschema.Draft7Validator.check_schema(schema)
 closed(schema)
-check = jsonschema.Draft7Validator(schema)
+check = fastjsonschema.compile(schema, use_default=False)
 lines = sys.argv[3:] == ["lines"]
 with open(sys.argv[2]) as file:
     values = [json.loads(line) for line in file] if lines else [json.load(file)]
-errors = [e for value in values for e in check.iter_errors(value)]
-for e in errors[:3]:
-    print(list(e.path), e.message[:200])
+errors = [message for message in map(fault, values) if message]
+for message in errors[:3]:
+    print(message[:200])
 if errors or not values:
     sys.exit(1)
 for value in values[:50]:
     for name in schema["required"]:
         less = {key: value[key] for key in value if key != name}
-        if check.is_valid(less):
+        if not fault(less):
             print("valid without", name)
             sys.exit(1)
 END
 
-: >out >err
+expect 0 /usr/bin/python3 -c 'import json, jsonschema, sys
+for path in sys.argv[1:]:
+    jsonschema.Draft7Validator.check_schema(json.load(open(path)))' "$docs"/schemas/*.schema.json
 
 # prints SCHEMA STATUS COMMAND...
 prints() {

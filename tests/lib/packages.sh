@@ -70,7 +70,8 @@ PACKAGES_TESTS="$PACKAGES_TESTS sqlite3"
 # Only the long tests need these: a root without libraries, for the archive; Kafka.
 PACKAGES_LONG="busybox-static $PACKAGES_JAVA maven"
 # What reads the exports, the pages of drd report, and the Debian package.
-PACKAGES_LONG="$PACKAGES_LONG tshark graphviz cmark xxd chromium chromium-driver fonts-dejavu-core lintian"
+PACKAGES_LONG="$PACKAGES_LONG tshark graphviz cmark xxd python3-fastjsonschema
+    chromium chromium-driver fonts-dejavu-core lintian"
 # What raft-rs generates its messages with.
 PACKAGES_LONG="$PACKAGES_LONG protobuf-compiler"
 # The test runners of drd catch.

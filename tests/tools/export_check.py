@@ -102,9 +102,9 @@ CHROME_SCHEMA = {
 def chrome(path):
     """By the schema; slices of a track nest; flows begin once and before they end, inside of a slice; every process and
     thread has a name."""
-    import jsonschema
+    import fastjsonschema
     trace = json.loads(text_of(path), parse_float=lambda t: int(round(float(t) * 1000)) / 1000)
-    jsonschema.validate(trace, CHROME_SCHEMA)
+    fastjsonschema.validate(CHROME_SCHEMA, trace)
     events = trace["traceEvents"]
     named = {(e["name"], e["pid"], e["tid"]) for e in events if e["ph"] == "M"}
     tracks, flows, starts = {}, {}, set()
