@@ -35,6 +35,7 @@ leader() {
         for leader in ${1:-1 2 3}; do
             if leads "$leader"; then return 0; fi
         done
+        sleep 0.02
     done
     fail "nobody leads"
 }
@@ -44,6 +45,7 @@ equal() {
     last=$(($(date +%s) + 60))
     until are_equal "${@:-1 2 3}"; do
         [ "$(date +%s)" -lt $last ] || return 1
+        sleep 0.02
     done
 }
 

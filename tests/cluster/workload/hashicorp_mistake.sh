@@ -24,7 +24,10 @@ put() {
 # has I TEXT: the state of n$I holds it, within half a minute.
 has() {
     last=$(($(date +%s) + 30))
-    until only "$1" dump | grep -qF "$2"; do [ "$(date +%s)" -lt $last ] || fail "n$1 never has $2"; done
+    until only "$1" dump | grep -qF "$2"; do
+        [ "$(date +%s)" -lt $last ] || fail "n$1 never has $2"
+        sleep 0.02
+    done
 }
 
 all_have() {
