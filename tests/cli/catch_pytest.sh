@@ -12,10 +12,13 @@ expect 0 "$drd" catch --runs 1 --json -- $pytest tests -k 'one or Place' --junit
 outcomes 'tests/test_ids.py::TestPlace::test_own_directory=passed tests/test_ids.py::test_start[one]=passed'
 [ ! -e mine.xml ] || wrong "wrote the user's report"
 
+# Loading the installed plugins takes a third of each start, so only the commands above and below this search do it.
+export PYTEST_DISABLE_PLUGIN_AUTOLOAD=1
 expect 1 $pytest --junitxml=report.xml
 expect 1 "$drd" catch --failed report.xml --json -- $pytest
 outcomes 'tests/test_ids.py::test_start[zero]=always_fails'
 holds '.failures[0].explanation | test("ids start at 0")'
+unset PYTEST_DISABLE_PLUGIN_AUTOLOAD
 
 cat >tests/test_once.py <<'END'
 import os

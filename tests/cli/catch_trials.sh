@@ -28,5 +28,12 @@ failure hasDeadline '.rank == 4 and (.counts | not)'
 failure draws '.counts and .method == "simulated" and (.explanation | test("pause") | not)'
 holds '.tests[] | select(.name == "TillTest.needsFreshStatics") | .simulated.passed == 60'
 holds '.tests[] | select(.name == "TillTest.failsInTenthTrial") | .simulated.runs == .simulated.passed + 1'
-expect 0 "$drd" replay "$(jq -r '[.failures[] | select(.test == "TillTest.races")][0].run' out)"
+
+# A thread still sleeps at the lines of a class that Mockito has rewritten.
+run_of() { jq -r "[.failures[] | select(.test == \"TillTest.$1\")][0].run" out; }
+raced=$(run_of races) mocked=$(run_of hasDeadline)
+run_fact "$DRD_STORE"/runs/*"$mocked"*.drd plan >plan
+has '^sleep Till.java:[0-9]' plan
+expect 0 "$drd" replay "$raced"
+expect 0 "$drd" replay "$mocked"
 leave

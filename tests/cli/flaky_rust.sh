@@ -1,7 +1,7 @@
 #!/bin/sh
 # drd shrink finds the cause of flaky Rust tests, and drd explain prints it.
 #   flaky_rust.sh BUILD SCRATCH
-# long: each of its sixty reruns reads the debug information of Rust's library
+# long: it makes sixty reruns, and reads the debug information of Rust's library
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/flaky/lib.sh"
@@ -9,6 +9,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 source=flaky.rs
 cp "$here/flaky/$source" .
 rustc -g --test -o t $source
+unset RUST_BACKTRACE # Printing a backtrace takes longer than the rest of a rerun.
 
 with_plan "sleep $(at applier) 1 0.1" ./t entry_is_applied
 says "^TOO EARLY  At line $(line check), the test read "

@@ -16,8 +16,10 @@ cp "$here"/../nodes/raftkv/*.[ch] "$here"/../nodes/raftkv/bugs.def repo/src/
 cp "$here"/../../include/drd/drd.h repo/src/drd/
 cp "$1/tests/nodes/kv_client" repo/out/tests/nodes/
 cat >repo/Makefile <<'END'
-out/tests/nodes/raftkv: $(wildcard src/*.[ch]) src/bugs.def
-	$(CC) -O0 -g -Isrc src/*.c -o $@ $(shell pkg-config --cflags --libs libuv)
+out/tests/nodes/raftkv: $(patsubst src/%.c,out/%.o,$(wildcard src/*.c))
+	$(CC) $^ -o $@ $(shell pkg-config --libs libuv)
+out/%.o: src/%.c $(wildcard src/*.h) src/bugs.def
+	$(CC) -O0 -g -Isrc -c $< -o $@ $(shell pkg-config --cflags libuv)
 END
 cat >repo/test.sh <<END
 BUG=none WITHIN=60000 sh "$here/../cluster/raftkv/T16a.sh" out

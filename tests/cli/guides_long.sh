@@ -9,6 +9,7 @@ for tool in go cargo; do command -v $tool >/dev/null || { echo "no $tool: see te
 . "$here/guide.inc"
 . "$here/gdb.inc"
 export GOFLAGS='' GOTOOLCHAIN=local DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
+unset RUST_BACKTRACE # Printing a backtrace takes longer than the rest of a rerun.
 examples
 
 # The searches count runs, because a time limit would depend on the machine's load. They have one job, because

@@ -11,11 +11,11 @@ says() {
     grep -q -- "$1" out || wrong "does not say '$1'"
 }
 
-# build PROGRAM SED-SCRIPT
+# build PROGRAM SED-SCRIPT [OPTION]
 build() {
     sed "$2" "$here/verify/replica.c" >replica.c
     rm -f "$1"
-    cc -g -O0 -pthread -o "$1" replica.c
+    cc -g -O0 -pthread ${3:+"$3"} -o "$1" replica.c
 }
 
 valid() {
@@ -67,7 +67,7 @@ says 'before: failed 4 of 4   now: failed 0 of 4'
 # An old build that always fails gets few runs, unless it may also have the new build's failure.
 expect 0 "$drd" verify failed.drd
 says 'before: failed 6 of 6   now: failed 0 of 26'
-build hangs 's|/\* WAIT \*/|await(2, 10000); pause();|'
+build hangs 's|/\* WAIT \*/|await(2, 10000); pause();|' -static # For each hang, DRD would read libc's debug information.
 expect 1 "$drd" verify failed.drd -- ./hangs
 says 'before: failed 26 of 26'
 

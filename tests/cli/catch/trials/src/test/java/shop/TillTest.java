@@ -8,10 +8,10 @@ import org.junit.Test;
 import org.mockito.Mockito;
 
 public final class TillTest {
-    // Mockito rewrites Till once more. The nap lets the test pass without DRD.
+    // The nap lets the test pass without DRD.
     @Test
     public void races() throws InterruptedException {
-        Till till = Mockito.spy(new Till());
+        Till till = new Till();
         assertEquals("till", till.label());
         till.pay();
         till.paid.await();
@@ -53,9 +53,11 @@ public final class TillTest {
         assertTrue("the lane is closed", Till.lane() > 0);
     }
 
+    // Mockito rewrites Till once more. It takes seconds in each new JVM, so it is in a test that gets no proof.
     @Test
     public void hasDeadline() throws InterruptedException {
-        Till till = new Till();
+        Till till = Mockito.spy(new Till());
+        assertEquals("till", till.label());
         till.pay();
         Thread.sleep(3000);
         assertEquals(1, till.receipts);
