@@ -76,7 +76,7 @@ export A_SETTING=environmentword # The recorder would mask a variable with a sec
 carried=0
 secret='PUT x A'
 carry figure8 1 sh "$cluster/figure8.sh" "$build"
-export COMMANDS=100 RATE=100 # Each run is read seven times. pysyncobj.sh and ovsdb.sh test these servers under load.
+export COMMANDS=100 RATE=100 # Each run is read many times. pysyncobj.sh and ovsdb.sh test these servers under load.
 secret='PUT k1 v1'
 carry pysyncobj 0 sh "$cluster/workload/pysyncobj.sh"
 secret='"row":{"k"'

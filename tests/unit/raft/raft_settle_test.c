@@ -9,7 +9,7 @@
 
 #include "lib/breaks.h"
 
-#define LONG 100000u /* Half of it is still twice LIVE_MOST. */
+#define LONG 200000u
 #define OLD 500u /* an index that is settled after SHORT more */
 #define SHORT 40000u
 #define PEERS 3u

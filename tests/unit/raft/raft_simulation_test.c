@@ -21,14 +21,6 @@
 #define FLIGHT_MAX 256
 #define BATCH 4
 
-/* The build without sanitizers checks the model's answers for all seeds. */
-#define ALL_SEEDS 60
-#ifdef __SANITIZE_ADDRESS__
-#define SEEDS 20
-#else
-#define SEEDS ALL_SEEDS
-#endif
-
 enum mistake { NONE, DOUBLE_VOTE, COUNT_OLD_TERM, LOSE_ACKNOWLEDGED };
 /* What the model is shown. */
 enum sight { MESSAGES, MESSAGES_AND_DISK, MARKS };
@@ -419,7 +411,7 @@ static void correct_raft_breaks_nothing(void **state)
     (void)state;
     uint64_t compared = 0;
     for (int sight = MESSAGES; sight <= MARKS; sight++) {
-        for (uint64_t seed = 1; seed <= SEEDS / 2; seed++) {
+        for (uint64_t seed = 1; seed <= 30; seed++) {
             struct world *w = run(NONE, sight, seed, 10000);
             const struct raft_finding *f = raft_finding_first(w->model);
             assert_false(w->broken);
@@ -449,11 +441,11 @@ static void judge_run(const struct world *w, enum sight sight, uint64_t seed)
         fail_msg("seed %lu: State Machine Safety is broken at an index the model does not see", (unsigned long)seed);
 }
 
-static void judge(enum mistake mistake, enum raft_property expected, uint64_t seeds)
+static void judge(enum mistake mistake, enum raft_property expected)
 {
     for (int sight = MESSAGES; sight <= MARKS; sight++) {
         int broken = 0, found = 0, named = 0;
-        for (uint64_t seed = 1; seed <= seeds; seed++) {
+        for (uint64_t seed = 1; seed <= 60; seed++) {
             struct world *w = run(mistake, sight, seed, 10000);
             judge_run(w, sight, seed);
             broken += w->broken;
@@ -473,7 +465,7 @@ static void judge(enum mistake mistake, enum raft_property expected, uint64_t se
 static void double_vote(void **state)
 {
     (void)state;
-    judge(DOUBLE_VOTE, RAFT_ELECTION_SAFETY, SEEDS);
+    judge(DOUBLE_VOTE, RAFT_ELECTION_SAFETY);
 }
 
 /* Where two led a term, somebody voted for both of them in it: by the messages that is seen. */
@@ -481,7 +473,7 @@ static void double_vote_is_the_cause(void **state)
 {
     (void)state;
     int led = 0;
-    for (uint64_t seed = 1; seed <= SEEDS; seed++) {
+    for (uint64_t seed = 1; seed <= 60; seed++) {
         struct world *w = run(DOUBLE_VOTE, seed % 2 ? MESSAGES : MESSAGES_AND_DISK, seed, 10000);
         const struct raft_finding *f = finding(w, RAFT_ELECTION_SAFETY);
         bool named = false;
@@ -494,19 +486,19 @@ static void double_vote_is_the_cause(void **state)
             fail_msg("seed %lu: two leaders of term %lu, and no vote for both", (unsigned long)seed, (unsigned long)f->term);
         world_free(w);
     }
-    assert_true(led > SEEDS / 6);
+    assert_true(led > 10);
 }
 
 static void prior_term_committed_by_counting(void **state)
 {
     (void)state;
-    judge(COUNT_OLD_TERM, RAFT_LEADER_COMPLETENESS, ALL_SEEDS); /* This bug rarely does harm. */
+    judge(COUNT_OLD_TERM, RAFT_LEADER_COMPLETENESS);
 }
 
 static void acknowledged_entries_lost(void **state)
 {
     (void)state;
-    judge(LOSE_ACKNOWLEDGED, RAFT_LEADER_COMPLETENESS, SEEDS);
+    judge(LOSE_ACKNOWLEDGED, RAFT_LEADER_COMPLETENESS);
 }
 
 int main(void)
