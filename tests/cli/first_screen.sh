@@ -166,7 +166,7 @@ grep -q -F "<h1>$title</h1>" top || wrong "the report has another title"
 grep -q 'pthread_mutex_lock(&amp;journal)' top || wrong "the top of the report has no source"
 
 # ---- the manual lists every section ----
-sed -n 's/^SECTION([A-Z_]*, "\([^"]*\)".*/\1/p' "$root/src/judge/explain/sections.def" >headings
+sed -n 's/^SECTION([A-Z_]*, "\([^"]*\)".*/\1/p' "$root/src/explain/doc/sections.def" >headings
 [ "$(wc -l <headings)" -ge 50 ] || wrong "the table of sections was not read"
 while read -r heading; do
     grep -q "^|.*\`$heading\`.*|.*|\$" "$root/docs/drd-explain.md" || wrong "docs/drd-explain.md lacks $heading"

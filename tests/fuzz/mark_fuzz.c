@@ -79,7 +79,7 @@ static void judge(struct raft_model *m)
     verdict_init(&v, m, NULL, 0, "complete");
     verdict_fingerprint(&v, &f);
     if (out) {
-        verdict_print(&v, "run", &plain, out);
+        explanation_print(&(struct explanation){&v, .run = "run"}, NULL, false, &plain, out);
         fclose(out);
     }
     free(text);

@@ -221,9 +221,9 @@ static void judge(struct raft_model *m, const char *run_state)
         abort();
     raft_model_finish(m);
     verdict_init(&v, m, NULL, 0, run_state);
-    verdict_print(&v, "run", &plain, out);
+    explanation_print(&(struct explanation){&v, .run = "run"}, NULL, false, &plain, out);
     jw_init(&j, out);
-    verdict_json(&v, NULL, "run", &j);
+    explanation_json(&(struct explanation){&v, .run = "run"}, NULL, &j);
     if (v.cause.steps > CHAIN_STEPS || v.gaps > VERDICT_GAPS || (v.cause.certainty != CERTAINTY_UNKNOWN && !v.cause.rule_break))
         abort();
     for (size_t i = 0; i < m->findings; i++) { /* the cause of each, not only of the one that is told */

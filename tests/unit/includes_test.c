@@ -18,7 +18,8 @@ static const struct area {
     {"run", "program record replay simulate results runner jvm"},
     {"read", "flow protocol checkout merge log failure incident copies"},
     {"inspect", "tracer waits probe guess hook resident source states debugger code machine graph"},
-    {"judge", "raft history diff autopsy why explain triage"},
+    {"judge", "raft history diff autopsy why explain"},
+    {"explain", "doc sections screen describe answer triage"},
     {"search", "explore prove diagnose verify native order patch trials catch workload"},
     {"show", "cli report export packaging"},
 };

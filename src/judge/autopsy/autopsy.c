@@ -56,7 +56,8 @@ static bool is_doubtful(const struct autopsy *a, const struct finding *f)
 {
     const bool depends_on_itself = running_nodes(a) & NODE(f->node);
     const bool compares_contents = f->kind == FINDING_DIVERGED || f->kind == FINDING_DATABASES;
-    return finding_kinds[f->kind].heading && (depends_on_itself || (compares_contents && running_nodes(a) & f->others));
+    return finding_kinds[f->kind].is_problem &&
+           (depends_on_itself || (compares_contents && running_nodes(a) & f->others));
 }
 
 static bool has_doubts(const struct autopsy *a)

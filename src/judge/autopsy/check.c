@@ -5,7 +5,7 @@
 
 #include "util/alloc.h"
 
-#define FINDING_ROW(name, id, heading) {id, heading},
+#define FINDING_ROW(name, id, is_problem) {id, is_problem},
 const struct finding_kind_row finding_kinds[FINDING_KIND_COUNT] = {FINDING_KINDS(FINDING_ROW)};
 
 static char *word_keep(struct autopsy *a, const char *format, va_list args)
@@ -39,7 +39,7 @@ void finding_add(struct autopsy *a, struct finding f, const char *format, ...)
 bool autopsy_has_problem(const struct autopsy *a)
 {
     for (size_t i = 0; i < a->findings; i++) {
-        if (finding_kinds[a->finding[i].kind].heading)
+        if (finding_kinds[a->finding[i].kind].is_problem)
             return true;
     }
     return false;

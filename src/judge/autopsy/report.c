@@ -10,7 +10,6 @@
 #include "util/text.h"
 
 #define ROWS_MAX 20000
-#define SAME_KIND_SHOWN 6
 #define UUID_LENGTH 36
 #define UUID_SHOWN 8
 
@@ -63,7 +62,7 @@ bool autopsy_is_set(const struct autopsy_table *t, size_t row, const char *colum
     return *autopsy_cell(t, row, column) == '1';
 }
 
-static enum finding_kind kind_of(const char *id)
+enum finding_kind autopsy_kind_of(const char *id)
 {
     size_t kind = 0;
     while (kind < FINDING_KIND_COUNT && strcmp(finding_kinds[kind].id, id) != 0)
@@ -74,7 +73,7 @@ static enum finding_kind kind_of(const char *id)
 static bool has_kind(const struct autopsy_report *r, enum finding_kind kind)
 {
     for (size_t i = 0; i < r->findings.rows; i++) {
-        if (kind_of(autopsy_cell(&r->findings, i, "kind")) == kind)
+        if (autopsy_kind_of(autopsy_cell(&r->findings, i, "kind")) == kind)
             return true;
     }
     return false;
@@ -103,7 +102,7 @@ static void headline_make(struct autopsy_report *r)
         [FINDING_FATAL] = {"", " ended with a fatal error"},
         [FINDING_UNREADABLE] = {"the data of ", " cannot be read"},
     };
-    const enum finding_kind kind = kind_of(r->kind);
+    const enum finding_kind kind = autopsy_kind_of(r->kind);
     const char *before = titles[kind].before;
     const char *after = titles[kind].after;
     char count[TEXT_MAX] = "no";
@@ -157,127 +156,11 @@ void autopsy_report_free(struct autopsy_report *r)
 
 /* --- text --- */
 
-struct printer {
-    const char *strong, *plain;
-    const char *heading; /* of the current section */
-    FILE *out;
-    bool is_short;
-};
-
-static void line_begin(struct printer *p, const char *heading)
-{
-    fprintf(p->out, "%s%-11s%s", p->strong, strcmp(heading, p->heading) ? heading : "", p->plain);
-    p->heading = heading;
-}
-
-static void line_print(struct printer *p, const char *heading, const char *text)
-{
-    line_begin(p, heading);
-    text_plain(text, p->out);
-    fputc('\n', p->out);
-}
-
-static const char *heading_of(const char *id)
-{
-    const enum finding_kind kind = kind_of(id);
-    if (kind < FINDING_KIND_COUNT && finding_kinds[kind].heading)
-        return finding_kinds[kind].heading;
-
-    switch (kind) {
-    case FINDING_FILES: return "FILES";
-    case FINDING_RESTARTED:
-    case FINDING_WARNING:
-    case FINDING_MORE_WARNING:
-    case FINDING_SAID: return "SAID";
-    case FINDING_ADDRESS: return "ADDRESSES";
-    case FINDING_OUTLIVED: return "MAJORITY";
-    case FINDING_SETTINGS_CHANGED:
-    case FINDING_VERSIONS:
-    case FINDING_VERSION_CHANGED: return "SETTINGS";
-    default: return "NOTE";
-    }
-}
-
-/* Prints the rows of one kind of warnings, which begin at `first`. Returns their number. */
-static size_t warnings_print(struct printer *p, const struct autopsy_table *t, size_t first)
-{
-    const char *kind = autopsy_cell(t, first, "kind");
-    const bool is_counted = p->is_short && kind_of(kind) == FINDING_MORE_WARNING;
-    size_t end = first;
-    for (; end < t->rows && !strcmp(kind, autopsy_cell(t, end, "kind")); end++) {
-        if (!is_counted)
-            line_print(p, heading_of(kind), autopsy_cell(t, end, "text"));
-    }
-    if (is_counted) {
-        line_begin(p, heading_of(kind));
-        fprintf(p->out, "and %zu more (drd explain -v)\n", end - first);
-    }
-    return end - first;
-}
-
-static void findings_print(struct printer *p, const struct autopsy_table *t, bool problems)
-{
-    size_t same = 0;
-    for (size_t i = 0; i < t->rows; i++) {
-        const char *kind = autopsy_cell(t, i, "kind");
-        if (!problems && kind_of(kind) >= FINDING_SAID && kind_of(kind) <= FINDING_MORE_WARNING) {
-            i += warnings_print(p, t, i) - 1;
-            continue;
-        }
-        const bool repeats = i && !strcmp(kind, autopsy_cell(t, i - 1, "kind")) &&
-                             !strcmp(autopsy_cell(t, i, "node"), autopsy_cell(t, i - 1, "node"));
-        same = repeats ? same + 1 : 0;
-        if (autopsy_is_set(t, i, "problem") == problems && same <= SAME_KIND_SHOWN)
-            line_print(p, heading_of(kind),
-                       same < SAME_KIND_SHOWN ? autopsy_cell(t, i, "text") : "and more (see --json)");
-    }
-}
-
-/* To be freed. */
-static char *shown(const char *text)
+char *autopsy_short_id(const char *text)
 {
     const size_t length = strlen(text);
     const bool is_uuid = length == UUID_LENGTH && text[UUID_SHOWN] == '-';
     return length ? text_visible(text, is_uuid ? UUID_SHOWN : length, 0) : xstrdup("-");
-}
-
-static void nodes_print(struct printer *p, const struct autopsy_table *t)
-{
-    static const char *const columns[][2] = {{"node", "node"},
-                                             {"id", "id"},
-                                             {"term", "term"},
-                                             {"vote", "vote"},
-                                             {"snapshot_index", "snapshot"},
-                                             {"first_index", "first"},
-                                             {"last_index", "last"},
-                                             {"commit_index", "commit"},
-                                             {"applied_index", "applied"}};
-    enum { COLUMNS = sizeof columns / sizeof *columns };
-    size_t width[COLUMNS] = {0}; /* 0: no node has a value */
-    for (size_t i = 0; i < t->rows * COLUMNS; i++) {
-        const size_t column = i % COLUMNS;
-        const char *value = autopsy_cell(t, i / COLUMNS, columns[column][0]);
-        char *text = shown(value);
-        const size_t least = strlen(columns[column][1]);
-        const size_t needed = text_columns(text) > least ? text_columns(text) : least;
-        if (*value && needed > width[column])
-            width[column] = needed;
-        free(text);
-    }
-
-    for (size_t row = 0; row <= t->rows; row++) {
-        int padding = 0;
-        line_begin(p, "NODES");
-        for (size_t column = 0; column < COLUMNS; column++) {
-            char *text = shown(row ? autopsy_cell(t, row - 1, columns[column][0]) : columns[column][1]);
-            if (width[column]) {
-                fprintf(p->out, "%*s%s", padding, "", text);
-                padding = (int)(width[column] + 2 - text_columns(text));
-            }
-            free(text);
-        }
-        fputc('\n', p->out);
-    }
 }
 
 char *autopsy_members(const struct autopsy_report *r, size_t disk)
@@ -290,7 +173,7 @@ char *autopsy_members(const struct autopsy_report *r, size_t disk)
             continue;
         const char *name = autopsy_cell(t, i, "name");
         const char *address = *name ? "" : autopsy_cell(t, i, "address");
-        char *id = shown(*name ? name : autopsy_cell(t, i, "id"));
+        char *id = autopsy_short_id(*name ? name : autopsy_cell(t, i, "id"));
         *ARRAY_ADD(member, count) = xasprintf("%s%s%s%s", id, *address ? " at " : "", address,
                                               autopsy_is_set(t, i, "voter") ? "" : " (no vote)");
         free(id);
@@ -308,86 +191,6 @@ char *autopsy_members(const struct autopsy_report *r, size_t disk)
     fclose(out);
     free(member);
     return text;
-}
-
-/* "n1, n2, n3; cluster id 4f2a". To be freed. */
-static char *members_words(const struct autopsy_report *r, size_t disk)
-{
-    const char *cluster = autopsy_cell(&r->disks, disk, "cluster_id");
-    char *members = autopsy_members(r, disk);
-    if (!*cluster)
-        return members;
-
-    char *text = xasprintf("%s%scluster id %s", members, *members ? "; " : "", cluster);
-    free(members);
-    return text;
-}
-
-/* Nodes with the same members share a line. */
-static void members_print(struct printer *p, const struct autopsy_report *r)
-{
-    const size_t count = r->disks.rows;
-    char **line = xcalloc(count, sizeof *line);
-    for (size_t i = 0; i < count; i++)
-        line[i] = members_words(r, i);
-
-    for (size_t i = 0; i < count; i++) {
-        if (!*line[i])
-            continue;
-        line_begin(p, "MEMBERS");
-        fputs("on ", p->out);
-        text_plain(autopsy_cell(&r->disks, i, "node"), p->out);
-        for (size_t k = i + 1; k < count; k++) {
-            if (strcmp(line[i], line[k]) != 0)
-                continue;
-            fputs(", ", p->out);
-            text_plain(autopsy_cell(&r->disks, k, "node"), p->out);
-            *line[k] = '\0';
-        }
-        fputs(": ", p->out);
-        text_plain(line[i], p->out);
-        fputc('\n', p->out);
-    }
-    if (!r->members.rows)
-        line_print(p, "MEMBERS", "The files hold no configuration that DRD can read.");
-    for (size_t i = 0; i < count; i++)
-        free(line[i]);
-    free(line);
-}
-
-static void best_print(struct printer *p, const struct autopsy_table *t)
-{
-    size_t count = 0;
-    size_t last = 0;
-    for (size_t i = 0; i < t->rows; i++) {
-        if (!autopsy_is_set(t, i, "most_complete"))
-            continue;
-        if (count++)
-            fputs(", ", p->out);
-        else
-            line_begin(p, "BEST LOG");
-        text_plain(autopsy_cell(t, i, "node"), p->out);
-        last = i;
-    }
-    if (count)
-        fprintf(p->out, ": the most complete log ends at index %llu of term %llu.\n",
-                strtoull(autopsy_cell(t, last, "last_index"), NULL, 10),
-                strtoull(autopsy_cell(t, last, "last_term"), NULL, 10));
-}
-
-void autopsy_report_print(const struct autopsy_report *r, bool is_short, const char *strong, const char *plain,
-                          FILE *out)
-{
-    struct printer p = {strong, plain, "", out, is_short};
-    line_print(&p, "VERDICT", r->headline);
-    findings_print(&p, &r->findings, true);
-    best_print(&p, &r->disks);
-    findings_print(&p, &r->findings, false);
-    if (!text_is(r->system, LISTING_UNKNOWN)) {
-        nodes_print(&p, &r->disks);
-        members_print(&p, r);
-    }
-    line_print(&p, "NOT SEEN", autopsy_limits);
 }
 
 /* --- JSON --- */

@@ -2,6 +2,7 @@
 #ifndef DRD_AUTOPSY_REPORT_H
 #define DRD_AUTOPSY_REPORT_H
 
+#include "autopsy/finding.h"
 #include "store/store.h"
 #include "util/json.h"
 
@@ -30,13 +31,12 @@ void autopsy_report_free(struct autopsy_report *r); /* accepts NULL */
 /* A value of a row, by the name of its column in JSON. "" if the value is unknown. */
 const char *autopsy_cell(const struct autopsy_table *t, size_t row, const char *column);
 bool autopsy_is_set(const struct autopsy_table *t, size_t row, const char *column);
+enum finding_kind autopsy_kind_of(const char *id); /* FINDING_KIND_COUNT: a later release has added it */
+/* A cell as it is shown: the start of a UUID, and "-" for "". To be freed. */
+char *autopsy_short_id(const char *text);
 /* The members in the configuration of one node: "n1, n2, 7d1c at 10.0.0.3:2380". To be freed. */
 char *autopsy_members(const struct autopsy_report *r, size_t disk);
 
-/* Sections with headings in column 0. `strong` and `plain` are escape sequences, or "". A short report only
- * counts the findings of the kind MORE_WARNING. */
-void autopsy_report_print(const struct autopsy_report *r, bool is_short, const char *strong, const char *plain,
-                          FILE *out);
 /* The members "nodes", "members" and "findings" of an open object. */
 void autopsy_report_json(const struct autopsy_report *r, struct json_writer *j);
 

@@ -171,8 +171,8 @@ static void findings_add(struct saving *s)
             const struct finding *f = &a->finding[i];
             if (f->kind == kind)
                 row_add(s, insert, f->file ? "tbttnkkt" : "tbttkkkt", finding_kinds[kind].id,
-                        finding_kinds[kind].heading != NULL, a->disk[f->node].name, f->file, f->offset, f->first,
-                        f->last, f->text);
+                        finding_kinds[kind].is_problem, a->disk[f->node].name, f->file, f->offset, f->first, f->last,
+                        f->text);
         }
     }
     sqlite3_finalize(insert);

@@ -1,6 +1,5 @@
 #include "explain/account.h"
 
-#include <inttypes.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,13 +12,9 @@
 #include "explain/observed.h"
 #include "explain/panics.h"
 #include "explain/promise.h"
-#include "log/last_lines.h"
 #include "log/problem.h"
 #include "util/alloc.h"
 #include "util/text.h"
-
-#define OTHERS_NAMED 10
-#define LAST_LINES 8 /* of a node that exited; half as many for its further kinds of exits */
 
 void account_name_event(const struct conclusion_run *run, uint32_t process, uint64_t sequence, char *out, size_t size)
 {
@@ -27,44 +22,6 @@ void account_name_event(const struct conclusion_run *run, uint32_t process, uint
     *out = '\0';
     if (p)
         event_name(p, sequence, out, size);
-}
-
-/* ---- lines ---- */
-
-struct account_line *account_add_line(struct account *a, enum section section, const char *event)
-{
-    if (a->lines == ACCOUNT_LINES)
-        return NULL;
-    struct account_line *l = &a->line[a->lines++];
-    l->section = section;
-    snprintf(l->event, sizeof l->event, "%s", event);
-    return l;
-}
-
-void account_add_excerpt(struct account *a, enum excerpt_role role, const struct replay_frame *place,
-                         const struct excerpt_visit *visit)
-{
-    const struct excerpt *x = a->lines < ACCOUNT_LINES ? excerpts_want(a->excerpts, role, place, visit) : NULL;
-    if (!x)
-        return;
-    if (!a->lines || a->line[a->lines - 1].excerpt)
-        account_add_line(a, SECTION_CONTINUED, "");
-    a->line[a->lines - 1].excerpt = x;
-}
-
-static void describe_end(const struct failure_ending *end, uint64_t duration, char *out, size_t size)
-{
-    char after[TEXT_MAX + 8] = "", time[TEXT_MAX], signal[TEXT_MAX];
-    if (duration)
-        snprintf(after, sizeof after, " after %s", text_duration(duration, time, sizeof time));
-    switch (end->end) {
-    case FAILURE_END_EXIT: snprintf(out, size, "exited with status %d%s", end->status, after); break;
-    case FAILURE_END_SIGNAL:
-        snprintf(out, size, "was killed by %s%s", text_signal(end->status, signal, sizeof signal), after);
-        break;
-    case FAILURE_END_TIMEOUT: snprintf(out, size, "timed out%s (exit status %d)", after, end->status); break;
-    case FAILURE_END_UNKNOWN: snprintf(out, size, "had not ended when the recording stopped"); break;
-    }
 }
 
 void account_item(const struct failure_item *item, char *out, size_t size)
@@ -76,40 +33,13 @@ void account_item(const struct failure_item *item, char *out, size_t size)
              item->message[0] ? item->message : "failed");
 }
 
-void account_title(const struct account *a, char *out, size_t size)
-{
-    char end[160];
-    *out = '\0';
-    if (!a || !a->failed)
-        return;
-    bool has_hung = a->failure->command.end == FAILURE_END_TIMEOUT && a->item && !a->item->message[0];
-    if (has_hung) {
-        snprintf(out, size, "%s: did not finish", a->item->test);
-        return;
-    }
-    if (a->is_stuck && !account_is_telling(a)) {
-        snprintf(out, size, "`%s` did not finish", a->command);
-        return;
-    }
-    if (a->item) {
-        account_item(a->item, out, size);
-        return;
-    }
-    describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
-    if (a->frames && a->frame[0].line)
-        snprintf(out, size, "`%s` %s, in %s, %s:%u", a->command, end, a->frame[0].function,
-                 text_base_name(a->frame[0].file), a->frame[0].line);
-    else
-        snprintf(out, size, "`%s` %s, and printed no error message", a->command, end);
-}
-
 bool account_is_telling(const struct account *a)
 {
     return a->item && a->item->kind != FAILURE_NONE && a->item->kind != FAILURE_LOG &&
            a->item->kind != FAILURE_LAST_LINE;
 }
 
-static bool is_failed_test(const struct account *a, const struct store_process *p)
+bool account_is_failed_test(const struct account *a, const struct store_process *p)
 {
     return a->item && a->item->test[0] && a->item->process == p->number;
 }
@@ -121,7 +51,7 @@ static const struct store_process *find_failed_node(const struct account *a, con
 {
     const struct store_process *command = store_process_find(run->process, run->processes, a->failure->command.process);
     const struct failure_endings *endings = &a->failure->endings;
-    if (c->crashed && WIFEXITED(c->crash_status) && is_failed_test(a, c->crashed))
+    if (c->crashed && WIFEXITED(c->crash_status) && account_is_failed_test(a, c->crashed))
         return NULL; /* It holds the cluster, and exits as any failed test does. */
     if (c->crashed) {
         *status = c->crash_status;
@@ -139,7 +69,7 @@ static const struct store_process *find_failed_node(const struct account *a, con
         if (p && (i->until != INCIDENT_NEVER || (*p->line->node && !incident_is_of(i, p->line->node))))
             continue;
         if (!i->signal && i->status > 0 && i->process != command &&
-            !is_failed_test(a, i->process)) { /* a server without a name */
+            !account_is_failed_test(a, i->process)) { /* a server without a name */
             *status = i->status;
             return i->process;
         }
@@ -154,217 +84,77 @@ static const struct store_process *find_failed_node(const struct account *a, con
     return &run->process[crashed];
 }
 
-static void tell_last_lines(struct account *a, const struct conclusion_run *run, const struct store_process *p,
-                            const struct last_line *first, size_t count)
+/* Without `group`, the incidents may have the reason. */
+static void ending_add(struct account *a, const struct conclusion_run *run, const struct store_process *p, int status,
+                       const struct exit_group *group)
 {
-    for (size_t i = 0; i < count; i++) {
-        char event[96];
-        account_name_event(run, first[i].at.process, first[i].at.sequence, event, sizeof event);
-        struct account_line *l = account_add_line(a, SECTION_CONTINUED, event);
-        if (!l)
-            return;
-        l->writer = p;
-        last_line_quote(&first[i], stpcpy(l->text, "| "), INCIDENT_TEXT);
-    }
-}
+    const struct node_exit *x = group ? group->first : NULL;
+    struct account_ending *end = ARRAY_ADD(a->ending, a->endings);
+    *end = (struct account_ending){p, status, group, .error = incidents_last_error(a->incidents, p)};
+    end->is_sudden = WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT;
 
-/* `how` is the sentence about the end, and `x` has the reason. Without `x`, the incidents may have one. */
-static void tell_end(struct account *a, const struct conclusion_run *run, const struct store_process *p, int status,
-                     const char *how, const struct node_exit *x)
-{
-    char event[96], said[sizeof a->line->text / 2] = "";
-    const struct incident *error = incidents_last_error(a->incidents, p);
-    const bool is_sudden = WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT;
-    const bool has_reason = x ? *x->message : error != NULL;
-    const bool is_quoted = has_reason && (!is_sudden || (x ? x->severity : error->severity) == INCIDENT_FATAL);
+    const bool has_reason = x ? *x->message : end->error != NULL;
+    const bool is_fatal = has_reason && (x ? x->severity : end->error->severity) == INCIDENT_FATAL;
+    end->is_quoted = end->is_sudden ? is_fatal : has_reason;
+    if (end->is_quoted && !a->quoted)
+        a->quoted = end->error;
+
     struct flow_at at = {.process = p->number, .sequence = p->events ? p->events - 1 : 0};
-    if (is_quoted && !a->quoted)
-        a->quoted = error;
-    if (is_quoted)
-        at = x ? x->said : error->last;
-
-    const struct last_line *last = NULL;
-    const bool is_read_to_end = x || p->end <= a->incidents->end;
-    const size_t most = x && x != a->exits->item->first ? LAST_LINES / 2 : LAST_LINES;
-    const size_t lines = is_read_to_end ? incidents_last_lines(a->incidents, p, p->end, most, &last) : 0;
-    if (is_quoted && x)
-        exit_message_text(x, said, sizeof said);
-    else if (is_quoted)
-        text_copy(error->text, said, sizeof said);
-    else if (lines == 1)
-        last_line_quote(last, said, INCIDENT_TEXT);
-
-    const char *message = a->item ? a->item->message : "";
-    const bool is_of_node = x && a->item && a->item->process != a->failure->command.process && a->exits->count == 1;
-    const bool is_own_message = *message && account_is_telling(a) && (a->item->process == p->number || is_of_node);
-    const bool adds_nothing = strstr(message, said) || (is_own_message && strstr(said, message) && !(x && *x->root));
-    if (adds_nothing && a->exits->count < 2)
-        *said = '\0';
-    account_name_event(run, at.process, at.sequence, event, sizeof event);
-    struct account_line *l = account_add_line(a, SECTION_CONTINUED, event);
-    const char *between = is_sudden && !is_quoted ? "; its last line was: " : ": ";
-    if (l)
-        snprintf(l->text, sizeof l->text, "%s%s%s", how, *said ? between : "", said);
-    if (lines > 1 && !is_failed_test(a, p))
-        tell_last_lines(a, run, p, last, lines);
+    if (end->is_quoted)
+        at = x ? x->said : end->error->last;
+    account_name_event(run, at.process, at.sequence, end->event, sizeof end->event);
 }
 
-/* The first exit often explains the later ones, so each kind of exit gets a line. `node` may be NULL. */
-static void tell_exits(struct account *a, const struct conclusion_run *run, const struct store_process *node,
-                       int status)
+/* The first exit often explains the later ones, so each kind of exit counts. */
+static void endings_find(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
 {
-    char how[400], end[96];
-    if (node && !exit_groups_have(a->exits, node)) {
-        const struct failure_ending ending = {.end = WIFSIGNALED(status) ? FAILURE_END_SIGNAL : FAILURE_END_EXIT,
-                                              .status = WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status)};
-        describe_end(&ending, 0, end, sizeof end);
-        snprintf(how, sizeof how, "%.100s %s", node->node, end);
-        tell_end(a, run, node, status, how, NULL);
-    }
+    int status = 0;
+    const struct store_process *node = a->node = find_failed_node(a, c, run, &status);
+    const bool restarts_nodes = c->verdict.promise || c->verdict.exhaustion; /* as an operator's workload does */
+    if (restarts_nodes && !node)
+        a->exits = xcalloc(1, sizeof *a->exits);
+    else
+        a->exits = exit_groups_find(a, run, restarts_nodes ? node : NULL);
+    if (c->verdict.exhaustion) /* The simulator ended all processes. */
+        return;
 
-    size_t hidden = a->exits->exits;
+    if (node && !exit_groups_have(a->exits, node))
+        ending_add(a, run, node, status, NULL);
+    a->other_exits = a->exits->exits;
     for (const struct exit_group *g = a->exits->item; g < a->exits->item + a->exits->count; g++) {
         if (!exit_group_is_shown(a->exits, g))
             continue;
-        hidden -= g->count;
+        a->other_exits -= g->count;
         const bool is_command = a->exits->exits == 1 && g->first->process->number == a->failure->command.process;
-        if (is_command && g->first->process != node && !*g->first->root) /* The lines above say the same. */
-            continue;
-        exit_group_text(a->exits, g, how, sizeof how);
-        tell_end(a, run, g->first->process, g->first->status, how, g->first);
+        const bool is_known = is_command && g->first->process != node && !*g->first->root;
+        if (!is_known)
+            ending_add(a, run, g->first->process, g->first->status, g);
     }
-    struct account_line *l = hidden ? account_add_line(a, SECTION_CONTINUED, "") : NULL;
-    if (l)
-        snprintf(l->text, sizeof l->text, "%zu more exit%s had another message: see drd explain --json", hidden,
-                 hidden == 1 ? "" : "s");
-}
-
-/* Every test that failed, not only the first. */
-static void tell_others(struct account *a, const struct conclusion_run *run)
-{
-    const struct failure *f = a->failure;
-    size_t others = 0;
-    for (size_t i = 0; i < f->items; i++) {
-        const struct failure_item *item = &f->item[i];
-        char event[96];
-        if (item == a->item || (!i && a->item == &a->reason) || !item->test[0] || others++ >= OTHERS_NAMED)
-            continue;
-        account_name_event(run, item->process, item->event, event, sizeof event);
-        struct account_line *l = account_add_line(a, SECTION_CONTINUED, event);
-        if (l)
-            account_item(item, l->text, sizeof l->text);
-    }
-    const uint64_t more = (others > OTHERS_NAMED ? others - OTHERS_NAMED : 0) + f->more;
-    struct account_line *l = more ? account_add_line(a, SECTION_CONTINUED, "") : NULL;
-    if (l)
-        snprintf(l->text, sizeof l->text, "%" PRIu64 " more failed: drd explain --json has %s", more,
-                 f->more ? "the first of them" : "all of them");
 }
 
 /* A node that could not write explains more than the client that it left without an answer. */
-static void tell_disk(struct account *a, const struct conclusion_run *run)
+static void disk_error_find(struct account *a, const struct conclusion_run *run)
 {
     for (const struct incident *i = NULL; (i = incidents_next(a->incidents, i, INCIDENT_CALL_FAILED, NULL));) {
-        char event[96];
-        if (!i->is_server || !incident_is_disk_error(i->error))
-            continue;
-        account_name_event(run, i->at.process, i->at.sequence, event, sizeof event);
-        struct account_line *l = account_add_line(a, SECTION_CONTINUED, event);
-        if (l)
-            incident_words(i, l->text, sizeof l->text);
-        return;
-    }
-}
-
-/* The command of a named test is mostly a path and that name again, and the first screen has little room. */
-static void tell_command(struct account *a, const char *end)
-{
-    struct account_line *l = account_add_line(a, SECTION_CONTINUED, "");
-    char *program = xstrndup(a->command, strcspn(a->command, " "));
-    const bool is_long = strlen(a->command) + strlen(end) + strlen("`` ") > ACCOUNT_ROW;
-    const bool is_test_program = strstr(a->command, "-test.run") || strstr(program, "/deps/");
-    if (is_long && is_test_program && a->item->test[0])
-        snprintf(l->text, sizeof l->text, "`%s ...` %s", text_base_name(program), end);
-    else
-        snprintf(l->text, sizeof l->text, "`%s` %s", a->command, end);
-    free(program);
-}
-
-static void tell_failure(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
-{
-    char end[160];
-    struct account_line *l = account_add_line(a, SECTION_FAILED, a->event);
-    account_title(a, l->text, sizeof l->text);
-    describe_end(&a->failure->command, a->failure->duration, end, sizeof end);
-    const bool ends_itself = !a->is_stuck && !c->verdict.promise && !c->verdict.exhaustion;
-    if (a->item && ends_itself)
-        tell_command(a, end);
-    char why[400];
-    if (ends_itself && store_fact(run->store, "world_end_text", why, sizeof why))
-        snprintf(account_add_line(a, SECTION_CONTINUED, "")->text, sizeof l->text, "The simulator ended it: %s", why);
-    int status = 0;
-    const struct store_process *node = find_failed_node(a, c, run, &status);
-    const bool restarts_nodes = c->verdict.promise || c->verdict.exhaustion; /* as an operator's workload does */
-    a->exits =
-        restarts_nodes && !node ? xcalloc(1, sizeof *a->exits) : exit_groups_find(a, run, restarts_nodes ? node : NULL);
-    if (!c->verdict.exhaustion)
-        tell_exits(a, run, node, status);
-    tell_others(a, run);
-    tell_disk(a, run);
-    account_add_source(a);
-    account_add_race(a);
-
-    if (!node)
-        node = store_process_find(run->process, run->processes, a->failure->command.process);
-    const struct incident *node_end = node ? incidents_end_of(a->incidents, node) : NULL;
-    if (!c->verdict.finding || !c->verdict.cause.rule_break)
-        account_add_files(a, run, node_end);
-}
-
-static void tell_answers(struct account *a)
-{
-    for (size_t i = 0; i < a->answers; i++) {
-        const struct account_answer *answer = &a->answer[i];
-        char before[TEXT_MAX];
-        struct account_line *l = account_add_line(a, i ? SECTION_CONTINUED : SECTION_ASKED, answer->event);
-        if (!l)
+        if (i->is_server && incident_is_disk_error(i->error)) {
+            a->disk_error = i;
+            account_name_event(run, i->at.process, i->at.sequence, a->disk_event, sizeof a->disk_event);
             return;
-        text_duration(answer->before, before, sizeof before);
-        size_t used = (size_t)snprintf(l->text, sizeof l->text, "%s%s%s%s", answer->node, answer->state[0] ? ", " : "",
-                                       answer->state, answer->state[0] ? "," : "");
-        char *rest = l->text + used;
-        const size_t room = sizeof l->text - used;
-        const char *request = answer->request[0] ? answer->request : "a request";
-        const char *when = i ? "before" : "before the failure";
-        if (answer->is_answered)
-            snprintf(rest, room, " had answered %s%swith %s, %s %s", answer->request, answer->request[0] ? " " : "",
-                     answer->answer, before, when);
-        else if (answer->is_refused)
-            snprintf(rest, room, " had refused the connection %s %s", before, when);
-        else
-            snprintf(rest, room, " had not answered %s, sent %s %s", request, before, when);
+        }
     }
 }
 
-static void tell_passing(struct account *a)
+static void other_tests_find(struct account *a, const struct conclusion_run *run)
 {
-    if (!a->passing.run[0] || !a->passing.text[0])
-        return;
-    struct account_line *l = account_add_line(a, SECTION_PASSING, a->passing.event);
-    if (l)
-        snprintf(l->text, sizeof l->text, "%s", a->passing.text);
-}
-
-static void tell_experiments(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
-{
-    struct diagnosis stored;
-    if (diagnosis_load(run->store, &stored)) {
-        a->diagnosis = xmemdup(&stored, sizeof stored);
-        diagnosis_tell_cause(a, a->diagnosis);
+    for (size_t i = 0; i < a->failure->items; i++) {
+        const struct failure_item *item = &a->failure->item[i];
+        const bool is_first = item == a->item || (!i && a->item == &a->reason);
+        if (is_first || !*item->test)
+            continue;
+        struct account_test *test = ARRAY_ADD(a->other_test, a->other_tests);
+        test->item = item;
+        account_name_event(run, item->process, item->event, test->event, sizeof test->event);
     }
-    holds_tell(a, c, run);
-    if (a->diagnosis)
-        diagnosis_tell_delays(a, a->diagnosis);
 }
 
 /* ---- all ---- */
@@ -480,7 +270,6 @@ static void compare(struct account *a, struct conclusion *c, const struct conclu
         account_compare(a, run, o);
     if (!a->passing.run[0])
         account_add_timeline(a, run, NULL);
-    tell_failure(a, c, run);
 }
 
 struct account *account_make(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
@@ -511,10 +300,15 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
     if (!c->verdict.promise) /* The workload's own stack says nothing about the server. */
         account_find_source(a, c, run, wanted & CONCLUSION_SOURCE);
     compare(a, c, run, wanted);
-    panics_tell(a, c, run, wanted & CONCLUSION_SOURCE);
-    tell_experiments(a, c, run);
-    tell_answers(a);
-    tell_passing(a);
+    endings_find(a, c, run);
+    other_tests_find(a, run);
+    disk_error_find(a, run);
+    panics_find(a, c, run, wanted & CONCLUSION_SOURCE);
+
+    struct diagnosis stored;
+    if (diagnosis_load(run->store, &stored))
+        a->diagnosis = xmemdup(&stored, sizeof stored);
+    holds_summarize(a, c, run);
     return a;
 }
 
@@ -524,10 +318,18 @@ void account_free(struct account *a)
         return;
     free(a->diagnosis);
     free(a->exits);
+    free(a->ending);
+    free(a->other_test);
+    free(a->panic);
     free(a);
 }
 
 bool account_has_passed(const struct account *a)
 {
     return a && !a->failed && a->failure->command.end != FAILURE_END_UNKNOWN;
+}
+
+bool account_has_failed(const struct account *a)
+{
+    return a && a->failed;
 }

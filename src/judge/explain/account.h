@@ -1,6 +1,5 @@
-/* What is told of a command that failed: the failure that the user saw, where in the program it was, what the failed
- * check had looked at, what was different when it passed. Made of the conclusion; the lines are the same for the
- * terminal, the page, Markdown and annotations. */
+/* The facts about a command that failed: the failure that the user saw, where in the program it was, which nodes had
+ * ended, what the failed check had looked at, and what was different when it passed. */
 #ifndef DRD_EXPLAIN_ACCOUNT_H
 #define DRD_EXPLAIN_ACCOUNT_H
 
@@ -8,16 +7,14 @@
 
 #include "explain/holds.h"
 #include "explain/key_events.h"
-#include "explain/sections.h"
 #include "failure/failure.h"
 #include "replay/frames.h"
 #include "source/excerpt.h"
 #include "util/json.h"
+#include "waits/panics.h"
 
-#define ACCOUNT_LINES 64
 #define ACCOUNT_FRAMES 6
 #define ACCOUNT_ANSWERS 3
-#define ACCOUNT_ROW 69 /* of 80 columns, after the heading */
 
 struct conclusion;
 struct conclusion_run;
@@ -45,13 +42,28 @@ struct account_passing {
     bool is_before;     /* it lies before the failure */
 };
 
-/* One line of the account. */
-struct account_line {
-    enum section section;
-    char text[1100];
-    char event[96];                     /* "" none */
-    const struct excerpt *excerpt;      /* shown below the text, which may be empty; NULL: none */
-    const struct store_process *writer; /* if the text is one of its last lines; otherwise NULL */
+/* A node that failed, or the first of several exits of one kind. */
+struct account_ending {
+    const struct store_process *process;
+    int status;                     /* as waitpid(2) gives it */
+    const struct exit_group *group; /* may be NULL */
+    const struct incident *error;   /* the last error that it logged; may be NULL */
+    bool is_sudden;                 /* A signal other than SIGABRT ended it. */
+    bool is_quoted;                 /* The message of the group, or else that error, is its reason. */
+    char event[96];
+};
+
+struct account_test {
+    const struct failure_item *item;
+    char event[96];
+};
+
+/* A panic of a Rust test. */
+struct account_panic {
+    const struct failure_panic *printed; /* NULL: the test harness never printed it */
+    bool is_replayed;
+    struct rust_panic replayed;
+    uint32_t process;
 };
 
 struct account {
@@ -82,8 +94,16 @@ struct account {
     struct account_answer answer[ACCOUNT_ANSWERS];
     size_t answers;
     struct account_passing passing;
-    struct account_line line[ACCOUNT_LINES];
-    size_t lines;
+    const struct store_process *node; /* It crashed, or exited with an error; may be NULL. */
+    struct account_ending *ending;    /* owned */
+    size_t endings;
+    size_t other_exits;              /* that `ending` leaves out */
+    struct account_test *other_test; /* owned: the other tests that failed */
+    size_t other_tests;
+    const struct incident *disk_error; /* a server's first; may be NULL */
+    char disk_event[96];
+    struct account_panic *panic; /* owned */
+    size_t panics;
 };
 
 /* `wanted`: enum conclusion_part. With CONCLUSION_SOURCE the process is re-driven to the event where its stack tells
@@ -94,31 +114,22 @@ void account_free(struct account *a); /* accepts NULL */
 
 /* Was the command seen to end, and well? Not in a run whose recorder was killed. Accepts NULL. */
 bool account_has_passed(const struct account *a);
+bool account_has_failed(const struct account *a); /* accepts NULL */
 /* "TestRemovePeer: cluster_test.go:722: too many peers: 3" */
 void account_item(const struct failure_item *item, char *out, size_t size);
-/* The same of what failed first, for a title; "" if nothing failed. */
-void account_title(const struct account *a, char *out, size_t size);
 /* Do words name the failure, and not only the last that was said? Beside a violation nothing else is worth a line. */
 bool account_is_telling(const struct account *a);
-/* As the value of a key: an object, or null where nothing failed. */
-void account_json(const struct account *a, struct json_writer *j);
+/* Whether the process is the test program that reported the failure. */
+bool account_is_failed_test(const struct account *a, const struct store_process *p);
 
-/* For account_files.c, asked.c and passing.c. */
-struct account_line *account_add_line(struct account *a, enum section section, const char *event); /* NULL: no room */
-/* Shows the source of a place below the last line. `visit` may be NULL. */
-void account_add_excerpt(struct account *a, enum excerpt_role role, const struct replay_frame *place,
-                         const struct excerpt_visit *visit);
-/* account_source.c. The first function sets `frame`, `visit` and `crash`, and the second adds their lines. */
+/* account_source.c. Sets `frame`, `visit` and `crash`. */
 void account_find_source(struct account *a, const struct conclusion *c, const struct conclusion_run *run,
                          bool may_replay);
-void account_add_source(struct account *a);
+/* The first frame, or else the place that the error message names. Its line is 0 if neither is known. */
+struct replay_frame account_place(const struct account *a);
 bool account_is_by_shell(const struct conclusion_run *run, uint32_t process);
-/* `end`: of the node that failed, for the case that `exits` has no group; NULL: no node failed. */
-void account_add_files(struct account *a, const struct conclusion_run *run, const struct incident *end);
 /* `passed`: the incidents of a passing run; NULL: there is none. */
 void account_add_timeline(struct account *a, const struct conclusion_run *run, const struct incidents *passed);
-void account_add_race(struct account *a);
-void account_race_json(const struct account *a, struct json_writer *j); /* the key "race" of an open object */
 void account_ask(struct account *a, const struct conclusion *c, const struct observed *o);
 void account_compare(struct account *a, const struct conclusion_run *run,
                      const struct observed *o); /* o: NULL, the run has no bytes */

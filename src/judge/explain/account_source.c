@@ -1,4 +1,4 @@
-/* Where in the program a command failed: the section SOURCE of an account. */
+/* Where in the program a command failed. */
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -7,7 +7,6 @@
 #include "explain/conclusion.h"
 #include "explain/helpers.h"
 #include "explain/panics.h"
-#include "program/helper.h"
 #include "program/owner.h"
 #include "source/test_code.h"
 #include "store/redact.h"
@@ -204,46 +203,9 @@ void account_find_source(struct account *a, const struct conclusion *c, const st
     crash_find(a, run);
 }
 
-static void skipped_add(struct account *a)
+struct replay_frame account_place(const struct account *a)
 {
-    struct account_line *l = a->skips ? account_add_line(a, SECTION_CONTINUED, "") : NULL;
-    if (!l)
-        return;
-    helpers_text(a, l->text, sizeof l->text);
-
-    /* The project's own check has the condition that failed, and its values. */
-    const struct replay_frame *helper = a->skipped;
-    if (a->skips == 1 && !replay_frame_is_library(helper) &&
-        helper_kind(helper->file, helper->function) == HELPER_ASSERTION)
-        account_add_excerpt(a, EXCERPT_FAILURE, helper, &a->visit);
-}
-
-void account_add_source(struct account *a)
-{
-    struct account_line *l = a->frames || (a->item && a->item->line) ? account_add_line(a, SECTION_SOURCE, "") : NULL;
-    size_t used = 0;
-    if (!l)
-        return;
-    if (!a->frames) {
-        const bool is_long = strlen(a->item->function) + strlen(a->item->file) + strlen("  :12345") > ACCOUNT_ROW;
-        snprintf(l->text, sizeof l->text, "%s%s%s:%u", a->item->function, a->item->function[0] ? "  " : "",
-                 is_long ? text_base_name(a->item->file) : a->item->file, a->item->line);
-        const struct replay_frame place = replay_frame_at(a->item->function, a->item->file, a->item->line);
-        if (!hangs_event(a->verdict->hangs)) /* DEADLOCK shows the lines that matter. */
-            account_add_excerpt(a, EXCERPT_FAILURE, &place, &a->visit);
-        return;
-    }
-    for (size_t i = 0; i < a->frames && used < sizeof l->text; i++) {
-        const struct replay_frame *f = &a->frame[i];
-        if (i && !strncmp(f->function, "testing.", 8)) /* Go's runner calls every test. */
-            break;
-        used += (size_t)snprintf(l->text + used, sizeof l->text - used, "%s%s", i ? " <- " : "",
-                                 f->function[0] ? verdict_function_name(f).text : text_base_name(f->object));
-        if (f->line && !i && used < sizeof l->text)
-            used +=
-                (size_t)snprintf(l->text + used, sizeof l->text - used, "  %s:%u ", text_base_name(f->file), f->line);
-    }
-    if (!hangs_event(a->verdict->hangs))
-        account_add_excerpt(a, EXCERPT_FAILURE, a->frame, &a->visit);
-    skipped_add(a);
+    if (a->frames)
+        return a->frame[0];
+    return a->item ? replay_frame_at(a->item->function, a->item->file, a->item->line) : (struct replay_frame){0};
 }

@@ -1,19 +1,17 @@
 /* What a verdict rests on: the clusters, what was compared, and what the recording does not show. */
+#include "explain/checked.h"
+
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "explain/explain.h"
-#include "explain/fold.h"
 #include "protocol/probed.h"
 #include "raft/marked.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define CLUSTERS_SHOWN 6
-
-/* Returns the sorted names of a cluster's nodes. The caller frees the array. */
-static const char **cluster_names(const struct verdict *v, size_t cluster, size_t *count)
+const char **checked_cluster_names(const struct verdict *v, size_t cluster, size_t *count)
 {
     const char **name = xcalloc(v->model->nodes + 1, sizeof *name);
     *count = 0;
@@ -25,8 +23,7 @@ static const char **cluster_names(const struct verdict *v, size_t cluster, size_
     return name;
 }
 
-/* Tools that only wrote a node's files are in clusters without members. */
-static size_t cluster_members(const struct verdict *v, size_t cluster)
+size_t checked_cluster_members(const struct verdict *v, size_t cluster)
 {
     size_t count = 0;
     for (size_t i = v->model->cluster[cluster].first_node; i < v->model->cluster[cluster].end_node; i++)
@@ -34,7 +31,7 @@ static size_t cluster_members(const struct verdict *v, size_t cluster)
     return count;
 }
 
-static enum verdict_status cluster_status(const struct verdict *v, size_t cluster)
+enum verdict_status checked_cluster_status(const struct verdict *v, size_t cluster)
 {
     if (v->autopsy)
         return v->status;
@@ -48,18 +45,17 @@ static enum verdict_status cluster_status(const struct verdict *v, size_t cluste
         if (v->gap[i].decisive && (!v->gap[i].has_cluster || v->gap[i].cluster == cluster))
             return VERDICT_UNKNOWN;
     }
-    return cluster_members(v, cluster) > 1 ? VERDICT_NONE : VERDICT_UNKNOWN;
+    return checked_cluster_members(v, cluster) > 1 ? VERDICT_NONE : VERDICT_UNKNOWN;
 }
 
-/* Returns the clusters that have members, the worst verdict first. The caller frees the array. */
-static size_t *clusters_sorted(const struct verdict *v, size_t *count)
+size_t *checked_clusters_sorted(const struct verdict *v, size_t *count)
 {
     static const enum verdict_status worst_first[] = {VERDICT_VIOLATED, VERDICT_UNKNOWN, VERDICT_NONE};
     size_t *order = xcalloc(v->model->clusters + 1, sizeof *order);
     *count = 0;
     for (size_t s = 0; s < sizeof worst_first / sizeof *worst_first; s++) {
         for (size_t i = 0; i < v->model->clusters; i++) {
-            if (cluster_members(v, i) && cluster_status(v, i) == worst_first[s])
+            if (checked_cluster_members(v, i) && checked_cluster_status(v, i) == worst_first[s])
                 order[(*count)++] = i;
         }
     }
@@ -84,17 +80,14 @@ static unsigned parts_seen(const struct verdict *v)
     unsigned parts = (has_logs ? PART_LOGS : 0) | (m->committed ? PART_COMMITS : 0);
     for (size_t i = 0; i < m->clusters; i++) {
         const struct raft_cluster *c = &m->cluster[i];
-        parts |= cluster_members(v, i) ? PART_NODES : 0;
+        parts |= checked_cluster_members(v, i) ? PART_NODES : 0;
         for (const struct raft_term *t = c->term; t < c->term + c->terms; t++)
             parts |= (t->leaders ? PART_LEADERS : 0) | (t->votes ? PART_VOTES : 0);
     }
     return parts;
 }
 
-#define PARTS_COMPARED (PART_LEADERS | PART_VOTES | PART_LOGS)
-
-/* A probe file may lack a line, or the line may name the wrong field. */
-static unsigned parts_unread(const struct verdict *v)
+unsigned checked_parts_unread(const struct verdict *v)
 {
     return has_probed_cluster(v->model) ? PARTS_COMPARED & ~v->raft_seen.parts : 0;
 }
@@ -120,9 +113,9 @@ void verdict_evidence(struct verdict *v, const struct evidence *evidence)
     if (v->finding || !v->model->nodes)
         return;
 
-    if (parts_unread(v))
+    if (checked_parts_unread(v))
         verdict_gap_add(v, false, "no %s were seen, so the rules about them were not checked",
-                        raft_parts_words(parts_unread(v), "or", words, sizeof words));
+                        raft_parts_words(checked_parts_unread(v), "or", words, sizeof words));
 
     const size_t first = v->gaps;
     if (!evidence->applies)
@@ -153,181 +146,4 @@ void verdict_evidence(struct verdict *v, const struct evidence *evidence)
 
 /* ---- Text ---- */
 
-static void print_count(uint64_t count, const char *noun, FILE *out)
-{
-    char number[TEXT_MAX];
-    fprintf(out, "%s %s%s", text_count(count, number, sizeof number), noun, count == 1 ? "" : "s");
-}
-
-static void print_cluster(const struct verdict *v, size_t cluster, FILE *out)
-{
-    size_t count;
-    const char **name = cluster_names(v, cluster, &count);
-    print_count(count, "node", out);
-    for (size_t i = 0; i < count; i++) {
-        fputs(i ? ", " : " (", out);
-        text_plain(name[i], out);
-    }
-    fputs("), ", out);
-    print_count(v->model->cluster[cluster].terms, "term", out);
-    free(name);
-}
-
-static void print_clusters(const struct verdict *v, const size_t *order, size_t count,
-                           const struct verdict_style *style, FILE *out)
-{
-    for (size_t i = 0; i < count && i < CLUSTERS_SHOWN; i++) {
-        const char *id = v->model->cluster[order[i]].id;
-        verdict_label(SECTION_CONTINUED, style, out);
-        fprintf(out, "%-9s ", verdict_status_names[cluster_status(v, order[i])]);
-        print_cluster(v, order[i], out);
-        const uint32_t group = v->model->cluster[order[i]].named_group;
-        if (group && !*id)
-            fprintf(out, ", group %" PRIu32, group);
-        if (*id)
-            fputs(group ? ", group " : ", cluster id ", out);
-        text_plain(id, out);
-        fputc('\n', out);
-    }
-    if (count > CLUSTERS_SHOWN) {
-        verdict_label(SECTION_CONTINUED, style, out);
-        fprintf(out, "and %zu more (drd explain --json)\n", count - CLUSTERS_SHOWN);
-    }
-}
-
-static void print_part(uint64_t count, const char *noun, const char *rest, FILE *out)
-{
-    if (!count)
-        return;
-    fputs("; ", out);
-    print_count(count, noun, out);
-    fputs(rest, out);
-}
-
-static void print_compared(const struct verdict *v, FILE *out)
-{
-    char compared[TEXT_MAX];
-    char parts[TEXT_MAX * 2];
-    raft_parts_words(PARTS_COMPARED & ~parts_unread(v), "and", parts, sizeof parts);
-    fprintf(out, "Compared: %s%s", parts, *parts ? "; " : "");
-    print_count(v->model->committed, "commit", out);
-    if (v->model->compared)
-        fprintf(out, " (%s against another node's)", text_count(v->model->compared, compared, sizeof compared));
-    print_part(v->evidence.applies, "applied position", v->evidence.states ? " with state digests" : "", out);
-    if (v->history.operations)
-        print_part(v->history.operations, "client operation", " for linearizability", out);
-    else
-        print_part(v->evidence.responses, "client response", "", out);
-    print_part(v->evidence.writes, "disk record", "", out);
-    fputc('\n', out);
-}
-
-/* A program may create its Raft object more than once, as Vault does when it is initialized and then unsealed. */
-static bool is_one_node(const struct verdict *v)
-{
-    const char *name = NULL;
-    for (size_t i = 0; i < v->model->nodes; i++) {
-        const struct raft_node *node = &v->model->node[i];
-        if (!verdict_member(v, i))
-            continue;
-        if (!v->model->cluster[node->cluster].named_group || (name && strcmp(name, node->name) != 0))
-            return false;
-        name = node->name;
-    }
-    return true;
-}
-
-void verdict_checked_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
-{
-    size_t count;
-    size_t *order = clusters_sorted(v, &count);
-    if (count > 1 || (count && !v->finding)) {
-        verdict_label(SECTION_CHECKED, style, out);
-        if (count == 1)
-            print_cluster(v, order[0], out);
-        else if (is_one_node(v))
-            fprintf(out, "1 node with %zu Raft instances", count);
-        else
-            print_count(count, "separate cluster", out);
-        if (v->model->messages) {
-            fputs(", ", out);
-            print_count(v->model->messages, "Raft message", out);
-        }
-        fputc('\n', out);
-    }
-    if (count > 1)
-        print_clusters(v, order, count, style, out);
-    const bool has_compared = v->model->messages || v->model->committed || v->evidence.writes;
-    if (count && !v->finding && has_compared) {
-        verdict_label(SECTION_CONTINUED, style, out);
-        print_compared(v, out);
-    }
-    free(order);
-}
-
-void verdict_guess_print(const struct raft_seen *seen, size_t width, FILE *out)
-{
-    if (!*seen->guessed)
-        return;
-    char *text = xasprintf("DRD guessed the fields of %s. `drd probe --guess > drd.probes` keeps the guess for you to "
-                           "correct, and an empty file switches it off.",
-                           seen->guessed);
-    fold_sentence(text, width, out);
-    free(text);
-}
-
 /* ---- JSON ---- */
-
-static void json_cluster(const struct verdict *v, size_t cluster, struct json_writer *j)
-{
-    const struct raft_cluster *c = &v->model->cluster[cluster];
-    size_t count;
-    const char **name = cluster_names(v, cluster, &count);
-    jw_object(j);
-    jw_put_string(j, "status", verdict_status_names[cluster_status(v, cluster)]);
-    jw_put_text(j, "id", c->id);
-    jw_put_known(j, "group", c->named_group);
-    jw_put_string(j, "protocol", c->protocol);
-    jw_put_array(j, "nodes");
-    for (size_t i = 0; i < count; i++)
-        jw_string(j, name[i]);
-    jw_end(j);
-    jw_end(j);
-    free(name);
-}
-
-void verdict_checked_json(const struct verdict *v, struct json_writer *j)
-{
-    const struct raft_model *m = v->model;
-    uint64_t terms = 0;
-    uint64_t members = 0;
-    for (size_t i = 0; i < m->clusters; i++) {
-        terms += m->cluster[i].terms;
-        members += cluster_members(v, i);
-    }
-    jw_put_object(j, "checked");
-    jw_put_uint(j, "nodes", members);
-    jw_put_uint(j, "terms", terms);
-    jw_put_uint(j, "messages", m->messages);
-    jw_put_uint(j, "committed", m->committed);
-    jw_put_uint(j, "compared", m->compared);
-    jw_put_uint(j, "applies", v->evidence.applies);
-    jw_put_uint(j, "state_digests", v->evidence.states);
-    jw_put_uint(j, "client_responses", v->evidence.responses);
-    jw_put_uint(j, "client_operations", v->history.operations);
-    jw_put_uint(j, "unanswered_writes", v->history.unanswered);
-    jw_put_uint(j, "keys", v->history.keys);
-    jw_put_uint(j, "unknown_keys", v->history.unknown_keys);
-    jw_put_uint(j, "disk_records", v->evidence.writes);
-    jw_end(j);
-    if (*v->raft_seen.guessed)
-        jw_put_string(j, "guessed", v->raft_seen.guessed);
-
-    size_t count;
-    size_t *order = clusters_sorted(v, &count);
-    jw_put_array(j, "clusters");
-    for (size_t i = 0; i < count; i++)
-        json_cluster(v, order[i], j);
-    jw_end(j);
-    free(order);
-}

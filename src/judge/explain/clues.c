@@ -11,17 +11,6 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-const struct clue_names clue_names[CLUE_SECTIONS] = {
-    [CLUE_CAUSE] = {SECTION_CAUSE, CLAIM_SEEN, "likely", "Cause"},
-    [CLUE_POSSIBLE] = {SECTION_POSSIBLE, CLAIM_POSSIBLE, "possible", "Possible cause"},
-    [CLUE_ENTRIES] = {SECTION_POSSIBLE, CLAIM_POSSIBLE, "entries", "The log entries about it"},
-    [CLUE_SLOW] = {SECTION_SLOW, CLAIM_POSSIBLE, "slow", "The slowest request"},
-    [CLUE_SAID] = {SECTION_SAID, CLAIM_POSSIBLE, "said", "What the nodes logged"},
-    [CLUE_WARNINGS] = {SECTION_SAID, CLAIM_POSSIBLE, "warnings", "Their other warnings"},
-    [CLUE_ADDRESSES] = {SECTION_ADDRESSES, CLAIM_POSSIBLE, "addresses", "Addresses and ids"},
-    [CLUE_PEERS] = {SECTION_SETTINGS, CLAIM_POSSIBLE, "settings", "Settings that differ"},
-};
-
 static const struct stalls *stalls_with_causes(const struct conclusion *c)
 {
     const struct stalls *stalls = c->verdict.stalls;
@@ -251,63 +240,4 @@ void clues_free(struct clues *all)
     for (size_t i = 0; all && i < CLUE_SECTIONS; i++)
         reasons_fini(&all->section[i]);
     free(all);
-}
-
-/* The same list without its last lines. It owns nothing. */
-static struct reasons without_last(struct reasons all, size_t lines)
-{
-    while (lines)
-        lines -= !all.item[--all.count].continues;
-    return all;
-}
-
-void clues_print_said(const struct clues *all, const struct verdict_style *style, FILE *out)
-{
-    if (!all)
-        return;
-
-    enum section heading = SECTION_SAID;
-    for (size_t i = CLUE_SAID; i <= CLUE_WARNINGS; i++) {
-        const struct reasons shown = without_last(all->section[i], style->is_short ? all->hidden[i] : 0);
-        reasons_print(&shown, heading, SIZE_MAX, style, out);
-        heading = shown.count ? SECTION_CONTINUED : heading;
-    }
-    const size_t hidden = all->hidden[CLUE_SAID] + all->hidden[CLUE_WARNINGS];
-    if (style->is_short && hidden && heading == SECTION_CONTINUED) {
-        verdict_label(heading, style, out);
-        fprintf(out, "and %zu more (drd explain -v)\n", hidden);
-    }
-    if (all->templates_left_out) {
-        verdict_label(SECTION_NOTE, style, out);
-        fprintf(out, "DRD left out %zu kinds of log lines (see drd log --grep).\n", all->templates_left_out);
-    }
-    if (all->incidents_left_out) {
-        verdict_label(SECTION_NOTE, style, out);
-        fprintf(out, "The clues leave out %zu observations of this long run (see drd log --all).\n",
-                all->incidents_left_out);
-    }
-}
-
-void clues_print(const struct clues *all, const struct stalls *stalls, const struct verdict_style *style, FILE *out)
-{
-    for (size_t i = 0; all && i < CLUE_SECTIONS; i++) {
-        if (i == CLUE_SAID)
-            clues_print_said(all, style, out);
-        else if (i != CLUE_WARNINGS && !stalls_under(stalls, clue_names[i].section))
-            reasons_print(&all->section[i], clue_names[i].section, STALL_LINES, style, out);
-    }
-}
-
-void clues_json(const struct clues *all, struct json_writer *j)
-{
-    if (!all)
-        return;
-    jw_put_object(j, "clues");
-    for (size_t i = 0; i < CLUE_SECTIONS; i++) {
-        jw_key(j, clue_names[i].key);
-        reasons_json(&all->section[i], clue_names[i].evidence, j);
-    }
-    jw_end(j);
-    if (all->templates_left_out || all->incidents_left_out)
-        jw_put_uint(j, "clues_left_out", all->templates_left_out + all->incidents_left_out);
 }

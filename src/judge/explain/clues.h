@@ -5,12 +5,9 @@
 
 #include "explain/claim.h"
 #include "explain/reason.h"
-#include "explain/sections.h"
 
 struct conclusion;
 struct conclusion_run;
-struct stalls;
-struct verdict_style;
 
 enum clue_section {
     CLUE_CAUSE,     /* if Raft shows no cause: what a node accessed when it crashed, or what held up its answer */
@@ -35,20 +32,10 @@ struct clues {
     size_t templates_left_out, incidents_left_out; /* of a long run, to bound the memory */
 };
 
-extern const struct clue_names {
-    enum section section;
-    enum claim_evidence evidence; /* that these clues caused the failure */
-    const char *key, *title;      /* in JSON, on the page */
-} clue_names[CLUE_SECTIONS];
-
 /* Call it after the stalls and the account are made. NULL: there are none. */
 struct clues *clues_find(struct conclusion *c, const struct conclusion_run *run);
 /* These accept NULL. */
 bool clues_show_trouble(const struct clues *all); /* other than a slow request or log lines that are no leads */
 void clues_free(struct clues *all);
-/* Leaves out what stalls_print has printed with these stalls. */
-void clues_print(const struct clues *all, const struct stalls *stalls, const struct verdict_style *style, FILE *out);
-void clues_print_said(const struct clues *all, const struct verdict_style *style, FILE *out);
-void clues_json(const struct clues *all, struct json_writer *j); /* the key "clues" of an open object */
 
 #endif

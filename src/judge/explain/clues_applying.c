@@ -59,7 +59,7 @@ static void line_see(void *context, const struct lines *lines, const char *line)
 }
 
 /* The incidents end at the failure, which is often the first line of this trace. */
-static bool stack_read(struct crash *c, struct store *s)
+static bool crash_stack_read(struct crash *c, struct store *s)
 {
     const struct store_process *p = c->process;
     struct stream *stream = stream_open(s, p->number, NULL);
@@ -117,7 +117,7 @@ static void crashes_find(struct crashes *all, const struct clue_search *s, const
             continue;
 
         struct crash crash = {.process = p};
-        if (!stack_read(&crash, run->store))
+        if (!crash_stack_read(&crash, run->store))
             continue;
         if (all->count == CRASHES_MOST) { /* The first crashes and the latest one stay. */
             all->count--;

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "explain/clue_search.h"
-#include "explain/diagnostic.h"
+#include "explain/stuck.h"
 #include "log/compare.h"
 #include "log/digest.h"
 #include "util/alloc.h"
@@ -161,7 +161,7 @@ static void leads_report(const struct clue_search *s, struct log_digest *d)
         s->out->leads++;
         s->out->strong_lines += !clue_has_stall_cause(s);
     }
-    if (has_cause || diagnostic_stuck_process(v)) /* The first screen has the lines of that node instead. */
+    if (has_cause || stuck_process(v)) /* The first screen has the lines of that node instead. */
         return;
 
     leads_move(s, d, LEADS_MOST - 1, LOG_ROW_WARNING, false);

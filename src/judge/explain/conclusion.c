@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "autopsy/report.h"
+#include "explain/choice.h"
 #include "explain/clues.h"
 #include "explain/ends.h"
 #include "explain/exhaustion.h"
@@ -15,7 +16,6 @@
 #include "explain/library.h"
 #include "explain/lost_entry.h"
 #include "explain/observed.h"
-#include "explain/places.h"
 #include "explain/probing.h"
 #include "explain/promise.h"
 #include "explain/stale_lead.h"
@@ -23,9 +23,9 @@
 #include "history/http_reads.h"
 #include "incident/incident.h"
 #include "protocol/latency.h"
+#include "raft/marked.h"
 #include "simulate/simulate.h"
 #include "source/check_mark.h"
-#include "raft/marked.h"
 #include "store/derived.h"
 #include "store/live.h"
 #include "store/redact.h"
@@ -209,7 +209,7 @@ static bool autopsy_judge(struct conclusion *c, const struct conclusion_run *run
     v->gaps = 0;
     verdict_gap_add(v, false, "%s", autopsy_limits);
     v->status = v->autopsy->problems ? VERDICT_VIOLATED : VERDICT_NONE;
-    c->kind = v->autopsy->problems ? CONCLUSION_VIOLATION : CONCLUSION_HEALTHY;
+    choose_failure(c);
     if (v->autopsy->problems) {
         char *text = xasprintf("data directories; %s; %s", v->autopsy->kind, v->autopsy->system);
         fingerprint_make(text, "DISK", &v->fingerprint);
@@ -441,8 +441,7 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
                              const struct conclusion_shortcut *shortcut, struct drd_error *e)
 {
     struct store *s = run->store;
-    char of_other_runs[ALLOWANCE_TEXT];
-    allowance_cuts_take(of_other_runs);
+    allowance_cuts_clear();
     bool good = read_probed(c, run, wanted, shortcut, e);
     if (good && c->verdict.promise)
         c->verdict.promise->entry = lost_entry_read(c, run);
@@ -452,8 +451,10 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         failed_tests_conclude(c, run);
         return true;
     }
-    if (good && !c->is_familiar && !c->verdict.unchecked && !c->verdict.exhaustion)
+    if (good && !c->is_familiar && !c->verdict.unchecked && !c->verdict.exhaustion) {
         good = hangs_conclude(c, run, wanted, e);
+        choose_failure(c);
+    }
     if (good && c->verdict.exhaustion)
         wanted &= ~(unsigned)CONCLUSION_SOURCE;
     const bool has_answer = (wanted & CONCLUSION_SOURCE) && !(wanted & CONCLUSION_QUIET);
@@ -468,16 +469,23 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         good = false;
     if (good && has_answer && c->verdict.account)
         first_answer_offer(c, run);
-    if (good)
+    if (good) {
         old_releases_alias(c, run);
-    if (good)
         states_conclude(c, run, wanted);
-    if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))
-        places_conclude(&c->verdict, run, wanted & CONCLUSION_SOURCE);
-    allowance_cuts_take(c->verdict.cut_short);
+        choose_failure(c);
+    }
+    if (good && c->verdict.account)
+        choose_cause(&c->verdict);
+    allowance_cuts_text(c->verdict.cut_short);
     if (!good)
         conclusion_fini(c);
     return good;
+}
+
+void conclusion_add_proof(struct conclusion *c, struct proof *p)
+{
+    verdict_proof(&c->verdict, p);
+    choose_cause(&c->verdict);
 }
 
 void conclusion_fini(struct conclusion *c)

@@ -43,7 +43,7 @@ struct conclusion_run {
     const struct raft_observer *observer; /* optional */
 };
 
-/* What a run is, the worst first: the first that fits. */
+/* The kinds of failures as users know them, the worst first. Each claim that can be the failure has one. */
 enum conclusion_kind {
     CONCLUSION_VIOLATION, /* a property of Raft broke */
     CONCLUSION_CRASH,     /* a node died, and nobody recorded killed it */
@@ -81,6 +81,7 @@ struct conclusion {
     bool has_unlinked_stall;      /* Earlier releases named the failure after it. */
     bool has_late_crash;          /* A node crashed after the moment. The same holds for that. */
     bool has_new_marks;           /* The run does not store the marks of its checks yet. */
+    bool test_holds_nodes;        /* A test program with nodes in it reported a failed check. */
     bool is_familiar;             /* conclusion_shortcut has said so */
     bool asks_for_wait;           /* A stall has no link, unless moment.wait gives one. */
 };
@@ -89,6 +90,8 @@ struct conclusion {
  * run is damaged. Then nothing needs to be closed. */
 bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e);
 void conclusion_fini(struct conclusion *c);
+/* Takes over what reruns showed about the cause, which may change the title. The verdict must have its account. */
+void conclusion_add_proof(struct conclusion *c, struct proof *p);
 
 /* A search sees the same failure many times. If it is familiar, no replay looks for its moment or its waits. */
 struct conclusion_shortcut {

@@ -186,12 +186,4 @@ bool diagnosis_store(struct store *s, const struct diagnosis *d, struct drd_erro
 /* Writes an object: "diagnosis" in docs/schemas/explain.schema.json. */
 void diagnosis_json(const struct diagnosis *d, struct json_writer *j);
 
-/* diagnosis_text.c: adds lines to an account. The first function tells the cause, and the second continues HOLDS. */
-struct account;
-void diagnosis_tell_cause(struct account *a, const struct diagnosis *d);
-void diagnosis_tell_delays(struct account *a, const struct diagnosis *d);
-/* Asks for the excerpts that these two show. */
-struct excerpts;
-void diagnosis_want_excerpts(const struct diagnosis *d, struct excerpts *all);
-
 #endif

@@ -4,16 +4,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "autopsy/report.h"
 #include "explain/clues.h"
 #include "explain/decision.h"
 #include "explain/failed_tests.h"
 #include "explain/first_answer.h"
-#include "explain/promise.h"
-#include "explain/states.h"
-#include "autopsy/report.h"
 #include "explain/inside.h"
 #include "explain/last_steps.h"
 #include "explain/mark_stack.h"
+#include "explain/promise.h"
+#include "explain/states.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/installed.h"
@@ -508,4 +508,21 @@ void verdict_fini(struct verdict *v)
     autopsy_report_free(v->autopsy);
     v->autopsy = NULL;
     excerpts_fini(&v->excerpts);
+}
+
+const char *verdict_doubt(const struct verdict *v)
+{
+    return v->finding && v->status == VERDICT_UNKNOWN ? "all these nodes are one cluster" : NULL;
+}
+
+enum claim_kind verdict_kind(const struct verdict *v)
+{
+    if (v->autopsy)
+        return CLAIM_AUTOPSY;
+    return v->finding ? CLAIM_VIOLATION : v->claims.failure;
+}
+
+bool verdict_is_rule_under_faults(const struct verdict *v)
+{
+    return v->inside && v->claims.failure == CLAIM_RULE;
 }

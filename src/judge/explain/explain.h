@@ -42,15 +42,6 @@ struct verdict_gap {
     char text[320];
 };
 
-/* A drawing beside the steps of the chain. */
-struct verdict_beside {
-    void *context;
-    size_t heads; /* lines above the first step */
-    size_t width; /* columns for the steps; their text is broken into lines */
-    void (*head)(void *context, size_t line, FILE *out);
-    void (*step)(void *context, size_t step, bool goes_on, FILE *out); /* goes_on: another line of the same step */
-};
-
 #define VERDICT_LIVE "live" /* the state of a snapshot of a run that is being recorded */
 
 enum decision_place {
@@ -64,6 +55,7 @@ struct why;
 
 struct verdict {
     enum verdict_status status;
+    struct claims claims;                     /* what the run is about (conclusion_read) */
     const struct raft_model *model;           /* not owned */
     const struct store_process *process;      /* of the run; not owned */
     size_t processes;
@@ -84,7 +76,6 @@ struct verdict {
     char frames_note[256];                    /* why there are none, or what would give their lines; "" */
     struct verdict_fingerprint fingerprint;   /* of the whole run (conclusion_read); algorithm 0: what broke in Raft is named */
     struct proof *proof;                      /* owned (verdict_proof); NULL: the run keeps none of this cause */
-    const struct verdict_beside *beside; /* for verdict_print; NULL: none */
     bool has_short_names; /* for verdict_node and verdict_event; explain/names.c sets it in a copy */
     struct verdict_gap gap[VERDICT_GAPS];
     size_t gaps;
@@ -159,24 +150,13 @@ void verdict_fini(struct verdict *v);
 /* Whether a node of the model is a member of a cluster, and not a tool that wrote its files. */
 bool verdict_member(const struct verdict *v, size_t node);
 
-/* For people, as in docs/drd-explain.md. `run` is how to call the run in a command line. */
-struct verdict_style {
-    const char *strong, *bad, *good, *warn, *faint, *plain; /* escape sequences, or "" */
-    bool redacted; /* the run does not replay */
-    const char *obstacle; /* why it does not replay here, or "" */
-    bool is_short;        /* if another question was answered, Raft's safety gets one line */
-    bool is_brief;        /* after a first screen, only the chain and the proof are printed */
-    bool never_here;      /* it would not as a pack either */
-    const struct diagnostic *diagnostic; /* printed before the sections, which do not repeat its source; may be NULL */
-    size_t width;  /* of the terminal; 0: it goes elsewhere, and lines are as long as they are */
-};
-void verdict_print(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out);
-/* For programs, docs/schemas/explain.schema.json. `d` may be NULL. */
-void verdict_json(const struct verdict *v, const struct diagnostic *d, const char *run, struct json_writer *j);
-
+/* The claim that the sections are about. That is the failure, with two exceptions: an autopsy has
+ * its report even without a problem, and a violation is shown even if it is uncertain or a promise is broken too. */
+enum claim_kind verdict_kind(const struct verdict *v);
+/* Under faults inside a process, a broken rule is the failure whether or not the test failed. */
+bool verdict_is_rule_under_faults(const struct verdict *v);
 /* Why a violation is not certain, as a condition: "all these nodes are one cluster". NULL: it is certain. */
 const char *verdict_doubt(const struct verdict *v);
-const char *verdict_summary(const struct verdict *v); /* the VERDICT line of a run without a finding */
 
 /* Parts of the above (verdict_words.c). */
 void verdict_headline(const struct verdict *v, const struct raft_finding *f, FILE *out);
@@ -195,17 +175,6 @@ struct function_name verdict_go_name(const char *function); /* without the impor
 struct function_name verdict_function_name(const struct replay_frame *f); /* that, if the frame is Go's */
 const char *verdict_site_id(const struct verdict *v);    /* "socket_write"; NULL unless the stack is that of I/O */
 const char *verdict_site_words(const struct verdict *v); /* "socket write"; the same */
-void verdict_fold(const char *text, size_t width, FILE *out); /* fold.c: wraps long lines */
-/* Sections of verdict_print. */
-void verdict_label(enum section section, const struct verdict_style *style, FILE *out);
-void verdict_cause_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
-void verdict_source_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
-void verdict_chain_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
-void verdict_breaks_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
-void verdict_checked_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
-/* If there was a guess, says so, and how to keep, correct or ignore it. */
-void verdict_guess_print(const struct raft_seen *seen, size_t width, FILE *out);
-void verdict_checked_json(const struct verdict *v, struct json_writer *j); /* the keys "checked" and "clusters" */
 /* The earliest event of a finding. NULL if it has none. */
 const struct raft_witness *verdict_first(const struct raft_finding *f);
 

@@ -18,13 +18,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/wait.h>
-
 #include <xxhash.h>
 
 #include "explain/conclusion.h"
 #include "explain/ends.h"
-#include "explain/exhaustion.h"
-#include "explain/promise.h"
 #include "explain/waited.h"
 #include "failure/node_list.h"
 #include "simulate/simulate.h"
@@ -444,7 +441,7 @@ static bool all_processes_wait(struct store *s)
     return !strcmp(end, simulate_end_names[SIMULATE_WAITS]);
 }
 
-static void name_hang(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run)
 {
     char phrase[PHRASE_MAX];
     if (conclusion_is_red(c))
@@ -460,7 +457,7 @@ static void name_hang(struct conclusion *c, const struct conclusion_run *run)
     fingerprint_make(all_processes_wait(run->store) ? ALL_WAIT_ID : phrase, "WORLD", &c->verdict.fingerprint);
 }
 
-static void name_violation(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_violation(struct conclusion *c, const struct conclusion_run *run)
 {
     struct verdict_fingerprint alias;
     if (fingerprint_raft_alias(&c->verdict, &alias))
@@ -475,37 +472,18 @@ static void name_violation(struct conclusion *c, const struct conclusion_run *ru
     fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
 }
 
-static void name_by_kind(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_crash(struct conclusion *c, const struct conclusion_run *run)
 {
-    if (c->verdict.promise) {
-        promise_fingerprint(c->verdict.promise, &c->verdict.fingerprint);
-        return;
-    }
-    if (c->verdict.exhaustion && c->kind == CONCLUSION_CRASH) {
-        exhaustion_fingerprint(c->verdict.exhaustion, &c->verdict.fingerprint);
-        return;
-    }
-    switch (c->kind) {
-    case CONCLUSION_VIOLATION:
-    case CONCLUSION_RULE:
-        name_violation(c, run);
-        break;
-    case CONCLUSION_CRASH:
-        name_failure(name_crash, c, run, NULL);
-        break;
-    case CONCLUSION_HANG:
-        name_hang(c, run);
-        break;
-    case CONCLUSION_CHECK:
-        name_failure(name_check, c, run, cause_rule);
-        break;
-    case CONCLUSION_HEALTHY:
-        break;
-    }
+    name_failure(name_crash, c, run, NULL);
+}
+
+void fingerprint_check(struct conclusion *c, const struct conclusion_run *run)
+{
+    name_failure(name_check, c, run, cause_rule);
 }
 
 /* Earlier releases did not see what a store accepts and returns, nor a stall in which no time passes. */
-static void name_without_later_checks(struct conclusion *c, const struct conclusion_run *run)
+static void name_without_later_checks(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name)
 {
     struct raft_model model = *c->model;
     model.rule_break = NULL;
@@ -515,23 +493,25 @@ static void name_without_later_checks(struct conclusion *c, const struct conclus
             *ARRAY_ADD(model.rule_break, model.breaks) = c->model->rule_break[i];
     }
 
-    const struct stall *stall = c->kind == CONCLUSION_HANG ? stalls_failure(c->verdict.stalls) : NULL;
+    const struct stall *stall = name == fingerprint_stall ? stalls_failure(c->verdict.stalls) : NULL;
     const bool is_timeless = stall && stall->period.is_timeless;
     if (is_timeless || model.breaks < c->model->breaks) {
         struct conclusion former = *c;
         former.verdict.model = former.model = &model;
-        former.kind = is_timeless ? CONCLUSION_CHECK : c->kind;
         cause_find(&former.verdict.cause, &model, former.verdict.finding, NULL);
-        name_by_kind(&former, run);
+        if (is_timeless)
+            fingerprint_check(&former, run);
+        else
+            name(&former, run);
         fingerprint_aliases_join(&c->verdict.fingerprint, c->aliases, &former.verdict.fingerprint, former.aliases);
     }
     free(model.rule_break);
 }
 
-void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run)
+void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name)
 {
-    name_by_kind(c, run);
-    name_without_later_checks(c, run);
+    name(c, run);
+    name_without_later_checks(c, run, name);
 }
 
 bool verdict_fingerprint(const struct verdict *v, struct verdict_fingerprint *out)

@@ -24,8 +24,14 @@ struct verdict_fingerprint {
     char text[256]; /* what the value is made of */
 };
 
-/* Fill in c->verdict.fingerprint. */
-void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run);
+/* Fills in c->verdict.fingerprint for one kind of failure. */
+typedef void fingerprint_namer(struct conclusion *c, const struct conclusion_run *run);
+void fingerprint_violation(struct conclusion *c, const struct conclusion_run *run); /* or a broken rule */
+void fingerprint_crash(struct conclusion *c, const struct conclusion_run *run);
+void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run);
+void fingerprint_check(struct conclusion *c, const struct conclusion_run *run);
+/* Calls `name`, and adds the aliases from releases that had fewer checks. */
+void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name);
 /* The fingerprint of another test that failed in the run: the value that it has when it fails alone. */
 void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
                       struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES]);

@@ -3,15 +3,20 @@
 #define DRD_EXPLAIN_FIRST_ANSWER_H
 
 #include "explain/conclusion.h"
-#include "explain/diagnostic.h"
+#include "why/answer.h"
+
+/* The last question is only offered. */
+enum question { OF_LOSS, OF_RULE, OF_CRASH, OF_STALL, QUESTIONS, OF_FAILURE };
+
+struct first_answer {
+    enum question question;
+    struct why_answer answer;
+};
 
 /* Calls verdict_source, and asks the first question about a broken rule, a node's crash or a stall. False: the run is
  * damaged. */
 bool first_answer_conclude(struct conclusion *c, const struct conclusion_run *run, struct drd_error *e);
 void first_answer_offer(struct conclusion *c, const struct conclusion_run *run); /* needs the account */
 void first_answer_free(struct first_answer *a);                                  /* accepts NULL */
-/* Adds one place or note, after those of the failure. */
-void first_answer_describe(struct diagnostic *d, const struct verdict *v);
-bool first_answer_is_offered(const struct diagnostic *d, const struct verdict *v);
 
 #endif

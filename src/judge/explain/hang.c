@@ -9,17 +9,17 @@
 #include <sys/wait.h>
 
 #include "explain/conclusion.h"
-#include "explain/diagnostic.h"
 #include "explain/inside.h"
 #include "explain/leak.h"
 #include "explain/panics.h"
+#include "explain/stuck.h"
 #include "incident/incident.h"
 #include "replay/allowance.h"
-#include "waits/java_dump.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "waits/java_dump.h"
 
 #define SECOND 1000000000u
 #define TEARDOWN_MOST (3ull * SECOND) /* from the signal of a timeout to the end of the command */
@@ -396,7 +396,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     all->item = xcalloc(run->processes + 1, sizeof *all->item);
     all->is_cut_off = s.has_hung || s.is_asleep || (s.item && failure_is_go_timeout(s.item));
     s.time = moment_of(&s);
-    s.stuck = wanted & CONCLUSION_SOURCE ? diagnostic_stuck_process(&c->verdict) : NULL;
+    s.stuck = wanted & CONCLUSION_SOURCE ? stuck_process(&c->verdict) : NULL;
     if (!hangs_collect(&s, e))
         return false;
     for (struct hang *h = all->item; h < all->item + all->count; h++) {
@@ -410,7 +410,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     }
     all->is_incomplete &= s.wants_reporter; /* The waits of the other processes change no fingerprint. */
     forsaken_find(all);
-    hangs_say(all);
+    hangs_order(all);
 
     const struct hang *h = all->deadlock;
     all->names_failure = h && is_hang && (!c->crashed || c->crashed == h->process);
@@ -428,7 +428,6 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
         if (c->moment.source != MOMENT_UNKNOWN) /* The deadlock names the failure, and the stall follows from it. */
             s.stall->evidence = CLAIM_SEEN;
     }
-    c->kind = CONCLUSION_HANG;
     fingerprint_replace(c, run, &h->deadlock.name);
     return true;
 }
@@ -449,11 +448,13 @@ const struct waiter *hangs_test(const struct hangs *all)
 
 void hangs_free(struct hangs *all)
 {
-    for (size_t i = 0; all && i < all->count; i++)
-        waits_fini(&all->item[i].waits);
-    for (size_t i = 0; all && i < all->lines; i++)
-        free(all->line[i].text);
-    free(all ? all->line : NULL);
-    free(all ? all->item : NULL);
+    if (!all)
+        return;
+    for (struct hang *h = all->item; h < all->item + all->count; h++) {
+        waits_fini(&h->waits);
+        free(h->leaked.item);
+        free(h->waiting.item);
+    }
+    free(all->item);
     free(all);
 }

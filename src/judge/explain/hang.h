@@ -5,16 +5,14 @@
 #include <stdio.h>
 
 #include "explain/fingerprint.h"
-#include "explain/sections.h"
-#include "waits/waits.h"
 #include "source/excerpt.h"
 #include "util/json.h"
+#include "waits/waits.h"
 
 #define DEADLOCK_MEMBERS 16
 
 struct conclusion;
 struct conclusion_run;
-struct verdict_style;
 
 enum deadlock_kind {
     DEADLOCK_NONE,
@@ -29,25 +27,28 @@ struct deadlock {
     const struct waiter *member[DEADLOCK_MEMBERS]; /* each member of a cycle waits for the next */
     size_t members;
     uint64_t since, since_time; /* the event at which its last member began to wait; 0: not known */
+    char event[96];             /* where a replay shows it; may be "" */
     struct verdict_fingerprint name;
+};
+
+/* Waiters that are worth showing, the most telling first. */
+struct waiter_list {
+    const struct waiter **item;
+    size_t count;
 };
 
 struct hang {
     const struct store_process *process;
     struct waits waits;
     struct deadlock deadlock;
+    struct waiter_list leaked, waiting; /* without the members of the deadlock */
+    bool is_repeat;                     /* It has the same deadlock as the process that is shown first. */
     bool is_awaited; /* The command waited for it, so all its waits matter. Of others, only long waits for locks do. */
 };
 
-struct hang_line {
-    enum section section;
-    unsigned indent;
-    char *text;
-    char event[96];                   /* "" if it has none */
-    const struct replay_frame *place; /* whose source is shown below it; NULL: none */
-    enum excerpt_role role;
-    struct excerpt_visit visit;
-    const struct excerpt *excerpt; /* of `place`; may be NULL */
+struct hang_waiter {
+    const struct hang *hang;
+    const struct waiter *waiter; /* NULL: there is none */
 };
 
 struct hangs {
@@ -59,8 +60,8 @@ struct hangs {
     bool names_failure;            /* That deadlock decides the kind and the fingerprint of the run. */
     bool is_cut_off;               /* The test did not end: a time limit ended it, or nothing could run. */
     bool is_incomplete;            /* Another replay may find more, and with it another fingerprint. */
-    struct hang_line *line;
-    size_t lines;
+    struct hang_waiter leaked;     /* the first goroutine with a stack that a leak check found */
+    struct hang_waiter waiting;    /* the first other waiter with a stack */
 };
 
 /* Sets c->verdict.hangs if the run hung, after conclusion_judge. It replays processes unless the run has the results.
@@ -83,19 +84,12 @@ const struct waiter *waiter_find(const struct waits *w, uint64_t id);
 /* The link by which a member waits for the next one, or for a holder that has ended. NULL if there is none. */
 const struct wait_link *deadlock_link(const struct deadlock *d, size_t member);
 
-/* hang_words.c. The functions that take `all` accept NULL, except the first. */
-void hangs_say(struct hangs *all);
-const char *wait_kind_id(enum wait_kind kind);
-/* "at least 1.9 s". False, and "", if it is not known how long it has waited. */
-bool waiter_duration_text(const struct waiter *w, uint64_t now, char *out, size_t size);
-const char *waiter_words(const struct waiter *w);              /* " for a mutex" */
+/* waiters.c: fills in the lists of waiters, and the events of the deadlocks. */
+void hangs_order(struct hangs *all);
+const char *wait_kind_id(enum wait_kind kind);                 /* in JSON and in fingerprints */
 size_t waiter_own_frame(const struct waiter *w);               /* the first in the user's code, or else 0 */
 void hang_title(const struct hang *h, char *out, size_t size); /* "deadlock in append and snapshot" */
-/* One line about all->forsaken. False if there is none. */
-bool hangs_forsaken_text(const struct hangs *all, char *out, size_t size);
-const char *hangs_event(const struct hangs *all); /* where the deadlock was complete; NULL if there is none */
-/* Prints WAITING, or for SECTION_DEADLOCK all other sections. */
-void hangs_print(const struct hangs *all, enum section section, const struct verdict_style *style, FILE *out);
-void hangs_json(const struct hangs *all, struct json_writer *j); /* the key "hangs" of an open object */
+const char *
+hangs_event(const struct hangs *all); /* where the deadlock was complete; NULL if there is none; accepts NULL */
 
 #endif

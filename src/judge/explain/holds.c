@@ -5,7 +5,7 @@
 
 #include "explain/account.h"
 #include "explain/conclusion.h"
-#include "explain/diagnosis_words.h"
+#include "explain/diagnosis.h"
 #include "trace/delay.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -112,7 +112,7 @@ static void last_add(struct account_holds *h, const struct run_hold *hold)
     h->places += h->places <= HOLDS_SHOWN;
 }
 
-static void summarize(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
+void holds_summarize(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
 {
     struct account_holds *h = &a->holds;
     size_t count;
@@ -141,86 +141,6 @@ static void summarize(struct account *a, const struct conclusion *c, const struc
         account_name_event(run, h->last[i].hold.process, h->last[i].event, h->event[i], sizeof h->event[i]);
     store_fact(run->store, HOLDS_OTHER_FACT, h->other, sizeof h->other);
     h->may_cause_timeout = h->longest > SCHEDULE_SHORT_MOST && is_timeout(a, c);
-}
-
-/* ---- words ---- */
-
-#define SAY(a, section, event, ...)                                                                                    \
-    do {                                                                                                               \
-        struct account_line *said = line_add(a, section, event);                                                       \
-        snprintf(said->text, sizeof said->text, __VA_ARGS__);                                                          \
-    } while (0)
-
-/* If the account is full, its last line is replaced. */
-static struct account_line *line_add(struct account *a, enum section section, const char *event)
-{
-    a->lines += a->lines < ACCOUNT_LINES;
-    struct account_line *l = &a->line[a->lines - 1];
-    l->section = section;
-    l->excerpt = NULL;
-    snprintf(l->event, sizeof l->event, "%s", event);
-    return l;
-}
-
-static char *places_text(const struct run_hold *hold, size_t count)
-{
-    char *text = NULL;
-    size_t size;
-    FILE *out = xopen_memstream(&text, &size);
-    for (size_t i = count; i--;) {
-        fputs(wording_hold_place(hold[i].place).text, out);
-        fputs(i ? " and " : "", out);
-    }
-    fclose(out);
-    return text;
-}
-
-static void needed_tell(struct account *a)
-{
-    const struct account_holds *h = &a->holds;
-    char *places = places_text(h->last, h->lasts);
-    SAY(a, SECTION_HOLDS, h->event[0], "Fails when %s delayed %s%s%s%s.", h->count == 1 ? "a thread is" : "threads are",
-        places, *h->other ? ", while another runs " : "", h->other, h->are_proved ? "" : ", in this run");
-    free(places);
-}
-
-static void last_tell(struct account *a)
-{
-    const struct account_holds *h = &a->holds;
-    char length[TEXT_MAX];
-    if (h->count == 1)
-        SAY(a, SECTION_HOLDS, "", "DRD delayed a thread once before the failure:");
-    else
-        SAY(a, SECTION_HOLDS, "", "DRD delayed threads %zu times before the failure. The last places:", h->count);
-    for (size_t i = h->lasts; i--;) {
-        SAY(a, SECTION_CONTINUED, h->event[i], "%s, for %s", wording_hold_place(h->last[i].place).text,
-            text_duration(h->last[i].ns, length, sizeof length));
-    }
-}
-
-void holds_tell(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
-{
-    const struct account_holds *h = &a->holds;
-    char length[TEXT_MAX];
-    summarize(a, c, run);
-    if (!h->count)
-        return;
-
-    if (h->are_needed && h->places <= HOLDS_SHOWN)
-        needed_tell(a);
-    else
-        last_tell(a);
-    if (!a->diagnosis && !h->are_needed)
-        SAY(a, SECTION_CONTINUED, "", "These are only possible causes. drd shrink tests which of them matter.");
-    if (a->diagnosis && a->diagnosis->fails_ns) /* The diagnosis tells how long a delay has to be. */
-        return;
-    if (h->may_cause_timeout)
-        SAY(a, SECTION_CONTINUED, "",
-            "The timeout occurred while DRD delayed threads for up to %s. These delays may be its only cause.",
-            text_duration(h->longest, length, sizeof length));
-    else if (h->longest > SCHEDULE_SHORT_MOST)
-        SAY(a, SECTION_CONTINUED, "", "The longest delay was %s. That alone can fail a test with a tight deadline.",
-            text_duration(h->longest, length, sizeof length));
 }
 
 void holds_json(const struct account_holds *h, struct json_writer *j)

@@ -1,4 +1,4 @@
-/* The holds of a run (trace/schedule.h), and what `drd explain` says about them. */
+/* The holds of a run (trace/schedule.h). */
 #ifndef DRD_EXPLAIN_HOLDS_H
 #define DRD_EXPLAIN_HOLDS_H
 
@@ -43,8 +43,8 @@ struct account_holds {
 struct account;
 struct conclusion;
 struct conclusion_run;
-/* Fills a->holds, and adds the section HOLDS to the account's lines. */
-void holds_tell(struct account *a, const struct conclusion *c, const struct conclusion_run *run);
+/* Fills a->holds. */
+void holds_summarize(struct account *a, const struct conclusion *c, const struct conclusion_run *run);
 /* Adds the longest sleep that lasted until shortly before the cause, in its process, to the verdict's chain. */
 void holds_chain_extend(struct conclusion *c, const struct conclusion_run *run);
 void holds_json(const struct account_holds *h, struct json_writer *j);

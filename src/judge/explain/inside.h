@@ -8,6 +8,7 @@
 #include "store/store.h"
 #include "trace/schedule.h"
 #include "util/json.h"
+#include "util/sentence.h"
 
 struct conclusion;
 struct conclusion_run;
@@ -16,7 +17,6 @@ struct failure;
 struct failure_item;
 struct raft_model;
 struct verdict;
-struct verdict_style;
 
 struct inside_event {
     struct schedule_sleep step; /* that repeats it */
@@ -34,8 +34,7 @@ struct inside_run {
         char id[SCHEDULE_PLACE];
     } *node;
     size_t nodes;
-    bool is_rule_finding; /* The run is CONCLUSION_RULE. */
-    bool are_needed;      /* drd shrink found that the failure needs each one */
+    bool are_needed; /* drd shrink found that the failure needs each one */
     bool are_in_chain;
 };
 
@@ -57,7 +56,8 @@ bool inside_deadlock_counts(const struct deadlock *d);
 
 /* Reads the faults into c->verdict.inside, and adds the latest ones to the chain. */
 void inside_conclude(struct conclusion *c, const struct conclusion_run *run);
-void inside_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
+struct sentence inside_sentence(const struct verdict *v, const struct inside_event *f);
+void inside_event_name(const struct verdict *v, const struct inside_event *f, char *out, size_t size);
 void inside_json(const struct verdict *v, struct json_writer *j); /* the key "inside_faults" of an open object */
 
 #endif

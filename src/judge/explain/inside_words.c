@@ -1,14 +1,12 @@
-/* Faults inside a process, as steps of the chain and as the section FAULTS. */
-#include "explain/inside.h"
-
+/* Faults inside a process, as steps of the chain and as JSON. */
 #include <string.h>
 
 #include "explain/conclusion.h"
+#include "explain/inside.h"
 #include "probe/probe.h"
 #include "util/text.h"
 
 #define IN_CHAIN_MOST 4
-#define PRINTED_MOST 4
 
 /* ---- nodes ---- */
 
@@ -69,7 +67,7 @@ static struct sentence say_stall(const struct verdict *v, const struct inside_ev
     return out;
 }
 
-static struct sentence say_fault(const struct verdict *v, const struct inside_event *f)
+struct sentence inside_sentence(const struct verdict *v, const struct inside_event *f)
 {
     static const char *const forms[INSIDE_KINDS] = {
         [INSIDE_PAUSE] = "DRD pauses {}{} for {}",
@@ -103,7 +101,7 @@ static void fault_insert(struct verdict *v, const struct inside_event *f)
 {
     const uint32_t set = f->step.fault.from;
     const int node = model_node(v, f, set ? (uint32_t)__builtin_ctz(set) : f->node);
-    const struct sentence says = say_fault(v, f);
+    const struct sentence says = inside_sentence(v, f);
     chain_insert(&v->cause, f->step.process, f->event, node, &says);
 }
 
@@ -134,47 +132,18 @@ void inside_conclude(struct conclusion *c, const struct conclusion_run *run)
     v->inside = inside_read(run->store);
     if (!v->inside)
         return;
-    v->inside->is_rule_finding = c->kind == CONCLUSION_RULE;
     if (v->cause.steps && v->cause.rule_break && (v->finding || c->kind == CONCLUSION_RULE))
         chain_extend(v);
 }
 
 /* ---- the section ---- */
 
-static void event_of(const struct verdict *v, const struct inside_event *f, char *out, size_t size)
+void inside_event_name(const struct verdict *v, const struct inside_event *f, char *out, size_t size)
 {
     const struct store_process *p = store_process_find(v->process, v->processes, f->step.process);
     *out = 0;
     if (p)
         event_name(p, f->event, out, size);
-}
-
-void inside_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
-{
-    const struct inside_run *r = v->inside;
-    if (!r)
-        return;
-
-    verdict_label(SECTION_FAULTS, style, out);
-    fprintf(out, "DRD injected %zu fault%s inside the process, so the test's own checks do not count.\n", r->faults,
-            r->faults == 1 ? "" : "s");
-    for (size_t i = r->faults > PRINTED_MOST ? r->faults - PRINTED_MOST : 0; !r->are_in_chain && i < r->faults; i++) {
-        const struct sentence says = say_fault(v, &r->fault[i]);
-        char text[SENTENCE_MAX];
-        char event[RAFT_NODE_NAME + 32];
-        event_of(v, &r->fault[i], event, sizeof event);
-        verdict_label(SECTION_CONTINUED, style, out);
-        text_plain(sentence_text(&says, text, sizeof text), out);
-        fputs("   ", out);
-        text_plain(event, out);
-        fputc('\n', out);
-    }
-    if (!v->fingerprint.algorithm || r->faults < 2)
-        return;
-    verdict_label(SECTION_CONTINUED, style, out);
-    fputs(r->are_needed ? "Without any one of them, the failure did not occur in this run.\n"
-                        : "drd shrink finds those that matter.\n",
-          out);
 }
 
 void inside_json(const struct verdict *v, struct json_writer *j)
@@ -183,10 +152,10 @@ void inside_json(const struct verdict *v, struct json_writer *j)
         return;
     jw_put_array(j, "inside_faults");
     for (const struct inside_event *f = v->inside->fault; f < v->inside->fault + v->inside->faults; f++) {
-        const struct sentence says = say_fault(v, f);
+        const struct sentence says = inside_sentence(v, f);
         char text[SENTENCE_MAX];
         char event[RAFT_NODE_NAME + 32];
-        event_of(v, f, event, sizeof event);
+        inside_event_name(v, f, event, sizeof event);
         jw_object(j);
         jw_put_string(j, "kind", inside_kind_name(f->step.fault.kind));
         jw_put_string(j, "place", f->place);

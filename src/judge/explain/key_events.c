@@ -6,7 +6,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/sections.h"
 #include "log/problem.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -388,23 +387,6 @@ void key_events_choose(struct key_events *out, const struct key_events_input *in
 }
 
 /* ---- output ---- */
-
-void key_events_print(const struct key_events *k, const char *strong, const char *plain, FILE *out)
-{
-    if (!k->rows)
-        return;
-    fprintf(out, "%s%s%s", strong, section_heading(SECTION_TIMELINE), plain);
-    if (k->left_out)
-        fprintf(out, "   %zu more fault%s not shown (drd report draws all)", k->left_out,
-                k->left_out == 1 ? ", stop or restart is" : "s, stops and restarts are");
-    fputc('\n', out);
-    for (const struct key_event *row = k->row; row < k->row + k->rows; row++) {
-        const double seconds = (double)row->time / 1e9;
-        fprintf(out, "%c%6.*f s  ", row->is_failure ? '>' : ' ', seconds < 999.99 ? 2 : 0, seconds);
-        text_plain(row->text, out);
-        fputc('\n', out);
-    }
-}
 
 static void put_nodes(const struct key_event *row, struct json_writer *j)
 {

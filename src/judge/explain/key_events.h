@@ -36,8 +36,6 @@ struct key_events_input {
 
 /* There are no rows if nothing but the failure happened. The rows point into in->failed. */
 void key_events_choose(struct key_events *out, const struct key_events_input *in);
-/* The heading and the rows; nothing if there are none. `strong` and `plain` switch bold type on and off. */
-void key_events_print(const struct key_events *k, const char *strong, const char *plain, FILE *out);
 void key_events_json(const struct key_events *k, struct json_writer *j); /* an array */
 
 #endif

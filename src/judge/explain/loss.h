@@ -75,7 +75,9 @@ struct loss_note {
     struct sentence says;
 };
 size_t loss_summary(const struct loss *l, struct loss_note out[LOSS_SUMMARY]);
-void loss_add_section(const struct loss *l, struct account *a); /* COPIES; accepts NULL for both */
+/* How a copy was stored, and what became of it. */
+void loss_storing_say(struct sentence *s, const struct loss *l, const struct copy *c);
+void loss_fate_say(struct sentence *s, const struct loss *l, const struct copy *c);
 
 /* loss_json.c: the key "loss" of an open object. Accepts NULL. */
 void loss_json(const struct loss *l, struct json_writer *j);

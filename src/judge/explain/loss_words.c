@@ -1,14 +1,12 @@
-/* Sentences about a lost value: a few for the first screen, and the section COPIES. */
+/* Sentences about a lost value: a few for the first screen, and two for each copy. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "copies/similar.h"
-#include "explain/account.h"
 #include "explain/incident_words.h"
 #include "explain/loss.h"
 #include "util/text.h"
 
-#define COPIES_SHOWN 10
 #define NODES_SHOWN 9
 
 struct words {
@@ -279,7 +277,7 @@ size_t loss_summary(const struct loss *l, struct loss_note out[LOSS_SUMMARY])
 
 /* ---- the section ---- */
 
-static void storing_say(struct sentence *s, const struct loss *l, const struct copy *c)
+void loss_storing_say(struct sentence *s, const struct loss *l, const struct copy *c)
 {
     sentence_say(s, c->is_found ? "{} read it from {} at {} ({})" : "{} wrote it to {} at {} ({})", say_node(c->node),
                  say_text(path_relative(l, c->first_path)), SAY_TIME(l, c->stored.time), SAY_EVENT(c->stored));
@@ -291,7 +289,7 @@ static void storing_say(struct sentence *s, const struct loss *l, const struct c
         sentence_say(s, ", and never synced it");
 }
 
-static void fate_say(struct sentence *s, const struct loss *l, const struct copy *c)
+void loss_fate_say(struct sentence *s, const struct loss *l, const struct copy *c)
 {
     const bool is_fault_apart = c->fault.path ? c->end != COPY_DAMAGED : c->follows_fault;
     if (is_fault_apart) {
@@ -308,40 +306,5 @@ static void fate_say(struct sentence *s, const struct loss *l, const struct copy
         sentence_say(s, "it is still there, and the file is now {}", SAY_PATH(l, c->path));
     } else {
         sentence_say(s, "it is still there");
-    }
-}
-
-static void line_add(struct account *a, enum section section, const char *indent, const struct sentence *s)
-{
-    char text[sizeof a->line->text - 4];
-    struct account_line *line = account_add_line(a, section, "");
-    if (line)
-        snprintf(line->text, sizeof line->text, "%s%s", indent, sentence_text(s, text, sizeof text));
-}
-
-void loss_add_section(const struct loss *l, struct account *a)
-{
-    struct sentence s;
-    char value[4 * COPIES_VALUE_MOST];
-    if (!l || !a || !l->copies.count)
-        return;
-
-    sentence_begin(&s);
-    sentence_say(&s, "{} was in {} {}", say_text(text_quote(l->value, strlen(l->value), value, sizeof value)),
-                 say_number(l->copies.count), say_text(l->copies.count == 1 ? "file" : "files"));
-    if (l->copies.count > COPIES_SHOWN)
-        sentence_say(&s, "; --json lists all of them");
-    line_add(a, SECTION_COPIES, "", &s);
-
-    for (size_t i = 0; i < l->copies.count; i++) {
-        const struct copy *c = &l->copies.copy[i];
-        if (i >= COPIES_SHOWN && c != l->last && c != l->dropped && c != l->kept && c != l->harmed)
-            continue;
-        sentence_begin(&s);
-        storing_say(&s, l, c);
-        line_add(a, SECTION_CONTINUED, "", &s);
-        sentence_begin(&s);
-        fate_say(&s, l, c);
-        line_add(a, SECTION_CONTINUED, "  ", &s);
     }
 }

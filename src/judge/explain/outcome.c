@@ -2,8 +2,8 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/wait.h>
 
+#include "explain/choice.h"
 #include "explain/conclusion.h"
 #include "explain/ends.h"
 #include "explain/exhaustion.h"
@@ -63,7 +63,7 @@ static bool is_after_moment(const struct conclusion *c, const struct conclusion_
                  : moment_precedes(&c->moment, run->store, p->number, p->events - 1);
 }
 
-static bool is_crash(struct conclusion *c, const struct conclusion_run *run, const bool *member)
+static bool crash_find_among(struct conclusion *c, const struct conclusion_run *run, const bool *member)
 {
     const struct failure_endings *endings = &c->failure.endings;
     long which = -1;
@@ -88,10 +88,9 @@ static bool is_crash(struct conclusion *c, const struct conclusion_run *run, con
 /* Earlier releases took that exit for a crash, and lists of known failures may hold the fingerprint that they gave. */
 static void former_crash_name_keep(struct conclusion *c, const struct conclusion_run *run, const bool *member)
 {
-    if (!is_crash(c, run, member))
+    if (!crash_find_among(c, run, member))
         return;
-    c->kind = CONCLUSION_CRASH;
-    fingerprint_conclude(c, run);
+    fingerprint_conclude(c, run, fingerprint_crash);
     fingerprint_alias_add(c, &c->verdict.fingerprint);
     memset(&c->verdict.fingerprint, 0, sizeof c->verdict.fingerprint);
     c->crashed = NULL;
@@ -114,71 +113,64 @@ static void split_cluster_name_keep(struct conclusion *c, const struct conclusio
     free(member);
 }
 
-/* A test that holds its nodes has the same kind and fingerprint with probes as without them. */
-static enum conclusion_kind failure_kind_of(struct conclusion *c, const struct conclusion_run *run)
+/* A test program that reports a failed check has not crashed, although it holds nodes and exits with an error. */
+static void node_crash_find(struct conclusion *c, const struct conclusion_run *run)
 {
     bool *member = conclusion_members(c, run->process, run->processes);
-    bool holds_nodes = false;
     for (size_t i = 0; i < run->processes; i++) {
         if (!member[i] || !reports_failed_check(c, &run->process[i]))
             continue;
-        if (!holds_nodes)
+        if (!c->test_holds_nodes)
             former_crash_name_keep(c, run, member);
-        holds_nodes = true;
+        c->test_holds_nodes = true;
         member[i] = false;
     }
-    const bool has_crashed = is_crash(c, run, member);
+    crash_find_among(c, run, member);
     free(member);
-
-    if (has_crashed)
-        return CONCLUSION_CRASH;
-    if (stalls_failure(c->verdict.stalls) && !(holds_nodes && conclusion_is_red(c)))
-        return CONCLUSION_HANG;
-    return conclusion_is_red(c) ? CONCLUSION_CHECK : CONCLUSION_HEALTHY;
 }
 
-/* explain/inside.h. A deadlock is found later. */
-static enum conclusion_kind inside_kind_of(struct conclusion *c, const struct conclusion_run *run)
+/* Under faults inside a process, only a panic of the library counts. */
+static void library_crash_find(struct conclusion *c, const struct conclusion_run *run)
 {
     const struct failure_item *panic = inside_panic_find(run->store, &c->failure);
+    if (!panic)
+        return;
+
     bool *member = conclusion_members(c, run->process, run->processes);
-    const bool has_crashed = panic && is_crash(c, run, member);
-    free(member);
-    if (has_crashed)
+    if (crash_find_among(c, run, member))
         c->item = panic;
-    return has_crashed ? CONCLUSION_CRASH : CONCLUSION_HEALTHY;
+    free(member);
+}
+
+/* Sets c->crashed, unless the failure that is chosen so far outranks a crash. */
+static void crash_find(struct conclusion *c, const struct conclusion_run *run)
+{
+    switch (c->verdict.claims.failure) {
+    case CLAIM_PROMISE: break;
+    case CLAIM_VIOLATION: split_cluster_name_keep(c, run); break;
+    case CLAIM_EXHAUSTION:
+        c->item = &c->failure.item[0];
+        c->crashed = store_process_find(run->process, run->processes, c->item->process);
+        c->crash_status = SIGKILL;
+        break;
+    default:
+        if (c->verdict.has_inside_faults)
+            library_crash_find(c, run);
+        else
+            node_crash_find(c, run);
+    }
 }
 
 /* --- all --- */
 
-static enum conclusion_kind kind_of(struct conclusion *c, const struct conclusion_run *run)
-{
-    if (c->verdict.promise)
-        return CONCLUSION_CHECK;
-    if (c->verdict.status == VERDICT_VIOLATED) {
-        split_cluster_name_keep(c, run);
-        return CONCLUSION_VIOLATION;
-    }
-    if (c->verdict.exhaustion) {
-        c->item = &c->failure.item[0];
-        c->crashed = store_process_find(run->process, run->processes, c->item->process);
-        c->crash_status = SIGKILL;
-        return CONCLUSION_CRASH;
-    }
-    const enum conclusion_kind kind = c->verdict.has_inside_faults ? inside_kind_of(c, run) : failure_kind_of(c, run);
-    if (kind != CONCLUSION_HEALTHY)
-        return kind;
-    const struct raft_break *b = c->verdict.cause.rule_break;
-    /* A guess seldom shows enough to be certain of a broken rule, and it is only a warning. */
-    return b && (!b->likely || *c->verdict.raft_seen.guessed) ? CONCLUSION_RULE : CONCLUSION_HEALTHY;
-}
-
 static void name_give(struct conclusion *c, const struct conclusion_run *run)
 {
-    c->kind = kind_of(c, run);
+    choose_failure(c);
+    crash_find(c, run);
+    choose_failure(c);
     if (!c->item && c->kind != CONCLUSION_CRASH && c->failure.items && (c->failure.failed || c->failure.crash.process))
         c->item = &c->failure.item[0];
-    fingerprint_conclude(c, run);
+    choose_fingerprint(c, run);
 }
 
 /* Adds the fingerprints that the run would have with these endings, if they show another crash. */

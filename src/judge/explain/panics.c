@@ -6,10 +6,11 @@
 #include <sys/wait.h>
 
 #include "explain/helpers.h"
-#include "waits/panics.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
+#include "util/alloc.h"
 #include "util/text.h"
+#include "waits/panics.h"
 
 #define PANICS_SHOWN 5
 #define PANIC_STATUS 101 /* of a Rust program, and of its test harness */
@@ -97,65 +98,51 @@ bool panics_choose(struct account *a, const struct conclusion_run *run, bool may
     return true;
 }
 
-/* "0.503 s  thread 'main' at log.rs:12: no commit" */
-static void line_add(struct account *a, const struct conclusion_run *run, uint32_t process, size_t shown,
-                     const struct rust_panic *p, const char *text)
+/* One of `printed` and `replayed` may be NULL. */
+static void panic_add(struct account *a, uint32_t process, const struct failure_panic *printed,
+                      const struct rust_panic *replayed)
 {
-    char event[96] = "", time[TEXT_MAX] = "";
-    if (p) {
-        const uint64_t begin = store_processes_begin(run->process, run->processes);
-        snprintf(time, sizeof time, "%.3f s  ", p->time > begin ? (double)(p->time - begin) / 1e9 : 0);
-        account_name_event(run, process, p->event, event, sizeof event);
-    }
-    struct account_line *l = account_add_line(a, shown ? SECTION_CONTINUED : SECTION_PANICS, event);
-    if (l)
-        snprintf(l->text, sizeof l->text, "%s%s", time, text);
+    struct account_panic *p = ARRAY_ADD(a->panic, a->panics);
+    *p = (struct account_panic){printed, .is_replayed = replayed, .process = process};
+    if (replayed)
+        p->replayed = *replayed;
 }
 
-static void tell_printed(struct account *a, const struct conclusion_run *run, bool may_replay)
+static void printed_add(struct account *a, const struct conclusion_run *run, bool may_replay)
 {
     struct panics found = found_in(run, a->item->process, may_replay);
     const struct failure_panic *first = failure_next_panic(a->failure, a->item, NULL);
     const struct failure_panic *last = panics_last(a->failure, a->item);
-    size_t shown = 0;
     for (const struct failure_panic *p = first; p; p = failure_next_panic(a->failure, a->item, p)) {
         const struct rust_panic *replayed = match(&found, a->failure, p);
         const bool is_news =
             first != last || (replayed && strcmp(p->thread, a->item->test) != 0 && strcmp(p->thread, "main") != 0);
-        char text[sizeof a->line->text - TEXT_MAX];
-        snprintf(text, sizeof text, "thread '%s' at %s:%u: %s", p->thread, text_base_name(p->raised.file),
-                 p->raised.line, p->item.message);
-        if (is_news && (shown + 1 < PANICS_SHOWN || p == last))
-            line_add(a, run, a->item->process, shown++, replayed, text);
+        if (is_news && (a->panics + 1 < PANICS_SHOWN || p == last))
+            panic_add(a, a->item->process, p, replayed);
     }
     free(found.item);
 }
 
-static void tell_unprinted(struct account *a, const struct conclusion_run *run, uint32_t process, bool may_replay)
+static void unprinted_add(struct account *a, const struct conclusion_run *run, uint32_t process, bool may_replay)
 {
     struct panics found = found_in(run, process, may_replay);
     const size_t skipped = found.count > PANICS_SHOWN ? found.count - PANICS_SHOWN : 0;
-    for (size_t i = skipped; i < found.count; i++) {
-        const struct rust_panic *p = &found.item[i];
-        char text[sizeof a->line->text - TEXT_MAX];
-        snprintf(text, sizeof text, "thread %u at %s:%u%s%s", p->thread, text_base_name(p->file), p->line,
-                 *p->message ? ": " : "", p->message);
-        line_add(a, run, process, i - skipped, p, text);
-    }
+    for (size_t i = skipped; i < found.count; i++)
+        panic_add(a, process, NULL, &found.item[i]);
     free(found.item);
 }
 
-void panics_tell(struct account *a, const struct conclusion *c, const struct conclusion_run *run, bool may_replay)
+void panics_find(struct account *a, const struct conclusion *c, const struct conclusion_run *run, bool may_replay)
 {
     if (a->item && a->item->panic) {
-        tell_printed(a, run, may_replay);
+        printed_add(a, run, may_replay);
         return;
     }
 
     const struct hangs *all = c->verdict.hangs;
     for (size_t i = 0; all && i < all->count; i++)
         if (all->item[i].is_awaited && all->item[i].waits.is_rust)
-            tell_unprinted(a, run, all->item[i].process->number, may_replay);
+            unprinted_add(a, run, all->item[i].process->number, may_replay);
 }
 
 const struct failure_panic *panics_last(const struct failure *f, const struct failure_item *item)

@@ -1,4 +1,4 @@
-/* PANICS: each panic of a failed Rust test with its own time, thread, line and message. */
+/* Each panic of a failed Rust test with its own time, thread, line and message. */
 #ifndef DRD_EXPLAIN_PANICS_H
 #define DRD_EXPLAIN_PANICS_H
 
@@ -6,8 +6,8 @@
 
 /* Makes the test's first panic the account's item, and gives the account its stack. Returns whether there is one. */
 bool panics_choose(struct account *a, const struct conclusion_run *run, bool may_replay);
-/* Adds the lines. If the command hung, they are about the panics that the test harness never printed. */
-void panics_tell(struct account *a, const struct conclusion *c, const struct conclusion_run *run, bool may_replay);
+/* Fills in a->panic. If the command hung, these are the panics that the test harness never printed. */
+void panics_find(struct account *a, const struct conclusion *c, const struct conclusion_run *run, bool may_replay);
 
 /* The test's last panic, which ended it; NULL if the item is no panic. */
 const struct failure_panic *panics_last(const struct failure *f, const struct failure_item *item);

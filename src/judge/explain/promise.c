@@ -5,7 +5,6 @@
 #include <sys/wait.h>
 
 #include "explain/conclusion.h"
-#include "explain/diagnostic.h"
 #include "explain/lost_entry.h"
 #include "failure/phrase.h"
 #include "incident/incident.h"
@@ -159,35 +158,4 @@ void promise_cause(const struct promise *p, char *out, size_t size)
         if (note[i].evidence == CLAIM_SEEN)
             sentence_text(&note[i].says, out, size); /* The last one has the loss itself. */
     }
-}
-
-static void lead_json(enum claim_evidence evidence, const char *text, const char *event, struct json_writer *j)
-{
-    jw_object(j);
-    jw_put_string(j, "evidence", claim_evidence_id(evidence));
-    jw_put_string(j, "text", text);
-    jw_put_text(j, "event", event);
-    jw_end(j);
-}
-
-void promise_json(const struct promise *p, const struct diagnostic *d, struct json_writer *j)
-{
-    if (!p)
-        return;
-    jw_put_object(j, "promise");
-    jw_put_string(j, "name", p->line->name);
-    jw_put_string(j, "text", p->headline);
-    jw_put_text(j, "node", p->line->node);
-    jw_put_text(j, "setting", p->line->setting);
-    jw_put_bool(j, "documented", p->is_documented);
-    jw_put_string(j, "event", p->event);
-    jw_put_uint(j, "time_ns", p->time);
-    loss_json(p->loss, j);
-    jw_put_array(j, "leads");
-    if (d && !text_starts(d->title, p->headline))
-        lead_json(d->evidence, d->title, *d->stop_event ? d->stop_event : p->stop, j);
-    for (const struct promise_lead *lead = p->lead; lead < p->lead + p->leads; lead++)
-        lead_json(lead->evidence, lead->text, lead->event, j);
-    jw_end(j);
-    jw_end(j);
 }

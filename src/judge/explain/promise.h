@@ -14,7 +14,6 @@
 #define PROMISE_LEADS 16
 #define PROMISE_LEAD_TEXT 600
 
-struct diagnostic;
 struct loss;
 struct lost_entry;
 
@@ -53,8 +52,6 @@ void promise_rename(struct conclusion *c, const struct conclusion_run *run);
 void promise_title(const struct promise *p, char *out, size_t size);
 /* What the files show of the cause; may be "". */
 void promise_cause(const struct promise *p, char *out, size_t size);
-void promise_json(const struct promise *p, const struct diagnostic *d,
-                  struct json_writer *j); /* the key "promise"; nothing for NULL */
 
 /* promise_evidence.c: fills in the leads of c->verdict.promise, if there is one. The verdict must have its account. */
 void promise_explain(struct conclusion *c, const struct conclusion_run *run);

@@ -327,8 +327,8 @@ static void stop_choose(const struct promise_inquiry *q)
         step_offer(q, "stop at the apply", lost_entry_event(x, BLAME_APPLIED, -1));
         step_offer(q, "stop at the append", x->first);
     }
-    if (a->exits->count)
-        stop_offer(p, "stop at the exit", a->line[1].event);
+    if (a->exits->count && a->endings)
+        stop_offer(p, "stop at the exit", a->ending[0].event);
     for (size_t i = 0; i < a->answers; i++) {
         if (a->answer[i].is_answered && q->node && text_is(a->answer[i].node, q->node))
             stop_offer(p, "stop at its last answer", a->answer[i].event);
@@ -362,5 +362,4 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
         last_fault_add(&q, !names_actions(&c->failure.workload));
     stop_choose(&q);
     fault_story_fini(&q.story);
-    loss_add_section(p->loss, c->verdict.account);
 }

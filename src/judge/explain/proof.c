@@ -196,3 +196,27 @@ struct proof *proof_read(struct store *s, const struct verdict *v)
     free(p);
     return NULL;
 }
+
+static unsigned runs_all(const struct proof *p)
+{
+    unsigned runs = 0;
+    for (size_t i = 0; i < p->trials; i++)
+        runs += p->trial[i].changed.runs;
+    return runs;
+}
+
+void proof_words(const struct proof *p, char *out, size_t size)
+{
+    const struct proof_trial *t = p->state == PROOF_PROVED ? &p->trial[p->proving] : NULL;
+    if (t)
+        snprintf(out, size, "%s, tried in this run: gone in %u of %u runs; without that change it occurs in %u of %u", t->text, t->changed.gone,
+                 t->changed.runs, t->unchanged.same, t->unchanged.runs);
+    else if (p->state == PROOF_HOLDS)
+        snprintf(out, size, "none: with each of %zu changes, one at a time, it still occurs (%u runs): the failure does not depend on these inputs",
+                 p->trials, runs_all(p));
+    else if (!p->trials)
+        snprintf(out, size, "none: the chain has no input that can be changed");
+    else
+        snprintf(out, size, "none: %zu changes were tried one at a time; none removes the failure in all runs with every run checked",
+                 p->trials);
+}

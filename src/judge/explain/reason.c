@@ -150,3 +150,12 @@ bool reason_is_context(const struct reason *r)
     default: return r->is_likely;
     }
 }
+
+bool reasons_have_line(const struct reasons *all)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (!all->item[i].is_hidden && !all->item[i].continues)
+            return true;
+    }
+    return false;
+}

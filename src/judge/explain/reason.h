@@ -134,6 +134,7 @@ struct reason_line {
 
 /* Advances a line that began as {0}. False: there are no more. */
 bool reasons_next_line(const struct reasons *all, struct reason_line *line);
+bool reasons_have_line(const struct reasons *all);
 char *reasons_first_line(const struct reasons *all, char *out, size_t size); /* "" if there is none */
 /* An array of lines, each with its text, its event, its evidence and its reasons. */
 void reasons_json(const struct reasons *all, enum claim_evidence evidence, struct json_writer *j);

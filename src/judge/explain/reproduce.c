@@ -37,19 +37,30 @@ static const char *reasons_event(const struct verdict *v, const struct reasons *
     return event;
 }
 
-/* The first event of a node that the cause of a stall, the lines of FAILED or a clue name. NULL if there is none. */
+/* The first event of a node among the failures of the account. NULL if there is none. */
+static const char *account_event(const struct verdict *v)
+{
+    const struct account *a = v->account;
+    if (event_is_of_node(v, a->event))
+        return a->event;
+    for (size_t i = 0; i < a->endings; i++) {
+        if (event_is_of_node(v, a->ending[i].event))
+            return a->ending[i].event;
+    }
+    for (size_t i = 0; i < a->other_tests; i++) {
+        if (event_is_of_node(v, a->other_test[i].event))
+            return a->other_test[i].event;
+    }
+    return event_is_of_node(v, a->disk_event) ? a->disk_event : NULL;
+}
+
+/* The first event of a node that the cause of a stall, the account or a clue name. NULL if there is none. */
 static const char *node_event(const struct verdict *v)
 {
     const struct stall *stall = stalls_failure(v->stalls);
     const char *event = stall ? reasons_event(v, &stall->cause) : NULL;
-    if (event)
-        return event;
-
-    const struct account *a = v->account;
-    for (size_t i = 0; i < a->lines && (!i || !a->line[i].section); i++) {
-        if (event_is_of_node(v, a->line[i].event))
-            return a->line[i].event;
-    }
+    if (!event)
+        event = account_event(v);
     for (size_t i = 0; v->clues && !event && i < CLUE_SECTIONS; i++)
         event = i == CLUE_WARNINGS ? NULL : reasons_event(v, &v->clues->section[i]);
     return event;

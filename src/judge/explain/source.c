@@ -1,13 +1,8 @@
 /* SOURCE: which frames of the stack at the cause are shown, and what that stack can prove. */
-#include <inttypes.h>
 #include <string.h>
 
-#include "explain/decision.h"
 #include "explain/explain.h"
-#include "explain/places.h"
 #include "util/text.h"
-
-#define FRAMES_SHOWN 4
 
 static const struct {
     const char *id, *words;
@@ -108,52 +103,4 @@ size_t verdict_frame_first(const struct verdict *v)
             first = i;
     }
     return first;
-}
-
-static void print_frame(const struct replay_frame *f, bool with_place, FILE *out)
-{
-    text_plain(*f->function ? verdict_function_name(f).text : f->object, out);
-    if (!*f->function) {
-        fprintf(out, "+0x%" PRIx64, f->offset);
-        return;
-    }
-    if (!with_place)
-        return;
-
-    fputs("  ", out);
-    text_plain(f->line ? text_base_name(f->file) : f->object, out);
-    if (f->line)
-        fprintf(out, ":%u ", f->line);
-    else
-        fprintf(out, "+0x%" PRIx64 " ", f->offset);
-}
-
-void verdict_source_print(const struct verdict *v, const struct verdict_style *style, FILE *out)
-{
-    const size_t first = verdict_frame_first(v);
-    enum section section = SECTION_SOURCE;
-    if (v->frames) {
-        verdict_label(section, style, out);
-        for (size_t i = first; i < v->frames && i < first + FRAMES_SHOWN; i++) {
-            fputs(i > first ? " <- " : "", out);
-            print_frame(&v->frame[i], i == first, out);
-        }
-        fputc('\n', out);
-        place_print_excerpt(v->excerpt, style, out);
-        section = SECTION_CONTINUED;
-    }
-    if (v->frames && decision_place_words(v->place)) {
-        verdict_label(section, style, out);
-        fprintf(out, "%s%s%s\n", style->faint, decision_place_words(v->place), style->plain);
-    }
-    if (verdict_site_words(v)) {
-        verdict_label(section, style, out);
-        fprintf(out, "%sThis is the stack of the %s. The bug may be elsewhere.%s\n", style->faint,
-                verdict_site_words(v), style->plain);
-    }
-    if (*v->frames_note && !(v->frames && v->frame[first].line)) {
-        verdict_label(section, style, out);
-        text_plain(v->frames_note, out);
-        fputc('\n', out);
-    }
 }

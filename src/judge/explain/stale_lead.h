@@ -4,11 +4,14 @@
 #define DRD_EXPLAIN_STALE_LEAD_H
 
 #include "explain/conclusion.h"
+#include "history/http_reads.h"
 
 /* Sets c->verdict.stale_read. */
 void stale_lead_find(struct conclusion *c, const struct conclusion_run *run);
-/* These accept a verdict without one. */
-void stale_lead_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
 void stale_lead_json(const struct verdict *v, struct json_writer *j);
+
+#define STALE_LEAD_EVENT 96
+/* The name of the event that answered a request; may be "". */
+const char *stale_lead_event(const struct verdict *v, const struct http_quote *q, char out[STALE_LEAD_EVENT]);
 
 #endif

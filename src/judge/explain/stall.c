@@ -810,3 +810,12 @@ const struct stall *stalls_failure(const struct stalls *all)
 {
     return all && all->count && all->item[0].is_failure ? &all->item[0] : NULL;
 }
+
+const char *stall_kind_id(const struct stall *s)
+{
+    static const char *const ids[STALL_KINDS] = {
+        [STALL_NO_LEADER] = "no_leader", [STALL_NO_COMMIT] = "no_commit",     [STALL_UNSTABLE] = "unstable",
+        [STALL_MEMBER] = "member",       [STALL_LEADER_LOST] = "leader_lost", [STALL_SIMULATION] = "simulation",
+    };
+    return ids[s->period.kind];
+}

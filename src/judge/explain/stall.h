@@ -8,7 +8,6 @@
 #include "explain/claim.h"
 #include "explain/link.h"
 #include "explain/reason.h"
-#include "explain/sections.h"
 #include "raft/rule.h"
 #include "raft/stall.h"
 #include "util/json.h"
@@ -16,10 +15,8 @@
 #define STALLS_TOLD 3
 #define STALL_LINES 10 /* of a cause that are printed */
 
-struct clues;
 struct conclusion;
 struct conclusion_run;
-struct verdict_style;
 
 struct stall {
     struct stall_period period;
@@ -62,16 +59,6 @@ bool stall_may_be_deadlock(const struct stall *s);
 /* Puts the deadlock in front of the cause, and gives the stall its class. */
 void stall_add_deadlock(struct stall *s, const char *node, const char *title);
 
-/* stall_print.c. The functions that take `all` accept NULL. */
-const char *stall_kind_id(const struct stall *s); /* "no_leader" */
-enum section stall_section(const struct stall *s);
-const char *stall_title(const struct stall *s); /* the same for all runs with this stall */
-/* Prints at most `most` lines, the first one under the heading. */
-void reasons_print(const struct reasons *all, enum section section, size_t most, const struct verdict_style *style,
-                   FILE *out);
-/* Clues under CAUSE or POSSIBLE join a stall that has the same heading. `clues` may be NULL. */
-void stalls_print(const struct stalls *all, const struct clues *clues, const struct verdict_style *style, FILE *out);
-const struct stall *stalls_under(const struct stalls *all, enum section section); /* that stall, or NULL */
-void stalls_json(const struct stalls *all, struct json_writer *j); /* the key "stalls" of an open object */
+const char *stall_kind_id(const struct stall *s); /* "no_leader": in JSON and in fingerprints */
 
 #endif

@@ -1,5 +1,6 @@
 #include "explain/states.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "explain/failed_tests.h"
@@ -76,23 +77,9 @@ static void verdict_take(struct conclusion *c)
 
     v->states->is_verdict = true;
     v->status = VERDICT_VIOLATED;
-    c->kind = CONCLUSION_VIOLATION;
     c->item = NULL;
     *c->aliases = 0;
     states_fingerprint(v->states->shown[0], &v->fingerprint);
-}
-
-/* The values of its variables are not read: only those that differ are shown. */
-static void excerpt_want(struct verdict *v)
-{
-    const struct states_difference *d = v->states->shown[0];
-    const struct states_line *line = d->inputs ? &d->input->at : &states_culprit(d)->write;
-    const struct replay_frame place = replay_frame_at(line->function, line->file, line->line);
-    const struct excerpt_visit visit = {.process = states_culprit(d)->process};
-    struct excerpt *x = excerpts_want(&v->excerpts, EXCERPT_CAUSE, &place, &visit);
-    if (x)
-        x->has_replayed = true;
-    v->states->excerpt = x;
 }
 
 static bool can_replay(struct store *s)
@@ -136,6 +123,90 @@ static void option_suggest(struct verdict *v, const struct conclusion_run *run)
     }
 }
 
+const struct states_side *states_culprit(const struct states_difference *d)
+{
+    const struct states_side *first = &d->side[0];
+    const struct states_side *second = &d->side[1];
+    if (second->origin == STATES_OTHER_CLOCK)
+        return first;
+    if (second->origin != STATES_APPLIED || (second->is_outside && !first->is_outside))
+        return second;
+    return second->write.line && !first->write.line ? second : first;
+}
+
+enum claim_evidence states_evidence(const struct states_difference *d)
+{
+    const struct states_side *s = states_culprit(d);
+    if (s->origin == STATES_STARTED)
+        return CLAIM_POSSIBLE;
+    if (s->origin != STATES_APPLIED || s->is_outside)
+        return CLAIM_SEEN;
+    return d->inputs && d->input->is_proved ? CLAIM_PROVED : CLAIM_POSSIBLE;
+}
+
+static void gap_text(enum states_gap_kind kind, const struct states_gap *gap, char *out, size_t size)
+{
+    char fields[STATES_PATH + 32] = "";
+    snprintf(fields, sizeof fields, gap->count > 3 ? "%s and %" PRIu64 " more" : "%s", gap->detail, gap->count - 3);
+    const char *const not_compared = "the nodes' data were not compared";
+    switch (kind) {
+    case STATES_NO_MACHINE:
+        snprintf(out, size, "%s: no state machine was found. A probe file can name one (docs/different-data.md)",
+                 not_compared);
+        break;
+    case STATES_NO_PAIR: snprintf(out, size, "%s: no two nodes applied the same entries", not_compared); break;
+    case STATES_NO_REPLAY: snprintf(out, size, "some data were not compared: %s", gap->detail); break;
+    case STATES_BAD_FILE: snprintf(out, size, "%s: %s", not_compared, gap->detail); break;
+    case STATES_TOO_LARGE:
+        snprintf(out, size,
+                 "some data were not compared: the state of %s exceeds %d million values, %d MiB, or %d million keys "
+                 "in a map",
+                 gap->detail, STATES_VALUES_MOST / 1000000, STATES_MEBIBYTES_MOST, STATES_MAP_MOST / 1000000);
+        break;
+    case STATES_TOO_SLOW:
+        snprintf(out, size, "some data were not compared: the replays reached their limit of %" PRIu64 " s",
+                 gap->count);
+        break;
+    case STATES_SNAPSHOT_STUB:
+        snprintf(out, size, "Snapshot is a stub: it saved nothing, so DRD cannot tell data from local fields. %s%s",
+                 gap->count ? "These differ: " : "No field differs", fields);
+        break;
+    case STATES_SNAPSHOT_FAILS:
+        snprintf(out, size, "whether these differences count, since Snapshot could not be called in a replay: %s",
+                 fields);
+        break;
+    case STATES_LOST:
+        snprintf(out, size, "whether the snapshot should hold %s: the nodes agreed until one restored it", fields);
+        break;
+    case STATES_DATABASE:
+        snprintf(out, size, "an SQL database of %s: it is no SQLite file that the recording shows whole", gap->detail);
+        break;
+    default: snprintf(out, size, "differences in fields that the snapshot does not hold: %s", fields); break;
+    }
+}
+
+static void states_gaps_add(struct verdict *v)
+{
+    const struct states_report *r = v->states->report;
+    size_t kept = 0;
+    for (size_t i = 0; i < v->gaps; i++) {
+        if (!v->gap[i].is_about_states || !r->indexes)
+            v->gap[kept++] = v->gap[i];
+    }
+    v->gaps = kept;
+
+    for (enum states_gap_kind kind = 0; kind < STATES_GAP_KINDS; kind++) {
+        char text[sizeof v->gap->text + STATES_PATH];
+        const bool is_decisive = v->states->is_asked && kind < STATES_SNAPSHOT_STUB && kind != STATES_NO_PAIR;
+        if (!r->gap[kind].is_set || (!v->states->is_asked && kind <= STATES_NO_PAIR))
+            continue;
+        gap_text(kind, &r->gap[kind], text, sizeof text);
+        v->gaps -= v->gaps == VERDICT_GAPS;
+        verdict_gap_add(v, is_decisive, "%s", text);
+        v->status = is_decisive ? VERDICT_UNKNOWN : v->status;
+    }
+}
+
 void states_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     struct verdict *v = &c->verdict;
@@ -157,8 +228,6 @@ void states_conclude(struct conclusion *c, const struct conclusion_run *run, uns
             v->states->shown[v->states->count++] = &report->difference[i];
     }
     states_gaps_add(v);
-    if (v->states->count && (wanted & CONCLUSION_SOURCE))
-        excerpt_want(v);
     if (is_asked && v->states->count && !v->promise)
         verdict_take(c);
 }

@@ -27,17 +27,7 @@ void states_free(struct compared_states *s); /* accepts NULL */
 bool states_are_verdict(const struct verdict *v);
 void states_fingerprint(const struct states_difference *d, struct verdict_fingerprint *out);
 
-/* states_words.c. These accept a verdict without compared states. */
-void states_print(const struct verdict *v, const char *run, const struct verdict_style *style, FILE *out);
-void states_checked_print(const struct verdict *v, const struct verdict_style *style, FILE *out);
-void states_json(const struct verdict *v, struct json_writer *j);
-void states_verdict_json(const struct verdict *v, struct json_writer *j); /* the members that every violation has */
-void states_gaps_add(struct verdict *v);
-/* One line each. The cause is "" if it was not looked for. */
-void states_headline(const struct states_difference *d, char *out, size_t size);
-void states_cause(const struct states_difference *d, char *out, size_t size);
-void states_first_cause(const struct states_difference *d, char *out, size_t size); /* its first input or step alone */
-enum claim_evidence states_evidence(const struct states_difference *d);             /* of that cause */
+enum claim_evidence states_evidence(const struct states_difference *d); /* of its first cause */
 /* The side whose event a replay should stop at. */
 const struct states_side *states_culprit(const struct states_difference *d);
 

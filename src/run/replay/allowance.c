@@ -116,12 +116,16 @@ bool allowance_is_spent(struct allowance *a, uint64_t reading)
     return true;
 }
 
-void allowance_cuts_take(char out[ALLOWANCE_TEXT])
+void allowance_cuts_text(char out[ALLOWANCE_TEXT])
 {
     *out = '\0';
     if (*cuts.questions)
         snprintf(out, ALLOWANCE_TEXT,
                  ALLOWANCE_VARIABLE " (%g s of processor time) was reached, so DRD did not finish reading %s",
                  (double)cuts.limit / SECOND, cuts.questions);
+}
+
+void allowance_cuts_clear(void)
+{
     *cuts.questions = '\0';
 }

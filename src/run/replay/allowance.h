@@ -26,11 +26,8 @@ bool allowance_variable_check(struct drd_error *e);
 struct allowance allowance_begin(const char *question, const struct store_process *process, size_t processes);
 
 /* `reading` is the processor time of the replayed processes that still run, in ns. It drops when one ends, or a
- * checkpoint replaces it. A spent allowance is noted for allowance_cuts_take. */
+ * checkpoint replaces it. A spent allowance is noted for allowance_cuts_text. */
 bool allowance_is_spent(struct allowance *a, uint64_t reading);
-
-/* Writes a sentence about the questions that the limit has cut short since the previous call, or "". */
-void allowance_cuts_take(char out[ALLOWANCE_TEXT]);
 
 /* The user's time limit is in real time. From this time on, in monotonic_seconds, every allowance is spent, also in
  * the workers that are forked meanwhile. 0 removes the deadline. Returns the previous one. */
@@ -39,5 +36,9 @@ bool allowance_is_overdue(void); /* The deadline has passed. */
 
 /* The processor time of a process, in ns. 0: it is gone. */
 uint64_t allowance_used_by(pid_t pid);
+
+/* A sentence about the questions that were cut short since allowance_cuts_clear; "" if there are none. */
+void allowance_cuts_text(char out[ALLOWANCE_TEXT]);
+void allowance_cuts_clear(void);
 
 #endif

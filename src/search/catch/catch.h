@@ -7,7 +7,6 @@
 
 #include "diagnose/pause.h"
 #include "explain/defect.h"
-#include "explain/diagnostic.h"
 #include "explore/search.h"
 #include "native/stress.h"
 #include "native/trial.h"
@@ -16,6 +15,7 @@
 #include "record/schedule.h"
 #include "runner/ending.h"
 #include "runner/runner.h"
+#include "screen/diagnostic.h"
 #include "trials/batch.h"
 
 #define CATCH_NATIVE_RUNS 10 /* that give a rate */

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 
 #include "catch/target.h"
+#include "doc/draw.h"
+#include "doc/escape.h"
 #include "explain/explain.h"
 #include "triage/junit.h"
 #include "util/alloc.h"

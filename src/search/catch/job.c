@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "answer/answer.h"
 #include "catch/repetition.h"
 #include "catch/target.h"
 #include "explain/diagnosis.h"

@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 #include "catch/target.h"
-#include "explain/fold.h"
+#include "doc/fold.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

@@ -6,9 +6,11 @@
 #include <string.h>
 
 #include "catch/target.h"
+#include "doc/draw.h"
+#include "doc/fold.h"
 #include "explain/explain.h"
-#include "explain/fold.h"
 #include "runner/group.h"
+#include "sections/raft.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

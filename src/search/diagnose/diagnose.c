@@ -9,6 +9,7 @@
 #include "explain/defect.h"
 #include "failure/failure.h"
 #include "replay/allowance.h"
+#include "sections/account.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/temporary.h"

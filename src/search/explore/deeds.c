@@ -3,7 +3,7 @@
 #include <jansson.h>
 #include <stdlib.h>
 
-#include "explain/fold.h"
+#include "doc/fold.h"
 #include "explore/actions.h"
 #include "protocol/protocol.h"
 #include "store/workload_line.h"

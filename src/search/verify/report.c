@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/fold.h"
+#include "doc/fold.h"
 #include "util/term.h"
 #include "util/text.h"
 

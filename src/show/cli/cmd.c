@@ -8,9 +8,10 @@
 #include <string.h>
 
 #include "cli/service_command.h"
-#include "explain/fold.h"
-#include "explore/simulator.h"
+#include "doc/draw.h"
+#include "doc/fold.h"
 #include "explain/explain.h"
+#include "explore/simulator.h"
 #include "jvm/option.h"
 #include "probe/probe.h"
 #include "replay/allowance.h"

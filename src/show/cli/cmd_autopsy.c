@@ -1,4 +1,5 @@
 /* drd autopsy: what the data directories of a cluster show, when nobody recorded it. */
+#include "answer/answer.h"
 #include "cli/cmd.h"
 
 #include <stdlib.h>
@@ -7,7 +8,10 @@
 
 #include "autopsy/autopsy.h"
 #include "autopsy/report.h"
+#include "doc/doc.h"
+#include "doc/draw.h"
 #include "explain/explain.h"
+#include "sections/explanation.h"
 #include "store/refs.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -134,12 +138,15 @@ static void print(const struct cmd_context *c, const struct autopsy_report *repo
     }
 
     struct verdict_style style = cmd_style(c);
-    style.is_short = true;
     style.width = term_screen() ? (size_t)term_width() : 0;
-    verdict_print(&(struct verdict){.autopsy = (struct autopsy_report *)report}, run, &style, stdout);
-    verdict_label(SECTION_RUN, &style, stdout);
-    text_shell(run, stdout);
-    puts(" (for drd explain, diff, blame, sql and report)");
+    const struct verdict verdict = {.autopsy = (struct autopsy_report *)report};
+    struct doc d = explanation_document(&(struct explanation){&verdict, .is_short = true}, NULL);
+    char name[PATH_MAX];
+    doc_section(&d, SECTION_RUN);
+    doc_say(&d, DOC_COMMAND, NULL, "%s (for drd explain, diff, blame, sql and report)",
+            text_shell_word(run, name, sizeof name));
+    doc_text(&d, &style, stdout);
+    doc_fini(&d);
 }
 
 static int run_autopsy(struct cmd_context *c)

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 
 #include "cli/run_view.h"
+#include "doc/draw.h"
 #include "report/blame.h"
 #include "util/term.h"
 

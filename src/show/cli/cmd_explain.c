@@ -1,4 +1,5 @@
 /* drd explain: which property of Raft broke in a run, where, and why. */
+#include "answer/answer.h"
 #include "cli/cmd.h"
 
 #include <limits.h>
@@ -8,28 +9,29 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "answer/run_end.h"
 #include "cli/explain_answer.h"
 #include "cli/explain_lanes.h"
 #include "cli/proof_progress.h"
 #include "cli/run_view.h"
+#include "doc/fold.h"
 #include "explain/conclusion.h"
-#include "explain/diagnostic.h"
-#include "explain/fold.h"
 #include "explain/promise.h"
 #include "explain/reproduce.h"
-#include "explain/run_end.h"
 #include "explain/states.h"
 #include "prove/prove.h"
 #include "runner/output.h"
-#include "triage/known.h"
-#include "triage/triage.h"
+#include "screen/diagnostic.h"
+#include "sections/explanation.h"
 #include "store/derived.h"
 #include "store/fruitless.h"
 #include "store/machine.h"
 #include "store/own_probes.h"
 #include "store/redact.h"
-#include "util/installed.h"
+#include "triage/known.h"
+#include "triage/triage.h"
 #include "util/alloc.h"
+#include "util/installed.h"
 #include "util/monotonic.h"
 #include "util/term.h"
 #include "util/text.h"
@@ -64,36 +66,45 @@ static const struct args_option rows[] = {
     { 0 },
 };
 
+static void print_json(const struct explanation *x, FILE *out)
+{
+    /* JSON is the same on every machine, whichever programs it has. */
+    struct diagnostic screen;
+    const bool has_screen = diagnostic_make(&screen, x, !x->is_redacted);
+    struct json_writer j;
+    jw_init(&j, out);
+    explanation_json(x, has_screen ? &screen : NULL, &j);
+}
+
 /* False: the text says that this machine lacks a file for a replay. */
-static bool print_verdict(const struct cmd_context *c, const struct run_view *v, struct verdict *verdict, FILE *out)
+static bool print_verdict(const struct cmd_context *c, const struct run_view *v, struct explanation x, FILE *out)
 {
     char id[REFS_ID + 1];
-    const char *name = refs_name(v->path, id);
-    struct drd_error obstacle = {0};
-    /* JSON is the same on every machine, whichever programs it has. */
-    const bool replays = c->json ? !redact_is(v->store) : reproduce_is_possible(verdict, v->store, &obstacle);
-    struct diagnostic diagnostic;
+    x.run = refs_name(v->path, id);
+    if (c->json) {
+        print_json(&x, out);
+        return true;
+    }
+
     struct verdict_style style = cmd_style(c);
-    style.diagnostic = diagnostic_make(&diagnostic, verdict, name, replays) ? &diagnostic : NULL;
-    style.is_short = !verbose;
-    style.is_brief = !verbose && term_screen() && !own_probes_is_chosen(); /* NOT SEEN has the problems of that file. */
-    style.redacted = redact_is(v->store);
-    style.obstacle = obstacle.message;
-    style.never_here = !installed_drives(NULL) || !machine_runs(v->store, NULL);
     style.width = verdict_width();
     struct explain_lanes drawing;
     bool wanted = !strcmp(lanes, "always") || (!strcmp(lanes, "auto") && term_screen() && term_width() >= EXPLAIN_LANES_WIDTH);
-    if (!c->json && wanted && explain_lanes_init(&drawing, verdict, (size_t)term_width(), c->color, ascii || !term_utf8()))
-        verdict->beside = &drawing.beside;
-    if (!c->json) {
-        verdict_print(verdict, name, &style, out);
-        verdict->beside = NULL;
-        return !*obstacle.message;
-    }
-    struct json_writer j;
-    jw_init(&j, out);
-    verdict_json(verdict, style.diagnostic, name, &j);
-    return true;
+    if (wanted && explain_lanes_init(&drawing, x.verdict, (size_t)term_width(), c->color, ascii || !term_utf8()))
+        style.lanes = &drawing.beside;
+
+    struct drd_error obstacle = {0};
+    const bool replays = reproduce_is_possible(x.verdict, v->store, &obstacle);
+    x.obstacle = obstacle.message;
+    x.never_here = !installed_drives(NULL) || !machine_runs(v->store, NULL);
+    x.is_short = !verbose;
+    x.is_narrow = style.width || style.lanes;
+
+    struct diagnostic screen;
+    const bool has_screen = diagnostic_make(&screen, &x, replays);
+    const bool is_brief = !verbose && term_screen() && !own_probes_is_chosen(); /* NOT SEEN has the problems of that file. */
+    explanation_print(&x, has_screen ? &screen : NULL, is_brief, &style, out);
+    return !*obstacle.message;
 }
 
 static int verdict_exit(const struct verdict *verdict)
@@ -118,10 +129,12 @@ static int failure_exit(const struct conclusion *c)
 struct judged {
     struct run_view v;
     struct conclusion conclusion;
+    struct explanation explanation; /* only with CONCLUSION_ACCOUNT */
 };
 
 static void judged_fini(struct judged *j)
 {
+    explanation_fini(&j->explanation);
     conclusion_fini(&j->conclusion);
     run_view_close(&j->v);
 }
@@ -134,7 +147,10 @@ static bool judged_conclude(struct judged *j, unsigned wanted, struct drd_error 
     run.store = j->v.store; /* Indexing opens the run again. */
     if (good)
         derived_hide(run.store, no_probes);
-    good = good && conclusion_read(&j->conclusion, &run, wanted, e);
+    if (wanted & CONCLUSION_ACCOUNT)
+        good = good && explanation_read(&j->explanation, &j->conclusion, &run, wanted, e);
+    else
+        good = good && conclusion_read(&j->conclusion, &run, wanted, e);
     if (!good)
         run_view_close(&j->v);
     return good;
@@ -178,7 +194,7 @@ static bool judged_prove(struct judged *j, struct drd_error *e)
         return false;
     if (!p->stopped && !proof_keep(j->v.store, p))
         cmd_warn("%s is not writable, so the results are not saved in it", j->v.path);
-    verdict_proof(&j->conclusion.verdict, p);
+    conclusion_add_proof(&j->conclusion, p);
     return true;
 }
 
@@ -333,9 +349,10 @@ static char *question_make(const struct cmd_context *c, const struct run_view *v
 /* Prints the answer, caches it, and closes the run. Returns the exit code. */
 static int answer_find(struct cmd_context *c, struct judged *j)
 {
-    unsigned wanted = CONCLUSION_INPUTS | CONCLUSION_ACCOUNT;
+    unsigned wanted = explanation_parts(!no_source);
     wanted |= c->json ? CONCLUSION_UNSHOWN : 0;
-    wanted |= (no_source ? 0 : CONCLUSION_SOURCE | CONCLUSION_READS) | (no_passing ? 0 : CONCLUSION_PASSING);
+    if (no_passing)
+        wanted &= ~(unsigned)CONCLUSION_PASSING;
     if (!judged_conclude(j, wanted, &c->error))
         return cmd_failed(c);
     if (prove_it && !judged_prove(j, &c->error)) {
@@ -347,7 +364,7 @@ static int answer_find(struct cmd_context *c, struct judged *j)
     char *text = NULL;
     size_t length;
     FILE *out = xopen_memstream(&text, &length);
-    const bool is_final = print_verdict(c, &j->v, v, out) && explain_answer_is_final(v);
+    const bool is_final = print_verdict(c, &j->v, j->explanation, out) && explain_answer_is_final(v);
     fclose(out);
     fwrite(text, 1, length, stdout);
 

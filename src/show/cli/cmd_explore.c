@@ -14,6 +14,7 @@
 #include "cli/server_command.h"
 #include "cli/service_command.h"
 #include "cli/test_command.h"
+#include "doc/escape.h"
 #include "explore/passing.h"
 #include "explore/search_plan.h"
 #include "explore/shard.h"

@@ -1,4 +1,5 @@
 /* drd export: a run in the format of another tool. */
+#include "answer/answer.h"
 #include "cli/cmd.h"
 
 #include <string.h>
@@ -54,11 +55,13 @@ static bool write_explained(const struct export_format *format, struct export_ru
 {
     struct conclusion c;
     const struct conclusion_run read = { .store = run->store, .process = run->process, .processes = run->processes };
-    unsigned wanted = CONCLUSION_INPUTS | CONCLUSION_ACCOUNT | (no_source ? 0 : CONCLUSION_SOURCE);
-    if (!conclusion_read(&c, &read, wanted, e))
+    struct explanation x;
+    if (!explanation_read(&x, &c, &read, explanation_parts(!no_source), e))
         return false;
-    run->verdict = &c.verdict;
+    x.run = run->name;
+    run->explanation = &x;
     bool good = write_run(format, run, e);
+    explanation_fini(&x);
     conclusion_fini(&c);
     return good;
 }

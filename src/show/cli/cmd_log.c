@@ -11,7 +11,7 @@
 #include "cli/log_kinds.h"
 #include "cli/node_names.h"
 #include "cli/run_view.h"
-#include "explain/fold.h"
+#include "doc/fold.h"
 #include "protocol/probed.h"
 #include "raft/view_nodes.h"
 #include "replay/symbols.h"

@@ -1,4 +1,5 @@
 /* drd report: a run, or two side by side, as one HTML file. */
+#include "answer/answer.h"
 #include "cli/cmd.h"
 
 #include <errno.h>
@@ -34,6 +35,7 @@ static const struct args_option rows[] = {
 struct side {
     struct run_view view;
     struct conclusion conclusion;
+    struct explanation explanation;
     struct why_answer why;
     char id[REFS_ID + 1];
 };
@@ -50,9 +52,7 @@ static bool side_judge(struct side *s, struct drd_error *e)
 {
     const struct run_view *v = &s->view;
     const struct conclusion_run run = {.store = v->store, .process = v->process, .processes = v->count};
-    unsigned wanted = CONCLUSION_INPUTS | CONCLUSION_ACCOUNT | CONCLUSION_PASSING |
-                      (options.no_source ? 0 : CONCLUSION_SOURCE | CONCLUSION_READS);
-    if (!conclusion_read(&s->conclusion, &run, wanted, e))
+    if (!explanation_read(&s->explanation, &s->conclusion, &run, explanation_parts(!options.no_source), e))
         return false;
     if (strcmp(s->conclusion.state, "recording") != 0) /* a page for every run, also where there is no Raft */
         return true;
@@ -77,6 +77,7 @@ static bool side_open(struct side *s, struct report_run *run, const char *word, 
     if (!scene_init(&run->scene, &s->conclusion.verdict, s->view.store, s->view.process, s->view.count, s->view.begin, limit, e))
         return false;
 
+    report_run_describe(run, &s->explanation);
     side_ask(s);
     run->why = &s->why;
     const struct verdict *v = run->verdict;
@@ -91,6 +92,8 @@ static void side_close(struct side *s, struct report_run *run)
 {
     why_answer_fini(&s->why);
     scene_fini(&run->scene);
+    doc_fini(&run->sections);
+    explanation_fini(&s->explanation);
     conclusion_fini(&s->conclusion);
     run_view_close(&s->view);
 }

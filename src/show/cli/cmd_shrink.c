@@ -10,6 +10,7 @@
 #include "cli/duration.h"
 #include "cli/next.h"
 #include "diagnose/diagnose.h"
+#include "doc/escape.h"
 #include "protocol/protocol.h"
 #include "runner/typed.h"
 #include "simulate/plan_holds.h"

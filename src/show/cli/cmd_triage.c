@@ -9,11 +9,12 @@
 
 #include "cli/ci_output.h"
 #include "cli/run_view.h"
+#include "doc/draw.h"
+#include "doc/fold.h"
 #include "explain/explain.h"
-#include "explain/fold.h"
+#include "store/refs.h"
 #include "triage/known.h"
 #include "triage/triage.h"
-#include "store/refs.h"
 #include "util/processors.h"
 #include "util/term.h"
 

@@ -2,9 +2,9 @@
 #ifndef DRD_CLI_DIFF_BISECT_H
 #define DRD_CLI_DIFF_BISECT_H
 
+#include "answer/run_end.h"
 #include "cli/run_view.h"
 #include "diff/setup.h"
-#include "explain/run_end.h"
 
 struct bisection {
     const char *label; /* "find the commit" */

@@ -9,7 +9,7 @@
 #include "cli/step_moment.h"
 #include "code/code.h"
 #include "diff/align.h"
-#include "explain/fold.h"
+#include "doc/fold.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"

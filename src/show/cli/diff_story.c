@@ -12,7 +12,7 @@
 #include "cli/diff_screen.h"
 #include "cli/step_moment.h"
 #include "diff/align.h"
-#include "explain/fold.h"
+#include "doc/fold.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

@@ -66,7 +66,7 @@ bool explain_lanes_init(struct explain_lanes *l, const struct verdict *v, size_t
     }
     sort_by_name(l);
     size_t drawing = LABEL + l->lanes.count * LANES_CELL;
-    l->beside = (struct verdict_beside){.context = l, .heads = l->lanes.count, .head = put_head, .step = put_step,
+    l->beside = (struct doc_lanes){.context = l, .heads = l->lanes.count, .head = put_head, .step = put_step,
                                         .width = width > drawing ? width - drawing : 1};
     return l->lanes.count > 0;
 }

@@ -3,6 +3,7 @@
 #define DRD_CLI_EXPLAIN_LANES_H
 
 #include "cli/lanes.h"
+#include "doc/draw.h"
 #include "explain/explain.h"
 
 #define EXPLAIN_LANES_WIDTH 100 /* columns of a terminal that has room for them */
@@ -11,7 +12,7 @@ struct explain_lanes {
     const struct verdict *verdict;
     struct lanes lanes;
     size_t node[LANES_MAX]; /* of the model, by lane */
-    struct verdict_beside beside;
+    struct doc_lanes beside;
 };
 
 /* Lanes for the nodes of the chain and those that its steps speak of. False: there is no chain, or they are too many to

@@ -4,12 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "answer/answer.h"
 #include "cli/next.h"
-#include "explain/diagnostic.h"
+#include "doc/escape.h"
+#include "doc/fold.h"
 #include "explain/explain.h"
-#include "explain/fold.h"
 #include "explore/reach.h"
 #include "explore/search_plan.h"
+#include "screen/diagnostic.h"
+#include "sections/raft.h"
 #include "store/origin.h"
 #include "util/alloc.h"
 #include "util/json.h"

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "cli/text_table.h"
-#include "explain/fold.h"
+#include "doc/fold.h"
 #include "store/hosts.h"
 #include "util/alloc.h"
 #include "util/text.h"

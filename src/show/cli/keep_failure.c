@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "answer/answer.h"
 #include "cli/cmd.h"
 #include "cli/show.h"
 #include "explain/conclusion.h"
@@ -37,8 +38,11 @@ bool keep_stacks(struct store *run, char *names, struct drd_error *e)
         return false;
 
     struct conclusion c;
+    struct explanation x;
     const struct conclusion_run judged = {.store = run, .process = process, .processes = count};
-    const bool is_read = conclusion_read(&c, &judged, CONCLUSION_SOURCE | CONCLUSION_ACCOUNT, e);
+    const bool is_read = explanation_read(&x, &c, &judged, CONCLUSION_SOURCE | CONCLUSION_ACCOUNT, e);
+    if (is_read) /* The run has stored its source lines now. */
+        explanation_fini(&x);
     if (is_read && names) {
         struct conclusion unprobed;
         if (conclusion_read_unprobed(&unprobed, &c, &judged))

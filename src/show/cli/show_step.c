@@ -4,7 +4,7 @@
 #include "cli/step_fields.h"
 #include "cli/step_moment.h"
 #include "cli/text_table.h"
-#include "explain/fold.h"
+#include "doc/fold.h"
 #include "explain/names.h"
 #include "protocol/fact_words.h"
 #include "util/term.h"

@@ -8,7 +8,7 @@
 #include "cli/service_command.h"
 #include "cli/show.h"
 #include "cli/text_table.h"
-#include "explain/fold.h"
+#include "doc/fold.h"
 #include "store/hosts.h"
 #include "store/missing.h"
 #include "util/term.h"

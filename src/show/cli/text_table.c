@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "explain/fold.h"
+#include "doc/fold.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"

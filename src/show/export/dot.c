@@ -8,6 +8,7 @@
 #include "export/order.h"
 #include "export/words.h"
 #include "raft/view_nodes.h"
+#include "sections/explanation.h"
 
 #define LINE 44 /* characters of a line in a box */
 
@@ -96,7 +97,7 @@ static int step_node(const struct verdict *v, const struct run_nodes *nodes, con
 
 static bool dot_write(const struct export_run *run, FILE *out, struct export_result *result, struct drd_error *e)
 {
-    const struct verdict *v = run->verdict;
+    const struct verdict *v = run->explanation->verdict;
     struct run_nodes nodes;
     struct order o = {.count = v->cause.steps};
     if (!v->cause.steps)

@@ -10,6 +10,7 @@
 
 #include "store/store.h"
 
+struct explanation;
 struct verdict;
 
 struct export_run {
@@ -18,7 +19,7 @@ struct export_run {
     size_t processes;
     uint64_t begin;                      /* ns: time 0 of what is written */
     const char *name;                    /* how to call the run in a command line */
-    const struct verdict *verdict;       /* of formats that ask for it, else NULL */
+    const struct explanation *explanation; /* of formats that ask for it, else NULL */
 };
 
 /* What was written, and what had to be left out. */
@@ -31,7 +32,7 @@ struct export_format {
     const char *name;    /* "shiviz" */
     const char *nothing; /* why there may be nothing to write: "no client that DRD understands was recorded" */
     bool binary;         /* not for a terminal */
-    bool verdict;        /* shows the explanation: run->verdict is wanted */
+    bool verdict;        /* shows the explanation: run->explanation is wanted */
     bool (*write)(const struct export_run *run, FILE *out, struct export_result *result, struct drd_error *e);
 };
 

@@ -2,6 +2,7 @@
 #ifndef DRD_REPORT_BLAME_H
 #define DRD_REPORT_BLAME_H
 
+#include "doc/draw.h"
 #include "explain/explain.h"
 #include "raft/blame.h"
 

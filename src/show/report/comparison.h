@@ -2,9 +2,9 @@
 #ifndef DRD_REPORT_COMPARISON_H
 #define DRD_REPORT_COMPARISON_H
 
+#include "answer/run_end.h"
 #include "diff/setup.h"
 #include "diff/twins.h"
-#include "explain/run_end.h"
 
 struct compared_run {
     struct conclusion_run run;     /* set by the caller */

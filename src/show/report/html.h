@@ -10,8 +10,11 @@
 
 #include <stdio.h>
 
+#include "doc/escape.h"
 #include "report/comparison.h"
 #include "report/scene.h"
+#include "screen/diagnostic.h"
+#include "sections/explanation.h"
 
 #define REPORT_SIZE_DEFAULT (2u << 20)
 #define REPORT_SIZE_MOST (16u << 20)
@@ -22,6 +25,9 @@ struct report_run {
     const char *name;          /* how to call it in a command line */
     struct store *store;
     struct scene scene;
+    struct diagnostic screen;  /* without `has_screen`, only its title */
+    bool has_screen;
+    struct doc sections;       /* owned */
     const struct incidents *incidents; /* NULL: they were not read */
     const struct why_answer *why;      /* may be NULL */
     uint64_t recorded;         /* events of all processes */
@@ -37,28 +43,21 @@ struct report {
     int write_errno;           /* out: why the page could not be written; 0: it could */
 };
 
+/* Fills in the first screen and the sections. The run must have its name and its scene. */
+void report_run_describe(struct report_run *run, const struct explanation *x);
+
 /* Write the page, with fewer events drawn if it would be larger than max_size. False: it cannot be made that
  * small. What `out` does not take is left to the caller: write_errno. */
 bool report_html(struct report *r, FILE *out, struct drd_error *e);
 
 /* --- between the files of the report --- */
 
-/* html_text.c. What could steer a reader's eye or terminal (control characters, bidirectional overrides, bytes that are no
- * UTF-8) becomes visible: \x1b, \u202e. */
-void html_clean(const char *text, char *out, size_t size);
-void html_put(FILE *out, const char *text);                     /* cleaned and escaped, for text and quoted attributes */
-void html_printf(FILE *out, const char *format, ...) __attribute__((format(printf, 2, 3))); /* the same of what is printed */
 /* html_pack.c. Base64 of the gzip of some bytes. */
 bool html_pack(const void *data, size_t length, FILE *out);
 void html_base64(const uint8_t *data, size_t length, FILE *out);
 /* html_data.c, html_diff.c. */
 void report_data(const struct report *r, FILE *out);
 void report_diff_data(const struct report *r, struct json_writer *j);
-void report_text(const char *text, FILE *out); /* as html_put; what is in backticks becomes code */
-/* html_source.c. The first function accepts NULL. */
-void report_source(const struct excerpt *x, FILE *out);
-void report_source_line(const struct excerpt_line *line, bool is_marked, FILE *out);
-struct diagnostic;
 void report_diagnostic(size_t run, const struct diagnostic *d, FILE *out);
 void report_command(const char *label, const char *command, size_t number, FILE *out); /* `number` is unique on the page */
 /* The parts of the page that are markup. A part that has nothing to show writes nothing, and its section is left out. */
@@ -74,7 +73,6 @@ void report_conflict(const struct report *r, size_t run, FILE *out); /* client o
 void report_clients(const struct report *r, size_t run, FILE *out);  /* the same chart if none do */
 void report_moments(const struct report *r, size_t run, FILE *out); /* the numbered rows of the timeline */
 void report_connections(const struct report *r, size_t run, FILE *out);
-void report_autopsy_findings(const struct autopsy_report *a, FILE *out);
 void report_autopsy_logs(const struct report_run *run, FILE *out);
 void report_disks(const struct report *r, size_t run, FILE *out); /* the nodes of an autopsy */
 void report_verdict(const struct report *r, size_t run, FILE *out);

@@ -5,58 +5,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "autopsy/finding.h"
 #include "autopsy/report.h"
+#include "doc/draw.h"
 #include "report/html.h"
 
-#define FINDINGS_SHOWN 12 /* in one card */
 #define LOG_ROWS 8
 #define LOG_ROWS_BEFORE 3 /* before the first index that differs */
 #define TERM_COLORS 8     /* the classes t0 to t7 of page.css */
-
-static const char *const problem_titles[FINDING_KIND_COUNT] = {
-    [FINDING_DAMAGED] = "Damaged files",
-    [FINDING_FOREIGN] = "A node of a different cluster",
-    [FINDING_DUPLICATE] = "Two copies of one node",
-    [FINDING_INCOMPLETE] = "Incomplete data",
-    [FINDING_DIVERGED] = "The logs diverge",
-    [FINDING_DATABASES] = "The databases differ",
-    [FINDING_OLD_COPY] = "An old copy",
-    [FINDING_LOST] = "Lost entries",
-    [FINDING_MEMBER_TWICE] = "A node is a member twice",
-    [FINDING_NO_MAJORITY] = "No majority",
-    [FINDING_CRASH_LOOP] = "A node keeps failing",
-    [FINDING_FATAL] = "A fatal error",
-    [FINDING_UNREADABLE] = "Unreadable data",
-};
-
-/* Lists the findings of one kind, or all notes if `kind` is NULL. Writes nothing if there are none. */
-static void put_card(const struct autopsy_table *t, const char *kind, const char *title, FILE *out)
-{
-    size_t count = 0;
-    for (size_t i = 0; i < t->rows; i++) {
-        const bool is_wanted = kind ? !strcmp(autopsy_cell(t, i, "kind"), kind) : !autopsy_is_set(t, i, "problem");
-        if (!is_wanted || count++ >= FINDINGS_SHOWN)
-            continue;
-        if (count == 1)
-            fprintf(out, "<div class=\"card%s\"><h3>%s</h3>\n", kind ? " problem" : "", title);
-        fputs("<p>", out);
-        html_put(out, autopsy_cell(t, i, "text"));
-        fputs("</p>\n", out);
-    }
-    if (count > FINDINGS_SHOWN)
-        fprintf(out, "<p class=\"hint\"><code>drd explain --json</code> lists %zu more.</p>\n", count - FINDINGS_SHOWN);
-    fputs(count ? "</div>\n" : "", out);
-}
-
-void report_autopsy_findings(const struct autopsy_report *a, FILE *out)
-{
-    for (size_t kind = 0; kind < FINDING_KIND_COUNT; kind++) {
-        if (finding_kinds[kind].heading)
-            put_card(&a->findings, finding_kinds[kind].id, problem_titles[kind] ?: finding_kinds[kind].heading, out);
-    }
-    put_card(&a->findings, NULL, "Notes", out);
-}
 
 /* One row of the table. A row that is empty for every node is left out. */
 static void put_row(const struct autopsy_table *t, const char *column, const char *title, FILE *out)
@@ -130,7 +85,7 @@ void report_disks(const struct report *r, size_t run, FILE *out)
         put_row(&a->disks, rows[i][0], rows[i][1], out);
     put_members(a, out);
     fputs("</tbody></table></div>\n<p class=\"hint limits\">", out);
-    report_text(autopsy_limits, out);
+    html_prose(autopsy_limits, out);
     fputs("</p>\n", out);
 }
 

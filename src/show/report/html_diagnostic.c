@@ -1,8 +1,9 @@
 /* The top of the page: the first screen of `drd explain`, below its title. */
 #include <stdlib.h>
 
-#include "explain/diagnostic.h"
+#include "doc/draw.h"
 #include "report/html.h"
+#include "screen/diagnostic.h"
 
 static void put_place(const struct diagnostic_place *p, FILE *out)
 {
@@ -13,10 +14,8 @@ static void put_place(const struct diagnostic_place *p, FILE *out)
         html_printf(out, ", in %s", p->function);
     if (*p->label)
         html_printf(out, ": %s", p->label);
-    fputs(p->lines ? "<div class=\"source\">" : "", out);
-    for (const struct excerpt_line *line = p->line; line < p->line + p->lines; line++)
-        report_source_line(line, p->lines > 1 && line->number == p->frame.line, out);
-    fputs(p->lines ? "</div></div>\n" : "</div>\n", out);
+    html_source_lines(p->line, p->lines, p->frame.line, out);
+    fputs("</div>\n", out);
 }
 
 static void put_notes(const struct diagnostic *d, FILE *out)
@@ -30,7 +29,7 @@ static void put_notes(const struct diagnostic *d, FILE *out)
         fputs("<li>", out);
         if (*prefix)
             fprintf(out, "<strong>%s:</strong> ", prefix);
-        report_text(note->text, out);
+        html_prose(note->text, out);
         fputs("</li>\n", out);
     }
     fputs("</ul>\n", out);

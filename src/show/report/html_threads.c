@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/diagnosis_words.h"
+#include "doc/draw.h"
 #include "report/html.h"
+#include "sections/diagnosis_words.h"
+#include "sections/waits.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -341,9 +343,7 @@ static void put_line(const struct threads *t, const struct thread_step *step, FI
 
     const size_t indent = strspn(found.text, " \t");
     memmove(found.text, found.text + indent, sizeof found.text - indent);
-    fputs("<div class=\"source\">", out);
-    report_source_line(&found, false, out);
-    fputs("</div>", out);
+    html_source_lines(&found, 1, 0, out);
 }
 
 static void put_rails(const struct threads *t, const enum thread_step_kind *state, size_t acting, FILE *out)

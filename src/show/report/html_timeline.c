@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "describe/beside.h"
 #include "explain/loss.h"
 #include "explain/promise.h"
 #include "explain/stall.h"

@@ -150,7 +150,7 @@ static bool also_seen(const struct facts *f, enum raft_class class, const struct
     size_t size;
     FILE *out = open_memstream(&text, &size);
     static const struct verdict_style plain = {.strong = "", .bad = "", .good = "", .warn = "", .faint = "", .plain = ""};
-    verdict_print(v, "run", &plain, out);
+    explanation_print(&(struct explanation){v, .run = "run"}, NULL, false, &plain, out);
     fclose(out);
     const char *also = strstr(text, "ALSO SEEN");
     bool is_said = also && strstr(also, said(&break_find(f, class)->says));
@@ -306,7 +306,7 @@ static void a_break_without_a_link_is_only_possible(void **state)
     struct json_writer j;
     out = fmemopen(json, sizeof json - 1, "w");
     jw_init(&j, out);
-    verdict_json(&v, NULL, "run", &j);
+    explanation_json(&(struct explanation){&v, .run = "run"}, NULL, &j);
     fclose(out);
     assert_non_null(strstr(json, "\"cause\":{\"class\":null"));
     assert_non_null(strstr(json, "\"possible_cause\":{\"class\":\"T15\""));

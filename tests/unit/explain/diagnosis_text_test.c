@@ -21,13 +21,15 @@ static void second_line_is(struct diagnosis_delay second, const char *wanted)
     assert_non_null(a);
     struct excerpts excerpts = {0};
     a->excerpts = &excerpts;
-    diagnosis_tell_delays(a, &d);
-    assert_int_equal(a->lines, 4);
-    assert_string_equal(a->line[0].text,
+    struct explanation x = {.account = a};
+    diagnosis_tell_delays(&x, &d);
+    assert_int_equal(x.failure.rows, 4);
+    assert_string_equal(x.failure.row[0].text,
                         "The reruns delayed a goroutine for 760 us, in (*node).apply (node.go:35). (proved)");
-    assert_string_equal(a->line[1].text, "7 of 7 new runs failed with this delay, and 0 of 7 without it.");
-    assert_string_equal(a->line[2].text, wanted);
+    assert_string_equal(x.failure.row[1].text, "7 of 7 new runs failed with this delay, and 0 of 7 without it.");
+    assert_string_equal(x.failure.row[2].text, wanted);
     excerpts_fini(&excerpts);
+    doc_fini(&x.failure);
     free(a);
 }
 

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/diagnostic.h"
 #include "lib/check.h"
+#include "screen/diagnostic.h"
 #include "util/text.h"
 
 static struct diagnostic d;

@@ -4,10 +4,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/diagnostic.h"
 #include "explain/explain.h"
 #include "lib/check.h"
 #include "lib/facts.h"
+#include "screen/diagnostic.h"
 #include "util/units.h"
 
 static struct facts f;

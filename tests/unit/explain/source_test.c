@@ -18,7 +18,10 @@ static char *source_text(enum replay_site site, const char *const *function, siz
     char *text = NULL;
     size_t size;
     FILE *out = open_memstream(&text, &size);
-    verdict_source_print(&v, &plain, out);
+    struct doc d = {0};
+    decision_source_section(&d, &v);
+    doc_text(&d, &plain, out);
+    doc_fini(&d);
     fclose(out);
     return text;
 }

@@ -26,7 +26,7 @@ static char *text_of(const struct facts *f, const char *run_state, enum verdict_
     FILE *out = open_memstream(&text, &size);
     verdict_init(&v, f->model, NULL, 0, run_state);
     assert_int_equal(v.status, expected);
-    verdict_print(&v, "7f3a9c1", &plain, out);
+    explanation_print(&(struct explanation){&v, .run = "7f3a9c1"}, NULL, false, &plain, out);
     fclose(out);
     return text;
 }
@@ -242,7 +242,7 @@ static json_t *json_of(const struct facts *f)
     FILE *out = open_memstream(&text, &size);
     verdict_init(&v, f->model, NULL, 0, "complete");
     jw_init(&j, out);
-    verdict_json(&v, NULL, "run", &j);
+    explanation_json(&(struct explanation){&v, .run = "run"}, NULL, &j);
     fclose(out);
     json_t *root = json_loads(text, 0, NULL);
     assert_non_null(root);
@@ -279,7 +279,7 @@ static void large_numbers_are_strings(void **state)
     json_decref(root);
 }
 
-/* What goes on stands under the text; commands and tables stay whole; colours take no room. */
+/* What goes on stands under the text; commands stay whole; colours take no room. */
 static void long_lines_on_a_terminal(void **state)
 {
     char *text = NULL;
@@ -293,7 +293,6 @@ static void long_lines_on_a_terminal(void **state)
                  "ASKED      one two three four 5 ms in term 4 {\"key\":\"value\",\"revision\":\"3\"}\n"
                  "           one two three (term 4)\n"
                  "           one two three, 1 (term 14)\n"
-                 "LOGS          index  n1                  n2\n"
                  "REPRODUCE  drd replay traces/T01.drd --node n3 --until n3@180 --gdb\n", 33, out);
     fclose(out);
     assert_string_equal(text, "\033[1mCAUSE      \033[0mone two three four\n"
@@ -311,7 +310,6 @@ static void long_lines_on_a_terminal(void **state)
                               "           one two three (term 4)\n"
                               "           one two three, 1\n"
                               "           (term 14)\n"
-                              "LOGS          index  n1                  n2\n"
                               "REPRODUCE  drd replay traces/T01.drd --node n3 --until n3@180 --gdb\n");
     free(text);
 }

@@ -34,11 +34,12 @@ static void replays_share_it_and_cuts_are_named_once(void **state)
     assert_false(allowance_is_spent(&values, 5 * SECOND));
     assert_true(allowance_is_spent(&values, 11 * SECOND));
 
-    allowance_cuts_take(cuts);
+    allowance_cuts_text(cuts);
     assert_string_equal(
         cuts,
         "DRD_REPLAY_LIMIT (60 s of processor time) was reached, so DRD did not finish reading the stack, the values");
-    allowance_cuts_take(cuts);
+    allowance_cuts_clear();
+    allowance_cuts_text(cuts);
     assert_string_equal(cuts, "");
 }
 

@@ -114,7 +114,7 @@ static void what_is_known_is_not_new(void **state)
 /* A line of the algorithm before that took two failures for one: the older is the known one, and what is to stand there is told. */
 static void an_old_line_covers_the_oldest_failure(void **state)
 {
-    static const struct verdict_style plain = {"", "", "", "", "", "", .obstacle = ""};
+    static const struct verdict_style plain = {"", "", "", "", "", "", .width = 0};
     struct triage t = {0};
     char *text = NULL;
     size_t size;

@@ -1,0 +1,143 @@
+/* The account of a failure for programs: docs/schemas/explain.schema.json. */
+#include <signal.h>
+#include <stdio.h>
+#include <stdlib.h>
+
+#include "answer/answer.h"
+#include "describe/beside.h"
+#include "explain/account.h"
+#include "explain/conclusion.h"
+#include "explain/diagnosis.h"
+#include "explain/exit_groups.h"
+#include "explain/explain.h"
+#include "explain/failed_tests.h"
+#include "util/alloc.h"
+
+/* Without words the stack alone says where it was. */
+static void take_frame(struct failure_item *item, const struct account *a)
+{
+    if (!a->frames || !a->frame[0].line)
+        return;
+    snprintf(item->file, sizeof item->file, "%s", a->frame[0].file);
+    snprintf(item->function, sizeof item->function, "%s", a->frame[0].function);
+    item->line = a->frame[0].line;
+}
+
+static void put_item(struct json_writer *j, const struct failure_item *item)
+{
+    char place[300] = "";
+    if (item->line)
+        snprintf(place, sizeof place, "%s:%u", item->file, item->line);
+    jw_put_text(j, "test", item->test);
+    jw_put_text(j, "message", item->message);
+    jw_put_text(j, "place", place);
+    jw_put_text(j, "function", item->function);
+    jw_put_string(j, "kind", failure_kind_names[item->kind]);
+}
+
+static void put_own_failure(struct json_writer *j, const struct verdict *v, const struct failure_item *item)
+{
+    for (size_t i = 0; i < v->others; i++) {
+        const struct failed_test *t = &v->other[i];
+        if (t->item != item)
+            continue;
+        char name[FINGERPRINT_NAMES];
+        snprintf(name, sizeof name, "%d:%s", t->fingerprint.algorithm, t->fingerprint.value);
+        jw_put_string(j, "fingerprint", name);
+        jw_put_text(j, "event", t->event);
+    }
+}
+
+static void put_end(struct json_writer *j, const struct failure *f)
+{
+    static const char *const ends[] = {[FAILURE_END_UNKNOWN] = "unknown",
+                                       [FAILURE_END_EXIT] = "exit",
+                                       [FAILURE_END_SIGNAL] = "signal",
+                                       [FAILURE_END_TIMEOUT] = "time-out"};
+    jw_put_string(j, "end", ends[f->command.end]);
+    jw_put_int(j, "status", f->command.status);
+    jw_put_uint(j, "duration_ns", f->duration);
+}
+
+static void put_answers(struct json_writer *j, const struct account *a)
+{
+    jw_put_array(j, "asked");
+    for (size_t i = 0; i < a->answers; i++) {
+        const struct account_answer *answer = &a->answer[i];
+        jw_object(j);
+        jw_put_text(j, "node", answer->node);
+        jw_put_text(j, "state", answer->state);
+        jw_put_text(j, "request", answer->request);
+        jw_put_text(j, "answer", answer->answer);
+        jw_put_text(j, "event", answer->event);
+        jw_put_uint(j, "before_ns", answer->before);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
+static void put_passing(struct json_writer *j, const struct account_passing *p)
+{
+    jw_key(j, "passing");
+    if (!p->run[0]) {
+        jw_null(j);
+        return;
+    }
+    jw_object(j);
+    jw_put_string(j, "run", p->run);
+    jw_put_text(j, "text", p->text);
+    jw_put_text(j, "event", p->event);
+    jw_put_bool(j, "before_failure", p->is_before);
+    jw_end(j);
+}
+
+void account_json(const struct explanation *x, struct json_writer *j)
+{
+    const struct account *a = x->account;
+    struct failure_item none = {.line = 0};
+    if (!a || !a->failed) {
+        jw_null(j);
+        return;
+    }
+    take_frame(&none, a);
+    jw_object(j);
+    put_item(j, a->item ? a->item : &none);
+    jw_put_text(j, "event", a->event);
+    jw_put_text(j, "command", a->command);
+    put_end(j, a->failure);
+    moment_json(&a->verdict->moment, a->verdict->process, a->verdict->processes, j);
+    jw_put_array(j, "others");
+    for (size_t i = 0; i < a->failure->items; i++) {
+        if (&a->failure->item[i] == a->item || (i == 0 && a->item == &a->reason))
+            continue;
+        jw_object(j);
+        put_item(j, &a->failure->item[i]);
+        put_own_failure(j, a->verdict, &a->failure->item[i]);
+        jw_end(j);
+    }
+    jw_end(j);
+    account_race_json(a, j);
+    if (a->exits && a->exits->count)
+        exit_groups_json(
+            a->exits, &(struct conclusion_run){.process = a->verdict->process, .processes = a->verdict->processes}, j);
+    put_answers(j, a);
+    put_passing(j, &a->passing);
+    jw_key(j, "timeline");
+    key_events_json(&a->timeline, j);
+    holds_json(&a->holds, j);
+    if (a->diagnosis) {
+        jw_key(j, "diagnosis");
+        diagnosis_json(a->diagnosis, j);
+    }
+    jw_put_array(j, "text");
+    for (size_t i = 0; i < x->failure.rows; i++) {
+        const struct doc_row *row = &x->failure.row[i];
+        if (!*row->text)
+            continue;
+        char *text = xasprintf("%*s%s", (int)row->indent, "", row->text);
+        jw_string(j, text);
+        free(text);
+    }
+    jw_end(j);
+    jw_end(j);
+}

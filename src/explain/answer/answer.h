@@ -1,0 +1,36 @@
+/* Puts a conclusion into words: a first screen and a document for people, and JSON for programs. */
+#ifndef DRD_ANSWER_ANSWER_H
+#define DRD_ANSWER_ANSWER_H
+
+#include "doc/draw.h"
+#include "explain/conclusion.h"
+#include "screen/diagnostic.h"
+#include "sections/explanation.h"
+
+/* The parts of a conclusion that an explanation needs. All formats ask for the same, so they get the same subject. */
+unsigned explanation_parts(bool may_replay);
+/* Calls conclusion_read, and reads the source lines that the explanation shows. False: the run is damaged, and nothing
+ * needs to be closed. Otherwise the caller closes `x`, and then `c`. */
+bool explanation_read(struct explanation *x, struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+                      struct drd_error *e);
+void explanation_fini(struct explanation *x);
+
+/* first_screen.c. `replays` says whether the run can be repeated. The result fits the screen. False: the run has
+ * nothing to report, and `d` has only a title. */
+bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool replays);
+/* The same for a run that is not open. It reads the run as `drd explain` does. False: the run has nothing to
+ * report, or cannot be read. `d` is then empty. */
+bool diagnostic_read(struct diagnostic *d, const char *path, const char *run);
+
+/* document.c: all sections. They do not repeat the source lines of `screen`, which may be NULL. */
+struct doc explanation_document(const struct explanation *x, const struct diagnostic *screen);
+/* Prints the first screen, if there is one, and the sections. With `is_brief`, only the chain and the proof follow a
+ * first screen. */
+void explanation_print(const struct explanation *x, const struct diagnostic *screen, bool is_brief,
+                       const struct verdict_style *style, FILE *out);
+
+/* docs/schemas/explain.schema.json. `d` may be NULL. */
+void explanation_json(const struct explanation *x, const struct diagnostic *d, struct json_writer *j);
+void account_json(const struct explanation *x, struct json_writer *j); /* its "failure": an object, or null */
+
+#endif

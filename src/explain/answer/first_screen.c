@@ -1,0 +1,328 @@
+/* Fills the first screen: the cause and the failure that the conclusion chose, and what the user should type next. */
+#include <assert.h>
+#include <inttypes.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "answer/answer.h"
+#include "describe/beside.h"
+#include "explain/conclusion.h"
+#include "explain/diagnosis.h"
+#include "explain/explain.h"
+#include "explain/lost_entry.h"
+#include "explain/member_ids.h"
+#include "explain/names.h"
+#include "explain/promise.h"
+#include "explain/refusal.h"
+#include "explain/reproduce.h"
+#include "explain/states.h"
+#include "history/http_reads.h"
+#include "screen/diagnostic.h"
+#include "screen/parts.h"
+#include "util/text.h"
+
+__attribute__((format(printf, 3, 4))) static void command_add(struct diagnostic *d, const char *label,
+                                                              const char *format, ...)
+{
+    struct diagnostic_command *command = &d->command[d->commands++];
+    text_copy(label, command->label, sizeof command->label);
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(command->text, sizeof command->text, format, arguments);
+    va_end(arguments);
+}
+
+static void replay_add(struct diagnostic *d, const struct verdict *v, const char *run)
+{
+    char event[sizeof d->stop_event * 4];
+    const char *stop = *d->stop_event ? d->stop_event : reproduce_event(v);
+    if (*stop)
+        command_add(d, d->stop_label ? d->stop_label : "stop at the failure", "drd replay %s --until %s --gdb", run,
+                    text_shell_word(stop, event, sizeof event));
+}
+
+/* The one command that is most likely to find a cause. */
+static void search_add(struct diagnostic *d, const struct verdict *v, const char *run, bool replays)
+{
+    const struct account *a = v->account;
+    char passing[PATH_MAX];
+    const bool has_state_lead = v->states && v->states->count && !v->states->is_verdict;
+    if (v->promise && replays && !v->promise->is_reduced)
+        command_add(d, "find the needed faults", "drd shrink %s", run);
+    else if (v->promise)
+        command_add(d, "see the whole run", "drd report %s", run);
+    else if (v->finding && v->finding->index)
+        command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, v->finding->index);
+    else if (has_state_lead && replays)
+        command_add(d, "compare the data", "drd explain --states %s", run);
+    else if (a->passing.is_before && *a->passing.text)
+        command_add(d, "compare with a pass", "drd diff %s %s",
+                    text_shell_word(a->passing.run, passing, sizeof passing), run);
+    else if (replays && a->failed && !(a->diagnosis && a->diagnosis->is_complete))
+        command_add(d, "search for the cause", "drd shrink %s", run);
+    else
+        command_add(d, "see the whole run", "drd report %s", run);
+}
+
+/* The step of a broken rule comes before the crash that followed it. */
+static void step_add(struct diagnostic *d, const char *run)
+{
+    const struct diagnostic_fact *best = NULL;
+    for (const struct diagnostic_fact *f = d->fact; f < d->fact + d->facts && f->kind == FACT_STEP; f++) {
+        if (!best || (!*best->mark && f->need >= best->need))
+            best = f;
+    }
+    if (!best)
+        return;
+
+    char step[PATH_MAX], word[PATH_MAX];
+    snprintf(step, sizeof step, "%s@%s", run, best->name);
+    command_add(d, "see the step", "drd show %s", text_shell_word(step, word, sizeof word));
+    d->offers_step = true;
+}
+
+static void commands_add(struct diagnostic *d, const struct verdict *v, const char *name, bool replays)
+{
+    char run[PATH_MAX];
+    text_shell_word(name, run, sizeof run);
+    const struct lost_entry *lost = v->promise ? v->promise->entry : NULL;
+    if (lost && lost->first)
+        command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, lost->entry.index);
+    else if (replays && !lost && first_answer_is_offered(d, v))
+        command_add(d, "ask why", "drd why %s", run);
+    if (d->evidence == CLAIM_POSSIBLE || !replays)
+        search_add(d, v, run, replays);
+    const struct diagnosis *found = v->account->diagnosis;
+    const bool is_in_java = found && found->delay[0].sleeps; /* gdb would show only the JVM's own frames. */
+    if (replays && !is_in_java)
+        replay_add(d, v, run);
+    if (d->evidence != CLAIM_POSSIBLE && replays && !d->is_warning)
+        command_add(d, "after your fix", "drd verify %s", run);
+    if (!d->commands)
+        command_add(d, "see the whole run", "drd report %s", run);
+    step_add(d, name);
+}
+
+static void missing_describe(struct diagnostic *d, const struct verdict *v)
+{
+    for (size_t i = 0; i < v->missing.count; i++) {
+        char text[DIAGNOSTIC_TEXT];
+        if (!*v->missing.item[i].node || v->missing.item[i].reason == SPOOL_REASON_UNHANDLED)
+            continue;
+        missing_text(&v->missing.item[i], text, sizeof text);
+        diagnostic_note(d, NOTE_DETAIL, "%s", text);
+        return;
+    }
+}
+
+static void guess_describe(struct diagnostic *d, const struct verdict *v, const char *name)
+{
+    char run[PATH_MAX];
+    diagnostic_note(d, NOTE_DETAIL, "DRD guessed the fields of %s (see drd probe --guess %s)", v->raft_seen.guessed,
+                    text_shell_word(name, run, sizeof run));
+}
+
+/* The error message may know a member only by its id. */
+static void ids_describe(struct diagnostic *d, const struct verdict *v)
+{
+    struct reasons ids;
+    reasons_init(&ids, v->process, v->processes, 0);
+    if (v->model && v->account->item)
+        member_ids_add(&ids, v->model, v->account->item->message);
+    for (const struct reason *r = ids.item; r < ids.item + ids.count; r++)
+        diagnostic_note(d, NOTE_DETAIL, "%s is %s", r->text, verdict_short_name(v, r->node));
+    reasons_fini(&ids);
+}
+
+/* NULL if DRD has read the messages. */
+static const char *unread_words(const struct verdict *v)
+{
+    if (v->model->messages)
+        return NULL;
+    return v->model->nodes ? "read no Raft messages in this run" : "read no Raft in this run";
+}
+
+static void no_cause_describe(struct diagnostic *d, const struct explanation *x)
+{
+    const struct verdict *v = x->verdict;
+    const char *beyond = d->places && diagnostic_is_crash(v) ? " beyond this line" : "";
+    if (unread_words(v))
+        diagnostic_note(d, NOTE_HARM, "DRD found no cause%s. It %s.", beyond, unread_words(v));
+    else
+        diagnostic_note(d, NOTE_HARM, "DRD found no cause%s.", beyond);
+    diagnostic_add_waits(d, x);
+}
+
+static bool seems_to_have_raft(const struct verdict *v)
+{
+    return v->has_library || v->is_unread || *v->raft_seen.problem;
+}
+
+static void account_leads(struct diagnostic *d, const struct explanation *x)
+{
+    const struct account *a = x->account;
+    diagnostic_add_files(d, x, NOTE_POSSIBLE);
+    if (a->passing.is_before && *a->passing.text)
+        diagnostic_note(d, NOTE_POSSIBLE, "%s", a->passing.text);
+}
+
+static void stale_read_describe(struct diagnostic *d, const struct stale_read *r)
+{
+    char value[HTTP_QUOTE];
+    const size_t length = strcspn(r->read.value, "\n");
+    diagnostic_note(d, NOTE_POSSIBLE, "a stale read: %s returned %s, and missed %s, which had been acknowledged",
+                    r->read.request,
+                    r->read.status == 404 ? "404" : text_quote(r->read.value, length, value, sizeof value),
+                    r->missed_write.request);
+}
+
+/* The causes that are only possible. */
+static void leads_describe(struct diagnostic *d, const struct explanation *x)
+{
+    const struct verdict *v = x->verdict;
+    char text[SENTENCE_MAX];
+    const struct raft_break *b = v->cause.rule_break;
+    if (b && !v->finding && !v->is_after_failure) {
+        const struct sentence says = verdict_short_sentence(v, &b->says);
+        diagnostic_note(d, NOTE_POSSIBLE, "a broken rule of Raft [%s]: %s", raft_classes[b->class].id,
+                        sentence_text(&says, text, sizeof text));
+        if (v->frames && !verdict_site_words(v) && !v->promise)
+            diagnostic_place(d, &v->frame[verdict_frame_first(v)], v->excerpt, "the broken rule; it may be unrelated");
+        d->names_nodes = true;
+    }
+    if (v->stale_read)
+        stale_read_describe(d, v->stale_read);
+    if (v->states && v->states->count && !v->states->is_verdict) {
+        states_headline(v->states->shown[0], text, sizeof text);
+        diagnostic_note(d, NOTE_POSSIBLE, "%s", text);
+    }
+    if (v->promise && !v->promise->is_about_progress)
+        return;
+    account_leads(d, x);
+    diagnostic_add_stalls(d, v);
+    if (v->clues)
+        diagnostic_add_clues(d, v);
+}
+
+static void refusals_describe(struct diagnostic *d, const struct verdict *v)
+{
+    for (size_t i = 0; v->refusals && i < v->refusals->count; i++)
+        diagnostic_note(d, NOTE_DETAIL, "%s stopped after a fault had damaged its files, which is no crash",
+                        v->refusals->process[i]->node);
+}
+
+static void claim_describe(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
+{
+    const struct describer *describer = describer_of(claim->kind);
+    assert(describer->screen);
+    if (*claim->stop)
+        text_copy(claim->stop, d->stop_event, sizeof d->stop_event);
+    describer->screen(d, x, claim);
+}
+
+/* `cause` may be NULL. */
+static void cause_describe(struct diagnostic *d, const struct explanation *x, const struct claim *cause)
+{
+    if (!cause || describer_of(cause->kind)->may_need_delays)
+        diagnostic_add_delays(d, x->verdict);
+    if (cause)
+        claim_describe(d, x, cause);
+
+    /* A cause whose reasons are mere context gives no title. */
+    const struct claim *missed = claims_find(&x->verdict->claims, CLAIM_EXIT);
+    if (!*d->title && missed)
+        claim_describe(d, x, missed);
+}
+
+static void failure_describe(struct diagnostic *d, const struct explanation *x)
+{
+    const struct verdict *v = x->verdict;
+    const struct describer *describer = describer_of(v->claims.failure);
+    if (describer->failure)
+        describer->failure(d, x);
+    else
+        diagnostic_add_failure(d, x);
+    if (v->promise && !v->promise->is_about_progress) { /* The rest is about the end of the run, long after the harm. */
+        if (d->evidence == CLAIM_POSSIBLE)
+            leads_describe(d, x);
+        return;
+    }
+    first_answer_describe(d, v);
+    ids_describe(d, v);
+    const struct diagnosis *found = v->account->diagnosis;
+    if (found && *found->second.place)
+        diagnostic_note(d, NOTE_HARM, "A second check is flaky too, at %s: %s", found->second.place,
+                        found->second.message);
+    if (v->promise) /* Its faults are a cause of some kind. */
+        diagnostic_add_waits(d, x);
+    else if (d->evidence == CLAIM_POSSIBLE && !v->finding && !states_are_verdict(v))
+        no_cause_describe(d, x);
+    else if (unread_words(v) && seems_to_have_raft(v))
+        diagnostic_note(d, NOTE_DETAIL, "DRD %s", unread_words(v));
+    diagnostic_add_facts(d, v);
+    diagnostic_add_versions(d, v);
+    if (d->evidence == CLAIM_POSSIBLE)
+        leads_describe(d, x);
+    else
+        diagnostic_add_announced(d, v);
+}
+
+bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool replays)
+{
+    const struct verdict *v = x->verdict;
+    const struct claim *cause = claims_cause(&v->claims);
+    const bool has_subject = cause || x->account->failed;
+    memset(d, 0, sizeof *d);
+    if (v->autopsy || !has_subject) {
+        const struct describer *describer = describer_of(verdict_kind(v));
+        (describer->title ? describer : &healthy_describer)->title(v, d->title);
+        return false;
+    }
+
+    char lowered[LOWERED_TEXT];
+    if (v->lowered.result == LOWERING_DONE) /* A full screen keeps its first note longest. */
+        diagnostic_note(d, NOTE_DETAIL, "%s", lowered_text(&v->lowered, lowered));
+    if (*v->cut_short)
+        diagnostic_note(d, NOTE_DETAIL, "%s", v->cut_short);
+    if (*v->raft_seen.guessed && (v->finding || v->cause.rule_break))
+        guess_describe(d, v, x->run);
+    if (*v->numbers_legend)
+        diagnostic_note(d, NOTE_DETAIL, "%s", v->numbers_legend);
+    missing_describe(d, v);
+    cause_describe(d, x, cause);
+    if (!cause || !describer_of(cause->kind)->fills_screen)
+        failure_describe(d, x);
+
+    refusals_describe(d, v);
+    char legend[DIAGNOSTIC_COLUMNS - sizeof "note:"];
+    if (d->names_nodes && !d->facts && verdict_names_legend(v, legend, sizeof legend))
+        diagnostic_note(d, NOTE_DETAIL, "%s", legend);
+    commands_add(d, v, x->run, replays);
+    diagnostic_drop_repeats(d);
+    diagnostic_fit(d);
+    return true;
+}
+
+bool diagnostic_read(struct diagnostic *d, const char *path, const char *run)
+{
+    struct store *s = store_open(path, STORE_READ, NULL);
+    struct store_process *process = NULL;
+    size_t count = 0;
+    const bool is_open = s && store_processes(s, &process, &count, NULL);
+    const struct conclusion_run whole = {s, process, count, NULL};
+
+    struct conclusion c;
+    struct explanation x;
+    bool is_made = false;
+    if (is_open && explanation_read(&x, &c, &whole, explanation_parts(true), NULL)) {
+        x.run = run;
+        is_made = diagnostic_make(d, &x, reproduce_is_possible(&c.verdict, s, NULL));
+        explanation_fini(&x);
+        conclusion_fini(&c);
+    }
+    if (!is_made)
+        memset(d, 0, sizeof *d);
+    store_processes_free(process, count);
+    store_close(s);
+    return is_made;
+}

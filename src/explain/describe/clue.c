@@ -1,0 +1,144 @@
+/* What system calls, settings and logs show about a failure, beside Raft's messages. */
+#include <sys/param.h>
+
+#include "describe/beside.h"
+#include "describe/describe.h"
+#include "screen/parts.h"
+
+#define SAID_MOST 3
+#define LEADS_MOST 3 /* beside so many, a weak log line is noise */
+
+static const struct {
+    enum section section;
+    enum claim_evidence evidence; /* that these clues caused the failure */
+    const char *key;              /* in JSON */
+} clue_names[CLUE_SECTIONS] = {
+    [CLUE_CAUSE] = {SECTION_CAUSE, CLAIM_SEEN, "likely"},
+    [CLUE_POSSIBLE] = {SECTION_POSSIBLE, CLAIM_POSSIBLE, "possible"},
+    [CLUE_ENTRIES] = {SECTION_POSSIBLE, CLAIM_POSSIBLE, "entries"},
+    [CLUE_SLOW] = {SECTION_SLOW, CLAIM_POSSIBLE, "slow"},
+    [CLUE_SAID] = {SECTION_SAID, CLAIM_POSSIBLE, "said"},
+    [CLUE_WARNINGS] = {SECTION_SAID, CLAIM_POSSIBLE, "warnings"},
+    [CLUE_ADDRESSES] = {SECTION_ADDRESSES, CLAIM_POSSIBLE, "addresses"},
+    [CLUE_PEERS] = {SECTION_SETTINGS, CLAIM_POSSIBLE, "settings"},
+};
+
+/* ---- the first screen ---- */
+
+static void clue_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
+{
+    (void)claim;
+    const struct verdict *v = x->verdict;
+    reasons_describe(d, v, &v->clues->section[CLUE_CAUSE], CLAIM_SEEN, REASONS_MOST);
+    said_describe(d, v, 0, MIN(v->clues->strong_lines, 1));
+    diagnostic_add_exit_files(d, x);
+}
+
+/* Log lines that do not stand out come last, so that a full screen loses them first. */
+void diagnostic_add_clues(struct diagnostic *d, const struct verdict *v)
+{
+    const size_t early = MIN(v->clues->strong_lines, 2);
+    for (size_t i = CLUE_POSSIBLE; i < CLUE_SECTIONS; i++) {
+        if (i == CLUE_SAID)
+            said_describe(d, v, 0, early);
+        else if (i != CLUE_WARNINGS)
+            reasons_describe(d, v, &v->clues->section[i], CLAIM_POSSIBLE, 2);
+    }
+    size_t leads = 0;
+    for (size_t i = 0; i < d->notes; i++)
+        leads += d->note[i].kind == NOTE_POSSIBLE;
+    const size_t room = v->finding ? 0 : LEADS_MOST - MIN(leads, LEADS_MOST);
+    said_describe(d, v, early, MIN(MAX(early + room, v->clues->strong_lines), SAID_MOST));
+}
+
+void diagnostic_add_versions(struct diagnostic *d, const struct verdict *v)
+{
+    if (!v->clues || !v->clues->versions)
+        return;
+    struct reasons versions = v->clues->section[CLUE_PEERS];
+    versions.count = v->clues->versions;
+    reasons_describe(d, v, &versions, CLAIM_POSSIBLE, 2);
+}
+
+/* A member may be left out because of the address that it announces. */
+void diagnostic_add_announced(struct diagnostic *d, const struct verdict *v)
+{
+    const struct reasons *all = v->clues ? &v->clues->section[CLUE_ADDRESSES] : NULL;
+    const bool is_announced =
+        all && all->count &&
+        (all->item->kind == REASON_ANNOUNCES_LOOPBACK || all->item->kind == REASON_ANNOUNCES_FOREIGN);
+    if (is_announced)
+        reasons_describe(d, v, all, CLAIM_POSSIBLE, 1);
+}
+
+/* ---- the sections ---- */
+
+/* The same list without its last lines. It owns nothing. */
+static struct reasons without_last(struct reasons all, size_t lines)
+{
+    while (lines)
+        lines -= !all.item[--all.count].continues;
+    return all;
+}
+
+void said_section(struct doc *d, const struct explanation *x)
+{
+    const struct clues *all = x->verdict->clues;
+    if (!all)
+        return;
+
+    const size_t first = d->rows;
+    size_t hidden = 0;
+    doc_section(d, SECTION_SAID);
+    for (size_t i = CLUE_SAID; i <= CLUE_WARNINGS; i++) {
+        const size_t counted = x->is_short ? all->hidden[i] : 0;
+        const struct reasons shown = without_last(all->section[i], counted);
+        reason_rows(d, &shown, SIZE_MAX);
+        hidden += counted;
+    }
+    if (hidden && d->rows > first)
+        doc_line(d, "and %zu more (drd explain -v)", hidden);
+
+    if (all->templates_left_out) {
+        doc_section(d, SECTION_NOTE);
+        doc_line(d, "DRD left out %zu kinds of log lines (see drd log --grep).", all->templates_left_out);
+    }
+    if (all->incidents_left_out) {
+        doc_section(d, SECTION_NOTE);
+        doc_line(d, "The clues leave out %zu observations of this long run (see drd log --all).",
+                 all->incidents_left_out);
+    }
+}
+
+void clue_sections(struct doc *d, const struct explanation *x, bool follows_stalls)
+{
+    const struct clues *all = x->verdict->clues;
+    for (size_t i = 0; all && i < CLUE_SECTIONS; i++) {
+        const bool is_under_stall = follows_stalls && stalls_under(x->verdict->stalls, clue_names[i].section);
+        if (i == CLUE_SAID) {
+            said_section(d, x);
+        } else if (i != CLUE_WARNINGS && !is_under_stall) {
+            doc_section(d, clue_names[i].section);
+            reason_rows(d, &all->section[i], STALL_LINES);
+        }
+    }
+}
+
+void clues_json(const struct clues *all, struct json_writer *j)
+{
+    if (!all)
+        return;
+    jw_put_object(j, "clues");
+    for (size_t i = 0; i < CLUE_SECTIONS; i++) {
+        jw_key(j, clue_names[i].key);
+        reasons_json(&all->section[i], clue_names[i].evidence, j);
+    }
+    jw_end(j);
+    if (all->templates_left_out || all->incidents_left_out)
+        jw_put_uint(j, "clues_left_out", all->templates_left_out + all->incidents_left_out);
+}
+
+const struct describer clue_describer = {
+    .screen = clue_screen,
+    .may_need_delays = true,
+};

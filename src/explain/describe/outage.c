@@ -1,0 +1,25 @@
+/* A stall of a cluster that had survived a violation. */
+#include <stdlib.h>
+
+#include "describe/beside.h"
+#include "describe/describe.h"
+#include "explain/names.h"
+#include "screen/parts.h"
+
+static void outage_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
+{
+    const struct verdict *v = x->verdict;
+    char *headline = verdict_short_headline(v, v->finding);
+    diagnostic_add_doubt(d, v);
+    stall_describer.screen(d, x, claim);
+    d->is_warning = false;
+    diagnostic_note(d, NOTE_HARM, "Earlier, at %.1f s: %s%s. The cluster kept committing after that, until %.1f s.",
+                    (double)v->violated / 1e9, headline, v->finding->seen ? "" : " (inferred)",
+                    (double)v->worked_until / 1e9);
+    diagnostic_finish_raft(d, v);
+    free(headline);
+}
+
+const struct describer outage_describer = {
+    .screen = outage_screen,
+};

@@ -1,0 +1,64 @@
+/* A rule of Raft that a node broke, in a run without a violation. */
+#include "describe/beside.h"
+#include "describe/describe.h"
+#include "explain/library.h"
+#include "screen/parts.h"
+#include "sections/raft.h"
+#include "util/text.h"
+
+static void rule_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
+{
+    (void)claim;
+    const struct verdict *v = x->verdict;
+    if (v->cause.explains_crash) {
+        break_describe(d, v, v->cause.evidence);
+    } else {
+        d->is_warning = !verdict_rule_fails(v);
+        break_describe(d, v, CLAIM_SEEN);
+        diagnostic_note(d, NOTE_HARM, "DRD saw no violation of Raft's properties follow from it in this run.");
+    }
+    diagnostic_finish_raft(d, v);
+}
+
+static void rule_sections(struct doc *d, const struct explanation *x)
+{
+    if (!verdict_is_rule_under_faults(x->verdict)) {
+        command_sections(d, x);
+        return;
+    }
+    broken_rule_sections(d, x);
+    doc_copy_extra(d, &x->failure, 0, x->failure.rows); /* The test's own result does not count. */
+}
+
+void summary_stop_at(struct summary *out, const struct verdict *v, const struct raft_witness *w)
+{
+    if (!w)
+        return;
+    text_copy(v->model->node[w->node].name, out->node, sizeof out->node);
+    verdict_event(v, w, out->event, sizeof out->event);
+}
+
+void break_summarize(struct summary *out, const struct verdict *v, const struct raft_break *b)
+{
+    text_copy(raft_classes[b->class].title, out->title, sizeof out->title);
+    sentence_text(&b->says, out->cause, sizeof out->cause);
+    snprintf(out->reference, sizeof out->reference, "%s, %s", raft_classes[b->class].id,
+             raft_classes[b->class].reference);
+    summary_stop_at(out, v, &b->at);
+}
+
+static void rule_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+{
+    (void)run;
+    const struct raft_break *b = c->verdict.cause.rule_break;
+    out->word = "rule";
+    break_summarize(out, &c->verdict, b);
+    snprintf(out->story, sizeof out->story, "no violation of Raft was seen%s%s",
+             *b->library ? "; the bug is in the library " : "", b->library);
+}
+
+const struct describer rule_describer = {
+    .screen = rule_screen,
+    .summary = rule_summary,
+    .sections = rule_sections,
+};

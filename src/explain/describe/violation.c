@@ -1,0 +1,197 @@
+/* A violated property of Raft. */
+#include <stdlib.h>
+#include <string.h>
+
+#include "describe/beside.h"
+#include "describe/describe.h"
+#include "explain/data_words.h"
+#include "explain/names.h"
+#include "screen/parts.h"
+#include "sections/account.h"
+#include "sections/raft.h"
+#include "util/text.h"
+
+#define LOG_NAME_LONGEST 16 /* A longer name leaves no room for the terms. */
+
+/* ---- the first screen ---- */
+
+static const struct raft_cell *cell_at(const struct raft_finding *f, size_t node, size_t row)
+{
+    return &f->grid[node * RAFT_GRID_ROWS + row];
+}
+
+static void log_add(struct diagnostic_logs *logs, const struct verdict *v, size_t node)
+{
+    const char *name = verdict_short_name(v, v->model->node[node].name);
+    struct diagnostic_log *log = &logs->log[logs->nodes++];
+    for (; log > logs->log && strcmp(log[-1].node, name) > 0; log--)
+        log[0] = log[-1];
+    *log = (struct diagnostic_log){0};
+    text_copy(name, log->node, sizeof log->node);
+    for (size_t row = 0; row < RAFT_GRID_ROWS; row++) {
+        const struct raft_cell *cell = cell_at(v->finding, node, row);
+        log->term[row] = cell->variant ? cell->variant->term : 0;
+        if (cell->variant && (cell->committed || cell->applied))
+            log->committed = logs->first + row;
+        if (cell->variant && row >= logs->indexes)
+            logs->indexes = row + 1;
+    }
+}
+
+static bool terms_differ(const struct diagnostic_logs *logs)
+{
+    const uint64_t row = logs->marked - logs->first;
+    uint64_t term = 0;
+    for (size_t i = 0; row < logs->indexes && i < logs->nodes; i++) {
+        if (term && logs->log[i].term[row] && logs->log[i].term[row] != term)
+            return true;
+        term = term ? term : logs->log[i].term[row];
+    }
+    return false;
+}
+
+/* The table is left out unless its terms show the conflict. */
+static void logs_describe(struct diagnostic *d, const struct verdict *v)
+{
+    const struct raft_finding *f = v->finding;
+    struct diagnostic_logs logs = {.first = f->grid_first, .marked = f->index};
+    for (size_t i = 0; f->grid && i < f->grid_columns; i++) {
+        if (v->model->node[i].cluster != f->cluster || !verdict_member(v, i))
+            continue;
+        if (logs.nodes == DIAGNOSTIC_LOGS || strlen(verdict_short_name(v, v->model->node[i].name)) > LOG_NAME_LONGEST)
+            return;
+        log_add(&logs, v, i);
+    }
+    if (terms_differ(&logs))
+        d->logs = logs;
+}
+
+static void recovery_describe(struct diagnostic *d, const struct verdict *v)
+{
+    const bool is_long = v->worked_until >= v->violated + STALL_LASTING;
+    if (v->worked_until && (v->stalls || (is_long && v->cause.evidence == CLAIM_POSSIBLE)))
+        diagnostic_note(d, NOTE_HARM, "After the violation at %.1f s, the cluster kept committing until %.1f s.",
+                        (double)v->violated / 1e9, (double)v->worked_until / 1e9);
+}
+
+void diagnostic_add_doubt(struct diagnostic *d, const struct verdict *v)
+{
+    if (verdict_doubt(v))
+        diagnostic_note(d, NOTE_DETAIL, "this is a violation only if %s", verdict_doubt(v));
+}
+
+static void violation_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
+{
+    (void)claim;
+    const struct verdict *v = x->verdict;
+    const struct raft_break *b = v->cause.rule_break;
+    char says[SENTENCE_MAX];
+    char *headline = verdict_short_headline(v, v->finding);
+    const char *inferred = v->finding->seen ? "" : " (inferred)";
+    diagnostic_add_doubt(d, v);
+    if (cause_is_only_possible(&v->cause, v->finding))
+        diagnostic_note(d, NOTE_POSSIBLE, "an earlier broken rule [%s]: %s", raft_classes[b->class].id,
+                        short_text(v, &b->says, says));
+    if (v->cause.evidence != CLAIM_POSSIBLE) {
+        break_describe(d, v, v->cause.evidence);
+        diagnostic_note(d, NOTE_HARM, "Result: %s%s", headline, inferred);
+    } else {
+        diagnostic_title(d, CLAIM_POSSIBLE, "%s%s", headline, inferred);
+        if (!b)
+            decision_describe(d, v);
+        diagnostic_note(d, NOTE_HARM, "DRD found no cause: %s.",
+                        v->finding->is_from_start ? "it happened before the recording began"
+                                                  : "it saw no broken rule that leads to this");
+    }
+    char entry[KEY_ENTRY_WORDS];
+    struct verdict renamed = *v;
+    renamed.has_short_names = true;
+    if (data_entry_words(&renamed, entry))
+        diagnostic_note(d, v->cause.evidence == CLAIM_POSSIBLE ? NOTE_HARM : NOTE_EVIDENCE, "%s.", entry);
+    recovery_describe(d, v);
+    diagnostic_add_outage(d, v);
+    logs_describe(d, v);
+    diagnostic_finish_raft(d, v);
+    free(headline);
+}
+
+/* ---- the sections ---- */
+
+static void headline_section(struct doc *d, const struct verdict *v)
+{
+    char *headline = verdict_headline_text(v, v->finding);
+    const char *inferred = v->finding->seen ? "" : " (inferred)";
+    doc_section(d, SECTION_VERDICT);
+    if (verdict_doubt(v))
+        doc_say(d, DOC_BAD, NULL, "unknown; if %s: %s%s", verdict_doubt(v), headline, inferred);
+    else
+        doc_say(d, DOC_BAD, NULL, "%s%s", headline, inferred);
+    free(headline);
+
+    char entry[KEY_ENTRY_WORDS];
+    if (data_entry_words(v, entry))
+        doc_line(d, "%s.", entry);
+    const struct raft_property_name *p = &raft_property_names[v->finding->property];
+    doc_say(d, DOC_EXTRA, NULL, "%s: %s (%s).", p->name, p->statement, p->reference);
+}
+
+static void violation_sections(struct doc *d, const struct explanation *x)
+{
+    const struct verdict *v = x->verdict;
+    const size_t details = failure_details(x);
+    if (v->promise) { /* The promise is the failure, and the violation follows it. */
+        doc_copy(d, &x->failure, 0, details);
+        timeline_section(d, &x->account->timeline);
+        doc_copy_extra(d, &x->failure, details, x->failure.rows);
+    }
+
+    headline_section(d, v);
+    cause_section(d, v);
+    decision_source_section(d, v);
+    decision_replay_section(d, x);
+    proof_sections(d, x);
+    chain_section(d, x);
+
+    const bool has_message = account_has_failed(x->account) && account_is_telling(x->account);
+    if (has_message && !v->promise) {
+        doc_copy(d, &x->failure, 0, details);
+        if (!v->cause.rule_break) /* Without a cause, the faults and restarts are the best hint. */
+            timeline_section(d, &x->account->timeline);
+        doc_copy(d, &x->failure, details, x->failure.rows);
+    }
+    stall_sections(d, v->stalls, v->clues);
+    clue_sections(d, x, true);
+    finding_sections(d, v);
+    other_breaks_section(d, v);
+}
+
+/* ---- the summary ---- */
+
+void violation_summarize(struct summary *out, const struct verdict *v)
+{
+    char *headline = verdict_headline_text(v, v->finding);
+    snprintf(out->story, sizeof out->story, "%s", headline);
+    free(headline);
+
+    const struct raft_break *b = v->cause.rule_break;
+    if (b && !cause_is_only_possible(&v->cause, v->finding)) {
+        break_summarize(out, v, b);
+    } else {
+        snprintf(out->title, sizeof out->title, "%s; cause unknown", raft_property_names[v->finding->property].name);
+        summary_stop_at(out, v, verdict_first(v->finding));
+    }
+}
+
+static void violation_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
+{
+    (void)run;
+    out->word = "violated";
+    violation_summarize(out, &c->verdict);
+}
+
+const struct describer violation_describer = {
+    .screen = violation_screen,
+    .summary = violation_summary,
+    .sections = violation_sections,
+    .badge = "Violated",
+};

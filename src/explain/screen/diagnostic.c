@@ -1,0 +1,187 @@
+#include "screen/diagnostic.h"
+
+#include <ctype.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include "explain/explain.h"
+#include "explain/java_pause.h"
+#include "util/text.h"
+
+void diagnostic_title(struct diagnostic *d, enum claim_evidence evidence, const char *format, ...)
+{
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(d->title, sizeof d->title, format, arguments);
+    va_end(arguments);
+    d->evidence = evidence;
+}
+
+/* A runner prints the base name of a file, and debug information has its path. */
+static bool is_same_file(const struct replay_frame *a, const struct replay_frame *b)
+{
+    return text_ends_path(a->file, b->file) || text_ends_path(b->file, a->file);
+}
+
+const struct excerpt_line *diagnostic_line(const struct diagnostic *d, const struct replay_frame *place)
+{
+    for (size_t i = 0; d && i < d->places; i++) {
+        for (size_t k = 0; k < d->place[i].lines; k++) {
+            if (d->place[i].line[k].number == place->line && is_same_file(&d->place[i].frame, place))
+                return &d->place[i].line[k];
+        }
+    }
+    return NULL;
+}
+
+/* The file already says which package, or which outer class of Java, a function is in. */
+static void function_name(const struct replay_frame *frame, char *out, size_t size)
+{
+    const struct function_name name = verdict_function_name(frame);
+    const char *dot = text_ends(frame->file, ".go") ? strchr(name.text, '.') : NULL;
+    const bool has_package = dot && *name.text != '(';
+    const char *shown = has_package ? dot + 1 : java_short_name(name.text, frame->file);
+    const char *inner = shown + strcspn(shown, "$.");
+    const bool is_nested = text_ends(frame->file, ".java") && *inner == '$' && isupper((unsigned char)inner[1]);
+    text_copy(is_nested ? inner + 1 : shown, out, size);
+}
+
+struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct replay_frame *frame,
+                                          const struct excerpt *excerpt, const char *format, ...)
+{
+    struct diagnostic_place *p = d->place;
+    while (p < d->place + d->places && (p->frame.line != frame->line || !is_same_file(&p->frame, frame)))
+        p++;
+    if (!frame->line || p == d->place + DIAGNOSTIC_PLACES)
+        return NULL;
+    if (p == d->place + d->places) {
+        d->place[d->places++] = (struct diagnostic_place){.frame = *frame};
+        text_copy(text_base_name(frame->file), p->name, sizeof p->name);
+        function_name(frame, p->function, sizeof p->function);
+    }
+    if (excerpt && !p->lines) {
+        memcpy(p->line, excerpt->line, sizeof p->line);
+        p->lines = excerpt->lines;
+    }
+
+    char label[DIAGNOSTIC_TEXT];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(label, sizeof label, format, arguments);
+    va_end(arguments);
+    const size_t used = strlen(p->label);
+    p->only_names_callers &= !*label;
+    snprintf(p->label + used, sizeof p->label - used, "%s%s", used && *label ? "; " : "", label);
+    return p;
+}
+
+static bool is_shown_elsewhere(const struct diagnostic *d, const struct diagnostic_place *p, unsigned number)
+{
+    for (const struct diagnostic_place *other = d->place; other < d->place + d->places; other++) {
+        for (size_t i = 0; other != p && i < other->lines; i++) {
+            const bool stays_there = other < p || other->frame.line == number;
+            if (other->line[i].number == number && stays_there && is_same_file(&other->frame, &p->frame))
+                return true;
+        }
+    }
+    return false;
+}
+
+void diagnostic_drop_repeats(struct diagnostic *d)
+{
+    for (struct diagnostic_place *p = d->place; p < d->place + d->places; p++) {
+        size_t kept = 0;
+        for (size_t i = 0; i < p->lines; i++) {
+            if (p->line[i].number == p->frame.line || !is_shown_elsewhere(d, p, p->line[i].number))
+                p->line[kept++] = p->line[i];
+        }
+        p->lines = kept;
+    }
+}
+
+void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const char *format, ...)
+{
+    char text[DIAGNOSTIC_TEXT];
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    for (size_t i = 0; i < d->notes; i++) {
+        if (d->note[i].kind == kind && text_is(d->note[i].text, text))
+            return;
+    }
+
+    if (d->notes == DIAGNOSTIC_NOTES && d->note[d->notes - 1].kind <= kind)
+        return;
+    if (d->notes == DIAGNOSTIC_NOTES)
+        d->notes--;
+
+    struct diagnostic_note *note = &d->note[d->notes++];
+    for (; note > d->note && note[-1].kind > kind; note--)
+        note[0] = note[-1];
+    note->kind = kind;
+    text_copy(text, note->text, sizeof note->text);
+}
+
+static void place_json(const struct diagnostic_place *p, struct json_writer *j)
+{
+    jw_object(j);
+    jw_put_text(j, "function", p->frame.function);
+    jw_put_string(j, "file", p->frame.file);
+    jw_put_uint(j, "line", p->frame.line);
+    jw_put_text(j, "label", p->label);
+    jw_end(j);
+}
+
+static void fact_json(const struct diagnostic_fact *f, struct json_writer *j)
+{
+    static const char *const kinds[FACT_KINDS] = {"step", "state", "progress", "wait", "line", "write"};
+    jw_object(j);
+    jw_put_string(j, "kind", kinds[f->kind]);
+    jw_put_string(j, "name", f->name);
+    jw_put_string(j, "text", f->text);
+    jw_put_uint(j, "count", f->count);
+    jw_put_text(j, "mark", f->mark);
+    jw_end(j);
+}
+
+void diagnostic_json(const struct diagnostic *d, struct json_writer *j)
+{
+    static const char *const kinds[NOTE_KINDS] = {"harm", "evidence", "evidence", "rule", "possible", "help", "detail"};
+    jw_put_object(j, "diagnostic");
+    jw_put_string(j, "level", diagnostic_level(d));
+    jw_put_string(j, "class", d->class ? raft_classes[d->class].id : NULL);
+    jw_put_string(j, "title", d->title);
+    jw_put_string(j, "evidence", d->evidence == CLAIM_POSSIBLE ? NULL : claim_evidence_id(d->evidence));
+    jw_put_array(j, "places");
+    for (size_t i = 0; i < d->places; i++)
+        place_json(&d->place[i], j);
+    jw_end(j);
+
+    jw_put_array(j, "notes");
+    for (const struct diagnostic_note *note = d->note; note < d->note + d->notes; note++) {
+        jw_object(j);
+        jw_put_string(j, "kind", kinds[note->kind]);
+        jw_put_string(j, "text", note->text);
+        jw_end(j);
+    }
+    jw_end(j);
+
+    if (d->facts) {
+        jw_put_array(j, "facts");
+        for (size_t i = 0; i < d->facts; i++)
+            fact_json(&d->fact[i], j);
+        jw_end(j);
+    }
+
+    jw_put_array(j, "commands");
+    for (const struct diagnostic_command *command = d->command; command < d->command + d->commands; command++) {
+        jw_object(j);
+        jw_put_string(j, "label", command->label);
+        jw_put_string(j, "command", command->text);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_end(j);
+}

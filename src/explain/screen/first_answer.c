@@ -1,0 +1,64 @@
+/* What the first screen shows of the first answer of `drd why`. */
+#include "explain/first_answer.h"
+#include "screen/parts.h"
+#include "util/text.h"
+
+static void row_describe(struct diagnostic *d, const struct why_row *row, const char *label, bool is_context)
+{
+    struct excerpt x = {.line = {{.number = row->place.line}}, .lines = *row->text != '\0'};
+    text_copy(row->text, x.line->text, sizeof x.line->text);
+    for (size_t i = 0; i < row->values.count && x.line->values < EXCERPT_VALUES; i++) {
+        const struct named_value *from = &row->values.value[i];
+        struct excerpt_value *to = &x.line->value[x.line->values];
+        text_copy(from->name, to->name, sizeof to->name);
+        text_copy(from->text, to->text, sizeof to->text);
+        x.line->values += *from->name && !from->is_stored; /* This screen has the values from before each line. */
+    }
+    const size_t known = d->places;
+    struct diagnostic_place *p =
+        diagnostic_place(d, &row->place, &x, "%s %s%s%s", label, row->step, *row->remark ? "; " : "", row->remark);
+    if (d->places > known)
+        p->is_context = is_context;
+}
+
+static bool shows_function(const struct diagnostic *d, const struct replay_frame *place)
+{
+    for (size_t i = 0; i < d->places; i++) {
+        if (text_is(d->place[i].frame.function, place->function))
+            return true;
+    }
+    return diagnostic_line(d, place) != NULL;
+}
+
+void first_answer_describe(struct diagnostic *d, const struct verdict *v)
+{
+    if (!v->first_answer)
+        return;
+
+    const enum question question = v->first_answer->question;
+    const struct why_answer *a = &v->first_answer->answer;
+    const bool is_rule_shown = v->cause.rule_break && d->class == v->cause.rule_break->class;
+    const bool has_start = question == OF_CRASH || (question == OF_RULE && is_rule_shown && v->visit.process);
+    const struct why_row *row = a->row;
+    if (question == OF_LOSS && is_rule_shown && a->notes) {
+        diagnostic_note(d, NOTE_HARM, "%s", a->note[0]);
+    } else if (a->rows && (question != OF_RULE || is_rule_shown) && row->role == WHY_TURNED_AWAY) {
+        row_describe(d, row, "turned away at this line, last at", false);
+    } else if (a->rows && a->view == WHY_TRAIL && has_start) {
+        while (row < a->row + a->rows && (row->role == WHY_PASSED || shows_function(d, &row->place)))
+            row++;
+        if (row < a->row + a->rows)
+            row_describe(d, row,
+                         question == OF_CRASH ? "the failure depended on this line, at"
+                                              : "the decision depended on this line, at",
+                         true);
+    }
+}
+
+bool first_answer_is_offered(const struct diagnostic *d, const struct verdict *v)
+{
+    const struct first_answer *a = v->first_answer;
+    if (a && a->question == OF_FAILURE)
+        return d->evidence == CLAIM_POSSIBLE;
+    return a && (a->answer.rows || a->question == OF_LOSS);
+}

@@ -1,0 +1,368 @@
+/* The facts about a node that crashed, exited or made no progress: its last steps, its state and its leader's, its last
+ * lines, and where it waits. They claim no cause. */
+#include <assert.h>
+#include <stdarg.h>
+#include <string.h>
+
+#include "explain/exit_groups.h"
+#include "explain/explain.h"
+#include "explain/last_steps.h"
+#include "explain/stuck.h"
+#include "log/last_lines.h"
+#include "log/quote.h"
+#include "raft/step_words.h"
+#include "screen/diagnostic.h"
+#include "screen/parts.h"
+#include "sections/waits.h"
+#include "util/text.h"
+#include "util/units.h"
+
+#define STEPS_SHOWN 8
+#define NODES_SHOWN 7
+#define LINES_SHOWN 3
+#define AT_ONCE (100 * MILLISECOND)
+
+struct row {
+    const struct raft_step *step;
+    uint64_t count;
+    enum diagnostic_need need;
+    char mark[DIAGNOSTIC_MARK];
+};
+
+struct screen {
+    struct diagnostic *out;
+    const struct verdict *v;
+    const struct last_steps *all;
+    struct step_names names;
+    struct row row[STEPS_SHOWN];
+    size_t rows;
+};
+
+__attribute__((format(printf, 5, 6))) static struct diagnostic_fact *fact_add(struct diagnostic *d,
+                                                                              enum diagnostic_fact_kind kind,
+                                                                              enum diagnostic_need need,
+                                                                              const char *name, const char *format, ...)
+{
+    assert(d->facts < DIAGNOSTIC_FACTS);
+    struct diagnostic_fact *f = &d->fact[d->facts++];
+    *f = (struct diagnostic_fact){.kind = kind, .need = need, .count = 1};
+    text_copy(name, f->name, sizeof f->name);
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(f->text, sizeof f->text, format, arguments);
+    va_end(arguments);
+    return f;
+}
+
+/* ---- which steps ---- */
+
+/* Rows stay in the order of their steps. Accepts NULL for `step`. */
+static void row_add(struct screen *s, const struct raft_step *step, uint64_t count, enum diagnostic_need need,
+                    const char *mark)
+{
+    if (!step || !step->at.process || s->rows == STEPS_SHOWN)
+        return;
+    struct row *r = s->row;
+    while (r < s->row + s->rows && r->step->at.order < step->at.order)
+        r++;
+    if (r == s->row + s->rows || r->step->at.order != step->at.order) {
+        memmove(r + 1, r, (size_t)(s->row + s->rows++ - r) * sizeof *r);
+        *r = (struct row){step, count, need, ""};
+    }
+    const size_t used = strlen(r->mark);
+    snprintf(r->mark + used, sizeof r->mark - used, "%s%s", used && *mark ? ", " : "", mark);
+    r->count = count > r->count ? count : r->count;
+}
+
+/* The latest step of a rank before the order `end`; NULL if there is none. */
+static const struct folded_step *kept_before(const struct node_steps *n, enum step_rank rank, uint64_t end)
+{
+    const struct folded_step *best = NULL;
+    for (const struct folded_step *f = n->kept[rank]; f < n->kept[rank] + LAST_STEPS_PER_RANK; f++) {
+        if (f->count && f->latest < end && (!best || f->latest > best->latest))
+            best = f;
+    }
+    return best;
+}
+
+/* The latest step of each rank comes first. An idle step only shows that the node was still alive after the others. */
+static void kept_add(struct screen *s, const struct node_steps *n)
+{
+    const struct folded_step *f[RANKS];
+    enum step_rank latest = RANK_IDLE;
+    for (enum step_rank rank = 0; rank < RANKS; rank++) {
+        f[rank] = kept_before(n, rank, UINT64_MAX);
+        if (f[rank] && (!f[latest] || f[rank]->latest > f[latest]->latest))
+            latest = rank;
+    }
+    if (latest == RANK_IDLE && f[latest])
+        row_add(s, &f[latest]->step, f[latest]->count, NEED_SPARE, "");
+
+    for (size_t age = 0; age < LAST_STEPS_PER_RANK; age++) {
+        const struct folded_step *rare = f[RANK_RARE];
+        const struct folded_step *entries = age < 2 ? f[RANK_ENTRIES] : NULL;
+        const enum diagnostic_need need = age ? NEED_SPARE : NEED_IMPORTANT;
+        if (rare) {
+            const bool is_key = !age && n->refusals && step_refuses_entries(&rare->step);
+            const bool is_restart = rare->step.kind == STEP_START && rare->step.at.order > n->first;
+            row_add(s, &rare->step, rare->count, is_key ? NEED_KEY : is_restart ? NEED_IMPORTANT : need, "");
+            f[RANK_RARE] = kept_before(n, RANK_RARE, rare->latest);
+        }
+        if (entries) {
+            row_add(s, &entries->step, entries->count, need, "");
+            f[RANK_ENTRIES] = kept_before(n, RANK_ENTRIES, entries->latest);
+        }
+    }
+}
+
+/* What the leader did about the node's latest refusal, which may be nothing. */
+static void reaction_add(struct screen *s, int leader, int node)
+{
+    const struct node_steps *l = last_steps_of(s->all, leader);
+    const struct folded_step *f = kept_before(l, RANK_RARE, UINT64_MAX);
+    for (; f; f = kept_before(l, RANK_RARE, f->latest)) {
+        const struct step_message *m = &f->step.received;
+        if (m->type != RAFT_APPEND_ENTRIES_RESULT || m->success || step_peer_node(&s->names, &f->step, m) != node)
+            continue;
+        row_add(s, &f->step, f->count, NEED_IMPORTANT, "");
+        return;
+    }
+}
+
+static void rule_add(struct screen *s, int node, int peer)
+{
+    const struct raft_break *b = s->v->cause.rule_break;
+    if (!b || b->unrecorded || s->v->is_after_failure)
+        return;
+    const bool is_title = s->out->class == b->class;
+    if (is_title || b->at.node == node || b->at.node == peer)
+        row_add(s, last_steps_find(s->all, &b->at), 1, NEED_KEY, raft_classes[b->class].id);
+}
+
+static void rows_describe(const struct screen *s)
+{
+    for (const struct row *r = s->row; r < s->row + s->rows; r++) {
+        char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
+        struct diagnostic_fact *f =
+            fact_add(s->out, FACT_STEP, r->need, step_name(&s->names, r->step->node, &r->step->at, name), "%s",
+                     step_text(&s->names, r->step, text));
+        f->count = r->count;
+        text_copy(r->mark, f->mark, sizeof f->mark);
+    }
+}
+
+/* ---- the nodes ---- */
+
+/* If the test's cleanup has shut down the whole cluster, the roles say more than that. */
+static bool is_cleaned_up(const struct screen *s, size_t cluster)
+{
+    for (int i = 0; (size_t)i < s->v->model->nodes; i++) {
+        const struct node_steps *n = last_steps_of(s->all, i);
+        if (n && s->v->model->node[i].cluster == cluster && !n->state.is_stopped)
+            return false;
+    }
+    return true;
+}
+
+static void state_describe(const struct screen *s, int node, enum diagnostic_need need)
+{
+    char text[STEP_TEXT_SIZE];
+    const struct node_steps *n = last_steps_of(s->all, node);
+    if (!n || !n->state.is_known)
+        return;
+    struct step_state state = n->state;
+    state.is_stopped &= !is_cleaned_up(s, s->v->model->node[node].cluster);
+    fact_add(s->out, FACT_STATE, need, step_node_name(&s->names, node), "%s", step_state_text(&state, text));
+}
+
+static void progress_describe(const struct screen *s, int leader, int node)
+{
+    char sent[STEP_TEXT_SIZE], index[TEXT_MAX] = "";
+    const struct follower_progress *f = last_steps_progress(s->all, leader, node);
+    if (!f || !f->sent.type)
+        return;
+    if (f->acknowledged)
+        text_number(f->acknowledged, index, sizeof index);
+    fact_add(s->out, FACT_PROGRESS, NEED_USEFUL, step_node_name(&s->names, leader), "last sent %s %s%s%s",
+             step_node_name(&s->names, node), step_message_text(&f->sent, sent), *index ? "; last ack " : "", index);
+}
+
+/* `in_hand` may be NULL. */
+static void node_describe(struct screen *s, int node, const struct raft_step *in_hand)
+{
+    const struct node_steps *n = last_steps_of(s->all, node);
+    if (!n)
+        return;
+
+    const int leader = last_steps_leader(s->all, node);
+    const int sender = n->received.at.process ? step_peer_node(&s->names, &n->received, &n->received.received) : -1;
+    const bool has_leader = leader >= 0 && leader != node;
+    const int peer = has_leader && !in_hand ? leader : sender;
+    rule_add(s, node, peer);
+    row_add(s, in_hand, 1, NEED_KEY, "then the crash");
+    if (in_hand)
+        row_add(s, &n->origin, 1, s->out->class ? NEED_USEFUL : NEED_KEY, "");
+    if (has_leader && n->refusals && !in_hand)
+        reaction_add(s, leader, node);
+    kept_add(s, n);
+    rows_describe(s);
+
+    state_describe(s, node, NEED_IMPORTANT);
+    if (peer != node)
+        state_describe(s, peer, NEED_USEFUL);
+    if (has_leader)
+        progress_describe(s, leader, node);
+    else if (peer >= 0)
+        progress_describe(s, leader, peer);
+}
+
+static void lines_describe(struct diagnostic *d, const struct incidents *incidents, const struct store_process *p)
+{
+    const struct last_line *line;
+    const size_t count = incidents ? incidents_last_lines(incidents, p, incidents->end, LINES_SHOWN, &line) : 0;
+    for (size_t i = 0; i < count; i++) {
+        char text[INCIDENT_TEXT];
+        last_line_quote(&line[i], text, sizeof text);
+        log_quote_shorten(text, DIAGNOSTIC_COLUMNS + DIAGNOSTIC_COLUMNS / 2);
+        fact_add(d, FACT_LINE, i + 1 == count ? NEED_USEFUL : NEED_SPARE, p->node, "%s", text);
+    }
+}
+
+static const struct waiter *main_thread(const struct hangs *all, const struct store_process *p)
+{
+    for (size_t i = 0; all && i < all->count; i++) {
+        const struct waits *waits = &all->item[i].waits;
+        if (all->item[i].process == p)
+            return waiter_find(waits, waits->is_go ? 1 : 0);
+    }
+    return NULL;
+}
+
+static void wait_describe(struct diagnostic *d, const struct hangs *all, const struct store_process *p)
+{
+    const struct waiter *w = main_thread(all, p);
+    const struct replay_frame *f = w && w->kind != WAIT_RUNS ? &w->frame[waiter_own_frame(w)] : NULL;
+    if (!f || !*f->function || diagnostic_line(d, f))
+        return;
+    char place[DIAGNOSTIC_TEXT] = "";
+    if (f->line)
+        snprintf(place, sizeof place, " (%s:%u)", text_base_name(f->file), f->line);
+    fact_add(d, FACT_WAIT, NEED_IMPORTANT, p->node, "its main thread waits%s, in %s%s", waiter_words(w),
+             verdict_function_name(f).text, place);
+}
+
+/* ---- which node ---- */
+
+/* The node that had a process of its own, exited, and has made no step since. */
+static int exited_node(const struct verdict *v)
+{
+    const struct exit_groups *exits = v->account->exits;
+    for (size_t i = 0; exits && i < exits->count; i++) {
+        const struct store_process *p = exits->item[i].last->process;
+        for (int node = 0; (size_t)node < v->model->nodes; node++) {
+            const struct node_steps *n = last_steps_of(v->last_steps, node);
+            const bool is_over = n && (n->end.process == p->number || n->end.time <= p->end);
+            if (is_over && text_is(v->model->node[node].name, p->node))
+                return node;
+        }
+    }
+    return -1;
+}
+
+/* The server that left the test's last request without an answer, unless it takes part in Raft. */
+static const struct store_process *silent_server(const struct account *a)
+{
+    const struct store_process *p = NULL;
+    for (size_t i = 0; a->answers && !a->answer->is_answered && i < a->incidents->servers; i++) {
+        if (text_is(a->incidents->server[i].process->node, a->answer->node))
+            p = a->incidents->server[i].process;
+    }
+    return p && last_steps_latest(a->verdict->last_steps, p->number) < 0 ? p : NULL;
+}
+
+/* A process may crash long after its last message, and for another reason. */
+static const struct raft_step *crash_step(const struct verdict *v)
+{
+    const struct raft_step *step = last_steps_in_hand(v->last_steps, v->account->crash.process);
+    return step && step->end.time + AT_ONCE >= v->account->crash.time ? step : NULL;
+}
+
+static void crash_describe(struct screen *s)
+{
+    const struct raft_step *in_hand = crash_step(s->v);
+    const struct raft_break *b = s->v->cause.rule_break;
+    int node = in_hand ? in_hand->node : exited_node(s->v);
+    if (node < 0)
+        node = b && s->out->class == b->class ? b->at.node : stuck_node(s->v);
+    node_describe(s, node < 0 ? last_steps_latest(s->all, s->v->account->crash.process) : node, in_hand);
+}
+
+static void stuck_describe(struct screen *s)
+{
+    const struct account *a = s->v->account;
+    const struct store_process *p = stuck_process(s->v) ?: silent_server(a);
+    node_describe(s, stuck_node(s->v), NULL);
+    if (!p || (a->exits && exit_groups_have(a->exits, p)))
+        return;
+    wait_describe(s->out, s->v->hangs, p);
+    lines_describe(s->out, a->incidents, p);
+}
+
+/* No node stands out, but the failed check is in the nodes' own process. So each node gets its state, and its latest
+ * step that was not idle. */
+static void cluster_describe(struct screen *s)
+{
+    const struct raft_model *m = s->v->model;
+    const struct failure_item *failed = s->v->account->item;
+    const int latest = failed && failed->process ? last_steps_latest(s->all, failed->process) : -1;
+    if (latest < 0 || !m->cluster[m->node[latest].cluster].terms)
+        return;
+
+    const size_t cluster = m->node[latest].cluster;
+    if (m->clusters > 1 && !text_starts(failed->test, m->cluster[cluster].id)) /* It may be another test's. */
+        return;
+    int member[NODES_SHOWN];
+    size_t members = 0;
+    for (int i = 0; (size_t)i < m->nodes && members < NODES_SHOWN; i++) {
+        const struct node_steps *n = last_steps_of(s->all, i);
+        if (!n || m->node[i].cluster != cluster)
+            continue;
+        const struct folded_step *rare = kept_before(n, RANK_RARE, UINT64_MAX);
+        const struct folded_step *entries = kept_before(n, RANK_ENTRIES, UINT64_MAX);
+        const struct folded_step *f = !rare || (entries && entries->latest > rare->latest) ? entries : rare;
+        if (f)
+            row_add(s, &f->step, f->count, NEED_SPARE, "");
+        member[members++] = i;
+    }
+    rows_describe(s);
+    for (size_t i = 0; i < members; i++)
+        state_describe(s, member[i], NEED_SPARE);
+}
+
+/* The cause of such a stall often says no more than that the node refuses, or that it is silent. */
+static bool is_stall_of_one_node(const struct verdict *v, const struct stall *stall)
+{
+    const struct node_steps *n = last_steps_of(v->last_steps, stuck_node(v));
+    return n && !stall->is_injected && (stall->period.kind == STALL_MEMBER || n->refusals >= LAST_STEPS_CHANCES);
+}
+
+void diagnostic_add_facts(struct diagnostic *d, const struct verdict *v)
+{
+    if (!v->account->failed)
+        return;
+
+    struct screen s = {.out = d, .v = v, .all = v->last_steps, .names = {v->model, v->process, v->processes}};
+    const struct stall *stall = v->stalls && v->stalls->count ? v->stalls->item : NULL;
+    const bool lacks_cause = d->evidence == CLAIM_POSSIBLE && !v->finding && !d->class;
+    const bool is_about_rule = v->cause.rule_break && d->class == v->cause.rule_break->class;
+    const bool is_about_stall = stall && d->class && d->class == stall->class;
+    const bool is_about_crash = lacks_cause || is_about_rule || (is_about_stall && crash_step(v));
+    if (v->account->crash.process && is_about_crash)
+        crash_describe(&s);
+    else if (lacks_cause && exited_node(v) >= 0)
+        node_describe(&s, exited_node(v), NULL);
+    else if (lacks_cause || (is_about_stall && is_stall_of_one_node(v, stall)))
+        stuck_describe(&s);
+    if (lacks_cause && !d->facts)
+        cluster_describe(&s);
+}

@@ -1,0 +1,31 @@
+/* The sections about a command that failed. JSON's "failure.text" has the same rows. */
+#ifndef DRD_SECTIONS_ACCOUNT_H
+#define DRD_SECTIONS_ACCOUNT_H
+
+#include "sections/explanation.h"
+
+/* failed.c: the first row of FAILED; "" if nothing failed. Accepts NULL. */
+void account_title(const struct account *a, char *out, size_t size);
+void failed_section(struct doc *d, const struct account *a, const struct conclusion_run *run);
+
+/* account.c */
+void failure_source_section(struct doc *d, const struct account *a);
+void panics_section(struct doc *d, const struct account *a, const struct conclusion_run *run);
+void holds_section(struct doc *d, const struct account *a);
+void asked_section(struct doc *d, const struct account *a);
+void passing_section(struct doc *d, const struct account *a);
+void timeline_section(struct doc *d, const struct key_events *k);
+void stale_read_section(struct doc *d, const struct verdict *v);
+/* Adds a row with the command that stops a debugger at an event. */
+void replay_row(struct doc *d, const struct explanation *x, const char *event);
+
+/* files.c */
+void files_section(struct doc *d, const struct account *a, const struct conclusion_run *run);
+
+/* diagnosis.c: these add to x->failure. The first function reports the cause, and the second continues HOLDS. */
+void diagnosis_tell_cause(struct explanation *x, const struct diagnosis *d);
+void diagnosis_tell_delays(struct explanation *x, const struct diagnosis *d);
+/* Asks for the excerpts that these two show. */
+void diagnosis_want_excerpts(const struct diagnosis *d, struct excerpts *all);
+
+#endif

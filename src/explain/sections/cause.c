@@ -1,0 +1,239 @@
+/* The broken rule, its place in the program, and the chain of events that follows from it. */
+#include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "explain/decision.h"
+#include "explain/inside.h"
+#include "explain/names.h"
+#include "sections/raft.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define BREAKS_SHOWN 6
+#define FRAMES_SHOWN 4
+#define FAULTS_SHOWN 4
+
+static void break_say(struct doc *d, const struct verdict *v, const char *prefix, const struct raft_break *b)
+{
+    char event[RAFT_NODE_NAME + 32], text[SENTENCE_MAX];
+    verdict_event(v, &b->at, event, sizeof event);
+    doc_line(d, "%s%s   %s   [%s, %s]", prefix, sentence_text(&b->says, text, sizeof text), event,
+             raft_classes[b->class].id, raft_classes[b->class].reference);
+}
+
+static const char *certainty_prefix(const struct verdict *v)
+{
+    if (v->cause.certainty == CERTAINTY_PROVED)
+        return "proved: ";
+    const bool is_likely = v->cause.certainty == CERTAINTY_LIKELY && !cause_is_only_possible(&v->cause, v->finding);
+    return is_likely ? "likely: " : "";
+}
+
+void cause_section(struct doc *d, const struct verdict *v)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    const bool is_from_start = v->finding && v->finding->is_from_start;
+    doc_section(d, v->finding || v->cause.explains_crash ? SECTION_CAUSE : SECTION_RULE);
+    if (!b && is_from_start) {
+        doc_line(d, "unknown: it happened before the recording began");
+        return;
+    }
+    if (!b || cause_is_only_possible(&v->cause, v->finding)) {
+        doc_line(d, "unknown: DRD saw no rule violation that leads to this");
+        doc_section(d, SECTION_POSSIBLE);
+    }
+    if (!b)
+        return;
+
+    char settle[SENTENCE_MAX];
+    break_say(d, v, certainty_prefix(v), b);
+    doc_say(d, DOC_FAINT, NULL, "%s", raft_classes[b->class].rule);
+    if (!sentence_is_empty(&v->cause.settle))
+        doc_line(d, "not certain: %s", sentence_text(&v->cause.settle, settle, sizeof settle));
+}
+
+void other_breaks_section(struct doc *d, const struct verdict *v)
+{
+    size_t shown = 0;
+    doc_section(d, SECTION_ALSO_SEEN);
+    for (size_t i = 0; i < v->model->breaks; i++) {
+        const struct raft_break *b = &v->model->rule_break[i];
+        if (b == v->cause.rule_break)
+            continue;
+        if (shown++ == BREAKS_SHOWN) {
+            doc_line(d, "and more (drd explain --json)");
+            return;
+        }
+        break_say(d, v, "", b);
+    }
+}
+
+/* ---- the place ---- */
+
+static void frame_append(struct doc *d, const struct replay_frame *f, bool with_place)
+{
+    if (!*f->function) {
+        doc_append(d, "%s+0x%" PRIx64, f->object, f->offset);
+        return;
+    }
+
+    doc_append(d, "%s", verdict_function_name(f).text);
+    if (with_place && f->line)
+        doc_append(d, "  %s:%u ", text_base_name(f->file), f->line);
+    else if (with_place)
+        doc_append(d, "  %s+0x%" PRIx64 " ", f->object, f->offset);
+}
+
+static void stack_say(struct doc *d, const struct verdict *v, size_t first)
+{
+    const size_t end = MIN(v->frames, first + FRAMES_SHOWN);
+    doc_line(d, "%s", "");
+    for (size_t i = first; i < end; i++) {
+        doc_append(d, "%s", i > first ? " <- " : "");
+        frame_append(d, &v->frame[i], i == first);
+    }
+    doc_excerpt(d, v->excerpt);
+
+    const bool shows_caller = v->excerpt && v->excerpt->called_by; /* That caller gets a row with its source. */
+    for (size_t i = first + (shows_caller ? 2 : 1); i < end; i++) {
+        doc_say(d, DOC_EXTRA, NULL, "called by ");
+        frame_append(d, &v->frame[i], true);
+    }
+}
+
+void decision_source_section(struct doc *d, const struct verdict *v)
+{
+    const size_t first = verdict_frame_first(v);
+    doc_section(d, SECTION_SOURCE);
+    if (v->frames)
+        stack_say(d, v, first);
+    if (v->frames && decision_place_words(v->place))
+        doc_say(d, DOC_FAINT, NULL, "%s", decision_place_words(v->place));
+    if (verdict_site_words(v))
+        doc_say(d, DOC_FAINT, NULL, "This is the stack of the %s. The bug may be elsewhere.", verdict_site_words(v));
+
+    const bool has_line = v->frames && v->frame[first].line;
+    if (*v->frames_note && !has_line)
+        doc_line(d, "%s", v->frames_note);
+}
+
+void decision_replay_section(struct doc *d, const struct explanation *x)
+{
+    const struct verdict *v = x->verdict;
+    struct raft_witness at;
+    if (!verdict_stop(v, &at))
+        return;
+
+    doc_section(d, SECTION_REPRODUCE);
+    if (x->is_redacted) {
+        doc_line(d, "from the original run: a redacted run cannot be replayed");
+        return;
+    }
+
+    /* --node takes a process, which may hold several nodes. */
+    const struct store_process *p = store_process_find(v->process, v->processes, at.process);
+    char event[RAFT_NODE_NAME + 32];
+    verdict_event(v, &at, event, sizeof event);
+    doc_say(d, DOC_COMMAND, NULL, "drd replay");
+    doc_append_word(d, x->run);
+    doc_append(d, " --node");
+    doc_append_word(d, p ? p->node : v->model->node[at.node].name);
+    doc_append(d, " --until");
+    doc_append_word(d, event);
+    doc_append(d, " --gdb");
+    if (x->obstacle && *x->obstacle)
+        doc_line(d, "cannot replay here: %s%s", x->obstacle,
+                 x->never_here ? "" : ". Or pack the run where it was recorded (drd pack)");
+}
+
+/* ---- the chain ---- */
+
+/* The step that the others lead to, or come from. */
+static bool is_cause(const struct verdict *v, const struct chain_step *step)
+{
+    const struct raft_witness *at = &v->cause.rule_break->at;
+    return v->cause.steps > 1 && step->at.process == at->process && step->at.sequence == at->sequence &&
+           step->at.part == at->part;
+}
+
+/* The event says who acts, unless the node shares its process. A fault inside the process is an act of DRD. */
+static void step_text(const struct verdict *v, const struct chain_step *step, char text[SENTENCE_MAX])
+{
+    const char *node = v->model->node[step->at.node].name;
+    const struct store_process *p = store_process_find(v->process, v->processes, step->at.process);
+    const bool is_shared = p && strcmp(p->node, node) != 0 && strchr(node, '/');
+    if (!is_shared || inside_begins_at(v->inside, step->at.process, step->at.sequence)) {
+        sentence_predicate(&step->says, node, text, SENTENCE_MAX);
+        return;
+    }
+
+    struct sentence whole = {0};
+    if (!sentence_is_of(&step->says, node))
+        sentence_say(&whole, "{} ", say_node(node));
+    sentence_say(&whole, "{}", say_sentence(&step->says));
+    sentence_text(&whole, text, SENTENCE_MAX);
+}
+
+/* A terminal has no room for long names. The event is named after its node, and so says who acts. */
+static void step_short_text(const struct verdict *v, const struct chain_step *step, char text[SENTENCE_MAX])
+{
+    const struct sentence says = verdict_short_sentence(v, &step->says);
+    sentence_predicate(&says, verdict_short_name(v, v->model->node[step->at.node].name), text, SENTENCE_MAX);
+}
+
+void chain_section(struct doc *d, const struct explanation *x)
+{
+    const struct verdict *v = x->verdict;
+    doc_section(d, SECTION_CHAIN);
+    for (size_t i = 0; i < v->cause.steps; i++) {
+        const struct chain_step *step = &v->cause.step[i];
+        char event[RAFT_NODE_NAME + 32], text[SENTENCE_MAX];
+        if (x->is_narrow) {
+            verdict_short_event(v, &step->at, event, sizeof event);
+            step_short_text(v, step, text);
+        } else {
+            verdict_event(v, &step->at, event, sizeof event);
+            step_text(v, step, text);
+        }
+        struct doc_row *row = doc_line(d, "%s", text);
+        row->lead = xasprintf("%-2zu%c %-12s ", i + 1, is_cause(v, step) ? '>' : ' ', event);
+    }
+}
+
+void faults_section(struct doc *d, const struct verdict *v)
+{
+    const struct inside_run *r = v->inside;
+    if (!r)
+        return;
+
+    doc_section(d, SECTION_FAULTS);
+    doc_line(d, "DRD injected %zu fault%s inside the process, so the test's own checks do not count.", r->faults,
+             r->faults == 1 ? "" : "s");
+    for (size_t i = r->faults - MIN(r->faults, FAULTS_SHOWN); !r->are_in_chain && i < r->faults; i++) {
+        const struct sentence says = inside_sentence(v, &r->fault[i]);
+        char text[SENTENCE_MAX], event[RAFT_NODE_NAME + 32];
+        inside_event_name(v, &r->fault[i], event, sizeof event);
+        doc_line(d, "%s   %s", sentence_text(&says, text, sizeof text), event);
+    }
+    if (!v->fingerprint.algorithm || r->faults < 2)
+        return;
+    if (r->are_needed)
+        doc_line(d, "Without any one of them, the failure did not occur in this run.");
+    else
+        doc_line(d, "drd shrink finds those that matter.");
+}
+
+void broken_rule_sections(struct doc *d, const struct explanation *x)
+{
+    const struct verdict *v = x->verdict;
+    if (v->model->breaks) {
+        cause_section(d, v);
+        decision_source_section(d, v);
+        if (!account_has_failed(x->account) || verdict_is_rule_under_faults(v)) /* A failure has its own REPRODUCE. */
+            decision_replay_section(d, x);
+        chain_section(d, x);
+    }
+    proof_sections(d, x);
+    other_breaks_section(d, v);
+}

@@ -1,0 +1,192 @@
+/* CHECKED and NOT SEEN: what a verdict rests on, and what the recording does not show. */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "doc/fold.h"
+#include "explain/checked.h"
+#include "sections/raft.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define CLUSTERS_SHOWN 6
+
+static void count_append(struct doc *d, const char *before, uint64_t count, const char *noun)
+{
+    char number[TEXT_MAX];
+    doc_append(d, "%s%s %s%s", before, text_count(count, number, sizeof number), noun, count == 1 ? "" : "s");
+}
+
+static void cluster_append(struct doc *d, const struct verdict *v, size_t cluster)
+{
+    size_t count;
+    const char **name = checked_cluster_names(v, cluster, &count);
+    count_append(d, "", count, "node");
+    for (size_t i = 0; i < count; i++)
+        doc_append(d, "%s%s", i ? ", " : " (", name[i]);
+    count_append(d, "), ", v->model->cluster[cluster].terms, "term");
+    free(name);
+}
+
+static void clusters_say(struct doc *d, const struct verdict *v, const size_t *order, size_t count)
+{
+    for (size_t i = 0; i < count && i < CLUSTERS_SHOWN; i++) {
+        const struct raft_cluster *c = &v->model->cluster[order[i]];
+        doc_line(d, "%-9s ", verdict_status_names[checked_cluster_status(v, order[i])]);
+        cluster_append(d, v, order[i]);
+        if (*c->id)
+            doc_append(d, ", %s %s", c->named_group ? "group" : "cluster id", c->id);
+        else if (c->named_group)
+            doc_append(d, ", group %" PRIu32, c->named_group);
+    }
+    if (count > CLUSTERS_SHOWN)
+        doc_line(d, "and %zu more (drd explain --json)", count - CLUSTERS_SHOWN);
+}
+
+static void part_append(struct doc *d, uint64_t count, const char *noun, const char *rest)
+{
+    if (!count)
+        return;
+    count_append(d, "; ", count, noun);
+    doc_append(d, "%s", rest);
+}
+
+static void compared_say(struct doc *d, const struct verdict *v)
+{
+    char compared[TEXT_MAX];
+    char parts[TEXT_MAX * 2];
+    raft_parts_words(PARTS_COMPARED & ~checked_parts_unread(v), "and", parts, sizeof parts);
+    doc_line(d, "Compared: %s", parts);
+    count_append(d, *parts ? "; " : "", v->model->committed, "commit");
+    if (v->model->compared)
+        doc_append(d, " (%s against another node's)", text_count(v->model->compared, compared, sizeof compared));
+    part_append(d, v->evidence.applies, "applied position", v->evidence.states ? " with state digests" : "");
+    if (v->history.operations)
+        part_append(d, v->history.operations, "client operation", " for linearizability");
+    else
+        part_append(d, v->evidence.responses, "client response", "");
+    part_append(d, v->evidence.writes, "disk record", "");
+}
+
+/* A program may create its Raft object more than once, as Vault does when it is initialized and then unsealed. */
+static bool is_one_node(const struct verdict *v)
+{
+    const char *name = NULL;
+    for (size_t i = 0; i < v->model->nodes; i++) {
+        const struct raft_node *node = &v->model->node[i];
+        if (!verdict_member(v, i))
+            continue;
+        if (!v->model->cluster[node->cluster].named_group || (name && strcmp(name, node->name) != 0))
+            return false;
+        name = node->name;
+    }
+    return true;
+}
+
+static void totals_say(struct doc *d, const struct verdict *v, const size_t *order, size_t count)
+{
+    doc_line(d, "%s", "");
+    if (count == 1)
+        cluster_append(d, v, order[0]);
+    else if (is_one_node(v))
+        doc_append(d, "1 node with %zu Raft instances", count);
+    else
+        count_append(d, "", count, "separate cluster");
+    if (v->model->messages)
+        count_append(d, ", ", v->model->messages, "Raft message");
+}
+
+void checked_section(struct doc *d, const struct verdict *v)
+{
+    size_t count;
+    size_t *order = checked_clusters_sorted(v, &count);
+    const bool is_healthy = count && !v->finding;
+    const bool has_compared = v->model->messages || v->model->committed || v->evidence.writes;
+    doc_section(d, SECTION_CHECKED);
+    if (count > 1 || is_healthy)
+        totals_say(d, v, order, count);
+    if (count > 1)
+        clusters_say(d, v, order, count);
+    if (is_healthy && has_compared)
+        compared_say(d, v);
+    free(order);
+}
+
+bool verdict_has_raft(const struct verdict *v)
+{
+    return v->model->nodes || v->is_unread || v->has_library || *v->raft_seen.problem || v->model->shared.nobodys;
+}
+
+void gaps_section(struct doc *d, const struct verdict *v)
+{
+    doc_section(d, SECTION_NOT_SEEN);
+    for (size_t i = verdict_has_raft(v) ? 0 : 1; i < v->gaps; i++) /* Without any Raft, the first gap only says so. */
+        doc_line(d, "%s", v->gap[i].text);
+}
+
+void verdict_guess_print(const struct raft_seen *seen, size_t width, FILE *out)
+{
+    if (!*seen->guessed)
+        return;
+    char *text = xasprintf("DRD guessed the fields of %s. `drd probe --guess > drd.probes` keeps the guess for you to "
+                           "correct, and an empty file switches it off.",
+                           seen->guessed);
+    fold_sentence(text, width, out);
+    free(text);
+}
+
+/* ---- JSON ---- */
+
+static void json_cluster(const struct verdict *v, size_t cluster, struct json_writer *j)
+{
+    const struct raft_cluster *c = &v->model->cluster[cluster];
+    size_t count;
+    const char **name = checked_cluster_names(v, cluster, &count);
+    jw_object(j);
+    jw_put_string(j, "status", verdict_status_names[checked_cluster_status(v, cluster)]);
+    jw_put_text(j, "id", c->id);
+    jw_put_known(j, "group", c->named_group);
+    jw_put_string(j, "protocol", c->protocol);
+    jw_put_array(j, "nodes");
+    for (size_t i = 0; i < count; i++)
+        jw_string(j, name[i]);
+    jw_end(j);
+    jw_end(j);
+    free(name);
+}
+
+void verdict_checked_json(const struct verdict *v, struct json_writer *j)
+{
+    const struct raft_model *m = v->model;
+    uint64_t terms = 0;
+    uint64_t members = 0;
+    for (size_t i = 0; i < m->clusters; i++) {
+        terms += m->cluster[i].terms;
+        members += checked_cluster_members(v, i);
+    }
+    jw_put_object(j, "checked");
+    jw_put_uint(j, "nodes", members);
+    jw_put_uint(j, "terms", terms);
+    jw_put_uint(j, "messages", m->messages);
+    jw_put_uint(j, "committed", m->committed);
+    jw_put_uint(j, "compared", m->compared);
+    jw_put_uint(j, "applies", v->evidence.applies);
+    jw_put_uint(j, "state_digests", v->evidence.states);
+    jw_put_uint(j, "client_responses", v->evidence.responses);
+    jw_put_uint(j, "client_operations", v->history.operations);
+    jw_put_uint(j, "unanswered_writes", v->history.unanswered);
+    jw_put_uint(j, "keys", v->history.keys);
+    jw_put_uint(j, "unknown_keys", v->history.unknown_keys);
+    jw_put_uint(j, "disk_records", v->evidence.writes);
+    jw_end(j);
+    if (*v->raft_seen.guessed)
+        jw_put_string(j, "guessed", v->raft_seen.guessed);
+
+    size_t count;
+    size_t *order = checked_clusters_sorted(v, &count);
+    jw_put_array(j, "clusters");
+    for (size_t i = 0; i < count; i++)
+        json_cluster(v, order[i], j);
+    jw_end(j);
+    free(order);
+}

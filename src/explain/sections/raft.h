@@ -1,0 +1,31 @@
+/* The sections about Raft's safety. Each function adds nothing if the verdict has nothing for it. */
+#ifndef DRD_SECTIONS_RAFT_H
+#define DRD_SECTIONS_RAFT_H
+
+#include "sections/explanation.h"
+
+/* cause.c */
+void cause_section(struct doc *d, const struct verdict *v); /* CAUSE or RULE; it needs a finding or a broken rule */
+void decision_source_section(struct doc *d, const struct verdict *v);
+void decision_replay_section(struct doc *d, const struct explanation *x);
+void chain_section(struct doc *d, const struct explanation *x);
+void other_breaks_section(struct doc *d, const struct verdict *v);
+void faults_section(struct doc *d, const struct verdict *v);
+/* All sections about rules that were broken without a violation. */
+void broken_rule_sections(struct doc *d, const struct explanation *x);
+
+/* finding.c: EVENTS, LEADERS, LOGS and ALSO. The verdict must have a finding. */
+void finding_sections(struct doc *d, const struct verdict *v);
+
+/* proof.c: PROOF and DECIDED. */
+void proof_sections(struct doc *d, const struct explanation *x);
+
+/* checked.c */
+bool verdict_has_raft(const struct verdict *v); /* Without any, the run has no VERDICT beside its failure. */
+void checked_section(struct doc *d, const struct verdict *v);
+void gaps_section(struct doc *d, const struct verdict *v);
+void verdict_checked_json(const struct verdict *v, struct json_writer *j); /* the keys "checked" and "clusters" */
+/* If there was a guess, says so, and how to keep, correct or ignore it. */
+void verdict_guess_print(const struct raft_seen *seen, size_t width, FILE *out);
+
+#endif

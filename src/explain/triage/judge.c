@@ -1,0 +1,541 @@
+/* What one run is. */
+#include <ctype.h>
+#include <inttypes.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#include "describe/beside.h"
+#include "explain/ends.h"
+#include "explain/failed_tests.h"
+#include "explain/library.h"
+#include "explain/promise.h"
+#include "explain/states.h"
+#include "simulate/simulate.h"
+#include "store/store.h"
+#include "triage/before.h"
+#include "triage/known.h"
+#include "triage/triage.h"
+#include "util/text.h"
+
+const struct triage_kind_row triage_kinds[TRIAGE_KINDS] = {
+    [TRIAGE_VIOLATION] = {"violation", "Raft violated", true},
+    [TRIAGE_CRASH] = {"crash", "a node crashed", true},
+    [TRIAGE_HANG] = {"hang", "hang", true},
+    [TRIAGE_CHECK] = {"check", "the test failed", true},
+    [TRIAGE_FAULT_RULE] = {"fault_rule", "a rule broken under faults", true},
+    [TRIAGE_RULE] = {"rule", "a rule broken, the test passed", false},
+    [TRIAGE_BROKEN] = {"broken", "not judged", false},
+    [TRIAGE_HEALTHY] = {"healthy", "healthy", false},
+};
+
+#define ALSO_MORE 32 /* room for "and 120 more" */
+
+_Static_assert(TRIAGE_FAILURES == FAILURE_ITEMS + 2, "the run's own failure, each test, and those that are not listed");
+
+/* A run while it is judged. */
+struct judged {
+    struct store *store;
+    struct store_process *process;
+    size_t count;
+    struct conclusion *conclusion;
+    const struct failure_item *item; /* the message of the failure in `out`; NULL: it has none */
+    struct triage_result *out;
+    const struct triage_watch *watcher; /* NULL: none */
+};
+
+static void broken(struct triage_result *out, const char *why)
+{
+    out->kind = TRIAGE_BROKEN;
+    snprintf(out->title, sizeof out->title, "%s", triage_kinds[TRIAGE_BROKEN].title);
+    snprintf(out->note, sizeof out->note, "%s", why);
+}
+
+/* "PATH: what" without the path, which stands beside it. */
+static void broken_by(struct triage_result *out, const char *path, const struct drd_error *e)
+{
+    size_t length = strlen(path);
+    bool names = strncmp(e->message, path, length) == 0 && strncmp(e->message + length, ": ", 2) == 0;
+    broken(out, names ? e->message + length + 2 : e->message);
+}
+
+static void read_facts(struct judged *j)
+{
+    static const char *const commits[] = {"CI_COMMIT_SHA", "GITHUB_SHA", "GIT_COMMIT", NULL};
+    struct triage_result *out = j->out;
+    store_fact(j->store, "command", out->command, sizeof out->command);
+    store_fact(j->store, "started", out->started, sizeof out->started);
+    out->is_overcharged = store_fact(j->store, SIMULATE_CHARGED_FACT, NULL, 0);
+    for (size_t i = 0; i < j->count; i++)
+        out->events += j->process[i].events;
+    ends_environment(j->store, commits, out->commit, sizeof out->commit);
+}
+
+static void rule_tell(struct judged *j)
+{
+    const struct conclusion *c = j->conclusion;
+    bool is_check = c->kind == CONCLUSION_CHECK || c->kind == CONCLUSION_HANG;
+    const struct raft_break *b = is_check ? cause_rule(c->model, c->kind == CONCLUSION_CHECK) : c->verdict.cause.rule_break;
+    if (b)
+        verdict_event(&c->verdict, &b->at, j->out->rule_event, sizeof j->out->rule_event);
+}
+
+static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
+{
+    const struct verdict_fingerprint *f = &j->conclusion->verdict.fingerprint;
+    struct verdict_fingerprint before;
+    struct conclusion unprobed;
+    struct triage_result *out = j->out;
+    if (!f->algorithm)
+        return;
+    const bool is_difference = states_are_verdict(&j->conclusion->verdict); /* It has had no other name. */
+    const bool is_probed = !is_difference && conclusion_read_unprobed(&unprobed, j->conclusion, run);
+    out->needs_probes = is_probed && !unprobed.verdict.fingerprint.algorithm;
+    snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", f->algorithm, f->value);
+    snprintf(out->fingerprint_text, sizeof out->fingerprint_text, "%s", f->text);
+    snprintf(out->aliases, sizeof out->aliases, "%s", j->conclusion->aliases);
+    if (!is_difference && !out->is_promise && !j->conclusion->verdict.exhaustion && triage_before(is_probed ? &unprobed : j->conclusion, run, &before))
+        snprintf(out->before, sizeof out->before, "%d:%s", before.algorithm, before.value);
+    if (is_probed)
+        conclusion_fini(&unprobed);
+}
+
+static void stop_take(struct triage_result *out, const struct summary *s)
+{
+    snprintf(out->node, sizeof out->node, "%s", s->node);
+    snprintf(out->event, sizeof out->event, "%s", s->event);
+}
+
+static void summary_take(struct triage_result *out, const struct summary *s)
+{
+    snprintf(out->word, sizeof out->word, "%s", s->word);
+    snprintf(out->title, sizeof out->title, "%s", s->title);
+    snprintf(out->story, sizeof out->story, "%s", s->story);
+    snprintf(out->cause, sizeof out->cause, "%s", s->cause);
+    snprintf(out->reference, sizeof out->reference, "%s", s->reference);
+    stop_take(out, s);
+}
+
+static void tell_failure(struct judged *j, const struct conclusion_run *run)
+{
+    const struct verdict *v = &j->conclusion->verdict;
+    struct triage_result *out = j->out;
+    struct summary summary = {0};
+    describer_of(v->claims.failure)->summary(&summary, j->conclusion, run);
+    summary_take(out, &summary);
+
+    out->is_autopsy = v->claims.failure == CLAIM_AUTOPSY;
+    out->is_deadlock = v->claims.failure == CLAIM_DEADLOCK;
+    out->is_promise = v->claims.failure == CLAIM_PROMISE;
+    if (out->is_promise) {
+        out->is_named_by_cause = v->is_service;
+        out->is_loss = *v->promise->line->data;
+        out->is_documented = v->promise->is_documented;
+    }
+}
+
+/* The others that failed in this run: what they have in common, or not, is for people to see. */
+static void tell_also(struct judged *j)
+{
+    const struct conclusion *c = j->conclusion;
+    const struct failure_item *told = j->item;
+    struct triage_result *out = j->out;
+    if (told && told->line)
+        snprintf(out->place, sizeof out->place, "%.255s:%u", told->file, told->line);
+    text_copy(told ? told->message : "", out->message, sizeof out->message);
+    out->is_data_race = told && told->race;
+    out->is_by_source = told && told->mark && (out->kind == TRIAGE_CHECK || out->kind == TRIAGE_CRASH);
+    uint64_t more = c->failure.more;
+    for (size_t i = 0; i < c->failure.items; i++) {
+        const struct failure_item *item = &c->failure.item[i];
+        const size_t used = strlen(out->also), room = sizeof out->also - used;
+        char line[600];
+        if (item == told || !item->test[0])
+            continue;
+        account_item(item, line, sizeof line);
+        if (strlen(line) + ALSO_MORE < room)
+            snprintf(out->also + used, room, "%s%s", used ? "\n" : "", line);
+        else
+            more++;
+    }
+    const size_t used = strlen(out->also);
+    if (more && used)
+        snprintf(out->also + used, sizeof out->also - used, "\nand %" PRIu64 " more", more);
+}
+
+static void tell_waiting_test(const struct hangs *all, struct triage_result *out)
+{
+    out->is_cut_off = all && all->is_cut_off;
+    const struct waiter *w = out->is_cut_off ? hangs_test(all) : NULL;
+    if (!w)
+        return;
+
+    const struct replay_frame *f = &w->frame[waiter_own_frame(w)];
+    const bool polls = w->is_timed || w->kind == WAIT_SLEEP || w->kind == WAIT_RUNS;
+    if (polls || !f->line)
+        text_copy(f->function, out->waits_at, sizeof out->waits_at);
+    else
+        snprintf(out->waits_at, sizeof out->waits_at, "%.255s:%u", text_base_name(f->file), f->line);
+}
+
+/* Where nothing was found, a recording without its end says nothing. That the test failed is seen all the same. */
+static bool is_cut_short(struct judged *j)
+{
+    char why[256] = "", text[300];
+    bool says_nothing = j->conclusion->kind == CONCLUSION_RULE || j->conclusion->kind == CONCLUSION_HEALTHY;
+    /* A service that never worked has a mistake in its set-up. Its stalls and exits follow from that. */
+    const struct conclusion *c = j->conclusion;
+    const bool never_worked = c->verdict.is_service && c->verdict.unchecked && !c->failure.workload.ready;
+    says_nothing |= never_worked && c->kind != CONCLUSION_VIOLATION;
+    if (!says_nothing)
+        return false;
+    if (j->conclusion->verdict.unchecked) {
+        j->out->is_unchecked = true;
+        broken(j->out, j->conclusion->verdict.unchecked);
+        return true;
+    }
+    if (conclusion_is_live(j->conclusion)) /* It is judged up to its cut, and note_gap has said so. */
+        return false;
+    if (conclusion_is_complete(j->conclusion)) {
+        /* Finished by the next recording, or by drd fsck: what the nodes did is there, but nobody saw how the test ended. */
+        const bool is_open = j->conclusion->exit_status < 0 && store_fact(j->store, "repaired", NULL, 0);
+        if (is_open)
+            broken(j->out, "its recorder was killed: the exit status of its command is unknown");
+        return is_open;
+    }
+    if (strcmp(j->conclusion->state, "recording") == 0) {
+        broken(j->out, "its recorder was killed; drd fsck --repair finishes it");
+        return true;
+    }
+    store_fact(j->store, "incomplete", why, sizeof why);
+    snprintf(text, sizeof text, "incomplete: %s", *why ? why : "recording stopped while processes were still running");
+    broken(j->out, text);
+    return true;
+}
+
+static void note_gap(struct judged *j)
+{
+    const struct verdict *v = &j->conclusion->verdict;
+    size_t decisive = 0, members = 0;
+    j->out->judged = v->status != VERDICT_UNKNOWN;
+    j->out->raft_seen = v->raft_seen;
+    for (size_t i = 0; i < v->gaps; i++)
+        if (v->gap[i].decisive && !decisive++)
+            snprintf(j->out->note, sizeof j->out->note, "%s", v->gap[i].text);
+    for (size_t i = 0; i < v->model->nodes; i++) {
+        members += verdict_member(v, i);
+        j->out->nodes += v->model->node[i].speaks;
+    }
+    j->out->idle = !j->out->judged && !v->finding && decisive == 1 && members > 1 && !v->model->compared;
+}
+
+static bool has_rule_as_cause(const struct judged *j)
+{
+    return *j->out->cause && j->conclusion->kind != CONCLUSION_HANG && j->conclusion->kind != CONCLUSION_CHECK;
+}
+
+static void classes_tell(struct judged *j)
+{
+    _Static_assert(RAFT_CLASS_COUNT <= 64, "a bit for each class");
+    const struct raft_model *m = j->conclusion->model;
+    const struct raft_break *cause = j->conclusion->verdict.cause.rule_break;
+    if (j->out->kind != TRIAGE_VIOLATION && j->out->kind != TRIAGE_RULE)
+        return;
+    j->out->raft_seen.causes = cause ? UINT64_C(1) << cause->class : 0;
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        if (!b->likely && !b->is_latent)
+            j->out->raft_seen.others |= UINT64_C(1) << b->class;
+    }
+}
+
+static void locate(struct judged *j)
+{
+    const struct raft_break *b = j->conclusion->verdict.cause.rule_break;
+    struct triage_result *out = j->out;
+    out->located = true;
+    if (!b || !has_rule_as_cause(j) || !verdict_source(&j->conclusion->verdict, j->store, NULL, NULL) || !j->conclusion->verdict.frames)
+        return;
+    struct raft_witness at;
+    if (verdict_stop(&j->conclusion->verdict, &at)) { /* where that line is, not where the node was told */
+        struct summary located;
+        summary_stop_at(&located, &j->conclusion->verdict, &at);
+        stop_take(out, &located);
+    }
+    const struct replay_frame *f = &j->conclusion->verdict.frame[verdict_frame_first(&j->conclusion->verdict)];
+    if (!*f->function)
+        return;
+    if (f->line)
+        snprintf(out->location, sizeof out->location, "%s  %.100s:%u", f->function, text_base_name(f->file), f->line);
+    else
+        snprintf(out->location, sizeof out->location, "%s", f->function);
+}
+
+static void tell_proof(struct judged *j)
+{
+    const struct proof *p = has_rule_as_cause(j) ? j->conclusion->verdict.proof : NULL;
+    char words[2 * PROOF_WORDS];
+    if (!p)
+        return;
+    proof_words(p, words, sizeof words);
+    snprintf(j->out->proof, sizeof j->out->proof, "%s%s", p->state == PROOF_PROVED ? "proved: " : "", words);
+}
+
+/* The node whose long name begins the text. Only names that DRD made count, since triage prints no legend. */
+static const struct short_name *name_at(const struct short_names *names, const char *text)
+{
+    const struct short_name *longest = NULL;
+    for (const struct short_name *n = names->item; n < names->item + names->count; n++) {
+        const size_t length = strlen(n->node);
+        const bool is_there = text_starts(text, n->node) && !isalnum((unsigned char)text[length]);
+        if (is_there && strchr(n->node, '#') && (!longest || length > strlen(longest->node)))
+            longest = n;
+    }
+    return longest;
+}
+
+static void names_shorten(const struct short_names *names, const char *text, char *out, size_t size)
+{
+    *out = '\0';
+    for (size_t used = 0; *text; used += strlen(out + used)) {
+        const struct short_name *n = used && isalnum((unsigned char)text[-1]) ? NULL : name_at(names, text);
+        text_copy(n ? n->name : (char[]){*text, '\0'}, out + used, size - used);
+        text += n ? strlen(n->node) : 1;
+    }
+}
+
+static void tell_shown(struct judged *j)
+{
+    const struct short_names *names = &j->conclusion->model->short_names;
+    struct triage_result *out = j->out;
+    names_shorten(names, out->story, out->shown.story, sizeof out->shown.story);
+    names_shorten(names, out->cause, out->shown.cause, sizeof out->shown.cause);
+    text_copy(out->event, out->shown.event, sizeof out->shown.event);
+
+    const struct short_name *n = name_at(names, out->node);
+    const char *at = strrchr(out->event, '@');
+    if (n && at && !strncmp(n->node, out->event, (size_t)(at - out->event))) /* A fault is an event of the recorder. */
+        snprintf(out->shown.event, sizeof out->shown.event, "%s%.40s", n->name, at);
+}
+
+static void judge(struct judged *j, const struct conclusion_run *run, bool where)
+{
+    static const enum triage_kind kinds[] = {
+        [CONCLUSION_VIOLATION] = TRIAGE_VIOLATION, [CONCLUSION_CRASH] = TRIAGE_CRASH, [CONCLUSION_HANG] = TRIAGE_HANG,
+        [CONCLUSION_CHECK] = TRIAGE_CHECK,         [CONCLUSION_RULE] = TRIAGE_RULE,   [CONCLUSION_HEALTHY] = TRIAGE_HEALTHY,
+    };
+    struct triage_result *out = j->out;
+    const struct conclusion *c = j->conclusion;
+    j->item = c->item;
+    out->exit_status = c->exit_status;
+    out->red = conclusion_is_red(c) && (!c->verdict.has_inside_faults || c->verdict.promise);
+    out->is_provisional = *c->verdict.cut_short || (c->verdict.hangs && c->verdict.hangs->is_incomplete);
+    out->is_familiar = c->is_familiar;
+    note_gap(j);
+    if (is_cut_short(j))
+        return;
+    out->kind = kinds[c->kind];
+    if (out->kind == TRIAGE_RULE && verdict_rule_fails(&c->verdict))
+        out->kind = TRIAGE_FAULT_RULE;
+    if (c->item)
+        snprintf(out->test, sizeof out->test, "%.159s", c->item->test);
+    if (out->red)
+        tell_also(j);
+    tell_failure(j, run);
+    const size_t used = strlen(out->story);
+    if (used && c->verdict.lowered.result == LOWERING_DONE)
+        text_copy(" (with lowered settings)", out->story + used, sizeof out->story - used);
+    tell_waiting_test(c->verdict.hangs, out);
+    fingerprint_tell(j, run);
+    if (*out->fingerprint && c->kind != CONCLUSION_CRASH && !out->is_promise)
+        rule_tell(j);
+    classes_tell(j);
+    tell_proof(j);
+    if (where)
+        locate(j);
+    tell_shown(j);
+}
+
+static void other_tell(struct judged *j, const struct triage_result *first, const struct failed_test *test)
+{
+    struct triage_result *out = j->out;
+    memset(out, 0, sizeof *out); /* The cache stores the padding too. */
+    out->kind = TRIAGE_CHECK;
+    out->is_other = out->located = out->red = true;
+    out->judged = first->judged;
+    out->is_overcharged = first->is_overcharged;
+    out->exit_status = first->exit_status;
+    out->events = first->events;
+    out->bytes = first->bytes;
+    memcpy(out->started, first->started, sizeof out->started);
+    memcpy(out->command, first->command, sizeof out->command);
+    memcpy(out->commit, first->commit, sizeof out->commit);
+    snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", test->fingerprint.algorithm, test->fingerprint.value);
+    text_copy(test->fingerprint.text, out->fingerprint_text, sizeof out->fingerprint_text);
+    text_copy(test->aliases, out->aliases, sizeof out->aliases);
+
+    struct summary summary = {.word = "failed"};
+    text_copy(test->fingerprint.text, summary.title, sizeof summary.title);
+    if (test->difference) {
+        difference_summarize(&summary, test->difference);
+        out->kind = TRIAGE_VIOLATION;
+        out->red = first->red;
+    }
+    if (test->violation) {
+        out->kind = TRIAGE_VIOLATION;
+        out->red = first->red;
+        out->needs_probes = first->needs_probes;
+        summary.word = first->word;
+        violation_summarize(&summary, test->violation);
+    }
+    if (test->item) {
+        j->item = test->item;
+        text_copy(test->item->test, out->test, sizeof out->test);
+        const struct conclusion_run run = {j->store, j->process, j->count, NULL};
+        tell_also(j);
+        if (!test->violation)
+            check_summarize(&summary, j->conclusion, &run, test->item, test->step && test->step->is_after_tests);
+    }
+    summary_take(out, &summary);
+    tell_shown(j);
+}
+
+size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *conclusion,
+                           struct triage_result out[TRIAGE_FAILURES])
+{
+    const struct verdict *v = &conclusion->verdict;
+    struct judged j = {.store = run->store, .count = run->processes, .conclusion = conclusion};
+    j.process = (struct store_process *)(uintptr_t)run->process; /* only read */
+    for (size_t i = 0; i < v->others; i++) {
+        j.out = &out[1 + i];
+        other_tell(&j, out, &v->other[i]);
+    }
+    return 1 + v->others;
+}
+
+/* Replaces a known failure by the first other one that is new. */
+static void known_skip(struct judged *j, const struct known *k)
+{
+    const struct verdict *v = &j->conclusion->verdict;
+    const struct triage_result first = *j->out;
+    for (size_t i = 0; i < v->others && known_covers(k, j->out->fingerprint, j->out->aliases); i++)
+        other_tell(j, &first, &v->other[i]);
+    if (known_covers(k, j->out->fingerprint, j->out->aliases))
+        *j->out = first;
+}
+
+static void watcher_reset(void *context, struct raft_model *model)
+{
+    struct judged *j = context;
+    (void)model;
+    if (j->watcher->begin)
+        j->watcher->begin(j->watcher->context, j->process, j->count);
+}
+
+static void watcher_see(void *context, const struct raft_observation *seen)
+{
+    struct judged *j = context;
+    if (j->watcher->fact)
+        j->watcher->fact(j->watcher->context, seen->fact);
+    if (j->watcher->step)
+        j->watcher->step(j->watcher->context, seen->fact, seen->model);
+}
+
+static bool watcher_is_familiar(void *context, const struct conclusion *c)
+{
+    const struct triage_watch *watcher = context;
+    const struct verdict_fingerprint *f = &c->verdict.fingerprint;
+    char fingerprint[TRIAGE_FINGERPRINT];
+    if (!f->algorithm || c->kind >= CONCLUSION_RULE) /* A replay may find a deadlock in a run that passed. */
+        return false;
+    snprintf(fingerprint, sizeof fingerprint, "%d:%s", f->algorithm, f->value);
+    return watcher->is_familiar(watcher->context, fingerprint);
+}
+
+static void see_end(struct judged *j)
+{
+    uint64_t first = store_processes_begin(j->process, j->count), end = j->conclusion->end;
+    if (j->watcher->length)
+        *j->watcher->length = end > first ? end - first : 0;
+    if (j->watcher->end)
+        j->watcher->end(j->watcher->context, j->conclusion->model, end);
+}
+
+/* `each`: `out` has room for all failed tests. Returns how many results there are. */
+static size_t judge_store(const char *path, struct store *store, bool where, const struct triage_watch *watcher, bool each,
+                          struct triage_result *out)
+{
+    size_t count = 1;
+    struct drd_error e = { 0 };
+    struct stat st;
+    struct conclusion conclusion;
+    struct judged j = { .store = store, .conclusion = &conclusion, .out = out, .watcher = watcher };
+    const struct raft_observer observer = { &j, watcher_reset, watcher_see };
+    struct conclusion_run run = { .store = store, .observer = watcher ? &observer : NULL };
+    bool good = false;
+    memset(out, 0, sizeof *out);
+    out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+    if (store_processes(store, &j.process, &j.count, &e)) {
+        read_facts(&j);
+        run.process = j.process;
+        run.processes = j.count;
+        const struct conclusion_shortcut shortcut = {watcher_is_familiar, (void *)(uintptr_t)watcher};
+        good = conclusion_read_briefly(&conclusion, &run, CONCLUSION_QUIET | (watcher ? watcher->checks : 0),
+                                       watcher && watcher->is_familiar ? &shortcut : NULL, &e);
+    }
+    if (good && watcher)
+        see_end(&j);
+    if (good) {
+        judge(&j, &run, where);
+        if (each)
+            count = triage_judge_others(&run, &conclusion, out);
+        if (watcher && watcher->known)
+            known_skip(&j, watcher->known);
+        conclusion_fini(&conclusion);
+    } else {
+        broken_by(out, path, &e);
+    }
+    store_processes_free(j.process, j.count);
+    return count;
+}
+
+struct store *triage_open(const char *path, struct triage_result *out)
+{
+    struct drd_error e = { 0 };
+    struct stat st;
+    struct store *store = store_open(path, STORE_READ, &e);
+    if (store)
+        return store;
+    memset(out, 0, sizeof *out);
+    out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+    broken_by(out, path, &e);
+    return NULL;
+}
+
+size_t triage_judge_each(const char *path, struct store *store, bool where, struct triage_result out[TRIAGE_FAILURES])
+{
+    return judge_store(path, store, where, NULL, true, out);
+}
+
+void triage_judge_watch(const char *path, const struct triage_watch *watch, struct triage_result *out)
+{
+    struct store *store = triage_open(path, out);
+    if (store)
+        judge_store(path, store, false, watch, false, out);
+    store_close(store);
+}
+
+void triage_judge_store(struct store *store, const struct triage_watch *watch, struct triage_result *out)
+{
+    judge_store(store_path(store), store, false, watch, false, out);
+}
+
+void triage_judge_read(const char *path, const struct conclusion_run *run, struct conclusion *conclusion,
+                       struct triage_result *out)
+{
+    struct stat st;
+    struct judged j = {.store = run->store, .count = run->processes, .conclusion = conclusion, .out = out};
+    j.process = (struct store_process *)(uintptr_t)run->process; /* only read */
+    memset(out, 0, sizeof *out);
+    out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+    read_facts(&j);
+    judge(&j, run, false);
+}
