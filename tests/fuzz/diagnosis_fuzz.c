@@ -1,7 +1,7 @@
 /* Fuzz target: the stored result of shrink's experiments, and its words. Input: the JSON of the fact "diagnosis". */
 #include <stdlib.h>
 
-#include "explain/diagnosis.h"
+#include "account/diagnosis.h"
 #include "source/excerpt.h"
 #include "util/alloc.h"
 

@@ -1,7 +1,7 @@
 /* Fuzz target: what DRD reads about Java lines from a run: a class file, a jar, and the stack of a sleep. */
 #include <stdlib.h>
 
-#include "explain/java_pause.h"
+#include "account/java_pause.h"
 #include "util/alloc.h"
 #include "verify/java_classes.h"
 #include "verify/outline.h"

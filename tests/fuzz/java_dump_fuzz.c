@@ -1,9 +1,9 @@
 /* Fuzz target: the thread dump of a JVM. */
 #include <stdlib.h>
 
-#include "explain/hang.h"
-#include "waits/java_dump.h"
+#include "hang/hang.h"
 #include "util/alloc.h"
+#include "waits/java_dump.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

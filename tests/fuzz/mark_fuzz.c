@@ -11,8 +11,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/explain.h"
+#include "answer/answer.h"
+#include "cause/safety.h"
+#include "fingerprint/fingerprint.h"
 #include "protocol/walk.h"
+#include "verdict/verdict.h"
 
 #define NODES 3
 #define MARKS 4096 /* in one input: the time it takes is in proportion to them */

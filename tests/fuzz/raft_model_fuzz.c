@@ -8,7 +8,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/explain.h"
+#include "answer/answer.h"
+#include "cause/cause.h"
+#include "cause/safety.h"
+#include "verdict/verdict.h"
 
 #define ENTRIES 6
 #define FLIGHT 8

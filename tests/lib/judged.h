@@ -2,8 +2,8 @@
 #ifndef DRD_TESTS_JUDGED_H
 #define DRD_TESTS_JUDGED_H
 
-#include "explain/conclusion.h"
 #include "store/store.h"
+#include "verdict/conclusion.h"
 
 struct judged {
     struct store *store;

@@ -4,7 +4,7 @@
  */
 #include <stdio.h>
 
-#include "explain/defect.h"
+#include "conclude/defect.h"
 
 int main(int argc, char **argv)
 {

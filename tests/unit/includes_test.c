@@ -18,7 +18,8 @@ static const struct area {
     {"run", "program record replay simulate results runner jvm"},
     {"read", "flow protocol checkout merge log failure incident copies"},
     {"inspect", "tracer waits probe guess hook resident source states debugger code machine graph"},
-    {"judge", "raft history diff autopsy why explain"},
+    {"judge", "raft history diff autopsy why verdict cause stall fingerprint hang account promise clues question proof "
+              "conclude"},
     {"explain", "doc sections screen describe answer triage"},
     {"search", "explore prove diagnose verify native order patch trials catch workload"},
     {"show", "cli report export packaging"},
@@ -68,27 +69,45 @@ static const struct arrow {
     {"machine", "graph code trace"},
     {"graph", "code source probe tracer replay program store trace"},
     {"why", "graph code source probe tracer replay program raft protocol flow store trace"},
-    {"explain", "why graph code guess states source probe waits autopsy diff history raft protocol flow incident "
-                "copies failure replay simulate "
-                "program store trace"},
+    {"verdict", "diff history raft source probe waits incident failure protocol flow replay store trace"},
+    {"cause", "verdict why raft probe failure protocol replay program store trace"},
+    {"stall", "cause verdict raft incident protocol simulate store trace"},
+    {"fingerprint", "stall cause verdict raft failure simulate store trace"},
+    {"hang", "fingerprint stall cause verdict source waits incident replay store trace"},
+    {"account", "hang cause verdict diff raft source waits incident failure protocol replay program store trace"},
+    {"promise", "account fingerprint stall cause verdict raft copies incident failure flow simulate store"},
+    {"clues", "account stall verdict diff history raft incident failure protocol store trace"},
+    {"question", "account stall cause verdict why flow replay store"},
+    {"proof", "fingerprint verdict store"},
+    {"conclude", "proof question clues promise account hang fingerprint stall cause verdict autopsy raft states source "
+                 "guess probe waits incident failure protocol simulate replay store trace"},
     {"diff", "simulate replay raft protocol flow store trace"},
-    {"triage", "simulate source guess autopsy explain incident failure diff history raft protocol flow store trace"},
-    {"report", "why source autopsy explain incident failure diff history raft protocol flow store trace"},
-    {"explore",
-     "waits guess probe diff triage simulate tracer replay program explain incident failure history raft protocol flow "
-     "runner store trace"},
-    {"prove", "explore triage simulate explain incident failure history raft protocol flow store trace"},
-    {"diagnose",
-     "source runner record explore triage simulate tracer replay program explain incident failure history raft "
-     "protocol flow store trace"},
-    {"verify",
-     "diagnose explore triage simulate replay program explain diff failure runner protocol store trace waits jvm"},
-    {"export", "explain incident failure history raft protocol flow store trace"},
+    {"doc", "source"},
+    {"sections", "doc proof clues account hang cause verdict log program"},
+    {"screen", "sections doc conclude proof question clues account hang stall cause verdict raft source log"},
+    {"describe",
+     "screen sections conclude clues promise account hang stall cause verdict autopsy raft states failure program"},
+    {"answer", "describe screen sections doc conclude proof clues promise account hang stall cause verdict autopsy "
+               "history source failure simulate store"},
+    {"triage", "answer describe screen sections doc conclude proof promise account hang fingerprint cause verdict "
+               "simulate source guess autopsy incident failure diff history raft protocol flow store trace"},
+    {"report", "answer describe screen sections doc conclude proof promise account hang fingerprint stall cause "
+               "verdict why source autopsy incident failure diff history raft protocol flow store trace"},
+    {"explore", "doc promise account fingerprint cause verdict waits guess probe diff triage simulate tracer replay "
+                "program incident failure history raft protocol flow runner store trace"},
+    {"prove",
+     "proof fingerprint verdict explore triage simulate incident failure history raft protocol flow store trace"},
+    {"diagnose", "sections conclude account verdict source runner record explore triage simulate tracer replay program "
+                 "incident failure history raft protocol flow store trace"},
+    {"verify", "doc promise account diagnose explore triage simulate replay program diff failure runner protocol store "
+               "trace waits jvm"},
+    {"export", "answer sections doc account verdict incident failure history raft protocol flow store trace"},
     {"native", "runner failure program store trace"},
     {"patch", "native diagnose triage source failure replay runner store"},
     {"order", "native explore probe tracer runner program store trace"},
     {"trials", "runner simulate store trace"},
-    {"catch", "trials order patch native guess diagnose explore triage explain runner record program store trace"},
+    {"catch", "answer screen sections doc conclude account verdict trials order patch native guess diagnose explore "
+              "triage runner record program store trace"},
     {"workload", "simulate record"},
     {"workload/etcd", "workload protocol"},
     {"workload/nats", "workload"},
@@ -263,12 +282,14 @@ static void the_test_itself_sees_violations(void **state)
     assert_false(allowed("trace", "store"));
     assert_false(allowed("store", "cli"));
     assert_true(allowed("store", "util"));
-    assert_true(allowed("cli", "explain"));
+    assert_true(allowed("cli", "conclude"));
+    assert_false(allowed("conclude", "doc"));
+    assert_false(allowed("verdict", "stall"));
     assert_false(allowed("util", "trace"));
     assert_true(allowed("raft/rules/votes.c", "raft/rule.h"));
     assert_false(allowed("raft/model.c", "raft/rules/votes.h"));
     assert_false(allowed("cli/cmd_log.c", "protocol/adapters/etcd.h"));
-    assert_true(reads_with_own_numbers("explain/ends.c", true, false));
+    assert_true(reads_with_own_numbers("verdict/ends.c", true, false));
     assert_false(reads_with_own_numbers("record/children.c", true, true));
     assert_false(reads_with_own_numbers("shim/gate.c", true, false));
     assert_true(adapter_allowed("protocol/adapters/etcd_db.c", "protocol/adapters/etcd.h"));

@@ -3,15 +3,15 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "account/account.h"
+#include "account/diagnosis.h"
+#include "account/exit_groups.h"
 #include "answer/answer.h"
+#include "conclude/failed_tests.h"
 #include "describe/beside.h"
-#include "explain/account.h"
-#include "explain/conclusion.h"
-#include "explain/diagnosis.h"
-#include "explain/exit_groups.h"
-#include "explain/explain.h"
-#include "explain/failed_tests.h"
 #include "util/alloc.h"
+#include "verdict/conclusion.h"
+#include "verdict/verdict.h"
 
 /* Without words the stack alone says where it was. */
 static void take_frame(struct failure_item *item, const struct account *a)

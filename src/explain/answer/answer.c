@@ -4,10 +4,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "account/account.h"
+#include "cause/decision.h"
+#include "conclude/conclude.h"
+#include "conclude/states.h"
 #include "describe/beside.h"
-#include "explain/decision.h"
-#include "explain/promise.h"
-#include "explain/states.h"
+#include "hang/hang.h"
+#include "promise/promise.h"
 #include "sections/account.h"
 #include "sections/waits.h"
 #include "source/syntax.h"

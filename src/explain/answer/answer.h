@@ -3,9 +3,9 @@
 #define DRD_ANSWER_ANSWER_H
 
 #include "doc/draw.h"
-#include "explain/conclusion.h"
 #include "screen/diagnostic.h"
 #include "sections/explanation.h"
+#include "verdict/conclusion.h"
 
 /* The parts of a conclusion that an explanation needs. All formats ask for the same, so they get the same subject. */
 unsigned explanation_parts(bool may_replay);

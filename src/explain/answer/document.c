@@ -2,10 +2,11 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "account/account.h"
 #include "answer/answer.h"
+#include "conclude/failed_tests.h"
+#include "conclude/states.h"
 #include "describe/beside.h"
-#include "explain/failed_tests.h"
-#include "explain/states.h"
 #include "sections/account.h"
 #include "sections/raft.h"
 #include "util/text.h"

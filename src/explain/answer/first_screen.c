@@ -4,22 +4,23 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "account/account.h"
+#include "account/diagnosis.h"
 #include "answer/answer.h"
+#include "conclude/conclude.h"
+#include "conclude/reproduce.h"
+#include "conclude/states.h"
 #include "describe/beside.h"
-#include "explain/conclusion.h"
-#include "explain/diagnosis.h"
-#include "explain/explain.h"
-#include "explain/lost_entry.h"
-#include "explain/member_ids.h"
-#include "explain/names.h"
-#include "explain/promise.h"
-#include "explain/refusal.h"
-#include "explain/reproduce.h"
-#include "explain/states.h"
 #include "history/http_reads.h"
+#include "promise/lost_entry.h"
+#include "promise/promise.h"
+#include "promise/refusal.h"
 #include "screen/diagnostic.h"
 #include "screen/parts.h"
 #include "util/text.h"
+#include "verdict/member_ids.h"
+#include "verdict/names.h"
+#include "verdict/verdict.h"
 
 __attribute__((format(printf, 3, 4))) static void command_add(struct diagnostic *d, const char *label,
                                                               const char *format, ...)

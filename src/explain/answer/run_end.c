@@ -4,13 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "account/helpers.h"
+#include "account/java_pause.h"
 #include "autopsy/report.h"
+#include "conclude/states.h"
 #include "describe/beside.h"
-#include "explain/helpers.h"
-#include "explain/java_pause.h"
-#include "explain/states.h"
 #include "failure/node_list.h"
+#include "hang/hang.h"
 #include "simulate/simulate.h"
+#include "stall/stall.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/map.h"

@@ -2,7 +2,7 @@
 #ifndef DRD_ANSWER_RUN_END_H
 #define DRD_ANSWER_RUN_END_H
 
-#include "explain/conclusion.h"
+#include "verdict/conclusion.h"
 
 enum run_end_kind {
     RUN_END_UNKNOWN, /* The run has no exit status: its recording was cut, or it was made from data directories. */

@@ -3,16 +3,18 @@
 
 #include "answer/answer.h"
 #include "autopsy/report.h"
+#include "cause/cause.h"
+#include "cause/inside.h"
+#include "clues/stale_lead.h"
+#include "conclude/failed_tests.h"
 #include "describe/beside.h"
-#include "explain/data_words.h"
-#include "explain/exhaustion.h"
-#include "explain/explain.h"
-#include "explain/failed_tests.h"
-#include "explain/inside.h"
-#include "explain/stale_lead.h"
+#include "promise/exhaustion.h"
+#include "proof/proof.h"
 #include "screen/diagnostic.h"
 #include "sections/raft.h"
 #include "sections/waits.h"
+#include "verdict/data_words.h"
+#include "verdict/verdict.h"
 
 static void json_entry(struct json_writer *j, const struct raft_variant *e)
 {

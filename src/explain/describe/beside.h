@@ -3,8 +3,10 @@
 #define DRD_DESCRIBE_BESIDE_H
 
 #include "describe/describe.h"
-#include "explain/loss.h"
+#include "hang/hang.h"
+#include "promise/loss.h"
 #include "states/states.h"
+#include "verdict/reason.h"
 
 /* check.c: the failed check or the crash, which is the title if no cause is known. */
 void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x);

@@ -2,12 +2,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "account/account.h"
+#include "account/java_pause.h"
+#include "conclude/failed_tests.h"
+#include "conclude/reproduce.h"
+#include "conclude/states.h"
 #include "describe/beside.h"
-#include "explain/explain.h"
-#include "explain/failed_tests.h"
-#include "explain/java_pause.h"
-#include "explain/reproduce.h"
-#include "explain/states.h"
 #include "failure/node_list.h"
 #include "program/helper.h"
 #include "program/test_names.h"
@@ -16,7 +16,9 @@
 #include "sections/account.h"
 #include "sections/raft.h"
 #include "sections/waits.h"
+#include "stall/stall.h"
 #include "util/text.h"
+#include "verdict/verdict.h"
 
 /* ---- the first screen ---- */
 

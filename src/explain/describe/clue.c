@@ -4,6 +4,7 @@
 #include "describe/beside.h"
 #include "describe/describe.h"
 #include "screen/parts.h"
+#include "stall/stall.h"
 
 #define SAID_MOST 3
 #define LEADS_MOST 3 /* beside so many, a weak log line is noise */

@@ -1,8 +1,8 @@
 /* A node that died. Its first screen and its sections are those of any command that failed (check.c). */
 #include "describe/describe.h"
-#include "explain/ends.h"
 #include "failure/node_list.h"
 #include "util/text.h"
+#include "verdict/ends.h"
 
 static void crash_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
 {

@@ -6,7 +6,7 @@ const struct describer *describer_of(enum claim_kind kind)
 {
     static const struct describer *const all[CLAIM_KINDS] = {
 #define CLAIM(name, file) &file##_describer,
-#include "explain/claims.def"
+#include "verdict/claims.def"
 #undef CLAIM
     };
     assert(kind < CLAIM_KINDS);

@@ -3,9 +3,9 @@
 #ifndef DRD_DESCRIBE_DESCRIBE_H
 #define DRD_DESCRIBE_DESCRIBE_H
 
-#include "explain/conclusion.h"
 #include "screen/diagnostic.h"
 #include "sections/explanation.h"
+#include "verdict/conclusion.h"
 
 /* A failure in a few lines, for drd triage and drd ls. Each text may be "". */
 struct summary {
@@ -35,7 +35,7 @@ struct describer {
 };
 
 #define CLAIM(name, file) extern const struct describer file##_describer;
-#include "explain/claims.def"
+#include "verdict/claims.def"
 #undef CLAIM
 
 const struct describer *describer_of(enum claim_kind kind);

@@ -3,13 +3,13 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conclude/states.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
-#include "explain/names.h"
-#include "explain/states.h"
 #include "sections/account.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/names.h"
 
 #define ALSO_SHOWN 6
 #define SKIPS_SHOWN 5

@@ -1,7 +1,7 @@
 /* A simulated process that reached the memory limit. */
 #include "describe/beside.h"
 #include "describe/describe.h"
-#include "explain/exhaustion.h"
+#include "promise/exhaustion.h"
 #include "util/text.h"
 
 static void exhaustion_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)

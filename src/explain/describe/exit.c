@@ -2,8 +2,8 @@
 #include <assert.h>
 #include <string.h>
 
+#include "conclude/missed_exit.h"
 #include "describe/describe.h"
-#include "explain/missed_exit.h"
 #include "screen/parts.h"
 
 static void damage_describe(struct diagnostic *d, const struct explanation *x, const struct claim *claim)

@@ -1,9 +1,11 @@
 /* A run in which nothing failed, and the VERDICT of any run without a violation. */
+#include "account/account.h"
+#include "clues/clues.h"
+#include "conclude/states.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
-#include "explain/clues.h"
-#include "explain/states.h"
 #include "sections/raft.h"
+#include "stall/stall.h"
 #include "util/text.h"
 
 static const char *verdict_text(const struct verdict *v)

@@ -3,6 +3,7 @@
 
 #include "describe/beside.h"
 #include "describe/describe.h"
+#include "hang/hang.h"
 #include "screen/parts.h"
 #include "sections/waits.h"
 

@@ -3,14 +3,15 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "account/account.h"
 #include "describe/beside.h"
-#include "explain/incident_words.h"
-#include "explain/lost_entry.h"
-#include "explain/names.h"
-#include "explain/promise.h"
+#include "promise/lost_entry.h"
+#include "promise/promise.h"
 #include "screen/diagnostic.h"
 #include "util/text.h"
 #include "util/units.h"
+#include "verdict/incident_words.h"
+#include "verdict/names.h"
 
 #define COPIES_SHOWN 10
 #define IN_FLIGHT (100 * MILLISECOND) /* A later fault does not explain why a request was not committed. */

@@ -3,8 +3,8 @@
 
 #include "describe/beside.h"
 #include "describe/describe.h"
-#include "explain/names.h"
 #include "screen/parts.h"
+#include "verdict/names.h"
 
 static void outage_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
 {

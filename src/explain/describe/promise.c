@@ -1,11 +1,12 @@
 /* A promise that a workload reported as broken. */
 #include <string.h>
 
+#include "account/account.h"
+#include "conclude/reproduce.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
-#include "explain/lost_entry.h"
-#include "explain/promise.h"
-#include "explain/reproduce.h"
+#include "promise/lost_entry.h"
+#include "promise/promise.h"
 #include "screen/parts.h"
 #include "util/text.h"
 

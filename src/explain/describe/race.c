@@ -1,4 +1,5 @@
 /* The two accesses of a data race. */
+#include "account/account.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
 #include "util/text.h"

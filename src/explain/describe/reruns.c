@@ -4,15 +4,16 @@
 #include <stdarg.h>
 #include <string.h>
 
+#include "account/diagnosis.h"
+#include "account/java_pause.h"
+#include "account/reruns.h"
 #include "describe/beside.h"
-#include "explain/diagnosis.h"
-#include "explain/explain.h"
-#include "explain/java_pause.h"
-#include "explain/reruns.h"
+#include "hang/hang.h"
 #include "screen/diagnostic.h"
 #include "screen/parts.h"
 #include "sections/diagnosis_words.h"
 #include "util/text.h"
+#include "verdict/verdict.h"
 
 #define TITLE_COLUMNS 72 /* of 80, after "error: " */
 

@@ -1,7 +1,7 @@
 /* A rule of Raft that a node broke, in a run without a violation. */
+#include "cause/library.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
-#include "explain/library.h"
 #include "screen/parts.h"
 #include "sections/raft.h"
 #include "util/text.h"

@@ -1,4 +1,5 @@
 /* A slow request. It is what failed the test, and what its server did meanwhile is only a possible reason for that. */
+#include "account/account.h"
 #include "describe/describe.h"
 #include "screen/parts.h"
 

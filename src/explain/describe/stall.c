@@ -1,13 +1,15 @@
 /* A cluster that was stuck, lost its leader or left a member behind, and a simulation that could not continue. */
 #include <string.h>
 
+#include "account/account.h"
+#include "account/exit_groups.h"
+#include "conclude/candidates.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
-#include "explain/candidates.h"
-#include "explain/exit_groups.h"
-#include "explain/names.h"
 #include "screen/parts.h"
+#include "stall/stall.h"
 #include "util/text.h"
+#include "verdict/names.h"
 
 const char *stall_title(const struct stall *s)
 {

@@ -2,14 +2,17 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "account/account.h"
+#include "cause/cause.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
-#include "explain/data_words.h"
-#include "explain/names.h"
+#include "raft/stall.h"
 #include "screen/parts.h"
 #include "sections/account.h"
 #include "sections/raft.h"
 #include "util/text.h"
+#include "verdict/data_words.h"
+#include "verdict/names.h"
 
 #define LOG_NAME_LONGEST 16 /* A longer name leaves no room for the terms. */
 

@@ -1,10 +1,12 @@
 /* A broken rule on the first screen, and the line at which the node decided to break it. */
 #include <string.h>
 
-#include "explain/decision.h"
-#include "explain/inside.h"
-#include "explain/names.h"
+#include "cause/decision.h"
+#include "cause/inside.h"
+#include "cause/safety.h"
+#include "proof/proof.h"
 #include "screen/parts.h"
+#include "verdict/names.h"
 
 #define CALLERS_NAMED 2
 

@@ -5,9 +5,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "explain/explain.h"
-#include "explain/java_pause.h"
+#include "account/java_pause.h"
 #include "util/text.h"
+#include "verdict/verdict.h"
 
 void diagnostic_title(struct diagnostic *d, enum claim_evidence evidence, const char *format, ...)
 {

@@ -19,10 +19,10 @@
 
 #include <limits.h>
 
-#include "explain/claim.h"
 #include "raft/properties.h"
 #include "raft/rule.h"
 #include "source/excerpt.h"
+#include "verdict/claim.h"
 
 #define DIAGNOSTIC_PLACES 4
 #define DIAGNOSTIC_NOTES 16

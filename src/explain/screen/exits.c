@@ -3,13 +3,14 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "explain/exit_groups.h"
-#include "explain/last_steps.h"
-#include "explain/reproduce.h"
+#include "account/account.h"
+#include "account/exit_groups.h"
+#include "conclude/reproduce.h"
 #include "log/quote.h"
 #include "screen/parts.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/last_steps.h"
 
 #define NODE_LINES 3
 #define ROWS_AFTER 6 /* for the heading of the last lines, "DRD found no cause" and the commands */

@@ -1,5 +1,5 @@
 /* What the first screen shows of the first answer of `drd why`. */
-#include "explain/first_answer.h"
+#include "question/first_answer.h"
 #include "screen/parts.h"
 #include "util/text.h"
 

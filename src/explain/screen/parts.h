@@ -2,7 +2,8 @@
 #ifndef DRD_SCREEN_PARTS_H
 #define DRD_SCREEN_PARTS_H
 
-#include "explain/clues.h"
+#include "clues/clues.h"
+#include "hang/hang.h"
 #include "screen/diagnostic.h"
 #include "sections/explanation.h"
 

@@ -1,9 +1,9 @@
 /* Reasons and quoted log lines as notes of the first screen. */
 #include <sys/param.h>
 
-#include "explain/names.h"
 #include "log/quote.h"
 #include "screen/parts.h"
+#include "verdict/names.h"
 
 #define QUOTE_LONGEST 160 /* so that its end fits the rows of a note */
 

@@ -4,18 +4,21 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "explain/exit_groups.h"
-#include "explain/explain.h"
-#include "explain/last_steps.h"
-#include "explain/stuck.h"
+#include "account/account.h"
+#include "account/exit_groups.h"
+#include "hang/hang.h"
 #include "log/last_lines.h"
 #include "log/quote.h"
 #include "raft/step_words.h"
 #include "screen/diagnostic.h"
 #include "screen/parts.h"
 #include "sections/waits.h"
+#include "stall/stall.h"
+#include "stall/stuck.h"
 #include "util/text.h"
 #include "util/units.h"
+#include "verdict/last_steps.h"
+#include "verdict/verdict.h"
 
 #define STEPS_SHOWN 8
 #define NODES_SHOWN 7

@@ -1,12 +1,14 @@
 /* Threads that wait, as places of the first screen. */
 #include <inttypes.h>
 
-#include "explain/exit_groups.h"
-#include "explain/explain.h"
+#include "account/account.h"
+#include "account/exit_groups.h"
+#include "hang/hang.h"
 #include "screen/diagnostic.h"
 #include "screen/parts.h"
 #include "sections/waits.h"
 #include "util/text.h"
+#include "verdict/verdict.h"
 
 void waiter_describe(struct diagnostic *d, const struct explanation *x, const struct hang *h, const struct waiter *w,
                      const char *reason)

@@ -2,8 +2,9 @@
 
 #include <string.h>
 
-#include "explain/helpers.h"
-#include "explain/stale_lead.h"
+#include "account/helpers.h"
+#include "clues/stale_lead.h"
+#include "hang/hang.h"
 #include "program/helper.h"
 #include "sections/diagnosis_words.h"
 #include "util/alloc.h"
@@ -72,7 +73,7 @@ static void panic_say(struct doc *d, const struct account_panic *p, const struct
     if (p->is_replayed) {
         const uint64_t begin = store_processes_begin(run->process, run->processes);
         snprintf(time, sizeof time, "%.3f s  ", seen->time > begin ? (double)(seen->time - begin) / 1e9 : 0);
-        account_name_event(run, p->process, seen->event, event, sizeof event);
+        conclusion_name_event(run, p->process, seen->event, event, sizeof event);
     }
     if (p->printed)
         doc_say(d, DOC_PLAIN, event, "%sthread '%s' at %s:%u: %s", time, p->printed->thread,

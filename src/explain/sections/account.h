@@ -2,7 +2,10 @@
 #ifndef DRD_SECTIONS_ACCOUNT_H
 #define DRD_SECTIONS_ACCOUNT_H
 
+#include "account/diagnosis.h"
+#include "account/key_events.h"
 #include "sections/explanation.h"
+#include "verdict/conclusion.h"
 
 /* failed.c: the first row of FAILED; "" if nothing failed. Accepts NULL. */
 void account_title(const struct account *a, char *out, size_t size);

@@ -3,12 +3,15 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "explain/decision.h"
-#include "explain/inside.h"
-#include "explain/names.h"
+#include "account/account.h"
+#include "cause/cause.h"
+#include "cause/decision.h"
+#include "cause/inside.h"
+#include "cause/safety.h"
 #include "sections/raft.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/names.h"
 
 #define BREAKS_SHOWN 6
 #define FRAMES_SHOWN 4

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "doc/fold.h"
-#include "explain/checked.h"
 #include "sections/raft.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/checked.h"
 
 #define CLUSTERS_SHOWN 6
 

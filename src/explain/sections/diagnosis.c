@@ -4,8 +4,9 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "explain/account.h"
-#include "explain/java_pause.h"
+#include "account/account.h"
+#include "account/java_pause.h"
+#include "hang/hang.h"
 #include "sections/account.h"
 #include "sections/diagnosis_words.h"
 #include "util/text.h"

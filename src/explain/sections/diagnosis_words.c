@@ -3,9 +3,9 @@
 #include <stdarg.h>
 #include <string.h>
 
-#include "explain/explain.h"
-#include "explain/java_pause.h"
+#include "account/java_pause.h"
 #include "util/text.h"
+#include "verdict/verdict.h"
 
 struct wording wording_of(const char *format, ...)
 {

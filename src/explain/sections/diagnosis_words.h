@@ -2,8 +2,8 @@
 #ifndef DRD_SECTIONS_DIAGNOSIS_WORDS_H
 #define DRD_SECTIONS_DIAGNOSIS_WORDS_H
 
-#include "explain/account.h"
-#include "explain/diagnosis.h"
+#include "account/account.h"
+#include "account/diagnosis.h"
 
 #define DIAGNOSIS_BUSY_NS 10000000u /* A scheduler delays a thread this long only under load. */
 

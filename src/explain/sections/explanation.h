@@ -4,7 +4,7 @@
 #define DRD_SECTIONS_EXPLANATION_H
 
 #include "doc/doc.h"
-#include "explain/explain.h"
+#include "verdict/verdict.h"
 
 /* The source of a frame in the verdict's hangs. */
 struct wait_source {

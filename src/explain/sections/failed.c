@@ -5,12 +5,13 @@
 #include <sys/param.h>
 #include <sys/wait.h>
 
-#include "explain/conclusion.h"
-#include "explain/exit_groups.h"
+#include "account/account.h"
+#include "account/exit_groups.h"
 #include "log/last_lines.h"
 #include "sections/account.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/conclusion.h"
 
 #define OTHERS_NAMED 10
 #define LAST_LINES 8 /* of a node that exited; half as many for its further kinds of exits */
@@ -134,7 +135,7 @@ static void ending_say(struct doc *d, const struct account *a, const struct conc
 
     for (const struct last_line *line = last; line < last + lines; line++) {
         char event[CLAIM_EVENT], quote[INCIDENT_TEXT];
-        account_name_event(run, line->at.process, line->at.sequence, event, sizeof event);
+        conclusion_name_event(run, line->at.process, line->at.sequence, event, sizeof event);
         last_line_quote(line, quote, sizeof quote);
         doc_say(d, DOC_PLAIN, event, "| %s", quote)->writer = p;
     }

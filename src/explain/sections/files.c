@@ -1,12 +1,12 @@
 /* FILES: what had happened to the files of a node that failed, and what a power failure put at risk. */
 #include <string.h>
 
-#include "explain/account.h"
-#include "explain/conclusion.h"
-#include "explain/exit_groups.h"
-#include "explain/incident_words.h"
+#include "account/account.h"
+#include "account/exit_groups.h"
 #include "sections/account.h"
 #include "util/text.h"
+#include "verdict/conclusion.h"
+#include "verdict/incident_words.h"
 
 #define CHANGES_SHOWN 2
 #define ROW_TEXT 1100
@@ -23,7 +23,7 @@ struct files_section {
 static void row_begin(struct files_section *s, const struct flow_at *at)
 {
     char event[CLAIM_EVENT];
-    account_name_event(s->run, at->process, at->sequence, event, sizeof event);
+    conclusion_name_event(s->run, at->process, at->sequence, event, sizeof event);
     doc_say(s->out, DOC_PLAIN, event, "%s", "");
 }
 

@@ -1,6 +1,7 @@
 /* What reruns showed about the cause of a violation. */
 #include <string.h>
 
+#include "proof/proof.h"
 #include "sections/raft.h"
 #include "util/alloc.h"
 #include "util/text.h"

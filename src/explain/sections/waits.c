@@ -3,11 +3,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "explain/explain.h"
-#include "explain/hang.h"
-#include "explain/reason.h"
+#include "account/account.h"
+#include "hang/hang.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/reason.h"
+#include "verdict/verdict.h"
 
 #define DETAIL_INDENT 2
 #define PLACE_MAX 420

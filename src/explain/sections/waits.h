@@ -2,6 +2,7 @@
 #ifndef DRD_SECTIONS_WAITS_H
 #define DRD_SECTIONS_WAITS_H
 
+#include "hang/hang.h"
 #include "sections/explanation.h"
 
 #define WAITERS_SHOWN 6 /* for each process; half as many beside a deadlock */

@@ -8,7 +8,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "explain/fingerprint.h"
+#include "fingerprint/fingerprint.h"
 #include "triage/known.h"
 #include "util/alloc.h"
 

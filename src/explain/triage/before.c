@@ -5,9 +5,10 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "explain/ends.h"
+#include "fingerprint/fingerprint.h"
 #include "store/store.h"
 #include "util/text.h"
+#include "verdict/ends.h"
 
 /* A run as algorithm 3 saw it. */
 struct before {

@@ -2,7 +2,7 @@
 #ifndef DRD_TRIAGE_BEFORE_H
 #define DRD_TRIAGE_BEFORE_H
 
-#include "explain/conclusion.h"
+#include "verdict/conclusion.h"
 
 /* False: that algorithm gave the run none. */
 bool triage_before(const struct conclusion *c, const struct conclusion_run *run, struct verdict_fingerprint *out);

@@ -4,18 +4,24 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "account/account.h"
+#include "cause/cause.h"
+#include "cause/library.h"
+#include "cause/safety.h"
+#include "conclude/conclude.h"
+#include "conclude/failed_tests.h"
+#include "conclude/states.h"
 #include "describe/beside.h"
-#include "explain/ends.h"
-#include "explain/failed_tests.h"
-#include "explain/library.h"
-#include "explain/promise.h"
-#include "explain/states.h"
+#include "hang/hang.h"
+#include "promise/promise.h"
+#include "proof/proof.h"
 #include "simulate/simulate.h"
 #include "store/store.h"
 #include "triage/before.h"
 #include "triage/known.h"
 #include "triage/triage.h"
 #include "util/text.h"
+#include "verdict/ends.h"
 
 const struct triage_kind_row triage_kinds[TRIAGE_KINDS] = {
     [TRIAGE_VIOLATION] = {"violation", "Raft violated", true},

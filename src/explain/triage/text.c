@@ -8,9 +8,9 @@
 #include <string.h>
 
 #include "doc/fold.h"
-#include "explain/explain.h"
 #include "triage/kind_title.h"
 #include "util/secret.h"
+#include "verdict/verdict.h"
 
 #define RUNS_SHOWN 3
 #define TESTS_SHOWN 5

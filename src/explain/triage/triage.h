@@ -11,8 +11,8 @@
 #include <stdint.h>
 #include <stdio.h>
 
-#include "explain/evidence.h"
 #include "util/error.h"
+#include "verdict/evidence.h"
 
 /* What a run is, the worst first: a run is one of them, the first that fits. */
 enum triage_kind {

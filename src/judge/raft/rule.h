@@ -3,7 +3,7 @@
  * Classes of root causes are listed in rules.def; what finds them are families of rules (struct raft_rules), one file
  * each, which look at every fact before and after the model takes it in. A break is a decision of one node, at one event,
  * that the rule forbids for what the node knew: it is reported whether or not any property of Raft suffered. Which break
- * is the cause of a violation is decided later (explain/cause.h), from what each of them spoils. */
+ * is the cause of a violation is decided later (cause/cause.h), from what each of them spoils. */
 #ifndef DRD_RAFT_RULE_H
 #define DRD_RAFT_RULE_H
 
@@ -75,7 +75,7 @@ struct raft_break {
     uint64_t last;              /* it spoils no index after this one; 0: there is no such bound */
     bool harmless;              /* by itself it takes back nothing that others rely on: told where a violation rests on it */
     const char *shape;          /* which of the decisions of its class: an id, never shown, so that words may be mended */
-    char library[64];           /* whose known bug this is (explain/library.h); "": none */
+    char library[64];           /* whose known bug this is (cause/library.h); "": none */
     const char *former_shape;   /* what earlier releases called the same events, for an alias; NULL: the same */
     struct sentence says;       /* with the node: "s0 committed index 2, an entry of term 2, as leader of term 18" */
     struct sentence settle;

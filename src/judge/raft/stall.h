@@ -1,5 +1,5 @@
 /* The periods in which a cluster made no progress, lost its leader, or left a member behind. They follow from the
- * progress observer alone. explain/stall.h finds their causes. */
+ * progress observer alone. stall/stall.h finds their causes. */
 #ifndef DRD_RAFT_STALL_H
 #define DRD_RAFT_STALL_H
 

@@ -1,7 +1,7 @@
 /* The history of one value in the files of a run: who wrote it where, when it was synced, and what ended each copy.
  *
  * One pass over the system calls finds the value's bytes, so no file format needs to be known. The result is data, and
- * holds only what was seen. explain/loss.h concludes from it. */
+ * holds only what was seen. promise/loss.h concludes from it. */
 #ifndef DRD_COPIES_COPIES_H
 #define DRD_COPIES_COPIES_H
 

@@ -173,7 +173,7 @@ struct failure {
     size_t steps;
     bool is_ended_after_tests; /* by a time limit or a signal; that is the last step */
     struct failure_race *race;
-    struct failure_leak *leak; /* A report need not be a failure: explain/leak.h */
+    struct failure_leak *leak; /* A report need not be a failure: hang/leak.h */
     size_t leaks;
     struct failure_panic *panic; /* in the order in which they were printed */
     size_t panics;

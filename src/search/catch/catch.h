@@ -5,8 +5,8 @@
 #ifndef DRD_CATCH_CATCH_H
 #define DRD_CATCH_CATCH_H
 
+#include "conclude/defect.h"
 #include "diagnose/pause.h"
-#include "explain/defect.h"
 #include "explore/search.h"
 #include "native/stress.h"
 #include "native/trial.h"

@@ -6,11 +6,11 @@
 #include "catch/target.h"
 #include "doc/draw.h"
 #include "doc/escape.h"
-#include "explain/explain.h"
 #include "triage/junit.h"
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/text.h"
+#include "verdict/verdict.h"
 
 #define MARKDOWN_FAILURES 100 /* of one screen each: GitHub takes 1 MiB for a step */
 #define MARKDOWN_ROWS 500     /* of each outcome */

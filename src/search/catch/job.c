@@ -7,10 +7,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "account/diagnosis.h"
 #include "answer/answer.h"
 #include "catch/repetition.h"
 #include "catch/target.h"
-#include "explain/diagnosis.h"
 #include "explore/recurrence.h"
 #include "explore/search_plan.h"
 #include "runner/native.h"

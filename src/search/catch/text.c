@@ -8,11 +8,11 @@
 #include "catch/target.h"
 #include "doc/draw.h"
 #include "doc/fold.h"
-#include "explain/explain.h"
 #include "runner/group.h"
 #include "sections/raft.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/verdict.h"
 
 static const char *plural(uint64_t count)
 {

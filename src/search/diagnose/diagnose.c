@@ -6,7 +6,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "explain/defect.h"
+#include "conclude/defect.h"
 #include "failure/failure.h"
 #include "replay/allowance.h"
 #include "sections/account.h"

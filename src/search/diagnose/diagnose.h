@@ -3,7 +3,7 @@
 #ifndef DRD_DIAGNOSE_DIAGNOSE_H
 #define DRD_DIAGNOSE_DIAGNOSE_H
 
-#include "explain/diagnosis.h"
+#include "account/diagnosis.h"
 #include "explore/shrink.h"
 
 #define DIAGNOSE_GO_TIMEOUT "test timed out after"

@@ -4,8 +4,8 @@
 
 #include <string.h>
 
+#include "account/java_pause.h"
 #include "diagnose/pause.h"
-#include "explain/java_pause.h"
 #include "trace/java.h"
 
 static void delays_read(struct session *s, struct store *run)

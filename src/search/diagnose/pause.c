@@ -4,8 +4,8 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "account/holds.h"
 #include "diagnose/diagnose.h"
-#include "explain/holds.h"
 #include "explore/again.h"
 #include "explore/recurrence.h"
 #include "failure/failure.h"

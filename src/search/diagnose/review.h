@@ -3,9 +3,9 @@
 #ifndef DRD_DIAGNOSE_REVIEW_H
 #define DRD_DIAGNOSE_REVIEW_H
 
+#include "account/diagnosis.h"
+#include "account/holds.h"
 #include "diagnose/lines.h"
-#include "explain/diagnosis.h"
-#include "explain/holds.h"
 #include "source/excerpt.h"
 #include "tracer/inspector.h"
 

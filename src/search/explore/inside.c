@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/inside.h"
+#include "cause/inside.h"
 #include "explore/search.h"
 #include "explore/search_plan.h"
 #include "simulate/plan.h"

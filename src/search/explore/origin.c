@@ -1,6 +1,7 @@
 /* What a simulated run followed from, as it stands in the run. */
-#include "explain/conclusion.h"
 #include "explore/again.h"
+#include "fingerprint/fingerprint.h"
+#include "verdict/conclusion.h"
 
 #include <jansson.h>
 #include <stdlib.h>

@@ -3,7 +3,6 @@
 
 #include <stdlib.h>
 
-#include "explain/conclusion.h"
 #include "explore/limit.h"
 #include "explore/reach.h"
 #include "explore/search_plan.h"
@@ -12,6 +11,7 @@
 #include "util/alloc.h"
 #include "util/search.h"
 #include "util/text.h"
+#include "verdict/conclusion.h"
 
 #define PROBED_EVERY 7   /* Probing doubles the cost of a run. A prime meets all kinds of runs. */
 #define DEFAULTS_EVERY 4 /* seeds */

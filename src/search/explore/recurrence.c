@@ -2,9 +2,9 @@
 
 #include <string.h>
 
-#include "explain/conclusion.h"
 #include "triage/known.h"
 #include "util/text.h"
+#include "verdict/conclusion.h"
 
 static bool places_differ(const char *a, const char *b)
 {

@@ -11,7 +11,6 @@
 #include <unistd.h>
 #include <xxhash.h>
 
-#include "explain/conclusion.h"
 #include "explore/limit.h"
 #include "explore/passing.h"
 #include "explore/search_plan.h"
@@ -21,6 +20,7 @@
 #include "util/monotonic.h"
 #include "util/text.h"
 #include "util/textfile.h"
+#include "verdict/conclusion.h"
 
 #define HOPELESS 3 /* runs that cannot even be judged, before any that can: it is not chance */
 #define REPLAYED_EVERY 8 /* of the runs of a familiar failure, in case its message also hides a deadlock */

@@ -5,7 +5,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "explain/conclusion.h"
 #include "explore/parting.h"
 #include "explore/recurrence.h"
 #include "store/origin.h"
@@ -13,6 +12,7 @@
 #include "util/alloc.h"
 #include "util/monotonic.h"
 #include "util/text.h"
+#include "verdict/conclusion.h"
 
 #define ROUNDS 3 /* of all stages: what one leaves may let another leave more out */
 

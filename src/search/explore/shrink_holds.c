@@ -6,8 +6,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "explain/holds.h"
-#include "explain/inside.h"
+#include "account/holds.h"
+#include "cause/inside.h"
 #include "explore/recurrence.h"
 #include "simulate/plan_holds.h"
 #include "util/alloc.h"

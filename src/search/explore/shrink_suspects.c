@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/loss.h"
+#include "promise/loss.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"

@@ -7,15 +7,15 @@
 #include <string.h>
 #include <sys/param.h>
 
-#include "explain/conclusion.h"
-#include "explain/promise.h"
 #include "explore/recurrence.h"
 #include "explore/shrink_odds.h"
 #include "explore/shrink_suspects.h"
 #include "explore/shrink_vary.h"
+#include "promise/promise.h"
 #include "store/disk_effects.h"
-#include "util/rates.h"
 #include "util/alloc.h"
+#include "util/rates.h"
+#include "verdict/conclusion.h"
 
 /* Costs are counted in events, so that the result does not depend on the machine. The budget is 40 to 52 s. */
 #define BUDGET 6000000

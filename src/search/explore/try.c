@@ -16,9 +16,8 @@
 
 #include <xxhash.h>
 
-#include "explain/conclusion.h"
-#include "explain/holds.h"
-#include "explain/inside.h"
+#include "account/holds.h"
+#include "cause/inside.h"
 #include "explore/busy_loop.h"
 #include "explore/reach.h"
 #include "explore/search_plan.h"
@@ -38,6 +37,7 @@
 #include "util/text.h"
 #include "util/textfile.h"
 #include "util/units.h"
+#include "verdict/conclusion.h"
 
 #define WORDS_MOST 4096
 #define POLLING_EVENTS 100000 /* The check of a smaller run is cheap anyway. */

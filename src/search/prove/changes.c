@@ -1,4 +1,5 @@
 /* What could have gone otherwise: the messages, timers and draws behind the steps of a chain, and the faults before it. */
+#include "proof/proof.h"
 #include "prove/prove.h"
 
 #include <inttypes.h>

@@ -1,4 +1,5 @@
 /* What a run that was made again says about the cause. Every doubt counts against the proof. */
+#include "proof/proof.h"
 #include "prove/prove.h"
 
 #include <string.h>

@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fingerprint/fingerprint.h"
+#include "proof/proof.h"
 #include "simulate/question.h"
 #include "util/alloc.h"
 

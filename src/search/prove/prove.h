@@ -6,8 +6,9 @@
 #ifndef DRD_PROVE_PROVE_H
 #define DRD_PROVE_PROVE_H
 
-#include "explain/explain.h"
 #include "explore/again.h"
+#include "proof/proof.h"
+#include "verdict/verdict.h"
 
 /* ---- judge.c: what one run says ---- */
 

@@ -6,9 +6,9 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "account/holds.h"
 #include "diagnose/delay_search.h"
 #include "diagnose/diagnose.h"
-#include "explain/holds.h"
 #include "explore/search_plan.h"
 #include "runner/typed.h"
 #include "simulate/environment.h"

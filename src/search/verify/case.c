@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/promise.h"
+#include "promise/promise.h"
 #include "simulate/plan_holds.h"
 #include "util/text.h"
 

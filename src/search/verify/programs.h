@@ -2,7 +2,7 @@
 #ifndef DRD_VERIFY_PROGRAMS_H
 #define DRD_VERIFY_PROGRAMS_H
 
-#include "explain/diagnosis.h"
+#include "account/diagnosis.h"
 #include "verify/case.h"
 #include "verify/java_classes.h"
 

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "account/holds.h"
 #include "diagnose/delay_search.h"
-#include "explain/holds.h"
 #include "explore/again.h"
 #include "explore/search_plan.h"
 #include "triage/known.h"

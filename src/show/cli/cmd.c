@@ -10,7 +10,6 @@
 #include "cli/service_command.h"
 #include "doc/draw.h"
 #include "doc/fold.h"
-#include "explain/explain.h"
 #include "explore/simulator.h"
 #include "jvm/option.h"
 #include "probe/probe.h"
@@ -23,6 +22,7 @@
 #include "util/secret.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "verdict/verdict.h"
 
 /* What the common options set; there is one command in one program. */
 static struct {

@@ -10,11 +10,11 @@
 #include "autopsy/report.h"
 #include "doc/doc.h"
 #include "doc/draw.h"
-#include "explain/explain.h"
 #include "sections/explanation.h"
 #include "store/refs.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/verdict.h"
 
 static const char *output, *group;
 static struct args_list log_words;

@@ -14,11 +14,11 @@
 #include "cli/service_command.h"
 #include "doc/draw.h"
 #include "doc/fold.h"
-#include "explain/explain.h"
 #include "store/fruitless.h"
 #include "util/alloc.h"
 #include "util/processors.h"
 #include "util/term.h"
+#include "verdict/verdict.h"
 
 #define SECONDS_STANDARD 300
 #define RUNS_STANDARD 1000

@@ -12,6 +12,7 @@
 #include "cli/log_kinds.h"
 #include "cli/node_names.h"
 #include "cli/run_view.h"
+#include "conclude/conclude.h"
 #include "store/live.h"
 #include "store/passed.h"
 #include "util/term.h"

@@ -7,7 +7,7 @@
 
 #include "cli/output.h"
 #include "cli/run_view.h"
-#include "explain/conclusion.h"
+#include "conclude/conclude.h"
 #include "export/export.h"
 #include "util/text.h"
 

@@ -7,7 +7,7 @@
 
 #include "cli/node_names.h"
 #include "cli/probe_print.h"
-#include "explain/guessing.h"
+#include "conclude/guessing.h"
 #include "guess/guess.h"
 #include "probe/probe.h"
 #include "store/derived.h"

@@ -1,4 +1,5 @@
 /* drd report: a run, or two side by side, as one HTML file. */
+#include "account/account.h"
 #include "answer/answer.h"
 #include "cli/cmd.h"
 
@@ -11,7 +12,8 @@
 
 #include "cli/output.h"
 #include "cli/run_view.h"
-#include "explain/first_question.h"
+#include "conclude/conclude.h"
+#include "question/first_question.h"
 #include "report/html.h"
 #include "store/redact.h"
 #include "util/alloc.h"

@@ -11,12 +11,12 @@
 #include "cli/run_view.h"
 #include "doc/draw.h"
 #include "doc/fold.h"
-#include "explain/explain.h"
 #include "store/refs.h"
 #include "triage/known.h"
 #include "triage/triage.h"
 #include "util/processors.h"
 #include "util/term.h"
+#include "verdict/verdict.h"
 
 static const char *known, *junit, *markdown, *cache, *fingerprint;
 static bool github, strict, no_cache, no_source;

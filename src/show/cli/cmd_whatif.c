@@ -8,10 +8,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "cause/inside.h"
 #include "cli/cmd.h"
 #include "cli/node_names.h"
 #include "cli/run_view.h"
-#include "explain/inside.h"
 #include "explore/again.h"
 #include "protocol/protocol.h"
 #include "simulate/question.h"

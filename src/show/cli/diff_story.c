@@ -9,6 +9,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "cause/safety.h"
 #include "cli/diff_screen.h"
 #include "cli/step_moment.h"
 #include "diff/align.h"

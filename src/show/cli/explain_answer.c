@@ -5,8 +5,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "explain/account.h"
-#include "explain/explain.h"
+#include "account/account.h"
 #include "store/live.h"
 #include "store/passed.h"
 #include "trace/slow.h"
@@ -15,6 +14,7 @@
 #include "util/alloc.h"
 #include "util/secret.h"
 #include "util/text.h"
+#include "verdict/verdict.h"
 
 #define EVENTS_LEAST 50000 /* A shorter run is read again in about a tenth of a second. */
 

@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "explain/names.h"
 #include "util/term.h"
+#include "verdict/names.h"
 
 #define LABEL 11   /* columns before the drawing */
 #define NODES_MOST 8

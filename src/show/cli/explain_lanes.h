@@ -4,7 +4,7 @@
 
 #include "cli/lanes.h"
 #include "doc/draw.h"
-#include "explain/explain.h"
+#include "verdict/verdict.h"
 
 #define EXPLAIN_LANES_WIDTH 100 /* columns of a terminal that has room for them */
 

@@ -8,7 +8,6 @@
 #include "cli/next.h"
 #include "doc/escape.h"
 #include "doc/fold.h"
-#include "explain/explain.h"
 #include "explore/reach.h"
 #include "explore/search_plan.h"
 #include "screen/diagnostic.h"
@@ -18,6 +17,7 @@
 #include "util/json.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "verdict/verdict.h"
 
 #define SCREENS_MOST 8 /* Each needs replays. Further broken promises get only their headline. */
 

@@ -10,7 +10,7 @@
 #include "cli/event_text.h"
 #include "cli/gdb_find.h"
 #include "cli/node_names.h"
-#include "explain/conclusion.h"
+#include "conclude/conclude.h"
 #include "replay/frames.h"
 #include "replay/symbols.h"
 #include "source/files.h"

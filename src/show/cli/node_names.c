@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "cli/cmd.h"
-#include "explain/conclusion.h"
+#include "conclude/conclude.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

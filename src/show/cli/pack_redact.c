@@ -6,19 +6,19 @@
 #include <string.h>
 
 #include "cli/keep_failure.h"
-#include "explain/failed_tests.h"
-#include "explain/link.h"
-#include "explain/moment.h"
+#include "conclude/failed_tests.h"
 #include "failure/failure.h"
 #include "protocol/generic.h"
 #include "protocol/redact.h"
 #include "replay/frames.h"
-#include "waits/waits.h"
+#include "stall/link.h"
 #include "store/hosts.h"
 #include "store/live.h"
 #include "store/missing.h"
 #include "store/pack.h"
 #include "store/passed.h"
+#include "verdict/moment.h"
+#include "waits/waits.h"
 
 /* Facts of the run that tell nothing of its contents. */
 static const char *const bare[] = {

@@ -5,7 +5,7 @@
 
 #include "cli/step_view.h"
 #include "debugger/debugger.h"
-#include "explain/conclusion.h"
+#include "verdict/conclusion.h"
 
 /* If the event in `options` is that of the run's cause, this fills in `decision` and points `options` at it. */
 void replay_decision_aim(const struct conclusion_run *run, struct debugger_options *options,

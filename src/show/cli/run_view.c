@@ -10,7 +10,8 @@
 #include <unistd.h>
 
 #include "cli/cmd.h"
-#include "explain/probing.h"
+#include "conclude/conclude.h"
+#include "conclude/probing.h"
 #include "failure/failure.h"
 #include "protocol/protocol.h"
 #include "record/snapshot.h"

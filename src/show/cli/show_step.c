@@ -5,10 +5,10 @@
 #include "cli/step_moment.h"
 #include "cli/text_table.h"
 #include "doc/fold.h"
-#include "explain/names.h"
 #include "protocol/fact_words.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "verdict/names.h"
 
 #define LABEL "  %-8s "
 

@@ -4,7 +4,7 @@
 
 #include "cli/step_fields.h"
 #include "cli/step_view.h"
-#include "explain/probing.h"
+#include "conclude/probing.h"
 #include "protocol/index.h"
 #include "protocol/probed.h"
 #include "store/redact.h"

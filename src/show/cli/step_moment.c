@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "explain/decision.h"
+#include "cause/decision.h"
 #include "protocol/fact_words.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"

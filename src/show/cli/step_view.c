@@ -2,7 +2,8 @@
 
 #include <stdlib.h>
 
-#include "explain/probing.h"
+#include "conclude/conclude.h"
+#include "conclude/probing.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"

@@ -4,9 +4,9 @@
 
 #include "cli/node_names.h"
 #include "cli/run_view.h"
-#include "explain/conclusion.h"
 #include "raft/step_words.h"
 #include "util/json.h"
+#include "verdict/conclusion.h"
 
 struct step_view {
     const struct run_view *run;

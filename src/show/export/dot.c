@@ -3,12 +3,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/explain.h"
 #include "export/export.h"
 #include "export/order.h"
 #include "export/words.h"
 #include "raft/view_nodes.h"
 #include "sections/explanation.h"
+#include "verdict/verdict.h"
 
 #define LINE 44 /* characters of a line in a box */
 

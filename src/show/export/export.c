@@ -2,8 +2,8 @@
 
 #include <string.h>
 
-#include "explain/explain.h"
 #include "export/words.h"
+#include "verdict/verdict.h"
 
 #define FORMAT(name, help) extern const struct export_format export_##name;
 #include "export/formats.def"

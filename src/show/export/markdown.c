@@ -2,6 +2,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
+#include "account/account.h"
 #include "answer/answer.h"
 #include "doc/escape.h"
 #include "export/export.h"

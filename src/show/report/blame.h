@@ -3,8 +3,8 @@
 #define DRD_REPORT_BLAME_H
 
 #include "doc/draw.h"
-#include "explain/explain.h"
 #include "raft/blame.h"
+#include "verdict/verdict.h"
 
 struct blame_report {
     const struct blame *blame;

@@ -3,9 +3,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "explain/names.h"
 #include "raft/marked.h"
 #include "util/text.h"
+#include "verdict/names.h"
 
 /* JSON keeps the long names. */
 static const char *shown_name(const struct blame_report *r, const char *name)

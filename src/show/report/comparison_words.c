@@ -3,11 +3,11 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "explain/names.h"
 #include "report/comparison.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/names.h"
 
 #define PLAN_STEPS_SHOWN 3
 

@@ -2,11 +2,12 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "explain/incident_words.h"
+#include "account/account.h"
 #include "report/html.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/incident_words.h"
 
 #define PEERS_MOST 12
 #define WIDTH 520

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "answer/answer.h"
+#include "proof/proof.h"
 #include "report/html.h"
 #include "util/alloc.h"
 

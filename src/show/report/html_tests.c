@@ -1,7 +1,8 @@
 /* The list of the tests that failed. */
 #include <inttypes.h>
 
-#include "explain/failed_tests.h"
+#include "account/account.h"
+#include "conclude/failed_tests.h"
 #include "report/html.h"
 #include "util/text.h"
 

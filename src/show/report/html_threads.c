@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "doc/draw.h"
+#include "hang/hang.h"
 #include "report/html.h"
 #include "sections/diagnosis_words.h"
 #include "sections/waits.h"

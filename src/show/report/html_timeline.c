@@ -5,12 +5,13 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "account/account.h"
 #include "describe/beside.h"
-#include "explain/loss.h"
-#include "explain/promise.h"
-#include "explain/stall.h"
+#include "promise/loss.h"
+#include "promise/promise.h"
 #include "report/axis.h"
 #include "report/html.h"
+#include "stall/stall.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

@@ -3,13 +3,16 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "account/account.h"
+#include "cause/cause.h"
+#include "cause/library.h"
 #include "describe/beside.h"
-#include "explain/library.h"
-#include "explain/names.h"
+#include "fingerprint/fingerprint.h"
 #include "report/html.h"
 #include "screen/diagnostic.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/names.h"
 
 static void event_of(const struct report *r, size_t run, uint32_t process, uint64_t sequence, char *out, size_t size)
 {

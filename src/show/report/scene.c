@@ -6,6 +6,7 @@
 #include <xxhash.h>
 
 #include "raft/step_words.h"
+#include "stall/stall.h"
 #include "util/alloc.h"
 #include "util/search.h"
 

@@ -8,9 +8,9 @@
 #ifndef DRD_REPORT_SCENE_H
 #define DRD_REPORT_SCENE_H
 
-#include "explain/explain.h"
 #include "protocol/transit.h"
 #include "util/clocks.h"
+#include "verdict/verdict.h"
 
 #define SCENE_LANES 24
 #define SCENE_OUTSIDE 255        /* lane of what drd fault was asked to do: it stands across all lanes */

@@ -1,6 +1,7 @@
 /* The moment of the harm in a run that violates no property: the page opens there. */
-#include "explain/promise.h"
+#include "promise/promise.h"
 #include "report/scene.h"
+#include "stall/stall.h"
 
 struct count {
     const struct scene *scene;

@@ -2,9 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "cause/cause.h"
 #include "drd/drd.h"
-#include "explain/explain.h"
+#include "fingerprint/fingerprint.h"
 #include "lib/audited.h"
+#include "verdict/verdict.h"
 
 #define ABSENT CLIENT_VALUE_ABSENT
 #define OP(...) ((struct client_operation){__VA_ARGS__})

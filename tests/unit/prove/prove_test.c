@@ -1,4 +1,7 @@
 /* What runs that were made again say about a cause: every doubt counts against the proof. And what a run keeps of it. */
+#include "conclude/conclude.h"
+#include "fingerprint/fingerprint.h"
+#include "proof/proof.h"
 #include "prove/prove.h"
 
 #include <string.h>

@@ -1,7 +1,7 @@
 /* Databases of state machines, compared by index, revision and content. */
 #include <string.h>
 
-#include "explain/cause.h"
+#include "cause/cause.h"
 #include "history/key_difference.h"
 #include "lib/breaks.h"
 #include "protocol/database.h"

@@ -1,5 +1,5 @@
 /* A node has what it acknowledged, and a crash belongs to the break that the node had in hand. */
-#include "explain/cause.h"
+#include "cause/cause.h"
 #include "lib/breaks.h"
 #include "protocol/probed.h"
 

@@ -1,7 +1,7 @@
 /* The rules of changing the members (T19): what a leader may append, and by which configuration it may count. */
 #include <string.h>
 
-#include "explain/cause.h"
+#include "cause/cause.h"
 #include "lib/breaks.h"
 
 static int setup(void **state)

@@ -1,5 +1,5 @@
 /* What a snapshot may cover, and when it must be installed (raft/rules/snapshots.c). */
-#include "explain/cause.h"
+#include "cause/cause.h"
 #include "lib/breaks.h"
 
 /* s0 leads term 2. Index 3 is committed, and s0 alone has index 4. */

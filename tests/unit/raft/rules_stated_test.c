@@ -1,7 +1,7 @@
 /* What a leader may commit and a follower append, where marks are all that is known (T07, T08, T09, T11). */
 #include <stdio.h>
 
-#include "explain/cause.h"
+#include "cause/cause.h"
 #include "lib/breaks.h"
 #include "raft/parts.h"
 

@@ -8,11 +8,13 @@
 
 #include <jansson.h>
 
-#include "explain/conclusion.h"
+#include "cause/safety.h"
+#include "fingerprint/fingerprint.h"
 #include "lib/check.h"
 #include "lib/facts.h"
-#include "triage/triage.h"
 #include "triage/before.h"
+#include "triage/triage.h"
+#include "verdict/conclusion.h"
 
 /* --- runs by hand --- */
 

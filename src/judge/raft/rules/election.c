@@ -370,7 +370,7 @@ static void claim_check(struct step *s, struct votes *votes, const struct raft_w
                say_term(term));
     if (!has_messages)
         break_likely(b, "its votes were not seen, only what the voters report, because DRD cannot read its messages");
-    if (was_elected) { /* Earlier releases reported this. explain/conclusion.c drops it, and keeps the fingerprint. */
+    if (was_elected) { /* Earlier releases reported this. conclude/conclude.c drops it, and keeps the fingerprint. */
         b->harmless = true;
         b->former_shape = b->shape;
         b->shape = "retracted";

@@ -1,5 +1,5 @@
 /* Follows a wrong request to the node that handles it. If that node crashes before it has finished, the break is the
- * cause (explain/link.c). Only a leader's requests are followed, because only an answer shows the end of a step. */
+ * cause (stall/link.c). Only a leader's requests are followed, because only an answer shows the end of a step. */
 #include "raft/rules/families.h"
 #include "util/map.h"
 

@@ -1,0 +1,256 @@
+#include "cause/decision.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "cause/rule_question.h"
+#include "probe/probe.h"
+#include "program/owner.h"
+#include "protocol/probed.h"
+#include "replay/stack.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "verdict/names.h"
+#include "why/anchors.h"
+#include "why/lines.h"
+
+#define BRIEF_EVENTS 2000 /* The first rows are close to the fact, and each event costs up to 0.3 ms. */
+#define OLD_KINDS 6       /* of decisions, in the keys of earlier releases */
+#define OLD_LOSSES 4
+
+static bool is_probed_cluster(const struct verdict *v, size_t cluster)
+{
+    const char *protocol = v->model->cluster[cluster].protocol;
+    return protocol && text_is(protocol, PROBED_PROTOCOL);
+}
+
+bool decision_is_probed(const struct verdict *v)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    if (b)
+        return !b->unrecorded && is_probed_cluster(v, b->cluster);
+    return v->finding && is_probed_cluster(v, v->finding->cluster) && decision_witness(v);
+}
+
+const struct raft_witness *decision_witness(const struct verdict *v)
+{
+    const struct raft_witness *last = NULL;
+    if (v->cause.rule_break)
+        return &v->cause.rule_break->at;
+    for (size_t i = 0; v->finding && i < v->finding->sides; i++) {
+        const struct raft_side *side = &v->finding->side[i];
+        for (const struct raft_witness *w = side->witness; w < side->witness + side->witnesses; w++) {
+            const bool completes_it = w->order <= v->finding->order && (!last || w->order > last->order);
+            if (completes_it && w->how != RAFT_HOW_NONE && w->node < v->model->nodes)
+                last = w;
+        }
+    }
+    return last;
+}
+
+char *decision_sentence(const struct verdict *v)
+{
+    char says[SENTENCE_MAX];
+    if (!v->cause.rule_break)
+        return verdict_short_headline(v, v->finding);
+    const struct sentence renamed = verdict_short_sentence(v, &v->cause.rule_break->says);
+    return xstrdup(sentence_text(&renamed, says, sizeof says));
+}
+
+/* The libraries with a probe file decide in one thread and send in another, so the stack of a send shows nothing. */
+static bool is_send_of_library(const struct verdict *v, struct store *s, const struct raft_witness *at)
+{
+    const struct probe_request own = {s, store_process_find(v->process, v->processes, at->process), .processes = 1};
+    uint64_t acting;
+    enum replay_site site;
+    return own.process && replay_frames_acting(s, at->process, at->sequence, &acting, NULL) &&
+           replay_site_of(s, at->process, acting, &site, NULL) && site == SITE_SOCKET_WRITE &&
+           probe_has_file(&own, PROBE_NEEDS_NODES, NULL);
+}
+
+/* ---- the statement ---- */
+
+struct why decision_why(const struct verdict *v, struct store *s)
+{
+    return (struct why){
+        s, {v->model, v->process, v->processes}, .events = BRIEF_EVENTS, .is_implicit = true, .is_brief = true};
+}
+
+size_t decision_frames(const struct why_graph *g, uint32_t op, struct replay_frame *out, struct tracer_visit *visit)
+{
+    const struct program *program = code_program(g->graph->code);
+    const struct why_point p = why_point_of(g->graph, op);
+    const size_t frames = why_frames(g, op, out, FRAMES_MAX);
+    struct calls calls;
+    calls_at(g->graph, op, &calls);
+    for (size_t i = 0; i < frames; i++) {
+        const uint64_t pc = graph_insn(g->graph, calls.level[calls.depth - 1 - i].op)->pc;
+        const struct tracer_object *file = program->file;
+        for (size_t k = 1; k < program->files; k++)
+            file = pc - program->file[k].base < pc - file->base ? &program->file[k] : file;
+        text_copy(text_base_name(file->path), out[i].object, sizeof out[i].object);
+        out[i].offset = pc - file->base;
+    }
+    *visit = (struct tracer_visit){{.address = p.pc}, p.pc, p.event, p.visit};
+    return frames;
+}
+
+static bool is_lost_change(const struct raft_break *b, const struct fact_anchor *f)
+{
+    if (b->class == RAFT_T15 && text_is(b->shape, "term"))
+        return f->kind == RAFT_FACT_TERM && f->value[ANCHOR_TERM] > b->term;
+    if (b->class == RAFT_T15 && text_is(b->shape, "vote"))
+        return f->kind == RAFT_FACT_VOTE && f->value[ANCHOR_TERM] == b->term;
+    const bool is_shorter = text_is(b->shape, "stated") || text_is(b->shape, "shorter") || text_is(b->shape, "leads");
+    return b->class == RAFT_T14 && is_shorter && f->kind == RAFT_FACT_APPEND && f->value[ANCHOR_LOG] == b->index;
+}
+
+/* A restart only shows that an earlier change was not saved. The break's reasons name the process that made it. */
+static const struct fact_anchor *lost_change_find(struct why *w, const struct raft_break *b)
+{
+    const struct fact_anchor *all, *lost = NULL, *latest = NULL;
+    for (size_t k = 0; k <= b->reasons && (b->class == RAFT_T14 || b->class == RAFT_T15); k++) {
+        const size_t count = anchors_facts(w, k < b->reasons ? b->reason[k].at.process : b->at.process, &all);
+        for (size_t i = 0; i < count && all[i].at.order < b->at.order; i++) {
+            if (all[i].node == b->at.node && is_lost_change(b, &all[i]))
+                latest = &all[i];
+            if (all[i].node == b->at.node && all[i].kind == RAFT_FACT_START && latest &&
+                latest->at.order < all[i].at.order)
+                lost = latest;
+        }
+    }
+    return lost;
+}
+
+static void visit_set(struct verdict *v, uint32_t process, struct tracer_visit at)
+{
+    v->visit = (struct excerpt_visit){process, .event = at.event, {.address = at.pc}, at.number, at.pc};
+}
+
+/* A statement that only shows the result says less than the stack of the system call, if the fact has one. */
+static bool statement_find(struct verdict *v, struct why *w)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    const struct fact_anchor *lost = b && decision_is_probed(v) ? lost_change_find(w, b) : NULL;
+    struct drd_error ignored = {0};
+    struct why_start start = {0};
+    struct tracer_visit visit;
+    bool is_made = false;
+    lost = lost ? anchors_find(w, &lost->at, &start.graph, &ignored) : NULL;
+    const uint32_t op = lost ? anchors_start(&start, lost, origin_field(lost->kind), 0, &is_made)
+                             : first_question_rule_start(w, v, &start, &is_made, &ignored);
+    if (!op || (!is_made && !decision_is_probed(v)) ||
+        !(v->frames = decision_frames(start.graph, op, v->frame, &visit)))
+        return false;
+    v->place = !is_made ? PLACE_NEAR_DECISION : lost ? PLACE_OF_LOST_CHANGE : PLACE_OF_DECISION;
+    visit_set(v, start.graph->graph->process, visit);
+    return true;
+}
+
+/* ---- The run keeps the stack under a negative event number. Its note has the visit. ---- */
+
+static uint64_t stack_key(const uint64_t *part, size_t size)
+{
+    return map_key(part, size) | UINT64_C(1) << 63;
+}
+
+static void stack_store(const struct verdict *v, struct stack *s)
+{
+    for (s->frames = 0; s->frames < v->frames; s->frames++)
+        s->frame[s->frames].frame = v->frame[s->frames];
+    snprintf(s->note, sizeof s->note, "%x %x %" PRIx64 " %" PRIx64 " %zx", v->place, v->visit.process,
+             v->visit.anchor_pc, v->visit.event, v->visit.anchor_number);
+    kept_write(s);
+}
+
+static bool stack_load(struct verdict *v, struct stack *s, uint64_t key)
+{
+    s->sequence = key;
+    kept_read(s);
+    for (v->frames = 0; v->frames < s->frames; v->frames++)
+        v->frame[v->frames] = s->frame[v->frames].frame;
+    return v->frames > 0;
+}
+
+static void visit_parse(struct verdict *v, char *note)
+{
+    uint64_t n[5];
+    for (size_t i = 0; i < sizeof n / sizeof *n; i++)
+        n[i] = strtoull(note, &note, 16);
+    v->place = (enum decision_place)(n[0] % DECISION_PLACES);
+    visit_set(v, (uint32_t)n[1], (struct tracer_visit){.pc = n[2], n[3], n[4]});
+}
+
+/* Earlier releases had other keys, and the program of such a run may be gone. */
+static void old_stack_load(struct verdict *v, struct stack *s, const struct raft_witness *at)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    const uint64_t value = !b ? 0 : b->spoils == RAFT_SPOILS_ELECTION ? b->term : b->index;
+    const uint64_t id = decision_is_probed(v) ? map_text_key(v->model->node[at->node].id) : 0;
+    for (unsigned kind = 0; kind < OLD_KINDS && !v->frames; kind++) {
+        for (unsigned i = 0; id && i < OLD_LOSSES * DECISION_PLACES && !v->frames; i++) {
+            const uint64_t part[] = {at->sequence, at->order, kind, i % OLD_LOSSES, value, id, i / OLD_LOSSES};
+            if (stack_load(v, s, stack_key(part, sizeof part)))
+                v->place = i / OLD_LOSSES;
+        }
+        if (!v->frames)
+            stack_load(v, s, ~(at->sequence * OLD_KINDS + kind));
+    }
+}
+
+/* A run keeps the SOURCE that it was given before, unless there are debug symbols now. */
+static bool has_stack_at_event(struct stack *s, uint64_t event)
+{
+    s->sequence = event;
+    const bool has_one = kept_read(s) && !s->improvable;
+    s->frames = 0;
+    return has_one;
+}
+
+bool decision_source(struct verdict *v, struct store *s, struct why *w)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    const struct raft_witness *at = decision_witness(v);
+    if (!b && !decision_is_probed(v))
+        return false;
+
+    const uint64_t part[] = {at->sequence, at->order, b ? b->class : RAFT_T00};
+    struct why own = decision_why(v, s);
+    struct stack *stack = xcalloc(1, sizeof *stack);
+    stack->store = s;
+    stack->number = at->process;
+    const bool is_final = decision_is_probed(v) || is_send_of_library(v, s, at);
+    const bool may_ask = store_has(s, STORE_STREAMS) && (is_final || !has_stack_at_event(stack, at->sequence));
+    if (stack_load(v, stack, stack_key(part, sizeof part)))
+        visit_parse(v, stack->note);
+    else if (may_ask && statement_find(v, w ?: &own))
+        stack_store(v, stack);
+    else
+        old_stack_load(v, stack, at);
+    why_fini(&own);
+    free(stack);
+    v->acting = at->sequence;
+    v->site = SITE_OTHER;
+    return v->frames > 0 || is_final;
+}
+
+const struct replay_frame *decision_caller(const struct verdict *v)
+{
+    const size_t next = verdict_frame_first(v) + 1;
+    if (!decision_is_probed(v) || v->place == PLACE_NEAR_DECISION || next >= v->frames)
+        return NULL;
+    const struct replay_frame *f = &v->frame[next];
+    const enum code_owner owner = program_owner(NULL, f->file, f->function);
+    const bool is_recursion = f->line == f[-1].line && text_is(f->file, f[-1].file);
+    return (owner == CODE_PROJECT || owner == CODE_DEPENDENCY) && !is_recursion ? f : NULL;
+}
+
+const char *decision_place_words(enum decision_place place)
+{
+    static const char *const words[DECISION_PLACES] = {
+        [PLACE_OF_LOST_CHANGE] = "the node lost this change at its restart",
+        [PLACE_NEAR_DECISION] = "DRD saw the decision here; the bug may be in another line",
+    };
+    return words[place];
+}

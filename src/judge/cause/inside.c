@@ -1,0 +1,87 @@
+#include "cause/inside.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "util/alloc.h"
+#include "verdict/shrunk.h"
+
+enum field { KIND, LENGTH, PLACE, ROUND, VISIT, FAULT, FROM, TO }; /* of TRACE_HOLD */
+
+bool inside_has_faults(struct store *s)
+{
+    return store_fact(s, INSIDE_FACT, NULL, 0);
+}
+
+static void place_copy(const struct trace_event *event, char out[SCHEDULE_PLACE])
+{
+    const struct trace_bytes *place = &event->field_bytes[PLACE];
+    memset(out, 0, SCHEDULE_PLACE);
+    if (place->data)
+        memcpy(out, place->data, place->length < SCHEDULE_PLACE ? place->length : SCHEDULE_PLACE - 1);
+}
+
+static void node_add(struct inside_run *r, const struct trace_event *event)
+{
+    struct inside_node *n = ARRAY_ADD(r->node, r->nodes);
+    *n = (struct inside_node){
+        .process = event->process, .number = (uint32_t)event->field[VISIT], .event = event->sequence};
+    place_copy(event, n->id);
+}
+
+static void fault_add(struct inside_run *r, const struct trace_event *event)
+{
+    const int64_t *field = event->field;
+    if (event->fields <= TO || field[FAULT] <= INSIDE_NONE || field[FAULT] >= INSIDE_KINDS)
+        return;
+
+    struct inside_event *f = ARRAY_ADD(r->fault, r->faults);
+    *f = (struct inside_event){.node = (uint32_t)field[ROUND], .event = event->sequence};
+    place_copy(event, f->place);
+    f->step = (struct schedule_sleep){.process = event->process,
+                                      .key = schedule_key(f->place),
+                                      .visit = (uint32_t)field[VISIT],
+                                      .ns = (uint64_t)field[LENGTH],
+                                      .fault = {(uint32_t)field[FAULT], (uint32_t)field[FROM], (uint32_t)field[TO]}};
+}
+
+struct inside_run *inside_read(struct store *s)
+{
+    struct store_process *process = NULL;
+    size_t processes = 0;
+    if (!inside_has_faults(s) || !store_processes(s, &process, &processes, NULL))
+        return NULL;
+
+    struct inside_run *r = xcalloc(1, sizeof *r);
+    for (size_t i = 0; i < processes; i++) {
+        struct trace_event event;
+        struct stream *stream = stream_open(s, process[i].number, NULL);
+        while (stream && stream_next(stream, &event, NULL) > 0) {
+            if (event.code == TRACE_HOLD && event.field[KIND] == HOLD_NODE)
+                node_add(r, &event);
+            if (event.code == TRACE_HOLD && event.field[KIND] == HOLD_FAULT)
+                fault_add(r, &event);
+        }
+        stream_close(stream);
+    }
+    store_processes_free(process, processes);
+    r->are_needed = store_fact(s, HOLDS_NEEDED_FACT, NULL, 0);
+    return r;
+}
+
+bool inside_begins_at(const struct inside_run *r, uint32_t process, uint64_t event)
+{
+    for (size_t i = 0; r && i < r->faults; i++)
+        if (r->fault[i].step.process == process && r->fault[i].event == event)
+            return true;
+    return false;
+}
+
+void inside_free(struct inside_run *r)
+{
+    if (!r)
+        return;
+    free(r->fault);
+    free(r->node);
+    free(r);
+}

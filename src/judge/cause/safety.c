@@ -1,0 +1,428 @@
+#include "cause/safety.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "cause/cause.h"
+#include "cause/decision.h"
+#include "cause/mark_stack.h"
+#include "protocol/probed.h"
+#include "util/alloc.h"
+#include "util/installed.h"
+
+#define SHARED_TOLD 5 /* nodes of one process that are told by name */
+
+static bool has_marks(const struct raft_shared *shared, uint32_t process)
+{
+    for (size_t i = 0; i < shared->members; i++) {
+        const char *protocol = shared->member[i].protocol;
+        if (shared->member[i].process == process && (!strcmp(protocol, "mark") || !strcmp(protocol, PROBED_PROTOCOL)))
+            return true;
+    }
+    return false;
+}
+
+static size_t votes_for(const struct raft_term *t, const char *id)
+{
+    size_t votes = 0;
+    for (size_t i = 0; i < t->votes; i++)
+        votes += !strcmp(t->vote[i].candidate, id);
+    return votes;
+}
+
+/* Whether the node was the cluster by itself before others were added, as one of them has heard: its own vote is the majority, and nobody
+ * sees it. */
+static bool began_alone(const struct raft_model *m, const struct raft_node *n)
+{
+    for (size_t i = 0; i < m->nodes; i++) {
+        const struct raft_book *b = &m->node[i].book;
+        if (m->node[i].cluster == n->cluster && b->configurations && members_voters(b->members[0].text) == 1 &&
+            members_has(b->members[0].text, n->id))
+            return true;
+    }
+    return false;
+}
+
+/* Whether a cluster had leaders, and each had the votes of a majority of those of it that speak. */
+static bool are_elected(const struct raft_model *m, size_t cluster)
+{
+    const struct raft_cluster *c = &m->cluster[cluster];
+    size_t leaders = 0, nodes = 0;
+    for (size_t i = 0; i < m->nodes; i++)
+        nodes += m->node[i].speaks && m->node[i].cluster == cluster;
+    for (size_t t = 0; t < c->terms; t++) {
+        const struct raft_term *term = &c->term[t];
+        const bool is_first = !leaders;
+        leaders += term->leaders;
+        for (size_t i = 0; i < term->leaders; i++) {
+            const struct raft_leader *l = &term->leader[i];
+            const struct raft_node *n = &m->node[l->witness.node];
+            bool is_elected = 2 * votes_for(term, *l->id ? l->id : n->id) > nodes || (is_first && began_alone(m, n));
+            if (!is_elected)
+                return false;
+        }
+    }
+    return leaders > 0;
+}
+
+/* The first process that holds several nodes of a cluster without such leaders. */
+static bool has_unelected(const struct raft_model *m, uint32_t *process)
+{
+    for (size_t i = 0; i < m->processes; i++) {
+        const struct raft_process *p = &m->process[i];
+        *process = p->number;
+        if (*p->self && p->node >= 0 && !has_marks(&m->shared, p->number) && !are_elected(m, m->node[p->node].cluster))
+            return true;
+    }
+    return false;
+}
+
+/* Why nothing that broke can be laid to a node of a process that holds several; NULL: it can. A test may send messages of its own making,
+ * to try a transport: then nobody is elected. What states marks is a node. */
+static const char *shared_doubt(const struct raft_model *m, uint32_t *process)
+{
+    const char *why = raft_shared_doubt(&m->shared, process);
+    if (why || !m->shared.processes)
+        return why;
+    return has_unelected(m, process) ? "no leader election was seen" : NULL;
+}
+
+/* Whether what was seen can show that a node did wrong: not where nodes share a process and it is open which of them did it, nor where
+ * files are all there is. A test of a storage writes, truncates and writes again, and is no node. */
+static bool is_told(const struct raft_model *m)
+{
+    uint32_t process;
+    bool any = false;
+    for (size_t i = 0; i < m->nodes; i++)
+        any |= m->node[i].speaks;
+    return any && !shared_doubt(m, &process);
+}
+
+/* If marks and messages both name the nodes of a process, the model has only the digests that marks state. Those say
+ * whose they are. */
+static bool only_marked_digests_differ(const struct raft_model *m)
+{
+    uint32_t process;
+    struct raft_shared attributed = m->shared;
+    attributed.nobodys = 0;
+    for (size_t i = 0; i < m->findings; i++) {
+        if (m->finding[i].property != RAFT_STATE_DETERMINISM)
+            return false;
+    }
+    return m->findings && raft_shared_mixed(&m->shared, m->shared.nobodys_process) &&
+           !raft_shared_doubt(&attributed, &process);
+}
+
+struct raft_model *explain_model_read(const struct raft_reading *reading, struct history_counts *counts,
+                                      struct drd_error *e)
+{
+    struct raft_model *m = history_read(reading, counts, e);
+    if (!m)
+        return NULL;
+
+    if ((!is_told(m) && !only_marked_digests_differ(m)) || m->has_wrong_roles)
+        raft_model_pardon(m);
+    if (reading->unread)
+        unread_pardon(m, reading->unread);
+    cause_drop_harmless(m);
+    return m;
+}
+
+/* Limits the gaps from `first` on to one cluster. */
+static void gaps_limit(struct verdict *v, size_t first, size_t cluster)
+{
+    for (size_t i = first; i < v->gaps; i++) {
+        v->gap[i].has_cluster = true;
+        v->gap[i].cluster = cluster;
+    }
+}
+
+static void gap_run(struct verdict *v, const char *state)
+{
+    if (v->model->nodes == 0 && v->model->shared.nobodys)
+        verdict_gap_add(v, true, "no Raft in this run that can be attributed to a node");
+    else if (v->model->nodes == 0)
+        verdict_gap_add(v, true, "no Raft in this run: DRD recognized no Raft message, log file or instrumentation");
+    if (v->model->has_wrong_roles)
+        verdict_gap_add(v, true, "the guessed role is wrong: no node that sent AppendEntries had the leader's value");
+    if (!strcmp(state, VERDICT_LIVE))
+        verdict_gap_add(v, true, "the run is still being recorded, so its later events were not checked");
+    else if (*state && strcmp(state, "complete") != 0)
+        verdict_gap_add(v, true, strcmp(state, "recording") == 0
+                             ? "the run is not finished: it is being recorded, or its recorder was killed"
+                             : "the run is incomplete: recording stopped while processes were still running");
+}
+
+/* Whether the id is that of a recorded node with another cluster id. */
+static bool is_stranger(const struct raft_model *m, const struct raft_cluster *c, const char *id)
+{
+    for (size_t i = 0; *c->id && i < m->nodes; i++) {
+        const char *other = m->cluster[m->node[i].cluster].id;
+        if (*other && strcmp(other, c->id) != 0 && !strcmp(m->node[i].id, id))
+            return true;
+    }
+    return false;
+}
+
+/* Members that spoke to recorded nodes and are not recorded themselves. */
+static void gap_peers(struct verdict *v, const struct raft_cluster *c)
+{
+    for (size_t i = 0; i < c->peers; i++) {
+        if (c->peer[i].heard && c->peer[i].node < 0 && !is_stranger(v->model, c, c->peer[i].id))
+            verdict_gap_add(v, true,
+                            "the node with id \"%s\" is not recorded: only its messages to the other nodes are known",
+                            c->peer[i].id);
+    }
+    if (c->unmatched[0])
+        verdict_gap_add(v, false, "majorities: DRD could not tell which node is the member \"%s\"", c->unmatched);
+    if (c->doubt[0])
+        verdict_gap_add(v, true, "%s: this may be more than one cluster; record them separately", c->doubt);
+}
+
+/* A node whose committed entries are not known to the end: what it committed there was not compared. */
+static void gap_node(struct verdict *v, const struct raft_node *n, bool is_live)
+{
+    if (!n->complete && !is_live)
+        verdict_gap_add(v, true, "the recording of %s ends early", n->name);
+    if (n->commit > n->last)
+        verdict_gap_add(v, false, "%s committed up to index %lu; its log is known up to %lu only", n->name, (unsigned long)n->commit,
+                (unsigned long)n->last);
+}
+
+/* Two processes of one name that spoke Raft at the same time: not two lives of a node. NULL: there are none. */
+static const char *name_shared(const struct raft_model *m)
+{
+    for (size_t i = 0; i < m->processes; i++) {
+        const struct raft_process *a = &m->process[i];
+        for (size_t j = 0; a->node >= 0 && j < m->processes; j++) {
+            const struct raft_process *b = &m->process[j];
+            if (b->node == a->node && b->incarnation > a->incarnation && b->start && b->start < a->end)
+                return m->node[a->node].name;
+        }
+    }
+    return NULL;
+}
+
+static void gap_late(struct verdict *v)
+{
+    const char *shared = v->model->late ? name_shared(v->model) : NULL;
+    if (shared)
+        verdict_gap_add(v, true,
+                        "two running nodes were both named %s, so only the later one was checked: give them different "
+                        "names with DRD_NODE, or record them separately",
+                        shared);
+    else if (v->model->late)
+        verdict_gap_add(v, true, "%lu events arrived after their node had restarted and were not used",
+                (unsigned long)v->model->late);
+}
+
+/* Names of the nodes that share a process: "1, 2 and 3". */
+static void members_write(const struct raft_shared *shared, uint32_t process, char *out, size_t size)
+{
+    size_t used = 0, told = 0, all = 0;
+    *out = '\0';
+    for (size_t i = 0; i < shared->members; i++)
+        all += shared->member[i].process == process;
+    for (size_t i = 0; i < shared->members && told < SHARED_TOLD && used < size; i++) {
+        if (shared->member[i].process != process)
+            continue;
+        const char *before = told == 0 ? "" : told + 1 == all ? " and " : ", ";
+        used += (size_t)snprintf(out + used, size - used, "%s%.24s", before, shared->member[i].id);
+        told++;
+    }
+    if (told < all && used < size)
+        snprintf(out + used, size - used, " and others");
+}
+
+static void gap_shared(struct verdict *v)
+{
+    const struct raft_shared *shared = &v->model->shared;
+    char members[160];
+    uint32_t process = 0;
+    const char *why = shared_doubt(v->model, &process);
+    if (!why)
+        return;
+    const struct store_process *p = store_process_find(v->process, v->processes, process);
+    const char *name = p && p->node ? p->node : "one process";
+    members_write(shared, process, members, sizeof members);
+    verdict_gap_add(v, true,
+                    "these nodes share a process, %.40s%s%s%s, and %s: run each node in its own process, or name the "
+                    "node in each mark (docs/marks.md)",
+                    name, *members ? " (" : "", members, *members ? ")" : "", why);
+}
+
+static void gap_comparison(struct verdict *v)
+{
+    const struct raft_model *m = v->model;
+    const char *name = NULL;
+    size_t members = 0;
+    for (size_t i = 0; i < m->nodes; i++) {
+        if (verdict_member(v, i) && ++members)
+            name = m->node[i].name;
+    }
+    if (members == 1)
+        verdict_gap_add(v, true, "only one node (%s) was seen, so there was nothing to compare", name);
+    else if (members && !m->compared)
+        verdict_gap_add(v, true, "no index was seen to be committed on two nodes: there was nothing to compare");
+}
+
+static enum verdict_status judge(const struct verdict *v)
+{
+    if (v->finding) {
+        bool is_doubtful = v->model->cluster[v->finding->cluster].doubt[0] || (v->model->late && name_shared(v->model));
+        return is_doubtful ? VERDICT_UNKNOWN : VERDICT_VIOLATED;
+    }
+    for (size_t i = 0; i < v->gaps; i++) {
+        if (v->gap[i].decisive)
+            return VERDICT_UNKNOWN;
+    }
+    return VERDICT_NONE;
+}
+
+/* What one node shows by itself: the others have no part in it. */
+static bool is_local(const struct raft_finding *f)
+{
+    return f->property == RAFT_LEADER_APPEND_ONLY || f->property == RAFT_STATE_DETERMINISM ||
+           f->property == RAFT_APPLIED_IN_ORDER || f->property == RAFT_COMMIT_MONOTONIC ||
+           f->property == RAFT_TERM_MONOTONIC;
+}
+
+/* A member of which not all was seen; NULL: there is none. */
+static const char *member_unseen(const struct verdict *v, size_t cluster, bool *partly)
+{
+    const struct raft_model *m = v->model;
+    const struct raft_cluster *c = &m->cluster[cluster];
+    *partly = false;
+    for (size_t i = 0; i < c->peers; i++) {
+        if (c->peer[i].heard && c->peer[i].node < 0)
+            return c->peer[i].id;
+    }
+    *partly = true;
+    for (size_t i = 0; i < m->nodes; i++) {
+        if (m->node[i].cluster == cluster && verdict_member(v, i) && !m->node[i].complete)
+            return m->node[i].name;
+    }
+    return NULL;
+}
+
+/* The cause is the earliest break: it is not known to be while somebody may have broken a rule before, unseen. */
+static void cause_bound(struct verdict *v)
+{
+    bool partly;
+    const char *unseen = v->finding && !is_local(v->finding) ? member_unseen(v, v->finding->cluster, &partly) : NULL;
+    if (!unseen || v->cause.certainty != CERTAINTY_KNOWN)
+        return;
+    v->cause.certainty = CERTAINTY_LIKELY;
+    v->cause.settle = (struct sentence){0};
+    sentence_say(&v->cause.settle,
+                 partly ? "the recording of {} ends early: it may have broken a rule after that"
+                        : "the node with id \"{}\" is not recorded: it may have broken a rule before that",
+                 say_node(unseen));
+}
+
+void verdict_init(struct verdict *v, const struct raft_model *m, const struct store_process *process, size_t processes,
+                  const char *state)
+{
+    *v = (struct verdict){.model = m, .process = process, .processes = processes, .finding = raft_finding_first(m)};
+    const bool is_live = !strcmp(state, VERDICT_LIVE);
+    gap_run(v, state);
+    gap_shared(v);
+    gap_comparison(v);
+    gap_late(v);
+    for (size_t i = 0; i < m->clusters; i++) {
+        const size_t first = v->gaps;
+        gap_peers(v, &m->cluster[i]);
+        for (size_t n = m->cluster[i].first_node; n < m->cluster[i].end_node; n++) {
+            if (m->node[n].cluster == i && verdict_member(v, n))
+                gap_node(v, &m->node[n], is_live);
+        }
+        gaps_limit(v, first, i);
+    }
+    if (*m->bounds)
+        verdict_gap_add(v, false, "DRD reached its limit of %s, and ignores any others", m->bounds);
+    v->status = judge(v);
+    cause_find(&v->cause, m, v->finding, NULL);
+    cause_bound(v);
+}
+
+bool verdict_order(struct verdict *v, struct store *s, struct drd_error *e)
+{
+    cause_bound(v);
+    if (!v->finding || v->model->breaks < 2)
+        return true;
+    const char *protocol = v->model->cluster[v->finding->cluster].protocol;
+    if (protocol && !strcmp(protocol, PROBED_PROTOCOL)) /* Probed nodes may share their events, so order alone decides. */
+        return true;
+    bool *precedes = xcalloc(v->model->breaks, sizeof *precedes);
+    bool *traced = xcalloc(v->model->breaks, sizeof *traced);
+    bool good = cause_order(s, v->model, v->finding, traced, precedes, e);
+    if (good) {
+        cause_find(&v->cause, v->model, v->finding, precedes);
+        v->cause.former = cause_former(v->model, v->finding, traced);
+        cause_bound(v);
+    }
+    free(traced);
+    free(precedes);
+    return good;
+}
+
+bool verdict_of_cluster(struct verdict *out, const struct verdict *v, size_t cluster, struct store *s)
+{
+    const struct raft_model *m = v->model;
+    const struct raft_finding *first = NULL;
+    for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
+        const bool is_before = !first || (f->seen != first->seen ? f->seen : f->property < first->property);
+        if (f->cluster == cluster && is_before)
+            first = f;
+    }
+    if (!first)
+        return false;
+
+    *out = (struct verdict){.model = m, .process = v->process, .processes = v->processes, .finding = first};
+    out->status = judge(out);
+    cause_find(&out->cause, m, first, NULL);
+    verdict_order(out, s, NULL); /* The run has been read once, so it is not damaged. */
+    return out->status == VERDICT_VIOLATED;
+}
+
+static bool java_source(struct verdict *v, struct store *s, const struct raft_witness *at)
+{
+    v->frames = mark_stack_read(s, at->process, at->sequence, v->frame, FRAMES_MAX);
+    if (!v->frames)
+        return false;
+    v->acting = at->sequence;
+    v->site = SITE_OTHER;
+    return true;
+}
+
+bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct drd_error *e)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    if ((b && (b->unrecorded || java_source(v, s, &b->at))) || decision_source(v, s, w) || !b)
+        return true;
+    if (!replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) ||
+        !replay_site_of(s, b->at.process, v->acting, &v->site, e) ||
+        !replay_frames(s, v->process, v->processes, b->at.process, v->acting, v->frame, FRAMES_MAX, &v->frames,
+                       v->frames_note, e))
+        return false;
+
+    /* The stack of a JVM's mark shows DRD's own agent, and no Java method. */
+    if (v->frames && !strcmp(v->frame[0].object, INSTALLED_JVM_AGENT)) {
+        v->frames = 0;
+        v->frames_note[0] = '\0';
+    }
+    return true;
+}
+
+bool verdict_stop(const struct verdict *v, struct raft_witness *at)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    const bool has_decision = b || decision_is_probed(v);
+    const struct raft_witness *w = has_decision ? decision_witness(v) : v->finding ? verdict_first(v->finding) : NULL;
+    if (!w)
+        return false;
+    *at = *w;
+    if (b && v->frames)
+        at->sequence = v->acting;
+    return true;
+}

@@ -1,0 +1,482 @@
+#include "conclude/failed_tests.h"
+
+#include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/wait.h>
+
+#include "account/account.h"
+#include "cause/safety.h"
+#include "hang/leak.h"
+#include "results/results.h"
+#include "trace/numbers.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "util/units.h"
+
+#define STORED_OTHERS "other_fingerprints"
+#define GO_PANICKED W_EXITCODE(2, 0)
+#define GO_ROUNDING (SECOND / 200) /* Go prints durations in hundredths of a second. */
+
+_Static_assert(FAILURE_ITEMS <= 64, "a bit for each item");
+
+static const struct store_process *writer_of(const struct conclusion_run *run, const struct failure_item *item)
+{
+    return store_process_find(run->process, run->processes, item->process);
+}
+
+/* A panic in a goroutine ends a Go test program, and names no test. */
+static bool is_end_of_test_program(const struct conclusion *c, const struct conclusion_run *run,
+                                   const struct failure_item *item)
+{
+    const struct store_process *p = writer_of(run, item);
+    if (!p || !failure_is_go_test(p) || item->kind == FAILURE_LOG || item->kind == FAILURE_LAST_LINE)
+        return false;
+
+    const bool has_panicked = item->kind == FAILURE_PANIC && c->failure.endings.status[p - run->process] == GO_PANICKED;
+    for (const struct failure_item *earlier = c->failure.item; earlier < item; earlier++)
+        if (earlier->process == item->process && (!has_panicked || earlier->kind == FAILURE_PANIC))
+            return false;
+    return true;
+}
+
+static bool is_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item)
+{
+    return *item->test || is_end_of_test_program(c, run, item);
+}
+
+static uint64_t event_time(const struct conclusion_run *run, uint32_t process, uint64_t sequence)
+{
+    uint64_t time = 0;
+    stream_time(run->store, process, sequence, &time, NULL);
+    return time;
+}
+
+static bool is_same_message(const struct failure_item *a, const struct failure_item *b)
+{
+    return a && b && a->process == b->process && a->event == b->event && !strcmp(a->test, b->test);
+}
+
+/* ---- which test a violation or a crash has failed ---- */
+
+/* The ns that a Go test took, if the event prints its report; otherwise negative. */
+static double duration_of(const struct trace_event *event, const char *test, size_t length)
+{
+    const struct trace_bytes text = event->input[1];
+    if (event->call != SYS_write || !text.data || !memmem(text.data, text.length, test, length))
+        return -1;
+
+    struct results all;
+    char *name = xstrndup(test, length);
+    results_parse(&all, (const char *)text.data, text.length);
+    const struct result *failed = results_find(&all, name, TEST_FAILED);
+    const double duration = failed ? failed->seconds * SECOND : -1;
+    results_fini(&all);
+    free(name);
+    return duration;
+}
+
+/* When a Go test, or the parent of a subtest, began. 0: it has not ended, or that is not known. */
+static uint64_t test_begin(const struct conclusion_run *run, const struct failure_item *item)
+{
+    const struct store_process *p = writer_of(run, item);
+    if (!p || !failure_is_go_test(p) || !*item->test)
+        return 0;
+
+    double own = -1;
+    double whole = -1;
+    struct trace_event event = {0};
+    struct stream *st = stream_open(run->store, item->process, NULL);
+    const bool is_open = st && stream_seek(st, item->event, NULL) == 1;
+    while (is_open && whole < 0 && stream_next(st, &event, NULL) == 1) {
+        own = own < 0 ? duration_of(&event, item->test, strlen(item->test)) : own;
+        whole = duration_of(&event, item->test, strcspn(item->test, "/"));
+    }
+    stream_close(st);
+
+    /* The duration of a parent leaves out its parallel subtests. */
+    const bool is_known = own >= 0 && whole >= own && whole < (double)event.time;
+    return is_known ? event.time - (uint64_t)whole : 0;
+}
+
+/* A violation or a crash. */
+struct trouble {
+    uint32_t process;
+    uint64_t from, until; /* its first and last event; 0: not known */
+    const char *test;     /* the Go test that made the cluster; NULL: not known */
+    uint64_t excluded;    /* items that it has not failed, a bit each */
+};
+
+static uint64_t item_bit(const struct conclusion *c, const struct failure_item *item)
+{
+    for (size_t i = 0; i < c->failure.items; i++) {
+        if (item == &c->failure.item[i])
+            return UINT64_C(1) << i;
+    }
+    return 0;
+}
+
+static bool may_have_failed(const struct conclusion_run *run, const struct trouble *t, const struct failure_item *item)
+{
+    const struct store_process *p = store_process_find(run->process, run->processes, t->process);
+    const struct store_process *writer = writer_of(run, item);
+    const bool are_go_tests = p && writer && failure_is_go_test(p) && failure_is_go_test(writer);
+    if (are_go_tests && !text_is(p->exe, writer->exe))
+        return false;
+    if (are_go_tests && t->test && *item->test) {
+        const size_t length = strcspn(t->test, "/");
+        const bool may_be_cut = length + 1 >= RAFT_NODE_NAME;
+        return !strncmp(t->test, item->test, length) && (may_be_cut || strcspn(item->test, "/") == length);
+    }
+    return !t->until || test_begin(run, item) <= t->until + GO_ROUNDING;
+}
+
+/* The first test that failed after the trouble. A test in its process is preferred, since programs run side by side. */
+static const struct failure_item *test_after(const struct conclusion *c, const struct conclusion_run *run,
+                                             const struct trouble *t)
+{
+    const struct failure_item *best = NULL;
+    uint64_t best_time = 0;
+    for (const struct failure_item *item = c->failure.item; item < c->failure.item + c->failure.items; item++) {
+        if (!is_test(c, run, item) || t->excluded & item_bit(c, item))
+            continue;
+        /* A test that hung has only the event of its start. */
+        const uint64_t reported = *item->message ? event_time(run, item->process, item->event) : UINT64_MAX;
+        if (reported < t->from || !may_have_failed(run, t, item))
+            continue;
+
+        const int nearer = best ? (item->process == t->process) - (best->process == t->process) : 1;
+        if (nearer > 0 || (!nearer && reported < best_time)) {
+            best = item;
+            best_time = reported;
+        }
+    }
+    return best;
+}
+
+static const struct failure_item *test_of_finding(const struct conclusion *c, const struct conclusion_run *run,
+                                                  const struct raft_finding *f, uint64_t excluded)
+{
+    const struct raft_witness *first = verdict_first(f);
+    if (!first)
+        return NULL;
+
+    const char *name = c->model->cluster[f->cluster].id;
+    struct trouble t = {.process = first->process,
+                        .from = event_time(run, first->process, first->sequence),
+                        .test = text_starts(name, "Test") && !text_is(name, "TestMain") ? name : NULL,
+                        .excluded = excluded};
+    for (const struct raft_side *side = f->side; side < f->side + f->sides; side++) {
+        const uint64_t time = side->witnesses ? event_time(run, side->witness->process, side->witness->sequence) : 0;
+        t.until = MAX(t.until, time);
+    }
+    return test_after(c, run, &t);
+}
+
+static bool is_step(const struct conclusion *c, const struct failure_item *item)
+{
+    for (size_t i = 0; i < c->failure.steps; i++) {
+        if (is_same_message(&c->failure.step[i].item, item))
+            return true;
+    }
+    return false;
+}
+
+/* The test that failed because of what the conclusion found. NULL if there is none. */
+static const struct failure_item *test_explained(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct verdict *v = &c->verdict;
+    if (v->status == VERDICT_VIOLATED && v->finding && verdict_first(v->finding))
+        return test_of_finding(c, run, v->finding, v->is_after_failure ? item_bit(c, c->failure.item) : 0);
+    if (c->item && *c->item->test) /* A test that has ended does not keep a simulation from ending. */
+        return *c->world_end && c->kind == CONCLUSION_HANG && test_begin(run, c->item) ? NULL : c->item;
+    if (is_step(c, c->item))
+        return NULL;
+
+    const struct store_process *p = c->item ? writer_of(run, c->item) : c->crashed;
+    struct trouble t = {.process = p ? p->number : 0};
+    if (c->item && (c->crashed || c->item->kind == FAILURE_PANIC))
+        t.from = event_time(run, c->item->process, c->item->event);
+    const struct failure_item *test = test_after(c, run, &t);
+    const bool is_other_program = test && p && failure_is_go_test(p) && test->process != p->number;
+    return is_other_program ? NULL : test;
+}
+
+/* ---- the list ---- */
+
+/* The last place says that the list is full, so that no failure is dropped in silence. */
+static void unlisted_add(struct verdict *v)
+{
+    struct failed_test unlisted = {0};
+    fingerprint_make("more tests failed than DRD lists", "CHECK", &unlisted.fingerprint);
+    if (v->others <= FAILURE_ITEMS)
+        *ARRAY_ADD(v->other, v->others) = unlisted;
+}
+
+static bool other_add(struct verdict *v, const struct failed_test *test)
+{
+    if (!strcmp(test->fingerprint.value, v->fingerprint.value))
+        return false;
+    for (size_t i = 0; i < v->others; i++)
+        if (!strcmp(test->fingerprint.value, v->other[i].fingerprint.value))
+            return false;
+    if (v->others >= FAILURE_ITEMS) {
+        unlisted_add(v);
+        return false;
+    }
+    *ARRAY_ADD(v->other, v->others) = *test;
+    return true;
+}
+
+static struct failed_test test_make(const struct conclusion *c, const struct conclusion_run *run,
+                                    const struct failure_item *item)
+{
+    struct failed_test test = {.item = item};
+    fingerprint_test(c, run, item, &test.fingerprint, test.aliases);
+    conclusion_name_event(run, item->process, item->event, test.event, sizeof test.event);
+    return test;
+}
+
+static void test_add(struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item)
+{
+    const struct failed_test test = test_make(c, run, item);
+    other_add(&c->verdict, &test);
+}
+
+static void violation_add(struct conclusion *c, const struct conclusion_run *run, const struct verdict *v,
+                          const struct failure_item *item)
+{
+    struct failed_test other = {.item = item};
+    struct verdict_fingerprint alias;
+    struct raft_witness at;
+    fingerprint_raft(v, &other.fingerprint);
+    if (fingerprint_raft_alias(v, &alias))
+        fingerprint_aliases_join(&other.fingerprint, other.aliases, &alias, "");
+    if (item) { /* Earlier releases listed only the test. */
+        const struct failed_test test = test_make(c, run, item);
+        fingerprint_aliases_join(&other.fingerprint, other.aliases, &test.fingerprint, test.aliases);
+    }
+    if (verdict_stop(v, &at))
+        verdict_event(v, &at, other.event, sizeof other.event);
+    if (other_add(&c->verdict, &other))
+        c->verdict.other[c->verdict.others - 1].violation = xmemdup(v, sizeof *v);
+}
+
+/* Clusters that run at the same time may be the Raft groups of one test. Only one of them stands for a test then. */
+static bool may_share_test(const struct conclusion *c, size_t cluster)
+{
+    const struct raft_model *m = c->model;
+    for (const struct raft_finding *f = m->finding; f < m->finding + m->findings; f++) {
+        const bool is_earlier = f->cluster < cluster || f == c->verdict.finding;
+        if (!is_earlier || MAX(f->cluster, cluster) >= c->progress.clusters)
+            continue;
+        const struct progress_cluster *a = &c->progress.cluster[f->cluster];
+        const struct progress_cluster *b = &c->progress.cluster[cluster];
+        if (a->first < b->last && b->first < a->last)
+            return true;
+    }
+    return false;
+}
+
+/* Lists the violations of the other clusters, and adds the tests that they failed to `explained`. */
+static void violations_add(struct conclusion *c, const struct conclusion_run *run, uint64_t *explained)
+{
+    if (c->kind != CONCLUSION_VIOLATION || !c->verdict.finding)
+        return;
+
+    struct verdict *v = xmalloc(sizeof *v);
+    for (size_t i = 0; i < c->model->clusters; i++) {
+        if (i == c->verdict.finding->cluster || !verdict_of_cluster(v, &c->verdict, i, run->store))
+            continue;
+        const struct failure_item *item = test_of_finding(c, run, v->finding, *explained);
+        if (item && may_share_test(c, i) && !test_begin(run, item) && !text_starts(c->model->cluster[i].id, "Test"))
+            item = NULL;
+        *explained |= item_bit(c, item);
+        violation_add(c, run, v, item);
+    }
+    free(v);
+}
+
+/* Whether a step is in the list already, as a test program that panicked or leaked. */
+static bool is_listed(const struct conclusion *c, const struct failure_item *step)
+{
+    const struct verdict *v = &c->verdict;
+    for (const struct failed_test *t = v->other; t < v->other + v->others; t++) {
+        if (!t->step && t->item && !*t->item->test && t->item->process == step->process)
+            return true;
+    }
+    const bool is_first = c->item && !*c->item->test && c->item->process == step->process;
+    return is_first || (c->crashed && c->crashed->number == step->process);
+}
+
+static void steps_add(struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct failure *f = &c->failure;
+    for (const struct failure_step *step = f->step; step < f->step + f->steps; step++) {
+        const bool is_end = f->is_ended_after_tests && step + 1 == f->step + f->steps;
+        if (is_listed(c, &step->item) || (is_end && (c->kind == CONCLUSION_HANG || c->verdict.exhaustion)))
+            continue;
+
+        struct failed_test other = test_make(c, run, &step->item);
+        other.step = step;
+        /* Earlier releases named a timeout after the first test that had failed. */
+        struct verdict_fingerprint alias;
+        for (const char *rest = c->aliases; is_end && fingerprint_take(&rest, &alias);) {
+            if (text_ends(alias.value, "-HANG"))
+                fingerprint_aliases_join(&other.fingerprint, other.aliases, &alias, "");
+        }
+        other_add(&c->verdict, &other);
+    }
+}
+
+/* A violation inside a test program that passed is not why the command failed. */
+static bool has_violation_passed(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct raft_witness *w = c->verdict.finding ? verdict_first(c->verdict.finding) : NULL;
+    const struct store_process *p = w ? store_process_find(run->process, run->processes, w->process) : NULL;
+    return p && failure_is_go_test(p) && store_process_is_helper(p) && !c->failure.endings.status[p - run->process];
+}
+
+static void others_restore(struct verdict *v, struct store *s)
+{
+    char *text = store_fact_text(s, STORED_OTHERS);
+    char *rest = text;
+    for (const char *line; (line = strsep(&rest, "\n"));) {
+        struct failed_test test = {.fingerprint.text = "a test that failed before the run was redacted"};
+        if (!fingerprint_take(&line, &test.fingerprint))
+            continue;
+        text_copy(line + strspn(line, " "), test.aliases, sizeof test.aliases);
+        other_add(v, &test);
+    }
+    free(text);
+}
+
+static void tests_add(struct conclusion *c, const struct conclusion_run *run, uint64_t explained)
+{
+    const bool is_first_apart = c->verdict.finding && (c->verdict.is_after_failure || has_violation_passed(c, run));
+    for (const struct failure_item *item = c->failure.item; item < c->failure.item + c->failure.items; item++) {
+        if (explained & item_bit(c, item))
+            continue;
+        const bool is_same_program = c->item && !*c->item->test && !*item->test && item->process == c->item->process;
+        const bool is_other_test = item != c->item && !is_same_program && is_test(c, run, item);
+        if (is_other_test || (item == c->failure.item && is_first_apart))
+            test_add(c, run, item);
+    }
+    for (size_t i = 0; i < c->failure.leaks; i++) {
+        const struct failure_leak *leak = &c->failure.leak[i];
+        const bool is_other_program = !c->item || c->item->process != leak->item.process;
+        if (is_other_program && leak_ends_program(c, run, leak) && failure_is_go_test(writer_of(run, &leak->item)))
+            test_add(c, run, &leak->item);
+    }
+}
+
+void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run)
+{
+    if (store_fact(run->store, STORED_OTHERS, NULL, 0)) {
+        others_restore(&c->verdict, run->store);
+        return;
+    }
+
+    const bool do_tests_count = conclusion_is_red(c) && !c->verdict.has_inside_faults;
+    const struct failure_item *test = do_tests_count ? test_explained(c, run) : NULL;
+    uint64_t explained = item_bit(c, test);
+    violations_add(c, run, &explained);
+    if (!do_tests_count)
+        return;
+
+    const bool is_named_by_cluster = c->kind == CONCLUSION_VIOLATION && is_step(c, c->item);
+    if (c->item && (*c->item->test || is_named_by_cluster))
+        c->item = test;
+    tests_add(c, run, explained);
+    if (!workload_is_present(&c->failure.workload))
+        steps_add(c, run);
+    if (c->failure.items == FAILURE_ITEMS && c->failure.more)
+        unlisted_add(&c->verdict);
+    failed_tests_separate(c);
+}
+
+/* ---- names ---- */
+
+static bool is_name_of_other(const struct conclusion *c, const struct verdict_fingerprint *name)
+{
+    const struct verdict *v = &c->verdict;
+    for (const struct failed_test *t = v->other; t < v->other + v->others; t++) {
+        /* The first version of the algorithm gave all timeouts of a command one name. */
+        const bool may_be_shared = !v->finding && text_ends(name->value, "-HANG");
+        if (text_is(t->fingerprint.value, name->value) || (strstr(t->aliases, name->value) && !may_be_shared))
+            return true;
+    }
+    return false;
+}
+
+void failed_tests_separate(struct conclusion *c)
+{
+    char all[FINGERPRINT_ALIASES];
+    text_copy(c->aliases, all, sizeof all);
+    *c->aliases = '\0';
+    struct verdict_fingerprint alias;
+    for (const char *rest = all; fingerprint_take(&rest, &alias);) {
+        if (!is_name_of_other(c, &alias))
+            fingerprint_alias_add(c, &alias);
+    }
+}
+
+void failed_tests_alias(struct conclusion *c, const struct conclusion *old)
+{
+    struct verdict *v = &c->verdict;
+    const struct verdict *was = &old->verdict;
+    fingerprint_aliases_join(&v->fingerprint, c->aliases, &was->fingerprint, old->aliases);
+    for (struct failed_test *t = v->other; t < v->other + v->others; t++)
+        for (const struct failed_test *o = was->other; o < was->other + was->others; o++)
+            if (is_same_message(t->item, o->item))
+                fingerprint_aliases_join(&t->fingerprint, t->aliases, &o->fingerprint, o->aliases);
+    failed_tests_separate(c);
+}
+
+char *failed_test_text(const struct failed_test *t)
+{
+    char text[1100];
+    if (t->violation)
+        return verdict_headline_text(t->violation, t->violation->finding);
+    if (!t->item)
+        return xstrdup(t->fingerprint.text);
+
+    account_item(t->item, text, sizeof text);
+    if (!t->step)
+        return xstrdup(text);
+    const char *what = t->step->is_after_tests ? "the command failed after its tests" : "another step failed";
+    return *t->item->message ? xasprintf("%s: %s", what, text) : xasprintf("%s, without a message", what);
+}
+
+static size_t names_write(const struct verdict_fingerprint *f, const char *aliases, char *out)
+{
+    const int length =
+        snprintf(out, FINGERPRINT_NAMES, "%d:%s%s%s\n", f->algorithm % 100, f->value, *aliases ? " " : "", aliases);
+    return (size_t)length;
+}
+
+void failed_tests_names(const struct conclusion *c, char out[FAILED_TESTS_NAMES])
+{
+    const struct verdict *v = &c->verdict;
+    *out = '\0';
+    if (!v->fingerprint.algorithm)
+        return;
+
+    size_t used = names_write(&v->fingerprint, c->aliases, out);
+    for (size_t i = 0; i < v->others; i++)
+        used += names_write(&v->other[i].fingerprint, v->other[i].aliases, out + used);
+}
+
+bool failed_tests_store(struct store *redacted, const char *names, struct drd_error *e)
+{
+    const size_t length = strcspn(names, "\n");
+    if (!length)
+        return true;
+
+    char *first = xstrndup(names, length);
+    const char *others = names + length + 1;
+    const bool is_stored =
+        fingerprint_store(redacted, first, e) && (!*others || store_fact_set(redacted, STORED_OTHERS, others, e));
+    free(first);
+    return is_stored;
+}

@@ -1,0 +1,33 @@
+/* A run is a list of failures: each failed test, each cluster's violation, and each other step of the command that
+ * failed. The conclusion explains one of them. The others are listed here, so that a known failure hides no new one. */
+#ifndef DRD_CONCLUDE_FAILED_TESTS_H
+#define DRD_CONCLUDE_FAILED_TESTS_H
+
+#include "failure/failure.h"
+#include "fingerprint/fingerprint.h"
+
+struct failed_test {
+    const struct failure_item *item;            /* NULL: its name and message are not known, as in a redacted run */
+    const struct states_difference *difference; /* not NULL: it is no test, but a further difference in the data */
+    struct verdict *violation; /* owned; not NULL: it is another cluster's, and `item` is the test that it failed */
+    const struct failure_step *step; /* not NULL: `item` is of this step, and of no test */
+    struct verdict_fingerprint fingerprint;
+    char aliases[FINGERPRINT_ALIASES];
+    char event[96]; /* at which its message was written; or "" */
+};
+
+/* Fills in c->verdict.other, once the kind of the conclusion is final. No two failures have the same fingerprint. */
+void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run);
+/* `old` is the same run, read by an earlier rule. Each of its fingerprints becomes an alias of the same failure. */
+void failed_tests_alias(struct conclusion *c, const struct conclusion *old);
+/* Drops the aliases of the first failure that name another failure of the run. */
+void failed_tests_separate(struct conclusion *c);
+/* One line that says what failed; to be freed. */
+char *failed_test_text(const struct failed_test *t);
+
+/* The fingerprints of a run, for its redacted copy: one line per failure, with the value and then its aliases. */
+#define FAILED_TESTS_NAMES ((FAILURE_ITEMS + 2) * FINGERPRINT_NAMES)
+void failed_tests_names(const struct conclusion *c, char out[FAILED_TESTS_NAMES]);
+bool failed_tests_store(struct store *redacted, const char *names, struct drd_error *e);
+
+#endif

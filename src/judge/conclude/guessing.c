@@ -1,0 +1,198 @@
+#include "conclude/guessing.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "guess/guess.h"
+#include "guess/series.h"
+#include "protocol/probed.h"
+#include "store/derived.h"
+#include "store/own_probes.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "verdict/conclusion.h"
+
+#define SHARED_FACT "guess_shared"   /* of the run: "yes" if its guess was learned from several runs */
+#define PROBLEM_FACT "guess_problem" /* of the run: PROBLEM_VERSION, and why no guess was possible */
+#define PROBLEM_VERSION "1 "         /* Raise it when the guess reads more kinds of Raft. */
+#define REFUSAL OWN_PROBES_NAME " is empty, so DRD did not guess"
+#define BREAK_DOUBT "the probe file was guessed: check it, and delete its line `guessed`"
+
+static bool has_guessed_facts(struct store *s)
+{
+    char label[sizeof PROBED_GUESSED] = "";
+    return !derived_is_hidden(s) && store_fact(s, PROBED_FACT, label, sizeof label) && text_is(label, PROBED_GUESSED);
+}
+
+char *guessing_shared_text(struct store *s)
+{
+    char is_shared[sizeof "yes"] = "";
+    char name[sizeof OWN_PROBES_GUESS + 1] = "";
+    store_fact(s, SHARED_FACT, is_shared, sizeof is_shared);
+    store_fact(s, OWN_PROBES_NAME_FACT, name, sizeof name);
+    return text_is(is_shared, "yes") && text_is(name, OWN_PROBES_GUESS) ? store_fact_text(s, OWN_PROBES_FACT) : NULL;
+}
+
+/* A failed guess takes several replays, which the next command should not repeat. */
+static bool problem_load(struct store *s, struct drd_error *why)
+{
+    char *stored = store_fact_text(s, PROBLEM_FACT);
+    const bool is_current = text_starts(stored, PROBLEM_VERSION);
+    if (is_current)
+        error_set(why, DRD_EXIT_NOTHING, "%s", stored + strlen(PROBLEM_VERSION));
+    free(stored);
+    return is_current;
+}
+
+static void problem_store(struct store *s, const struct drd_error *why)
+{
+    char text[sizeof PROBLEM_VERSION + sizeof why->message];
+    snprintf(text, sizeof text, PROBLEM_VERSION "%s", why->message);
+    if (why->exit_code == DRD_EXIT_NOTHING) /* Other errors may be due to this machine. */
+        derived_replace(s, DERIVED_NONE, NULL, 0, PROBLEM_FACT, text, NULL);
+}
+
+static bool guess_apply(struct probe_request r, const struct series_guess *g, struct drd_error *e)
+{
+    struct probe_summary summary;
+    r.name = OWN_PROBES_GUESS;
+    r.text = g->text;
+    const bool is_current = store_fact(r.store, PROBED_FACT, NULL, 0) && !probe_is_stale(&r);
+    if (!g->text || (!is_current && !probe_apply(&r, &summary, e)))
+        return false;
+    derived_replace(r.store, DERIVED_NONE, NULL, 0, SHARED_FACT, g->runs > 1 ? "yes" : "no", NULL);
+    return !is_current;
+}
+
+/* `accusation` 0: the borrowed file does not fit the run. */
+static bool guess_review(const struct probe_request *r, unsigned accusation, struct drd_error *e)
+{
+    struct series_guess g = guess_series_review(r, accusation);
+    const bool is_applied = guess_apply(*r, &g, e);
+    free(g.text);
+    return is_applied;
+}
+
+static bool guess_try(const struct probe_request *r, struct guessing *state)
+{
+    if (problem_load(r->store, &state->why))
+        return false;
+
+    struct series_guess g = guess_series_get(r, &state->why);
+    const bool is_applied = guess_apply(*r, &g, &state->why);
+    if (!g.text)
+        problem_store(r->store, &state->why);
+    free(g.text);
+    state->is_borrowed = is_applied && g.is_borrowed;
+    return is_applied || (g.is_borrowed && guess_review(r, 0, &state->why));
+}
+
+/* A number for the violation and the broken rule that would be reported; 0: there is none. */
+static unsigned accusation_of(const struct verdict *v)
+{
+    const unsigned property = v->finding ? 1 + v->finding->property : 0;
+    return property * RAFT_CLASS_COUNT + (v->cause.rule_break ? v->cause.rule_break->class : 0);
+}
+
+static bool is_refused(struct store *s)
+{
+    struct own_probes own;
+    own_probes_find(s, &own);
+    free(own.text);
+    return own.is_empty;
+}
+
+static void unread_note(struct verdict *v, const char *why)
+{
+    if (v->model->nodes)
+        return;
+    text_copy(why, v->raft_seen.problem, sizeof v->raft_seen.problem);
+    if (v->gaps) /* The first gap says "no Raft in this run". */
+        snprintf(v->gap[0].text, sizeof v->gap[0].text, "no Raft node was read: %s", v->raft_seen.problem);
+}
+
+bool guessing_extend(struct conclusion *c, const struct probe_request *r, bool is_needed, struct guessing *state)
+{
+    if (state->is_borrowed) {
+        state->is_borrowed = false;
+        return accusation_of(&c->verdict) && guess_review(r, accusation_of(&c->verdict), NULL);
+    }
+    if (!is_needed || store_fact(r->store, PROBED_FACT, NULL, 0))
+        return false;
+
+    char name[RAFT_NODE_NAME];
+    if (is_refused(r->store)) {
+        if (probe_guess_struct(r, name, sizeof name))
+            unread_note(&c->verdict, REFUSAL);
+        return false;
+    }
+
+    const bool is_first = !state->has_tried;
+    state->has_tried = true;
+    if (is_first && guess_try(r, state))
+        return true;
+    if (*state->why.message)
+        unread_note(&c->verdict, state->why.message);
+    return false;
+}
+
+bool guessing_hide(struct conclusion *c, struct store *s, struct guessing *state)
+{
+    if (state->has_hidden)
+        unread_note(&c->verdict, REFUSAL);
+    if (!has_guessed_facts(s) || !is_refused(s) || generic_is_used(s))
+        return false;
+    derived_hide(s, true);
+    state->has_hidden = true;
+    return true;
+}
+
+bool guessing_may_extend(const struct probe_request *r)
+{
+    char name[RAFT_NODE_NAME];
+    struct drd_error why = {0};
+    return !is_refused(r->store) && !problem_load(r->store, &why) && probe_guess_struct(r, name, sizeof name);
+}
+
+/* A guess may be all that is behind a broken rule without harm. So that rule must not name a test's failure. */
+static void breaks_doubt(struct conclusion *c)
+{
+    struct verdict *v = &c->verdict;
+    for (size_t i = 0; i < c->model->breaks; i++) {
+        if (!c->model->rule_break[i].likely)
+            break_likely(&c->model->rule_break[i], BREAK_DOUBT);
+    }
+    if (!v->cause.rule_break)
+        return;
+    v->cause.certainty = CERTAINTY_LIKELY;
+    v->cause.settle = (struct sentence){0};
+    sentence_say(&v->cause.settle, BREAK_DOUBT);
+}
+
+/* The first note of the probes says why they left all nodes out. */
+static void nodeless_note(struct verdict *v, struct store *s)
+{
+    char *notes = probe_notes(s);
+    char *why = *notes ? xstrndup(notes, strcspn(notes, "\n")) : xasprintf("no %s ran", v->raft_seen.guessed);
+    unread_note(v, why);
+    free(why);
+    free(notes);
+}
+
+void guessing_note(struct conclusion *c, struct store *s)
+{
+    struct verdict *v = &c->verdict;
+    if (!has_guessed_facts(s))
+        return;
+    char *text = store_fact_text(s, OWN_PROBES_FACT);
+    probe_text_node_type(text, v->raft_seen.guessed, sizeof v->raft_seen.guessed);
+    free(text);
+    if (!c->model->nodes)
+        nodeless_note(v, s);
+    if (!v->finding && conclusion_is_red(c))
+        breaks_doubt(c);
+    verdict_gap_add(v, false,
+                    "whether DRD guessed the fields of %s right: `drd probe --guess > " OWN_PROBES_NAME
+                    "` keeps the guess for you to correct, and an empty file switches it off",
+                    v->raft_seen.guessed);
+}

@@ -1,0 +1,27 @@
+/* Gives a run the facts of a guessed probe file, if nothing else reads its Raft. */
+#ifndef DRD_CONCLUDE_GUESSING_H
+#define DRD_CONCLUDE_GUESSING_H
+
+#include "probe/probe.h"
+
+struct conclusion;
+
+/* What has been done for one run. It outlasts the conclusions that are made while the run gets its facts. */
+struct guessing {
+    bool has_tried, has_hidden;
+    bool is_borrowed; /* The facts come from a guess for other runs. */
+    struct drd_error why;
+};
+
+/* True: the run has new facts, and must be read again. Otherwise the verdict may get a gap that says why not.
+ * `is_needed`: messages and marks do not show the nodes well enough. */
+bool guessing_extend(struct conclusion *c, const struct probe_request *r, bool is_needed, struct guessing *state);
+bool guessing_may_extend(const struct probe_request *r); /* does not replay */
+/* Hides the facts of a stored guess if the project wants none. True: the run must be read again. */
+bool guessing_hide(struct conclusion *c, struct store *s, struct guessing *state);
+/* If the run's facts come from a guessed file, the verdict says so. */
+void guessing_note(struct conclusion *c, struct store *s);
+/* The run's guess, if it was learned from other runs too; to be freed. Otherwise NULL. */
+char *guessing_shared_text(struct store *s);
+
+#endif

@@ -1,0 +1,323 @@
+#include "conclude/probing.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "fingerprint/fingerprint.h"
+#include "probe/decrypt.h"
+#include "probe/probe.h"
+#include "protocol/plain_text.h"
+#include "protocol/probed.h"
+#include "store/derived.h"
+#include "store/own_probes.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+#include "util/term.h"
+#include "util/text.h"
+
+#define FORMER_NAMES "probes_aliases" /* of the run: its fingerprints with probed facts that were replaced */
+
+static struct progress bar = {.what = "probing"};
+
+static void bar_step(uint64_t done, uint64_t total)
+{
+    progress_step(&bar, done, total);
+}
+
+/* Adapters have read the messages of a node that has this process to itself. */
+static bool is_read_alone(const struct raft_model *m, uint32_t process)
+{
+    for (size_t i = 0; m->messages && !raft_shared_is(&m->shared, process) && i < m->processes; i++) {
+        if (m->process[i].number == process && m->process[i].node >= 0)
+            return true;
+    }
+    return false;
+}
+
+static bool has_led(const struct raft_model *m)
+{
+    for (size_t i = 0; i < m->nodes; i++) {
+        if (m->node[i].leading)
+            return true;
+    }
+    return false;
+}
+
+static bool can_replay(struct store *s)
+{
+    return !derived_is_hidden(s) && store_has(s, STORE_STREAMS) && !store_is_unfinished(s);
+}
+
+static struct probe_request request_of(const struct conclusion_run *run, unsigned wanted)
+{
+    return (struct probe_request){run->store, run->process, run->processes,
+                                  .progress = wanted & CONCLUSION_QUIET ? NULL : bar_step, .is_implicit = true};
+}
+
+/* The facts will show which entry has the value that a workload lost. */
+static struct probe_request request_for(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    struct probe_request r = request_of(run, wanted);
+    r.sought = c->failure.workload.broken ? c->failure.workload.broken->line.data : NULL;
+    return r;
+}
+
+static bool is_probed_cluster(const struct raft_cluster *c)
+{
+    return c->protocol && !strcmp(c->protocol, PROBED_PROTOCOL);
+}
+
+/* Whether the process has a node that adapters read, so that probes only added its applies. */
+static bool has_adapted_node(const struct raft_model *m, uint32_t process)
+{
+    for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
+        if (p->number == process && p->node >= 0 && !is_probed_cluster(&m->cluster[m->node[p->node].cluster]))
+            return m->messages != 0;
+    }
+    return false;
+}
+
+/* Lists of known failures may hold the fingerprint that the run had with its old facts. */
+static void former_names_keep(struct conclusion *c, struct store *s)
+{
+    fingerprint_alias_add(c, &c->verdict.fingerprint);
+    if (*c->aliases)
+        derived_replace(s, DERIVED_NONE, NULL, 0, FORMER_NAMES, c->aliases, NULL);
+}
+
+/* Makes the user's file that of the request, if it is meant for one of the run's programs. A file with a syntax error
+ * counts too, so that the error is reported. */
+static void own_file_set(struct probe_request *r, struct own_probes *own)
+{
+    own_probes_find(r->store, own);
+    r->name = own->name + (strncmp(own->name, PROBED_GUESSED, strlen(PROBED_GUESSED)) ? 0 : strlen(PROBED_GUESSED));
+    r->text = own->text;
+    if (r->text && probe_text_check(r->name, r->text, NULL) && !probe_has_file(r, PROBE_NEEDS_NODES, NULL))
+        r->text = NULL;
+}
+
+/* If the run cannot be replayed here, it keeps its old facts. */
+static bool facts_read(struct conclusion *c, const struct probe_request *r)
+{
+    struct probe_summary summary;
+    struct drd_error why = {0};
+    const bool had_facts = store_fact(r->store, PROBED_FACT, NULL, 0);
+    const bool is_applied = probe_apply(r, &summary, &why);
+    progress_finish(&bar);
+    if (is_applied && had_facts)
+        former_names_keep(c, r->store);
+    if (!is_applied && (!had_facts || r->text))
+        verdict_gap_add(&c->verdict, false, "what probes would read inside the nodes: %.300s", why.message);
+    return is_applied;
+}
+
+/* Adapters cannot see where one cluster of a test program ends and the next begins, nor a restart inside it. If marks
+ * name its nodes, they may state what probes would hide. */
+static bool is_test_program(const struct raft_model *m, uint32_t process)
+{
+    for (size_t i = 0; i < m->shared.members; i++) {
+        if (m->shared.member[i].process == process && text_is(m->shared.member[i].protocol, "mark"))
+            return false;
+    }
+    return raft_shared_is(&m->shared, process);
+}
+
+static bool has_test_program(const struct raft_model *m)
+{
+    for (size_t i = 0; i < m->shared.processes; i++) {
+        if (is_test_program(m, m->shared.process[i]))
+            return true;
+    }
+    return false;
+}
+
+static bool verifies_leader(const struct raft_model *m)
+{
+    for (size_t i = 0; i < m->clusters; i++) {
+        if (raft_dialect_of(m->cluster[i].protocol)->verifies_leader)
+            return true;
+    }
+    return false;
+}
+
+static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigned wanted)
+{
+    struct verdict *v = &c->verdict;
+    const struct raft_model *m = c->model;
+    const bool is_probed = store_fact(r.store, PROBED_FACT, NULL, 0);
+    const bool is_unseen = !m->messages && !has_led(m);
+    const bool is_generic = generic_is_used(r.store); /* Probes see more. */
+    const bool is_blind =
+        is_generic || (v->status == VERDICT_UNKNOWN && !v->finding && (is_unseen || m->shared.processes));
+    const bool is_unexplained = conclusion_is_red(c) && (!v->cause.rule_break || v->cause.rule_break->is_latent);
+    const bool wants_more = wanted & CONCLUSION_APPLIES || (wanted & CONCLUSION_READS && verifies_leader(m));
+    const bool lacks_reads = wants_more && !conclusion_is_red(c);
+    const bool lacks_applies = (is_unexplained || lacks_reads) && !v->finding && !v->evidence.applies;
+    const bool has_tests = has_test_program(m);
+    if (is_probed ? !probe_is_stale(&r) : !is_blind && !has_tests && !lacks_applies)
+        return false;
+    if (!probe_has_file(&r, is_probed || is_blind || has_tests ? PROBE_NEEDS_NODES : PROBE_NEEDS_APPLIES, NULL))
+        return false;
+
+    bool *is_read = xcalloc(r.processes + 1, sizeof *is_read);
+    for (size_t i = 0; i < r.processes; i++) {
+        const uint32_t number = r.process[i].number;
+        if (is_probed)
+            is_read[i] = has_adapted_node(m, number);
+        else
+            is_read[i] = !is_blind || is_read_alone(m, number);
+        is_read[i] &= !is_generic && !is_test_program(m, number);
+    }
+    r.is_read = is_read;
+    const bool is_applied = facts_read(c, &r);
+    free(is_read);
+    return is_applied;
+}
+
+/* The user's own file always applies. If it does not fit, a run without probed facts still gets the shipped files. */
+static bool files_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    struct probe_request r = request_for(c, run, wanted);
+    struct own_probes own;
+    own_file_set(&r, &own);
+    if (r.text && *own.far_path)
+        verdict_gap_add(&c->verdict, false, "whether the probe file %s is meant for this module, which lies below it",
+                        own.far_path);
+
+    const bool is_probed = store_fact(run->store, PROBED_FACT, NULL, 0);
+    const bool keeps_facts = is_probed && r.text;
+    const bool is_applied = r.text && (!is_probed || probe_is_stale(&r)) && facts_read(c, &r);
+    free(own.text);
+    r.text = NULL;
+    return is_applied || (!keeps_facts && shipped_extend(c, r, wanted));
+}
+
+static bool guess_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+                         struct guessing *guessing)
+{
+    const struct probe_request r = request_for(c, run, wanted);
+    /* An adapter may take a project's own protobuf messages for those of a library. */
+    const bool is_needed = !c->model->nodes || has_test_program(c->model) || generic_is_used(run->store);
+    const bool is_applied = guessing_extend(c, &r, is_needed, guessing);
+    progress_finish(&bar);
+    return is_applied;
+}
+
+/* Messages are read by their field names if no probes apply, if those found no node, or if a guess found no leader. */
+static bool generic_extend(struct conclusion *c, struct store *s)
+{
+    if (!store_fact(s, PROBED_FACT, NULL, 0))
+        return generic_derive(s, &c->hint);
+    const bool lacks_leader = c->model->has_wrong_roles || !(c->verdict.raft_seen.parts & PART_LEADERS);
+    const bool is_poor = !c->model->nodes || (*c->verdict.raft_seen.guessed && lacks_leader && !c->verdict.finding);
+    if (!is_poor || generic_is_used(s))
+        return false;
+    generic_derive(s, &c->hint);
+    if (!generic_prefer(s))
+        return false;
+    former_names_keep(c, s);
+    return true;
+}
+
+/* The first gap says "no Raft in this run". */
+static void library_report(struct verdict *v, const struct conclusion_run *run)
+{
+    const struct probe_request r = request_of(run, CONCLUSION_QUIET);
+    char package[RAFT_NODE_NAME];
+    if (!v->gaps || !probe_has_file(&r, PROBE_NEEDS_LINK, package))
+        return;
+    v->has_library = true;
+    snprintf(v->gap[0].text, sizeof v->gap[0].text, "a program links %s, but no node of it was read", package);
+}
+
+static bool needs_decryption(struct store *s)
+{
+    return !store_fact(s, PLAIN_TEXT_FACT, NULL, 0) && plain_text_is_needed(s);
+}
+
+static bool decrypt(const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
+{
+    const struct probe_request r = {run->store, run->process, run->processes,
+                                    .progress = wanted & CONCLUSION_QUIET ? NULL : bar_step};
+    bar = (struct progress){.what = "decrypting TLS"};
+    const bool is_stored = probe_decrypt(&r, e);
+    progress_finish(&bar);
+    bar = (struct progress){.what = "probing"};
+    return is_stored;
+}
+
+static bool tls_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    struct drd_error why = {0};
+    const bool was_decrypted = store_fact(run->store, PLAIN_TEXT_FACT, why.message, sizeof why.message);
+    if (!was_decrypted && c->has_tls && decrypt(run, wanted, &why))
+        return true;
+    if (*why.message)
+        verdict_gap_add(&c->verdict, false, "TLS traffic that could not be decrypted: %.260s", why.message);
+    return false;
+}
+
+bool probing_decrypt(const struct conclusion_run *run, struct drd_error *e)
+{
+    return !can_replay(run->store) || !needs_decryption(run->store) || decrypt(run, 0, e);
+}
+
+bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct guessing *guessing)
+{
+    char former[FINGERPRINT_ALIASES];
+    if (!derived_is_hidden(run->store) && store_fact(run->store, FORMER_NAMES, former, sizeof former))
+        fingerprint_aliases_add(c, former);
+    if (guessing_hide(c, run->store, guessing))
+        return true;
+    const bool is_unchecked = c->verdict.is_service && !c->model->nodes;
+    if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY && !is_unchecked)
+        return false;
+    if (can_replay(run->store) && (tls_extend(c, run, wanted) || files_extend(c, run, wanted) ||
+                                   guess_extend(c, run, wanted, guessing) || generic_extend(c, run->store)))
+        return true;
+    if (!c->model->nodes && !c->verdict.is_unread && !c->model->shared.nobodys && store_has(run->store, STORE_STREAMS))
+        library_report(&c->verdict, run);
+    return false;
+}
+
+bool probing_may_extend(const struct conclusion_run *run)
+{
+    struct probe_request r = {.store = run->store, .process = run->process, .processes = run->processes};
+    struct own_probes own;
+    if (!can_replay(run->store))
+        return false;
+    own_file_set(&r, &own);
+    const bool is_unprobed = !store_fact(run->store, PROBED_FACT, NULL, 0);
+    const bool may_probe = is_unprobed
+                               ? r.text || probe_has_file(&r, PROBE_NEEDS_NODES, NULL) || guessing_may_extend(&r)
+                               : probe_is_stale(&r);
+    free(own.text);
+    return may_probe || needs_decryption(run->store);
+}
+
+/* The notes come early, since the list of gaps may be full. Without nodes, the first gap says that there are none.
+ * Frees `notes`. */
+static void notes_add(struct verdict *v, char *notes)
+{
+    size_t at = !v->model->nodes && v->gaps;
+    for (char *rest = notes, *line; at < VERDICT_GAPS / 2 && (line = strsep(&rest, "\n")) != NULL && *line; at++) {
+        v->gaps += v->gaps < VERDICT_GAPS;
+        memmove(&v->gap[at + 1], &v->gap[at], (v->gaps - 1 - at) * sizeof *v->gap);
+        v->gap[at] = (struct verdict_gap){0};
+        text_copy(line, v->gap[at].text, sizeof v->gap[at].text);
+    }
+    free(notes);
+}
+
+void probing_note(struct conclusion *c, struct store *s)
+{
+    if (generic_is_used(s)) {
+        notes_add(&c->verdict, generic_notes(s));
+        return;
+    }
+    if (derived_is_hidden(s) || !store_fact(s, PROBED_FACT, NULL, 0))
+        return;
+    notes_add(&c->verdict, probe_notes(s));
+    store_fact(s, PROBE_LEGEND_FACT, c->verdict.numbers_legend, sizeof c->verdict.numbers_legend);
+    guessing_note(c, s);
+}

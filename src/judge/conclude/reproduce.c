@@ -1,0 +1,124 @@
+#include "conclude/reproduce.h"
+
+#include <string.h>
+
+#include "account/account.h"
+#include "cause/safety.h"
+#include "clues/clues.h"
+#include "hang/hang.h"
+#include "promise/promise.h"
+#include "replay/recorded_by.h"
+#include "stall/stall.h"
+#include "store/machine.h"
+#include "store/objects.h"
+#include "store/redact.h"
+#include "util/installed.h"
+#include "verdict/verdict.h"
+
+bool event_is_of_node(const struct verdict *v, const char *event)
+{
+    for (size_t i = 0; i < v->processes; i++) {
+        const struct store_process *p = &v->process[i];
+        const size_t length = p->number && !store_process_is_helper(p) ? strlen(p->node) : 0;
+        if (length && !strncmp(event, p->node, length) && event[length] == '@')
+            return true;
+    }
+    return false;
+}
+
+/* The event of a node at the end of the first chain of reasons. NULL if there is none. */
+static const char *reasons_event(const struct verdict *v, const struct reasons *all)
+{
+    const char *event = NULL;
+    for (const struct reason *r = all->item; r < all->item + all->count; r++) {
+        if (r->is_hidden || r->continues || !event_is_of_node(v, r->event))
+            continue;
+        if (event)
+            return r->explains ? r->event : event;
+        event = r->event;
+    }
+    return event;
+}
+
+/* The first event of a node among the failures of the account. NULL if there is none. */
+static const char *account_event(const struct verdict *v)
+{
+    const struct account *a = v->account;
+    if (event_is_of_node(v, a->event))
+        return a->event;
+    for (size_t i = 0; i < a->endings; i++) {
+        if (event_is_of_node(v, a->ending[i].event))
+            return a->ending[i].event;
+    }
+    for (size_t i = 0; i < a->other_tests; i++) {
+        if (event_is_of_node(v, a->other_test[i].event))
+            return a->other_test[i].event;
+    }
+    return event_is_of_node(v, a->disk_event) ? a->disk_event : NULL;
+}
+
+/* The first event of a node that the cause of a stall, the account or a clue name. NULL if there is none. */
+static const char *node_event(const struct verdict *v)
+{
+    const struct stall *stall = stalls_failure(v->stalls);
+    const char *event = stall ? reasons_event(v, &stall->cause) : NULL;
+    if (!event)
+        event = account_event(v);
+    for (size_t i = 0; v->clues && !event && i < CLUE_SECTIONS; i++)
+        event = i == CLUE_WARNINGS ? NULL : reasons_event(v, &v->clues->section[i]);
+    return event;
+}
+
+const char *reproduce_event(const struct verdict *v)
+{
+    const struct account *a = v->account;
+    if (v->promise && *v->promise->stop)
+        return v->promise->stop;
+    if (hangs_event(v->hangs))
+        return hangs_event(v->hangs);
+    if (!a || !a->failed)
+        return "";
+
+    /* A debugger shows nothing useful at the `echo` of a test script. */
+    if (!a->is_by_shell && !(v->promise && v->promise->is_about_progress))
+        return a->event;
+    const char *event = node_event(v);
+    return event ? event : "";
+}
+
+/* A forked child began in the middle of its parent's program, whose first record names the files. */
+static const struct store_process *program_of(const struct verdict *v, uint32_t number)
+{
+    const struct store_process *p = store_process_find(v->process, v->processes, number);
+    while (p && p->forked && p->parent < p->number)
+        p = store_process_find(v->process, v->processes, p->parent);
+    return p;
+}
+
+static uint32_t process_of_interest(const struct verdict *v)
+{
+    struct raft_witness at;
+    if (verdict_stop(v, &at))
+        return at.process;
+    return v->account->item ? v->account->item->process : v->account->failure->command.process;
+}
+
+bool reproduce_is_possible(const struct verdict *v, struct store *s, struct drd_error *obstacle)
+{
+    if (v->autopsy || redact_is(s) || !installed_drives(obstacle) || !machine_runs(s, obstacle))
+        return false;
+
+    const struct store_process *p = program_of(v, process_of_interest(v));
+    const bool is_packed = pack_is_table(s, "packed_file", NULL) == 1;
+    struct stream *st = p && !is_packed ? stream_open(s, p->number, NULL) : NULL;
+    struct trace_event start;
+    struct manifest m;
+    bool has_files = true;
+    if (st && stream_next(st, &start, NULL) > 0 && manifest_parse(&m, start.raw.data, start.raw.length, NULL)) {
+        recorded_by_anything(&m);
+        has_files = manifest_check_files(&m, obstacle);
+        manifest_fini(&m);
+    }
+    stream_close(st);
+    return has_files;
+}

@@ -1,0 +1,34 @@
+/* The comparison of the nodes' data (src/inspect/states) as a part of the conclusion. With --states a difference is the
+ * verdict. After a failure it is a lead, which changes neither the fingerprint nor the exit code: healthy programs have
+ * differences too. */
+#ifndef DRD_CONCLUDE_STATES_H
+#define DRD_CONCLUDE_STATES_H
+
+#include "states/states.h"
+#include "verdict/claim.h"
+#include "verdict/conclusion.h"
+
+struct compared_states {
+    struct states_report *report;
+    const struct states_difference *shown[STATES_KINDS_MOST]; /* those that are not known */
+    size_t count;
+    const struct excerpt *excerpt; /* the line of the first one's cause; may be NULL */
+    bool is_verdict;
+    bool is_asked; /* by --states */
+};
+
+/* Kinds of difference for which `is_known` is true are then only counted. The fingerprint has the form "4:1a2b3c-T24".
+ */
+void states_silence(bool (*is_known)(const void *context, const char *fingerprint), const void *context);
+
+/* Sets c->verdict.states. It must come last, since it may replace the kind and the fingerprint of the conclusion. */
+void states_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
+void states_free(struct compared_states *s); /* accepts NULL */
+bool states_are_verdict(const struct verdict *v);
+void states_fingerprint(const struct states_difference *d, struct verdict_fingerprint *out);
+
+enum claim_evidence states_evidence(const struct states_difference *d); /* of its first cause */
+/* The side whose event a replay should stop at. */
+const struct states_side *states_culprit(const struct states_difference *d);
+
+#endif

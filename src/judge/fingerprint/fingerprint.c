@@ -1,0 +1,549 @@
+/* Algorithm 4.
+ *
+ * Where a broken rule is the cause, it is its class, which of the decisions of that class it was, and its program. All of these are
+ * ids; the words that tell of it are no part of it, so that they may be mended. Nor is what came of it, the property that broke or
+ * what was spoilt before that: with another schedule the same mistake breaks another property, or none. Nor is the protocol: with
+ * marks the same mistake is seen by other means. Without a cause, the property and how its sides differ are all there is.
+ *
+ * Where Raft is well, it is the test, the words that name its failure, and the program's frame. How it ended says more only where
+ * there are no such words. A time-out with a known cause is the same in whichever test it strikes.
+ *
+ * A stall that explains a failure is named like a broken rule: by its class, its shape and its program. The value that the failure would
+ * have without the stall is kept as an alias, because lists of known failures hold it. */
+#include "fingerprint/fingerprint.h"
+
+#include <ctype.h>
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+#include <xxhash.h>
+
+#include "cause/cause.h"
+#include "failure/node_list.h"
+#include "fingerprint/waited.h"
+#include "simulate/simulate.h"
+#include "stall/stall.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "verdict/conclusion.h"
+#include "verdict/ends.h"
+
+void fingerprint_make(const char *text, const char *suffix, struct verdict_fingerprint *out)
+{
+    out->algorithm = FINGERPRINT_ALGORITHM;
+    snprintf(out->text, sizeof out->text, "%s", text);
+    uint64_t hash = XXH3_64bits(out->text, strlen(out->text));
+    snprintf(out->value, sizeof out->value, "%06" PRIx64 "-%s", hash & 0xffffff, suffix);
+}
+
+void fingerprint_make_long(const char *text, const char *suffix, struct verdict_fingerprint *out)
+{
+    char cut[sizeof out->text];
+    const int room = (int)sizeof cut - 24;
+    snprintf(cut, sizeof cut, "%.*s... %016" PRIx64, room, text, (uint64_t)XXH3_64bits(text, strlen(text)));
+    fingerprint_make(strlen(text) > (size_t)room ? cut : text, suffix, out);
+}
+
+void fingerprint_program(const char *exe, char *out, size_t size)
+{
+    size_t used = 0;
+    for (const char *p = text_base_name(exe); *p && used + 1 < size; used++) {
+        bool digit = isdigit((unsigned char)*p);
+        out[used] = *p;
+        if (digit)
+            out[used] = 'N';
+        p += digit ? strspn(p, "0123456789.") : 1;
+    }
+    out[used] = '\0';
+}
+
+static void alias_append(char aliases[FINGERPRINT_ALIASES], const struct verdict_fingerprint *alias)
+{
+    const size_t used = strlen(aliases);
+    char word[sizeof alias->value + 16];
+    const size_t length = (size_t)snprintf(word, sizeof word, "%d:%s", alias->algorithm, alias->value);
+    if (alias->algorithm && used + 1 + length < FINGERPRINT_ALIASES && !strstr(aliases, word))
+        snprintf(aliases + used, FINGERPRINT_ALIASES - used, "%s%s", used ? " " : "", word);
+}
+
+void fingerprint_alias_add(struct conclusion *c, const struct verdict_fingerprint *alias)
+{
+    alias_append(c->aliases, alias);
+}
+
+bool fingerprint_take(const char **list, struct verdict_fingerprint *out)
+{
+    int length = 0;
+    const bool is_read = sscanf(*list, "%2d:%23[0-9A-Za-z-]%n", &out->algorithm, out->value, &length) == 2;
+    *list += length;
+    return is_read;
+}
+
+void fingerprint_aliases_add(struct conclusion *c, const char *list)
+{
+    struct verdict_fingerprint alias;
+    while (fingerprint_take(&list, &alias))
+        fingerprint_alias_add(c, &alias);
+}
+
+void fingerprint_aliases_join(const struct verdict_fingerprint *own, char aliases[FINGERPRINT_ALIASES],
+                              const struct verdict_fingerprint *old, const char *old_aliases)
+{
+    struct verdict_fingerprint alias = *old;
+    do
+        if (strcmp(alias.value, own->value) != 0)
+            alias_append(aliases, &alias);
+    while (fingerprint_take(&old_aliases, &alias));
+}
+
+/* --- Raft --- */
+
+/* How the two sides of a violation differ: what two bugs with one property and no cause known have apart. */
+static const char *sides_of(const struct raft_finding *f)
+{
+    const struct raft_side *a = &f->side[0], *b = &f->side[1];
+    if (f->sides < 2 || !a->witnesses || !b->witnesses)
+        return "one side";
+    bool same_node = a->witness[0].node == b->witness[0].node;
+    if (!a->variant || !b->variant)
+        return same_node ? "one node" : "two nodes";
+    if (a->variant->term == b->variant->term)
+        return same_node ? "one node, one term" : "two nodes, one term";
+    return same_node ? "one node, two terms" : "two nodes, two terms";
+}
+
+bool fingerprint_raft_by(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out)
+{
+    char text[sizeof out->text], program[48];
+    if (!fingerprint_before_raft(v, b, out))
+        return false;
+    if (b) { /* the same as ever */
+        out->algorithm = FINGERPRINT_ALGORITHM;
+        return true;
+    }
+    fingerprint_program_behind(v, NULL, program, sizeof program);
+    snprintf(text, sizeof text, "%s; cause unknown; %s%s", raft_property_names[v->finding->property].id,
+             sides_of(v->finding), program);
+    fingerprint_make(text, "T00", out);
+    return true;
+}
+
+/* A leader that stays in office in a term that it adopted shows that by a message or by an append. The schedule decides
+ * which comes first. */
+static bool shows_stayed_leader(const struct raft_break *b)
+{
+    return b && b->class == RAFT_T06 && !strcmp(b->shape, "appended");
+}
+
+bool fingerprint_raft(const struct verdict *v, struct verdict_fingerprint *out)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    if (!shows_stayed_leader(b))
+        return fingerprint_raft_by(v, b, out);
+
+    const struct raft_break stayed = {.class = RAFT_T06, .shape = "stayed", .at = b->at};
+    return fingerprint_raft_by(v, &stayed, out);
+}
+
+/* --- everything else --- */
+
+/* What the text is made of, in its order. */
+struct parts {
+    char how[64];   /* "SIGSEGV", "exit 3"; "" where the words tell more */
+    char who[160];  /* the test, or the program or command */
+    char words[PHRASE_MAX];
+    char where[80]; /* a function; a file and a mark or a line where nothing else tells two checks apart */
+};
+
+void fingerprint_command(struct store *s, char *out, size_t size)
+{
+    char command[1024] = "";
+    size_t used = 0;
+    *out = '\0';
+    store_fact(s, "command", command, sizeof command);
+    for (const char *p = command + strspn(command, " "); *p && used + 1 < size;) {
+        size_t length = strcspn(p, " ");
+        char word[256];
+        snprintf(word, sizeof word, "%.*s", (int)length, p);
+        const char *shown = text_base_name(word);
+        if (strspn(word, "0123456789") == strlen(word))
+            shown = "N";
+        used += (size_t)snprintf(out + used, size - used, "%s%s", used ? " " : "", shown);
+        p += length + strspn(p + length, " ");
+    }
+}
+
+/* "main.(*raft).step(0xc000123, 0x3)" is main.(*raft).step; closures are counted by the compiler. */
+static void where_of(const struct failure_place *item, bool is_common, char *out, size_t size)
+{
+    char function[sizeof item->function];
+    snprintf(function, sizeof function, "%s", item->function);
+    char *arguments = strrchr(function, '(');
+    if (arguments && arguments > function && arguments[1] != '*')
+        *arguments = '\0';
+    function[strcspn(function, "+ ")] = '\0';
+    phrase_make(NULL, 0, function, out, size);
+    if (is_common && item->line)
+        snprintf(out, size, "%.60s:%u", text_base_name(item->file), item->line);
+    else if (!*out)
+        snprintf(out, size, "%.70s", text_base_name(item->file));
+}
+
+typedef const struct raft_break *(*rule_fn)(const struct raft_model *m, bool harmful);
+
+/* A crash or a failed check that gets a name. */
+struct subject {
+    const struct conclusion *c;
+    const struct conclusion_run *run;
+    const struct failure_item *item; /* NULL: there is no message */
+    rule_fn rule;                    /* NULL: the broken rules are no part of the name */
+    bool has_timed_out;              /* somebody ended the command */
+    bool is_first_version;           /* of this algorithm, which used the whole command line and the cut message */
+    bool is_earlier_version;         /* the first or second, which used line numbers, and no test for Go's timeout */
+};
+
+static struct failure_place place_of(const struct subject *n)
+{
+    if (n->item->panic)
+        return n->c->failure.panic[n->item->panic - 1].named;
+
+    struct failure_place place = {.line = n->item->line};
+    memcpy(place.function, n->item->function, sizeof place.function);
+    memcpy(place.file, n->item->file, sizeof place.file);
+    return place;
+}
+
+/* Either access of a data race may be the second one. */
+static void race_parts(struct parts *p, const struct failure_race *race)
+{
+    char name[2][sizeof p->where];
+    for (size_t i = 0; i < 2; i++) {
+        struct failure_place place = race->access[i].place;
+        text_copy(text_base_name(race->access[i].place.function), place.function, sizeof place.function);
+        where_of(&place, false, name[i], sizeof name[i]);
+    }
+
+    const bool is_swapped = strcmp(name[0], name[1]) > 0;
+    memcpy(p->where, name[is_swapped], sizeof p->where);
+    snprintf(p->words, sizeof p->words, "data race with %s", name[!is_swapped]);
+}
+
+/* A phrase has no numbers, but those in the name of a test's function tell it from others: TestUpgrade_1_2. */
+static void test_name_restore(const char *test, char *who, size_t size)
+{
+    const size_t length = strcspn(test, "/[( ");
+    const size_t used = strlen(who);
+    const bool has_digit = strcspn(test, "0123456789") < length;
+    if (isalpha((unsigned char)*test) && has_digit && strncmp(who, test, length) != 0)
+        snprintf(who + used, size - used, " (%.*s)", (int)length, test);
+}
+
+static void item_parts(struct parts *p, const struct subject *n)
+{
+    const struct conclusion_run *run = n->run;
+    if (n->is_first_version)
+        phrase_make(run->process, run->processes, n->item->message, p->words, sizeof p->words);
+    else if (*n->item->whole)
+        text_copy(n->item->whole, p->words, sizeof p->words);
+    else
+        node_list_phrase(run->process, run->processes, n->item->message, p->words);
+    phrase_make(run->process, run->processes, n->item->test, p->who, sizeof p->who);
+    if (!n->is_first_version)
+        test_name_restore(n->item->test, p->who, sizeof p->who);
+
+    const struct failure_place place = place_of(n);
+    where_of(&place, phrase_is_common(p->words), p->where, sizeof p->where);
+    if (n->item->mark && !n->is_earlier_version)
+        snprintf(p->where, sizeof p->where, "%.60s, check %08x", text_base_name(n->item->file), n->item->mark);
+
+    const struct failure_race *race = n->is_first_version ? NULL : failure_race(&n->c->failure, n->item);
+    if (race)
+        race_parts(p, race);
+}
+
+static void parts_write(const struct parts *p, const char *kind, const char *suffix, struct verdict_fingerprint *out)
+{
+    char text[sizeof out->text];
+    const char *const part[] = {p->how, p->who, p->where, p->words};
+    int used = snprintf(text, sizeof text, "%s", kind);
+    for (size_t i = 0; i < sizeof part / sizeof *part && used < (int)sizeof text; i++) {
+        if (*part[i])
+            used += snprintf(text + used, sizeof text - (size_t)used, "; %s", part[i]);
+    }
+    fingerprint_make(text, suffix, out);
+}
+
+static void name_crash(const struct subject *n, struct verdict_fingerprint *out)
+{
+    const struct conclusion *c = n->c;
+    struct parts p = {0};
+    ends_status(c->crash_status, p.how, sizeof p.how);
+    if (n->item)
+        item_parts(&p, n);
+    else
+        phrase_make(n->run->process, n->run->processes, c->said, p.words, sizeof p.words);
+    const struct failure_place place = n->item ? place_of(n) : (struct failure_place){0};
+    if (place.line && !*place.function) /* a node's line moves with every edit, and its signal says more already */
+        snprintf(p.where, sizeof p.where, "%.70s", text_base_name(place.file));
+    fingerprint_program(c->crashed->exe ? c->crashed->exe : "", p.who, 40);
+    parts_write(&p, "crash", WIFSIGNALED(c->crash_status) ? p.how : "EXIT", out);
+}
+
+static bool is_last_line(const struct failure_item *item)
+{
+    return item->kind == FAILURE_LAST_LINE || item->kind == FAILURE_LOG || item->kind == FAILURE_NONE;
+}
+
+/* A rule that was broken for certain tells two bugs apart that one check of a test finds. */
+static void rule_append(const struct raft_break *b, char *out, size_t size)
+{
+    size_t used = strlen(out);
+    if (b)
+        snprintf(out + used, size - used, "%s%s %s", used ? ", " : "", raft_classes[b->class].id, b->shape);
+}
+
+/* Who failed, if no test has a name. An error message belongs to the program that printed it. A last line may be a
+ * script's, so it belongs to the command up to its first option. Without a message, the command is all that is known. */
+static void name_origin(const struct subject *n, struct parts *p)
+{
+    const struct failure_item *item = n->item;
+    fingerprint_command(n->run->store, p->who, sizeof p->who);
+    if (n->is_first_version || !item || (phrase_is_common(p->words) && !place_of(n).line))
+        return;
+
+    const struct store_process *writer = store_process_find(n->run->process, n->run->processes, item->process);
+    char *option = strstr(p->who, " -");
+    if (!is_last_line(item) && writer && writer->exe)
+        phrase_make(NULL, 0, text_base_name(writer->exe), p->who, sizeof p->who); /* without cargo's hash */
+    else if (option)
+        *option = '\0';
+}
+
+/* What kept the cluster from getting on strikes in any test. Where that is not known, two tests that hang are two bugs, and a
+ * command without tests is told by what it waited for. */
+static void name_timeout(const struct subject *n, struct parts *p, struct verdict_fingerprint *out)
+{
+    const struct conclusion *c = n->c;
+    const bool says_what_for = *p->words && !phrase_is_common(p->words) && !is_last_line(n->item);
+    char test[sizeof p->who];
+    memcpy(test, p->who, sizeof test);
+    *p->where = *p->how = *p->who = '\0';
+    const bool is_of_test = *test && !n->is_earlier_version && failure_is_go_timeout(n->item);
+    if (n->rule && !is_of_test)
+        rule_append(n->rule(c->model, false), p->how, sizeof p->how);
+    const char *hang = n->rule && !is_of_test && !says_what_for ? fingerprint_before_hang(c) : NULL;
+    if (!*p->how && hang)
+        snprintf(p->how, sizeof p->how, "%s", hang);
+
+    const bool has_cause = *p->how;
+    if (n->is_first_version || !*test)
+        name_origin(n, p);
+    else if (!has_cause)
+        memcpy(p->who, test, sizeof test);
+    if (!has_cause && !says_what_for && !*test)
+        waited_for(n->run, c->failure.command.process, p->how, sizeof p->how);
+    else if (!has_cause && !says_what_for && n->is_first_version)
+        snprintf(p->where, sizeof p->where, "%.79s", test);
+    parts_write(p, "time-out", "HANG", out);
+}
+
+static void name_check(const struct subject *n, struct verdict_fingerprint *out)
+{
+    struct parts p = {0};
+    if (n->item)
+        item_parts(&p, n);
+    const bool has_message = n->item && !is_last_line(n->item);
+    const bool had_ended = has_message && n->c->failure.is_ended_after_tests && !n->is_earlier_version;
+    if ((n->has_timed_out && !had_ended) || (has_message && phrase_is_timeout(p.words))) {
+        name_timeout(n, &p, out);
+        return;
+    }
+
+    if (!*p.who)
+        name_origin(n, &p);
+    if (!has_message)
+        snprintf(p.how, sizeof p.how, "exit %d", n->c->exit_status);
+    if (n->rule)
+        rule_append(n->rule(n->c->model, true), p.how, sizeof p.how);
+    parts_write(&p, "check", "CHECK", out);
+}
+
+typedef void (*name_fn)(const struct subject *n, struct verdict_fingerprint *out);
+
+/* Gives the name, and as aliases the names of earlier versions, with and without the rules that were added later. */
+static void name_with_aliases(name_fn name, struct subject n, struct verdict_fingerprint *out, char *aliases)
+{
+    name(&n, out);
+    const struct raft_model *m = n.c->model;
+    const bool has_later_rule = n.rule && (fingerprint_old_rule(m, true) != n.rule(m, true) ||
+                                           fingerprint_old_rule(m, false) != n.rule(m, false));
+    struct verdict_fingerprint alias;
+    n.is_earlier_version = true;
+    name(&n, &alias);
+    fingerprint_aliases_join(out, aliases, &alias, "");
+    n.is_first_version = true;
+    for (int i = 0; i <= has_later_rule; i++) {
+        name(&n, &alias);
+        if (strcmp(alias.value, out->value) != 0)
+            alias_append(aliases, &alias);
+        n.rule = fingerprint_old_rule;
+    }
+}
+
+static void name_failure(name_fn name, struct conclusion *c, const struct conclusion_run *run, rule_fn rule)
+{
+    struct subject n = {c, run, c->item, rule, .has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT};
+    name_with_aliases(name, n, &c->verdict.fingerprint, c->aliases);
+    if (!c->failure.kill_notice)
+        return;
+
+    struct verdict_fingerprint by_notice;
+    n.item = c->failure.kill_notice;
+    name_with_aliases(name, n, &by_notice, c->aliases);
+    fingerprint_alias_add(c, &by_notice);
+}
+
+void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+                      struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES])
+{
+    /* A broken rule may belong to any test of the run. So the name with it is only an alias. */
+    struct subject n = {.c = c, .run = run, .item = item->kind || *item->test ? item : NULL, .rule = cause_rule};
+    n.has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT && !*item->message;
+    struct verdict_fingerprint with_rule;
+    name_with_aliases(name_check, n, &with_rule, aliases);
+    n.rule = NULL;
+    name_with_aliases(name_check, n, out, aliases);
+    if (strcmp(with_rule.value, out->value) != 0)
+        alias_append(aliases, &with_rule);
+}
+
+static void name_stall(struct conclusion *c, const struct conclusion_run *run, const struct stall *s)
+{
+    struct parts p = {0};
+    const struct progress_cluster *cluster = &c->progress.cluster[s->period.cluster];
+    const int node = s->period.reign.term && s->period.reign.leader >= 0 ? s->period.reign.leader
+                                                                         : cluster->member[cluster->members - 1].node;
+    const struct store_process *process = store_process_find(run->process, run->processes, c->model->node[node].process);
+    const char *class = s->class ? raft_classes[s->class].id : "L00";
+    snprintf(p.how, sizeof p.how, "%s", s->class ? reason_shape_ids[s->shape] : stall_kind_id(s));
+    rule_append(cause_rule(c->model, false), p.how, sizeof p.how);
+    fingerprint_program(process && process->exe ? process->exe : "", p.who, 40);
+    parts_write(&p, class, class, &c->verdict.fingerprint);
+}
+
+/* Known fingerprints were made from this text, so it stays when the message changes. */
+#define ALL_WAIT_ID "every process waits for ever at N of the world's time"
+
+static bool all_processes_wait(struct store *s)
+{
+    char end[16] = "";
+    store_fact(s, "world_end", end, sizeof end);
+    return !strcmp(end, simulate_end_names[SIMULATE_WAITS]);
+}
+
+void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run)
+{
+    char phrase[PHRASE_MAX];
+    if (conclusion_is_red(c))
+        name_failure(name_check, c, run, fingerprint_old_rule);
+    else
+        fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
+    fingerprint_alias_add(c, &c->verdict.fingerprint);
+    if (!*c->world_end) {
+        name_stall(c, run, stalls_failure(c->verdict.stalls));
+        return;
+    }
+    phrase_make(NULL, 0, c->world_end, phrase, sizeof phrase);
+    fingerprint_make(all_processes_wait(run->store) ? ALL_WAIT_ID : phrase, "WORLD", &c->verdict.fingerprint);
+}
+
+void fingerprint_violation(struct conclusion *c, const struct conclusion_run *run)
+{
+    struct verdict_fingerprint alias;
+    if (fingerprint_raft_alias(&c->verdict, &alias))
+        fingerprint_alias_add(c, &alias);
+    if (shows_stayed_leader(c->verdict.cause.rule_break) &&
+        fingerprint_raft_by(&c->verdict, c->verdict.cause.rule_break, &alias))
+        fingerprint_alias_add(c, &alias);
+    if (conclusion_is_red(c) && fingerprint_has_only_later_findings(c->model)) {
+        name_failure(name_check, c, run, fingerprint_old_rule);
+        fingerprint_alias_add(c, &c->verdict.fingerprint);
+    }
+    fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
+}
+
+void fingerprint_crash(struct conclusion *c, const struct conclusion_run *run)
+{
+    name_failure(name_crash, c, run, NULL);
+}
+
+void fingerprint_check(struct conclusion *c, const struct conclusion_run *run)
+{
+    name_failure(name_check, c, run, cause_rule);
+}
+
+/* Earlier releases did not see what a store accepts and returns, nor a stall in which no time passes. */
+static void name_without_later_checks(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name)
+{
+    struct raft_model model = *c->model;
+    model.rule_break = NULL;
+    model.breaks = 0;
+    for (size_t i = 0; i < c->model->breaks; i++) {
+        if (!text_starts(c->model->rule_break[i].shape, "store-"))
+            *ARRAY_ADD(model.rule_break, model.breaks) = c->model->rule_break[i];
+    }
+
+    const struct stall *stall = name == fingerprint_stall ? stalls_failure(c->verdict.stalls) : NULL;
+    const bool is_timeless = stall && stall->period.is_timeless;
+    if (is_timeless || model.breaks < c->model->breaks) {
+        struct conclusion former = *c;
+        former.verdict.model = former.model = &model;
+        cause_find(&former.verdict.cause, &model, former.verdict.finding, NULL);
+        if (is_timeless)
+            fingerprint_check(&former, run);
+        else
+            name(&former, run);
+        fingerprint_aliases_join(&c->verdict.fingerprint, c->aliases, &former.verdict.fingerprint, former.aliases);
+    }
+    free(model.rule_break);
+}
+
+void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name)
+{
+    name(c, run);
+    name_without_later_checks(c, run, name);
+}
+
+bool verdict_fingerprint(const struct verdict *v, struct verdict_fingerprint *out)
+{
+    *out = v->fingerprint;
+    return out->algorithm || fingerprint_raft(v, out);
+}
+
+#define STORED_FINGERPRINT "fingerprint"
+
+bool fingerprint_store(struct store *redacted, const char *names, struct drd_error *e)
+{
+    return store_fact_set(redacted, STORED_FINGERPRINT, names, e);
+}
+
+void fingerprint_restore(struct conclusion *c, struct store *run)
+{
+    struct verdict_fingerprint *own = &c->verdict.fingerprint;
+    struct verdict_fingerprint stored;
+    char text[FINGERPRINT_NAMES];
+    const char *rest = text;
+    if (!own->algorithm || !store_fact(run, STORED_FINGERPRINT, text, sizeof text))
+        return;
+    if (!fingerprint_take(&rest, &stored) || stored.algorithm != own->algorithm)
+        return;
+    fingerprint_aliases_add(c, rest);
+    if (!strcmp(stored.value, own->value))
+        return;
+
+    fingerprint_alias_add(c, own);
+    strcpy(own->value, stored.value);
+    strcpy(own->text, "the failure of the run before it was redacted");
+}

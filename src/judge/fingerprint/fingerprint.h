@@ -1,0 +1,74 @@
+/* A name for the bug behind a run, the same whenever it strikes again. */
+#ifndef DRD_FINGERPRINT_FINGERPRINT_H
+#define DRD_FINGERPRINT_FINGERPRINT_H
+
+#include "verdict/conclusion.h"
+
+#define FINGERPRINT_ALGORITHM 4 /* raised when the same bug would get another value */
+#define FINGERPRINT_BEFORE 3    /* the one that lists of known failures may still hold */
+
+/* Fills in c->verdict.fingerprint for one kind of failure. */
+typedef void fingerprint_namer(struct conclusion *c, const struct conclusion_run *run);
+void fingerprint_violation(struct conclusion *c, const struct conclusion_run *run); /* or a broken rule */
+void fingerprint_crash(struct conclusion *c, const struct conclusion_run *run);
+void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run);
+void fingerprint_check(struct conclusion *c, const struct conclusion_run *run);
+/* Calls `name`, and adds the aliases from releases that had fewer checks. */
+void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name);
+/* The fingerprint of another test that failed in the run: the value that it has when it fails alone. */
+void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
+                      struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES]);
+/* Reads the first fingerprint of a list such as the aliases, and moves past it. */
+bool fingerprint_take(const char **list, struct verdict_fingerprint *out);
+/* A redacted run lacks the words that a fingerprint may be made of, so it carries the values of the whole run. */
+#define FINGERPRINT_NAMES (FINGERPRINT_ALIASES + 32)
+bool fingerprint_store(struct store *redacted, const char *names,
+                       struct drd_error *e); /* its value, then its aliases */
+void fingerprint_restore(struct conclusion *c, struct store *run);
+/* Adds `old` and its own aliases to the aliases of `own`. */
+void fingerprint_aliases_join(const struct verdict_fingerprint *own, char aliases[FINGERPRINT_ALIASES],
+                              const struct verdict_fingerprint *old, const char *old_aliases);
+/* Notes a value that an earlier DRD gave this run, before it saw the cause. Lists of known failures may hold it. */
+void fingerprint_alias_add(struct conclusion *c, const struct verdict_fingerprint *alias);
+void fingerprint_aliases_add(struct conclusion *c, const char *list);
+/* The name of what broke in Raft, which rests on the verdict alone. False: nothing did. */
+bool fingerprint_raft(const struct verdict *v, struct verdict_fingerprint *out);
+/* A value for any other kind of failure. `text` should hold nothing that is of this one run. */
+void fingerprint_make(const char *text, const char *suffix, struct verdict_fingerprint *out);
+/* The same for a text that may be too long for `out`. All of it counts. */
+void fingerprint_make_long(const char *text, const char *suffix, struct verdict_fingerprint *out);
+
+/* fingerprint_alias.c: the values that a run had before later rules were added. */
+struct raft_break;
+/* As fingerprint_raft, with `b` as the cause; NULL: the cause is unknown. */
+bool fingerprint_raft_by(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out);
+/* As cause_rule, without the later rules. */
+const struct raft_break *fingerprint_old_rule(const struct raft_model *m, bool harmful);
+/* The verdict's value without the later rules. False if that is the same value, or named a wrong cause. */
+bool fingerprint_raft_alias(const struct verdict *v, struct verdict_fingerprint *out);
+/* Whether there are findings, and all are of kinds that were added later. The run was then named by its failed check.
+ */
+bool fingerprint_has_only_later_findings(const struct raft_model *m);
+
+/* fingerprint_before.c: algorithm 3. `b`: the rule that the failure is named by, or NULL. */
+bool fingerprint_before_raft(const struct verdict *v, const struct raft_break *b, struct verdict_fingerprint *out);
+/* "; raftkv": the program of the node that did it, to stand behind what it did. "" if it is not known. */
+void fingerprint_program_behind(const struct verdict *v, const struct raft_break *b, char *out, size_t size);
+/* One of four frozen phrases for a failed run in which nothing was committed at the end; else NULL. They are parts of
+ * fingerprints of both algorithms, and are never shown. */
+const char *fingerprint_before_hang(const struct conclusion *c);
+void fingerprint_before_make(const char *text, const char *suffix, struct verdict_fingerprint *out);
+/* What is left of a sentence when what belongs to one run is taken out: names of nodes, numbers, ids, paths, quoted
+ * text. */
+void fingerprint_before_phrase(const struct raft_model *m, const char *text, char *out, size_t size);
+
+/* The recorded command line, which is configuration and the same every time but for where things are and for numbers of
+ * its own. */
+void fingerprint_command(struct store *s, char *out, size_t size);
+/* "raftkv", "pythonN": the program of a path without its version. */
+void fingerprint_program(const char *exe, char *out, size_t size);
+
+/* What the bug is called wherever it strikes. False: there is none to name. */
+bool verdict_fingerprint(const struct verdict *v, struct verdict_fingerprint *out);
+
+#endif

@@ -1,0 +1,11 @@
+/* A run whose workload checked nothing has neither passed nor failed. */
+#ifndef DRD_PROMISE_UNCHECKED_H
+#define DRD_PROMISE_UNCHECKED_H
+
+struct conclusion;
+struct conclusion_run;
+
+/* For such a run, sets c->verdict.unchecked, and makes the verdict unknown unless Raft was violated. */
+void unchecked_conclude(struct conclusion *c, const struct conclusion_run *run);
+
+#endif

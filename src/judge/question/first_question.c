@@ -1,0 +1,123 @@
+#include "question/first_question.h"
+
+#include <stdlib.h>
+#include <sys/wait.h>
+
+#include "account/account.h"
+#include "account/exit_groups.h"
+#include "util/text.h"
+#include "why/anchors.h"
+
+#define MESSAGE_MOST 110 /* The title has two lines. */
+
+static bool item_answer(struct why *w, const struct conclusion *c, const struct failure_item *item,
+                        struct why_answer *a, struct drd_error *e)
+{
+    const struct failure_place *library = &item->stack.dependency;
+    const bool has_moment = c->moment.source == MOMENT_CALL && item == c->failure.item;
+    const uint32_t process = has_moment ? c->moment.at.process : item->process;
+    const uint64_t event = has_moment ? c->moment.at.sequence : item->event;
+    struct replay_frame place = replay_frame_at(library->function, library->file, library->line);
+    struct drd_error ignored = {0};
+    struct why_start start;
+    if (!place.line || !why_failure_start(w, process, event, &place, &start, &ignored)) {
+        place = replay_frame_at(item->function, item->file, item->line);
+        if (!why_failure_start(w, process, event, &place, &start, e))
+            return false;
+    }
+    char *message = text_visible(item->message, strlen(item->message), MESSAGE_MOST);
+    snprintf(a->title, sizeof a->title, "%s:%u failed: %s", text_base_name(place.file), place.line, message);
+    free(message);
+    why_trail(&start, a);
+    return true;
+}
+
+static bool end_answer(struct why *w, const struct store_process *p, int status, struct why_answer *a,
+                       struct drd_error *e)
+{
+    char name[TEXT_MAX];
+    struct why_start start;
+    if (!why_failure_start(w, p->number, TRACER_NO_EVENT, NULL, &start, e))
+        return false;
+    if (WIFSIGNALED(status))
+        snprintf(a->title, sizeof a->title, "%s died of %s", p->node, text_signal(WTERMSIG(status), name, sizeof name));
+    else
+        snprintf(a->title, sizeof a->title, "%s exited with status %d", p->node, WEXITSTATUS(status));
+    why_trail(&start, a);
+    return true;
+}
+
+/* In Rust, a test's own assertion is a panic too. It ran for no node, and a stall says more. */
+static bool panic_answer(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+{
+    struct why_answer stall = {0};
+    if (!item_answer(w, c, c->item, a, e))
+        return false;
+    struct why_graph *g =
+        a->rows && c->failure.panics ? why_graph_at(w, a->row->point.process, a->row->point.event, e) : NULL;
+    const bool is_of_test = g && anchors_node_of(g, why_point_find(g->graph, &a->row->point)) < 0;
+    if (is_of_test && first_question_stall(w, c, &stall, &(struct drd_error){0}) && stall.rows) {
+        why_answer_fini(a);
+        *a = stall;
+    } else {
+        why_answer_fini(&stall);
+    }
+    return true;
+}
+
+bool first_question_crash(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+{
+    const struct failure_item *item = c->item;
+    if (item && item->line && (c->crashed || item->kind == FAILURE_PANIC || item->kind == FAILURE_ABORT))
+        return !failure_is_go_timeout(item) && panic_answer(w, c, a, e);
+    if (c->crashed)
+        return end_answer(w, c->crashed, c->crash_status, a, e);
+    const struct exit_groups *exits = c->verdict.account ? c->verdict.account->exits : NULL;
+    const struct node_exit *first = c->failure.failed && exits && exits->count ? exits->item[0].first : NULL;
+    return first && end_answer(w, first->process, first->status, a, e);
+}
+
+static bool first_question_check(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+{
+    const struct failure_ending *end = c->failure.crash.process ? &c->failure.crash : &c->failure.command;
+    const struct store_process *p = store_process_find(w->names.process, w->names.processes, end->process);
+    const struct failure_item *item = c->item ?: c->failure.item;
+    if (!c->failure.failed || (item && failure_is_go_timeout(item)))
+        return false;
+    if (item && item->line)
+        return item_answer(w, c, item, a, e);
+    /* A command with further processes is mostly a script, and its shell is of no interest. */
+    struct drd_error ignored = {0};
+    if (p && end->end == FAILURE_END_EXIT)
+        return end_answer(w, p, W_EXITCODE(end->status, 0), a, w->names.processes > 1 ? &ignored : e);
+    return p && c->failure.crash.process && end_answer(w, p, end->status, a, e);
+}
+
+void first_question_prepare(struct why *w, const struct conclusion *c)
+{
+    const bool has_event = c->moment.source == MOMENT_CALL || c->moment.source == MOMENT_MESSAGE;
+    if (c->failure.panics && has_event)
+        w->panic = (struct why_window){c->moment.at.process, .until = c->moment.at.sequence};
+    else if (c->failure.panics == 1)
+        w->panic = (struct why_window){c->failure.panic->item.process, .until = c->failure.panic->item.event};
+}
+
+bool first_question_answer(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+{
+    static typeof(&first_question_rule) const questions[] = {
+        first_question_loss, first_question_rule, first_question_crash, first_question_stall, first_question_check,
+    };
+    struct drd_error first = {0};
+    first_question_prepare(w, c);
+    for (size_t i = 0; i < sizeof questions / sizeof *questions; i++) {
+        struct drd_error error = {0};
+        if (questions[i](w, c, a, &error) && (a->rows || a->notes))
+            return true;
+        why_answer_fini(a);
+        first = first.exit_code ? first : error;
+    }
+    if (first.exit_code)
+        return error_set(e, first.exit_code, "%s", first.message);
+    return error_set(e, DRD_EXIT_NOTHING, "%s; ask about a step of drd log, or see drd why --help",
+                     c->kind == CONCLUSION_HEALTHY ? "nothing failed in this run" : "DRD found no line to start from");
+}

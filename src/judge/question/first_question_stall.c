@@ -1,0 +1,403 @@
+/* The first question about a stall goes to the node that did not do its part. The stall's reasons name that node. */
+#include <stdlib.h>
+
+#include "question/first_question.h"
+#include "stall/stall.h"
+#include "util/alloc.h"
+#include "why/ask.h"
+#include "why/not.h"
+
+#define UNLINKED "DRD did not see that this stall caused the failure."
+#define EARLY_EVENTS 8000  /* A graph that ends here also covers the start of the stall. */
+#define HANDLING_EVENTS 64 /* in which a node has handled a message that it read */
+
+enum asking {
+    ASK_FIELD,   /* Why did the field not change? */
+    ASK_REQUEST, /* Why did it not send the request? */
+    ASK_ANSWER,  /* Why did it not answer? */
+    ASK_REFUSAL, /* Why did it refuse? */
+    ASK_RETRY,   /* Why did it repeat a request that was rightly refused? */
+    ASK_ORIGIN,  /* Why did the field change? */
+};
+
+enum party { NODE, PEER, LEADER };
+
+/* What Raft's rules do not explain comes first. A lawful refusal is asked about only if nothing else is left. */
+static const struct stall_question {
+    enum reason_kind reason;
+    enum party party;
+    enum asking asking;
+    const char *word;
+} questions[] = {
+    {REASON_NOT_ANNOUNCED, NODE, ASK_FIELD, "commit"},
+    {REASON_VOTES_UNUSED, NODE, ASK_FIELD, "role=leader"},
+    {REASON_VOTERS_UNKNOWN, NODE, ASK_FIELD, "role=leader"},
+    {REASON_REFUSED, NODE, ASK_REFUSAL, NULL},
+    {REASON_REJECTION_IGNORED, PEER, ASK_REQUEST, NULL},
+    {REASON_IGNORED, NODE, ASK_ANSWER, NULL},
+    {REASON_UNANSWERED, NODE, ASK_ANSWER, NULL},
+    {REASON_REJECTED_TERM, LEADER, ASK_FIELD, "term"},
+    {REASON_REJECTED_GAP, LEADER, ASK_RETRY, NULL},
+    {REASON_REJECTED_CONFLICT, LEADER, ASK_RETRY, NULL},
+    {REASON_NO_ENTRIES, PEER, ASK_REQUEST, "entries"},
+    {REASON_REJECTIONS, NODE, ASK_REFUSAL, NULL},
+    {REASON_SNAPSHOTS_REFUSED, NODE, ASK_FIELD, "snapshot"},
+    {REASON_SNAPSHOTS_UNUSED, NODE, ASK_FIELD, "snapshot"},
+    {REASON_SNAPSHOT_UNACKNOWLEDGED, NODE, ASK_FIELD, "snapshot"},
+    {REASON_SNAPSHOTS, NODE, ASK_REQUEST, "entries"},
+    {REASON_ENTRIES_UNACKNOWLEDGED, NODE, ASK_FIELD, "log"},
+    {REASON_NOT_SENT, NODE, ASK_REQUEST, NULL},
+    {REASON_HEARTBEATS_UNSENT, NODE, ASK_REQUEST, NULL},
+    {REASON_REFUSED_LEASE, NODE, ASK_REFUSAL, NULL},
+    {REASON_NO_CANDIDACY, NODE, ASK_FIELD, "role=candidate"},
+    {REASON_REFUSED_TERM, PEER, ASK_FIELD, "term"},
+    {REASON_REFUSED_NON_VOTER, NODE, ASK_REFUSAL, NULL},
+    {REASON_REFUSED_VOTED, NODE, ASK_REFUSAL, NULL},
+    {REASON_REFUSED_LOG, NODE, ASK_REFUSAL, NULL},
+    {REASON_LOG_ENDS, NODE, ASK_FIELD, "log"},
+    {REASON_UNFORCED, NODE, ASK_ORIGIN, "role"},
+};
+
+struct inquiry {
+    struct why *why;
+    const struct stall *stall;
+    struct why_subject subject;
+    uint64_t from; /* the event at which the stall began */
+    int other;     /* the node at the other end, or -1 */
+    enum raft_type request;
+    const struct fact_anchor *refusal; /* NULL: the latest is meant */
+    struct why_answer *answer;
+    struct drd_error *error;
+};
+
+/* The question ends with the stall, before the test stops the node. */
+static bool subject_set(struct inquiry *q, int node)
+{
+    const struct stall_period *p = &q->stall->period;
+    const struct raft_process *process = node < 0 ? NULL : stall_node_process(q->why->names.model, node, p->to - 1);
+    struct trace_event event;
+    if (!process)
+        return false;
+
+    struct stream *stream = stream_open(q->why->store, process->number, NULL);
+    q->subject = (struct why_subject){node, .process = process->number};
+    q->from = 0;
+    while (stream && stream_next(stream, &event, NULL) > 0 && event.time <= p->to) {
+        q->subject.event = event.sequence + 1;
+        q->from = event.time < p->from ? event.sequence : q->from;
+    }
+    stream_close(stream);
+    return true;
+}
+
+/* The node's latest such message before the fact `before`, which may be NULL. A result must be a refusal. */
+static const struct fact_anchor *message_find(const struct inquiry *q, enum raft_fact_kind kind, enum raft_type type,
+                                              const struct fact_anchor *before)
+{
+    const struct fact_anchor *fact;
+    for (size_t i = anchors_facts(q->why, q->subject.process, &fact); i--;) {
+        const struct fact_anchor *f = &fact[i];
+        const bool is_in_time = f->at.sequence <= q->subject.event && (!before || f->at.order < before->at.order);
+        const bool is_between = f->node == q->subject.node && (q->other < 0 || f->peer == q->other);
+        if (is_in_time && is_between && f->kind == kind && f->type == type && !f->value[ANCHOR_SUCCESS])
+            return f;
+    }
+    return NULL;
+}
+
+/* A refusal's flag is often a constant, and stands for its guard. If it is a default, the handler's last decision has
+ * kept it. Returns 0 if the flag was computed. */
+static uint32_t refusal_statement(struct why_graph *wg, const struct fact_anchor *f)
+{
+    const struct graph *g = wg->graph;
+    const uint32_t source = value_source(g, anchors_label(wg, f, ANCHOR_SUCCESS, 0), false);
+    if (g->op[source].kind == OP_COMPUTE || g->op[source].kind == OP_SELECT)
+        return 0;
+
+    uint32_t frame = g->op[source].frame, first = source;
+    const struct fact_anchor *fact;
+    for (size_t i = anchors_list(wg, &fact); i--;) {
+        const struct graph_moment *receipt = &fact[i].moment;
+        if (fact[i].at.order == f->step.order && receipt->next > source && receipt->next < g->ops) {
+            first = receipt->next;
+            frame = g->op[first].kind == OP_ENTER ? first : g->op[first].frame;
+        }
+    }
+    for (uint32_t op = f->moment.next; !g->op[source].value && op-- > first;)
+        if (g->op[op].frame == frame && op_decides(wg, op))
+            return op;
+    return source;
+}
+
+static bool sent_ask(const struct inquiry *q, enum raft_type type, enum anchor_field field, const char *deed)
+{
+    char step[STEP_NAME_SIZE];
+    const struct step_names *names = &q->why->names;
+    const struct fact_anchor *f = q->refusal ?: message_find(q, RAFT_FACT_SENT, type, NULL);
+    struct why_start start = {0};
+    if (!f || !(f = anchors_find(q->why, &f->at, &start.graph, q->error)))
+        return false;
+
+    start.statement = field == ANCHOR_SUCCESS ? refusal_statement(start.graph, f) : 0;
+    if (!start.statement)
+        anchors_start(&start, f, field, 0, &(bool){false});
+    snprintf(q->answer->title, WHY_TEXT, "%s %s %s, last at %s.", step_node_name(names, f->node), deed,
+             f->peer < 0 ? "a peer" : step_node_name(names, f->peer), step_name(names, f->node, &f->step, step));
+    why_trail(&start, q->answer);
+    return q->answer->rows > 0;
+}
+
+static bool omission_ask(const struct inquiry *q, const char *word, bool has_peer)
+{
+    has_peer &= q->other >= 0;
+    const char *words[] = {word, "to", has_peer ? q->why->names.model->node[q->other].name : ""};
+    return why_not_since(q->why, &q->subject, q->from, words, has_peer ? 3 : 1, q->answer, q->error);
+}
+
+/* The leader's next index is the field from which the request has its index, and which is older than the last refusal.
+ */
+static bool retry_ask(const struct inquiry *q)
+{
+    struct why_graph *g;
+    const struct fact_anchor *refusal = message_find(q, RAFT_FACT_RECEIVED, q->request + 1, NULL);
+    const struct fact_anchor *f = refusal;
+    do
+        f = message_find(q, RAFT_FACT_SENT, q->request, f);
+    while (f && !f->value[ANCHOR_INDEX]);
+    if (!f || !why_graph_at(q->why, q->subject.process, q->subject.event, q->error) ||
+        !(f = anchors_find(q->why, &f->at, &g, q->error)))
+        return false;
+
+    uint32_t field = 0;
+    for (uint32_t op = LABEL_OP(anchors_label(g, f, ANCHOR_INDEX, 0)); op && !field;
+         op = LABEL_OP(g->graph->op[op].input[0])) {
+        const struct op *o = &g->graph->op[op];
+        field =
+            o->flags & OP_LOADS && op_accesses_field(g->graph, op) && o->value == f->value[ANCHOR_INDEX] + 1 ? op : 0;
+    }
+    struct why_subject subject = q->subject;
+    subject.point = why_point_of(g->graph, field);
+    return field && why_not_since(q->why, &subject, q->from, NULL, 0, q->answer, q->error) && q->answer->rows &&
+           q->answer->row->times > 1;
+}
+
+/* If no node ever answered, DRD knows no code that would. The listing shows how far the request got. */
+static bool step_ask(const struct inquiry *q)
+{
+    char step[STEP_NAME_SIZE];
+    const struct fact_anchor *f = message_find(q, RAFT_FACT_RECEIVED, q->request, NULL);
+    if (!f)
+        return false;
+    snprintf(q->answer->title, WHY_TEXT, "%s did not answer the %s of %s:", step_node_name(&q->why->names, f->node),
+             raft_type_name(f->type), step_name(&q->why->names, f->node, &f->step, step));
+    return ask_step(q->why, &(struct why_subject){f->node, f->at.process, f->at.sequence, .step = f->step}, q->answer,
+                    q->error);
+}
+
+static bool question_ask(const struct inquiry *q, const struct stall_question *question)
+{
+    struct why_answer *a = q->answer;
+    switch (question->asking) {
+    case ASK_FIELD: return omission_ask(q, question->word, false);
+    case ASK_ORIGIN: return ask_word(q->why, &q->subject, question->word, a, q->error);
+    case ASK_ANSWER: return omission_ask(q, raft_type_name(q->request + 1), true) || step_ask(q);
+    case ASK_REFUSAL:
+        return sent_ask(q, q->request + 1, ANCHOR_SUCCESS,
+                        q->request == RAFT_REQUEST_VOTE ? "refused its vote to" : "rejected AppendEntries from");
+    case ASK_RETRY:
+        if (retry_ask(q))
+            return true;
+        why_answer_fini(a);
+        return sent_ask(q, q->request, ANCHOR_INDEX, "sent a prevLogIndex that does not match the log of");
+    default:
+        if (!omission_ask(q, question->word ?: raft_type_name(q->request), true))
+            return false;
+        if (!question->word || !a->rows || a->row->role != WHY_RAN)
+            return true;
+        why_answer_fini(a);
+        return sent_ask(q, q->request, ANCHOR_LOG, "sent AppendEntries without entries to");
+    }
+}
+
+static bool reason_ask(struct inquiry *q, const struct reason *r, const struct stall_question *question)
+{
+    char first[RAFT_NODE_NAME];
+    snprintf(first, sizeof first, "%.*s", (int)strcspn(r->nodes ?: "", "\n"), r->nodes ?: "");
+    const int node[] = {why_node_named(q->why, r->node ?: first), why_node_named(q->why, r->peer),
+                        q->stall->period.reign.leader};
+    q->other = node[question->party == NODE ? PEER : NODE];
+    if (!subject_set(q, node[question->party]))
+        return false;
+
+    /* What came long after an ignored refusal would only hide its step. */
+    const struct fact_anchor *ignored =
+        r->kind == REASON_REJECTION_IGNORED ? message_find(q, RAFT_FACT_RECEIVED, q->request + 1, NULL) : NULL;
+    if (ignored && ignored->at.sequence + HANDLING_EVENTS < q->subject.event)
+        q->subject.event = ignored->at.sequence + HANDLING_EVENTS;
+    if (r->kind == REASON_REFUSED && r->at.process == q->subject.process) /* Later refusals may be lawful. */
+        q->subject.event = r->at.sequence;
+    /* An entry is counted when it is acknowledged, and perhaps never again. */
+    if (r->kind == REASON_NOT_ANNOUNCED && q->from + EARLY_EVENTS < q->subject.event)
+        q->subject.event = q->from + EARLY_EVENTS;
+    if (question_ask(q, question))
+        return true;
+    why_answer_fini(q->answer);
+    return false;
+}
+
+static const struct reason *reason_find(const struct stall *s, enum reason_kind kind)
+{
+    for (size_t i = 0; i < s->cause.count; i++)
+        if (s->cause.item[i].kind == kind && !s->cause.item[i].is_hidden)
+            return &s->cause.item[i];
+    return NULL;
+}
+
+/* No branch is at fault if a majority is missing, or if a node is blocked. */
+static bool is_outside_code(const struct stall *s)
+{
+    const bool is_cut_off =
+        reason_find(s, REASON_MINORITY) || reason_find(s, REASON_ALONE) || reason_find(s, REASON_FEW_REACHED);
+    return s->shape == SHAPE_DEADLOCK || s->is_injected || (is_cut_off && !reason_find(s, REASON_IGNORED));
+}
+
+/* No reason names a node. A candidate that got a vote came nearest; without messages, any candidate did. */
+static bool candidate_ask(struct inquiry *q)
+{
+    const bool is_unread = reason_find(q->stall, REASON_UNREAD) || reason_find(q->stall, REASON_UNKNOWN);
+    for (int node = 0; node < (int)q->why->names.model->nodes; node++) {
+        const struct fact_anchor *fact;
+        for (size_t i = subject_set(q, node) ? anchors_facts(q->why, q->subject.process, &fact) : 0; i--;) {
+            const struct fact_anchor *f = &fact[i];
+            const bool is_vote =
+                f->kind == RAFT_FACT_RECEIVED && f->type == RAFT_REQUEST_VOTE_RESULT && f->value[ANCHOR_SUCCESS];
+            if (f->node == node && f->at.sequence > q->from && (is_unread ? f->kind == RAFT_FACT_TERM : is_vote))
+                return omission_ask(q, "role=leader", false);
+        }
+    }
+    return false;
+}
+
+static bool stall_ask(struct inquiry *q)
+{
+    const struct stall_period *p = &q->stall->period;
+    q->request = p->kind == STALL_NO_LEADER ? RAFT_REQUEST_VOTE : RAFT_APPEND_ENTRIES;
+    for (size_t i = 0; i < sizeof questions / sizeof *questions; i++)
+        if (reason_find(q->stall, questions[i].reason))
+            return reason_ask(q, reason_find(q->stall, questions[i].reason), &questions[i]);
+    if (p->kind == STALL_NO_COMMIT && reason_find(q->stall, REASON_UNKNOWN))
+        return subject_set(q, p->reign.leader) && omission_ask(q, "commit", false);
+    return p->kind == STALL_NO_LEADER && candidate_ask(q);
+}
+
+/* ---- A test that ticks its nodes by hand takes no time, so its stalls are counted in messages. ---- */
+
+struct rounds {
+    uint64_t log_end, commit;
+    uint64_t requests;        /* that it received since its last commit, while the leader had further entries */
+    uint64_t refusals, votes; /* that it sent and received since any node led */
+    uint64_t vote_term;
+    const struct fact_anchor *refusal; /* its latest in a term in which it had not voted */
+};
+
+/* Returns the last leader, or -1. */
+static int rounds_count(const struct inquiry *q, struct rounds *all)
+{
+    const struct fact_anchor *f;
+    const size_t count = anchors_facts(q->why, q->subject.process, &f);
+    int leader = -1;
+    for (const struct fact_anchor *end = count ? f + count : f; f < end && f->at.sequence <= q->subject.event; f++) {
+        struct rounds *own = &all[f->node];
+        const bool is_sent = f->kind == RAFT_FACT_SENT;
+        if (f->kind == RAFT_FACT_APPEND || f->kind == RAFT_FACT_TRUNCATE) {
+            own->log_end = f->value[ANCHOR_LOG];
+        } else if (f->kind == RAFT_FACT_COMMIT && f->value[ANCHOR_COMMIT] > own->commit) {
+            own->commit = f->value[ANCHOR_COMMIT];
+            own->requests = 0;
+        } else if (f->kind == RAFT_FACT_VOTE) {
+            own->vote_term = f->value[ANCHOR_TERM];
+        } else if (f->type == RAFT_REQUEST_VOTE_RESULT) {
+            if (is_sent && !f->value[ANCHOR_SUCCESS] && f->value[ANCHOR_TERM] > own->vote_term)
+                own->refusal = f;
+            own->refusals += is_sent && !f->value[ANCHOR_SUCCESS];
+            own->votes += !is_sent && f->value[ANCHOR_SUCCESS];
+        } else if (f->type == RAFT_APPEND_ENTRIES && is_sent) {
+            leader = f->node;
+            for (size_t i = 0; i < q->why->names.model->nodes; i++)
+                all[i].refusals = all[i].votes = 0;
+        } else if (f->type == RAFT_APPEND_ENTRIES && leader >= 0) {
+            own->requests += own->commit < all[leader].log_end;
+        }
+    }
+    return leader;
+}
+
+static bool rounds_ask(struct inquiry *q, const struct rounds *all, int leader, int node)
+{
+    const int nodes = (int)q->why->names.model->nodes;
+    q->subject.node = node;
+    q->refusal = all[node].refusals >= STALL_ROUNDS ? all[node].refusal : NULL;
+    q->request = RAFT_REQUEST_VOTE;
+    if (all[node].votes >= STALL_ROUNDS)
+        return omission_ask(q, "role=leader", false);
+    if (all[node].refusals >= STALL_ROUNDS)
+        return question_ask(q, &(struct stall_question){.asking = ASK_REFUSAL});
+    if (node == leader || all[node].requests < STALL_ROUNDS)
+        return false;
+    if (all[node].commit < all[leader].commit && all[node].log_end >= all[leader].commit)
+        return omission_ask(q, "commit", false);
+
+    int holders = 0;
+    for (int i = 0; i < nodes; i++)
+        holders += all[i].log_end > all[leader].commit;
+    q->subject.node = leader;
+    q->request = RAFT_APPEND_ENTRIES;
+    q->other = node;
+    if (all[node].log_end < all[leader].log_end)
+        return question_ask(q, &(struct stall_question){.asking = ASK_REQUEST, .word = "entries"});
+    return 2 * holders > nodes && omission_ask(q, "commit", false);
+}
+
+static bool ticked_ask(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+{
+    const struct failure_item *item = c->item ?: c->failure.item;
+    if (!c->failure.failed || !item || w->is_brief || c->progress.clusters != 1)
+        return false;
+
+    const uint64_t event = c->moment.at.process == item->process ? c->moment.at.sequence : item->event;
+    struct inquiry q = {w, .subject = {.process = item->process, .event = event}, .answer = a, .error = e};
+    struct rounds *all = xcalloc(c->model->nodes + 1, sizeof *all);
+    const int leader = rounds_count(&q, all);
+    bool is_asked = false;
+    for (int node = 0; node < (int)c->model->nodes && !is_asked && !e->exit_code; node++) {
+        q.other = -1;
+        is_asked = rounds_ask(&q, all, leader, node);
+    }
+    free(all);
+    if (is_asked)
+        why_note(a, UNLINKED);
+    return is_asked;
+}
+
+bool first_question_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+{
+    const struct stalls *all = c->verdict.stalls;
+    const struct stall *s = stalls_failure(all);
+    for (size_t i = 0; all && i < all->count && !s; i++)
+        s = all->item[i].period.is_open ? &all->item[i] : NULL;
+    if (!s)
+        return ticked_ask(w, c, a, e);
+
+    struct inquiry q = {w, s, .answer = a, .error = e};
+    if (!is_outside_code(s) && stall_ask(&q)) {
+        if (!s->is_failure && c->failure.failed)
+            why_note(a, UNLINKED);
+        return true;
+    }
+    if (!s->is_failure || e->exit_code)
+        return false;
+    a->view = WHY_NOT;
+    reasons_first_line(&s->headline, a->title, sizeof a->title);
+    why_note(a, "DRD saw no node refuse its part, so it has no branch to show; drd explain reports what it saw.");
+    return true;
+}

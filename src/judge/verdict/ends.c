@@ -1,0 +1,211 @@
+/* Which process ended as it should not, and the last that it said. */
+#include "verdict/ends.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/wait.h>
+
+#include "failure/failure.h"
+#include "store/store.h"
+#include "trace/numbers.h"
+#include "util/text.h"
+
+#define SHELL_SIGNALLED 128
+#define WORDS_RECORDS 4000 /* of the end of a stream are searched for the last words */
+
+static uint64_t bit(int signal)
+{
+    return UINT64_C(1) << (signal - 1);
+}
+
+/* --- crashes --- */
+
+static bool died(int status, bool red)
+{
+    return trace_is_crash(status) || (red && status != -1 && WIFEXITED(status) && WEXITSTATUS(status) != 0);
+}
+
+/* The programs of a cluster: its members, and what was given a name. The recorded command fails in ways of its own. */
+static bool counts(const struct store_process *p, bool member)
+{
+    return member || (p->number > 1 && p->node[0] && !strchr(p->node, '#'));
+}
+
+/* It was to die so; or it was asked to end, and its exit code is the answer. SIGKILL asks nobody: it was meant for what
+ * ran before under this name, or killed what this one, a shell, waited for. */
+static bool asked(const struct failure_endings *n, size_t which)
+{
+    const int status = n->status[which];
+    const uint64_t sent = n->sent[which];
+    if (WIFSIGNALED(status))
+        return (sent & bit(WTERMSIG(status))) != 0;
+    if (n->excuses_any_signal)
+        return (sent & ~bit(SIGKILL)) || (sent && WEXITSTATUS(status) == SHELL_SIGNALLED + SIGKILL);
+
+    const int passed_on = WEXITSTATUS(status) - SHELL_SIGNALLED;
+    const uint64_t dumps = bit(SIGQUIT) | bit(SIGABRT) | bit(SIGSEGV) | bit(SIGBUS);
+    if ((sent & dumps) || (passed_on > 0 && passed_on < SIGRTMIN && (sent & bit(passed_on))))
+        return true;
+    /* Other signals, such as the SIGURG with which Go preempts its goroutines, ask no server to end. */
+    return (sent & (bit(SIGTERM) | bit(SIGINT))) && !(n->conduct && n->conduct[which].has_panicked);
+}
+
+/* A node that finds its files unusable may exit, panic or abort. Nothing excuses a fault such as SIGSEGV. */
+static bool is_excused(const struct failure_endings *n, size_t which)
+{
+    const int status = n->status[which];
+    if (!n->conduct || (WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT))
+        return false;
+    if (n->conduct[which].excuse >= EXCUSE_DISK)
+        return true;
+    return n->conduct[which].excuse && WIFEXITED(status) && !n->conduct[which].has_panicked;
+}
+
+long ends_panic(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member)
+{
+    long first = ends_crash(n, process, count, member, false);
+    for (size_t i = 0; n->conduct && i < count; i++) {
+        if (!n->conduct[i].has_panicked || !counts(&process[i], member[i]) || is_excused(n, i))
+            continue;
+        if (first < 0 || process[i].end < process[first].end)
+            first = (long)i;
+    }
+    return first;
+}
+
+long ends_crash(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member,
+                bool red)
+{
+    long first = -1;
+    for (size_t i = 0; i < count; i++) {
+        const int status = n->status[i];
+        if (!counts(&process[i], member[i]) || !died(status, red && member[i]) || asked(n, i))
+            continue;
+        if (is_excused(n, i))
+            continue;
+        if (first < 0 || process[i].end < process[first].end)
+            first = (long)i;
+    }
+    return first;
+}
+
+/* --- nodes that left --- */
+
+static bool same_node(const struct store_process *a, const struct store_process *b)
+{
+    return a->incarnation == b->incarnation && !strcmp(a->node, b->node);
+}
+
+/* The node itself, and not what it runs: nothing above it has its name but what it was before an exec. */
+static bool is_node(const struct store_process *process, size_t count, const struct store_process *p)
+{
+    if (p->number < 2 || !p->node[0] || strchr(p->node, '#'))
+        return false;
+    for (size_t i = 0; i < count; i++) {
+        if (process[i].number == p->parent && same_node(&process[i], p))
+            return p->same_pid && is_node(process, i, &process[i]); /* who is above comes before */
+    }
+    return true;
+}
+
+long ends_left(const struct failure_endings *n, const struct store_process *process, size_t count, uint64_t until)
+{
+    long first = -1;
+    for (size_t i = 0; i < count; i++) {
+        const struct store_process *p = &process[i];
+        const int status = n->status[i];
+        bool is_early = status != -1 && status && p->end < until && (first < 0 || p->end < process[first].end);
+        const bool was_stopped = n->conduct && n->conduct[i].stopped && WIFEXITED(status);
+        if (is_early && is_node(process, count, p) && !was_stopped && !asked(n, i))
+            first = (long)i;
+    }
+    return first;
+}
+
+void ends_status(int status, char *out, size_t size)
+{
+    if (WIFSIGNALED(status))
+        text_signal(WTERMSIG(status), out, size);
+    else
+        snprintf(out, size, "exit %d", WEXITSTATUS(status));
+}
+
+/* --- last words --- */
+
+/* The last line of a piece of output that holds a letter, as one line of printable text. */
+static bool line_of(struct trace_bytes data, char *out, size_t size)
+{
+    size_t end = data.length, used = 0;
+    bool letter = false;
+    while (end && !letter) {
+        size_t begin = end;
+        while (begin && data.data[begin - 1] != '\n')
+            begin--;
+        for (size_t i = begin; i < end; i++)
+            letter |= isalpha(data.data[i]) != 0;
+        for (size_t i = begin; letter && i < end && used + 1 < size; i++)
+            out[used++] = (char)(data.data[i] < ' ' || data.data[i] == 127 ? ' ' : data.data[i]);
+        end = begin ? begin - 1 : 0;
+    }
+    while (used && out[used - 1] == ' ')
+        used--;
+    out[used] = '\0';
+    return used > 0;
+}
+
+void ends_words(struct store *s, const struct store_process *p, char *out, size_t size)
+{
+    struct trace_event event;
+    char said[512];
+    int best = 0;
+    *out = '\0';
+    struct stream *st = stream_open(s, p->number, NULL);
+    if (st && p->events > WORDS_RECORDS && stream_seek(st, p->events - WORDS_RECORDS, NULL) != 1)
+        best = 3;
+    while (st && best < 3 && stream_next(st, &event, NULL) == 1) {
+        int fd = (int)event.argument[0];
+        if ((event.call != SYS_write && event.call != SYS_writev) || (fd != 1 && fd != 2) || fd < best)
+            continue;
+        if (event.input[1].data && line_of(event.input[1], said, sizeof said)) {
+            snprintf(out, size, "%s", said);
+            best = fd;
+        }
+    }
+    stream_close(st);
+}
+
+/* --- environment --- */
+
+static bool variable(struct unpack env, const char *name, char *out, size_t size)
+{
+    const uint8_t *p = env.data, *end = p + env.length;
+    struct unpack u;
+    size_t length = strlen(name);
+    if (!p || !(p = unpack_next(p, end, &u)))
+        return false;
+    for (uint32_t left = u.count; left && (p = unpack_next(p, end, &u)); left--) {
+        if (u.type == UNPACK_STR && u.length > length && u.data[length] == '=' && !memcmp(u.data, name, length)) {
+            snprintf(out, size, "%.*s", (int)(u.length - length - 1), (const char *)u.data + length + 1);
+            return *out != '\0';
+        }
+    }
+    return false;
+}
+
+void ends_environment(struct store *s, const char *const *names, char *out, size_t size)
+{
+    struct trace_event event;
+    struct unpack env;
+    *out = '\0';
+    struct stream *st = stream_open(s, 1, NULL);
+    if (st && stream_next(st, &event, NULL) == 1 && event.code == TRACE_START &&
+        trace_map_find(event.field_bytes[0], "env", &env) && env.type == UNPACK_ARRAY) {
+        for (; *names; names++)
+            if (variable(env, *names, out, size))
+                break;
+    }
+    stream_close(st);
+}

@@ -1,0 +1,30 @@
+/* Which process of a run ended as it should not, and the last that it said. */
+#ifndef DRD_VERDICT_ENDS_H
+#define DRD_VERDICT_ENDS_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+struct failure_endings;
+struct store;
+struct store_process;
+
+/* A process that died although nobody recorded killed it: of `count` processes the index of the first, by its end. -1:
+ * none. member[i]: it ran a member of the cluster. `red`: nonzero exit codes count. */
+long ends_crash(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member,
+                bool red);
+/* A node that ended badly before `until`, and nobody had asked it to: the first, as above. */
+long ends_left(const struct failure_endings *n, const struct store_process *process, size_t count, uint64_t until);
+/* The first node that panicked, or died of a signal of its own; -1: none. A workload need not notice that. */
+long ends_panic(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member);
+/* "SIGSEGV", "exit 3" */
+void ends_status(int status, char *out, size_t size);
+/* The last line that the process wrote to descriptor 2, or else 1; "" if there is none near its end. Fingerprints are
+ * made from it, so it must not begin to read copies of these descriptors. */
+void ends_words(struct store *s, const struct store_process *p, char *out, size_t size);
+
+/* The value of the first of these variables that the environment of the recorded command had; "" if it had none. */
+void ends_environment(struct store *s, const char *const *names, char *out, size_t size);
+
+#endif

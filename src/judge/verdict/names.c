@@ -1,0 +1,144 @@
+#include "verdict/names.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "protocol/probed.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+const char *verdict_short_name(const struct verdict *v, const char *name)
+{
+    return v->model && name ? short_names_of(&v->model->short_names, name) : name;
+}
+
+void verdict_short_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size)
+{
+    const struct store_process *p = store_process_find(v->process, v->processes, w->process);
+    const char *node = w->node < v->model->nodes ? v->model->node[w->node].name : "";
+    const char *name = verdict_short_name(v, node);
+    /* The witness of a fault may be an event of the recorder, which is not the node's process. */
+    const bool is_renamed = p && name != node && text_starts(node, p->node);
+    if (!p) {
+        snprintf(out, size, "%s@%llu", name, (unsigned long long)w->sequence);
+        return;
+    }
+
+    struct store_process renamed = *p;
+    renamed.node = (char *)(is_renamed ? name : p->node);
+    event_name(&renamed, w->sequence, out, size);
+}
+
+static const char *part_rename(const void *verdict, enum sentence_kind kind, const char *words, char *out, size_t size)
+{
+    const char *at = kind == SENTENCE_EVENT ? strrchr(words, '@') : NULL;
+    if (kind == SENTENCE_NODE || kind == SENTENCE_SUBJECT)
+        return verdict_short_name(verdict, words);
+    if (!at)
+        return words;
+
+    char *node = xstrndup(words, (size_t)(at - words));
+    snprintf(out, size, "%s%s", verdict_short_name(verdict, node), at);
+    free(node);
+    return out;
+}
+
+struct sentence verdict_short_sentence(const struct verdict *v, const struct sentence *s)
+{
+    return sentence_map(s, part_rename, v);
+}
+
+static const char *list_rename(const struct verdict *v, const char *list, struct reasons *owner)
+{
+    char *copy = xstrdup(list);
+    const char **name = NULL;
+    size_t names = 0;
+    for (char *rest, *line = strtok_r(copy, "\n", &rest); line; line = strtok_r(NULL, "\n", &rest))
+        *ARRAY_ADD(name, names) = verdict_short_name(v, line);
+
+    const char *renamed = names ? reasons_names(owner, name, names) : list;
+    free((void *)name);
+    free(copy);
+    return renamed;
+}
+
+void verdict_short_reasons(const struct verdict *v, const struct reasons *all, struct reasons *out)
+{
+    reasons_init(out, all->process, all->processes, all->begin);
+    for (size_t i = 0; i < all->count; i++) {
+        struct reason r = all->item[i];
+        r.node = verdict_short_name(v, r.node);
+        r.peer = verdict_short_name(v, r.peer);
+        r.nodes = r.nodes ? list_rename(v, r.nodes, out) : NULL;
+        reasons_add(out, r);
+    }
+}
+
+char *verdict_short_headline(const struct verdict *v, const struct raft_finding *f)
+{
+    struct verdict renamed = *v;
+    renamed.has_short_names = true;
+    return verdict_headline_text(&renamed, f);
+}
+
+/* Its short name is its id, or its id after an "n". */
+static bool is_named_after_id(const struct short_name *n)
+{
+    return text_is(n->name, n->id) || (*n->name == 'n' && text_is(n->name + 1, n->id));
+}
+
+/* Prints the nodes of one process, and returns the node after them. */
+static const struct short_name *legend_print_process(const struct verdict *v, const struct short_name *first, FILE *out)
+{
+    const struct short_names *names = &v->model->short_names;
+    const struct store_process *p = store_process_find(v->process, v->processes, first->process);
+    if (!p || text_is(p->node, first->node)) {
+        fprintf(out, "%s is %s", first->name, first->node);
+        return first + 1;
+    }
+
+    const struct short_name *end = first;
+    while (end < names->item + names->count && end->process == first->process)
+        end++;
+    for (const struct short_name *n = first; n < end; n++) {
+        if (n > first)
+            fputs(n + 1 == end ? " and " : ", ", out);
+        fputs(n->name, out);
+        if (!is_named_after_id(n))
+            fprintf(out, " (%s)", n->id);
+    }
+    fprintf(out, " %s in %s", end - first == 1 ? "runs" : "run", p->node);
+    return end;
+}
+
+bool verdict_names_legend(const struct verdict *v, char *out, size_t size)
+{
+    if (!v->model || !v->model->short_names.count)
+        return false;
+
+    const struct short_names *names = &v->model->short_names;
+    char *text = NULL;
+    size_t length = 0;
+    FILE *line = xopen_memstream(&text, &length);
+    for (const struct short_name *n = names->item; n < names->item + names->count;) {
+        fputs(n > names->item ? "; " : "", line);
+        n = legend_print_process(v, n, line);
+    }
+    fclose(line);
+
+    char *visible = text_visible(text, length, size - 1);
+    text_copy(visible, out, size);
+    free(visible);
+    free(text);
+    return true;
+}
+
+void verdict_step_name(const struct verdict *v, const struct raft_witness *w, char *name, size_t size)
+{
+    const struct raft_model *m = v->model;
+    const char *protocol = w->part && w->node < m->nodes ? m->cluster[m->node[w->node].cluster].protocol : NULL;
+    if (!protocol || !text_is(protocol, PROBED_PROTOCOL))
+        return;
+    verdict_short_event(v, w, name, size);
+    snprintf(name + strlen(name), size - strlen(name), ".%u", (unsigned)w->part);
+}

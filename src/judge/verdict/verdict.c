@@ -1,0 +1,43 @@
+#include "verdict/verdict.h"
+
+#include <stdarg.h>
+
+const char *const verdict_status_names[3] = {
+    [VERDICT_NONE] = "none", [VERDICT_VIOLATED] = "violated", [VERDICT_UNKNOWN] = "unknown"};
+
+void verdict_gap_add(struct verdict *v, bool decisive, const char *format, ...)
+{
+    if (v->gaps == VERDICT_GAPS)
+        return;
+    struct verdict_gap *gap = &v->gap[v->gaps++];
+    *gap = (struct verdict_gap){.decisive = decisive};
+    va_list args;
+    va_start(args, format);
+    vsnprintf(gap->text, sizeof gap->text, format, args);
+    va_end(args);
+}
+
+bool verdict_member(const struct verdict *v, size_t node)
+{
+    bool any = false;
+    for (size_t i = 0; i < v->model->nodes && !any; i++)
+        any = v->model->node[i].speaks;
+    return !any || v->model->node[node].speaks;
+}
+
+const char *verdict_doubt(const struct verdict *v)
+{
+    return v->finding && v->status == VERDICT_UNKNOWN ? "all these nodes are one cluster" : NULL;
+}
+
+enum claim_kind verdict_kind(const struct verdict *v)
+{
+    if (v->autopsy)
+        return CLAIM_AUTOPSY;
+    return v->finding ? CLAIM_VIOLATION : v->claims.failure;
+}
+
+bool verdict_is_rule_under_faults(const struct verdict *v)
+{
+    return v->inside && v->claims.failure == CLAIM_RULE;
+}

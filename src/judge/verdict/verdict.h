@@ -1,0 +1,157 @@
+/* The verdict on a run: which property of Raft broke, where, and by which events it is seen; or that none did; or why
+ * that cannot be told. */
+#ifndef DRD_VERDICT_VERDICT_H
+#define DRD_VERDICT_VERDICT_H
+
+#include <stdio.h>
+
+#include "history/audit.h"
+#include "history/key_difference.h"
+#include "probe/probe.h"
+#include "protocol/unread.h"
+#include "raft/properties.h"
+#include "raft/read.h"
+#include "replay/allowance.h"
+#include "replay/frames.h"
+#include "replay/site.h"
+#include "source/excerpt.h"
+#include "store/lowered.h"
+#include "store/missing.h"
+#include "store/store.h"
+#include "util/json.h"
+#include "verdict/chain.h"
+#include "verdict/evidence.h"
+#include "verdict/moment.h"
+
+enum verdict_status { VERDICT_NONE, VERDICT_VIOLATED, VERDICT_UNKNOWN };
+
+extern const char *const verdict_status_names[3];
+
+#define VERDICT_GAPS 16
+
+/* Something that could not be seen. */
+struct verdict_gap {
+    bool decisive; /* without a finding it leaves open whether there is one */
+    bool is_about_states; /* A comparison of the nodes' data closes it. */
+    bool has_cluster; /* it concerns only `cluster` */
+    size_t cluster;
+    char text[320];
+};
+
+#define VERDICT_LIVE "live" /* the state of a snapshot of a run that is being recorded */
+
+enum decision_place {
+    PLACE_OF_DECISION,
+    PLACE_OF_LOST_CHANGE, /* The node made a change there, and had lost it after a restart. */
+    PLACE_NEAR_DECISION,  /* The result showed there. */
+    DECISION_PLACES
+};
+
+#define FINGERPRINT_ALIASES 320 /* bytes for a list such as "4:b40729-CHECK 4:d4fbce-CHECK" */
+
+/* A name for the bug behind a run: fingerprint/fingerprint.h. */
+struct verdict_fingerprint {
+    int algorithm;  /* 0: there is none */
+    char value[24]; /* "41c0a3-T07" */
+    char text[256]; /* what the value is made of */
+};
+
+struct why;
+
+struct verdict {
+    enum verdict_status status;
+    struct claims claims;                     /* what the run is about (conclusion_read) */
+    const struct raft_model *model;           /* not owned */
+    const struct store_process *process;      /* of the run; not owned */
+    size_t processes;
+    const struct raft_finding *finding;       /* the one to tell first, or NULL */
+    struct moment moment;                     /* when the test failed */
+    bool is_after_failure; /* The finding and its cause, or else the broken rule, came later: they did not fail the test. */
+    uint64_t violated, worked_until; /* ns since the start: the finding, and its cluster's last commit if that came clearly later; else 0 */
+    struct cause cause;                       /* of it; without one, of the first break of a rule */
+    struct replay_frame frame[FRAMES_MAX];    /* where the node was at the event of the cause, innermost first */
+    size_t frames;
+    const struct excerpt *excerpt;            /* of the first frame that is shown; may be NULL */
+    struct excerpt_visit visit;               /* to that frame's line, if a graph gave the stack */
+    enum decision_place place;                /* what that line has to do with the decision */
+    struct first_answer *first_answer;        /* owned (conclusion_read); NULL: drd why has none, or was not asked */
+    struct excerpts excerpts;                 /* owned (conclusion_read): source lines and values of all places */
+    uint64_t acting; /* the event whose stack it is: where the node acts on what it was told */
+    enum replay_site site; /* the kind of that event */
+    char frames_note[256];                    /* why there are none, or what would give their lines; "" */
+    struct verdict_fingerprint fingerprint;   /* of the whole run (conclusion_read); algorithm 0: what broke in Raft is named */
+    struct proof *proof;                      /* owned (verdict_proof); NULL: the run keeps none of this cause */
+    bool has_short_names; /* for verdict_node and verdict_event; verdict/names.c sets it in a copy */
+    struct verdict_gap gap[VERDICT_GAPS];
+    size_t gaps;
+    char cut_short[ALLOWANCE_TEXT]; /* what the limit of replays has left out; "" if nothing */
+    struct evidence evidence;
+    struct raft_seen raft_seen;
+    char numbers_legend[128]; /* PROBE_LEGEND_FACT; may be "" */
+    struct history_counts history;        /* what the check of the client histories covered */
+    struct key_difference key_difference; /* if databases differ */
+    struct missing_list missing; /* what the run lacks; owned */
+    struct account *account; /* owned: what is told of a command that failed (conclusion_read); NULL: not asked for */
+    struct failed_test *other; /* owned (conclusion_read): the failures that this verdict does not explain */
+    size_t others;
+    struct stalls *stalls; /* owned (conclusion_read); NULL: there is none */
+    struct clues *clues; /* owned (conclusion_read); NULL: there are none */
+    struct compared_states *states; /* owned (conclusion_read); NULL: the nodes' data were not compared */
+    struct stale_read *stale_read; /* owned (conclusion_read); NULL: there is no such lead */
+    struct last_steps *last_steps; /* owned (conclusion_read); NULL: nothing failed, or no account is wanted */
+    struct hangs *hangs; /* owned (conclusion_read); NULL: nothing hung */
+    struct promise *promise; /* owned (conclusion_read); NULL: no workload reported a broken promise */
+    char *unchecked; /* owned (conclusion_read): why the workload checked nothing; NULL: it did, or there is none */
+    struct refusals *refusals; /* owned (conclusion_read); NULL: no node stopped after damage to its files */
+    struct exhaustion *exhaustion; /* owned (conclusion_read); NULL: the memory limit was not reached */
+    struct lowered lowered;
+    bool is_service; /* The command runs a Procfile. */
+    bool has_inside_faults; /* cause/inside.h */
+    struct inside_run *inside; /* owned (conclusion_read); NULL: the run has none, or they were not read */
+    struct autopsy_report *autopsy; /* owned; if the run was made from data directories, this is its verdict */
+    bool is_unread; /* nothing is known because the nodes' messages could not be read */
+    bool has_library; /* no node was seen, but a program links a Raft library */
+};
+
+/* Adds a line to NOT SEEN, if there is room. */
+void verdict_gap_add(struct verdict *v, bool decisive, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
+/* checked.c: keeps the counts, and adds a gap for each kind of evidence that the run lacks. */
+void verdict_evidence(struct verdict *v, const struct evidence *evidence);
+
+/* unread.c: where no message of Raft was read between nodes although there were messages, that is the first of the gaps. It leaves
+ * the verdict open unless marks or files stand in for them. */
+void verdict_unread(struct verdict *v, const struct protocol_unread *u);
+/* The same file: what broke only because the node seemed not to have been told something, and may have been, is forgotten. */
+void unread_pardon(struct raft_model *m, const struct protocol_unread *u);
+
+/* Whether a node of the model is a member of a cluster, and not a tool that wrote its files. */
+bool verdict_member(const struct verdict *v, size_t node);
+
+/* The claim that the sections are about. That is the failure, with two exceptions: an autopsy has
+ * its report even without a problem, and a violation is shown even if it is uncertain or a promise is broken too. */
+enum claim_kind verdict_kind(const struct verdict *v);
+/* Under faults inside a process, a broken rule is the failure whether or not the test failed. */
+bool verdict_is_rule_under_faults(const struct verdict *v);
+/* Why a violation is not certain, as a condition: "all these nodes are one cluster". NULL: it is certain. */
+const char *verdict_doubt(const struct verdict *v);
+
+/* Parts of the above (verdict_words.c). */
+void verdict_headline(const struct verdict *v, const struct raft_finding *f, FILE *out);
+char *verdict_headline_text(const struct verdict *v, const struct raft_finding *f); /* the same, to be freed */
+void verdict_entry(const struct raft_variant *entry, char *out, size_t size); /* "A" (term 2) */
+void verdict_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size); /* s0@1873 */
+const char *verdict_node(const struct verdict *v, const struct raft_side *side, const struct raft_witness *w);
+const char *verdict_how(const struct raft_witness *w); /* "its commit index reached this index" */
+size_t verdict_frame_first(const struct verdict *v); /* the first frame to show: the Raft library's, at a socket or disk call */
+struct function_name {
+    char text[128];
+};
+struct function_name verdict_go_name(const char *function); /* without the import path and the type arguments */
+struct function_name verdict_function_name(const struct replay_frame *f); /* that, if the frame is Go's */
+const char *verdict_site_id(const struct verdict *v);    /* "socket_write"; NULL unless the stack is that of I/O */
+const char *verdict_site_words(const struct verdict *v); /* "socket write"; the same */
+/* The earliest event of a finding. NULL if it has none. */
+const struct raft_witness *verdict_first(const struct raft_finding *f);
+
+#endif

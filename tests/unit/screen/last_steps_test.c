@@ -1,0 +1,188 @@
+/* Which steps and states the first screen shows, and when it shows none. */
+#include "screen/parts.h"
+#include "verdict/last_steps.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "lib/check.h"
+#include "lib/facts.h"
+#include "screen/diagnostic.h"
+#include "util/units.h"
+#include "verdict/verdict.h"
+
+static struct facts f;
+static struct last_steps *steps;
+static struct account account;
+static char *screen;
+
+/* Each message that is received is the last one that was sent. */
+static void tell(void *context, const struct raft_fact *fact)
+{
+    static uint64_t id;
+    struct raft_fact copy = *fact;
+    struct raft_message message;
+    if (fact->message) {
+        message = *fact->message;
+        message.id = fact->kind == RAFT_FACT_SENT ? ++id : id;
+        copy.message = &message;
+    }
+    const struct raft_observer observer = last_steps_observer(context);
+    raft_read_fact(f.model, &observer, 1, &copy);
+}
+
+/* s0 leads, and all nodes have one entry. */
+static int setup(void **state)
+{
+    (void)state;
+    facts_init(&f, 3);
+    f.tell = tell;
+    f.context = steps = last_steps_create(UINT64_MAX);
+    last_steps_observer(steps).reset(steps, f.model);
+    account = (struct account){.failed = true};
+    facts_name(&f);
+    facts_vote(&f, 1, 0, 1);
+    for (unsigned to = 1; to <= 2; to++)
+        facts_appended(&f, 0, to, 1, 0, 0, ENTRIES({1, "a"}), 0);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    free(screen);
+    last_steps_free(steps);
+    facts_fini(&f);
+    return 0;
+}
+
+static void draw(void)
+{
+    static const struct store_process process[] = {
+        {.number = 1, .node = "s0"}, {.number = 2, .node = "s1"}, {.number = 3, .node = "s2"}};
+    static struct diagnostic d;
+    raft_model_finish(f.model);
+    last_steps_finish(steps, f.model);
+    const struct verdict v = {
+        .model = f.model, .process = process, .processes = 3, .account = &account, .last_steps = steps};
+    memset(&d, 0, sizeof d);
+    diagnostic_title(&d, CLAIM_POSSIBLE, "failed");
+    diagnostic_add_facts(&d, &v);
+
+    size_t size;
+    FILE *out = open_memstream(&screen, &size);
+    diagnostic_print(&d, &(struct verdict_style){"", "", "", "", "", "", .width = 200}, out);
+    fclose(out);
+}
+
+static void assert_shows(const char *text)
+{
+    if (!strstr(screen, text))
+        fail_msg("no \"%s\" in:\n%s", text, screen);
+}
+
+static void second_entry_deliver(unsigned to)
+{
+    facts_sent(&f, 0, to, 1, 1, 1, ENTRIES({1, "b"}), 1);
+    facts_received(&f, 0, to, 1, 1, 1, ENTRIES({1, "b"}), 1);
+}
+
+static void refusals_fold_and_outlast_heartbeats(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2000; i++) {
+        if (i < 40) {
+            second_entry_deliver(2);
+            facts_answer(&f, 2, 0, 1, false, 1);
+        }
+        facts_appended(&f, 0, 2, 1, 0, 0, HEARTBEAT, 0);
+    }
+    draw();
+    assert_shows("refuses (hint 1) (40 times)");
+    assert_shows("s2  follower, term 1, log ends at 1");
+    assert_shows("s0  leader, term 1, log ends at 2");
+    assert_shows("s0  last sent s2 AppendEntries 2 after 1 (term 1); last ack 1");
+    assert_null(strstr(screen, "s1"));
+}
+
+static void a_refusal_that_the_leader_ignores_is_shown(void **state)
+{
+    (void)state;
+    facts_append(&f, 2, true, 1, 1, "a");
+    facts_restart(&f, 2); /* with an empty disk */
+    second_entry_deliver(2);
+    facts_answer(&f, 2, 0, 1, false, 0);
+    facts_tell(&f, 0, &(struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = 2, .time = MILLISECOND});
+    draw();
+    assert_shows("gets refusal (hint 0) from s2");
+    assert_shows("s2  follower, term 1\n");
+}
+
+static void a_silent_follower_is_shown(void **state)
+{
+    (void)state;
+    for (int i = 0; i < LAST_STEPS_CHANCES; i++)
+        facts_sent(&f, 0, 1, 1, 1, 1, ENTRIES({1, "b"}), 1);
+    draw();
+    assert_shows("s1  follower, term 1, log ends at 1");
+}
+
+static void a_repaired_follower_and_a_message_on_its_way_are_not(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 5; i++) {
+        second_entry_deliver(2);
+        facts_answer(&f, 2, 0, 1, false, 1);
+    }
+    facts_appended(&f, 0, 2, 1, 1, 1, ENTRIES({1, "b"}), 1);
+    facts_sent(&f, 0, 1, 1, 1, 1, ENTRIES({1, "b"}), 1);
+    draw();
+    assert_string_equal(screen, "error: failed\n");
+}
+
+static void a_crash_keeps_its_message_and_sender_while_the_others_go_on(void **state)
+{
+    (void)state;
+    second_entry_deliver(2);
+    account.crash = (struct flow_at){.process = f.process[2], .time = MILLISECOND};
+    for (int i = 0; i < 1000; i++)
+        facts_appended(&f, 0, 1, 1, 1, 1, HEARTBEAT, 1);
+    draw();
+    assert_shows("sends AppendEntries 2 after 1 (term 1) to s2");
+    assert_shows("gets AppendEntries 2 after 1 (term 1) from s0  <-- then the crash");
+}
+
+static void a_crash_after_the_answer_belongs_to_no_step(void **state)
+{
+    (void)state;
+    account.crash = (struct flow_at){.process = f.process[2], .time = MILLISECOND};
+    draw();
+    assert_shows("s2  follower");
+    assert_null(strstr(screen, "<--"));
+}
+
+static void neither_does_a_much_later_crash(void **state)
+{
+    (void)state;
+    second_entry_deliver(2);
+    account.crash = (struct flow_at){.process = f.process[2], .time = SECOND};
+    draw();
+    assert_shows("s2  follower");
+    assert_null(strstr(screen, "<--"));
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(refusals_fold_and_outlast_heartbeats),
+        TEST(a_refusal_that_the_leader_ignores_is_shown),
+        TEST(a_silent_follower_is_shown),
+        TEST(a_repaired_follower_and_a_message_on_its_way_are_not),
+        TEST(a_crash_keeps_its_message_and_sender_while_the_others_go_on),
+        TEST(a_crash_after_the_answer_belongs_to_no_step),
+        TEST(neither_does_a_much_later_crash),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
