@@ -1,7 +1,7 @@
 /* Fuzz target: the pickle reader. What it takes, it must be able to show, all of it reachable within the bytes it was given. */
 #include <string.h>
 
-#include "protocol/pickle.h"
+#include "formats/pickle.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

@@ -4,8 +4,8 @@
 
 #include <stdlib.h>
 
+#include "formats/schema.h"
 #include "protocol/generic_parts.h"
-#include "protocol/schema.h"
 #include "util/alloc.h"
 
 /* Two nodes speak in turns. */

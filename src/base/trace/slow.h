@@ -10,11 +10,11 @@
  *   trials    each run of a Go test in a search has its own process (explore/go_batch.h)
  *   hooks     each hit of a probe stops the replay for ptrace (tracer/hooks.h)
  *   resident  drd evaluates the probes at each hit, and not the replayed process (probe/resident.h)
- *   reads     probes that drd evaluates keep no copies of memory, search each field again (probe/value.h), and read
+ *   reads     probes that drd evaluates keep no copies of memory, search each field again (values/value.h), and read
  *             all of a long log at each change (probe/sample.c)
  *   answer    drd explain does not use or store a cached answer (cli/explain_answer.h), nor drd why a graph
  *   layout    the model reads a run twice if its probed nodes share a process (raft/read.c)
- *   names     each Go function's name is matched in full against a probe's place (probe/resolve_go.c)
+ *   names     each Go function's name is matched in full against a probe's place (values/resolve_go.c)
  *   records   each record of a stream is copied before it is decoded (store/stream.c)
  *   stretches the machine of drd why reads all memory again after each system call (graph/effects.c)
  *   lines     a program's table of lines is built again for each run */

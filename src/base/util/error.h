@@ -1,7 +1,7 @@
 /* What went wrong, in words for the person at the terminal.
  *
  * A function that can fail takes a `struct drd_error *` as its last parameter, fills it once at the place of the
- * failure, and returns false, NULL or -1. Callers add context on the way up with error_wrap(); only src/show/cli prints. */
+ * failure, and returns false, NULL or -1. Callers add context on the way up with error_wrap(); only src/show prints. */
 #ifndef DRD_UTIL_ERROR_H
 #define DRD_UTIL_ERROR_H
 

@@ -5,7 +5,7 @@
 #define DRD_CODE_CODE_H
 
 #include "code/instruction.h"
-#include "probe/resolve.h"
+#include "values/resolve.h"
 
 struct code;
 

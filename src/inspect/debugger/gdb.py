@@ -20,7 +20,7 @@ SHIM = "libdrd_shim.so"
 LOADER = (0x7E8000000000, 0x7E8010000000)  # where drd_loader lies in programs that it started: src/injected/loader/loader.h
 # Where the library lies that takes the place of the shim in a run of the first release: src/inspect/debugger/gdb.c
 COMPAT = tuple(int(gdb.convenience_variable(name) or 0) for name in ("drd_shim_from", "drd_shim_to"))
-# What carries the calls of the node, as src/judge/explain/cause_text.c has it: nobody looks for the mistake there.
+# What carries the calls of the node, as src/judge/verdict/source.c has it: nobody looks for the mistake there.
 PLUMBING = ("libc.", "libc-2", "ld-linux", "libpthread", "librt.", "libuv.", "libev.", "libevent", "libstdc++",
             "libssl", "libcrypto")
 FRAMES_SEARCHED = 16

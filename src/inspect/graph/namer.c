@@ -3,9 +3,9 @@
 #include <stdlib.h>
 
 #include "graph/namer_reading.h"
-#include "probe/expr.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/expr.h"
 
 #define OPERANDS_DEPTH 8 /* of computations; a division by a constant takes five */
 #define STATEMENT_OPS 40

@@ -1,7 +1,7 @@
 #include "graph/namer_reading.h"
 
-#include "probe/expr.h"
 #include "util/text.h"
+#include "values/expr.h"
 
 #define FUNCTION_LINES 600
 

@@ -2,8 +2,8 @@
 
 #include <ctype.h>
 
-#include "probe/expr.h"
 #include "util/text.h"
+#include "values/expr.h"
 
 static bool is_letter(char c)
 {

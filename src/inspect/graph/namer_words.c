@@ -4,9 +4,9 @@
 #include <stdlib.h>
 
 #include "graph/namer_parts.h"
-#include "probe/expr.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/expr.h"
 
 #define CONSTANT_LINES 2000 /* at the start of a file */
 

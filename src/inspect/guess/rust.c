@@ -6,10 +6,10 @@
 #include "guess/draft.h"
 #include "guess/rust_fields.h"
 #include "probe/apply.h"
-#include "probe/rust_functions.h"
-#include "probe/rust_value.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/rust_functions.h"
+#include "values/rust_value.h"
 
 #define TYPES_TRIED 3
 

@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "probe/rust_value.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/rust_value.h"
 
 #define DEPTH_MOST 3    /* of structs inside the node's */
 #define NESTING_MOST 8  /* the same with wrappers */

@@ -6,11 +6,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "probe/expr.h"
-#include "probe/resolve.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/textfile.h"
+#include "values/expr.h"
+#include "values/resolve.h"
 
 #define BLANKS " \t\n"
 #define EMBEDDED_MOST 3

@@ -2,7 +2,7 @@
 #ifndef DRD_GUESS_SIGNATURE_H
 #define DRD_GUESS_SIGNATURE_H
 
-#include "probe/resolve.h"
+#include "values/resolve.h"
 
 #define SIGNATURE_MOST 6
 

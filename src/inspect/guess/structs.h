@@ -3,7 +3,7 @@
 #define DRD_GUESS_STRUCTS_H
 
 #include "probe/layout.h"
-#include "probe/resolve.h"
+#include "values/resolve.h"
 
 #define NODE_STRUCTS_MOST 6
 

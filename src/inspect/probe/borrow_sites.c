@@ -3,10 +3,10 @@
 #include <string.h>
 
 #include "probe/borrows.h"
-#include "probe/rust_functions.h"
-#include "probe/rust_value.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/rust_functions.h"
+#include "values/rust_value.h"
 
 #define HOLDERS_MOST 7      /* types around a node, as in Result<Arc<Mutex<Node>>> */
 #define REGISTERS_RESULT 16 /* bytes; a larger result is in memory, and rax has its address */

@@ -4,12 +4,12 @@
 #include <string.h>
 #include <xxhash.h>
 
-#include "probe/resolve.h"
 #include "protocol/probed.h"
 #include "store/fault.h"
 #include "trace/message_mark.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/resolve.h"
 
 #define COUNT(array) (sizeof(array) / sizeof *(array))
 

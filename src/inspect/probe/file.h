@@ -2,10 +2,10 @@
 #ifndef DRD_PROBE_FILE_H
 #define DRD_PROBE_FILE_H
 
-#include "probe/expr.h"
 #include "probe/state_section.h"
 #include "protocol/protocol.h"
 #include "trace/lowering.h"
+#include "values/expr.h"
 
 /* WORD(name, least values, most values, may stand under `node`, may stand under a place) */
 #define PROBE_WORDS(WORD)                                                                                              \

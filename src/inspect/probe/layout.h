@@ -4,7 +4,7 @@
 
 #include <regex.h>
 
-#include "probe/expr.h"
+#include "values/expr.h"
 
 #define LAYOUT_NODE "n" /* the variable with which all paths begin */
 #define LAYOUT_PATH 160

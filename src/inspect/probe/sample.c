@@ -6,11 +6,11 @@
 
 #include "probe/borrows.h"
 #include "probe/log_end.h"
-#include "probe/rust_value.h"
 #include "probe/statements.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/rust_value.h"
 
 #define MISNUMBERED "the guess does not follow a snapshot; correct `log` and `snapshot` in the probe file"
 #define LONG_LIST 512

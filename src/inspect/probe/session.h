@@ -3,9 +3,9 @@
 #ifndef DRD_PROBE_SESSION_H
 #define DRD_PROBE_SESSION_H
 
-#include "probe/expr.h"
-#include "probe/resolve.h"
 #include "tracer/visit.h"
+#include "values/expr.h"
+#include "values/resolve.h"
 
 struct probe_run {
     struct store *store;

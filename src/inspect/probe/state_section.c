@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "probe/resolve.h"
 #include "util/alloc.h"
+#include "values/resolve.h"
 
 #define WRITER " io.Writer"
 

@@ -2,7 +2,7 @@
 #ifndef DRD_PROBE_STATE_SECTION_H
 #define DRD_PROBE_STATE_SECTION_H
 
-#include "probe/expr.h"
+#include "values/expr.h"
 
 #define STATE_ROOTS_MOST 8
 #define STATE_SNAPSHOT_STEPS 4

@@ -7,7 +7,6 @@
 
 #include "probe/log_end.h"
 #include "probe/origins.h"
-#include "probe/rust_value.h"
 #include "probe/statements.h"
 #include "protocol/adapter.h"
 #include "protocol/client.h"
@@ -16,6 +15,7 @@
 #include "util/alloc.h"
 #include "util/search.h"
 #include "util/text.h"
+#include "values/rust_value.h"
 
 #define PEERS_MOST 256
 #define UUID_LENGTH 36

@@ -2,9 +2,9 @@
 
 #include <stdlib.h>
 
-#include "probe/rust_value.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/rust_value.h"
 
 #define BYTES_MOST (32u << 20) /* Later rows are dropped. */
 

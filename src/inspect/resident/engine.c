@@ -1,4 +1,4 @@
-/* The probe engine inside a replayed process. It is built from the sources of src/inspect/probe, and this file is its
+/* The probe engine inside a replayed process. It is built from inspect/probe and inspect/values, and this file is its
  * tracer: a hit is a function call, and memory is read in place. Whatever goes wrong, the process gives up. */
 #include <string.h>
 

@@ -3,9 +3,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "probe/value.h"
 #include "util/secret.h"
 #include "util/text.h"
+#include "values/value.h"
 
 #define BRIEF sizeof((struct excerpt_value *)0)->text
 #define COLLECTION_WIDTH 44

@@ -2,8 +2,8 @@
 #ifndef DRD_SOURCE_BRIEF_H
 #define DRD_SOURCE_BRIEF_H
 
-#include "probe/value.h"
 #include "source/excerpt.h"
+#include "values/value.h"
 
 /* Fills in `out->text` for `out->name`. False if the value cannot be read, or says nothing in so little room: a lock, a
  * function, a large struct. Secrets are masked. */

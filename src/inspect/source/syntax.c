@@ -2,8 +2,8 @@
 
 #include <ctype.h>
 
-#include "probe/expr.h"
 #include "util/text.h"
+#include "values/expr.h"
 
 #define CONTEXT_LINES 3
 #define GUARD_REACH 6 /* lines above a place in which the head of its block is looked for */

@@ -7,7 +7,7 @@
 
 #define LINE_OPERANDS 12
 
-/* A variable with its fields and indices, as an expression of probe/expr.h. */
+/* A variable with its fields and indices, as an expression of values/expr.h. */
 struct line_operand {
     char text[sizeof((struct excerpt_value *)0)->name];
     bool is_set; /* a plain variable that the line assigns to or takes the address of; it may hold garbage before */

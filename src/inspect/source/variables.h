@@ -2,8 +2,8 @@
 #ifndef DRD_SOURCE_VARIABLES_H
 #define DRD_SOURCE_VARIABLES_H
 
-#include "probe/resolve.h"
 #include "source/excerpt.h"
+#include "values/resolve.h"
 
 struct variables {
     struct program *program;

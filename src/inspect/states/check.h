@@ -3,9 +3,9 @@
 #define DRD_STATES_CHECK_H
 
 #include "probe/file.h"
-#include "probe/resolve.h"
 #include "states/compare.h"
 #include "states/states.h"
+#include "values/resolve.h"
 
 #define REPLICA_FUNCTIONS 5
 

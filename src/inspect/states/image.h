@@ -3,7 +3,7 @@
 #ifndef DRD_STATES_IMAGE_H
 #define DRD_STATES_IMAGE_H
 
-#include "probe/value.h"
+#include "values/value.h"
 
 /* Memory that is freed all at once. */
 struct arena {

@@ -6,9 +6,9 @@
 #include <string.h>
 #include <time.h>
 
+#include "index/index.h"
+#include "index/redact.h"
 #include "protocol/facts.h"
-#include "protocol/index.h"
-#include "protocol/redact.h"
 #include "util/text.h"
 
 /* The run keeps the end of each log and the entries around each finding. All entries were compared. */

@@ -3,7 +3,7 @@
 #define DRD_DIFF_GATHER_H
 
 #include "diff/run.h"
-#include "raft/steps.h"
+#include "steps/steps.h"
 
 /* The fact at hand, after the model and the steps have taken it in. */
 struct gather {

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "raft/step_cause.h"
+#include "steps/step_cause.h"
 #include "util/alloc.h"
 #include "util/search.h"
 

@@ -6,7 +6,7 @@
 #define DRD_DIFF_TWINS_H
 
 #include "diff/diff.h"
-#include "raft/step_words.h"
+#include "steps/step_words.h"
 
 #define TWINS_STEPS_MAX 500000 /* of each run; equal twins of that length take about 250 MB */
 

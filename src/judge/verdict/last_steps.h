@@ -3,7 +3,7 @@
 #ifndef DRD_VERDICT_LAST_STEPS_H
 #define DRD_VERDICT_LAST_STEPS_H
 
-#include "raft/steps.h"
+#include "steps/steps.h"
 
 #define LAST_STEPS_PER_RANK 4
 #define LAST_STEPS_CHANCES 3 /* A healthy follower may lag by a message that is on its way, but hardly by so many. */

@@ -5,8 +5,8 @@
 #include <stdio.h>
 
 #include "graph/namer.h"
-#include "raft/step_words.h"
 #include "source/excerpt.h"
+#include "steps/step_words.h"
 
 #define WHY_TEXT 400
 #define WHY_TITLE (WHY_TEXT + 32)

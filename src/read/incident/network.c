@@ -9,6 +9,7 @@
 #include <sys/param.h>
 #include <sys/socket.h>
 
+#include "formats/http.h"
 #include "incident/collector.h"
 #include "results/lines.h"
 #include "store/connection.h"
@@ -488,7 +489,7 @@ static void see_response(struct collector *c, struct flow_end *end, const struct
     i->status = status;
     i->shape = (uint64_t)status;
     response_text(response, i->text, sizeof i->text);
-    const size_t target = exchange_http_target(request->data, MIN(request->length, TARGET_MOST));
+    const size_t target = http_target_length(request->data, MIN(request->length, TARGET_MOST));
     snprintf(i->detail, sizeof i->detail, "%.*s", (int)target, target ? (const char *)request->data : "");
 }
 

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "formats/http.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -14,18 +15,6 @@ struct talk {
     uint64_t request_offset; /* of the client's request in its bytes */
     uint64_t answer_offset;  /* what the server had sent when it read that request */
 };
-
-size_t exchange_http_target(const uint8_t *data, size_t length)
-{
-    size_t end = 0;
-    while (data && end < MIN(length, strlen("PROPFIND")) && isupper(data[end]))
-        end++;
-    if (end < strlen("GET") || end + 2 > length || memcmp(data + end, " /", 2) != 0)
-        return 0;
-    for (end++; end < length && isgraph(data[end]) && data[end] != '?';)
-        end++;
-    return end;
-}
 
 static void report_to(const struct exchange_listener *l, const struct exchange *x)
 {
@@ -106,7 +95,7 @@ static void request_see(struct exchanges *all, struct talk *t, const struct flow
                         size_t length, const struct flow_at *at)
 {
     struct exchange *x = &t->view[end->side];
-    if (x->end == EXCHANGE_ANSWERED || !x->request.length || exchange_http_target(data, length)) {
+    if (x->end == EXCHANGE_ANSWERED || !x->request.length || http_target_length(data, length)) {
         report(all, x);
         x->end = EXCHANGE_OPEN;
         x->asked = *at;

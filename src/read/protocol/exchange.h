@@ -36,9 +36,6 @@ struct exchanges {
     struct map talks, servers;
 };
 
-/* The length of "GET /path" at the start of the bytes. 0: they begin no HTTP request. */
-size_t exchange_http_target(const uint8_t *data, size_t length);
-
 /* ---- The walk reports these. See struct flow_handler. ---- */
 
 void exchanges_see_event(struct exchanges *all, const struct flow_at *at); /* before its effects; process 0: the end */

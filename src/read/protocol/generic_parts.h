@@ -2,8 +2,8 @@
 #ifndef DRD_PROTOCOL_GENERIC_PARTS_H
 #define DRD_PROTOCOL_GENERIC_PARTS_H
 
+#include "formats/tree.h"
 #include "protocol/adapter.h"
-#include "protocol/tree.h"
 #include "util/map.h"
 
 /* What a name can mean: a field, or a word in the name of a message. */

@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "formats/schema.h"
 #include "protocol/http2.h"
-#include "protocol/schema.h"
 #include "protocol/walk.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"

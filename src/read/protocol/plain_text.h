@@ -7,7 +7,7 @@
 #define DRD_PROTOCOL_PLAIN_TEXT_H
 
 #include "flow/flow.h"
-#include "protocol/tls.h"
+#include "formats/tls.h"
 #include "store/derived.h"
 
 #define PLAIN_TEXT_FACT "tls"           /* The run was decrypted. The value says why a part was not, or is empty. */

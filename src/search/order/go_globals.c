@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "probe/resolve.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/resolve.h"
 
 #define ELEMENTS_MOST 256
 #define PROJECT_READS 20000 /* for one variable; a read takes about 1 us */

@@ -8,7 +8,6 @@
 #include <string.h>
 
 #include "cli/service_command.h"
-#include "doc/draw.h"
 #include "doc/fold.h"
 #include "explore/simulator.h"
 #include "jvm/option.h"
@@ -108,27 +107,6 @@ const volatile int *cmd_catch_stop(void)
     sigaction(SIGINT, &act, NULL);
     sigaction(SIGTERM, &act, NULL);
     return &stop;
-}
-
-struct verdict_style cmd_style(const struct cmd_context *c)
-{
-    return (struct verdict_style){
-        .strong = term_code(c->color, TERM_STRONG), .bad = term_code(c->color, TERM_BAD),
-        .good = term_code(c->color, TERM_GOOD), .warn = term_code(c->color, TERM_WARN),
-        .faint = term_code(c->color, TERM_FAINT), .plain = term_code(c->color, TERM_PLAIN),
-    };
-}
-
-void cmd_warn(const char *format, ...)
-{
-    char text[1024];
-    va_list args;
-    va_start(args, format);
-    vsnprintf(text, sizeof text, format, args);
-    va_end(args);
-    fputs("drd: warning: ", stderr);
-    text_plain(text, stderr);
-    putc('\n', stderr);
 }
 
 /* Edit distance with a bound on the words' length: for suggestions only. */
@@ -387,14 +365,3 @@ const struct drd_command cmd_help = {
     .help = "Lists the main commands. With COMMAND, prints the same as 'drd COMMAND --help'.\n",
     .run = run_help,
 };
-
-void cmd_warn_text(const char *text)
-{
-    cmd_warn("%s", text);
-}
-
-void cmd_warn_line(void *unused, const char *line)
-{
-    (void)unused;
-    cmd_warn_text(line);
-}

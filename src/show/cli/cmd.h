@@ -13,8 +13,7 @@
 
 #include "util/args.h"
 #include "util/error.h"
-
-struct verdict_style;
+#include "views/context.h"
 
 enum cmd_flag {
     CMD_PAGER = 1,   /* may be read page by page on a terminal */
@@ -23,16 +22,6 @@ enum cmd_flag {
     CMD_PROBES = 64, /* takes --probes: see store/own_probes.h */
     CMD_FOLDS = 16,  /* its text is wrapped to verdict_width() */
     CMD_DRIVES = 8,  /* records, simulates or replays programs, which DRD does not do on every processor */
-};
-
-struct cmd_context {
-    const struct drd_command *command;
-    int argc;       /* the words after options and "--" */
-    char **argv;    /* NULL after the last one */
-    int dashed;     /* how many of them came after "--" */
-    bool json;
-    bool color;     /* stdout wants colour */
-    struct drd_error error;
 };
 
 struct drd_command {
@@ -69,14 +58,6 @@ int cmd_failed(struct cmd_context *c);
 
 /* From here on Ctrl-C and SIGTERM do not end the program: they make this nonzero. */
 const volatile int *cmd_catch_stop(void);
-
-/* The colours of what goes to stdout. */
-struct verdict_style cmd_style(const struct cmd_context *c);
-
-/* "drd: warning: ..." on stderr. */
-void cmd_warn(const char *format, ...) __attribute__((format(printf, 1, 2)));
-void cmd_warn_text(const char *text); /* These two are callbacks. */
-void cmd_warn_line(void *unused, const char *line);
 
 /* Options of more than one command. */
 extern const struct args_option cmd_common_options[], cmd_json_options[], cmd_pager_options[];

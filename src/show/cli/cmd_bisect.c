@@ -11,10 +11,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "cli/run_view.h"
 #include "raft/until.h"
 #include "report/state.h"
 #include "util/text.h"
+#include "views/run_view.h"
 
 #define SKIPS_MOST 64 /* states that cannot be judged, one after the other */
 

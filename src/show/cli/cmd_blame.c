@@ -7,10 +7,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cli/run_view.h"
 #include "doc/draw.h"
 #include "report/blame.h"
 #include "util/term.h"
+#include "views/run_view.h"
 
 static bool read_index(const char *text, uint64_t *index, struct drd_error *e)
 {

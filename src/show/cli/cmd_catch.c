@@ -10,7 +10,6 @@
 #include "cli/ci_output.h"
 #include "cli/duration.h"
 #include "cli/keep_failure.h"
-#include "cli/run_view.h"
 #include "cli/service_command.h"
 #include "doc/draw.h"
 #include "doc/fold.h"
@@ -19,6 +18,7 @@
 #include "util/processors.h"
 #include "util/term.h"
 #include "verdict/verdict.h"
+#include "views/run_view.h"
 
 #define SECONDS_STANDARD 300
 #define RUNS_STANDARD 1000

@@ -4,10 +4,10 @@
 #include <stdio.h>
 
 #include "checkout/checkout.h"
-#include "cli/node_names.h"
-#include "cli/run_view.h"
 #include "util/json.h"
 #include "util/text.h"
+#include "views/node_names.h"
+#include "views/run_view.h"
 
 static struct {
     bool durable;

@@ -7,16 +7,16 @@
 #include <string.h>
 
 #include "cli/diff_runs.h"
-#include "cli/diff_screen.h"
 #include "cli/diff_with.h"
-#include "cli/log_kinds.h"
-#include "cli/node_names.h"
-#include "cli/run_view.h"
 #include "conclude/conclude.h"
 #include "store/live.h"
 #include "store/passed.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "views/diff_screen.h"
+#include "views/log_kinds.h"
+#include "views/node_names.h"
+#include "views/run_view.h"
 
 #define SCREEN 60 /* lines */
 

@@ -11,9 +11,7 @@
 
 #include "answer/run_end.h"
 #include "cli/explain_answer.h"
-#include "cli/explain_lanes.h"
 #include "cli/proof_progress.h"
-#include "cli/run_view.h"
 #include "conclude/conclude.h"
 #include "conclude/reproduce.h"
 #include "conclude/states.h"
@@ -36,6 +34,8 @@
 #include "util/monotonic.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "views/explain_lanes.h"
+#include "views/run_view.h"
 
 #define FINGERPRINT_DIGITS 6
 #define FINGERPRINT_NAME 48

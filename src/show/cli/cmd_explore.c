@@ -8,7 +8,6 @@
 
 #include "cli/ci_output.h"
 #include "cli/duration.h"
-#include "cli/explore_result.h"
 #include "cli/keep_failure.h"
 #include "cli/plan_file.h"
 #include "cli/server_command.h"
@@ -25,6 +24,7 @@
 #include "util/processors.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "views/explore_result.h"
 
 #define RUNS_STANDARD 1000
 #define RECOVERY_STANDARD 30 /* seconds: two elections with the longest default timeouts, those of Consul */

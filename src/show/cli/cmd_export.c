@@ -6,10 +6,10 @@
 #include <unistd.h>
 
 #include "cli/output.h"
-#include "cli/run_view.h"
 #include "conclude/conclude.h"
 #include "export/export.h"
 #include "util/text.h"
+#include "views/run_view.h"
 
 static const char *format_name, *output;
 static bool no_source;

@@ -6,7 +6,6 @@
 #include <time.h>
 
 #include "catch/scratch.h"
-#include "cli/diff_twin.h"
 #include "patch/shelf.h"
 #include "record/sweep.h"
 #include "store/built.h"
@@ -14,6 +13,7 @@
 #include "store/pack.h"
 #include "util/json.h"
 #include "util/text.h"
+#include "views/diff_twin.h"
 
 #define DEFAULT_RUNS 100
 

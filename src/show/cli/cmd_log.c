@@ -5,21 +5,21 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/event_text.h"
-#include "cli/log_events.h"
-#include "cli/log_facts.h"
-#include "cli/log_kinds.h"
-#include "cli/node_names.h"
-#include "cli/run_view.h"
 #include "doc/fold.h"
 #include "protocol/probed.h"
-#include "raft/view_nodes.h"
 #include "replay/symbols.h"
+#include "steps/view_nodes.h"
 #include "store/descriptors.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/guard.h"
 #include "util/text.h"
+#include "views/event_text.h"
+#include "views/log_events.h"
+#include "views/log_facts.h"
+#include "views/log_kinds.h"
+#include "views/node_names.h"
+#include "views/run_view.h"
 
 #define WIDE 160 /* columns in which few rows wrap */
 

@@ -10,8 +10,6 @@
 #include <sqlite3.h>
 
 #include "cli/cmd.h"
-#include "cli/service_command.h"
-#include "cli/text_table.h"
 #include "doc/fold.h"
 #include "protocol/probed.h"
 #include "store/keep.h"
@@ -25,6 +23,8 @@
 #include "util/map.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "views/run_view.h"
+#include "views/text_table.h"
 
 static const char *grep, *verdict, *sort = "age", *cache;
 static bool reverse;

@@ -5,8 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/host_table.h"
-#include "cli/next.h"
 #include "merge/merge.h"
 #include "record/recorder.h"
 #include "record/repair.h"
@@ -14,6 +12,8 @@
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "views/host_table.h"
+#include "views/next.h"
 
 static struct {
     const char *output;

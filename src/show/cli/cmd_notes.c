@@ -5,9 +5,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "cli/run_view.h"
 #include "util/alloc.h"
 #include "util/json.h"
+#include "views/run_view.h"
 
 #define NOTES_MAX 65536
 

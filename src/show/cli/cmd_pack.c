@@ -12,14 +12,14 @@
 
 #include "cli/keep_failure.h"
 #include "cli/pack_redact.h"
-#include "cli/run_view.h"
-#include "cli/show.h"
 #include "replay/packing.h"
 #include "store/pack.h"
 #include "store/redact.h"
 #include "store/refs.h"
 #include "util/json.h"
 #include "util/text.h"
+#include "views/run_view.h"
+#include "views/show.h"
 
 static struct {
     const char *output;

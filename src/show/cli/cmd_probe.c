@@ -5,8 +5,6 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "cli/node_names.h"
-#include "cli/probe_print.h"
 #include "conclude/guessing.h"
 #include "guess/guess.h"
 #include "probe/probe.h"
@@ -15,6 +13,8 @@
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/textfile.h"
+#include "views/node_names.h"
+#include "views/probe_print.h"
 
 static struct {
     struct args_list nodes;

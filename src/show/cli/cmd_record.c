@@ -8,9 +8,7 @@
 #include "catch/repetition.h"
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
-#include "cli/next.h"
 #include "cli/record_series.h"
-#include "cli/run_view.h"
 #include "cli/service_command.h"
 #include "record/plain.h"
 #include "record/recorder.h"
@@ -22,6 +20,8 @@
 #include "trace/spool.h"
 #include "util/text.h"
 #include "util/workers.h"
+#include "views/next.h"
+#include "views/run_view.h"
 
 #define RUNS_STANDARD 1000
 #define NO_NUMBER INT64_MIN

@@ -7,10 +7,7 @@
 
 #include "cli/cmd.h"
 #include "cli/gdb_answers.h"
-#include "cli/node_names.h"
 #include "cli/replay_decision.h"
-#include "cli/replay_print.h"
-#include "cli/run_view.h"
 #include "store/machine.h"
 #include "store/mask.h"
 #include "store/refs.h"
@@ -20,6 +17,9 @@
 #include "util/monotonic.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "views/node_names.h"
+#include "views/replay_print.h"
+#include "views/run_view.h"
 
 static struct {
     struct args_list nodes;

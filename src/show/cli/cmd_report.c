@@ -11,13 +11,13 @@
 #include <unistd.h>
 
 #include "cli/output.h"
-#include "cli/run_view.h"
 #include "conclude/conclude.h"
 #include "question/first_question.h"
 #include "report/html.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "views/run_view.h"
 
 static struct {
     const char *output;

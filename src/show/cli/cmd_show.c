@@ -5,14 +5,14 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "cli/event_text.h"
-#include "cli/node_names.h"
-#include "cli/show.h"
-#include "cli/step_moment.h"
 #include "replay/symbols.h"
 #include "util/alloc.h"
 #include "util/guard.h"
 #include "util/term.h"
+#include "views/event_text.h"
+#include "views/node_names.h"
+#include "views/show.h"
+#include "views/step_moment.h"
 
 static struct {
     bool all, frames;

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "cli/duration.h"
-#include "cli/next.h"
 #include "diagnose/diagnose.h"
 #include "doc/escape.h"
 #include "protocol/protocol.h"
@@ -22,6 +21,7 @@
 #include "util/term.h"
 #include "util/text.h"
 #include "util/textfile.h"
+#include "views/next.h"
 
 static const char *output, *duration, *count;
 static int64_t jobs, newest_file, record_after = -1;

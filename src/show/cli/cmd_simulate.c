@@ -7,10 +7,7 @@
 
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
-#include "cli/next.h"
-#include "cli/node_names.h"
 #include "cli/plan_file.h"
-#include "cli/run_view.h"
 #include "cli/service_command.h"
 #include "cli/test_command.h"
 #include "explore/again.h"
@@ -25,6 +22,9 @@
 #include "store/states_option.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "views/next.h"
+#include "views/node_names.h"
+#include "views/run_view.h"
 
 static const char *output, *keep = "always", *plan_file, *model_file, *like, *start_directory;
 static const char *follow_run, *follow_event, *overlay, *visit_log, *again;

@@ -4,11 +4,11 @@
 #include <unistd.h>
 
 #include "cli/cmd.h"
-#include "cli/run_view.h"
 #include "cli/sql_guard.h"
-#include "cli/sql_print.h"
-#include "cli/sql_steps.h"
 #include "util/textfile.h"
+#include "views/run_view.h"
+#include "views/sql_print.h"
+#include "views/sql_steps.h"
 
 static bool csv;
 

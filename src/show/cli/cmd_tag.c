@@ -5,11 +5,11 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-#include "cli/service_command.h"
 #include "store/store.h"
 #include "store/tags.h"
 #include "util/json.h"
 #include "util/text.h"
+#include "views/run_view.h"
 
 static struct {
     bool delete, force;

@@ -8,7 +8,6 @@
 #include <unistd.h>
 
 #include "cli/ci_output.h"
-#include "cli/run_view.h"
 #include "doc/draw.h"
 #include "doc/fold.h"
 #include "store/refs.h"
@@ -17,6 +16,7 @@
 #include "util/processors.h"
 #include "util/term.h"
 #include "verdict/verdict.h"
+#include "views/run_view.h"
 
 static const char *known, *junit, *markdown, *cache, *fingerprint;
 static bool github, strict, no_cache, no_source;

@@ -10,14 +10,14 @@
 
 #include "cause/inside.h"
 #include "cli/cmd.h"
-#include "cli/node_names.h"
-#include "cli/run_view.h"
 #include "explore/again.h"
 #include "protocol/protocol.h"
 #include "simulate/question.h"
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/text.h"
+#include "views/node_names.h"
+#include "views/run_view.h"
 
 #define SEEDS_MOST 1000
 

@@ -2,14 +2,15 @@
 #include <stdlib.h>
 #include <wordexp.h>
 
+#include "cli/cmd.h"
 #include "cli/gdb_answers.h"
-#include "cli/step_moment.h"
 #include "cli/why_last.h"
 #include "conclude/conclude.h"
 #include "question/first_question.h"
 #include "util/alloc.h"
 #include "util/guard.h"
 #include "util/text.h"
+#include "views/step_moment.h"
 #include "why/ask.h"
 
 #define ROW_DIGITS 4

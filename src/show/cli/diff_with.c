@@ -10,9 +10,6 @@
 #include <unistd.h>
 
 #include "cli/diff_runs.h"
-#include "cli/diff_twin.h"
-#include "cli/node_names.h"
-#include "cli/run_view.h"
 #include "diff/meaning.h"
 #include "program/go.h"
 #include "replay/frames.h"
@@ -24,6 +21,9 @@
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/text.h"
+#include "views/diff_twin.h"
+#include "views/node_names.h"
+#include "views/run_view.h"
 
 #define MADE_MOST (8u << 20) /* bytes of a record */
 #define FRAMES_SHOWN 5

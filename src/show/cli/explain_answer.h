@@ -3,7 +3,7 @@
 #ifndef DRD_CLI_EXPLAIN_ANSWER_H
 #define DRD_CLI_EXPLAIN_ANSWER_H
 
-#include "cli/run_view.h"
+#include "views/run_view.h"
 
 struct verdict;
 

@@ -7,9 +7,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "cli/event_text.h"
 #include "cli/gdb_find.h"
-#include "cli/node_names.h"
 #include "conclude/conclude.h"
 #include "replay/frames.h"
 #include "replay/symbols.h"
@@ -17,6 +15,8 @@
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/text.h"
+#include "views/event_text.h"
+#include "views/node_names.h"
 
 #define QUOTE 60
 

@@ -2,7 +2,7 @@
 #ifndef DRD_CLI_GDB_FIND_H
 #define DRD_CLI_GDB_FIND_H
 
-#include "cli/fact_index.h"
+#include "views/fact_index.h"
 
 /* What is looked for: `kind` "" is whatever drd log shows. `facts` is read when a kind needs it. */
 struct gdb_find {

@@ -8,7 +8,6 @@
 
 #include "answer/answer.h"
 #include "cli/cmd.h"
-#include "cli/show.h"
 #include "conclude/conclude.h"
 #include "conclude/failed_tests.h"
 #include "replay/packing.h"
@@ -17,6 +16,7 @@
 #include "store/origin.h"
 #include "store/pack.h"
 #include "store/passed.h"
+#include "views/show.h"
 
 bool keep_failure_note(struct store *run)
 {

@@ -10,8 +10,6 @@
 #include "catch/repetition.h"
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
-#include "cli/next.h"
-#include "cli/run_view.h"
 #include "runner/gradle_whole.h"
 #include "runner/output.h"
 #include "store/fruitless.h"
@@ -21,6 +19,8 @@
 #include "util/term.h"
 #include "util/text.h"
 #include "util/workers.h"
+#include "views/next.h"
+#include "views/run_view.h"
 
 #define HANG_MARGIN 10 /* seconds; it applies without --timeout */
 #define WORKER_SECONDS (7 * 24 * 3600)

@@ -5,13 +5,13 @@
 
 #include "cause/decision.h"
 #include "cli/cmd.h"
-#include "cli/step_moment.h"
 #include "conclude/conclude.h"
 #include "conclude/probing.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/names.h"
+#include "views/step_moment.h"
 
 /* Reading a large run takes long, and only probed nodes need it. A read-only run cannot keep its probed facts. */
 static bool may_have_probed_nodes(const struct conclusion_run *run, uint32_t process)

@@ -3,9 +3,9 @@
 #ifndef DRD_CLI_REPLAY_DECISION_H
 #define DRD_CLI_REPLAY_DECISION_H
 
-#include "cli/step_view.h"
 #include "debugger/debugger.h"
 #include "verdict/conclusion.h"
+#include "views/step_view.h"
 
 /* If the event in `options` is that of the run's cause, this fills in `decision` and points `options` at it. */
 void replay_decision_aim(const struct conclusion_run *run, struct debugger_options *options,

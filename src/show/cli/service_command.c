@@ -169,18 +169,6 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
     return true;
 }
 
-char *service_command_text(struct store *run)
-{
-    char *text = store_fact_text(run, "command");
-    char **command = strstr(text, "drd_workload") ? environment_command(run, &(struct drd_error){0}) : NULL;
-    if (typed_is_service(command)) {
-        free(text);
-        text = typed_service_text(command);
-    }
-    words_free(command);
-    return text;
-}
-
 bool service_command_renew(struct words *command, const char *directory, struct drd_error *e)
 {
     char workload[PATH_MAX];

@@ -27,8 +27,6 @@ const struct service_command *service_command(void);
  * file, or NULL. */
 bool service_command_prepare(struct cmd_context *c, const char *model, bool is_simulated);
 struct store;
-/* The command of a run, for people; to be freed. */
-char *service_command_text(struct store *run);
 /* If the words were prepared for a service, perhaps by another installation, this makes them fit to run from
  * `directory`, and gives this process the service's environment. */
 bool service_command_renew(struct words *command, const char *directory, struct drd_error *e);

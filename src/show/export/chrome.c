@@ -9,11 +9,11 @@
 
 #include "export/export.h"
 #include "export/words.h"
-#include "raft/view_nodes.h"
-#include "util/map.h"
+#include "steps/view_nodes.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/json.h"
+#include "util/map.h"
 #include "util/text.h"
 
 #define ROLE_TRACK 0

@@ -6,8 +6,8 @@
 #include "export/export.h"
 #include "export/order.h"
 #include "export/words.h"
-#include "raft/view_nodes.h"
 #include "sections/explanation.h"
+#include "steps/view_nodes.h"
 #include "verdict/verdict.h"
 
 #define LINE 44 /* characters of a line in a box */

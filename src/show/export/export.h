@@ -1,6 +1,6 @@
 /* A run in the formats of other tools: one pass over it in causal order, written as it goes.
  *
- * What reads the run (feed.h, raft/view.h) is shared; a format is one file and one row in export_formats[]. Memory goes with the
+ * What reads the run (feed.h, steps/view.h) is shared; a format is one file and one row in export_formats[]. Memory goes with the
  * nodes, the open connections and the messages on their way, not with the run; of those that show an explanation (DOT,
  * Markdown) it is that of `drd explain`. */
 #ifndef DRD_EXPORT_EXPORT_H

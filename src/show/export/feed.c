@@ -7,7 +7,7 @@
 #include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "protocol/walk.h"
-#include "raft/view_nodes.h"
+#include "steps/view_nodes.h"
 #include "util/alloc.h"
 #include "util/text.h"
 

@@ -9,7 +9,7 @@
 
 #include "export/export.h"
 #include "export/words.h"
-#include "raft/view_nodes.h"
+#include "steps/view_nodes.h"
 #include "util/clocks.h"
 #include "util/text.h"
 

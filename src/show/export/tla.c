@@ -8,7 +8,7 @@
 
 #include "export/export.h"
 #include "export/words.h"
-#include "raft/view_nodes.h"
+#include "steps/view_nodes.h"
 #include "util/alloc.h"
 #include "util/json.h"
 

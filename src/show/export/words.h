@@ -4,7 +4,7 @@
 #define DRD_EXPORT_WORDS_H
 
 #include "export/feed.h"
-#include "raft/view.h"
+#include "steps/view.h"
 
 /* "AppendEntries of term 5, 2 entries after 3 (term 2), commit 3". Added behind what `out` holds already, after "; ". */
 void words_message(const struct raft_message *m, char *out, size_t size);

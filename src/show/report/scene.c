@@ -5,8 +5,8 @@
 
 #include <xxhash.h>
 
-#include "raft/step_words.h"
 #include "stall/stall.h"
+#include "steps/step_words.h"
 #include "util/alloc.h"
 #include "util/search.h"
 

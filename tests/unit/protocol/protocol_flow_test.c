@@ -16,7 +16,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#include "protocol/index.h"
+#include "index/index.h"
 #include "trace/msgpack.h"
 #include "trace/numbers.h"
 

@@ -3,10 +3,10 @@
 #ifndef DRD_PROTOCOL_ADAPTERS_ETCD_H
 #define DRD_PROTOCOL_ADAPTERS_ETCD_H
 
+#include "formats/protobuf.h"
 #include "protocol/adapter.h"
 #include "protocol/database.h"
 #include "protocol/http2.h"
-#include "protocol/protobuf.h"
 
 /* --- raftpb --- */
 

@@ -7,14 +7,14 @@
 
 #include <jansson.h>
 
+#include "formats/protobuf.h"
 #include "protocol/adapters/etcd.h"
 #include "protocol/bolt.h"
 #include "protocol/database.h"
-#include "util/map.h"
-#include "protocol/protobuf.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
+#include "util/map.h"
 
 #define DATABASES_MAX 4096
 

@@ -4,8 +4,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "formats/protobuf.h"
 #include "protocol/http2.h"
-#include "protocol/protobuf.h"
 #include "util/alloc.h"
 
 #define SERVICE "/protobuf.Raft/OnSend"

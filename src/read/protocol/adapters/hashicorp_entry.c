@@ -6,8 +6,8 @@
 
 #include <xxhash.h>
 
+#include "formats/protobuf.h"
 #include "protocol/adapters/hashicorp.h"
-#include "protocol/protobuf.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
 

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "formats/protobuf.h"
 #include "protocol/adapters/hashicorp.h"
-#include "protocol/protobuf.h"
 #include "util/alloc.h"
 
 static void bytes_name(const struct pb *b, char out[RAFT_NODE_NAME])

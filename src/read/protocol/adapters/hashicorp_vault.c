@@ -3,10 +3,10 @@
  * physical/raft/fsm.go of Vault. */
 #include <stdlib.h>
 
+#include "formats/protobuf.h"
 #include "protocol/adapters/hashicorp.h"
 #include "protocol/bolt.h"
 #include "protocol/database.h"
-#include "protocol/protobuf.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/text.h"

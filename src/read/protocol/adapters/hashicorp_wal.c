@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "formats/protobuf.h"
 #include "protocol/adapters/hashicorp.h"
-#include "protocol/protobuf.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
 #include "util/bytes.h"

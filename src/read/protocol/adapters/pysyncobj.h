@@ -2,8 +2,8 @@
 #ifndef DRD_PROTOCOL_ADAPTERS_PYSYNCOBJ_H
 #define DRD_PROTOCOL_ADAPTERS_PYSYNCOBJ_H
 
+#include "formats/pickle.h"
 #include "protocol/adapter.h"
-#include "protocol/pickle.h"
 
 /* No message or dump that is decoded grows beyond this. */
 #define PYSYNCOBJ_INFLATED_MAX (2u * WAY_MESSAGE_MAX)

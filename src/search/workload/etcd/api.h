@@ -3,7 +3,7 @@
 #ifndef DRD_ETCD_API_H
 #define DRD_ETCD_API_H
 
-#include "protocol/protobuf.h"
+#include "formats/protobuf.h"
 #include "workload/etcd/grpc.h"
 #include "workload/etcd/watcher.h"
 

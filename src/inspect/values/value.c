@@ -1,0 +1,430 @@
+#include "values/value.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "store/mask.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "values/rust_value.h"
+
+#define TEXT_MOST (16u << 20)
+#define C_STRING_MOST 4096
+#define CHAIN_MOST 16 /* pointers to pointers */
+
+void reader_reset(struct reader *r)
+{
+    for (size_t i = 0; i < r->blocks; i++)
+        free(r->block[i]);
+    free(r->block);
+    r->block = NULL;
+    r->blocks = 0;
+    r->scratch_used = 0;
+    r->problem = PROBLEM_NONE;
+    if (!r->is_in_process)
+        memset(r->line_at, 0, sizeof r->line_at);
+}
+
+void *reader_allocate_block(struct reader *r, size_t size)
+{
+    void *block = xcalloc(size + 1, 1);
+    *ARRAY_ADD(r->block, r->blocks) = block;
+    return block;
+}
+
+bool reader_fails(struct reader *r, enum problem problem, struct type *type)
+{
+    r->problem = problem;
+    r->problem_type = type;
+    return false;
+}
+
+bool reader_fetch(struct reader *r, uint64_t address, void *to, size_t size)
+{
+    const uint64_t start = address - address % READER_LINE;
+    /* Go's allocator puts objects at equal offsets in its spans, so the lowest bits alone would often collide. */
+    const size_t i = (start * UINT64_C(0x9e3779b97f4a7c15) >> 48) % READER_LINES;
+    if (!r->read || !size) {
+        memset(to, 0, size);
+        return true;
+    }
+    if (address < READER_NIL)
+        return reader_fails(r, PROBLEM_NIL, NULL);
+    if (size > READER_LINE - (address - start) || r->is_uncached)
+        return r->read(r->context, address, to, size) == size || reader_fails(r, PROBLEM_UNREADABLE, NULL);
+
+    if (r->line_at[i] != start)
+        r->line_at[i] = r->read(r->context, start, r->line[i], READER_LINE) == READER_LINE ? start : 0;
+    memcpy(to, r->line[i] + (address - start), size);
+    return r->line_at[i] || reader_fails(r, PROBLEM_UNREADABLE, NULL);
+}
+
+bool reader_word(struct reader *r, uint64_t address, uint64_t *word)
+{
+    return reader_read(r, address, word, sizeof *word);
+}
+
+struct value value_string(struct reader *r, const char *text, size_t length)
+{
+    const uint64_t words[2] = {(uintptr_t)text, length};
+    return (struct value){&type_text, .bytes = memcpy(reader_allocate(r, 16), words, 16), .is_local = true};
+}
+
+static bool is_one_pointer(struct type *t)
+{
+    for (int i = 0; i < CHAIN_MOST && t->size == 8 && (t->kind == TYPE_STRUCT || t->kind == TYPE_ARRAY); i++)
+        t = type_ready(t->fields ? t->field[t->fields - 1].type : t->element);
+    return t->kind == TYPE_POINTER || t->kind == TYPE_MAP;
+}
+
+static bool interface_open(struct reader *r, struct value v, struct value *out)
+{
+    uint64_t word[2];
+    if (!value_copy(r, v, 0, word, sizeof word))
+        return false;
+    if (!word[0])
+        return reader_fails(r, PROBLEM_NIL, NULL);
+    if (v.type->has_methods && !reader_word(r, word[0] + 8, &word[0]))
+        return false;
+    struct type *held = type_ready(type_of_go(r->types, word[0]));
+    *out = is_one_pointer(held) ? value_number(r, held, word[1]) : value_at(held, word[1]);
+    return true;
+}
+
+static bool variant_open(struct reader *r, struct value v, struct value *out)
+{
+    const struct type *t = v.type;
+    const struct type_field *chosen = NULL;
+    const uint64_t mask = t->count < 8 ? (UINT64_C(1) << 8 * t->count) - 1 : UINT64_MAX;
+    uint64_t tag = 0;
+    if (!value_copy(r, v, t->data_at, &tag, t->count < 8 ? t->count : 8))
+        return false;
+    for (size_t i = 0; i < t->fields; i++) {
+        if (t->field[i].is_embedded ? !chosen : (t->field[i].offset & mask) == tag)
+            chosen = &t->field[i];
+    }
+    if (chosen)
+        *out = value_part(v, chosen->type, 0);
+    return chosen || reader_fails(r, PROBLEM_UNREADABLE, NULL);
+}
+
+bool value_deref(struct reader *r, struct value v, struct value *out)
+{
+    uint64_t address;
+    if (!v.type || (!r->read && (v.type->kind == TYPE_INTERFACE || v.type->kind == TYPE_VARIANT))) {
+        *out = (struct value){0};
+        return true;
+    }
+    if (v.type->kind == TYPE_INTERFACE)
+        return interface_open(r, v, out);
+    if (v.type->kind == TYPE_VARIANT)
+        return variant_open(r, v, out);
+    if (v.type->kind != TYPE_POINTER)
+        return reader_fails(r, PROBLEM_TYPE, v.type);
+    if (!value_copy(r, v, v.type->data_at, &address, 8))
+        return false;
+    *out = value_at(type_defined(v.type->element), address + v.type->length_at);
+    return address || !r->read || reader_fails(r, PROBLEM_NIL, NULL);
+}
+
+bool value_settle(struct reader *r, struct value v, struct value *out)
+{
+    for (int i = 0; i < CHAIN_MOST && v.type; i++) {
+        enum type_kind kind = v.type->kind;
+        if (kind != TYPE_POINTER && kind != TYPE_INTERFACE && kind != TYPE_VARIANT)
+            break;
+        if (!value_deref(r, v, &v))
+            return false;
+        if (kind == TYPE_VARIANT && v.type && !strcmp(v.type->name, "None"))
+            return reader_fails(r, PROBLEM_NIL, NULL);
+        if (kind == TYPE_VARIANT && v.type && !strcmp(v.type->name, "Some") && v.type->fields)
+            v = value_part(v, v.type->field[0].type, v.type->field[0].offset);
+    }
+    *out = v;
+    return true;
+}
+
+static bool bits_read(struct reader *r, struct value v, const struct type_field *f, uint64_t offset, struct value *out)
+{
+    uint64_t word = 0;
+    const unsigned end = f->bit + f->bits;
+    if (end > 64 || !value_copy(r, v, offset, &word, (end + 7) / 8))
+        return reader_fails(r, PROBLEM_UNREADABLE, NULL);
+    word <<= 64 - end;
+    if (type_ready(f->type)->kind == TYPE_INT)
+        *out = value_number(r, &type_int, (uint64_t)((int64_t)word >> (64 - f->bits)));
+    else
+        *out = value_number(r, &type_uint, word >> (64 - f->bits));
+    return true;
+}
+
+static bool field_read(struct reader *r, struct value v, const char *name, struct value *out, int depth)
+{
+    uint64_t offset;
+    if (!value_settle(r, v, &v))
+        return false;
+    if (!v.type) {
+        *out = v;
+        return true;
+    }
+    const struct type_field *f =
+        r->is_uncached ? type_field_find(v.type, name, &offset) : type_field_find_cached(v.type, name, &offset);
+    if (f && f->bits)
+        return bits_read(r, v, f, offset, out);
+    if (f) {
+        *out = value_part(v, f->type, offset);
+        return true;
+    }
+    for (size_t i = 0; v.type->kind == TYPE_STRUCT && depth < 3 && i < v.type->fields; i++) {
+        f = &v.type->field[i];
+        const enum type_kind kind = f->is_embedded ? type_ready(f->type)->kind : TYPE_OPAQUE;
+        const bool is_indirect = kind == TYPE_POINTER || (kind == TYPE_INTERFACE && r->read);
+        if (is_indirect && field_read(r, value_part(v, f->type, f->offset), name, out, depth + 1))
+            return true;
+    }
+    r->problem_name = name;
+    return reader_fails(r, PROBLEM_FIELD, v.type);
+}
+
+bool value_field(struct reader *r, struct value v, const char *name, struct value *out)
+{
+    return field_read(r, v, name, out, 0);
+}
+
+struct value value_struct_unwrapped(struct value v)
+{
+    for (int depth = 0; depth < CHAIN_MOST && v.type->kind == TYPE_STRUCT; depth++) {
+        const struct type_field *only = NULL;
+        for (size_t i = 0; i < v.type->fields; i++) {
+            if (type_ready(v.type->field[i].type)->size == v.type->size)
+                only = &v.type->field[i];
+        }
+        if (!only)
+            break;
+        v = value_part(v, only->type, only->offset);
+    }
+    return v;
+}
+
+bool value_integer(struct reader *r, struct value v, uint64_t *number, bool *is_signed)
+{
+    *number = 0;
+    *is_signed = false;
+    if (!v.type)
+        return true;
+    v = value_unwrapped(v);
+    if (v.type->kind == TYPE_VARIANT && !strncasecmp(v.type->name, "option", 6))
+        return value_settle(r, v, &v) && value_integer(r, v, number, is_signed);
+    const struct type *t = v.type;
+    switch (t->kind) {
+    case TYPE_POINTER:
+    case TYPE_MAP:
+    case TYPE_INTERFACE:
+    case TYPE_SEQUENCE: return value_copy(r, v, t->data_at, number, 8);
+    case TYPE_BOOL:
+    case TYPE_UINT:
+    case TYPE_INT: break;
+    default: return reader_fails(r, PROBLEM_TYPE, v.type);
+    }
+    if (!value_copy(r, v, 0, number, t->size < 8 ? t->size : 8))
+        return false;
+    *is_signed = t->kind == TYPE_INT;
+    uint64_t high = *is_signed && *number >> 63 ? UINT64_MAX : 0;
+    const uint64_t extension = high;
+    if (t->size == 16 && (!value_copy(r, v, 8, &high, 8) || high != extension)) /* Arithmetic has 64 bits. */
+        return reader_fails(r, PROBLEM_TYPE, v.type);
+    if (*is_signed && t->size && t->size < 8)
+        *number = (uint64_t)((int64_t)(*number << (64 - 8 * t->size)) >> (64 - 8 * t->size));
+    return true;
+}
+
+bool value_followed(struct reader *r, struct value v, struct value *out)
+{
+    *out = v;
+    if (!v.type || v.type->kind != TYPE_POINTER)
+        return true;
+    struct type *target = type_ready(v.type->element);
+    const bool is_number = target->kind == TYPE_BOOL || target->kind == TYPE_INT || target->kind == TYPE_UINT;
+    if (!is_number || target->is_char || target->size > 8 || value_deref(r, v, out))
+        return true;
+    *out = value_number(r, target, 0);
+    return r->problem == PROBLEM_NIL;
+}
+
+bool value_identity(struct reader *r, struct value v, uint64_t *address)
+{
+    *address = v.address;
+    if (v.type && v.type->kind == TYPE_INTERFACE)
+        return value_copy(r, v, 8, address, 8);
+    if (v.type && (v.type->kind == TYPE_POINTER || v.type->kind == TYPE_MAP))
+        return value_copy(r, v, v.type->data_at, address, 8);
+    return true;
+}
+
+bool value_length(struct reader *r, struct value v, uint64_t *length)
+{
+    uint64_t start;
+    *length = 0;
+    if (!value_settle(r, v, &v))
+        return false;
+    if (!v.type)
+        return true;
+    if (v.type->kind == TYPE_ARRAY) {
+        *length = v.type->count;
+        return true;
+    }
+    if (v.type->kind == TYPE_MAP && v.type->layout != MAP_OF_GO)
+        return value_copy(r, v, v.type->length_at, length, 8);
+    if (v.type->kind == TYPE_MAP) /* Both kinds of map begin with their count. */
+        return value_copy(r, v, 0, &start, 8) && (!start || reader_word(r, start, length));
+    if (v.type->kind != TYPE_SEQUENCE)
+        return reader_fails(r, PROBLEM_TYPE, v.type);
+    if (!value_copy(r, v, v.type->length_at, length, 8))
+        return false;
+    if (!v.type->has_end)
+        return true;
+    const uint64_t size = type_ready(v.type->element)->size;
+    if (!value_copy(r, v, v.type->data_at, &start, 8))
+        return false;
+    *length = size ? (*length - start) / size : 0;
+    return true;
+}
+
+/* C indexes a pointer without knowing the length. */
+static bool is_bare_pointer(struct value v)
+{
+    if (v.type->kind != TYPE_POINTER)
+        return false;
+    enum type_kind kind = type_ready(v.type->element)->kind;
+    return kind != TYPE_SEQUENCE && kind != TYPE_ARRAY && kind != TYPE_MAP;
+}
+
+bool value_element(struct reader *r, struct value v, int64_t index, struct value *out)
+{
+    uint64_t length = UINT64_MAX, start;
+    if (v.type && !is_bare_pointer(v) && (!value_settle(r, v, &v) || !value_length(r, v, &length)))
+        return false;
+    if (!v.type) {
+        *out = v;
+        return true;
+    }
+    if (v.type->kind == TYPE_MAP && v.type->layout == MAP_RING)
+        return rust_ring_element(r, v, index, out);
+    if (v.type->kind == TYPE_MAP || v.is_local)
+        return reader_fails(r, PROBLEM_TYPE, v.type);
+    uint64_t at = (uint64_t)index + (index < 0 && length != UINT64_MAX ? length : 0);
+    if (!r->read)
+        at = 0;
+    else if (at >= length && length != UINT64_MAX)
+        return reader_fails(r, PROBLEM_RANGE, NULL);
+
+    struct type *element = type_defined(v.type->element);
+    if (v.type->kind == TYPE_ARRAY)
+        *out = value_part(v, element, at * element->size);
+    else if (value_copy(r, v, v.type->data_at, &start, 8))
+        *out = value_at(element, start + at * element->size);
+    else
+        return false;
+    return true;
+}
+
+/* A func value points to a closure, which begins with the address of the code. */
+static bool function_name(struct reader *r, struct value v, const char **name)
+{
+    uint64_t closure, code;
+    struct pclntab_function f;
+    if (!value_copy(r, v, 0, &closure, sizeof closure) || (closure && !reader_word(r, closure, &code)))
+        return false;
+    const struct pclntab *table = &r->types->go.program->table;
+    *name = closure && pclntab_find(table, code, &f) ? pclntab_name(table, &f) : "";
+    return true;
+}
+
+bool value_type_name(struct reader *r, struct value v, struct value *out)
+{
+    if (v.type && v.type->is_rust)
+        return rust_type_name(r, v, out);
+    const char *name = "";
+    const bool is_function = v.type && r->types->go.program && v.type->kind == TYPE_POINTER && !v.type->element;
+    if (is_function && !function_name(r, v, &name))
+        return false;
+    if (v.type && !is_function) {
+        const bool is_open = value_deref(r, v, &v);
+        if (!is_open && r->problem != PROBLEM_NIL)
+            return false;
+        name = is_open && v.type ? v.type->name : "";
+    }
+
+    const char *end = name + (text_ends(name, "-fm") ? strlen(name) - strlen("-fm") : strcspn(name, "["));
+    const char *dot = memrchr(name, '.', (size_t)(end - name));
+    name = dot ? dot + 1 : name;
+    *out = value_string(r, name, (size_t)(end - name));
+    return true;
+}
+
+/* sync.Mutex and sync.RWMutex begin with a word whose lowest bit says so. */
+bool value_is_locked(struct reader *r, struct value mutex, struct value *out)
+{
+    uint32_t state = 0;
+    if (!value_settle(r, mutex, &mutex))
+        return false;
+    if (mutex.type && (!r->types->go.program || !text_ends(mutex.type->name, "Mutex")))
+        return reader_fails(r, PROBLEM_TYPE, mutex.type);
+    if (mutex.type && !value_copy(r, mutex, 0, &state, sizeof state))
+        return false;
+    *out = value_number(r, &type_bool, state & 1);
+    return true;
+}
+
+bool value_is_text(struct value v)
+{
+    const struct type *element = v.type && v.type->element ? type_ready(v.type->element) : NULL;
+    if (!element || element->size != 1 || (element->kind != TYPE_UINT && element->kind != TYPE_INT))
+        return false;
+    if (v.type->kind == TYPE_POINTER || v.type->kind == TYPE_ARRAY)
+        return element->is_char;
+    return v.type->kind == TYPE_SEQUENCE;
+}
+
+static bool c_string_read(struct reader *r, uint64_t start, char *text, size_t *length)
+{
+    for (*length = 0; *length < C_STRING_MOST; ++*length) {
+        if (!reader_read(r, start + *length, &text[*length], 1))
+            return false;
+        if (!text[*length])
+            break;
+    }
+    return true;
+}
+
+bool value_bytes(struct reader *r, struct value v, const char **text, size_t *length)
+{
+    uint64_t start = 0, count = C_STRING_MOST;
+    *text = "";
+    *length = 0;
+    if (!value_is_text(v))
+        return !v.type || reader_fails(r, PROBLEM_TYPE, v.type);
+    if (v.type->kind != TYPE_POINTER && !value_length(r, v, &count))
+        return false;
+    if (v.type->kind != TYPE_ARRAY && !value_copy(r, v, v.type->data_at, &start, 8))
+        return false;
+
+    *length = count < TEXT_MOST ? count : TEXT_MOST;
+    char *copy = reader_allocate(r, *length);
+    bool is_read = true;
+    if (v.is_local)
+        memcpy(copy, (const char *)(uintptr_t)start, *length);
+    else if (v.type->kind == TYPE_POINTER)
+        is_read = c_string_read(r, start, copy, length);
+    else if (v.type->kind == TYPE_ARRAY)
+        is_read = value_copy(r, v, 0, copy, *length);
+    else
+        is_read = reader_read(r, start, copy, *length);
+    if (v.type->kind == TYPE_ARRAY)
+        *length = strlen(copy);
+    const bool may_be_cut = v.type->kind == TYPE_ARRAY || *length == C_STRING_MOST || *length == TEXT_MOST;
+    if (r->store)
+        (may_be_cut ? mask_truncated : mask_bytes)(r->store, copy, *length);
+    *text = copy;
+    return is_read;
+}

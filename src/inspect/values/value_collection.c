@@ -1,0 +1,156 @@
+/* The entries of the collections of Rust and libstdc++. Sources: hashbrown's src/raw/mod.rs, Rust's
+ * alloc/src/collections/btree/node.rs and vec_deque/mod.rs, and libstdc++'s bits/stl_tree.h and hashtable_policy.h. */
+#include "values/value.h"
+
+#define ENTRIES_MOST (1u << 20) /* The memory may hold anything. */
+#define DEPTH_MOST 64
+#define RED_BLACK_LINKS 16 /* offset of a tree node's children, which its value follows */
+#define RED_BLACK_VALUE 32
+
+struct scan {
+    struct reader *reader;
+    struct value map;
+    struct type *key, *element;
+    struct value_pair *pair;
+    size_t count, room;
+};
+
+static bool pair_add(struct scan *s, uint64_t key, uint64_t element)
+{
+    if (s->count == s->room)
+        return false;
+    s->pair[s->count++] =
+        (struct value_pair){value_at(s->key, key), value_at(s->element, s->map.type->is_set ? key : element)};
+    return true;
+}
+
+bool value_field_number(struct reader *r, struct value v, const char *name, uint64_t *number)
+{
+    bool is_signed;
+    return value_field(r, v, name, &v) && value_integer(r, v, number, &is_signed);
+}
+
+/* The buckets lie below the control bytes, the first one highest. */
+static bool hashbrown_read(struct scan *s, struct value table)
+{
+    struct type *tuple = type_first_parameter(table.type);
+    uint64_t control, mask;
+    if (tuple->fields != 2 || !value_field(s->reader, table, "table", &table) ||
+        !value_field_number(s->reader, table, "ctrl", &control) ||
+        !value_field_number(s->reader, table, "bucket_mask", &mask))
+        return false;
+
+    for (uint64_t i = 0; i <= mask && i < 16 * ENTRIES_MOST && s->count < s->room; i++) {
+        uint8_t byte;
+        const uint64_t at = control - (i + 1) * tuple->size;
+        if (!reader_read(s->reader, control + i, &byte, 1))
+            return false;
+        if (byte < 0x80)
+            pair_add(s, at + tuple->field[0].offset, at + tuple->field[1].offset);
+    }
+    return true;
+}
+
+/* An inner node is a leaf followed by its edges. */
+static bool btree_node_read(struct scan *s, struct value node, uint64_t height)
+{
+    struct value keys, elements;
+    uint64_t length;
+    if (!value_field_number(s->reader, node, "len", &length) || !value_field(s->reader, node, "keys", &keys) ||
+        !value_field(s->reader, node, "vals", &elements) || !length || length > keys.type->count)
+        return false;
+
+    for (uint64_t i = 0; i <= length; i++) {
+        uint64_t edge;
+        if (height && (!reader_word(s->reader, node.address + node.type->size + 8 * i, &edge) ||
+                       !btree_node_read(s, value_at(node.type, edge), height - 1)))
+            return false;
+        if (i < length && !pair_add(s, keys.address + i * s->key->size, elements.address + i * s->element->size))
+            return false;
+    }
+    return true;
+}
+
+static bool btree_read(struct scan *s, struct value root)
+{
+    struct value node;
+    uint64_t height;
+    return value_field_number(s->reader, root, "height", &height) && height < DEPTH_MOST &&
+           value_field(s->reader, root, "node", &node) && value_deref(s->reader, value_unwrapped(node), &node) &&
+           btree_node_read(s, node, height);
+}
+
+/* A std::pair, or the key alone. */
+static bool std_pair_add(struct scan *s, uint64_t at)
+{
+    const uint64_t alignment = type_alignment(s->element);
+    return pair_add(s, at, at + (s->key->size + alignment - 1) / alignment * alignment);
+}
+
+static bool red_black_read(struct scan *s, uint64_t node, int depth)
+{
+    uint64_t child[2];
+    if (!node)
+        return true;
+    return depth < DEPTH_MOST && reader_read(s->reader, node + RED_BLACK_LINKS, child, sizeof child) &&
+           red_black_read(s, child[0], depth + 1) && std_pair_add(s, node + RED_BLACK_VALUE) &&
+           red_black_read(s, child[1], depth + 1);
+}
+
+static bool linked_read(struct scan *s, uint64_t node)
+{
+    while (node) {
+        if (!std_pair_add(s, node + 8) || !reader_word(s->reader, node, &node))
+            return false;
+    }
+    return true;
+}
+
+/* The keys are the positions. */
+static bool ring_read(struct scan *s, struct value buffer)
+{
+    uint64_t head, start, capacity, start_at, capacity_at;
+    if (!type_inner_find(buffer.type, NULL, &start_at) || !type_inner_find(buffer.type, "cap", &capacity_at) ||
+        !value_copy(s->reader, buffer, start_at, &start, 8) ||
+        !value_copy(s->reader, buffer, capacity_at, &capacity, 8) ||
+        !value_field_number(s->reader, s->map, "head", &head) || !capacity)
+        return false;
+
+    for (; s->count < s->room; s->count++) {
+        const uint64_t at = start + (head + s->count) % capacity * s->element->size;
+        s->pair[s->count] =
+            (struct value_pair){value_number(s->reader, &type_uint, s->count), value_at(s->element, at)};
+    }
+    return true;
+}
+
+static bool entries_read(struct scan *s)
+{
+    const struct type *t = s->map.type;
+    const struct value storage = value_part(s->map, t->storage, t->data_at);
+    uint64_t first;
+    switch (t->layout) {
+    case MAP_HASHBROWN: return hashbrown_read(s, storage);
+    case MAP_BTREE: return btree_read(s, storage);
+    case MAP_RING: return ring_read(s, storage);
+    case MAP_RED_BLACK: return value_copy(s->reader, storage, 0, &first, 8) && red_black_read(s, first, 0);
+    default: return value_copy(s->reader, storage, 0, &first, 8) && linked_read(s, first);
+    }
+}
+
+bool value_collection_read(struct reader *r, struct value map, struct value_pair **pairs, size_t *count)
+{
+    struct scan s = {r, map, type_ready(map.type->key), .element = type_ready(map.type->element)};
+    uint64_t length;
+    *count = 0;
+    if (!value_length(r, map, &length))
+        return false;
+    if (length > ENTRIES_MOST)
+        return reader_fails(r, PROBLEM_UNREADABLE, NULL);
+
+    s.room = length;
+    *pairs = s.pair = reader_allocate(r, length * sizeof *s.pair);
+    const bool is_read = !length || (entries_read(&s) && s.count == length);
+    *count = s.count;
+    return is_read || reader_fails(r, PROBLEM_UNREADABLE, NULL);
+}

@@ -1,0 +1,107 @@
+#include "steps/step_state.h"
+
+#include "util/text.h"
+
+static enum raft_view_role role_of(const struct step_life *life, const struct raft_node *n, uint64_t term)
+{
+    if (!term || life->stepped_down == term)
+        return RAFT_VIEW_IS_FOLLOWER;
+    if (n->leading == term)
+        return RAFT_VIEW_IS_LEADER;
+    return life->stood == term && life->followed != term ? RAFT_VIEW_IS_CANDIDATE : RAFT_VIEW_IS_FOLLOWER;
+}
+
+/* Some sources report only who leads, so a later vote for itself makes a reported follower a candidate. */
+static void reported_role_see(struct step_life *life, const struct raft_node *n, const struct raft_fact *f)
+{
+    const bool is_reported_follower = n->role_term && n->role == RAFT_VIEW_IS_FOLLOWER;
+    if (is_reported_follower && f->kind == RAFT_FACT_APPEND && f->entry.term == life->stood)
+        life->stood = 0;
+    if (f->kind != RAFT_FACT_ROLE)
+        return;
+
+    const bool follows = f->role != RAFT_VIEW_IS_CANDIDATE && f->role != RAFT_VIEW_IS_LEADER;
+    life->stepped_down = follows && n->leading == f->term ? f->term : 0;
+    life->stood = f->role == RAFT_VIEW_IS_CANDIDATE ? f->term : 0;
+}
+
+/* The candidate for whom the fact shows a vote in this term, or "". */
+static const char *vote_shown(const struct raft_fact *f, uint64_t term)
+{
+    const struct raft_message *m = f->message;
+    if (f->kind == RAFT_FACT_VOTE && f->term == term)
+        return f->peer;
+    if (f->kind != RAFT_FACT_SENT || m->pre_vote || m->term != term)
+        return "";
+    if (m->type == RAFT_REQUEST_VOTE_RESULT && m->success)
+        return *m->vote ? m->vote : m->to;
+    return m->type == RAFT_REQUEST_VOTE ? m->from : "";
+}
+
+static unsigned election_update(struct step_life *life, const struct raft_node *n, const struct raft_fact *f)
+{
+    struct step_state *s = &life->state;
+    const uint64_t term = n->term > life->followed ? n->term : life->followed;
+    const char *vote = vote_shown(f, term);
+    const bool asks_for_votes = f->kind == RAFT_FACT_SENT && f->message->type == RAFT_REQUEST_VOTE;
+    unsigned changes = 0;
+    if (term != s->term)
+        *s->vote = '\0';
+    /* A request may have waited in a queue, so it does not replace a vote. */
+    if (*vote && !text_is(vote, s->vote) && !(asks_for_votes && *s->vote)) {
+        text_copy(vote, s->vote, sizeof s->vote);
+        changes |= STEP_CHANGE(RAFT_VIEW_VOTE);
+    }
+    if (*vote && !f->loaded && (asks_for_votes || text_is(vote, n->id)))
+        life->stood = term;
+
+    if (asks_for_votes && f->message->pre_vote && f->message->term > term && n->leading == term)
+        life->stepped_down = term;
+    reported_role_see(life, n, f);
+    const enum raft_view_role role = role_of(life, n, term);
+    if (role != s->role || term != s->term)
+        changes |= STEP_CHANGE(RAFT_VIEW_FOLLOWER + role);
+    s->role = role;
+    s->term = term;
+    return changes;
+}
+
+static unsigned log_update(struct step_state *s, struct raft_node *n, const struct raft_fact *f)
+{
+    const struct raft_slot *slot = raft_node_slot(n, n->last);
+    if (!s->last && slot && slot->earlier) /* The model expects this log after a restart, but the files may be gone. */
+        return 0;
+
+    const uint64_t last_term = slot ? slot->variant->term : 0;
+    const bool has_other_term = last_term && s->last_term && last_term != s->last_term;
+    const bool is_cut = n->last < s->last || (n->last == s->last && has_other_term);
+    const bool may_append = f->kind == RAFT_FACT_APPEND || f->kind == RAFT_FACT_SENT;
+    unsigned changes = is_cut ? STEP_CHANGE(RAFT_VIEW_TRUNCATE) : 0;
+    if (may_append && (is_cut || n->last > s->last))
+        changes |= STEP_CHANGE(RAFT_VIEW_APPEND);
+    if (n->commit > s->commit)
+        changes |= STEP_CHANGE(RAFT_VIEW_COMMIT);
+    if (n->applied > s->applied)
+        changes |= STEP_CHANGE(RAFT_VIEW_APPLY);
+    if (n->snapshot && n->snapshot != s->snapshot)
+        changes |= STEP_CHANGE(RAFT_VIEW_SNAPSHOT);
+
+    s->last = n->last;
+    s->last_term = last_term;
+    s->commit = n->commit;
+    s->applied = n->applied;
+    s->snapshot = n->snapshot;
+    return changes;
+}
+
+unsigned step_life_update(struct step_life *life, struct raft_node *node, const struct raft_fact *fact)
+{
+    unsigned changes = election_update(life, node, fact) | log_update(&life->state, node, fact);
+    if (fact->kind == RAFT_FACT_CONFIGURATION && fact->text && map_text_key(fact->text) != life->members) {
+        life->members = map_text_key(fact->text);
+        changes |= STEP_CHANGE(RAFT_VIEW_MEMBERS);
+    }
+    life->state.is_known |= fact->kind != RAFT_FACT_START;
+    life->state.is_stopped |= fact->kind == RAFT_FACT_STOP;
+    return changes;
+}

@@ -1,0 +1,19 @@
+/* Follows the state that steps show of one node, and says what each fact changed. */
+#ifndef DRD_STEPS_STEP_STATE_H
+#define DRD_STEPS_STEP_STATE_H
+
+#include "steps/steps.h"
+
+/* One life of a node. It begins zeroed, because a restarted node may have forgotten anything. */
+struct step_life {
+    struct step_state state;
+    uint64_t stood;        /* the latest term in which it voted for itself */
+    uint64_t followed;     /* the latest term in which it answered a leader */
+    uint64_t stepped_down; /* a term that it was seen to lead no longer */
+    uint64_t members;      /* a hash of its configuration */
+};
+
+/* `node` has taken the fact in. Returns STEP_CHANGE bits. */
+unsigned step_life_update(struct step_life *life, struct raft_node *node, const struct raft_fact *fact);
+
+#endif

@@ -1,0 +1,290 @@
+#include "steps/step_words.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+
+#include "protocol/fact_words.h"
+#include "steps/step_cause.h"
+#include "util/text.h"
+
+#define HAS(step, kind) (((step)->changes & STEP_CHANGE(RAFT_VIEW_##kind)) != 0)
+#define QUOTE_SIZE 40
+
+const char *const step_role_names[] = {"follower", "candidate", "leader"};
+const char *const step_kind_names[] = {"message", "request", "timer", "start", "stop", "other"};
+
+/* A format that begins with "; " or ", " loses that at the start of the text. */
+__attribute__((format(printf, 2, 3))) static void add(char out[STEP_TEXT_SIZE], const char *format, ...)
+{
+    const size_t used = strlen(out);
+    const bool has_joint = *format == ';' || *format == ',';
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(out + used, STEP_TEXT_SIZE - used, has_joint && !used ? format + 2 : format, arguments);
+    va_end(arguments);
+}
+
+static void range_add(char *out, uint64_t first, uint64_t last)
+{
+    add(out, " %" PRIu64, first);
+    if (last > first)
+        add(out, "-%" PRIu64, last);
+}
+
+/* ---- names ---- */
+
+const char *step_node_name(const struct step_names *n, int node)
+{
+    if ((size_t)node >= n->model->nodes)
+        return "?";
+    return short_names_of(&n->model->short_names, n->model->node[node].name);
+}
+
+static int node_with_id(const struct step_names *n, int node, const char *id)
+{
+    if ((size_t)node >= n->model->nodes)
+        return -1;
+    const struct raft_cluster *c = &n->model->cluster[n->model->node[node].cluster];
+    for (size_t i = 0; i < c->peers; i++) {
+        if (text_is(c->peer[i].id, id))
+            return c->peer[i].node;
+    }
+    return -1;
+}
+
+const char *step_id_name(const struct step_names *n, int node, const char *id)
+{
+    const int named = node_with_id(n, node, id);
+    return named < 0 ? id : step_node_name(n, named);
+}
+
+int step_peer_node(const struct step_names *n, const struct raft_step *step, const struct step_message *m)
+{
+    const bool is_with_sender = m == &step->received || step_is_answer(&step->received, m->type, m->term, m->peer);
+    return is_with_sender && step->sender >= 0 ? step->sender : node_with_id(n, step->node, m->peer);
+}
+
+const char *step_peer_name(const struct step_names *n, const struct raft_step *step, const struct step_message *m)
+{
+    if (m->type >= RAFT_CLIENT_REQUEST)
+        return "a client";
+    const int peer = step_peer_node(n, step, m);
+    if (peer >= 0)
+        return step_node_name(n, peer);
+    return *m->peer ? m->peer : "a peer";
+}
+
+/* A short name stands for the events of its node's first process. A later life in a process of another name has that.
+ */
+static const char *event_owner(const struct step_names *n, int node, const struct store_process *p)
+{
+    const struct short_name *s = short_names_find(&n->model->short_names, step_node_name(n, node));
+    const struct store_process *first = s ? store_process_find(n->process, n->processes, s->process) : NULL;
+    return first && text_is(first->node, p->node) ? s->name : p->node;
+}
+
+const char *step_name(const struct step_names *n, int node, const struct step_at *at, char out[STEP_NAME_SIZE])
+{
+    const struct store_process *p = store_process_find(n->process, n->processes, at->process);
+    const int length = snprintf(out, STEP_NAME_SIZE, "%.90s@%" PRIu64, p ? event_owner(n, node, p) : "?",
+                                (p ? p->event_base : 0) + at->sequence);
+    if (at->part)
+        snprintf(out + length, STEP_NAME_SIZE - (size_t)length, ".%" PRIu32, at->part);
+    return out;
+}
+
+/* ---- messages ---- */
+
+static void append_entries_add(char *out, const struct step_message *m)
+{
+    if (m->commit_only) {
+        add(out, "heartbeat");
+        if (m->commit)
+            add(out, " (commit %" PRIu64 ")", m->commit);
+        return;
+    }
+    add(out, m->entries ? "AppendEntries" : "empty AppendEntries");
+    if (m->entries)
+        range_add(out, m->prev_index + 1, m->prev_index + m->entries);
+    add(out, " after %" PRIu64 " (term %" PRIu64 ")", m->prev_index, m->prev_term);
+}
+
+static void result_add(char *out, const struct step_message *m)
+{
+    if (m->type == RAFT_REQUEST_VOTE_RESULT)
+        add(out, "%s%svote", m->success ? "" : "refusal of ", m->pre_vote ? "pre-" : "");
+    else if (m->type == RAFT_INSTALL_SNAPSHOT_RESULT)
+        add(out, "%s of snapshot", m->success ? "ack" : "refusal");
+    else if (m->success)
+        add(out, "ack of %" PRIu64, m->match);
+    else
+        add(out, "refusal (hint %" PRIu64 ")", m->match);
+}
+
+static void client_message_add(char *out, const struct step_message *m)
+{
+    char quoted[QUOTE_SIZE];
+    if (m->type == RAFT_CLIENT_REQUEST)
+        add(out, "%s", *m->name ? m->name : "request");
+    else
+        add(out, "%s%s", m->success ? "success" : "answer", *m->text ? " for" : "");
+    if (*m->text)
+        add(out, " %s", text_quote(m->text, strlen(m->text), quoted, sizeof quoted));
+}
+
+const char *step_message_text(const struct step_message *m, char out[STEP_TEXT_SIZE])
+{
+    *out = '\0';
+    switch (m->type) {
+    case RAFT_REQUEST_VOTE: add(out, "%s for term %" PRIu64, m->pre_vote ? "PreVote" : "RequestVote", m->term); break;
+    case RAFT_APPEND_ENTRIES: append_entries_add(out, m); break;
+    case RAFT_INSTALL_SNAPSHOT:
+        add(out, "InstallSnapshot up to %" PRIu64 " (term %" PRIu64 ")", m->prev_index, m->prev_term);
+        break;
+    case RAFT_REQUEST_VOTE_RESULT:
+    case RAFT_APPEND_ENTRIES_RESULT:
+    case RAFT_INSTALL_SNAPSHOT_RESULT: result_add(out, m); break;
+    case RAFT_TIMEOUT_NOW: add(out, "TimeoutNow"); break;
+    case RAFT_CLIENT_REQUEST:
+    case RAFT_CLIENT_RESULT: client_message_add(out, m); break;
+    default: add(out, "%s", *m->name ? m->name : "a message");
+    }
+    return out;
+}
+
+static void answer_add(char *out, const struct step_message *m)
+{
+    if (m->type == RAFT_OTHER)
+        add(out, "; answers");
+    else if (m->type == RAFT_REQUEST_VOTE_RESULT)
+        add(out, m->success ? "; grants it" : "; refuses");
+    else if (m->type == RAFT_INSTALL_SNAPSHOT_RESULT)
+        add(out, m->success ? "; acks it" : "; refuses");
+    else if (m->success)
+        add(out, "; acks %" PRIu64, m->match);
+    else
+        add(out, "; refuses (hint %" PRIu64 ")", m->match);
+}
+
+/* Equal messages to several peers are said once. */
+static void sent_add(char *out, const struct step_names *n, const struct raft_step *step)
+{
+    char text[STEP_TEXT_SIZE], previous[STEP_TEXT_SIZE] = "";
+    for (const struct step_message *m = step->sent; m < step->sent + step->sents; m++) {
+        if (step_is_answer(&step->received, m->type, m->term, m->peer)) {
+            answer_add(out, m);
+            *previous = '\0';
+        } else if (text_is(step_message_text(m, text), previous)) {
+            add(out, ", %s", step_peer_name(n, step, m));
+        } else {
+            add(out, "; sends %s to %s", text, step_peer_name(n, step, m));
+            text_copy(text, previous, sizeof previous);
+        }
+    }
+}
+
+/* ---- changes ---- */
+
+static void election_add(char *out, const struct step_names *n, const struct raft_step *step)
+{
+    const struct step_state *s = &step->after;
+    if (HAS(step, LEADER))
+        add(out, "; leads term %" PRIu64, s->term);
+    else if (HAS(step, CANDIDATE))
+        add(out, "; is candidate in term %" PRIu64, s->term);
+    else if (HAS(step, FOLLOWER) && step->before.role != RAFT_VIEW_IS_FOLLOWER)
+        add(out, "; steps down in term %" PRIu64, s->term);
+    else if (HAS(step, FOLLOWER) && !HAS(step, VOTE))
+        add(out, "; %s term %" PRIu64, step->before.term ? "adopts" : "is in", s->term);
+    if (HAS(step, VOTE) && *s->vote && !HAS(step, CANDIDATE) && !HAS(step, LEADER))
+        add(out, "; votes for %s in term %" PRIu64, step_id_name(n, step->node, s->vote), s->term);
+}
+
+static void members_add(char *out, const struct step_names *n, const struct raft_step *step)
+{
+    add(out, "; has members %s", *step->members ? "" : "none");
+    for (const char *at = step->members; *at;) {
+        char id[RAFT_NODE_NAME];
+        const int length = (int)strcspn(at, " *|");
+        const int gap = (int)strspn(at + length, " *|");
+        snprintf(id, sizeof id, "%.*s", length, at);
+        add(out, "%s%.*s", step_id_name(n, step->node, id), gap, at + length);
+        at += length + gap;
+    }
+}
+
+static void changes_add(char *out, const struct step_names *n, const struct raft_step *step)
+{
+    const struct raft_entry *e = &step->entry;
+    const bool is_author = step->after.role == RAFT_VIEW_IS_LEADER;
+    const struct step_message *in = &step->received;
+    const bool may_commit =
+        step->kind == STEP_MESSAGE && (is_author ? in->success && in->match : in->type != RAFT_OTHER);
+    char words[QUOTE_SIZE];
+    election_add(out, n, step);
+    if (HAS(step, SNAPSHOT))
+        add(out, "; has a snapshot up to %" PRIu64, step->after.snapshot);
+    if (step->refused)
+        add(out, "; fails to store %" PRIu64, step->refused);
+    if (step->missing)
+        add(out, "; lacks index %" PRIu64, step->missing);
+    if (HAS(step, TRUNCATE))
+        add(out, "; deletes its log after %" PRIu64, step->kept);
+    if (HAS(step, APPEND)) {
+        add(out, "; appends");
+        if (is_author && step->first_appended == step->last_appended)
+            add(out, " %s at", entry_words(e->type, e->text, e->digest, words, sizeof words));
+        range_add(out, step->first_appended, step->last_appended);
+    }
+    if (HAS(step, MEMBERS))
+        members_add(out, n, step);
+    if (HAS(step, COMMIT)) /* Without a message as its cause, the step only shows an earlier commit. */
+        add(out, "; %s %" PRIu64, may_commit ? "commits" : "has committed", step->after.commit);
+    if (HAS(step, APPLY))
+        add(out, "; applies %" PRIu64, step->after.applied);
+}
+
+const char *step_changes_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE])
+{
+    *out = '\0';
+    changes_add(out, n, step);
+    return out;
+}
+
+const char *step_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE])
+{
+    const struct step_message *in = &step->received;
+    char text[STEP_TEXT_SIZE];
+    *out = '\0';
+    if (step->kind == STEP_START && (step->after.term || step->after.last))
+        add(out, step->after.term ? "starts as %s" : "starts; %s", step_state_text(&step->after, text));
+    else if (step->kind == STEP_START || step->kind == STEP_STOP)
+        add(out, step->kind == STEP_START ? "starts" : "is shut down");
+    if (in->type)
+        add(out, "gets %s from %s", step_message_text(in, text), step_peer_name(n, step, in));
+    if (in->type > RAFT_REQUEST_VOTE && in->term && in->term < step->before.term && !in->pre_vote)
+        add(out, ", sent in term %" PRIu64, in->term);
+    changes_add(out, n, step);
+    sent_add(out, n, step);
+    return out;
+}
+
+const char *step_state_text(const struct step_state *state, char out[STEP_TEXT_SIZE])
+{
+    *out = '\0';
+    if (state->term || state->is_stopped) /* A role belongs to a term. */
+        add(out, "%s", state->is_stopped ? "shut down" : step_role_names[state->role]);
+    if (state->term)
+        add(out, ", term %" PRIu64, state->term);
+    if (state->last)
+        add(out, ", log ends at %" PRIu64, state->last);
+    if (state->last && state->last_term)
+        add(out, " (term %" PRIu64 ")", state->last_term);
+    if (state->commit)
+        add(out, ", commit %" PRIu64, state->commit);
+    if (state->snapshot)
+        add(out, ", snapshot %" PRIu64, state->snapshot);
+    if (!*out)
+        add(out, "no term or log seen");
+    return out;
+}

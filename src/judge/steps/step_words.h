@@ -1,0 +1,35 @@
+/* Names and words of steps, for the terminal, SQL and the report. A function with `out` returns it. */
+#ifndef DRD_STEPS_STEP_WORDS_H
+#define DRD_STEPS_STEP_WORDS_H
+
+#include "steps/steps.h"
+
+#define STEP_NAME_SIZE 128
+#define STEP_TEXT_SIZE 600
+
+struct step_names {
+    const struct raft_model *model; /* finished */
+    const struct store_process *process;
+    size_t processes;
+};
+
+extern const char *const step_role_names[], *const step_kind_names[];
+
+const char *step_node_name(const struct step_names *n, int node); /* the short name */
+/* The node at the other end of a step's message, or -1. */
+int step_peer_node(const struct step_names *n, const struct raft_step *step, const struct step_message *m);
+const char *step_peer_name(const struct step_names *n, const struct raft_step *step, const struct step_message *m);
+/* The name of the node with this id in the cluster of `node`, or else the id. */
+const char *step_id_name(const struct step_names *n, int node, const char *id);
+/* "n3@412.17". Every command that takes an event accepts it. */
+const char *step_name(const struct step_names *n, int node, const struct step_at *at, char out[STEP_NAME_SIZE]);
+
+/* "AppendEntries 14 after 13 (term 2)": the message without its ends. */
+const char *step_message_text(const struct step_message *m, char out[STEP_TEXT_SIZE]);
+/* "gets RequestVote for term 2 from n1; votes for n1 in term 2; grants it": the step without its node. */
+const char *step_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE]);
+const char *step_changes_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE]);
+/* "follower, term 2, log ends at 14 (term 2), commit 12" */
+const char *step_state_text(const struct step_state *state, char out[STEP_TEXT_SIZE]);
+
+#endif

@@ -1,0 +1,299 @@
+#include "formats/tree.h"
+
+#include <ctype.h>
+#include <nettle/base64.h>
+#include <sys/param.h>
+
+#include "formats/http.h"
+#include "util/alloc.h"
+#include "util/json_read.h"
+#include "util/mp.h"
+
+#define WORD_LEAST 4      /* Fewer letters may be the bytes of a length. */
+#define ENCODED_LEAST 8   /* bytes of a string that holds a tree */
+#define TEXT_CERTAIN 12   /* Noise has so many printable bytes in a row at one place of 100,000. */
+#define TUPLE_MOST 256    /* bytes */
+#define STEPS_PER_BYTE 64 /* Failed attempts overlap, so their work needs a bound. */
+
+struct finder {
+    tree_fn fn;
+    void *context;
+    struct tree_message next;
+};
+
+/* ---- values ---- */
+
+/* Each reader returns the bytes that it has used, also if they gave no tree. */
+static size_t json_read(const uint8_t *data, size_t length, json_t **tree)
+{
+    const size_t flags = JSON_DISABLE_EOF_CHECK | JSON_DECODE_ANY | JSON_ALLOW_NUL;
+    size_t second = 1;
+    while (*data == '{' && second < length && isspace(data[second]))
+        second++;
+    const bool is_object = *data == '{' && second < length && data[second] == '"';
+    const bool is_quoted = length > 3 && !memcmp(data, "\"{\\", 3);
+    /* The items of other lists are found one by one, since they may be a batch of messages. */
+    const bool is_tuple = *data == '[' && length < TUPLE_MOST && !memchr(data, '{', length);
+    if (!is_object && !is_quoted && !is_tuple)
+        return 0;
+
+    json_error_t error;
+    *tree = json_loadb((const char *)data, length, flags, &error);
+    if (!*tree && json_error_code(&error) == json_error_numeric_overflow)
+        *tree = json_loadb((const char *)data, length, flags | JSON_DECODE_INT_AS_REAL, &error);
+    return *tree || error.position > ENCODED_LEAST ? MIN((size_t)error.position, length) : 0;
+}
+
+static json_t *tree_of_msgpack(const msgpack_object *o)
+{
+    const uint8_t *bytes;
+    size_t length;
+    json_t *tree;
+    switch (o->type) {
+    case MSGPACK_OBJECT_BOOLEAN: return json_boolean(o->via.boolean);
+    case MSGPACK_OBJECT_POSITIVE_INTEGER:
+    case MSGPACK_OBJECT_NEGATIVE_INTEGER: return json_integer(o->via.i64);
+    case MSGPACK_OBJECT_ARRAY:
+        tree = json_array();
+        for (size_t i = 0; i < o->via.array.size; i++)
+            json_array_append_new(tree, tree_of_msgpack(&o->via.array.ptr[i]));
+        return tree;
+    case MSGPACK_OBJECT_MAP:
+        tree = json_object();
+        for (size_t i = 0; i < o->via.map.size; i++) {
+            char *key =
+                mp_bytes(&o->via.map.ptr[i].key, &bytes, &length) ? xstrndup((const char *)bytes, length) : NULL;
+            json_object_set_new(tree, key, tree_of_msgpack(&o->via.map.ptr[i].val));
+            free(key);
+        }
+        return tree;
+    default: return mp_bytes(o, &bytes, &length) ? json_stringn_nocheck((const char *)bytes, length) : json_null();
+    }
+}
+
+/* A short map whose first key is a word. */
+static size_t msgpack_read(const uint8_t *data, size_t length, json_t **tree)
+{
+    const bool is_map = length > 3 && data[0] >> 4 == 8 && data[1] >> 5 == 5;
+    if (!is_map || !isalpha(data[2]) || !isalpha(data[3]))
+        return 0;
+    struct mp_scan scan = {.missing = 1};
+    if (mp_scan(&scan, data, length) != MP_WHOLE)
+        return MIN(scan.at, length);
+
+    msgpack_zone *zone = msgpack_zone_new(MSGPACK_ZONE_CHUNK_SIZE);
+    const msgpack_object *o = zone ? mp_read(zone, data, length, &(size_t){0}) : NULL;
+    *tree = o ? tree_of_msgpack(o) : NULL;
+    msgpack_zone_free(zone);
+    return scan.at;
+}
+
+/* net/rpc sends a header before each body. */
+static bool rpc_header_take(struct tree_message *next, const json_t *tree)
+{
+    const char *method = strrchr(jr_text(tree, "ServiceMethod"), '.');
+    if (!method)
+        return false;
+    text_copy(method + 1, next->label, sizeof next->label);
+    next->call = jr_uint(tree, "Seq") + 1;
+    next->is_answer = json_object_get(tree, "Error") != NULL;
+    return true;
+}
+
+/* Values are found by their first bytes, so the framing between them does not matter. */
+static void values_find(const struct finder *f, const uint8_t *data, size_t length)
+{
+    struct gob_stream gob = {.steps = STEPS_PER_BYTE * length};
+    struct tree_message m = f->next;
+    for (size_t at = 0, word = 0; at < length;) {
+        json_t *tree = NULL;
+        size_t used = gob_read(&gob, data + at, length - at, &tree);
+        used = used ?: json_read(data + at, length - at, &tree);
+        used = used ?: msgpack_read(data + at, length - at, &tree);
+        word = !used && (isalpha(data[at]) || data[at] == '_') ? word + 1 : 0;
+        at += used ?: 1;
+        if (word >= WORD_LEAST && word < sizeof m.label && !m.call)
+            *(char *)mempcpy(m.label, data + at - word, word) = '\0';
+        if (tree && !rpc_header_take(&m, tree)) {
+            m.tree = tree;
+            m.end = f->next.end ? f->next.end - (length - at) : at;
+            f->fn(f->context, &m);
+            m = f->next;
+        }
+        json_decref(tree);
+    }
+    json_decref(gob.types);
+}
+
+/* ---- HTTP/1 (RFC 9112) ---- */
+
+/* Returns the offset after the chunks. `end` gets the offset after their last byte of content. */
+static size_t chunks_join(const uint8_t *data, size_t length, size_t at, struct buffer *body, size_t *end)
+{
+    for (const uint8_t *line; at < length && isxdigit(data[at]) && (line = memchr(data + at, '\n', length - at));) {
+        const size_t size = strtoull((const char *)data + at, NULL, 16);
+        at = (size_t)(line + 1 - data);
+        if (!size)
+            return at + strlen("\r\n");
+        if (size > length - at)
+            break;
+        buffer_add(body, data + at, size);
+        *end = at + size;
+        at = *end + strlen("\r\n");
+    }
+    return length;
+}
+
+/* Returns the offset after the body that begins at `at`. */
+static size_t body_read(struct finder *f, const char *head, const uint8_t *data, size_t length, size_t at)
+{
+    const long status = text_starts(head, "HTTP/") ? strtol(strchrnul(head, ' '), NULL, 10) : 0;
+    if (status / 100 == 1)
+        return status == 101 ? length : at;
+
+    f->next = (struct tree_message){.call = f->next.call + 1, .is_answer = status != 0};
+    const size_t target = http_target_length((const uint8_t *)head, strlen(head));
+    if (target) {
+        const char *path = strchr(head, '/');
+        snprintf(f->next.label, sizeof f->next.label, "%.*s", (int)(head + target - path), path);
+    }
+    if (strcasestr(head, "\nTransfer-Encoding: chunked")) {
+        struct buffer body = {0};
+        at = chunks_join(data, length, at, &body, &f->next.end);
+        values_find(f, body.data, body.length);
+        free(body.data);
+        return at;
+    }
+    const char *stated = strcasestr(head, "\nContent-Length:");
+    const bool lasts_to_end = status && status != 204 && status != 304;
+    const size_t size = stated ? strtoull(strchr(stated, ':') + 1, NULL, 10) : lasts_to_end ? length : 0;
+    f->next.end = at + MIN(size, length - at);
+    values_find(f, data + at, f->next.end - at);
+    return f->next.end;
+}
+
+static bool is_http(const uint8_t *data, size_t length)
+{
+    const uint8_t *line = length > strlen("HTTP/1.") ? memchr(data, '\n', length) : NULL;
+    /* The greeting of net/rpc looks like HTTP, but its lines lack the carriage return. */
+    return line && (http_target_length(data, length) || !memcmp(data, "HTTP/1.", 7)) && line[-1] == '\r';
+}
+
+void trees_find(const uint8_t *data, size_t length, tree_fn fn, void *context)
+{
+    struct finder f = {fn, .context = context};
+    if (!is_http(data, length)) {
+        values_find(&f, data, length);
+        return;
+    }
+    const uint8_t *blank;
+    for (size_t at = 0; at < length && (blank = memmem(data + at, length - at, "\r\n\r\n", 4));) {
+        char *head = xstrndup((const char *)data + at, (size_t)(blank - data) - at);
+        at = body_read(&f, head, data, length, (size_t)(blank + 4 - data));
+        free(head);
+    }
+}
+
+/* ---- trees in trees ---- */
+
+/* JSON has no bytes: Go and Java write them in base64, and Rust as a list of numbers. Empty if the value is neither. */
+static struct buffer bytes_decode(const json_t *value)
+{
+    const size_t length = json_string_length(value);
+    const size_t count = json_array_size(value);
+    struct buffer bytes = {xmalloc(length + count + 1), .length = count};
+    struct base64_decode_ctx decoder;
+    base64_decode_init(&decoder);
+    if (length && !(length % 4) &&
+        !base64_decode_update(&decoder, &bytes.length, bytes.data, length, json_string_value(value)))
+        bytes.length = 0;
+    for (size_t i = 0; i < count; i++) {
+        const json_t *item = json_array_get(value, i);
+        bytes.data[i] = (uint8_t)json_integer_value(item);
+        if (!json_is_integer(item) || json_integer_value(item) != bytes.data[i])
+            bytes.length = 0;
+    }
+    return bytes;
+}
+
+static void first_keep(void *context, const struct tree_message *m)
+{
+    json_t **first = context;
+    if (!*first && json_is_object(m->tree))
+        *first = json_incref(m->tree);
+}
+
+json_t *tree_unwrap(json_t *value)
+{
+    json_t *inner = NULL;
+    const struct finder f = {first_keep, .context = &inner};
+    if (json_string_length(value) + json_array_size(value) < ENCODED_LEAST)
+        return json_incref(value);
+    struct buffer bytes = bytes_decode(value);
+    values_find(&f, bytes.data, bytes.length);
+    values_find(&f, (const uint8_t *)json_string_value(value), json_string_length(value));
+    free(bytes.data);
+    return inner ?: json_incref(value);
+}
+
+static void word_add(struct buffer *out, const void *data, size_t length)
+{
+    if (length && out->length)
+        buffer_add(out, " ", 1);
+    if (length)
+        buffer_add(out, data, length);
+}
+
+static void members_flatten(json_t *object, struct buffer *out)
+{
+    const char **names = xcalloc(json_object_size(object) + 1, sizeof *names);
+    size_t count = 0;
+    for (void *i = json_object_iter(object); i; i = json_object_iter_next(object, i))
+        names[count++] = json_object_iter_key(i);
+    qsort(names, count, sizeof *names, text_order);
+    for (size_t i = 0; i < count; i++) {
+        if (!text_is(names[i], TREE_TYPE))
+            tree_flatten(json_object_get(object, names[i]), out);
+    }
+    free(names);
+}
+
+/* A plain word may be valid base64 too, but it then decodes to noise. */
+static size_t longest_text(const struct buffer *bytes)
+{
+    size_t longest = 0;
+    for (size_t i = 0, length = 0; i < bytes->length; i++) {
+        length = isprint(bytes->data[i]) ? length + 1 : 0;
+        longest = MAX(longest, length);
+    }
+    return longest;
+}
+
+void tree_flatten(json_t *value, struct buffer *out)
+{
+    char number[TEXT_MAX];
+    struct buffer bytes = bytes_decode(value);
+    const bool is_bytes = json_is_array(value) || (bytes.length && strchr(json_string_value(value), '='));
+
+    if (json_is_object(value))
+        members_flatten(value, out);
+    else if (json_number_value(value) != 0)
+        word_add(out, number, (size_t)snprintf(number, sizeof number, "%.17g", json_number_value(value)));
+    else if (!is_bytes && longest_text(&bytes) < TEXT_CERTAIN)
+        word_add(out, json_string_value(value), json_string_length(value));
+    if (is_bytes || longest_text(&bytes) >= ENCODED_LEAST)
+        word_add(out, bytes.data, bytes.length);
+    for (size_t i = 0; !bytes.length && i < json_array_size(value); i++)
+        tree_flatten(json_array_get(value, i), out);
+    free(bytes.data);
+}
+
+bool tree_is_zero(json_t *value)
+{
+    for (void *i = json_object_iter(value); i; i = json_object_iter_next(value, i)) {
+        if (!tree_is_zero(json_object_iter_value(i)))
+            return false;
+    }
+    return !json_is_true(value) && json_number_value(value) == 0 && !json_string_length(value) &&
+           !json_array_size(value);
+}

@@ -1,0 +1,72 @@
+/* docs/schemas/diff.schema.json */
+#include "views/diff_screen.h"
+
+static void run_json(const struct diff_screen *s, int side, struct json_writer *j)
+{
+    const struct comparison *c = s->comparison;
+    const struct diff_name *n = &s->view->name[side];
+    const struct run_end *end = &c->side[side].end;
+    jw_put_object(j, side ? "b" : "a");
+    jw_put_string(j, "run", n->run);
+    jw_put_string(j, "command", n->command);
+    jw_put_string(j, "started", n->started);
+    jw_put_string(j, "drd_version", n->version);
+    jw_put_string(j, "state", n->state);
+    jw_put_uint(j, "messages", c->side[side].events.messages);
+    jw_put_string(j, "outcome", run_end_kind_names[end->kind]);
+    jw_put_text(j, "message", end->message);
+    jw_put_text(j, "place", end->place);
+    if (c->setup.is_simulated[side])
+        jw_put_uint(j, "seed", c->setup.seed[side]);
+    jw_put_array(j, "only_in_plan");
+    for (size_t i = 0; i < c->setup.steps[side]; i++)
+        jw_string(j, c->setup.step[side][i]);
+    jw_end(j);
+    jw_end(j);
+}
+
+static void first_step_json(const struct diff_screen *s, struct json_writer *j)
+{
+    const struct twins *t = &s->comparison->twins;
+    if (!comparison_has_step(s->comparison)) {
+        jw_put_string(j, "first_step", NULL);
+        return;
+    }
+
+    jw_put_object(j, "first_step");
+    jw_put_bool(j, "reordered", t->is_reordered || t->grade == TWINS_ORDER);
+    for (int side = 0; side < 2; side++) {
+        jw_key(j, side ? "b" : "a");
+        if (side != t->side && !t->is_paired) {
+            jw_null(j);
+            continue;
+        }
+        jw_object(j);
+        step_event_json(&s->steps[side], t->step[side].node, &t->step[side].at, j);
+        step_json(&s->steps[side], &t->step[side], j);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
+void diff_screen_json(const struct diff_screen *s, struct json_writer *j)
+{
+    static const char *const builds[] = {
+        [DIFF_BUILDS_UNKNOWN] = "unknown", [DIFF_BUILDS_SAME] = "same", [DIFF_BUILDS_DIFFER] = "different"};
+    const struct comparison *c = s->comparison;
+    struct bisection b = diff_screen_bisection(s);
+    jw_object(j);
+    jw_put_string(j, "schema", "drd.diff/1");
+    run_json(s, 0, j);
+    run_json(s, 1, j);
+    jw_put_bool(j, "outcomes_differ", c->ends_differ);
+    jw_put_bool(j, "twins", c->setup.are_twins);
+    jw_put_string(j, "builds", builds[c->setup.builds]);
+    jw_put_string(j, "not_compared", c->problem ? c->problem_words : NULL);
+    first_step_json(s, j);
+    jw_put_string(j, "bisect", b.command);
+    jw_put_bool(j, "differs", comparison_differs(c));
+    diff_json(&c->diff, j);
+    jw_end(j);
+    bisection_fini(&b);
+}

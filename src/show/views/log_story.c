@@ -1,0 +1,378 @@
+#include "views/log_story.h"
+
+#include <stdlib.h>
+
+#include "protocol/fact_words.h"
+#include "protocol/probed.h"
+#include "trace/schedule.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "views/event_text.h"
+#include "views/log_kinds.h"
+#include "views/log_lines.h"
+#include "views/show.h"
+
+#define WAITING_MAX 100000 /* rows; bounds the memory */
+#define QUOTE 48
+
+/* A step is finished some time after it began. Other rows wait, so that all are printed in their order. */
+struct waiting_row {
+    uint64_t order; /* of the fact before it */
+    struct log_row row;
+};
+
+struct teller {
+    const struct log_story *story;
+    const struct run_view *run;
+    const struct step_names *names;
+    struct steps *steps;
+    struct log_lines lines;
+    struct log_rows rows;
+    struct waiting_row *waiting;
+    size_t first_waiting, waitings, capacity;
+
+    bool *is_node;  /* as run_view.process */
+    bool *is_child; /* likewise: it only inherited the name of a node, so its start and exit are not the node's */
+    const struct store_process **ending; /* by the time of their ends */
+    size_t endings, ended;
+
+    uint64_t order;
+    bool has_begun, has_ended;
+    uint64_t first_order, last_order; /* of the steps in the range */
+    uint64_t cause_order;
+    bool event_has_row;
+    FILE *memory; /* for the row at hand */
+    char *text;
+    size_t size;
+};
+
+/* ---- rows ---- */
+
+static char *memory_take(struct teller *t)
+{
+    fflush(t->memory);
+    char *text = xstrndup(t->text, t->size);
+    rewind(t->memory);
+    return text;
+}
+
+static void waiting_release(struct teller *t, uint64_t before)
+{
+    while (t->first_waiting < t->waitings && t->waiting[t->first_waiting].order < before)
+        log_rows_add(&t->rows, t->waiting[t->first_waiting++].row);
+    if (t->first_waiting == t->waitings)
+        t->first_waiting = t->waitings = 0;
+}
+
+static void waiting_add(struct teller *t, struct log_row row)
+{
+    if (t->waitings == WAITING_MAX) {
+        steps_finish(t->steps);
+        waiting_release(t, UINT64_MAX);
+    }
+    ARRAY_GROW(t->waiting, t->waitings + 1, t->capacity);
+    t->waiting[t->waitings++] = (struct waiting_row){t->order, row};
+}
+
+static bool folds(const struct log_story *s)
+{
+    return !s->kinds && !s->grep;
+}
+
+static bool is_selected(const struct teller *t, uint32_t process, int node)
+{
+    return step_view_selects(t->story->view, t->story->node, t->story->nodes, process, node);
+}
+
+static bool is_wanted(const struct log_story *s, unsigned kinds, uint64_t time)
+{
+    const bool is_early = s->from.given && !s->from.is_event && time < s->from.at.time;
+    const bool is_late = s->to.given && !s->to.is_event && time > s->to.at.time;
+    return !is_early && !is_late && (!s->kinds || s->kinds & kinds);
+}
+
+/* `step` is NULL for another row. */
+static struct log_row row_make(struct teller *t, const struct step_at *at, const struct raft_step *step,
+                               const char *text)
+{
+    const int node = step ? step->node : -1;
+    char name[STEP_NAME_SIZE];
+    if (!t->story->json)
+        return (struct log_row){xstrdup(step_name(t->names, node, at, name)), xstrdup(text),
+                                .time = run_view_since(t->run, at->time)};
+
+    struct json_writer j;
+    jw_init(&j, t->memory);
+    jw_object(&j);
+    step_event_json(t->story->view, node, at, &j);
+    if (step)
+        step_json(t->story->view, step, &j);
+    else
+        jw_put_string(&j, "text", text);
+    jw_end(&j);
+    return (struct log_row){.text = memory_take(t)};
+}
+
+enum weight { IS_PLAIN, IS_LANDMARK, MAY_REPEAT };
+
+/* Adds a row that is no step. */
+static void note_add(struct teller *t, const struct flow_at *at, unsigned kinds, enum weight weight, const char *text)
+{
+    const struct log_story *s = t->story;
+    const bool is_in_range = t->has_begun && !t->has_ended && is_wanted(s, kinds, at->time);
+    /* The recorder's faults concern every node. */
+    if (!is_in_range || (at->process && !is_selected(t, at->process, -1)) || (s->grep && !strstr(text, s->grep)))
+        return;
+
+    const struct step_at place = {at->process, 0, at->thread, at->sequence, .time = at->time};
+    struct log_row row = row_make(t, &place, NULL, text);
+    row.is_landmark = weight == IS_LANDMARK;
+    if (weight == MAY_REPEAT && folds(s))
+        row.shape = map_pair_key(at->process, map_text_key(text));
+    t->event_has_row = true;
+    waiting_add(t, row);
+}
+
+/* ---- steps ---- */
+
+static bool says_nothing_new(const struct teller *t, const struct raft_step *step)
+{
+    if (step->at.order == t->first_order || step->at.order == t->last_order || step->at.order == t->cause_order)
+        return false;
+    if (step->kind == STEP_START) /* The start of a process has its own row. */
+        return !step->after.term && !raft_shared_is(&t->names->model->shared, step->at.process);
+    return folds(t->story) && log_is_plain_receipt(step) && is_selected(t, step->sent_at.process, step->sender);
+}
+
+static void step_see(void *context, const struct raft_step *step)
+{
+    struct teller *t = context;
+    const struct log_story *s = t->story;
+    const bool is_in_range = step->at.order >= t->first_order && step->at.order <= t->last_order;
+    char text[STEP_TEXT_SIZE + 16];
+    waiting_release(t, step->at.order);
+    if (!is_in_range || !is_wanted(s, log_kinds_of(step), step->at.time) ||
+        (size_t)step->node >= t->names->model->nodes)
+        return;
+    if (!is_selected(t, step->at.process, step->node) || says_nothing_new(t, step))
+        return;
+
+    const size_t length = strlen(step_text(t->names, step, text));
+    const bool is_cause = step->at.order == t->cause_order;
+    if (is_cause)
+        snprintf(text + length, sizeof text - length, "  <-- %s", raft_classes[s->view->cause->class].id);
+    if (!*text || (s->grep && !strstr(text, s->grep)))
+        return;
+
+    struct log_row row = row_make(t, &step->at, step, text);
+    const uint64_t shape = is_cause ? 0 : log_shape_of(step);
+    row.is_landmark = !shape;
+    row.shape = folds(s) ? shape : 0;
+    log_rows_add(&t->rows, row);
+}
+
+/* ---- processes ---- */
+
+static bool is_node(const struct teller *t, uint32_t process)
+{
+    const struct store_process *p = run_view_process(t->run, process);
+    return p && t->is_node[p - t->run->process] && !t->is_child[p - t->run->process];
+}
+
+static int end_order(const void *a, const void *b)
+{
+    const struct store_process *const *x = a, *const *y = b;
+    return ((*x)->end > (*y)->end) - ((*x)->end < (*y)->end);
+}
+
+/* The command and the selected processes count as nodes. */
+static void nodes_find(struct teller *t)
+{
+    const struct raft_model *m = t->names->model;
+    t->is_node = xcalloc(t->run->count + 1, sizeof *t->is_node);
+    t->is_child = xcalloc(t->run->count + 1, sizeof *t->is_child);
+    for (const struct raft_process *r = m->process; r < m->process + m->processes; r++) {
+        const struct store_process *p = run_view_process(t->run, r->number);
+        if (p && r->node >= 0 && m->node[r->node].speaks)
+            t->is_node[p - t->run->process] = true;
+    }
+    for (size_t i = 0; i < t->run->count; i++) {
+        const struct store_process *p = &t->run->process[i];
+        const bool is_asked_for = t->story->nodes && is_selected(t, p->number, -1);
+        const bool is_command = !p->parent || (p->same_pid && is_node(t, p->parent));
+        t->is_node[i] |= p->number && (!store_process_is_helper(p) || is_command || is_asked_for);
+        const struct store_process *parent = p->parent ? run_view_process(t->run, p->parent) : NULL;
+        if (parent && text_is(parent->node, p->node) && parent->incarnation == p->incarnation)
+            t->is_child[i] = !p->same_pid || t->is_child[parent - t->run->process];
+        if (t->is_node[i] && p->end && p->events && !show_successor(t->run, p))
+            *ARRAY_ADD(t->ending, t->endings) = p;
+    }
+    if (t->endings)
+        qsort(t->ending, t->endings, sizeof *t->ending, end_order);
+}
+
+/* A killed process has no event for its end, so the row has the name of its last event. */
+static void ends_add(struct teller *t, uint64_t before)
+{
+    for (; t->ended < t->endings && t->ending[t->ended]->end < before; t->ended++) {
+        const struct store_process *p = t->ending[t->ended];
+        char text[SHOW_STATUS] = "ends after this event";
+        if (!is_node(t, p->number))
+            continue;
+        if (p->status >= 0)
+            text_end(p->status, text, sizeof text);
+        else if (show_is_killed(t->run, p))
+            text_copy("is killed by DRD after this event", text, sizeof text);
+        note_add(t, &(struct flow_at){p->number, p->events - 1, p->end, 0}, LOG_KIND(EXIT), IS_LANDMARK, text);
+    }
+}
+
+static void line_see(void *context, const struct flow_at *at, const char *line)
+{
+    char *text = xasprintf("| %s", line);
+    note_add(context, at, LOG_KIND_OUTPUT, IS_PLAIN, text);
+    free(text);
+}
+
+/* ---- the pass ---- */
+
+/* Events print starts and faults themselves if --kind selects them, so these rows have no kind. */
+static void incident_add(struct teller *t, const struct raft_fact *f)
+{
+    const bool is_start = f->kind == RAFT_FACT_START && !*f->self && is_node(t, f->process);
+    if (!is_start && f->kind != RAFT_FACT_FAULT && f->kind != RAFT_FACT_WRITE_FAILED && f->kind != RAFT_FACT_TEXT)
+        return;
+
+    const bool is_landmark = is_start || (f->kind == RAFT_FACT_FAULT && !f->process);
+    struct sentence says;
+    char text[SENTENCE_MAX];
+    sentence_begin(&says);
+    fact_say(f, fact_peer(f), FACT_LINE, &says);
+    note_add(t, &(struct flow_at){f->process, f->sequence, f->time, f->thread},
+             f->kind == RAFT_FACT_WRITE_FAILED ? LOG_KIND(WRITE_FAILED) : 0, is_landmark ? IS_LANDMARK : MAY_REPEAT,
+             sentence_text(&says, text, sizeof text));
+}
+
+/* Negative if the fact comes before the bound, 0 if the bound names it, and positive after it. */
+static int bound_compare(const struct log_bound *b, const struct raft_fact *f)
+{
+    if (!b->is_event || f->process != b->at.process || f->sequence < b->at.sequence)
+        return -1;
+    if (f->sequence > b->at.sequence)
+        return 1;
+    const uint32_t part = f->part ? f->part : 1;
+    return b->at.part ? (part > b->at.part) - (part < b->at.part) : 0;
+}
+
+static void range_begin(struct teller *t, uint64_t order)
+{
+    t->first_order = t->has_begun ? t->first_order : order;
+    t->has_begun = true;
+}
+
+static void range_end(struct teller *t, uint64_t order)
+{
+    t->last_order = t->has_ended ? t->last_order : order;
+    t->has_ended = true;
+}
+
+static void fact_see(void *context, const struct raft_observation *seen)
+{
+    struct teller *t = context;
+    const struct log_story *s = t->story;
+    const struct step_at *owner = steps_owner(t->steps);
+    ends_add(t, seen->fact->time);
+    if (bound_compare(&s->from, seen->fact) >= 0)
+        range_begin(t, owner ? owner->order : seen->model->facts);
+    if (owner && owner->order < t->first_order && !bound_compare(&s->from, seen->fact))
+        t->first_order = owner->order;
+    if (bound_compare(&s->to, seen->fact) > 0)
+        range_end(t, t->order);
+    incident_add(t, seen->fact);
+
+    t->order = seen->model->facts;
+    t->event_has_row |= owner != NULL;
+    const struct store_process *speaker =
+        owner && seen->fact->message ? run_view_process(t->run, owner->process) : NULL;
+    if (speaker) /* A script has started the server. */
+        t->is_child[speaker - t->run->process] = false;
+    if (owner && s->view->cause && s->view->cause->at.order == t->order)
+        t->cause_order = owner->order;
+    if (s->to.at.part && !bound_compare(&s->to, seen->fact))
+        range_end(t, t->order);
+}
+
+static bool is_bound(const struct log_bound *b, const struct trace_event *event)
+{
+    return b->is_event && b->at.process == event->process && b->at.sequence == event->sequence;
+}
+
+/* A fault inside a process, and an event that the user named, are printed as events. */
+static void event_add(struct teller *t, const struct trace_event *event)
+{
+    const bool is_fault = event->code == TRACE_HOLD && event->field[0] == HOLD_FAULT;
+    const bool is_named = is_bound(&t->story->from, event) || is_bound(&t->story->to, event);
+    if (!is_fault && (!is_named || t->event_has_row))
+        return;
+
+    const struct flow_at at = flow_at(event);
+    event_line(event, QUOTE, t->memory);
+    char *text = memory_take(t);
+    note_add(t, &at, is_fault ? LOG_KIND(FAULT) : 0, is_fault ? IS_LANDMARK : IS_PLAIN, text);
+    free(text);
+}
+
+static bool event_see(void *context, const struct trace_event *event)
+{
+    struct teller *t = context;
+    const struct log_story *s = t->story;
+    const struct store_process *p = run_view_process(t->run, event->process);
+    ends_add(t, event->time);
+    if (is_bound(&s->from, event))
+        range_begin(t, t->order + 1);
+    log_lines_see(&t->lines, event, p && t->is_node[p - t->run->process]);
+    if (p && event->sequence + 1 == p->events)
+        log_lines_end(&t->lines, p->number);
+    event_add(t, event);
+    t->event_has_row = false;
+
+    const bool is_late = s->to.given && !s->to.is_event && event->time > s->to.at.time;
+    if (s->event_print && !is_late) {
+        s->event_print(s->context, event, t->memory);
+        if (ftell(t->memory))
+            waiting_add(t, (struct log_row){.text = memory_take(t)});
+    }
+    if (is_bound(&s->to, event) || is_late)
+        range_end(t, t->order);
+    return !t->has_ended && !ferror(stdout);
+}
+
+bool log_story_print(const struct log_story *story, uint64_t *rows, struct drd_error *e)
+{
+    struct teller t = {story,
+                       story->view->run,
+                       &story->view->names,
+                       steps_create(step_see, &t),
+                       .rows.style = story->style,
+                       .has_begun = !story->from.is_event,
+                       .first_order = story->from.is_event ? UINT64_MAX : 0,
+                       .last_order = UINT64_MAX};
+    t.memory = xopen_memstream(&t.text, &t.size);
+    log_lines_init(&t.lines, line_see, &t);
+    nodes_find(&t);
+    const bool is_read = step_view_read(story->view, &(struct step_pass){t.steps, &t, fact_see, event_see}, e);
+
+    log_lines_fini(&t.lines);
+    ends_add(&t, UINT64_MAX);
+    waiting_release(&t, UINT64_MAX);
+    log_rows_finish(&t.rows);
+    *rows = t.rows.printed;
+    steps_destroy(t.steps);
+    fclose(t.memory);
+    free(t.text);
+    free(t.waiting);
+    free(t.ending);
+    free(t.is_node);
+    free(t.is_child);
+    return is_read;
+}

@@ -1,0 +1,30 @@
+/* Nodes and events as a user names them. A node is the name of a process, or a Raft node's short name, long name or id
+ * (raft/short_names.h). Only a name that no process has makes DRD read the run. */
+#ifndef DRD_VIEWS_NODE_NAMES_H
+#define DRD_VIEWS_NODE_NAMES_H
+
+#include "protocol/protocol.h"
+#include "steps/steps.h"
+#include "store/store.h"
+#include "util/args.h"
+
+#define NODE_NAME_SIZE 256
+
+struct named_node {
+    char node[NODE_NAME_SIZE];    /* "raft.test#1/0" */
+    char process[NODE_NAME_SIZE]; /* "raft.test#1"; the same as `node` unless the node shares its process */
+    char id[RAFT_NODE_NAME];      /* in the protocol, if the node was not named by its process */
+};
+
+/* If there is no such node, `e` lists the nodes of the run. */
+bool named_node_find(struct store *s, const char *name, struct named_node *out, struct drd_error *e);
+/* As event_find, for any name of the node, and for a step: "n3@412.17". It does not check that the part exists. */
+bool named_step_find(struct store *s, const char *name, struct step_at *out, struct drd_error *e);
+/* The same for a command that works on system calls. A step stands for its event. */
+bool named_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence, struct drd_error *e);
+/* For commands that select whole processes: replaces each name by the name of its process in `process`, and warns if
+ * that has other nodes too. */
+bool named_nodes_to_processes(struct store *s, const struct store_process *process, size_t processes,
+                              struct args_list *names, struct drd_error *e);
+
+#endif

@@ -1,0 +1,167 @@
+#include "views/step_moment.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "cause/decision.h"
+#include "protocol/fact_words.h"
+#include "protocol/probed.h"
+#include "util/alloc.h"
+#include "why/anchors.h"
+
+/* The pass ends this many facts after the moment. The step has ended by then, and most of its messages have arrived. */
+#define FACTS_AFTER 20000
+
+#define CHANGE_EVENTS 2000 /* how long before its sample a write is searched */
+
+struct search {
+    struct step_moment *moment;
+    const struct step_view *view;
+    struct steps *steps;
+    uint64_t order;
+    bool is_reached;
+    uint64_t reached;         /* the order at that time */
+    uint64_t step_order;      /* of the first fact of the wanted step; 0: none */
+    uint64_t cause_order;     /* likewise, of the step that broke the rule */
+    struct step_at *finished; /* by node: its latest finished step */
+    uint32_t parts;           /* of the event */
+};
+
+static void states_take(struct search *s, uint64_t time)
+{
+    const struct raft_model *model = s->view->names.model;
+    s->is_reached = true;
+    s->reached = s->order;
+    for (size_t i = 0; i < model->nodes; i++) {
+        struct moment_node *n = &s->moment->state[i];
+        const struct store_process *p = run_view_process(s->view->run, n->step.process);
+        const bool has_ended = p && p->number != s->moment->at.process && p->end && p->end < time;
+        n->state = steps_state(s->steps, (int)i);
+        n->is_down = n->state.is_stopped || has_ended;
+    }
+}
+
+static void fact_take(struct search *s, const struct raft_observation *seen)
+{
+    struct step_moment *m = s->moment;
+    const struct raft_fact *f = seen->fact;
+    const struct step_at *owner = steps_owner(s->steps);
+    struct sentence says;
+    m->at = (struct step_at){f->process, f->part, f->thread, f->sequence, f->time, s->order};
+    m->node = seen->node;
+    m->is_probed = fact_is_probed(f);
+    s->step_order = owner ? owner->order : 0;
+
+    sentence_begin(&says);
+    fact_say(f, step_id_name(&s->view->names, seen->node, fact_peer(f)), FACT_FULL, &says);
+    sentence_text(&says, m->fact, sizeof m->fact);
+    const struct raft_message *message = f->message;
+    const size_t entries = message && message->type == RAFT_APPEND_ENTRIES && message->entry ? message->entries : 0;
+    for (; m->entries < entries && m->entries < MOMENT_ENTRIES; m->entries++)
+        m->entry[m->entries] = message->entry[m->entries];
+    states_take(s, f->time);
+}
+
+/* An event without a part names the system call, and probed facts come before that. */
+static bool is_named(const struct search *s, const struct raft_fact *f)
+{
+    const uint32_t part = s->moment->at.part;
+    if (!part)
+        return !f->part && steps_owner(s->steps);
+    return f->part == part || (part == 1 && !f->part && f->message);
+}
+
+static void fact_see(void *context, const struct raft_observation *seen)
+{
+    struct search *s = context;
+    struct step_moment *m = s->moment;
+    const struct raft_fact *f = seen->fact;
+    const struct step_at *owner = steps_owner(s->steps);
+    const bool is_at_event = f->process == m->at.process && f->sequence == m->at.sequence;
+    s->order = seen->model->facts;
+    if (owner && s->view->cause && s->view->cause->at.order == s->order)
+        s->cause_order = owner->order;
+    if (is_at_event) {
+        m->messages += f->message && !fact_is_probed(f);
+        s->parts = fact_is_probed(f) ? f->part : m->messages;
+    }
+    if (s->is_reached)
+        return;
+
+    if (owner && (size_t)seen->node < s->view->names.model->nodes && owner->order == s->order)
+        m->state[seen->node].step = *owner;
+    if (seen->node >= 0 && (f->process == m->at.process || m->cluster == SIZE_MAX || owner))
+        m->cluster = seen->cluster;
+    if (is_at_event && is_named(s, f))
+        fact_take(s, seen);
+}
+
+static bool event_see(void *context, const struct trace_event *event)
+{
+    struct search *s = context;
+    if (!s->is_reached && event->process == s->moment->at.process && event->sequence == s->moment->at.sequence)
+        states_take(s, event->time);
+    return !s->is_reached || (s->step_order && s->order < s->reached + FACTS_AFTER);
+}
+
+static void step_see(void *context, const struct raft_step *step)
+{
+    struct search *s = context;
+    struct step_moment *m = s->moment;
+    if ((size_t)step->node >= s->view->names.model->nodes)
+        return;
+    if (m->has_step && step->node == m->node && !m->next.process)
+        m->next = step->at;
+    for (size_t i = 0; m->has_step && i < m->step.sents; i++) {
+        if (step->sender >= 0 && step->sent_at.order == m->step.sent[i].at.order)
+            m->arrival[i] = (struct moment_arrival){step->node, step->at};
+    }
+    if (step->at.order == s->step_order) {
+        m->has_step = true;
+        m->step = *step;
+        m->previous = s->finished[step->node];
+        m->state[step->node].step = step->at;
+        if (step->end.order > m->at.order)
+            m->state[step->node].state = step->after;
+    }
+    s->finished[step->node] = step->at;
+}
+
+bool step_moment_read(struct step_moment *m, const struct step_view *v, const struct step_at *named,
+                      struct drd_error *e)
+{
+    const size_t nodes = v->names.model->nodes;
+    *m = (struct step_moment){*named, .node = -1, .cluster = SIZE_MAX, .state = xcalloc(nodes + 1, sizeof *m->state)};
+    struct search s = {m, v, steps_create(step_see, &s), .finished = xcalloc(nodes + 1, sizeof *s.finished)};
+    const bool is_read = !nodes || step_view_read(v, &(struct step_pass){s.steps, &s, fact_see, event_see}, e);
+    steps_destroy(s.steps);
+    free(s.finished);
+    m->is_cause = s.step_order && s.step_order == s.cause_order;
+    if (!is_read || !named->part || m->at.order)
+        return is_read;
+
+    char name[STEP_NAME_SIZE];
+    return error_set(e, DRD_EXIT_FATAL,
+                     "no such step: %s; that event has %" PRIu32 " parts, and drd log lists the steps",
+                     step_name(&v->names, -1, named, name), s.parts);
+}
+
+void step_moment_fini(struct step_moment *m)
+{
+    free(m->state);
+    m->state = NULL;
+}
+
+size_t step_moment_frames(const struct step_moment *m, const struct step_view *v, struct replay_frame *out,
+                          struct tracer_visit *visit)
+{
+    struct why w = {v->run->store, v->names, .events = CHANGE_EVENTS, .is_implicit = true};
+    struct drd_error ignored = {0};
+    struct why_start start = {0};
+    bool is_made;
+    const struct fact_anchor *f = anchors_find(&w, &m->at, &start.graph, &ignored);
+    const uint32_t op = f ? anchors_start(&start, f, origin_field(f->kind), 0, &is_made) : 0;
+    const size_t frames = op ? decision_frames(start.graph, op, out, visit) : 0;
+    why_fini(&w);
+    return frames;
+}

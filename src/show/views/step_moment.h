@@ -1,0 +1,51 @@
+/* The cluster at one event or step, for `drd show` and the debugger. */
+#ifndef DRD_VIEWS_STEP_MOMENT_H
+#define DRD_VIEWS_STEP_MOMENT_H
+
+#include "probe/probe.h"
+#include "views/step_view.h"
+
+#define MOMENT_ENTRIES 8
+
+struct moment_node {
+    struct step_state state;
+    struct step_at step; /* its latest */
+    bool is_down;
+};
+
+struct step_moment {
+    struct step_at at; /* the fact that was named; its order is 0 for an event without one */
+    int node;          /* of that fact; else -1 */
+    bool is_probed;    /* The fact is between two events. */
+    bool is_cause;     /* The step broke step_view.cause. */
+    uint32_t messages; /* that the event itself carries */
+    char fact[SENTENCE_MAX];
+    struct raft_entry entry[MOMENT_ENTRIES]; /* the first of the fact's message, without `members` */
+    size_t entries;
+
+    bool has_step;
+    struct raft_step step;
+    struct step_at previous, next; /* steps of its node */
+    struct moment_arrival {
+        int node;
+        struct step_at at;
+    } arrival[STEP_SENT_MAX]; /* of each message that the step sent, if that was soon */
+
+    size_t cluster;
+    struct moment_node *state; /* as raft_model.node */
+};
+
+/* `named` has a process, a sequence and perhaps a part. False: the run is damaged, or the event lacks that part. */
+bool step_moment_read(struct step_moment *m, const struct step_view *v, const struct step_at *named,
+                      struct drd_error *e);
+void step_moment_fini(struct step_moment *m);
+/* Replays to a probed fact. Returns the number of frames, which is 0 if the replay does not come to it. */
+size_t step_moment_frames(const struct step_moment *m, const struct step_view *v, struct replay_frame *out,
+                          struct tracer_visit *visit);
+
+/* show_step.c */
+void show_step_print(const struct step_moment *m, const struct step_view *v, bool color, FILE *out);
+void show_cluster_print(const struct step_moment *m, const struct step_view *v, bool color);
+void show_moment_json(const struct step_moment *m, const struct step_view *v, struct json_writer *j);
+
+#endif

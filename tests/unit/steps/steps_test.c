@@ -1,0 +1,171 @@
+/* Which facts make one step, and which must not. */
+#include "lib/check.h"
+#include "protocol/fact_parts.h"
+#include "steps/step_words.h"
+#include "util/text.h"
+
+#define MS UINT64_C(1000000)
+#define ROWS 600
+
+static const struct store_process processes[] = {{1, .node = "a", .incarnation = 1},
+                                                 {2, .node = "b", .incarnation = 1},
+                                                 {3, .node = "b", .incarnation = 2, .event_base = 100}};
+static const struct raft_entry entries[] = {{1, 2, 11, 'c', .text = "x"}, {2, 2, 12, 'c', .text = "y"}};
+
+static struct {
+    struct raft_model *model;
+    struct steps *steps;
+    struct fact_parts parts;
+    struct raft_fact at; /* of the next facts */
+    struct raft_step step[ROWS];
+    size_t count;
+} run;
+
+static void step_keep(void *context, const struct raft_step *step)
+{
+    (void)context;
+    run.step[run.count++] = *step;
+}
+
+static int setup(void **state)
+{
+    (void)state;
+    memset(&run, 0, sizeof run);
+    run.model = raft_model_create();
+    run.steps = steps_create(step_keep, NULL);
+    run.at.protocol = "raftkv";
+    raft_model_processes(run.model, processes, 3);
+    return 0;
+}
+
+static int teardown(void **state)
+{
+    (void)state;
+    steps_destroy(run.steps);
+    raft_model_destroy(run.model);
+    return 0;
+}
+
+static void at(uint32_t process, uint64_t sequence, uint64_t ms)
+{
+    run.at.process = process;
+    run.at.sequence = sequence;
+    run.at.time = ms * MS;
+}
+
+static void fact(struct raft_fact f)
+{
+    const struct raft_observer observer = steps_observer(run.steps);
+    f.process = run.at.process;
+    f.sequence = run.at.sequence;
+    f.time = run.at.time;
+    f.protocol = run.at.protocol;
+    fact_part_set(&run.parts, &f);
+    raft_read_fact(run.model, &observer, 1, &f);
+}
+
+static void message(enum raft_fact_kind way, struct raft_message m)
+{
+    const bool is_from_a = (run.at.process == 1) == (way == RAFT_FACT_SENT);
+    text_copy(is_from_a ? "a" : "b", m.from, sizeof m.from);
+    text_copy(is_from_a ? "b" : "a", m.to, sizeof m.to);
+    m.term = m.term ? m.term : 2;
+    m.entry = entries + m.prev_index;
+    m.prev_term = m.prev_index ? 2 : 0;
+    fact((struct raft_fact){way, .message = &m});
+}
+
+#define FACT(name, ...) fact((struct raft_fact){.kind = RAFT_FACT_##name, __VA_ARGS__})
+#define SEND(name, ...) message(RAFT_FACT_SENT, (struct raft_message){.type = RAFT_##name, __VA_ARGS__})
+#define GET(name, ...) message(RAFT_FACT_RECEIVED, (struct raft_message){.type = RAFT_##name, __VA_ARGS__})
+
+static void says(size_t i, enum step_kind kind, const char *name, const char *text)
+{
+    const struct step_names names = {run.model, processes, 3};
+    char out[STEP_TEXT_SIZE];
+    steps_finish(run.steps);
+    assert_true(i < run.count);
+    assert_string_equal(step_text(&names, &run.step[i], out), text);
+    assert_string_equal(step_name(&names, run.step[i].node, &run.step[i].at, out), name);
+    assert_int_equal(run.step[i].kind, kind);
+}
+
+static void one_read_brings_two_steps(void **state)
+{
+    (void)state;
+    at(2, 1, 0), FACT(TERM, .term = 2, .loaded = true);
+    at(2, 5, 0), GET(APPEND_ENTRIES, .entries = 1), GET(APPEND_ENTRIES, .prev_index = 1, .entries = 1);
+    at(2, 6, 1), FACT(APPEND, .entry = entries[0], .written = true), FACT(APPEND, .entry = entries[1], .written = true);
+    at(2, 8, 900), SEND(APPEND_ENTRIES_RESULT, .success = true, .match = 1);
+    SEND(APPEND_ENTRIES_RESULT, .success = true, .match = 2);
+    says(0, STEP_START, "b@1", "starts as follower, term 2");
+    says(1, STEP_MESSAGE, "b@5", "gets AppendEntries 1 after 0 (term 0) from a; appends 1; acks 1");
+    says(2, STEP_MESSAGE, "b@5.2", "gets AppendEntries 2 after 1 (term 2) from a; appends 2; acks 2");
+}
+
+static void an_ignored_request_gets_no_answer(void **state)
+{
+    (void)state;
+    at(2, 5, 0), GET(REQUEST_VOTE, .term = 7);
+    at(2, 9, 0), GET(REQUEST_VOTE, .term = 8);
+    at(2, 10, 0), SEND(REQUEST_VOTE_RESULT, .term = 8, .success = true);
+    says(0, STEP_MESSAGE, "b@5", "gets RequestVote for term 7 from a");
+    says(1, STEP_MESSAGE, "b@9", "gets RequestVote for term 8 from a; votes for a in term 8; grants it");
+}
+
+static void a_timer_is_not_the_last_message(void **state)
+{
+    (void)state;
+    at(1, 1, 0), SEND(APPEND_ENTRIES, .entries = 1);
+    at(1, 2, 1), GET(APPEND_ENTRIES_RESULT, .success = true, .match = 1);
+    at(1, 3, 100), SEND(APPEND_ENTRIES, .prev_index = 1, .commit = 1);
+    says(1, STEP_MESSAGE, "a@2", "gets ack of 1 from b");
+    says(2, STEP_TIMER, "a@3", "has committed 1; sends empty AppendEntries after 1 (term 2) to b");
+}
+
+static void ticks_by_hand_are_steps_of_their_own(void **state)
+{
+    (void)state;
+    run.at.protocol = PROBED_PROTOCOL;
+    at(2, 4, 0), FACT(NODE, .peer = "b"), FACT(TERM, .term = 2);
+    GET(APPEND_ENTRIES, .commit_only = true), SEND(OTHER, .success = true);
+    FACT(TERM, .term = 3), FACT(VOTE, .term = 3, .peer = "b"), FACT(ROLE, .term = 3, .role = 1);
+    SEND(REQUEST_VOTE, .term = 3);
+    says(1, STEP_MESSAGE, "b@4.3", "gets heartbeat from a; answers");
+    says(2, STEP_TIMER, "b@4.5", "is candidate in term 3; sends RequestVote for term 3 to a");
+    assert_int_equal(run.count, 3);
+}
+
+static void a_restart_may_lose_the_term(void **state)
+{
+    (void)state;
+    at(2, 1, 0), SEND(REQUEST_VOTE, .term = 5);
+    at(1, 3, 9), SEND(REQUEST_VOTE, .term = 1, .id = 77);
+    at(3, 4, 9), GET(REQUEST_VOTE, .term = 1, .id = 77);
+    at(3, 5, 9), SEND(REQUEST_VOTE_RESULT, .term = 1, .success = true);
+    says(2, STEP_MESSAGE, "b@104", "gets RequestVote for term 1 from a; votes for a in term 1; grants it");
+    assert_int_equal(run.step[2].sender, run.step[1].node);
+    assert_int_equal(run.step[2].sent_at.sequence, 3);
+}
+
+static void a_very_late_answer_is_kept(void **state)
+{
+    (void)state;
+    at(2, 1, 0), FACT(TERM, .term = 2, .loaded = true), GET(APPEND_ENTRIES, .entries = 1);
+    for (uint64_t i = 0; i < ROWS - 3; i++)
+        at(1, i, i), SEND(APPEND_ENTRIES, .commit_only = true);
+    at(2, 2, ROWS), SEND(APPEND_ENTRIES_RESULT, .match = 0);
+    says(ROWS - 1, STEP_OTHER, "b@2", "sends refusal (hint 0) to a");
+}
+
+#define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(one_read_brings_two_steps),       TEST(an_ignored_request_gets_no_answer),
+        TEST(a_timer_is_not_the_last_message), TEST(ticks_by_hand_are_steps_of_their_own),
+        TEST(a_restart_may_lose_the_term),     TEST(a_very_late_answer_is_kept),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
