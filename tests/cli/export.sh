@@ -102,7 +102,7 @@ if have cmark; then
         ! grep -q '<html_\|<link\|<image' md.xml || wrong "$run: markup, a link or a picture in its Markdown"
         [ "$(grep -c '<heading level="3">' md.xml)" -ge 3 ] || wrong "$run: too few headings"
     done
-    cmark -t xml T07.md >md.xml
+    sed -n '/^### What happened$/,/^### /p' T07.md | cmark -t xml >md.xml
     [ "$(grep -c '<item>' md.xml)" -eq "$steps" ] || wrong "T07.md: the list has not $steps items"
 fi
 

@@ -31,7 +31,8 @@ grep -q '"failure":{"test":"test_removal","message":"3 != 2 : too many peers","p
 expect 0 "$drd" report --no-source -o red.page red.drd
 grep -q '<h1>test_removal failed: 3 != 2 : too many peers</h1>' red.page || wrong "the page has another title"
 expect 0 "$drd" export --format markdown red.drd
-says '\*\*test\\_removal: test\\_peers.py:6: 3 \\!= 2 : too many peers\*\*'
+says '## test\\_removal failed: 3 \\!= 2 : too many peers$'
+says '- test\\_removal: test\\_peers.py:6: 3 \\!= 2 : too many peers '
 
 # A test may see no more than that a node is gone: the node that left, unasked, is named with its last words.
 cat >left.sh <<'EOT'

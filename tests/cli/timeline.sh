@@ -46,7 +46,7 @@ the check fails
 EOT
 says '^>  5.0. s  the check fails'
 expect 0 "$drd" export --format markdown killed.drd
-grep -q '^2. 4.0. s: the test kills n2 ' out || wrong "Markdown"
+grep -q '^- .4.0. s. the test kills n2 ' out || wrong "Markdown"
 expect 2 "$drd" explain --json --no-source killed.drd
 grep -q '"timeline":\[{"time_ns":10[0-9]*,"kind":"pause","nodes":\["n3"\],"event":"sh#1@[0-9]*","count":1,' out || wrong "JSON"
 

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "account/diagnosis.h"
+#include "sections/account.h"
 #include "source/excerpt.h"
 #include "util/alloc.h"
 

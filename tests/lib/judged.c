@@ -1,5 +1,6 @@
 #include "lib/judged.h"
 
+#include "conclude/conclude.h"
 #include "lib/check.h"
 
 void judged_open(struct judged *j, const char *path, enum store_mode mode, unsigned wanted)

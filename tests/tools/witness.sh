@@ -90,6 +90,9 @@ export-shiviz export --format shiviz run.drd
 export-tla export --format tla run.drd
 export-jepsen export --format jepsen run.drd
 report report --no-source -o - run.drd
+source-text explain -v run.drd
+source-json explain --json run.drd
+ls-json ls --json run.drd
 END
 }
 

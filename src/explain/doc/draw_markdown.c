@@ -1,4 +1,5 @@
 /* A document as CommonMark: a heading and a list for each section. */
+#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +9,7 @@
 
 #define BLOCK_INDENT 4 /* No text can end an indented block of code. */
 #define ITEM_INDENT 2
+#define SEPARATORS " (),;"
 
 struct writer {
     FILE *out;
@@ -39,30 +41,42 @@ static void excerpt_write(struct writer *w, const struct excerpt *x)
     }
 }
 
+static void piece_write(const char *text, size_t length, void (*escape)(const char *, FILE *), FILE *out)
+{
+    char *visible = text_visible(text, length, 0);
+    escape(visible, out);
+    free(visible);
+}
+
 static void span_write(const char *text, FILE *out)
 {
     text += strspn(text, " ");
     size_t length = strlen(text);
     while (length && text[length - 1] == ' ')
         length--;
-    char *visible = text_visible(text, length, 0);
-    escape_code(visible, out);
-    free(visible);
+    piece_write(text, length, escape_code, out);
 }
 
-/* At the start of an item, "- a", "1. a" and "---" would begin a list or draw a rule. */
 void markdown_prose(const char *text, FILE *out)
 {
+    /* At the start of an item, "- a", "1. a" and "---" would begin a list or draw a rule. */
     text += strspn(text, " ");
     const size_t digits = strspn(text, "0123456789");
-    const bool is_marker = digits ? text_starts(text + digits, ". ") : *text == '-' || *text == '+';
-    if (is_marker) {
-        fprintf(out, "%.*s\\", (int)digits, text);
-        text += digits;
+    const bool is_number = digits && text[digits] == '.' && !isalnum((unsigned char)text[digits + 1]);
+    const bool is_bullet = *text == '-' || *text == '+';
+    if (is_number || is_bullet) {
+        fprintf(out, "%.*s\\%c", (int)digits, text, text[digits]);
+        text += digits + 1;
     }
-    char *visible = text_visible(text, strlen(text), 0);
-    escape_markdown(visible, out);
-    free(visible);
+
+    /* GitHub would take an event for an address or a mention, unless it is code. */
+    while (*text) {
+        const size_t word = strcspn(text, SEPARATORS);
+        const size_t gap = strspn(text + word, SEPARATORS);
+        piece_write(text, word, memchr(text, '@', word) ? escape_code : escape_markdown, out);
+        piece_write(text + word, gap, escape_markdown, out);
+        text += word + gap;
+    }
 }
 
 static void item_write(struct writer *w, const struct doc_row *row)

@@ -4,7 +4,7 @@
 #define DRD_CONCLUDE_CANDIDATES_H
 
 #include "raft/stall.h"
-#include "verdict/verdict.h"
+#include "verdict/conclusion.h"
 
 bool exhaustion_claim(const struct verdict *v, struct claim *out);
 bool unchecked_claim(const struct verdict *v, struct claim *out);

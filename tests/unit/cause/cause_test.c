@@ -9,6 +9,7 @@
 #include "fingerprint/fingerprint.h"
 #include "lib/breaks.h"
 #include "raft/parts.h"
+#include "sections/raft.h"
 #include "verdict/verdict.h"
 
 static int setup(void **state)
@@ -301,7 +302,10 @@ static void a_break_without_a_link_is_only_possible(void **state)
 
     char text[1024] = "";
     FILE *out = fmemopen(text, sizeof text - 1, "w");
-    verdict_cause_print(&v, &(struct verdict_style){"", "", "", "", "", "", .obstacle = ""}, out);
+    struct doc d = {0};
+    cause_section(&d, &v);
+    doc_text(&d, &(struct verdict_style){"", "", "", "", "", "", .width = 0}, out);
+    doc_fini(&d);
     fclose(out);
     assert_non_null(strstr(text, "CAUSE      unknown: "));
     assert_non_null(strstr(text, "\nPOSSIBLE   s2 lost its term"));

@@ -1,4 +1,6 @@
 /* Which steps and states the first screen shows, and when it shows none. */
+#include "account/account.h"
+#include "doc/draw.h"
 #include "screen/parts.h"
 #include "verdict/last_steps.h"
 

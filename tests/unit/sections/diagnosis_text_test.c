@@ -5,6 +5,8 @@
 #include "account/account.h"
 #include "account/diagnosis.h"
 #include "lib/check.h"
+#include "sections/account.h"
+#include "sections/explanation.h"
 
 static struct diagnosis_delay delay_of(uint64_t task, unsigned line, uint64_t ns)
 {

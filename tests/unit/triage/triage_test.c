@@ -9,6 +9,8 @@
 #include <jansson.h>
 
 #include "cause/safety.h"
+#include "doc/draw.h"
+#include "doc/escape.h"
 #include "fingerprint/fingerprint.h"
 #include "lib/check.h"
 #include "lib/facts.h"

@@ -1,0 +1,70 @@
+"""Checks that every format gives a run the same subject: subject_check.py DRD RUN...
+
+Prints how many titles and stops it has compared.
+"""
+
+import html
+import json
+import os
+import re
+import subprocess
+import sys
+
+ENVIRONMENT = dict(os.environ, COLUMNS="1000")
+STOP = re.compile(r"stop [a-z ]+:? *drd replay .*? --until (.*) --gdb")
+
+
+def ask(*command, text=None):
+    done = subprocess.run(command, input=text, capture_output=True, env=ENVIRONMENT, text=True, errors="replace")
+    return done.stdout
+
+
+def visible(markup):
+    return html.unescape(re.sub(r"<[^>]*>", "", markup))
+
+
+def words(text):
+    """The formats differ in blanks, and in how they show code and control characters."""
+    return re.sub(r"\\x..|\\u....|\\[nrt]|\W", "", text)
+
+
+def heading(markup, tag):
+    return words(visible(re.search(f"<{tag}>(.*?)</{tag}>", markup).group(1)))
+
+
+def check(drd, run):
+    """Returns whether the run has a title, and whether it has a stop."""
+    screen = json.loads(ask(drd, "explain", "--no-source", "--json", run)).get("diagnostic")
+    text = ask(drd, "explain", "--no-source", "-v", run)
+    markdown = ask("cmark-gfm", text=ask(drd, "export", "--no-source", "-f", "markdown", run))
+    page = ask(drd, "report", "--no-source", "-o", "-", run)
+    page = page[page.index("<main>") : page.index("</main>")]
+    if not screen:
+        assert not re.match("error|warning", text), f"{run}: only the text has a subject"
+        assert not markdown or heading(markdown, "h2") == heading(page, "h1"), f"{run}: the titles differ"
+        return False, False
+
+    title = words(screen["title"])
+    assert words(text.splitlines()[0].partition(": ")[2]) == title, f"{run}: the text has another title"
+    assert heading(markdown, "h2") == title, f"{run}: Markdown has another title"
+    assert heading(page, "h1") == title, f"{run}: HTML has another title"
+
+    stop = STOP.findall(visible(page))
+    assert STOP.findall(visible(markdown)) == stop, f"{run}: Markdown has another stop"
+    # The first screen of the text offers a replay only if this machine has the programs.
+    assert STOP.findall(text) in (stop, []), f"{run}: the text has another stop"
+
+    for row in re.findall(r"^(?:CAUSE|DEADLOCK|STUCK|FAILED|REPRODUCE) +(.*)", text, re.MULTILINE):
+        row = words(row.replace(run, os.path.basename(run)))
+        assert row in words(visible(markdown)), f"{run}: Markdown lacks {row}"
+        assert row in words(visible(page)), f"{run}: HTML lacks {row}"
+    return True, bool(stop)
+
+
+def main():
+    results = [check(sys.argv[1], run) for run in sys.argv[2:]]
+    print(sum(title for title, _ in results), "titles,", sum(stop for _, stop in results), "stops")
+
+
+if __name__ == "__main__":
+    main()
