@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "answer/answer.h"
 #include "autopsy/autopsy.h"
 #include "autopsy/report.h"
 #include "util/alloc.h"
@@ -87,7 +88,9 @@ static void examine(const char *root, bool saves)
         FILE *nowhere = fopen("/dev/null", "w");
         if (!report || !nowhere)
             abort();
-        autopsy_report_print(report, true, "", "", nowhere);
+        const struct verdict v = {.autopsy = report};
+        const struct verdict_style plain = {"", "", "", "", "", "", .width = 0};
+        explanation_print(&(struct explanation){&v, .is_short = true}, NULL, false, &plain, nowhere);
         fclose(nowhere);
         autopsy_report_free(report);
     }

@@ -62,7 +62,8 @@ static bool markdown_write(const struct export_run *run, FILE *out, struct expor
 {
     (void)e;
     const struct explanation *x = run->explanation;
-    if (!x->verdict->model->nodes && !x->account->failed)
+    const bool has_subject = claims_cause(&x->verdict->claims) || x->account->failed;
+    if (!has_subject && !x->verdict->model->nodes)
         return true;
 
     screen_write(x, out);
