@@ -71,8 +71,8 @@ def every_trace(b, pages):
         verdict = b.js("return document.querySelector('h1').textContent")
         check(len(verdict) > 10, name, "has no verdict")
         steps = b.js("return document.querySelectorAll('.chain .step').length")
-        summary = b.js("return document.title")
-        if "No property" not in summary:
+        summary = b.js("return document.querySelector('#words .card li').textContent")  # VERDICT
+        if "no property" not in summary:
             check(3 <= steps <= 12, name, "tells", steps, "steps")
             if "stale read" not in summary:
                 lands(b, name)

@@ -189,7 +189,7 @@ if grep -q majority out; then wrong "blame counts acknowledgements, which files 
 expect 1 "$drd" diff a.drd:n1 a.drd:n2
 expect 0 "$drd" diff a.drd a.drd
 expect 0 "$drd" report a.drd -o a.html
-grep -A 1 '<h3>The logs diverge</h3>' a.html | grep -q '^<p>The log of n2 differs' || wrong "the report has no card for the problem"
+grep -A 2 '<h3>The logs diverge</h3>' a.html | grep -q '^<li>The log of n2 differs' || wrong "the report has no card for the problem"
 grep -q '<th scope="row">last index</th>' a.html || wrong "the report has no table of the nodes"
 grep -q '<tr class="divergent"><th scope="row">✗ '"$index"'</th>.*value5012.*v.lue5012.*value5012' a.html ||
     wrong "the report does not show the entries at index $index"

@@ -59,11 +59,12 @@ broken tla T01.tla '/"SendRequestVoteRequest"/d'
 # ---- T07 in detail ----
 steps=$(sed -n 's/^           \([0-9]*\) .*/\1/p; s/^CHAIN *\([0-9]*\) .*/\1/p' "$root/traces/T07.txt" | sort -n | tail -n 1)
 [ "$(grep -c '^    step[0-9]* \[' T07.dot)" -eq "$steps" ] || wrong "T07.dot has not $steps steps"
-[ "$(grep -c '^[0-9]*\. `s[0-9]@[0-9]*` ' T07.md)" -eq "$steps" ] || wrong "T07.md has not $steps steps"
+[ "$(grep -c '^- `[0-9][0-9 ][ >] s[0-9]@[0-9]*` ' T07.md)" -eq "$steps" ] || wrong "T07.md has not $steps steps"
 grep -q 'step8 \[.*penwidth' T07.dot || wrong "the cause is not marked"
 grep -q 'step1 -> step2' T07.dot && ! grep -q 'step1 -> step3' T07.dot || wrong "the edges are not the direct ones"
 grep -q '^    drd replay T07.drd --node s0 --until s0@5598 --gdb$' T07.md || wrong "T07.md has no line to reproduce it"
-grep -q '^\*\*State Machine Safety violated at index 2: ' T07.md || wrong "T07.md does not begin with the verdict"
+head -n 1 T07.md | grep -q '^## s0, leader of term 14, committed index 2 ' || wrong "T07.md does not begin with the cause"
+grep -q '^- State Machine Safety violated at index 2: ' T07.md || wrong "T07.md lacks the verdict"
 grep -q '"name":"leader of term 14"' T07.chrome || wrong "T07.chrome has no leader of term 14"
 if have tshark; then
     sent='ip.src_host == "s0" && ip.dst_host == "s2" && frame.interface_name == "s2"'

@@ -44,7 +44,7 @@ has run.html 'persistent state is updated on stable storage before responding to
 grep -q 'Showing \([0-9]*\) of \1 events' run.html || wrong "how much it shows"
 [ "$(grep -c '<li class="step' run.html)" -eq 10 ] || wrong "the chain"
 grep -q '<a class="event" href="#n3@168">n3@168</a>.*<span class="tag">cause</span>' run.html || wrong "the cause in the chain"
-[ "$(sed '/<ol class="chain"/,/<\/ol>/d; /<svg class="chart/,/<\/svg>/d' run.html | grep -c 'before it was on stable storage')" -eq 1 ] ||
+[ "$(sed '/^<title>/d; /<ol class="chain"/,/<\/ol>/d; /<svg class="chart/,/<\/svg>/d' run.html | grep -c 'before it was on stable storage')" -eq 1 ] ||
     wrong "outside the chain, the cause is not stated once"
 [ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' run.html | xargs)" = "logs space leaders chain words clients environment" ] ||
     wrong "the logs do not come first"
@@ -72,7 +72,8 @@ grep -q 'Showing \(1,[0-9]*\) of \1 events' whole.html || wrong "a whole one doe
 
 # ---- a healthy run; one of which not all was seen ----
 expect 0 "$drd" report -o healthy.html "$root/traces/T13.drd"
-has healthy.html '<title>T13.drd: No property of Raft was violated</title>'
+has healthy.html '<title>T13.drd: n2 sent n3 entries from index 3 on'
+has healthy.html 'no property of Raft was violated'
 has healthy.html '<h1>n2 sent n3 entries from index 3 on'
 "$drd" record -o unfinished.drd -- sh -c 'echo $$ >node; "$0"; : >said; exec sleep 60' "$build/tests/nodes/hostile" >out 2>err &
 recorder=$!

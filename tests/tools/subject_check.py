@@ -54,10 +54,10 @@ def check(drd, run):
     # The first screen of the text offers a replay only if this machine has the programs.
     assert STOP.findall(text) in (stop, []), f"{run}: the text has another stop"
 
-    for row in re.findall(r"^(?:CAUSE|DEADLOCK|STUCK|FAILED|REPRODUCE) +(.*)", text, re.MULTILINE):
-        row = words(row.replace(run, os.path.basename(run)))
-        assert row in words(visible(markdown)), f"{run}: Markdown lacks {row}"
-        assert row in words(visible(page)), f"{run}: HTML lacks {row}"
+    for row in re.findall(r"^(?:CAUSE|DEADLOCK|STUCK|FAILED) +(.*)", text, re.MULTILINE):
+        is_title = f"   [{screen['class']}, " in row  # The page states a broken rule once.
+        assert words(row) in words(visible(markdown)), f"{run}: Markdown lacks {row}"
+        assert is_title or words(row) in words(visible(page)), f"{run}: HTML lacks {row}"
     return True, bool(stop)
 
 

@@ -149,7 +149,7 @@ static void violation_sections(struct doc *d, const struct explanation *x)
     }
 
     headline_section(d, v);
-    cause_section(d, v);
+    cause_section(d, x);
     decision_source_section(d, v);
     decision_replay_section(d, x);
     proof_sections(d, x);

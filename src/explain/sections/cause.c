@@ -33,8 +33,9 @@ static const char *certainty_prefix(const struct verdict *v)
     return is_likely ? "likely: " : "";
 }
 
-void cause_section(struct doc *d, const struct verdict *v)
+void cause_section(struct doc *d, const struct explanation *x)
 {
+    const struct verdict *v = x->verdict;
     const struct raft_break *b = v->cause.rule_break;
     const bool is_from_start = v->finding && v->finding->is_from_start;
     doc_section(d, v->finding || v->cause.explains_crash ? SECTION_CAUSE : SECTION_RULE);
@@ -50,7 +51,10 @@ void cause_section(struct doc *d, const struct verdict *v)
         return;
 
     char settle[SENTENCE_MAX];
-    break_say(d, v, certainty_prefix(v), b);
+    if (x->omits_break)
+        doc_line(d, "Rule %s (the Raft paper, %s):", raft_classes[b->class].id, raft_classes[b->class].reference);
+    else
+        break_say(d, v, certainty_prefix(v), b);
     doc_say(d, DOC_FAINT, NULL, "%s", raft_classes[b->class].rule);
     if (!sentence_is_empty(&v->cause.settle))
         doc_line(d, "not certain: %s", sentence_text(&v->cause.settle, settle, sizeof settle));
@@ -100,6 +104,8 @@ static void stack_say(struct doc *d, const struct verdict *v, size_t first)
 
     const bool shows_caller = v->excerpt && v->excerpt->called_by; /* That caller gets a row with its source. */
     for (size_t i = first + (shows_caller ? 2 : 1); i < end; i++) {
+        if (!v->frame[i].line)
+            continue;
         doc_say(d, DOC_EXTRA, NULL, "called by ");
         frame_append(d, &v->frame[i], true);
     }
@@ -231,7 +237,7 @@ void broken_rule_sections(struct doc *d, const struct explanation *x)
 {
     const struct verdict *v = x->verdict;
     if (v->model->breaks) {
-        cause_section(d, v);
+        cause_section(d, x);
         decision_source_section(d, v);
         if (!account_has_failed(x->account) || verdict_is_rule_under_faults(v)) /* A failure has its own REPRODUCE. */
             decision_replay_section(d, x);

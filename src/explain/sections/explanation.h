@@ -27,6 +27,7 @@ struct explanation {
     const char *obstacle; /* why it does not replay on this machine; NULL or "": it does */
     bool never_here;      /* It would not replay as a pack either. */
     bool is_short;        /* Warnings are only counted. Beside another subject, Raft's safety gets one line. */
+    bool omits_break;     /* The title says who broke the rule, and CAUSE does not repeat that. */
     bool is_narrow;       /* The chain has no room for the long names of nodes. */
 };
 

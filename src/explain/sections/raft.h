@@ -5,7 +5,7 @@
 #include "sections/explanation.h"
 
 /* cause.c */
-void cause_section(struct doc *d, const struct verdict *v); /* CAUSE or RULE; it needs a finding or a broken rule */
+void cause_section(struct doc *d, const struct explanation *x); /* CAUSE or RULE; needs a finding or a broken rule */
 void decision_source_section(struct doc *d, const struct verdict *v);
 void decision_replay_section(struct doc *d, const struct explanation *x);
 void chain_section(struct doc *d, const struct explanation *x);

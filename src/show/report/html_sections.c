@@ -32,17 +32,20 @@ void report_run_describe(struct report_run *run, const struct explanation *x)
     named.run = run->name;
     /* The page may be read on a machine that has the programs, even if this machine does not. */
     run->has_screen = diagnostic_make(&run->screen, &named, !x->is_redacted);
+    named.omits_break = v.cause.rule_break && run->screen.class == v.cause.rule_break->class;
     run->sections = explanation_document(&named, NULL);
     free(model.finding);
     free(conflict);
 }
 
-/* The page has a picture, a table, a list or a badge in the place of these sections. */
+/* The page has a picture, a table, a list, a command or a badge in the place of these sections. */
 static bool is_drawn(const struct report_run *run, enum section section)
 {
     const struct verdict *v = run->verdict;
     switch (section) {
     case SECTION_CHAIN:
+    case SECTION_EVENTS:
+    case SECTION_REPRODUCE:
     case SECTION_LOGS:
     case SECTION_LEADERS:
     case SECTION_TIMELINE:
@@ -67,7 +70,6 @@ static enum page_part part_of(const struct verdict *v, enum section section, enu
     case SECTION_RULE:
     case SECTION_PROOF:
     case SECTION_DECIDED:
-    case SECTION_EVENTS:
     case SECTION_ALSO_SEEN:
     case SECTION_FAULTS:
     case SECTION_CHECKED:
@@ -75,7 +77,6 @@ static enum page_part part_of(const struct verdict *v, enum section section, enu
     case SECTION_NOT_SEEN: return PAGE_RAFT;
     case SECTION_CAUSE:
     case SECTION_POSSIBLE: return above == PAGE_RAFT ? PAGE_RAFT : PAGE_CAUSES;
-    case SECTION_REPRODUCE: return above == PAGE_RAFT ? PAGE_RAFT : PAGE_DETAILS;
     case SECTION_SOURCE:
     case SECTION_ALSO: return above;
     case SECTION_MISSING:

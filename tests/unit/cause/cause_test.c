@@ -303,7 +303,7 @@ static void a_break_without_a_link_is_only_possible(void **state)
     char text[1024] = "";
     FILE *out = fmemopen(text, sizeof text - 1, "w");
     struct doc d = {0};
-    cause_section(&d, &v);
+    cause_section(&d, &(struct explanation){.verdict = &v});
     doc_text(&d, &(struct verdict_style){"", "", "", "", "", "", .width = 0}, out);
     doc_fini(&d);
     fclose(out);
