@@ -9,7 +9,7 @@
 
 /* A failure in a few lines, for drd triage and drd ls. Each text may be "". */
 struct summary {
-    const char *word; /* a constant: the verdict in a word or two */
+    const char *word; /* the verdict in a word or two */
     char title[256];  /* the same for all runs with this fingerprint */
     char story[520];  /* the same for this run, with its nodes and indexes */
     char cause[400];

@@ -46,7 +46,7 @@ struct triage_shown {
 /* What is known of one run. If several of its tests failed, each has a result, and the first is that of the run. */
 struct triage_result {
     enum triage_kind kind;
-    char word[16];                        /* triage_word; "" for a broken run */
+    char word[16];                        /* of drd ls; "" for a broken run */
     char fingerprint[TRIAGE_FINGERPRINT]; /* "2:0917eb-T01"; "" for a run that is healthy or broken */
     char fingerprint_text[256];           /* what it is made of */
     char before[TRIAGE_FINGERPRINT];      /* by the algorithm before, as old lists of known failures have it; "" none */

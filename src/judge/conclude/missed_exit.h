@@ -6,7 +6,7 @@
 #include "account/exit_groups.h"
 #include "verdict/claim.h"
 
-/* See candidates.h. */
+/* It works like the functions of candidates.h. */
 bool exit_claim(const struct verdict *v, struct claim *out);
 /* Whether a node printed the error message, and not the test or another process. */
 bool account_is_by_node(const struct account *a);

@@ -1,4 +1,4 @@
-/* What kind of failure a run shows, and what the failure is called wherever it strikes. */
+/* The first judgement of a run: it looks for a crash, names the failure, and keeps the names of earlier releases. */
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>

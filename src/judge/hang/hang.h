@@ -89,7 +89,7 @@ void hangs_order(struct hangs *all);
 const char *wait_kind_id(enum wait_kind kind);                 /* in JSON and in fingerprints */
 size_t waiter_own_frame(const struct waiter *w);               /* the first in the user's code, or else 0 */
 void hang_title(const struct hang *h, char *out, size_t size); /* "deadlock in append and snapshot" */
-const char *
-hangs_event(const struct hangs *all); /* where the deadlock was complete; NULL if there is none; accepts NULL */
+/* The event at which the deadlock was complete. NULL if no deadlock is the failure. Accepts NULL. */
+const char *hangs_event(const struct hangs *all);
 
 #endif

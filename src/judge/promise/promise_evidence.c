@@ -1,5 +1,5 @@
 /* What only a workload's run shows about its failure: the files of a lost value, the faults, and the actions.
- * diagnostic_make.c ranks the causes. */
+ * conclude/choice.c ranks the causes. */
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>

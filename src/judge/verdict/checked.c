@@ -9,7 +9,6 @@
 #include "raft/marked.h"
 #include "util/alloc.h"
 #include "util/text.h"
-#include "verdict/verdict.h"
 
 const char **checked_cluster_names(const struct verdict *v, size_t cluster, size_t *count)
 {
@@ -143,7 +142,3 @@ void verdict_evidence(struct verdict *v, const struct evidence *evidence)
     if (!evidence->writes)
         verdict_gap_add(v, false, "no writes of Raft state to disk were seen, so durability was not checked");
 }
-
-/* ---- Text ---- */
-
-/* ---- JSON ---- */

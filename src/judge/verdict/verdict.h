@@ -136,7 +136,7 @@ bool verdict_is_rule_under_faults(const struct verdict *v);
 /* Why a violation is not certain, as a condition: "all these nodes are one cluster". NULL: it is certain. */
 const char *verdict_doubt(const struct verdict *v);
 
-/* Parts of the above (verdict_words.c). */
+/* verdict_words.c and source.c: phrases that the judges and all formats share. */
 void verdict_headline(const struct verdict *v, const struct raft_finding *f, FILE *out);
 char *verdict_headline_text(const struct verdict *v, const struct raft_finding *f); /* the same, to be freed */
 void verdict_entry(const struct raft_variant *entry, char *out, size_t size); /* "A" (term 2) */
