@@ -11,7 +11,7 @@ import subprocess
 import sys
 
 ENVIRONMENT = dict(os.environ, COLUMNS="1000")
-STOP = re.compile(r"stop [a-z ]+:? *drd replay .*? --until (.*) --gdb")
+STOP = re.compile(r"stop [a-z ]+:?\s*drd replay .*? --until (.*) --gdb")
 
 
 def ask(*command, text=None):

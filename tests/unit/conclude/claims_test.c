@@ -8,7 +8,8 @@
 #include "promise/promise.h"
 #include "stall/stall.h"
 
-static const struct raft_model model = {.messages = 1};
+static struct raft_cluster cluster;
+static const struct raft_model model = {.cluster = &cluster, .clusters = 1, .messages = 1};
 static const struct raft_break broken_rule = {.class = RAFT_T01};
 static const struct store_process node;
 static const struct hang hang = {.deadlock = {.event = "n1@247"}};
@@ -102,6 +103,21 @@ static void a_stall_explains_only_a_promise_about_progress(void **state)
     assert_null(cause_of(&c));
 }
 
+static void an_operator_sees_the_outage_before_a_survived_violation(void **state)
+{
+    (void)state;
+    static const struct raft_finding finding;
+    static struct conclusion c = {.verdict = {.finding = &finding, .cause.evidence = CLAIM_SEEN, .worked_until = 2}};
+    trouble_add(&c, CLAIM_VIOLATION);
+    trouble_add(&c, CLAIM_STALL);
+    assert_int_equal(cause_of(&c)->kind, CLAIM_VIOLATION);
+    stalls.has_no_test = true;
+    assert_int_equal(cause_of(&c)->kind, CLAIM_OUTAGE);
+    assert_int_equal(c.verdict.claims.failure, CLAIM_VIOLATION);
+    c.verdict.worked_until = 0;
+    assert_int_equal(cause_of(&c)->kind, CLAIM_VIOLATION);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -109,6 +125,7 @@ int main(void)
         cmocka_unit_test(a_test_that_holds_its_nodes_keeps_its_check),
         cmocka_unit_test(a_deadlock_comes_before_its_stall),
         cmocka_unit_test(a_stall_explains_only_a_promise_about_progress),
+        cmocka_unit_test(an_operator_sees_the_outage_before_a_survived_violation),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
