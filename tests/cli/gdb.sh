@@ -8,19 +8,15 @@ source=$here/../nodes/gdb_node.c
 node=$1/tests/nodes/gdb_node
 . "$here/gdb.inc"
 
-# numbered RUN: its events have the numbers that stand below. On a busy machine a stamp of the time may have one, too.
-numbered() {
-    "$drd" log --grep @ "$1" --node node | awk '{ split($1, event, "@"); if (event[2] != NR - 1) exit 1 }'
-}
+# A recording gets a time stamp every 2 ms, and each stamp takes an event number. Only a simulated run has fixed numbers.
+expect 0 env DRD_NODE=node "$drd" simulate -o exit.drd -- "$node" exit
+expect 137 env DRD_NODE=node "$drd" record -o kill.drd -- "$node" kill
+expect 139 env DRD_NODE=node "$drd" record -o crash.drd -- "$node" crash
 
-for how in exit kill crash; do
-    tries=0
-    until [ -e $how.drd ] && numbered $how.drd || [ $tries -eq 50 ]; do
-        rm -f $how.drd
-        DRD_NODE=node "$drd" record -o $how.drd -- "$node" $how >/dev/null 2>err || true
-        tries=$((tries + 1))
-    done
-done
+# last_event RUN KIND
+last_event() {
+    "$drd" log "$1" --node node --kind "$2" | sed -n '$s/ .*//p'
+}
 
 # at an event: the line, the meaning, the frame of the node, of a mark that of its caller; the shim is on no stack, and nothing is said of signals
 debug exit.drd@node@18 drd-event 'up 0' 'bt 4' 'bt -no-filters 1'
@@ -65,13 +61,14 @@ says '^node@22  write' '#0 .* in tell (step=step@entry=9)' '^node@26  getrandom'
 # the end: of a process that exits, of one that was killed; and back from there
 debug exit.drd:node@40 continue 'print 1' 'drd-goto 40' 'print counter'
 says '^node@51| fourth$' '^the recording of node ends here, after node@53$' '= 1$' '^node@40' '= 16$'
-debug kill.drd:node@40 continue 'print counter' continue 'drd-back draw' 'print counter'
-says '^the recording of node ends here, after node@53: it was killed by SIGKILL' ' in end (how=.*"kill")' '= 20$' \
-    '^the recording of node ends here' '^node@52  getrandom' '= 20$'
+debug "kill.drd:$(last_event kill.drd mark)" continue 'print counter' continue 'drd-back draw' 'print counter'
+says "^the recording of node ends here, after $(last_event kill.drd getpid): it was killed by SIGKILL" ' in end (how=.*"kill")' '= 20$' \
+    '^the recording of node ends here' "^$(last_event kill.drd getrandom)  getrandom" '= 20$'
 # a fault of its own
-debug crash.drd:node@40 continue 'print counter' drd-event continue 'drd-goto 40'
-says '^node is killed by SIGSEGV here, after node@52' "in end .*gdb_node.c:$(line crashes)\$" '= 20$' '^node@52  getrandom' \
-    '^node is killed by SIGSEGV here' '^node@40'
+mark=$(last_event crash.drd mark) draw=$(last_event crash.drd getrandom)
+debug "crash.drd:$mark" continue 'print counter' drd-event continue "drd-goto ${mark#*@}"
+says "^node is killed by SIGSEGV here, after $draw" "in end .*gdb_node.c:$(line crashes)\$" '= 20$' "^$draw  getrandom" \
+    '^node is killed by SIGSEGV here' "^$mark "
 
 # another way taken, here by hand
 debug exit.drd:node@22 'break tell' continue 'set var step = 77' 'delete' continue 'up' 'drd-goto 30' 'print counter'
