@@ -59,14 +59,21 @@ char *xstrndup(const char *text, size_t most)
     return copy;
 }
 
+char *xvasprintf(const char *format, va_list arguments)
+{
+    char *text = NULL;
+    if (vasprintf(&text, format, arguments) < 0)
+        out_of_memory(0);
+    return text;
+}
+
 char *xasprintf(const char *format, ...)
 {
     va_list ap;
-    char *text;
     va_start(ap, format);
-    int length = vasprintf(&text, format, ap);
+    char *text = xvasprintf(format, ap);
     va_end(ap);
-    return checked(length < 0 ? NULL : text, 0);
+    return text;
 }
 
 FILE *xopen_memstream(char **text, size_t *size)

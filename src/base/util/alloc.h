@@ -6,6 +6,7 @@
 #ifndef DRD_UTIL_ALLOC_H
 #define DRD_UTIL_ALLOC_H
 
+#include <stdarg.h>
 #include <stddef.h>
 #include <stdio.h>
 
@@ -16,6 +17,7 @@ void *xmemdup(const void *from, size_t size) __attribute__((malloc, returns_nonn
 char *xstrdup(const char *text) __attribute__((malloc, returns_nonnull));
 char *xstrndup(const char *text, size_t most) __attribute__((malloc, returns_nonnull));
 char *xasprintf(const char *format, ...) __attribute__((malloc, returns_nonnull, format(printf, 1, 2)));
+char *xvasprintf(const char *format, va_list arguments) __attribute__((malloc, returns_nonnull, format(printf, 1, 0)));
 
 /* open_memstream(3): `text` is complete, and the caller's to free, after fclose(3). */
 FILE *xopen_memstream(char **text, size_t *size) __attribute__((returns_nonnull));

@@ -184,9 +184,8 @@ static void leads_describe(struct diagnostic *d, const struct explanation *x)
     char text[SENTENCE_MAX];
     const struct raft_break *b = v->cause.rule_break;
     if (b && !v->finding && !v->is_after_failure) {
-        const struct sentence says = verdict_short_sentence(v, &b->says);
         diagnostic_note(d, NOTE_POSSIBLE, "a broken rule of Raft [%s]: %s", raft_classes[b->class].id,
-                        sentence_text(&says, text, sizeof text));
+                        short_text(v, &b->says, text));
         if (v->frames && !verdict_site_words(v) && !v->promise)
             diagnostic_place(d, &v->frame[verdict_frame_first(v)], v->excerpt, "the broken rule; it may be unrelated");
         d->names_nodes = true;

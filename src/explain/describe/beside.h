@@ -8,6 +8,8 @@
 #include "states/states.h"
 #include "verdict/reason.h"
 
+#define STALL_LINES 10 /* of a cause that are printed */
+
 /* check.c: the failed check or the crash, which is the title if no cause is known. */
 void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x);
 bool diagnostic_is_crash(const struct verdict *v); /* by a signal or a panic */

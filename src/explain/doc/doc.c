@@ -13,19 +13,11 @@ void doc_section(struct doc *d, enum section section)
     d->next = section;
 }
 
-__attribute__((format(printf, 1, 0))) static char *formatted(const char *format, va_list arguments)
-{
-    char *text = NULL;
-    if (vasprintf(&text, format, arguments) < 0)
-        out_of_memory(0);
-    return text;
-}
-
 struct doc_row *doc_say(struct doc *d, enum doc_style style, const char *event, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    char *text = formatted(format, arguments);
+    char *text = xvasprintf(format, arguments);
     va_end(arguments);
 
     struct doc_row *row = ARRAY_ADD(d->row, d->rows);
@@ -45,7 +37,7 @@ void doc_append(struct doc *d, const char *format, ...)
 {
     va_list arguments;
     va_start(arguments, format);
-    char *more = formatted(format, arguments);
+    char *more = xvasprintf(format, arguments);
     va_end(arguments);
 
     struct doc_row *row = last_row(d);

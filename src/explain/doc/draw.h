@@ -5,8 +5,7 @@
 #include <stdio.h>
 
 #include "doc/doc.h"
-
-#define DOC_HEADING 11 /* columns */
+#include "doc/fold.h"
 
 /* A drawing beside the steps of CHAIN. */
 struct doc_lanes {

@@ -7,7 +7,6 @@
 #include "util/text.h"
 
 #define WRAP_INDENT 4
-#define LOG_COLUMNS 80
 
 /* Starts a row below a source line. */
 static void gutter_print(size_t gutter, FILE *out)
@@ -19,7 +18,7 @@ static void gutter_print(size_t gutter, FILE *out)
 static void values_print(const struct excerpt_line *line, size_t gutter, size_t column,
                          const struct verdict_style *style, FILE *out)
 {
-    const size_t width = style->width ? style->width : LOG_COLUMNS;
+    const size_t width = style->width ? style->width : FOLD_LOG_WIDTH;
     char all[EXCERPT_VALUES_TEXT];
     const bool is_beside = column + text_columns(excerpt_values_text(line, all)) + strlen("   []") <= width;
     for (size_t i = 0; i < line->values; i++) {

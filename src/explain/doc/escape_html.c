@@ -80,11 +80,9 @@ void html_put(FILE *out, const char *text)
 
 void html_printf(FILE *out, const char *format, ...)
 {
-    char *text = NULL;
     va_list args;
     va_start(args, format);
-    if (vasprintf(&text, format, args) < 0)
-        out_of_memory(0);
+    char *text = xvasprintf(format, args);
     va_end(args);
     html_put(out, text);
     free(text);

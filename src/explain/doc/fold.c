@@ -11,9 +11,7 @@
 #include "util/term.h"
 #include "util/text.h"
 
-#define LABEL_WIDTH 11
 #define WIDTH_LEAST 50 /* A narrower terminal breaks lines itself. */
-#define LOG_WIDTH 80
 #define CELL_LEAST 28  /* columns that a wrapped cell needs */
 #define TABLE_WIDTH 32 /* The columns of a table, such as a time and an event, end before this column. */
 
@@ -58,8 +56,8 @@ static size_t hanging_indent(const char *heading, const char *line, const char *
     if (applies_patch || ((text_starts(heading, "REPRODUCE") || text_starts(heading, "OTHER ")) && has_command))
         return 0;
     if (text_starts(heading, "FAILED"))
-        return LABEL_WIDTH;
-    return last_cell(line, end, LABEL_WIDTH, TABLE_WIDTH);
+        return DOC_HEADING;
+    return last_cell(line, end, DOC_HEADING, TABLE_WIDTH);
 }
 
 static bool ends_with(const char *line, const char *end, const char *suffix)
@@ -112,7 +110,7 @@ size_t verdict_width(void)
 
 size_t fold_summary_width(void)
 {
-    return verdict_width() ? verdict_width() : LOG_WIDTH;
+    return verdict_width() ? verdict_width() : FOLD_LOG_WIDTH;
 }
 
 size_t fold_row(const char *text, size_t columns)
@@ -177,7 +175,7 @@ void fold_lines(const char *text, size_t width, bool has_cells, FILE *out)
 {
     for (const char *line = text, *end; *line; line = end + (*end != '\0')) {
         end = strchrnul(line, '\n');
-        line_fold(line, end, width, has_cells ? last_cell(line, end, LABEL_WIDTH, TABLE_WIDTH) : LABEL_WIDTH, out);
+        line_fold(line, end, width, has_cells ? last_cell(line, end, DOC_HEADING, TABLE_WIDTH) : DOC_HEADING, out);
     }
 }
 

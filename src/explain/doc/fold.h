@@ -6,6 +6,9 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#define DOC_HEADING 11    /* columns before the text of a section */
+#define FOLD_LOG_WIDTH 80 /* if no terminal gives a width */
+
 /* Returns how many bytes of `text` go on a row of `columns`, at least one character. The row ends between words, unless
  * one word is longer than the row. The text must be valid UTF-8 without control characters. */
 size_t fold_row(const char *text, size_t columns);

@@ -13,7 +13,6 @@
 #include "verdict/reason.h"
 
 #define STALLS_TOLD 3
-#define STALL_LINES 10 /* of a cause that are printed */
 
 struct conclusion;
 struct conclusion_run;

@@ -83,7 +83,6 @@ void report_shown(const struct report *r, size_t run, FILE *out);
 void report_environment(const struct report *r, size_t run, FILE *out);
 void report_apart(const struct report *r, FILE *out); /* of two runs: where they parted */
 void report_title(const struct report *r, FILE *out);
-void report_word(const char *word, FILE *out); /* of a command, quoted for the shell */
 /* "n1@317", as the page's own address of that event. */
 void report_link(const struct report *r, size_t run, const struct raft_witness *at, FILE *out);
 

@@ -30,11 +30,11 @@ static void put_test(const struct report_run *run, const struct failure_item *it
     }
 
     if (item->process) {
-        fputs("<br><code>drd replay ", out);
-        report_word(run->name, out);
-        fputs(" --until ", out);
-        report_word(event, out);
-        fputs(" --gdb</code>", out);
+        char name[PATH_MAX], stop[4 * sizeof event];
+        fputs("<br><code>", out);
+        html_printf(out, "drd replay %s --until %s --gdb", text_shell_word(run->name, name, sizeof name),
+                    text_shell_word(event, stop, sizeof stop));
+        fputs("</code>", out);
     }
     fputs("</li>\n", out);
 }

@@ -90,27 +90,6 @@ void report_title(const struct report *r, FILE *out)
 
 /* --- the verdict --- */
 
-/* A word of a command that is to be pasted into a shell: the names of nodes and files are anything. */
-void report_word(const char *word, FILE *out)
-{
-    static const char plain[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_./:@%+,=-";
-    if (*word && *word != '-' && word[strspn(word, plain)] == '\0') {
-        html_put(out, word);
-        return;
-    }
-    fputs("&#39;", out);
-    for (; *word; word++) {
-        char one[] = {*word, '\0'};
-        if (*word == '\'')
-            fputs("&#39;\\&#39;&#39;", out);
-        else if ((unsigned char)*word < 0x80)
-            html_put(out, one);
-        else
-            putc('?', out); /* who has such a name sees in the page what it is */
-    }
-    fputs("&#39;", out);
-}
-
 static void put_replay(const struct report *r, size_t run, FILE *out)
 {
     char name[PATH_MAX];

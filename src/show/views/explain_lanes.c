@@ -5,7 +5,6 @@
 #include "util/term.h"
 #include "verdict/names.h"
 
-#define LABEL 11   /* columns before the drawing */
 #define NODES_MOST 8
 
 static bool in_chain(const struct verdict *v, size_t node)
@@ -65,7 +64,7 @@ bool explain_lanes_init(struct explain_lanes *l, const struct verdict *v, size_t
         l->node[l->lanes.count++] = node;
     }
     sort_by_name(l);
-    size_t drawing = LABEL + l->lanes.count * LANES_CELL;
+    size_t drawing = DOC_HEADING + l->lanes.count * LANES_CELL;
     l->beside = (struct doc_lanes){.context = l, .heads = l->lanes.count, .head = put_head, .step = put_step,
                                         .width = width > drawing ? width - drawing : 1};
     return l->lanes.count > 0;
