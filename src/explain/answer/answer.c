@@ -33,14 +33,14 @@ static void difference_want(struct verdict *v)
 }
 
 /* Returns the excerpt of the cause, or NULL. */
-static struct excerpt *cause_want(struct verdict *v)
+static struct excerpt *cause_want(struct excerpts *all, struct verdict *v)
 {
     if (!v->frames)
         return NULL;
 
     const struct excerpt_visit at_event = {.process = decision_witness(v)->process, .event = v->acting};
     const struct excerpt_visit visit = v->visit.process ? v->visit : at_event;
-    struct excerpt *x = excerpts_want(&v->excerpts, EXCERPT_CAUSE, &v->frame[verdict_frame_first(v)], &visit);
+    struct excerpt *x = excerpts_want(all, EXCERPT_CAUSE, &v->frame[verdict_frame_first(v)], &visit);
     v->excerpt = x;
     return x;
 }
@@ -115,7 +115,7 @@ static void failure_rows_make(struct explanation *x, const struct conclusion_run
     failed_section(d, a, run);
     failure_source_section(d, a);
     race_section(d, a);
-    if (!v->finding || !v->cause.rule_break)
+    if (!verdict_violation(v) || !v->cause.rule_break)
         files_section(d, a, run);
     panics_section(d, a, run);
     if (a->diagnosis)
@@ -151,8 +151,10 @@ static void places_read(struct explanation *x, struct verdict *v, const struct c
     const bool has_difference = v->states && v->states->count;
     if (has_difference && may_read)
         difference_want(v);
-    struct excerpt *cause = cause_want(v);
+    struct excerpt *cause = cause_want(&v->excerpts, v);
     struct excerpt *caller = cause_caller_want(v, cause);
+    if (v->other_violation)
+        cause_want(&v->excerpts, v->other_violation);
     wait_rows_make(x);
 
     if (may_read)

@@ -7,11 +7,11 @@
 #include "account/account.h"
 #include "account/diagnosis.h"
 #include "answer/answer.h"
+#include "cause/cause.h"
 #include "conclude/conclude.h"
 #include "conclude/reproduce.h"
 #include "conclude/states.h"
 #include "describe/beside.h"
-#include "history/http_reads.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
 #include "promise/refusal.h"
@@ -25,6 +25,7 @@
 __attribute__((format(printf, 3, 4))) static void command_add(struct diagnostic *d, const char *label,
                                                               const char *format, ...)
 {
+    assert(d->commands < DIAGNOSTIC_COMMANDS);
     struct diagnostic_command *command = &d->command[d->commands++];
     text_copy(label, command->label, sizeof command->label);
     va_list arguments;
@@ -46,14 +47,15 @@ static void replay_add(struct diagnostic *d, const struct verdict *v, const char
 static void search_add(struct diagnostic *d, const struct verdict *v, const char *run, bool replays)
 {
     const struct account *a = v->account;
+    const struct verdict *violation = verdict_violation(v);
     char passing[PATH_MAX];
     const bool has_state_lead = v->states && v->states->count && !v->states->is_verdict;
     if (v->promise && replays && !v->promise->is_reduced)
         command_add(d, "find the needed faults", "drd shrink %s", run);
     else if (v->promise)
         command_add(d, "see the whole run", "drd report %s", run);
-    else if (v->finding && v->finding->index)
-        command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, v->finding->index);
+    else if (violation && violation->finding->index)
+        command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, violation->finding->index);
     else if (has_state_lead && replays)
         command_add(d, "compare the data", "drd explain --states %s", run);
     else if (a->passing.is_before && *a->passing.text)
@@ -69,7 +71,9 @@ static void search_add(struct diagnostic *d, const struct verdict *v, const char
 static void step_add(struct diagnostic *d, const char *run)
 {
     const struct diagnostic_fact *best = NULL;
-    for (const struct diagnostic_fact *f = d->fact; f < d->fact + d->facts && f->kind == FACT_STEP; f++) {
+    for (const struct diagnostic_fact *f = d->fact; f < d->fact + d->facts; f++) {
+        if (f->kind != FACT_STEP)
+            continue;
         if (!best || (!*best->mark && f->need >= best->need))
             best = f;
     }
@@ -82,6 +86,14 @@ static void step_add(struct diagnostic *d, const char *run)
     d->offers_step = true;
 }
 
+/* Whether the test's own failure stands below a violation. */
+static bool has_failure_below(const struct verdict *v)
+{
+    const enum claim_kind cause = claims_cause_kind(&v->claims);
+    const bool has_failed_test = v->account->failed && !v->promise && !v->inside;
+    return has_failed_test && (cause == CLAIM_VIOLATION || cause == CLAIM_DIFFERENCE);
+}
+
 static void commands_add(struct diagnostic *d, const struct verdict *v, const char *name, bool replays)
 {
     char run[PATH_MAX];
@@ -91,6 +103,8 @@ static void commands_add(struct diagnostic *d, const struct verdict *v, const ch
         command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, lost->entry.index);
     else if (replays && !lost && first_answer_is_offered(d, v))
         command_add(d, "ask why", "drd why %s", run);
+    if (replays && has_failure_below(v))
+        command_add(d, "ask why it failed", "drd why %s --failure", run);
     if (d->evidence == CLAIM_POSSIBLE || !replays)
         search_add(d, v, run, replays);
     const struct diagnosis *found = v->account->diagnosis;
@@ -159,49 +173,19 @@ static bool seems_to_have_raft(const struct verdict *v)
     return v->has_library || v->is_unread || *v->raft_seen.problem;
 }
 
-static void account_leads(struct diagnostic *d, const struct explanation *x)
+/* Each defect of the run that is not the subject gets one line. */
+static void asides_describe(struct diagnostic *d, const struct verdict *v)
 {
-    const struct account *a = x->account;
-    diagnostic_add_files(d, x, NOTE_POSSIBLE);
-    if (a->passing.is_before && *a->passing.text)
-        diagnostic_note(d, NOTE_POSSIBLE, "%s", a->passing.text);
-}
-
-static void stale_read_describe(struct diagnostic *d, const struct stale_read *r)
-{
-    char value[HTTP_QUOTE];
-    const size_t length = strcspn(r->read.value, "\n");
-    diagnostic_note(d, NOTE_POSSIBLE, "a stale read: %s returned %s, and missed %s, which had been acknowledged",
-                    r->read.request,
-                    r->read.status == 404 ? "404" : text_quote(r->read.value, length, value, sizeof value),
-                    r->missed_write.request);
-}
-
-/* The causes that are only possible. */
-static void leads_describe(struct diagnostic *d, const struct explanation *x)
-{
-    const struct verdict *v = x->verdict;
-    char text[SENTENCE_MAX];
-    const struct raft_break *b = v->cause.rule_break;
-    if (b && !v->finding && !v->is_after_failure) {
-        diagnostic_note(d, NOTE_POSSIBLE, "a broken rule of Raft [%s]: %s", raft_classes[b->class].id,
-                        short_text(v, &b->says, text));
-        if (v->frames && !verdict_site_words(v) && !v->promise)
-            diagnostic_place(d, &v->frame[verdict_frame_first(v)], v->excerpt, "the broken rule; it may be unrelated");
-        d->names_nodes = true;
-    }
-    if (v->stale_read)
-        stale_read_describe(d, v->stale_read);
-    if (v->states && v->states->count && !v->states->is_verdict) {
-        states_headline(v->states->shown[0], text, sizeof text);
-        diagnostic_note(d, NOTE_POSSIBLE, "%s", text);
-    }
-    if (v->promise && !v->promise->is_about_progress)
-        return;
-    account_leads(d, x);
-    diagnostic_add_stalls(d, v);
-    if (v->clues)
-        diagnostic_add_clues(d, v);
+    const enum claim_kind cause = claims_cause_kind(&v->claims);
+    const bool is_rule_alone = !v->finding || cause_is_only_possible(&v->cause, v->finding);
+    if (v->finding && !verdict_is_about_finding(v))
+        violation_aside(d, v);
+    else if (v->cause.rule_break && is_rule_alone && cause != CLAIM_RULE)
+        rule_aside(d, v);
+    if (v->states && v->states->count && cause != CLAIM_DIFFERENCE)
+        difference_aside(d, v);
+    if (v->hangs && v->hangs->deadlock && cause != CLAIM_DEADLOCK)
+        deadlock_aside(d, v);
 }
 
 static void refusals_describe(struct diagnostic *d, const struct verdict *v)
@@ -243,8 +227,8 @@ static void failure_describe(struct diagnostic *d, const struct explanation *x)
     else
         diagnostic_add_failure(d, x);
     if (v->promise && !v->promise->is_about_progress) { /* The rest is about the end of the run, long after the harm. */
-        if (d->evidence == CLAIM_POSSIBLE)
-            leads_describe(d, x);
+        if (!v->promise->entry)
+            diagnostic_add_cluster(d, v);
         return;
     }
     first_answer_describe(d, v);
@@ -255,16 +239,13 @@ static void failure_describe(struct diagnostic *d, const struct explanation *x)
                         found->second.message);
     if (v->promise) /* Its faults are a cause of some kind. */
         diagnostic_add_waits(d, x);
-    else if (d->evidence == CLAIM_POSSIBLE && !v->finding && !states_are_verdict(v))
+    else if (d->evidence == CLAIM_POSSIBLE && !verdict_violation(v) && !states_are_verdict(v))
         no_cause_describe(d, x);
     else if (unread_words(v) && seems_to_have_raft(v))
         diagnostic_note(d, NOTE_DETAIL, "DRD %s", unread_words(v));
     diagnostic_add_facts(d, v);
-    diagnostic_add_versions(d, v);
     if (d->evidence == CLAIM_POSSIBLE)
-        leads_describe(d, x);
-    else
-        diagnostic_add_announced(d, v);
+        diagnostic_add_exit_files(d, x);
 }
 
 bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool replays)
@@ -293,6 +274,7 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
     if (!cause || !describer_of(cause->kind)->fills_screen)
         failure_describe(d, x);
 
+    asides_describe(d, v);
     refusals_describe(d, v);
     char legend[DIAGNOSTIC_COLUMNS - sizeof "note:"];
     if (d->names_nodes && !d->facts && verdict_names_legend(v, legend, sizeof legend))

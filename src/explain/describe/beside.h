@@ -27,16 +27,15 @@ void summary_stop_at_item(struct summary *out, const struct conclusion_run *run,
 void clue_sections(struct doc *d, const struct explanation *x, bool follows_stalls);
 void clues_json(const struct clues *all, struct json_writer *j); /* the key "clues" of an open object; accepts NULL */
 void said_section(struct doc *d, const struct explanation *x);
-void diagnostic_add_clues(struct diagnostic *d, const struct verdict *v);
-void diagnostic_add_versions(struct diagnostic *d, const struct verdict *v);
-void diagnostic_add_announced(struct diagnostic *d, const struct verdict *v); /* the lead that stays beside a cause */
 
 /* deadlock.c and leak.c: see sections/waits.h. */
+void deadlock_aside(struct diagnostic *d, const struct verdict *v);
 void deadlock_sections(struct doc *d, struct explanation *x);
 void leaked_section(struct doc *d, struct explanation *x, const struct hang *h);
 
 /* difference.c. The functions that take a verdict accept one without compared states. */
 void states_headline(const struct states_difference *d, char *out, size_t size);
+void difference_aside(struct diagnostic *d, const struct verdict *v); /* needs a difference */
 void states_lead_section(struct doc *d, const struct verdict *v);
 void states_checked_section(struct doc *d, const struct verdict *v);
 void states_json(const struct verdict *v, struct json_writer *j);
@@ -57,6 +56,7 @@ void copies_section(struct doc *d, const struct loss *l);                    /* 
 
 /* promise.c: the key "promise" of an open object. Accepts NULL for both. */
 void promise_json(const struct promise *p, const struct diagnostic *d, struct json_writer *j);
+void promise_leads_section(struct doc *d, const struct promise *p); /* those without a link; accepts NULL */
 
 /* race.c */
 void race_section(struct doc *d, const struct account *a);
@@ -69,6 +69,7 @@ void diagnostic_add_delays(struct diagnostic *d, const struct verdict *v);
 
 /* rule.c: sets the title, the cause, its reference and the stop. */
 void break_summarize(struct summary *out, const struct verdict *v, const struct raft_break *b);
+void rule_aside(struct diagnostic *d, const struct verdict *v); /* its one line below another subject */
 void summary_stop_at(struct summary *out, const struct verdict *v, const struct raft_witness *w); /* accepts NULL */
 
 /* stall.c. The functions that take stalls accept NULL. */
@@ -78,10 +79,10 @@ void stall_sections(struct doc *d, const struct stalls *all, const struct clues 
 const struct stall *stalls_under(const struct stalls *all, enum section section); /* that stall, or NULL */
 void reason_rows(struct doc *d, const struct reasons *all, size_t most);
 void diagnostic_add_outage(struct diagnostic *d, const struct verdict *v); /* beside a violation that is the title */
-void diagnostic_add_stalls(struct diagnostic *d, const struct verdict *v); /* those without a link to the failure */
 void stalls_json(const struct stalls *all, struct json_writer *j);         /* the key "stalls" of an open object */
 
 /* violation.c */
+void violation_aside(struct diagnostic *d, const struct verdict *v); /* its one line below another subject */
 void diagnostic_add_doubt(struct diagnostic *d, const struct verdict *v);
 void violation_summarize(struct summary *out, const struct verdict *v);
 

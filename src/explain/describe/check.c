@@ -169,22 +169,39 @@ static void failure_words(const struct explanation *x, bool has_place, char *out
              item->message);
 }
 
+/* If a violation elsewhere names the run, the subject itself is among the other failures. */
+static void others_describe(struct diagnostic *d, const struct verdict *v)
+{
+    const struct failed_test *first = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < v->others; i++) {
+        if (v->is_violation_apart && v->other[i].item == v->account->item)
+            continue;
+        first = first ?: &v->other[i];
+        count++;
+    }
+    if (!first)
+        return;
+
+    char *text = failed_test_text(first);
+    diagnostic_note(d, NOTE_DETAIL, "the run has %zu other failure%s %s", count, count == 1 ? ":" : "s, such as", text);
+    free(text);
+}
+
 void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x)
 {
     const struct verdict *v = x->verdict;
     const struct account *a = x->account;
     const bool has_title = *d->title;
-    const bool is_about_raft = v->finding || v->inside;
-    if (!a->failed || (is_about_raft && has_title && !account_is_telling(a)))
+    const bool is_about_raft = verdict_violation(v) || v->inside;
+    if (!a->failed || (v->inside && has_title && !account_is_telling(a)))
         return;
 
     char words[2 * DIAGNOSTIC_TEXT];
     const bool has_place = !wordless_node(a) || silent_crash(a);
     const bool wants_place = !has_title || !(is_about_raft || failure_race(a->failure, a->item));
     failure_words(x, has_place && wants_place && place_describe(d, v, has_title), words, sizeof words);
-    if (has_title && v->finding && v->is_after_failure)
-        diagnostic_note(d, NOTE_HARM, "Before that, and for another reason, %s", words);
-    else if (has_title && (is_about_raft || states_are_verdict(v))) /* No events link a violation to a test's check. */
+    if (has_title && (is_about_raft || states_are_verdict(v))) /* No events link a violation to a test's check. */
         diagnostic_note(d, NOTE_HARM, "Possibly as a result, %s", words);
     else if (has_title)
         diagnostic_note(d, NOTE_HARM, "%s", words);
@@ -200,12 +217,7 @@ void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x)
     if (v->moment.source == MOMENT_UNKNOWN)
         diagnostic_note(d, NOTE_DETAIL,
                         "DRD could not find when the test failed, so it claims no cause from the end of the run");
-    if (v->others && !v->is_after_failure) {
-        char *text = failed_test_text(v->other);
-        diagnostic_note(d, NOTE_DETAIL, "the run has %zu other failure%s %s", v->others,
-                        v->others == 1 ? ":" : "s, such as", text);
-        free(text);
-    }
+    others_describe(d, v);
 }
 
 bool diagnostic_is_crash(const struct verdict *v)
@@ -253,6 +265,7 @@ void command_sections(struct doc *d, const struct explanation *x)
     doc_section(d, SECTION_REPRODUCE);
     replay_row(d, x, reproduce_event(v));
 
+    promise_leads_section(d, v->promise);
     states_lead_section(d, v);
     stale_read_section(d, v);
     if (has_tested_cause) {

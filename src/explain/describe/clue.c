@@ -1,13 +1,8 @@
 /* What system calls, settings and logs show about a failure, beside Raft's messages. */
-#include <sys/param.h>
-
 #include "describe/beside.h"
 #include "describe/describe.h"
 #include "screen/parts.h"
 #include "stall/stall.h"
-
-#define SAID_MOST 3
-#define LEADS_MOST 3 /* beside so many, a weak log line is noise */
 
 static const struct {
     enum section section;
@@ -30,46 +25,8 @@ static void clue_screen(struct diagnostic *d, const struct explanation *x, const
 {
     (void)claim;
     const struct verdict *v = x->verdict;
-    reasons_describe(d, v, &v->clues->section[CLUE_CAUSE], CLAIM_SEEN, REASONS_MOST);
-    said_describe(d, v, 0, MIN(v->clues->strong_lines, 1));
+    reasons_describe(d, v, &v->clues->section[CLUE_CAUSE], CLAIM_SEEN);
     diagnostic_add_exit_files(d, x);
-}
-
-/* Log lines that do not stand out come last, so that a full screen loses them first. */
-void diagnostic_add_clues(struct diagnostic *d, const struct verdict *v)
-{
-    const size_t early = MIN(v->clues->strong_lines, 2);
-    for (size_t i = CLUE_POSSIBLE; i < CLUE_SECTIONS; i++) {
-        if (i == CLUE_SAID)
-            said_describe(d, v, 0, early);
-        else if (i != CLUE_WARNINGS)
-            reasons_describe(d, v, &v->clues->section[i], CLAIM_POSSIBLE, 2);
-    }
-    size_t leads = 0;
-    for (size_t i = 0; i < d->notes; i++)
-        leads += d->note[i].kind == NOTE_POSSIBLE;
-    const size_t room = v->finding ? 0 : LEADS_MOST - MIN(leads, LEADS_MOST);
-    said_describe(d, v, early, MIN(MAX(early + room, v->clues->strong_lines), SAID_MOST));
-}
-
-void diagnostic_add_versions(struct diagnostic *d, const struct verdict *v)
-{
-    if (!v->clues || !v->clues->versions)
-        return;
-    struct reasons versions = v->clues->section[CLUE_PEERS];
-    versions.count = v->clues->versions;
-    reasons_describe(d, v, &versions, CLAIM_POSSIBLE, 2);
-}
-
-/* A member may be left out because of the address that it announces. */
-void diagnostic_add_announced(struct diagnostic *d, const struct verdict *v)
-{
-    const struct reasons *all = v->clues ? &v->clues->section[CLUE_ADDRESSES] : NULL;
-    const bool is_announced =
-        all && all->count &&
-        (all->item->kind == REASON_ANNOUNCES_LOOPBACK || all->item->kind == REASON_ANNOUNCES_FOREIGN);
-    if (is_announced)
-        reasons_describe(d, v, all, CLAIM_POSSIBLE, 1);
 }
 
 /* ---- the sections ---- */
@@ -115,7 +72,9 @@ void clue_sections(struct doc *d, const struct explanation *x, bool follows_stal
 {
     const struct clues *all = x->verdict->clues;
     for (size_t i = 0; all && i < CLUE_SECTIONS; i++) {
-        const bool is_under_stall = follows_stalls && stalls_under(x->verdict->stalls, clue_names[i].section);
+        const bool may_join = i == CLUE_CAUSE || i == CLUE_POSSIBLE;
+        const bool is_under_stall =
+            follows_stalls && may_join && stalls_under(x->verdict->stalls, clue_names[i].section);
         if (i == CLUE_SAID) {
             said_section(d, x);
         } else if (i != CLUE_WARNINGS && !is_under_stall) {

@@ -39,6 +39,11 @@ static void deadlock_screen(struct diagnostic *d, const struct explanation *x, c
     diagnostic_add_pause(d, x->verdict);
 }
 
+void deadlock_aside(struct diagnostic *d, const struct verdict *v)
+{
+    diagnostic_note(d, NOTE_ASIDE, "%s has a deadlock (see DEADLOCK)", v->hangs->deadlock->process->node);
+}
+
 static char *deadlock_headline(const struct hang *h)
 {
     const struct deadlock *d = &h->deadlock;

@@ -257,6 +257,13 @@ static void difference_screen(struct diagnostic *d, const struct explanation *x,
         diagnostic_note(d, NOTE_EVIDENCE, "the nodes' logs are equal, and their data differ after that step");
 }
 
+void difference_aside(struct diagnostic *d, const struct verdict *v)
+{
+    char headline[DIAGNOSTIC_TEXT];
+    states_headline(v->states->shown[0], headline, sizeof headline);
+    diagnostic_note(d, NOTE_ASIDE, "%s", headline);
+}
+
 /* ---- the sections ---- */
 
 /* Adds a row for each line, and frees the text. */

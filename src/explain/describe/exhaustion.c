@@ -10,8 +10,6 @@ static void exhaustion_screen(struct diagnostic *d, const struct explanation *x,
     const struct exhaustion *found = x->verdict->exhaustion;
     diagnostic_title(d, CLAIM_POSSIBLE, "%s", found->headline);
     diagnostic_note(d, NOTE_HARM, "The simulator ended the run there.");
-    for (size_t i = 0; i < found->faults; i++)
-        diagnostic_note(d, NOTE_POSSIBLE, "%s", found->fault[i].text);
     diagnostic_note(d, NOTE_HELP, "if that much memory is normal, raise the setting \"memory\" in the plan");
     d->stop_label = found->process ? "stop at the allocation" : NULL;
 }

@@ -16,7 +16,6 @@ static void outage_screen(struct diagnostic *d, const struct explanation *x, con
     diagnostic_note(d, NOTE_HARM, "Earlier, at %.1f s: %s%s. The cluster kept committing after that, until %.1f s.",
                     (double)v->violated / 1e9, headline, v->finding->seen ? "" : " (inferred)",
                     (double)v->worked_until / 1e9);
-    diagnostic_finish_raft(d, v);
     free(headline);
 }
 

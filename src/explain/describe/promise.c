@@ -12,12 +12,10 @@
 
 static void promise_describe(struct diagnostic *d, const struct verdict *v)
 {
-    static const enum diagnostic_note_kind kinds[] = {
-        [CLAIM_POSSIBLE] = NOTE_POSSIBLE, [CLAIM_SEEN] = NOTE_EVIDENCE, [CLAIM_PROVED] = NOTE_PROOF};
     const struct promise *p = v->promise;
     const char *node = p->line->node;
     const bool has_title = *d->title && !text_starts(d->title, p->headline);
-    const bool shows_violation = v->finding && d->stop_label;
+    const bool shows_violation = claims_cause_kind(&v->claims) == CLAIM_VIOLATION;
     const bool is_unlinked = shows_violation && !lost_entry_follows_violation(p->entry, v);
     char time[TEXT_MAX];
     if (!*d->title)
@@ -30,11 +28,9 @@ static void promise_describe(struct diagnostic *d, const struct verdict *v)
                         "The server's setting %s documents this loss: a power failure discards what was not synced.",
                         p->line->setting);
     for (size_t i = 0; i < p->leads; i++) {
-        if (p->lead[i].evidence != CLAIM_POSSIBLE || !d->class || is_unlinked)
-            diagnostic_note(d, kinds[p->lead[i].evidence], "%s", p->lead[i].text);
+        if (p->lead[i].evidence != CLAIM_POSSIBLE)
+            diagnostic_note(d, p->lead[i].evidence == CLAIM_PROVED ? NOTE_PROOF : NOTE_EVIDENCE, "%s", p->lead[i].text);
     }
-    if (v->finding && !shows_violation)
-        diagnostic_note(d, NOTE_DETAIL, "this run also violates %s", raft_property_names[v->finding->property].name);
     if (*p->line->setting && !p->is_documented)
         diagnostic_note(d, NOTE_DETAIL, "the setting %s documents only the loss of unsynced data in a power failure",
                         p->line->setting);
@@ -53,6 +49,15 @@ static void promise_failure(struct diagnostic *d, const struct explanation *x)
         diagnostic_add_last_lines(d, x);
     if (v->promise->entry)
         diagnostic_add_write(d, v);
+}
+
+void promise_leads_section(struct doc *d, const struct promise *p)
+{
+    doc_section(d, SECTION_POSSIBLE);
+    for (size_t i = 0; p && i < p->leads; i++) {
+        if (p->lead[i].evidence == CLAIM_POSSIBLE)
+            doc_say(d, DOC_PLAIN, p->lead[i].event, "%s", p->lead[i].text);
+    }
 }
 
 static void lead_json(enum claim_evidence evidence, const char *text, const char *event, struct json_writer *j)

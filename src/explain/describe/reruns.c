@@ -433,16 +433,22 @@ static void wait_notes(const struct screen *s, bool is_cause)
                         line.text);
 }
 
+/* A change cured this run. It is not proved, but the new runs so far speak only for it. */
+static bool do_rates_agree(struct rates r)
+{
+    return !r.with.runs || (r.with.failed && !r.without.failed);
+}
+
 static void timer_note(const struct screen *s, bool is_cause)
 {
     const struct diagnosis_timer *t = &s->found->timer;
     const char *kind = t->is_sleep ? "sleep" : "timer";
     const struct wording line = line_of(s, shown(&t->stack));
-    if (!t->longer_ns)
-        diagnostic_note(s->out, NOTE_POSSIBLE,
-                        "the %s of %s at %s ends too soon; it ends with the shortest pause that fails", kind,
-                        wording_duration(t->ns).text, line.text);
-    else if (!reruns_prove_timer(s->found))
+    const bool is_proved = reruns_prove_timer(s->found);
+    if (!t->longer_ns || !(is_proved || do_rates_agree(t->rates)))
+        return;
+
+    if (!is_proved)
         diagnostic_note(s->out, NOTE_POSSIBLE, "in this run, %s passes if the %s of %s at %s lasts %s", s->tester, kind,
                         wording_duration(t->ns).text, line.text, wording_duration(t->longer_ns).text);
     else if (is_cause)
@@ -464,17 +470,14 @@ static void never_note(const struct screen *s)
 static void unproved_pause_note(const struct screen *s)
 {
     const struct diagnosis *d = s->found;
-    diagnostic_note(s->out, NOTE_POSSIBLE, "a pause of %s %s%s; %s", pause_length(d).text,
-                    pause_place(s, &d->delay[0]).text, diagnosis_run_needs_delay(d, 0) ? " is needed in this run" : "",
+    diagnostic_note(s->out, NOTE_POSSIBLE, "a pause of %s %s is needed in this run; %s", pause_length(d).text,
+                    pause_place(s, &d->delay[0]).text,
                     wording_rates(d, d->delay[0].rates, "with it", "without it").text);
 }
 
-/* The pause is not proved, but the runs so far speak for it. */
 static bool is_pause_lead(const struct diagnosis *d)
 {
-    const struct rates r = d->delay[0].rates;
-    const bool is_ahead = r.with.failed > r.without.failed && (!r.without.failed || rates_compare(r) == RATES_OPEN);
-    return diagnosis_run_needs_delay(d, 0) && (is_ahead || !r.with.runs);
+    return d->delays && diagnosis_run_needs_delay(d, 0) && do_rates_agree(d->delay[0].rates);
 }
 
 /* What the reruns showed, if that is no cause. */
@@ -482,12 +485,12 @@ static void open_notes(const struct screen *s)
 {
     const struct diagnosis *d = s->found;
     const struct diagnosis_count all = reruns_count(d);
-    if (d->delays)
+    if (is_pause_lead(d))
         unproved_pause_note(s);
     if (d->delay[0].stack.frames && is_pause_lead(d))
         stack_label(s, EXCERPT_DELAY, &d->delay[0].stack,
                     wording_of("possible: %s paused %s", pause_actor(s, d->delay).text, pause_spot(d->delay)));
-    if (d->wait.stack.frames)
+    if (d->wait.stack.frames && do_rates_agree(d->wait.rates))
         diagnostic_note(s->out, NOTE_POSSIBLE, "a wait before %s hides the failure in this run; %s",
                         line_of(s, &d->wait.stack.frame[0]).text,
                         wording_rates(d, d->wait.rates, "without it", "with it").text);
@@ -500,18 +503,9 @@ static void open_notes(const struct screen *s)
 
 static void holds_note(struct diagnostic *d, const struct account_holds *h)
 {
-    if (!h->lasts)
-        return;
-    const struct wording place = wording_hold_place(h->last[0].place);
-    if (h->are_needed)
-        diagnostic_note(d, NOTE_DETAIL, "in this run, the failure needs a pause %s%s", place.text,
-                        h->count > 1 ? ", among others" : "");
-    else if (h->count == 1)
-        diagnostic_note(d, NOTE_POSSIBLE, "DRD paused a thread for %s %s", wording_duration(h->longest).text,
-                        place.text);
-    else
-        diagnostic_note(d, NOTE_POSSIBLE, "DRD paused threads %zu times, for up to %s; last %s", h->count,
-                        wording_duration(h->longest).text, place.text);
+    if (h->lasts && h->are_needed)
+        diagnostic_note(d, NOTE_DETAIL, "in this run, the failure needs a pause %s%s",
+                        wording_hold_place(h->last[0].place).text, h->count > 1 ? ", among others" : "");
 }
 
 static struct screen screen_of(struct diagnostic *d, const struct account *a)
@@ -542,7 +536,7 @@ void diagnostic_add_pause(struct diagnostic *d, const struct verdict *v)
     else if (!rates.with.runs && diagnosis_run_needs_delay(s.found, 0))
         diagnostic_note(d, NOTE_EVIDENCE, "in this run, it fails only with a pause of %s %s",
                         pause_length(s.found).text, place.text);
-    else
+    else if (is_pause_lead(s.found))
         unproved_pause_note(&s);
     other_pauses_note(&s);
     if (reruns_prove_wait(s.found))
@@ -574,10 +568,10 @@ static void reruns_screen(struct diagnostic *d, const struct explanation *x, con
     assert(kind != RERUNS_NONE);
     fill[kind](&s);
 
-    /* The timing only exposes a thread that waits for ever. The repair is probably at that wait. */
+    /* The timing may only expose a thread that waits for ever. A longer timer is then no repair. */
     const bool is_blocked = v->hangs && (v->hangs->deadlock || v->hangs->forsaken);
     const bool lacks_check = v->hangs && v->hangs->is_cut_off && !(a->item && a->item->line);
-    if (is_blocked || lacks_check)
+    if (lacks_check)
         diagnostic_add_waits(d, x);
     never_note(&s);
     if (reruns_prove_pause(found))

@@ -20,6 +20,14 @@ static void rule_screen(struct diagnostic *d, const struct explanation *x, const
     diagnostic_finish_raft(d, v);
 }
 
+void rule_aside(struct diagnostic *d, const struct verdict *v)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    diagnostic_note(d, NOTE_ASIDE, "rule %s %s broken%s (see RULE)", raft_classes[b->class].id,
+                    b->likely ? "may have been" : "was",
+                    v->is_after_failure ? " after this failure" : ", but DRD saw no link to this");
+}
+
 static void rule_sections(struct doc *d, const struct explanation *x)
 {
     if (!verdict_is_rule_under_faults(x->verdict)) {

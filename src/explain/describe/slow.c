@@ -2,19 +2,20 @@
 #include "account/account.h"
 #include "describe/describe.h"
 #include "screen/parts.h"
+#include "verdict/names.h"
 
 static void slow_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
 {
     const struct verdict *v = x->verdict;
     struct reasons renamed;
-    clue_shorten(v, CLUE_SLOW, &renamed);
+    verdict_short_reasons(v, &v->clues->section[CLUE_SLOW], &renamed);
     for (struct reason_line line = {0}; reasons_next_line(&renamed, &line);) {
         const enum reason_kind kind = renamed.item[line.first].kind;
         const bool rules_out =
             kind == REASON_COMMITS_IN_TIME || kind == REASON_NO_ELECTION || kind == REASON_NOTHING_MEANWHILE;
         if (!line.first)
             diagnostic_title(d, CLAIM_SEEN, "%s", line.text);
-        else
+        else if (kind != REASON_SAID) /* A log line has only its time in common with the request. */
             diagnostic_note(d, rules_out ? NOTE_EVIDENCE : NOTE_POSSIBLE, "%s", line.text);
     }
     if (*claim->stop)

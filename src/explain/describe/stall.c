@@ -26,8 +26,6 @@ const char *stall_title(const struct stall *s)
 
 /* ---- the first screen ---- */
 
-#define LOOP_STOP "stop at the last refusal"
-
 static const char *stall_headline(const struct verdict *v, const struct stall *s, char out[REASON_TEXT])
 {
     struct reasons renamed;
@@ -42,7 +40,7 @@ static void stall_describe(struct diagnostic *d, const struct verdict *v, const 
     char headline[REASON_TEXT];
     d->class = s->class;
     d->names_nodes = true;
-    const bool has_lines = reasons_describe(d, v, &s->cause, s->evidence, REASONS_MOST);
+    const bool has_lines = reasons_describe(d, v, &s->cause, s->evidence);
     if (*d->title)
         diagnostic_note(d, NOTE_HARM, "%s", stall_headline(v, s, headline));
     else
@@ -53,9 +51,6 @@ static void stall_describe(struct diagnostic *d, const struct verdict *v, const 
     }
     if (link_description(s->link))
         diagnostic_note(d, NOTE_EVIDENCE, "%s", link_description(s->link));
-    /* The recording shows how the cluster got stuck, and a log line may say why. */
-    if (v->clues && v->clues->strong_lines && !s->is_injected)
-        said_describe(d, v, 0, 1);
 }
 
 /* Nothing failed, and the cluster has recovered. The reader first needs to know what happened. */
@@ -73,8 +68,6 @@ static void past_describe(struct diagnostic *d, const struct verdict *v, const s
     reasons_fini(&renamed);
     for (const struct stall *other = s + 1; other < v->stalls->item + v->stalls->count; other++)
         diagnostic_note(d, NOTE_HARM, "Also: %s", stall_headline(v, other, headline));
-    if (v->clues && v->clues->strong_lines)
-        said_describe(d, v, 0, 1);
 }
 
 /* If the same exit keeps taking nodes out of a stalled cluster, what the others do meanwhile is a side issue. */
@@ -98,7 +91,7 @@ static void root_describe(struct diagnostic *d, const struct verdict *v, const s
 {
     char headline[REASON_TEXT];
     d->class = s->class;
-    reasons_describe(d, v, &v->clues->section[CLUE_CAUSE], CLAIM_SEEN, REASONS_MOST);
+    reasons_describe(d, v, &v->clues->section[CLUE_CAUSE], CLAIM_SEEN);
     diagnostic_note(d, NOTE_HARM, "%s", stall_headline(v, s, headline));
 }
 
@@ -117,27 +110,21 @@ static void stall_screen(struct diagnostic *d, const struct explanation *x, cons
         past_describe(d, v, s);
     }
     if (*claim->stop)
-        d->stop_label = LOOP_STOP;
+        d->stop_label = "stop at the last refusal";
     diagnostic_add_exit_files(d, x);
 }
 
-/* Copies the first line of the cause that is more than context. With `wants_root`, a line about what held a node up is
- * preferred. Returns "" if there is none. */
-static const char *stall_lead(const struct verdict *v, const struct stall *s, bool wants_root, char out[REASON_TEXT])
+/* Copies the first line of the cause that is more than context, or else "". */
+static void stall_lead(const struct verdict *v, const struct stall *s, char out[REASON_TEXT])
 {
     struct reasons renamed;
     *out = '\0';
     verdict_short_reasons(v, &s->cause, &renamed);
-    for (struct reason_line line = {0}; reasons_next_line(&renamed, &line);) {
-        const struct reason *r = &renamed.item[line.first];
-        const bool is_root = wants_root && (r->source || r->is_injected);
-        if (is_root || (!*out && !reason_is_context(r)))
+    for (struct reason_line line = {0}; !*out && reasons_next_line(&renamed, &line);) {
+        if (!reason_is_context(&renamed.item[line.first]))
             text_copy(line.text, out, REASON_TEXT);
-        if (is_root)
-            break;
     }
     reasons_fini(&renamed);
-    return out;
 }
 
 void diagnostic_add_outage(struct diagnostic *d, const struct verdict *v)
@@ -146,27 +133,9 @@ void diagnostic_add_outage(struct diagnostic *d, const struct verdict *v)
     char cause[REASON_TEXT];
     if (!v->stalls || stall_is_unfounded(v->stalls->item, v->model))
         return;
-    stall_lead(v, v->stalls->item, false, cause);
+    stall_lead(v, v->stalls->item, cause);
     diagnostic_note(d, NOTE_HARM, "At the end: %s%s%s", stall_headline(v, v->stalls->item, headline), *cause ? " " : "",
                     cause);
-}
-
-/* The effects of a lost leader may last, so its reason is a lead beside any other stall. */
-void diagnostic_add_stalls(struct diagnostic *d, const struct verdict *v)
-{
-    char text[REASON_TEXT];
-    for (size_t i = 0; v->stalls && !v->stalls->is_brief && !v->finding && i < v->stalls->count; i++) {
-        const struct stall *s = &v->stalls->item[i];
-        const bool is_loss = s->period.kind == STALL_LEADER_LOST;
-        if (s->evidence != CLAIM_POSSIBLE || (i && !is_loss))
-            continue;
-        if (stall_loop_stop(v, &s->period, d->stop_event))
-            d->stop_label = LOOP_STOP;
-        diagnostic_note(d, NOTE_POSSIBLE, "%s", stall_headline(v, s, text));
-        if (*stall_lead(v, s, is_loss, text))
-            diagnostic_note(d, NOTE_POSSIBLE, "%s", text);
-        d->names_nodes = true;
-    }
 }
 
 /* ---- the sections ---- */

@@ -4,6 +4,7 @@
 
 #include "account/account.h"
 #include "cause/cause.h"
+#include "cause/safety.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
 #include "raft/stall.h"
@@ -86,22 +87,17 @@ void diagnostic_add_doubt(struct diagnostic *d, const struct verdict *v)
 static void violation_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
 {
     (void)claim;
-    const struct verdict *v = x->verdict;
-    const struct raft_break *b = v->cause.rule_break;
-    char says[SENTENCE_MAX];
+    const struct verdict linked = verdict_without_unlinked_rule(verdict_violation(x->verdict));
+    const struct verdict *v = &linked;
     char *headline = verdict_short_headline(v, v->finding);
     const char *inferred = v->finding->seen ? "" : " (inferred)";
     diagnostic_add_doubt(d, v);
-    if (cause_is_only_possible(&v->cause, v->finding))
-        diagnostic_note(d, NOTE_POSSIBLE, "an earlier broken rule [%s]: %s", raft_classes[b->class].id,
-                        short_text(v, &b->says, says));
     if (v->cause.evidence != CLAIM_POSSIBLE) {
         break_describe(d, v, v->cause.evidence);
         diagnostic_note(d, NOTE_HARM, "Result: %s%s", headline, inferred);
     } else {
         diagnostic_title(d, CLAIM_POSSIBLE, "%s%s", headline, inferred);
-        if (!b)
-            decision_describe(d, v);
+        decision_describe(d, v);
         diagnostic_note(d, NOTE_HARM, "DRD found no cause: %s.",
                         v->finding->is_from_start ? "it happened before the recording began"
                                                   : "it saw no broken rule that leads to this");
@@ -116,6 +112,18 @@ static void violation_screen(struct diagnostic *d, const struct explanation *x, 
     logs_describe(d, v);
     diagnostic_finish_raft(d, v);
     free(headline);
+}
+
+void violation_aside(struct diagnostic *d, const struct verdict *v)
+{
+    const char *name = raft_property_names[v->finding->property].name;
+    const char *verb = verdict_doubt(v) ? "may be" : "was";
+    if (v->is_after_failure)
+        diagnostic_note(d, NOTE_ASIDE, "%s %s violated after this failure (see VERDICT)", name, verb);
+    else if (v->is_violation_apart)
+        diagnostic_note(d, NOTE_ASIDE, "%s %s violated elsewhere in this run (see VERDICT)", name, verb);
+    else
+        diagnostic_note(d, NOTE_ASIDE, "%s %s violated in this run (see VERDICT)", name, verb);
 }
 
 /* ---- the sections ---- */
@@ -142,8 +150,12 @@ static void violation_sections(struct doc *d, const struct explanation *x)
 {
     const struct verdict *v = x->verdict;
     const size_t details = failure_details(x);
-    if (v->promise) { /* The promise is the failure, and the violation follows it. */
+    const bool is_failure_first = v->promise || v->is_violation_apart;
+    if (is_failure_first) {
         doc_copy(d, &x->failure, 0, details);
+        doc_copy(d, &x->blocked, 0, x->blocked.rows);
+        doc_copy(d, &x->waiting, 0, x->waiting.rows);
+        promise_leads_section(d, v->promise);
         timeline_section(d, &x->account->timeline);
         doc_copy_extra(d, &x->failure, details, x->failure.rows);
     }
@@ -156,7 +168,7 @@ static void violation_sections(struct doc *d, const struct explanation *x)
     chain_section(d, x);
 
     const bool has_message = account_has_failed(x->account) && account_is_telling(x->account);
-    if (has_message && !v->promise) {
+    if (has_message && !is_failure_first) {
         doc_copy(d, &x->failure, 0, details);
         if (!v->cause.rule_break) /* Without a cause, the faults and restarts are the best hint. */
             timeline_section(d, &x->account->timeline);

@@ -1,5 +1,6 @@
 #include "screen/diagnostic.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <stdarg.h>
 #include <stdio.h>
@@ -124,6 +125,29 @@ void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const
     text_copy(text, note->text, sizeof note->text);
 }
 
+struct diagnostic_fact *diagnostic_fact(struct diagnostic *d, enum diagnostic_fact_kind kind, enum diagnostic_need need,
+                                        const char *name, const char *format, ...)
+{
+    assert(d->facts < DIAGNOSTIC_FACTS);
+    assert(!d->facts || d->fact[d->facts - 1].kind <= kind);
+    struct diagnostic_fact *f = &d->fact[d->facts++];
+    *f = (struct diagnostic_fact){.kind = kind, .need = need, .count = 1};
+    text_copy(name, f->name, sizeof f->name);
+    va_list arguments;
+    va_start(arguments, format);
+    vsnprintf(f->text, sizeof f->text, format, arguments);
+    va_end(arguments);
+    return f;
+}
+
+size_t diagnostic_fact_count(const struct diagnostic *d, enum diagnostic_fact_kind kind)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < d->facts; i++)
+        count += d->fact[i].kind == kind;
+    return count;
+}
+
 static void place_json(const struct diagnostic_place *p, struct json_writer *j)
 {
     jw_object(j);
@@ -136,7 +160,7 @@ static void place_json(const struct diagnostic_place *p, struct json_writer *j)
 
 static void fact_json(const struct diagnostic_fact *f, struct json_writer *j)
 {
-    static const char *const kinds[FACT_KINDS] = {"step", "state", "progress", "wait", "line", "write"};
+    static const char *const kinds[FACT_KINDS] = {"state", "progress", "step", "wait", "line", "write"};
     jw_object(j);
     jw_put_string(j, "kind", kinds[f->kind]);
     jw_put_string(j, "name", f->name);
@@ -148,7 +172,8 @@ static void fact_json(const struct diagnostic_fact *f, struct json_writer *j)
 
 void diagnostic_json(const struct diagnostic *d, struct json_writer *j)
 {
-    static const char *const kinds[NOTE_KINDS] = {"harm", "evidence", "evidence", "rule", "possible", "help", "detail"};
+    static const char *const kinds[NOTE_KINDS] = {"harm",     "evidence", "evidence", "rule",
+                                                  "possible", "help",     "detail",   "detail"};
     jw_put_object(j, "diagnostic");
     jw_put_string(j, "level", diagnostic_level(d));
     jw_put_string(j, "class", d->class ? raft_classes[d->class].id : NULL);

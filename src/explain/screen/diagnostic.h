@@ -26,8 +26,11 @@
 
 #define DIAGNOSTIC_PLACES 4
 #define DIAGNOSTIC_NOTES 16
-#define DIAGNOSTIC_COMMANDS 4
-#define DIAGNOSTIC_FACTS 16
+#define DIAGNOSTIC_COMMANDS 5
+#define DIAGNOSTIC_NODES 9
+#define DIAGNOSTIC_PAIRS 6
+#define DIAGNOSTIC_FACTS (DIAGNOSTIC_NODES + DIAGNOSTIC_PAIRS + 12) /* The rest are steps, lines and a wait. */
+#define DIAGNOSTIC_CELL 96
 #define DIAGNOSTIC_MARK 32
 #define DIAGNOSTIC_LOGS 5
 #define DIAGNOSTIC_TEXT 600
@@ -55,8 +58,9 @@ enum diagnostic_note_kind {
     NOTE_PROOF,    /* "proved:" what reruns showed about a failure that is the title */
     NOTE_EVIDENCE, /* how DRD knows the cause; its prefix is "proved:" or "seen:" */
     NOTE_RULE,     /* "rule:" what Raft requires */
-    NOTE_POSSIBLE, /* "possible:" a cause without evidence */
+    NOTE_POSSIBLE, /* "possible:" it has a link to the subject, but is not shown to be its cause */
     NOTE_HELP,     /* "help:" what makes the test pass */
+    NOTE_ASIDE,    /* "also:" another defect of the run, which has no link to the subject */
     NOTE_DETAIL,   /* "note:" */
     NOTE_KINDS
 };
@@ -77,10 +81,23 @@ struct diagnostic_logs {
     } log[DIAGNOSTIC_LOGS];
 };
 
-enum diagnostic_fact_kind { FACT_STEP, FACT_STATE, FACT_PROGRESS, FACT_WAIT, FACT_LINE, FACT_WRITE, FACT_KINDS };
+enum diagnostic_fact_kind { FACT_STATE, FACT_PROGRESS, FACT_STEP, FACT_WAIT, FACT_LINE, FACT_WRITE, FACT_KINDS };
 
 /* A screen that is too full loses facts in this order, and the oldest step first. */
-enum diagnostic_need { NEED_SPARE, NEED_USEFUL, NEED_IMPORTANT, NEED_KEY };
+enum diagnostic_need { NEED_SPARE, NEED_USEFUL, NEED_IMPORTANT, NEED_KEY, NEED_LAST };
+
+/* The columns of the table of nodes. */
+enum node_column {
+    COLUMN_NODE,
+    COLUMN_ROLE,
+    COLUMN_TERM,
+    COLUMN_VOTE,
+    COLUMN_LOG,
+    COLUMN_COMMIT,
+    COLUMN_MEMBERS,
+    NODE_COLUMNS
+};
+extern const char *const node_column_names[NODE_COLUMNS];
 
 /* What a node did before the failure, or how it was then. */
 struct diagnostic_fact {
@@ -88,8 +105,9 @@ struct diagnostic_fact {
     enum diagnostic_need need;
     char name[128]; /* of the step, or else of the node; FACT_WRITE: its time */
     char text[DIAGNOSTIC_TEXT];
-    uint64_t count;             /* of equal steps, from this one on */
-    char mark[DIAGNOSTIC_MARK]; /* "T17"; may be "" */
+    uint64_t count;                           /* of equal steps, from this one on */
+    char mark[DIAGNOSTIC_MARK];               /* "T17"; may be "" */
+    char cell[NODE_COLUMNS][DIAGNOSTIC_CELL]; /* FACT_STATE is drawn as a row of the table. */
 };
 
 struct diagnostic_command {
@@ -108,6 +126,8 @@ struct diagnostic {
     size_t notes;
     struct diagnostic_fact fact[DIAGNOSTIC_FACTS]; /* in the order of their kinds */
     size_t facts;
+    size_t left_out[FACT_KINDS]; /* facts that had no room */
+    char group[RAFT_NODE_NAME];  /* of the table, if the servers have several Raft groups */
     struct diagnostic_logs logs;
     const char *stop_label; /* a constant: "stop at the pause"; NULL: the replay stops at the failure */
     char stop_event[96];    /* where that replay stops */
@@ -118,13 +138,13 @@ struct diagnostic {
     bool is_tight;    /* Places are drawn without blank rows between them. */
 };
 
-/* diagnostic_text.c */
+/* diagnostic_text.c and diagnostic_fit.c */
 void diagnostic_print(const struct diagnostic *d, const struct verdict_style *style, FILE *out);
 char *diagnostic_text(const struct diagnostic *d);        /* 80 columns, without colors; to be freed */
 void diagnostic_fit(struct diagnostic *d);                /* removes what matters least, until it has DIAGNOSTIC_ROWS */
 const char *diagnostic_level(const struct diagnostic *d); /* "error" or "warning" */
 const char *diagnostic_prefix(const struct diagnostic *d, enum diagnostic_note_kind kind); /* "help"; may be "" */
-const char *diagnostic_facts_heading(const struct diagnostic *d);
+char *diagnostic_facts_heading(const struct diagnostic *d);                                /* to be freed */
 char *diagnostic_fact_suffix(const struct diagnostic_fact *f); /* " (3 times) <-- T17"; to be freed */
 
 /* Returns the source line of a place, or NULL if the screen does not show it. Accepts NULL for `d`. */
@@ -141,5 +161,9 @@ struct diagnostic_place *diagnostic_place(struct diagnostic *d, const struct rep
 void diagnostic_drop_repeats(struct diagnostic *d); /* of source lines, where places are close together */
 void diagnostic_note(struct diagnostic *d, enum diagnostic_note_kind kind, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
+struct diagnostic_fact *diagnostic_fact(struct diagnostic *d, enum diagnostic_fact_kind kind, enum diagnostic_need need,
+                                        const char *name, const char *format, ...)
+    __attribute__((format(printf, 5, 6)));
+size_t diagnostic_fact_count(const struct diagnostic *d, enum diagnostic_fact_kind kind);
 
 #endif

@@ -1,4 +1,4 @@
-/* Draws a diagnostic as text, and makes it fit a screen. */
+/* Draws a diagnostic as text. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -13,6 +13,7 @@
 #define TEXT_ROWS 3       /* of a title, a label or a note; the sections have the whole text */
 #define TEXT_ROWS_TIGHT 2 /* of a label or a note */
 #define NAME_COLUMNS 40
+#define CELL_NAME_COLUMNS 24
 #define CONTINUED 2 /* columns before the later rows of a note without a prefix */
 
 /* One drawing. */
@@ -31,8 +32,8 @@ const char *diagnostic_level(const struct diagnostic *d)
 const char *diagnostic_prefix(const struct diagnostic *d, enum diagnostic_note_kind kind)
 {
     static const char *const prefixes[NOTE_KINDS] = {
-        [NOTE_HARM] = "",     [NOTE_PROOF] = "proved", [NOTE_RULE] = "rule", [NOTE_POSSIBLE] = "possible",
-        [NOTE_HELP] = "help", [NOTE_DETAIL] = "note"};
+        [NOTE_HARM] = "",     [NOTE_PROOF] = "proved", [NOTE_RULE] = "rule",  [NOTE_POSSIBLE] = "possible",
+        [NOTE_HELP] = "help", [NOTE_ASIDE] = "also",   [NOTE_DETAIL] = "note"};
     if (kind != NOTE_EVIDENCE)
         return prefixes[kind];
     return claim_evidence_id(d->evidence == CLAIM_PROVED ? CLAIM_PROVED : CLAIM_SEEN);
@@ -118,7 +119,7 @@ static void note_print(const struct canvas *c, const struct diagnostic_note *not
         fputs(margin, c->out);
     else if (column)
         fprintf(c->out, "%s%s:%s ", c->style.strong, prefix, c->style.plain);
-    rows_print(c, note->text, column, margin, note_rows(c->d));
+    rows_print(c, note->text, column, margin, note->kind == NOTE_ASIDE ? 1 : note_rows(c->d));
     fputc('\n', c->out);
 }
 
@@ -159,9 +160,26 @@ static void logs_print(const struct canvas *c)
     }
 }
 
-const char *diagnostic_facts_heading(const struct diagnostic *d)
+char *diagnostic_facts_heading(const struct diagnostic *d)
 {
-    return d->fact->kind == FACT_WRITE ? "The write:" : "Last seen:";
+    if (d->fact->kind == FACT_WRITE)
+        return xstrdup("The write:");
+
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    const size_t nodes = d->left_out[FACT_STATE];
+    const size_t pairs = d->left_out[FACT_PROGRESS];
+    fputs("Last seen", out);
+    if (*d->group)
+        fprintf(out, " in group %s", d->group);
+    if (nodes)
+        fprintf(out, ", without %zu node%s", nodes, nodes == 1 ? "" : "s");
+    if (pairs)
+        fprintf(out, "%s %zu pair%s", nodes ? " and" : ", without", pairs, pairs == 1 ? "" : "s");
+    fputs(nodes || pairs ? " (see drd log):" : ":", out);
+    fclose(out);
+    return text;
 }
 
 char *diagnostic_fact_suffix(const struct diagnostic_fact *f)
@@ -191,13 +209,61 @@ static void fact_print(const struct canvas *c, const struct diagnostic_fact *f, 
     free(name);
 }
 
+/* Row 0 has the names of the columns. The result is to be freed. */
+static char *cell_text(const struct diagnostic *d, size_t row, enum node_column column)
+{
+    const char *text = row ? d->fact[row - 1].cell[column] : node_column_names[column];
+    const bool is_name = column == COLUMN_NODE || column == COLUMN_VOTE;
+    return text_visible(text, strlen(text), is_name ? CELL_NAME_COLUMNS : 0);
+}
+
+static void table_row_print(const struct canvas *c, size_t row, const size_t width[NODE_COLUMNS])
+{
+    char *line = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&line, &size);
+    for (enum node_column column = 0; column < NODE_COLUMNS; column++) {
+        char *text = cell_text(c->d, row, column);
+        const size_t padding = column + 1 < NODE_COLUMNS ? width[column] - text_columns(text) : 0;
+        fprintf(out, "  %s%*s", text, (int)padding, "");
+        free(text);
+    }
+    fclose(out);
+    rows_print(c, line, 0, "      ", TEXT_ROWS_TIGHT);
+    fputc('\n', c->out);
+    free(line);
+}
+
+static void table_print(const struct canvas *c, size_t nodes)
+{
+    size_t width[NODE_COLUMNS] = {0};
+    for (size_t row = 0; row <= nodes; row++) {
+        for (enum node_column column = 0; column < NODE_COLUMNS; column++) {
+            char *text = cell_text(c->d, row, column);
+            width[column] = MAX(width[column], text_columns(text));
+            free(text);
+        }
+    }
+    for (size_t row = 0; row <= nodes; row++)
+        table_row_print(c, row, width);
+}
+
 static void facts_print(const struct canvas *c)
 {
+    char *heading = diagnostic_facts_heading(c->d);
+    rows_print(c, heading, 0, "", 1);
+    fputc('\n', c->out);
+    free(heading);
+
+    const size_t nodes = diagnostic_fact_count(c->d, FACT_STATE);
+    if (nodes)
+        table_print(c, nodes);
+
     const struct diagnostic_fact *end = c->d->fact + c->d->facts;
     size_t width[2] = {0}; /* of the names of nodes, and of steps */
-    for (const struct diagnostic_fact *f = c->d->fact; f < end; f++)
+    for (const struct diagnostic_fact *f = c->d->fact + nodes; f < end; f++)
         width[f->kind == FACT_STEP] = MAX(width[f->kind == FACT_STEP], text_columns(f->name));
-    for (const struct diagnostic_fact *f = c->d->fact; f < end; f++)
+    for (const struct diagnostic_fact *f = c->d->fact + nodes; f < end; f++)
         fact_print(c, f, MIN(width[f->kind == FACT_STEP], MIN(NAME_COLUMNS, c->style.width / 2)));
 }
 
@@ -251,8 +317,7 @@ void diagnostic_print(const struct diagnostic *d, const struct verdict_style *st
             logs_print(&c);
     }
     if (d->facts)
-        fprintf(out, "%s\n", diagnostic_facts_heading(d));
-    facts_print(&c);
+        facts_print(&c);
     fputs(d->commands ? "\n" : "", out);
     commands_print(&c);
 }
@@ -265,174 +330,4 @@ char *diagnostic_text(const struct diagnostic *d)
     diagnostic_print(d, &(struct verdict_style){"", "", "", "", "", "", .width = DIAGNOSTIC_COLUMNS}, out);
     fclose(out);
     return text;
-}
-
-/* ---- making it fit: each of these removes one thing, and returns false if there is none ---- */
-
-/* Removes the last note of a kind, unless only `kept` of them are left. */
-static bool note_drop(struct diagnostic *d, enum diagnostic_note_kind kind, size_t kept)
-{
-    size_t count = 0;
-    size_t last = 0;
-    for (size_t i = 0; i < d->notes; i++) {
-        count += d->note[i].kind == kind;
-        last = d->note[i].kind == kind ? i : last;
-    }
-    if (count <= kept)
-        return false;
-    memmove(&d->note[last], &d->note[last + 1], (--d->notes - last) * sizeof *d->note);
-    return true;
-}
-
-static bool context_place_drop(struct diagnostic *d)
-{
-    for (size_t i = d->places; i-- > 0;) {
-        struct diagnostic_place *p = &d->place[i];
-        if (!p->is_context)
-            continue;
-        if (p->is_test) {
-            p->is_context = false;
-            p->is_folded = true;
-            p->lines = 0;
-        } else {
-            memmove(p, p + 1, (--d->places - i) * sizeof *p);
-        }
-        return true;
-    }
-    return false;
-}
-
-/* The line before the marked one is often its condition, so it goes last. */
-static bool context_line_drop(struct diagnostic *d)
-{
-    for (size_t i = d->places; i-- > 0;) {
-        struct diagnostic_place *p = &d->place[i];
-        if (p->lines < 2)
-            continue;
-        if (p->line[p->lines - 1].number == p->frame.line)
-            memmove(p->line, p->line + 1, (p->lines - 1) * sizeof *p->line);
-        p->lines--;
-        return true;
-    }
-    return false;
-}
-
-static size_t rows_count(const struct diagnostic *d)
-{
-    char *text = diagnostic_text(d);
-    size_t rows = 0;
-    for (const char *row = text; *row; row += strcspn(row, "\n") + 1)
-        rows++;
-    free(text);
-    return rows;
-}
-
-/* A line before an `if` is no part of the condition that guards the marked line. */
-static bool starts_before_condition(const struct diagnostic_place *p)
-{
-    if (p->lines < 2 || p->line[1].number >= p->frame.line)
-        return false;
-    const char *second = p->line[1].text + strspn(p->line[1].text, " ");
-    return !strncmp(second, "if ", strlen("if "));
-}
-
-/* The callers of the first place, and then the line before its condition, give way to the logs if those then fit. */
-static bool logs_make_room(struct diagnostic *d)
-{
-    if (!d->logs.nodes || !d->places)
-        return false;
-    struct diagnostic_place *p = d->place;
-    const struct diagnostic_place whole = *p;
-    if (p->only_names_callers)
-        *p->label = '\0';
-    if (rows_count(d) > DIAGNOSTIC_ROWS && starts_before_condition(p))
-        memmove(p->line, p->line + 1, --p->lines * sizeof *p->line);
-    if (rows_count(d) <= DIAGNOSTIC_ROWS)
-        return true;
-    *p = whole;
-    return false;
-}
-
-static bool logs_drop(struct diagnostic *d)
-{
-    const bool had_logs = d->logs.nodes > 0;
-    d->logs.nodes = 0;
-    return had_logs;
-}
-
-static bool tighten(struct diagnostic *d)
-{
-    const bool was_loose = !d->is_tight;
-    d->is_tight = true;
-    return was_loose;
-}
-
-static bool last_place_drop(struct diagnostic *d, size_t kept)
-{
-    const bool has_more = d->places > kept;
-    d->places -= has_more;
-    return has_more;
-}
-
-/* The sections then have its source. */
-static bool last_place_fold(struct diagnostic *d)
-{
-    for (size_t i = d->places; i-- > 1;) {
-        if (d->place[i].is_folded)
-            continue;
-        d->place[i].is_folded = true;
-        d->place[i].lines = 0;
-        return true;
-    }
-    return false;
-}
-
-/* The command that shows a step goes with the last step. */
-static bool fact_drop(struct diagnostic *d, enum diagnostic_need need)
-{
-    size_t i = 0;
-    while (i < d->facts && d->fact[i].need != need)
-        i++;
-    if (i == d->facts)
-        return false;
-
-    const struct diagnostic_fact *last = &d->fact[d->facts - 1];
-    const bool is_only_step = i == 0 && d->facts > 1 && d->fact[1].kind != FACT_STEP;
-    if (is_only_step && last->need == need) /* `drd show` has all states at that step. */
-        i = d->facts - 1;
-
-    memmove(&d->fact[i], &d->fact[i + 1], (--d->facts - i) * sizeof *d->fact);
-    if (!d->facts || d->fact->kind != FACT_STEP) {
-        d->commands -= d->offers_step;
-        d->offers_step = false;
-    }
-    return true;
-}
-
-/* Facts make way for the failure's own words, and for what DRD knows or suspects about its cause. */
-static bool facts_shorten(struct diagnostic *d)
-{
-    if (!d->facts)
-        return false;
-    return fact_drop(d, NEED_SPARE) || note_drop(d, NOTE_DETAIL, 1) || context_place_drop(d) || logs_drop(d) ||
-           note_drop(d, NOTE_RULE, 0) || (d->places > 1 && tighten(d)) || fact_drop(d, NEED_USEFUL) ||
-           note_drop(d, NOTE_POSSIBLE, 2) || last_place_fold(d) || context_line_drop(d) ||
-           fact_drop(d, NEED_IMPORTANT) || tighten(d) || note_drop(d, NOTE_DETAIL, 0) ||
-           note_drop(d, NOTE_EVIDENCE, 3) || fact_drop(d, NEED_KEY);
-}
-
-static bool least_drop(struct diagnostic *d)
-{
-    return note_drop(d, NOTE_DETAIL, 1) || note_drop(d, NOTE_POSSIBLE, 2) || logs_make_room(d) || logs_drop(d) ||
-           tighten(d) || context_place_drop(d) || note_drop(d, NOTE_EVIDENCE, 3) || note_drop(d, NOTE_HELP, 1) ||
-           note_drop(d, NOTE_POSSIBLE, 1) || note_drop(d, NOTE_DETAIL, 0) || note_drop(d, NOTE_HARM, 2) ||
-           note_drop(d, NOTE_EVIDENCE, 1) || last_place_drop(d, 3) || context_line_drop(d) ||
-           note_drop(d, NOTE_RULE, 0) || note_drop(d, NOTE_POSSIBLE, 0) || last_place_drop(d, 1) ||
-           note_drop(d, NOTE_HELP, 0) || note_drop(d, NOTE_PROOF, 2) || note_drop(d, NOTE_HARM, 1);
-}
-
-void diagnostic_fit(struct diagnostic *d)
-{
-    while (rows_count(d) > DIAGNOSTIC_ROWS && (facts_shorten(d) || least_drop(d)))
-        continue;
 }

@@ -49,19 +49,34 @@ void diagnostic_add_files(struct diagnostic *d, const struct explanation *x, enu
     }
 }
 
+/* A file has no link merely because it was read last. */
+static bool has_linked_input(const struct exit_group *g)
+{
+    if (g->appliers)
+        return true;
+    if (!g->reader)
+        return false;
+    const struct exit_file *f = &g->reader->file;
+    return f->is_named || f->is_changed_by_other || f->error;
+}
+
 /* That a node exited is often the cause of a stall, and its files may show why it did. */
 void diagnostic_add_exit_files(struct diagnostic *d, const struct explanation *x)
 {
-    const bool has_exits = x->account->exits && x->account->exits->count;
-    if (d->evidence != CLAIM_POSSIBLE && has_exits)
-        diagnostic_add_files(d, x, NOTE_POSSIBLE);
+    const struct exit_groups *exits = x->account->exits;
+    for (size_t i = 0; exits && i < exits->count; i++) {
+        if (has_linked_input(&exits->item[i])) {
+            diagnostic_add_files(d, x, NOTE_POSSIBLE);
+            return;
+        }
+    }
 }
 
-/* Beside a fatal error, the possible causes matter more than the lines before it. */
+/* The table of the nodes needs room too. Beside a fatal error, so do the node's files. */
 static size_t quote_rows(const struct diagnostic *d, const struct account *a)
 {
     const bool has_reason = a->quoted && a->quoted->severity == INCIDENT_FATAL;
-    size_t used = ROWS_AFTER + (has_reason ? LEAD_ROWS : 0);
+    size_t used = ROWS_AFTER + (has_reason || a->verdict->failed_cluster ? LEAD_ROWS : 0);
     char *text = diagnostic_text(d);
     for (const char *p = text; *p; p++)
         used += *p == '\n';

@@ -37,8 +37,9 @@ void first_answer_describe(struct diagnostic *d, const struct verdict *v)
 
     const enum question question = v->first_answer->question;
     const struct why_answer *a = &v->first_answer->answer;
-    const bool is_rule_shown = v->cause.rule_break && d->class == v->cause.rule_break->class;
-    const bool has_start = question == OF_CRASH || (question == OF_RULE && is_rule_shown && v->visit.process);
+    const struct verdict *safety = verdict_violation(v) ?: v;
+    const bool is_rule_shown = safety->cause.rule_break && d->class == safety->cause.rule_break->class;
+    const bool has_start = question == OF_CRASH || (question == OF_RULE && is_rule_shown && safety->visit.process);
     const struct why_row *row = a->row;
     if (question == OF_LOSS && is_rule_shown && a->notes) {
         diagnostic_note(d, NOTE_HARM, "%s", a->note[0]);
@@ -58,7 +59,7 @@ void first_answer_describe(struct diagnostic *d, const struct verdict *v)
 bool first_answer_is_offered(const struct diagnostic *d, const struct verdict *v)
 {
     const struct first_answer *a = v->first_answer;
-    if (a && a->question == OF_FAILURE)
+    if (a && a->question == OF_CHECK)
         return d->evidence == CLAIM_POSSIBLE;
     return a && (a->answer.rows || a->question == OF_LOSS);
 }

@@ -16,33 +16,35 @@ void decision_describe(struct diagnostic *d, const struct verdict *v); /* only t
 void diagnostic_finish_raft(struct diagnostic *d, const struct verdict *v);
 const char *short_text(const struct verdict *v, const struct sentence *says, char out[SENTENCE_MAX]);
 
-/* reasons.c: adds a note for each of the first lines. With evidence, one line is the title instead. Returns the number
+/* reasons.c: adds a note for each of the first lines. One line is the title instead. Returns the number
  * of lines. */
 size_t reasons_describe(struct diagnostic *d, const struct verdict *v, const struct reasons *all,
-                        enum claim_evidence evidence, size_t most);
-/* Copies a section of the clues, with short names and short quotes. */
-void clue_shorten(const struct verdict *v, enum clue_section section, struct reasons *out);
-/* Adds the lines of SAID with the numbers from `first` up to `end`. */
-void said_describe(struct diagnostic *d, const struct verdict *v, size_t first, size_t end);
+                        enum claim_evidence evidence);
 
 /* waits.c: the place of a waiter. `reason` completes its label. */
 void waiter_describe(struct diagnostic *d, const struct explanation *x, const struct hang *h, const struct waiter *w,
                      const char *reason);
 void deadlock_members_describe(struct diagnostic *d, const struct explanation *x);
-/* The waits that may explain a failure which is no deadlock. */
+/* Where a test or a stuck node waited, if the failure is no deadlock. */
 void diagnostic_add_waits(struct diagnostic *d, const struct explanation *x);
 
 /* exits.c: the later rows of FAILED, which say how a node ended, and which of its writes failed. */
 void diagnostic_add_endings(struct diagnostic *d, const struct explanation *x);
 /* Adds the rows of FILES as notes. */
 void diagnostic_add_files(struct diagnostic *d, const struct explanation *x, enum diagnostic_note_kind kind);
-/* The same beside a cause in the cluster, if a node exited. */
+/* The same as possible causes, if a file or an entry has a link to the exit of a node. */
 void diagnostic_add_exit_files(struct diagnostic *d, const struct explanation *x);
 /* Quotes the last lines of the first node that exited, as far as the screen has room. */
 void diagnostic_add_last_lines(struct diagnostic *d, const struct explanation *x);
 
 /* steps.c: the facts about a node that crashed, exited or made no progress. */
 void diagnostic_add_facts(struct diagnostic *d, const struct verdict *v);
+
+/* nodes.c: the table of a cluster's nodes, and the exchanges that have gone silent or repeat. The leader's exchange
+ * with the node `focus` is added in any case. `focus` may be -1. */
+void nodes_describe(struct diagnostic *d, const struct verdict *v, size_t cluster, int focus);
+/* The same for the cluster of the failure, if the screen names no cause. */
+void diagnostic_add_cluster(struct diagnostic *d, const struct verdict *v);
 
 /* first_answer.c: adds one place or note from `drd why`, after those of the failure. */
 void first_answer_describe(struct diagnostic *d, const struct verdict *v);

@@ -1,7 +1,5 @@
-/* The facts about a node that crashed, exited or made no progress: its last steps, its state and its leader's, its last
+/* The facts about a node that crashed, exited or made no progress: its last steps, its cluster, its last
  * lines, and where it waits. They claim no cause. */
-#include <assert.h>
-#include <stdarg.h>
 #include <string.h>
 
 #include "account/account.h"
@@ -21,7 +19,6 @@
 #include "verdict/verdict.h"
 
 #define STEPS_SHOWN 8
-#define NODES_SHOWN 7
 #define LINES_SHOWN 3
 #define AT_ONCE (100 * MILLISECOND)
 
@@ -40,22 +37,6 @@ struct screen {
     struct row row[STEPS_SHOWN];
     size_t rows;
 };
-
-__attribute__((format(printf, 5, 6))) static struct diagnostic_fact *fact_add(struct diagnostic *d,
-                                                                              enum diagnostic_fact_kind kind,
-                                                                              enum diagnostic_need need,
-                                                                              const char *name, const char *format, ...)
-{
-    assert(d->facts < DIAGNOSTIC_FACTS);
-    struct diagnostic_fact *f = &d->fact[d->facts++];
-    *f = (struct diagnostic_fact){.kind = kind, .need = need, .count = 1};
-    text_copy(name, f->name, sizeof f->name);
-    va_list arguments;
-    va_start(arguments, format);
-    vsnprintf(f->text, sizeof f->text, format, arguments);
-    va_end(arguments);
-    return f;
-}
 
 /* ---- which steps ---- */
 
@@ -132,13 +113,10 @@ static void reaction_add(struct screen *s, int leader, int node)
     }
 }
 
-static void rule_add(struct screen *s, int node, int peer)
+static void rule_add(struct screen *s)
 {
     const struct raft_break *b = s->v->cause.rule_break;
-    if (!b || b->unrecorded || s->v->is_after_failure)
-        return;
-    const bool is_title = s->out->class == b->class;
-    if (is_title || b->at.node == node || b->at.node == peer)
+    if (verdict_is_about_rule(s->v) && !b->unrecorded)
         row_add(s, last_steps_find(s->all, &b->at), 1, NEED_KEY, raft_classes[b->class].id);
 }
 
@@ -147,48 +125,14 @@ static void rows_describe(const struct screen *s)
     for (const struct row *r = s->row; r < s->row + s->rows; r++) {
         char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
         struct diagnostic_fact *f =
-            fact_add(s->out, FACT_STEP, r->need, step_name(&s->names, r->step->node, &r->step->at, name), "%s",
-                     step_text(&s->names, r->step, text));
+            diagnostic_fact(s->out, FACT_STEP, r->need, step_name(&s->names, r->step->node, &r->step->at, name), "%s",
+                            step_text(&s->names, r->step, text));
         f->count = r->count;
         text_copy(r->mark, f->mark, sizeof f->mark);
     }
 }
 
 /* ---- the nodes ---- */
-
-/* If the test's cleanup has shut down the whole cluster, the roles say more than that. */
-static bool is_cleaned_up(const struct screen *s, size_t cluster)
-{
-    for (int i = 0; (size_t)i < s->v->model->nodes; i++) {
-        const struct node_steps *n = last_steps_of(s->all, i);
-        if (n && s->v->model->node[i].cluster == cluster && !n->state.is_stopped)
-            return false;
-    }
-    return true;
-}
-
-static void state_describe(const struct screen *s, int node, enum diagnostic_need need)
-{
-    char text[STEP_TEXT_SIZE];
-    const struct node_steps *n = last_steps_of(s->all, node);
-    if (!n || !n->state.is_known)
-        return;
-    struct step_state state = n->state;
-    state.is_stopped &= !is_cleaned_up(s, s->v->model->node[node].cluster);
-    fact_add(s->out, FACT_STATE, need, step_node_name(&s->names, node), "%s", step_state_text(&state, text));
-}
-
-static void progress_describe(const struct screen *s, int leader, int node)
-{
-    char sent[STEP_TEXT_SIZE], index[TEXT_MAX] = "";
-    const struct follower_progress *f = last_steps_progress(s->all, leader, node);
-    if (!f || !f->sent.type)
-        return;
-    if (f->acknowledged)
-        text_number(f->acknowledged, index, sizeof index);
-    fact_add(s->out, FACT_PROGRESS, NEED_USEFUL, step_node_name(&s->names, leader), "last sent %s %s%s%s",
-             step_node_name(&s->names, node), step_message_text(&f->sent, sent), *index ? "; last ack " : "", index);
-}
 
 /* `in_hand` may be NULL. */
 static void node_describe(struct screen *s, int node, const struct raft_step *in_hand)
@@ -201,22 +145,15 @@ static void node_describe(struct screen *s, int node, const struct raft_step *in
     const int sender = n->received.at.process ? step_peer_node(&s->names, &n->received, &n->received.received) : -1;
     const bool has_leader = leader >= 0 && leader != node;
     const int peer = has_leader && !in_hand ? leader : sender;
-    rule_add(s, node, peer);
+    rule_add(s);
     row_add(s, in_hand, 1, NEED_KEY, "then the crash");
     if (in_hand)
         row_add(s, &n->origin, 1, s->out->class ? NEED_USEFUL : NEED_KEY, "");
     if (has_leader && n->refusals && !in_hand)
         reaction_add(s, leader, node);
     kept_add(s, n);
+    nodes_describe(s->out, s->v, s->v->model->node[node].cluster, has_leader ? node : peer);
     rows_describe(s);
-
-    state_describe(s, node, NEED_IMPORTANT);
-    if (peer != node)
-        state_describe(s, peer, NEED_USEFUL);
-    if (has_leader)
-        progress_describe(s, leader, node);
-    else if (peer >= 0)
-        progress_describe(s, leader, peer);
 }
 
 static void lines_describe(struct diagnostic *d, const struct incidents *incidents, const struct store_process *p)
@@ -227,7 +164,7 @@ static void lines_describe(struct diagnostic *d, const struct incidents *inciden
         char text[INCIDENT_TEXT];
         last_line_quote(&line[i], text, sizeof text);
         log_quote_shorten(text, DIAGNOSTIC_COLUMNS + DIAGNOSTIC_COLUMNS / 2);
-        fact_add(d, FACT_LINE, i + 1 == count ? NEED_USEFUL : NEED_SPARE, p->node, "%s", text);
+        diagnostic_fact(d, FACT_LINE, i + 1 == count ? NEED_USEFUL : NEED_SPARE, p->node, "%s", text);
     }
 }
 
@@ -250,8 +187,8 @@ static void wait_describe(struct diagnostic *d, const struct hangs *all, const s
     char place[DIAGNOSTIC_TEXT] = "";
     if (f->line)
         snprintf(place, sizeof place, " (%s:%u)", text_base_name(f->file), f->line);
-    fact_add(d, FACT_WAIT, NEED_IMPORTANT, p->node, "its main thread waits%s, in %s%s", waiter_words(w),
-             verdict_function_name(f).text, place);
+    diagnostic_fact(d, FACT_WAIT, NEED_IMPORTANT, p->node, "its main thread waits%s, in %s%s", waiter_words(w),
+                    verdict_function_name(f).text, place);
 }
 
 /* ---- which node ---- */
@@ -296,50 +233,48 @@ static void crash_describe(struct screen *s)
     const struct raft_break *b = s->v->cause.rule_break;
     int node = in_hand ? in_hand->node : exited_node(s->v);
     if (node < 0)
-        node = b && s->out->class == b->class ? b->at.node : stuck_node(s->v);
+        node = verdict_is_about_rule(s->v) ? b->at.node : stuck_node(s->v);
     node_describe(s, node < 0 ? last_steps_latest(s->all, s->v->account->crash.process) : node, in_hand);
+}
+
+static bool is_of_failed_cluster(const struct verdict *v, int node)
+{
+    return &v->model->cluster[v->model->node[node].cluster] == v->failed_cluster;
 }
 
 static void stuck_describe(struct screen *s)
 {
     const struct account *a = s->v->account;
     const struct store_process *p = stuck_process(s->v) ?: silent_server(a);
-    node_describe(s, stuck_node(s->v), NULL);
+    const int node = stuck_node(s->v);
+    if (node >= 0 && !s->out->class && !is_of_failed_cluster(s->v, node))
+        return;
+
+    node_describe(s, node, NULL);
     if (!p || (a->exits && exit_groups_have(a->exits, p)))
         return;
+    if (!s->out->facts)
+        diagnostic_add_cluster(s->out, s->v);
     wait_describe(s->out, s->v->hangs, p);
     lines_describe(s->out, a->incidents, p);
 }
 
-/* No node stands out, but the failed check is in the nodes' own process. So each node gets its state, and its latest
- * step that was not idle. */
+/* No node stands out. If the failed check is in the nodes' own process, each gets its latest step that was not idle. */
 static void cluster_describe(struct screen *s)
 {
-    const struct raft_model *m = s->v->model;
     const struct failure_item *failed = s->v->account->item;
-    const int latest = failed && failed->process ? last_steps_latest(s->all, failed->process) : -1;
-    if (latest < 0 || !m->cluster[m->node[latest].cluster].terms)
-        return;
-
-    const size_t cluster = m->node[latest].cluster;
-    if (m->clusters > 1 && !text_starts(failed->test, m->cluster[cluster].id)) /* It may be another test's. */
-        return;
-    int member[NODES_SHOWN];
-    size_t members = 0;
-    for (int i = 0; (size_t)i < m->nodes && members < NODES_SHOWN; i++) {
+    diagnostic_add_cluster(s->out, s->v);
+    for (int i = 0; failed && s->out->facts && (size_t)i < s->v->model->nodes; i++) {
         const struct node_steps *n = last_steps_of(s->all, i);
-        if (!n || m->node[i].cluster != cluster)
+        if (!n || !is_of_failed_cluster(s->v, i) || n->end.process != failed->process)
             continue;
         const struct folded_step *rare = kept_before(n, RANK_RARE, UINT64_MAX);
         const struct folded_step *entries = kept_before(n, RANK_ENTRIES, UINT64_MAX);
         const struct folded_step *f = !rare || (entries && entries->latest > rare->latest) ? entries : rare;
         if (f)
             row_add(s, &f->step, f->count, NEED_SPARE, "");
-        member[members++] = i;
     }
     rows_describe(s);
-    for (size_t i = 0; i < members; i++)
-        state_describe(s, member[i], NEED_SPARE);
 }
 
 /* The cause of such a stall often says no more than that the node refuses, or that it is silent. */
@@ -356,8 +291,8 @@ void diagnostic_add_facts(struct diagnostic *d, const struct verdict *v)
 
     struct screen s = {.out = d, .v = v, .all = v->last_steps, .names = {v->model, v->process, v->processes}};
     const struct stall *stall = v->stalls && v->stalls->count ? v->stalls->item : NULL;
-    const bool lacks_cause = d->evidence == CLAIM_POSSIBLE && !v->finding && !d->class;
-    const bool is_about_rule = v->cause.rule_break && d->class == v->cause.rule_break->class;
+    const bool lacks_cause = d->evidence == CLAIM_POSSIBLE && !verdict_violation(v) && !d->class;
+    const bool is_about_rule = verdict_is_about_rule(v);
     const bool is_about_stall = stall && d->class && d->class == stall->class;
     const bool is_about_crash = lacks_cause || is_about_rule || (is_about_stall && crash_step(v));
     if (v->account->crash.process && is_about_crash)
@@ -366,6 +301,6 @@ void diagnostic_add_facts(struct diagnostic *d, const struct verdict *v)
         node_describe(&s, exited_node(v), NULL);
     else if (lacks_cause || (is_about_stall && is_stall_of_one_node(v, stall)))
         stuck_describe(&s);
-    if (lacks_cause && !d->facts)
+    if (!d->facts)
         cluster_describe(&s);
 }

@@ -7,6 +7,7 @@
 #include "screen/diagnostic.h"
 #include "screen/parts.h"
 #include "sections/waits.h"
+#include "stall/stuck.h"
 #include "util/text.h"
 #include "verdict/verdict.h"
 
@@ -65,15 +66,10 @@ void diagnostic_add_waits(struct diagnostic *d, const struct explanation *x)
     char text[DIAGNOSTIC_TEXT];
     if (!all)
         return;
-    if (all->deadlock) {
-        hang_title(all->deadlock, text, sizeof text);
-        diagnostic_note(d, NOTE_POSSIBLE, "a %s", text);
-        deadlock_members_describe(d, x);
-        return;
-    }
-    if (hangs_forsaken_text(all, text, sizeof text)) {
-        diagnostic_note(d, NOTE_POSSIBLE, "%s", text);
-        waiter_describe(d, x, all->blocked, all->forsaken, "");
+
+    const bool is_hang_forsaken = all->forsaken && (all->forsaken->test == TEST_RUNS || !all->waiting.waiter);
+    if (is_hang_forsaken && all->is_cut_off) {
+        waiter_describe(d, x, all->blocked, all->forsaken, " whose receivers have ended");
         return;
     }
 
@@ -81,6 +77,9 @@ void diagnostic_add_waits(struct diagnostic *d, const struct explanation *x)
     const struct waiter *w = all->waiting.waiter;
     const bool has_exits = v->account->exits && v->account->exits->count;
     if (!w || (has_exits && store_process_is_helper(h->process) && !w->links)) /* A client waits for that node. */
+        return;
+    const bool is_of_failure = h->is_awaited || all->is_cut_off || h->process == stuck_process(v);
+    if (!is_of_failure)
         return;
     const bool is_in_library = replay_frame_is_library(&w->frame[waiter_own_frame(w)]);
     if (d->places && is_in_library && !w->links && !all->is_cut_off) /* a logger or an idle worker */

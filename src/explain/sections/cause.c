@@ -45,7 +45,7 @@ void cause_section(struct doc *d, const struct explanation *x)
     }
     if (!b || cause_is_only_possible(&v->cause, v->finding)) {
         doc_line(d, "unknown: DRD saw no rule violation that leads to this");
-        doc_section(d, SECTION_POSSIBLE);
+        doc_section(d, SECTION_RULE);
     }
     if (!b)
         return;

@@ -283,7 +283,7 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
         conclusion_name_event(run, end->process, end->event, a->event, sizeof a->event);
     if (!(wanted & CONCLUSION_ACCOUNT)) /* The caller only needs the item. */
         return a;
-    if (c->verdict.finding && !account_is_telling(a) && !(wanted & CONCLUSION_UNSHOWN))
+    if (verdict_violation(&c->verdict) && !account_is_telling(a) && !(wanted & CONCLUSION_UNSHOWN))
         return a;
     a->incidents = conclusion_incidents(c, run);
     choose_reason(a, run);

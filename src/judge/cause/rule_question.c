@@ -217,9 +217,8 @@ static bool omission_answer(struct why *w, const struct raft_break *b, struct wh
     return false;
 }
 
-bool first_question_rule(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+bool first_question_rule(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e)
 {
-    const struct verdict *v = &c->verdict;
     struct why_start start;
     bool is_made;
     if (v->cause.rule_break && text_is(v->cause.rule_break->shape, "led-on") &&

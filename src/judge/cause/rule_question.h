@@ -6,7 +6,7 @@
 #include "why/why.h"
 
 /* Sets the title. False without an error: the run has no broken rule. */
-bool first_question_rule(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
+bool first_question_rule(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e);
 /* The start of first_question_rule. Returns what anchors_start does. */
 uint32_t first_question_rule_start(struct why *w, const struct verdict *v, struct why_start *out, bool *is_made,
                                    struct drd_error *e);

@@ -426,3 +426,13 @@ bool verdict_stop(const struct verdict *v, struct raft_witness *at)
         at->sequence = v->acting;
     return true;
 }
+
+struct verdict verdict_without_unlinked_rule(const struct verdict *v)
+{
+    struct verdict copy = *v;
+    if (cause_is_only_possible(&v->cause, v->finding)) {
+        copy.cause = (struct cause){0};
+        copy.frames = 0;
+    }
+    return copy;
+}

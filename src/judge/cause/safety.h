@@ -26,5 +26,7 @@ bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct dr
 /* Where a replay is to stop: where SOURCE is, if it is known, else at the event of the cause or of the violation.
  * False: nowhere. */
 bool verdict_stop(const struct verdict *v, struct raft_witness *at);
+/* A copy that owns nothing. It lacks the broken rule and its place, if no events link that rule to the violation. */
+struct verdict verdict_without_unlinked_rule(const struct verdict *v);
 
 #endif

@@ -168,8 +168,8 @@ static void trouble_search(struct conclusion *c, const struct conclusion_run *ru
     struct clue_search s = {.conclusion = c, .incidents = conclusion_incidents(c, run), .out = out};
     s.has_no_test = has_no_test(c, run);
     nodes_list(&s);
-    const struct raft_finding *finding = c->verdict.finding;
-    const bool is_unexplained = !finding && (has_symptom || !had_leader(c));
+    const bool has_violation = verdict_violation(&c->verdict);
+    const bool is_unexplained = !has_violation && (has_symptom || !had_leader(c));
     /* Raft explains how databases came to differ, but not why one node applied an entry differently. */
     if (is_unexplained || is_applied_differently(&c->verdict))
         clues_add_versions(&s, run);
@@ -186,7 +186,7 @@ static void trouble_search(struct conclusion *c, const struct conclusion_run *ru
         clues_add_announced(&s, run);
         clues_add_addresses(&s);
         clues_add_peers(&s);
-    } else if (!finding && s.onset) {
+    } else if (!has_violation && s.onset) {
         usages_add(&s);
     }
     clue_versions_free(s.versions);
@@ -195,7 +195,7 @@ static void trouble_search(struct conclusion *c, const struct conclusion_run *ru
     for (size_t i = 0; !has_symptom && !shows_symptom && i < CLUE_SECTIONS; i++) {
         if (i != CLUE_SLOW)
             reasons_fini(&out->section[i]);
-        out->versions = out->leads = out->strong_lines = out->hidden[i] = 0;
+        out->versions = out->leads = out->hidden[i] = 0;
     }
 }
 
@@ -210,7 +210,7 @@ struct clues *clues_find(struct conclusion *c, const struct conclusion_run *run)
     for (size_t i = 0; i < CLUE_SECTIONS; i++)
         reasons_init(&all->section[i], run->process, run->processes,
                      store_processes_begin(run->process, run->processes));
-    if (!c->verdict.finding)
+    if (!verdict_violation(&c->verdict))
         slow_explain(c, run, all);
     /* Without a test, nothing says whether the servers work. Raft may not show it either. */
     if (has_symptom || has_no_test(c, run))

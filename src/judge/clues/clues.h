@@ -26,8 +26,7 @@ struct clues {
     bool is_slow_headline; /* The slow request failed the test, or it is worth a warning about a run that passed. */
     size_t versions;       /* The first reasons of CLUE_PEERS are about versions. */
     bool explains_stall;   /* CLUE_CAUSE says why the cause of the stall came about, if there is a stall. */
-    size_t leads;          /* The first screen may quote so many lines at the top of CLUE_SAID, */
-    size_t strong_lines;   /* and so many of those stand out. */
+    size_t leads;          /* So many lines at the top of CLUE_SAID stand out. */
     size_t hidden[CLUE_SECTIONS];                  /* lines at the end of a section that a short report only counts */
     size_t templates_left_out, incidents_left_out; /* of a long run, to bound the memory */
 };

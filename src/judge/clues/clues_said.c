@@ -1,4 +1,4 @@
-/* SAID: the digest of the nodes' logs. Its best rows come first, because the first screen may quote them. */
+/* SAID: the digest of the nodes' logs. Its best rows come first. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -158,11 +158,8 @@ static void leads_report(const struct clue_search *s, struct log_digest *d)
     const bool has_cause = v->cause.rule_break || clue_linked_stall(s) || v->account->quoted || s->conclusion->crashed;
     const enum log_row_kind strong = v->finding ? LOG_ROW_WARNING : LOG_ROW_ERROR;
     leads_move(s, d, LEADS_MOST, has_cause ? LOG_ROW_LASTING : strong, false);
-    s->out->strong_lines = s->out->leads;
-    if (!v->finding && add_refusal(s)) {
+    if (!v->finding && add_refusal(s))
         s->out->leads++;
-        s->out->strong_lines += !clue_has_stall_cause(s);
-    }
     if (has_cause || stuck_process(v)) /* The first screen has the lines of that node instead. */
         return;
 
@@ -212,7 +209,6 @@ void clues_add_test_said(const struct clue_search *s)
     of_test.sources = 1;
     struct log_digest d = log_digest_make(&of_test, NULL, 0, s->incidents->end - 1);
     leads_move(s, &d, LEADS_MOST, LOG_ROW_LASTING, false);
-    s->out->strong_lines = s->out->leads;
     free(d.row);
 }
 

@@ -43,20 +43,21 @@ bool loss_claim(const struct verdict *v, struct claim *out)
         return false;
 
     if (!p->entry || p->entry->kind == LOST_UNEXPLAINED) {
-        const bool do_files_suffice = !v->finding || p->loss->harmed || p->is_documented;
+        const bool do_files_suffice = !verdict_violation(v) || p->loss->harmed || p->is_documented;
         return p->loss->evidence == CLAIM_SEEN && do_files_suffice;
     }
     const bool lacks_cause = p->entry->kind == LOST_UNSERVED && !p->entry->next_time;
-    const bool has_violation = v->finding && v->finding->cluster == p->entry->cluster;
+    const bool has_violation = verdict_violation(v) && v->finding->cluster == p->entry->cluster;
     return !(lacks_cause && has_violation);
 }
 
 /* ---- progress ---- */
 
-bool stall_loop_stop(const struct verdict *v, const struct stall_period *p, char out[CLAIM_EVENT])
+/* The step at which a member last refused a request that its leader repeats, if there is such a loop. */
+static void stall_loop_stop(const struct verdict *v, const struct stall_period *p, char out[CLAIM_EVENT])
 {
     if (!p->loop.rounds || p->member < 0)
-        return false;
+        return;
 
     const struct raft_witness step = {.sequence = p->loop.at.sequence,
                                       .process = p->loop.at.process,
@@ -65,7 +66,6 @@ bool stall_loop_stop(const struct verdict *v, const struct stall_period *p, char
                                       .part = p->loop.part};
     verdict_short_event(v, &step, out, CLAIM_EVENT);
     verdict_step_name(v, &step, out, CLAIM_EVENT);
-    return true;
 }
 
 bool stall_claim(const struct verdict *v, struct claim *out)
@@ -125,25 +125,22 @@ bool difference_claim(const struct verdict *v, struct claim *out)
 
 bool violation_claim(const struct verdict *v, struct claim *out)
 {
-    if (!v->finding)
+    const struct verdict *violation = verdict_violation(v);
+    if (!violation)
         return false;
-    decision_stop_set(v, out);
+    const struct verdict linked = verdict_without_unlinked_rule(violation);
+    decision_stop_set(&linked, out);
     return true;
 }
 
-/* A violation that the cluster survived is not what an operator came for. In a test, a known bug matters more. */
+/* A violation that the cluster survived is not what an operator came for. In a test, it stays the title. */
 bool outage_claim(const struct verdict *v, struct claim *out)
 {
     const bool has_survived = v->finding && v->worked_until;
-    if (!has_survived || !stall_claim(v, out))
-        return false;
-
-    decision_stop_set(v, out);
-    const bool lacks_cause = v->account->failed && v->cause.evidence == CLAIM_POSSIBLE;
-    return v->stalls->has_no_test || lacks_cause;
+    return has_survived && stall_claim(v, out) && v->stalls->has_no_test;
 }
 
-/* A rule that a failed test does not depend on is only a lead, unless DRD injected faults. */
+/* A rule that a failed test does not depend on is no subject, unless DRD injected faults. */
 bool rule_claim(const struct verdict *v, struct claim *out)
 {
     if (v->finding || !v->cause.rule_break)
@@ -161,7 +158,7 @@ bool rule_claim(const struct verdict *v, struct claim *out)
 
 bool deadlock_claim(const struct verdict *v, struct claim *out)
 {
-    if (v->claims.failure != CLAIM_DEADLOCK)
+    if (!v->hangs || !v->hangs->names_failure)
         return false;
     text_copy(v->hangs->deadlock->deadlock.event, out->stop, sizeof out->stop);
     return true;

@@ -21,8 +21,6 @@ bool stall_claim(const struct verdict *v, struct claim *out);
 bool clue_claim(const struct verdict *v, struct claim *out);
 bool slow_claim(const struct verdict *v, struct claim *out);
 
-/* The step at which a member last refused a request that its leader repeats. False: there is no such loop. */
-bool stall_loop_stop(const struct verdict *v, const struct stall_period *p, char out[CLAIM_EVENT]);
 /* Whether the command failed, or a stall makes the run a hang. */
 bool verdict_has_failed(const struct verdict *v);
 

@@ -158,7 +158,7 @@ static bool may_explain(const struct verdict *v, enum cause_scope scope)
     if (!v->promise || scope == OF_ANY_FAILURE)
         return true;
     if (scope == OF_SAFETY)
-        return v->finding && !v->is_after_failure;
+        return verdict_violation(v);
     return v->promise->is_about_progress;
 }
 

@@ -7,6 +7,7 @@
 #include "account/holds.h"
 #include "autopsy/report.h"
 #include "cause/cause.h"
+#include "cause/decision.h"
 #include "cause/inside.h"
 #include "cause/library.h"
 #include "cause/safety.h"
@@ -16,6 +17,7 @@
 #include "conclude/failed_tests.h"
 #include "conclude/probing.h"
 #include "conclude/states.h"
+#include "conclude/subject.h"
 #include "hang/hang.h"
 #include "incident/incident.h"
 #include "promise/exhaustion.h"
@@ -309,6 +311,7 @@ static void add_parts(struct conclusion *c, const struct conclusion_run *run, un
 {
     struct verdict *v = &c->verdict;
     failed_tests_conclude(c, run);
+    v->other_violation = subject_other_violation(c, run);
     if (v->has_inside_faults && !(wanted & CONCLUSION_QUIET))
         inside_conclude(c, run);
     if (!v->has_inside_faults && !(wanted & CONCLUSION_QUIET))
@@ -321,7 +324,7 @@ static void add_parts(struct conclusion *c, const struct conclusion_run *run, un
         v->clues = clues_find(c, run);
         stale_lead_find(c, run);
         promise_explain(c, run);
-        exhaustion_explain(c, run);
+        v->failed_cluster = subject_cluster(c, run);
     }
     verdict_proof(v, proof_read(run->store, v)); /* what drd explain --prove has kept in the run */
 }
@@ -456,6 +459,8 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         failed_tests_conclude(c, run);
         return true;
     }
+    if (good && (wanted & CONCLUSION_ACCOUNT))
+        c->verdict.is_violation_apart = subject_excludes_violation(c, run);
     if (good && !c->is_familiar && !c->verdict.unchecked && !c->verdict.exhaustion) {
         good = hangs_conclude(c, run, wanted, e);
         choose_failure(c);
@@ -463,8 +468,11 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
     if (good && c->verdict.exhaustion)
         wanted &= ~(unsigned)CONCLUSION_SOURCE;
     const bool has_answer = (wanted & CONCLUSION_SOURCE) && !(wanted & CONCLUSION_QUIET);
-    if (good && has_answer)
-        good = first_answer_conclude(c, run, e);
+    struct why why = decision_why(&c->verdict, s); /* The decision's place and the first answer share its graphs. */
+    if (good && has_answer) {
+        first_question_prepare(&why, c);
+        good = verdict_source(&c->verdict, s, &why, e);
+    }
     if (good && (wanted & (CONCLUSION_SOURCE | CONCLUSION_ACCOUNT)))
         excerpts_load(&c->verdict.excerpts, s);
     const bool is_held = good && store_hold(s);
@@ -472,8 +480,8 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         add_parts(c, run, wanted);
     if (is_held && !store_commit(s, e))
         good = false;
-    if (good && has_answer && c->verdict.account)
-        first_answer_offer(c, run);
+    if (good && has_answer && c->verdict.other_violation)
+        good = verdict_source(c->verdict.other_violation, s, &why, e);
     if (good) {
         old_releases_alias(c, run);
         states_conclude(c, run, wanted);
@@ -481,6 +489,9 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
     }
     if (good && c->verdict.account)
         choose_cause(&c->verdict);
+    if (good && has_answer && c->verdict.account)
+        first_answer_conclude(c, run, &why);
+    why_fini(&why);
     allowance_cuts_text(c->verdict.cut_short);
     if (!good)
         conclusion_fini(c);

@@ -131,6 +131,19 @@ static bool may_have_failed(const struct conclusion_run *run, const struct troub
     return !t->until || test_begin(run, item) <= t->until + GO_ROUNDING;
 }
 
+/* The Go test that made the cluster; NULL if that is not known. */
+static const char *test_of_cluster(const struct raft_cluster *cluster)
+{
+    return text_starts(cluster->id, "Test") && !text_is(cluster->id, "TestMain") ? cluster->id : NULL;
+}
+
+bool failed_test_may_use(const struct conclusion_run *run, const struct failure_item *item,
+                         const struct raft_cluster *cluster, const struct step_at *last)
+{
+    const struct trouble activity = {.process = last->process, .until = last->time, .test = test_of_cluster(cluster)};
+    return !item || may_have_failed(run, &activity, item);
+}
+
 /* The first test that failed after the trouble. A test in its process is preferred, since programs run side by side. */
 static const struct failure_item *test_after(const struct conclusion *c, const struct conclusion_run *run,
                                              const struct trouble *t)
@@ -161,16 +174,21 @@ static const struct failure_item *test_of_finding(const struct conclusion *c, co
     if (!first)
         return NULL;
 
-    const char *name = c->model->cluster[f->cluster].id;
     struct trouble t = {.process = first->process,
                         .from = event_time(run, first->process, first->sequence),
-                        .test = text_starts(name, "Test") && !text_is(name, "TestMain") ? name : NULL,
+                        .test = test_of_cluster(&c->model->cluster[f->cluster]),
                         .excluded = excluded};
     for (const struct raft_side *side = f->side; side < f->side + f->sides; side++) {
         const uint64_t time = side->witnesses ? event_time(run, side->witness->process, side->witness->sequence) : 0;
         t.until = MAX(t.until, time);
     }
     return test_after(c, run, &t);
+}
+
+static const struct failure_item *test_of_violation(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct verdict *v = &c->verdict;
+    return test_of_finding(c, run, v->finding, v->is_after_failure ? item_bit(c, c->failure.item) : 0);
 }
 
 static bool is_step(const struct conclusion *c, const struct failure_item *item)
@@ -187,7 +205,7 @@ static const struct failure_item *test_explained(const struct conclusion *c, con
 {
     const struct verdict *v = &c->verdict;
     if (v->status == VERDICT_VIOLATED && v->finding && verdict_first(v->finding))
-        return test_of_finding(c, run, v->finding, v->is_after_failure ? item_bit(c, c->failure.item) : 0);
+        return test_of_violation(c, run);
     if (c->item && *c->item->test) /* A test that has ended does not keep a simulation from ending. */
         return *c->world_end && c->kind == CONCLUSION_HANG && test_begin(run, c->item) ? NULL : c->item;
     if (is_step(c, c->item))
@@ -335,6 +353,15 @@ static bool has_violation_passed(const struct conclusion *c, const struct conclu
     const struct raft_witness *w = c->verdict.finding ? verdict_first(c->verdict.finding) : NULL;
     const struct store_process *p = w ? store_process_find(run->process, run->processes, w->process) : NULL;
     return p && failure_is_go_test(p) && store_process_is_helper(p) && !c->failure.endings.status[p - run->process];
+}
+
+bool failed_tests_exclude_violation(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct verdict *v = &c->verdict;
+    if (!verdict_first(v->finding) || test_of_violation(c, run))
+        return false;
+    const bool has_failed_test = c->failure.items && is_test(c, run, c->failure.item);
+    return has_failed_test || v->is_after_failure || has_violation_passed(c, run);
 }
 
 static void others_restore(struct verdict *v, struct store *s)

@@ -5,6 +5,7 @@
 
 #include "failure/failure.h"
 #include "fingerprint/fingerprint.h"
+#include "steps/steps.h"
 
 struct failed_test {
     const struct failure_item *item;            /* NULL: its name and message are not known, as in a redacted run */
@@ -18,10 +19,15 @@ struct failed_test {
 
 /* Fills in c->verdict.other, once the kind of the conclusion is final. No two failures have the same fingerprint. */
 void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run);
+/* Whether the violation of c->verdict has failed no test, and is not why the command failed. */
+bool failed_tests_exclude_violation(const struct conclusion *c, const struct conclusion_run *run);
 /* `old` is the same run, read by an earlier rule. Each of its fingerprints becomes an alias of the same failure. */
 void failed_tests_alias(struct conclusion *c, const struct conclusion *old);
 /* Drops the aliases of the first failure that name another failure of the run. */
 void failed_tests_separate(struct conclusion *c);
+/* False if the cluster, whose last step is given, is known to be another test's. Accepts NULL for `item`. */
+bool failed_test_may_use(const struct conclusion_run *run, const struct failure_item *item,
+                         const struct raft_cluster *cluster, const struct step_at *last);
 /* One line that says what failed; to be freed. */
 char *failed_test_text(const struct failed_test *t);
 

@@ -6,6 +6,7 @@
 #include "cause/inside.h"
 #include "conclude/choice.h"
 #include "conclude/conclude.h"
+#include "conclude/subject.h"
 #include "fingerprint/fingerprint.h"
 #include "promise/exhaustion.h"
 #include "promise/promise.h"
@@ -221,21 +222,6 @@ static void former_names_keep(struct conclusion *c, const struct conclusion_run 
     former_name_keep(c, run, (struct failure_endings){endings->status, endings->sent, NULL, true});
 }
 
-static bool is_after_failure(const struct conclusion *c, const struct conclusion_run *run)
-{
-    const struct raft_break *b = c->verdict.cause.rule_break;
-    const struct raft_finding *f = c->verdict.finding;
-    if (b)
-        return moment_precedes(&c->moment, run->store, b->at.process, b->at.sequence);
-
-    for (size_t i = 0; f && i < f->sides; i++) {
-        const struct raft_witness *w = &f->side[i].witness[0];
-        if (f->side[i].witnesses && moment_precedes(&c->moment, run->store, w->process, w->sequence))
-            return true;
-    }
-    return false;
-}
-
 /* A stall changes nothing for a broken promise, so only a reader needs it. A failed set-up is not judged,
  * and the memory limit ends a run at any moment. */
 static bool needs_stalls(const struct conclusion *c, unsigned wanted)
@@ -249,7 +235,7 @@ void conclusion_judge(struct conclusion *c, const struct conclusion_run *run, un
     c->verdict.promise = promise_read(c, run);
     c->verdict.exhaustion = exhaustion_read(c, run);
     unchecked_conclude(c, run);
-    c->verdict.is_after_failure = !c->is_of_old_release && is_after_failure(c, run);
+    c->verdict.is_after_failure = !c->is_of_old_release && subject_precedes(c, run, &c->verdict);
     const bool wants_past =
         (wanted & CONCLUSION_ACCOUNT) && !c->verdict.promise; /* A workload injects faults all the time. */
     c->verdict.stalls = needs_stalls(c, wanted) ? stalls_find(c, run, wants_past) : NULL;

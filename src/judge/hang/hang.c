@@ -402,10 +402,12 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
         s.wants_nodes = s.wants_nodes && s.stall;
         s.wants_reporter = is_hang = false;
     }
-    if (c->verdict.finding || !(s.wants_reporter || s.wants_nodes))
+    /* A violation elsewhere does not explain the hang, but it still gives the run its fingerprint. */
+    const bool is_beside_violation = c->kind == CONCLUSION_VIOLATION && c->verdict.is_violation_apart;
+    if ((c->verdict.finding && !is_beside_violation) || !(s.wants_reporter || s.wants_nodes))
         return true;
 
-    if (is_leak && !c->crashed)
+    if (is_leak && !c->crashed && !is_beside_violation)
         c->item = s.item;
     struct hangs *all = s.all = c->verdict.hangs = xcalloc(1, sizeof *all);
     all->item = xcalloc(run->processes + 1, sizeof *all->item);
@@ -432,7 +434,7 @@ bool hangs_conclude(struct conclusion *c, const struct conclusion_run *run, unsi
     struct verdict_fingerprint leak;
     if (!all->names_failure && is_leak && c->kind == CONCLUSION_CHECK && all->count && leak_name(all->item, &leak))
         fingerprint_replace(c, run, &leak);
-    if (!all->names_failure)
+    if (!all->names_failure || is_beside_violation)
         return true;
     for (size_t i = all->count; s.stall && i-- > 0;) {
         char title[200];

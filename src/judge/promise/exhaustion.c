@@ -45,25 +45,6 @@ struct exhaustion *exhaustion_read(struct conclusion *c, const struct conclusion
     return x;
 }
 
-void exhaustion_explain(struct conclusion *c, const struct conclusion_run *run)
-{
-    struct exhaustion *x = c->verdict.exhaustion;
-    if (!x || !x->process)
-        return;
-
-    struct fault_story story;
-    fault_story_init(&story, c, run);
-    const struct incident *damage = NULL;
-    for (const struct incident *i = NULL; (i = incidents_next(story.incidents, i, INCIDENT_FAULT, x->process->node));)
-        damage = incident_is_damage(i) ? i : damage;
-    const struct incident *other = fault_story_last(&story, x->process->node, false, INCIDENT_NEVER);
-    if (damage)
-        x->fault[x->faults++] = fault_story_say(&story, damage);
-    if (other)
-        x->fault[x->faults++] = fault_story_say(&story, other);
-    fault_story_fini(&story);
-}
-
 static void program_name(const struct exhaustion *x, char out[PROGRAM_NAME])
 {
     fingerprint_program(x->process && x->process->exe ? x->process->exe : "files", out, PROGRAM_NAME);

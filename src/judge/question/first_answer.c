@@ -7,7 +7,6 @@
 #include "account/account.h"
 #include "account/exit_groups.h"
 #include "cause/decision.h"
-#include "cause/safety.h"
 #include "question/first_question.h"
 #include "replay/stack.h"
 #include "store/redact.h"
@@ -37,12 +36,21 @@ static void answer_store(const struct first_answer *a, struct store *s, const ch
     free(text);
 }
 
-static bool answer_load(struct first_answer *a, struct store *s, const char *key)
+static bool is_asked(const struct verdict *v, enum question question)
+{
+    const enum question *asked = questions_of_subject(v);
+    while (*asked != question && *asked != OF_NOTHING)
+        asked++;
+    return *asked == question;
+}
+
+/* Earlier releases may have stored an answer about another subject. */
+static bool answer_load(struct first_answer *a, const struct verdict *v, struct store *s, const char *key)
 {
     char *text = store_fact_text(s, ANSWER_FACT), *json = NULL;
     if (text_starts(text, key))
         a->question = (enum question)strtoul(text + strlen(key), &json, 10);
-    const bool is_read = json && why_answer_parse(&a->answer, json);
+    const bool is_read = json && is_asked(v, a->question) && why_answer_parse(&a->answer, json);
     free(text);
     return is_read;
 }
@@ -50,25 +58,27 @@ static bool answer_load(struct first_answer *a, struct store *s, const char *key
 /* False: a later command may get further. */
 static bool answer_find(struct first_answer *a, struct why *w, const struct conclusion *c)
 {
-    static typeof(&first_question_rule)
-        const ask[QUESTIONS] = {first_question_loss, first_question_rule, first_question_crash, first_question_stall};
     struct drd_error e = {0};
-    for (a->question = 0; a->question < QUESTIONS && !e.exit_code; a->question++) {
-        w->events = a->question == OF_STALL ? 0 : w->events; /* A stall needs several timeouts. */
-        if (ask[a->question](w, c, &a->answer, &e))
+    for (const enum question *q = questions_of_subject(&c->verdict); *q != OF_NOTHING && !e.exit_code; q++) {
+        if (*q > OF_NOTHING) /* The screen shows nothing of these answers. */
+            continue;
+        a->question = *q;
+        w->events = *q == OF_STALL ? 0 : w->events; /* A stall needs several timeouts. */
+        if (first_question_ask(w, c, *q, &a->answer, &e))
             return !tracer_any_failed();
         why_answer_fini(&a->answer);
     }
+    a->question = OF_NOTHING;
     return !e.exit_code && w->graphs;
 }
 
 /* A failed check and an exit have an answer if their process has followed code. */
-void first_answer_offer(struct conclusion *c, const struct conclusion_run *run)
+static void check_offer(struct conclusion *c, const struct conclusion_run *run)
 {
     struct verdict *v = &c->verdict;
     const struct failure_item *item = c->item ?: c->failure.item;
     const struct exit_groups *exits = v->account->exits;
-    if (v->first_answer || decision_witness(v) || !c->failure.failed || (item && failure_is_go_timeout(item)))
+    if (!is_asked(v, OF_CHECK) || !c->failure.failed || (item && failure_is_go_timeout(item)))
         return;
 
     uint32_t process = exits && exits->count ? exits->item[0].first->process->number : c->failure.crash.process;
@@ -79,30 +89,28 @@ void first_answer_offer(struct conclusion *c, const struct conclusion_run *run)
     struct drd_error ignored = {0};
     struct code *code = code_open(run->store, run->process, run->processes, process, NULL, &ignored);
     if (code)
-        v->first_answer = xmemdup(&(struct first_answer){.question = OF_FAILURE}, sizeof *v->first_answer);
+        v->first_answer = xmemdup(&(struct first_answer){.question = OF_CHECK}, sizeof *v->first_answer);
     code_close(code);
 }
 
-bool first_answer_conclude(struct conclusion *c, const struct conclusion_run *run, struct drd_error *e)
+void first_answer_conclude(struct conclusion *c, const struct conclusion_run *run, struct why *w)
 {
     struct verdict *v = &c->verdict;
-    struct why w = decision_why(v, run->store);
     struct first_answer *a = xcalloc(1, sizeof *a);
-    const struct raft_witness *at = decision_witness(v);
+    const struct verdict safety = first_question_safety(c);
+    const struct raft_witness *at = decision_witness(&safety);
     /* Another probe file, or a longer recording, may give another question. */
     char *key = xasprintf("%" PRIu64 " %" PRIu64 " %d ", c->model->facts, at ? at->order : 0, c->kind);
-    first_question_prepare(&w, c);
-    const bool is_read = verdict_source(v, run->store, &w, e);
-    const bool may_ask = is_read && c->model->nodes && store_has(run->store, STORE_STREAMS);
-    if (!answer_load(a, run->store, key) && may_ask && answer_find(a, &w, c))
+    const bool may_ask = c->model->nodes && store_has(run->store, STORE_STREAMS);
+    if (!answer_load(a, v, run->store, key) && may_ask && answer_find(a, w, c))
         answer_store(a, run->store, key);
-    if (a->answer.rows || a->answer.notes)
-        v->first_answer = a;
-    else
-        first_answer_free(a);
-    why_fini(&w);
     free(key);
-    return is_read;
+    if (a->answer.rows || a->answer.notes) {
+        v->first_answer = a;
+        return;
+    }
+    first_answer_free(a);
+    check_offer(c, run);
 }
 
 void first_answer_free(struct first_answer *a)

@@ -1,10 +1,13 @@
 #include "question/first_question.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <sys/wait.h>
 
 #include "account/account.h"
 #include "account/exit_groups.h"
+#include "cause/safety.h"
+#include "promise/promise.h"
 #include "util/text.h"
 #include "why/anchors.h"
 
@@ -50,13 +53,14 @@ static bool end_answer(struct why *w, const struct store_process *p, int status,
 /* In Rust, a test's own assertion is a panic too. It ran for no node, and a stall says more. */
 static bool panic_answer(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
+    static const enum question of_progress[] = {OF_STALL, OF_TICKS, OF_NOTHING};
     struct why_answer stall = {0};
     if (!item_answer(w, c, c->item, a, e))
         return false;
     struct why_graph *g =
         a->rows && c->failure.panics ? why_graph_at(w, a->row->point.process, a->row->point.event, e) : NULL;
     const bool is_of_test = g && anchors_node_of(g, why_point_find(g->graph, &a->row->point)) < 0;
-    if (is_of_test && first_question_stall(w, c, &stall, &(struct drd_error){0}) && stall.rows) {
+    if (is_of_test && first_question_answer(w, c, of_progress, &stall, &(struct drd_error){0}) && stall.rows) {
         why_answer_fini(a);
         *a = stall;
     } else {
@@ -65,14 +69,17 @@ static bool panic_answer(struct why *w, const struct conclusion *c, struct why_a
     return true;
 }
 
-bool first_question_crash(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+static bool first_question_crash(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
     const struct failure_item *item = c->item;
     if (item && item->line && (c->crashed || item->kind == FAILURE_PANIC || item->kind == FAILURE_ABORT))
         return !failure_is_go_timeout(item) && panic_answer(w, c, a, e);
-    if (c->crashed)
-        return end_answer(w, c->crashed, c->crash_status, a, e);
-    const struct exit_groups *exits = c->verdict.account ? c->verdict.account->exits : NULL;
+    return c->crashed && end_answer(w, c->crashed, c->crash_status, a, e);
+}
+
+static bool first_question_exit(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+{
+    const struct exit_groups *exits = c->verdict.account->exits;
     const struct node_exit *first = c->failure.failed && exits && exits->count ? exits->item[0].first : NULL;
     return first && end_answer(w, first->process, first->status, a, e);
 }
@@ -102,22 +109,73 @@ void first_question_prepare(struct why *w, const struct conclusion *c)
         w->panic = (struct why_window){c->failure.panic->item.process, .until = c->failure.panic->item.event};
 }
 
-bool first_question_answer(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+struct verdict first_question_safety(const struct conclusion *c)
 {
-    static typeof(&first_question_rule) const questions[] = {
-        first_question_loss, first_question_rule, first_question_crash, first_question_stall, first_question_check,
-    };
+    return verdict_without_unlinked_rule(verdict_violation(&c->verdict) ?: &c->verdict);
+}
+
+bool first_question_ask(struct why *w, const struct conclusion *c, enum question question, struct why_answer *a,
+                        struct drd_error *e)
+{
+    const struct verdict safety = first_question_safety(c);
+    switch (question) {
+    case OF_LOSS: return first_question_loss(w, &safety, a, e);
+    case OF_RULE: return first_question_rule(w, &safety, a, e);
+    case OF_CRASH: return first_question_crash(w, c, a, e);
+    case OF_STALL: return first_question_stall(w, c, a, e);
+    case OF_EXIT: return first_question_exit(w, c, a, e);
+    case OF_TICKS: return first_question_ticks(w, c, a, e);
+    case OF_CHECK: return first_question_check(w, c, a, e);
+    case OF_OPEN_STALL: return first_question_open_stall(w, c, a, e);
+    case OF_NOTHING: break;
+    }
+    return false;
+}
+
+static const enum question no_questions[] = {OF_NOTHING};
+
+/* A workload's own lines say nothing about the server. */
+const enum question *questions_of_failure(const struct verdict *v)
+{
+    static const enum question of_progress[] = {OF_EXIT, OF_STALL, OF_NOTHING};
+    static const enum question of_command[] = {OF_CRASH, OF_EXIT,       OF_STALL,  OF_TICKS,
+                                               OF_CHECK, OF_OPEN_STALL, OF_NOTHING};
+    if (v->promise)
+        return v->promise->is_about_progress ? of_progress : no_questions;
+    return of_command;
+}
+
+const enum question *questions_of_subject(const struct verdict *v)
+{
+    static const enum question of_safety[] = {OF_LOSS, OF_RULE, OF_NOTHING};
+    static const enum question of_rule_and_crash[] = {OF_LOSS, OF_RULE, OF_CRASH, OF_NOTHING};
+    static const enum question of_threads[] = {OF_CRASH, OF_CHECK, OF_NOTHING};
+    switch (claims_cause_kind(&v->claims)) {
+    case CLAIM_VIOLATION: return of_safety;
+    case CLAIM_RULE: return v->cause.explains_crash ? of_rule_and_crash : of_safety;
+    case CLAIM_RACE:
+    case CLAIM_LEAK: return of_threads;
+    case CLAIM_DEADLOCK:
+    case CLAIM_DIFFERENCE:
+    case CLAIM_UNCHECKED: return no_questions;
+    default: return questions_of_failure(v);
+    }
+}
+
+bool first_question_answer(struct why *w, const struct conclusion *c, const enum question *questions,
+                           struct why_answer *a, struct drd_error *e)
+{
+    assert(c->verdict.account);
     struct drd_error first = {0};
     first_question_prepare(w, c);
-    for (size_t i = 0; i < sizeof questions / sizeof *questions; i++) {
+    for (const enum question *question = questions; *question != OF_NOTHING; question++) {
         struct drd_error error = {0};
-        if (questions[i](w, c, a, &error) && (a->rows || a->notes))
+        if (first_question_ask(w, c, *question, a, &error) && (a->rows || a->notes))
             return true;
         why_answer_fini(a);
         first = first.exit_code ? first : error;
     }
     if (first.exit_code)
-        return error_set(e, first.exit_code, "%s", first.message);
-    return error_set(e, DRD_EXIT_NOTHING, "%s; ask about a step of drd log, or see drd why --help",
-                     c->kind == CONCLUSION_HEALTHY ? "nothing failed in this run" : "DRD found no line to start from");
+        error_set(e, first.exit_code, "%s", first.message);
+    return false;
 }

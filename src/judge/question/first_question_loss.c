@@ -300,9 +300,9 @@ static void earlier_life_add(struct why *w, struct loss *l, struct why_answer *a
                   sizeof a->row->remark);
 }
 
-bool first_question_loss(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+bool first_question_loss(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e)
 {
-    const struct raft_break *b = c->verdict.cause.rule_break;
+    const struct raft_break *b = v->cause.rule_break;
     struct loss l = {0};
     if (!b || !b->shape || !b->reasons || b->unrecorded || !loss_recognize(w, b, &l))
         return false;
@@ -318,8 +318,8 @@ bool first_question_loss(struct why *w, const struct conclusion *c, struct why_a
     if (!a->notes && !a->rows)
         return false;
 
-    char *says = decision_sentence(&c->verdict);
+    char *says = decision_sentence(v);
     text_copy(says, a->title, sizeof a->title);
     free(says);
-    return w->is_brief || first_question_rule(w, c, a, e) || a->notes;
+    return w->is_brief || first_question_rule(w, v, a, e) || a->notes;
 }

@@ -1,9 +1,11 @@
 /* The first question about a stall goes to the node that did not do its part. The stall's reasons name that node. */
 #include <stdlib.h>
 
+#include "account/account.h"
 #include "question/first_question.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
+#include "util/text.h"
 #include "why/ask.h"
 #include "why/not.h"
 
@@ -358,7 +360,22 @@ static bool rounds_ask(struct inquiry *q, const struct rounds *all, int leader, 
     return 2 * holders > nodes && omission_ask(q, "commit", false);
 }
 
-static bool ticked_ask(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+/* An answer about the nodes begins with the failure, and says that it may not explain that failure. */
+static void failure_mention(const struct conclusion *c, struct why_answer *a)
+{
+    const struct account *account = c->verdict.account;
+    if (!account->failed)
+        return;
+
+    const struct failure_item *item = account->item;
+    const char *who = item && *item->test ? item->test : "The command";
+    char *title = xasprintf("%s failed. Before that: %s", who, a->title);
+    text_copy(title, a->title, sizeof a->title);
+    free(title);
+    why_note(a, UNLINKED);
+}
+
+bool first_question_ticks(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
     const struct failure_item *item = c->item ?: c->failure.item;
     if (!c->failure.failed || !item || w->is_brief || c->progress.clusters != 1)
@@ -375,25 +392,36 @@ static bool ticked_ask(struct why *w, const struct conclusion *c, struct why_ans
     }
     free(all);
     if (is_asked)
-        why_note(a, UNLINKED);
+        failure_mention(c, a);
     return is_asked;
+}
+
+bool first_question_open_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
+{
+    const struct stalls *all = c->verdict.stalls;
+    for (size_t i = 0; all && i < all->count; i++) {
+        struct inquiry q = {w, &all->item[i], .answer = a, .error = e};
+        if (!all->item[i].period.is_open)
+            continue;
+        if (is_outside_code(&all->item[i]) || !stall_ask(&q))
+            return false;
+        failure_mention(c, a);
+        return true;
+    }
+    return false;
 }
 
 bool first_question_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
-    const struct stalls *all = c->verdict.stalls;
-    const struct stall *s = stalls_failure(all);
-    for (size_t i = 0; all && i < all->count && !s; i++)
-        s = all->item[i].period.is_open ? &all->item[i] : NULL;
+    const struct claim *claim = claims_find(&c->verdict.claims, CLAIM_STALL);
+    const struct stall *s = claim ? claim->stall : stalls_failure(c->verdict.stalls);
     if (!s)
-        return ticked_ask(w, c, a, e);
+        return false;
 
     struct inquiry q = {w, s, .answer = a, .error = e};
-    if (!is_outside_code(s) && stall_ask(&q)) {
-        if (!s->is_failure && c->failure.failed)
-            why_note(a, UNLINKED);
+    const bool has_lasted = s->is_failure || s->period.is_open;
+    if (has_lasted && !is_outside_code(s) && stall_ask(&q))
         return true;
-    }
     if (!s->is_failure || e->exit_code)
         return false;
     a->view = WHY_NOT;

@@ -200,17 +200,18 @@ static void election_add(char *out, const struct step_names *n, const struct raf
         add(out, "; votes for %s in term %" PRIu64, step_id_name(n, step->node, s->vote), s->term);
 }
 
-static void members_add(char *out, const struct step_names *n, const struct raft_step *step)
+const char *step_members_text(const struct step_names *n, int node, const char *members, char out[STEP_TEXT_SIZE])
 {
-    add(out, "; has members %s", *step->members ? "" : "none");
-    for (const char *at = step->members; *at;) {
+    text_copy(*members ? "" : "none", out, STEP_TEXT_SIZE);
+    for (const char *at = members; *at;) {
         char id[RAFT_NODE_NAME];
         const int length = (int)strcspn(at, " *|");
         const int gap = (int)strspn(at + length, " *|");
         snprintf(id, sizeof id, "%.*s", length, at);
-        add(out, "%s%.*s", step_id_name(n, step->node, id), gap, at + length);
+        add(out, "%s%.*s", step_id_name(n, node, id), gap, at + length);
         at += length + gap;
     }
+    return out;
 }
 
 static void changes_add(char *out, const struct step_names *n, const struct raft_step *step)
@@ -220,7 +221,7 @@ static void changes_add(char *out, const struct step_names *n, const struct raft
     const struct step_message *in = &step->received;
     const bool may_commit =
         step->kind == STEP_MESSAGE && (is_author ? in->success && in->match : in->type != RAFT_OTHER);
-    char words[QUOTE_SIZE];
+    char words[QUOTE_SIZE], members[STEP_TEXT_SIZE];
     election_add(out, n, step);
     if (HAS(step, SNAPSHOT))
         add(out, "; has a snapshot up to %" PRIu64, step->after.snapshot);
@@ -237,7 +238,7 @@ static void changes_add(char *out, const struct step_names *n, const struct raft
         range_add(out, step->first_appended, step->last_appended);
     }
     if (HAS(step, MEMBERS))
-        members_add(out, n, step);
+        add(out, "; has members %s", step_members_text(n, step->node, step->members, members));
     if (HAS(step, COMMIT)) /* Without a message as its cause, the step only shows an earlier commit. */
         add(out, "; %s %" PRIu64, may_commit ? "commits" : "has committed", step->after.commit);
     if (HAS(step, APPLY))

@@ -29,6 +29,8 @@ const char *step_message_text(const struct step_message *m, char out[STEP_TEXT_S
 /* "gets RequestVote for term 2 from n1; votes for n1 in term 2; grants it": the step without its node. */
 const char *step_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE]);
 const char *step_changes_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE]);
+/* "n1 n2 n3*": a configuration of the cluster of `node`, with names in place of its ids. */
+const char *step_members_text(const struct step_names *n, int node, const char *members, char out[STEP_TEXT_SIZE]);
 /* "follower, term 2, log ends at 14 (term 2), commit 12" */
 const char *step_state_text(const struct step_state *state, char out[STEP_TEXT_SIZE]);
 

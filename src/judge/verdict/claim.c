@@ -14,6 +14,11 @@ const struct claim *claims_cause(const struct claims *all)
     return all->count ? &all->item[0] : NULL;
 }
 
+enum claim_kind claims_cause_kind(const struct claims *all)
+{
+    return all->count ? all->item[0].kind : CLAIM_NONE;
+}
+
 const struct claim *claims_find(const struct claims *all, enum claim_kind kind)
 {
     for (size_t i = 0; i < all->count; i++) {

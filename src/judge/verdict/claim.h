@@ -49,6 +49,7 @@ struct claims {
 void claims_add(struct claims *all, const struct claim *claim);
 /* The claim that gives the title. NULL: there is none, and the failure itself is the title. */
 const struct claim *claims_cause(const struct claims *all);
+enum claim_kind claims_cause_kind(const struct claims *all);                     /* CLAIM_NONE if there is no cause */
 const struct claim *claims_find(const struct claims *all, enum claim_kind kind); /* may be NULL */
 
 #endif

@@ -19,6 +19,8 @@ struct last_steps {
     struct steps *steps;
     struct node_steps **node; /* NULL for a node without steps */
     size_t nodes;
+    char **members; /* for node_steps.members. Steps arrive later than their facts. */
+    size_t views;
     struct raft_step *broken; /* those that broke a rule, and are no longer recent */
     size_t brokens;
     struct raft_step *recent; /* a ring */
@@ -52,13 +54,6 @@ static bool step_has_surely(const struct raft_step *step, uint64_t order)
 static bool is_refusal(const struct step_message *m)
 {
     return m->type == RAFT_APPEND_ENTRIES_RESULT && !m->success;
-}
-
-static bool is_about_log(const struct step_message *m)
-{
-    if (m->type == RAFT_APPEND_ENTRIES)
-        return !m->commit_only && (m->entries || m->prev_index);
-    return m->type == RAFT_INSTALL_SNAPSHOT;
 }
 
 bool step_refuses_entries(const struct raft_step *step)
@@ -162,8 +157,6 @@ static void follower_see_sent(struct node_steps *n, const struct step_message *m
         *f = (struct follower_progress){.term = m->term};
         text_copy(m->peer, f->id, sizeof f->id);
     }
-    if (is_about_log(m))
-        f->sent = *m;
     memmove(f->chance, f->chance + 1, sizeof f->chance - sizeof *f->chance);
     f->chance[LAST_STEPS_CHANCES - 1] = (struct follower_chance){m->at.order, n->state.last, n->state.applied};
 }
@@ -217,7 +210,7 @@ static void received_keep(const struct last_steps *all, struct node_steps *n, co
 
 static void refusals_count(struct node_steps *n, const struct raft_step *step)
 {
-    const bool accepts = step->sents && step->sent->success && is_about_log(&step->received);
+    const bool accepts = step->sents && step->sent->success && step_message_is_about_log(&step->received);
     if (step_refuses_entries(step))
         n->refusals++;
     else if (accepts || step->last_appended)
@@ -241,6 +234,7 @@ static void step_see(void *context, const struct raft_step *step)
     n->end = step->end.order > n->end.order ? step->end : n->end;
     n->sent = step->sents ? MAX(n->sent, step->sent[step->sents - 1].at.order) : n->sent;
     refusals_count(n, step);
+    last_exchanges_see(&n->exchanges, step);
     follower_see_reply(n, &step->received);
     for (size_t i = 0; i < step->sents; i++)
         follower_see_sent(n, &step->sent[i]);
@@ -254,10 +248,16 @@ static void step_see(void *context, const struct raft_step *step)
 static void nodes_forget(struct last_steps *all)
 {
     for (size_t i = 0; i < all->nodes; i++) {
-        free(all->node[i] ? all->node[i]->follower : NULL);
+        if (!all->node[i])
+            continue;
+        last_exchanges_fini(&all->node[i]->exchanges);
+        free(all->node[i]->follower);
         free(all->node[i]);
     }
     free(all->node);
+    for (size_t i = 0; i < all->views; i++)
+        free(all->members[i]);
+    free(all->members);
     free(all->broken);
     *all = (struct last_steps){.until = all->until, .steps = all->steps, .recent = all->recent};
 }
@@ -271,12 +271,31 @@ static void pass_begin(void *context, struct raft_model *model)
     all->model = model;
 }
 
+/* The finished model has the members at the end of the run, which the test's cleanup may have changed. */
+static void members_keep(struct last_steps *all, int node)
+{
+    while (all->views <= (size_t)node)
+        *ARRAY_ADD(all->members, all->views) = NULL;
+
+    const struct raft_node *n = &all->model->node[node];
+    const char *text = members_are_known(n, UINT64_MAX) ? members_at(&n->book, UINT64_MAX)->text : NULL;
+    char **kept = &all->members[node];
+    if (text && *kept && text_is(*kept, text))
+        return;
+    free(*kept);
+    *kept = text ? xstrdup(text) : NULL;
+}
+
 static void fact_see(void *context, const struct raft_observation *seen)
 {
-    const struct last_steps *all = context;
+    struct last_steps *all = context;
+    if (seen->fact->time > all->until)
+        return;
+
     const struct raft_observer steps = steps_observer(all->steps);
-    if (seen->fact->time <= all->until)
-        steps.see(steps.context, seen);
+    steps.see(steps.context, seen);
+    if (seen->node >= 0)
+        members_keep(all, seen->node);
 }
 
 struct last_steps *last_steps_create(uint64_t until)
@@ -300,8 +319,10 @@ void last_steps_finish(struct last_steps *all, const struct raft_model *finished
     all->model = finished;
     steps_finish(all->steps);
     for (int i = 0; (size_t)i < all->nodes; i++) {
-        if (all->node[i])
-            all->node[i]->state = steps_state(all->steps, i);
+        if (!all->node[i])
+            continue;
+        all->node[i]->state = steps_state(all->steps, i);
+        all->node[i]->members = all->members[i];
     }
 }
 
@@ -352,7 +373,7 @@ int last_steps_leader(const struct last_steps *all, int node)
     return leader;
 }
 
-const struct follower_progress *last_steps_progress(const struct last_steps *all, int leader, int node)
+static const struct follower_progress *last_steps_progress(const struct last_steps *all, int leader, int node)
 {
     const struct node_steps *n = last_steps_of(all, leader);
     const struct follower_progress *f = n ? follower_find(n, all->model->node[node].id) : NULL;
@@ -370,6 +391,12 @@ int last_steps_latest(const struct last_steps *all, uint32_t process)
             latest = i;
     }
     return latest;
+}
+
+uint64_t last_steps_end(const struct last_steps *all)
+{
+    const struct node_steps *latest = last_steps_of(all, last_steps_latest(all, 0));
+    return all->until == UINT64_MAX && latest ? latest->end.time : all->until;
 }
 
 /* The leader was ahead some messages ago, and the node has not moved since. */

@@ -4,6 +4,7 @@
 #define DRD_VERDICT_LAST_STEPS_H
 
 #include "steps/steps.h"
+#include "verdict/last_exchange.h"
 
 #define LAST_STEPS_PER_RANK 4
 #define LAST_STEPS_CHANCES 3 /* A healthy follower may lag by a message that is on its way, but hardly by so many. */
@@ -26,8 +27,7 @@ struct folded_step {
 struct follower_progress {
     char id[RAFT_NODE_NAME];
     uint64_t term;
-    struct step_message sent; /* the latest that is about the log; RAFT_NONE: there is none */
-    uint64_t acknowledged;    /* 0: nothing */
+    uint64_t acknowledged; /* 0: nothing */
     struct follower_chance {
         uint64_t order, last, applied; /* when the leader sent any message, and how far it was then */
     } chance[LAST_STEPS_CHANCES];      /* the oldest first */
@@ -46,6 +46,9 @@ struct node_steps {
     struct raft_step origin;    /* the step that sent that message; `at.process` is 0 if it is not known */
     struct follower_progress *follower;
     size_t followers;
+    struct last_exchanges exchanges;
+    const char
+        *members; /* the latest configuration that it holds, as in RAFT_FACT_CONFIGURATION; NULL: none is known */
 };
 
 struct last_steps;
@@ -58,12 +61,13 @@ void last_steps_free(struct last_steps *all);                                   
 const struct node_steps *last_steps_of(const struct last_steps *all, int node); /* accepts -1 */
 const struct raft_step *last_steps_find(const struct last_steps *all, const struct raft_witness *w);
 int last_steps_leader(const struct last_steps *all, int node); /* of its cluster, with the highest term */
-const struct follower_progress *last_steps_progress(const struct last_steps *all, int leader, int node);
 /* The running node that keeps refusing entries, or else that stays behind its leader. */
 int last_steps_straggler(const struct last_steps *all);
 int last_steps_latest(const struct last_steps *all, uint32_t process); /* the node with its last step; 0: any process */
 /* The step of the last message that any node of the process got, if none of them has sent anything since. */
 const struct raft_step *last_steps_in_hand(const struct last_steps *all, uint32_t process);
+/* The time of the failure in ns, or else that of the last step. */
+uint64_t last_steps_end(const struct last_steps *all);
 
 bool step_refuses_entries(const struct raft_step *step);
 

@@ -41,3 +41,24 @@ bool verdict_is_rule_under_faults(const struct verdict *v)
 {
     return v->inside && v->claims.failure == CLAIM_RULE;
 }
+
+const struct verdict *verdict_violation(const struct verdict *v)
+{
+    if (v->is_violation_apart)
+        return v->other_violation;
+    return v->finding ? v : NULL;
+}
+
+bool verdict_is_about_rule(const struct verdict *v)
+{
+    const enum claim_kind cause = claims_cause_kind(&v->claims);
+    if (cause == CLAIM_VIOLATION)
+        return !v->is_violation_apart && v->cause.evidence != CLAIM_POSSIBLE;
+    return cause == CLAIM_RULE;
+}
+
+bool verdict_is_about_finding(const struct verdict *v)
+{
+    const enum claim_kind cause = claims_cause_kind(&v->claims);
+    return cause == CLAIM_OUTAGE || (cause == CLAIM_VIOLATION && !v->is_violation_apart);
+}

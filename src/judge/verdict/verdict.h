@@ -67,6 +67,9 @@ struct verdict {
     const struct raft_finding *finding;       /* the one to tell first, or NULL */
     struct moment moment;                     /* when the test failed */
     bool is_after_failure; /* The finding and its cause, or else the broken rule, came later: they did not fail the test. */
+    bool is_violation_apart;         /* The command failed before the finding, or in a test with another cluster. */
+    struct verdict *other_violation; /* of `other`: the violation in that test's own cluster; may be NULL */
+    const struct raft_cluster *failed_cluster; /* that the failed command or test used; NULL: none is known */
     uint64_t violated, worked_until; /* ns since the start: the finding, and its cluster's last commit if that came clearly later; else 0 */
     struct cause cause;                       /* of it; without one, of the first break of a rule */
     struct replay_frame frame[FRAMES_MAX];    /* where the node was at the event of the cause, innermost first */
@@ -131,6 +134,11 @@ bool verdict_member(const struct verdict *v, size_t node);
 /* The claim that the sections are about. That is the failure, with two exceptions: an autopsy has
  * its report even without a problem, and a violation is shown even if it is uncertain or a promise is broken too. */
 enum claim_kind verdict_kind(const struct verdict *v);
+/* The verdict whose violation may be the subject: `v`, or its `other_violation`. NULL: there is none. */
+const struct verdict *verdict_violation(const struct verdict *v);
+/* Whether the first screen is about the finding of `v`, and whether its broken rule is the title. */
+bool verdict_is_about_finding(const struct verdict *v);
+bool verdict_is_about_rule(const struct verdict *v);
 /* Under faults inside a process, a broken rule is the failure whether or not the test failed. */
 bool verdict_is_rule_under_faults(const struct verdict *v);
 /* Why a violation is not certain, as a condition: "all these nodes are one cluster". NULL: it is certain. */

@@ -66,7 +66,7 @@ static void side_ask(struct side *s)
     struct why w = {s->view.store, {s->conclusion.model, s->view.process, s->view.count}, .is_implicit = true};
     struct drd_error ignored = {0};
     if (!options.no_source && store_has(w.store, STORE_STREAMS))
-        first_question_answer(&w, &s->conclusion, &s->why, &ignored);
+        first_question_answer(&w, &s->conclusion, questions_of_subject(&s->conclusion.verdict), &s->why, &ignored);
     why_fini(&w);
 }
 

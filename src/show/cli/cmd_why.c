@@ -2,11 +2,14 @@
 #include <stdlib.h>
 #include <wordexp.h>
 
+#include "account/account.h"
+#include "answer/answer.h"
 #include "cli/cmd.h"
 #include "cli/gdb_answers.h"
 #include "cli/why_last.h"
 #include "conclude/conclude.h"
 #include "question/first_question.h"
+#include "sections/account.h"
 #include "util/alloc.h"
 #include "util/guard.h"
 #include "util/text.h"
@@ -16,13 +19,14 @@
 #define ROW_DIGITS 4
 
 static struct {
-    bool all, gdb;
+    bool all, gdb, failure;
     const char *gdb_args, *into;
     int64_t events;
 } options;
 
 static const struct args_option rows[] = {
     {ARGS_FLAG, 0, "all", NULL, "print more than a screen, and unfold calls", &options.all},
+    {ARGS_FLAG, 0, "failure", NULL, "start at the test's own failure, not at a violation", &options.failure},
     {ARGS_INT, 0, "events", "N", "follow values back for N events (default: 15000)", &options.events},
     {ARGS_STRING, 0, "into", "PATH", "also show the lines of files whose path contains PATH", &options.into},
     {ARGS_FLAG, 0, "gdb", NULL, "stop gdb at ROW", &options.gdb},
@@ -202,18 +206,50 @@ static bool question_answer(struct job *job, struct drd_error *e)
     return ask_word(&job->why, &subject, *job->word, &job->answer, e);
 }
 
+/* Names the subject for which DRD has no answer. `reason` may hold no error. */
+static void no_line_report(const struct explanation *x, const struct drd_error *reason, struct drd_error *e)
+{
+    const char *advice = "ask about a step of drd log, or see drd why --help";
+    struct diagnostic screen;
+    bool has_subject = diagnostic_make(&screen, x, false) || x->verdict->claims.failure != CLAIM_NONE;
+    if (options.failure) {
+        has_subject = x->account->failed;
+        account_title(x->account, screen.title, sizeof screen.title);
+    }
+    if (!has_subject) {
+        error_set(e, DRD_EXIT_NOTHING, "%s in this run; %s", options.failure ? "no test failed" : "nothing failed",
+                  advice);
+        return;
+    }
+
+    char *title = text_visible(screen.title, strlen(screen.title), DIAGNOSTIC_COLUMNS);
+    error_set(e, reason->exit_code ?: DRD_EXIT_NOTHING, "DRD found no line for \"%s\"; %s", title,
+              reason->exit_code ? reason->message : advice);
+    free(title);
+}
+
 static bool first_answer(struct job *job, struct drd_error *e)
 {
     const struct conclusion_run run = {job->run.store, job->run.process, job->run.count, NULL};
     struct conclusion *c = xmalloc(sizeof *c);
-    if (!conclusion_read(c, &run, CONCLUSION_ACCOUNT, e)) {
+    struct explanation x;
+    if (!explanation_read(&x, c, &run, CONCLUSION_ACCOUNT | CONCLUSION_READS, e)) {
         free(c);
         return false;
     }
+    x.run = job->name;
     job->view.conclusion = c;
     job->why.names.model = c->model;
     job->why.windows = 0;
-    return first_question_answer(&job->why, c, &job->answer, e);
+
+    struct drd_error reason = {0};
+    const enum question *questions =
+        options.failure ? questions_of_failure(&c->verdict) : questions_of_subject(&c->verdict);
+    const bool has_answer = first_question_answer(&job->why, c, questions, &job->answer, &reason);
+    if (!has_answer)
+        no_line_report(&x, &reason, e);
+    explanation_fini(&x);
+    return has_answer;
 }
 
 static bool row_debug(struct job *job, struct drd_error *e)
@@ -288,10 +324,13 @@ static int run_why(struct cmd_context *c)
     why_last_load(&job.last, &job.why);
     if (options.events)
         job.why.windows = 0;
-    if (options.gdb) {
+    const bool has_question = *job.word || *job.run.event;
+    if (options.failure && has_question) {
+        ok = error_set(&c->error, DRD_EXIT_USAGE, "--failure takes no question; see drd why --help");
+    } else if (options.gdb) {
         ok = row_debug(&job, &c->error);
     } else {
-        ok = *job.word || *job.run.event ? question_answer(&job, &c->error) : first_answer(&job, &c->error);
+        ok = has_question ? question_answer(&job, &c->error) : first_answer(&job, &c->error);
         if (ok)
             answer_print(c, &job);
     }
@@ -311,7 +350,7 @@ const struct drd_command cmd_why = {
     .flags = CMD_JSON | CMD_PROBES | CMD_DRIVES,
     .options = rows,
     .help = "Follows a replay of Go, C, C++ or Rust. Without a question, it starts at the\n"
-            "broken rule, the panic, the stall or the failed check. Questions:\n"
+            "subject of drd explain. Questions:\n"
             "\n"
             "  ROW [NAME]          where did the values of this row come from?\n"
             "  WHO FIELD           the same for the last change of a field\n"

@@ -35,13 +35,39 @@ static void put_notes(const struct diagnostic *d, FILE *out)
     fputs("</ul>\n", out);
 }
 
+static void put_nodes(const struct diagnostic *d, size_t nodes, FILE *out)
+{
+    fputs("<li class=\"wide\"><table class=\"last-seen\"><tr>", out);
+    for (size_t column = 0; column < NODE_COLUMNS; column++)
+        fprintf(out, "<th scope=\"col\">%s</th>", node_column_names[column]);
+    fputs("</tr>\n", out);
+    for (size_t row = 0; row < nodes; row++) {
+        fputs("<tr>", out);
+        for (size_t column = 0; column < NODE_COLUMNS; column++) {
+            fputs("<td>", out);
+            html_put(out, d->fact[row].cell[column]);
+            fputs("</td>", out);
+        }
+        fputs("</tr>\n", out);
+    }
+    fputs("</table></li>\n", out);
+}
+
 static void put_facts(const struct diagnostic *d, FILE *out)
 {
     if (!d->facts)
         return;
 
-    fprintf(out, "<ul class=\"outcome\">\n<li><strong>%s</strong></li>\n", diagnostic_facts_heading(d));
-    for (const struct diagnostic_fact *f = d->fact; f < d->fact + d->facts; f++) {
+    char *heading = diagnostic_facts_heading(d);
+    fputs("<ul class=\"outcome\">\n<li><strong>", out);
+    html_put(out, heading);
+    fputs("</strong></li>\n", out);
+    free(heading);
+
+    const size_t nodes = diagnostic_fact_count(d, FACT_STATE);
+    if (nodes)
+        put_nodes(d, nodes, out);
+    for (const struct diagnostic_fact *f = d->fact + nodes; f < d->fact + d->facts; f++) {
         char *suffix = diagnostic_fact_suffix(f);
         fputs("<li><code>", out);
         html_put(out, f->name);

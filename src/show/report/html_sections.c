@@ -32,7 +32,7 @@ void report_run_describe(struct report_run *run, const struct explanation *x)
     named.run = run->name;
     /* The page may be read on a machine that has the programs, even if this machine does not. */
     run->has_screen = diagnostic_make(&run->screen, &named, !x->is_redacted);
-    named.omits_break = v.cause.rule_break && run->screen.class == v.cause.rule_break->class;
+    named.omits_break = verdict_is_about_rule(&v);
     run->sections = explanation_document(&named, NULL);
     free(model.finding);
     free(conflict);
@@ -152,19 +152,19 @@ static void put_part(const struct report_run *run, enum page_part wanted, FILE *
 
 void report_causes(const struct report *r, size_t run, FILE *out)
 {
-    if (!r->run[run].verdict->finding)
+    if (!verdict_is_about_finding(r->run[run].verdict))
         put_part(&r->run[run], PAGE_CAUSES, out);
 }
 
 void report_details(const struct report *r, size_t run, FILE *out)
 {
-    if (!r->run[run].verdict->finding)
+    if (!verdict_is_about_finding(r->run[run].verdict))
         put_part(&r->run[run], PAGE_DETAILS, out);
 }
 
 void report_effects(const struct report *r, size_t run, FILE *out)
 {
-    if (!r->run[run].verdict->finding)
+    if (!verdict_is_about_finding(r->run[run].verdict))
         return;
     put_part(&r->run[run], PAGE_CAUSES, out);
     put_part(&r->run[run], PAGE_DETAILS, out);

@@ -161,7 +161,7 @@ static void mark_tests(struct chart *c, const struct account *a, bool has_rows)
         struct timeline_mark *m = mark_add(c, item == a->item ? "mark failure" : "mark other", 0, time);
         account_item(item, m->title, sizeof m->title);
         m->lanes = 1U << (c->lanes - 1);
-        m->is_in_window = item == a->item && !c->run->verdict->finding;
+        m->is_in_window = item == a->item && !verdict_is_about_finding(c->run->verdict);
     }
 }
 
@@ -195,6 +195,8 @@ static bool is_in_chart(const struct chart *c, const struct stall *stall)
 {
     const struct scene *s = &c->run->scene;
     const struct raft_model *m = c->run->verdict->model;
+    if (stall->evidence == CLAIM_POSSIBLE && account_has_failed(c->run->verdict->account)) /* It has no link. */
+        return false;
     if (!s->lanes || s->lane[0].node < 0)
         return true;
 
@@ -488,8 +490,8 @@ static void put_timeline(const struct report_run *run, FILE *out)
     c->axis.end = c->all->count ? c->all->end : c->axis.begin + run->duration;
     find_lanes(c);
 
-    const bool has_rows = a && a->timeline.rows && !run->verdict->finding;
-    if (run->verdict->finding)
+    const bool has_rows = a && a->timeline.rows && !verdict_is_about_finding(run->verdict);
+    if (verdict_is_about_finding(run->verdict))
         mark_steps(c);
     if (has_rows)
         mark_rows(c, &a->timeline);
@@ -505,27 +507,27 @@ static void put_timeline(const struct report_run *run, FILE *out)
         fprintf(out,
                 "</div>\n<p class=\"hint\">%sYellow is a fault, a pause or a delay, and orange a slow sync.%s</p>\n",
                 run->scene.lanes ? "Blue is a node that acts as leader. " : "",
-                run->verdict->finding ? " The numbers are the steps of the chain." : "");
+                verdict_is_about_finding(run->verdict) ? " The numbers are the steps of the chain." : "");
     }
     free(c);
 }
 
 void report_timeline(const struct report *r, size_t run, FILE *out)
 {
-    if (!r->run[run].verdict->finding && !r->run[run].verdict->autopsy)
+    if (!verdict_is_about_finding(r->run[run].verdict) && !r->run[run].verdict->autopsy)
         put_timeline(&r->run[run], out);
 }
 
 void report_leaders(const struct report *r, size_t run, FILE *out)
 {
-    if (r->run[run].verdict->finding && !r->run[run].verdict->autopsy)
+    if (verdict_is_about_finding(r->run[run].verdict) && !r->run[run].verdict->autopsy)
         put_timeline(&r->run[run], out);
 }
 
 void report_moments(const struct report *r, size_t run, FILE *out)
 {
     const struct account *a = r->run[run].verdict->account;
-    if (!r->run[run].incidents || r->run[run].verdict->finding || !a || !a->timeline.rows)
+    if (!r->run[run].incidents || verdict_is_about_finding(r->run[run].verdict) || !a || !a->timeline.rows)
         return;
 
     const struct key_events *k = &a->timeline;

@@ -103,7 +103,7 @@ static void put_badges(const struct report *r, size_t run, FILE *out)
     const struct verdict *v = r->run[run].verdict;
     struct verdict_fingerprint f;
     fprintf(out, "<p class=\"badges\"><span class=\"badge status\">%s</span>", badge_of(v));
-    if (v->cause.rule_break && !v->autopsy && !cause_is_only_possible(&v->cause, v->finding)) {
+    if (verdict_is_about_rule(v)) {
         fprintf(out, "<span class=\"badge\">rule %s at ", raft_classes[v->cause.rule_break->class].id);
         report_link(r, run, &v->cause.rule_break->at, out);
         fputs("</span>", out);

@@ -1,0 +1,89 @@
+#include "conclude/subject.h"
+
+#include "account/account.h"
+#include "conclude/failed_tests.h"
+#include "promise/lost_entry.h"
+#include "promise/promise.h"
+#include "stall/stuck.h"
+#include "verdict/last_steps.h"
+
+bool subject_precedes(const struct conclusion *c, const struct conclusion_run *run, const struct verdict *v)
+{
+    const struct raft_break *b = v->cause.rule_break;
+    const struct raft_finding *f = v->finding;
+    if (b)
+        return moment_precedes(&c->moment, run->store, b->at.process, b->at.sequence);
+
+    for (size_t i = 0; f && i < f->sides; i++) {
+        const struct raft_witness *w = &f->side[i].witness[0];
+        if (f->side[i].witnesses && moment_precedes(&c->moment, run->store, w->process, w->sequence))
+            return true;
+    }
+    return false;
+}
+
+bool subject_excludes_violation(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct verdict *v = &c->verdict;
+    if (!v->finding)
+        return false;
+    if (v->promise) {
+        const struct lost_entry *lost = v->promise->entry;
+        const bool is_in_other_group = lost && lost->first && lost->cluster != v->finding->cluster;
+        return v->is_after_failure || is_in_other_group;
+    }
+
+    const bool do_tests_count = c->failure.failed && !v->has_inside_faults;
+    return do_tests_count && failed_tests_exclude_violation(c, run);
+}
+
+struct verdict *subject_other_violation(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct verdict *v = &c->verdict;
+    for (size_t i = 0; v->is_violation_apart && i < v->others; i++) {
+        const struct failed_test *t = &v->other[i];
+        const bool is_of_first_test = t->violation && t->item && t->item == c->failure.item;
+        if (is_of_first_test && !subject_precedes(c, run, t->violation))
+            return t->violation;
+    }
+    return NULL;
+}
+
+/* The node with the last step of a cluster; -1 if the cluster has no steps. */
+static int latest_node(const struct verdict *v, size_t cluster)
+{
+    int latest = -1;
+    for (size_t i = v->model->cluster[cluster].first_node; i < v->model->cluster[cluster].end_node; i++) {
+        const struct node_steps *n = last_steps_of(v->last_steps, (int)i);
+        if (!n || v->model->node[i].cluster != cluster)
+            continue;
+        if (latest < 0 || n->end.order > last_steps_of(v->last_steps, latest)->end.order)
+            latest = (int)i;
+    }
+    return latest;
+}
+
+/* A test may have several clusters or Raft groups. That of a stuck node counts, or else that with the last step. */
+const struct raft_cluster *subject_cluster(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct verdict *v = &c->verdict;
+    if (verdict_violation(v))
+        return &c->model->cluster[verdict_violation(v)->finding->cluster];
+
+    const int stuck = stuck_node(v);
+    const struct raft_cluster *latest = NULL;
+    uint64_t order = 0;
+    for (size_t i = 0; i < c->model->clusters; i++) {
+        const struct raft_cluster *cluster = &c->model->cluster[i];
+        const struct node_steps *n = last_steps_of(v->last_steps, latest_node(v, i));
+        if (!n || !failed_test_may_use(run, v->account->item, cluster, &n->end))
+            continue;
+        if (stuck >= 0 && c->model->node[stuck].cluster == i)
+            return cluster;
+        if (n->end.order > order) {
+            latest = cluster;
+            order = n->end.order;
+        }
+    }
+    return latest;
+}

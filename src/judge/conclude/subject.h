@@ -1,0 +1,17 @@
+/* Which violation and which cluster belong to the command's failure. Anything in another test's cluster, or after the
+ * failure, is no subject for a screen. */
+#ifndef DRD_CONCLUDE_SUBJECT_H
+#define DRD_CONCLUDE_SUBJECT_H
+
+#include "verdict/conclusion.h"
+
+/* Whether the command failed before the broken rule of `v`, or else before its violation. */
+bool subject_precedes(const struct conclusion *c, const struct conclusion_run *run, const struct verdict *v);
+/* Whether the violation that names the run cannot have failed the command. */
+bool subject_excludes_violation(const struct conclusion *c, const struct conclusion_run *run);
+/* The value for verdict.other_violation, once the other failures are listed. */
+struct verdict *subject_other_violation(const struct conclusion *c, const struct conclusion_run *run);
+/* The value for verdict.failed_cluster. It needs the account and the stalls. */
+const struct raft_cluster *subject_cluster(const struct conclusion *c, const struct conclusion_run *run);
+
+#endif
