@@ -34,7 +34,7 @@ printf '4:ed3f82-T02\n4:8361c4-T01\n' >known.txt
 for scene in rival both; do
     expect 0 "$drd" simulate --probes library.probes -o "old-$scene.drd" -- ./rule_breaker $scene
     expect 1 "$drd" triage --no-source --strict "old-$scene.drd"
-    ! grep -q 'T0[12]' out || wrong "$scene has its old cause"
+    ! grep -qw 'T0[12]' out || wrong "$scene has its old cause"
     expect 0 "$drd" triage --no-source --strict --known known.txt "old-$scene.drd"
 done
 leave
