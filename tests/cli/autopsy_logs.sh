@@ -56,7 +56,7 @@ for pid in 8 9; do
     logs n2 "INFO loaded the configuration cache=64 force-reset=true password=other pid=$pid zone=z$pid"
     logs n2 'FATAL unknown type of entry'
 done
-finds 1 '^SETTINGS   n2 logged different settings at its failing starts .*: force-reset=true \(was false\), password \(not printed\)\.$'
+finds 1 '^NODES      n2 logged different settings at its failing starts .*: force-reset=true \(was false\), password \(not printed\)\.$'
 expect 1 "$drd" autopsy -o loop.drd n1 n2 n3
 "$drd" triage loop.drd >out 2>err || true
 grep -q 'problem found: data directories: crash loop' out || wrong "the title in triage"
@@ -163,10 +163,10 @@ rm -rf n1 n2 n3 && mv etcd/n? .
 starts n1 && starts n3
 second=$((second + 60))
 for _ in 1 2 3; do logs n1 "WARN cannot dial 127.0.0.1:21003: connection refused"; done
-finds 0 '^MAJORITY   The log of n3 ends at .* could not reach n3 at .* leaves 2 of 3 voters, and a majority is 2'
+finds 0 '^NODES      The log of n3 ends at .* could not reach n3 at .* leaves 2 of 3 voters, and a majority is 2'
 logs n3 'INFO still here'
 finds 0
-omits '^MAJORITY'
+omits 'could not reach n3|a majority is'
 rm n?/server.log
 wal=member/wal/0000000000000000-0000000000000000.wal
 bytes=$(/usr/bin/python3 "$here/autopsy/wal.py" n2/$wal bytes 60)
@@ -178,7 +178,7 @@ echo "panic: cannot decode [$bytes 1]" >n2/server.log
 finds 1
 omits 'prints the bytes'
 rm -r n2/member
-finds 1 '^INCOMPLETE n2 has no Raft data, unlike n1 and n3' '^FAILED ' '^BEST LOG   n1, n3:'
+finds 1 '^FILES      n2 has no Raft data, unlike n1 and n3' '^FAILED ' '^LOGS       n1, n3:'
 rm -rf n1 n2 n3 etcd
 
 # etcd 3.5.0 was killed on n3 during a defragmentation, and applied 33 puts again.

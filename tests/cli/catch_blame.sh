@@ -25,5 +25,5 @@ expect 0 "$drd" shrink --jobs 1
 expect 2 "$drd" explain
 has 'the lease has no length'
 has '^proved: 7 of 7 new runs failed with the pause'
-! grep -E 'too early|too short|^help|^PASSES|^TIMER' out || wrong "it advises a wait"
+! grep -E 'too early|too short|^help|It passes if|ended too soon' out || wrong "it advises a wait"
 leave

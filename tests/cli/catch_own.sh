@@ -88,8 +88,8 @@ BUG='' FAIL=yes simulate whole.drd 1 TestDuplicate
 expect 1 "$drd" triage cut.drd whole.drd
 has '^2 runs, 1 failure'
 expect 0 "$drd" explain cut.drd
-has '^possible: a broken rule of Raft \[T10\]'
-has "^ *--> member.go:$(line CUT)"
+has '^also: rule T10 may have been broken, but DRD saw no link'
+has "^SOURCE .* member.go:$(line CUT)"
 
 FAIL=yes simulate cut-off.drd 1 TestCutOff
 expect 0 "$drd" explain cut-off.drd

@@ -19,7 +19,7 @@ says() { grep -qE "$1" out || wrong "no '$1'"; }
 omits() { ! grep -qE "$1" out || wrong "'$1'"; }
 
 explain healthy.drd
-omits 'CAUSE|POSSIBLE|SAID|ADDRESSES|SETTINGS'
+omits 'CAUSE|POSSIBLE|SAID'
 expect 0 "$drd" log --grep needle healthy.drd
 says '^n1@.* sendto .*xxx'
 
@@ -29,13 +29,14 @@ says 'is an address of n1'
 omits 'ready to serve'
 
 explain rare.drd
-says 'possible: n2 logs "removed the route to the archive".* SAID n2 logs "removed'
+says 'SAID n2 logs "removed the route to the archive"'
+omits 'possible:'
 omits 'CAUSE|ready to serve|served request'
 
 # The onset is within the start-up, and far from the failure. Every node reports damage at its start.
 explain onset.drd
-says 'possible: n1 logs "no such key in the ring" 11 times'
-says 'possible: n1, n2 and n3 log "dropping an orphaned table"'
+says 'SAID .*n1 logs "no such key in the ring" 11 times'
+says 'SAID .*n1, n2 and n3 log "dropping an orphaned table"'
 omits 'opened the archive'
 
 explain copies.drd

@@ -51,7 +51,7 @@ replays() {
 explains() {
     expect 1 "$drd" explain "$1"
     grep -q "^CAUSE .* n2 voted for n3 in term 2, whose log ends at index 1 of term 1: .*T04" out || wrong "$1: another cause"
-    grep -q "^SAME BUG .*:$2$" out || wrong "$1: another fingerprint"
+    grep -q "^NOTE .*:$2$" out || wrong "$1: another fingerprint"
     grep -q "^SOURCE .* marked.c:$3" out || wrong "$1: another source line"
 }
 

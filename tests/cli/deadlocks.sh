@@ -91,7 +91,7 @@ if command -v go >/dev/null; then
     simulate forsaken -- sh -c 'DRD_NODE=n1 ./goroutines forsaken & sleep 3; echo "FAIL: wrong answer" >&2; exit 1'
     explain runs/forsaken.drd
     line=$(grep -n forsaken:wait "$sources/goroutines.go" | cut -d : -f 1)
-    grep -A 3 "^BLOCKED  *In n1" out | grep -q " in .* goroutines.go:$line\$" || wrong "the sender is not shown"
+    grep -A 3 "^WAITING  *In n1" out | grep -q " in .* goroutines.go:$line\$" || wrong "the sender is not shown"
     expect 1 "$drd" explore --runs 1 -- sh -c 'DRD_NODE=n1 ./goroutines forsaken & sleep 3; exit 1'
     grep -q "CAUSE  *possibly: a goroutine of n1 .* goroutines.go:$line" out || wrong "explore does not show the sender"
 fi

@@ -101,11 +101,11 @@ ask() {
     "$drd" explain >out 2>err || true
 }
 ask 'get size' is-silent
-says '^ASKED .* had not answered get size'
+says '^EVENTS .* had not answered get size'
 ask 'get size' answers
-says '^ASKED .* had answered get size with seven,'
+says '^EVENTS .* had answered get size with seven,'
 ask 'HTTP/2 please' answers
-says '^ASKED .* had answered HTTP/2 please with seven,'
+says '^EVENTS .* had answered HTTP/2 please with seven,'
 
 # The check gets one answer. Then come a notice that expects none, and messages between two nodes of its own process.
 cat >chatter.py <<'EOT'
@@ -136,6 +136,6 @@ sys.exit("wrong value")
 EOT
 expect 1 "$drd" simulate -o chatter.drd -- /usr/bin/python3 chatter.py
 "$drd" explain chatter.drd >out 2>err || true
-says '^ASKED .* had answered get size with seven,'
-[ "$(grep -c 'had .*answered' out)" -eq 1 ] || wrong "ASKED has requests that say nothing about the failure"
+says '^EVENTS .* had answered get size with seven,'
+[ "$(grep -c 'had .*answered' out)" -eq 1 ] || wrong "EVENTS has requests that say nothing about the failure"
 leave

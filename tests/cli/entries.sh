@@ -16,7 +16,7 @@ run() {
 scene() { run 'DRD_NODE=n1 ./node serve & ./node "$@" "GET /stop"; wait; echo "FAIL: $0"; exit 1' "$@"; }
 
 scene 'order4 is there' 'PUT /order45' 'PUT /order4?late' 'GET /order4'
-says 'possible: The last entry about "order4" is 3 .term 2., "put order4"'
+says 'POSSIBLE The last entry about "order4" is 3 .term 2., "put order4"'
 says 'n1 appended entry 3 at .* committed in the later term 3'
 omits 'CAUSE|order45"'
 

@@ -47,7 +47,7 @@ expect 0 "$drd" triage --known known both.drd
 expect 2 "$drd" explain --no-source --json both.drd
 event=$(jq -r --arg new "$new" '.failure.others[] | select(.fingerprint == $new) | .event' out)
 expect 2 "$drd" explain --no-source both.drd
-grep -A1 "^OTHER TEST TestStock at shop_test.go:30: fingerprint $new\$" out | grep -q "drd replay both.drd --until '*$event'* --gdb" ||
+grep -A1 "^ALSO       TestStock at shop_test.go:30: fingerprint $new\$" out | grep -q "drd replay both.drd --until '*$event'* --gdb" ||
     wrong "explain lacks the second test"
 
 expect 0 "$drd" pack --redact -o redacted.drd both.drd

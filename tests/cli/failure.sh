@@ -173,7 +173,7 @@ printf 'limit=2\n' >config
 expect 1 "$drd" record --keep failure -- /usr/bin/python3 test_limit.py
 expect 2 "$drd" explain --no-source
 says 'FAILED     the limit is wrong'
-says 'ASKED .* had answered GET /config with limit=2, '
+says 'EVENTS .* had answered GET /config with limit=2, '
 says 'PASSING    python3#1 read `limit=2` from config (`limit=3` in the passing run)'
 expect 2 "$drd" explain --no-source --no-passing
 ! grep -q PASSING out || wrong "--no-passing compares"

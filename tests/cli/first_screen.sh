@@ -38,7 +38,7 @@ for trace in "$root"/traces/T*.drd; do
     cp "$trace" .
     explain "$(basename "$trace")"
     class=$(basename "$trace" .drd)
-    grep -q '^possible:' screen || shows "^[a-z]*\[$class\]: " '^rule: '
+    grep -q "^also: rule $class " screen || shows "^[a-z]*\[$class\]: " '^rule: '
 done
 explain T04.drd
 shows '^Result: State Machine Safety violated' '^    n1  *1  2  2  \. '
@@ -86,11 +86,12 @@ expect 2 "$drd" explain passed.drd
 ! grep -q '^\(error\|warning\)' out || wrong "a diagnostic for a run that passed"
 terminal passed.drd | grep -q VERDICT || wrong "a terminal gets no verdict"
 
-# ---- a test logs the warnings of its nodes; those that last to the failure are leads ----
+# ---- a test logs the warnings of its nodes; those that last to the failure are in SAID ----
 simulate logs sh -c 'say() { for i in 1 2 3 4 5 6; do echo "10:00:0$i.000 ERROR $1"; sleep 1; done; }
     say "node1 has a stale lease"; say "node2 cannot find entry 50"; echo "FAIL: 50 is not 52"; exit 1'
-shows '^possible: .*cannot find entry 50" 6 times'
-! grep -q 'stale lease' screen || wrong "a warning that has ended"
+grep -q '^SAID .*cannot find entry 50" 6 times' sections || wrong "the warning is missing"
+! grep -q 'entry 50' screen || wrong "a hint without a link"
+! sed -n '/^SAID/,/^[A-Z]/p' sections | grep -q 'stale lease' || wrong "a warning that has ended"
 
 # ---- a node that makes no progress: its own lines and its wait, and no line of a healthy node ----
 cat >mute.c <<'END'
@@ -131,9 +132,10 @@ int main(int count, char **word)
 END
 cc -I"$root/include" -o pair pair.c
 simulate pair ./pair 'FAIL: 2 is not 3'
-shows '^  n1@.* leads term 1$' '^  n2  follower, term 1$' '^see the step: *drd show'
-simulate apart sh -c './pair; echo "FAIL: 2 is not 3"; exit 1'
-! grep -q 'Last seen' screen || wrong "steps of a healthy cluster"
+shows '^  n1@.* leads term 1$' '^  n2  *follower  *1  *n1 ' '^see the step: *drd show'
+simulate apart sh -c './pair; sleep 1; echo "FAIL: 2 is not 3"; exit 1'
+shows '^  n1  *leader (down) '
+! grep -q '^  n[12]@' screen || wrong "steps of a healthy cluster"
 
 # ---- the line of the test, far below the failure ----
 cat >deep.c <<'END'
@@ -166,8 +168,8 @@ grep -q -F "<h1>$title</h1>" top || wrong "the report has another title"
 grep -q 'pthread_mutex_lock(&amp;journal)' top || wrong "the top of the report has no source"
 
 # ---- the manual lists every section ----
-sed -n 's/^SECTION([A-Z_]*, "\([^"]*\)".*/\1/p' "$root/src/explain/doc/sections.def" >headings
-[ "$(wc -l <headings)" -ge 50 ] || wrong "the table of sections was not read"
+sed -n 's/^SECTION([A-Z_]*, "\([^"]*\)".*/\1/p' "$root/src/explain/doc/sections.def" | sort -u >headings
+[ "$(wc -l <headings)" -ge 20 ] || wrong "the table of sections was not read"
 while read -r heading; do
     grep -q "^|.*\`$heading\`.*|.*|\$" "$root/docs/drd-explain.md" || wrong "docs/drd-explain.md lacks $heading"
 done <headings

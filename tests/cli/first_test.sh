@@ -19,7 +19,7 @@ explained() {
 if command -v go >/dev/null; then
     (cd docs/examples/kv/go && go test -c -o "$scratch/kv.test")
     explained ./kv.test '^FAILED  *TestBothNodesHaveTheValue: kv_test.go:42: the second node has red' \
-        '^ASKED  *kv.test#1 had answered GET / with red'
+        '^EVENTS  *kv.test#1 had answered GET / with red'
 fi
 cc -g -o kv_test docs/examples/kv/kv_test.c
 explained ./kv_test '^FAILED  *kv_test.c:50: Assertion .strcmp(value, "blue") == 0. failed' '^SOURCE  *main .*kv_test.c:50'

@@ -11,10 +11,10 @@ cp "$here/flaky/$source" .
 cc -g -pthread -o t $source
 
 with_plan "sleep $(at syncer) 1 0.1" ./t early
-says "^TOO EARLY  At $(at check), the program read log->synced in synced_read"
-says "^LATER      syncer ($(at synced)) changed it"
-says "^TIMER      A sleep of 2.* ms ended too soon, in test_early"
-says "^PASSES     if the program waits before $(at check)"
+says "^ORDER      At $(at check), the program read log->synced in synced_read"
+says "^           syncer ($(at synced)) changed it"
+says "^\(ORDER\)\? *A sleep of 2.* ms ended too soon, in test_early"
+says "^RERUNS     It passes if the program waits before $(at check)"
 says "It passes with a delay of 1\.. ms there, and fails with 2\(\..\)\? ms"
 says "7 of 7 new runs failed with this delay, and 0 of 7 without it\.$"
 expect 2 "$drd" explain --json
@@ -32,17 +32,17 @@ assert diagnosis["race"]["late"]["frames"][0]["line"] == int(sys.argv[2])
 END
 
 with_plan "sleep $(at syncer) 1 1.5" ./t deadline
-says "^TIMER      A timer of 1 s ended too soon, in test_deadline ($(at deadline))"
+says "^\(ORDER\)\? *A timer of 1 s ended too soon, in test_deadline ($(at deadline))"
 says "needs a slow or busy machine"
 lacks "^NEVER"
 
 case="a recording"
 expect 1 "$drd" record --until-failure --runs 300 -- ./t
 diagnose
-says "^RANDOM     The failure depends on the random bytes"
+says "^RERUNS     The failure depends on the random bytes"
 says "test_random ($(at id))"
 says "repeats a recorded failure"
-lacks "^PASSES\|^HOLDS"
+lacks "It passes if\|^FAULTS"
 
 # The simulator cannot repeat what depends on the machine.
 touch busy

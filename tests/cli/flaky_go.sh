@@ -12,9 +12,9 @@ cp "$here/flaky/$source" .
 go test -c -vet=off -o t $source
 
 with_plan "sleep $(at follower) 1 0.1" ./t -test.run FollowerIsCurrent
-says "^TOO EARLY  At line $(line check), the test read f.entries in (\*follower).length"
-says "^LATER      (\*follower).run ($(at append)) changed it"
-says "^PASSES     if the test waits before line $(line check)"
+says "^ORDER      At line $(line check), the test read f.entries in (\*follower).length"
+says "^           (\*follower).run ($(at append)) changed it"
+says "^RERUNS     It passes if the test waits before line $(line check)"
 says "can also hide a bug in the code under test"
 says "Meanwhile the test"
 says "^error: the test reads f.entries before"
@@ -22,7 +22,7 @@ says "^ *$(line append) | f.entries = append"
 says 'f.entries = \[\], entry = "x=1"'
 
 with_plan "sleep $(at renewal) 2 0.1" ./t -test.run LeaseIsRenewed
-says "^TIMER      A timer of 50 ms ended too soon, in TestLeaseIsRenewed ($(at lease))"
+says "^\(ORDER\)\? *A timer of 50 ms ended too soon, in TestLeaseIsRenewed ($(at lease))"
 says "^error: TestLeaseIsRenewed fails if it is slower than this timer of 50 ms"
 says "It ran (\*lease).expire"
 says "delayed the test itself"
@@ -30,48 +30,48 @@ says "It passes with a delay of \(1[789]\|20\) ms"
 lacks "if the test waits"
 
 with_plan "sleep $(at voter) 1 0.1" ./t -test.run VoteInTime
-says "^TIMER      A timer of 30 ms ended too soon, in TestVoteInTime ($(at deadline))"
+says "^\(ORDER\)\? *A timer of 30 ms ended too soon, in TestVoteInTime ($(at deadline))"
 lacks "^NEVER"
 
 # One long delay, and short ones that add up to it.
 for plan in "sleep $(at prepare) 1 0.3" "$(seq -f "sleep $(at prepare) %g 0.03" 8)"; do
     with_plan "$plan" ./t -test.run RequestArrives
-    says "^TIMER      A timer of 200 ms ended too soon, in TestRequestArrives.func1 ($(at patience))"
-    says "^HOLDS      Fails when a thread is delayed at $(at prepare)"
+    says "^\(ORDER\)\? *A timer of 200 ms ended too soon, in TestRequestArrives.func1 ($(at patience))"
+    says "^FAULTS     Fails when a thread is delayed at $(at prepare)"
     says "delayed the test itself"
     lacks "if the test waits"
 done
 
 with_plan "sleep $(at store) 1 0.1" ./t -test.run NoIndexIsLost
-says "^STALE      .*($(at load)) read next before the delay"
+says "^ORDER      .*($(at load)) read next before the delay"
 says "^ *Goroutine [0-9]* in .*($(at store)) changed it during the delay"
 says 'next = 0'
 says "^error: TestNoIndexIsLost fails if a goroutine pauses after it reads next"
-lacks '^ORDER'
+lacks '\(used\|changed\) next during the delay'
 
 with_plan "sleep $(at waiter) 1 0.1" ./t -test.run WakeUpArrives
 says "^error: .* runs this line without waiting for another goroutine"
 says "^Waiting 5 s longer at line [0-9]* does not help"
 says "^NEVER "
 says "^ORDER      TestWakeUpArrives ($(at waker)) used waiting "
-says "^LATER      .*($(at waiter)) changed it"
-says "^PASSES     if the test waits before line $(line waker)"
+says "^           .*($(at waiter)) changed it"
+says "^RERUNS     It passes if the test waits before line $(line waker)"
 
 with_plan "sleep $(at flusher) 1 0.1" ./t -test.run JournalIsFlushed
-says "^TOO EARLY  At line $(line flushed), the test read j.flushed"
-says "^LATER      .*($(at flusher)) changed it .*(seen)"
-lacks "$(at discard)\|$(at reset)\|^STALE\|^ORDER"
+says "^ORDER      At line $(line flushed), the test read j.flushed"
+says "^           .*($(at flusher)) changed it .*(seen)"
+lacks "$(at discard)\|$(at reset)\|before the delay\|during the delay"
 
 with_plan "sleep $(at mocked) 1 0.1" ./t -test.run HeartbeatIsSent
-says "^TOO EARLY  At line $(line counted), the test read transport\."
-says "^LATER      heartbeat ($(at heartbeat)) changed it"
+says "^ORDER      At line $(line counted), the test read transport\."
+says "^           heartbeat ($(at heartbeat)) changed it"
 says "in heartbeat ($(at heartbeat)), inside (\*mockTransport).send"
 lacks "--> $(at mocked)"
 
 with_plan "sleep $(at enqueue) 2 0.1" ./t -test.run BatchIsWhole
 says "^error: TestBatchIsWhole fails if a goroutine pauses before this send"
 says "^note: the paused function was called at line $(line second)"
-lacks "^STALE"
+lacks "read .* before the delay"
 
 # unproved CHANGE WORDS: the same pause, with other counts.
 whole=$("$drd" explain --json | jq -c '.failure.diagnosis | del(.wait, .timer, .second_check)')
@@ -98,37 +98,37 @@ with_plan "sleep $(at ballot) 1 0.1" ./t -test.run VoteIsPolled
 says "^NEVER "
 
 with_plan "" ./t -test.run WorkerSeesTheJob
-says "^PASSES     if the test waits before line $(line withdraw). (proved)"
+says "^RERUNS     It passes if the test waits before line $(line withdraw). (proved)"
 lacks "^NO WAIT\|not flaky"
 
 with_plan "" ./t -test.run SumIsWrong
 says "^NO WAIT    A wait of 50 ms did not help before any of the last [0-9] lines"
 says "^DRD found no cause"
-lacks "^PASSES\|proved"
+lacks "It passes if\|proved"
 
 with_plan "clock 0.99" ./t -test.run TokenIsFresh
 says "^error: .* fails if a new second begins"
-says "^CLOCK      A full second began"
+says "^RERUNS     A full second began"
 says "($(at issue))"
 says "($(at verify))"
-lacks "^PASSES"
+lacks "It passes if"
 
 with_search ./t -test.run IdIsNotReserved
-says "^RANDOM     The failure depends on the random bytes"
+says "^RERUNS     The failure depends on the random bytes"
 says "($(at id))"
-lacks "^PASSES"
+lacks "It passes if"
 
 with_search ./t -test.run FirstNodeKnows
 says "($(at election))"
-says "^LATER      .*($(at replicate)) changed it"
-says "^PASSES     if the test waits before line $(line known)"
+says "^           .*($(at replicate)) changed it"
+says "^RERUNS     It passes if the test waits before line $(line known)"
 
 with_search ./t -test.run SeededTimeout
-says "^CLOCK      The failure depends on the time of day"
+says "^RERUNS     The failure depends on the time of day"
 says "($(at seed))"
 
 with_search ./t -test.run FirstPeer
-says "^RANDOM .*a map's order.*(possible)"
+says "^RERUNS .*a map's order.*(possible)"
 says "possible: the seed decides this map's order"
 says "($(at range))"
 
@@ -156,6 +156,6 @@ func TestTerm(t *testing.T) {
 END
 (cd twins && go test -c -vet=off -o ../twins.test) || wrong "twins does not build"
 with_plan "sleep peer/state.go:7 1 0.1" ./twins.test
-says "^LATER      Step (peer/state.go:7) changed it"
+says "^           Step (peer/state.go:7) changed it"
 says "--> peer/state.go:7"
 leave

@@ -12,10 +12,10 @@ rustc -g --test -o t $source
 unset RUST_BACKTRACE # Printing a backtrace takes longer than the rest of a rerun.
 
 with_plan "sleep $(at applier) 1 0.1" ./t entry_is_applied
-says "^TOO EARLY  At line $(line check), the test read "
-says "^LATER      flaky::apply ($(at push)) changed it"
-says "^PASSES     if the test waits before line $(line check)"
+says "^ORDER      At line $(line check), the test read "
+says "^           flaky::apply ($(at push)) changed it"
+says "^RERUNS     It passes if the test waits before line $(line check)"
 
 with_plan "sleep $(at sender) 1 0.1" ./t reply_comes_in_time
-says "^TIMER      A timer of 40 ms ended too soon, in flaky::reply_comes_in_time ($(at deadline))"
+says "^\(ORDER\)\? *A timer of 40 ms ended too soon, in flaky::reply_comes_in_time ($(at deadline))"
 leave

@@ -8,5 +8,5 @@ export DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
 
 tar -xzf "$here/autopsy/samples.tar.gz" etcd-skipped
 follow docs/drd-autopsy.md '/backup/a=>etcd-skipped/n1' '/backup/b=>etcd-skipped/n2' '/backup/c=>etcd-skipped/n3'
-grep -q '^DATABASES  *The database of n1 differs' out || wrong "the autopsy finds no difference"
+grep -q '^FILES  *The database of n1 differs' out || wrong "the autopsy finds no difference"
 leave

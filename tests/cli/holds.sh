@@ -18,15 +18,15 @@ expect 1 "$drd" explore --runs 40 --jobs 1 --holds short --until failure -- "$ra
 reproduce=$(sed -n 's/^ *REPRODUCE  drd //p' out)
 expect 0 "$drd" replay @
 expect 2 "$drd" explain
-says out '^HOLDS      DRD delayed'
+says out '^FAULTS     DRD delayed'
 # shellcheck disable=SC2086
 expect 134 "$drd" $reproduce
 expect 0 "$drd" shrink --jobs 1
 [ "$(grep -c '^hold ' out)" -eq 1 ] || wrong "not one hold is left"
 expect 0 "$drd" replay @
 expect 2 "$drd" explain
-says out '^HOLDS      Fails when a thread is delayed at races.c:20, while another runs races.c:1[67]\.'
-event=$(sed -n 's/^HOLDS.* \([^ ]*@[0-9]*\)$/\1/p' out)
+says out '^FAULTS     Fails when a thread is delayed at races.c:20, while another runs races.c:1[67]\.'
+event=$(sed -n 's/^FAULTS.* \([^ ]*@[0-9]*\)$/\1/p' out)
 expect 0 "$drd" show --frames "$event"
 says out 'ticket_take.*races.c:20'
 

@@ -15,7 +15,7 @@ expect 0 "$drd" shrink --jobs 1
 expect 0 "$drd" replay @
 expect 2 "$drd" explain
 grep -q '^FAILED     TestOrder: apply_test.go:28: entry 2 was applied before entry 1' out || wrong "another failure"
-grep -q '^HOLDS      Fails when .* delayed .*at apply_test.go:\(19\|20\)' out || wrong "another line"
+grep -q '^FAULTS     Fails when .* delayed .*at apply_test.go:\(19\|20\)' out || wrong "another line"
 
 expect 1 "$drd" record --chaos --until-failure --runs 500 -- ./flaky.test
 expect 0 "$drd" replay @

@@ -30,7 +30,7 @@ mkdir -p ../core/build/libs
 jar -J-XX:TieredStopAtLevel=1 cf $jar -C classes org/example/core
 simulate 1 first.drd 'random 77\nsleep Worker.java:16+1 1..20 0.01\nsleep WorkerTest.java:7 1 0.02'
 expect 2 "$drd" explain first.drd
-has '^possible: DRD paused threads 2 times'
+has '^FAULTS  *DRD delayed threads 2 times'
 ! grep '^proved' out || wrong "a proof without a rerun"
 
 # As drd catch calls it: two reruns drop the needless sleep, one keeps the other, and 14 prove it.

@@ -59,7 +59,7 @@ adds_one record "$cart; grep -q prices Makefile || exit 4" 'status 4 after its t
 adds_one simulate "exec timeout 5 sh -c '$cart; sleep 60'" 'status 124'
 adds_one record "$cart; publish-prices" 'publish-prices.*not found'
 expect 2 "$drd" explain --no-source run.drd
-grep -q '^OTHER BUG .*after its tests.*publish-prices' out || wrong "explain lacks the step"
+grep -q '^ALSO .*after its tests.*publish-prices' out || wrong "explain lacks the step"
 grep -q '^note: the run has 1 other failure: the command failed after' out || wrong "the first screen lacks the step"
 expect 0 "$drd" pack --redact -o redacted.drd run.drd
 expect 1 "$drd" triage --known known.txt redacted.drd

@@ -25,14 +25,14 @@ shows() {
 go test -c -o leaks.test "$source"
 for test in LateAnswer EarlySignal DroppedNotice NeverStopped; do
     explain leaks.test $test
-    grep -q '^FAILED  *some goroutines are still running' out && grep -q '^LEAKED' out || wrong "$test: no leak"
+    grep -q '^FAILED  *some goroutines are still running' out && grep -q '^WAITING .* had not ended' out || wrong "$test: no leak"
     shows $test:shown ' in '
     shows $test:waker '(ended) could have woken it'
 done
-grep -q '^LEAKED  *2 goroutines' out && grep -q 'no goroutine has used the other end' out || wrong "a waiter is taken for a waker"
+grep -q '^WAITING  *2 goroutines' out && grep -q 'no goroutine has used the other end' out || wrong "a waiter is taken for a waker"
 
 STACKS=yes explain leaks.test LateAnswer listed
-grep -q '^LEAKED  *1 goroutine ' out && ! grep -q accepted out || wrong "a goroutine that the report accepts is shown"
+grep -q '^WAITING  *1 goroutine ' out && ! grep -q accepted out || wrong "a goroutine that the report accepts is shown"
 expect 1 "$drd" triage --no-source --json runs
 [ "$(jq -c '[.groups[].count]' out)" = '[2,1,1,1]' ] || wrong "not one group for each leak"
 rm runs/*
@@ -46,7 +46,7 @@ for program in leaks.test race.test; do
 done
 
 explain race.test Race
-grep -q '^RACE  *read by goroutine [0-9]* in .*show ' out && grep -q ' earlier write by .*add ' out || wrong "no accesses"
+grep -q '^ORDER  *data race: read by goroutine [0-9]* in .*show ' out && grep -q ' earlier write by .*add ' out || wrong "no accesses"
 shows Race:shown ' in '
 SWAPPED=yes explain race.test Race swapped
 expect 1 "$drd" triage --no-source --json runs

@@ -22,7 +22,7 @@ lose() {
     simulate "$2" "${seed-1}" "DRD_NODE=n1 $program node $3 & ${4:+DRD_NODE=n2 $program node $4 &} $program client ${5-}"
 }
 is() { jq -e ".promise.loss | $1" json >/dev/null || wrong "$name: not $1 in $(jq -c .promise.loss json)"; }
-notes() { jq -r '.diagnostic.notes[].text' json; }
+notes() { jq -r '.diagnostic.notes[].text, (.promise.leads[] | select(.evidence == "possible").text)' json; }
 says() { notes | grep -qE -- "$1" || wrong "$name: no '$1' in: $(notes)"; }
 says_not() { ! notes | grep -qE -- "$1" || wrong "$name: '$1' in: $(notes)"; }
 
@@ -85,7 +85,7 @@ event=$(jq -r '.promise.loss.copies[0].ended.event' json)
 "$drd" log --all --node n1 cut.drd | grep -q "^$event .*ftruncate" || wrong "$event is not the truncation"
 expect 1 "$drd" explain cut.drd
 grep -q -- "--until $event" out || wrong "the first screen does not stop at $event"
-grep -q '^COPIES .*"val-7-000123;" was in 1 file' out || wrong "no section COPIES"
+grep -q '^FILES .*"val-7-000123;" was in 1 file' out || wrong "no section FILES"
 if /usr/bin/python3 -c 'import jsonschema' 2>/dev/null; then
     /usr/bin/python3 -m jsonschema -i json "$here/../../docs/schemas/explain.schema.json" 2>err || wrong "schema"
 fi

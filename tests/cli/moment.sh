@@ -38,7 +38,8 @@ is '[.verdict.status, .after_failure]' '["violated",null]'
 is 'any(.diagnostic.notes[].text; startswith("Possibly as a result"))' true
 fails_at 'message 1' sh -c "sleep 1; echo 'FAIL: wrong sum'; sleep 1; $leaders; exit 1"
 is '[.verdict.status, .after_failure]' '["violated",true]'
-is 'any(.diagnostic.notes[].text; startswith("Before that, and for another reason"))' true
+is .diagnostic.title '"the command failed: wrong sum"'
+is '[.diagnostic.notes[].text | select(contains("violated"))]' '["Election Safety was violated after this failure (see VERDICT)"]'
 expect 1 "$drd" triage --json --no-cache --no-source run.drd
 is '[.groups[].kind] | sort' '["check","violation"]'
 

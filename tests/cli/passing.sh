@@ -1,5 +1,5 @@
 #!/bin/sh
-# A green and a red run of one small cluster whose difference is known: ASKED and PASSING name it.
+# A green and a red run of one small cluster whose difference is known: EVENTS and PASSING name it.
 # In the simulated world, where waiting costs nothing.
 #   passing.sh BUILD SCRATCH
 # long: ten situations, each with a run that passes and one that fails
@@ -149,26 +149,26 @@ plan() {
 run 0 replicas
 plan 'at 0.05 kill n3'
 run 1 replicas --plan plan
-says ASKED 'n3, down, had refused the connection'
+says EVENTS 'n3, down, had refused the connection'
 says PASSING 'n3 is killed (drd fault kill), .* before the failure (not in the passing run)'
 plan 'at 0.03 pause n2' 'at 9 resume n2'
 run 1 replicas --plan plan
-says ASKED 'n2, paused, had not answered GET /value'
+says EVENTS 'n2, paused, had not answered GET /value'
 says PASSING 'n2 is paused'
 plan 'at 0.03 cut n1 n2'
 run 1 replicas --plan plan
-says ASKED 'n2, partitioned from n1, had answered GET /value with none'
+says EVENTS 'n2, partitioned from n1, had answered GET /value with none'
 says PASSING 'n1 and n2 are partitioned from each other'
 plan 'at 0.03 disk n1 slow 3000'
 run 1 replicas --plan plan
-says ASKED 'n1, with a slow disk, had answered GET /value with none'
+says EVENTS 'n1, with a slow disk, had answered GET /value with none'
 says PASSING 'the disk of n1 is slow'
 
 seeds soon
-says ASKED 'had answered GET /value with none'
+says EVENTS 'had answered GET /value with none'
 says PASSING 'answered GET /value with `none` (`blue` in the passing run)'
 seeds last
-says ASKED 'n1 had answered GET /value with red'
+says EVENTS 'n1 had answered GET /value with red'
 says PASSING 'last request was `PUT /: red` (`PUT /: blue` in the passing run)'
 seeds leader
 says PASSING 'answered GET /ticket with'
@@ -178,7 +178,7 @@ says PASSING 'python3.* ran with seed [0-9]* (seed [0-9]* in the passing run)'
 run 0 limit
 echo '{"limit": 4}' >settings.json
 run 1 limit
-says ASKED 'n2 had answered GET /limit with 4'
+says EVENTS 'n2 had answered GET /limit with 4'
 says PASSING 'read `{"limit": 4}` from settings.json (`{"limit": 3}` in the passing run)'
 
 run 0 luck

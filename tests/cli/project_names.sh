@@ -40,7 +40,7 @@ for name in warm node; do
 done
 expect 0 "$drd" shrink --jobs 1
 expect 2 "$drd" explain
-grep -q '^HOLDS .* node\.go:20' out || wrong "the delay is not at node.go:20"
+grep -q '^FAULTS .* node\.go:20' out || wrong "the delay is not at node.go:20"
 
 # visit MISSES PLAN: counts the sleeps that did not happen.
 visit() {
@@ -62,7 +62,7 @@ for module in flaky database log/store; do
     expect 1 "$drd" simulate --seed 1 --plan plan -- ./t -test.run FollowerIsCurrent
     expect 0 "$drd" shrink --jobs 1
     expect 2 "$drd" explain
-    grep -q '^TOO EARLY' out || wrong "module $module: no TOO EARLY"
+    grep -q '^ORDER  *At line ' out || wrong "module $module: no early read"
 done
 
 # A search says if it had no line to delay, and only then.

@@ -19,6 +19,7 @@ explain() {
     expect "$1" "$drd" explain "$run.drd"
     sed -E '/^[A-Z]{4,}( [A-Z]+)? /,$d' out | sed '$d' >screen
     tr -s ' \n' '  ' <screen >words
+    awk '/^[^ ]/ { is_hint = /^POSSIBLE/ } is_hint' out | tr -s ' \n' '  ' >hints
     [ "$(wc -l <screen)" -le 22 ] && [ "$(wc -L <screen)" -le 80 ] || wrong "$run: the first screen does not fit"
 }
 
@@ -28,8 +29,16 @@ shows() {
     done
 }
 
+# These hints have no link to the promise, so only a section has them.
+hints() {
+    for pattern; do
+        grep -q -e "$pattern" hints || wrong "$run: POSSIBLE lacks '$pattern'"
+    done
+    ! grep -q '^possible:' screen || wrong "$run: a hint is on the first screen"
+}
+
 lacks() {
-    ! grep -q -e "$1" words || wrong "$run: the first screen has '$1'"
+    ! grep -q -e "$1" words hints || wrong "$run: the first screen or a hint has '$1'"
 }
 
 # member NAME KEY: of the run in the JSON of drd triage
@@ -72,7 +81,7 @@ explain 1 power
 shows 'setting sync=2m documents this loss'
 simulate killed "$lost" 'at 1s kill n1\n'
 explain 1 killed
-shows 'possible: n1 was killed'
+hints 'n1 was killed'
 lacks 'documents this loss\|needs no'
 [ "$(member power fingerprint)" != "$(member killed fingerprint)" ] || wrong "a documented loss hides another loss"
 
@@ -118,8 +127,8 @@ simulate unharmed 'DRD_NODE=n1 sh node.sh & echo DRD ready; sleep 3; DRD_NODE=n2
 is_kind unharmed crash
 simulate damaged 'DRD_NODE=n1 sh node.sh & echo DRD ready; sleep 3; echo "DRD broken kept node=n1: a key is gone"' "$damage"
 explain 1 damaged
-shows 'possible: a fault flipped a bit in n1.s [^ ]*n1.log at 1.1 s' \
-    'n1 stopped after a fault had damaged its files, which is no crash'
+hints 'a fault flipped a bit in n1.s [^ ]*n1.log at 1.1 s'
+shows 'n1 stopped after a fault had damaged its files, which is no crash'
 lacks 'crashed\|killed'
 
 # ---- of several damaged files, the one that the promise names comes first ----
@@ -128,7 +137,7 @@ both="at 1s kill n1\nat 1100ms damage n1 flip 1 $PWD/group-a/log 0\nat 1300ms da
 for group in group-a group-b; do
     simulate "$group" "DRD_NODE=n1 sh -c '$groups' & echo DRD ready; sleep 3; echo 'DRD broken kept node=n1: $group is behind'" "$both"
     explain 1 "$group"
-    shows "broken on n1 at [.0-9]* s. possible: a fault flipped a bit in n1.s [^ ]*$group/log"
+    hints "POSSIBLE a fault flipped a bit in n1.s [^ ]*$group/log"
 done
 
 # ---- a complaint that a node repeats at each start is not about a later damage ----
@@ -141,24 +150,27 @@ simulate repeats 'DRD_NODE=n1 sh repeats.sh & echo DRD ready; sleep 3; echo "DRD
     "at 1s kill n1\nat 1100ms damage n1 flip 1 $PWD/group-c/old 0\nat 1200ms restart n1
 at 2s kill n1\nat 2100ms damage n1 flip 1 $PWD/group-c/new 0\nat 2200ms restart n1\n"
 explain 1 repeats
-shows 'group-c/old at 1.1 s; n1 then logged' 'group-c/new at 2.1 s'
+hints 'group-c/old at 1.1 s; n1 then logged' 'group-c/new at 2.1 s'
 lacks 'group-c/new at 2.1 s; n1 then logged'
 
 # ---- the memory limit is a crash of the node, also during the set-up ----
 grows='[ -f log ] || { echo good >log; sync log .; sleep 9; }; x=0123456789; while :; do x=$x$x; done'
 simulate memory "DRD_NODE=n1 sh -c '$grows' & sleep 5" "workload\nmemory 32M\n$damage"
 explain 2 memory
-shows '^error: n1 allocated [.0-9]* MiB, and reached the memory limit of 32.0 MiB' 'possible: a fault flipped a bit in n1'
+shows '^error: n1 allocated [.0-9]* MiB, and reached the memory limit of 32.0 MiB'
+grep -q 'of n1 is damaged (one bit flipped)' out || wrong "EVENTS lacks the fault"
 is_kind memory crash
 
 # ---- what came before the promise is only possible, until reruns prove it ----
 simulate acted 'echo DRD ready; echo DRD action compact node=n1; sleep 1; echo "DRD broken watch: an event is missing"'
 explain 1 acted
-shows 'seen: the failure needs no injected fault' 'possible: the last action: compact on n1 (1 s earlier)'
+shows 'seen: the failure needs no injected fault'
+hints 'the last action: compact on n1 (1 s earlier)'
 two='DRD_NODE=n1 sleep 9 & DRD_NODE=n2 sleep 9 & echo DRD ready; sleep 3; echo "DRD broken read node=n1: a read is stale"'
 simulate faults "$two" 'at 1s kill n1\nat 2s crash n2\n'
 explain 1 faults
-shows 'possible: n1 was killed at 1.00* s' 'drd shrink faults.drd'
+hints 'n1 was killed at 1.00* s'
+shows 'drd shrink faults.drd'
 lacks 'n2\|seen:\|proved:'
 simulate many 'DRD_NODE=n2 sleep 9 & DRD_NODE=n1 sleep 2 & echo DRD ready; wait $! || echo "DRD broken alive: a node died"' \
     'at 500ms kill n2\nat 1s kill n1\n'
@@ -169,7 +181,7 @@ lacks 'n2 was\|drd shrink'
 simulate during 'DRD_NODE=n1 sleep 9 & echo DRD ready; echo DRD action update; sleep 2; echo DRD done update; sleep 20
     echo "DRD broken kept node=n1: a stream is gone"' 'at 1s kill n1\n'
 explain 1 during
-shows 'n1 was killed at [.0-9]* s, during the action update'
+hints 'n1 was killed at [.0-9]* s, during the action update'
 lacks 'last action'
 simulate crashed 'DRD_NODE=n1 sh panic.sh; echo DRD ready; sleep 1; echo "DRD broken alive node=n1: n1 is down"'
 explain 1 crashed

@@ -21,7 +21,7 @@ refuse 5 'drd: *well.drd: nothing*' "$drd" explain --prove --no-source well.drd
 # Two votes in one term: without the second request there is no second vote.
 expect 1 "$drd" simulate --seed 1 -o votes.drd -- sh "$scenes/T01a.sh" "$build"
 expect 1 "$drd" explain --no-source --no-pager votes.drd
-! grep -q '^PROOF' out || wrong "a proof before anybody tried"
+! grep -q '^RERUNS' out || wrong "a proof before anybody tried"
 expect 1 "$drd" explain --prove --times 2 --no-source --json votes.drd
 cp out proved.json
 python3 - "$docs/schemas/explain.schema.json" <<'END_OF_CHECK' || wrong "not what was wanted: $(cat proved.json)"
@@ -50,8 +50,8 @@ END_OF_CHECK
 chmod 444 votes.drd
 expect 1 "$drd" explain --no-source --no-pager votes.drd
 grep -q '^CAUSE *proved: n3 voted for n2 ' out || wrong "CAUSE: $(grep ^CAUSE out)"
-grep -q '^PROOF *the RequestVote of n2 to n3 .*: gone in 2 of 2 runs; without that change it occurs in 2 of 2$' out || wrong "PROOF: $(grep ^PROOF out)"
-grep -q '^ *another seed ##########  4 of 4$' out || wrong "no curve: $(grep -A9 ^DECIDED out)"
+grep -q '^RERUNS *the RequestVote of n2 to n3 .*: gone in 2 of 2 runs; without that change it occurs in 2 of 2$' out || wrong "RERUNS: $(grep ^RERUNS out)"
+grep -q '^ *another seed ##########  4 of 4$' out || wrong "no curve: $(grep -A9 ^RERUNS out)"
 expect 1 "$drd" explain --no-source --json votes.drd
 cmp -s out proved.json || wrong "what is kept is not what was said"
 expect 0 "$drd" report --no-source -o page.html votes.drd

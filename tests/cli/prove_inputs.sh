@@ -14,7 +14,7 @@ refuse 129 'drd: --clock *: * is not a valid value' "$drd" whatif "$trace" --clo
 # State machines that read the clock: all read the same. A client's command is an input as well.
 expect 1 "$drd" simulate --seed 1 -o clock.drd -- sh "$scenes/T24a.sh" "$build"
 expect 1 "$drd" explain --prove --times 1 --no-source --no-pager clock.drd
-grep -q '^PROOF *all read the time of day that was read at n1@[0-9]*, tried in this run: gone in 1 of 1 runs; ' out || wrong "PROOF: $(grep ^PROOF out)"
+grep -q '^RERUNS *all read the time of day that was read at n1@[0-9]*, tried in this run: gone in 1 of 1 runs; ' out || wrong "RERUNS: $(grep ^RERUNS out)"
 option=$(sed -n 's/^ *drd whatif clock.drd \(--clock n[0-9]*@[0-9]*=[0-9]* --clock n[0-9]*@[0-9]*=[0-9]*\) --seeds 1$/\1/p' out)
 [ -n "$option" ] || wrong "no options: $(cat out)"
 # shellcheck disable=SC2086
@@ -22,7 +22,7 @@ expect 0 "$drd" whatif clock.drd $option --seeds 1
 expect 1 "$drd" whatif clock.drd --clock "${option##* }" --seeds 1 # the third node differs all the same
 expect 1 "$drd" simulate --seed 1 -o twice.drd -- sh "$scenes/T23a.sh" "$build"
 expect 1 "$drd" explain --prove --times 1 --no-source --no-pager twice.drd
-grep -q '^PROOF *the INCR of kv_client#[0-9]* to n1 is lost, tried in this run: gone in 1 of 1 runs; ' out || wrong "PROOF: $(grep ^PROOF out)"
+grep -q '^RERUNS *the INCR of kv_client#[0-9]* to n1 is lost, tried in this run: gone in 1 of 1 runs; ' out || wrong "RERUNS: $(grep ^RERUNS out)"
 
 # A file, which two of three nodes find otherwise.
 expect 1 "$drd" simulate --seed 1 -o file.drd -- sh "$scenes/T24d.sh" "$build"

@@ -19,9 +19,9 @@ done
 
 expect 1 "$drd" explain --prove --times 1 --no-source --no-pager real.drd
 grep -q '^CAUSE *proved: n1, leader of term [0-9]*, committed index 3 of term 2 by counting replicas' out &&
-    grep -q '^PROOF .*: gone in 1 of 1 runs; without that change it occurs in 1 of 1$' out &&
+    grep -q '^RERUNS .*: gone in 1 of 1 runs; without that change it occurs in 1 of 1$' out &&
     grep -q '^ *drd whatif real.drd --[a-z]* .*@.* --seeds 1$' out || wrong "not proved: $(cat out)"
-grep -q '^DECIDED ' out && grep -q '#  2 of 2$' out || wrong "no curve: $(cat out)"
+grep -q '^RERUNS  *share of runs ' out && grep -q '#  2 of 2$' out || wrong "no curve: $(cat out)"
 ! grep -q 'another seed' out || wrong "a recording cannot begin otherwise: $(cat out)"
 "$drd" explain --no-source --no-pager real.drd | grep -q '^CAUSE *proved: n1' || wrong "it is not kept"
 leave

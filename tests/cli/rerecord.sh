@@ -17,7 +17,7 @@ expect 0 "$drd" shrink --record-after 0
 lacks "^simulate"
 expect 2 "$drd" explain
 says "^FAILED     TestReturned: $(at idle): "
-says "^HOLDS      Fails when a thread is delayed at $source:"
+says "^FAULTS     Fails when a thread is delayed at $source:"
 says "The reruns delayed a goroutine .*(proved)"
 
 # This test fails without any delay, so no delay may be blamed.

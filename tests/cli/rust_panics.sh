@@ -39,7 +39,7 @@ expect 101 "$drd" simulate -o dies.drd -- ./node follower_dies
 expect 2 "$drd" explain --no-passing dies.drd
 grep -q '^FAILED  *follower_dies: wal.rs:1: index 9 is committed' out || wrong "the message has another panic's line"
 grep -q '^SOURCE  *wal::truncate  wal.rs:1  <- node::follow' out || wrong "not the stack of the panic"
-grep -q "^PANICS  *0.0[0-9]* s .* wal.rs:1: index 9" out && grep -q "^  *0.4[0-9]* s .* node.rs:7: the follower" out ||
+grep -q "^FAILED  *0.0[0-9]* s .* wal.rs:1: index 9" out && grep -q "^  *0.4[0-9]* s .* node.rs:7: the follower" out ||
     wrong "the panics lack their times"
 if command -v gdb >/dev/null; then
     event=$(sed -n 's/^REPRODUCE.*--until \([^ ]*\).*/\1/p' out | tr -d "'")
@@ -53,6 +53,6 @@ grep -q '^SOURCE  *wal::truncate  wal.rs:1  <- node::follow' out || wrong "not t
 
 "$drd" simulate -o hangs.drd -- ./node waits_forever >out 2>err && wrong "waits_forever passed"
 expect 2 "$drd" explain --no-passing hangs.drd
-grep -q '^PANICS .* wal.rs:1: index 9 is committed' out || wrong "the panic that was never printed is missing"
+grep -q '^FAILED .* wal.rs:1: index 9 is committed' out || wrong "the panic that was never printed is missing"
 grep -q ' in node::waits_forever  node.rs:13' out && ! grep -q '^SOURCE' out || wrong "not the line that waits"
 leave

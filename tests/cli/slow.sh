@@ -1,5 +1,5 @@
 #!/bin/sh
-# SLOW: the slowest request, and what its server did meanwhile.
+# STALL: the slowest request, and what its server did meanwhile.
 #   slow.sh BUILD SCRATCH
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
@@ -31,7 +31,7 @@ wait
 
 explain copy.drd
 says '^error: n1 took [0-9.]* m?s to answer POST /kv/put'
-says 'SLOW n1 took .* Half of 11 such requests took at most [0-9]* ms'
+says 'STALL n1 took .* Half of 11 such requests took at most [0-9]* ms'
 says 'n1 wrote [0-9.]* MiB to [^ ]*table.new, and renamed it to table\.'
 says 'sent n1 POST /admin/compact at .* The run has 1 such request'
 says 'n1 logs "rewriting the table"'
@@ -41,12 +41,12 @@ says '"slow": ?\[.*"kind": ?"slow_answer".*"kind": ?"file_written"'
 
 explain lock.drd
 says '^warning: n1 took'
-says 'SLOW n1 took [0-9.]* s to answer a request on 127.0.0.1:[0-9]*, .* contains "guarded"'
+says 'STALL n1 took [0-9.]* s to answer a request on 127.0.0.1:[0-9]*, .* contains "guarded"'
 says 'n1 was blocked for [0-9.]* s on the lock of [^ ]*n1.lock'
 
 explain lost.drd
 says '^error: the command failed'
-says 'SLOW n1 did not answer SET key lost in'
+says 'STALL n1 did not answer SET key lost in'
 
 # A busy machine can make any other request slow.
 explain waits.drd

@@ -43,7 +43,7 @@ expect 1 "$drd" triage --no-source --states clock.drd
 grep -q 'accounts\[\].Opened' out || wrong "triage does not name the kind"
 expect 1 "$drd" explain --states clock.drd
 grep -q "^CAUSE  *Apply read the clock at app.go:$(line clock), and" out || wrong "the text lacks the cause"
-sed -n 's/^SAME BUG  *fingerprint //p' out >known.txt
+sed -n 's/^NOTE  *fingerprint //p' out >known.txt
 expect 0 "$drd" report --states -o clock.html clock.drd
 grep -q '<h1>Apply read the clock' clock.html && grep -q '<li>So the data differ.*Opened' clock.html && grep -q "<li>Apply read the clock at app.go:$(line clock)" clock.html ||
     wrong "the report lacks the difference"
@@ -53,7 +53,7 @@ expect 1 "$drd" explain --states --exit-code --known known.txt order.drd
 
 expect 0 "$drd" simulate --seed 1 -o clusters.drd -- ./app clusters
 expect 0 "$drd" explain --states --exit-code clusters.drd
-grep -q '^STATES  *compared the data of 6 nodes at 8 of 8' out || wrong "not all of both clusters was compared"
+grep -q '^\(CHECKED\)\?  *compared the data of 6 nodes at 8 of 8' out || wrong "not all of both clusters was compared"
 grep -q 'whether the snapshot should hold recent:' out || wrong "NOT SEEN lacks what a restore lost"
 grep -q 'the snapshot does not hold: seen' out || wrong "NOT SEEN lacks the local fields"
 

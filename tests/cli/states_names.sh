@@ -1,5 +1,5 @@
 #!/bin/sh
-# The names of packages, types and fields do not change what --states finds, and STATES names what it skipped.
+# The names of packages, types and fields do not change what --states finds, and CHECKED names what it skipped.
 #   states_names.sh BUILD SCRATCH
 # long: it builds and explains programs in several languages
 here=$(cd "$(dirname "$0")" && pwd)
@@ -35,7 +35,7 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ]; then
         skipped ''
     done
     expect 1 "$drd" explain --states run.drd
-    grep -q '^STATES' out && ! grep -q '^  *skipped' out || wrong "STATES names a type, but a lock is no guess"
+    grep -q ' compared the data of ' out && ! grep -q '^  *skipped' out || wrong "CHECKED names a type, but a lock is no guess"
 else
     echo "skipped in part: no golang-github-hashicorp-raft-dev"
 fi
@@ -52,7 +52,7 @@ finds 1 'head[2].value last[0].value' --probes drd.probes -- ./shapes list
 finds 0 '' --probes drd.probes -- ./shapes none
 skipped 'main.node:7:true main.tower:4:true'
 expect 0 "$drd" explain --states --exit-code run.drd
-grep -q '^  *skipped the links of main.tower (4 nodes)$' out || wrong "STATES lacks the skip list"
+grep -q '^  *skipped the links of main.tower (4 nodes)$' out || wrong "CHECKED lacks the skip list"
 
 # A module with the name of a Go package, in folders with the names of others. Its packages have such names too.
 module=vendor/runtime/test
@@ -74,7 +74,7 @@ for place in '(*store).apply(s *store, index uint64)' 'main.(*store).apply'; do
     skipped 'log.Logger:1:false'
 done
 expect 1 "$drd" explain --states run.drd
-grep -q '^  *skipped log.Logger (1 value)$' out || wrong "STATES lacks the logger"
+grep -q '^  *skipped log.Logger (1 value)$' out || wrong "CHECKED lacks the logger"
 
 if command -v rustc >/dev/null; then
     rustc -g -o names "$here/states/names.rs"

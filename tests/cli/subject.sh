@@ -1,5 +1,6 @@
 #!/bin/sh
-# Text, Markdown and HTML have the same title, the same stop and the same cause for each stored run.
+# Text, Markdown and HTML have the same title, the same stop and the same cause for each stored run, and drd why has
+# that subject too.
 #   subject.sh BUILD SCRATCH
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"

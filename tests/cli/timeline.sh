@@ -1,5 +1,5 @@
 #!/bin/sh
-# TIMELINE and FILES of drd explain, and the report's page, for servers that speak no Raft. All runs but one are simulated.
+# EVENTS and FILES of drd explain, and the report's page, for servers that speak no Raft. All runs but one are simulated.
 #   timeline.sh BUILD SCRATCH
 # long: it makes a run for each of many cases
 . "$(dirname "$0")/lib.sh"
@@ -97,7 +97,7 @@ node n1 log WARN "no TLS is configured" listen 7001 serve 200
 sleep 5; drd fault disk n1 well; ./server get 7001
 fail "wrong value"
 EOT
-never 'TIMELINE\|FILES\|disk'
+never '^EVENTS$\|FILES\|disk'
 
 scene port <<'EOT'
 node other listen 7002 serve 200; sleep 1
@@ -361,7 +361,7 @@ peer() { name=$1; shift; DRD_NODE=$name /usr/bin/python3 -S announce.py "$@" --a
 for address in 192.0.2.1 127.0.0.1; do peer n1 7001 7002 --advertise $address; peer n2 7002 7001 --advertise 192.0.2.1; wait; done
 fail "n1 is no member"
 EOT
-says '^ADDRESSES  *n1 announces the loopback address 127.0.0.1 .*Before its restart it announced 192.0.2.1'
+says '^POSSIBLE .* n1 announces the loopback address 127.0.0.1 .*Before its restart it announced 192.0.2.1'
 never 'n2 announces'
 
 # The reason of a Go error comes after the dump of a structure.
@@ -378,7 +378,7 @@ for i in $(seq 20); do node n1 listen 7001 serve 200; sleep 1; kill -9 $!; wait 
 fail "lost"
 EOT
 [ "$(grep -c '^[ >] *[0-9.]* s  ' text)" -eq 10 ] || wrong "many: not ten rows"
-says '^TIMELINE  *30 more '
+says '^EVENTS  *30 more '
 says '^ 39\... s  the test kills n1'
 
 leave

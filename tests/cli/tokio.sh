@@ -41,5 +41,5 @@ grep -q 'called by tasks::serve ' out || wrong "no caller of a boxed future"
 
 "$drd" simulate -o silent.drd -- "$program" silent >out 2>err && wrong "silent passed"
 shows silent
-grep -q "^PANICS .* lib.rs:$(grep -n '// panics' src/lib.rs | cut -d : -f 1): the log has 2 entries" out || wrong "no panic"
+grep -q "^FAILED .* lib.rs:$(grep -n '// panics' src/lib.rs | cut -d : -f 1): the log has 2 entries" out || wrong "no panic"
 leave

@@ -22,10 +22,10 @@ scene() {
 }
 
 scene n1=kv-1.9 n2=copy/kv n3=kv-1.9 n1=copy/kv
-omits 'SETTINGS|applying'
+omits 'POSSIBLE|applying'
 
 scene n1=kv-1.9 n2=copy/kv n3=kv-1.9 n3=kv-1.10 n3=kv-1.10
-says 'possible: n3 was upgraded from kv 1.9.0 to kv 1.10.0'
+says 'POSSIBLE .*n3 was upgraded from kv 1.9.0 to kv 1.10.0'
 says 'n1 and n2 run kv 1.9.0. n3 runs kv 1.10.0'
 omits 'the program'
 

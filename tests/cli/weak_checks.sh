@@ -50,6 +50,6 @@ case="a recorded hang"
 expect 124 "$drd" record --timeout 1s -- ./t -test.run HandOver
 touch quick
 diagnose
-says "^HOLDS      Fails when a thread is delayed"
+says "^FAULTS     Fails when a thread is delayed"
 says "--> $(at waits)"
 leave

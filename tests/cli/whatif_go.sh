@@ -41,7 +41,7 @@ for run in simulated.drd recorded.drd; do
 
     # A resumed run that hangs is ended after 120 s.
     expect 1 timeout 110 "$drd" explain --prove --times 1 --no-source --no-passing $run
-    grep -q '^CAUSE *proved: n3 voted for n2' out || wrong "$run: not proved: $(grep -A9 '^PROOF' out)"
+    grep -q '^CAUSE *proved: n3 voted for n2' out || wrong "$run: not proved: $(grep -A9 '^RERUNS' out)"
 done
 
 # A dropped request of `drd fault` injects nothing.

@@ -20,6 +20,6 @@ explain "$dir/rollback.drd" 1
 cat "$dir/rollback.drd.explained"
 grep -q "^CAUSE .*the files that $node read back end at index .*changed from outside.*T25" "$dir/rollback.drd.explained" ||
     fail "that the files of $node were changed is not the cause"
-if grep -q '^ALSO SEEN' "$dir/rollback.drd.explained"; then fail "a correct member is said to have broken another rule"; fi
+if grep -q '^RULE' "$dir/rollback.drd.explained"; then fail "a correct member is said to have broken another rule"; fi
 grep -q '^SOURCE *[a-z]*\.[^ ]*  [^ ]*\.go:[0-9][0-9]*  <- [a-z]*\.' "$dir/rollback.drd.explained" ||
     fail "no function and line of etcd"

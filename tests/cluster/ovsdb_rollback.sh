@@ -15,4 +15,4 @@ explain "$dir/rollback.drd" 1
 cat "$dir/rollback.drd.explained"
 grep -q "^CAUSE .*the files that $node read back end at index .*changed from outside.*T25" "$dir/rollback.drd.explained" ||
     fail "that the file of $node was changed is not the cause"
-if grep -q '^ALSO SEEN' "$dir/rollback.drd.explained"; then fail "a correct server is said to have broken another rule"; fi
+if grep -q '^RULE' "$dir/rollback.drd.explained"; then fail "a correct server is said to have broken another rule"; fi

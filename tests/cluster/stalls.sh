@@ -45,7 +45,7 @@ cp failed.drd tested.drd
 wait='{"wait":{"lines_tried":1,"stack":{"frames":[{"file":"kv.go","line":7}]},"with":{"runs":4,"passed":4}}}'
 expect 0 "$build/tests/tools/run_sql" tested.drd "INSERT INTO fact VALUES('diagnosis', '$wait')"
 expect 0 "$drd" explain --no-source --no-passing tested.drd
-[ "$(grep -o '^FAILED\|^PASSES\|^STUCK' out | tr -d '\n')" = FAILEDPASSESSTUCK ] || wrong "STUCK comes before the tested cause"
+[ "$(grep -o '^FAILED\|^RERUNS\|^STUCK' out | tr -d '\n')" = FAILEDRERUNSSTUCK ] || wrong "STUCK comes before the tested cause"
 
 # evidence SCENE MESSAGE EVIDENCE: a stall is a cause only if something links it to the failure.
 evidence() {
@@ -66,8 +66,8 @@ evidence leaderless 'the key is still missing after 12 s' seen
 evidence replaced 'leadership lost' seen
 evidence replaced 'the export timed out' possible
 evidence isolated 'the selection has 2 rows' possible
-says '^  n1  leader, term 2, log ends at 4'
-says '^  n1  last sent n[23] .*; last ack 3$'
+says '^  n1  *leader  *2  *n1  *4 (term 2)  *3  *n1 n2 n3$'
+says '^  n1  last sent n[23] AppendEntries 3 after 2 (term 2), 12.[0-9] s ago; last got ack'
 expect 0 "$drd" explain --json --no-source --no-passing linked.drd
 step=$(jq -r '[.diagnostic.facts[] | select(.kind == "step")][-1].name' out)
 is '.diagnostic.commands[-1].command' "drd show linked.drd@$step"
@@ -89,8 +89,8 @@ for scene in frozen:n1 follower:n3; do
     rm -f past.drd
     expect 1 env STALL="${scene%:*}" STATUS=1 MESSAGE='the key is gone' "$drd" simulate -o past.drd -- sh "$workload" "$build"
     expect 0 "$drd" explain --no-source --no-passing past.drd
-    says "^possible: ${scene#*:} \(was blocked for\|waited\) [23]\.[0-9] s"
-    [ $scene = follower:n3 ] || says '^possible: n1, leader of term 2, lost its leadership between'
+    says "^\(POSSIBLE\)\?  *${scene#*:} \(was blocked for\|waited\) [23]\.[0-9] s"
+    [ $scene = follower:n3 ] || says '^STALL  *n1, leader of term 2, lost its leadership between'
     [ "$(grep -c '^CAUSE\|^POSSIBLE' out)" = 1 ] && says '^POSSIBLE' || wrong "$scene: not exactly one POSSIBLE"
 done
 

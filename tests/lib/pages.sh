@@ -11,7 +11,7 @@ traces_table() {
     while read -r name _ _ script; do
         [ "$name" != "#" ] || continue
         verdict=$(sed -n 's/^VERDICT *none found: \(.*\)/\1/p; s/^VERDICT *\([^:]*\):.*/\1/p' "traces/$name.txt" | head -n 1)
-        cause=$(sed -n 's/^\(CAUSE\|RULE\) *\(.*[^ ]\)   *[^ ]*   \[.*\]$/\2/p' "traces/$name.txt")
+        cause=$(sed -n 's/^\(CAUSE\|RULE\) *\(.*[^ ]\)   *[^ ]*   \[.*\]$/\2/p' "traces/$name.txt" | head -n 1)
         echo "| [$name](${name}.txt) | $(title "$name") | [$(basename "$script")](../$script) | $verdict: $cause |"
     done <tests/tools/traces.list
 }

@@ -1,4 +1,4 @@
-"""Checks that every format gives a run the same subject: subject_check.py DRD RUN...
+"""Checks that every format and drd why give a run the same subject: subject_check.py DRD RUN...
 
 Prints how many titles and stops it has compared.
 """
@@ -32,6 +32,19 @@ def heading(markup, tag):
     return words(visible(re.search(f"<{tag}>(.*?)</{tag}>", markup).group(1)))
 
 
+def check_why(drd, run, screen):
+    """The answer begins with the subject or with the line that failed. Otherwise the error quotes the subject."""
+    done = subprocess.run([drd, "why", "--json", run], capture_output=True, text=True, errors="replace")
+    title = words(screen["title"].removeprefix("likely: "))[:30]
+    if done.returncode:
+        assert "DRD found no line for" in done.stderr and title in words(done.stderr), f"{run}: {done.stderr}"
+        return
+
+    answer = json.loads(done.stdout)["title"]
+    lines = [f"{os.path.basename(place['file'])}:{place['line']} failed" for place in screen["places"]]
+    assert title in words(answer) or answer.startswith(tuple(lines)), f"{run}: drd why is about {answer}"
+
+
 def check(drd, run):
     """Returns whether the run has a title, and whether it has a stop."""
     screen = json.loads(ask(drd, "explain", "--no-source", "--json", run)).get("diagnostic")
@@ -48,6 +61,7 @@ def check(drd, run):
     assert words(text.splitlines()[0].partition(": ")[2]) == title, f"{run}: the text has another title"
     assert heading(markdown, "h2") == title, f"{run}: Markdown has another title"
     assert heading(page, "h1") == title, f"{run}: HTML has another title"
+    check_why(drd, run, screen)
 
     stop = STOP.findall(visible(page))
     assert STOP.findall(visible(markdown)) == stop, f"{run}: Markdown has another stop"

@@ -82,14 +82,15 @@ static const struct arrow {
     {"account", "hang cause verdict diff raft source waits incident failure protocol replay program store trace"},
     {"promise", "account fingerprint stall cause verdict raft copies incident failure flow simulate store"},
     {"clues", "account stall verdict diff history raft incident failure protocol store trace"},
-    {"question", "account stall cause verdict why flow replay store"},
+    {"question", "promise account stall cause verdict why flow replay store"},
     {"proof", "fingerprint verdict store"},
-    {"conclude", "proof question clues promise account hang fingerprint stall cause verdict autopsy raft states source "
-                 "guess probe waits incident failure protocol simulate replay store trace"},
+    {"conclude", "steps proof question clues promise account hang fingerprint stall cause verdict autopsy raft states "
+                 "source guess probe waits incident failure protocol simulate replay store trace"},
     {"diff", "steps simulate replay raft protocol flow store trace"},
     {"doc", "source"},
     {"sections", "doc proof clues account hang cause verdict log program"},
-    {"screen", "steps sections doc conclude proof question clues account hang stall cause verdict raft source log"},
+    {"screen",
+     "incident steps sections doc conclude proof question clues account hang stall cause verdict raft source log"},
     {"describe",
      "screen sections conclude clues promise account hang stall cause verdict autopsy raft states failure program"},
     {"answer", "describe screen sections doc conclude proof clues promise account hang stall cause verdict autopsy "

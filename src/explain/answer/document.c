@@ -152,11 +152,10 @@ struct doc explanation_document(const struct explanation *x, const struct diagno
 }
 
 /* Without its RULE above it, the chain of an unrelated rule would seem to explain the failure. */
-static struct doc brief_document(const struct explanation *x, const struct diagnostic *screen)
+static struct doc brief_document(const struct explanation *x)
 {
-    const struct raft_break *b = x->verdict->cause.rule_break;
     struct doc d = {0};
-    if (b && b->class == screen->class)
+    if (verdict_is_about_rule(x->verdict))
         chain_section(&d, x);
     proof_sections(&d, x);
     return d;
@@ -173,7 +172,7 @@ void explanation_print(const struct explanation *x, const struct diagnostic *scr
     /* The answer to --states may be that nothing differs, and why. */
     const bool asks_for_states = x->verdict->states && x->verdict->states->is_asked;
     const bool omits_sections = is_brief && screen && !asks_for_states;
-    struct doc d = omits_sections ? brief_document(x, screen) : explanation_document(x, screen);
+    struct doc d = omits_sections ? brief_document(x) : explanation_document(x, screen);
     doc_text(&d, style, out);
     if (omits_sections)
         fprintf(out, "%s%sFor all sections, add -v.%s\n", d.rows ? "\n" : "", style->faint, style->plain);

@@ -90,7 +90,7 @@ static void step_add(struct diagnostic *d, const char *run)
 static bool has_failure_below(const struct verdict *v)
 {
     const enum claim_kind cause = claims_cause_kind(&v->claims);
-    const bool has_failed_test = v->account->failed && !v->promise && !v->inside;
+    const bool has_failed_test = failure_has_message(v) && !v->promise && !v->inside;
     return has_failed_test && (cause == CLAIM_VIOLATION || cause == CLAIM_DIFFERENCE);
 }
 

@@ -13,27 +13,27 @@
 static enum section section_of(enum finding_kind kind)
 {
     static const enum section sections[FINDING_KIND_COUNT] = {
-        [FINDING_DAMAGED] = SECTION_DAMAGED,
-        [FINDING_FOREIGN] = SECTION_FOREIGN,
-        [FINDING_DUPLICATE] = SECTION_DUPLICATE,
-        [FINDING_INCOMPLETE] = SECTION_INCOMPLETE,
-        [FINDING_DIVERGED] = SECTION_DIVERGED,
-        [FINDING_DATABASES] = SECTION_DATABASES,
+        [FINDING_DAMAGED] = SECTION_FILES,
+        [FINDING_FOREIGN] = SECTION_CLUSTER,
+        [FINDING_DUPLICATE] = SECTION_CLUSTER,
+        [FINDING_INCOMPLETE] = SECTION_FILES,
+        [FINDING_DIVERGED] = SECTION_FILES,
+        [FINDING_DATABASES] = SECTION_FILES,
         [FINDING_APPLY_FAILED] = SECTION_FAILED,
-        [FINDING_OLD_COPY] = SECTION_OLD_COPY,
-        [FINDING_LOST] = SECTION_LOST,
-        [FINDING_MEMBER_TWICE] = SECTION_MAJORITY,
-        [FINDING_NO_MAJORITY] = SECTION_MAJORITY,
-        [FINDING_UNREACHABLE] = SECTION_ADDRESSES,
-        [FINDING_NEWER_DATA] = SECTION_SETTINGS,
+        [FINDING_OLD_COPY] = SECTION_FILES,
+        [FINDING_LOST] = SECTION_FILES,
+        [FINDING_MEMBER_TWICE] = SECTION_CLUSTER,
+        [FINDING_NO_MAJORITY] = SECTION_CLUSTER,
+        [FINDING_UNREACHABLE] = SECTION_CLUSTER,
+        [FINDING_NEWER_DATA] = SECTION_CLUSTER,
         [FINDING_CRASH_LOOP] = SECTION_FAILED,
         [FINDING_FATAL] = SECTION_FAILED,
-        [FINDING_UNREADABLE] = SECTION_INCOMPLETE,
-        [FINDING_OUTLIVED] = SECTION_MAJORITY,
-        [FINDING_ADDRESS] = SECTION_ADDRESSES,
-        [FINDING_VERSIONS] = SECTION_SETTINGS,
-        [FINDING_VERSION_CHANGED] = SECTION_SETTINGS,
-        [FINDING_SETTINGS_CHANGED] = SECTION_SETTINGS,
+        [FINDING_UNREADABLE] = SECTION_FILES,
+        [FINDING_OUTLIVED] = SECTION_CLUSTER,
+        [FINDING_ADDRESS] = SECTION_CLUSTER,
+        [FINDING_VERSIONS] = SECTION_CLUSTER,
+        [FINDING_VERSION_CHANGED] = SECTION_CLUSTER,
+        [FINDING_SETTINGS_CHANGED] = SECTION_CLUSTER,
         [FINDING_FILES] = SECTION_FILES,
         [FINDING_RESTARTED] = SECTION_SAID,
         [FINDING_SAID] = SECTION_SAID,
@@ -43,22 +43,13 @@ static enum section section_of(enum finding_kind kind)
     return kind < FINDING_KIND_COUNT && sections[kind] ? sections[kind] : SECTION_NOTE;
 }
 
-/* Findings of different kinds may share a heading. */
-static void section_continue(struct doc *d, enum section section)
-{
-    size_t first = d->rows - 1; /* VERDICT is there. */
-    while (!d->row[first].section)
-        first--;
-    doc_section(d, d->row[first].section == section ? SECTION_CONTINUED : section);
-}
-
 /* Adds the warnings of one kind, which begin at `first`. Returns their number. */
 static size_t warnings_say(struct doc *d, const struct autopsy_table *t, size_t first, bool is_short)
 {
     const char *kind = autopsy_cell(t, first, "kind");
     const bool is_counted = is_short && autopsy_kind_of(kind) == FINDING_MORE_WARNING;
     size_t end = first;
-    section_continue(d, SECTION_SAID);
+    doc_section_continue(d, SECTION_SAID);
     for (; end < t->rows && text_is(kind, autopsy_cell(t, end, "kind")); end++) {
         if (!is_counted)
             doc_line(d, "%s", autopsy_cell(t, end, "text"));
@@ -87,7 +78,7 @@ static void findings_say(struct doc *d, const struct explanation *x, bool proble
         same = repeats(t, i, "kind") && repeats(t, i, "node") ? same + 1 : 0;
         if (autopsy_is_set(t, i, "problem") != problems || same > SAME_KIND_SHOWN)
             continue;
-        section_continue(d, section_of(kind));
+        doc_section_continue(d, section_of(kind));
         doc_say(d, problems ? DOC_BAD : DOC_PLAIN, NULL, "%s",
                 same < SAME_KIND_SHOWN ? autopsy_cell(t, i, "text") : "and more (see --json)");
     }
@@ -173,11 +164,11 @@ static void members_section(struct doc *d, const struct autopsy_report *r)
     for (size_t i = 0; i < count; i++)
         line[i] = members_words(r, i);
 
-    doc_section(d, SECTION_MEMBERS);
+    doc_section(d, SECTION_NODES);
     for (size_t i = 0; i < count; i++) {
         if (!*line[i])
             continue;
-        doc_line(d, "on %s", autopsy_cell(&r->disks, i, "node"));
+        doc_line(d, "members on %s", autopsy_cell(&r->disks, i, "node"));
         for (size_t k = i + 1; k < count; k++) {
             if (text_is(line[i], line[k])) {
                 doc_append(d, ", %s", autopsy_cell(&r->disks, k, "node"));

@@ -12,6 +12,7 @@
 
 /* check.c: the failed check or the crash, which is the title if no cause is known. */
 void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x);
+bool failure_has_message(const struct verdict *v); /* that is worth a line below a violation or a broken rule */
 bool diagnostic_is_crash(const struct verdict *v); /* by a signal or a panic */
 /* All sections of a command that failed or passed, in a run without a violation. */
 void command_sections(struct doc *d, const struct explanation *x);

@@ -188,13 +188,21 @@ static void others_describe(struct diagnostic *d, const struct verdict *v)
     free(text);
 }
 
+bool failure_has_message(const struct verdict *v)
+{
+    const struct account *a = v->account;
+    if (v->inside)
+        return account_is_telling(a);
+    return a->item && a->item->kind != FAILURE_LAST_LINE;
+}
+
 void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x)
 {
     const struct verdict *v = x->verdict;
     const struct account *a = x->account;
     const bool has_title = *d->title;
     const bool is_about_raft = verdict_violation(v) || v->inside;
-    if (!a->failed || (v->inside && has_title && !account_is_telling(a)))
+    if (!a->failed || (is_about_raft && has_title && !failure_has_message(v)))
         return;
 
     char words[2 * DIAGNOSTIC_TEXT];

@@ -15,8 +15,8 @@ static const struct {
     [CLUE_SLOW] = {SECTION_SLOW, CLAIM_POSSIBLE, "slow"},
     [CLUE_SAID] = {SECTION_SAID, CLAIM_POSSIBLE, "said"},
     [CLUE_WARNINGS] = {SECTION_SAID, CLAIM_POSSIBLE, "warnings"},
-    [CLUE_ADDRESSES] = {SECTION_ADDRESSES, CLAIM_POSSIBLE, "addresses"},
-    [CLUE_PEERS] = {SECTION_SETTINGS, CLAIM_POSSIBLE, "settings"},
+    [CLUE_ADDRESSES] = {SECTION_POSSIBLE, CLAIM_POSSIBLE, "addresses"},
+    [CLUE_PEERS] = {SECTION_POSSIBLE, CLAIM_POSSIBLE, "settings"},
 };
 
 /* ---- the first screen ---- */
@@ -78,7 +78,7 @@ void clue_sections(struct doc *d, const struct explanation *x, bool follows_stal
         if (i == CLUE_SAID) {
             said_section(d, x);
         } else if (i != CLUE_WARNINGS && !is_under_stall) {
-            doc_section(d, clue_names[i].section);
+            doc_section_continue(d, clue_names[i].section);
             reason_rows(d, &all->section[i], STALL_LINES);
         }
     }

@@ -294,7 +294,7 @@ static void others_section(struct doc *d, const struct compared_states *s)
 
 static void first_difference_say(struct doc *d, const struct compared_states *s)
 {
-    doc_section(d, s->is_verdict ? SECTION_VERDICT : SECTION_LEAD);
+    doc_section(d, s->is_verdict ? SECTION_VERDICT : SECTION_POSSIBLE);
     lines_say(d, s->is_verdict ? DOC_BAD : DOC_PLAIN, text_of(claim_write, s->shown[0]));
     lines_say(d, DOC_PLAIN, text_of(values_write, s->shown[0]));
 
@@ -353,7 +353,7 @@ void states_checked_section(struct doc *d, const struct verdict *v)
         return;
 
     char indexes[TEXT_MAX], common[TEXT_MAX];
-    doc_section(d, SECTION_STATES);
+    doc_section_continue(d, SECTION_CHECKED);
     doc_line(d, "compared the data of %" PRIu64 " nodes at %s of %s common indexes", r->nodes,
              text_count(r->indexes, indexes, sizeof indexes), text_count(r->common_indexes, common, sizeof common));
     if (r->differences > v->states->count)

@@ -31,7 +31,7 @@ void leaked_section(struct doc *d, struct explanation *x, const struct hang *h)
     if (!total)
         return;
 
-    doc_section(d, SECTION_LEAKED);
+    doc_section(d, SECTION_WAITING);
     doc_line(d, "%" PRIu64 "%s goroutine%s of %s had not ended:", total, h->deadlock.kind ? " more" : "",
              total == 1 ? "" : "s", h->process->node);
     waiter_list_rows(d, x, h, &h->leaked, WAITERS_SHOWN);

@@ -29,10 +29,10 @@ static void place_append(struct doc *d, const struct failure_place *place)
 void race_section(struct doc *d, const struct account *a)
 {
     const struct failure_race *race = failure_race(a->failure, a->item);
-    doc_section(d, SECTION_RACE);
+    doc_section(d, SECTION_ORDER);
     for (size_t i = 0; race && i < 2; i++) {
         const struct failure_access *access = &race->access[i];
-        doc_line(d, "%s%s by %s", i ? "earlier " : "", access->what, access->who);
+        doc_line(d, "%s%s by %s", i ? "earlier " : "data race: ", access->what, access->who);
         place_append(d, &access->place);
 
         const struct replay_frame place =

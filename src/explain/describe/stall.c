@@ -157,7 +157,7 @@ static enum section stall_heading(const struct stall *s)
     if (s->period.kind == STALL_MEMBER)
         return SECTION_BEHIND;
     if (s->period.kind == STALL_LEADER_LOST)
-        return SECTION_ELECTION;
+        return SECTION_STALL;
     return s->period.is_open || s->is_failure ? SECTION_STUCK : SECTION_STALL;
 }
 

@@ -146,10 +146,27 @@ static void headline_section(struct doc *d, const struct verdict *v)
     doc_say(d, DOC_EXTRA, NULL, "%s: %s (%s).", p->name, p->statement, p->reference);
 }
 
+static void cause_sections(struct doc *d, const struct explanation *x)
+{
+    const struct verdict *v = x->verdict;
+    headline_section(d, v);
+    cause_section(d, x);
+    decision_source_section(d, v);
+    decision_replay_section(d, x);
+    proof_sections(d, x);
+    chain_section(d, x);
+}
+
 static void violation_sections(struct doc *d, const struct explanation *x)
 {
     const struct verdict *v = x->verdict;
     const size_t details = failure_details(x);
+    if (v->other_violation) {
+        struct explanation own = *x;
+        own.verdict = v->other_violation;
+        cause_sections(d, &own);
+    }
+
     const bool is_failure_first = v->promise || v->is_violation_apart;
     if (is_failure_first) {
         doc_copy(d, &x->failure, 0, details);
@@ -160,12 +177,7 @@ static void violation_sections(struct doc *d, const struct explanation *x)
         doc_copy_extra(d, &x->failure, details, x->failure.rows);
     }
 
-    headline_section(d, v);
-    cause_section(d, x);
-    decision_source_section(d, v);
-    decision_replay_section(d, x);
-    proof_sections(d, x);
-    chain_section(d, x);
+    cause_sections(d, x);
 
     const bool has_message = account_has_failed(x->account) && account_is_telling(x->account);
     if (has_message && !is_failure_first) {

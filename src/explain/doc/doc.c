@@ -13,6 +13,14 @@ void doc_section(struct doc *d, enum section section)
     d->next = section;
 }
 
+void doc_section_continue(struct doc *d, enum section section)
+{
+    enum section last = SECTION_CONTINUED;
+    for (size_t i = d->rows; i > 0 && !last; i--)
+        last = d->row[i - 1].section;
+    doc_section(d, last == section ? SECTION_CONTINUED : section);
+}
+
 struct doc_row *doc_say(struct doc *d, enum doc_style style, const char *event, const char *format, ...)
 {
     va_list arguments;

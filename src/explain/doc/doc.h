@@ -41,6 +41,8 @@ struct doc {
 
 /* The next row begins this section. A section without a row does not appear. */
 void doc_section(struct doc *d, enum section section);
+/* The same, unless the last row is in such a section already. */
+void doc_section_continue(struct doc *d, enum section section);
 /* Adds a row. `event` may be NULL. The result is valid until another row is added. */
 struct doc_row *doc_say(struct doc *d, enum doc_style style, const char *event, const char *format, ...)
     __attribute__((format(printf, 4, 5)));

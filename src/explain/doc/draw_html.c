@@ -88,7 +88,6 @@ static const char *card_class(const struct doc_row *first)
     switch (first->section) {
     case SECTION_STUCK:
     case SECTION_STALL:
-    case SECTION_ELECTION:
     case SECTION_BEHIND: return "card stall";
     default: return first->style == DOC_BAD ? "card problem" : "card";
     }

@@ -10,7 +10,7 @@ enum section {
     SECTIONS
 };
 
-const char *section_heading(enum section section); /* "TOO EARLY"; "" for SECTION_CONTINUED */
-const char *section_title(enum section section);   /* "Too early" */
+const char *section_heading(enum section section); /* "NO WAIT"; "" for SECTION_CONTINUED */
+const char *section_title(enum section section);   /* "No wait helps" */
 
 #endif

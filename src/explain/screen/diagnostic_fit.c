@@ -143,8 +143,7 @@ static bool fact_drop(struct diagnostic *d, enum diagnostic_need need)
     if (!f)
         return false;
 
-    if (need >= NEED_IMPORTANT)
-        d->left_out[f->kind]++;
+    d->left_out[f->kind]++;
     d->facts--;
     memmove(f, f + 1, (size_t)(d->fact + d->facts - f) * sizeof *f);
     if (!diagnostic_fact_count(d, FACT_STEP)) {

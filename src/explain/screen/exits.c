@@ -76,7 +76,8 @@ void diagnostic_add_exit_files(struct diagnostic *d, const struct explanation *x
 static size_t quote_rows(const struct diagnostic *d, const struct account *a)
 {
     const bool has_reason = a->quoted && a->quoted->severity == INCIDENT_FATAL;
-    size_t used = ROWS_AFTER + (has_reason || a->verdict->failed_cluster ? LEAD_ROWS : 0);
+    const bool has_table = a->verdict->failed_cluster && d->evidence == CLAIM_POSSIBLE;
+    size_t used = ROWS_AFTER + (has_reason || has_table ? LEAD_ROWS : 0);
     char *text = diagnostic_text(d);
     for (const char *p = text; *p; p++)
         used += *p == '\n';

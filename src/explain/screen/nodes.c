@@ -29,6 +29,7 @@ struct table {
     struct diagnostic *out;
     const struct verdict *v;
     struct step_names names;
+    int focus;
     uint64_t end; /* ns: the failure, or the start of a teardown before it */
     struct member *member;
     size_t members;
@@ -43,6 +44,9 @@ static bool has_ended(const struct table *t, uint32_t process)
     const struct store_process *p = store_process_find(t->v->process, t->v->processes, process);
     if (!a->incidents || !p || account_is_failed_test(a, p))
         return false;
+    if (store_process_is_helper(p) && p->status == 0) /* Only servers have incidents. */
+        return p->end < t->end;
+
     const struct incident *trouble = incidents_trouble(a->incidents, p->node, t->end);
     return trouble && incident_is_down(trouble);
 }
@@ -96,6 +100,15 @@ static void cells_fill(const struct table *t, const struct member *m, char cell[
     free(shortened);
 }
 
+/* Beside a cause, the node in question and its leader matter most. */
+static enum diagnostic_need row_need(const struct table *t, const struct member *m)
+{
+    const bool leads = !m->is_down && m->steps->state.role == RAFT_VIEW_IS_LEADER;
+    if (t->out->evidence == CLAIM_POSSIBLE)
+        return NEED_LAST;
+    return m->node == t->focus || leads ? NEED_KEY : NEED_USEFUL;
+}
+
 static void row_describe(const struct table *t, const struct member *m)
 {
     struct diagnostic *d = t->out;
@@ -105,9 +118,8 @@ static void row_describe(const struct table *t, const struct member *m)
     }
 
     char text[STEP_TEXT_SIZE];
-    const enum diagnostic_need need = d->evidence == CLAIM_POSSIBLE ? NEED_LAST : NEED_IMPORTANT;
     struct diagnostic_fact *f =
-        diagnostic_fact(d, FACT_STATE, need, m->name, "%s", step_state_text(&m->steps->state, text));
+        diagnostic_fact(d, FACT_STATE, row_need(t, m), m->name, "%s", step_state_text(&m->steps->state, text));
     cells_fill(t, m, f->cell);
 }
 
@@ -129,6 +141,8 @@ static void exchange_put(const struct table *t, const struct last_exchange *x, F
     message_put(t, &x->request, out);
     if (state == EXCHANGE_REPEATS)
         fprintf(out, " (try %s)", text_count(x->attempts, count, sizeof count));
+    if (x->sent > x->request.at.time)
+        fputs(", then heartbeats", out);
 
     if (state == EXCHANGE_UNANSWERED) {
         fprintf(out, "; no reply seen to %s requests", text_count(x->unanswered, count, sizeof count));
@@ -163,20 +177,21 @@ static void exchange_describe(const struct table *t, const struct member *m, con
 static bool is_troubled(const struct table *t, const struct member *m, const struct last_exchange *x)
 {
     const enum exchange_state state = last_exchange_state(x, t->end);
+    if (m->is_down && m->steps->end.time + STALL_SHORTEST <= t->end)
+        return false;
     if (state != EXCHANGE_ABANDONED)
         return state != EXCHANGE_WORKS;
-    const bool is_removed = m->steps->members && !members_has(m->steps->members, x->request.peer);
-    return !m->is_down && !is_removed;
+    return !m->steps->members || members_has(m->steps->members, x->request.peer);
 }
 
-static void exchanges_describe(const struct table *t, bool of_leaders, int focus)
+static void exchanges_describe(const struct table *t, bool of_leaders)
 {
     for (const struct member *m = t->member; m < t->member + t->members; m++) {
         if ((m->steps->state.role == RAFT_VIEW_IS_LEADER) != of_leaders)
             continue;
         for (size_t i = 0; i < m->steps->exchanges.count; i++) {
             const struct last_exchange *x = &m->steps->exchanges.item[i];
-            const bool is_with_focus = focus >= 0 && text_is(t->v->model->node[focus].id, x->request.peer);
+            const bool is_with_focus = t->focus >= 0 && text_is(t->v->model->node[t->focus].id, x->request.peer);
             if (is_troubled(t, m, x) || (of_leaders && is_with_focus))
                 exchange_describe(t, m, x);
         }
@@ -187,7 +202,7 @@ static void exchanges_describe(const struct table *t, bool of_leaders, int focus
 
 void nodes_describe(struct diagnostic *d, const struct verdict *v, size_t cluster, int focus)
 {
-    struct table t = {d, v, {v->model, v->process, v->processes}, .end = last_steps_end(v->last_steps)};
+    struct table t = {d, v, {v->model, v->process, v->processes}, focus, .end = last_steps_end(v->last_steps)};
     if (v->account->incidents)
         t.end = MIN(t.end, v->account->incidents->end);
     members_list(&t, cluster);
@@ -198,8 +213,8 @@ void nodes_describe(struct diagnostic *d, const struct verdict *v, size_t cluste
         text_copy(v->model->cluster[cluster].id, d->group, sizeof d->group);
     for (size_t i = 0; i < t.members; i++)
         row_describe(&t, &t.member[i]);
-    exchanges_describe(&t, true, focus); /* A full screen keeps the first pairs. */
-    exchanges_describe(&t, false, focus);
+    exchanges_describe(&t, true); /* A full screen keeps the first pairs. */
+    exchanges_describe(&t, false);
     free(t.member);
 }
 

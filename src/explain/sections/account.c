@@ -63,9 +63,9 @@ void failure_source_section(struct doc *d, const struct account *a)
         skipped_say(d, a);
 }
 
-/* ---- PANICS ---- */
+/* ---- panics ---- */
 
-/* "0.503 s  thread 'main' at log.rs:12: no commit" */
+/* "0.503 s  thread 'main' panicked at log.rs:12: no commit" */
 static void panic_say(struct doc *d, const struct account_panic *p, const struct conclusion_run *run)
 {
     const struct rust_panic *seen = &p->replayed;
@@ -76,21 +76,21 @@ static void panic_say(struct doc *d, const struct account_panic *p, const struct
         conclusion_name_event(run, p->process, seen->event, event, sizeof event);
     }
     if (p->printed)
-        doc_say(d, DOC_PLAIN, event, "%sthread '%s' at %s:%u: %s", time, p->printed->thread,
+        doc_say(d, DOC_PLAIN, event, "%sthread '%s' panicked at %s:%u: %s", time, p->printed->thread,
                 text_base_name(p->printed->raised.file), p->printed->raised.line, p->printed->item.message);
     else
-        doc_say(d, DOC_PLAIN, event, "%sthread %u at %s:%u%s%s", time, seen->thread, text_base_name(seen->file),
-                seen->line, *seen->message ? ": " : "", seen->message);
+        doc_say(d, DOC_PLAIN, event, "%sthread %u panicked at %s:%u%s%s", time, seen->thread,
+                text_base_name(seen->file), seen->line, *seen->message ? ": " : "", seen->message);
 }
 
 void panics_section(struct doc *d, const struct account *a, const struct conclusion_run *run)
 {
-    doc_section(d, SECTION_PANICS);
+    doc_section(d, SECTION_FAILED);
     for (size_t i = 0; i < a->panics; i++)
         panic_say(d, &a->panic[i], run);
 }
 
-/* ---- HOLDS ---- */
+/* ---- delays ---- */
 
 static void needed_holds_say(struct doc *d, const struct account_holds *h)
 {
@@ -203,7 +203,7 @@ void stale_read_section(struct doc *d, const struct verdict *v)
     if (!v->stale_read)
         return;
 
-    doc_section(d, SECTION_LEAD);
+    doc_section(d, SECTION_POSSIBLE);
     doc_line(d, "likely a stale read: it began after this write was acknowledged, and missed it");
     request_say(d, v, &v->stale_read->missed_write, false);
     request_say(d, v, &v->stale_read->read, true);

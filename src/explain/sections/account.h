@@ -25,7 +25,7 @@ void replay_row(struct doc *d, const struct explanation *x, const char *event);
 /* files.c */
 void files_section(struct doc *d, const struct account *a, const struct conclusion_run *run);
 
-/* diagnosis.c: these add to x->failure. The first function reports the cause, and the second continues HOLDS. */
+/* diagnosis.c: these add to x->failure. The first function reports the cause, and the second continues the delays. */
 void diagnosis_tell_cause(struct explanation *x, const struct diagnosis *d);
 void diagnosis_tell_delays(struct explanation *x, const struct diagnosis *d);
 /* Asks for the excerpts that these two show. */

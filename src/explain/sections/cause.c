@@ -63,7 +63,7 @@ void cause_section(struct doc *d, const struct explanation *x)
 void other_breaks_section(struct doc *d, const struct verdict *v)
 {
     size_t shown = 0;
-    doc_section(d, SECTION_ALSO_SEEN);
+    doc_section(d, SECTION_RULE);
     for (size_t i = 0; i < v->model->breaks; i++) {
         const struct raft_break *b = &v->model->rule_break[i];
         if (b == v->cause.rule_break)

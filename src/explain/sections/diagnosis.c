@@ -19,7 +19,7 @@ __attribute__((format(printf, 3, 4))) static void say(struct explanation *x, enu
     va_start(arguments, format);
     vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    doc_section(&x->failure, section);
+    doc_section_continue(&x->failure, section);
     doc_line(&x->failure, "%s", text);
 }
 
@@ -136,13 +136,13 @@ static void early_read_tell(struct explanation *x, const struct diagnosis *d)
     const struct diagnosis_frame *read = &r->early.frame[diagnosis_users_frame(&r->early)];
     const struct diagnosis_frame *test = diagnosis_reading_line(d);
     const bool is_in_call = !diagnosis_is_same_line(test, read);
-    say(x, SECTION_TOO_EARLY, "At %s, %s %s %s%s%s.", wording_line(x->account, test).text, wording_tester(x->account),
+    say(x, SECTION_ORDER, "At %s, %s %s %s%s%s.", wording_line(x->account, test).text, wording_tester(x->account),
         r->is_update ? "used" : "read", wording_variable(r), is_in_call ? " in " : "",
         is_in_call ? frame_name(d, read).text : "");
     if (is_in_call)
         source_tell(x, EXCERPT_CALLER, test, 0);
     source_tell(x, EXCERPT_EARLY, read, r->early.task);
-    say(x, SECTION_LATER, "%s changed it %s later%s. (%s)", side_name(d, r, &r->late).text,
+    say(x, SECTION_CONTINUED, "%s changed it %s later%s. (%s)", side_name(d, r, &r->late).text,
         wording_duration(r->gap_ns).text, change_words(x, r, EXCERPT_LATE).text, claim_evidence_id(r->evidence));
     stack_tell(x, d, EXCERPT_LATE, &r->late);
 }
@@ -154,16 +154,16 @@ static void order_tell(struct explanation *x, const struct diagnosis *d)
     say(x, SECTION_ORDER, "%s %s %s during the delay%s.", side_name(d, r, &r->early).text,
         is_write ? "used" : "changed", wording_variable(r), is_write ? "" : change_words(x, r, EXCERPT_EARLY).text);
     stack_tell(x, d, EXCERPT_EARLY, &r->early);
-    say(x, SECTION_LATER, "%s %s it %s later%s. (%s)", side_name(d, r, &r->late).text, is_write ? "changed" : "read",
-        wording_duration(r->gap_ns).text, is_write ? change_words(x, r, EXCERPT_LATE).text : "",
-        claim_evidence_id(r->evidence));
+    say(x, SECTION_CONTINUED, "%s %s it %s later%s. (%s)", side_name(d, r, &r->late).text,
+        is_write ? "changed" : "read", wording_duration(r->gap_ns).text,
+        is_write ? change_words(x, r, EXCERPT_LATE).text : "", claim_evidence_id(r->evidence));
     stack_tell(x, d, EXCERPT_LATE, &r->late);
 }
 
 static void stale_tell(struct explanation *x, const struct diagnosis *d)
 {
     const struct diagnosis_race *r = &d->stale;
-    say(x, SECTION_STALE, "%s read %s before the delay.", side_name(d, r, &r->early).text, wording_variable(r));
+    say(x, SECTION_ORDER, "%s read %s before the delay.", side_name(d, r, &r->early).text, wording_variable(r));
     source_tell(x, EXCERPT_STALE, &r->early.frame[diagnosis_users_frame(&r->early)], r->early.task);
     say(x, SECTION_CONTINUED, "%s changed it during the delay%s. (%s)", side_name(d, r, &r->late).text,
         change_words(x, r, EXCERPT_CHANGE).text, claim_evidence_id(r->evidence));
@@ -173,7 +173,7 @@ static void stale_tell(struct explanation *x, const struct diagnosis *d)
 static void timer_tell(struct explanation *x, const struct diagnosis *d)
 {
     const struct diagnosis_timer *t = &d->timer;
-    say(x, SECTION_TIMER, "A %s of %s %sended too soon, in %s. (%s)", t->is_sleep ? "sleep" : "timer",
+    say(x, SECTION_ORDER, "A %s of %s %sended too soon, in %s. (%s)", t->is_sleep ? "sleep" : "timer",
         wording_duration(t->ns).text, diagnosis_timer_evidence(t) == CLAIM_PROVED ? "" : "may have ",
         stack_name(d, &t->stack).text, claim_evidence_id(diagnosis_timer_evidence(t)));
     stack_tell(x, d, EXCERPT_TIMER, &t->stack);
@@ -195,7 +195,7 @@ static void input_tell(struct explanation *x, const struct diagnosis *d)
         [INPUT_CLOCK] = "The failure depends on the time of day that was read here:",
         [INPUT_FULL_SECOND] = "A full second began between these two reads of the clock:",
     };
-    say(x, d->input.kind >= INPUT_CLOCK ? SECTION_CLOCK : SECTION_RANDOM, "%s (%s)", headline[d->input.kind],
+    say(x, SECTION_RERUNS, "%s (%s)", headline[d->input.kind],
         diagnosis_input_evidence(&d->input) == CLAIM_PROVED ? "proved in this run" : claim_evidence_id(CLAIM_POSSIBLE));
     for (const struct diagnosis_stack *s = d->input.site; s < d->input.site + d->input.sites; s++) {
         say(x, SECTION_CONTINUED, "%s", stack_name(d, s).text);
@@ -210,11 +210,11 @@ static void wait_tell(struct explanation *x, const struct diagnosis *d)
     const enum claim_evidence evidence = diagnosis_wait_evidence(w);
     const bool is_in_helper = w->stack.test.line && !diagnosis_is_same_line(&w->stack.test, at);
     if (is_in_helper)
-        say(x, SECTION_PASSES, "if %s waits before %s:%u, in the call at %s%s. (%s)", wording_tester(x->account),
-            diagnosis_file(at), at->line, wording_line(x->account, &w->stack.test).text, scope_words(w->rates),
-            claim_evidence_id(evidence));
+        say(x, SECTION_RERUNS, "It passes if %s waits before %s:%u, in the call at %s%s. (%s)",
+            wording_tester(x->account), diagnosis_file(at), at->line, wording_line(x->account, &w->stack.test).text,
+            scope_words(w->rates), claim_evidence_id(evidence));
     else
-        say(x, SECTION_PASSES, "if %s waits before %s%s. (%s)", wording_tester(x->account),
+        say(x, SECTION_RERUNS, "It passes if %s waits before %s%s. (%s)", wording_tester(x->account),
             wording_line(x->account, at).text, scope_words(w->rates), claim_evidence_id(evidence));
     if (d->race.kind != RACE_READ_TOO_EARLY || !diagnosis_is_same_line(diagnosis_reading_line(d), at))
         source_tell(x, EXCERPT_WAIT, at, 0);
@@ -236,9 +236,9 @@ static void passes_tell(struct explanation *x, const struct diagnosis *d)
     if (has_wait)
         wait_tell(x, d);
     if (has_timer) {
-        say(x, has_wait ? SECTION_CONTINUED : SECTION_PASSES, "%s that %s lasts %s%s.",
-            has_wait ? "It also passes if" : "if", d->timer.is_sleep ? "sleep" : "timer",
-            wording_duration(d->timer.longer_ns).text, scope_words(d->timer.rates));
+        say(x, SECTION_RERUNS, "%s that %s lasts %s%s.", has_wait ? "It also passes if" : "It passes if",
+            d->timer.is_sleep ? "sleep" : "timer", wording_duration(d->timer.longer_ns).text,
+            scope_words(d->timer.rates));
         rates_tell(x, d, d->timer.rates, "without that change", "with it");
     }
     if (has_wait || has_timer)
@@ -354,14 +354,6 @@ static void threshold_tell(struct explanation *x, const struct diagnosis *d)
             d->is_from_recording ? ", or DRD's own cost while recording" : "");
 }
 
-static enum section reruns_section(const struct explanation *x)
-{
-    for (size_t i = 0; i < x->failure.rows; i++)
-        if (x->failure.row[i].section == SECTION_RERUNS)
-            return SECTION_CONTINUED;
-    return SECTION_RERUNS;
-}
-
 static void factors_tell(struct explanation *x, const struct diagnosis *d)
 {
     static const char *const change[FACTORS] = {"another schedule", "other random bytes", "another time of day"};
@@ -377,9 +369,9 @@ static void factors_tell(struct explanation *x, const struct diagnosis *d)
     }
 
     if (all.passed)
-        say(x, reruns_section(x), "Passed%s: %s.", d->delays ? " despite the delay" : "", text);
+        say(x, SECTION_RERUNS, "Passed%s: %s.", d->delays ? " despite the delay" : "", text);
     else if (all.runs)
-        say(x, reruns_section(x), "All %u reruns with another schedule%s failed too.", all.runs,
+        say(x, SECTION_RERUNS, "All %u reruns with another schedule%s failed too.", all.runs,
             d->factor[FACTOR_CLOCK].runs    ? ", other random bytes or another time of day"
             : d->factor[FACTOR_RANDOM].runs ? " or other random bytes"
                                             : "");
@@ -389,21 +381,21 @@ static void factors_tell(struct explanation *x, const struct diagnosis *d)
 static void attempts_tell(struct explanation *x, const struct diagnosis *d)
 {
     if (d->never.ns && !d->never.is_awaited)
-        say(x, reruns_section(x), "It also failed when %s lasted %s longer.",
+        say(x, SECTION_RERUNS, "It also failed when %s lasted %s longer.",
             wording_line(x->account, &d->never.frame).text, wording_duration(d->never.ns).text);
     if (d->wait.lines_tried && !d->wait.is_exhaustive && !diagnosis_has_cause(d))
-        say(x, reruns_section(x), "Waits before %u lines of %s did not cure it, but a wait may still be missing.",
+        say(x, SECTION_RERUNS, "Waits before %u lines of %s did not cure it, but a wait may still be missing.",
             d->wait.lines_tried, wording_tester(x->account));
     if (d->is_from_recording)
-        say(x, reruns_section(x), "This run repeats a recorded failure in the simulator.");
+        say(x, SECTION_RERUNS, "This run repeats a recorded failure in the simulator.");
     if (!d->is_complete)
-        say(x, reruns_section(x), "drd shrink was stopped before it had run all experiments.");
+        say(x, SECTION_RERUNS, "drd shrink was stopped before it had run all experiments.");
 }
 
 static void second_tell(struct explanation *x, const struct diagnosis *d)
 {
     const struct diagnosis_second *second = &d->second;
-    say(x, reruns_section(x), "A second check failed in a rerun: %s: %s", second->place, second->message);
+    say(x, SECTION_RERUNS, "A second check failed in a rerun: %s: %s", second->place, second->message);
     if (second->pauses)
         say(x, SECTION_CONTINUED, "That run needs a pause of %s %s%s.", wording_duration(second->pause_ns).text,
             wording_hold_place(second->pause_place).text, second->pauses > 1 ? ", among others" : "");

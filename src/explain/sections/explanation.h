@@ -16,7 +16,7 @@ struct explanation {
     const struct verdict *verdict;
     const struct account *account; /* of the verdict; NULL: only Raft is explained */
     struct doc failure;            /* the account as rows, which begin with FAILED */
-    struct doc blocked;            /* DEADLOCK, BLOCKED and LEAKED */
+    struct doc blocked;            /* deadlocks, blocked senders and leaks */
     struct doc waiting;
     struct wait_source *wait_source;
     size_t wait_sources;

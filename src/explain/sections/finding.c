@@ -38,7 +38,7 @@ static void leader_say(struct doc *d, const struct verdict *v, const struct raft
     const bool is_recorded = !*leader->id;
     char event[RAFT_NODE_NAME + 32];
     verdict_event(v, &leader->witness, event, sizeof event);
-    doc_line(d, "term %-4" PRIu64 " %-6s since %s%s", t->term, is_recorded ? witness->name : leader->id, event,
+    doc_line(d, "term %-4" PRIu64 " %-6s leads since %s%s", t->term, is_recorded ? witness->name : leader->id, event,
              is_recorded ? "" : " (heard there, not recorded)");
 
     const char *separator = "   votes of ";

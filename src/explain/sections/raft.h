@@ -14,10 +14,10 @@ void faults_section(struct doc *d, const struct verdict *v);
 /* All sections about rules that were broken without a violation. */
 void broken_rule_sections(struct doc *d, const struct explanation *x);
 
-/* finding.c: EVENTS, LEADERS, LOGS and ALSO. The verdict must have a finding. */
+/* finding.c: EVENTS, LOGS and ALSO. The verdict must have a finding. */
 void finding_sections(struct doc *d, const struct verdict *v);
 
-/* proof.c: PROOF and DECIDED. */
+/* proof.c: the proof, and when the failure was decided. */
 void proof_sections(struct doc *d, const struct explanation *x);
 
 /* checked.c */

@@ -201,7 +201,7 @@ void waiter_list_rows(struct doc *d, struct explanation *x, const struct hang *h
 void blocked_section(struct doc *d, struct explanation *x, const struct hang *h)
 {
     size_t shown = 0;
-    doc_section(d, SECTION_BLOCKED);
+    doc_section(d, SECTION_WAITING);
     for (size_t i = 0; i < h->waits.waiters && shown < WAITERS_SHOWN / 2; i++) {
         const struct waiter *w = &h->waits.waiter[i];
         if (!waiter_is_forsaken(w, h->waits.time))

@@ -1,4 +1,4 @@
-/* ASKED: the last answers that the failed check got, from which node, and the state of that node. */
+/* The last answers that the failed check got, from which node, and the state of that node. */
 #include "account/account.h"
 
 #include <inttypes.h>

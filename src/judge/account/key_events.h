@@ -1,4 +1,4 @@
-/* TIMELINE: the few incidents that matter before a failure, for any program. */
+/* The few incidents that matter before a failure, for any program. */
 #ifndef DRD_ACCOUNT_KEY_EVENTS_H
 #define DRD_ACCOUNT_KEY_EVENTS_H
 

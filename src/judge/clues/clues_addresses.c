@@ -1,4 +1,4 @@
-/* ADDRESSES: what each node advertises, listens on, dials and is seen as, and where these do not fit together. */
+/* What each node advertises, listens on, dials and is seen as, and where these do not fit together. */
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>

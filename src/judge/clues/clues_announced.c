@@ -1,4 +1,4 @@
-/* ADDRESSES: a node announces an address at which the other hosts cannot reach it. The address comes from its Raft
+/* A node announces an address at which the other hosts cannot reach it. The address comes from its Raft
  * messages if they have one, since a server may choose it by itself. Otherwise it comes from its settings. */
 #include <stdlib.h>
 #include <string.h>

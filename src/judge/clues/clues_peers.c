@@ -1,4 +1,4 @@
-/* SETTINGS: whoever reports a stuck cluster has no passing run, but has healthy nodes, and a node's earlier start. */
+/* Whoever reports a stuck cluster has no passing run, but has healthy nodes, and a node's earlier start. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -67,7 +67,7 @@ static bool has_line(const struct reasons *all, const struct reason *q)
     return false;
 }
 
-/* FAILED quotes the line with which a node gave up. A stall's cause and SLOW quote lines too. */
+/* FAILED quotes the line with which a node gave up. A stall's cause and a slow request quote lines too. */
 static bool is_quoted(const struct clue_search *s, const struct reason *q)
 {
     const struct verdict *v = &s->conclusion->verdict;

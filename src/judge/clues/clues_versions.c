@@ -1,4 +1,4 @@
-/* SETTINGS: peers that run different versions, and nodes whose version changed between two starts. */
+/* Peers that run different versions, and nodes whose version changed between two starts. */
 #include <stdlib.h>
 #include <string.h>
 

@@ -1,4 +1,4 @@
-/* SLOW: the request that took far longer than its kind, and what its server did meanwhile. See docs/no-leader.md. */
+/* The request that took far longer than its kind, and what its server did meanwhile. See docs/no-leader.md. */
 #ifndef DRD_CLUES_SLOW_H
 #define DRD_CLUES_SLOW_H
 

@@ -170,7 +170,7 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
     }
     struct last_steps *last_steps = NULL;
     if (needs_roles(c, run, wanted)) {
-        last_steps = last_steps_create(c->progress.until);
+        last_steps = last_steps_create(c->progress.until, &c->moment);
         observer[reading.observers++] = roles_observer(&c->roles);
         observer[reading.observers++] = last_steps_observer(last_steps);
     }
@@ -311,7 +311,6 @@ static void add_parts(struct conclusion *c, const struct conclusion_run *run, un
 {
     struct verdict *v = &c->verdict;
     failed_tests_conclude(c, run);
-    v->other_violation = subject_other_violation(c, run);
     if (v->has_inside_faults && !(wanted & CONCLUSION_QUIET))
         inside_conclude(c, run);
     if (!v->has_inside_faults && !(wanted & CONCLUSION_QUIET))
@@ -511,6 +510,8 @@ void verdict_fini(struct verdict *v)
     missing_fini(&v->missing);
     for (size_t i = 0; i < v->others; i++)
         free(v->other[i].violation);
+    free(v->other_violation);
+    v->other_violation = NULL;
     free(v->other);
     v->other = NULL;
     v->others = 0;

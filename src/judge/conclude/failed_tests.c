@@ -7,6 +7,7 @@
 
 #include "account/account.h"
 #include "cause/safety.h"
+#include "conclude/subject.h"
 #include "hang/leak.h"
 #include "results/results.h"
 #include "trace/numbers.h"
@@ -311,6 +312,10 @@ static void violations_add(struct conclusion *c, const struct conclusion_run *ru
             item = NULL;
         *explained |= item_bit(c, item);
         violation_add(c, run, v, item);
+
+        const bool has_failed_first_test = item == c->failure.item && !subject_precedes(c, run, v);
+        if (c->verdict.is_violation_apart && item && has_failed_first_test)
+            c->verdict.other_violation = xmemdup(v, sizeof *v);
     }
     free(v);
 }

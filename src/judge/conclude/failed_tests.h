@@ -17,7 +17,8 @@ struct failed_test {
     char event[96]; /* at which its message was written; or "" */
 };
 
-/* Fills in c->verdict.other, once the kind of the conclusion is final. No two failures have the same fingerprint. */
+/* Fills in c->verdict.other and other_violation, once the kind of the conclusion is final. No two failures have the
+ * same fingerprint. */
 void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run);
 /* Whether the violation of c->verdict has failed no test, and is not why the command failed. */
 bool failed_tests_exclude_violation(const struct conclusion *c, const struct conclusion_run *run);

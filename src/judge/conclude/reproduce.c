@@ -57,15 +57,15 @@ static const char *account_event(const struct verdict *v)
     return event_is_of_node(v, a->disk_event) ? a->disk_event : NULL;
 }
 
-/* The first event of a node that the cause of a stall, the account or a clue name. NULL if there is none. */
+/* The first event of a node that the cause of a stall, the account or a linked clue name. NULL if there is none. */
 static const char *node_event(const struct verdict *v)
 {
     const struct stall *stall = stalls_failure(v->stalls);
     const char *event = stall ? reasons_event(v, &stall->cause) : NULL;
     if (!event)
         event = account_event(v);
-    for (size_t i = 0; v->clues && !event && i < CLUE_SECTIONS; i++)
-        event = i == CLUE_WARNINGS ? NULL : reasons_event(v, &v->clues->section[i]);
+    if (!event && v->clues)
+        event = reasons_event(v, &v->clues->section[CLUE_CAUSE]);
     return event;
 }
 

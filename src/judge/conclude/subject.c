@@ -37,18 +37,6 @@ bool subject_excludes_violation(const struct conclusion *c, const struct conclus
     return do_tests_count && failed_tests_exclude_violation(c, run);
 }
 
-struct verdict *subject_other_violation(const struct conclusion *c, const struct conclusion_run *run)
-{
-    const struct verdict *v = &c->verdict;
-    for (size_t i = 0; v->is_violation_apart && i < v->others; i++) {
-        const struct failed_test *t = &v->other[i];
-        const bool is_of_first_test = t->violation && t->item && t->item == c->failure.item;
-        if (is_of_first_test && !subject_precedes(c, run, t->violation))
-            return t->violation;
-    }
-    return NULL;
-}
-
 /* The node with the last step of a cluster; -1 if the cluster has no steps. */
 static int latest_node(const struct verdict *v, size_t cluster)
 {

@@ -9,8 +9,6 @@
 bool subject_precedes(const struct conclusion *c, const struct conclusion_run *run, const struct verdict *v);
 /* Whether the violation that names the run cannot have failed the command. */
 bool subject_excludes_violation(const struct conclusion *c, const struct conclusion_run *run);
-/* The value for verdict.other_violation, once the other failures are listed. */
-struct verdict *subject_other_violation(const struct conclusion *c, const struct conclusion_run *run);
 /* The value for verdict.failed_cluster. It needs the account and the stalls. */
 const struct raft_cluster *subject_cluster(const struct conclusion *c, const struct conclusion_run *run);
 

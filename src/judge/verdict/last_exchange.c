@@ -136,5 +136,6 @@ enum exchange_state last_exchange_state(const struct last_exchange *x, uint64_t 
     const bool needs_success = is_refused || !is_heartbeat(&x->request);
     if (needs_success && has_lasted(x->attempts, x->first_attempt, time))
         return EXCHANGE_REPEATS;
-    return x->sent + STALL_SHORTEST <= time ? EXCHANGE_ABANDONED : EXCHANGE_WORKS;
+    const uint64_t tried = needs_success && x->attempts ? x->request.at.time : x->sent;
+    return tried + STALL_SHORTEST <= time ? EXCHANGE_ABANDONED : EXCHANGE_WORKS;
 }

@@ -24,7 +24,7 @@ struct last_exchanges {
 enum exchange_state {
     EXCHANGE_WORKS,
     EXCHANGE_UNANSWERED, /* The peer has gone silent. */
-    EXCHANGE_ABANDONED,  /* The node itself has. */
+    EXCHANGE_ABANDONED,  /* The node itself has, or it sends only heartbeats after a request that did not succeed. */
     EXCHANGE_REPEATS,
 };
 

@@ -16,6 +16,7 @@
 struct last_steps {
     const struct raft_model *model;
     uint64_t until;
+    struct flow_at call; /* the event after the failing call; `process` is 0 if it is not known */
     struct steps *steps;
     struct node_steps **node; /* NULL for a node without steps */
     size_t nodes;
@@ -259,7 +260,7 @@ static void nodes_forget(struct last_steps *all)
         free(all->members[i]);
     free(all->members);
     free(all->broken);
-    *all = (struct last_steps){.until = all->until, .steps = all->steps, .recent = all->recent};
+    *all = (struct last_steps){.until = all->until, .call = all->call, .steps = all->steps, .recent = all->recent};
 }
 
 static void pass_begin(void *context, struct raft_model *model)
@@ -286,10 +287,18 @@ static void members_keep(struct last_steps *all, int node)
     *kept = text ? xstrdup(text) : NULL;
 }
 
+/* The fact of a probe has the time of the next event, even if it came before the failing call. But a node that stops
+ * there is probably stopped by the test's cleanup. */
+static bool is_teardown(const struct last_steps *all, const struct raft_fact *f)
+{
+    const bool may_precede_call = f->process == all->call.process && f->sequence <= all->call.sequence;
+    return f->time > all->until && (!may_precede_call || f->kind == RAFT_FACT_STOP);
+}
+
 static void fact_see(void *context, const struct raft_observation *seen)
 {
     struct last_steps *all = context;
-    if (seen->fact->time > all->until)
+    if (is_teardown(all, seen->fact))
         return;
 
     const struct raft_observer steps = steps_observer(all->steps);
@@ -298,10 +307,12 @@ static void fact_see(void *context, const struct raft_observation *seen)
         members_keep(all, seen->node);
 }
 
-struct last_steps *last_steps_create(uint64_t until)
+struct last_steps *last_steps_create(uint64_t until, const struct moment *moment)
 {
     struct last_steps *all = xcalloc(1, sizeof *all);
     all->until = until;
+    if (moment->source == MOMENT_CALL && moment->at.time <= until)
+        all->call = moment->at;
     all->steps = steps_create(step_see, all);
     all->recent = xcalloc(RECENT, sizeof *all->recent);
     return all;

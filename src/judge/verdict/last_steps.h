@@ -5,6 +5,7 @@
 
 #include "steps/steps.h"
 #include "verdict/last_exchange.h"
+#include "verdict/moment.h"
 
 #define LAST_STEPS_PER_RANK 4
 #define LAST_STEPS_CHANCES 3 /* A healthy follower may lag by a message that is on its way, but hardly by so many. */
@@ -52,7 +53,8 @@ struct node_steps {
 };
 
 struct last_steps;
-struct last_steps *last_steps_create(uint64_t until); /* ns; later facts are teardown */
+/* Facts after `until`, in ns, and after the moment are teardown. */
+struct last_steps *last_steps_create(uint64_t until, const struct moment *moment);
 struct raft_observer last_steps_observer(struct last_steps *all);
 void last_steps_finish(struct last_steps *all, const struct raft_model *finished); /* accepts NULL */
 void last_steps_free(struct last_steps *all);                                      /* the same */

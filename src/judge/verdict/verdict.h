@@ -68,7 +68,7 @@ struct verdict {
     struct moment moment;                     /* when the test failed */
     bool is_after_failure; /* The finding and its cause, or else the broken rule, came later: they did not fail the test. */
     bool is_violation_apart;         /* The command failed before the finding, or in a test with another cluster. */
-    struct verdict *other_violation; /* of `other`: the violation in that test's own cluster; may be NULL */
+    struct verdict *other_violation; /* owned: the violation in that test's own cluster; may be NULL */
     const struct raft_cluster *failed_cluster; /* that the failed command or test used; NULL: none is known */
     uint64_t violated, worked_until; /* ns since the start: the finding, and its cluster's last commit if that came clearly later; else 0 */
     struct cause cause;                       /* of it; without one, of the first break of a rule */

@@ -50,7 +50,6 @@ static bool is_drawn(const struct report_run *run, enum section section)
     case SECTION_LEADERS:
     case SECTION_TIMELINE:
     case SECTION_NODES:
-    case SECTION_MEMBERS:
     case SECTION_BEST_LOG:
     case SECTION_OTHER_TEST:
     case SECTION_SAME_BUG: return true;
@@ -70,10 +69,8 @@ static enum page_part part_of(const struct verdict *v, enum section section, enu
     case SECTION_RULE:
     case SECTION_PROOF:
     case SECTION_DECIDED:
-    case SECTION_ALSO_SEEN:
     case SECTION_FAULTS:
     case SECTION_CHECKED:
-    case SECTION_STATES:
     case SECTION_NOT_SEEN: return PAGE_RAFT;
     case SECTION_CAUSE:
     case SECTION_POSSIBLE: return above == PAGE_RAFT ? PAGE_RAFT : PAGE_CAUSES;
@@ -83,17 +80,11 @@ static enum page_part part_of(const struct verdict *v, enum section section, enu
     case SECTION_FILES:
     case SECTION_STUCK:
     case SECTION_STALL:
-    case SECTION_ELECTION:
     case SECTION_BEHIND:
     case SECTION_SLOW:
     case SECTION_SAID:
-    case SECTION_ADDRESSES:
-    case SECTION_SETTINGS:
     case SECTION_DEADLOCK:
-    case SECTION_BLOCKED:
-    case SECTION_LEAKED:
-    case SECTION_WAITING:
-    case SECTION_LEAD: return PAGE_CAUSES;
+    case SECTION_WAITING: return PAGE_CAUSES;
     default: return PAGE_DETAILS;
     }
 }

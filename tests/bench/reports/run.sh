@@ -42,7 +42,7 @@ check() {
     1) echo "  wrong: reports a violation of Raft" ;; # None of the cases has one.
     *) echo "  drd explain failed: $(tail -n 1 answer)" && return ;;
     esac
-    tr '\n' '\r' <answer | sed 's/\r  */ /g' | tr '\r' '\n' | grep -v '^\(REPRODUCE\|SAME BUG\)' >sections
+    tr '\n' '\r' <answer | sed 's/\r  */ /g' | tr '\r' '\n' | grep -v '^\(REPRODUCE\|NOTE  *fingerprint\)' >sections
     header Expect | while read -r pattern; do
         grep -qiE "$(with_roles "$pattern")" sections || echo "  missing: $(with_roles "$pattern")"
     done

@@ -69,7 +69,7 @@ static void two_state_machines(void **state)
         "LOGS          index  s0                  s1                  s2\n"
         "           >      2  2 \"A\" a             4 \"B\" a             4 \"B\" a\n"
         "           term and entry; c committed, a applied, . absent or unknown\n"
-        "SAME BUG   fingerprint 4:b776c0-T00\n");
+        "NOTE       fingerprint 4:b776c0-T00\n");
     free(text);
 }
 
@@ -293,7 +293,7 @@ static void long_lines_on_a_terminal(void **state)
                  "           six\n"
                  "CHAIN      1   n1@194       one two three four\n"
                  "           2 > n1@195       five\n"
-                 "ASKED      one two three four 5 ms in term 4 {\"key\":\"value\",\"revision\":\"3\"}\n"
+                 "EVENTS     one two three four 5 ms in term 4 {\"key\":\"value\",\"revision\":\"3\"}\n"
                  "           one two three (term 4)\n"
                  "           one two three, 1 (term 14)\n"
                  "REPRODUCE  drd replay traces/T01.drd --node n3 --until n3@180 --gdb\n", 33, out);
@@ -306,7 +306,7 @@ static void long_lines_on_a_terminal(void **state)
                               "                            three\n"
                               "                            four\n"
                               "           2 > n1@195       five\n"
-                              "ASKED      one two three four\n"
+                              "EVENTS     one two three four\n"
                               "           5 ms in term 4\n"
                               "           {\"key\":\"value\",\n"
                               "           \"revision\":\"3\"}\n"

@@ -157,7 +157,7 @@ static bool also_seen(const struct facts *f, enum raft_class class, const struct
     static const struct verdict_style plain = {.strong = "", .bad = "", .good = "", .warn = "", .faint = "", .plain = ""};
     explanation_print(&(struct explanation){v, .run = "run"}, NULL, false, &plain, out);
     fclose(out);
-    const char *also = strstr(text, "ALSO SEEN");
+    const char *also = strstr(text, "RULE");
     bool is_said = also && strstr(also, said(&break_find(f, class)->says));
     free(text);
     return is_said;
@@ -308,7 +308,7 @@ static void a_break_without_a_link_is_only_possible(void **state)
     doc_fini(&d);
     fclose(out);
     assert_non_null(strstr(text, "CAUSE      unknown: "));
-    assert_non_null(strstr(text, "\nPOSSIBLE   s2 lost its term"));
+    assert_non_null(strstr(text, "\nRULE       s2 lost its term"));
 
     char json[16384] = "";
     struct json_writer j;

@@ -35,7 +35,7 @@ static void each_format_has_the_rows(void **state)
     (void)state;
     const struct excerpt source = {.line = {{.number = 35, .text = "a.Lock()"}}, .lines = 1};
     struct doc d = {0};
-    doc_section(&d, SECTION_RACE); /* It stays empty. */
+    doc_section(&d, SECTION_ORDER); /* It stays empty. */
     doc_section(&d, SECTION_DEADLOCK);
     doc_say(&d, DOC_PLAIN, "n1@7", "%d wait", 2);
     doc_line(&d, "in pay")->indent = 2;

@@ -168,7 +168,7 @@ static void a_marked_step_outlasts_other_facts_and_source_lines(void **state)
     for (unsigned i = 1; i <= DIAGNOSTIC_PLACES; i++)
         place_add("raft.c", 10 * i, "if (is_behind)", "send(term);", "the failure");
     for (size_t i = 0; i < d.facts; i++) {
-        d.fact[i] = (struct diagnostic_fact){.need = NEED_IMPORTANT, .name = "n1@7.2", .count = 3};
+        d.fact[i] = (struct diagnostic_fact){.kind = FACT_STEP, .need = NEED_IMPORTANT, .name = "n1@7.2", .count = 3};
         memset(d.fact[i].text, '\033', DIAGNOSTIC_TEXT - 1);
     }
     d.fact->need = NEED_KEY;

@@ -17,6 +17,7 @@ static struct facts f;
 static struct last_steps *steps;
 static struct account account;
 static char *screen;
+static uint64_t now; /* ns; it is added to the time of each fact */
 
 /* Each message that is received is the last one that was sent. */
 static void tell(void *context, const struct raft_fact *fact)
@@ -24,6 +25,7 @@ static void tell(void *context, const struct raft_fact *fact)
     static uint64_t id;
     struct raft_fact copy = *fact;
     struct raft_message message;
+    copy.time += now;
     if (fact->message) {
         message = *fact->message;
         message.id = fact->kind == RAFT_FACT_SENT ? ++id : id;
@@ -37,9 +39,10 @@ static void tell(void *context, const struct raft_fact *fact)
 static int setup(void **state)
 {
     (void)state;
+    now = 0;
     facts_init(&f, 3);
     f.tell = tell;
-    f.context = steps = last_steps_create(UINT64_MAX);
+    f.context = steps = last_steps_create(UINT64_MAX, &(struct moment){0});
     last_steps_observer(steps).reset(steps, f.model);
     account = (struct account){.failed = true};
     facts_name(&f);
@@ -58,6 +61,16 @@ static int teardown(void **state)
     return 0;
 }
 
+static void blanks_squeeze(char *text)
+{
+    char *to = text;
+    for (const char *from = text; *from; from++) {
+        if (from[0] != ' ' || from[1] != ' ')
+            *to++ = *from;
+    }
+    *to = '\0';
+}
+
 static void draw(void)
 {
     static const struct store_process process[] = {
@@ -65,8 +78,12 @@ static void draw(void)
     static struct diagnostic d;
     raft_model_finish(f.model);
     last_steps_finish(steps, f.model);
-    const struct verdict v = {
-        .model = f.model, .process = process, .processes = 3, .account = &account, .last_steps = steps};
+    const struct verdict v = {.model = f.model,
+                              .process = process,
+                              .processes = 3,
+                              .account = &account,
+                              .last_steps = steps,
+                              .failed_cluster = f.model->cluster};
     memset(&d, 0, sizeof d);
     diagnostic_title(&d, CLAIM_POSSIBLE, "failed");
     diagnostic_add_facts(&d, &v);
@@ -75,6 +92,7 @@ static void draw(void)
     FILE *out = open_memstream(&screen, &size);
     diagnostic_print(&d, &(struct verdict_style){"", "", "", "", "", "", .width = 200}, out);
     fclose(out);
+    blanks_squeeze(screen);
 }
 
 static void assert_shows(const char *text)
@@ -101,10 +119,12 @@ static void refusals_fold_and_outlast_heartbeats(void **state)
     }
     draw();
     assert_shows("refuses (hint 1) (40 times)");
-    assert_shows("s2  follower, term 1, log ends at 1");
-    assert_shows("s0  leader, term 1, log ends at 2");
-    assert_shows("s0  last sent s2 AppendEntries 2 after 1 (term 1); last ack 1");
-    assert_null(strstr(screen, "s1"));
+    assert_shows("s2 follower 1 - 1 (term 1)");
+    assert_shows("s0 leader 1 s0 2 (term 1)");
+    assert_shows(
+        "s0 last sent s2 AppendEntries 2 after 1 (term 1) (try 40), then heartbeats; last got refusal (hint 1)");
+    assert_null(strstr(screen, "s1@"));
+    assert_null(strstr(screen, "sent s1"));
 }
 
 static void a_refusal_that_the_leader_ignores_is_shown(void **state)
@@ -117,7 +137,7 @@ static void a_refusal_that_the_leader_ignores_is_shown(void **state)
     facts_tell(&f, 0, &(struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = 2, .time = MILLISECOND});
     draw();
     assert_shows("gets refusal (hint 0) from s2");
-    assert_shows("s2  follower, term 1\n");
+    assert_shows("s2 follower 1 - - - -\n");
 }
 
 static void a_silent_follower_is_shown(void **state)
@@ -126,7 +146,8 @@ static void a_silent_follower_is_shown(void **state)
     for (int i = 0; i < LAST_STEPS_CHANCES; i++)
         facts_sent(&f, 0, 1, 1, 1, 1, ENTRIES({1, "b"}), 1);
     draw();
-    assert_shows("s1  follower, term 1, log ends at 1");
+    assert_shows("s1 follower 1 s0 1 (term 1)");
+    assert_shows("s0 last sent s1 AppendEntries 2 ");
 }
 
 static void a_repaired_follower_and_a_message_on_its_way_are_not(void **state)
@@ -139,7 +160,8 @@ static void a_repaired_follower_and_a_message_on_its_way_are_not(void **state)
     facts_appended(&f, 0, 2, 1, 1, 1, ENTRIES({1, "b"}), 1);
     facts_sent(&f, 0, 1, 1, 1, 1, ENTRIES({1, "b"}), 1);
     draw();
-    assert_string_equal(screen, "error: failed\n");
+    assert_null(strchr(screen, '@'));
+    assert_null(strstr(screen, "last sent"));
 }
 
 static void a_crash_keeps_its_message_and_sender_while_the_others_go_on(void **state)
@@ -151,7 +173,7 @@ static void a_crash_keeps_its_message_and_sender_while_the_others_go_on(void **s
         facts_appended(&f, 0, 1, 1, 1, 1, HEARTBEAT, 1);
     draw();
     assert_shows("sends AppendEntries 2 after 1 (term 1) to s2");
-    assert_shows("gets AppendEntries 2 after 1 (term 1) from s0  <-- then the crash");
+    assert_shows("gets AppendEntries 2 after 1 (term 1) from s0 <-- then the crash");
 }
 
 static void a_crash_after_the_answer_belongs_to_no_step(void **state)
@@ -159,7 +181,7 @@ static void a_crash_after_the_answer_belongs_to_no_step(void **state)
     (void)state;
     account.crash = (struct flow_at){.process = f.process[2], .time = MILLISECOND};
     draw();
-    assert_shows("s2  follower");
+    assert_shows("s2@");
     assert_null(strstr(screen, "<--"));
 }
 
@@ -169,8 +191,78 @@ static void neither_does_a_much_later_crash(void **state)
     second_entry_deliver(2);
     account.crash = (struct flow_at){.process = f.process[2], .time = SECOND};
     draw();
-    assert_shows("s2  follower");
+    assert_shows("s2@");
     assert_null(strstr(screen, "<--"));
+}
+
+/* ---- random histories, whose tables and pairs are known ---- */
+
+enum conduct { WORKS, REFUSES, IS_DEAF, IS_IGNORED, CONDUCTS };
+
+struct follower {
+    enum conduct conduct;
+    unsigned last; /* of its log */
+};
+
+static void round_play(unsigned to, struct follower *follower, unsigned leaders_last)
+{
+    if (follower->conduct == WORKS) {
+        for (; follower->last < leaders_last; follower->last++)
+            facts_appended(&f, 0, to, 1, follower->last, 1, ENTRIES({1, "b"}), 0);
+        facts_appended(&f, 0, to, 1, follower->last, 1, HEARTBEAT, 0);
+    }
+    if (follower->conduct == REFUSES || follower->conduct == IS_DEAF)
+        facts_sent(&f, 0, to, 1, follower->last, 1, ENTRIES({1, "b"}), 0);
+    if (follower->conduct == REFUSES) {
+        facts_received(&f, 0, to, 1, follower->last, 1, ENTRIES({1, "b"}), 0);
+        facts_answer(&f, to, 0, 1, false, follower->last);
+    }
+}
+
+static void follower_check(unsigned node, const struct follower *follower)
+{
+    static const char *const signs[CONDUCTS] = {
+        [REFUSES] = "); last got refusal", [IS_DEAF] = "; no reply seen to ", [IS_IGNORED] = " s ago"};
+    char text[100];
+    snprintf(text, sizeof text, "\n s%u follower 1 %s %u (term 1) ", node, node == 1 ? "s0" : "-", follower->last);
+    assert_shows(text);
+
+    snprintf(text, sizeof text, "s0 last sent s%u ", node);
+    const char *pair = strstr(screen, text);
+    const char *sign = signs[follower->conduct];
+    const bool is_right = sign ? pair && memmem(pair, strcspn(pair, "\n"), sign, strlen(sign)) : !pair;
+    if (!is_right)
+        fail_msg("s%u has the conduct %d, but:\n%s", node, follower->conduct, screen);
+}
+
+/* Only the last phase may show on the screen. */
+static void phases_check(unsigned seed)
+{
+    struct follower follower[] = {[1] = {.last = 1}, [2] = {.last = 1}};
+    unsigned last = 1;
+    for (int phases = 1 + rand_r(&seed) % 4; phases > 0; phases--) {
+        follower[1].conduct = rand_r(&seed) % CONDUCTS;
+        follower[2].conduct = rand_r(&seed) % CONDUCTS;
+        for (int rounds = 4 + rand_r(&seed) % 20; rounds > 0; rounds--) {
+            now += 300 * MILLISECOND;
+            facts_append(&f, 0, true, ++last, 1, "b");
+            round_play(1, &follower[1], last);
+            round_play(2, &follower[2], last);
+        }
+    }
+    draw();
+    follower_check(1, &follower[1]);
+    follower_check(2, &follower[2]);
+}
+
+static void only_pairs_that_are_silent_or_repeat_are_shown(void **state)
+{
+    const unsigned first = (unsigned)strtoul(getenv("SEED") ?: "1", NULL, 10);
+    for (unsigned seed = first; seed < first + 300; seed++) {
+        setup(state);
+        phases_check(seed);
+        teardown(state);
+    }
 }
 
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
@@ -185,6 +277,7 @@ int main(void)
         TEST(a_crash_keeps_its_message_and_sender_while_the_others_go_on),
         TEST(a_crash_after_the_answer_belongs_to_no_step),
         TEST(neither_does_a_much_later_crash),
+        cmocka_unit_test(only_pairs_that_are_silent_or_repeat_are_shown),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
