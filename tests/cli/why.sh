@@ -55,6 +55,7 @@ refuse 128 "drd: no such node: c *" "$drd" why c term
 refuse 128 "drd: *missing.drd*" "$drd" why missing.drd
 refuse 5 "drd: DRD saw no store to colour *" "$drd" why a colour
 refuse 129 "drd: expected one field*" "$drd" why not a
+refuse 129 "drd: --failure takes no question*" "$drd" why --failure a state.term
 refuse 129 "drd: --gdb expects a row*" "$drd" why --gdb
 
 # The file has other bytes than the recorded write, so the trail ends there.
@@ -72,6 +73,7 @@ expect 0 "$drd" why
 has 'exited with status 12'
 has 'status \*/  \[state.term = 7\]'
 expect 0 "$drd" record -- ./asked2 pass
+refuse 5 "drd: no test failed in this run*" "$drd" why --failure
 refuse 5 "drd: nothing failed in this run*" "$drd" why
 expect 1 "$drd" record -- /usr/bin/python3 -c 'assert False'
 refuse 125 "drd: *Python*" "$drd" why

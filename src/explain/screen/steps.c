@@ -227,19 +227,28 @@ static const struct raft_step *crash_step(const struct verdict *v)
     return step && step->end.time + AT_ONCE >= v->account->crash.time ? step : NULL;
 }
 
+static bool is_of_failed_cluster(const struct verdict *v, int node)
+{
+    return node >= 0 && &v->model->cluster[v->model->node[node].cluster] == v->failed_cluster;
+}
+
 static void crash_describe(struct screen *s)
 {
     const struct raft_step *in_hand = crash_step(s->v);
     const struct raft_break *b = s->v->cause.rule_break;
     int node = in_hand ? in_hand->node : exited_node(s->v);
-    if (node < 0)
-        node = verdict_is_about_rule(s->v) ? b->at.node : stuck_node(s->v);
-    node_describe(s, node < 0 ? last_steps_latest(s->all, s->v->account->crash.process) : node, in_hand);
-}
+    if (node < 0 && verdict_is_about_rule(s->v))
+        node = b->at.node;
+    if (node >= 0) {
+        node_describe(s, node, in_hand);
+        return;
+    }
 
-static bool is_of_failed_cluster(const struct verdict *v, int node)
-{
-    return &v->model->cluster[v->model->node[node].cluster] == v->failed_cluster;
+    node = stuck_node(s->v);
+    if (node < 0)
+        node = last_steps_latest(s->all, s->v->account->crash.process);
+    if (is_of_failed_cluster(s->v, node))
+        node_describe(s, node, NULL);
 }
 
 static void stuck_describe(struct screen *s)

@@ -38,6 +38,9 @@ static void answer_store(const struct first_answer *a, struct store *s, const ch
 
 static bool is_asked(const struct verdict *v, enum question question)
 {
+    if (question == OF_STALL && !first_question_linked_stall(v))
+        return false;
+
     const enum question *asked = questions_of_subject(v);
     while (*asked != question && *asked != OF_NOTHING)
         asked++;

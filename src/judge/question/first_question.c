@@ -149,12 +149,12 @@ const enum question *questions_of_subject(const struct verdict *v)
 {
     static const enum question of_safety[] = {OF_LOSS, OF_RULE, OF_NOTHING};
     static const enum question of_rule_and_crash[] = {OF_LOSS, OF_RULE, OF_CRASH, OF_NOTHING};
-    static const enum question of_threads[] = {OF_CRASH, OF_CHECK, OF_NOTHING};
+    static const enum question of_race[] = {OF_CRASH, OF_CHECK, OF_NOTHING};
     switch (claims_cause_kind(&v->claims)) {
     case CLAIM_VIOLATION: return of_safety;
     case CLAIM_RULE: return v->cause.explains_crash ? of_rule_and_crash : of_safety;
-    case CLAIM_RACE:
-    case CLAIM_LEAK: return of_threads;
+    case CLAIM_RACE: return of_race;
+    case CLAIM_LEAK:
     case CLAIM_DEADLOCK:
     case CLAIM_DIFFERENCE:
     case CLAIM_UNCHECKED: return no_questions;

@@ -7,7 +7,7 @@
 #include "verdict/conclusion.h"
 #include "why/why.h"
 
-/* Runs store these numbers. */
+/* Runs store these numbers. The first screen asks only the questions before OF_NOTHING. */
 enum question {
     OF_LOSS, /* a rule that was broken because a restart lost a term, a vote or an entry */
     OF_RULE,
@@ -32,6 +32,7 @@ bool first_question_answer(struct why *w, const struct conclusion *c, const enum
 void first_question_prepare(struct why *w, const struct conclusion *c);
 /* The verdict that OF_LOSS and OF_RULE ask about. It owns nothing. */
 struct verdict first_question_safety(const struct conclusion *c);
+const struct stall *first_question_linked_stall(const struct verdict *v); /* for OF_STALL; may be NULL */
 /* Asks one question, and sets the title. False without an error: the question does not fit the run. */
 bool first_question_ask(struct why *w, const struct conclusion *c, enum question question, struct why_answer *a,
                         struct drd_error *e);

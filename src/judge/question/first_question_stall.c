@@ -411,10 +411,15 @@ bool first_question_open_stall(struct why *w, const struct conclusion *c, struct
     return false;
 }
 
+const struct stall *first_question_linked_stall(const struct verdict *v)
+{
+    const struct claim *claim = claims_find(&v->claims, CLAIM_STALL);
+    return claim ? claim->stall : stalls_failure(v->stalls);
+}
+
 bool first_question_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
-    const struct claim *claim = claims_find(&c->verdict.claims, CLAIM_STALL);
-    const struct stall *s = claim ? claim->stall : stalls_failure(c->verdict.stalls);
+    const struct stall *s = first_question_linked_stall(&c->verdict);
     if (!s)
         return false;
 
