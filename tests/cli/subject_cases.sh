@@ -15,9 +15,16 @@ package ledger
 import (
 	"os"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
+
+func lockTwice() {
+	var mutex sync.Mutex
+	mutex.Lock()
+	mutex.Lock()
+}
 
 func play(t *testing.T) {
 	for _, step := range strings.Fields(os.Getenv(t.Name())) {
@@ -35,6 +42,11 @@ func play(t *testing.T) {
 			_, b, c := duplicate()
 			elect(c, 2, b)
 			write(c, "other", b)
+		case "timeout":
+			t.Error("timed out")
+		case "background":
+			go lockTwice()
+			time.Sleep(2 * time.Second)
 		case "fail":
 			t.Error("the books do not balance")
 		}
@@ -50,4 +62,17 @@ go test -vet=off -c -o ledger.test
 
 expect 0 /usr/bin/python3 "$here/../tools/subject_cases.py" "$drd" ./ledger.test "${SEED:-15}" "${COUNT:-10}"
 cat out
+
+# A deadlock is the subject beside an earlier test's violation, which still gives the fingerprint.
+TestA=rivals TestB='background timeout' "$drd" simulate -o hang.drd -- ./ledger.test -test.run '^Test[AB]$' >out 2>err || true
+expect 1 "$drd" explain hang.drd
+has '^error: deadlock'
+has '^also: Election Safety was violated elsewhere'
+has '^NOTE  *fingerprint .*-T01$'
+
+# A deadlock without a link to the failed check gets one line.
+TestA='background fail' "$drd" simulate -o aside.drd -- ./ledger.test -test.run '^TestA$' >out 2>err || true
+expect 2 "$drd" explain aside.drd
+has '^error: TestA failed'
+has '^also: .* has a deadlock'
 leave
