@@ -4,7 +4,9 @@
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 cc -pthread -o writer "$here/short_write.c"
-expect 0 ./writer
-expect 0 "$drd" record -o run.drd -- ./writer
-expect 0 "$drd" replay run.drd
+for call in write send writev sendmsg; do
+    expect 0 ./writer $call
+    expect 0 "$drd" record -o $call.drd -- ./writer $call
+    expect 0 "$drd" replay $call.drd
+done
 leave

@@ -3,7 +3,7 @@
 # long: it shrinks and repeats several runs
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"
-newest='simulator 1'
+newest='simulator 2'
 fails='echo "error: no luck" >&2; exit 1'
 
 # has_version RUN LINE
@@ -44,7 +44,7 @@ for run in "$DRD_STORE"/runs/*.drd; do
 done
 
 rm new.drd
-for bad in 2 -1 new ''; do
+for bad in 3 -1 new ''; do
     echo "simulator $bad" >bad.plan
     refuse 129 '*not a version of this simulator*' "$drd" simulate --plan bad.plan -o new.drd -- true
 done

@@ -1,34 +1,62 @@
-# Reads the text of a `run` step, and prints its one command without the pipe or redirection that follows.
+# Reads the text of a `run` step, and prints its one command without comments, redirections and the pipe that follows.
 # Exit status 1: the text needs a shell, because it has several commands or reads a file.
-{ text = text (NR > 1 ? "\n" : "") $0 }
+{ text = text $0 "\n" }
+
+function word_end() {
+    if (word == "")
+        return
+    if (is_complete)
+        exit 1
+    if (!is_target && !is_piped)
+        command = command (command == "" ? "" : " ") word
+    word = ""
+    is_target = awaits_filter = 0
+}
 
 END {
-    sub(/^[ \t\n]+/, "", text)
-    sub(/[ \t\n]+$/, "", text)
     for (i = 1; i <= length(text); i++) {
         c = substr(text, i, 1)
         pair = substr(text, i, 2)
         if (quote != "'" && c == "\\") {
+            word = word (pair == "\\\n" ? "" : pair)
             i++
         } else if (quote) {
+            word = word c
             quote = c == quote ? "" : quote
         } else if (c == "'" || c == "\"" || c == "`") {
+            word = word c
             quote = c
         } else if (pair == "$(") {
+            word = word pair
             depth++
             i++
         } else if (depth) {
+            word = word c
             depth += (c == "(") - (c == ")")
-        } else if (pair == ">&" || pair == "&>" || c == ">" || (c == "|" && pair != "||")) {
-            end = end ? end : i
-            i += pair ~ /&/
-        } else if (index(";&|<()\n", c)) {
+        } else if (c == "#" && word == "") {
+            i += index(substr(text, i), "\n") - 2
+        } else if (pair == "&>" || c == ">") {
+            if (c == ">" && word ~ /^[0-9]$/)
+                word = ""
+            word_end()
+            is_target = 1
+            i += pair ~ /[&|]/
+        } else if (c == "|" && pair != "||") {
+            word_end()
+            is_piped = awaits_filter = 1
+            i += pair == "|&"
+        } else if (index(" \t\n", c)) {
+            word_end()
+            if (c == "\n" && command != "" && !awaits_filter)
+                is_complete = 1
+        } else if (index(";&|<()", c)) {
             exit 1
+        } else {
+            word = word c
         }
     }
-
-    command = end ? substr(text, 1, end - 1) : text
-    if (substr(text, end, 1) == ">")
-        sub(/[ \t][0-9]$/, "", command)
+    if (quote || depth)
+        exit 1
+    word_end()
     print command
 }

@@ -6,6 +6,7 @@
 #include "store/internal.h"
 #include "store/mask.h"
 #include "util/alloc.h"
+#include "util/io_error.h"
 
 #define BLOCK (1u << 18)
 #define BLOCK_MOST (64u << 20) /* that a reader expands */
@@ -113,8 +114,8 @@ bool derived_replace(struct store *s, enum derived_kind kind, const struct deriv
     store_execute(s, "PRAGMA query_only=0", NULL);
 
     const bool is_shadowed = derived_is_temporary(s);
-    bool is_written = !is_shadowed && !sqlite3_db_readonly(s->db, "main") &&
-                      replacement_write(s, "BEGIN IMMEDIATE; CREATE TABLE IF NOT EXISTS " TABLE, &r, NULL);
+    const bool may_store = !is_shadowed && !sqlite3_db_readonly(s->db, "main") && !io_error_is_pending();
+    bool is_written = may_store && replacement_write(s, "BEGIN IMMEDIATE; CREATE TABLE IF NOT EXISTS " TABLE, &r, NULL);
     if (!is_written)
         is_written = (is_shadowed || tables_shadow(s, e)) && replacement_write(s, "BEGIN", &r, e);
     if (was_query_only)

@@ -7,6 +7,8 @@
 #include <unistd.h>
 #include <xxhash.h>
 
+#include "util/io_error.h"
+
 struct page_file {
     sqlite3_file base;
     sqlite3_file *real; /* stands behind this struct */
@@ -60,6 +62,8 @@ static int page_read(sqlite3_file *file, void *buffer, int amount, sqlite3_int64
 {
     sqlite3_file *real = real_of(file);
     int rc = real->pMethods->xRead(real, buffer, amount, offset);
+    if (rc != SQLITE_OK && rc != SQLITE_IOERR_SHORT_READ) /* Many queries would take the error for a missing row. */
+        io_error_note("read", "the run's file");
     if (rc == SQLITE_OK && check_pages && is_page(amount, offset) && !page_valid(buffer, (size_t)amount))
         return SQLITE_IOERR_DATA;
     return rc;

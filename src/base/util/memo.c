@@ -6,6 +6,8 @@
 #include <time.h>
 #include <xxhash.h>
 
+#include "util/io_error.h"
+
 #define SLOTS 256
 #define SETTLED_NS 50000000 /* The kernel takes a file's times from a clock that ticks every few milliseconds. */
 
@@ -61,7 +63,9 @@ void memo_put(uint64_t key, const void *answer, size_t size)
     assert(size <= MEMO_SIZE);
     uint64_t none = 0;
     struct slot *slot = slots && key ? &slots[key % SLOTS] : NULL;
-    if (!slot || !__atomic_compare_exchange_n(&slot->key, &none, key, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED))
+    if (!slot || io_error_is_pending())
+        return;
+    if (!__atomic_compare_exchange_n(&slot->key, &none, key, false, __ATOMIC_RELAXED, __ATOMIC_RELAXED))
         return;
     memcpy(slot->answer, answer, size);
     __atomic_store_n(&slot->is_complete, true, __ATOMIC_RELEASE);

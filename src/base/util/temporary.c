@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <ftw.h>
 #include <stdlib.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #define OPEN_DIRECTORIES 16
@@ -54,6 +55,31 @@ bool temporary_tree_create(const char *prefix, char out[PATH_MAX], struct drd_er
         return true;
     *out = '\0';
     return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create %s", path);
+}
+
+static int tree_lock(const char *directory)
+{
+    const int fd = open(directory, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+    if (fd < 0 || !flock(fd, LOCK_EX | LOCK_NB))
+        return fd;
+    close(fd);
+    return -1;
+}
+
+bool temporary_tree_create_locked(const char *prefix, char out[PATH_MAX], struct drd_error *e)
+{
+    if (!temporary_tree_create(prefix, out, e))
+        return false;
+    tree_lock(out); /* On a file system without locks, no directory counts as abandoned. */
+    return true;
+}
+
+bool temporary_tree_is_abandoned(const char *directory)
+{
+    const int fd = tree_lock(directory);
+    if (fd >= 0)
+        close(fd);
+    return fd >= 0;
 }
 
 static int entry_remove(const char *path, const struct stat *st, int kind, struct FTW *walk)

@@ -18,6 +18,9 @@ FILE *temporary_file(void);
 /* Creates the directory PREFIX-XXXXXX. `out` receives its absolute path, which stays valid in a child that changes
  * its working directory, or "" after an error. */
 bool temporary_tree_create(const char *prefix, char out[PATH_MAX], struct drd_error *e);
+/* The same in the store. The directory stays locked until the command ends, which protects it from `drd gc`. */
+bool temporary_tree_create_locked(const char *prefix, char out[PATH_MAX], struct drd_error *e);
+bool temporary_tree_is_abandoned(const char *directory);
 /* Removes a directory with all that is in it, as far as possible. Symbolic links are not followed. */
 void temporary_tree_remove(const char *directory);
 

@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "util/io_error.h"
 #include "util/monotonic.h"
 
 #define STOP_SECONDS 20 /* from SIGTERM to SIGKILL */
@@ -93,6 +94,7 @@ bool workers_start(struct workers *w, int place, unsigned seconds, void (*job)(v
         signal(SIGINT, SIG_DFL);
         signal(SIGTERM, SIG_DFL);
         prctl(PR_SET_PDEATHSIG, SIGTERM);
+        io_error_check(NULL);    /* The caller answers for its own errors. */
         if (getppid() == caller) /* else it is gone already */
             job(context, place, workers_result(w, place));
         _exit(0);

@@ -15,6 +15,7 @@
 #include "sections/waits.h"
 #include "source/syntax.h"
 #include "store/redact.h"
+#include "util/io_error.h"
 #include "util/text.h"
 
 /* ---- the places to read ---- */
@@ -184,6 +185,9 @@ bool explanation_read(struct explanation *x, struct conclusion *c, const struct 
     /* After the memory limit, a replay would need that memory again. */
     places_read(x, v, run, (wanted & CONCLUSION_SOURCE) && !v->exhaustion);
     allowance_cuts_text(v->cut_short);
+    struct drd_error why;
+    if (!io_error_check(&why))
+        snprintf(v->cut_short, sizeof v->cut_short, "this answer is incomplete: %.290s", why.message);
     return true;
 }
 

@@ -354,15 +354,16 @@ static void input_screen(const struct screen *s)
     };
     const struct diagnosis_input *input = &s->found->input;
     const bool is_clock = input->kind >= INPUT_CLOCK;
-    const struct diagnosis_count *other = &s->found->factor[is_clock ? FACTOR_CLOCK : FACTOR_RANDOM];
     title(s, CLAIM_PROVED, "%s", kinds[input->kind].title);
     for (size_t i = 0; i < input->sites && i < 2; i++) {
         const bool is_after = input->kind == INPUT_FULL_SECOND && i;
         stack_label(s, EXCERPT_INPUT, &input->site[i],
                     wording_of("%s", is_after ? "this reads it again, in the next second" : kinds[input->kind].label));
     }
-    diagnostic_note(s->out, NOTE_EVIDENCE, "in this run, %u of %u reruns passed with %s alone", other->passed,
-                    other->runs, is_clock ? "another time of day" : "other random bytes");
+    diagnostic_note(s->out, NOTE_EVIDENCE, "%s",
+                    wording_rates(s->found, input->rates, is_clock ? "at this time of day" : "with these bytes",
+                                  is_clock ? "at another" : "with others")
+                        .text);
 }
 
 /* ---- notes ---- */

@@ -195,8 +195,7 @@ static void input_tell(struct explanation *x, const struct diagnosis *d)
         [INPUT_CLOCK] = "The failure depends on the time of day that was read here:",
         [INPUT_FULL_SECOND] = "A full second began between these two reads of the clock:",
     };
-    say(x, SECTION_RERUNS, "%s (%s)", headline[d->input.kind],
-        diagnosis_input_evidence(&d->input) == CLAIM_PROVED ? "proved in this run" : claim_evidence_id(CLAIM_POSSIBLE));
+    say(x, SECTION_RERUNS, "%s (%s)", headline[d->input.kind], claim_evidence_id(diagnosis_input_evidence(&d->input)));
     for (const struct diagnosis_stack *s = d->input.site; s < d->input.site + d->input.sites; s++) {
         say(x, SECTION_CONTINUED, "%s", stack_name(d, s).text);
         stack_tell(x, d, EXCERPT_INPUT, s);

@@ -146,6 +146,10 @@ int triage_exit(const struct triage *t)
 {
     if (triage_new(t))
         return DRD_EXIT_DIFFERS;
+    for (size_t i = 0; i < t->runs; i++) {
+        if (t->run[i].result.has_error)
+            return DRD_EXIT_CANNOT;
+    }
     return t->count[TRIAGE_BROKEN] == t->runs ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }
 

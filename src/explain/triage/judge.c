@@ -20,6 +20,7 @@
 #include "triage/before.h"
 #include "triage/known.h"
 #include "triage/triage.h"
+#include "util/io_error.h"
 #include "util/text.h"
 #include "verdict/ends.h"
 
@@ -62,6 +63,17 @@ static void broken_by(struct triage_result *out, const char *path, const struct 
     size_t length = strlen(path);
     bool names = strncmp(e->message, path, length) == 0 && strncmp(e->message + length, ": ", 2) == 0;
     broken(out, names ? e->message + length + 2 : e->message);
+}
+
+/* Replaces what was found so far. A pending I/O error is the real cause of `e`. */
+static void unreadable(struct triage_result *out, const char *path, struct drd_error *e)
+{
+    struct stat st;
+    io_error_check(e);
+    *out->fingerprint = '\0';
+    out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
+    out->has_error = e->exit_code == DRD_EXIT_CANNOT;
+    broken_by(out, path, e);
 }
 
 static void read_facts(struct judged *j)
@@ -195,7 +207,8 @@ static bool is_cut_short(struct judged *j)
     if (!says_nothing)
         return false;
     if (j->conclusion->verdict.unchecked) {
-        j->out->is_unchecked = true;
+        j->out->has_error = c->probe_error.exit_code != 0;
+        j->out->is_unchecked = !j->out->has_error;
         broken(j->out, j->conclusion->verdict.unchecked);
         return true;
     }
@@ -334,6 +347,7 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     out->exit_status = c->exit_status;
     out->red = conclusion_is_red(c) && (!c->verdict.has_inside_faults || c->verdict.promise);
     out->is_provisional = *c->verdict.cut_short || (c->verdict.hangs && c->verdict.hangs->is_incomplete);
+    out->is_provisional |= c->probe_error.exit_code != 0;
     out->is_familiar = c->is_familiar;
     note_gap(j);
     if (is_cut_short(j))
@@ -355,8 +369,10 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
         rule_tell(j);
     classes_tell(j);
     tell_proof(j);
-    if (where)
+    if (where && !io_error_is_pending()) {
         locate(j);
+        out->is_provisional |= !io_error_check(NULL); /* The place is only a hint. */
+    }
     tell_shown(j);
 }
 
@@ -399,6 +415,11 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
         tell_also(j);
         if (!test->violation)
             check_summarize(&summary, j->conclusion, &run, test->item, test->step && test->step->is_after_tests);
+    }
+    if (test->promise) {
+        out->is_promise = out->is_named_by_cause = true;
+        summary.word = first->word;
+        snprintf(summary.title, sizeof summary.title, "broken promise: %s", test->promise->line->name);
     }
     summary_take(out, &summary);
     tell_shown(j);
@@ -496,8 +517,10 @@ static size_t judge_store(const char *path, struct store *store, bool where, con
         if (watcher && watcher->known)
             known_skip(&j, watcher->known);
         conclusion_fini(&conclusion);
-    } else {
-        broken_by(out, path, &e);
+    }
+    if (!good || io_error_is_pending()) {
+        unreadable(out, path, &e);
+        count = 1;
     }
     store_processes_free(j.process, j.count);
     return count;
@@ -506,13 +529,11 @@ static size_t judge_store(const char *path, struct store *store, bool where, con
 struct store *triage_open(const char *path, struct triage_result *out)
 {
     struct drd_error e = { 0 };
-    struct stat st;
     struct store *store = store_open(path, STORE_READ, &e);
     if (store)
         return store;
     memset(out, 0, sizeof *out);
-    out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
-    broken_by(out, path, &e);
+    unreadable(out, path, &e);
     return NULL;
 }
 

@@ -78,6 +78,7 @@ static void died(struct triage_run *run, const struct worker_end *end)
     struct triage_result *r = &run->result;
     memset(r, 0, sizeof *r);
     r->kind = TRIAGE_BROKEN;
+    r->has_error = true;
     snprintf(r->title, sizeof r->title, "%s", triage_kinds[TRIAGE_BROKEN].title);
     if (end->is_stopped)
         snprintf(r->note, sizeof r->note, "explaining it took more than %d s", SECONDS);
@@ -109,7 +110,8 @@ static void take_next(struct pool *p)
     struct triage_run *run = p->run[place];
     const struct judged *judged = workers_result(p->workers, place);
     if (judged->done && p->locate) { /* Groups already point to its other results. */
-        run->result = *judged->result;
+        if (judged->result->kind != TRIAGE_BROKEN)
+            run->result = *judged->result;
         run->cached = false;
     } else if (judged->done) {
         run->cached = judged->cached;

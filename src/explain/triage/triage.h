@@ -80,6 +80,7 @@ struct triage_result {
     bool is_named_by_cause;               /* of that promise, which may need probes */
     bool is_documented;                   /* a setting of the server documents that loss */
     bool is_unchecked;                    /* its workload checked nothing; the kind is TRIAGE_BROKEN */
+    bool has_error;                       /* DRD or its machine failed, not the run; the kind is TRIAGE_BROKEN */
     bool is_data_race;                    /* the race detector reported the failure */
     bool is_cut_off;                      /* the test did not end; not known if `is_familiar` */
     bool is_familiar;                     /* it was not replayed for its moment and waits, and may lack aliases */
@@ -229,7 +230,7 @@ bool triage_is_failure(const struct triage *t, const struct triage_group *g);
 /* What re-executions said of the cause, from the first run that keeps it; "": none does. */
 const char *triage_group_proof(const struct triage_group *g);
 enum triage_kind triage_group_kind(const struct triage_group *g);
-/* 0 nothing new, 1 new failures, 125 no run could be judged. */
+/* 0 nothing new, 1 new failures, 125 no run could be judged, or one has an error. */
 int triage_exit(const struct triage *t);
 /* The line to copy that shows it again. */
 void triage_reproduce(const struct triage_run *r, char *out, size_t size);

@@ -240,23 +240,67 @@ static long wait_for(struct wait *w, struct call *call)
     }
 }
 
-/* Only a request for the baton has ended this write early. It was sent just before the thread began to wait. */
-static bool write_is_cut_short(const struct call *asked, long result)
+/* Only a request for the baton has interrupted this call. It was sent just before the thread began to wait. */
+static bool is_only_kicked(const struct call *asked)
 {
-    const bool is_write = (asked->nr == SYS_write || asked->nr == SYS_sendto) && !asked->is_file_call;
     const bool is_undisturbed = !simulated && shim_world == WORLD_LIVE && !tracee_is_wanted;
-    return self.pending == PENDING_KICK && is_write && is_undisturbed && result > 0 && result < asked->arg[2] &&
+    return self.pending == PENDING_KICK && is_undisturbed && !asked->is_file_call &&
            stream.run->cut_generation == faults_seen;
 }
 
+/* The bytes that follow the first `done` of a write, up to the end of their piece. False: there are none. */
+static bool write_rest(const struct call *call, size_t done, struct iovec *rest)
+{
+    struct msghdr message = {.msg_iov = (struct iovec *)call->arg[1], .msg_iovlen = (size_t)call->arg[2]};
+    struct iovec only = {(void *)call->arg[1], (size_t)call->arg[2]};
+    switch (call->nr) {
+    case SYS_write:
+    case SYS_sendto:
+        message.msg_iov = &only;
+        message.msg_iovlen = 1;
+        break;
+    case SYS_sendmsg:
+        if (shim_copy(&message, (const void *)call->arg[1], sizeof message))
+            return false;
+        break;
+    case SYS_writev: break;
+    default: return false;
+    }
+
+    for (size_t i = 0; i < message.msg_iovlen && !shim_copy(rest, &message.msg_iov[i], sizeof *rest); i++) {
+        if (done < rest->iov_len) {
+            *rest = (struct iovec){(char *)rest->iov_base + done, rest->iov_len - done};
+            return true;
+        }
+        done -= rest->iov_len;
+    }
+    return false;
+}
+
+/* A blocking write is complete unless a handler runs. Ancillary data has left with the first bytes. */
 static long write_finish(struct wait *w, struct call *call, long done)
 {
-    for (long result = done; write_is_cut_short(&w->asked, result); done += result > 0 ? result : 0) {
-        w->asked.arg[1] += result;
-        w->asked.arg[2] -= result;
-        faults_apply();
+    struct iovec rest;
+    const struct msghdr message = {.msg_iov = &rest, .msg_iovlen = 1};
+    bool goes_on = done > 0 && is_only_kicked(&w->asked);
+    while (goes_on && write_rest(call, (size_t)done, &rest)) {
+        if (call->nr == SYS_sendmsg) {
+            w->asked.arg[1] = (long)&message;
+        } else if (call->nr == SYS_writev) {
+            w->asked.arg[1] = (long)&rest;
+            w->asked.arg[2] = 1;
+        } else {
+            w->asked.arg[1] = (long)rest.iov_base;
+            w->asked.arg[2] = (long)rest.iov_len;
+        }
+        if (self.pending & PENDING_KICK)
+            faults_apply();
         wait_again(w);
-        result = wait_for(w, call);
+        const long result = wait_for(w, call);
+        if (result <= 0)
+            break;
+        done += result;
+        goes_on = self.pending ? is_only_kicked(&w->asked) : (size_t)result == rest.iov_len;
     }
     return done;
 }

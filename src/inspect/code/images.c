@@ -154,7 +154,7 @@ static Elf *debug_open(struct code *c, const struct tracer_object *file, const c
 {
     char path[PATH_MAX];
     char packed[PATH_MAX];
-    if (build_id_debug_file(&file->id, path, sizeof path))
+    if (build_id_debug_file_of(file->path, file->file, &file->id, path, sizeof path))
         return file_open(c, path, NULL);
     if (!root || !file->id.length)
         return NULL;

@@ -11,6 +11,7 @@
 #include "probe/file.h"
 #include "store/own_probes.h"
 #include "util/alloc.h"
+#include "util/io_error.h"
 #include "util/map.h"
 #include "util/temporary.h"
 #include "util/text.h"
@@ -83,7 +84,7 @@ static void command_close(struct command *c)
     char path[FILE_PATH];
     if (c->fd < 0)
         return;
-    if (pwrite(c->fd, &c->record, sizeof c->record, 0) != sizeof c->record)
+    if (io_error_is_pending() || pwrite(c->fd, &c->record, sizeof c->record, 0) != sizeof c->record)
         unlink(path_of(c, "record", 0, path));
     flock(c->fd, LOCK_UN); /* A replay that is still ending may have the descriptor too. */
     close(c->fd);

@@ -419,6 +419,7 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
         mode[i] = r->is_read && r->is_read[i] ? PROBE_APPLIES : PROBE_ALL;
 
     bool is_done = n.files && nodes_find(r, &n, wanted, e);
+    summary->has_failed_replay = n.files && !is_done;
     if (is_done && !n.lives && n.misfit.exit_code)
         is_done = error_set(e, n.misfit.exit_code, "%s", n.misfit.message);
     if (is_done && !n.applied)

@@ -23,7 +23,8 @@ struct probe_request {
 
 struct probe_summary {
     size_t nodes, clusters, facts;
-    bool was_resident; /* The replayed process evaluated the probes itself. */
+    bool was_resident;      /* The replayed process evaluated the probes itself. */
+    bool has_failed_replay; /* This is also set if probe_apply fails. */
 };
 
 enum probe_need {

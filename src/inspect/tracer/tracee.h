@@ -368,6 +368,7 @@ struct tracer {
     uint64_t next_tick; /* CLOCK_MONOTONIC */
     bool was_stopped;   /* by a signal, by its limit, or because it hung */
     int signal_taken;   /* one that was sent to drd */
+    int last_signal;    /* The same, but it is never cleared. */
     uint64_t stops;
     uint64_t stop_cost; /* ns of the process's processor time for one stop */
 

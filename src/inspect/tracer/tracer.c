@@ -425,6 +425,24 @@ static bool start(struct tracer *t, struct drd_error *e)
 }
 
 static bool any_failed;
+static int interruption;
+
+int tracer_interruption(void)
+{
+    return interruption;
+}
+
+/* A command with a handler ends in its own way. */
+static void interruption_pass_on(int signo)
+{
+    struct sigaction action;
+    if (!signo || sigaction(signo, NULL, &action))
+        return;
+    if (action.sa_handler == SIG_DFL)
+        interruption = signo;
+    else
+        raise(signo);
+}
 
 bool tracer_any_failed(void)
 {
@@ -434,6 +452,10 @@ bool tracer_any_failed(void)
 struct tracer *tracer_open(struct store *s, const struct store_process *processes, size_t count,
                            const struct tracer_options *options, struct drd_error *e)
 {
+    if (interruption) {
+        error_set(e, (enum drd_exit)(128 + interruption), "interrupted by SIG%s", sigabbrev_np(interruption));
+        return NULL;
+    }
     const size_t index = replay_plan_index(processes, count, options->process);
     if (index >= count)
         return error_set(e, DRD_EXIT_FATAL, "the run has no process %u", options->process), NULL;
@@ -465,9 +487,13 @@ void tracer_close(struct tracer *t)
 {
     if (!t)
         return;
+    if (t->replay && t->replay->has_begun)
+        tasks_take_signal(t, 0);
     any_failed |= t->signal_taken || t->was_stopped;
     if (t->replay)
         session_end(t->replay);
+    if (!t->options.wants_pause)
+        interruption_pass_on(t->last_signal);
     replay_destroy(t->replay);
     checkpoints_forget(t);
     hooks_destroy(t->hooks);

@@ -109,7 +109,7 @@ void tasks_take_signal(struct tracer *t, uint64_t timeout)
     const struct timespec wait = {(time_t)(timeout / 1000000000), (long)(timeout % 1000000000)};
     const int signo = sigtimedwait(&t->replay->taken, NULL, &wait);
     if (signo > 0 && signo != SIGCHLD)
-        t->signal_taken = signo;
+        t->signal_taken = t->last_signal = signo;
 }
 
 struct task *tasks_await(struct tracer *t, uint64_t deadline, int *status)

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "util/alloc.h"
+#include "values/go_line.h"
 
 #define LINE_COPIES_MOST 256
 
@@ -69,7 +70,8 @@ void program_read_dwarf(struct program *p)
     char path[4096];
     for (size_t i = 0; !p->has_read_dwarf && i < p->files; i++) {
         const struct tracer_object *o = &p->file[i];
-        if (!is_system(o->path) && !object_add(p, o->file, o) && build_id_debug_file(&o->id, path, sizeof path))
+        if (!is_system(o->path) && !object_add(p, o->file, o) &&
+            build_id_debug_file_of(o->path, o->file, &o->id, path, sizeof path))
             object_add(p, path, o);
     }
     p->has_read_dwarf = true;
@@ -154,34 +156,17 @@ static const char *line_colon(const char *place)
     return colon && colon > place && colon[1] && !colon[1 + strspn(colon + 1, "0123456789")] ? colon : NULL;
 }
 
-/* Go may begin a line with moves between registers that only one of the ways into it needs. The other ways jump past
- * them. */
-static uint64_t moves_skip(const struct go_program *go, uint64_t address, unsigned line)
-{
-    const unsigned move_size = 3;
-    struct pclntab_function f;
-    const uint8_t *code;
-    while ((code = go_bytes(go, address, move_size)) != NULL && pclntab_find(&go->table, address, &f)) {
-        const bool is_move = (code[0] & 0xfa) == 0x48 && code[1] == 0x89 && code[2] >= 0xc0;
-        unsigned next = 0;
-        if (!is_move || !pclntab_line(&go->table, &f, address + move_size, &next) || next != line)
-            break;
-        address += move_size;
-    }
-    return address;
-}
-
 static void resolve_line(struct program *p, const char *file, unsigned line, struct sites *out)
 {
     const size_t before = out->count;
     uint64_t address[LINE_COPIES_MOST];
     program_read_dwarf(p);
     resolve_dwarf_line(p, file, line, out);
-    if (out->count > before || !p->go || p->objects)
+    if (out->count > before || !p->go)
         return;
     const size_t found = pclntab_addresses(&p->go->table, file, line, address, LINE_COPIES_MOST);
     for (size_t i = 0; i < found && i < LINE_COPIES_MOST; i++)
-        site_add(out, moves_skip(p->go, address[i], line))->is_opaque = true;
+        site_add(out, go_line_start(p->go, address[i]))->is_opaque = true;
 }
 
 void resolve_place(struct program *p, const char *place, const char *package, const char *caller, struct sites *out)

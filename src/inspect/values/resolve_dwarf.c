@@ -8,6 +8,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 #include "values/expr.h"
+#include "values/go_line.h"
 #include "values/resolve.h"
 
 #define SCOPES_MOST 64
@@ -153,9 +154,10 @@ static void unit_lines(struct program *p, const struct debug_object *o, Dwarf_Di
                         (struct line_start){scope->addr, pc, previous < line ? line - previous : INT32_MAX});
         previous = number;
     }
-    for (size_t i = 0; i < starts; i++)
-        go_locations_check(
-            p->go, site_make(p, o, start[i].pc, scope, scopes_find(unit, start[i].pc, scope, SCOPES_MOST), out));
+    for (size_t i = 0; i < starts; i++) {
+        const uint64_t pc = go_line_start(p->go, start[i].pc + o->base) - o->base;
+        go_locations_check(p->go, site_make(p, o, pc, scope, scopes_find(unit, start[i].pc, scope, SCOPES_MOST), out));
+    }
     free(start);
 }
 

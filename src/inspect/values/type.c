@@ -77,7 +77,7 @@ uint64_t type_alignment(struct type *t)
 
 static const struct type_field *field_find(struct type *t, const char *name, uint64_t *offset, int depth)
 {
-    t = type_ready(t);
+    t = type_defined(t);
     if ((t->kind != TYPE_STRUCT && t->kind != TYPE_MAP) || depth == DEPTH_MOST)
         return NULL;
     for (size_t i = 0; i < t->fields; i++) {
@@ -93,6 +93,8 @@ static const struct type_field *field_find(struct type *t, const char *name, uin
             *offset += f->offset;
             return inner;
         }
+        if (f->is_embedded && f->type && f->type->lacks_definition)
+            t->lacks_definition = true;
     }
     return NULL;
 }

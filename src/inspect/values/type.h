@@ -41,15 +41,16 @@ struct type {
     struct type *storage; /* of a map: the struct in which it keeps its entries, once that is known */
     struct type_field *field;
     size_t fields;
-    uint64_t count;     /* of an array; of a variant: the size of the discriminant */
-    uint64_t data_at;   /* offset of the pointer, or of the discriminant */
-    uint64_t length_at; /* of a sequence: offset of its length; of a pointer: what to add to it */
-    bool has_end;       /* the sequence has an end pointer instead of a length */
-    bool is_char;       /* text made of it ends at a zero */
-    bool is_declared;   /* a struct whose fields another compilation unit may have: see type_defined */
-    bool has_methods;   /* of an interface */
-    bool is_closed;     /* an enum that has no other values than those with a name */
-    bool is_set;        /* a map that has only keys */
+    uint64_t count;        /* of an array; of a variant: the size of the discriminant */
+    uint64_t data_at;      /* offset of the pointer, or of the discriminant */
+    uint64_t length_at;    /* of a sequence: offset of its length; of a pointer: what to add to it */
+    bool has_end;          /* the sequence has an end pointer instead of a length */
+    bool is_char;          /* text made of it ends at a zero */
+    bool is_declared;      /* a struct whose fields another compilation unit may have: see type_defined */
+    bool lacks_definition; /* type_defined did not find its fields, or those of a base class */
+    bool has_methods;      /* of an interface */
+    bool is_closed;        /* an enum that has no other values than those with a name */
+    bool is_set;           /* a map that has only keys */
     bool is_rust;
     enum map_layout layout;
 

@@ -312,38 +312,88 @@ struct type *type_of_dwarf(struct types *all, Dwarf_Die *die)
     return type_at(all, die, DW_AT_type);
 }
 
-/* Files of C may define different structs of one name. Then it is not known which one is meant. */
-static bool definition_find(const struct type *t, Dwarf_Die *found)
+#define SCOPES_MOST 16
+
+/* The names of a type's namespaces and enclosing classes, outermost first, and then its own name. */
+struct definition_search {
+    const char *name[SCOPES_MOST];
+    size_t names;
+    Dwarf_Die found;
+    bool is_found, is_ambiguous;
+};
+
+static const char *scope_name(Dwarf_Die *die)
 {
-    Dwarf *dwarf = dwarf_cu_getdwarf(t->die.cu);
-    Dwarf_Die unit, child;
-    bool is_found = false;
-    for (Dwarf_CU *cu = NULL; !dwarf_get_units(dwarf, cu, &cu, NULL, NULL, &unit, NULL);) {
-        for (int end = dwarf_child(&unit, &child); !end; end = dwarf_siblingof(&child, &child)) {
-            const bool is_struct = dwarf_tag(&child) == DW_TAG_structure_type || dwarf_tag(&child) == DW_TAG_class_type;
-            const char *name = is_struct && !flag(&child, DW_AT_declaration) ? dwarf_diename(&child) : NULL;
-            if (!name || strcmp(name, t->name) != 0)
-                continue;
-            if (is_found && (number(&child, DW_AT_byte_size) != number(found, DW_AT_byte_size) ||
-                             number(&child, DW_AT_decl_line) != number(found, DW_AT_decl_line)))
-                return false;
-            *found = child;
-            is_found = true;
-        }
+    return dwarf_diename(die) ?: "";
+}
+
+/* The child that holds an entry is the last one that begins before that entry. */
+static void scope_names_read(Dwarf_Die *die, struct definition_search *s)
+{
+    Dwarf_Die scope;
+    Dwarf_Die child;
+    if (!dwarf_diecu(die, &scope, NULL, NULL))
+        return;
+    while (scope.addr != die->addr && s->names < SCOPES_MOST) {
+        for (int end = dwarf_child(&scope, &child); !end && child.addr <= die->addr;
+             end = dwarf_siblingof(&child, &child))
+            scope = child;
+        s->name[s->names++] = scope_name(&scope);
     }
-    return is_found;
+}
+
+static void definition_note(struct definition_search *s, Dwarf_Die *die)
+{
+    if (s->is_found) {
+        s->is_ambiguous |= number(die, DW_AT_byte_size) != number(&s->found, DW_AT_byte_size) ||
+                           number(die, DW_AT_decl_line) != number(&s->found, DW_AT_decl_line);
+    }
+    s->found = *die;
+    s->is_found = true;
+}
+
+static void scope_search(struct definition_search *s, Dwarf_Die *scope, size_t depth)
+{
+    Dwarf_Die child;
+    for (int end = dwarf_child(scope, &child); !end; end = dwarf_siblingof(&child, &child)) {
+        const int tag = dwarf_tag(&child);
+        const bool is_struct = tag == DW_TAG_structure_type || tag == DW_TAG_class_type;
+        if ((!is_struct && tag != DW_TAG_namespace) || strcmp(scope_name(&child), s->name[depth]) != 0)
+            continue;
+        if (depth + 1 < s->names)
+            scope_search(s, &child, depth + 1);
+        else if (is_struct && !flag(&child, DW_AT_declaration))
+            definition_note(s, &child);
+    }
+}
+
+/* Files of C may define different structs of one name. Then it is not known which one is meant. */
+static bool definition_find(struct type *t, Dwarf_Die *found)
+{
+    struct definition_search s = {0};
+    Dwarf *dwarf = dwarf_cu_getdwarf(t->die.cu);
+    Dwarf_Die unit;
+    scope_names_read(&t->die, &s);
+    for (Dwarf_CU *cu = NULL; s.names && !dwarf_get_units(dwarf, cu, &cu, NULL, NULL, &unit, NULL);)
+        scope_search(&s, &unit, 0);
+    *found = s.found;
+    return s.is_found && !s.is_ambiguous;
 }
 
 struct type *type_defined(struct type *t)
 {
-    Dwarf_Die definition;
     t = type_ready(t);
-    if (t->is_declared && !t->fields && definition_find(t, &definition)) {
+    if (!t->is_declared)
+        return t;
+
+    Dwarf_Die definition;
+    t->is_declared = false;
+    t->lacks_definition = !t->fields;
+    if (t->lacks_definition && definition_find(t, &definition)) {
+        t->lacks_definition = false;
         t->die = definition;
         t->size = number(&definition, DW_AT_byte_size);
         struct_complete(t);
     }
-    if (t->is_declared)
-        t->is_declared = false;
     return t;
 }

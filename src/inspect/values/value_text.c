@@ -382,6 +382,9 @@ void problem_text(const struct reader *r, char *out, size_t size)
             append(out, size, "%s%s", i ? ", " : "; it has ", r->problem_type->field[i].name);
     } else if (r->problem == PROBLEM_TYPE) {
         snprintf(out, size, "not possible with %s", type);
+    } else if (r->problem == PROBLEM_FIELD && r->problem_type && r->problem_type->lacks_definition) {
+        snprintf(out, size, "cannot find %s: the debug information does not list all fields of %s", r->problem_name,
+                 type);
     } else if (r->problem == PROBLEM_FIELD && r->problem_type) {
         snprintf(out, size, "%s has no field %s", type, r->problem_name);
         type_field_names(r->problem_type, &names, &count, 0);

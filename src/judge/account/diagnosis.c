@@ -102,7 +102,7 @@ enum claim_evidence diagnosis_timer_evidence(const struct diagnosis_timer *t)
 enum claim_evidence diagnosis_input_evidence(const struct diagnosis_input *input)
 {
     const bool is_guess = input->kind >= INPUT_MATH_RAND && input->kind <= INPUT_SELECT;
-    return is_guess ? CLAIM_POSSIBLE : CLAIM_PROVED;
+    return is_guess ? CLAIM_POSSIBLE : diagnosis_evidence(input->rates);
 }
 
 /* ---- writing ---- */
@@ -280,6 +280,7 @@ static void causes_put(struct json_writer *j, const struct diagnosis *d)
     if (d->input.kind) {
         jw_put_object(j, "input");
         jw_put_string(j, "kind", input_name[d->input.kind]);
+        rates_put(j, d->input.rates);
         evidence_put(j, diagnosis_input_evidence(&d->input));
         jw_put_array(j, "sites");
         for (size_t i = 0; i < d->input.sites; i++)
@@ -474,6 +475,7 @@ static void causes_read(const json_t *root, struct diagnosis *d)
     const json_t *input = json_object_get(root, "input");
     const json_t *sites = json_object_get(input, "sites");
     d->input.kind = kind_get(input, input_name, INPUT_KINDS);
+    d->input.rates = rates_get(input);
     for (; d->input.sites < json_array_size(sites) && d->input.sites < DIAGNOSIS_SITES; d->input.sites++)
         stack_read(json_array_get(sites, d->input.sites), &d->input.site[d->input.sites]);
 }

@@ -118,6 +118,7 @@ struct diagnosis_input {
     enum diagnosis_input_kind kind;
     struct diagnosis_stack site[DIAGNOSIS_SITES];
     size_t sites;
+    struct rates rates; /* under new schedules, with this input and with one that had passed */
 };
 
 /* Another check of the same test, which failed in a rerun with short pauses or none. */

@@ -50,7 +50,8 @@ enum reruns_cause reruns_cause(const struct account *a)
         reruns_show_race(&d->race) && d->race.kind == RACE_READ_TOO_EARLY && !reruns_show_race(&d->stale);
     if (is_early && may_wait_cure)
         return RERUNS_EARLY;
-    if (d->input.kind && !(reruns_prove_wait(d) && diagnosis_input_evidence(&d->input) == CLAIM_POSSIBLE))
+    const bool has_input = d->input.kind && diagnosis_evidence(d->input.rates) == CLAIM_PROVED;
+    if (has_input && !(reruns_prove_wait(d) && diagnosis_input_evidence(&d->input) == CLAIM_POSSIBLE))
         return RERUNS_INPUT;
     if (reruns_show_race(&d->stale) && is_paused)
         return RERUNS_STALE;

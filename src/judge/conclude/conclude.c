@@ -34,6 +34,7 @@
 #include "store/live.h"
 #include "store/redact.h"
 #include "util/alloc.h"
+#include "util/io_error.h"
 #include "util/text.h"
 #include "util/units.h"
 #include "verdict/ends.h"
@@ -380,13 +381,14 @@ static bool read_probed(struct conclusion *c, const struct conclusion_run *run, 
     return false;
 }
 
-void conclusion_prepare(const struct conclusion_run *run)
+bool conclusion_prepare(const struct conclusion_run *run, struct drd_error *e)
 {
-    struct conclusion c;
-    if (!probing_may_extend(run))
-        return;
-    read_probed(&c, run, 0, NULL, NULL); /* The caller meets any damage itself. */
-    conclusion_fini(&c);
+    if (probing_may_extend(run)) {
+        struct conclusion c;
+        read_probed(&c, run, 0, NULL, NULL); /* The caller meets any damage itself. */
+        conclusion_fini(&c);
+    }
+    return io_error_check(e);
 }
 
 static void old_release_alias(struct conclusion *c, const struct conclusion_run *run, unsigned as_then)
@@ -439,6 +441,18 @@ bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c,
     return true;
 }
 
+/* A reader still gets a failure whose details are missing, and the error stays pending for the explanation. */
+static bool reading_end(struct conclusion *c, bool good, unsigned wanted, struct drd_error *e)
+{
+    const bool is_shown = (wanted & CONCLUSION_ACCOUNT) && !(wanted & CONCLUSION_QUIET);
+    if (good && is_shown && c->kind < CONCLUSION_RULE)
+        return true;
+    if (io_error_check(e) && good)
+        return true;
+    conclusion_fini(c);
+    return false;
+}
+
 bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     return conclusion_read_briefly(c, run, wanted, NULL, e);
@@ -456,7 +470,7 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         promise_rename(c, run);
     if (good && is_settled(c, wanted)) {
         failed_tests_conclude(c, run);
-        return true;
+        return reading_end(c, good, wanted, e);
     }
     if (good && (wanted & CONCLUSION_ACCOUNT))
         c->verdict.is_violation_apart = subject_excludes_violation(c, run);
@@ -464,6 +478,9 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         good = hangs_conclude(c, run, wanted, e);
         choose_failure(c);
     }
+    good = io_error_check(e) && good;
+    if (good)
+        probing_error_conclude(c);
     if (good && c->verdict.exhaustion)
         wanted &= ~(unsigned)CONCLUSION_SOURCE;
     const bool has_answer = (wanted & CONCLUSION_SOURCE) && !(wanted & CONCLUSION_QUIET);
@@ -492,9 +509,7 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         first_answer_conclude(c, run, &why);
     why_fini(&why);
     allowance_cuts_text(c->verdict.cut_short);
-    if (!good)
-        conclusion_fini(c);
-    return good;
+    return reading_end(c, good, wanted, e);
 }
 
 void conclusion_add_proof(struct conclusion *c, struct proof *p)

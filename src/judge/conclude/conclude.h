@@ -7,7 +7,7 @@
 #include "verdict/conclusion.h"
 
 /* An incomplete verdict is completed by a replay with probes (probing.h), unless derived_hide was called. False: the
- * run is damaged. Then nothing needs to be closed. */
+ * run is damaged, or a file call failed (util/io_error.h). Then nothing needs to be closed. */
 bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e);
 void conclusion_fini(struct conclusion *c);
 void verdict_fini(struct verdict *v);
@@ -23,7 +23,7 @@ struct conclusion_shortcut {
 bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
                              const struct conclusion_shortcut *shortcut, struct drd_error *e); /* accepts no shortcut */
 /* For a command that reads the facts itself: gives the run the facts that conclusion_read would add. */
-void conclusion_prepare(const struct conclusion_run *run);
+bool conclusion_prepare(const struct conclusion_run *run, struct drd_error *e);
 /* What the run of `c` is without probed facts. Its fingerprints become aliases of `c`, since lists of known failures
  * may hold them. False if there is no such fact: then nothing needs to be closed. */
 bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c, const struct conclusion_run *run);

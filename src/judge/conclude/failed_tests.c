@@ -9,6 +9,7 @@
 #include "cause/safety.h"
 #include "conclude/subject.h"
 #include "hang/leak.h"
+#include "promise/promise.h"
 #include "results/results.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -320,6 +321,28 @@ static void violations_add(struct conclusion *c, const struct conclusion_run *ru
     free(v);
 }
 
+/* A broken promise and a violation are two failures. But a workload's lost write stands for a violation, which the same
+ * fault has usually caused. A service has the link checked, by promise_rename. */
+static void promise_separate(struct conclusion *c, const struct conclusion_run *run)
+{
+    struct verdict *v = &c->verdict;
+    const struct promise *p = v->promise;
+    if (!p || !v->finding || (*p->line->data && !v->is_service))
+        return;
+
+    if (p->apart.algorithm) {
+        struct failed_test other = {.item = c->item, .promise = p, .fingerprint = p->apart};
+        text_copy(p->event, other.event, sizeof other.event);
+        other_add(v, &other);
+    }
+    struct verdict *violation = xmalloc(sizeof *violation);
+    for (size_t i = 0; i < c->model->clusters; i++) {
+        if (verdict_of_cluster(violation, v, i, run->store))
+            violation_add(c, run, violation, NULL);
+    }
+    free(violation);
+}
+
 /* Whether a step is in the list already, as a test program that panicked or leaked. */
 static bool is_listed(const struct conclusion *c, const struct failure_item *step)
 {
@@ -413,6 +436,7 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
     const struct failure_item *test = do_tests_count ? test_explained(c, run) : NULL;
     uint64_t explained = item_bit(c, test);
     violations_add(c, run, &explained);
+    promise_separate(c, run);
     if (!do_tests_count)
         return;
 

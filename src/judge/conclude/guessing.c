@@ -131,6 +131,8 @@ bool guessing_extend(struct conclusion *c, const struct probe_request *r, bool i
     state->has_tried = true;
     if (is_first && guess_try(r, state))
         return true;
+    if (state->why.exit_code == DRD_EXIT_CANNOT)
+        c->probe_error = state->why;
     if (*state->why.message)
         unread_note(&c->verdict, state->why.message);
     return false;

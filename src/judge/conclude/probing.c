@@ -104,6 +104,8 @@ static bool facts_read(struct conclusion *c, const struct probe_request *r)
     const bool had_facts = store_fact(r->store, PROBED_FACT, NULL, 0);
     const bool is_applied = probe_apply(r, &summary, &why);
     progress_finish(&bar);
+    if (summary.has_failed_replay && !had_facts)
+        c->probe_error = why;
     if (is_applied && had_facts)
         former_names_keep(c, r->store);
     if (!is_applied && (!had_facts || r->text))
@@ -320,4 +322,16 @@ void probing_note(struct conclusion *c, struct store *s)
     notes_add(&c->verdict, probe_notes(s));
     store_fact(s, PROBE_LEGEND_FACT, c->verdict.numbers_legend, sizeof c->verdict.numbers_legend);
     guessing_note(c, s);
+}
+
+void probing_error_conclude(struct conclusion *c)
+{
+#ifdef __x86_64__ /* Other processors never have probes. */
+    struct verdict *v = &c->verdict;
+    const bool is_open = c->kind >= CONCLUSION_RULE && v->status == VERDICT_UNKNOWN && !v->unchecked;
+    if (is_open && c->probe_error.exit_code)
+        v->unchecked = xasprintf("cannot read the Raft nodes: %s", c->probe_error.message);
+#else
+    (void)c;
+#endif
 }

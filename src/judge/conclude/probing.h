@@ -16,5 +16,7 @@ bool probing_may_extend(const struct conclusion_run *run);
 bool probing_decrypt(const struct conclusion_run *run, struct drd_error *e);
 /* Adds to the verdict what the probes left unchecked, and whether their file was guessed. */
 void probing_note(struct conclusion *c, struct store *s);
+/* A run that has not failed is not judged if it needed probes, and their replay failed. */
+void probing_error_conclude(struct conclusion *c);
 
 #endif

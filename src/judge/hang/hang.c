@@ -330,7 +330,7 @@ static void triggers_read(struct search *s)
     s->leak = leak_find(c, s->run);
     if (s->leak && (!s->item || !*s->item->test))
         s->item = &s->leak->item;
-    s->has_hung = *c->world_end || c->failure.command.end == FAILURE_END_TIMEOUT;
+    s->has_hung = *c->world_end || (c->failure.command.end == FAILURE_END_TIMEOUT && c->failure.stop != STOP_SERVERS);
     if (!store_has(s->run->store, STORE_STREAMS)) /* A redacted run has lost its words, but keeps its fingerprint. */
         s->has_hung |= strstr(c->verdict.fingerprint.value, "-DEADLOCK") != NULL;
     s->is_asleep = s->item && strstr(s->item->message, "all goroutines are asleep");

@@ -126,15 +126,22 @@ void promise_rename(struct conclusion *c, const struct conclusion_run *run)
     struct promise *p = v->promise;
     const struct loss_origin *origin = &origins[p->entry ? p->entry->kind : LOST_UNEXPLAINED];
     *c->aliases = '\0'; /* The name of the bare promise would join different bugs. */
-    if (v->finding && !v->is_after_failure && (!origin->id || lost_entry_follows_violation(p->entry, v))) {
-        fingerprint_raft(v, &v->fingerprint);
-        p->origin = "a violation of Raft";
-    } else if (origin->id) {
+    if (origin->id) {
         fingerprint_make(origin->id, PROMISE_CLASS, &v->fingerprint);
         p->origin = origin->words;
     } else if (text_is(p->line->name, RECOVERS)) {
         outage_rename(c, run);
     }
+    if (!v->finding || v->is_after_failure)
+        return;
+
+    const bool is_linked = lost_entry_follows_violation(p->entry, v);
+    if (origin->id && !is_linked)
+        return;
+    if (!is_linked)
+        p->apart = v->fingerprint;
+    fingerprint_raft(v, &v->fingerprint);
+    p->origin = "a violation of Raft";
 }
 
 void promise_title(const struct promise *p, char *out, size_t size)

@@ -9,6 +9,7 @@
 
 /* drd shrink stores a line `NS RUNS FAULT` for each fault without which the promise was kept in RUNS reruns. */
 #define FAULTS_NEEDED_FACT "faults_needed"
+#define FAULTS_RATE_FACT "faults_rate" /* `RUNS FAILED`: the reruns with all remaining faults */
 
 #define PROMISE_CLASS "PROMISE" /* the last part of its fingerprints */
 #define PROMISE_LEADS 16
@@ -32,8 +33,9 @@ struct promise {
     bool is_documented;               /* The run fits the loss that line->setting documents. */
     struct loss *loss;                /* owned; NULL: the line names no data */
     struct lost_entry *entry;         /* owned; NULL: Raft shows nothing of that data */
-    const char *origin;     /* a constant: the kind of loss after which promise_rename has named it; or NULL */
-    bool is_about_progress; /* A stall or an exit can break it. */
+    const char *origin; /* a constant: the kind of loss after which promise_rename has named it; or NULL */
+    struct verdict_fingerprint apart;        /* its own, if the run is named after a violation that has no link to it */
+    bool is_about_progress;                  /* A stall or an exit can break it. */
     struct promise_lead lead[PROMISE_LEADS]; /* from promise_explain, the most telling first */
     size_t leads;
     bool is_reduced;        /* likewise: drd shrink could remove no more faults */

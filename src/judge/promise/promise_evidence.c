@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "account/account.h"
 #include "account/exit_groups.h"
@@ -11,6 +12,7 @@
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
 #include "stall/stall.h"
+#include "util/rates.h"
 #include "util/text.h"
 #include "util/units.h"
 #include "verdict/conclusion.h"
@@ -159,6 +161,7 @@ static bool damage_add(const struct promise_inquiry *q)
 /* A line of FAULTS_NEEDED_FACT. */
 struct needed_fault {
     uint64_t time;
+    unsigned reruns;
     const char *words;
 };
 
@@ -166,39 +169,59 @@ static bool needed_read(const char *line, struct needed_fault *out)
 {
     char *rest;
     out->time = strtoull(line, &rest, 10);
-    const uint64_t reruns = strtoull(rest, &rest, 10);
+    out->reruns = (unsigned)strtoul(rest, &rest, 10);
     out->words = rest + strspn(rest, " ");
-    return reruns && *out->words;
+    return out->reruns && *out->words;
+}
+
+/* `reruns` passed without each of the faults. Returns the evidence for those faults. */
+static enum claim_evidence needed_heading_add(const struct promise_inquiry *q, size_t count, unsigned reruns)
+{
+    char text[32] = "";
+    struct rates rates = {.without = {MIN(reruns, RATES_RUNS_MOST), 0}};
+    store_fact(q->run->store, FAULTS_RATE_FACT, text, sizeof text);
+    const bool has_rate = sscanf(text, "%3u %3u", &rates.with.runs, &rates.with.failed) == 2;
+    const bool is_proved = has_rate && rates.with.failed <= rates.with.runs && rates_compare(rates) == RATES_PROVED;
+
+    char faults[64] = "this fault";
+    if (count > 1)
+        snprintf(faults, sizeof faults, "each of these %zu faults", count);
+    if (is_proved)
+        promise_lead_add(q->promise, CLAIM_PROVED, "", "the failure needs %s:", faults);
+    else
+        promise_lead_add(q->promise, CLAIM_SEEN, "", "it did not recur in %u rerun%s without %s:", reruns,
+                         reruns == 1 ? "" : "s", faults);
+    return is_proved ? CLAIM_PROVED : CLAIM_SEEN;
 }
 
 static bool needed_add(const struct promise_inquiry *q)
 {
     struct needed_fault needed[NEEDED_SHOWN];
     size_t count = 0;
+    unsigned reruns = UINT_MAX;
     char *text = store_fact_text(q->run->store, FAULTS_NEEDED_FACT);
     char *rest = text;
     for (const char *line; (line = strsep(&rest, "\n"));) {
         struct needed_fault fault;
-        if (needed_read(line, &fault) && count++ < NEEDED_SHOWN)
+        if (!needed_read(line, &fault))
+            continue;
+        reruns = MIN(reruns, fault.reruns);
+        if (count++ < NEEDED_SHOWN)
             needed[count - 1] = fault;
     }
 
-    if (count == 1)
-        promise_lead_add(q->promise, CLAIM_PROVED, "", "in this run, the failure needs this fault:");
-    else if (count)
-        promise_lead_add(q->promise, CLAIM_PROVED, "",
-                         "in this run, the failure needs each of these %zu faults:", count);
+    const enum claim_evidence evidence = count ? needed_heading_add(q, count, reruns) : CLAIM_POSSIBLE;
     for (size_t i = 0; i < count && i < NEEDED_SHOWN; i++) {
         char time[TEXT_MAX];
         const struct incident *fault = fault_story_find(&q->story, needed[i].time, needed[i].words);
         if (fault)
-            fault_add(q, CLAIM_PROVED, fault);
+            fault_add(q, evidence, fault);
         else
-            promise_lead_add(q->promise, CLAIM_PROVED, "", "\"%s\" at %s", needed[i].words,
+            promise_lead_add(q->promise, evidence, "", "\"%s\" at %s", needed[i].words,
                              incident_seconds(needed[i].time, time, sizeof time));
     }
     if (count > NEEDED_SHOWN)
-        promise_lead_add(q->promise, CLAIM_PROVED, "", "and %zu more", count - NEEDED_SHOWN);
+        promise_lead_add(q->promise, evidence, "", "and %zu more", count - NEEDED_SHOWN);
     free(text);
     return count > 0;
 }

@@ -69,6 +69,8 @@ void unchecked_conclude(struct conclusion *c, const struct conclusion_run *run)
         else
             v->unchecked = xasprintf("%sthe workload checked nothing%s%s", node, *why ? ": " : "", why);
         free(why);
+    } else if (log->is_stopped) {
+        v->unchecked = xasprintf("%sthe recording was stopped before the service was checked", node);
     } else {
         v->unchecked = xasprintf("%sthe workload never printed \"DRD ready\"%s%s", node, *ending ? ": " : "", ending);
     }

@@ -61,7 +61,8 @@ struct conclusion {
     int exit_status; /* of the command; -1: not recorded */
     uint64_t end;    /* ns: when the last process or fact was */
     struct generic_hint hint;
-    bool has_tls; /* that was not decrypted */
+    bool has_tls;                 /* that was not decrypted */
+    struct drd_error probe_error; /* why a replay with probes failed */
 
     /* What the failure is named by, where no property broke. */
     const struct failure_item *item;     /* the words that name it, one of failure.item; NULL: none */

@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "util/alloc.h"
 #include "util/text.h"
@@ -107,6 +108,7 @@ struct search {
     struct why_graph *graph;
     int node;
     uint32_t last;
+    uint64_t until;   /* the event of `last` */
     const char *word; /* of a place: its file */
     unsigned line;
 };
@@ -168,6 +170,23 @@ uint32_t subject_end(struct why_graph *g, const struct why_subject *subject)
     return last ?: op_last_before(g->graph, subject->event);
 }
 
+/* Says where DRD has looked for `what`, which is "did not see raft.go:12 run", for example. Frees `what`. */
+static bool absence_report(const struct search *s, char *what, struct drd_error *e)
+{
+    const struct graph *g = s->graph->graph;
+    const struct step_names *names = &s->graph->why->names;
+    char first[STEP_NAME_SIZE];
+    char last[STEP_NAME_SIZE];
+    step_name(names, s->node, &(struct step_at){g->process, .sequence = g->from}, first);
+    step_name(names, s->node, &(struct step_at){g->process, .sequence = MIN(s->until, g->until)}, last);
+    error_set(e, DRD_EXIT_NOTHING, "DRD %s from %s to %s%s; %s", what, first, last,
+              g->gaps ? ", but could not follow all instructions" : "",
+              g->from > 1 ? "it did not look earlier, so name an earlier step or raise --events"
+                          : "it looks into libraries only with --into, and 'drd why not' explains an omission");
+    free(what);
+    return false;
+}
+
 static bool place_answer(struct search s, const char *colon, struct why_answer *a, struct drd_error *e)
 {
     const char *place = s.word;
@@ -177,7 +196,7 @@ static bool place_answer(struct search s, const char *colon, struct why_answer *
     const struct call_level at = last_find(&s, place_match);
     free(file);
     if (!at.op)
-        return error_set(e, DRD_EXIT_NOTHING, "DRD did not see %s run; ask 'drd why not' about that line", place);
+        return absence_report(&s, xasprintf("did not see %s run", place), e);
     line_answer(s.graph, &at, at.op, a);
     return true;
 }
@@ -194,7 +213,7 @@ bool ask_word(struct why *w, const struct why_subject *subject, const char *word
     if (!g)
         return false;
 
-    const struct search s = {g, subject->node, subject_end(g, subject), .word = word};
+    const struct search s = {g, subject->node, subject_end(g, subject), subject->event, .word = word};
     const char *colon = strrchr(word, ':');
     if (colon && isdigit((unsigned char)colon[1]))
         return place_answer(s, colon, a, e);
@@ -208,8 +227,7 @@ bool ask_word(struct why *w, const struct why_subject *subject, const char *word
     }
     at = last_find(&s, function_match);
     if (!at.op)
-        return error_set(e, DRD_EXIT_NOTHING,
-                         "DRD saw no store to %s and no call of it; check the name, or ask 'drd why not'", word);
+        return absence_report(&s, xasprintf("saw no store to %s and no call of it", word), e);
     call_answer(g, &at, false, a);
     return true;
 }

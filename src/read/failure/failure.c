@@ -222,7 +222,7 @@ bool failure_read_by(struct failure *f, struct store *s, const struct store_proc
     stop_tell(f, s, &n);
     if (workload.broken)
         promise_put(f, workload.broken);
-    else if (workload_is_unchecked(&workload))
+    else if (workload_is_unchecked(&f->workload))
         f->failed = false;
     return true;
 }

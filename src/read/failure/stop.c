@@ -381,6 +381,27 @@ static enum failure_stop stop_classify(const struct stop_search *s, const struct
     return has_server && !has_other ? STOP_SERVERS : STOP_NONE;
 }
 
+static bool is_own_workload(const struct endings *n)
+{
+    return n->count && text_is(text_base_name(n->process->exe), "drd_workload");
+}
+
+/* DRD's own workload is no test. So it has not hung if a signal or --timeout ends its recording. */
+static bool is_own_workload_stopped(const struct endings *n, struct store *s, const struct failure *f)
+{
+    const int status = f->command.status + (f->command.end == FAILURE_END_SIGNAL ? SIGNALLED : 0);
+    const bool is_stopped = f->command.end == FAILURE_END_TIMEOUT || is_stop(status - SIGNALLED);
+    return is_stopped && is_own_workload(n) && !store_fact(s, "seed", NULL, 0);
+}
+
+static bool has_requests(struct store *s)
+{
+    char *command = store_fact_text(s, "command");
+    const bool has = strstr(command, " --put ") != NULL;
+    free(command);
+    return has;
+}
+
 static bool may_be_stopped(const struct endings *n, struct store *s, const struct failure *f)
 {
     if (!f->failed || f->command.end == FAILURE_END_UNKNOWN || n->has_workload || store_fact(s, "seed", NULL, 0))
@@ -407,8 +428,7 @@ static void stop_search_run(struct failure *f, struct store *store, const struct
     roles_find(&s);
 
     /* Until it prints a line, DRD's own workload only starts nodes, as the recorder does without a command. */
-    const bool only_starts = n->count && text_is(text_base_name(n->process->exe), "drd_workload");
-    char *command = only_starts ? xstrdup("") : store_fact_text(store, "command");
+    char *command = is_own_workload(n) ? xstrdup("") : store_fact_text(store, "command");
     f->stop = is_merged(n) && !f->failed ? STOP_NONE : stop_classify(&s, f, command);
     if (f->stop == STOP_SERVERS || !f->failed)
         f->stopped = beginning_find(&s);
@@ -422,7 +442,10 @@ void stop_tell(struct failure *f, struct store *s, const struct endings *n)
     char time[24];
     const bool has_streams = store_has(s, STORE_STREAMS);
     const bool is_merged_well = is_merged(n) && !f->failed; /* drd merge has classified each recording. */
-    if (has_streams && (is_merged_well || may_be_stopped(n, s, f))) {
+    const bool is_workload_stopped = is_own_workload_stopped(n, s, f);
+    if (is_workload_stopped && (n->has_workload || has_requests(s))) {
+        f->workload.is_stopped = true;
+    } else if (has_streams && (is_merged_well || is_workload_stopped || may_be_stopped(n, s, f))) {
         stop_search_run(f, s, n);
     } else if (!has_streams && store_fact(s, FAILURE_STOP_FACT, time, sizeof time)) {
         f->stop = is_merged_well ? STOP_NONE : STOP_SERVERS;

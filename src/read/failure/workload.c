@@ -219,5 +219,5 @@ void workload_log_fini(struct workload_log *log)
 
 bool workload_is_unchecked(const struct workload_log *log)
 {
-    return !log->broken && (log->unchecked || (log->is_expected && !log->ready));
+    return !log->broken && (log->unchecked || log->is_stopped || (log->is_expected && !log->ready));
 }

@@ -19,6 +19,7 @@ struct workload_log {
     struct workload_event *event; /* in order of time */
     size_t events;
     const struct workload_event *ready, *broken, *unchecked; /* the first of each; NULL: there is none */
+    bool is_stopped;                                         /* DRD's own client was stopped before its checks. */
     bool is_expected;                                        /* The simulator waited for `DRD ready`. */
 };
 

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "formats/http.h"
+#include "formats/inflated.h"
 #include "util/alloc.h"
 #include "util/json_read.h"
 #include "util/mp.h"
@@ -19,9 +20,45 @@ struct finder {
     tree_fn fn;
     void *context;
     struct tree_message next;
+    bool is_compressed;
 };
 
 /* ---- values ---- */
+
+/* Python writes NaN and Infinity, which JSON lacks. This reader of a text gives 0 and blanks in their place. */
+struct finite_text {
+    const uint8_t *at, *end;
+    size_t blanks;
+    bool is_quoted, is_escaped;
+};
+
+static size_t non_finite_length(const struct finite_text *t)
+{
+    const char *word = *t->at == 'N' ? "NaN" : "Infinity";
+    const size_t length = strlen(word);
+    return (size_t)(t->end - t->at) >= length && !memcmp(t->at, word, length) ? length : 0;
+}
+
+static size_t finite_text_read(void *buffer, size_t size, void *context)
+{
+    struct finite_text *t = context;
+    uint8_t *out = buffer;
+    if (!size || t->at == t->end)
+        return 0;
+
+    *out = *t->at;
+    if (t->blanks) {
+        *out = ' ';
+        t->blanks--;
+    } else if (!t->is_quoted && non_finite_length(t)) {
+        *out = '0';
+        t->blanks = non_finite_length(t) - 1;
+    }
+    t->is_quoted ^= *out == '"' && !t->is_escaped;
+    t->is_escaped = *out == '\\' && !t->is_escaped;
+    t->at++;
+    return 1;
+}
 
 /* Each reader returns the bytes that it has used, also if they gave no tree. */
 static size_t json_read(const uint8_t *data, size_t length, json_t **tree)
@@ -41,6 +78,8 @@ static size_t json_read(const uint8_t *data, size_t length, json_t **tree)
     *tree = json_loadb((const char *)data, length, flags, &error);
     if (!*tree && json_error_code(&error) == json_error_numeric_overflow)
         *tree = json_loadb((const char *)data, length, flags | JSON_DECODE_INT_AS_REAL, &error);
+    if (!*tree && json_error_code(&error) == json_error_invalid_syntax)
+        *tree = json_load_callback(finite_text_read, &(struct finite_text){data, .end = data + length}, flags, &error);
     return *tree || error.position > ENCODED_LEAST ? MIN((size_t)error.position, length) : 0;
 }
 
@@ -116,7 +155,8 @@ static void values_find(const struct finder *f, const uint8_t *data, size_t leng
             *(char *)mempcpy(m.label, data + at - word, word) = '\0';
         if (tree && !rpc_header_take(&m, tree)) {
             m.tree = tree;
-            m.end = f->next.end ? f->next.end - (length - at) : at;
+            if (!f->is_compressed)
+                m.end = f->next.end ? f->next.end - (length - at) : at;
             f->fn(f->context, &m);
             m = f->next;
         }
@@ -133,8 +173,10 @@ static size_t chunks_join(const uint8_t *data, size_t length, size_t at, struct 
     for (const uint8_t *line; at < length && isxdigit(data[at]) && (line = memchr(data + at, '\n', length - at));) {
         const size_t size = strtoull((const char *)data + at, NULL, 16);
         at = (size_t)(line + 1 - data);
-        if (!size)
-            return at + strlen("\r\n");
+        if (!size) { /* Trailers may come before the empty line. */
+            const uint8_t *blank = memmem(line, length - at + 1, "\n\r\n", 3);
+            return blank ? (size_t)(blank + 3 - data) : length;
+        }
         if (size > length - at)
             break;
         buffer_add(body, data + at, size);
@@ -142,6 +184,20 @@ static size_t chunks_join(const uint8_t *data, size_t length, size_t at, struct 
         at = *end + strlen("\r\n");
     }
     return length;
+}
+
+/* The values of a compressed body are complete only at its end, which is f->next.end. */
+static void content_read(struct finder *f, const char *head, const uint8_t *data, size_t length)
+{
+    struct inflated plain = {0};
+    if (strcasestr(head, "\nContent-Encoding:"))
+        inflated_add(&plain, data, length);
+    f->is_compressed = plain.done;
+    if (plain.done)
+        values_find(f, plain.data, plain.length);
+    else
+        values_find(f, data, length);
+    inflated_fini(&plain);
 }
 
 /* Returns the offset after the body that begins at `at`. */
@@ -157,10 +213,14 @@ static size_t body_read(struct finder *f, const char *head, const uint8_t *data,
         const char *path = strchr(head, '/');
         snprintf(f->next.label, sizeof f->next.label, "%.*s", (int)(head + target - path), path);
     }
+    /* The answer to HEAD describes a body, but has none. */
+    const bool is_answer_next = length - at >= strlen("HTTP/1.") && !memcmp(data + at, "HTTP/1.", strlen("HTTP/1."));
+    if (status && is_answer_next)
+        return at;
     if (strcasestr(head, "\nTransfer-Encoding: chunked")) {
         struct buffer body = {0};
         at = chunks_join(data, length, at, &body, &f->next.end);
-        values_find(f, body.data, body.length);
+        content_read(f, head, body.data, body.length);
         free(body.data);
         return at;
     }
@@ -168,7 +228,7 @@ static size_t body_read(struct finder *f, const char *head, const uint8_t *data,
     const bool lasts_to_end = status && status != 204 && status != 304;
     const size_t size = stated ? strtoull(strchr(stated, ':') + 1, NULL, 10) : lasts_to_end ? length : 0;
     f->next.end = at + MIN(size, length - at);
-    values_find(f, data + at, f->next.end - at);
+    content_read(f, head, data + at, f->next.end - at);
     return f->next.end;
 }
 

@@ -6,6 +6,7 @@
 
 #include <nghttp2/nghttp2.h>
 
+#include "formats/inflated.h"
 #include "util/map.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
@@ -210,13 +211,27 @@ struct body {
     char *name;
 };
 
-static void message_whole(struct body *b, const uint8_t *bytes, size_t length)
+/* False: its compression is neither gzip nor deflate. */
+static bool message_whole(struct body *b, const uint8_t *bytes, size_t length)
 {
+    const bool is_compressed = bytes[0];
+    struct inflated plain = {0};
+    bytes += GRPC_HEAD;
+    length -= GRPC_HEAD;
+    if (is_compressed) {
+        inflated_add(&plain, bytes, length);
+        bytes = plain.data;
+        length = plain.length;
+    }
+
     struct http2_call *call = &b->asked->call;
     call->path = b->asked->path;
     call->answer = b->asked != b->stream;
-    if (bytes[0] || !walk_call(b->walk, b->way, call, bytes + GRPC_HEAD, length - GRPC_HEAD, b->at, b->name))
+    const bool is_readable = !is_compressed || plain.done;
+    if (is_readable && !walk_call(b->walk, b->way, call, bytes, length, b->at, b->name))
         snprintf(b->name, 32, "%.31s", text_base_name(call->path));
+    inflated_fini(&plain);
+    return is_readable;
 }
 
 static bool hold(struct direction *d, struct stream *s, const uint8_t *bytes, size_t length)
@@ -239,7 +254,7 @@ static size_t message_length(const uint8_t *p)
     return GRPC_HEAD + (size_t)be32(p + 1);
 }
 
-/* False: there is no room for what is incomplete. */
+/* False: there is no room for what is incomplete, or a message cannot be decompressed. */
 static bool body_add(struct body *b, const uint8_t *bytes, size_t length)
 {
     struct stream *s = b->stream;
@@ -254,7 +269,8 @@ static bool body_add(struct body *b, const uint8_t *bytes, size_t length)
                        : !s->length && length >= GRPC_HEAD ? message_length(bytes)
                                                            : GRPC_HEAD;
         if (!s->length && length >= GRPC_HEAD && whole <= length) { /* most often all of it is in one frame */
-            message_whole(b, bytes, whole);
+            if (!message_whole(b, bytes, whole))
+                return false;
             bytes += whole;
             length -= whole;
             continue;
@@ -271,7 +287,8 @@ static bool body_add(struct body *b, const uint8_t *bytes, size_t length)
         length -= take;
         if (s->length < GRPC_HEAD || s->length < message_length(s->held))
             continue;
-        message_whole(b, s->held, s->length);
+        if (!message_whole(b, s->held, s->length))
+            return false;
         s->length = 0;
     }
     return true;

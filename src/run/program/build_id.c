@@ -4,10 +4,13 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <libelf.h>
+#include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
+
+#include "util/text.h"
 
 bool build_id_read(const char *path, struct build_id *out, struct drd_error *e)
 {
@@ -47,12 +50,53 @@ bool build_id_debug_path(const char *directory, const struct build_id *id, char 
     return n > 0 && (size_t)n < size;
 }
 
-bool build_id_debug_file(const struct build_id *id, char *out, size_t size)
+static bool is_of_build(const char *path, const struct build_id *id)
 {
     struct build_id found;
-    struct drd_error ignored = { 0 };
-    return build_id_debug_path(build_id_debug_directory(), id, out, size) && build_id_read(out, &found, &ignored) &&
-           found.length == id->length && !memcmp(found.byte, id->byte, id->length);
+    return build_id_read(path, &found, NULL) && found.length == id->length && !memcmp(found.byte, id->byte, id->length);
+}
+
+bool build_id_debug_file(const struct build_id *id, char *out, size_t size)
+{
+    return build_id_debug_path(build_id_debug_directory(), id, out, size) && is_of_build(out, id);
+}
+
+/* Leaves `name` as it is if the file has no section .gnu_debuglink. */
+static void link_read(const char *file, char *name, size_t size)
+{
+    const int fd = open(file, O_RDONLY | O_CLOEXEC);
+    if (fd < 0)
+        return;
+    GElf_Word checksum;
+    elf_version(EV_CURRENT);
+    Elf *elf = elf_begin(fd, ELF_C_READ_MMAP, NULL);
+    const char *link = elf ? dwelf_elf_gnu_debuglink(elf, &checksum) : NULL;
+    if (link)
+        text_copy(text_base_name(link), name, size);
+    elf_end(elf);
+    close(fd);
+}
+
+bool build_id_debug_file_of(const char *path, const char *copy, const struct build_id *id, char *out, size_t size)
+{
+    if (!id->length)
+        return false;
+    if (build_id_debug_file(id, out, size))
+        return true;
+
+    char name[PATH_MAX];
+    snprintf(name, sizeof name, "%s.debug", text_base_name(path));
+    link_read(copy, name, sizeof name);
+    const int directory = (int)(text_base_name(path) - path);
+    const struct {
+        const char *root, *below;
+    } places[] = {{"", ""}, {"", ".debug/"}, {build_id_debug_directory(), ""}};
+    for (size_t i = 0; i < sizeof places / sizeof *places; i++) {
+        const int length = snprintf(out, size, "%s%.*s%s%s", places[i].root, directory, path, places[i].below, name);
+        if ((size_t)length < size && !text_is(out, path) && is_of_build(out, id))
+            return true;
+    }
+    return false;
 }
 
 void build_id_text(const struct build_id *id, char *out, size_t size)

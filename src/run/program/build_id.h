@@ -27,5 +27,7 @@ const char *build_id_debug_directory(void);
 bool build_id_debug_path(const char *directory, const struct build_id *id, char *out, size_t size);
 /* The one there; false if there is none. */
 bool build_id_debug_file(const struct build_id *id, char *out, size_t size);
+/* The same, or else the file that gdb would find beside the program at `path`. `copy` has that program's contents. */
+bool build_id_debug_file_of(const char *path, const char *copy, const struct build_id *id, char *out, size_t size);
 
 #endif

@@ -1,4 +1,5 @@
-/* The file .env beside a Procfile: lines NAME=VALUE, with quotes, comments and earlier variables as in a shell. */
+/* The file .env beside a Procfile: lines NAME=VALUE or NAME: VALUE, with quotes, comments and earlier variables as in a
+ * shell. */
 #include "record/procfile.h"
 
 #include <stdlib.h>
@@ -30,13 +31,32 @@ static bool ends_unquoted(const char *at)
     return !*next || *next == '\n' || (next > at && *next == '#');
 }
 
+/* As in foreman, a quote is part of the value if a later one ends the line: "{"a":1}". */
+static bool is_closing(const char *quote)
+{
+    if (ends_unquoted(quote + 1))
+        return true;
+    for (const char *at = quote + 1; *at && *at != '\n'; at++) {
+        if (*at == *quote && ends_unquoted(at + 1))
+            return false;
+    }
+    return true;
+}
+
+static bool ends_value(const char *at, int quote)
+{
+    if (!quote)
+        return ends_unquoted(at);
+    return !*at || (*at == quote && is_closing(at));
+}
+
 /* Returns the end of the value, or NULL if its quote has none. */
 static const char *value_read(const char *at, FILE *out)
 {
     if (!ends_unquoted(at))
         at += strspn(at, BLANKS);
     const int quote = *at == '"' || *at == '\'' ? *at++ : 0;
-    while (quote ? *at && *at != quote : !ends_unquoted(at)) {
+    while (!ends_value(at, quote)) {
         if (*at == '$' && quote != '\'') {
             at = variable_expand(at, out);
         } else if (*at == '\\' && quote == '"' && at[1]) {
@@ -53,11 +73,12 @@ static const char *value_read(const char *at, FILE *out)
 static const char *line_export(const char *at, struct drd_error *e)
 {
     at += strspn(at, BLANKS "\n");
-    if (text_starts(at, "export "))
-        at += strlen("export ");
+    const size_t keyword = strlen("export");
+    if (text_starts(at, "export") && strspn(at + keyword, BLANKS))
+        at += keyword + strspn(at + keyword, BLANKS);
     const size_t length = strspn(at, NAME_CHARACTERS);
     const char *equals = at + length + strspn(at + length, BLANKS);
-    if (length && *equals == '=') {
+    if (length && (*equals == '=' || *equals == ':')) {
         char *name = xstrndup(at, length);
         char *value = NULL;
         size_t size;
@@ -65,7 +86,7 @@ static const char *line_export(const char *at, struct drd_error *e)
         at = value_read(equals + 1, out);
         fclose(out);
         if (at)
-            setenv(name, value, 0);
+            setenv(name, value, 1);
         else
             error_set(e, DRD_EXIT_USAGE, "the value of %.64s lacks its closing quote", name);
         free(value);

@@ -84,7 +84,7 @@ static void hold_path(struct executed_list *l, const struct unpack *path, const 
 }
 
 /* Holds the libraries of a process. In a simulation, holds its program too. */
-static void hold_objects(struct executed_list *l, const struct trace_event *start, uint64_t began, bool is_simulated)
+void executed_start(struct executed_list *l, const struct trace_event *start, uint64_t began, bool is_simulated)
 {
     struct unpack all, one, path, id;
     if (!trace_map_find(start->field_bytes[0], "objects", &all) || all.type != UNPACK_ARRAY || !all.data)
@@ -103,16 +103,6 @@ static void hold_objects(struct executed_list *l, const struct trace_event *star
     }
 }
 
-void executed_libraries(struct executed_list *l, const struct trace_event *start, uint64_t began)
-{
-    hold_objects(l, start, began, false);
-}
-
-void executed_simulated(struct executed_list *l, const struct trace_event *start, uint64_t began)
-{
-    hold_objects(l, start, began, true);
-}
-
 static bool is_path_held(const struct executed_list *l, const struct trace_bytes *path)
 {
     for (size_t i = 0; i < l->count; i++)
@@ -121,14 +111,17 @@ static bool is_path_held(const struct executed_list *l, const struct trace_bytes
     return false;
 }
 
-void executed_image(struct executed_list *l, const struct trace_event *image, uint64_t began)
+void executed_image(struct executed_list *l, const struct trace_event *image, uint64_t began, bool is_simulated)
 {
     const struct trace_bytes *name = &image->field_bytes[0], *build = &image->field_bytes[3];
     const struct unpack path = {.type = UNPACK_STR, .data = name->data, .length = (uint32_t)name->length};
     const struct unpack id = {.type = UNPACK_BIN, .data = build->data, .length = (uint32_t)build->length};
+    const bool is_library = image->field[1] != 0;
+    if (is_simulated && !is_library) /* A data file would need a digest, and a JDK has one of over 100 MB. */
+        return;
     /* Only the first piece of a library has its build-id. A data file has none. */
     if (id.length || !is_path_held(l, name))
-        hold_path(l, &path, &id, began, false);
+        hold_path(l, &path, &id, began, is_simulated && id.length);
 }
 
 bool executed_begin(struct executed_list *l, const struct spool *spool)

@@ -29,11 +29,9 @@ bool executed_begin(struct executed_list *l, const struct spool *spool);
 void executed_look(struct executed_list *l); /* takes what has come since */
 
 /* Libraries, as the streams tell of them: in the first record, and TRACE_IMAGE. `began`: of the run, ns of
- * CLOCK_REALTIME. */
-void executed_libraries(struct executed_list *l, const struct trace_event *start, uint64_t began);
-/* A search makes many simulated runs, so their files with a build-id are optional. */
-void executed_simulated(struct executed_list *l, const struct trace_event *start, uint64_t began);
-void executed_image(struct executed_list *l, const struct trace_event *image, uint64_t began);
+ * CLOCK_REALTIME. A search makes many simulated runs, so their files with a build-id are optional. */
+void executed_start(struct executed_list *l, const struct trace_event *start, uint64_t began, bool is_simulated);
+void executed_image(struct executed_list *l, const struct trace_event *image, uint64_t began, bool is_simulated);
 /* What `more` holds, too: it is empty then. */
 void executed_join(struct executed_list *l, struct executed_list *more);
 

@@ -169,14 +169,13 @@ static void take_tell(struct lanes *l, uint32_t process)
 
 static void note_event(struct lanes *l, struct lane *lane, const struct trace_event *event)
 {
-    uint64_t began = l->spool->run->simulated ? 0 : l->spool->run->began; /* such a run is made again, not replayed later */
+    const uint64_t began = l->spool->run->began;
+    const bool is_simulated = l->spool->run->simulated;
     if (event->code == TRACE_START) {
-        note_start(lane, event, l->spool->run->simulated);
-        executed_libraries(&l->libraries, event, began);
-        if (l->spool->run->simulated)
-            executed_simulated(&l->libraries, event, l->spool->run->began);
+        note_start(lane, event, is_simulated);
+        executed_start(&l->libraries, event, began, is_simulated);
     } else if (event->code == TRACE_IMAGE)
-        executed_image(&l->libraries, event, began);
+        executed_image(&l->libraries, event, began, is_simulated);
     else if (event->code == TRACE_END)
         lane->row.status = (int)(event->field[0] & 0xff) << 8;
     else if (event->code == SYS_wait4 || event->code == SYS_waitid)

@@ -39,7 +39,8 @@ bool recorded_file_is_here(struct store *s, const char *path, const struct build
     return is_same;
 }
 
-/* A simulation does not cache the libraries that a JVM opens. So an upgrade keeps DRD's old agent beside the new one.
+/* Earlier releases did not cache the libraries that a simulated JVM opened. So an upgrade keeps DRD's old agent beside
+ * the new one.
  */
 static int earlier_agent_open(const char *path, const struct build_id *id)
 {

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "trace/slow.h"
+#include "util/io_error.h"
 #include "util/temporary.h"
 
 #define PREFIX "drd-replay."
@@ -94,8 +95,10 @@ bool stage_init(struct stage *stage, struct drd_error *e)
     if (n < 0 || (size_t)n + 16 > sizeof path)
         return error_set(e, DRD_EXIT_CANNOT, "the path in TMPDIR is too long");
     sweep(parent);
-    if (!mkdtemp(path)) /* 0700 */
+    if (!mkdtemp(path)) { /* 0700 */
+        io_error_note("create a directory in", parent);
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create a directory in %s", parent);
+    }
     memcpy(stage->path, path, sizeof path);
     return own(stage, e);
 }

@@ -110,6 +110,24 @@ static bool is_event(const struct results *all, const json_t *json)
     return *jr_text(json, "Action") && (has_subject || (json_object_size(json) == plain && all->has_events));
 }
 
+static struct event event_of(const json_t *json)
+{
+    return (struct event){jr_text(json, "Action"), jr_text(json, "Package"), jr_text(json, "Test"),
+                          jr_text(json, "Output"), json_number_value(json_object_get(json, "Elapsed"))};
+}
+
+bool go_event_array_read(struct results *all, struct map *packages, const char *text, size_t length)
+{
+    json_t *array = length && *text == '[' ? json_loadb(text, length, JSON_ALLOW_NUL, NULL) : NULL;
+    const bool has_events = is_event(all, json_array_get(array, 0));
+    for (size_t i = 0; has_events && i < json_array_size(array); i++) {
+        struct event event = event_of(json_array_get(array, i));
+        event_see(all, packages, &event, i + 1);
+    }
+    json_decref(array);
+    return has_events;
+}
+
 bool go_event_read(struct results *all, struct map *packages, char *line, size_t number, bool is_last)
 {
     char *start = strchr(line, '{');
@@ -130,8 +148,7 @@ bool go_event_read(struct results *all, struct map *packages, char *line, size_t
     json_t *json = json_loads(start, JSON_ALLOW_NUL | JSON_DISABLE_EOF_CHECK, NULL);
     const bool is_damaged = !json && looks_like_event;
     const bool is_read = is_event(all, json);
-    event = (struct event){jr_text(json, "Action"), jr_text(json, "Package"), jr_text(json, "Test"),
-                           jr_text(json, "Output"), json_number_value(json_object_get(json, "Elapsed"))};
+    event = event_of(json);
     if (is_read)
         event_see(all, packages, &event, number);
     if (is_damaged && !all->damaged)

@@ -92,6 +92,8 @@ void attempts_finish(struct results_program *p);
 
 /* False: the line is no event. `packages` has the programs that have not ended. */
 bool go_event_read(struct results *all, struct map *packages, char *line, size_t number, bool is_last);
+/* Reads a whole report that was made into one JSON array, as by `jq -s`. False: the text is none. */
+bool go_event_array_read(struct results *all, struct map *packages, const char *text, size_t length);
 /* Docker stores each line as {"log": LINE, ...}. Returns other lines as they are. */
 char *docker_line_unwrap(char *line);
 

@@ -308,7 +308,8 @@ static void text_read(struct results *out, const char *text, size_t length, bool
     }
 
     struct map packages = {0};
-    for (size_t i = 0; i < l.count; i++) {
+    const bool is_array = !is_one_program && go_event_array_read(out, &packages, text, length);
+    for (size_t i = 0; !is_array && i < l.count; i++) {
         if (*l.line[i] && !go_event_read(out, &packages, l.line[i], i + 1, i + 1 == l.count))
             runners_read(reader, l.line[i], i + 1);
     }

@@ -187,8 +187,8 @@ static bool is_report(const FTSENT *file)
         return false;
 
     head_read(file->fts_path, head);
-    if (strstr(head, is_xml ? "<testsuite" : "\"Action\":\""))
-        return is_xml || strstr(head, "\"Package\":\"") || strstr(head, "\"ImportPath\":\"") || file->fts_level == 1;
+    if (strstr(head, is_xml ? "<testsuite" : "\"Action\":"))
+        return is_xml || strstr(head, "\"Package\":") || strstr(head, "\"ImportPath\":") || file->fts_level == 1;
     if (is_xml)
         return text_starts(name, "TEST-") || text_is(name, "testng-results.xml") ||
                (file->fts_level == 1 && !has_other_root(head));

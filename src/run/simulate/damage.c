@@ -144,7 +144,8 @@ static uint64_t file_damage(struct machine *m, uint32_t node, const struct candi
 {
     struct inode *i = file->inode;
     struct chance c;
-    chance_init(&c, (uint64_t)f->value, 0x65); /* The place is the same with and without the file's name. */
+    chance_seeded(m, &c, (uint64_t)f->value,
+                  STREAM_DAMAGED_PLACE); /* The place is the same with and without the file's name. */
     uint64_t at = next_used(i, chance_below(&c, file->size));
     if (f->has_offset && f->offset < file->size)
         at = f->offset;
@@ -191,7 +192,7 @@ bool damage_do(struct machine *m, uint32_t node, struct fault *f, struct drd_err
                          all.is_thorough ? "written" : "synced", *f->file ? "a file named " : "any file", f->file);
 
     struct chance c;
-    chance_init(&c, (uint64_t)f->value, 0x64);
+    chance_seeded(m, &c, (uint64_t)f->value, STREAM_DAMAGED_FILE);
     const struct candidate *file =
         all.is_thorough ? candidate_by_family(&all, &c) : &all.file[chance_below(&c, all.count)];
     const uint64_t offset = file_damage(m, node, file, f);

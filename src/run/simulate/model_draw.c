@@ -415,7 +415,7 @@ void model_strike(struct machine *m, uint64_t seed, const char *node)
 {
     if (!m->options.model || awaits_ready(m) || elapsed(m) >= m->model.until)
         return;
-    chance_init(&m->faults, seed, 0x73);
+    chance_seeded(m, &m->faults, seed, STREAM_STRIKE);
     model_vary(m);
     strike_only(m, elapsed(m) + 1, node);
 }

@@ -36,10 +36,10 @@ void settings_begin(struct machine *m)
 
     m->schedule = plan_find(plan, PLAN_SCHEDULE);
     if (m->schedule)
-        chance_init(&m->turns, (uint64_t)m->schedule->value, 1);
+        chance_seeded(m, &m->turns, (uint64_t)m->schedule->value, STREAM_TURNS);
     m->files = plan_find(plan, PLAN_FILES);
     if (m->files)
-        chance_init(&m->file_times, (uint64_t)m->files->value, 2);
+        chance_seeded(m, &m->file_times, (uint64_t)m->files->value, STREAM_FILE_TIMES);
 
     for (size_t i = 0; plan && i < plan->count; i++) {
         struct plan_step *s = &plan->step[i];

@@ -14,6 +14,7 @@
 #include "store/workload_index.h"
 #include "store/lowered.h"
 #include "util/alloc.h"
+#include "util/io_error.h"
 #include "util/json.h"
 #include "util/map.h"
 #include "util/text.h"
@@ -25,6 +26,7 @@ struct simulation {
     char *const *command;
     uint64_t recovery;
     bool is_unplaced;
+    bool has_io_error;
 };
 
 /* ---- what the run follows from ---- */
@@ -119,6 +121,8 @@ const char *const simulate_end_names[SIMULATE_ENDS] = {
 static enum simulate_end end_of(const struct simulation *s)
 {
     const struct machine *m = s->machine;
+    if (s->has_io_error)
+        return SIMULATE_UNFIT;
     if (s->is_unplaced)
         return SIMULATE_UNPLACED;
     if (m->workload.is_broken)
@@ -186,7 +190,8 @@ static bool run(void *context, struct drd_error *e)
     bool ok = (!s->options.follow || resume(s, e)) && machine_run(s->machine, e);
     struct drd_error more = {0};
     s->is_unplaced = !plan_holds_check(s->machine, e);
-    ok = ok && !s->is_unplaced;
+    s->has_io_error = !io_error_check(e); /* The command may have taken DRD's error for that of its own file. */
+    ok = ok && !s->is_unplaced && !s->has_io_error;
     if (!ok)
         fact_end(s, e->message);
     fact_missed(s);

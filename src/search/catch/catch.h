@@ -70,6 +70,7 @@ struct catch_test {
     bool skips_simulator; /* it is only recorded */
     bool is_left_out;     /* It skipped itself under DRD. */
     bool is_skipped;      /* without DRD too; `note` says why */
+    bool has_error;       /* DRD or its machine failed in the check of a run. */
     bool is_excluded;     /* It cannot run; `note` says why. */
     bool is_repeat_red;   /* It failed in a run that `repeats` a violation. */
     bool is_swept;        /* as in a search */

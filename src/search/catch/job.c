@@ -170,6 +170,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     out->deeds = s.search.deeds;
     out->polls_briefly = s.search.polls_briefly;
     go_batch_unconfirmed(&s.search, out->unconfirmed, sizeof out->unconfirmed);
+    out->has_error = s.search.has_error;
     out->is_swept = s.search.is_swept;
     out->unchecked += !is_good;
     text_copy(is_good || (o.is_service && *s.search.note) ? s.search.note : e.message, out->note, sizeof out->note);
@@ -239,6 +240,7 @@ static void record(const struct catch *c, const struct job *job, struct job_resu
     judge(c, path, &out->result);
     const enum triage_kind kind = out->result.kind;
     out->unchecked = kind == TRIAGE_BROKEN;
+    out->has_error = out->result.has_error;
     out->tally.runs = !out->unchecked;
     out->tally.passes = out->tally.runs && !triage_kinds[kind].failure;
     out->has_failure = novelty_read(c, job->test, path, &out->result, out);

@@ -51,6 +51,7 @@ struct job_result {
     volatile bool is_idle; /* The job only waits from now on, and needs no slot. */
     struct catch_tally tally;
     uint64_t unchecked; /* runs */
+    bool has_error;     /* as in struct triage_result */
     uint64_t world;
     uint64_t new_states;
     bool lacks_cluster;

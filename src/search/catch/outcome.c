@@ -32,11 +32,19 @@ static enum catch_outcome failure_outcome(const struct catch *c, const struct ca
     return catch_is_constant(c, f) ? CATCH_ALWAYS_FAILS : CATCH_FAILED;
 }
 
+/* A test that the simulator cannot run is recorded instead, so one kind of run is enough. */
+static bool is_mostly_unchecked(const struct catch_test *t)
+{
+    const bool is_simulated = t->simulated.runs && 2 * t->simulated.runs >= t->searched;
+    const bool is_recorded = t->recorded.runs && 2 * t->recorded.runs >= t->recordings;
+    return t->note && !is_simulated && !is_recorded;
+}
+
 static enum catch_outcome outcome_without_failure(const struct catch_test *t)
 {
     if (t->is_skipped)
         return CATCH_SKIPPED;
-    if (catch_passes(t))
+    if (catch_passes(t) && !is_mostly_unchecked(t))
         return CATCH_PASSED;
     return t->note ? CATCH_NOT_CHECKED : CATCH_NOT_RUN;
 }
@@ -85,7 +93,7 @@ int catch_exit(const struct catch *c)
     if (catch_new(c))
         return DRD_EXIT_DIFFERS;
     for (size_t i = 0; i < c->tests; i++) {
-        if (has_only_failed(c, i))
+        if (has_only_failed(c, i) || (c->test[i].has_error && is_mostly_unchecked(&c->test[i])))
             return DRD_EXIT_CANNOT;
     }
 

@@ -369,6 +369,7 @@ static bool runs_take(struct catch *c, const struct job *job, struct job_result 
 {
     struct catch_test *t = &c->test[job->test];
     raft_seen_add(&t->raft_seen, &r->raft_seen);
+    t->has_error |= r->has_error;
     if (job->kind == JOB_RECORD)
         recording_take(t, r);
     else

@@ -141,7 +141,7 @@ static void single_reads_try(struct session *s, struct reads *r, uint64_t passin
 
 static bool second_describe(struct session *s, const uint64_t event[2])
 {
-    struct diagnosis_input found = {.kind = INPUT_FULL_SECOND};
+    struct diagnosis_input found = {.kind = INPUT_FULL_SECOND, .rates = s->result.input.rates};
     struct review review;
     if (session_is_over(s) || !review_open(&review, &s->subject, s->base_path, s->test.process))
         return false;
@@ -158,7 +158,8 @@ void clock_find(struct session *s, uint64_t passing_shift)
     struct reads reads = {0};
     uint64_t event[2];
     s->experiment = "the clock";
-    s->result.input.kind = INPUT_CLOCK;
+    if (!input_prove(s, INPUT_CLOCK, clock_step(s, passing_shift)))
+        return;
     reads_list(&reads, s);
     if (reads.count && !(second_find(s, &reads, passing_shift, event) && second_describe(s, event)))
         single_reads_try(s, &reads, passing_shift);

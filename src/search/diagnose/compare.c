@@ -33,19 +33,35 @@ static struct rerun rerun_with_new_seed(const struct session *s, const struct pl
     return r;
 }
 
+static struct rerun rerun_with_new_schedule(const struct session *s, const struct plan *plan, enum draw side,
+                                            unsigned run)
+{
+    struct rerun r = {.plan = plan_copy(plan)};
+    const uint64_t seed = schedule_draw(s->origin.seed, run, side) >> 1;
+    rerun_add(&r, (struct plan_step){.kind = PLAN_SCHEDULE, .value = (int64_t)seed});
+    return r;
+}
+
+struct comparison {
+    const struct plan *cured;
+    struct rerun (*vary)(const struct session *s, const struct plan *plan, enum draw side, unsigned run);
+    enum rerun_result *control; /* RATES_RUNS_MOST results of the base plan, which may be known already */
+};
+
 /* The two sides take turns, so that both have counts if the time runs out. */
-static void pairs_run(struct session *s, const struct plan *cured, unsigned first, unsigned end, enum rerun_result *out)
+static void pairs_run(struct session *s, const struct comparison *c, unsigned first, unsigned end,
+                      enum rerun_result *out)
 {
     struct rerun r[2 * RATES_RUNS_LEAST];
     enum rerun_result *result[2 * RATES_RUNS_LEAST];
     size_t count = 0;
     for (unsigned i = first; i < end; i++) {
-        if (s->control[i] == RERUN_UNKNOWN) {
-            result[count] = &s->control[i];
-            r[count++] = rerun_with_new_seed(s, &s->base, DRAW_FAILING, i);
+        if (c->control[i] == RERUN_UNKNOWN) {
+            result[count] = &c->control[i];
+            r[count++] = c->vary(s, &s->base, DRAW_FAILING, i);
         }
         result[count] = &out[i];
-        r[count++] = rerun_with_new_seed(s, cured, DRAW_CURED, i);
+        r[count++] = c->vary(s, c->cured, DRAW_CURED, i);
     }
     rerun_several(s, r, count);
     for (size_t i = 0; i < count; i++)
@@ -53,22 +69,38 @@ static void pairs_run(struct session *s, const struct plan *cured, unsigned firs
 }
 
 /* Another failure counts against the proof on both sides: it is not this failure, and it is no cure. */
-struct rates compare_with(struct session *s, const struct plan *cured)
+static struct rates compare(struct session *s, const struct comparison *c)
 {
     enum rerun_result result[RATES_RUNS_MOST] = {RERUN_UNKNOWN};
     struct rates rates = {0};
     for (unsigned i = 0, made = 0; i < RATES_RUNS_MOST && rates_compare(rates) == RATES_OPEN; i++) {
         if (i == made) {
             made = MIN(RATES_RUNS_MOST, made + (made ? MORE_PAIRS : RATES_RUNS_LEAST));
-            pairs_run(s, cured, i, made, result);
+            pairs_run(s, c, i, made, result);
         }
-        if (s->control[i] == RERUN_UNKNOWN || result[i] == RERUN_UNKNOWN)
+        if (c->control[i] == RERUN_UNKNOWN || result[i] == RERUN_UNKNOWN)
             continue;
         rates.with.runs++;
-        rates.with.failed += s->control[i] == RERUN_SAME_FAILURE;
+        rates.with.failed += c->control[i] == RERUN_SAME_FAILURE;
         rates.without.runs++;
         rates.without.failed += result[i] != RERUN_PASSED;
     }
+    return rates;
+}
+
+struct rates compare_with(struct session *s, const struct plan *cured)
+{
+    return compare(s, &(struct comparison){cured, rerun_with_new_seed, s->control});
+}
+
+/* A new seed would change the input itself. An input that only happens to disturb the schedule makes no difference
+ * here. */
+struct rates compare_with_input(struct session *s, const struct plan_step *input)
+{
+    struct plan cured = plan_copy(&s->base);
+    plan_set(&cured, input);
+    const struct rates rates = compare(s, &(struct comparison){&cured, rerun_with_new_schedule, s->input_control});
+    plan_fini(&cured);
     return rates;
 }
 

@@ -46,6 +46,15 @@ static int factor_vary(struct session *s, enum diagnosis_factor factor, unsigned
     return -1;
 }
 
+bool input_prove(struct session *s, enum diagnosis_input_kind kind, struct plan_step passing)
+{
+    const struct rates rates = compare_with_input(s, &passing);
+    if (rates_compare(rates) != RATES_PROVED)
+        return false;
+    s->result.input = (struct diagnosis_input){kind, .rates = rates};
+    return true;
+}
+
 void factors_vary(struct session *s)
 {
     if (compare_always_failed(s)) /* Those runs varied all factors. */
@@ -69,4 +78,6 @@ void factors_vary(struct session *s)
     if (passing[FACTOR_CLOCK] >= 0 && (!schedule_matters || clock_matters_most))
         clock_find(s, clock_shift((unsigned)passing[FACTOR_CLOCK]));
     s->random_matters = passing[FACTOR_RANDOM] >= 0 && !schedule_matters;
+    if (s->random_matters)
+        s->passing_random = step_of(s, FACTOR_RANDOM, (unsigned)passing[FACTOR_RANDOM]);
 }

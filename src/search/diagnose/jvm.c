@@ -40,7 +40,7 @@ void jvm_experiments_run(struct session *s)
     if (session_begins(s, "schedule and random numbers"))
         factors_vary(s);
     if (!delays && !d->input.kind && s->random_matters)
-        d->input.kind = INPUT_RANDOM_SEED;
+        input_prove(s, INPUT_RANDOM_SEED, s->passing_random);
     if (delays == 1 && d->delay[0].ns > PAUSE_SHORT_MOST && session_begins(s, "the delay"))
         delays_measure(s);
 }

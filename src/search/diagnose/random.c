@@ -121,6 +121,7 @@ static void uses_find(struct session *s, struct review *review)
 
     for (enum diagnosis_input_kind kind = INPUT_SELECT; kind >= INPUT_MATH_RAND; kind--) {
         found[kind].kind = kind;
+        found[kind].rates = s->result.input.rates;
         if (found[kind].sites && !session_is_over(s)) /* Otherwise they are not the last uses. */
             s->result.input = found[kind];
     }
@@ -132,13 +133,15 @@ void random_find(struct session *s)
     struct diagnosis_input *input = &s->result.input;
     struct draws draws = {0};
     struct review review;
+    s->random_matters = input_prove(s, INPUT_RANDOM_SEED, s->passing_random);
+    if (!s->random_matters)
+        return;
+
     draws_read(&draws, s);
     const uint64_t *draw = draw_find(s, &draws);
-    if (!session_is_over(s))
-        input->kind = INPUT_RANDOM_SEED;
-    if (input->kind && review_open(&review, &s->subject, s->base_path, s->test.process)) {
+    if (!session_is_over(s) && review_open(&review, &s->subject, s->base_path, s->test.process)) {
         if (draw && review_stack_at(&review, *draw, &input->site[0]))
-            *input = (struct diagnosis_input){INPUT_RANDOM_BYTES, {input->site[0]}, 1};
+            *input = (struct diagnosis_input){INPUT_RANDOM_BYTES, {input->site[0]}, 1, input->rates};
         else if (review.in->go)
             uses_find(s, &review);
         review_close(&review);

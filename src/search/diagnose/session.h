@@ -56,9 +56,11 @@ struct session {
 
     char other_place[SCHEDULE_PLACE]; /* HOLDS_OTHER_FACT */
 
-    const struct test_step *wait;      /* a wait before it makes the test pass; NULL: none does */
-    const struct test_step *vain_wait; /* KEPT_FAILING has a wait before it */
-    bool random_matters;               /* the test passed with other random bytes, and not with another schedule */
+    const struct test_step *wait;                     /* a wait before it makes the test pass; NULL: none does */
+    const struct test_step *vain_wait;                /* KEPT_FAILING has a wait before it */
+    struct plan_step passing_random;                  /* The test passed with it, and with no other schedule. */
+    bool random_matters;                              /* `passing_random` is set */
+    enum rerun_result input_control[RATES_RUNS_MOST]; /* of the base plan under new schedules */
 
     char directory[PATH_MAX];
     char kept[KEPT_RUNS][PATH_MAX];
@@ -102,6 +104,7 @@ struct diagnosis_count rerun_confirm(struct session *s, const struct plan_step *
 
 struct rates compare_with(struct session *s, const struct plan *cured);
 struct rates compare_with_step(struct session *s, const struct plan_step *cure);
+struct rates compare_with_input(struct session *s, const struct plan_step *input); /* a clock, or random bytes */
 bool compare_always_failed(const struct session *s); /* with the delays, whatever the seed */
 
 /* ---- test_steps.c ---- */
@@ -125,6 +128,8 @@ void delays_measure(struct session *s);  /* only the second part of that */
 void delays_describe(struct session *s); /* their stacks, and the test's lines meanwhile; calls test_read */
 void delays_prove(struct session *s);    /* reruns without each of them, and compares the longest */
 void factors_vary(struct session *s);    /* factors.c */
+/* Stores the kind and the rates of the input, if the test of rates proves that `passing` makes a difference. */
+bool input_prove(struct session *s, enum diagnosis_input_kind kind, struct plan_step passing);
 struct plan_step clock_step(const struct session *s, uint64_t shift); /* makes the time of day later */
 void random_find(struct session *s);                                  /* random.c */
 /* clock.c. The test passes if the time of day is later by `passing_shift`. */

@@ -151,6 +151,8 @@ static bool origin_read(struct shrink_origin *o, const char *path, bool recorded
     const struct triage_watch watch = {.length = &o->world};
     if (good)
         triage_judge_watch(path, &watch, &o->result);
+    if (good && o->result.has_error)
+        good = error_set(e, DRD_EXIT_CANNOT, "%.200s: %s", path, o->result.note);
     if (good && !*o->result.fingerprint)
         good = error_set(e, DRD_EXIT_NOTHING, "%.200s: %s: there is no failure to shrink", path,
                          o->result.kind == TRIAGE_BROKEN ? o->result.note : "nothing went wrong in this run");

@@ -369,6 +369,7 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
     if (c->trials)
         return go_batch_review(s, c, o, path, e) && case_commit(s, c, e);
     raft_seen_add(&s->raft_seen, &o->result.raft_seen);
+    s->has_error |= o->result.has_error;
     if (c->kind == TRIAGE_BROKEN)
         text_copy(c->note, s->note, sizeof s->note);
     if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)
@@ -651,5 +652,5 @@ int search_exit(const struct search *s)
         return DRD_EXIT_CANNOT;
     if (search_struck_nothing(s) && s->unstruck > s->calm)
         return DRD_EXIT_CANNOT;
-    return s->count[TRIAGE_BROKEN] == s->done ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
+    return !s->done || 2 * s->count[TRIAGE_BROKEN] > s->done ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }

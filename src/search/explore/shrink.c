@@ -265,11 +265,12 @@ static void stages_run(struct shrinker *s)
 static void refuse_origin(struct shrinker *s, const char *parting)
 {
     const struct explore_outcome *out = s->last;
+    if (!out->done || out->result.kind == TRIAGE_BROKEN) {
+        error_set(s->e, DRD_EXIT_CANNOT, "cannot repeat the run: %s", *out->why ? out->why : out->result.note);
+        return;
+    }
     error_set(s->e, DRD_EXIT_CANNOT, "the failure %s did not recur; the rerun's result is: %.200s%s%s",
-              s->from->result.fingerprint,
-              *out->result.fingerprint ? out->result.fingerprint
-              : out->done              ? "no failure"
-                                       : out->why,
+              s->from->result.fingerprint, *out->result.fingerprint ? out->result.fingerprint : "no failure",
               *parting ? "; first difference " : "; check that the programs and input files have not changed", parting);
 }
 

@@ -293,19 +293,23 @@ static unsigned tries_without(const struct reduction *r, size_t unit)
                                        : odds_attempts(&r->odds, r->odds.kept & ~unit_bit(unit));
 }
 
-/* Fisher's exact test: how likely it is that all failures fell on trials with the remaining faults, and none on so many
- * reruns without one of them, if that fault made no difference. A trial that began like the first run does not count.
- */
-static double coincidence(const struct odds *o, unsigned reruns)
+/* The trials with all remaining faults. A trial that began like the first run does not count. */
+static struct rate remaining_rate(const struct odds *o)
 {
-    unsigned trials = 0, failures = 0;
+    struct rate rate = {0};
     for (const struct odds_trial *t = o->trial; t < o->trial + o->trials; t++) {
         if (t->is_prefix || (t->kept & o->kept) != o->kept)
             continue;
-        trials++;
-        failures += t->has_failed;
+        rate.runs++;
+        rate.failed += t->has_failed;
     }
-    return rates_p_value((struct rates){{trials, failures}, {reruns, 0}});
+    return rate;
+}
+
+/* How likely it is that none of so many reruns without a fault failed, if that fault made no difference. */
+static double coincidence(const struct odds *o, unsigned reruns)
+{
+    return rates_p_value((struct rates){remaining_rate(o), {reruns, 0}});
 }
 
 /* A rare failure passes most reruns, with or without the fault. So a fault without a link to the lost value needs many.
@@ -429,6 +433,7 @@ void shrink_workload(struct shrinker *s)
     const bool may_gain = r->odds.kept && (least_tested(r) < UNITS_MOST || odds_choose(&r->odds, &kept) >= GAIN_LEAST);
     s->is_spent = is_open && may_gain;
     remaining_list(r);
+    s->remaining_rate = remaining_rate(&r->odds);
     reduction_fini(r);
     free(r);
 }
@@ -447,7 +452,10 @@ void shrink_workload_conclude(struct shrinker *s)
 
     if (*text && !s->failed) {
         struct store *run = store_open(s->path, STORE_WRITE, s->e);
-        s->failed = !run || !store_fact_set(run, FAULTS_NEEDED_FACT, text, s->e);
+        char rate[32];
+        snprintf(rate, sizeof rate, "%u %u", s->remaining_rate.runs, s->remaining_rate.failed);
+        s->failed = !run || !store_fact_set(run, FAULTS_NEEDED_FACT, text, s->e) ||
+                    !store_fact_set(run, FAULTS_RATE_FACT, rate, s->e);
         store_close(run);
     }
     free(text);

@@ -5,6 +5,7 @@
 #include "explore/ddmin.h"
 #include "explore/shrink.h"
 #include "util/map.h"
+#include "util/rates.h"
 
 #define MILLISECOND_NS 1000000u
 #define SECOND_NS 1000000000u
@@ -49,6 +50,7 @@ struct shrinker {
     bool is_spent;                  /* ... and has run out of trials */
     struct shrink_fault *remaining;
     size_t remainings;
+    struct rate remaining_rate;
     struct drd_error *e;
     bool failed;
     size_t passed; /* trials in which nothing failed */

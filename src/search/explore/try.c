@@ -527,7 +527,7 @@ static void try_once(const struct explore_setting *s, const struct explore_try *
     unlink(path);
     const bool has_files = (!t->plan || textfile_write(plan, t->plan)) && (!t->logs_visits || visit_log_create(log));
     if (!has_files || !words_make(s, t, seed, t->plan ? plan : NULL, path, log, word)) {
-        snprintf(out->why, sizeof out->why, "cannot write %.300s", plan);
+        snprintf(out->why, sizeof out->why, "cannot write %.300s: %s", plan, strerror(has_files ? E2BIG : errno));
         return;
     }
     pid_t pid = fork();
@@ -542,6 +542,8 @@ static void try_once(const struct explore_setting *s, const struct explore_try *
     const enum simulate_end end = has_run ? end_read(run, out->why, sizeof out->why) : SIMULATE_FAILS;
     if (!*out->why)
         last_line(errors, out->why, sizeof out->why);
+    if (!*out->why && !has_run)
+        snprintf(out->why, sizeof out->why, "the simulation left no run and no message; check the free space for %.300s", path);
     unlink(errors);
     unlink(plan);
     out->is_unplaced = end == SIMULATE_UNPLACED;

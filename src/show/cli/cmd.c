@@ -259,6 +259,10 @@ static int run(struct cmd_context *c)
     if (can_run)
         java_lines_choose(c);
     int code = can_run ? c->command->run(c) : cmd_failed(c);
+    if (tracer_interruption()) { /* Most analyses go on without the result of their replay. */
+        code = 128 + tracer_interruption();
+        error_set(&c->error, (enum drd_exit)code, "interrupted by SIG%s", sigabbrev_np(tracer_interruption()));
+    }
     print_error(&c->error);
     return code;
 }

@@ -226,9 +226,8 @@ static int run_bisect(struct cmd_context *c)
     }
     if (!run_view_open(&b.view, c->argv[0], &c->error))
         return cmd_failed(c);
-    run_view_probe(&b.view);
     b.run = refs_name(b.view.path, id);
-    enum answer answer = limits(&b, &good, &bad) ? search(&b, &good, &bad) : BROKEN;
+    enum answer answer = run_view_probe(&b.view, &c->error) && limits(&b, &good, &bad) ? search(&b, &good, &bad) : BROKEN;
     if (answer != BROKEN)
         say(&b, answer, &good, &bad);
     raft_until_fini(&b.whole);

@@ -61,8 +61,7 @@ static int run_blame(struct cmd_context *c)
     uint64_t index;
     if (!read_index(c->argv[c->argc - 1], &index, &c->error) || !run_view_open(&v, c->argc > 1 ? c->argv[0] : NULL, &c->error))
         return cmd_failed(c);
-    run_view_probe(&v);
-    bool good = blame_run(&b, v.store, v.process, v.count, index, &c->error);
+    bool good = run_view_probe(&v, &c->error) && blame_run(&b, v.store, v.process, v.count, index, &c->error);
     if (good) {
         good = report(c, &v, &b);
         blame_fini(&b);

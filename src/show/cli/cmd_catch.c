@@ -2,6 +2,7 @@
 #include "cli/cmd.h"
 
 #include <inttypes.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -243,7 +244,8 @@ static int run_catch(struct cmd_context *c)
     is_good = ci_file_close(s.junit, junit, is_good ? e : NULL) && is_good;
     is_good = ci_file_close(s.markdown, markdown, is_good ? e : NULL) && is_good;
 
-    const int code = is_good ? catch_exit(&s.catch) : cmd_failed(c);
+    const int failure = *o.stop == SIGINT ? 128 + SIGINT : cmd_failed(c);
+    const int code = is_good ? catch_exit(&s.catch) : failure;
     catch_fini(&s.catch);
     runner_tests_fini(&s.tests);
     failed_fini(&s.failed);

@@ -248,6 +248,13 @@ static bool is_same(const char *wanted, const char *found)
     return strcmp(wanted, strchr(wanted, ':') ? found : found + strcspn(found, ":") + 1) == 0;
 }
 
+static int explain_exit(const struct conclusion *c)
+{
+    if (c->verdict.unchecked && c->probe_error.exit_code)
+        return DRD_EXIT_CANNOT;
+    return any_failure ? failure_exit(c) : verdict_exit(&c->verdict);
+}
+
 /* A mistake other than the one that is looked for may hide it: that commit says nothing. */
 static int bisect_exit(const struct verdict *v, const char *wanted, const char *found)
 {
@@ -369,7 +376,7 @@ static int answer_find(struct cmd_context *c, struct judged *j)
     fclose(out);
     fwrite(text, 1, length, stdout);
 
-    const int code = any_failure ? failure_exit(&j->conclusion) : verdict_exit(v);
+    const int code = explain_exit(&j->conclusion);
     char *question = is_final ? question_make(c, &j->v) : NULL; /* The passing run may have been probed meanwhile. */
     char *path = xstrdup(j->v.path);
     const struct conclusion_run run = { .store = j->v.store, .process = j->v.process, .processes = j->v.count };

@@ -78,11 +78,10 @@ static int run_export(struct cmd_context *c)
     }
     if (!run_view_open(&v, c->argc ? c->argv[0] : NULL, &c->error))
         return cmd_failed(c);
-    if (!format->verdict)
-        run_view_probe(&v);
     struct export_run run = { .store = v.store, .process = v.process, .processes = v.count, .begin = v.begin,
                               .name = text_base_name(refs_name(v.path, id)) };
-    bool good = format->verdict ? write_explained(format, &run, &c->error) : write_run(format, &run, &c->error);
+    bool good = format->verdict ? write_explained(format, &run, &c->error)
+                                : run_view_probe(&v, &c->error) && write_run(format, &run, &c->error);
     run_view_close(&v);
     return good ? DRD_EXIT_OK : cmd_failed(c);
 }

@@ -10,10 +10,10 @@
 #include "record/sweep.h"
 #include "store/built.h"
 #include "store/keep.h"
+#include "store/leftovers.h"
 #include "store/pack.h"
 #include "util/json.h"
 #include "util/text.h"
-#include "views/diff_twin.h"
 
 #define DEFAULT_RUNS 100
 
@@ -126,7 +126,7 @@ static int run_gc(struct cmd_context *c)
     if (!options.dry_run) {
         sweep_all(&sweep);
         catch_scratch_sweep();
-        twins_sweep();
+        leftovers_sweep();
     }
     if (!keep_judge(&limits, time(NULL), &run, &count, &c->error))
         return cmd_failed(c);

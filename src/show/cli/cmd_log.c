@@ -121,8 +121,9 @@ static bool steps_open(struct log *l, bool wants_cause)
 
 static bool events_begin(struct log *l)
 {
-    if (!l->c->json && view_is_one_process(l->view.process, l->view.count))
-        run_view_probe(&l->view);
+    const bool needs_probes = !l->c->json && view_is_one_process(l->view.process, l->view.count);
+    if (needs_probes && !run_view_probe(&l->view, &l->c->error))
+        return false;
     const bool has_probed_rows = !l->c->json && probed_has_nodes(l->view.store, l->view.process, l->view.count);
     if (has_probed_rows && !steps_open(l, false))
         return false;
@@ -202,8 +203,11 @@ static int run_log(struct cmd_context *c)
     if (*l.view.event && !options.from)
         options.from = l.view.event;
     run_view_decrypt(&l.view);
-    if (options.graph && view_is_one_process(l.view.process, l.view.count))
-        run_view_probe(&l.view);
+    const bool needs_probes = options.graph && view_is_one_process(l.view.process, l.view.count);
+    if (needs_probes && !run_view_probe(&l.view, &c->error)) {
+        run_view_close(&l.view);
+        return cmd_failed(c);
+    }
     l.line = xopen_memstream(&l.text, &l.size);
     l.style = (struct log_style){name_width(&l.view, options.all || options.grep || options.kinds.count), c->color,
                                  verdict_width() && verdict_width() < WIDE};

@@ -95,8 +95,8 @@ static bool rows_show(struct cmd_context *c, const struct run_view *v, const str
         cmd_warn("`after` misses the calls that the compiler inlined; build with -gcflags=-l to see them");
     if (is_shown && !printing.printed)
         is_shown = error_set(&c->error, DRD_EXIT_NOTHING,
-                             "no hits: the place was not reached, or the condition was "
-                             "never true");
+                             "no hits in the selected events, or the condition was never true; optimized code can skip "
+                             "the start of a line, so also try its function");
     if (is_shown && printing.is_cut)
         cmd_warn("stopped after %zu rows; --limit 0 prints all", printing.printed);
     for (size_t i = 0; i < v->count; i++)

@@ -336,7 +336,7 @@ static int run_shrink(struct cmd_context *c)
     explore_newest_file_set((uint64_t)newest_file);
     /* The scratch directory is beside the target, so that a run can be renamed to it. */
     bool good = refs_resolve(c->argc ? c->argv[0] : "@", path, &c->error) && shrink_origin_read(&from, path, &c->error) &&
-                target_choose(&target, &c->error) && temporary_tree_create(target.path, scratch, &c->error);
+                target_choose(&target, &c->error) && temporary_tree_create_locked(target.path, scratch, &c->error);
     if (good)
         typed_run_check_secrets(path, cmd_warn_text);
     good = good && shrink_in(c, &from, target.path, scratch);

@@ -144,7 +144,7 @@ static bool inputs_read(struct session *s, struct drd_error *e)
 static bool scratch_make(struct session *s, struct drd_error *e)
 {
     struct refs_entry entry;
-    return refs_new(&entry, e) && temporary_tree_create(entry.path, s->scratch, e);
+    return refs_new(&entry, e) && temporary_tree_create_locked(entry.path, s->scratch, e);
 }
 
 /* ---- --save ---- */

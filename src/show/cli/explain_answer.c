@@ -70,7 +70,7 @@ bool explain_answer_is_final(const struct verdict *v)
         if (!is_excerpt_final(v->excerpts.item[i]))
             return false;
     }
-    return !*v->cut_short && !*v->frames_note && !tracer_any_failed();
+    return !*v->cut_short && !v->unchecked && !*v->frames_note && !tracer_any_failed();
 }
 
 /* The cached text begins with one digit, the exit code. */

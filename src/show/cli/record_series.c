@@ -16,6 +16,7 @@
 #include "store/refs.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
+#include "util/temporary.h"
 #include "util/term.h"
 #include "util/text.h"
 #include "util/workers.h"
@@ -213,9 +214,9 @@ int record_series_run(const struct record_series *series, struct drd_error *e)
     const volatile int *stop = cmd_catch_stop();
     struct state *s = xcalloc(1, sizeof *s);
     s->series = series;
-    snprintf(s->scratch, sizeof s->scratch, "%.4000s-XXXXXX", kept); /* beside it, for rename(2) */
-    bool ok =
-        mkdtemp(s->scratch) || error_set_errno(e, DRD_EXIT_FATAL, "cannot create a file in the directory of %s", kept);
+    /* The directory is beside the run, for rename(2). */
+    bool ok = temporary_tree_create_locked(kept, s->scratch, NULL) ||
+              error_set_errno(e, DRD_EXIT_FATAL, "cannot create a file in the directory of %s", kept);
     s->workers = ok ? workers_create(series->jobs, sizeof(struct outcome), e) : NULL;
     ok = s->workers && jobs_run(s, stop, e);
     progress_finish(&s->bar);

@@ -231,12 +231,14 @@ static void simulation_print(const struct script *s)
 }
 
 /* drd verify moves the pauses to each commit's lines, and tries many seeds. It keeps a run of each failure, so it gets
- * a store of its own. Its status 2 means that no run failed. */
+ * a store of its own. Its status 1 means any failure, and 2 that no run failed. */
 static void seeds_check_print(const struct script *s, FILE *note)
 {
     run_print(s, "DRD_STORE=$PWD/" SCRATCH " drd verify ", &s->own, s->out);
     command_print(s);
-    fputs("; exit $(($? > 2 ? 125 : $? == 1))", s->out);
+    run_print(s, "; s=$?; if [ $s = 1 ]; then DRD_STORE=$PWD/" SCRATCH " drd explain --exit-code --same ", &s->own,
+              s->out);
+    fputs(" @; [ $? = 1 ] || s=125; fi; exit $((s > 2 ? 125 : s == 1))", s->out);
     fputs("To find a fix, change == to !=.", note);
     if (has_other_environment(&s->own.origin))
         fputs(" Export the test's variables.", note);

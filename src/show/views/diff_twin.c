@@ -31,23 +31,6 @@ struct twin {
     char scratch[PATH_MAX]; /* It is also the overlay. */
 };
 
-void twins_sweep(void)
-{
-    char store[PATH_MAX];
-    if (refs_directory(store, NULL) < 1)
-        return;
-    char *directory = xasprintf("%s/" TWINS, store);
-    DIR *d = opendir(directory);
-    for (const struct dirent *entry; d && (entry = readdir(d));) {
-        if (text_ends(entry->d_name, ".run"))
-            unlinkat(dirfd(d), entry->d_name, 0);
-    }
-    if (d)
-        closedir(d);
-    rmdir(directory);
-    free(directory);
-}
-
 /* Commands print the path, so it is relative if the store is here. */
 static bool path_choose(struct twin *t, struct drd_error *e)
 {
@@ -60,7 +43,7 @@ static bool path_choose(struct twin *t, struct drd_error *e)
     const int length = snprintf(t->path, PATH_MAX, "%.4000s/" TWINS, is_here ? ".drd" : store);
     mkdir(t->path, 0700);
     snprintf(t->path + length, PATH_MAX - (size_t)length, "/%s.run", entry.id);
-    return temporary_tree_create(t->path, t->scratch, e);
+    return temporary_tree_create_locked(t->path, t->scratch, e);
 }
 
 /* A process's `exe` is the path as it was typed, and only its manifest has the file. */

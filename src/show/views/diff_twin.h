@@ -11,7 +11,5 @@
  * kept as `out`, where neither @ nor drd triage sees it. */
 bool twin_simulate(const struct run_view *run, const bool *wanted, const char *binary, char out[PATH_MAX],
                    struct drd_error *e);
-/* Deletes all twins of the store. */
-void twins_sweep(void);
 
 #endif

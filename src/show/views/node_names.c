@@ -26,7 +26,7 @@ static struct short_names short_names_read(const struct conclusion_run *run)
 {
     struct short_names names = {0};
     struct drd_error ignored = {0};
-    conclusion_prepare(run);
+    conclusion_prepare(run, &ignored);
     const struct raft_reading reading = {run->store, run->process, run->processes, .skip_rules = true};
     struct raft_model *m = raft_read(&reading, &ignored);
     if (m)

@@ -154,9 +154,9 @@ bool run_view_rows(struct run_view *v, struct drd_error *e)
     return ok;
 }
 
-void run_view_probe(const struct run_view *v)
+bool run_view_probe(const struct run_view *v, struct drd_error *e)
 {
-    conclusion_prepare(&(struct conclusion_run){.store = v->store, .process = v->process, .processes = v->count});
+    return conclusion_prepare(&(struct conclusion_run){.store = v->store, .process = v->process, .processes = v->count}, e);
 }
 
 void run_view_decrypt(const struct run_view *v)

@@ -32,7 +32,7 @@ uint64_t run_view_finish(const char *path);
 bool run_view_rows(struct run_view *v, struct drd_error *e);
 
 /* Adds the probed facts that `drd explain` would add, so that all commands see the same Raft. */
-void run_view_probe(const struct run_view *v);
+bool run_view_probe(const struct run_view *v, struct drd_error *e);
 /* Adds only the plain text of TLS, or warns that it cannot. */
 void run_view_decrypt(const struct run_view *v);
 

@@ -39,8 +39,7 @@ bool step_view_open(struct step_view *v, const struct run_view *run, bool wants_
     struct raft_model *m = raft_read(&reading, e);
     if (m && needs_probes(m, &judged)) {
         raft_model_destroy(m);
-        run_view_probe(run);
-        m = raft_read(&reading, e);
+        m = run_view_probe(run, e) ? raft_read(&reading, e) : NULL;
     }
     *v = (struct step_view){run, {m, run->process, run->count}, .model = m};
     if (m && wants_cause && m->breaks)

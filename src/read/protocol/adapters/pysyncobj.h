@@ -2,23 +2,11 @@
 #ifndef DRD_PROTOCOL_ADAPTERS_PYSYNCOBJ_H
 #define DRD_PROTOCOL_ADAPTERS_PYSYNCOBJ_H
 
+#include "formats/inflated.h"
 #include "formats/pickle.h"
 #include "protocol/adapter.h"
 
-/* No message or dump that is decoded grows beyond this. */
-#define PYSYNCOBJ_INFLATED_MAX (2u * WAY_MESSAGE_MAX)
-
 /* --- pysyncobj_files.c --- */
-
-/* A zlib or gzip stream that comes in pieces. */
-struct inflated {
-    struct z_stream_s *stream;
-    uint8_t *data;
-    size_t length, capacity;
-    bool done, failed; /* the stream's end was seen; it makes no sense, or is too long */
-};
-void inflated_add(struct inflated *i, const uint8_t *data, size_t length);
-void inflated_fini(struct inflated *i);
 
 /* From what is replicated, (b"\0" + pickled command, index, term): index, term and content. False: it is not that. */
 bool pysyncobj_entry(struct raft_entry *entry, const struct pickle_value *tuple);

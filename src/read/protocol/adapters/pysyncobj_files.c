@@ -3,8 +3,6 @@
  *
  * The journal is written through a shared mapping, which no call shows: what is seen of it is its creation, and what it
  * held when a node mapped it at its start. Terms and votes are in no file. Nothing is ever synced. */
-#include <zlib.h>
-
 #include "protocol/adapters/pysyncobj.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
@@ -21,70 +19,8 @@
 #define RECORD 16                 /* u64 index, u64 term; a u32 length stands before and after each record */
 #define META_MAX 4096
 #define MEMBERS_MAX 1024
-#define ANY_HEADER (MAX_WBITS + 32) /* zlib or gzip: see inflateInit2 */
 
 enum command_type { COMMAND_REGULAR, COMMAND_NO_OP, COMMAND_MEMBERSHIP, COMMAND_VERSION };
-
-/* --- compressed streams --- */
-
-static bool inflated_reserve(struct inflated *i)
-{
-    if (i->length < i->capacity)
-        return true;
-    size_t capacity = i->capacity ? 2 * i->capacity : 4096;
-    uint8_t *grown = capacity <= PYSYNCOBJ_INFLATED_MAX ? xrealloc(i->data, capacity) : NULL;
-    if (!grown)
-        return false;
-    i->data = grown;
-    i->capacity = capacity;
-    return true;
-}
-
-static bool inflated_begin(struct inflated *i)
-{
-    if (i->stream)
-        return true;
-    i->stream = xcalloc(1, sizeof *i->stream);
-    if (inflateInit2(i->stream, ANY_HEADER) == Z_OK)
-        return true;
-    free(i->stream);
-    i->stream = NULL;
-    return false;
-}
-
-void inflated_add(struct inflated *i, const uint8_t *data, size_t length)
-{
-    if (i->done || i->failed)
-        return;
-    if (length > UINT32_MAX || !inflated_begin(i)) {
-        i->failed = true;
-        return;
-    }
-    z_stream *z = i->stream;
-    z->next_in = (Bytef *)data;
-    z->avail_in = (uInt)length;
-    for (int result = Z_OK; result == Z_OK && !i->failed;) {
-        if (!inflated_reserve(i)) {
-            i->failed = true;
-            return;
-        }
-        z->next_out = i->data + i->length;
-        z->avail_out = (uInt)(i->capacity - i->length);
-        result = inflate(z, Z_NO_FLUSH);
-        i->length = i->capacity - z->avail_out;
-        i->done = result == Z_STREAM_END;
-        i->failed = result != Z_OK && result != Z_STREAM_END && result != Z_BUF_ERROR; /* that one: more input is needed */
-    }
-}
-
-void inflated_fini(struct inflated *i)
-{
-    if (i->stream)
-        inflateEnd(i->stream);
-    free(i->stream);
-    free(i->data);
-    *i = (struct inflated){.stream = NULL};
-}
 
 /* --- what is replicated --- */
 
@@ -386,7 +322,7 @@ static void stored_dump(void *state, struct walk *w, struct stored_file *f)
         is_understood = dump_write(w, &dump, &(struct flow_write){.offset = at, .data = f->data + at, .length = piece});
     }
 
-    const bool is_too_large = dump.dump.length >= PYSYNCOBJ_INFLATED_MAX;
+    const bool is_too_large = dump.dump.length >= INFLATED_MOST;
     if (!is_gzip || is_too_large || (dump.dump.done && !is_understood))
         stored_report(f, 0, STORED_UNREAD);
     else if (!dump.dump.done)

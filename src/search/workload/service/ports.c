@@ -11,11 +11,25 @@
 #include "util/map.h"
 #include "util/text.h"
 
+/* A container's loopback may lack IPv6. A listener on "::" accepts IPv4 too, unless it has asked not to. */
+static bool has_ipv6_loopback(const struct service *s)
+{
+    if (s->is_simulated)
+        return true;
+    const struct sockaddr_in6 address = {.sin6_family = AF_INET6, .sin6_addr = IN6ADDR_LOOPBACK_INIT};
+    const int fd = socket(AF_INET6, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    if (fd < 0)
+        return false;
+    const bool has = !bind(fd, (const struct sockaddr *)&address, sizeof address);
+    close(fd);
+    return has;
+}
+
 /* Keeps the ports in ascending order. A listener on all addresses is asked on the loopback. */
 static void port_add(struct node *n, struct port p)
 {
     if (text_is(p.host, "0.0.0.0") || text_is(p.host, "::"))
-        text_copy(*p.host == ':' ? "::1" : "127.0.0.1", p.host, sizeof p.host);
+        text_copy(*p.host == ':' && has_ipv6_loopback(n->service) ? "::1" : "127.0.0.1", p.host, sizeof p.host);
     size_t at = 0;
     while (at < n->ports && n->port[at].number < p.number)
         at++;

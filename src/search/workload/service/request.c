@@ -43,14 +43,15 @@ enum request_kind request_kind_of(const char *request)
     return is_for_shell || launch_find_program(first, (char[PATH_MAX]){0}, NULL) ? REQUEST_COMMAND : REQUEST_REDIS;
 }
 
-/* As in VALUES and X-API-KEY. The escape %3D is no name. */
+/* As in VALUES, X-API-KEY and NODE_ENV=test. The escape %3D is no name. */
 static bool is_part_of_name(const char *start, const char *at, size_t length)
 {
     const size_t before = (size_t)(at - start);
     const size_t joint = before && strchr("-_", at[-1]);
     const bool follows_escape = before >= 3 && at[-3] == '%';
     const bool follows_name = before > joint && isupper((unsigned char)*(at - joint - 1)) && !follows_escape;
-    const bool is_variable = before && at[-1] == '$';
+    const bool is_assigned = (!before || at[-1] == ' ') && at[strspn(at, CAPITALS "_0123456789")] == '=';
+    const bool is_variable = is_assigned || (before && at[-1] == '$');
     return follows_name || isupper((unsigned char)at[length + (is_variable && at[length] == '_')]);
 }
 
