@@ -110,7 +110,13 @@ expect 0 drd replay "$twin"
 expect 1 drd diff --json --with old script.drd
 python3 -c 'import json; d = json.load(open("out")); assert d["twins"] and d["departs"]' || wrong "JSON lacks a part"
 export STRICT=1
-finds crash later mended "$(printf %s "$line" | sed 's/drd verify/& --runs 2/')"
+line=$(printf %s "$line" | sed 's/drd verify/& --runs 2/')
+finds crash later mended "$line"
+# A commit that fails in another way is skipped.
+sed -i 's/abort();/return 3;/' "$source"
+expect 125 sh -c "${line#git bisect run }"
+says 'another way'
+git checkout -q "$source"
 refuse 128 'drd: no such run: @*' drd show @
 
 # A search keeps a passing run, also if it ends at its first run.

@@ -37,7 +37,7 @@ expect 0 "$drd" replay run.drd
 expect 0 "$drd" triage --no-source run.drd
 "$drd" explain --no-source run.drd >out || true
 grep -q '^FAILED .*lost its office' out || wrong "the test passed"
-grep -q 'DRD drops the messages from .*/1 to .*/2 and .*/3, and back, for 350' out || wrong "explain does not tell the fault"
+grep -q 'DRD drops the messages from n1 to n2 and n3, and back, for 350' out || wrong "explain does not tell the fault"
 BUG=promises "$drd" simulate --plan plan -o promise.drd -- ./ballot.test >out 2>err || true
 expect 1 "$drd" explain --no-source promise.drd
 grep -q '^error: node 1 does not lead' out || wrong "a broken promise is no finding"

@@ -16,7 +16,7 @@ for command in record simulate; do
     expect 1 "$drd" explain $command.drd
     ! grep '^SOURCE' out || wrong "$command: DRD's agent is shown as the program's source"
     has '^VERDICT  *Election Safety violated'
-    has '^CAUSE .*/b .*T01'
+    has '^CAUSE  *b .*T01'
     [ "$(stat -c %s $command.drd)" -lt 8000000 ] || wrong "$command: the run holds the JDK's modules"
     expect 0 "$drd" sql $command.drd "SELECT group_concat(substr(sender, -1) || substr(receiver, -1) || ' ' || type)
         FROM message WHERE term = 1 AND received_event IS NOT NULL"

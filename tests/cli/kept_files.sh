@@ -64,6 +64,13 @@ if [ "$(id -u)" -eq 0 ] && unshare -m true 2>/dev/null; then
     expect 0 unshare -m sh -c 'mount --bind empty /etc/ld.so.cache && exec "$0" replay moved.drd' "$drd"
 fi
 
+# A simulation keeps the libraries of dlopen too. No recording has kept this build.
+build 4
+expect 0 "$drd" simulate -o simulated.drd -- ./program
+rm program fixed libvalue.so late.so
+expect 0 "$drd" replay --echo simulated.drd
+grep -q '^4 44$' out || wrong "a simulated run has lost its libraries"
+
 # What is not kept is named.
 rm -r cache/drd/files
 refuse 125 "drd: *program*" "$drd" replay run.drd

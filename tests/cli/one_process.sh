@@ -71,7 +71,8 @@ stops back TERM rf.currentTerm 3
 stops unsaved-vote VOTE args.CandidateId 0
 stops behind VOTE args.LastLogIndex 1
 if command -v gdb >/dev/null; then
-    expect 0 "$drd" replay behind.drd --until "n1@$((${event#*@} + 1))" --gdb --gdb-args -batch
+    number=${event#*@}
+    expect 0 "$drd" replay behind.drd --until "n1@$((${number%.*} + 1))" --gdb --gdb-args -batch
     lacks 'decides here'
     expect 0 "$drd" replay behind.drd --gdb --gdb-args -batch
     has '^scripted#1@1 '

@@ -176,8 +176,8 @@ simulate many 'DRD_NODE=n2 sleep 9 & DRD_NODE=n1 sleep 2 & echo DRD ready; wait 
     'at 500ms kill n2\nat 1s kill n1\n'
 expect 0 "$drd" shrink --jobs 1 -o reduced.drd many.drd
 explain 1 reduced
-shows 'proved: in this run, the failure needs this fault: n1 was killed'
-lacks 'n2 was\|drd shrink'
+shows 'seen: it did not recur in [0-9]* reruns without this fault: n1 was killed'
+lacks 'proved:\|n2 was\|drd shrink'
 simulate during 'DRD_NODE=n1 sleep 9 & echo DRD ready; echo DRD action update; sleep 2; echo DRD done update; sleep 20
     echo "DRD broken kept node=n1: a stream is gone"' 'at 1s kill n1\n'
 explain 1 during

@@ -110,7 +110,7 @@ has same.html '<h1>No Raft in these runs, and no input differs</h1>'
 expect 0 "$drd" record -o hostile.drd -- "$build/tests/nodes/hostile"
 cp hostile.drd '$(hostile).drd'
 expect 0 "$drd" report -o hostile.html '$(hostile).drd'
-has hostile.html "drd replay &#39;\$(hostile).drd&#39; --until n2@19 --gdb"
+has hostile.html "drd replay &#39;\$(hostile).drd&#39; --until &#39;&lt;/script&gt;&lt;script&gt;hostile=2&lt;/script&gt;@19&#39; --gdb"
 ! grep -q '<img\|<script>hostile\|<iframe\|<svg/' hostile.html || wrong "markup of a node"
 ! LC_ALL=C grep -q "$(printf '\342\200\256')" hostile.html || wrong "an override of direction"
 rm -rf spool/* tmp/*

@@ -7,7 +7,7 @@ set -eu
 
 # The engine has no DWARF, and reads Go's own tables.
 debug_information='
-    build_id_debug_file dwarf_aggregate_size dwarf_attr dwarf_attr_integrate dwarf_begin dwarf_cfi_addrframe
+    build_id_debug_file_of dwarf_aggregate_size dwarf_attr dwarf_attr_integrate dwarf_begin dwarf_cfi_addrframe
     dwarf_cfi_end dwarf_child dwarf_cu_getdwarf dwarf_die_addr_die dwarf_diecu dwarf_diename dwarf_end dwarf_entrypc
     dwarf_filesrc dwarf_formaddr dwarf_formflag dwarf_formref_die dwarf_formstring dwarf_formudata dwarf_frame_cfa
     dwarf_get_units dwarf_getcfi dwarf_getcfi_elf dwarf_getlocation dwarf_getlocation_addr dwarf_getlocation_attr

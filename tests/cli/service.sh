@@ -5,7 +5,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/.drd"
 unset PORT MODE
-cc -o store "$here/service/store.c"
+cc -I"$here/../../include" -o store "$here/service/store.c"
 put='PUT /KEY/VALUE' get='GET /KEY'
 
 nodes() { printf '%s: ./store %s\n' a "$1" b "$1" c "$1" >Procfile; }
@@ -39,6 +39,20 @@ simulate 125 single
 has 'a write of another key replaced'
 simulate 125 apart
 has 'no node shows all writes'
+
+# A known violation excuses no broken promise.
+export LEADERS=yes
+simulate 0 good
+"$drd" triage --json @ | jq -r '.groups[].fingerprint.value' >known.txt
+[ -s known.txt ] || wrong "two leaders are no failure"
+expect 0 "$drd" triage --known known.txt @
+for mistake in memory diverges; do
+    simulate 1 $mistake
+    expect 1 "$drd" triage --known known.txt @
+    has NEW
+done
+unset LEADERS
+rm known.txt
 
 # The search's command has the Procfile, and works elsewhere. The new build gets the variables of a search.
 mkdir project
@@ -81,6 +95,13 @@ expect 0 "$drd" simulate sub/Procfile.dev --put 'test -s joined -a PORT != 1 && 
 has 'line 3 is skipped'
 has 'DRD done read_back count=[1-9]'
 
+# .env is read as other runners read it.
+mkdir variables
+printf '%s\n' A=1 A=2 HOME=/file 'B="{"a":1}"' "C='it's'" 'D: 1' 'export  E=5' >variables/.env
+echo 'a: echo "<$A $HOME $B $C $D $E>"' >variables/Procfile
+"$drd" simulate variables/Procfile >out 2>err || true
+has "<2 /file {\"a\":1} it's 1 5>"
+
 expect 125 "$drd" simulate sub/Procfile.dev --put 'echo VALUE >PORT-KEY' --get 'cat PORT-KEY'
 has 'answers alike whether or not it wrote'
 
@@ -116,6 +137,8 @@ refuse 129 '*a runs a build tool*' "$drd" catch Procfile
 nodes good
 export PORT=$((20000 + $$ % 20 * 500))
 expect 124 "$drd" record Procfile --timeout 1
+"$drd" explain >out || true
+! grep '^error\|^FAILED' out || wrong "the time limit of a service counts as a failure"
 "$drd" record Procfile -o stopped.drd >out 2>err &
 wait_for grep -q ":$(printf %04X $PORT) 00000000:0000 0A" /proc/net/tcp
 kill $!

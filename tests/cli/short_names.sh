@@ -37,7 +37,7 @@ named addresses.drd "n2, n3, "
 expect 0 "$drd" record -o twice.drd -- sh -c './nodes 1 2; ./nodes 1 2; true'
 named twice.drd "n1.1, n2.1, n1.2, n2.2, "
 expect 0 "$drd" record -o long.drd -- sh -c 'DRD_NODE=server-in-the-east ./nodes 4; DRD_NODE=west ./nodes 5; true'
-named long.drd "n4, sh#1"
+named long.drd "sh#1"
 
 # resolves EVENT SHOWN
 resolves() {
@@ -50,6 +50,9 @@ resolves 'numbers.drd@nodes#1/7@1' 'nodes#1@1'
 resolves twice.drd@n1.2@1 'nodes#2@1'
 resolves long.drd@n4@1 server-in-the-east@1
 resolves addresses.drd@127.0.0.1:4001@1 n1@1
+expect 0 "$drd" log twice.drd --node n2
+[ "$(grep 'is in term' out | cut -d @ -f 1 | xargs)" = 'n2.1 n2.2' ] || wrong "n2 does not mean all nodes with that id"
+refuse 128 "drd: no such node: n2 *" "$drd" show twice.drd@n2@1
 refuse 128 "drd: no such node: n3 *" "$drd" show numbers.drd@n3@1
 refuse 128 "drd: no event 99999 in node nodes#1*" "$drd" show numbers.drd@n2@99999
 

@@ -34,6 +34,7 @@ why not 1
 has 'phase has been COUNTING'
 refuse 5 '*no field or function nothing*' "$drd" why run.drd not nothing
 refuse 5 '*no code at tally.c:2;*' "$drd" why run.drd not tally.c:2
+refuse 5 '*did not see tally.c:30 run from tally#1@* to tally#1@*' "$drd" why run.drd tally.c:30
 refuse 129 '*FIELD=VALUE*' "$drd" why run.drd not phase=
 
 expect 0 "$drd" pack run.drd -o packed.drd

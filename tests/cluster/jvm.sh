@@ -20,7 +20,7 @@ loses() {
     grep -q "^CAUSE .*$2, after a restart, .*T14" "$dir/$1.drd.explained" || fail "$1: $2 is not named"
     ! grep ' \[T[0-9]' "$dir/$1.drd.explained" | grep -v "$2" || fail "$1: another server is accused"
 }
-loses jraft "127.0.0.1:$((PORT + 2))"
+loses jraft n2
 loses ratis s2
 
 # talks LIBRARY: a healthy cluster with a restart, a snapshot and a change of leader.

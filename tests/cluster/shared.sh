@@ -30,12 +30,12 @@ explained() {
 for how in threads marks mistake nobody restarts forgets next wiped bridge; do simulated $how "$nodes/shared" $how; done
 explained threads 0 "no property of Raft was violated" "3 nodes"
 explained marks 0 "no property of Raft was violated" "3 nodes"
-explained mistake 1 'State Machine Safety violated at index 2: .*/3 applied "x=C"'
+explained mistake 1 'State Machine Safety violated at index 2: .* n3 applied "x=C"'
 explained restarts 0 "no property of Raft was violated" "3 nodes"
 explained forgets 1 "Election Safety"
 explained next 2 "several restarted without their state"
 explained wiped 1 "Election Safety"
-explained bridge 1 "^CAUSE .*/2, after a restart, .*T1[45]"
+explained bridge 1 "^CAUSE .* n2, after a restart, .*T1[45]"
 explained nobody 2 "these nodes share a process, .* (1, 2 and 3), and some events" "docs/marks.md"
 if grep -q "violated at\|CAUSE" "$dir/said"; then fail "a correct cluster is accused"; fi
 

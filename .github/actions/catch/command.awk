@@ -55,8 +55,6 @@ END {
             word = word c
         }
     }
-    if (quote || depth)
-        exit 1
     word_end()
     print command
 }

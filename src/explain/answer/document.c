@@ -131,10 +131,36 @@ static void callers_add(struct doc *d, const struct doc_row *row)
     }
 }
 
+static void text_rename(char **text, const struct short_names *names)
+{
+    char *renamed = *text ? short_names_apply(names, *text) : NULL;
+    free(*text);
+    *text = renamed;
+}
+
+/* JSON shares many rows, and so they are made with long names. A command may hold a path that looks like such a name.
+ */
+static void rows_rename(struct doc *d, const struct short_names *names)
+{
+    for (size_t i = 0; i < d->rows; i++) {
+        struct doc_row *row = &d->row[i];
+        text_rename(&row->lead, names);
+        text_rename(&row->event, names);
+        if (!doc_row_is_literal(row))
+            text_rename(&row->text, names);
+    }
+}
+
 struct doc explanation_document(const struct explanation *x, const struct diagnostic *screen)
 {
     struct doc sections = {0};
-    sections_add(&sections, x);
+    struct verdict v = *x->verdict;
+    struct explanation renamed = *x;
+    v.has_short_names = true;
+    renamed.verdict = &v;
+    sections_add(&sections, &renamed);
+    if (v.model) /* An autopsy has none. */
+        rows_rename(&sections, &v.model->short_names);
 
     struct doc d = {0};
     for (size_t i = 0; i < sections.rows; i++) {

@@ -76,9 +76,9 @@ void summary_stop_at(struct summary *out, const struct verdict *v, const struct 
 /* stall.c. The functions that take stalls accept NULL. */
 const char *stall_title(const struct stall *s); /* the same for all runs with this stall */
 /* Clues under CAUSE or POSSIBLE join a stall that has the same heading. `clues` may be NULL. */
-void stall_sections(struct doc *d, const struct stalls *all, const struct clues *clues);
+void stall_sections(struct doc *d, const struct verdict *v, const struct clues *clues);
 const struct stall *stalls_under(const struct stalls *all, enum section section); /* that stall, or NULL */
-void reason_rows(struct doc *d, const struct reasons *all, size_t most);
+void reason_rows(struct doc *d, const struct verdict *v, const struct reasons *all, size_t most);
 void diagnostic_add_outage(struct diagnostic *d, const struct verdict *v); /* beside a violation that is the title */
 void stalls_json(const struct stalls *all, struct json_writer *j);         /* the key "stalls" of an open object */
 

@@ -265,7 +265,7 @@ void command_sections(struct doc *d, const struct explanation *x)
     const size_t details = failure_details(x);
     doc_copy(d, &x->failure, 0, end);
     if (!has_tested_cause)
-        stall_sections(d, v->stalls, v->clues);
+        stall_sections(d, v, v->clues);
     doc_copy(d, &x->blocked, 0, x->blocked.rows);
     doc_copy(d, &x->failure, end, details);
     if (!has_tested_cause)
@@ -278,7 +278,7 @@ void command_sections(struct doc *d, const struct explanation *x)
     stale_read_section(d, v);
     if (has_tested_cause) {
         if (stalls_failure(v->stalls) || !x->is_short)
-            stall_sections(d, v->stalls, NULL);
+            stall_sections(d, v, NULL);
         clue_sections(d, x, false);
     }
     doc_copy(d, &x->waiting, 0, x->waiting.rows);

@@ -51,7 +51,7 @@ void said_section(struct doc *d, const struct explanation *x)
     for (size_t i = CLUE_SAID; i <= CLUE_WARNINGS; i++) {
         const size_t counted = x->is_short ? all->hidden[i] : 0;
         const struct reasons shown = without_last(all->section[i], counted);
-        reason_rows(d, &shown, SIZE_MAX);
+        reason_rows(d, x->verdict, &shown, SIZE_MAX);
         hidden += counted;
     }
     if (hidden && d->rows > first)
@@ -79,7 +79,7 @@ void clue_sections(struct doc *d, const struct explanation *x, bool follows_stal
             said_section(d, x);
         } else if (i != CLUE_WARNINGS && !is_under_stall) {
             doc_section_continue(d, clue_names[i].section);
-            reason_rows(d, &all->section[i], STALL_LINES);
+            reason_rows(d, x->verdict, &all->section[i], STALL_LINES);
         }
     }
 }

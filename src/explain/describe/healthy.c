@@ -11,7 +11,7 @@
 static const char *verdict_text(const struct verdict *v)
 {
     if (v->unchecked)
-        return "unknown: the workload checked nothing";
+        return "unknown: the run was not judged";
     if (v->status == VERDICT_UNKNOWN && !v->model->nodes && v->states && v->states->report->indexes)
         return "unknown: no difference was found in the data, and Raft itself was not checked";
     if (v->status == VERDICT_NONE)
@@ -55,13 +55,13 @@ void passed_sections(struct doc *d, const struct explanation *x)
     const struct verdict *v = x->verdict;
     const bool is_stuck = v->stalls && !v->stalls->is_brief;
     if (is_stuck)
-        stall_sections(d, v->stalls, v->clues);
+        stall_sections(d, v, v->clues);
     doc_copy(d, &x->blocked, 0, x->blocked.rows);
     clue_sections(d, x, true);
     doc_copy(d, &x->waiting, 0, x->waiting.rows);
     verdict_section(d, x, passed_style(v));
     if (!is_stuck)
-        stall_sections(d, v->stalls, NULL);
+        stall_sections(d, v, NULL);
     broken_rule_sections(d, x);
 }
 

@@ -140,16 +140,24 @@ void diagnostic_add_outage(struct diagnostic *d, const struct verdict *v)
 
 /* ---- the sections ---- */
 
-void reason_rows(struct doc *d, const struct reasons *all, size_t most)
+void reason_rows(struct doc *d, const struct verdict *v, const struct reasons *all, size_t most)
 {
+    struct reasons renamed;
     size_t rows = 0;
-    for (struct reason_line line = {0}; reasons_next_line(all, &line); rows++) {
+    verdict_short_reasons(v, all, &renamed);
+    for (struct reason_line line = {0}; reasons_next_line(v->has_short_names ? &renamed : all, &line); rows++) {
         if (rows == most) {
             doc_line(d, "and more (drd explain --json)");
-            return;
+            break;
         }
         doc_say(d, DOC_PLAIN, line.event, "%s", line.text);
     }
+    reasons_fini(&renamed);
+}
+
+static const char *section_headline(const struct verdict *v, const struct stall *s, char out[REASON_TEXT])
+{
+    return v->has_short_names ? stall_headline(v, s, out) : reasons_first_line(&s->headline, out, REASON_TEXT);
 }
 
 static enum section stall_heading(const struct stall *s)
@@ -176,20 +184,22 @@ const struct stall *stalls_under(const struct stalls *all, enum section section)
 }
 
 /* Clues that explain the stall's own cause stand before it. */
-static void stall_cause_section(struct doc *d, const struct stall *s, const struct clues *clues)
+static void stall_cause_section(struct doc *d, const struct verdict *v, const struct stall *s,
+                                const struct clues *clues)
 {
     const bool is_cause = s->evidence != CLAIM_POSSIBLE;
     const bool has_root = clues && is_cause && clues->explains_stall;
     doc_section(d, cause_heading(s));
     if (has_root)
-        reason_rows(d, &clues->section[CLUE_CAUSE], STALL_LINES);
-    reason_rows(d, &s->cause, STALL_LINES);
+        reason_rows(d, v, &clues->section[CLUE_CAUSE], STALL_LINES);
+    reason_rows(d, v, &s->cause, STALL_LINES);
     if (clues && !has_root)
-        reason_rows(d, &clues->section[is_cause ? CLUE_CAUSE : CLUE_POSSIBLE], STALL_LINES);
+        reason_rows(d, v, &clues->section[is_cause ? CLUE_CAUSE : CLUE_POSSIBLE], STALL_LINES);
 }
 
-static void brief_section(struct doc *d, const struct stalls *all)
+static void brief_section(struct doc *d, const struct verdict *v)
 {
+    const struct stalls *all = v->stalls;
     const size_t others = all->count + all->more - 1;
     const struct stall_period *p = &all->item[0].period;
     doc_section(d, SECTION_STALL);
@@ -200,16 +210,17 @@ static void brief_section(struct doc *d, const struct stalls *all)
     doc_append(d, ".");
     for (const struct stall *s = all->item; s < all->item + all->count; s++) {
         char text[REASON_TEXT];
-        doc_say(d, DOC_EXTRA, NULL, "%s", reasons_first_line(&s->headline, text, sizeof text));
+        doc_say(d, DOC_EXTRA, NULL, "%s", section_headline(v, s, text));
     }
 }
 
-void stall_sections(struct doc *d, const struct stalls *all, const struct clues *clues)
+void stall_sections(struct doc *d, const struct verdict *v, const struct clues *clues)
 {
+    const struct stalls *all = v->stalls;
     if (!all)
         return;
     if (all->is_brief) {
-        brief_section(d, all);
+        brief_section(d, v);
         return;
     }
 
@@ -221,12 +232,12 @@ void stall_sections(struct doc *d, const struct stalls *all, const struct clues 
     for (const struct stall *s = all->item; s < all->item + all->count; s++) {
         char text[REASON_TEXT];
         doc_section(d, stall_heading(s));
-        doc_line(d, "%s", reasons_first_line(&s->headline, text, sizeof text));
+        doc_line(d, "%s", section_headline(v, s, text));
         if (s->class) {
             doc_append(d, "  [%s]", raft_classes[s->class].id);
             doc_say(d, DOC_EXTRA, NULL, "%s: %s", raft_classes[s->class].id, stall_title(s));
         }
-        stall_cause_section(d, s, stalls_under(all, cause_heading(s)) == s ? clues : NULL);
+        stall_cause_section(d, v, s, stalls_under(all, cause_heading(s)) == s ? clues : NULL);
     }
 }
 

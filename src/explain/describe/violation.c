@@ -186,7 +186,7 @@ static void violation_sections(struct doc *d, const struct explanation *x)
             timeline_section(d, &x->account->timeline);
         doc_copy(d, &x->failure, details, x->failure.rows);
     }
-    stall_sections(d, v->stalls, v->clues);
+    stall_sections(d, v, v->clues);
     clue_sections(d, x, true);
     finding_sections(d, v);
     other_breaks_section(d, v);

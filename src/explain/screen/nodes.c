@@ -56,11 +56,21 @@ static int by_name(const void *a, const void *b)
     return strverscmp(((const struct member *)a)->name, ((const struct member *)b)->name);
 }
 
+static bool has_later_incarnation(const struct table *t, size_t node)
+{
+    const struct raft_model *m = t->v->model;
+    for (size_t i = node + 1; i < m->nodes; i++) {
+        if (m->node[i].member == m->node[node].member && last_steps_of(t->v->last_steps, (int)i))
+            return true;
+    }
+    return false;
+}
+
 static void members_list(struct table *t, size_t cluster)
 {
     for (size_t i = 0; i < t->v->model->nodes; i++) {
         const struct node_steps *n = last_steps_of(t->v->last_steps, (int)i);
-        if (!n || t->v->model->node[i].cluster != cluster || !verdict_member(t->v, i))
+        if (!n || t->v->model->node[i].cluster != cluster || !verdict_member(t->v, i) || has_later_incarnation(t, i))
             continue;
         const bool is_down = n->state.is_stopped || has_ended(t, n->end.process);
         *ARRAY_ADD(t->member, t->members) = (struct member){(int)i, step_node_name(&t->names, (int)i), n, is_down};
@@ -78,7 +88,7 @@ static void cells_fill(const struct table *t, const struct member *m, char cell[
         text_copy(UNSEEN, cell[i], DIAGNOSTIC_CELL);
 
     text_copy(m->name, cell[COLUMN_NODE], DIAGNOSTIC_CELL);
-    snprintf(cell[COLUMN_ROLE], DIAGNOSTIC_CELL, "%s%s", s->term ? step_role_names[s->role] : UNSEEN,
+    snprintf(cell[COLUMN_ROLE], DIAGNOSTIC_CELL, "%s%s", s->term ? step_role_text(s) : UNSEEN,
              m->is_down ? " (down)" : "");
     if (s->term)
         text_number(s->term, cell[COLUMN_TERM], DIAGNOSTIC_CELL);

@@ -1,5 +1,6 @@
 /* The broken rule, its place in the program, and the chain of events that follows from it. */
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
@@ -140,14 +141,14 @@ void decision_replay_section(struct doc *d, const struct explanation *x)
         return;
     }
 
-    /* --node takes a process, which may hold several nodes. */
-    const struct store_process *p = store_process_find(v->process, v->processes, at.process);
     char event[RAFT_NODE_NAME + 32];
-    verdict_event(v, &at, event, sizeof event);
+    verdict_short_event(v, &at, event, sizeof event);
+    char *node = xstrndup(event, strcspn(event, "@"));
     doc_say(d, DOC_COMMAND, NULL, "drd replay");
     doc_append_word(d, x->run);
     doc_append(d, " --node");
-    doc_append_word(d, p ? p->node : v->model->node[at.node].name);
+    doc_append_word(d, node);
+    free(node);
     doc_append(d, " --until");
     doc_append_word(d, event);
     doc_append(d, " --gdb");
@@ -166,25 +167,7 @@ static bool is_cause(const struct verdict *v, const struct chain_step *step)
            step->at.part == at->part;
 }
 
-/* The event says who acts, unless the node shares its process. A fault inside the process is an act of DRD. */
-static void step_text(const struct verdict *v, const struct chain_step *step, char text[SENTENCE_MAX])
-{
-    const char *node = v->model->node[step->at.node].name;
-    const struct store_process *p = store_process_find(v->process, v->processes, step->at.process);
-    const bool is_shared = p && strcmp(p->node, node) != 0 && strchr(node, '/');
-    if (!is_shared || inside_begins_at(v->inside, step->at.process, step->at.sequence)) {
-        sentence_predicate(&step->says, node, text, SENTENCE_MAX);
-        return;
-    }
-
-    struct sentence whole = {0};
-    if (!sentence_is_of(&step->says, node))
-        sentence_say(&whole, "{} ", say_node(node));
-    sentence_say(&whole, "{}", say_sentence(&step->says));
-    sentence_text(&whole, text, SENTENCE_MAX);
-}
-
-/* A terminal has no room for long names. The event is named after its node, and so says who acts. */
+/* The event is named after its node, and so says who acts. */
 static void step_short_text(const struct verdict *v, const struct chain_step *step, char text[SENTENCE_MAX])
 {
     const struct sentence says = verdict_short_sentence(v, &step->says);
@@ -198,13 +181,8 @@ void chain_section(struct doc *d, const struct explanation *x)
     for (size_t i = 0; i < v->cause.steps; i++) {
         const struct chain_step *step = &v->cause.step[i];
         char event[RAFT_NODE_NAME + 32], text[SENTENCE_MAX];
-        if (x->is_narrow) {
-            verdict_short_event(v, &step->at, event, sizeof event);
-            step_short_text(v, step, text);
-        } else {
-            verdict_event(v, &step->at, event, sizeof event);
-            step_text(v, step, text);
-        }
+        verdict_short_event(v, &step->at, event, sizeof event);
+        step_short_text(v, step, text);
         struct doc_row *row = doc_line(d, "%s", text);
         row->lead = xasprintf("%-2zu%c %-12s ", i + 1, is_cause(v, step) ? '>' : ' ', event);
     }

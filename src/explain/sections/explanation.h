@@ -28,7 +28,6 @@ struct explanation {
     bool never_here;      /* It would not replay as a pack either. */
     bool is_short;        /* Warnings are only counted. Beside another subject, Raft's safety gets one line. */
     bool omits_break;     /* The title says who broke the rule, and CAUSE does not repeat that. */
-    bool is_narrow;       /* The chain has no room for the long names of nodes. */
 };
 
 #endif

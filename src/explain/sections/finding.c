@@ -7,6 +7,7 @@
 #include "sections/raft.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/names.h"
 
 #define TERMS_SHOWN 8
 #define ALSO_SHOWN 6
@@ -38,7 +39,8 @@ static void leader_say(struct doc *d, const struct verdict *v, const struct raft
     const bool is_recorded = !*leader->id;
     char event[RAFT_NODE_NAME + 32];
     verdict_event(v, &leader->witness, event, sizeof event);
-    doc_line(d, "term %-4" PRIu64 " %-6s leads since %s%s", t->term, is_recorded ? witness->name : leader->id, event,
+    doc_line(d, "term %-4" PRIu64 " %-6s leads since %s%s", t->term,
+             is_recorded ? verdict_short_name(v, witness->name) : leader->id, event,
              is_recorded ? "" : " (heard there, not recorded)");
 
     const char *separator = "   votes of ";
@@ -140,7 +142,7 @@ static void logs_section(struct doc *d, const struct verdict *v)
     doc_section(d, SECTION_LOGS);
     doc_say(d, DOC_GRID, NULL, "   index  ");
     for (size_t i = 0; i < columns; i++) {
-        name_text(v->model->node[order[i]].name, text);
+        name_text(verdict_short_name(v, v->model->node[order[i]].name), text);
         doc_append(d, "%-*s", i + 1 < columns ? CELL : 0, text);
     }
     for (size_t row = 0; row < RAFT_GRID_ROWS; row++) {

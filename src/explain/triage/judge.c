@@ -1,6 +1,6 @@
 /* What one run is. */
-#include <ctype.h>
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 
@@ -23,6 +23,7 @@
 #include "util/io_error.h"
 #include "util/text.h"
 #include "verdict/ends.h"
+#include "verdict/names.h"
 
 const struct triage_kind_row triage_kinds[TRIAGE_KINDS] = {
     [TRIAGE_VIOLATION] = {"violation", "Raft violated", true},
@@ -271,6 +272,7 @@ static void locate(struct judged *j)
     const struct raft_break *b = j->conclusion->verdict.cause.rule_break;
     struct triage_result *out = j->out;
     out->located = true;
+    verdict_steps_read(&j->conclusion->verdict, j->store);
     if (!b || !has_rule_as_cause(j) || !verdict_source(&j->conclusion->verdict, j->store, NULL, NULL) || !j->conclusion->verdict.frames)
         return;
     struct raft_witness at;
@@ -298,41 +300,29 @@ static void tell_proof(struct judged *j)
     snprintf(j->out->proof, sizeof j->out->proof, "%s%s", p->state == PROOF_PROVED ? "proved: " : "", words);
 }
 
-/* The node whose long name begins the text. Only names that DRD made count, since triage prints no legend. */
-static const struct short_name *name_at(const struct short_names *names, const char *text)
-{
-    const struct short_name *longest = NULL;
-    for (const struct short_name *n = names->item; n < names->item + names->count; n++) {
-        const size_t length = strlen(n->node);
-        const bool is_there = text_starts(text, n->node) && !isalnum((unsigned char)text[length]);
-        if (is_there && strchr(n->node, '#') && (!longest || length > strlen(longest->node)))
-            longest = n;
-    }
-    return longest;
-}
-
 static void names_shorten(const struct short_names *names, const char *text, char *out, size_t size)
 {
-    *out = '\0';
-    for (size_t used = 0; *text; used += strlen(out + used)) {
-        const struct short_name *n = used && isalnum((unsigned char)text[-1]) ? NULL : name_at(names, text);
-        text_copy(n ? n->name : (char[]){*text, '\0'}, out + used, size - used);
-        text += n ? strlen(n->node) : 1;
-    }
+    char *shortened = short_names_apply(names, text);
+    text_copy(shortened, out, size);
+    free(shortened);
 }
 
 static void tell_shown(struct judged *j)
 {
-    const struct short_names *names = &j->conclusion->model->short_names;
+    const struct verdict *v = &j->conclusion->verdict;
+    const struct short_names *names = &v->model->short_names;
     struct triage_result *out = j->out;
     names_shorten(names, out->story, out->shown.story, sizeof out->shown.story);
     names_shorten(names, out->cause, out->shown.cause, sizeof out->shown.cause);
-    text_copy(out->event, out->shown.event, sizeof out->shown.event);
+    names_shorten(names, out->event, out->shown.event, sizeof out->shown.event);
 
-    const struct short_name *n = name_at(names, out->node);
-    const char *at = strrchr(out->event, '@');
-    if (n && at && !strncmp(n->node, out->event, (size_t)(at - out->event))) /* A fault is an event of the recorder. */
-        snprintf(out->shown.event, sizeof out->shown.event, "%s%.40s", n->name, at);
+    struct raft_witness at;
+    char stop[sizeof out->event];
+    if (!verdict_stop(v, &at))
+        return;
+    verdict_event(v, &at, stop, sizeof stop);
+    if (text_is(stop, out->event))
+        verdict_short_event(v, &at, out->shown.event, sizeof out->shown.event);
 }
 
 static void judge(struct judged *j, const struct conclusion_run *run, bool where)

@@ -7,6 +7,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
+#include "probe/moves.h"
 #include "protocol/facts.h"
 #include "protocol/probed.h"
 #include "replay/recorded_file.h"
@@ -282,6 +283,7 @@ bool probe_is_stale(const struct probe_request *r)
 
 struct finishing {
     const struct life *life;
+    const struct nodes *moved; /* NULL: no member has moved */
     bool is_whole, has_groups;
     struct buffer out;
 };
@@ -300,7 +302,12 @@ static void fact_finish(void *context, const struct raft_fact *read)
         text_copy(f->life->id, fact.peer, sizeof fact.peer);
         fact.text = f->has_groups && *life_cluster_name(f->life) ? life_cluster_name(f->life) : NULL;
     }
-    facts_encode(&fact, &f->out);
+    if (fact.kind == RAFT_FACT_START || fact.kind == RAFT_FACT_NODE)
+        text_copy(f->life->name, fact.entry.text, sizeof fact.entry.text);
+    if (f->moved)
+        moves_encode(f->moved, f->life->group, fact, &f->out);
+    else
+        facts_encode(&fact, &f->out);
 }
 
 /* The process has no facts, but another process of its node has. What adapters saw of it must be ignored too, or the
@@ -317,10 +324,10 @@ static bool has_ended_early(const struct nodes *n, const struct store_process *p
     return is_node;
 }
 
-static bool facts_store(const struct probe_request *r, const struct nodes *n, bool has_groups, struct drd_error *e)
+static bool facts_store(const struct probe_request *r, struct nodes *n, bool has_groups, struct drd_error *e)
 {
     struct derived_record *record = xcalloc(n->facts + r->processes + 1, sizeof *record);
-    struct finishing f = {.has_groups = has_groups};
+    struct finishing f = {.moved = moves_find(n) ? n : NULL, .has_groups = has_groups};
     const int version = atoi(FACTS_VERSION);
     size_t count = 0;
     for (size_t i = 0; i < n->facts; i++) {

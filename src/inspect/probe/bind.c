@@ -87,6 +87,7 @@ enum probe_check probe_word_check(enum probe_word word)
     case WORD_grants: return CHECK_VOTES;
     case WORD_role:
     case WORD_candidate:
+    case WORD_learner:
     case WORD_leader: return CHECK_ROLES;
     case WORD_commit: return CHECK_COMMITS;
     case WORD_apply: return CHECK_APPLIES;

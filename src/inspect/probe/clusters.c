@@ -67,7 +67,7 @@ static bool is_empty_after(const struct life *l, const struct life *previous)
     return term == 0 || l->has_started_bare || (term == 1 && previous->term > 1);
 }
 
-static bool has_ended_before(const struct life *old, const struct life *l)
+bool life_has_ended_before(const struct life *old, const struct life *l)
 {
     if (old->process == l->process)
         return old->last < l->born;
@@ -88,7 +88,7 @@ static bool begins_generation(const struct lives *all, size_t i, size_t generati
             return false;
         const bool is_soon =
             successor && (successor->process != l->process || !l->first_vote || successor->born < l->first_vote);
-        if (!is_soon && !has_ended_before(old, l))
+        if (!is_soon && !life_has_ended_before(old, l))
             return false;
     }
     return true;

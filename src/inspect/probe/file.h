@@ -10,6 +10,7 @@
 /* WORD(name, least values, most values, may stand under `node`, may stand under a place) */
 #define PROBE_WORDS(WORD)                                                                                              \
     WORD(id, 1, 1, true, false)                                                                                        \
+    WORD(name, 1, 1, true, false)                                                                                      \
     WORD(group, 1, 1, true, false)                                                                                     \
     WORD(batches, 0, 0, true, false)                                                                                   \
     WORD(store, 1, 1, true, false)                                                                                     \
@@ -22,6 +23,7 @@
     WORD(role, 1, 1, true, false)                                                                                      \
     WORD(candidate, 1, 4, true, false)                                                                                 \
     WORD(leader, 1, 4, true, false)                                                                                    \
+    WORD(learner, 1, 4, true, false)                                                                                   \
     WORD(commit, 1, 1, true, false)                                                                                    \
     WORD(snapshot, 1, 2, true, true)                                                                                   \
     WORD(members, 1, 3, true, false)                                                                                   \

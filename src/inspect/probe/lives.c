@@ -14,6 +14,8 @@ static bool birth_fill(struct action *a, const struct statement *s, void *contex
     (void)context;
     if (s->word == WORD_id || s->word == WORD_group)
         return action_name(a, s->value[0], s->word == WORD_id ? l->id : l->group_name);
+    if (s->word == WORD_name)
+        return action_name(a, s->value[0], l->name);
     if (s->word == WORD_store)
         return action_token(a, s->value[0], &l->store, &is_text);
     for (size_t i = 0; i < s->values; i++) {
@@ -34,7 +36,7 @@ static bool birth_fill(struct action *a, const struct statement *s, void *contex
 static bool names_read(struct action *a)
 {
     return node_each(a, WORD_id, birth_fill, NULL) && node_each(a, WORD_group, birth_fill, NULL) &&
-           node_each(a, WORD_store, birth_fill, NULL);
+           node_each(a, WORD_store, birth_fill, NULL) && node_each(a, WORD_name, birth_fill, NULL);
 }
 
 static bool origin_find(struct action *a, const struct statement *s, void *context)

@@ -16,6 +16,8 @@ struct life {
     uint64_t address, lock;
     struct type *type; /* outside Go, where a file cannot name it */
     char id[RAFT_NODE_NAME];
+    char name[RAFT_NODE_NAME];       /* from the file's `name`; "" if it has none */
+    const struct life *moved_from;   /* the first life with that name, if that had another id */
     char group_name[RAFT_NODE_NAME]; /* from the file's `group` */
     struct test_scope test;          /* that made the node */
     uint64_t store;                  /* the address of the file's `store`, or a hash of its name; 0: not known */
@@ -198,6 +200,7 @@ uint32_t clusters_assign(struct life **life, size_t count);
 bool lives_share_test(const struct life *a, const struct life *b);
 /* Whether two lives may be in one cluster, as far as their groups and tests say. */
 bool lives_are_related(const struct life *a, const struct life *b);
+bool life_has_ended_before(const struct life *old, const struct life *l);
 /* Whether a life with the id of an earlier one certainly is another node: it has another store, in another test. */
 bool life_is_elsewhere(const struct life *l, const struct life *earlier);
 const char *life_cluster_name(const struct life *l); /* its group, or else its test */

@@ -59,6 +59,15 @@ static bool last_fill(struct action *a, const struct statement *s, struct sample
     return action_index(a, s->value[1], &now->last_term);
 }
 
+static int role_of_word(enum probe_word word)
+{
+    switch (word) {
+    case WORD_leader: return LEADER;
+    case WORD_learner: return LEARNER;
+    default: return CANDIDATE;
+    }
+}
+
 static bool sample_fill(struct action *a, const struct statement *s, void *context)
 {
     struct sample *now = context;
@@ -90,7 +99,7 @@ static bool sample_fill(struct action *a, const struct statement *s, void *conte
             if (!role_matches(a, now, s->value[i], &is_match))
                 return false;
             if (is_match)
-                now->role = s->word == WORD_leader ? LEADER : CANDIDATE;
+                now->role = role_of_word(s->word);
         }
         return true;
     }
@@ -511,9 +520,9 @@ static bool is_taken_apart(struct action *a, const struct sample *now)
 
 bool action_sample(struct action *a)
 {
-    static const enum probe_word order[] = {WORD_gone,   WORD_stops, WORD_term,      WORD_highest_term,
-                                            WORD_vote,   WORD_role,  WORD_candidate, WORD_leader,
-                                            WORD_commit, WORD_since, WORD_last};
+    static const enum probe_word order[] = {WORD_gone,    WORD_stops,  WORD_term,      WORD_highest_term,
+                                            WORD_vote,    WORD_role,   WORD_candidate, WORD_leader,
+                                            WORD_learner, WORD_commit, WORD_since,     WORD_last};
     /* The commit index stays if the condition of `commit` is false. */
     struct sample now = {.commit = a->life->commit, .first_fact = a->nodes->facts};
     bool is_read = true;

@@ -6,7 +6,7 @@
 
 #define LIST_MOST (1u << 20)
 
-enum { FOLLOWER, CANDIDATE, LEADER };
+enum { FOLLOWER, CANDIDATE, LEADER, LEARNER };
 
 bool action_number(struct action *a, const struct expr *x, uint64_t *out);
 /* Implementations that count from 0 write -1 for "none". */

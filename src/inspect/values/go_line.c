@@ -43,10 +43,10 @@ static bool blocks_mark(struct body *b)
     return true;
 }
 
-static bool is_of_line(const struct body *b, uint64_t address)
+static bool is_of_line(const struct body *b, uint64_t address, int levels)
 {
     struct go_scope scope;
-    for (int level = 0; level < INLINED_MOST && go_scope(b->go, address, &scope); level++) {
+    for (int level = 0; level < levels && go_scope(b->go, address, &scope); level++) {
         if (scope.caller == b->line.caller)
             return scope.line == b->line.line;
         address = scope.caller;
@@ -79,8 +79,9 @@ static bool is_rare_call(const struct body *b, uint64_t next, const struct instr
            text_starts_any(callee.function, names);
 }
 
-/* Moves `at` to the next block. Returns the line's start in this block, or 0 if the block does none of its work. */
-static uint64_t block_read(const struct body *b, uint64_t *at)
+/* Moves `at` to the next block. Returns the line's start in this block, or 0 if the block does none of its work.
+ * `levels` is 1 to leave inlined calls out. */
+static uint64_t block_read(const struct body *b, uint64_t *at, int levels)
 {
     uint64_t start = 0;
     bool does_work = false;
@@ -88,7 +89,7 @@ static uint64_t block_read(const struct body *b, uint64_t *at)
     do {
         const uint64_t address = b->entry + *at;
         const struct instruction i = instruction_read(b->code + *at);
-        if (!does_work && is_of_line(b, address)) {
+        if (!does_work && is_of_line(b, address, levels)) {
             start = start ?: address;
             does_work = !is_preparation(b->code + *at, &i);
         } else if (!does_work) {
@@ -102,15 +103,16 @@ static uint64_t block_read(const struct body *b, uint64_t *at)
 
 static uint64_t start_choose(const struct body *b, uint64_t address)
 {
-    uint64_t first = 0;
-    for (uint64_t at = 0; at < b->size;) {
-        const uint64_t begin = b->entry + at;
-        const uint64_t start = block_read(b, &at);
-        if (start && begin <= address && address < b->entry + at)
-            return address;
-        first = first ?: start;
-    }
-    return first ?: address;
+    uint64_t own = address - b->entry;
+    while (own && !b->begins_block[own])
+        own--;
+    if (block_read(b, &own, 1))
+        return address;
+
+    uint64_t start = 0;
+    for (uint64_t at = 0; !start && at < b->size;)
+        start = block_read(b, &at, INLINED_MOST);
+    return start ?: address;
 }
 
 uint64_t go_line_start(const struct go_program *go, uint64_t address)

@@ -30,6 +30,7 @@
 #include "simulate/simulate.h"
 #include "source/check_mark.h"
 #include "stall/stall.h"
+#include "steps/step_index.h"
 #include "store/derived.h"
 #include "store/live.h"
 #include "store/redact.h"
@@ -39,6 +40,7 @@
 #include "util/units.h"
 #include "verdict/ends.h"
 #include "verdict/last_steps.h"
+#include "verdict/names.h"
 #include "verdict/observed.h"
 
 #define OBSERVERS_MOST 8
@@ -317,6 +319,7 @@ static void add_parts(struct conclusion *c, const struct conclusion_run *run, un
     if (!v->has_inside_faults && !(wanted & CONCLUSION_QUIET))
         holds_chain_extend(c, run);
     if (wanted & CONCLUSION_ACCOUNT) {
+        verdict_steps_read(v, run->store);
         v->account = account_make(c, run, wanted);
         recovery_find(c, run);
         if (!v->unchecked)
@@ -520,6 +523,8 @@ void conclusion_add_proof(struct conclusion *c, struct proof *p)
 
 void verdict_fini(struct verdict *v)
 {
+    step_index_free(v->steps);
+    v->steps = NULL;
     free(v->proof);
     v->proof = NULL;
     missing_fini(&v->missing);

@@ -210,8 +210,10 @@ void diff_run_event_name(const struct diff_run *r, const struct diff_event *of, 
                          size_t size)
 {
     const struct store_process *p = store_process_find(r->process, r->processes, of->process);
-    if (p && p->node)
-        snprintf(out, size, "%s@%" PRIu64, short_name_or(r, of->node, p->node), p->event_base + sequence);
+    if (p && p->node && short_name_or(r, of->node, NULL))
+        short_names_event(&r->model->short_names, r->model->node[of->node].name, p, sequence, out, size);
+    else if (p && p->node)
+        event_name(p, sequence, out, size);
     else
         snprintf(out, size, "%" PRIu32 "@%" PRIu64, of->process, sequence);
 }

@@ -151,7 +151,8 @@ static void configuration_put(struct step *s, uint64_t index, const char *text, 
     }
     if (!text || configuration_known(b, index, text) || (may_be_older && configuration_insert(s, index, text)))
         return;
-    s->cluster->has_member_change |= index > 1;
+    if (index > s->cluster->latest_change)
+        s->cluster->latest_change = index;
     configurations_cut(b, index ? index - 1 : 0);
     if (b->configurations == CONFIGURATIONS_MAX)
         configurations_drop_oldest(b);
@@ -344,6 +345,14 @@ static bool is_queued(const struct raft_book *b, const struct raft_exchange *x, 
     return m->queued || (x && x->append_sent.queued && x->append_sent.at.order > b->trigger.at.order);
 }
 
+/* A node may have refused an AppendEntries that seemed valid when it arrived. Its log ends at `last`. */
+static void unaccepted_drop(struct raft_book *b, uint64_t last)
+{
+    const struct raft_members *latest = members_at(b, UINT64_MAX);
+    if (latest && latest->index > last && latest->at.how == RAFT_HOW_HEARD && !latest->installed)
+        configurations_cut(b, last);
+}
+
 static void sent(struct step *s, const struct raft_message *m)
 {
     struct raft_exchange *x = book_make(s, m->to);
@@ -351,6 +360,8 @@ static void sent(struct step *s, const struct raft_message *m)
     l.queued = is_queued(&s->node->book, x, m);
     if (m->type == RAFT_REQUEST_VOTE && !m->pre_vote)
         s->node->book.candidate = l;
+    if (m->type == RAFT_REQUEST_VOTE && m->term > s->node->book.heard.term)
+        unaccepted_drop(&s->node->book, m->prev_index);
     if (m->type == RAFT_APPEND_ENTRIES)
         configurations_of_message(s, m, RAFT_HOW_SENT);
     if (m->type == RAFT_APPEND_ENTRIES && m->commit > s->node->book.sent_commit)

@@ -18,7 +18,7 @@ bool members_are_known(const struct raft_node *n, uint64_t index)
 {
     const struct raft_members *m = members_at(&n->book, index);
     const bool has_unseen_log = n->incarnation > 1 && !n->own_log;
-    return m && !(has_unseen_log && m->installed);
+    return m && !(has_unseen_log && (m->installed || m->index < n->unseen_change));
 }
 
 bool members_next(const char **at, char id[RAFT_NODE_NAME], bool *votes)
@@ -108,6 +108,17 @@ bool members_has(const char *text, const char *id)
     bool votes;
     while (members_next(&text, other, &votes)) {
         if (votes && strcmp(other, id) == 0)
+            return true;
+    }
+    return false;
+}
+
+bool members_lists(const char *text, const char *id)
+{
+    char other[RAFT_NODE_NAME];
+    bool votes;
+    while (members_next(&text, other, &votes)) {
+        if (strcmp(other, id) == 0)
             return true;
     }
     return false;

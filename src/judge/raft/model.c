@@ -6,6 +6,7 @@
 
 #include "protocol/mark.h"
 #include "protocol/probed.h"
+#include "raft/identity.h"
 #include "raft/parts.h"
 #include "raft/rule.h"
 #include "util/alloc.h"
@@ -74,8 +75,7 @@ struct raft_witness step_witness(const struct step *s, enum raft_how how, bool e
                                  .node = (uint16_t)(s->node - s->model->node), .how = (uint8_t)how, .exact = exact};
 }
 
-/* One more element at the end of an array, zeroed; NULL: there are as many as a witness can name. */
-static void *element_add(struct raft_model *m, void **array, size_t *count, size_t size)
+void *model_element_add(struct raft_model *m, void **array, size_t *count, size_t size)
 {
     if (*count == UINT16_MAX) {
         m->is_full = true;
@@ -99,7 +99,7 @@ void raft_model_process(struct raft_model *m, uint32_t number, const char *node,
 {
     struct raft_process *p = process_find(m, number);
     if (!p)
-        p = element_add(m, (void **)&m->process, &m->processes, sizeof *p);
+        p = model_element_add(m, (void **)&m->process, &m->processes, sizeof *p);
     if (!p)
         return;
     *p = (struct raft_process){.number = number, .incarnation = incarnation, .start = start, .end = end,
@@ -122,9 +122,11 @@ void raft_model_processes(struct raft_model *m, const struct store_process *proc
         const struct store_process *p = &process[i];
         raft_model_process(m, p->number, p->node ? p->node : "", p->incarnation, p->start, p->end, p->complete);
         raft_model_status(m, p->number, p->status);
-        struct raft_process *child = p->forked ? process_find(m, p->number) : NULL;
-        if (child)
-            child->forked_from = p->parent;
+        struct raft_process *added = process_find(m, p->number);
+        if (added) {
+            added->forked_from = p->forked ? p->parent : 0;
+            added->event_end = p->event_base + p->events;
+        }
     }
 }
 
@@ -132,64 +134,6 @@ bool raft_model_is_whole(const struct raft_model *m, struct drd_error *e)
 {
     return !m->is_full || error_set(e, DRD_EXIT_CANNOT,
                                     "more than %u nodes or processes, which is the most that DRD supports", UINT16_MAX);
-}
-
-/* What is on disk may be of any of them, and so may what clients are told: both are left out. Who asks another one to stand for election
- * states nothing of itself, nor does who hears that this was received. */
-static bool says_little(const struct raft_fact *fact)
-{
-    enum raft_type type = fact->message ? fact->message->type : RAFT_NONE;
-    bool is_database = fact->kind == RAFT_FACT_APPLY && !fact->entry.term && strcmp(fact->protocol, "mark") != 0;
-    return fact->written || fact->durable || fact->loaded || is_database || type == RAFT_OTHER ||
-           type == RAFT_CLIENT_REQUEST || type == RAFT_CLIENT_RESULT ||
-           (fact->kind == RAFT_FACT_SENT && type == RAFT_TIMEOUT_NOW);
-}
-
-static struct raft_process *member_find(const struct raft_model *m, const struct raft_fact *fact)
-{
-    const char *self = raft_shared_is(&m->shared, fact->process) ? fact->self : "";
-    for (size_t i = m->processes; i-- > 0;) { /* A process may have run thousands of clusters before this one. */
-        struct raft_process *p = &m->process[i];
-        if (p->number == fact->process && p->named_group == fact->group && !strcmp(p->self, self))
-            return p;
-    }
-    return NULL;
-}
-
-/* One of the nodes in a process, or its part in one Raft group, as if it were a process of its own. NULL: the fact does not
- * say which node it is. */
-static struct raft_process *member_of(struct raft_model *m, const struct raft_process *whole, const struct raft_fact *fact)
-{
-    const bool is_shared = raft_shared_is(&m->shared, fact->process);
-    /* Marks and messages name the nodes differently, but digests of states can be compared among themselves. */
-    const bool is_digest = fact->kind == RAFT_FACT_APPLY && fact->entry.digest && !strcmp(fact->protocol, "mark");
-    const bool stands_alone = is_digest || fact_is_probed(fact);
-    if (is_shared && (!*fact->self || (!stands_alone && raft_shared_mixed(&m->shared, fact->process)))) {
-        m->shared.nobodys += !says_little(fact);
-        m->shared.nobodys_process = fact->process;
-        return NULL;
-    }
-    struct raft_process *p = member_find(m, fact);
-    if (p)
-        return p;
-
-    struct raft_process own = *whole;
-    own.node = -1;
-    own.named_group = fact->group;
-    if (is_shared) {
-        memcpy(own.self, fact->self, sizeof own.self);
-        snprintf(own.name, sizeof own.name, "%.30s/%.30s", whole->name, fact->self);
-    }
-    p = element_add(m, (void **)&m->process, &m->processes, sizeof *p);
-    if (p)
-        *p = own;
-    return p;
-}
-
-int raft_model_node(const struct raft_model *m, const struct raft_fact *fact)
-{
-    const struct raft_process *p = member_find(m, fact);
-    return p ? p->node : -1;
 }
 
 /* The process of the fact; one that was not told of gets a name of its own. */
@@ -202,64 +146,6 @@ static struct raft_process *process_of(struct raft_model *m, const struct raft_f
     snprintf(name, sizeof name, "process %u", fact->process);
     raft_model_process(m, fact->process, name, 1, 0, 0, true);
     return process_find(m, fact->process);
-}
-
-/* Whether all nodes of a cluster had ended when the process began: then a node with a new name belongs to another one,
- * as in a script that tests one cluster after the other. */
-static bool cluster_ended(struct raft_model *m, size_t cluster, const struct raft_process *p)
-{
-    for (size_t i = 0; i < m->processes; i++) {
-        const struct raft_process *other = &m->process[i];
-        if (other->node < 0 || m->node[other->node].cluster != cluster)
-            continue;
-        if (!other->end || other->end > p->start || other->number == p->forked_from) /* Its stamps may lag. */
-            return false;
-    }
-    return true;
-}
-
-/* The protocol that a fact is of; NULL: it may be any. */
-static const char *protocol_of(const struct raft_fact *fact)
-{
-    bool is_any = !fact->protocol || !strcmp(fact->protocol, "mark") || !strcmp(fact->protocol, "process");
-    return is_any ? NULL : fact->protocol;
-}
-
-/* The cluster that a new node belongs to: one that lives, and speaks its protocol. The count of clusters: none does. */
-static size_t cluster_find(struct raft_model *m, const struct raft_process *p, const char *protocol, uint32_t group)
-{
-    for (size_t i = m->clusters; i-- > 0;) {
-        const char *spoken = m->cluster[i].protocol;
-        bool speaks = !spoken || !protocol || !strcmp(spoken, protocol);
-        bool is_its_group = m->cluster[i].group == group && m->cluster[i].named_group == p->named_group;
-        if (speaks && is_its_group && !cluster_ended(m, i, p))
-            return i;
-    }
-    return m->clusters;
-}
-
-static bool node_init(struct raft_model *m, struct raft_node *n, const struct raft_process *p, const char *protocol)
-{
-    uint32_t group = raft_groups_of(&m->groups, p->number, p->self);
-    n->cluster = cluster_find(m, p, protocol, group);
-    if (n->cluster == m->clusters) {
-        struct raft_cluster *c = element_add(m, (void **)&m->cluster, &m->clusters, sizeof *c);
-        if (!c)
-            return false;
-        pages_init(&c->entries, sizeof(struct raft_variant *));
-        settled_init(&c->settled);
-        c->group = group;
-        c->named_group = p->named_group;
-        c->first_node = (size_t)(n - m->node);
-    }
-    m->cluster[n->cluster].end_node = (size_t)(n - m->node) + 1;
-    if (protocol)
-        m->cluster[n->cluster].protocol = protocol;
-    n->complete = true;
-    memcpy(n->name, p->name, sizeof n->name);
-    pages_init(&n->log, sizeof(struct raft_slot));
-    pages_init(&n->former, sizeof(uint64_t));
-    return true;
 }
 
 /* A sole voter needs no votes, so it may lose its term together with its entries, and lead that term again. */
@@ -310,48 +196,6 @@ static void node_restart(struct raft_node *n)
     book_restart(&n->book);
 }
 
-/* Clusters may reuse a name. A process that shows nothing of Raft belongs to the latest node of its name. */
-static int node_named(const struct raft_model *m, const struct raft_process *p)
-{
-    bool has_group = raft_groups_has(&m->groups, p->number);
-    uint32_t group = raft_groups_of(&m->groups, p->number, p->self);
-    for (size_t i = m->nodes; i-- > 0;) {
-        const struct raft_node *n = &m->node[i];
-        const struct raft_cluster *c = &m->cluster[n->cluster];
-        bool is_its_cluster = c->named_group == p->named_group && (!has_group || c->group == group);
-        if (is_its_cluster && strcmp(n->name, p->name) == 0)
-            return (int)i;
-    }
-    return -1;
-}
-
-/* A test may start a process for each life of a server, and each has another name. Probes say which node it is. */
-static int node_restarted(const struct raft_model *m, const struct raft_process *p, const struct raft_fact *fact)
-{
-    for (size_t i = m->processes; fact_is_probed(fact) && *fact->self && !*p->self && i-- > 0;) {
-        const struct raft_process *earlier = &m->process[i];
-        const struct raft_node *n = earlier->node < 0 ? NULL : &m->node[earlier->node];
-        const bool is_latest = n && n->process == earlier->number && earlier->named_group == p->named_group;
-        if (is_latest && !*earlier->self && earlier->end && earlier->end <= p->start && !strcmp(n->id, fact->self))
-            return earlier->node;
-    }
-    return -1;
-}
-
-static int node_find(struct raft_model *m, const struct raft_process *p, const char *protocol)
-{
-    int node = node_named(m, p);
-    if (node >= 0)
-        return node;
-    struct raft_node *n = element_add(m, (void **)&m->node, &m->nodes, sizeof *n);
-    if (!n)
-        return -1;
-    if (node_init(m, n, p, protocol))
-        return (int)m->nodes - 1;
-    m->nodes--;
-    return -1;
-}
-
 /* Shown by a file of the node, not stated or sent. */
 static bool on_disk(const struct raft_fact *fact)
 {
@@ -363,39 +207,15 @@ static enum raft_how how_shown(const struct raft_fact *fact)
     return fact->loaded ? RAFT_HOW_LOADED : on_disk(fact) ? RAFT_HOW_WRITTEN : RAFT_HOW_STATED;
 }
 
-static bool is_incident(const struct raft_fact *fact)
-{
-    return fact->kind == RAFT_FACT_START || fact->kind == RAFT_FACT_STOP || fact->kind == RAFT_FACT_FAULT ||
-           fact->kind == RAFT_FACT_WRITE_FAILED;
-}
-
-/* Shown by the client itself, which is no node: it asks, and it is told. */
-static bool is_clients(const struct raft_fact *fact)
-{
-    return fact->message && ((fact->kind == RAFT_FACT_SENT && fact->message->type == RAFT_CLIENT_REQUEST) ||
-                             (fact->kind == RAFT_FACT_RECEIVED && fact->message->type == RAFT_CLIENT_RESULT));
-}
-
 /* The node a fact speaks of, brought to the incarnation it speaks of. NULL: the fact is of an incarnation
  * that has ended (a write that completed late), or says only that some program was started. */
 static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *fact)
 {
-    struct raft_process *p = process_of(m, fact);
-    bool is_birth = fact->kind == RAFT_FACT_START && *fact->self; /* of one node, inside its process */
-    bool is_inner = is_birth || fact->kind == RAFT_FACT_STOP;
-    bool is_events = fact->kind == RAFT_FACT_TEXT || (is_incident(fact) && !is_inner); /* of the whole process */
-    if (p && !is_events && (fact->group || raft_shared_is(&m->shared, fact->process)))
-        p = member_of(m, p, fact);
+    struct raft_process *p = raft_identity_find(m, process_of(m, fact), fact);
     if (!p)
         return NULL;
-    bool first = p->node < 0;
-    if (first && node_named(m, p) < 0)
-        p->node = node_restarted(m, p, fact);
-    if (p->node < 0)
-        p->node = is_incident(fact) || is_clients(fact) ? node_named(m, p) : node_find(m, p, protocol_of(fact));
-    if (p->node < 0)
-        return NULL;
     struct raft_node *n = &m->node[p->node];
+    bool is_birth = fact->kind == RAFT_FACT_START && *fact->self; /* of one node, inside its process */
     bool is_reborn = is_birth && (n->process != p->number ? p->incarnation <= n->incarnation : n->term || n->last);
     if (is_reborn)
         p->incarnation = n->incarnation + 1;
@@ -404,15 +224,15 @@ static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *f
         return NULL;
     }
     if (n->incarnation && p->incarnation > n->incarnation) {
-        rules_restart(&(struct step){m, n, &m->cluster[n->cluster], fact});
+        struct step s = {m, n, &m->cluster[n->cluster], fact};
+        raft_identity_restart(&s);
+        rules_restart(&s);
         node_restart(n);
     }
-    if (first && !p->complete)
-        n->complete = false;
     n->incarnation = p->incarnation;
     n->process = p->number;
     n->speaks |=
-        !on_disk(fact) && !is_incident(fact) && fact->kind != RAFT_FACT_TRUNCATE && fact->kind != RAFT_FACT_SNAPSHOT;
+        !on_disk(fact) && !fact_is_incident(fact) && fact->kind != RAFT_FACT_TRUNCATE && fact->kind != RAFT_FACT_SNAPSHOT;
     return n;
 }
 
@@ -602,7 +422,7 @@ static void incident_add(struct raft_model *m, const struct raft_fact *fact, con
 {
     if (m->incidents == INCIDENTS_KEPT)
         return;
-    struct raft_incident *i = element_add(m, (void **)&m->incident, &m->incidents, sizeof *i);
+    struct raft_incident *i = model_element_add(m, (void **)&m->incident, &m->incidents, sizeof *i);
     if (!i)
         return;
     i->at = *at;
@@ -682,6 +502,7 @@ int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
         fact_handlers[fact->kind](&s);
     if (!fact->again)
         book_step(&s);
+    raft_identity_step(&s);
     rules_after(&s);
     entries_settle(m, n->cluster);
     return (int)(n - m->node);
@@ -735,6 +556,7 @@ void raft_model_finish(struct raft_model *m)
         for (size_t t = 0; t < m->cluster[i].terms; t++)
             term_finish(m, i, &m->cluster[i].term[t]);
     }
+    raft_identity_finish(m);
     guessed_roles_check(m);
     rules_finish(m);
     short_names_fini(&m->short_names);

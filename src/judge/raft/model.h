@@ -73,6 +73,14 @@ struct raft_pending {
 struct raft_node {
     char name[RAFT_NODE_NAME]; /* of DRD (store_process.node) */
     char id[RAFT_NODE_NAME];   /* in the protocol; "" unknown */
+    char own_name[RAFT_NODE_NAME]; /* in its program, if `id` is an address; "" unknown */
+    size_t member;   /* of a finished model: the first node with this id in the cluster, if their processes have different names */
+    bool is_identified; /* Its id has been looked up in the latest leader's configuration. */
+    bool was_listed; /* by a leader's configuration */
+    bool is_voter;   /* in the latest leader's configuration */
+    bool is_released; /* A leader has not counted it as a voter, and it has taken no entry as a voter since. */
+    bool may_be_new;  /* This incarnation need not remember the earlier ones. */
+    uint64_t unseen_change; /* raft_cluster.latest_change at its restart */
     size_t cluster;
     uint32_t process, incarnation; /* that it runs as now */
     bool complete;                 /* so far, all its processes are recorded to their ends */
@@ -153,7 +161,9 @@ struct raft_cluster {
     size_t first_node, end_node;        /* Its nodes are in this range of the model's, perhaps among others. */
     char doubt[256];           /* why it may be more than one group; "" if there is no doubt */
     bool states_roles;              /* A node has stated another role than follower. */
-    bool has_member_change;         /* A configuration after index 1 was seen. */
+    uint64_t latest_change;         /* the highest index of a configuration */
+    size_t view_node; /* the latest leader */
+    uint64_t view_term, view_order; /* of that leader, and of the fact that gave it its configuration */
     char unmatched[RAFT_NODE_NAME]; /* a voter that may be one of the nodes under another name; "": none */
 };
 
@@ -163,6 +173,7 @@ struct raft_process {
     uint32_t incarnation;
     uint32_t forked_from; /* 0: it began with a program of its own */
     uint64_t start, end;
+    uint64_t event_end; /* the number after that of its last event */
     bool complete;
     int status; /* as waitpid(2) gives it; -1: unknown, or not ended */
     int node; /* -1: no fact so far */

@@ -17,6 +17,9 @@ struct step {
 
 struct raft_witness step_witness(const struct step *s, enum raft_how how, bool exact);
 
+/* One more element at the end of an array, zeroed; NULL: there are as many as a witness can name. */
+void *model_element_add(struct raft_model *m, void **array, size_t *count, size_t size);
+
 /* log.c: entries, logs, commit. `how` and `exact` as in struct raft_witness. */
 
 /* The entry at an index as the registry of the cluster knows it, made if it is new. NULL: nonsense. */

@@ -1,5 +1,6 @@
 #include "steps/step_state.h"
 
+#include "drd/drd.h"
 #include "util/text.h"
 
 static enum raft_view_role role_of(const struct step_life *life, const struct raft_node *n, uint64_t term)
@@ -94,13 +95,35 @@ static unsigned log_update(struct step_state *s, struct raft_node *n, const stru
     return changes;
 }
 
+/* A message that brings a configuration may still be refused, so the view changes with the node's own next fact. */
+static bool holds_view(const struct raft_node *n, const struct raft_members *view, const struct raft_fact *f)
+{
+    if (f->kind == RAFT_FACT_CONFIGURATION)
+        return true;
+    return f->kind != RAFT_FACT_RECEIVED && view->index <= n->last && members_are_known(n, UINT64_MAX);
+}
+
+static unsigned members_update(struct step_life *life, const struct raft_node *n, const struct raft_fact *f)
+{
+    const struct raft_members *view = members_at(&n->book, UINT64_MAX);
+    const uint64_t members = life->members;
+    const bool was_non_voter = life->state.is_non_voter;
+    if (view && view->at.order != life->members_order && holds_view(n, view, f)) {
+        life->members_order = view->at.order;
+        life->members = map_text_key(view->text);
+        if (!life->states_non_voter)
+            life->state.is_non_voter = members_lists(view->text, n->id) && !members_has(view->text, n->id);
+    }
+    life->states_non_voter |= n->role == DRD_LEARNER;
+    if (life->states_non_voter)
+        life->state.is_non_voter = n->role == DRD_LEARNER;
+    return life->members != members || life->state.is_non_voter != was_non_voter ? STEP_CHANGE(RAFT_VIEW_MEMBERS) : 0;
+}
+
 unsigned step_life_update(struct step_life *life, struct raft_node *node, const struct raft_fact *fact)
 {
-    unsigned changes = election_update(life, node, fact) | log_update(&life->state, node, fact);
-    if (fact->kind == RAFT_FACT_CONFIGURATION && fact->text && map_text_key(fact->text) != life->members) {
-        life->members = map_text_key(fact->text);
-        changes |= STEP_CHANGE(RAFT_VIEW_MEMBERS);
-    }
+    const unsigned changes =
+        election_update(life, node, fact) | log_update(&life->state, node, fact) | members_update(life, node, fact);
     life->state.is_known |= fact->kind != RAFT_FACT_START;
     life->state.is_stopped |= fact->kind == RAFT_FACT_STOP;
     return changes;

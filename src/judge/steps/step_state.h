@@ -7,10 +7,12 @@
 /* One life of a node. It begins zeroed, because a restarted node may have forgotten anything. */
 struct step_life {
     struct step_state state;
-    uint64_t stood;        /* the latest term in which it voted for itself */
-    uint64_t followed;     /* the latest term in which it answered a leader */
-    uint64_t stepped_down; /* a term that it was seen to lead no longer */
-    uint64_t members;      /* a hash of its configuration */
+    uint64_t stood;         /* the latest term in which it voted for itself */
+    uint64_t followed;      /* the latest term in which it answered a leader */
+    uint64_t stepped_down;  /* a term that it was seen to lead no longer */
+    uint64_t members;       /* a hash of its configuration */
+    uint64_t members_order; /* of the fact that showed that configuration */
+    bool states_non_voter;  /* It has reported that role, so its reports count, and not its configuration. */
 };
 
 /* `node` has taken the fact in. Returns STEP_CHANGE bits. */

@@ -3,6 +3,7 @@
 #include <inttypes.h>
 #include <stdarg.h>
 
+#include "drd/drd.h"
 #include "protocol/fact_words.h"
 #include "steps/step_cause.h"
 #include "util/text.h"
@@ -10,7 +11,7 @@
 #define HAS(step, kind) (((step)->changes & STEP_CHANGE(RAFT_VIEW_##kind)) != 0)
 #define QUOTE_SIZE 40
 
-const char *const step_role_names[] = {"follower", "candidate", "leader"};
+const char *const step_role_names[] = {"follower", "candidate", "leader", "non-voter"};
 const char *const step_kind_names[] = {"message", "request", "timer", "start", "stop", "other"};
 
 /* A format that begins with "; " or ", " loses that at the start of the text. */
@@ -74,23 +75,24 @@ const char *step_peer_name(const struct step_names *n, const struct raft_step *s
     return *m->peer ? m->peer : "a peer";
 }
 
-/* A short name stands for the events of its node's first process. A later life in a process of another name has that.
- */
-static const char *event_owner(const struct step_names *n, int node, const struct store_process *p)
-{
-    const struct short_name *s = short_names_find(&n->model->short_names, step_node_name(n, node));
-    const struct store_process *first = s ? store_process_find(n->process, n->processes, s->process) : NULL;
-    return first && text_is(first->node, p->node) ? s->name : p->node;
-}
-
 const char *step_name(const struct step_names *n, int node, const struct step_at *at, char out[STEP_NAME_SIZE])
 {
     const struct store_process *p = store_process_find(n->process, n->processes, at->process);
-    const int length = snprintf(out, STEP_NAME_SIZE, "%.90s@%" PRIu64, p ? event_owner(n, node, p) : "?",
-                                (p ? p->event_base : 0) + at->sequence);
+    const char *owner = (size_t)node < n->model->nodes ? n->model->node[node].name : "";
+    if (p)
+        short_names_event(&n->model->short_names, owner, p, at->sequence, out, STEP_NAME_SIZE);
+    else
+        snprintf(out, STEP_NAME_SIZE, "?@%" PRIu64, at->sequence);
+    const size_t length = strlen(out);
     if (at->part)
-        snprintf(out + length, STEP_NAME_SIZE - (size_t)length, ".%" PRIu32, at->part);
+        snprintf(out + length, STEP_NAME_SIZE - length, ".%" PRIu32, at->part);
     return out;
+}
+
+const char *step_role_text(const struct step_state *state)
+{
+    const bool is_passive = state->is_non_voter && state->role == RAFT_VIEW_IS_FOLLOWER;
+    return step_role_names[is_passive ? DRD_LEARNER : state->role];
 }
 
 /* ---- messages ---- */
@@ -237,8 +239,10 @@ static void changes_add(char *out, const struct step_names *n, const struct raft
             add(out, " %s at", entry_words(e->type, e->text, e->digest, words, sizeof words));
         range_add(out, step->first_appended, step->last_appended);
     }
-    if (HAS(step, MEMBERS))
+    if (HAS(step, MEMBERS) && *step->members)
         add(out, "; has members %s", step_members_text(n, step->node, step->members, members));
+    if (HAS(step, MEMBERS) && step->before.is_non_voter != step->after.is_non_voter)
+        add(out, "; %s a %s", step->before.term ? "becomes" : "is", step_role_text(&step->after));
     if (HAS(step, COMMIT)) /* Without a message as its cause, the step only shows an earlier commit. */
         add(out, "; %s %" PRIu64, may_commit ? "commits" : "has committed", step->after.commit);
     if (HAS(step, APPLY))
@@ -274,7 +278,7 @@ const char *step_state_text(const struct step_state *state, char out[STEP_TEXT_S
 {
     *out = '\0';
     if (state->term || state->is_stopped) /* A role belongs to a term. */
-        add(out, "%s", state->is_stopped ? "shut down" : step_role_names[state->role]);
+        add(out, "%s", state->is_stopped ? "shut down" : step_role_text(state));
     if (state->term)
         add(out, ", term %" PRIu64, state->term);
     if (state->last)

@@ -24,6 +24,8 @@ const char *step_id_name(const struct step_names *n, int node, const char *id);
 /* "n3@412.17". Every command that takes an event accepts it. */
 const char *step_name(const struct step_names *n, int node, const struct step_at *at, char out[STEP_NAME_SIZE]);
 
+const char *step_role_text(const struct step_state *state); /* JSON and SQL call a non-voter a follower. */
+
 /* "AppendEntries 14 after 13 (term 2)": the message without its ends. */
 const char *step_message_text(const struct step_message *m, char out[STEP_TEXT_SIZE]);
 /* "gets RequestVote for term 2 from n1; votes for n1 in term 2; grants it": the step without its node. */

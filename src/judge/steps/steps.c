@@ -291,8 +291,9 @@ static void changes_add(struct raft_step *step, const struct arrival *a)
         entry_update(step, a);
     if (a->changes & STEP_CHANGE(RAFT_VIEW_TRUNCATE))
         step->kept = a->fact->kind == RAFT_FACT_APPEND ? a->fact->entry.index - 1 : a->model_node->last;
-    if (a->changes & STEP_CHANGE(RAFT_VIEW_MEMBERS))
-        text_copy(a->fact->text, step->members, sizeof step->members);
+    const struct raft_members *view = members_at(&a->model_node->book, UINT64_MAX);
+    if (view && a->changes & STEP_CHANGE(RAFT_VIEW_MEMBERS) && a->fact->kind != RAFT_FACT_ROLE)
+        text_copy(view->text, step->members, sizeof step->members);
 }
 
 static bool is_store_failure(const struct raft_fact *f)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "protocol/probed.h"
+#include "steps/step_index.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -12,34 +13,36 @@ const char *verdict_short_name(const struct verdict *v, const char *name)
     return v->model && name ? short_names_of(&v->model->short_names, name) : name;
 }
 
+void verdict_steps_read(struct verdict *v, struct store *s)
+{
+    if (!v->steps && (v->finding || v->cause.rule_break))
+        v->steps = step_index_read(s, &(struct step_names){v->model, v->process, v->processes});
+}
+
 void verdict_short_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size)
 {
-    const struct store_process *p = store_process_find(v->process, v->processes, w->process);
-    const char *node = w->node < v->model->nodes ? v->model->node[w->node].name : "";
-    const char *name = verdict_short_name(v, node);
-    /* The witness of a fault may be an event of the recorder, which is not the node's process. */
-    const bool is_renamed = p && name != node && text_starts(node, p->node);
-    if (!p) {
-        snprintf(out, size, "%s@%llu", name, (unsigned long long)w->sequence);
-        return;
-    }
-
-    struct store_process renamed = *p;
-    renamed.node = (char *)(is_renamed ? name : p->node);
-    event_name(&renamed, w->sequence, out, size);
+    char name[STEP_NAME_SIZE];
+    struct step_at at = {w->process, .sequence = w->sequence};
+    step_index_find(v->steps, w, &at);
+    if (store_process_find(v->process, v->processes, w->process))
+        text_copy(step_name(&(struct step_names){v->model, v->process, v->processes}, w->node, &at, name), out, size);
+    else
+        snprintf(out, size, "%s@%llu",
+                 w->node < v->model->nodes ? verdict_short_name(v, v->model->node[w->node].name) : "",
+                 (unsigned long long)w->sequence);
 }
 
 static const char *part_rename(const void *verdict, enum sentence_kind kind, const char *words, char *out, size_t size)
 {
-    const char *at = kind == SENTENCE_EVENT ? strrchr(words, '@') : NULL;
+    const struct verdict *v = verdict;
     if (kind == SENTENCE_NODE || kind == SENTENCE_SUBJECT)
-        return verdict_short_name(verdict, words);
-    if (!at)
+        return verdict_short_name(v, words);
+    if (kind != SENTENCE_EVENT || !v->model)
         return words;
 
-    char *node = xstrndup(words, (size_t)(at - words));
-    snprintf(out, size, "%s%s", verdict_short_name(verdict, node), at);
-    free(node);
+    char *event = short_names_apply(&v->model->short_names, words);
+    text_copy(event, out, size);
+    free(event);
     return out;
 }
 
@@ -121,7 +124,11 @@ bool verdict_names_legend(const struct verdict *v, char *out, size_t size)
     size_t length = 0;
     FILE *line = xopen_memstream(&text, &length);
     for (const struct short_name *n = names->item; n < names->item + names->count;) {
-        fputs(n > names->item ? "; " : "", line);
+        if (!*n->name) {
+            n++;
+            continue;
+        }
+        fputs(ftell(line) ? "; " : "", line);
         n = legend_print_process(v, n, line);
     }
     fclose(line);
@@ -130,7 +137,7 @@ bool verdict_names_legend(const struct verdict *v, char *out, size_t size)
     text_copy(visible, out, size);
     free(visible);
     free(text);
-    return true;
+    return length != 0;
 }
 
 void verdict_step_name(const struct verdict *v, const struct raft_witness *w, char *name, size_t size)
@@ -140,5 +147,6 @@ void verdict_step_name(const struct verdict *v, const struct raft_witness *w, ch
     if (!protocol || !text_is(protocol, PROBED_PROTOCOL))
         return;
     verdict_short_event(v, w, name, size);
-    snprintf(name + strlen(name), size - strlen(name), ".%u", (unsigned)w->part);
+    if (!step_index_find(v->steps, w, &(struct step_at){0}))
+        snprintf(name + strlen(name), size - strlen(name), ".%u", (unsigned)w->part);
 }

@@ -8,7 +8,9 @@
 
 /* "n0" for "raft.test#1/0". Any other name is returned as it is. */
 const char *verdict_short_name(const struct verdict *v, const char *name);
-/* "n0@4711": the event of a witness, under the name of its node. */
+void verdict_steps_read(struct verdict *v, struct store *s);
+/* "n0@4711": the event of a witness, under the name of its node. After verdict_steps_read, a probed fact has the name
+ * of its step. */
 void verdict_short_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size);
 /* If the witness is between two events, replaces the name of its event by its own: "n0@4711.12". */
 void verdict_step_name(const struct verdict *v, const struct raft_witness *w, char *name, size_t size);

@@ -84,6 +84,7 @@ struct verdict {
     char frames_note[256];                    /* why there are none, or what would give their lines; "" */
     struct verdict_fingerprint fingerprint;   /* of the whole run (conclusion_read); algorithm 0: what broke in Raft is named */
     struct proof *proof;                      /* owned (verdict_proof); NULL: the run keeps none of this cause */
+    struct step_index *steps; /* owned; NULL until verdict_steps_read */
     bool has_short_names; /* for verdict_node and verdict_event; verdict/names.c sets it in a copy */
     struct verdict_gap gap[VERDICT_GAPS];
     size_t gaps;
@@ -104,7 +105,7 @@ struct verdict {
     struct last_steps *last_steps; /* owned (conclusion_read); NULL: nothing failed, or no account is wanted */
     struct hangs *hangs; /* owned (conclusion_read); NULL: nothing hung */
     struct promise *promise; /* owned (conclusion_read); NULL: no workload reported a broken promise */
-    char *unchecked; /* owned (conclusion_read): why the workload checked nothing; NULL: it did, or there is none */
+    char *unchecked; /* owned (conclusion_read): why the workload or the probes checked nothing; or NULL */
     struct refusals *refusals; /* owned (conclusion_read); NULL: no node stopped after damage to its files */
     struct exhaustion *exhaustion; /* owned (conclusion_read); NULL: the memory limit was not reached */
     struct lowered lowered;

@@ -73,7 +73,8 @@ static void redact_fact(void *context, const struct raft_fact *told)
     struct raft_fact fact = *told;
     struct raft_message message;
     char text[REDACT_TEXT];
-    redact_entry(r, &fact.entry);
+    if (fact.kind != RAFT_FACT_START && fact.kind != RAFT_FACT_NODE) /* These have a name there. */
+        redact_entry(r, &fact.entry);
     if (fact.text && !text_stays(fact.kind)) {
         redact_text(r->key, fact.text, strlen(fact.text), text);
         fact.text = text;

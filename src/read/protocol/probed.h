@@ -63,4 +63,6 @@ void probed_nodes_tell(struct store *s, const struct store_process *process, siz
 bool probed_has_nodes(struct store *s, const struct store_process *process, size_t processes);
 bool probed_replaces(const struct probed *p, uint32_t process);
 
+/* RAFT_FACT_START and RAFT_FACT_NODE have the `name` of the probe file in entry.text. */
+
 #endif

@@ -99,7 +99,6 @@ static bool print_verdict(const struct cmd_context *c, const struct run_view *v,
     x.obstacle = obstacle.message;
     x.never_here = !installed_drives(NULL) || !machine_runs(v->store, NULL);
     x.is_short = !verbose;
-    x.is_narrow = style.width || style.lanes;
 
     struct diagnostic screen;
     const bool has_screen = diagnostic_make(&screen, &x, replays);

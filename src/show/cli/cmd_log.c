@@ -58,11 +58,9 @@ static bool bound_parse(struct log *l, const char *option, const char *text, str
 
 static bool nodes_resolve(struct log *l)
 {
-    l->named = xcalloc(options.nodes.count + 1, sizeof *l->named);
     for (size_t i = 0; i < options.nodes.count; i++) {
-        if (!named_node_find(l->view.store, options.nodes.item[i], &l->named[i], &l->c->error))
+        if (!named_nodes_add(l->view.store, options.nodes.item[i], &l->named, &l->c->error))
             return false;
-        options.nodes.item[i] = l->named[i].node;
     }
     return true;
 }
@@ -106,11 +104,11 @@ static int name_width(const struct run_view *v, bool with_helpers)
     return width;
 }
 
-static bool steps_open(struct log *l, bool wants_cause)
+static bool steps_open(struct log *l, enum step_view_use use)
 {
     if (l->steps.run)
         return true;
-    if (!step_view_open(&l->steps, &l->view, wants_cause, &l->c->error))
+    if (!step_view_open(&l->steps, &l->view, use, &l->c->error))
         return false;
     const int longest = step_view_name_width(&l->steps);
     const bool has_only_steps = !options.all && !options.grep && !options.graph && !l->has_event_kinds;
@@ -125,25 +123,25 @@ static bool events_begin(struct log *l)
     if (needs_probes && !run_view_probe(&l->view, &l->c->error))
         return false;
     const bool has_probed_rows = !l->c->json && probed_has_nodes(l->view.store, l->view.process, l->view.count);
-    if (has_probed_rows && !steps_open(l, false))
+    if (has_probed_rows && !steps_open(l, STEPS_AS_TEXT))
         return false;
     l->facts = log_facts_create(l->view.store, l->view.process, l->view.count);
     if (has_probed_rows)
         log_facts_split(l->facts, &l->steps.names, log_fact_print, l);
-    for (size_t i = 0; i < options.nodes.count; i++)
-        if (!text_is(l->named[i].node, l->named[i].process))
+    for (size_t i = 0; i < l->named.count; i++)
+        if (!text_is(l->named.item[i].node, l->named.item[i].process))
             cmd_warn("%s shares the process %s with other nodes; the events of all of them are selected",
-                     l->named[i].node, l->named[i].process);
+                     l->named.item[i].node, l->named.item[i].process);
     return true;
 }
 
 static bool tell_story(struct log *l)
 {
-    if (!steps_open(l, !l->c->json) || (l->has_event_kinds && !events_begin(l)))
+    if (!steps_open(l, l->c->json ? STEPS_AS_DATA : STEPS_WITH_CAUSE) || (l->has_event_kinds && !events_begin(l)))
         return false;
     const struct log_story story = {
-        &l->steps, l->style, l->c->json,    l->named,     options.nodes.count,
-        l->from,   l->to,    l->step_kinds, options.grep, l->has_event_kinds ? log_event_print : NULL,
+        &l->steps, l->style, l->c->json,    l->named.item, l->named.count,
+        l->from,   l->to,    l->step_kinds, options.grep,  l->has_event_kinds ? log_event_print : NULL,
         l};
     return log_story_print(&story, &l->shown, &l->c->error);
 }
@@ -216,7 +214,7 @@ static int run_log(struct cmd_context *c)
     bool ok = check_filters(&l) && print_log(&l);
     fclose(l.line);
     free(l.text);
-    free(l.named);
+    free(l.named.item);
     symbols_destroy(l.symbols);
     log_facts_destroy(l.facts);
     descriptors_destroy(l.descriptors);

@@ -63,16 +63,16 @@ static bool ranges_choose(const struct run_view *v, uint64_t *first, uint64_t *e
     if (!bound_parse(v, "from", options.from, &from, e) || !bound_parse(v, "to", options.to, &to, e) ||
         (is_bounded && !probe_range(v, from, to, first, end, e)))
         return false;
-    if (!named_nodes_to_processes(v->store, v->process, v->count, &options.nodes, e))
-        return false;
+
+    bool *wanted = xcalloc(v->count + 1, sizeof *wanted);
+    const bool are_known = named_nodes_to_processes(v->store, v->process, v->count, &options.nodes, wanted, e);
     for (size_t i = 0; i < v->count; i++) {
-        bool is_chosen = !options.nodes.count;
-        for (size_t k = 0; k < options.nodes.count; k++)
-            is_chosen |= !strcmp(options.nodes.item[k], v->process[i].node);
+        const bool is_chosen = wanted[i] || !options.nodes.count;
         if (!is_chosen || !is_bounded)
             end[i] = is_chosen ? v->process[i].events : 0;
     }
-    return true;
+    free(wanted);
+    return are_known;
 }
 
 static bool rows_show(struct cmd_context *c, const struct run_view *v, const struct print_probe *probe, size_t probes)

@@ -67,11 +67,12 @@ static bool debugs(void)
 
 static bool want_node(struct job *job, const char *node, struct drd_error *e)
 {
-    struct named_node named;
-    if (!named_node_find(job->store, node, &named, e))
+    struct named_nodes named = {0};
+    if (!named_nodes_add(job->store, node, &named, e))
         return error_wrap(e, "%s", store_path(job->store));
     for (size_t i = 0; i < job->count; i++)
-        job->wanted[i] |= !strcmp(job->process[i].node, named.process);
+        job->wanted[i] |= named_nodes_have(&named, &job->process[i]);
+    free(named.item);
     return true;
 }
 
@@ -152,12 +153,12 @@ static bool debug(struct job *job, bool has_event, struct drd_error *e)
     struct debugger_decision decision;
     const struct conclusion_run run = {job->store, job->process, job->count, NULL};
     const struct run_view view = {.store = job->store, .process = job->process, .count = job->count};
-    if (job->until.part && !replay_step_aim(&view, &job->until, &debugger, &decision, e))
-        return false;
-    if (has_event && !job->until.part)
-        replay_decision_aim(&run, &debugger, &decision);
-    else if (!has_event && !option.nodes.count)
+    if (has_event)
+        replay_decision_aim(&run, &job->until, &debugger, &decision);
+    else if (!option.nodes.count)
         replay_decision_suggest(&run, debugger.process);
+    if (job->until.part && !debugger.decision && !replay_step_aim(&view, &job->until, &debugger, &decision, e))
+        return false;
     job->answers = gdb_answers_create(job->store, job->process, job->count, debugger.process);
     return debugger_run(job->store, job->process, job->count, &debugger, e);
 }

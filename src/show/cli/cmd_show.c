@@ -146,7 +146,7 @@ static bool show_named(struct cmd_context *c, struct run_view *v)
 
     struct drd_error *e = at.part ? &c->error : &ignored;
     around.is_read =
-        step_view_open(&around.view, v, !c->json, e) && step_moment_read(&around.moment, &around.view, &at, e);
+        step_view_open(&around.view, v, c->json ? STEPS_AS_DATA : STEPS_WITH_CAUSE, e) && step_moment_read(&around.moment, &around.view, &at, e);
     bool ok = around.is_read || !at.part;
     if (around.is_read && around.moment.is_probed)
         show_probed_step(c, &around.moment, &around.view);

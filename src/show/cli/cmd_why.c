@@ -91,15 +91,33 @@ static const struct why_row *row_take(struct job *job, struct drd_error *e)
 
 /* ---- subjects ---- */
 
+/* The latest incarnation, in the first group that has the name. */
 static int node_find(const struct job *job, const char *name)
 {
     const struct raft_model *m = job->view.names.model;
     const struct short_name *known = short_names_find(&m->short_names, name);
+    const bool is_of_member = known && text_is(known->name, name);
+    int found = -1;
     for (size_t i = 0; i < m->nodes; i++) {
-        if (text_is(m->node[i].name, known ? known->node : name))
-            return (int)i;
+        if (found < 0 ? text_is(m->node[i].name, known ? known->node : name)
+                      : is_of_member && m->node[i].member == m->node[found].member)
+            found = (int)i;
     }
-    return -1;
+    return found;
+}
+
+/* The node that a step or an event of this process is named after, or -1. */
+static int node_of_step(const struct job *job, const char *step, uint32_t process)
+{
+    const struct raft_model *m = job->view.names.model;
+    char *name = xstrndup(step, strcspn(step, "@"));
+    const int node = node_find(job, name);
+    free(name);
+    for (const struct raft_process *p = m->process; node >= 0 && p < m->process + m->processes; p++) {
+        if (p->number == process && p->node >= 0 && m->node[p->node].member == m->node[node].member)
+            return p->node;
+    }
+    return node;
 }
 
 static bool step_subject(struct job *job, const char *name, struct why_subject *out, struct drd_error *e)
@@ -107,9 +125,7 @@ static bool step_subject(struct job *job, const char *name, struct why_subject *
     struct step_at at;
     struct step_moment m = {0};
     const bool is_read = named_step_find(job->run.store, name, &at, e) && step_moment_read(&m, &job->view, &at, e);
-    char *node = xstrndup(name, strcspn(name, "@"));
-    *out = (struct why_subject){node_find(job, node), at.process, .event = at.sequence};
-    free(node);
+    *out = (struct why_subject){node_of_step(job, name, at.process), at.process, .event = at.sequence};
     if (is_read && m.has_step) {
         char step[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
         *out = (struct why_subject){m.node, at.process, m.step.end.sequence, .step = m.step.at};
@@ -172,9 +188,8 @@ static bool row_question_answer(struct job *job, enum why_view view, struct drd_
     if (view != WHY_NOT)
         return ask_row(&job->why, row, *job->word, view, &job->answer, e);
 
-    char *node = xstrndup(row->step, strcspn(row->step, "@"));
-    subject = (struct why_subject){node_find(job, node), row->point.process, row->point.event, .point = row->point};
-    free(node);
+    subject = (struct why_subject){node_of_step(job, row->step, row->point.process), row->point.process,
+                                   row->point.event, .point = row->point};
     return why_not(&job->why, &subject, job->word, words_left(job), &job->answer, e);
 }
 
@@ -183,7 +198,7 @@ static bool question_answer(struct job *job, struct drd_error *e)
     enum why_view view = word_take(job, "not") ? WHY_NOT : WHY_TRAIL;
     if (view != WHY_NOT && word_take(job, "step"))
         view = WHY_LISTING;
-    if (!step_view_open(&job->view, &job->run, false, e))
+    if (!step_view_open(&job->view, &job->run, STEPS_AS_TEXT, e))
         return false;
     job->why.names = job->view.names;
     if (is_row(*job->word))

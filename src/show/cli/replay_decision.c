@@ -8,6 +8,7 @@
 #include "conclude/conclude.h"
 #include "conclude/probing.h"
 #include "protocol/probed.h"
+#include "steps/step_index.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/names.h"
@@ -41,20 +42,31 @@ static void text_make(const struct verdict *v, struct debugger_decision *decisio
     free(says);
 }
 
-void replay_decision_aim(const struct conclusion_run *run, struct debugger_options *options,
-                         struct debugger_decision *decision)
+static bool is_decision(struct verdict *v, struct store *s, const struct step_at *named)
+{
+    struct step_at step;
+    if (!named->part)
+        return decision_witness(v)->sequence == named->sequence;
+    verdict_steps_read(v, s);
+    return step_index_find(v->steps, decision_witness(v), &step) && step.sequence == named->sequence &&
+           step.part == named->part;
+}
+
+void replay_decision_aim(const struct conclusion_run *run, const struct step_at *named,
+                         struct debugger_options *options, struct debugger_decision *decision)
 {
     struct conclusion c;
     if (!cause_read(&c, run, options->process))
         return;
 
-    const bool is_cause = decision_witness(&c.verdict)->sequence == options->event;
+    const bool is_cause = is_decision(&c.verdict, run->store, named);
     const struct excerpt_visit *at = &c.verdict.visit;
     if (is_cause && decision_source(&c.verdict, run->store, NULL) && at->process) {
         decision->visit = (struct tracer_visit){at->anchor, at->anchor_pc, at->event, at->anchor_number};
         decision->place = c.verdict.frame[0];
         text_make(&c.verdict, decision);
         options->process = at->process;
+        options->event = decision_witness(&c.verdict)->sequence;
         options->decision = decision;
     }
     conclusion_fini(&c);
@@ -75,7 +87,7 @@ bool replay_step_aim(const struct run_view *run, const struct step_at *at, struc
 {
     struct step_view view;
     struct step_moment moment = {0};
-    bool ok = step_view_open(&view, run, false, e) && step_moment_read(&moment, &view, at, e);
+    bool ok = step_view_open(&view, run, STEPS_AS_TEXT, e) && step_moment_read(&moment, &view, at, e);
     if (ok && moment.is_probed) {
         options->decision = decision;
         ok = moment_aim(&moment, &view, decision) ||
@@ -92,6 +104,7 @@ void replay_decision_suggest(const struct conclusion_run *run, uint32_t process)
     char event[RAFT_NODE_NAME + 32], word[4 * sizeof event];
     if (!cause_read(&c, run, process))
         return;
+    verdict_steps_read(&c.verdict, run->store);
     verdict_short_event(&c.verdict, decision_witness(&c.verdict), event, sizeof event);
     cmd_warn("the debugger stops at the start; to stop where Raft goes wrong, add --until %s",
              text_shell_word(event, word, sizeof word));

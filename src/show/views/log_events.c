@@ -19,10 +19,7 @@
 
 static bool node_selected(const struct log *l, const struct store_process *p)
 {
-    for (size_t i = 0; i < l->options->nodes.count; i++)
-        if (!strcmp(l->named[i].process, p->node))
-            return true;
-    return !l->options->nodes.count;
+    return !l->named.count || named_nodes_have(&l->named, p);
 }
 
 /* Without --kind and --all: what says little about a node and is most of its events. */
@@ -166,7 +163,7 @@ void log_fact_print(void *context, int node, const struct step_at *at, const cha
     if (!l->started || is_early || is_late || l->options->kinds.count ||
         (l->options->grep && !strstr(text, l->options->grep)))
         return;
-    if (!step_view_selects(&l->steps, l->named, l->options->nodes.count, at->process, node))
+    if (!step_view_selects(&l->steps, l->named.item, l->named.count, at->process, node))
         return;
     l->shown++;
     log_row_begin(&l->style, step_name(&l->steps.names, node, at, name), run_view_since(&l->view, at->time), l->out);
@@ -223,7 +220,7 @@ bool log_events_draw(struct log *l)
     struct log_graph g = {.view = &l->view,
                           .color = l->c->color,
                           .ascii = l->options->ascii || !term_utf8(),
-                          .nodes = &l->options->nodes,
+                          .nodes = &l->named,
                           .grep = l->options->grep,
                           .want = graph_want,
                           .context = l};

@@ -16,7 +16,7 @@ struct log {
     struct run_view view;
     struct symbols *symbols;
     struct log_facts *facts;
-    struct named_node *named; /* one for each --node */
+    struct named_nodes named; /* by --node */
     struct step_view steps;   /* not open unless it is needed */
     struct descriptors *descriptors;
     unsigned step_kinds; /* views/log_kinds.h */

@@ -67,10 +67,10 @@ static int by_name(const void *left, const void *right)
 
 static bool node_wanted(const struct graph *x, size_t node)
 {
-    const struct args_list *wanted = x->g->nodes;
+    const struct named_nodes *wanted = x->g->nodes;
     const char *host = x->nodes.name[run_node_host(&x->nodes, node)];
     for (size_t i = 0; i < wanted->count; i++)
-        if (text_is(wanted->item[i], x->nodes.name[node]) || text_is(wanted->item[i], host))
+        if (text_is(wanted->item[i].node, x->nodes.name[node]) || text_is(wanted->item[i].node, host))
             return true;
     return !wanted->count;
 }

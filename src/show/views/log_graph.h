@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include "views/context.h"
+#include "views/node_names.h"
 #include "views/run_view.h"
 
 enum graph_want {
@@ -16,7 +17,7 @@ enum graph_want {
 struct log_graph {
     struct run_view *view;
     bool color, ascii;
-    const struct args_list *nodes; /* the lanes; none: all */
+    const struct named_nodes *nodes; /* the lanes; none: all */
     const char *grep;              /* only rows whose words contain it; NULL: all */
     /* For each event of the run, in order. *stop: nothing after it is wanted. */
     enum graph_want (*want)(void *context, const struct trace_event *event, bool *stop);

@@ -14,6 +14,7 @@
 
 #define WAITING_MAX 100000 /* rows; bounds the memory */
 #define QUOTE 48
+#define GROUP_LABEL (RAFT_NODE_NAME + 4)
 
 /* A step is finished some time after it began. Other rows wait, so that all are printed in their order. */
 struct waiting_row {
@@ -41,6 +42,7 @@ struct teller {
     uint64_t first_order, last_order; /* of the steps in the range */
     uint64_t cause_order;
     bool event_has_row;
+    bool has_group_labels;
     FILE *memory; /* for the row at hand */
     char *text;
     size_t size;
@@ -144,12 +146,32 @@ static bool says_nothing_new(const struct teller *t, const struct raft_step *ste
     return folds(t->story) && log_is_plain_receipt(step) && is_selected(t, step->sent_at.process, step->sender);
 }
 
+static bool has_group_labels(const struct raft_model *m)
+{
+    size_t groups = 0;
+    for (size_t i = 0; i < m->clusters; i++)
+        groups += m->cluster[i].named_group != 0;
+    return groups > 1;
+}
+
+/* A server may be in several groups under one name. Returns the length. */
+static size_t group_label_write(const struct teller *t, int node, char out[GROUP_LABEL])
+{
+    const struct raft_model *m = t->names->model;
+    const struct raft_cluster *c = &m->cluster[m->node[node].cluster];
+    if (!t->has_group_labels || !c->named_group)
+        return 0;
+    if (*c->id)
+        return (size_t)snprintf(out, GROUP_LABEL, "[%s] ", c->id);
+    return (size_t)snprintf(out, GROUP_LABEL, "[group %u] ", (unsigned)c->named_group);
+}
+
 static void step_see(void *context, const struct raft_step *step)
 {
     struct teller *t = context;
     const struct log_story *s = t->story;
     const bool is_in_range = step->at.order >= t->first_order && step->at.order <= t->last_order;
-    char text[STEP_TEXT_SIZE + 16];
+    char text[GROUP_LABEL + STEP_TEXT_SIZE + 16];
     waiting_release(t, step->at.order);
     if (!is_in_range || !is_wanted(s, log_kinds_of(step), step->at.time) ||
         (size_t)step->node >= t->names->model->nodes)
@@ -157,11 +179,12 @@ static void step_see(void *context, const struct raft_step *step)
     if (!is_selected(t, step->at.process, step->node) || says_nothing_new(t, step))
         return;
 
-    const size_t length = strlen(step_text(t->names, step, text));
+    const size_t label = group_label_write(t, step->node, text);
+    const size_t length = label + strlen(step_text(t->names, step, text + label));
     const bool is_cause = step->at.order == t->cause_order;
     if (is_cause)
         snprintf(text + length, sizeof text - length, "  <-- %s", raft_classes[s->view->cause->class].id);
-    if (!*text || (s->grep && !strstr(text, s->grep)))
+    if (!text[label] || (s->grep && !strstr(text, s->grep)))
         return;
 
     struct log_row row = row_make(t, &step->at, step, text);
@@ -360,6 +383,7 @@ bool log_story_print(const struct log_story *story, uint64_t *rows, struct drd_e
     t.memory = xopen_memstream(&t.text, &t.size);
     log_lines_init(&t.lines, line_see, &t);
     nodes_find(&t);
+    t.has_group_labels = has_group_labels(t.names->model);
     const bool is_read = step_view_read(story->view, &(struct step_pass){t.steps, &t, fact_see, event_see}, e);
 
     log_lines_fini(&t.lines);

@@ -45,8 +45,10 @@ static bool fail_unknown(const struct conclusion_run *run, const struct short_na
                          struct drd_error *e)
 {
     char known[KNOWN_SIZE] = "";
-    for (size_t i = 0; i < names->count; i++)
-        known_add(known, names->item[i].name);
+    for (size_t i = 0; i < names->count; i++) {
+        if (*names->item[i].name && !names->item[i].event_base)
+            known_add(known, names->item[i].name);
+    }
     for (size_t i = 0; i < run->processes; i++) {
         if (run->process[i].incarnation == 1)
             known_add(known, run->process[i].node);
@@ -54,38 +56,60 @@ static bool fail_unknown(const struct conclusion_run *run, const struct short_na
     return error_set(e, DRD_EXIT_FATAL, "no such node: %s (the run has %s)", name, *known ? known : "none");
 }
 
-static bool node_find(const struct conclusion_run *run, const char *name, struct named_node *out, struct drd_error *e)
+/* "n2.1" and "n2.2" have the same id, but DRD could not tell that they are one member. */
+static bool is_namesake(const struct short_name *n, const char *name)
 {
-    *out->id = '\0';
+    return text_starts(n->name, name) && n->name[strlen(name)] == '.';
+}
+
+static bool incarnations_add(const struct conclusion_run *run, const char *name, struct named_nodes *out,
+                             struct drd_error *e)
+{
     if (process_named(run->process, run->processes, name)) {
-        text_copy(name, out->node, sizeof out->node);
-        text_copy(name, out->process, sizeof out->process);
+        struct named_node *added = ARRAY_ADD(out->item, out->count);
+        *added = (struct named_node){0};
+        text_copy(name, added->node, sizeof added->node);
+        text_copy(name, added->process, sizeof added->process);
         return true;
     }
 
     struct short_names names = short_names_read(run);
-    const struct short_name *n = short_names_find(&names, name);
-    const struct store_process *p = n ? store_process_find(run->process, run->processes, n->process) : NULL;
-    if (p) {
-        text_copy(n->node, out->node, sizeof out->node);
-        text_copy(n->id, out->id, sizeof out->id);
-        text_copy(p->node, out->process, sizeof out->process);
-    } else {
-        fail_unknown(run, &names, name, e);
+    const struct short_name *first = short_names_find(&names, name);
+    const size_t before = out->count;
+    for (const struct short_name *n = first ?: names.item; n < names.item + names.count; n++) {
+        const struct store_process *p = store_process_find(run->process, run->processes, n->process);
+        const bool is_meant = first ? short_names_select(&names, name, n) : !out->is_one_member && is_namesake(n, name);
+        if (!p || !is_meant)
+            continue;
+        struct named_node *added = ARRAY_ADD(out->item, out->count);
+        added->event_base = first ? n->event_base - first->event_base : 0;
+        text_copy(n->node, added->node, sizeof added->node);
+        text_copy(n->id, added->id, sizeof added->id);
+        text_copy(p->node, added->process, sizeof added->process);
     }
+    const bool is_found = out->count > before || fail_unknown(run, &names, name, e);
     short_names_fini(&names);
-    return p != NULL;
+    return is_found;
 }
 
-bool named_node_find(struct store *s, const char *name, struct named_node *out, struct drd_error *e)
+bool named_nodes_add(struct store *s, const char *name, struct named_nodes *out, struct drd_error *e)
 {
     struct store_process *process;
     size_t processes;
     if (!store_processes(s, &process, &processes, e))
         return false;
-    const bool is_found = node_find(&(struct conclusion_run){s, process, processes, NULL}, name, out, e);
+    const bool is_found = incarnations_add(&(struct conclusion_run){s, process, processes, NULL}, name, out, e);
     store_processes_free(process, processes);
     return is_found;
+}
+
+bool named_node_find(struct store *s, const char *name, struct named_node *out, struct drd_error *e)
+{
+    struct named_nodes all = {.is_one_member = true};
+    if (named_nodes_add(s, name, &all, e))
+        *out = all.item[0];
+    free(all.item);
+    return all.count != 0;
 }
 
 static bool whole_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence,
@@ -99,14 +123,19 @@ static bool whole_event_find(struct store *s, const char *name, uint32_t *proces
     if (!is_well_formed)
         return event_find(s, name, process, sequence, e);
 
-    struct named_node node;
+    struct named_nodes all = {.is_one_member = true};
     char *node_name = xstrndup(name, (size_t)(at - name));
-    const bool is_node = named_node_find(s, node_name, &node, e);
+    const bool is_node = named_nodes_add(s, node_name, &all, e);
     free(node_name);
     if (!is_node)
         return false;
 
-    char *long_name = xasprintf("%s%s", node.process, at);
+    const unsigned long long number = strtoull(at + 1, NULL, 10);
+    const struct named_node *life = &all.item[all.count - 1];
+    while (life > all.item && life->event_base > number)
+        life--;
+    char *long_name = xasprintf("%s@%llu", life->process, number - life->event_base);
+    free(all.item);
     const bool is_found = event_find(s, long_name, process, sequence, e);
     free(long_name);
     return is_found;
@@ -137,20 +166,27 @@ bool named_event_find(struct store *s, const char *name, uint32_t *process, uint
 }
 
 bool named_nodes_to_processes(struct store *s, const struct store_process *process, size_t processes,
-                              struct args_list *names, struct drd_error *e)
+                              const struct args_list *names, bool *wanted, struct drd_error *e)
 {
-    for (size_t i = 0; i < names->count; i++) {
-        struct named_node node;
-        if (process_named(process, processes, names->item[i]))
-            continue;
-        if (!node_find(&(struct conclusion_run){s, process, processes, NULL}, names->item[i], &node, e))
-            return false;
-        const struct store_process *p = process_named(process, processes, node.process);
-        if (!p)
-            return error_set(e, DRD_EXIT_FATAL, "the process of %s has too long a name", names->item[i]);
-        if (!text_is(node.node, node.process))
-            cmd_warn("%s shares the process %s with other nodes; all of them are selected", names->item[i], p->node);
-        names->item[i] = p->node;
+    bool is_found = true;
+    for (size_t i = 0; is_found && i < names->count; i++) {
+        struct named_nodes all = {0};
+        is_found = named_nodes_add(s, names->item[i], &all, e);
+        for (size_t k = 0; k < processes; k++)
+            wanted[k] |= named_nodes_have(&all, &process[k]);
+        if (is_found && !text_is(all.item->node, all.item->process))
+            cmd_warn("%s shares the process %s with other nodes; all of them are selected", names->item[i],
+                     all.item->process);
+        free(all.item);
     }
-    return true;
+    return is_found;
+}
+
+bool named_nodes_have(const struct named_nodes *all, const struct store_process *p)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (text_is(all->item[i].process, p->node))
+            return true;
+    }
+    return false;
 }

@@ -14,17 +14,27 @@ struct named_node {
     char node[NODE_NAME_SIZE];    /* "raft.test#1/0" */
     char process[NODE_NAME_SIZE]; /* "raft.test#1"; the same as `node` unless the node shares its process */
     char id[RAFT_NODE_NAME];      /* in the protocol, if the node was not named by its process */
+    uint64_t event_base;          /* the number of its first event, under the name that was given */
 };
 
-/* If there is no such node, `e` lists the nodes of the run. */
+struct named_nodes {
+    struct named_node *item; /* The caller frees it. */
+    size_t count;
+    bool is_one_member; /* Set by the caller. Otherwise "n2" also means n2.1 and n2.2. */
+};
+
+/* Adds the node once for each name that its processes had. If there is no such node, `e` lists the nodes of the run. */
+bool named_nodes_add(struct store *s, const char *name, struct named_nodes *out, struct drd_error *e);
+bool named_nodes_have(const struct named_nodes *all, const struct store_process *p);
+/* Only the first of those. */
 bool named_node_find(struct store *s, const char *name, struct named_node *out, struct drd_error *e);
 /* As event_find, for any name of the node, and for a step: "n3@412.17". It does not check that the part exists. */
 bool named_step_find(struct store *s, const char *name, struct step_at *out, struct drd_error *e);
 /* The same for a command that works on system calls. A step stands for its event. */
 bool named_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence, struct drd_error *e);
-/* For commands that select whole processes: replaces each name by the name of its process in `process`, and warns if
- * that has other nodes too. */
+/* For commands that select whole processes: sets `wanted` for the processes of these nodes, and warns if
+ * a process has other nodes too. */
 bool named_nodes_to_processes(struct store *s, const struct store_process *process, size_t processes,
-                              struct args_list *names, struct drd_error *e);
+                              const struct args_list *names, bool *wanted, struct drd_error *e);
 
 #endif

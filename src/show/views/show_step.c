@@ -143,7 +143,7 @@ static void number_put(struct text_table *t, uint64_t value)
 static void node_put(struct text_table *t, const struct step_names *n, int node, const struct moment_node *now)
 {
     const struct step_state *s = &now->state;
-    const char *role = s->term ? step_role_names[s->role] : "";
+    const char *role = s->term ? step_role_text(s) : "";
     char text[STEP_NAME_SIZE] = "";
     text_put(t, step_node_name(n, node));
     text_put(t, now->is_down ? "down" : role);

@@ -229,7 +229,7 @@ bool sql_steps_add(const struct run_view *run, const char *query, struct drd_err
     if (query && !wants_rows)
         return true;
 
-    const bool is_filled = (!wants_rows || step_view_open(&f.view, run, false, e)) && tables_fill(&f, run, e);
+    const bool is_filled = (!wants_rows || step_view_open(&f.view, run, STEPS_AS_DATA, e)) && tables_fill(&f, run, e);
     for (int i = 0; i < STATEMENTS; i++)
         sqlite3_finalize(f.statement[i]);
     map_fini(&f.on_wire);

@@ -5,7 +5,11 @@ void step_event_json(const struct step_view *v, int node, const struct step_at *
 {
     const struct store_process *p = run_view_process(v->run, at->process);
     char name[STEP_NAME_SIZE];
-    jw_put_string(j, "event", step_name(&v->names, node, at, name));
+    if (node < 0 && p)
+        event_name(p, at->sequence, name, sizeof name);
+    else
+        step_name(&v->names, node, at, name);
+    jw_put_string(j, "event", name);
     jw_put_string(j, "node", p ? p->node : "?");
     jw_put_uint(j, "incarnation", p ? p->incarnation : 0);
     jw_put_uint(j, "process", at->process);

@@ -32,8 +32,9 @@ static void cause_read(struct step_view *v, const struct conclusion_run *run)
         v->cause = NULL;
 }
 
-bool step_view_open(struct step_view *v, const struct run_view *run, bool wants_cause, struct drd_error *e)
+bool step_view_open(struct step_view *v, const struct run_view *run, enum step_view_use use, struct drd_error *e)
 {
+    const bool wants_cause = use == STEPS_WITH_CAUSE;
     const struct conclusion_run judged = {run->store, run->process, run->count, NULL};
     const struct raft_reading reading = {run->store, run->process, run->count, .skip_rules = !wants_cause};
     struct raft_model *m = raft_read(&reading, e);
@@ -42,6 +43,8 @@ bool step_view_open(struct step_view *v, const struct run_view *run, bool wants_
         m = run_view_probe(run, e) ? raft_read(&reading, e) : NULL;
     }
     *v = (struct step_view){run, {m, run->process, run->count}, .model = m};
+    if (m && use == STEPS_AS_DATA)
+        short_names_use_former(&m->short_names);
     if (m && wants_cause && m->breaks)
         cause_read(v, &judged);
     return v->names.model != NULL;

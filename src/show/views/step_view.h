@@ -16,8 +16,14 @@ struct step_view {
     struct conclusion *conclusion;
 };
 
+enum step_view_use {
+    STEPS_AS_TEXT,
+    STEPS_WITH_CAUSE, /* as text, with the step that broke a rule */
+    STEPS_AS_DATA,    /* for JSON or SQL, whose names do not change: see raft/short_names.h */
+};
+
 /* Probes the run if adapters do not show its Raft. False: the run is damaged, and nothing needs to be closed. */
-bool step_view_open(struct step_view *v, const struct run_view *run, bool wants_cause, struct drd_error *e);
+bool step_view_open(struct step_view *v, const struct run_view *run, enum step_view_use use, struct drd_error *e);
 void step_view_close(struct step_view *v);
 
 /* Whether one of these names selects the node. No names select all. `node` is -1 for what the whole process did. */

@@ -1,8 +1,10 @@
 /* A service without Raft: its nodes share a directory, with a file for each key. It speaks HTTP and Redis on $PORT.
  * Only the node with port 5000 accepts writes, and the others refuse with status 200.
  *   store MODE    MODE is good, or a mistake: memory, diverges, stale, single or apart
+ * With LEADERS in the environment, each node marks itself as the leader of term 1.
  * A node crashes if a client talks to the port of its peers, which is $PORT - 1. */
 #include <arpa/inet.h>
+#include <drd/drd.h>
 #include <fcntl.h>
 #include <poll.h>
 #include <stdbool.h>
@@ -101,6 +103,11 @@ int main(int argc, char **argv)
     mode = argv[1];
     port = (int)strtol(given, NULL, 10);
     born = time(NULL);
+    if (getenv("LEADERS")) {
+        drd_node((uint64_t)port);
+        drd_term(1);
+        drd_role(1, DRD_LEADER);
+    }
     struct pollfd fd[] = {{socket_at(port, true), POLLIN, 0}, {socket_at(port - 1, true), POLLIN, 0}};
     socket_at(port - port % 500 - 1, false);
     while (poll(fd, 2, -1) > 0) {

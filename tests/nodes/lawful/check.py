@@ -1,7 +1,7 @@
-"""check.py BUILD FIRST COUNT [SEED]...: simulates the correct Raft with these seeds, in the current directory.
+"""check.py BUILD FIRST COUNT [SEED:SIMULATOR]...: simulates the correct Raft with these seeds, in the current directory.
 
 Fails if DRD reports anything, if DRD did not read Raft, or if a freedom was never taken. Keeps the runs that fail.
-DRD in the environment names another drd.
+Each SEED once had a false alarm, under that version of the simulator. DRD in the environment names another drd.
 """
 
 import collections
@@ -50,7 +50,7 @@ def complaints_of(report):
     return found
 
 
-def try_seed(drd, program, seed):
+def try_seed(drd, program, seed, simulator):
     """Returns the freedoms taken, the complaints, and whether Raft was fully checked."""
     transport, shown = SETUPS[seed % len(SETUPS)]
     folder = Path(f"seed{seed}")
@@ -62,6 +62,9 @@ def try_seed(drd, program, seed):
         return subprocess.run([drd, *arguments], cwd=folder, capture_output=True, text=True, check=False)
 
     faults = [] if transport == "memory" else ["--model", "faults"]
+    if simulator:
+        (folder / "plan").write_text(f"simulator {simulator}\n")
+        faults += ["--plan", "plan"]
     ran = run("simulate", "--seed", str(seed), *faults, "-o", "run.drd", "--", program, str(seed), transport, shown, MILLISECONDS)
     explained = run("explain", "--json", "--no-source", "run.drd")
     report = json.loads(explained.stdout)
@@ -80,9 +83,11 @@ def main():
     freedoms = re.findall(r"^FREEDOM\((\w+)\)", Path(__file__).with_name("freedoms.def").read_text(), re.M)
     taken = collections.Counter()
     alarms = unchecked = 0
-    seeds = [*range(first, first + count), *map(int, sys.argv[4:])]
+    drd = os.environ.get("DRD", build / "drd")
+    kept = dict(map(int, pair.split(":")) for pair in sys.argv[4:])
+    seeds = [*range(first, first + count), *kept]
     for seed in seeds:
-        took, complaints, is_checked = try_seed(os.environ.get("DRD", build / "drd"), build / "tests/nodes/lawful", seed)
+        took, complaints, is_checked = try_seed(drd, build / "tests/nodes/lawful", seed, kept.get(seed))
         taken.update(took)
         alarms += bool(complaints)
         unchecked += not is_checked

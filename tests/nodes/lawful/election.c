@@ -30,10 +30,11 @@ static void role_set(struct server *s, int role)
     mark(s, DRD_MARK_ROLE, s->term, (uint64_t)role, 0, NULL);
 }
 
-void server_start(struct server *s, unsigned id)
+void server_start(struct server *s, unsigned id, unsigned group)
 {
     memset(s, 0, sizeof *s);
     s->id = id;
+    s->group = group;
     s->value = 1;
     mark(s, DRD_MARK_NODE, id, DRD_SAME_CLUSTER, 0, NULL);
     storage_load(s);
@@ -41,13 +42,13 @@ void server_start(struct server *s, unsigned id)
     const bool is_quiet = s->term && takes(RESTART_QUIETLY, 70);
     if (s->base)
         snapshot_adopt(s);
-    if (is_quiet)
+    if (is_quiet && s->last)
         members_mark(s, s->last);
     else
         entries_mark(s, s->base + 1);
     if (s->term)
         vote_mark(s);
-    else
+    else if (!s->is_emptied)
         vote_set(s, 1, 0);
     s->heard = now(); /* It may have granted a lease just before it crashed. */
     timer_reset(s);
@@ -58,6 +59,7 @@ void server_send(const struct server *s, unsigned to, int type, struct message *
     const bool is_poll = type == WIRE_REQUEST_VOTE && m->head.flags & WIRE_PRE_VOTE;
     const uint32_t length = (uint32_t)(sizeof m->head + body);
     m->head = (struct wire_header){length, WIRE_VERSION, (uint8_t)type, m->head.flags, s->id, s->term + is_poll};
+    m->head.flags |= s->group ? SECOND_GROUP : 0;
     transport_send(to, m);
 }
 

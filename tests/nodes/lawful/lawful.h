@@ -18,6 +18,8 @@ enum freedom {
 };
 
 enum { SERVERS = 5, LOG_MOST = 2048, BATCH_MOST = 8, CONTENT = 192, MESSAGE_MOST = 2048 };
+enum { GROUPS = 2, SECOND_GROUP = 0x8000 /* a flag of messages */ };
+enum { MOVED = 2, REPLACED = 3 }; /* the ids of these servers */
 enum { HEARTBEAT_MS = 60, ELECTION_MS = 200, LEASE_MS = 150 };
 enum transport { TCP, UDP, UNIX, PIPES, MEMORY, TRANSPORTS };
 enum { ASK_READ_INDEX = WIRE_TIMEOUT_NOW + 1, TELL_READ_INDEX }; /* raftkv lacks these messages */
@@ -28,6 +30,7 @@ enum { ASK_READ_INDEX = WIRE_TIMEOUT_NOW + 1, TELL_READ_INDEX }; /* raftkv lacks
 extern struct setup {
     uint64_t seed;
     enum transport transport;
+    uint64_t end; /* ms */
     bool shows_marks, shows_messages, shows_files;
 } setup;
 
@@ -75,7 +78,8 @@ struct operation {
 enum { OPERATIONS = 8 };
 
 struct server {
-    unsigned id;
+    unsigned id, group;
+    bool is_emptied;
     uint64_t term, vote, vote_sequence;
     struct entry log[LOG_MOST];
     uint64_t base, last, stored; /* log[base] has only its term */
@@ -87,6 +91,7 @@ struct server {
     bool is_polling; /* for pre-votes */
     uint64_t commit, applied, value;
     uint64_t deadline, heard, next_tick, led_since; /* ms */
+    uint64_t readded; /* when this leader added REPLACED again; older replies are from its former self */
     uint64_t next[SERVERS + 1], match[SERVERS + 1];
     uint64_t answered[SERVERS + 1]; /* A round is the time at which the leader sent the request. */
     struct operation operation[OPERATIONS];
@@ -112,6 +117,8 @@ void transport_poll(int ms, void (*deliver)(unsigned to, const struct message *m
 
 /* storage.c. Everything is on stable storage when a function returns. */
 void storage_load(struct server *s);
+void storage_order_emptying(const struct server *leader); /* REPLACED then starts without files. */
+bool storage_is_emptied(const struct server *leader);
 void storage_close(struct server *s);
 void store_vote(struct server *s);
 void store_entries(struct server *s);
@@ -129,7 +136,7 @@ unsigned servers_with(const uint64_t values[SERVERS + 1], uint64_t least);
 void members_tick(struct server *s);
 
 /* election.c */
-void server_start(struct server *s, unsigned id);
+void server_start(struct server *s, unsigned id, unsigned group);
 void server_send(const struct server *s, unsigned to, int type, struct message *m, size_t body);
 void server_follow(struct server *s, unsigned leader);
 void server_receive(struct server *s, const struct message *m);

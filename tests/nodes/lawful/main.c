@@ -16,7 +16,7 @@
 enum { TICKS_PER_CRASH = 40, DOWN_MOST_MS = 600, CRASHED = 0 };
 
 struct setup setup;
-static struct server servers[SERVERS + 1]; /* A server that is down has the id 0. */
+static struct server servers[GROUPS][SERVERS + 1]; /* A server that is down has the id 0. */
 static uint64_t draws;
 
 void need(bool condition, const char *what)
@@ -50,12 +50,20 @@ unsigned draw(unsigned below)
 bool allows(enum freedom f)
 {
     const bool is_drawn = seeded(f, 3) != 0;
+    const unsigned scene = setup.seed / 10 % 8; /* check.py chooses the transport by the last digit. */
+    const bool shows_only_marks = !setup.shows_messages && !setup.shows_files;
     switch (f) {
+    case MOVE_ADDRESS: return (scene == 0 || scene == 5) && setup.transport < PIPES;
+    case REPLACE_EMPTIED: return scene == 2 || scene >= 6;
+    case TWO_GROUPS: return scene % 2 && scene > 1 && shows_only_marks;
+    case CHANGE_ONE:
+    case COMMIT_ON_ALL:
+    case LEARNER: return is_drawn && !allows(REPLACE_EMPTIED);
     case READ_BY_LEASE: return is_drawn && allows(DISREGARD_REQUEST);
     case TRANSFER: return is_drawn && !allows(READ_BY_LEASE); /* A transfer would cut a lease short. */
     case DELETE_ONE_BY_ONE: return true;                      /* Few runs have a long conflict. */
-    case CHANGE_JOINTLY:
-    case READ_AT_FOLLOWER: return is_drawn && !setup.shows_messages && !setup.shows_files;
+    case CHANGE_JOINTLY: return is_drawn && shows_only_marks && !allows(REPLACE_EMPTIED);
+    case READ_AT_FOLLOWER: return is_drawn && shows_only_marks;
     case RESTART_QUIETLY: return is_drawn && setup.transport >= PIPES;
     case SEND_BEFORE_WRITE: return is_drawn && !allows(RESTART_QUIETLY); /* The marks would keep a lost entry. */
     default: return is_drawn;
@@ -79,6 +87,8 @@ bool takes(enum freedom f, unsigned percent)
 
 void mark(const struct server *s, int kind, uint64_t a, uint64_t b, uint64_t c, const char *text)
 {
+    if (takes(TWO_GROUPS, 100))
+        drd_mark(DRD_MARK_GROUP, 1 + s->group, 0, 0, NULL, 0);
     if (setup.shows_marks)
         drd_mark(setup.transport == MEMORY ? drd_mark_of(s->id, kind) : kind, a, b, c, text, DRD_MARK_STRING);
 }
@@ -91,8 +101,11 @@ void scramble(void *bytes, size_t length, bool is_shown)
 
 static void deliver(unsigned to, const struct message *m)
 {
-    if (servers[to].id)
-        server_receive(&servers[to], m);
+    struct server *s = &servers[(m->head.flags & SECOND_GROUP) != 0][to];
+    struct message plain = *m;
+    plain.head.flags &= (uint16_t)~SECOND_GROUP;
+    if (s->id)
+        server_receive(s, &plain);
 }
 
 static void crash(struct server *s)
@@ -105,11 +118,11 @@ static void crash(struct server *s)
     s->next_tick = now() + draw(DOWN_MOST_MS);
 }
 
-static void step(unsigned id)
+static void step(unsigned id, unsigned group)
 {
-    struct server *s = &servers[id];
+    struct server *s = &servers[group][id];
     if (!s->id)
-        server_start(s, id);
+        server_start(s, id, group);
     else if (setup.transport >= PIPES && !draw(TICKS_PER_CRASH))
         crash(s);
     else
@@ -119,13 +132,16 @@ static void step(unsigned id)
 static void serve(unsigned first, unsigned last, uint64_t end)
 {
     draws = (now() * (SERVERS + 1) + first) << 20;
+    setup.end = end;
     transport_open(first);
     for (uint64_t time; (time = now()) < end;) {
         uint64_t next = end;
         for (unsigned id = first; id <= last; id++) {
-            if (servers[id].next_tick <= time)
-                step(id);
-            next = MIN(next, servers[id].next_tick);
+            for (unsigned group = 0; group < (allows(TWO_GROUPS) ? GROUPS : 1); group++) {
+                if (servers[group][id].next_tick <= time)
+                    step(id, group);
+                next = MIN(next, servers[group][id].next_tick);
+            }
         }
         transport_poll(next > time ? (int)(next - time) : 0, deliver);
     }

@@ -80,6 +80,36 @@ static bool may_change_to(const struct server *s, unsigned voters, enum freedom 
     return stays || takes(REMOVE_ITSELF, 100);
 }
 
+/* The server may be emptied only when all voters know of its removal. Otherwise one of them could count its vote. */
+static bool replacement_advance(struct server *s, struct members *m)
+{
+    const bool is_emptied = storage_is_emptied(s);
+    if (m->voters & BIT(REPLACED)) {
+        if (is_emptied || s->id == REPLACED)
+            return false;
+        m->voters &= ~BIT(REPLACED);
+        return true;
+    }
+    if (!is_emptied) {
+        if ((servers_with(s->match, m->index) & m->voters) == m->voters)
+            storage_order_emptying(s);
+        return false;
+    }
+
+    m->voters |= BIT(REPLACED);
+    s->readded = now();
+    s->match[REPLACED] = s->answered[REPLACED] = 0;
+    s->next[REPLACED] = s->last + 1;
+    return takes(REPLACE_EMPTIED, 100);
+}
+
+static bool has_old_address(const struct server *s, struct members m)
+{
+    char text[CONTENT];
+    members_write(m, text);
+    return strcmp(text, m.index > s->base ? s->log[m.index].text : s->snapshot.members) != 0;
+}
+
 void members_tick(struct server *s)
 {
     struct members m = members_at(s, s->last);
@@ -100,7 +130,7 @@ void members_tick(struct server *s)
         m = (struct members){.voters = any, .outgoing = m.voters};
     else if (!((m.voters | m.learners) & one) && takes(LEARNER, 20))
         m.learners |= one;
-    else
+    else if (allows(REPLACE_EMPTIED) ? !replacement_advance(s, &m) : !has_old_address(s, m))
         return;
 
     char text[CONTENT];

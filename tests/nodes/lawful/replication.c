@@ -108,6 +108,8 @@ static void reply_receive(struct server *s, const struct message *m)
     const uint64_t round = is_append ? m->appended.round : m->installed.round;
     if (s->role != DRD_LEADER || m->head.term != s->term || !round)
         return;
+    if (from == REPLACED && round < s->readded)
+        return;
 
     s->answered[from] = MAX(s->answered[from], round);
     if (is_append && !m->appended.success) {

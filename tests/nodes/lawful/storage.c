@@ -167,7 +167,7 @@ static void log_load(struct server *s)
 static void log_create(struct server *s)
 {
     const unsigned voters = 3 + (unsigned)(setup.seed % 3);
-    s->last = 1;
+    s->last = s->is_emptied ? 0 : 1;
     s->log[1] = (struct entry){.term = 1, .type = WIRE_CONFIGURATION};
     members_write((struct members){.voters = BIT(voters + 1) - BIT(1)}, s->log[1].text);
     store_compaction(s);
@@ -180,10 +180,27 @@ static void file_load(const struct server *s, const char *name, void *out, size_
     close(file);
 }
 
+/* These directories stand for an operator, who knows when the server is removed and when it is empty. */
+static const char *const orders[GROUPS] = {"order0", "order1"};
+static const char *const new_directories[GROUPS] = {"new0", "new1"};
+
+void storage_order_emptying(const struct server *leader)
+{
+    mkdir(orders[leader->group], 0700);
+}
+
+bool storage_is_emptied(const struct server *leader)
+{
+    return !access(new_directories[leader->group], F_OK);
+}
+
 void storage_load(struct server *s)
 {
-    char name[16];
-    snprintf(name, sizeof name, "data%u", s->id);
+    char usual[16];
+    snprintf(usual, sizeof usual, "data%u", s->id + s->group * SERVERS);
+    if (allows(REPLACE_EMPTIED) && s->id == REPLACED)
+        s->is_emptied = storage_is_emptied(s) || !access(orders[s->group], F_OK);
+    const char *name = s->is_emptied ? new_directories[s->group] : usual;
     mkdir(name, 0700);
     s->directory = open(name, O_RDONLY | O_DIRECTORY);
     vote_load(s);

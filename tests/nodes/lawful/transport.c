@@ -12,6 +12,8 @@
 
 enum { FIRST_PORT = 7000, PIPE_READERS = 100, PIPE_WRITERS = 110, INPUTS = 24, DELAYED_MOST = 256, CUT_MS = 700 };
 
+enum { MOVED_FOR_MS = 3500 };
+
 struct input {
     size_t length, unread_hello;
     char bytes[2 * sizeof(struct message)];
@@ -35,7 +37,7 @@ static size_t accepted;
 static int outputs[SERVERS + 1]; /* 0: not connected */
 static bool has_greeted[SERVERS + 1];
 static struct delayed delayed[DELAYED_MOST];
-static unsigned own_id;
+static unsigned own_id, own_port;
 
 static bool has_connections(void)
 {
@@ -44,14 +46,15 @@ static bool has_connections(void)
 
 unsigned transport_port(unsigned id)
 {
-    return FIRST_PORT + id;
+    const bool has_moved = id == MOVED && allows(MOVE_ADDRESS) && now() + MOVED_FOR_MS > setup.end;
+    return FIRST_PORT + id + (has_moved ? SERVERS : 0);
 }
 
 static socklen_t address_of(unsigned id, union address *out)
 {
     if (setup.transport == UNIX) {
         out->path = (struct sockaddr_un){.sun_family = AF_UNIX};
-        snprintf(out->path.sun_path, sizeof out->path.sun_path, "socket%u", id);
+        snprintf(out->path.sun_path, sizeof out->path.sun_path, "socket%u", transport_port(id) - FIRST_PORT);
         return sizeof out->path;
     }
     out->ip = (struct sockaddr_in){.sin_family = AF_INET, .sin_port = htons((uint16_t)transport_port(id))};
@@ -76,6 +79,7 @@ void transport_prepare(void)
 void transport_open(unsigned id)
 {
     own_id = id;
+    own_port = transport_port(id);
     for (size_t i = 0; i < INPUTS; i++)
         polled[i] = (struct pollfd){.fd = -1, .events = POLLIN};
     if (setup.transport == PIPES)
@@ -210,8 +214,23 @@ static bool input_read(size_t i, void (*deliver)(unsigned to, const struct messa
     return in->length > 0;
 }
 
+static void address_move(void)
+{
+    for (size_t i = 0; i < INPUTS; i++)
+        close(polled[i].fd);
+    EACH_SERVER (id) {
+        if (outputs[id])
+            close(outputs[id]);
+        outputs[id] = 0;
+    }
+    transport_open(own_id);
+}
+
 void transport_poll(int ms, void (*deliver)(unsigned to, const struct message *m))
 {
+    if (own_port != transport_port(own_id) && takes(MOVE_ADDRESS, 100))
+        address_move();
+
     const uint64_t time = now();
     for (struct delayed *d = delayed; d < delayed + DELAYED_MOST; d++) {
         if (!d->to)

@@ -60,6 +60,34 @@ static void framing_does_not_matter(void **state)
     assert_string_equal(trees_of(sample, sample_load("http")), " <2{term:1} <3{term:2} <4{term:3}");
 }
 
+#define OK "HTTP/1.1 200 OK\r\n"
+#define NEXT_ANSWER OK "Content-Length: 7\r\n\r\n{\"b\":2}"
+
+static void an_answer_keeps_its_number(void **state)
+{
+    (void)state;
+    assert_string_equal(trees_of(BYTES(OK "Content-Length: 20\r\n\r\n" NEXT_ANSWER)), " <2{b:2}"); /* after HEAD */
+    assert_string_equal(
+        trees_of(BYTES(OK "Transfer-Encoding: chunked\r\n\r\n7\r\n{\"a\":1}\r\n0\r\nSum: 1\r\n\r\n" NEXT_ANSWER)),
+        " <1{a:1} <2{b:2}");
+}
+
+static void a_compressed_body_is_read(void **state)
+{
+    (void)state;
+    static const char answers[] = OK "Content-Encoding: gzip\r\nContent-Length: 27\r\n\r\n"
+                                     "\x1f\x8b\x08\x00\x00\x00\x00\x00\x02\x03\xab\x56\x4a\x54\xb2\x32\xac\x05\x00\xaf"
+                                     "\xac\x1b\x56\x07\x00\x00\x00" NEXT_ANSWER;
+    assert_string_equal(trees_of(BYTES(answers)), " <1{a:1} <2{b:2}");
+}
+
+static void numbers_may_be_infinite(void **state)
+{
+    (void)state;
+    assert_string_equal(trees_of(BYTES("{\"a\":NaN,\"b\":\"NaN\",\"c\":-Infinity}{\"d\":1}")),
+                        " >0{a:0,b:NaN,c:0} >0{d:1}");
+}
+
 static void gob_has_zeros_and_interfaces(void **state)
 {
     (void)state;
@@ -134,11 +162,10 @@ static void damaged_samples_are_survived(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(framing_does_not_matter),
-        cmocka_unit_test(gob_has_zeros_and_interfaces),
-        cmocka_unit_test(values_are_found_in_their_encodings),
-        cmocka_unit_test(each_source_gives_the_same_schema),
-        cmocka_unit_test(damaged_samples_are_survived),
+        cmocka_unit_test(framing_does_not_matter),           cmocka_unit_test(an_answer_keeps_its_number),
+        cmocka_unit_test(a_compressed_body_is_read),         cmocka_unit_test(numbers_may_be_infinite),
+        cmocka_unit_test(gob_has_zeros_and_interfaces),      cmocka_unit_test(values_are_found_in_their_encodings),
+        cmocka_unit_test(each_source_gives_the_same_schema), cmocka_unit_test(damaged_samples_are_survived),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

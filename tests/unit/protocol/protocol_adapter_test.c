@@ -210,6 +210,26 @@ static void libraft_truncated_at_once(void **state)
     }
 }
 
+/* The snapshot ends at 201. Versions of libraft differ in the index that they give to the open segment beside it. */
+static void libraft_numbers_by_the_new_name(void **state)
+{
+    (void)state;
+    uint64_t last[2];
+    static const char *const names[] = {"/d/0000000000000202-0000000000000299", "/d/0000000000000200-0000000000000297"};
+    for (size_t i = 0; i < 2; i++) {
+        struct told disk = {.term = 0};
+        struct walk_listener listener = {.context = &disk, .fact = told_fact};
+        struct walk *w = walk_create(&listener);
+        feed_read(w, "libraft/snapshot_meta", 'N');
+        feed_read(w, "libraft/open_segment", 'O');
+        walk_test_renamed(w, "/d/open-1", names[i], &(struct flow_at){.process = 1});
+        walk_destroy(w);
+        assert_int_equal(disk.last, 201 + disk.kinds[RAFT_FACT_APPEND]);
+        last[i] = disk.last;
+    }
+    assert_int_equal(last[0], last[1] + 2);
+}
+
 /* Entries that the snapshot covers are in the log no more; a batch that was torn is not read. */
 static void libraft_loaded_in_part(void **state)
 {
@@ -468,7 +488,8 @@ int main(void)
         cmocka_unit_test(ovsdb_pieces), cmocka_unit_test(libraft_wire),
         cmocka_unit_test(libraft_pre_vote_without_flag), cmocka_unit_test(libraft_snapshot),
         cmocka_unit_test(libraft_segment), cmocka_unit_test(libraft_metadata),
-        cmocka_unit_test(libraft_loaded), cmocka_unit_test(libraft_truncated_at_once), cmocka_unit_test(libraft_loaded_in_part), cmocka_unit_test(ovsdb_loaded), cmocka_unit_test(libraft_pieces),
+        cmocka_unit_test(libraft_loaded), cmocka_unit_test(libraft_truncated_at_once), cmocka_unit_test(libraft_loaded_in_part),
+        cmocka_unit_test(libraft_numbers_by_the_new_name), cmocka_unit_test(ovsdb_loaded), cmocka_unit_test(libraft_pieces),
         cmocka_unit_test(cluster_ids),
         cmocka_unit_test(etcd_wire), cmocka_unit_test(etcd_snapshot), cmocka_unit_test(etcd_installed), cmocka_unit_test(etcd_log), cmocka_unit_test(etcd_database), cmocka_unit_test(etcd_database_replaced),
         cmocka_unit_test(etcd_database_after_power_failure),

@@ -5,6 +5,7 @@
 #include <stdio.h>
 
 #include <cmocka.h>
+#include <zlib.h>
 
 #include "fuzz/protocol_told.h"
 
@@ -103,6 +104,25 @@ static void raftpb_within(void **state)
     assert_int_equal(t.match, 5);
     assert_true(t.digest[5] != 0);
     assert_true(t.fingerprint == told_of(&asks, &answers, 1).fingerprint);
+}
+
+static void a_compressed_message_is_read(void **state)
+{
+    (void)state;
+    static const uint8_t plain[] = "\x0a\x17" APPEND;
+    uint8_t packed[128] = {1};
+    uLongf length = sizeof packed - 5;
+    assert_int_equal(compress(packed + 5, &length, plain, sizeof plain - 1), Z_OK);
+    packed[4] = (uint8_t)length;
+
+    struct out asks = {.length = 0};
+    struct out answers = {.length = 0};
+    begin(&asks, &answers);
+    call(&asks, 1, "/docker.swarmkit.v1.Raft/ProcessRaftMessage", false);
+    frame(&asks, 0, 0, 1, packed, 5 + length);
+    MESSAGE(&asks, 1, "\x0a\x17" APPEND, 0);
+    assert_int_equal(told_of(&asks, &answers, 0).types[RAFT_APPEND_ENTRIES], 2);
+    assert_int_equal(told_of(&asks, &answers, 1).types[RAFT_APPEND_ENTRIES], 2);
 }
 
 /* Jille/raft-grpc-transport: two requests of a pipeline, answered in their order. */
@@ -266,9 +286,10 @@ static void hostile(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(raftpb_within), cmocka_unit_test(hashicorp),       cmocka_unit_test(goraft),
-        cmocka_unit_test(etcd_clients),  cmocka_unit_test(etcd_operations), cmocka_unit_test(etcd_transactions),
-        cmocka_unit_test(hostile),
+        cmocka_unit_test(raftpb_within),   cmocka_unit_test(hashicorp),
+        cmocka_unit_test(goraft),          cmocka_unit_test(etcd_clients),
+        cmocka_unit_test(etcd_operations), cmocka_unit_test(etcd_transactions),
+        cmocka_unit_test(hostile),         cmocka_unit_test(a_compressed_message_is_read),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

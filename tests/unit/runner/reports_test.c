@@ -41,6 +41,13 @@ static void go_timeout_fails_the_running_tests(void **state)
     assert_string_equal(failed_in(TEST("run", "A") OUTPUT("A", "panic: test timed out\\n")), "p:A");
 }
 
+static void go_events_may_be_an_array(void **state)
+{
+    (void)state;
+    assert_string_equal(failed_in("[\n" TEST("run", "A") "," TEST("fail", "A") "," PACKAGE("fail") "]"), "p:A");
+    assert_string_equal(failed_in("[{\n \"Action\": \"fail\",\n \"Package\": \"p\",\n \"Test\": \"A\"\n}]"), "p:A");
+}
+
 static void a_cut_report_is_no_success(void **state)
 {
     (void)state;
@@ -267,6 +274,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(go_failure_stands_after_a_retry),
         cmocka_unit_test(go_timeout_fails_the_running_tests),
+        cmocka_unit_test(go_events_may_be_an_array),
         cmocka_unit_test(a_cut_report_is_no_success),
         cmocka_unit_test(junit_shows_retries),
         cmocka_unit_test(logs_change_the_lines),

@@ -47,6 +47,7 @@ static void requests_are_filled(void **unused)
     (void)unused;
     assert_freed_equal(request_fill("X-API-KEY VALUES(VALUE) a_KEY%3DVALUE ${PORT} $PORT $NODE_ID NODE", &words),
                        "X-API-KEY VALUES(v) a_k%3Dv 80 80 $NODE_ID n1");
+    assert_freed_equal(request_fill("NODE_ENV=test put KEY=VALUE NODE_data", &words), "NODE_ENV=test put k=v n1_data");
     assert_freed_equal(request_encode(REQUEST_REDIS, "SET  k 'a b' ", &words),
                        "*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$3\r\na b\r\n");
     assert_freed_equal(request_encode(REQUEST_HTTP, "post http://a:1?k { }", &words),

@@ -6,15 +6,15 @@
 #include "lib/check.h"
 
 static struct short_name names[] = {
-    {"kv.test#1/0", "0", "n0", 1},
-    {"kv.test#1/127.0.0.1:4001", "127.0.0.1:4001", "n1", 1},
-    {"server-in-the-east", "4", "n4", 2},
+    {.node = "kv.test#1/0", .id = "0", .name = "n0", .process = 1},
+    {.node = "kv.test#1/127.0.0.1:4001", .id = "127.0.0.1:4001", .name = "n1", .process = 1},
+    {.node = "eastern-server#1", .id = "4", .name = "n4", .process = 2},
 };
 static struct raft_node nodes[] = {{.name = "kv.test#1/0"}, {.name = "west"}};
 static const struct raft_model model = {.node = nodes, .nodes = 2, .short_names = {names, 3}};
 static const struct store_process processes[] = {
     {.number = 1, .node = "kv.test#1", .event_base = 100},
-    {.number = 2, .node = "server-in-the-east"},
+    {.number = 2, .node = "eastern-server#1"},
     {.number = 3, .node = "west"},
 };
 static const struct verdict verdict = {.model = &model, .process = processes, .processes = 3};
@@ -25,7 +25,7 @@ static void a_sentence_changes_only_its_nodes(void **state)
     struct sentence s = {0};
     char text[SENTENCE_MAX];
     sentence_say(&s, "{} sent {} to {} in term {} at {}, {}", say_subject("kv.test#1/0"), say_entry("kv.test#1/0"),
-                 say_node("west"), say_term(3), say_event("server-in-the-east@7"), say_event("kv.test#1@8"));
+                 say_node("west"), say_term(3), say_event("eastern-server#1@7"), say_event("kv.test#1@8"));
     const struct sentence renamed = verdict_short_sentence(&verdict, &s);
     assert_string_equal(sentence_text(&renamed, text, sizeof text),
                         "n0 sent kv.test#1/0 to west in term 3 at n4@7, kv.test#1@8");
@@ -47,7 +47,7 @@ static void reasons_are_copied(void **state)
     (void)state;
     struct reasons all, renamed;
     reasons_init(&all, processes, 3, 0);
-    reasons_add(&all, (struct reason){.node = "kv.test#1/0", .nodes = "server-in-the-east\nwest\n"});
+    reasons_add(&all, (struct reason){.node = "kv.test#1/0", .nodes = "eastern-server#1\nwest\n"});
     verdict_short_reasons(&verdict, &all, &renamed);
     assert_string_equal(renamed.item[0].node, "n0");
     assert_null(renamed.item[0].peer);
@@ -62,7 +62,7 @@ static void the_legend_gives_what_a_name_hides(void **state)
     (void)state;
     char line[128];
     assert_true(verdict_names_legend(&verdict, line, sizeof line));
-    assert_string_equal(line, "n0 and n1 (127.0.0.1:4001) run in kv.test#1; n4 is server-in-the-east");
+    assert_string_equal(line, "n0 and n1 (127.0.0.1:4001) run in kv.test#1; n4 is eastern-server#1");
     assert_true(verdict_names_legend(&verdict, line, 13));
     assert_string_equal(line, "n0 and n1...");
 

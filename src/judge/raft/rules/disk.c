@@ -582,6 +582,10 @@ static void restart(struct step *s, void *state)
         s->node->compacted = 0;
         return;
     }
+    if (s->node->may_be_new && !s->node->disk) { /* Only files would show whether it starts empty. */
+        *d = (struct disk){0};
+        return;
+    }
     if (d->compacted.index)
         compacted_early(s, d, &d->compacted);
     restart_begins(s, d);

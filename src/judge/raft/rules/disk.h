@@ -31,8 +31,6 @@ struct disk {
     struct ballot history[BALLOTS_KEPT];
     size_t ballots;
     struct ballot shown;       /* the highest term the node showed as its own, in any way, and its vote in it */
-    char earlier_id[RAFT_NODE_NAME]; /* before the latest start */
-    uint64_t earlier_start;    /* order of the first fact of that incarnation */
     /* Since the latest start: */
     bool restarted, loading;   /* loading: nothing was said or written yet */
     bool read_terms, read_log; /* it read such files back */

@@ -279,6 +279,8 @@ static void check_append(struct step *s, const struct journal *j)
             leader_truncates(s, e->index);
         return;
     }
+    if (slot && slot->durable && same_entry(slot->variant, e, s->fact->protocol)) /* It is copied to a new file. */
+        return;
     for (; v; v = v->next) {
         if (same_entry(v, e, s->fact->protocol) && v->offered)
             return;
@@ -598,7 +600,8 @@ static void check_snapshot_back(struct step *s, const struct journal *j)
     const struct raft_fact *f = s->fact;
     const struct raft_node *n = s->node;
     uint64_t had = n->commit > n->snapshot ? n->commit : n->snapshot;
-    if (f->loaded || f->again || !installing(&j->append, f->index) || f->index >= had)
+    const bool may_be_own = n->applied == f->index && n->snapshot <= f->index;
+    if (f->loaded || f->again || !installing(&j->append, f->index) || f->index >= had || may_be_own)
         return;
     struct raft_break *b = break_add(s, RAFT_T16, RAFT_SPOILS_LOG, j->append.term, f->index + 1, "older");
     break_text(b, "older", "{} installed a snapshot up to index {} when it had committed up to index {}",

@@ -94,29 +94,9 @@ static void check_resurrected(struct step *s, struct disk *d)
     before_crash(b, d);
 }
 
-/* Whether a node has seen this id leave the configuration after the fact `since`. */
-static bool saw_removal(const struct raft_book *book, const char *id, uint64_t since)
-{
-    for (size_t i = 1; i < book->configurations; i++) {
-        const struct raft_members *m = &book->members[i];
-        if (m->at.order > since && members_has(m[-1].text, id) && !members_has(m->text, id))
-            return true;
-    }
-    return false;
-}
-
-/* A server that lost its vote by a membership change may return with an empty directory. It is a new member. */
 static bool returns_empty(const struct step *s, const struct disk *d)
 {
-    if (!s->node->disk || has_loaded_entries(d) || d->loaded.term)
-        return false;
-
-    for (size_t i = 0; i < s->model->nodes; i++) {
-        const struct raft_node *other = &s->model->node[i];
-        if (other->cluster == s->node->cluster && saw_removal(&other->book, d->earlier_id, d->earlier_start))
-            return true;
-    }
-    return false;
+    return s->node->may_be_new && s->node->disk && !has_loaded_entries(d) && !d->loaded.term;
 }
 
 /* --force-new-cluster and peers.json change the configuration without a leader, and give up what only others had. */
@@ -285,6 +265,16 @@ static bool conflicts_with_leader(struct step *s, const struct disk *d, uint64_t
     return false;
 }
 
+/* A node may delete a conflicting tail from its end, one entry at a time. */
+static bool follows_conflict(struct step *s, const struct disk *d, uint64_t index)
+{
+    for (; index > d->committed && node_former_term(s->node, index); index--) {
+        if (conflicts_with_leader(s, d, index))
+            return true;
+    }
+    return false;
+}
+
 void restart_states_log(struct step *s, struct disk *d)
 {
     const struct raft_fact *f = s->fact;
@@ -297,7 +287,7 @@ void restart_states_log(struct step *s, struct disk *d)
         return;
     }
     if (f->kind == RAFT_FACT_TRUNCATE && !was_told && !d->rewritten && f->index < stated_end(d) &&
-        !conflicts_with_leader(s, d, f->index + 1))
+        !follows_conflict(s, d, f->index + 1))
         d->cut = (struct place){f->index, 0, step_witness(s, RAFT_HOW_STATED, true)};
 }
 
@@ -488,13 +478,8 @@ void restart_begins(struct step *s, struct disk *d)
         .terms = old.terms, .votes = old.votes, .ballots = old.ballots, .durable = old.durable, .written = old.written,
         .shown = old.shown, .said = old.shown, .given_up = old.given_up,
         .restarted = true, .loading = true, .last_before = old.last_before, .known_before = old.known_before,
-        .snapshot = old.snapshot, .earlier_start = old.earlier_start,
+        .snapshot = old.snapshot,
     };
-    memcpy(d->earlier_id, old.earlier_id, sizeof d->earlier_id);
-    if (!old.loading) { /* It took part in the cluster. */
-        d->earlier_start = old.start.order;
-        memcpy(d->earlier_id, n->id, sizeof d->earlier_id);
-    }
     if (old.durable.at.how != RAFT_HOW_LOADED)
         d->before = old.durable;
     const struct raft_slot *last = n->disk ? NULL : raft_node_slot(n, n->commit);

@@ -2,6 +2,7 @@
  * no configuration names took part, the two may be the same. No count of a majority can then be trusted. Nor can a
  * count among all known servers, if the members have changed or some servers are only addresses. */
 
+#include "raft/identity.h"
 #include "raft/rules/families.h"
 #include "util/map.h"
 #include "util/text.h"
@@ -42,10 +43,8 @@ static bool has_stranger(const struct named *named, const struct raft_model *m, 
 static bool voter_match(void *cluster, const char *id)
 {
     struct raft_cluster *c = cluster;
-    for (size_t i = 0; i < c->peers; i++) {
-        if (text_is(c->peer[i].id, id) && c->peer[i].node >= 0)
-            return true;
-    }
+    if (raft_identity_is_recorded(c, id))
+        return true;
     text_copy(id, c->unmatched, sizeof c->unmatched);
     return false;
 }
@@ -67,7 +66,7 @@ static bool rests_on_majority(const struct raft_break *b)
 
 static void assumption_check(struct raft_cluster *c, struct raft_break *b)
 {
-    b->harmless |= c->has_member_change;
+    b->harmless |= c->latest_change > 1;
     for (size_t i = 0; i < c->peers; i++)
         b->harmless |= !voter_match(c, c->peer[i].id);
 }

@@ -308,6 +308,8 @@ struct vote_cast *vote_cast_find(struct voter *v, uint64_t term, const char *can
 {
     for (size_t i = 0; i < VOTER_CASTS; i++) {
         struct vote_cast *c = &v->cast[i];
+        if (other && c->has_lapsed)
+            continue;
         if (c->at.how != RAFT_HOW_NONE && c->term == term && (!protocol || strcmp(c->protocol, protocol) == 0) &&
             (strcmp(c->candidate, candidate) == 0) != other)
             return c;
@@ -359,6 +361,8 @@ static void stood(struct step *s, struct voter *v, uint64_t term)
 static bool shown_again(const struct raft_fact *f, struct voter *v, uint64_t term, const char *candidate, const char *protocol, bool unsynced)
 {
     struct vote_cast *known = vote_cast_find(v, term, candidate, protocol, false);
+    if (known)
+        known->has_lapsed = false;
     if (known && f->loaded)
         known->recalled = f->process;
     for (size_t i = 0; known && !unsynced && i < VOTER_CASTS; i++)
@@ -601,9 +605,11 @@ static void restart(struct step *s, void *state)
     struct voter *v = voter_of(s, state);
     if (!v)
         return;
-    for (size_t i = 0; i < VOTER_CASTS; i++)
+    for (size_t i = 0; i < VOTER_CASTS; i++) {
+        v->cast[i].has_lapsed |= s->node->may_be_new;
         if (v->cast[i].unsynced)
             v->cast[i].at.how = RAFT_HOW_NONE;
+    }
     memset(v->asked, 0, sizeof v->asked);
     memset(v->ballot, 0, sizeof v->ballot);
     memset(v->command, 0, sizeof v->command);

@@ -29,6 +29,7 @@ struct vote_cast {
     const char *protocol;             /* ids of different ones cannot be compared */
     struct raft_witness at;
     bool unsynced;                    /* shown by a file alone, and not on stable storage: nobody was told */
+    bool has_lapsed;                  /* The voter may be a new member since, and has not shown this vote again. */
     uint32_t recalled;                /* the latest process that read it back */
     uint64_t own_last, own_last_term; /* the voter's log, where that of the candidate was not known yet; term 0: it was */
     struct raft_witness own_at;

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "protocol/adapters/libraft.h"
+#include "util/buffer.h"
 #include "util/map.h"
 #include "protocol/stored.h"
 #include "util/alloc.h"
@@ -28,6 +29,8 @@ struct load {
     struct metadata metadata; /* not told yet if its version is not 0 */
     uint64_t snapshot;        /* last included index: the log begins after it */
     uint64_t last;            /* index of the last entry */
+    bool has_first_index;     /* The name of a segment has given an index. */
+    struct buffer waiting;    /* batches of the first segment, until its name does */
     uint64_t snapshot_data;   /* of a stored directory: the index of the latest snapshot whose data is there */
     bool is_unnumbered;       /* the same: damage hides how many entries precede the next one */
 };
@@ -61,6 +64,10 @@ void libraft_store_destroy(void *pointer)
     struct state *s = pointer;
     if (!s)
         return;
+    for (size_t i = 0; i < s->directories.capacity; i++) {
+        const struct directory *d = s->directories.slot[i].value;
+        free(d ? d->load.waiting.data : NULL);
+    }
     map_free(&s->directories);
     map_free(&s->ballots);
     free(s);
@@ -115,6 +122,7 @@ struct file {
     struct name name;
     uint64_t index;    /* of the last entry of a closed segment that was seen */
     bool reading;      /* what is read, not what is written */
+    const struct flow_at *renamed; /* Its entries were read earlier, and are reported at this event; or NULL. */
     uint64_t parsed;   /* file offset up to which batches were read */
     uint8_t *tail;     /* what was written from there on */
     size_t length, capacity;
@@ -185,8 +193,19 @@ static uint64_t loaded_index(struct file *f)
 {
     struct load *load = &f->directory->load;
     uint64_t index = f->name.kind == NAME_OPEN ? load->last + 1 : ++f->index;
+    load->has_first_index = true;
     load->last = index > load->last ? index : load->last;
     return index > load->snapshot ? index : 0;
+}
+
+static void segment_fact(struct walk *w, const struct file *f, struct raft_fact *fact)
+{
+    if (!f->renamed) {
+        walk_file_fact(w, fact);
+        return;
+    }
+    fact->loaded = true;
+    walk_fact(w, &adapter_libraft, f->renamed, fact);
 }
 
 static void segment_entry(struct walk *w, struct file *f, const uint8_t *header, const uint8_t *data, size_t length)
@@ -197,10 +216,10 @@ static void segment_entry(struct walk *w, struct file *f, const uint8_t *header,
     struct raft_fact fact = {.kind = RAFT_FACT_APPEND, .index = index, .entry.index = index};
     libraft_entry(w, &fact.entry, header, data, length);
     fact.term = fact.entry.term;
-    walk_file_fact(w, &fact);
+    segment_fact(w, f, &fact);
     struct raft_fact members = {.kind = RAFT_FACT_CONFIGURATION, .index = fact.index, .text = fact.entry.members};
     if (members.text)
-        walk_file_fact(w, &members);
+        segment_fact(w, f, &members);
     free((void *)members.text);
 }
 
@@ -251,6 +270,13 @@ static void batch_entries(struct walk *w, struct file *f, const uint8_t *p, cons
     }
 }
 
+/* If no closed segment is left beside a snapshot, old versions count the open one from 1, and later versions from the
+ * snapshot. All of them close it at once, and its new name says which. */
+static bool awaits_name(const struct file *f)
+{
+    return f->reading && f->name.kind == NAME_OPEN && f->directory->load.snapshot && !f->directory->load.has_first_index;
+}
+
 /* Returns the length of the batch, 0: not there yet. */
 static size_t segment_batch(struct walk *w, struct file *f, const uint8_t *p, size_t length)
 {
@@ -259,8 +285,20 @@ static size_t segment_batch(struct walk *w, struct file *f, const uint8_t *p, si
     f->broken |= damage == STORED_CHECKSUM; /* torn: the node reads no further either */
     if (damage != STORED_SOUND)
         return 0;
-    batch_entries(w, f, p, &b);
+    if (awaits_name(f))
+        buffer_add(&f->directory->load.waiting, p, b.length);
+    else
+        batch_entries(w, f, p, &b);
     return b.length;
+}
+
+static void waiting_report(struct walk *w, struct directory *d, const struct name *name, const struct flow_at *at)
+{
+    struct buffer *waiting = &d->load.waiting;
+    struct file f = {d, *name, name->first - 1, .reading = true, .renamed = at};
+    for (size_t used = 0, length = 1; length && used < waiting->length; used += length)
+        length = segment_batch(w, &f, waiting->data + used, waiting->length - used);
+    waiting->length = 0;
 }
 
 /* Bytes of a segment, written or read. */
@@ -388,6 +426,7 @@ void libraft_file_read(void *state, struct walk *w, void *pointer, const struct 
         return;
     if (d->load.process != read->done.process) {
         metadata_loaded(w, d);
+        free(d->load.waiting.data);
         d->load = (struct load){.process = read->done.process};
     }
     f->reading = true;
@@ -437,6 +476,8 @@ void libraft_renamed(void *pointer, struct walk *w, const char *from, const char
         d->owner = at->process; /* the next incarnation, which closes what it finds open before it writes */
     if (!d || new.temporary || !is_server(d, at))
         return;
+    if (old.kind == NAME_OPEN && new.kind == NAME_CLOSED && at->process == d->load.process)
+        waiting_report(w, d, &new, at);
     if (new.kind == NAME_SNAPSHOT) {
         snapshot_taken(w, d, &new, at);
     } else if (new.kind == NAME_CLOSED && old.kind == NAME_CLOSED && d->known && new.last < d->last) {

@@ -1,0 +1,302 @@
+#include "raft/identity.h"
+
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "protocol/probed.h"
+#include "util/text.h"
+
+/* ---- the node of a fact ---- */
+
+bool fact_is_incident(const struct raft_fact *fact)
+{
+    return fact->kind == RAFT_FACT_START || fact->kind == RAFT_FACT_STOP || fact->kind == RAFT_FACT_FAULT ||
+           fact->kind == RAFT_FACT_WRITE_FAILED;
+}
+
+/* What is on disk may be of any of them, and so may what clients are told: both are left out. Who asks another one to
+ * stand for election states nothing of itself, nor does who hears that this was received. */
+static bool says_little(const struct raft_fact *fact)
+{
+    enum raft_type type = fact->message ? fact->message->type : RAFT_NONE;
+    bool is_database = fact->kind == RAFT_FACT_APPLY && !fact->entry.term && strcmp(fact->protocol, "mark") != 0;
+    return fact->written || fact->durable || fact->loaded || is_database || type == RAFT_OTHER ||
+           type == RAFT_CLIENT_REQUEST || type == RAFT_CLIENT_RESULT ||
+           (fact->kind == RAFT_FACT_SENT && type == RAFT_TIMEOUT_NOW);
+}
+
+static struct raft_process *member_find(const struct raft_model *m, const struct raft_fact *fact)
+{
+    const char *self = raft_shared_is(&m->shared, fact->process) ? fact->self : "";
+    for (size_t i = m->processes; i-- > 0;) { /* A process may have run thousands of clusters before this one. */
+        struct raft_process *p = &m->process[i];
+        if (p->number == fact->process && p->named_group == fact->group && !strcmp(p->self, self))
+            return p;
+    }
+    return NULL;
+}
+
+/* One of the nodes in a process, or its part in one Raft group, as if it were a process of its own. NULL: the fact does
+ * not say which node it is. */
+static struct raft_process *member_of(struct raft_model *m, const struct raft_process *whole,
+                                      const struct raft_fact *fact)
+{
+    const bool is_shared = raft_shared_is(&m->shared, fact->process);
+    /* Marks and messages name the nodes differently, but digests of states can be compared among themselves. */
+    const bool is_digest = fact->kind == RAFT_FACT_APPLY && fact->entry.digest && !strcmp(fact->protocol, "mark");
+    const bool stands_alone = is_digest || fact_is_probed(fact);
+    if (is_shared && (!*fact->self || (!stands_alone && raft_shared_mixed(&m->shared, fact->process)))) {
+        m->shared.nobodys += !says_little(fact);
+        m->shared.nobodys_process = fact->process;
+        return NULL;
+    }
+    struct raft_process *p = member_find(m, fact);
+    if (p)
+        return p;
+
+    struct raft_process own = *whole;
+    own.node = -1;
+    own.named_group = fact->group;
+    if (is_shared) {
+        memcpy(own.self, fact->self, sizeof own.self);
+        snprintf(own.name, sizeof own.name, "%.30s/%.30s", whole->name, fact->self);
+    }
+    p = model_element_add(m, (void **)&m->process, &m->processes, sizeof *p);
+    if (p)
+        *p = own;
+    return p;
+}
+
+int raft_model_node(const struct raft_model *m, const struct raft_fact *fact)
+{
+    const struct raft_process *p = member_find(m, fact);
+    return p ? p->node : -1;
+}
+
+/* Whether all nodes of a cluster had ended when the process began: then a node with a new name belongs to another one,
+ * as in a script that tests one cluster after the other. */
+static bool cluster_ended(struct raft_model *m, size_t cluster, const struct raft_process *p)
+{
+    for (size_t i = 0; i < m->processes; i++) {
+        const struct raft_process *other = &m->process[i];
+        if (other->node < 0 || m->node[other->node].cluster != cluster)
+            continue;
+        if (!other->end || other->end > p->start || other->number == p->forked_from) /* Its stamps may lag. */
+            return false;
+    }
+    return true;
+}
+
+/* The protocol that a fact is of; NULL: it may be any. */
+static const char *protocol_of(const struct raft_fact *fact)
+{
+    bool is_any = !fact->protocol || !strcmp(fact->protocol, "mark") || !strcmp(fact->protocol, "process");
+    return is_any ? NULL : fact->protocol;
+}
+
+/* The cluster that a new node belongs to: one that lives, and speaks its protocol. The count of clusters: none does. */
+static size_t cluster_find(struct raft_model *m, const struct raft_process *p, const char *protocol, uint32_t group)
+{
+    for (size_t i = m->clusters; i-- > 0;) {
+        const char *spoken = m->cluster[i].protocol;
+        bool speaks = !spoken || !protocol || !strcmp(spoken, protocol);
+        bool is_its_group = m->cluster[i].group == group && m->cluster[i].named_group == p->named_group;
+        if (speaks && is_its_group && !cluster_ended(m, i, p))
+            return i;
+    }
+    return m->clusters;
+}
+
+static bool node_init(struct raft_model *m, struct raft_node *n, const struct raft_process *p, const char *protocol)
+{
+    uint32_t group = raft_groups_of(&m->groups, p->number, p->self);
+    n->cluster = cluster_find(m, p, protocol, group);
+    if (n->cluster == m->clusters) {
+        struct raft_cluster *c = model_element_add(m, (void **)&m->cluster, &m->clusters, sizeof *c);
+        if (!c)
+            return false;
+        pages_init(&c->entries, sizeof(struct raft_variant *));
+        settled_init(&c->settled);
+        c->group = group;
+        c->named_group = p->named_group;
+        c->first_node = (size_t)(n - m->node);
+    }
+    m->cluster[n->cluster].end_node = (size_t)(n - m->node) + 1;
+    if (protocol)
+        m->cluster[n->cluster].protocol = protocol;
+    n->complete = true;
+    memcpy(n->name, p->name, sizeof n->name);
+    pages_init(&n->log, sizeof(struct raft_slot));
+    pages_init(&n->former, sizeof(uint64_t));
+    return true;
+}
+
+/* Clusters may reuse a name. A process that shows nothing of Raft belongs to the latest node of its name. */
+static int node_named(const struct raft_model *m, const struct raft_process *p)
+{
+    bool has_group = raft_groups_has(&m->groups, p->number);
+    uint32_t group = raft_groups_of(&m->groups, p->number, p->self);
+    for (size_t i = m->nodes; i-- > 0;) {
+        const struct raft_node *n = &m->node[i];
+        const struct raft_cluster *c = &m->cluster[n->cluster];
+        bool is_its_cluster = c->named_group == p->named_group && (!has_group || c->group == group);
+        if (is_its_cluster && strcmp(n->name, p->name) == 0)
+            return (int)i;
+    }
+    return -1;
+}
+
+/* A test may start a process for each life of a server, and each has another name. Probes say which node it is. */
+static int node_restarted(const struct raft_model *m, const struct raft_process *p, const struct raft_fact *fact)
+{
+    for (size_t i = m->processes; fact_is_probed(fact) && *fact->self && !*p->self && i-- > 0;) {
+        const struct raft_process *earlier = &m->process[i];
+        const struct raft_node *n = earlier->node < 0 ? NULL : &m->node[earlier->node];
+        const bool is_latest = n && n->process == earlier->number && earlier->named_group == p->named_group;
+        if (is_latest && !*earlier->self && earlier->end && earlier->end <= p->start && !strcmp(n->id, fact->self))
+            return earlier->node;
+    }
+    return -1;
+}
+
+static int node_find(struct raft_model *m, const struct raft_process *p, const char *protocol)
+{
+    int node = node_named(m, p);
+    if (node >= 0)
+        return node;
+    struct raft_node *n = model_element_add(m, (void **)&m->node, &m->nodes, sizeof *n);
+    if (!n)
+        return -1;
+    if (node_init(m, n, p, protocol))
+        return (int)m->nodes - 1;
+    m->nodes--;
+    return -1;
+}
+
+/* Shown by the client itself, which is no node: it asks, and it is told. */
+static bool is_clients(const struct raft_fact *fact)
+{
+    return fact->message && ((fact->kind == RAFT_FACT_SENT && fact->message->type == RAFT_CLIENT_REQUEST) ||
+                             (fact->kind == RAFT_FACT_RECEIVED && fact->message->type == RAFT_CLIENT_RESULT));
+}
+
+struct raft_process *raft_identity_find(struct raft_model *m, struct raft_process *whole, const struct raft_fact *fact)
+{
+    const bool is_inner = (fact->kind == RAFT_FACT_START && *fact->self) || fact->kind == RAFT_FACT_STOP;
+    const bool is_of_process = fact->kind == RAFT_FACT_TEXT || (fact_is_incident(fact) && !is_inner);
+    const bool has_parts = fact->group || raft_shared_is(&m->shared, fact->process);
+    struct raft_process *p = whole && has_parts && !is_of_process ? member_of(m, whole, fact) : whole;
+    if (!p || p->node >= 0)
+        return p;
+
+    if (node_named(m, p) < 0)
+        p->node = node_restarted(m, p, fact);
+    if (p->node < 0)
+        p->node = fact_is_incident(fact) || is_clients(fact) ? node_named(m, p) : node_find(m, p, protocol_of(fact));
+    if (p->node < 0)
+        return NULL;
+    m->node[p->node].complete &= p->complete;
+    return p;
+}
+
+/* ---- members that leave and return ---- */
+
+bool raft_identity_is_recorded(void *cluster, const char *id)
+{
+    const struct raft_cluster *c = cluster;
+    for (size_t i = 0; i < c->peers; i++) {
+        if (text_is(c->peer[i].id, id))
+            return c->peer[i].node >= 0;
+    }
+    return false;
+}
+
+/* A configuration may spell a node's id differently. It then has a voter that seems to be no recorded node. */
+static void leader_view_take(struct step *s, const struct raft_members *view)
+{
+    struct raft_cluster *c = s->cluster;
+    const bool are_all_matched = members_all(view->text, raft_identity_is_recorded, c);
+    c->view_order = view->at.order;
+    for (struct raft_node *n = s->model->node + c->first_node; n < s->model->node + c->end_node; n++) {
+        if (n->cluster != s->node->cluster || !*n->id)
+            continue;
+        n->is_voter = members_has(view->text, n->id);
+        n->was_listed |= members_lists(view->text, n->id);
+        n->is_released |= !n->is_voter && (n->was_listed || are_all_matched);
+    }
+}
+
+/* A removed server may not know of its removal, and stand for elections. It gets no entries, though. */
+static bool takes_entries(const struct raft_fact *f)
+{
+    if (f->kind == RAFT_FACT_SENT)
+        return f->message->type == RAFT_APPEND_ENTRIES_RESULT && f->message->success;
+    return f->kind == RAFT_FACT_APPEND && !f->loaded && !f->again;
+}
+
+void raft_identity_step(struct step *s)
+{
+    struct raft_node *n = s->node;
+    if (s->fact->kind == RAFT_FACT_NODE && *s->fact->entry.text)
+        text_copy(s->fact->entry.text, n->own_name, sizeof n->own_name);
+    if (n->is_released && n->is_voter && takes_entries(s->fact))
+        n->is_released = false;
+
+    struct raft_cluster *c = s->cluster;
+    const bool has_new_id = *n->id && !n->is_identified;
+    const bool is_latest_leader = n->leading && n->leading >= c->view_term;
+    n->is_identified |= has_new_id;
+    if (is_latest_leader) {
+        c->view_term = n->leading;
+        c->view_node = (size_t)(n - s->model->node);
+    }
+    if (!c->view_term || (!is_latest_leader && !has_new_id))
+        return;
+
+    const struct raft_members *view = members_at(&s->model->node[c->view_node].book, UINT64_MAX);
+    if (view && (has_new_id || view->at.order != c->view_order))
+        leader_view_take(s, view);
+}
+
+void raft_identity_restart(struct step *s)
+{
+    struct raft_node *n = s->node;
+    const char *name = s->fact->kind == RAFT_FACT_START ? s->fact->entry.text : "";
+    const bool is_other_server = *name && *n->own_name && !text_is(name, n->own_name); /* at the same address */
+    n->may_be_new = n->is_released || is_other_server;
+    n->unseen_change = s->cluster->latest_change;
+}
+
+/* ---- the finished model ---- */
+
+static bool has_ended_before(const struct raft_model *m, size_t earlier, size_t later)
+{
+    uint64_t end = 0;
+    uint64_t start = UINT64_MAX;
+    for (const struct raft_process *p = m->process; p < m->process + m->processes; p++) {
+        if (p->node == (int)earlier)
+            end = MAX(end, p->end ?: UINT64_MAX);
+        if (p->node == (int)later)
+            start = MIN(start, p->start);
+    }
+    return end <= start;
+}
+
+void raft_identity_finish(struct raft_model *m)
+{
+    for (size_t i = 0; i < m->nodes; i++) {
+        struct raft_node *n = &m->node[i];
+        struct raft_cluster *c = &m->cluster[n->cluster];
+        n->member = i;
+        for (size_t k = c->first_node; k < i && n->speaks && *n->id; k++) {
+            const struct raft_node *earlier = &m->node[k];
+            if (earlier->cluster != n->cluster || !earlier->speaks)
+                continue;
+            if (text_is(earlier->id, n->id))
+                n->member = has_ended_before(m, k, i) ? earlier->member : i;
+            else if (*n->own_name && text_is(earlier->own_name, n->own_name))
+                text_copy(n->own_name, c->unmatched, sizeof c->unmatched);
+        }
+    }
+}

@@ -1,0 +1,3 @@
+#include "server.hh"
+
+lab::server::~server() = default;

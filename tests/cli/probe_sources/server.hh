@@ -1,0 +1,6 @@
+namespace lab {
+struct server {
+    virtual ~server();
+    int term = 7;
+};
+} // namespace lab
