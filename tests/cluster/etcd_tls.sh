@@ -5,7 +5,8 @@ set -eu
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || skip "TLS is decrypted only on x86-64"
 begin
-export SECONDS_LONG=3 PORT TLS=yes
+# One put can wait out the whole time for a leader. Each put that succeeds takes at least four messages.
+export SECONDS_LONG=3 PUTS=26 PORT TLS=yes
 printf '%s\n' "from 1500ms" "until 2500ms" "every 500ms" >"$dir/model"
 run=$dir/etcd.drd
 "$drd" simulate --seed 3 --model "$dir/model" -o "$run" -- sh "$cluster/workload/explore_etcd.sh" >"$run.said" 2>&1 || true
