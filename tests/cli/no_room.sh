@@ -31,4 +31,9 @@ for where in "$drd record --strict -o full/run.drd" "env DRD_SPOOL_BASE=$scratch
     [ ! -s out ] || wrong "$where: the command was started"
     grep -q '^drd: nothing can be recorded: ' err || wrong "$where: not told"
 done
+
+# A rerun that lacks room says nothing about the failure.
+expect 1 "$drd" simulate -o failed.drd -- sh -c 'echo error: wrong; exit 1'
+expect 125 env DRD_STORE="$scratch/small" "$drd" shrink failed.drd
+grep -q '^drd: cannot repeat the run: .*no space left' err || wrong "shrink does not name the disk"
 exit $failed

@@ -15,8 +15,8 @@ bool fact_is_incident(const struct raft_fact *fact)
            fact->kind == RAFT_FACT_WRITE_FAILED;
 }
 
-/* What is on disk may be of any of them, and so may what clients are told: both are left out. Who asks another one to
- * stand for election states nothing of itself, nor does who hears that this was received. */
+/* Facts that need no node in a shared process. Files and replies to clients could belong to any of its nodes, and
+ * TimeoutNow shows none of its sender's state. */
 static bool says_little(const struct raft_fact *fact)
 {
     enum raft_type type = fact->message ? fact->message->type : RAFT_NONE;
@@ -174,7 +174,7 @@ static int node_find(struct raft_model *m, const struct raft_process *p, const c
     return -1;
 }
 
-/* Shown by the client itself, which is no node: it asks, and it is told. */
+/* A request or a reply as the client saw it. A client is not a node. */
 static bool is_clients(const struct raft_fact *fact)
 {
     return fact->message && ((fact->kind == RAFT_FACT_SENT && fact->message->type == RAFT_CLIENT_REQUEST) ||

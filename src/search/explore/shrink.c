@@ -266,7 +266,7 @@ static void refuse_origin(struct shrinker *s, const char *parting)
 {
     const struct explore_outcome *out = s->last;
     if (!out->done || out->result.kind == TRIAGE_BROKEN) {
-        error_set(s->e, DRD_EXIT_CANNOT, "cannot repeat the run: %s", *out->why ? out->why : out->result.note);
+        error_set(s->e, DRD_EXIT_CANNOT, "cannot repeat the run: %s", *out->result.note ? out->result.note : out->why);
         return;
     }
     error_set(s->e, DRD_EXIT_CANNOT, "the failure %s did not recur; the rerun's result is: %.200s%s%s",
