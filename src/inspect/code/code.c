@@ -64,6 +64,7 @@ void code_close(struct code *c)
     program_close(c->program);
     images_close(c);
     map_fini(&c->names);
+    map_fini(&c->enums);
     map_free(&c->exports);
     map_free(&c->texts);
     map_free(&c->files_seen);

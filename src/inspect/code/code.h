@@ -26,6 +26,11 @@ struct code_line {
     unsigned column; /* 0: not known */
 };
 
+static inline bool lines_are_equal(const struct code_line *a, const struct code_line *b)
+{
+    return a->file == b->file && a->line == b->line;
+}
+
 /* No tracer may be open. `also` is NULL, or a part of the path of further files to follow. A process without followed
  * code, as of Java or Python, gives DRD_EXIT_CANNOT with the reason. */
 struct code *code_open(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
@@ -47,6 +52,8 @@ const struct code_function *code_followed_after(struct code *c, uint64_t address
 size_t code_lines_at(struct code *c, uint64_t pc, const struct code_line **lines);
 /* Whether the instruction is from a library's function or macro that was inlined there. */
 bool code_is_inlined_library(struct code *c, uint64_t pc);
+bool code_follows_file(struct code *c, const char *directory, const char *path); /* as DWARF has them */
+bool code_follows_object(struct code *c, const struct debug_object *o);
 /* The line's source without its indentation, with secrets masked. "" if the file is not here, or has changed. */
 const char *code_text(struct code *c, const struct code_line *line);
 

@@ -164,3 +164,17 @@ bool followed_function(struct code *c, const struct code_line *declaration)
         return strstr(code_text(c, declaration), "fn ") != NULL;
     return !text_starts_any(trait, encoding);
 }
+
+bool code_follows_file(struct code *c, const char *directory, const char *path)
+{
+    return followed_file(c, directory, path) != NULL;
+}
+
+bool code_follows_object(struct code *c, const struct debug_object *o)
+{
+    for (size_t i = 0; i < c->images; i++) {
+        if (c->image[i].base == o->base)
+            return followed_image(c, &c->image[i]);
+    }
+    return false;
+}

@@ -47,6 +47,7 @@ struct code {
     size_t packages;
 
     struct map names; /* of functions, by address */
+    struct map enums; /* struct type with the constants, by the name of a type of Go */
     /* These own their values. */
     struct map exports, texts, files_seen, places, sources, extra_functions;
 };

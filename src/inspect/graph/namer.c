@@ -33,7 +33,6 @@ void namer_destroy(struct namer *n)
         return;
     namer_variables_fini(n);
     map_free(&n->locations);
-    map_fini(&n->enums);
     free(n);
 }
 
@@ -524,4 +523,16 @@ bool namer_is_pointer(struct namer *n, uint32_t op)
         return false;
     const struct type *t = use_type(n, u);
     return !t || t->kind >= TYPE_POINTER;
+}
+
+struct type *namer_field(struct namer *n, uint32_t op, uint64_t *address)
+{
+    struct slot s;
+    if (!slot_of_access(n, LABEL_OP(op), &s) || s.is_payload || s.type->kind == TYPE_STRUCT)
+        return NULL;
+    *address = graph_op(n->g, op)->address;
+    if (s.type->kind == TYPE_MAP && s.is_length) /* Go keeps it apart from the field. */
+        return &type_int;
+    *address -= s.is_length ? s.type->length_at : s.type->data_at;
+    return s.type;
 }

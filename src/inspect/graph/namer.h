@@ -30,6 +30,8 @@ void namer_destroy(struct namer *n); /* accepts NULL */
 void namer_add(struct namer *n, uint32_t op, const struct code_line *line, struct named_values *out);
 /* The field or variable that a load or a store accesses, as "r.raftLog.committed". False if it is not known. */
 bool namer_location(struct namer *n, uint32_t op, char *out, size_t size);
+/* The type of that field, and where it begins. May return NULL. */
+struct type *namer_field(struct namer *n, uint32_t op, uint64_t *address);
 /* Whether the operation's value is an address, by its type or else by its size. */
 bool namer_is_pointer(struct namer *n, uint32_t op);
 /* Whether the compiler added this branch: a stack check, a write barrier, a drop flag, the growth of a slice. */

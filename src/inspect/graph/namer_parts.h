@@ -2,6 +2,7 @@
 #ifndef DRD_GRAPH_NAMER_PARTS_H
 #define DRD_GRAPH_NAMER_PARTS_H
 
+#include "code/constants.h"
 #include "graph/namer.h"
 
 #define NAME_SIZE sizeof((struct named_value *)0)->name
@@ -18,7 +19,6 @@ struct namer {
     struct map functions;  /* the first scope in each, by its entry */
     struct map signatures; /* of Go's functions: struct sites, by entry */
     struct map locations;  /* struct slot, by operation */
-    struct map enums;      /* struct type, by the name of a type of Go */
     struct scope *globals;
     unsigned depth; /* of pointers that are being typed */
 };
@@ -43,11 +43,6 @@ bool use_back(const struct graph *g, struct use *u);
 uint32_t use_boundary(const struct graph *g, const struct use *u);
 uint32_t op_previous(const struct graph *g, uint32_t op); /* in its frame, down to the OP_ENTER; then 0 */
 unsigned op_access_size(const struct graph *g, uint32_t op);
-
-static inline uint64_t low_bytes(uint64_t value, uint64_t size)
-{
-    return size < 8 ? value & ((UINT64_C(1) << 8 * size) - 1) : value;
-}
 
 /* ---- namer_slots.c ---- */
 

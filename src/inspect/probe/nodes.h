@@ -14,7 +14,8 @@ struct known_entry {
 struct life {
     const struct store_process *process;
     uint64_t address, lock;
-    struct type *type; /* outside Go, where a file cannot name it */
+    uint64_t origin_address; /* the address that its latest origin has */
+    struct type *type;       /* outside Go, where a file cannot name it */
     char id[RAFT_NODE_NAME];
     char name[RAFT_NODE_NAME];       /* from the file's `name`; "" if it has none */
     const struct life *moved_from;   /* the first life with that name, if that had another id */

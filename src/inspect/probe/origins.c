@@ -176,8 +176,9 @@ void origins_fact_add(struct origins *out, struct action *a, const struct raft_f
 {
     const struct statement *s = a->statement;
     const struct probe_block *node = &a->file->node;
-    const struct type *type = a->node_type ? type_ready(a->node_type->element) : a->life->type;
-    if (a->hit->event > out->wanted.until || (a->hit->event < out->wanted.from && !origin_is_lasting(fact->kind)))
+    struct type *type = a->node_type ? type_ready(a->node_type->element) : a->life->type;
+    const bool is_lasting = origin_is_lasting(fact->kind) || a->life->origin_address != a->life->address;
+    if (a->hit->event > out->wanted.until || (a->hit->event < out->wanted.from && !is_lasting))
         return;
 
     struct origin o = {fact->kind, fact->message ? fact->message->type : RAFT_NONE, .event = a->hit->event};
@@ -186,8 +187,12 @@ void origins_fact_add(struct origins *out, struct action *a, const struct raft_f
     o.is_entry = !a->hit->is_after && a->hit->site->can_return && !a->hit->site->is_call;
     o.is_return = a->hit->is_after;
     o.self = a->nodes->facts - 1; /* until the end of the replay, when the ids are certain */
-    o.node_address = a->life->address;
-    o.node_size = type ? type->size : 0;
+    o.node_address = a->life->origin_address = a->life->address;
+    o.life = (uintptr_t)a->life;
+    if (type) {
+        o.node_size = type->size;
+        o.node_type = type->die.addr ? dwarf_dieoffset(&type->die) : type->address;
+    }
     o.is_sampled = !s || s->word == WORD_sample || (s->message && !o.type) ||
                    (s >= node->statement && s < node->statement + node->statements);
     o.first_byte = out->bytes;

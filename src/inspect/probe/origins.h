@@ -50,6 +50,8 @@ struct origin {
     uint64_t event;     /* as the fact has it */
     struct tracer_visit visit;
     uint64_t node_address, node_size;
+    uint64_t node_type;       /* Go's descriptor, or else the offset in DWARF */
+    uint64_t life;            /* identifies one incarnation of the node */
     bool is_entry, is_return; /* of a function */
     bool is_sampled;          /* The node may have made the change long before the visit. */
     size_t first_byte, bytes;

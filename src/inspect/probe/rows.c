@@ -82,9 +82,8 @@ static void variables_suggest(const struct hit *h, const char *wanted, char mess
     free(names);
 }
 
-/* An expression must be right at one site at least. Inlined copies differ in their variables. */
-static bool expression_check(struct program *program, const struct print_probe *p, const struct expr *x,
-                             const struct sites *sites, struct drd_error *e)
+bool print_probe_check(struct program *program, const struct print_probe *p, const struct expr *x,
+                       const struct sites *sites, struct drd_error *e)
 {
     struct reader *r = xcalloc(1, sizeof *r);
     char message[MESSAGE] = "";
@@ -128,7 +127,7 @@ static bool probe_place(struct session *s, struct program *program, const struct
     placed->is_found = true;
     for (size_t i = 0; i <= p->columns; i++) {
         const struct expr *x = i < p->columns ? p->column[i].expr : p->condition;
-        if (x && !expression_check(program, p, x, sites, e))
+        if (x && !print_probe_check(program, p, x, sites, e))
             return false;
     }
     for (size_t i = 0; i < sites->count; i++) {

@@ -15,6 +15,7 @@
 struct pending_item {
     struct item *item;
     struct value value;
+    unsigned depth;
 };
 
 void *arena_allocate(struct arena *a, size_t size)
@@ -246,7 +247,7 @@ struct item walk_pointer(struct walk *w, struct value target, uint64_t address)
     if (!child) {
         child = arena_allocate(&w->image->arena, sizeof *child);
         map_put(&w->seen, key, child);
-        *ARRAY_ADD(w->pending, w->pendings) = (struct pending_item){child, target};
+        *ARRAY_ADD(w->pending, w->pendings) = (struct pending_item){child, target, w->depth + 1};
     }
     return (struct item){.shape = ITEM_POINTER, .address = address, .child = child};
 }
@@ -308,7 +309,10 @@ static struct item kind_walk(struct walk *w, struct value v)
     case TYPE_ARRAY:
     case TYPE_SEQUENCE: return list_walk(w, v);
     case TYPE_MAP: return map_walk(w, v);
-    case TYPE_VARIANT: return value_deref(w->reader, v, &v) ? walk_value(w, v) : out;
+    case TYPE_VARIANT:
+        out = value_deref(w->reader, v, &v) ? walk_value(w, v) : out;
+        out.is_variant = true;
+        return out;
     case TYPE_STRUCT:
         container = container_of(w, v.type);
         if (container && container->is_guess)
@@ -321,11 +325,22 @@ static struct item kind_walk(struct walk *w, struct value v)
     return out;
 }
 
+static struct item c_string_walk(struct walk *w, struct value v)
+{
+    const char *text;
+    size_t length;
+    if (!value_bytes(w->reader, v, &text, &length))
+        return (struct item){.shape = w->reader->problem == PROBLEM_NIL ? ITEM_NIL : ITEM_OPAQUE};
+    return (struct item){
+        .shape = ITEM_TEXT, .text = arena_copy(&w->image->arena, text, length), .count = (uint32_t)length};
+}
+
 struct item walk_value(struct walk *w, struct value v)
 {
     if (!v.type || !walk_goes_on(w))
         return (struct item){.shape = ITEM_OPAQUE};
-    struct item out = kind_walk(w, v);
+    const bool is_c_string = w->depth_most && v.type->kind != TYPE_SEQUENCE && value_is_text(v);
+    struct item out = is_c_string ? c_string_walk(w, v) : kind_walk(w, v);
     out.type = out.type ? out.type : v.type;
     out.address = v.bytes ? 0 : out.address;
     return out;
@@ -341,12 +356,19 @@ static void roots_walk(struct walk *w, const struct image_root *root, size_t roo
             image->root.child[i] = walk_value(w, root[i].value);
             image->root.child[i].label = (struct label){root[i].name, (uint32_t)strlen(root[i].name), LABEL_FIELD};
         }
+    } else if (w->depth_most && root->value.type->kind == TYPE_STRUCT) { /* A node is skipped if it is only reached. */
+        image->root = walk_fields(w, root->value, is_content);
+        image->root.type = root->value.type;
     } else {
         image->root = walk_value(w, root->value);
     }
     for (size_t i = 0; i < w->pendings && walk_has_room(w, 1, 1); i++) {
         const struct pending_item next = w->pending[i];
-        *next.item = walk_value(w, next.value);
+        w->depth = next.depth;
+        if (w->depth_most && w->depth > w->depth_most)
+            *next.item = (struct item){.type = next.value.type, .address = next.value.address, .shape = ITEM_OPAQUE};
+        else
+            *next.item = walk_value(w, next.value);
     }
     image->cost = image->arena.total / sizeof image->root;
 }
@@ -383,6 +405,17 @@ struct image *image_take(struct reader *r, const struct image_files *files, cons
     r->store = store;
     map_fini(&plain_nodes);
     return image;
+}
+
+struct image *image_take_near(struct reader *r, struct value root, unsigned pointers)
+{
+    struct walk w = {.reader = r, .image = xcalloc(1, sizeof *w.image), .depth_most = pointers};
+    roots_walk(&w, &(struct image_root){.value = root}, 1);
+    walk_fini(&w);
+    if (!w.is_too_large)
+        return w.image;
+    image_free(w.image);
+    return NULL;
 }
 
 void image_free(struct image *image)

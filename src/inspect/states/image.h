@@ -57,6 +57,7 @@ struct item {
     uint32_t count; /* of bytes or children */
     uint8_t shape;
     uint8_t file;     /* enum item_file: it is a database, which outlasts its process */
+    bool is_variant;  /* of an enum of Rust; its type has the name */
     bool is_indirect; /* `address` is that of a pointer or an interface that leads to the value. */
 };
 
@@ -93,6 +94,8 @@ struct image_files {
 /* NULL if the state exceeds the limits. `files` may be NULL. */
 struct image *image_take(struct reader *r, const struct image_files *files, const struct image_root *root,
                          size_t roots);
+/* For people: it follows at most `pointers` in a row, and reads the strings of C. What lies beyond is opaque. */
+struct image *image_take_near(struct reader *r, struct value root, unsigned pointers);
 void image_free(struct image *image); /* accepts NULL */
 
 uint64_t image_time(struct reader *r, struct value time); /* of a time.Time, as in an item */

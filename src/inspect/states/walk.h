@@ -22,6 +22,7 @@ struct walk {
     struct map *plain_nodes; /* by address: nodes that only look like those of a tree; NULL: all nodes */
     struct pending_item *pending;
     size_t pendings;
+    unsigned depth, depth_most; /* in pointers; without a limit, the second is 0 */
     bool is_too_large;
 };
 

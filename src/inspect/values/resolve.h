@@ -16,6 +16,12 @@ struct debug_object {
     Dwarf_CFI *unwind;
 };
 
+struct dwarf_function {
+    const char *name;
+    const struct debug_object *object;
+    void *address; /* of its DIE */
+};
+
 /* A program with its libraries. */
 struct program {
     struct go_program *go;   /* NULL in other languages */
@@ -99,6 +105,7 @@ void resolve_go_function(struct program *p, const char *name, const char *signat
                          const char *caller, struct sites *out);
 /* Adds the arguments and results of a function, or the first of them if the site becomes opaque. */
 void resolve_go_entry(struct program *p, const struct pclntab_function *f, struct site *site);
+void resolve_go_body(struct program *p, const struct pclntab_function *f, struct sites *out); /* adds its site */
 /* The calls of a function that the compiler has inlined. These sites have no variables. */
 void resolve_go_inlined(struct program *p, const char *name, struct sites *out);
 /* Where functions that match `caller` unlock a mutex. The variable `lock` is its address. */
@@ -131,6 +138,8 @@ void resolve_dwarf_near(struct program *p, const struct site *near, uint64_t add
 void resolve_dwarf_globals(struct program *p, struct sites *out);
 void resolve_dwarf_function(struct program *p, const char *pattern, struct sites *out);
 void resolve_dwarf_die(struct program *p, const struct debug_object *o, Dwarf_Die function, struct sites *out);
+size_t dwarf_functions_list(struct program *p);                             /* fills in p->function */
+struct type *dwarf_first_parameter(struct program *p, Dwarf_Die *function); /* may be NULL */
 bool dwarf_is_in_frame(Dwarf_Die *parameter);
 /* Adds the parameters and results of the Go function at this entry, without their locations. */
 bool dwarf_go_signature(struct program *p, uint64_t entry, struct site *site);

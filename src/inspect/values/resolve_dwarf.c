@@ -358,12 +358,6 @@ void resolve_dwarf_die(struct program *p, const struct debug_object *o, Dwarf_Di
         function_add(&s, &function);
 }
 
-struct dwarf_function {
-    const char *name;
-    const struct debug_object *object;
-    void *address; /* of its DIE */
-};
-
 static void see_function(struct search *s, Dwarf_Die *die, const char *name)
 {
     struct program *p = s->program;
@@ -374,10 +368,8 @@ static void see_function(struct search *s, Dwarf_Die *die, const char *name)
 /* A pass over the DWARF of a large program takes seconds, and a probe file has dozens of places. */
 void resolve_dwarf_function(struct program *p, const char *pattern, struct sites *out)
 {
-    struct search s = {.program = p, .see = see_function, .out = out};
-    if (!p->functions)
-        search_all(&s);
-    for (size_t i = 0; i < p->functions; i++) {
+    struct search s = {.program = p, .out = out};
+    for (size_t i = 0, count = dwarf_functions_list(p); i < count; i++) {
         const struct dwarf_function *f = &p->function[i];
         Dwarf_Die die;
         s.object = f->object;
@@ -521,4 +513,21 @@ bool dwarf_go_signature(struct program *p, uint64_t entry, struct site *site)
         site_variable_add(site, name, strlen(name), type)->is_result = is_result;
     }
     return true;
+}
+
+struct type *dwarf_first_parameter(struct program *p, Dwarf_Die *function)
+{
+    Dwarf_Die child;
+    for (int end = dwarf_child(function, &child); !end; end = dwarf_siblingof(&child, &child)) {
+        if (dwarf_tag(&child) == DW_TAG_formal_parameter)
+            return type_of_dwarf(&p->types, &child);
+    }
+    return NULL;
+}
+
+size_t dwarf_functions_list(struct program *p)
+{
+    if (!p->functions)
+        search_all(&(struct search){.program = p, .see = see_function});
+    return p->functions;
 }

@@ -440,3 +440,8 @@ void resolve_go_allocations(struct program *p, const char *package, struct type 
         }
     }
 }
+
+void resolve_go_body(struct program *p, const struct pclntab_function *f, struct sites *out)
+{
+    site_place(p, f, 0, NULL, NULL, out);
+}

@@ -117,6 +117,7 @@ bool type_go_map_group(struct type *map, struct go_map_group *out);
 
 /* The type that the DW_AT_type of `die` names. */
 struct type *type_of_dwarf(struct types *all, Dwarf_Die *die);
+struct type *type_of_die(struct types *all, Dwarf_Die die); /* that is itself a type, and no typedef */
 /* type_collection.c: makes a map of a struct that is a collection of Rust or libstdc++. */
 void type_collection_recognize(struct type *t);
 struct type *type_first_parameter(struct type *t); /* of a generic struct from DWARF */

@@ -279,14 +279,9 @@ static bool is_alias(Dwarf_Die *die)
            tag == DW_TAG_volatile_type || tag == DW_TAG_restrict_type || tag == DW_TAG_atomic_type;
 }
 
-static struct type *type_at(struct types *all, Dwarf_Die *of, unsigned code)
+struct type *type_of_die(struct types *all, Dwarf_Die die)
 {
-    Dwarf_Attribute attribute;
-    Dwarf_Die die = *of, unit;
-    for (int depth = 0; depth == 0 || is_alias(&die); depth++, code = DW_AT_type) {
-        if (depth == DEPTH_MOST || !dwarf_formref_die(dwarf_attr_integrate(&die, code, &attribute), &die))
-            return &type_opaque;
-    }
+    Dwarf_Die unit;
     const uint64_t key = ~(uint64_t)(uintptr_t)die.addr;
     struct type *t = map_get(&all->known, key);
     if (t)
@@ -305,6 +300,17 @@ static struct type *type_at(struct types *all, Dwarf_Die *of, unsigned code)
     t->complete = complete;
     map_put(&all->known, key, t);
     return t;
+}
+
+static struct type *type_at(struct types *all, Dwarf_Die *of, unsigned code)
+{
+    Dwarf_Attribute attribute;
+    Dwarf_Die die = *of;
+    for (int depth = 0; depth == 0 || is_alias(&die); depth++, code = DW_AT_type) {
+        if (depth == DEPTH_MOST || !dwarf_formref_die(dwarf_attr_integrate(&die, code, &attribute), &die))
+            return &type_opaque;
+    }
+    return type_of_die(all, die);
 }
 
 struct type *type_of_dwarf(struct types *all, Dwarf_Die *die)

@@ -230,8 +230,7 @@ static bool print_held(const struct printer *p, struct value v, int depth)
     return true;
 }
 
-/* Atomics, and Rust's cells and locks, are shown as what they hold. */
-static struct value content_of(struct value v)
+struct value value_content(struct value v)
 {
     for (int level = 0; level < DEPTH_MOST && v.type->kind == TYPE_STRUCT; level++) {
         const char *atomic = strcasestr(v.type->name, "atomic");
@@ -266,7 +265,7 @@ static bool print_kind(const struct printer *p, struct value v, int depth)
 static void print(const struct printer *p, struct value v, int depth)
 {
     char problem[256];
-    if (!v.type || !p->reader->read || print_kind(p, content_of(v), depth))
+    if (!v.type || !p->reader->read || print_kind(p, value_content(v), depth))
         return;
     problem_text(p->reader, problem, sizeof problem);
     put(p, "<");

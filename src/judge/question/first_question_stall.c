@@ -196,12 +196,21 @@ static bool step_ask(const struct inquiry *q)
                     q->error);
 }
 
+static bool origin_ask(const struct inquiry *q, const char *field)
+{
+    struct why_start start;
+    if (!anchors_field_start(q->why, &q->subject, field, &start, q->answer->title, q->error))
+        return false;
+    why_trail(&start, q->answer);
+    return true;
+}
+
 static bool question_ask(const struct inquiry *q, const struct stall_question *question)
 {
     struct why_answer *a = q->answer;
     switch (question->asking) {
     case ASK_FIELD: return omission_ask(q, question->word, false);
-    case ASK_ORIGIN: return ask_word(q->why, &q->subject, question->word, a, q->error);
+    case ASK_ORIGIN: return origin_ask(q, question->word);
     case ASK_ANSWER: return omission_ask(q, raft_type_name(q->request + 1), true) || step_ask(q);
     case ASK_REFUSAL:
         return sent_ask(q, q->request + 1, ANCHOR_SUCCESS,

@@ -13,6 +13,7 @@ static const char *const role_names[WHY_ROLES] = {"ran",  "tested", "stored",  "
 void why_answer_fini(struct why_answer *a)
 {
     free(a->row);
+    free(a->history.row);
     *a = (struct why_answer){0};
 }
 
@@ -68,6 +69,56 @@ static void row_json(const struct why_row *r, struct json_writer *j)
     jw_end(j);
 }
 
+static void access_json(const struct why_access *r, struct json_writer *j)
+{
+    jw_put_text(j, "heading", r->heading);
+    jw_put_string(j, "step", r->step);
+    jw_put_string(j, "first_step", r->first_step);
+    jw_put_text(j, "change", r->change);
+    jw_put_uint(j, "times", r->times);
+    jw_put_uint(j, "skipped", r->skipped);
+    jw_put_array(j, "frames");
+    for (const struct replay_frame *f = r->place; f <= r->place + WHY_CALLERS && *f->file; f++) {
+        jw_object(j);
+        jw_put_string(j, "function", f->function);
+        jw_put_string(j, "file", f->file);
+        jw_put_uint(j, "line", f->line);
+        jw_end(j);
+    }
+    jw_end(j);
+
+    jw_put_object(j, "hit");
+    jw_put_uint(j, "process", r->process);
+    jw_put_uint(j, "sequence", r->visit.event);
+    jw_put_uint(j, "kind", r->visit.point.kind);
+    jw_put_uint(j, "address", r->visit.point.address);
+    jw_put_uint(j, "length", r->visit.point.length);
+    jw_put_uint(j, "pc", r->visit.pc);
+    jw_put_uint(j, "visit", r->visit.number);
+    jw_put_uint(j, "next_pc", r->next_pc);
+    jw_end(j);
+}
+
+static void history_json(const struct why_history *h, struct json_writer *j)
+{
+    jw_put_object(j, "history");
+    jw_put_string(j, "field", h->field);
+    jw_put_text(j, "value", h->value);
+    jw_put_array(j, "rows");
+    for (size_t i = 0; i < h->rows; i++) {
+        char name[TEXT_MAX];
+        snprintf(name, sizeof name, "h%zu", i + 1);
+        jw_object(j);
+        jw_put_string(j, "row", name);
+        access_json(&h->row[i], j);
+        jw_end(j);
+    }
+    jw_end(j);
+    jw_put_bool(j, "has_reads", h->has_readers);
+    jw_put_text(j, "reads_end", h->reads_end);
+    jw_end(j);
+}
+
 void why_answer_json(const struct why_answer *a, struct json_writer *j)
 {
     jw_put_string(j, "view", view_names[a->view]);
@@ -85,6 +136,8 @@ void why_answer_json(const struct why_answer *a, struct json_writer *j)
     for (size_t i = 0; i < a->notes; i++)
         jw_string(j, a->note[i]);
     jw_end(j);
+    if (*a->history.field)
+        history_json(&a->history, j);
 }
 
 static unsigned name_find(const char *name, const char *const *names, unsigned count)
@@ -120,6 +173,19 @@ static void row_parse(struct why_row *r, const json_t *o)
     }
 }
 
+/* Reads only what is needed to ask about the row. */
+static void access_parse(struct why_access *r, const json_t *o)
+{
+    const json_t *hit = json_object_get(o, "hit");
+    const struct tracer_point point = {(enum tracer_point_kind)jr_uint(hit, "kind"), (unsigned)jr_uint(hit, "length"),
+                                       jr_uint(hit, "address")};
+    *r = (struct why_access){
+        .process = (uint32_t)jr_uint(hit, "process"),
+        .visit = {point, jr_uint(hit, "pc"), jr_uint(hit, "sequence"), jr_uint(hit, "visit")},
+        .next_pc = jr_uint(hit, "next_pc"),
+    };
+}
+
 bool why_answer_parse(struct why_answer *a, const char *json)
 {
     json_t *root = json_loads(json, 0, NULL);
@@ -130,6 +196,9 @@ bool why_answer_parse(struct why_answer *a, const char *json)
         row_parse(ARRAY_ADD(a->row, a->rows), json_array_get(rows, i));
     for (size_t i = 0; i < json_array_size(notes); i++)
         why_note(a, "%s", json_string_value(json_array_get(notes, i)) ?: "");
+    const json_t *history = json_object_get(json_object_get(root, "history"), "rows");
+    for (size_t i = 0; i < json_array_size(history); i++)
+        access_parse(ARRAY_ADD(a->history.row, a->history.rows), json_array_get(history, i));
     const bool is_answer = json_is_array(rows);
     json_decref(root);
     return is_answer;

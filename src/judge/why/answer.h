@@ -4,6 +4,7 @@
 
 #include <stdio.h>
 
+#include "fields/sample.h"
 #include "graph/namer.h"
 #include "source/excerpt.h"
 #include "steps/step_words.h"
@@ -49,6 +50,31 @@ struct why_row {
 
 enum why_view { WHY_TRAIL, WHY_LISTING, WHY_NOT, WHY_VIEWS };
 
+#define WHY_CALLERS 2
+
+/* A statement that changed a field, or read it. If it did so several times in a row, this is the last time. */
+struct why_access {
+    char heading[STEP_NAME_SIZE]; /* of the rows from this one on, such as "restarted"; may be "" */
+    char step[STEP_NAME_SIZE], first_step[STEP_NAME_SIZE];
+    char change[SAMPLE_TEXT]; /* "" for a read */
+    uint64_t times;
+    uint64_t skipped;                           /* changes just before it that were left out */
+    struct replay_frame place[1 + WHY_CALLERS]; /* Those that are not known have no file. */
+
+    uint32_t process;
+    struct tracer_visit visit;
+    uint64_t next_pc; /* as in field_access */
+};
+
+struct why_history {
+    char field[WHY_TEXT];    /* "n5's state"; "" if the answer has no history */
+    char value[SAMPLE_TEXT]; /* at the end; "" if it is not known */
+    struct why_access *row;  /* the changes, and then the reads */
+    size_t rows;
+    bool has_readers;               /* DRD has looked for them. */
+    char reads_end[STEP_NAME_SIZE]; /* Not "": it stopped counting there. */
+};
+
 struct why_answer {
     enum why_view view;
     char title[WHY_TEXT];
@@ -57,6 +83,7 @@ struct why_answer {
     bool is_cut;                    /* Rows were left out to fit a screen. */
     char note[WHY_NOTES][WHY_TEXT]; /* what was left out, and where a trail ends */
     size_t notes;
+    struct why_history history;
 };
 
 void why_answer_fini(struct why_answer *a);
@@ -73,5 +100,6 @@ int why_row_height(const struct why_row *r); /* in lines of a terminal */
 void why_answer_print(const struct why_answer *a, FILE *out, bool color);
 void why_answer_json(const struct why_answer *a, struct json_writer *j); /* members of an open object */
 bool why_answer_parse(struct why_answer *a, const char *json);
+void why_history_print(const struct why_history *h, FILE *out, bool color);
 
 #endif

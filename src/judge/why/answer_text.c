@@ -198,6 +198,8 @@ const char *why_title_text(const struct why_answer *a, char out[WHY_TITLE])
 void why_answer_print(const struct why_answer *a, FILE *out, bool color)
 {
     char title[WHY_TITLE];
+    if (*a->history.field)
+        why_history_print(&a->history, out, color);
     wrapped_print(why_title_text(a, title), 0, out);
     for (size_t i = 0; i < a->rows; i++) {
         if (a->view == WHY_LISTING)

@@ -6,7 +6,11 @@
 
 #include "util/alloc.h"
 #include "util/text.h"
+#include "why/history.h"
 #include "why/listing.h"
+#include "why/not.h"
+
+#define NO_HISTORY "DRD could not read its history: %s."
 
 /* "r.raftLog.committed" has the names "committed" and "raftLog.committed". */
 static bool has_name(const char *whole, const char *name)
@@ -201,33 +205,97 @@ static bool place_answer(struct search s, const char *colon, struct why_answer *
     return true;
 }
 
+static void change_answer(struct why_graph *g, uint32_t op, const char *field, const char *deed, struct why_answer *a)
+{
+    char step[STEP_NAME_SIZE];
+    snprintf(a->title, sizeof a->title, "%.200s was last %s at %s", field, deed, anchors_step_name(g, op, step));
+    why_trail(&(struct why_start){g, {op}, 1, op, why_line_of(g, op), .is_asked = true}, a);
+}
+
+static void last_change_answer(struct why *w, struct why_answer *a)
+{
+    const struct why_access *row = history_last_change(&a->history);
+    struct drd_error e = {0};
+    struct why_graph *g;
+    const uint32_t op = row ? history_row_find(w, row, &g, &e) : 0;
+    if (op)
+        change_answer(g, op, a->history.field, "changed", a);
+    else if (row)
+        snprintf(a->title, sizeof a->title, "DRD could not follow the last change%s%.300s", e.exit_code ? ": " : "",
+                 e.message);
+    else
+        text_copy("DRD saw no line give it that value", a->title, sizeof a->title);
+}
+
+static bool named_history_add(struct why *w, const struct why_subject *subject, const char *name, struct why_answer *a,
+                              struct drd_error *e)
+{
+    struct field_choice choice;
+    const bool is_added = field_choice_parse(&choice, name, e) && history_of_field(w, subject, &choice, a, e);
+    field_choice_fini(&choice);
+    return is_added;
+}
+
+/* The program has its own name for Raft's `role` or `commit`. The store that changed it shows that name. */
+static void raft_field_answer(const struct why_start *start, const struct why_subject *subject, const char *word,
+                              struct why_answer *a)
+{
+    struct why_graph *g = start->graph;
+    struct drd_error e = {0};
+    char name[FIELD_NAME];
+    const bool is_named =
+        op_changes_state(g->graph, start->statement) && namer_location(g->namer, start->statement, name, sizeof name);
+    if (!named_history_add(g->why, subject, is_named ? field_member(name) : word, a, &e) && e.exit_code)
+        why_note(a, NO_HISTORY, e.message);
+    why_trail(start, a);
+}
+
+/* The word is no field of the node's struct, so the latest events must show what it is. */
+static bool recent_word_answer(const struct search *s, struct why_answer *a, struct drd_error *e)
+{
+    struct call_level at = last_find(s, store_match);
+    if (at.op) {
+        char name[FIELD_NAME] = "";
+        struct drd_error reason = {0};
+        namer_location(s->graph->namer, at.op, name, sizeof name); /* Several structs may have such a field. */
+        if (!history_of_access(s->graph, at.op, s->until, a, &reason) && reason.exit_code)
+            why_note(a, NO_HISTORY, reason.message);
+        change_answer(s->graph, at.op, name, "set", a);
+        return true;
+    }
+    at = last_find(s, function_match);
+    if (!at.op)
+        return absence_report(s, xasprintf("saw no store to %s and no call of it", s->word), e);
+    call_answer(s->graph, &at, false, a);
+    return true;
+}
+
 bool ask_word(struct why *w, const struct why_subject *subject, const char *word, struct why_answer *a,
               struct drd_error *e)
 {
     struct why_start start = {0};
+    struct drd_error reason = {0};
     if (subject->node >= 0 && anchors_field_start(w, subject, word, &start, a->title, e)) {
-        why_trail(&start, a);
+        raft_field_answer(&start, subject, word, a);
         return true;
     }
-    struct why_graph *g = e->exit_code ? NULL : why_graph_at(w, subject->process, subject->event, e);
-    if (!g)
-        return false;
-
-    const struct search s = {g, subject->node, subject_end(g, subject), subject->event, .word = word};
-    const char *colon = strrchr(word, ':');
-    if (colon && isdigit((unsigned char)colon[1]))
-        return place_answer(s, colon, a, e);
-    struct call_level at = last_find(&s, store_match);
-    if (at.op) {
-        char step[STEP_NAME_SIZE], name[STEP_NAME_SIZE] = "";
-        namer_location(g->namer, at.op, name, sizeof name); /* Several structs may have such a field. */
-        snprintf(a->title, sizeof a->title, "%s was last set at %s", name, anchors_step_name(g, at.op, step));
-        why_trail(&(struct why_start){g, {at.op}, 1, at.op, at.line, .is_asked = true}, a);
+    if (!e->exit_code && named_history_add(w, subject, word, a, &reason)) {
+        last_change_answer(w, a);
         return true;
     }
-    at = last_find(&s, function_match);
-    if (!at.op)
-        return absence_report(&s, xasprintf("saw no store to %s and no call of it", word), e);
-    call_answer(g, &at, false, a);
-    return true;
+    if (strchr(word, ' ') && !reason.exit_code)
+        error_set(&reason, DRD_EXIT_NOTHING, "DRD did not see '%s'; check the place with drd probe", word);
+    struct why_graph *g =
+        e->exit_code || strchr(word, ' ') ? NULL : why_graph_at(w, subject->process, subject->event, e);
+    if (g) {
+        const struct search s = {g, subject->node, subject_end(g, subject), subject->event, .word = word};
+        const char *colon = strrchr(word, ':');
+        if (colon && isdigit((unsigned char)colon[1]))
+            return place_answer(s, colon, a, e);
+        if (recent_word_answer(&s, a, e))
+            return true;
+    }
+    if (reason.exit_code)
+        *e = reason;
+    return false;
 }

@@ -8,7 +8,7 @@
 bool ask_row(struct why *w, const struct why_row *row, const char *name, enum why_view view, struct why_answer *a,
              struct drd_error *e);
 bool ask_step(struct why *w, const struct why_subject *subject, struct why_answer *a, struct drd_error *e);
-/* The last execution of FILE:LINE and the last store to a field get a trail. The last call of a function is listed. */
+/* The last execution of FILE:LINE gets a trail, and a field also its history. The last call of a function is listed. */
 bool ask_word(struct why *w, const struct why_subject *subject, const char *word, struct why_answer *a,
               struct drd_error *e);
 

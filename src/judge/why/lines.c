@@ -6,11 +6,6 @@
 #define INTERLEAVED_MOST 24 /* operations of other lines that a compiler puts between two of one line */
 #define CALLEES_MOST 200000 /* operations */
 
-bool lines_are_equal(const struct code_line *a, const struct code_line *b)
-{
-    return a->file == b->file && a->line == b->line;
-}
-
 uint64_t line_key(const struct code_line *line)
 {
     return map_pair_key((uintptr_t)line->file, line->line);

@@ -20,7 +20,6 @@ struct calls {
 void calls_at(const struct graph *g, uint32_t op, struct calls *out);
 size_t calls_shared(const struct calls *a, const struct calls *b); /* the number of calls that both are in */
 
-bool lines_are_equal(const struct code_line *a, const struct code_line *b);
 uint64_t line_key(const struct code_line *line);
 /* As code_lines_at, but a branch has the lines of its condition. */
 size_t op_lines(const struct graph *g, uint32_t op, const struct code_line **lines);

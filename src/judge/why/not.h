@@ -3,6 +3,7 @@
 #ifndef DRD_WHY_NOT_H
 #define DRD_WHY_NOT_H
 
+#include "source/words.h"
 #include "why/anchors.h"
 #include "why/lines.h"
 #include "why/not_code.h"
@@ -52,9 +53,6 @@ const struct goal *omission_goal_at(const struct omission *o, uint64_t pc); /* m
 void omission_title(struct omission *o, const char *format, ...) __attribute__((format(printf, 2, 3)));
 /* "its start", or the first event of the graph. */
 const char *omission_start(const struct omission *o, char out[STEP_NAME_SIZE]);
-/* Where `word` stands in the text as a whole identifier, from `at` on. May be NULL. */
-const char *word_next(const char *text, const char *at, const char *word);
-bool word_ends(const char *text, const char *word);
 
 /* Lists all executions of the goals as futile. */
 void omission_runs_list(struct omission *o);

@@ -19,11 +19,9 @@ static void bar_step(uint64_t done, uint64_t total)
 
 static void why_graph_free(struct why_graph *g)
 {
-    struct code *code = g->graph->code;
     anchors_free(g->anchors);
     namer_destroy(g->namer);
     graph_free(g->graph);
-    code_close(code);
     free(g);
 }
 
@@ -34,10 +32,22 @@ void why_fini(struct why *w)
         w->graphs = g->next;
         why_graph_free(g);
     }
+    for (size_t i = 0; i < w->codes.capacity; i++)
+        code_close(w->codes.slot[i].value);
+    map_fini(&w->codes);
     why_facts_free(w->facts);
     links_free(w->links);
     w->facts = NULL;
     w->links = NULL;
+}
+
+struct code *why_code(struct why *w, uint32_t process, struct drd_error *e)
+{
+    struct code *code =
+        map_get(&w->codes, process) ?: code_open(w->store, w->names.process, w->names.processes, process, w->also, e);
+    if (code)
+        map_put(&w->codes, process, code);
+    return code;
 }
 
 /* An event near the start of a window has too little history there. */
@@ -50,7 +60,7 @@ static bool window_serves(const struct why_window *window, uint32_t process, uin
 static struct why_graph *why_graph_make(struct why *w, struct why_window window, struct drd_error *e)
 {
     struct graph_request r = {w->store, w->names.process, w->names.processes, .number = window.process};
-    r.code = code_open(w->store, r.process, r.processes, r.number, w->also, e);
+    r.code = why_code(w, r.number, e);
     if (!r.code)
         return NULL;
 
@@ -66,7 +76,6 @@ static struct why_graph *why_graph_make(struct why *w, struct why_window window,
     progress_finish(&bar);
     if (!graph) {
         anchors_free(anchors);
-        code_close(r.code);
         return NULL;
     }
 

@@ -35,6 +35,7 @@ struct why {
     size_t windows;
     struct why_window panic; /* Rust takes seconds to print a backtrace, so a graph ends at `until` if it can. */
 
+    struct map codes; /* by process */
     struct links *links;
     struct why_graph *graphs;
     struct why_facts *facts; /* of anchors.c */
@@ -42,6 +43,8 @@ struct why {
 
 void why_fini(struct why *w);
 
+/* All graphs of a process share its code, so their lines can be compared. It lasts until why_fini. */
+struct code *why_code(struct why *w, uint32_t process, struct drd_error *e);
 /* Returns a graph that covers the event and the time before it. TRACER_NO_EVENT is the end of the process. */
 struct why_graph *why_graph_at(struct why *w, uint32_t process, uint64_t event, struct drd_error *e);
 

@@ -10,17 +10,19 @@
 #include "util/guard.h"
 #include "util/term.h"
 #include "views/event_text.h"
+#include "views/node_fields.h"
 #include "views/node_names.h"
 #include "views/show.h"
 #include "views/step_moment.h"
 
 static struct {
-    bool all, frames;
+    bool all, frames, fields;
 } options;
 
 static const struct args_option rows[] = {
     { ARGS_FLAG, 'a', "all", NULL, "also list processes that are not named nodes", &options.all },
     { ARGS_FLAG, 'f', "frames", NULL, "replay to the step or event and print the stack", &options.frames },
+    { ARGS_FLAG, 0, "fields", NULL, "replay to the step and print each node's own fields", &options.fields },
     { 0 },
 };
 
@@ -28,6 +30,7 @@ static const struct args_option rows[] = {
 struct surroundings {
     struct step_view view;
     struct step_moment moment;
+    struct node_fields fields;
     bool is_read;
 };
 
@@ -76,6 +79,8 @@ static void json_event(const struct run_view *v, const struct store_process *p, 
         show_frames_json(frames, &j);
     if (around->is_read)
         show_moment_json(&around->moment, &around->view, &j);
+    if (options.fields)
+        node_fields_json(&around->fields, &j);
     jw_end(&j);
 }
 
@@ -114,8 +119,10 @@ static bool show_event(struct cmd_context *c, struct run_view *v, uint32_t numbe
 }
 
 /* Such a step is between two events, so no system call is printed. */
-static void show_probed_step(const struct cmd_context *c, const struct step_moment *m, const struct step_view *v)
+static void show_probed_step(const struct cmd_context *c, const struct surroundings *around)
 {
+    const struct step_moment *m = &around->moment;
+    const struct step_view *v = &around->view;
     struct show_frames *frames = options.frames ? show_frames_of_step(m, v) : NULL;
     if (c->json) {
         struct json_writer j;
@@ -124,6 +131,8 @@ static void show_probed_step(const struct cmd_context *c, const struct step_mome
         if (frames)
             show_frames_json(frames, &j);
         show_moment_json(m, v, &j);
+        if (options.fields)
+            node_fields_json(&around->fields, &j);
         jw_end(&j);
     } else {
         show_step_print(m, v, c->color, stdout);
@@ -144,14 +153,20 @@ static bool show_named(struct cmd_context *c, struct run_view *v)
     if (!named_step_find(v->store, v->event, &at, &c->error))
         return false;
 
-    struct drd_error *e = at.part ? &c->error : &ignored;
+    const bool needs_cluster = at.part || options.fields;
+    struct drd_error *e = needs_cluster ? &c->error : &ignored;
     around.is_read =
         step_view_open(&around.view, v, c->json ? STEPS_AS_DATA : STEPS_WITH_CAUSE, e) && step_moment_read(&around.moment, &around.view, &at, e);
-    bool ok = around.is_read || !at.part;
-    if (around.is_read && around.moment.is_probed)
-        show_probed_step(c, &around.moment, &around.view);
+    bool ok = around.is_read || !needs_cluster;
+    if (ok && options.fields)
+        ok = node_fields_read(&around.fields, &around.view, &around.moment, c->argc > 1 ? c->argv[1] : NULL, e);
+    if (ok && around.is_read && around.moment.is_probed)
+        show_probed_step(c, &around);
     else if (ok)
         ok = show_event(c, v, at.process, at.sequence, &around);
+    if (ok && options.fields && !c->json)
+        node_fields_print(&around.fields, c->color);
+    node_fields_fini(&around.fields);
     step_moment_fini(&around.moment);
     step_view_close(&around.view);
     return ok;
@@ -162,11 +177,15 @@ static int run_show(struct cmd_context *c)
     struct run_view v;
     if (!c->json)
         guard_text(c->color);
+    if (c->argc > 1 && !options.fields) {
+        error_set(&c->error, DRD_EXIT_USAGE, "unexpected argument '%s'; only --fields takes a field", c->argv[1]);
+        return cmd_failed(c);
+    }
     if (!run_view_open(&v, c->argc ? c->argv[0] : NULL, &c->error))
         return cmd_failed(c);
     bool ok = true;
-    if (options.frames && !*v.event)
-        ok = error_set(&c->error, DRD_EXIT_USAGE, "--frames expects an event, as in RUN@n2@4711");
+    if ((options.frames || options.fields) && !*v.event)
+        ok = error_set(&c->error, DRD_EXIT_USAGE, "--%s expects an event, as in RUN@n2@4711", options.frames ? "frames" : "fields");
     ok = ok && (*v.event ? show_named(c, &v) : run_view_index(&v, &c->error) && show_run(c, &v));
     run_view_close(&v);
     return ok ? DRD_EXIT_OK : cmd_failed(c);
@@ -175,14 +194,17 @@ static int run_show(struct cmd_context *c)
 const struct drd_command cmd_show = {
     .name = "show",
     .summary = "summarize a run, or print one step or event in full",
-    .positional = "[RUN[@EVENT]]",
-    .max = 1,
+    .positional = "[RUN[@EVENT]] [FIELD]",
+    .max = 2,
     .flags = CMD_PAGER | CMD_JSON | CMD_FOLDS,
     .options = rows,
     .help = "For a run, prints its nodes and their restarts, its duration, counts of events\n"
             "and Raft messages, and anything that was not recorded. For a step of drd log,\n"
             "prints its messages and the state of every node. For an event, also prints all\n"
             "recorded data.\n"
+            "\n"
+            "FIELD chooses what --fields prints: a field such as peers[2], or a place and a\n"
+            "variable as for drd probe, such as 'raft.c:80 r'.\n"
             "\n"
             "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
             "default) or @~1 (the run before it). Append an event as in 7f3a@n2@4711, or\n"

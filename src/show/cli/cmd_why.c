@@ -15,6 +15,7 @@
 #include "util/text.h"
 #include "views/step_moment.h"
 #include "why/ask.h"
+#include "why/history.h"
 
 #define ROW_DIGITS 4
 
@@ -72,21 +73,6 @@ static bool run_open(struct job *job, struct drd_error *e)
     if (text_is(job->name, "@"))
         *job->name = '\0';
     return true;
-}
-
-static const struct why_row *row_take(struct job *job, struct drd_error *e)
-{
-    const size_t number = strtoul(*job->word++, NULL, 10);
-    const struct why_answer *last = &job->last.answer;
-    if (!last->rows)
-        error_set(e, DRD_EXIT_FATAL, "no row %zu: this run has no previous answer; run drd why first", number);
-    else if (!number || number > last->rows)
-        error_set(e, DRD_EXIT_FATAL, "no row %zu: the previous answer has rows 1 to %zu", number, last->rows);
-    else if (!last->row[number - 1].point.process)
-        error_set(e, DRD_EXIT_NOTHING, "row %zu did not run; ask 'drd why not' about its line", number);
-    else
-        return &last->row[number - 1];
-    return NULL;
 }
 
 /* ---- subjects ---- */
@@ -165,6 +151,58 @@ static bool node_subject(struct job *job, struct why_subject *out, struct drd_er
            error_set(e, DRD_EXIT_USAGE, "name a node or a step before '%s', as in drd why n1 commit", name);
 }
 
+/* ---- rows ---- */
+
+/* A node may be called h1 too, but more words follow it. */
+static bool row_is_next(const struct job *job)
+{
+    const char *word = *job->word;
+    if (!word || *word != 'h' || !is_row(word + 1))
+        return is_row(word);
+    for (size_t i = 0; job->word[1] && i < job->run.count; i++) {
+        if (text_is(job->run.process[i].node, word))
+            return false;
+    }
+    return !job->word[1] || node_find(job, word) < 0;
+}
+
+static const struct why_row *history_row_take(struct job *job, struct drd_error *e)
+{
+    const size_t number = strtoul(*job->word++ + 1, NULL, 10);
+    const struct why_history *h = &job->last.answer.history;
+    if (!number || number > h->rows) {
+        error_set(e, DRD_EXIT_FATAL, "no row h%zu in the previous answer; ask about a field first", number);
+        return NULL;
+    }
+
+    struct why_graph *g;
+    const uint32_t op = history_row_find(&job->why, &h->row[number - 1], &g, e);
+    if (!op && !e->exit_code)
+        error_set(e, DRD_EXIT_UNKNOWN, "DRD cannot follow the code of row h%zu; for a library, try --into PATH",
+                  number);
+    return op ? why_row_add(&job->last.answer, g, WHY_RAN, op, NULL) : NULL;
+}
+
+static const struct why_row *row_take(struct job *job, struct drd_error *e)
+{
+    if (!options.into && *job->last.also)
+        job->why.also = job->last.also;
+    if (**job->word == 'h')
+        return history_row_take(job, e);
+
+    const size_t number = strtoul(*job->word++, NULL, 10);
+    const struct why_answer *last = &job->last.answer;
+    if (!last->rows)
+        error_set(e, DRD_EXIT_FATAL, "no row %zu: this run has no previous answer; run drd why first", number);
+    else if (!number || number > last->rows)
+        error_set(e, DRD_EXIT_FATAL, "no row %zu: the previous answer has rows 1 to %zu", number, last->rows);
+    else if (!last->row[number - 1].point.process)
+        error_set(e, DRD_EXIT_NOTHING, "row %zu did not run; ask 'drd why not' about its line", number);
+    else
+        return &last->row[number - 1];
+    return NULL;
+}
+
 /* ---- questions ---- */
 
 static size_t words_left(const struct job *job)
@@ -181,8 +219,6 @@ static bool row_question_answer(struct job *job, enum why_view view, struct drd_
     struct why_subject subject;
     if (!row)
         return false;
-    if (!options.into && *job->last.also)
-        job->why.also = job->last.also;
     if (view != WHY_NOT && words_left(job) > (view == WHY_TRAIL))
         return error_set(e, DRD_EXIT_USAGE, "too many words after the row; see drd why --help");
     if (view != WHY_NOT)
@@ -193,15 +229,22 @@ static bool row_question_answer(struct job *job, enum why_view view, struct drd_
     return why_not(&job->why, &subject, job->word, words_left(job), &job->answer, e);
 }
 
+static bool names_read(struct job *job, struct drd_error *e)
+{
+    if (!step_view_open(&job->view, &job->run, STEPS_AS_TEXT, e))
+        return false;
+    job->why.names = job->view.names;
+    return true;
+}
+
 static bool question_answer(struct job *job, struct drd_error *e)
 {
     enum why_view view = word_take(job, "not") ? WHY_NOT : WHY_TRAIL;
     if (view != WHY_NOT && word_take(job, "step"))
         view = WHY_LISTING;
-    if (!step_view_open(&job->view, &job->run, STEPS_AS_TEXT, e))
+    if (!names_read(job, e))
         return false;
-    job->why.names = job->view.names;
-    if (is_row(*job->word))
+    if (row_is_next(job))
         return row_question_answer(job, view, e);
 
     struct why_subject subject;
@@ -270,9 +313,9 @@ static bool first_answer(struct job *job, struct drd_error *e)
 static bool row_debug(struct job *job, struct drd_error *e)
 {
     static char *none[] = {NULL};
-    if (!is_row(*job->word) || job->word[1])
+    if (words_left(job) != 1 || !row_is_next(job))
         return error_set(e, DRD_EXIT_USAGE, "--gdb expects a row of the previous answer, as in drd why 2 --gdb");
-    const struct why_row *row = row_take(job, e);
+    const struct why_row *row = is_row(*job->word) || names_read(job, e) ? row_take(job, e) : NULL;
     wordexp_t words = {0};
     if (!row)
         return false;
@@ -310,7 +353,8 @@ static void next_print(const struct job *job)
 
 static void answer_print(const struct cmd_context *c, const struct job *job)
 {
-    const bool has_rows = job->answer.rows && why_last_store(&job->last, &job->why, &job->answer);
+    const bool has_rows =
+        (job->answer.rows || job->answer.history.rows) && why_last_store(&job->last, &job->why, &job->answer);
     if (c->json) {
         struct json_writer j;
         jw_document(&j, stdout, "drd.why/1");
@@ -368,8 +412,9 @@ const struct drd_command cmd_why = {
             "subject of drd explain. Questions:\n"
             "\n"
             "  ROW [NAME]          where did the values of this row come from?\n"
-            "  WHO FIELD           the same for the last change of a field\n"
             "  WHO FILE:LINE       the same for the last execution of a line\n"
+            "  WHO FIELD           each change of a field, and who read its last value\n"
+            "  'PLACE VARIABLE'    the same for a variable, named as for drd probe\n"
             "  STEP                which lines did this step run?\n"
             "  step ROW            the same for the row's function, or its folded call\n"
             "  WHO FUNCTION        the same for the last call of a function\n"
@@ -377,7 +422,7 @@ const struct drd_command cmd_why = {
             "                      FIELD=VALUE, MESSAGE [to PEER], FILE:LINE or FUNCTION\n"
             "  not ROW [WHAT]      the same for the field that the row tested\n"
             "\n"
-            "ROW is a number in the previous answer. WHO is a node, or a step of drd log.\n"
+            "ROW is 2 or h2, from the previous answer. WHO is a node, or a step of drd log.\n"
             "\n"
             "Exit status: 0 answered, 2 DRD could not tell, 5 nothing matches the question,\n"
             "125 the program cannot be followed.\n",

@@ -29,6 +29,7 @@ struct search {
 
 static void states_take(struct search *s, uint64_t time)
 {
+    s->moment->time = time;
     const struct raft_model *model = s->view->names.model;
     s->is_reached = true;
     s->reached = s->order;

@@ -31,6 +31,7 @@ struct step_moment {
         struct step_at at;
     } arrival[STEP_SENT_MAX]; /* of each message that the step sent, if that was soon */
 
+    uint64_t time;
     size_t cluster;
     struct moment_node *state; /* as raft_model.node */
 };

@@ -1,0 +1,50 @@
+/* Where a process keeps the structs that a user asks about. */
+#ifndef DRD_FIELDS_HOMES_H
+#define DRD_FIELDS_HOMES_H
+
+#include "code/code.h"
+#include "fields/field_path.h"
+#include "probe/rows.h"
+
+#define HOMES_MOST 9 /* that one place or type may stand for */
+#define HOME_DEPTH 3 /* structs that a user may leave out before a field */
+
+/* A struct at one address. Rust moves structs, so one object may have several homes in turn. */
+struct home {
+    struct type *type;
+    uint64_t address;
+    uint64_t first, last; /* The struct was seen there just before these events. */
+    uint64_t from, until; /* It was not there before the one event, or after the other. */
+    size_t object;        /* from 0, in the order of their appearance */
+    int node;             /* -1: not known */
+    bool is_global;
+};
+
+struct homes {
+    struct home *home;
+    size_t count;
+    struct field_path path;     /* from each home to the field */
+    char name[FIELD_PATH_TEXT]; /* of their variable; "" if only their type is known */
+};
+
+/* One process up to an event. The types in all results are those of `code`. */
+struct field_scope {
+    struct probe_run run;
+    uint32_t process;
+    struct code *code;
+    uint64_t until;
+};
+
+/* The probe has one expression, which is a path. Each address of its variable is an object. */
+bool homes_at_place(struct homes *out, const struct field_scope *scope, const struct print_probe *p,
+                    struct drd_error *e);
+/* Finds a global variable with this field, or else the struct with it that the most functions take as their first
+ * argument. A type with more than `most` objects does not count. False without an error: there is none. */
+bool homes_with_field(struct homes *out, const struct field_scope *scope, const struct field_path *path, size_t most,
+                      struct drd_error *e);
+/* Sets the path, which may begin with any name for the struct itself. False: the type has no such field. */
+bool homes_path_set(struct homes *h, struct type *type, const struct field_path *path);
+char *homes_field_name(const struct homes *h); /* the variable or type with the path; to be freed */
+void homes_fini(struct homes *h);
+
+#endif
