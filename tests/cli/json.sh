@@ -134,6 +134,8 @@ expect 12 "$drd" record -o asked.drd -- ./asked exit
 [ ! -x "$1/drd_machine" ] || {
     prints why 0 "$drd" why --json asked.drd
     prints why 0 "$drd" why --json asked.drd step 1
+    prints why 0 "$drd" why --json asked.drd 'main state.term'
+    prints event 0 "$drd" show --json "asked.drd@$(jq -r '.rows[0].step' said.json)" --fields 'main state'
 }
 prints triage 1 "$drd" triage --json --no-source "$traces"
 

@@ -37,6 +37,8 @@ expect 0 "$drd" probe --json full.drd '(*node).step round, note, n.next.name'
 second=$(sed -n 2p out | jq -r .event)
 [ "$(sed -n 2p out | jq -c '[.values, .unreadable]')" = \
     '[{"round":2,"note":"b\u001b","n.next.name":null},{"n.next.name":"nil pointer"}]' ] || wrong "JSON"
+! grep -q '"frames"' out || wrong "frames without --callers"
+expect 0 "$drd" probe --json --callers 1 full.drd '(*node).step round, note, n.next.name'
 [ "$(jq -c keys out | sort -u)" = "$(jq -c '.properties | keys' "$sources/../../../docs/schemas/probe.schema.json")" ] || wrong "schema"
 expect 0 "$drd" show "full.drd@$second"
 rows 'round=2;round=3' --from "$second" full.drd '(*node).step round'

@@ -74,7 +74,7 @@ static const struct arrow {
     {"fields", "code states values source probe tracer"},
     {"machine", "graph code trace"},
     {"graph", "values code source probe tracer replay program store trace"},
-    {"why", "steps fields graph code source probe tracer replay program raft protocol flow store trace"},
+    {"why", "steps fields values graph code source probe tracer replay program raft protocol flow store trace"},
     {"verdict", "steps diff history raft source probe waits incident failure protocol flow replay store trace"},
     {"cause", "verdict why raft probe failure protocol replay program store trace"},
     {"stall", "cause verdict raft incident protocol simulate store trace"},
@@ -121,8 +121,9 @@ static const struct arrow {
     {"workload/service", "workload record store trace"},
     {"jvm", "trace"},
     {"jvm/agent", "jvm trace"},
-    {"views", "export report patch verify explore answer screen sections doc conclude cause verdict why diff steps "
-              "raft code source probe failure index protocol flow runner simulate replay record store trace"},
+    {"views",
+     "fields log export report patch verify explore answer screen sections doc conclude cause verdict why diff steps "
+     "raft code source probe failure index protocol flow runner simulate replay record store trace"},
     {"cli", "*"},
     {"packaging", ""}, /* no code */
 };

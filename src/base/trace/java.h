@@ -10,7 +10,8 @@
 #include <stdint.h>
 
 #define JAVA_CALL 0x44524402
-/* prctl(JAVA_THROW_CALL, name, its length): an exception of this class was made. The record's output has the name. */
+/* prctl(JAVA_THROW_CALL, name, its length): an exception of this class was made. The record's output has the name.
+ * If the result is 1, a second call may pass a thread dump in the JVM's format. That text begins with a quote. */
 #define JAVA_THROW_CALL 0x44524403
 /* prctl(JAVA_MESSAGES_CALL) is 0 under a plan without `simulator 1`, and else 1. It has no record, because such a plan
  * may name events by their numbers. */

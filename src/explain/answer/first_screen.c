@@ -241,6 +241,9 @@ static void failure_describe(struct diagnostic *d, const struct explanation *x)
         diagnostic_add_waits(d, x);
     else if (d->evidence == CLAIM_POSSIBLE && !verdict_violation(v) && !states_are_verdict(v))
         no_cause_describe(d, x);
+    else if (v->hangs && !v->hangs->deadlock &&
+             waiter_heads_lock_queue(v->hangs->waiting.hang, v->hangs->waiting.waiter))
+        diagnostic_add_waits(d, x);
     else if (unread_words(v) && seems_to_have_raft(v))
         diagnostic_note(d, NOTE_DETAIL, "DRD %s", unread_words(v));
     diagnostic_add_facts(d, v);

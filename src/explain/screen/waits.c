@@ -78,7 +78,8 @@ void diagnostic_add_waits(struct diagnostic *d, const struct explanation *x)
     const bool has_exits = v->account->exits && v->account->exits->count;
     if (!w || (has_exits && store_process_is_helper(h->process) && !w->links)) /* A client waits for that node. */
         return;
-    const bool is_of_failure = h->is_awaited || all->is_cut_off || h->process == stuck_process(v);
+    const bool is_of_failure =
+        h->is_awaited || all->is_cut_off || h->process == stuck_process(v) || waiter_heads_lock_queue(h, w);
     if (!is_of_failure)
         return;
     const bool is_in_library = replay_frame_is_library(&w->frame[waiter_own_frame(w)]);
@@ -90,6 +91,9 @@ void diagnostic_add_waits(struct diagnostic *d, const struct explanation *x)
     if (!*text && is_long && waiter_duration_text(w, h->waits.time, waited, sizeof waited))
         snprintf(text, sizeof text, "; it runs the test, and has waited %s", waited);
     waiter_describe(d, x, h, w, text);
+    if (waiter_heads_lock_queue(h, w))
+        diagnostic_note(d, NOTE_HARM, "At the failure, thread \"%s\" held a lock for which \"%s\" waited.",
+                        waiter_lock_holder(h, w)->name, w->name);
     if (w->links)
         diagnostic_place(d, &w->link->frame, waiter_excerpt(x, &w->link->frame), "%s %" PRIu64 " %s", hang_noun(h),
                          w->link->who, wait_is_for_lock(w->kind) ? "took the lock here" : "used the channel here");

@@ -40,6 +40,7 @@ void code_close(struct code *c); /* accepts NULL */
 struct program *code_program(struct code *c);
 /* Reads the files as they are mapped, with relative relocations applied and functions bound. */
 size_t code_read(struct code *c, uint64_t address, void *to, size_t size);
+bool code_is_constant(struct code *c, uint64_t address); /* It is in a segment that cannot be written. */
 
 /* Results last until code_close, and a repeated call is fast. */
 const struct code_function *code_function_at(struct code *c, uint64_t pc); /* may be NULL */

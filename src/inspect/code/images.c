@@ -294,3 +294,14 @@ uint64_t code_callee(struct code *c, uint64_t address)
 {
     return export_find(c, images_import(c, address), address);
 }
+
+bool code_is_constant(struct code *c, uint64_t address)
+{
+    const struct code_image *image = images_at(c, address);
+    for (size_t i = 0; image && i < image->segments; i++) {
+        const GElf_Phdr *s = &image->segment[i];
+        if (s->p_type == PT_LOAD && address - image->base - s->p_vaddr < s->p_memsz)
+            return !(s->p_flags & PF_W);
+    }
+    return false;
+}

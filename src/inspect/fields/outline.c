@@ -153,8 +153,16 @@ static bool singles_text(struct lister *l, const struct item *all, char out[SAMP
     return used < SAMPLE_TEXT;
 }
 
+static int by_key(const void *a, const void *b)
+{
+    return strverscmp(((const struct item *)a)->label.text, ((const struct item *)b)->label.text);
+}
+
 static void collection_list(struct lister *l, const struct item *all)
 {
+    if (all->shape == ITEM_TABLE && all->count) /* An image has 10 before 9. */
+        qsort(all->child, all->count, sizeof *all->child, by_key);
+
     bool has_structs = false;
     bool has_singles = false;
     for (size_t i = 0; i < all->count; i++) {
@@ -172,10 +180,10 @@ static void collection_list(struct lister *l, const struct item *all)
 
 /* ---- structs ---- */
 
-static bool is_union(const struct item *record)
+static bool has_tag(const struct item *item, int tag)
 {
-    struct type *t = record->type;
-    return t && t->die.addr && dwarf_tag(&t->die) == DW_TAG_union_type;
+    struct type *t = item->type;
+    return t && t->die.addr && dwarf_tag(&t->die) == tag;
 }
 
 /* C does not say which member of a union is in use, so they are folded. */
@@ -187,7 +195,7 @@ static void record_list(struct lister *l, const struct item *record)
         const size_t labels = l->labels;
         if (field->label.length)
             l->label[l->labels++] = field->label;
-        if (is_union(record))
+        if (has_tag(record, DW_TAG_union_type))
             row_add(l, &(struct item){.shape = ITEM_OPAQUE});
         else
             item_list(l, field);
@@ -210,7 +218,9 @@ static void pointer_list(struct lister *l, const struct item *target)
     const struct field_outline before = *l->out;
     const bool had_met_home = l->has_met_home;
     l->has_met_home = is_home(l, target);
-    if (!l->has_met_home && target->shape != ITEM_OPAQUE && l->pointers < POINTERS_MOST) {
+    const bool is_of_library = l->labels && has_fields(target) && type_is_of_go_library(target->type);
+    const bool is_closed = l->has_met_home || is_of_library || target->shape == ITEM_OPAQUE;
+    if (!is_closed && l->pointers < POINTERS_MOST) {
         l->pointers++;
         item_list(l, target);
         l->pointers--;
@@ -222,13 +232,16 @@ static void pointer_list(struct lister *l, const struct item *target)
         l->out->hidden = before.hidden;
         row_add(l, &(struct item){.shape = ITEM_OPAQUE});
     }
+    l->out->has_bare_pointers |= rows && !code_program(l->scope->code)->go && !(target->type && target->type->is_rust);
     l->has_met_home |= had_met_home;
 }
 
 static void item_list(struct lister *l, const struct item *item)
 {
     item = unwrapped(item);
-    if (item->shape == ITEM_OPAQUE || item->shape == ITEM_TIME || l->labels + 1 >= LABELS_MOST)
+    const bool is_function = item->shape == ITEM_POINTER && has_tag(item->child, DW_TAG_subroutine_type);
+    const bool is_no_data = item->shape == ITEM_OPAQUE || item->shape == ITEM_TIME || is_function;
+    if (is_no_data || l->labels + 1 >= LABELS_MOST)
         l->out->hidden++;
     else if (item->shape == ITEM_POINTER)
         pointer_list(l, item->child);

@@ -15,7 +15,8 @@ struct field_outline {
         size_t elements;
     } *row;
     size_t rows;
-    size_t hidden; /* values that are clocks, locks, channels and the like */
+    bool has_bare_pointers; /* of C or C++, which may lead to an array or to freed memory */
+    size_t hidden;          /* values that are clocks, locks, channels and the like */
 };
 
 /* Replays to the end of the scope, or to the visit if that has a number. Fills in the rows of out[i] for home i. */

@@ -111,7 +111,7 @@ static void plain_write(struct sampler *s, struct reader *r, struct value v, cha
     free(text.data);
 }
 
-/* Whoever replaces a text writes its pointer, its length, or the start of its array. */
+/* Whoever replaces a text writes its pointer, its length, or the words of its array. */
 static void string_write(struct sampler *s, struct value v, char out[SAMPLE_TEXT])
 {
     const char *text;
@@ -119,9 +119,14 @@ static void string_write(struct sampler *s, struct value v, char out[SAMPLE_TEXT
     uint64_t start = 0;
     if (v.type->kind == TYPE_SEQUENCE)
         value_length(&s->noting, v, &(uint64_t){0});
-    value_copy(&s->noting, v, v.type->data_at, &start, v.type->size < WORD ? v.type->size : WORD);
+    if (v.type->kind != TYPE_ARRAY)
+        value_copy(&s->noting, v, v.type->data_at, &start, WORD);
     if (value_bytes(&s->plain, v, &text, &length))
         digest_add(s, map_key(text, length));
+    for (size_t at = 0; v.type->kind == TYPE_ARRAY && at <= length && at < SAMPLE_ELEMENTS * WORD; at += WORD)
+        word_add(s->sample, v.address + at, WORD);
+    if (v.type->kind == TYPE_ARRAY)
+        word_add(s->sample, v.address + length, 1);
     if (v.type->kind == TYPE_POINTER && !start)
         text_append(out, "nil");
     else

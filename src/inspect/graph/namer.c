@@ -243,8 +243,29 @@ static bool is_telling(const struct reading *r, const struct naming *m)
     return !m->use.value || (o->kind == OP_COMPARE && o->value == m->use.value && !o->other);
 }
 
+/* A comparison of strings tests their lengths, and then their bytes. False: the value is neither. */
+static bool string_add(struct reading *r, const struct naming *m)
+{
+    struct naming whole;
+    struct named_value v = {.op = namer_string_of(r->n, m->use.op)};
+    const bool is_spelled_part =
+        m->slot.is_length ? spelling_has_word(r->text, "len") : text_ends(m->name, "]") && !text_ends(m->name, "[]");
+    if (!v.op || is_spelled_part)
+        return false;
+
+    if (access_name(r, v.op, true, &whole) && string_words(r->n, v.op, m->use.op, v.text) &&
+        r->found.count < NAMED_VALUES) {
+        text_copy(whole.name, v.name, sizeof v.name);
+        r->found.value[r->found.count++] = v;
+    }
+    return true;
+}
+
 static struct named_value *value_add(struct reading *r, struct naming *m, uint32_t op)
 {
+    if (string_add(r, m))
+        return NULL;
+
     struct named_value v = {.op = op, .is_stored = m->is_new && r->g->op[r->op].kind != OP_COMPARE};
     if (!m->slot.type)
         m->slot.type = use_type(r->n, m->use);
@@ -535,4 +556,16 @@ struct type *namer_field(struct namer *n, uint32_t op, uint64_t *address)
         return &type_int;
     *address -= s.is_length ? s.type->length_at : s.type->data_at;
     return s.type;
+}
+
+bool namer_is_map_size(struct namer *n, uint32_t op)
+{
+    struct slot s;
+    return slot_of_access(n, LABEL_OP(op), &s) && s.type->kind == TYPE_MAP && s.is_length;
+}
+
+uint64_t namer_field_offset(struct namer *n, uint32_t op)
+{
+    struct slot s;
+    return slot_of_access(n, LABEL_OP(op), &s) && !text_ends(s.path, "]") ? s.offset : 0;
 }

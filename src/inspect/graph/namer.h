@@ -34,6 +34,11 @@ bool namer_location(struct namer *n, uint32_t op, char *out, size_t size);
 struct type *namer_field(struct namer *n, uint32_t op, uint64_t *address);
 /* Whether the operation's value is an address, by its type or else by its size. */
 bool namer_is_pointer(struct namer *n, uint32_t op);
+uint64_t namer_field_offset(struct namer *n, uint32_t op); /* in its struct; 0 if that is not known */
+bool namer_is_map_size(struct namer *n, uint32_t op);
+/* If the operation loads a word of a string of Go, it is returned. For bytes of the text, the load of their pointer is.
+ * Otherwise 0. */
+uint32_t namer_string_of(struct namer *n, uint32_t op);
 /* Whether the compiler added this branch: a stack check, a write barrier, a drop flag, the growth of a slice. */
 bool namer_is_bookkeeping(struct namer *n, uint32_t branch);
 

@@ -51,6 +51,7 @@ struct slot {
     char path[PATH_SIZE]; /* "r.log[].term"; it begins with a selector if the variable is not known */
     struct type *type;    /* NULL: there is no such slot */
     const char *holder;   /* the struct that has its last field; may be NULL */
+    uint64_t offset;      /* of the number in that struct */
     const char *function; /* that declares the variable; NULL for a global */
     struct use use;       /* at which the variable was seen */
     size_t own_length;    /* of the path, up to the first pointer that it follows */
@@ -84,5 +85,8 @@ void namer_variables_fini(struct namer *n);
 
 bool value_is_address(uint64_t value);
 bool value_words(struct namer *n, const struct slot *s, uint64_t value, char out[VALUE_SIZE]);
+
+/* namer_strings.c: the quoted text, at the operation `now`, of the string of which `load` read a word. */
+bool string_words(struct namer *n, uint32_t load, uint32_t now, char out[VALUE_SIZE]);
 
 #endif

@@ -67,6 +67,7 @@ static bool field_enter(struct slot *s, uint64_t *offset)
     } else if (!is_unspoken && !is_wrapper(t, found)) {
         path_add(s, ".", found->name + (t->is_rust && text_starts(found->name, "__") ? 2 : 0));
         s->holder = t->name;
+        s->offset = found->offset + *offset;
     }
     return true;
 }

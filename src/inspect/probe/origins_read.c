@@ -1,6 +1,7 @@
 /* The replays that find origins. */
 #include <stdlib.h>
 
+#include "probe/moves.h"
 #include "probe/resident.h"
 #include "protocol/probed.h"
 #include "store/own_probes.h"
@@ -17,13 +18,16 @@ static void replay(struct nodes n, const bool *wanted)
     origins_fini(all);
     session_run(n.run, wanted, &client, &ignored);
 
+    clusters_assign(n.life, n.lives);
+    moves_find(&n);
     size_t kept = 0;
     for (size_t i = 0; i < all->count; i++) {
         struct origin o = all->item[i];
         const bool has_bytes = o.first_byte <= all->bytes && o.bytes <= all->bytes - o.first_byte;
         if (!has_bytes || o.type > RAFT_CLIENT_RESULT || o.self >= n.facts || !nodes_fact_is_kept(&n, o.self))
             continue;
-        o.self = map_text_key(n.fact[o.self].life->id);
+        const struct life *life = n.fact[o.self].life;
+        o.self = map_text_key((life->moved_from ?: life)->id);
         all->item[kept++] = o;
     }
     all->count = kept;

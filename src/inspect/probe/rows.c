@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "tracer/tracer_stack.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -21,6 +22,7 @@ struct reading {
     struct placed *placed; /* of each probe */
     struct rows *out;
     bool is_any_readable;
+    struct unwinder *unwinder; /* of the current process; made at its first use */
 };
 
 static bool columns_parse(struct print_probe *p, const char *at, struct drd_error *e)
@@ -63,6 +65,15 @@ void print_probe_fini(struct print_probe *p)
     free(p->column);
     free(p->place);
     expr_free(p->condition);
+}
+
+bool print_probe_has_wildcard(const struct print_probe *p)
+{
+    for (size_t i = 0, length = place_name_length(p->place); i < length; i++) {
+        if (p->place[i] == '*' && (!i || p->place[i - 1] != '('))
+            return true;
+    }
+    return false;
 }
 
 /* ---- before the replay ---- */
@@ -165,6 +176,8 @@ static void end(void *context)
     struct reading *r = context;
     for (size_t i = 0; i < r->request->probes; i++)
         sites_fini(&r->placed[i].sites);
+    unwinder_destroy(r->unwinder);
+    r->unwinder = NULL;
 }
 
 /* ---- hits ---- */
@@ -207,11 +220,49 @@ static bool is_wanted(const struct print_probe *p, struct hit *h)
     return truth;
 }
 
+/* After a return, the stack begins in the caller. */
+static void trace_read(const struct reading *r, const struct hit *h, struct stack_trace *out)
+{
+    const uint64_t *value = h->machine.stop->registers.value;
+    const int memory = tracer_memory(h->machine.tracer);
+    if (h->program->go)
+        stack_trace_go(h->program->go, memory, (struct go_place){value[RIP], value[RSP], value[RBP], .here = true},
+                       out);
+    else
+        unwinder_trace(r->unwinder, memory, value, out);
+    if (!h->is_after)
+        return;
+
+    out->pc[0]--;
+    out->depth += out->depth < STACK_TRACE_DEPTH;
+    memmove(out->pc + 1, out->pc, (out->depth - 1) * sizeof *out->pc);
+    out->pc[0] = h->site->address;
+}
+
+/* The start of a function may hold the code of another, which was inlined there. */
+static void frames_read(struct reading *r, const struct hit *h, struct row *row)
+{
+    const struct stack_frame *frame;
+    struct stack_trace trace = {{h->site->address}, .depth = 1};
+    r->unwinder = r->unwinder ?: tracer_unwinder(h->machine.tracer);
+    size_t count = r->unwinder ? unwinder_name(r->unwinder, &trace, &frame) : 0;
+    if (!count)
+        return;
+
+    const size_t first = h->site->can_return ? count - 1 : 0;
+    if (r->request->callers) {
+        trace_read(r, h, &trace);
+        count = unwinder_name(r->unwinder, &trace, &frame);
+    }
+    for (size_t i = first; i < count && row->frames <= r->request->callers; i++)
+        *ARRAY_ADD(row->frame, row->frames) = frame[i].frame;
+}
+
 static enum session_next hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
 {
     struct reading *r = context;
     const size_t process = (size_t)(h->process - r->run->process);
-    struct row row = {h->event, h->thread, (size_t)((struct placed *)cookie - r->placed), NULL};
+    struct row row = {h->event, h->thread, (size_t)((struct placed *)cookie - r->placed), .cell = NULL};
     const struct print_probe *p = &r->request->probe[row.probe];
     struct rows *rows = &r->out[process];
     (void)e;
@@ -224,6 +275,8 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
     row.cell = xcalloc(p->columns + 1, sizeof *row.cell);
     for (size_t i = 0; i < p->columns; i++)
         row.cell[i] = cell_read(p->column[i].expr, h);
+    if (r->request->callers || print_probe_has_wildcard(p))
+        frames_read(r, h, &row);
     *ARRAY_ADD(rows->row, rows->count) = row;
     return SESSION_GO_ON;
 }
@@ -252,7 +305,7 @@ static bool all_found(const struct reading *r, struct drd_error *e)
 
 bool rows_read(const struct probe_run *run, const struct rows_request *request, struct rows *out, struct drd_error *e)
 {
-    struct reading r = {run, request, xcalloc(request->probes, sizeof *r.placed), out, false};
+    struct reading r = {run, request, xcalloc(request->probes, sizeof *r.placed), .out = out};
     const struct session_client client = {&r, begin, hit, .end = end};
     bool *wanted = xcalloc(run->processes + 1, sizeof *wanted);
     bool is_any = false;
@@ -272,6 +325,7 @@ void rows_fini(struct rows *rows, const struct print_probe *probes)
             free(rows->row[i].cell[k].bytes);
         }
         free(rows->row[i].cell);
+        free(rows->row[i].frame);
     }
     free(rows->row);
 }

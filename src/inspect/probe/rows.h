@@ -17,6 +17,7 @@ struct print_probe {
 
 bool print_probe_parse(struct print_probe *p, const char *text, struct drd_error *e);
 void print_probe_fini(struct print_probe *p);
+bool print_probe_has_wildcard(const struct print_probe *p);
 /* An expression must be right at one site at least, since inlined copies differ in their variables. */
 bool print_probe_check(struct program *program, const struct print_probe *p, const struct expr *x,
                        const struct sites *sites, struct drd_error *e);
@@ -35,6 +36,8 @@ struct row {
     uint32_t thread;
     size_t probe;
     struct cell *cell;
+    struct replay_frame *frame; /* the function that was hit, and then its callers */
+    size_t frames;
 };
 
 /* The rows of one process, in its order. */
@@ -50,6 +53,7 @@ struct rows_request {
     size_t probes;
     const uint64_t *first, *end; /* by index of the process: the range of events. An empty one leaves it out. */
     size_t limit;                /* rows per process; 0: none */
+    size_t callers;
 };
 
 /* Fills out[i] for process i. */

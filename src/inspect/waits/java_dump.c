@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "failure/java_dumpers.h"
+#include "trace/java.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
@@ -269,4 +270,24 @@ void java_dump_read(struct waits *w, struct store *s)
         waits_store(w, s);
     else
         text_copy("its threads were not read: the JVM printed no thread dump", w->note, sizeof w->note);
+}
+
+bool java_noted_dump_read(struct waits *w, struct store *s, uint64_t thrown)
+{
+    struct trace_event event;
+    struct stream *st = stream_open(s, w->process, NULL);
+    const bool is_there = st && stream_seek(st, thrown, NULL) > 0 && stream_next(st, &event, NULL) > 0;
+    const uint32_t thread = is_there ? event.thread : 0;
+    bool is_next_note = false;
+    while (is_there && !is_next_note && stream_next(st, &event, NULL) > 0)
+        is_next_note = event.thread == thread && event.code == SYS_prctl && event.argument[0] == JAVA_THROW_CALL;
+
+    if (is_next_note && event.output[1].length && *(const char *)event.output[1].data == '"') {
+        char *text = xstrndup((const char *)event.output[1].data, event.output[1].length);
+        w->event = thrown;
+        java_dump_parse(text, w);
+        free(text);
+    }
+    stream_close(st);
+    return w->waiters > 0;
 }

@@ -13,5 +13,7 @@ void java_dump_parse(char *text, struct waits *w);
 
 /* Takes `w` with its process and time, reads that process's last dump, and stores the result. */
 void java_dump_read(struct waits *w, struct store *s);
+/* The same for the dump that DRD's agent made after the exception of this event. False: it made none. */
+bool java_noted_dump_read(struct waits *w, struct store *s, uint64_t thrown);
 
 #endif

@@ -227,7 +227,8 @@ static void former_names_keep(struct conclusion *c, const struct conclusion_run 
 static bool needs_stalls(const struct conclusion *c, unsigned wanted)
 {
     const struct verdict *v = &c->verdict;
-    return !v->has_inside_faults && !v->unchecked && !v->exhaustion && (!v->promise || (wanted & CONCLUSION_ACCOUNT));
+    const bool has_other_subject = v->finding || v->has_inside_faults || v->unchecked || v->exhaustion;
+    return !has_other_subject && (!v->promise || (wanted & CONCLUSION_ACCOUNT));
 }
 
 void conclusion_judge(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)

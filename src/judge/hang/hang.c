@@ -206,6 +206,10 @@ static bool hang_add(struct search *s, const struct store_process *p, bool may_r
         if (!is_stored && may_replay && s->has_hung) {
             h->waits = (struct waits){.process = p->number, .time = s->time};
             java_dump_read(&h->waits, run->store);
+        } else if (!is_stored && may_replay && is_at_call(s) && s->c->moment.at.process == p->number) {
+            struct waits noted = {.process = p->number, .time = s->time};
+            if (java_noted_dump_read(&noted, run->store, s->c->moment.at.sequence))
+                h->waits = noted;
         }
     } else if (!is_complete && may_replay && !waits_complete(s, h, is_reporter, e)) {
         waits_fini(&h->waits);

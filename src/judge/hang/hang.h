@@ -80,6 +80,9 @@ void deadlock_find(struct deadlock *d, const struct waits *w, uint64_t time, boo
 bool waiter_has_waited_long(const struct waiter *w, uint64_t time);
 /* Whether it has waited for long, and those who could wake it are gone. */
 bool waiter_is_forsaken(const struct waiter *w, uint64_t time);
+const struct waiter *waiter_lock_holder(const struct hang *h, const struct waiter *w); /* may be NULL */
+/* A Java thread waits for a lock whose holder waits for none. A dump does not say for how long. `w` may be NULL. */
+bool waiter_heads_lock_queue(const struct hang *h, const struct waiter *w);
 const struct waiter *waiter_find(const struct waits *w, uint64_t id);
 /* The link by which a member waits for the next one, or for a holder that has ended. NULL if there is none. */
 const struct wait_link *deadlock_link(const struct deadlock *d, size_t member);

@@ -65,6 +65,21 @@ static bool is_deadlocked(const struct hang *h, const struct waiter *w)
     return false;
 }
 
+const struct waiter *waiter_lock_holder(const struct hang *h, const struct waiter *w)
+{
+    for (size_t i = 0; w->links && wait_is_for_lock(w->kind) && i < h->waits.waiters; i++) {
+        if (h->waits.waiter[i].id == w->link->who)
+            return &h->waits.waiter[i];
+    }
+    return NULL;
+}
+
+bool waiter_heads_lock_queue(const struct hang *h, const struct waiter *w)
+{
+    const struct waiter *holder = w && *w->name ? waiter_lock_holder(h, w) : NULL;
+    return holder && !waiter_lock_holder(h, holder);
+}
+
 /* Higher is shown first, and 0 is not shown. */
 static unsigned rank_of(const struct hangs *all, const struct hang *h, const struct waiter *w)
 {
@@ -72,7 +87,8 @@ static unsigned rank_of(const struct hangs *all, const struct hang *h, const str
     if (is_deadlocked(h, w) || w->is_leaked || is_rust_harness || w->test == TEST_AWAITS_OTHERS ||
         (all->forsaken && waiter_is_forsaken(w, h->waits.time)))
         return 0;
-    if (wait_is_for_lock(w->kind) && (h->deadlock.kind || waiter_has_waited_long(w, h->waits.time)))
+    if (wait_is_for_lock(w->kind) &&
+        (h->deadlock.kind || waiter_heads_lock_queue(h, w) || waiter_has_waited_long(w, h->waits.time)))
         return RANK_HIGHEST;
     for (size_t i = 0; i < h->waits.waiters; i++)
         if (is_blocked_by(h, &h->waits.waiter[i], w))

@@ -13,6 +13,13 @@
 
 #define MESSAGE_MOST 110 /* The title has two lines. */
 
+static bool is_in_function(const struct why_start *start, const struct replay_frame *place)
+{
+    const bool has_file = text_is(text_base_name(start->line->file), text_base_name(place->file));
+    const bool is_go = code_program(start->graph->graph->code)->go != NULL;
+    return has_file && (!is_go || text_ends(start->line->function, place->function));
+}
+
 static bool item_answer(struct why *w, const struct conclusion *c, const struct failure_item *item,
                         struct why_answer *a, struct drd_error *e)
 {
@@ -28,6 +35,9 @@ static bool item_answer(struct why *w, const struct conclusion *c, const struct 
         if (!why_failure_start(w, process, event, &place, &start, e))
             return false;
     }
+    if (start.line && !start.is_check && !is_in_function(&start, &place)) /* That was a logger, or was deferred. */
+        place = replay_frame_at("", start.line->file, start.line->line);
+
     char *message = text_visible(item->message, strlen(item->message), MESSAGE_MOST);
     snprintf(a->title, sizeof a->title, "%s:%u failed: %s", text_base_name(place.file), place.line, message);
     free(message);
@@ -168,13 +178,20 @@ bool first_question_answer(struct why *w, const struct conclusion *c, const enum
     assert(c->verdict.account);
     struct drd_error first = {0};
     first_question_prepare(w, c);
-    for (const enum question *question = questions; *question != OF_NOTHING; question++) {
+    for (const enum question *question = questions; *question != OF_NOTHING && !a->rows; question++) {
         struct drd_error error = {0};
-        if (first_question_ask(w, c, *question, a, &error) && (a->rows || a->notes))
-            return true;
-        why_answer_fini(a);
+        struct why_answer next = {0};
+        const bool is_answered = first_question_ask(w, c, *question, &next, &error);
+        if (is_answered && (next.rows || (next.notes && !a->notes))) {
+            why_answer_fini(a);
+            *a = next;
+        } else {
+            why_answer_fini(&next);
+        }
         first = first.exit_code ? first : error;
     }
+    if (a->rows || a->notes)
+        return true;
     if (first.exit_code)
         error_set(e, first.exit_code, "%s", first.message);
     return false;

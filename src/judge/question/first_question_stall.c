@@ -136,7 +136,7 @@ static bool sent_ask(const struct inquiry *q, enum raft_type type, enum anchor_f
     char step[STEP_NAME_SIZE];
     const struct step_names *names = &q->why->names;
     const struct fact_anchor *f = q->refusal ?: message_find(q, RAFT_FACT_SENT, type, NULL);
-    struct why_start start = {0};
+    struct why_start start = {.is_unwanted = true};
     if (!f || !(f = anchors_find(q->why, &f->at, &start.graph, q->error)))
         return false;
 

@@ -645,7 +645,7 @@ static struct stalls *search_end(struct search *s)
 struct stalls *stalls_find(struct conclusion *c, const struct conclusion_run *run, bool wants_past)
 {
     /* The part of the run that is missing may be the progress. */
-    if ((!conclusion_is_complete(c) && !conclusion_is_live(c) && !*c->world_end) || c->verdict.finding)
+    if (!conclusion_is_complete(c) && !conclusion_is_live(c) && !*c->world_end)
         return NULL;
 
     const bool is_stopped = c->failure.stop == STOP_SERVERS;

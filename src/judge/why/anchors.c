@@ -293,13 +293,23 @@ static void moment_set(struct fact_anchor *f, const struct graph *g, uint32_t la
         f->moment = (struct graph_moment){LABEL_OP(label), graph_op(g, label)->control};
 }
 
-/* A message may wait in a buffer. It was made when its last byte got its value. */
-static void sending_bind(struct fact_anchor *f, const struct why_graph *g, const struct graph_call *c)
+size_t anchors_sent_bytes(const struct why_graph *g, const struct fact_anchor *f, const uint32_t **label)
 {
     const struct message_bytes *m = message_of(g->anchors, f);
+    const struct graph_call *c = m ? call_of(g->graph, f) : NULL;
+    if (!c || m->begin >= MIN(m->end, c->bytes))
+        return 0;
+    *label = g->graph->written + c->first_byte + m->begin;
+    return MIN(m->end, c->bytes) - m->begin;
+}
+
+/* A message may wait in a buffer. It was made when its last byte got its value. */
+static void sending_bind(struct fact_anchor *f, const struct why_graph *g)
+{
+    const uint32_t *label;
     uint32_t last = 0;
-    for (size_t i = m ? m->begin : 0; m && i < MIN(m->end, c->bytes); i++)
-        last = label_newer(last, g->graph->written[c->first_byte + i]);
+    for (size_t i = anchors_sent_bytes(g, f, &label); i--;)
+        last = label_newer(last, label[i]);
     moment_set(f, g->graph, last);
 }
 
@@ -349,7 +359,7 @@ void anchors_bind(struct anchors *a, struct why_graph *g)
         else if (f->source == ANCHOR_OF_WRITE)
             write_bind(f, g->graph, c);
         else if (f->kind == RAFT_FACT_SENT)
-            sending_bind(f, g, c);
+            sending_bind(f, g);
     }
     receipts_bind(a, g->graph);
     anchors_steps_find(a, g->graph);

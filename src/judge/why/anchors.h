@@ -37,6 +37,8 @@ const struct fact_anchor *anchors_find(struct why *w, const struct step_at *at, 
                                        struct drd_error *e);
 /* Also finds a field of a message on a socket, which reads the run again. `entry` is an index, or 0 for any. */
 uint32_t anchors_label(struct why_graph *g, const struct fact_anchor *f, enum anchor_field field, uint64_t entry);
+/* The labels of the bytes of a message that was sent on a socket. Returns their number. */
+size_t anchors_sent_bytes(const struct why_graph *g, const struct fact_anchor *f, const uint32_t **label);
 /* The label of the change that a fact shows. It skips later writes of the same value, and appends after a truncation.
  */
 uint32_t anchors_change(const struct graph *g, const struct fact_anchor *f);

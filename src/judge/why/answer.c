@@ -69,6 +69,15 @@ static void row_json(const struct why_row *r, struct json_writer *j)
     jw_end(j);
 }
 
+void why_frame_json(const struct replay_frame *f, struct json_writer *j)
+{
+    jw_object(j);
+    jw_put_string(j, "function", f->function);
+    jw_put_string(j, "file", f->file);
+    jw_put_uint(j, "line", f->line);
+    jw_end(j);
+}
+
 static void access_json(const struct why_access *r, struct json_writer *j)
 {
     jw_put_text(j, "heading", r->heading);
@@ -78,13 +87,8 @@ static void access_json(const struct why_access *r, struct json_writer *j)
     jw_put_uint(j, "times", r->times);
     jw_put_uint(j, "skipped", r->skipped);
     jw_put_array(j, "frames");
-    for (const struct replay_frame *f = r->place; f <= r->place + WHY_CALLERS && *f->file; f++) {
-        jw_object(j);
-        jw_put_string(j, "function", f->function);
-        jw_put_string(j, "file", f->file);
-        jw_put_uint(j, "line", f->line);
-        jw_end(j);
-    }
+    for (const struct replay_frame *f = r->place; f <= r->place + WHY_CALLERS && *f->file; f++)
+        why_frame_json(f, j);
     jw_end(j);
 
     jw_put_object(j, "hit");

@@ -99,6 +99,7 @@ const char *why_relation_text(const struct why_row *r, size_t number, char out[W
 int why_row_height(const struct why_row *r); /* in lines of a terminal */
 void why_answer_print(const struct why_answer *a, FILE *out, bool color);
 void why_answer_json(const struct why_answer *a, struct json_writer *j); /* members of an open object */
+void why_frame_json(const struct replay_frame *f, struct json_writer *j);
 bool why_answer_parse(struct why_answer *a, const char *json);
 void why_history_print(const struct why_history *h, FILE *out, bool color);
 

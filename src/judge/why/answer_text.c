@@ -121,7 +121,11 @@ const char *why_relation_text(const struct why_row *r, size_t number, char out[W
     static const char *const verbs[WHY_ROLES] = {
         [WHY_GUARDED] = "led to", [WHY_SENT] = "sent to", [WHY_SAVED] = "saved for"};
     *out = '\0';
-    if (r->role == WHY_TURNED_AWAY && r->times > 1)
+    if (r->role == WHY_TURNED_AWAY && r->parent && r->times > 1)
+        snprintf(out, WHY_TEXT, " (held up %u, %" PRIu64 " times)", r->parent, r->times);
+    else if (r->role == WHY_TURNED_AWAY && r->parent)
+        snprintf(out, WHY_TEXT, " (held up %u)", r->parent);
+    else if (r->role == WHY_TURNED_AWAY && r->times > 1)
         snprintf(out, WHY_TEXT, ", turned away %" PRIu64 " times, last at", r->times);
     else if (r->role == WHY_TURNED_AWAY)
         snprintf(out, WHY_TEXT, ", turned away at");

@@ -65,6 +65,37 @@ static bool value_answer(struct why_graph *g, const struct call_level *at, uint3
     return false;
 }
 
+static void change_answer(struct why_graph *g, uint32_t op, const char *field, const char *deed, struct why_answer *a)
+{
+    char step[STEP_NAME_SIZE];
+    snprintf(a->title, sizeof a->title, "%.200s was last %s at %s", field, deed, anchors_step_name(g, op, step));
+    why_trail(&(struct why_start){g, {op}, 1, op, why_line_of(g, op), .is_asked = true}, a);
+}
+
+static void last_change_answer(struct why *w, struct why_answer *a)
+{
+    const struct why_access *row = history_last_change(&a->history);
+    struct drd_error e = {0};
+    struct why_graph *g;
+    const uint32_t op = row ? history_row_find(w, row, &g, &e) : 0;
+    if (op)
+        change_answer(g, op, a->history.field, "changed", a);
+    else if (row)
+        snprintf(a->title, sizeof a->title, "DRD could not follow the last change%s%.300s", e.exit_code ? ": " : "",
+                 e.message);
+    else
+        text_copy("DRD saw no line give it that value", a->title, sizeof a->title);
+}
+
+static bool named_history_add(struct why *w, const struct why_subject *subject, const char *name, struct why_answer *a,
+                              struct drd_error *e)
+{
+    struct field_choice choice;
+    const bool is_added = field_choice_parse(&choice, name, e) && history_of_field(w, subject, &choice, a, e);
+    field_choice_fini(&choice);
+    return is_added;
+}
+
 bool ask_row(struct why *w, const struct why_row *row, const char *name, enum why_view view, struct why_answer *a,
              struct drd_error *e)
 {
@@ -80,8 +111,16 @@ bool ask_row(struct why *w, const struct why_row *row, const char *name, enum wh
         call_answer(g, &at, row->folded > 0, a);
     else if (!name)
         line_answer(g, &at, row->role == WHY_PASSED ? at.op : op, a); /* What the callee did with it is an effect. */
-    else if (!value_answer(g, &at, op, name, a))
+    if (view == WHY_LISTING || !name)
+        return true;
+
+    const uint32_t field = line_field_find(g, at.op, at.line, field_member(name));
+    const bool has_history = field && history_of_access(g, field, row->point.event, a, &(struct drd_error){0});
+    if (value_answer(g, &at, op, name, a))
+        return true;
+    if (!has_history)
         return error_set(e, DRD_EXIT_NOTHING, "the row shows no value %s; leave the name out to follow all", name);
+    last_change_answer(w, a);
     return true;
 }
 
@@ -205,37 +244,6 @@ static bool place_answer(struct search s, const char *colon, struct why_answer *
     return true;
 }
 
-static void change_answer(struct why_graph *g, uint32_t op, const char *field, const char *deed, struct why_answer *a)
-{
-    char step[STEP_NAME_SIZE];
-    snprintf(a->title, sizeof a->title, "%.200s was last %s at %s", field, deed, anchors_step_name(g, op, step));
-    why_trail(&(struct why_start){g, {op}, 1, op, why_line_of(g, op), .is_asked = true}, a);
-}
-
-static void last_change_answer(struct why *w, struct why_answer *a)
-{
-    const struct why_access *row = history_last_change(&a->history);
-    struct drd_error e = {0};
-    struct why_graph *g;
-    const uint32_t op = row ? history_row_find(w, row, &g, &e) : 0;
-    if (op)
-        change_answer(g, op, a->history.field, "changed", a);
-    else if (row)
-        snprintf(a->title, sizeof a->title, "DRD could not follow the last change%s%.300s", e.exit_code ? ": " : "",
-                 e.message);
-    else
-        text_copy("DRD saw no line give it that value", a->title, sizeof a->title);
-}
-
-static bool named_history_add(struct why *w, const struct why_subject *subject, const char *name, struct why_answer *a,
-                              struct drd_error *e)
-{
-    struct field_choice choice;
-    const bool is_added = field_choice_parse(&choice, name, e) && history_of_field(w, subject, &choice, a, e);
-    field_choice_fini(&choice);
-    return is_added;
-}
-
 /* The program has its own name for Raft's `role` or `commit`. The store that changed it shows that name. */
 static void raft_field_answer(const struct why_start *start, const struct why_subject *subject, const char *word,
                               struct why_answer *a)
@@ -270,32 +278,47 @@ static bool recent_word_answer(const struct search *s, struct why_answer *a, str
     return true;
 }
 
+/* Looks in the latest events first. */
+static bool recent_answer(struct why *w, const struct why_subject *subject, const char *word, struct why_answer *a,
+                          struct drd_error *e)
+{
+    const char *colon = strrchr(word, ':');
+    const bool is_place = colon && isdigit((unsigned char)colon[1]);
+    struct why_graph *g;
+    do {
+        *e = (struct drd_error){0};
+        g = why_graph_at(w, subject->process, subject->event, e);
+        if (!g)
+            return false;
+        const struct search s = {g, subject->node, subject_end(g, subject), subject->event, .word = word};
+        if (is_place ? place_answer(s, colon, a, e) : recent_word_answer(&s, a, e))
+            return true;
+    } while (why_widen(g));
+    return false;
+}
+
 bool ask_word(struct why *w, const struct why_subject *subject, const char *word, struct why_answer *a,
               struct drd_error *e)
 {
     struct why_start start = {0};
-    struct drd_error reason = {0};
     if (subject->node >= 0 && anchors_field_start(w, subject, word, &start, a->title, e)) {
         raft_field_answer(&start, subject, word, a);
         return true;
     }
-    if (!e->exit_code && named_history_add(w, subject, word, a, &reason)) {
+    if (e->exit_code)
+        return false;
+
+    struct drd_error reason = {0};
+    if (named_history_add(w, subject, word, a, &reason)) {
         last_change_answer(w, a);
         return true;
     }
-    if (strchr(word, ' ') && !reason.exit_code)
-        error_set(&reason, DRD_EXIT_NOTHING, "DRD did not see '%s'; check the place with drd probe", word);
-    struct why_graph *g =
-        e->exit_code || strchr(word, ' ') ? NULL : why_graph_at(w, subject->process, subject->event, e);
-    if (g) {
-        const struct search s = {g, subject->node, subject_end(g, subject), subject->event, .word = word};
-        const char *colon = strrchr(word, ':');
-        if (colon && isdigit((unsigned char)colon[1]))
-            return place_answer(s, colon, a, e);
-        if (recent_word_answer(&s, a, e))
-            return true;
-    }
+    const bool has_place = strchr(word, ' ') != NULL;
+    if (!has_place && recent_answer(w, subject, word, a, e))
+        return true;
     if (reason.exit_code)
         *e = reason;
+    else if (has_place)
+        error_set(e, DRD_EXIT_NOTHING, "DRD did not see '%s'; check the place with drd probe", word);
     return false;
 }

@@ -17,21 +17,33 @@ static uint32_t last_at_place(const struct graph *g, uint32_t last, const struct
     return 0;
 }
 
+/* The compiler has added this call, for an index that is out of range or the like. */
+static bool is_runtime_check(const struct graph *g, uint32_t call)
+{
+    return text_starts(code_function_name(g->code, g->op[call].value), "runtime.panic");
+}
+
+static bool is_test_report(const struct graph *g, uint32_t call)
+{
+    static const char *const reports[] = {"testing.(*common).Error", "testing.(*common).Fa", NULL};
+    return g->op[call].kind == OP_CALL && text_starts_any(code_function_name(g->code, g->op[call].value), reports);
+}
+
 /* The last branch that could still have avoided the failure. Later branches only word its message. */
 static uint32_t condition_before(const struct why_graph *wg, const struct call_level *at)
 {
     const struct graph *g = wg->graph;
     uint32_t nearest = 0;
     for (uint32_t op = at->op; op && g->op[op].kind != OP_ENTER; op = g->op[op].control) {
+        if (g->op[op].flags & OP_IS_DOOMED && line_is_statement(g, op, why_line_of(wg, op)))
+            return !is_runtime_check(g, at->op) || op_line_at(g, op, at->line->file, at->line->line) ? op : 0;
         if (!op_decides(wg, op))
             continue;
-        if (g->op[op].flags & OP_IS_DOOMED)
-            return op;
         const struct code_line *line = why_line_of(wg, op);
         if (!nearest && line && line->function == at->line->function && line->line < at->line->line)
             nearest = op;
     }
-    if (!nearest)
+    if (!nearest || is_runtime_check(g, at->op))
         return 0;
     const struct code_line *line = why_line_of(wg, nearest);
     const bool is_close = at->line->line - line->line <= CONDITION_LINES;
@@ -49,6 +61,8 @@ static uint32_t last_inside(const struct graph *g, uint32_t call, uint32_t last)
             frame = op;
         else if (frame && o->frame == frame && (o->kind == OP_CALL || o->kind == OP_RETURN))
             found = o->kind == OP_CALL ? op : 0;
+        if (frame && is_test_report(g, op) && g->op[o->frame].value == g->op[frame].value)
+            return op;
     }
     return found;
 }
@@ -66,12 +80,13 @@ static bool is_assertion(const struct graph *g, uint32_t call)
     return function_is_of_test_library(callee) && !text_starts(callee, "testing.");
 }
 
-/* A macro's message may name its definition, which has no code of its own. */
+/* A macro's message may name its definition, which has no code of its own. A helper may name a call that began
+ * before the graph. */
 static uint32_t last_fatal_call(const struct graph *g, uint32_t last)
 {
-    for (uint32_t op = last; op && last - op < MESSAGE_OPS; op--) {
+    for (uint32_t op = last; op; op--) {
         const struct code_function *f = g->op[op].kind == OP_CALL ? code_function_at(g->code, g->op[op].value) : NULL;
-        if (f && f->never_returns)
+        if ((f && f->never_returns && last - op < MESSAGE_OPS) || is_test_report(g, op))
             return op;
     }
     return 0;
@@ -82,8 +97,33 @@ static uint32_t condition_of_caller(const struct why_graph *g, uint32_t op)
 {
     struct calls calls;
     calls_at(g->graph, op, &calls);
-    const bool is_short = op - g->graph->op[op].frame < MESSAGE_OPS;
-    return calls.depth > 1 && is_short ? condition_before(g, &calls.level[calls.depth - 2]) : 0;
+    uint32_t condition = 0;
+    for (size_t i = calls.depth; i > 1 && !condition && op - calls.level[i - 1].frame < MESSAGE_OPS; i--)
+        condition = condition_before(g, &calls.level[i - 2]);
+    return condition;
+}
+
+/* A deferred function may panic again. Returns the call or the fault that began the first panic; or else `call`. */
+static uint32_t first_panic(const struct graph *g, uint32_t call)
+{
+    uint32_t first = call;
+    for (uint32_t op = call; op; op = g->op[g->op[op].frame].control) {
+        const uint32_t frame = g->op[op].frame;
+        if (is_runtime_check(g, op) || text_is(code_function_name(g->code, g->op[op].value), "runtime.gopanic"))
+            first = op;
+        const bool follows_fault = g->fault && g->fault < frame && frame - g->fault < MESSAGE_OPS;
+        if (follows_fault && g->op[g->op[g->fault].frame].value == g->op[frame].value)
+            return g->fault;
+    }
+    return first;
+}
+
+static void fault_start(struct why_start *out)
+{
+    const struct graph *g = out->graph->graph;
+    statement_start(out, g->fault);
+    out->is_decision = true; /* Its other operands did no harm. */
+    out->value[out->values++] = g->op[g->fault].base;
 }
 
 static bool place_start(struct why_start *out, uint32_t last, const struct replay_frame *place)
@@ -94,14 +134,24 @@ static bool place_start(struct why_start *out, uint32_t last, const struct repla
         at.op = last_fatal_call(g, last);
         at.line = why_line_of(out->graph, at.op);
     }
-    const uint32_t reported = at.op;
+    const uint32_t reported = is_test_report(g, at.op) ? at.op : first_panic(g, at.op);
+    if (reported && reported == g->fault) {
+        fault_start(out);
+        return true;
+    }
+    if (reported != at.op)
+        at = (struct call_level){reported, .line = why_line_of(out->graph, reported)};
     while (at.op && at.line) {
         const uint32_t condition = is_assertion(g, at.op) ? 0 : condition_before(out->graph, &at);
         statement_start(out, condition ?: at.op);
+        out->is_check |= is_test_report(g, at.op) || is_assertion(g, at.op);
+        out->is_decision = !condition && is_test_report(g, at.op);
         at.op = condition ? 0 : last_inside(g, at.op, last);
         at.line = why_line_of(out->graph, at.op);
     }
-    const bool lacks_condition = reported && g->op[out->statement].kind == OP_CALL && !is_assertion(g, out->statement);
+    const bool is_call = reported && g->op[out->statement].kind == OP_CALL;
+    const bool lacks_condition =
+        is_call && !is_assertion(g, out->statement) && !is_runtime_check(g, out->statement) && !out->is_check;
     const uint32_t condition = lacks_condition ? condition_of_caller(out->graph, reported) : 0;
     if (condition)
         statement_start(out, condition);
@@ -134,12 +184,16 @@ bool why_failure_start(struct why *w, uint32_t process, uint64_t event, const st
     const bool is_fault = g->fault && (place ? op_in_line(g, g->fault, text_base_name(place->file), place->line).op != 0
                                              : g->fault >= last);
     if (is_fault) {
-        statement_start(out, g->fault);
-        out->value[out->values++] = g->op[g->fault].base;
+        fault_start(out);
         return true;
     }
-    if (place ? place_start(out, last, place) : exit_start(out))
+    if (place ? place_start(out, last, place) : exit_start(out)) {
+        out->is_check |= out->line && code_is_of_test(out->line->file, out->line->function);
+        out->is_unwanted = out->is_check;
         return true;
+    }
+    if (why_widen(out->graph))
+        return why_failure_start(w, process, event, place, out, e);
     return error_set(e, DRD_EXIT_UNKNOWN,
                      "the failure is not in code that DRD follows; name that code with --into PATH");
 }

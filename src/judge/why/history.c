@@ -220,24 +220,49 @@ static void field_name_set(const struct why *w, int node, const char *name, stru
         snprintf(h->field, sizeof h->field, "%s's %s", step_node_name(&w->names, node), name);
 }
 
+/* `n` is of the subject's own process. */
+static bool incarnations_add(struct why *w, const struct why_subject *subject, const struct field_choice *choice,
+                             const struct node_homes *n, struct why_answer *a, struct drd_error *e)
+{
+    struct chronicle c = {w, a, .is_one_node = subject->node >= 0};
+    earlier_processes_add(&c, subject, choice);
+    if (!process_add(&c, n, true, e)) {
+        a->history.rows = 0;
+        return false;
+    }
+    char *name = homes_field_name(&n->homes);
+    field_name_set(w, subject->node, name, &a->history);
+    free(name);
+    return true;
+}
+
 bool history_of_field(struct why *w, const struct why_subject *subject, const struct field_choice *choice,
                       struct why_answer *a, struct drd_error *e)
 {
-    struct chronicle c = {w, a, .is_one_node = subject->node >= 0};
     struct node_homes n;
-    if (!node_homes_find(&n, w, subject, choice, e))
-        return false;
-
-    earlier_processes_add(&c, subject, choice);
-    const bool is_read = process_add(&c, &n, true, e);
-    char *name = homes_field_name(&n.homes);
-    if (is_read)
-        field_name_set(w, subject->node, name, &a->history);
-    else
-        a->history.rows = 0;
-    free(name);
+    const bool is_read = node_homes_find(&n, w, subject, choice, e) && incarnations_add(w, subject, choice, &n, a, e);
     homes_fini(&n.homes);
     return is_read;
+}
+
+/* A field of the node's own struct has a history in its earlier incarnations too. */
+static bool node_field_add(struct why_graph *g, const struct home *field, uint64_t until, const char *name,
+                           struct why_answer *a)
+{
+    const struct why_subject subject = {field->node, g->graph->process, .event = until};
+    struct field_choice choice = {0};
+    struct drd_error ignored = {0};
+    struct node_homes n;
+    if (field->node < 0 || !field_path_parse(&choice.path, name) ||
+        !node_homes_find(&n, g->why, &subject, &choice, &ignored))
+        return false;
+
+    const struct home *last = &n.homes.home[n.homes.count - 1];
+    uint64_t offset;
+    const bool is_that_field = type_field_find(last->type, name, &offset) && last->address + offset == field->address;
+    const bool is_added = is_that_field && incarnations_add(g->why, &subject, &choice, &n, a, &ignored);
+    homes_fini(&n.homes);
+    return is_added;
 }
 
 bool history_of_access(struct why_graph *g, uint32_t op, uint64_t until, struct why_answer *a, struct drd_error *e)
@@ -252,6 +277,9 @@ bool history_of_access(struct why_graph *g, uint32_t op, uint64_t until, struct 
     if (may_move || !home.type || !namer_location(g->namer, op, name, sizeof name) ||
         !why_scope_set(&n.scope, g->why, g->graph->process, until, e))
         return false;
+
+    if (node_field_add(g, &home, until, field_member(name), a))
+        return true;
 
     home.until = n.scope.until;
     snprintf(n.homes.name, sizeof n.homes.name, "%.*s", (int)expr_name_length(field_member(name)), field_member(name));

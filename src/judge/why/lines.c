@@ -122,7 +122,7 @@ bool line_is_statement(const struct graph *g, uint32_t op, const struct code_lin
     if (!line || !line->line)
         return false;
     const char *text = code_text(g->code, line);
-    if (*text && !text[strspn(text, "{}(); ,")])
+    if (text_starts(text, "//") || (*text && !text[strspn(text, "{}(); ,")]))
         return false;
 
     const uint32_t frame = graph_op(g, op)->frame;
@@ -130,6 +130,11 @@ bool line_is_statement(const struct graph *g, uint32_t op, const struct code_lin
     const size_t heads = g->op[frame].flags & OP_IS_RESUMED ? 0 : own_lines(g, frame, &head);
     const bool is_head = heads && lines_are_equal(&head[heads - 1], line) && !syntax_is_condition(text);
     return !is_head || (!text_ends(text, "{") && !text_ends(text, "(")) || syntax_is_loop(text);
+}
+
+bool text_is_select(const char *text)
+{
+    return text_starts(text, "select {") || (text_starts(text, "case ") && strstr(text, "<-"));
 }
 
 bool text_is_case(const char *text)

@@ -10,9 +10,31 @@
 #include "util/text.h"
 #include "why/ask.h"
 
+bool omission_routines_read(struct omission *o, struct drd_error *e)
+{
+    o->routines = o->why->routines = o->why->routines ?: routines_read(o->graph, e);
+    return o->routines != NULL;
+}
+
+void omission_fini(struct omission *o)
+{
+    map_fini(&o->goal_numbers);
+    map_fini(&o->others);
+    free(o->frame_objects);
+    free(o->goal);
+    free(o->futile);
+}
+
+/* If DRD knows no nodes, a call is about another one if it used only other objects of the field's type. */
 bool omission_owns(const struct omission *o, uint32_t op)
 {
-    return o->subject->node < 0 || anchors_node_of(o->why, op) == o->subject->node;
+    if (o->subject->node >= 0)
+        return anchors_node_of(o->why, op) == o->subject->node;
+
+    uint32_t frame = o->frame_objects ? o->graph->op[op].frame : 0;
+    while (frame && !o->frame_objects[frame])
+        frame = o->graph->op[frame].frame;
+    return !frame || o->frame_objects[frame] & USES_OWN_OBJECT;
 }
 
 const struct goal *omission_goal_at(const struct omission *o, uint64_t pc)
@@ -91,7 +113,7 @@ static bool has_effect(const struct insn *i)
 
 static void place_goals_add(struct omission *o, const struct place *p, bool needs_effect)
 {
-    for (const struct routine *r = o->routines.routine; r < o->routines.routine + o->routines.count; r++) {
+    for (const struct routine *r = o->routines->routine; r < o->routines->routine + o->routines->count; r++) {
         for (const struct insn *i = r->insn; i < r->insn + r->insns; i++) {
             const bool is_entry = i->pc == r->function->from;
             const bool is_tail_call =
@@ -216,6 +238,7 @@ bool why_not_since(struct why *w, const struct why_subject *subject, uint64_t fr
 {
     if (words > 1 && (words != 3 || !text_is(word[1], "to")))
         return error_set(e, DRD_EXIT_USAGE, "expected FIELD, FIELD=VALUE, MESSAGE [to PEER], FILE:LINE or FUNCTION");
+    w->is_wide = true; /* What should have happened may be due only after a timeout. */
     struct why_graph *g = why_graph_at(w, subject->process, subject->event, e);
     if (!g)
         return false;
@@ -232,14 +255,10 @@ bool why_not_since(struct why *w, const struct why_subject *subject, uint64_t fr
     o.from = from ? op_last_before(g->graph, from - 1) : start_end(&o);
     a->view = WHY_NOT;
 
-    const bool ok = routines_read(&o.routines, g->graph, e) && question_ask(&o, word, words, e);
+    const bool ok = omission_routines_read(&o, e) && question_ask(&o, word, words, e);
     if (ok)
         answer_make(&o);
-    routines_fini(&o.routines);
-    map_fini(&o.goal_numbers);
-    map_fini(&o.others);
-    free(o.goal);
-    free(o.futile);
+    omission_fini(&o);
     return ok;
 }
 

@@ -26,27 +26,33 @@ struct goal {
 struct omission {
     struct why_graph *why;
     const struct graph *graph;
-    const struct why_subject *subject;
+    struct why_subject *subject;
     const char *who;
-    struct routines routines;
+    struct routines *routines;
     struct why_answer *answer;
     const char *verb;  /* what a goal would do: "raise it"; may be NULL */
     const char *value; /* that is wanted; may be NULL */
 
     uint32_t since, from, until; /* operations; `since` is when it last happened, or 0 */
     uint32_t change;             /* the last one of a field, to any value */
+    bool is_of_message;          /* Another node may have filled in the field, in a struct of its own. */
     bool has_happened;           /* The field has the wanted value. */
     struct goal *goal;
     size_t goals;
     struct map goal_numbers; /* by pc, from 1 */
     struct map others;       /* the addresses of objects that stand for other peers */
+    uint8_t *frame_objects;  /* by frame: which of the objects it used; may be NULL */
 
     uint32_t *futile; /* the operations of goals that ran without the effect */
     size_t futiles;
     const char *futility; /* their remark */
 };
 
+enum { USES_OWN_OBJECT = 1, USES_OTHER_OBJECT = 2 };
+
 /* not.c */
+bool omission_routines_read(struct omission *o, struct drd_error *e);
+void omission_fini(struct omission *o);
 bool omission_owns(const struct omission *o, uint32_t op);
 void omission_goal_add(struct omission *o, uint64_t pc, const struct code_line *line, unsigned hops);
 const struct goal *omission_goal_at(const struct omission *o, uint64_t pc); /* may be NULL */
@@ -68,6 +74,8 @@ uint32_t value_source(const struct graph *g, uint32_t label, bool ends_at_field)
 uint32_t branch_operand(const struct graph *g, uint32_t branch, size_t which);
 /* If a branch tests a constant that a callee or an earlier line chose: the branch or comparison that did. Else 0. */
 uint32_t branch_decider(const struct why_graph *g, uint32_t branch);
+/* The latest access of a line to the field of this name, up to an operation; with NULL, to any that it names. Or 0. */
+uint32_t line_field_find(const struct why_graph *g, uint32_t op, const struct code_line *line, const char *member);
 #define TESTED_MOST 16
 /* The loads of fields on which an operation depends, and perhaps its guards in the same call; the nearest first. */
 size_t fields_tested(const struct graph *g, uint32_t op, bool with_guards, uint32_t out[TESTED_MOST]);
@@ -93,6 +101,8 @@ struct field {
     uint32_t *access; /* by instruction of the graph: an operation that accessed the field, or 0 */
 
     const char *value; /* that is wanted; may be NULL */
+    uint64_t offset;   /* in its struct */
+    uint64_t current;  /* the value that it had at the access */
     uint64_t number;
     bool has_number;
 };
@@ -105,8 +115,20 @@ static inline uint64_t field_cut(const struct field *f, uint64_t value)
 /* Also finds the number for a value that is a name. Returns how many statements write any value. */
 size_t not_writers_find(struct omission *o, struct field *f);
 
-/* If a select of Go skipped a line, the statements that send on the channel of that case become goals. */
+bool line_assigns(const char *text, const char *variable);
+
+/* not_senders.c. These add goals, and return whether there are new ones. */
+
+/* The statements that send on the channel of a select's case. */
 bool not_senders_add(struct omission *o, const struct code_line *skipped, unsigned distance);
+/* The same for the channels on which a function waits outside a select. */
+bool not_wakers_add(struct omission *o, const struct routine *r, unsigned distance);
+/* The name by which a switch chooses the case around a line. */
+bool case_name_find(struct code *code, struct code_line line, char out[FIELD_NAME]);
+/* The calls of a function by its name, or through a pointer to it. */
+bool not_callers_add(struct omission *o, const struct routine *r, char name[FIELD_NAME]);
+/* The statements that make a message of that kind. */
+bool not_makers_add(struct omission *o, const char *name);
 
 /* not_facts.c */
 bool not_raft_field(struct omission *o, const char *name, const char *value);
@@ -114,20 +136,53 @@ bool not_is_message(const char *word);
 bool not_message(struct omission *o, const char *word, const char *peer, struct drd_error *e);
 void not_arrivals_note(const struct omission *o);
 
-/* not_rows.c: adds the rows. Returns the goal of the first, or NULL. */
-const struct goal *not_rows_add(struct omission *o);
-
 /* not_turns.c */
 struct turn {
     uint64_t site;
     const struct goal *goal;
     unsigned distance; /* the guards that are left on the way to the goal */
+    size_t callee;     /* 1 + the index in `turns.site` of the site in the function that this one calls; 0 at a goal */
 };
 
 /* By map_pair_key of a branch's pc and the next pc: the nearest site of those that the branch guards. */
 struct turns {
     struct map away, toward;
+    struct turn *site; /* the nearest first */
+    size_t sites;
 };
 void turns_find(struct omission *o, struct turns *out);
+
+/* not_misses.c */
+/* One way of a branch, or a goal that ran in vain. */
+struct miss {
+    struct turn turn; /* Its site is 0 for such a goal. */
+    uint32_t op;      /* the latest */
+    uint32_t decider; /* see branch_decider */
+    uint64_t times;
+    const struct code_line *line, *skipped;
+    bool is_early;    /* It was before the time in question. */
+    bool also_passed; /* At other times it led toward a goal, so it is not what blocks that way. */
+    bool tests_type;  /* of a received message */
+    bool is_dispatch; /* It chose among kinds of work. */
+};
+
+struct misses {
+    struct omission *omission;
+    struct turns turns;
+    struct miss *miss;
+    size_t count;
+    struct map known;      /* 1 + an index */
+    uint32_t *passed;      /* by instruction: the operation with which it last led toward a site */
+    uint32_t *left;        /* by instruction: the operation with which it last ended a loop that had run */
+    uint32_t *ever_passed; /* as `passed`, for any node */
+    struct miss select;    /* the nearest; its op is 0 if there is none */
+    size_t folded;         /* So many tests of a message's type follow the other misses. */
+};
+
+void misses_find(struct misses *m, struct omission *o);
+void misses_fini(struct misses *m);
+
+/* not_rows.c: adds the rows, and the trail from the nearest obstacle. Returns the goal of the first row, or NULL. */
+const struct goal *not_rows_add(struct omission *o);
 
 #endif

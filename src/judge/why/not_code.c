@@ -69,6 +69,8 @@ static void calls_list(const struct routines *all, const struct routine *r)
         else if (i->kind == INSN_ADDRESS && i->base == INSN_NO_REGISTER)
             callee = (uint64_t)i->displacement;
         struct routine *called = callee ? routine_starting(all, callee) : NULL;
+        if (called && called != r && i->kind != INSN_ADDRESS)
+            called->has_known_call = true;
         if (called && called != r && !(i->kind == INSN_ADDRESS && called->was_called_back))
             caller_add(called, i->pc);
     }
@@ -93,11 +95,11 @@ static void seen_calls_list(const struct routines *all, const struct graph *g)
     free(last);
 }
 
-bool routines_read(struct routines *all, const struct graph *g, struct drd_error *e)
+struct routines *routines_read(const struct graph *g, struct drd_error *e)
 {
     struct decoder *d = decoder_open(e);
     bool ok = d != NULL;
-    *all = (struct routines){.code = g->code};
+    struct routines *all = xmemdup(&(struct routines){.code = g->code}, sizeof *all);
     for (const struct code_function *f = code_followed_after(g->code, 0); f && ok;
          f = code_followed_after(g->code, f->from)) {
         if (f->is_part)
@@ -109,14 +111,20 @@ bool routines_read(struct routines *all, const struct graph *g, struct drd_error
             ok = error_set(e, DRD_EXIT_CANNOT, "cannot decode %s", f->symbol);
     }
     decoder_close(d);
+    if (!ok) {
+        routines_free(all);
+        return NULL;
+    }
     seen_calls_list(all, g);
     for (size_t i = 0; i < all->count; i++)
         calls_list(all, &all->routine[i]);
-    return ok;
+    return all;
 }
 
-void routines_fini(struct routines *all)
+void routines_free(struct routines *all)
 {
+    if (!all)
+        return;
     for (size_t i = 0; i < all->count; i++) {
         struct routine *r = &all->routine[i];
         for (size_t b = 0; b < r->blocks.count; b++)
@@ -127,6 +135,7 @@ void routines_fini(struct routines *all)
         free(r->caller);
     }
     free(all->routine);
+    free(all);
 }
 
 uint32_t routine_insn_at(const struct routine *r, uint64_t pc)

@@ -13,6 +13,7 @@ struct routine {
     uint64_t *caller; /* instructions that call it, or take its address */
     size_t callers;
     bool starts_task;
+    bool has_known_call;  /* Some followed code calls it directly. */
     bool was_called_back; /* by a library, so whoever had to register it has done so */
 
     struct blocks blocks; /* These are made by routine_block_at. */
@@ -28,8 +29,8 @@ struct routines {
     size_t count;
 };
 
-bool routines_read(struct routines *all, const struct graph *g, struct drd_error *e);
-void routines_fini(struct routines *all);
+struct routines *routines_read(const struct graph *g, struct drd_error *e);
+void routines_free(struct routines *all);                            /* accepts NULL */
 struct routine *routine_at(const struct routines *all, uint64_t pc); /* may be NULL */
 uint32_t routine_insn_at(const struct routine *r, uint64_t pc);
 uint32_t routine_block_at(const struct routines *all, struct routine *r, uint64_t pc);

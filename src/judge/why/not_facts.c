@@ -10,6 +10,7 @@
 #include "why/not.h"
 
 #define HOPS_MOST 2
+#define HEADER_BYTES 16 /* of a message, among which its type is */
 #define QUEUE_EVENTS 64 /* An older value is state, and no command. */
 #define GUARDS_MOST 60  /* that are searched for a value from a queue */
 
@@ -214,7 +215,16 @@ static uint32_t caller_of(const struct graph *g, uint32_t op)
     return g->op[g->op[op].frame].control;
 }
 
-/* Notes the calls through which messages of other types were sent. */
+/* The constant that a line stored for this byte of a message on a socket; or 0. */
+static uint32_t header_constant(const struct why_graph *g, const struct fact_anchor *f, size_t byte)
+{
+    const uint32_t *label;
+    const uint32_t source =
+        !f->origin && byte < anchors_sent_bytes(g, f, &label) ? value_source(g->graph, label[byte], false) : 0;
+    return g->graph->op[source].kind == OP_CONSTANT && g->graph->op[source].value ? source : 0;
+}
+
+/* Notes the calls through which messages of other types were sent, and the constants in them. */
 static void shared_calls_add(struct message_question *q, const struct why_graph *g)
 {
     const struct fact_anchor *fact;
@@ -222,6 +232,8 @@ static void shared_calls_add(struct message_question *q, const struct why_graph 
         const bool is_other = fact[i].kind == RAFT_FACT_SENT && fact[i].type != q->type;
         for (uint32_t op = is_other ? moment_op(g->graph, &fact[i]) : 0; op; op = caller_of(g->graph, op))
             map_put(&q->shared_calls, graph_insn(g->graph, op)->pc, q);
+        for (size_t k = 0; is_other && k < HEADER_BYTES; k++)
+            map_put(&q->shared_calls, graph_insn(g->graph, header_constant(g, &fact[i], k))->pc, q);
     }
 }
 
@@ -231,6 +243,12 @@ static uint32_t maker_of(struct why_graph *g, const struct message_question *q, 
     const uint32_t source = value_source(g->graph, f->label[ANCHOR_TYPE], false);
     if (g->graph->op[source].insn && anchors_node_of(g, source) == f->node)
         return source;
+
+    for (size_t i = 0; i < HEADER_BYTES; i++) {
+        const uint32_t constant = header_constant(g, f, i);
+        if (constant && !map_get(&q->shared_calls, graph_insn(g->graph, constant)->pc))
+            return constant;
+    }
 
     uint32_t op = moment_op(g->graph, f);
     while (op && map_get(&q->shared_calls, graph_insn(g->graph, op)->pc))

@@ -99,6 +99,8 @@ static void field_init(struct field *f, const struct omission *o, uint32_t acces
     const struct graph *g = o->graph;
     *f = (struct field){.address = g->op[access].address, .size = g->op[access].size, .value = value};
     f->access = xcalloc(g->insns + 1, sizeof *f->access);
+    f->current = g->op[access].value;
+    f->offset = namer_field_offset(o->why->namer, access);
     name_read(o, access, f->name);
     for (uint32_t op = o->until; op; op--) {
         const struct op *other = &g->op[op];
@@ -155,6 +157,21 @@ static void others_find(struct omission *o, const struct field *f)
     map_remove(&o->others, 0);
 }
 
+static void frame_objects_find(struct omission *o, uint64_t own)
+{
+    const struct graph *g = o->graph;
+    o->frame_objects = xcalloc(g->ops, sizeof *o->frame_objects);
+    for (uint32_t op = (uint32_t)g->ops; --op;) {
+        uint8_t *used = &o->frame_objects[g->op[op].frame];
+        if (g->op[op].kind == OP_ENTER)
+            *used |= o->frame_objects[op];
+        else if (op_accesses_field(g, op) && op_object(g, op) == own)
+            *used |= USES_OWN_OBJECT;
+        else if (op_accesses_field(g, op) && map_get(&o->others, op_object(g, op)))
+            *used |= USES_OTHER_OBJECT;
+    }
+}
+
 /* Operations; 0: there is none. */
 struct history {
     uint32_t change;
@@ -181,7 +198,7 @@ static struct history history_read(struct omission *o, const struct field *f)
             h.change = n;
             h.wanted = f->has_number && value == f->number ? n : h.wanted;
         }
-        if (stores && (f->has_number ? value != f->number : h.change != n))
+        if (stores && h.latest && (f->has_number ? value != f->number : h.change != n))
             *ARRAY_ADD(o->futile, o->futiles) = n;
         h.latest = n;
     }
@@ -227,13 +244,20 @@ void not_field_at(struct omission *o, uint32_t access, const char *value, const 
     struct field f;
     field_init(&f, o, access, value);
     not_writers_find(o, &f);
-    others_find(o, &f);
+    if (!o->is_of_message)
+        others_find(o, &f);
+    if (o->subject->node < 0 && o->others.count)
+        frame_objects_find(o, op_object(o->graph, access));
     absence_note(o, value);
 
     const struct history h = history_read(o, &f);
     const struct op *latest = &o->graph->op[h.latest];
     o->change = h.change;
     o->since = f.has_number && h.wanted != h.change ? h.lost : h.change;
+    if (value && *value == '"') { /* The graph does not show when a string had that text. */
+        o->futiles = 0;
+        omission_last_run_find(o);
+    }
     o->verb = "change it";
     o->futility = value ? "stored another value" : "stored the old value";
     o->has_happened = f.has_number && h.latest && value_in(&f, latest, latest->value) == f.number;

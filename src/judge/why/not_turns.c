@@ -254,21 +254,22 @@ void turns_find(struct omission *o, struct turns *out)
     struct map done = {0};
     *out = (struct turns){0};
     for (size_t i = 0; i < o->goals; i++)
-        site_push(&left, (struct turn){o->goal[i].pc, &o->goal[i], o->goal[i].distance});
+        site_push(&left, (struct turn){o->goal[i].pc, &o->goal[i], o->goal[i].distance, 0});
     while (left.count) {
         struct turn t;
         heap_pop(left.heap, &left.count, sizeof t, &t, is_nearer);
-        struct routine *r = routine_at(&o->routines, t.site);
+        struct routine *r = routine_at(o->routines, t.site);
         if (!r || map_get(&done, t.site))
             continue;
 
         map_put(&done, t.site, r);
-        const unsigned distance = site_approach(&o->routines, r, &t, out);
+        *ARRAY_ADD(out->site, out->sites) = t;
+        const unsigned distance = site_approach(o->routines, r, &t, out);
         /* A wrapper that runs any function as a task has callers that mean other functions. */
         const struct insn *call = &r->insn[routine_insn_at(r, t.site)];
         const bool is_wrapper = r->starts_task && call->kind == INSN_CALL && !call->target && t.site != t.goal->pc;
         for (size_t i = 0; i < r->callers && distance != UNREACHED && !is_wrapper; i++)
-            site_push(&left, (struct turn){r->caller[i], t.goal, distance});
+            site_push(&left, (struct turn){r->caller[i], t.goal, distance, out->sites});
     }
     free(left.heap);
     map_fini(&done);

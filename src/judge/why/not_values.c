@@ -1,7 +1,9 @@
 /* What the branches of a graph tested. */
+#include "util/text.h"
 #include "why/not.h"
 
-#define OPERANDS_MOST 64 /* operations that are searched for the fields of one test */
+#define OPERANDS_MOST 64   /* operations that are searched for the fields of one test */
+#define LOOP_OPS_MOST 2000 /* A loop reads its collection before its first round. */
 #define GUARDS_MOST 12
 
 bool op_accesses_field(const struct graph *g, uint32_t op)
@@ -107,4 +109,25 @@ size_t fields_tested(const struct graph *g, uint32_t op, bool with_guards, uint3
         count = operand_fields(g, op, out, count);
     }
     return count;
+}
+
+uint32_t line_field_find(const struct why_graph *wg, uint32_t op, const struct code_line *line, const char *member)
+{
+    const struct graph *g = wg->graph;
+    const uint32_t last = op_in_line(g, op, line->file, line->line).op;
+    for (op = last; op > g->op[last].frame && last - op < LOOP_OPS_MOST; op--) {
+        char name[FIELD_NAME];
+        const bool is_on_line = g->op[op].frame == g->op[last].frame && op_line_at(g, op, line->file, line->line);
+        if (!is_on_line || !op_accesses_field(g, op) || !namer_location(wg->namer, op, name, sizeof name))
+            continue;
+
+        const uint32_t string = namer_string_of(wg->namer, op);
+        const bool is_inside = namer_is_map_size(wg->namer, op) || (string && string != op);
+        const char *own = field_member(name);
+        name[own - name + strcspn(own, "[")] = '\0';
+        const char *text = code_text(g->code, line);
+        if (!is_inside && (member ? text_is(own, member) : own > name && word_next(text, text, own)))
+            return op;
+    }
+    return 0;
 }

@@ -40,7 +40,7 @@ static uint64_t receiver_key(const char *function)
 /* The base register of an inlined method cannot be told from others. */
 static uint64_t receiver_of(const struct writers *w, const struct insn *i)
 {
-    const struct routines *all = &w->omission->routines;
+    const struct routines *all = w->omission->routines;
     const struct code_line *line;
     const size_t lines = code_lines_at(all->code, i->pc, &line);
     if (!lines || i->base == INSN_NO_REGISTER || i->index != INSN_NO_REGISTER)
@@ -53,6 +53,8 @@ static uint64_t receiver_of(const struct writers *w, const struct insn *i)
 static void accesses_learn(struct writers *w)
 {
     const struct graph *g = w->omission->graph;
+    if (w->field->offset)
+        map_put(&w->offsets, w->field->offset, w);
     for (size_t i = 1; w->field->access && i < g->insns; i++) {
         const struct op *op = &g->op[w->field->access[i]];
         const struct insn *insn = &g->insn[i];
@@ -103,6 +105,11 @@ static enum mention mention_of(const char *text, const char *name)
             found = MENTION_LENT;
     }
     return found;
+}
+
+bool line_assigns(const char *text, const char *variable)
+{
+    return mention_of(text, variable) == MENTION_ASSIGNED;
 }
 
 /* Whether the line assigns to the field by its whole name, or to a struct that holds it. */
@@ -164,7 +171,7 @@ static struct writer writer_of(const struct writers *w, const struct insn *i)
 /* A setter stores what its caller passes. For a question about one value, those calls are the writers. */
 static void writer_add(struct writers *w, struct writer writer, unsigned depth)
 {
-    const struct routines *all = &w->omission->routines;
+    const struct routines *all = w->omission->routines;
     const struct routine *r = routine_at(all, writer.pc);
     if (writer.value.kind != STATIC_PARAMETER || depth == SETTERS_MOST || !r->callers) {
         *ARRAY_ADD(w->writer, w->count) = writer;
@@ -191,8 +198,9 @@ static void routine_search(struct writers *w, const struct routine *r)
         bool is_best = true;
         for (size_t k = 0; k < count && found[i].fit < FIT_OFFSET; k++)
             is_best &= found[k].fit <= found[i].fit || !lines_are_equal(found[k].line, found[i].line);
-        if (w->field->value)
-            found[i].value = routine_stored(&w->omission->routines, found[i].pc);
+        const struct static_value stored = routine_stored(w->omission->routines, found[i].pc);
+        if (w->field->value || stored.kind == STATIC_CONSTANT)
+            found[i].value = stored;
         if (is_best)
             writer_add(w, found[i], 0);
     }
@@ -250,8 +258,10 @@ static void number_learn(const struct writers *w)
 static bool may_store_value(const struct writers *w, const struct writer *writer)
 {
     const struct field *f = w->field;
+    if (!f->value)
+        return !f->address || writer->value.kind != STATIC_CONSTANT || constant_of(f, writer) != f->current;
     if (!f->has_number)
-        return !f->value || naming_length(naming_text(w->omission->graph->code, writer, 0), f->value);
+        return naming_length(naming_text(w->omission->graph->code, writer, 0), f->value);
     return writer->value.kind != STATIC_CONSTANT || constant_of(f, writer) == f->number;
 }
 
@@ -259,9 +269,9 @@ size_t not_writers_find(struct omission *o, struct field *f)
 {
     struct writers w = {o, .field = f};
     accesses_learn(&w);
-    for (size_t i = 0; i < o->routines.count; i++)
-        routine_search(&w, &o->routines.routine[i]);
-    if (f->value)
+    for (size_t i = 0; i < o->routines->count; i++)
+        routine_search(&w, &o->routines->routine[i]);
+    if (f->value && *f->value != '"')
         number_learn(&w);
     for (size_t i = 0; i < w.count; i++)
         if (may_store_value(&w, &w.writer[i]))
@@ -271,48 +281,4 @@ size_t not_writers_find(struct omission *o, struct field *f)
     map_fini(&w.users);
     free(w.writer);
     return w.count;
-}
-
-/* ---- channels. A wake-up carries no value, so only the channel's name links its two ends. ---- */
-
-static bool channel_of_case(struct code *code, struct code_line line, char out[FIELD_NAME])
-{
-    for (; line.line && !text_starts(code_text(code, &line), "func "); line.line--) {
-        const char *text = code_text(code, &line);
-        const char *arrow = text_starts(text, "case ") ? strstr(text, "<-") : NULL;
-        if (arrow)
-            return snprintf(out, FIELD_NAME, "%.*s", (int)strcspn(arrow + 2, ":"), arrow + 2) > 0;
-    }
-    return false;
-}
-
-/* A channel that is the only argument of a call is passed to a helper that sends. */
-static bool sends_on(const char *text, const char *channel)
-{
-    const char *at = word_next(text, text, channel);
-    const char *rest = at ? at + strlen(channel) : "";
-    return text_starts(rest, " <-") || (text_is(rest, ")") && !strpbrk(text, ",=<"));
-}
-
-bool not_senders_add(struct omission *o, const struct code_line *skipped, unsigned distance)
-{
-    struct code *code = o->graph->code;
-    const size_t before = o->goals;
-    char channel[FIELD_NAME] = "a channel";
-    const bool is_named = channel_of_case(code, *skipped, channel);
-    why_note(o->answer, "%s:%u waits for %s.", text_base_name(skipped->file), skipped->line, channel);
-    if (!is_named)
-        return false;
-
-    for (const struct routine *r = o->routines.routine; r < o->routines.routine + o->routines.count; r++) {
-        for (const struct insn *i = r->insn; i < r->insn + r->insns; i++) {
-            const struct code_line *line;
-            for (size_t k = i->kind == INSN_CALL ? code_lines_at(code, i->pc, &line) : 0; k--;)
-                if (sends_on(code_text(code, &line[k]), field_member(channel)))
-                    omission_goal_add(o, i->pc, &line[k], 1);
-        }
-    }
-    for (size_t i = before; i < o->goals; i++)
-        o->goal[i].distance = distance;
-    return o->goals > before;
 }

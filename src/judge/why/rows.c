@@ -134,3 +134,12 @@ struct why_row *why_row_add(struct why_answer *a, struct why_graph *g, enum why_
     values_add(g, op, line, &row->values);
     return row;
 }
+
+size_t why_row_number(const struct why_answer *a, const struct code_line *line)
+{
+    size_t number = a->rows;
+    while (number &&
+           (a->row[number - 1].place.line != line->line || !text_is(a->row[number - 1].place.file, line->file)))
+        number--;
+    return number;
+}

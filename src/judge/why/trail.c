@@ -1,8 +1,9 @@
-/* Where did this value come from? This file grows the tree, follows guards, and makes the rows. */
+/* Where did this value come from? This file grows the tree and makes the rows. */
 #include "why/trail.h"
 
 #include <stdlib.h>
 
+#include "program/owner.h"
 #include "source/syntax.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -14,14 +15,27 @@
 #define ALL_LINES 400
 #define ASIDES_MOST 8
 #define ASIDES_SHOWN 4 /* A row that is further from the question is noise, even if the screen has room. */
-#define MINOR_ASIDES 3
+#define DETAIL_TURNS 2 /* The decisions of a chain come so much before the values between them, */
+#define PLAIN_TURNS 4  /* and before what only happened on the way. */
+#define FOLDED_TURNS 100
 #define START_MARGIN 1000 /* operations of the step that sends the first message */
 
 struct strand strand_aside(struct strand s, unsigned steps)
 {
+    s.crossed = WHY_RAN;
+    if (s.is_unwanted) {
+        s.turn += steps;
+        return s;
+    }
     s.asides = s.asides + steps < ASIDES_MOST ? s.asides + steps : ASIDES_MOST;
     s.turn += steps ? 1u << (s.asides - 1) : 0;
-    s.crossed = WHY_RAN;
+    return s;
+}
+
+struct strand strand_plain(struct strand s)
+{
+    s.turn += s.is_unwanted ? PLAIN_TURNS : 0;
+    s.is_unwanted = false;
     return s;
 }
 
@@ -55,19 +69,42 @@ uint32_t strand_use(const struct trail *t, const struct strand *s)
     return l->at.graph == s->graph ? LABEL_OP(l->label) : 0;
 }
 
+bool trail_is_in_codec(const struct trail *t, const struct strand *s, uint32_t op)
+{
+    return !t->is_close_up && map_get(&t->codecs, map_pair_key((uintptr_t)s->graph, s->graph->graph->op[op].frame));
+}
+
+/* A test's helpers and a message's encoders only pass on what the nodes decided. */
+static bool is_folded(const struct trail *t, const struct strand *s, uint32_t op, const struct code_line *line)
+{
+    if (!line || !s->parent || t->is_close_up)
+        return false;
+    const bool is_of_test =
+        t->is_of_check && (line->file == t->test_file || code_is_of_test(line->file, line->function));
+    return is_of_test || trail_is_in_codec(t, s, op);
+}
+
 struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role, uint32_t op,
                            const struct code_line *line, bool is_minor)
 {
     struct lead *l = lead_make(t, LEAD_ROW, *s, op);
-    l->at = is_minor ? strand_aside(*s, MINOR_ASIDES) : *s;
-    l->role = s->crossed && !is_minor ? s->crossed : role;
+    const struct op *o = &s->graph->graph->op[op];
+    const bool is_load = role == WHY_PASSED && (o->flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS;
+    is_minor |= t->has_obstacle && !s->crossed &&
+                (role == WHY_PASSED || o->kind == OP_COPY || (role == WHY_STORED && o->flags & OP_ON_STACK));
+    l->at = is_minor ? strand_aside(strand_plain(*s), MINOR_ASIDES) : *s;
     l->line = line ?: why_line_of(s->graph, op);
+    l->is_folded = is_folded(t, s, op, l->line);
+    l->at.turn += l->is_folded ? FOLDED_TURNS : 0;
+    l->role = s->crossed && !is_minor && !l->is_folded ? s->crossed : role;
     l->is_minor = is_minor;
     l->is_done = !line_is_statement(s->graph->graph, op, l->line) ||
                  !placement_holds(s->graph, role, op, l->line, strand_use(t, s));
     l->rank = role == WHY_GUARDED ? ASIDES_MOST : l->rank;
     s->parent = t->leads - 1;
-    if (l->is_done || is_minor)
+    const bool is_detail = s->is_unwanted && t->has_obstacle && (role == WHY_STORED || role == WHY_COMPUTED);
+    l->at.turn += is_detail ? DETAIL_TURNS : 0;
+    if (l->is_done || is_minor || l->is_folded || is_detail)
         return l;
 
     /* No line is shown twice, so a repeated line takes no turn. The rest of the strand will repeat others too. */
@@ -75,8 +112,6 @@ struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role
     if (!known || known->at.turn > s->turn) {
         map_put(&t->firsts, line_key(l->line), l);
         /* A load says little without the store before it, so both share a turn. */
-        const bool is_load =
-            role == WHY_PASSED && (s->graph->graph->op[op].flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS;
         s->turn += is_load ? 0 : 1u << s->asides;
     } else if (graph_op(known->at.graph->graph, known->label)->visit != graph_op(s->graph->graph, op)->visit &&
                role == WHY_STORED) {
@@ -112,6 +147,11 @@ void trail_line_follow(struct trail *t, struct strand s, uint32_t op, const stru
     size_t pointers = 0;
     for (size_t i = 0; i < count; i++) {
         const struct op *o = &g->op[ops[i]];
+        if (g->op[op].kind == OP_BRANCH) { /* Its tests lead to all operands that mattered. */
+            if (ops[i] == op || (op_decides(s.graph, ops[i]) && !branch_is_outvoted(s.graph, ops[i], op)))
+                trail_lead_add(t, LEAD_VALUE, s, o->input[0]);
+            continue;
+        }
         bool is_base = false;
         for (size_t later = i + 1; later < count; later++)
             is_base |= g->op[ops[later]].base == ops[i];
@@ -131,77 +171,7 @@ void trail_line_follow(struct trail *t, struct strand s, uint32_t op, const stru
     }
     const unsigned steps = t->leads > known && g->op[op].kind != OP_CALL ? ASIDES_SHOWN + 1 : 1;
     for (size_t i = 0; i < pointers; i++)
-        trail_lead_add(t, LEAD_VALUE, strand_aside(s, steps), pointer[i]);
-}
-
-/* ---- guards ---- */
-
-/* Most calls are followed by a test that they did not fail. Such a test compares a fresh 0 with 0. */
-static bool is_routine(const struct why_graph *wg, uint32_t branch)
-{
-    const struct graph *g = wg->graph;
-    const struct op *test = graph_op(g, g->op[branch].input[0]);
-    const struct code_line *line = why_line_of(wg, branch);
-    if (!line || test->kind != OP_COMPARE || syntax_is_loop(code_text(g->code, line)))
-        return true;
-    if (code_is_inlined_library(g->code, graph_insn(g, branch)->pc) && !syntax_is_condition(code_text(g->code, line)))
-        return true;
-    if (test->value || test->other || test->size == 1)
-        return false;
-
-    uint32_t origin = test->input[0];
-    while (graph_op(g, origin)->kind == OP_MOVE && !op_changes_state(g, origin))
-        origin = graph_op(g, origin)->input[0];
-    const bool is_fresh =
-        LABEL_OP(origin) > test->frame || (origin && namer_is_pointer(wg->namer, LABEL_OP(test->input[0])));
-    return is_fresh && graph_op(g, origin)->kind != OP_INPUT && !op_changes_state(g, origin);
-}
-
-/* A compiler searches the cases of a switch in any order. Only the case around the guarded line means something. */
-static bool is_other_case(struct why_graph *g, uint32_t branch, uint32_t guarded)
-{
-    const struct code_line *own = why_line_of(g, branch);
-    struct calls calls;
-    if (!own || !text_is_case(code_text(g->graph->code, own)))
-        return false;
-
-    calls_at(g->graph, guarded, &calls);
-    while (calls.depth && calls.level[calls.depth - 1].line->function != own->function)
-        calls.depth--;
-    struct code_line line = calls.depth ? *calls.level[calls.depth - 1].line : (struct code_line){0};
-    while (line.line > own->line && !text_is_case(code_text(g->graph->code, &line)))
-        line.line--;
-    return line.line != own->line;
-}
-
-static void guards_follow(struct trail *t, struct strand s, uint32_t from)
-{
-    const struct graph *g = s.graph->graph;
-    const struct lead *parent = t->lead[s.parent];
-    const uint32_t guarded = parent->at.graph == s.graph && parent->label ? LABEL_OP(parent->label) : from;
-    uint32_t op = from;
-    while (op && !op_decides(s.graph, op) && g->op[op].kind != OP_CALL)
-        op = g->op[op].control ?: LABEL_OP(g->op[op].input[0]); /* The first function of a task has its `go`. */
-    if (!op || !trail_claim(t, &s, LEAD_GUARDS, op))
-        return;
-
-    const bool is_call = g->op[op].kind == OP_CALL;
-    const bool is_further = parent->role == WHY_GUARDED && g->op[guarded].kind == OP_BRANCH;
-    if (guarded > op + STEP_OPS)
-        s = strand_aside(s, MINOR_ASIDES);
-    else if (is_call && is_further)
-        s = strand_aside(s, 1);
-    s.is_history = s.has_copy = false;
-    s.crossed = WHY_RAN;
-
-    const bool is_hidden = !is_call && is_other_case(s.graph, op, guarded);
-    const bool is_minor = is_call ? !t->is_close_up || s.asides > 1 : is_hidden || is_routine(s.graph, op);
-    if (!is_hidden)
-        trail_row_add(t, &s, WHY_GUARDED, op, NULL, is_minor);
-    if (!is_call)
-        trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_minor ? MINOR_ASIDES : is_further && !parent->is_minor),
-                       g->op[op].input[0]);
-    trail_lead_add(t, LEAD_GUARDS, s, g->op[op].control);
+        trail_lead_add(t, LEAD_VALUE, strand_aside(strand_plain(s), steps), pointer[i]);
 }
 
 /* ---- rows ---- */
@@ -244,9 +214,12 @@ static void row_make(struct lead *l)
     uint32_t ops[LINE_OPS];
     l->row = *why_row_add(&one, g, l->role, l->label, l->line);
     why_answer_fini(&one);
+    l->row.times = l->times;
     text_copy(l->remark ?: "", l->row.remark, sizeof l->row.remark);
     const uint32_t own = op_in_line(g->graph, l->label, l->line->file, l->line->line).op;
     for (size_t i = line_ops(g->graph, own, l->line, ops); i--;) {
+        if (l->role == WHY_TURNED_AWAY && (!op_decides(g, ops[i]) || branch_is_outvoted(g, ops[i], own)))
+            continue;
         /* A store before this one may only have cleared the struct. */
         if (g->graph->op[ops[i]].kind == OP_BRANCH ? op_decides(g, ops[i]) : !op_changes_state(g->graph, ops[i]))
             why_row_extend(&l->row, g, ops[i], l->line);
@@ -257,6 +230,9 @@ static void row_make(struct lead *l)
 static int row_show(const struct trail *t, struct lead *l, int room)
 {
     struct lead *shown = row_of_line(t, l->line);
+    l->earlier_row = t->answer->view == WHY_NOT ? (unsigned)why_row_number(t->answer, l->line) : 0;
+    if (l->earlier_row)
+        return room;
     if (!shown) {
         row_make(l);
         room -= why_row_height(&l->row);
@@ -277,6 +253,7 @@ static int row_show(const struct trail *t, struct lead *l, int room)
 static void rows_append(const struct trail *t, size_t lead, unsigned above)
 {
     struct why_answer *a = t->answer;
+    above = t->lead[lead]->earlier_row ?: above;
     if (t->lead[lead]->is_shown) {
         t->lead[lead]->row.parent = above;
         *ARRAY_ADD(a->row, a->rows) = t->lead[lead]->row;
@@ -303,12 +280,16 @@ static uint32_t first_message_find(const struct why_graph *g)
 
 static void start_add(struct trail *t, const struct why_start *start)
 {
-    struct strand s = {.graph = start->graph};
+    struct strand s = {.graph = start->graph, .is_unwanted = start->is_unwanted && t->memory};
     uint32_t statement = LABEL_OP(start->statement);
+    const bool has_polled = start->is_check && op_previous_round(s.graph->graph, statement);
+    s.from = has_polled ? s.graph->graph->op[statement].frame : 0;
     t->first_message = first_message_find(s.graph);
-    if ((start->values ? LABEL_OP(start->value[0]) : statement) < t->first_message)
+    if (!start->obstacles && (start->values ? LABEL_OP(start->value[0]) : statement) < t->first_message)
         t->first_message = 0;
     lead_make(t, LEAD_VALUE, s, 0)->is_done = true;
+    if (start->obstacles)
+        trail_obstacles_add(t, s, start->obstacles);
     if (start->line)
         trail_row_add(t, &s, WHY_RAN, statement, start->line, false)->is_done = false;
     for (size_t i = 0; i < start->values; i++)
@@ -320,7 +301,9 @@ static void start_add(struct trail *t, const struct why_start *start)
         statement = s.graph->graph->op[statement].control;
     }
     s.turn += has_values; /* A value that has the same guards shows them as its own. */
-    trail_lead_add(t, LEAD_GUARDS, strand_aside(s, has_values), statement);
+    if (has_values && !has_polled)
+        s = strand_plain(s);
+    trail_lead_add(t, LEAD_GUARDS, strand_aside(s, has_values && !has_polled), statement);
 }
 
 /* It would come before the statement that made the value, which must be the first row. */
@@ -337,14 +320,19 @@ static bool trail_grow(struct trail *t, int room)
         l->is_done = true;
         struct strand below = l->at;
         below.parent = l->number;
-        if (l->at.asides > ASIDES_SHOWN && !l->at.graph->why->shows_all) {
+        const bool is_left_out = l->at.asides > ASIDES_SHOWN || (l->is_folded && t->has_obstacle);
+        if (is_left_out && !l->at.graph->why->shows_all) {
             t->answer->is_cut = true;
             continue;
         }
         if (l->kind == LEAD_VALUE)
             trail_value_follow(t, below, l->label);
         else if (l->kind == LEAD_GUARDS)
-            guards_follow(t, l->at, l->label);
+            trail_guards_follow(t, l->at, l->label);
+        else if (l->kind == LEAD_OBSTACLES)
+            trail_obstacles_follow(t, below, l->label);
+        else if (l->kind == LEAD_EARLIER)
+            trail_earlier_follow(t, below, l->label);
         else if (!has_row || !is_later_copy(l))
             room = row_show(t, l, room);
         has_row |= l->is_shown;
@@ -361,21 +349,71 @@ static void trail_fini(struct trail *t)
     free(t->lead);
     map_fini(&t->followed);
     map_fini(&t->firsts);
+    map_fini(&t->codecs);
+}
+
+/* Replaces an earlier attempt. */
+static void trail_make(struct trail *t, const struct why_start *start, struct trail_memory *memory)
+{
+    struct why_answer *a = t->answer;
+    a->notes = t->first_note;
+    trail_fini(t);
+
+    const struct why *w = start->graph->why;
+    *t = (struct trail){
+        .answer = a, .first_note = a->notes, .memory = w->is_brief ? NULL : memory, .stays_in_process = w->is_brief};
+    t->is_close_up = t->must_cross = start->is_asked;
+    t->is_of_check = start->is_check || start->obstacles;
+    if (start->is_check && start->line && code_program(start->graph->graph->code)->go)
+        t->test_file = start->line->file;
+
+    int room = w->is_brief ? BRIEF_LINES : SCREEN_LINES - 2 * (int)a->notes;
+    for (size_t i = 0; i < a->rows; i++)
+        room -= why_row_height(&a->row[i]);
+    start_add(t, start);
+    t->has_ended = trail_grow(t, w->shows_all ? ALL_LINES : room);
+    a->is_cut |= !t->has_ended;
+}
+
+/* False: there is no wider graph, or it lacks the statement. */
+static bool start_widen(struct why_start *start)
+{
+    const struct why_point point = why_point_of(start->graph->graph, start->statement);
+    if (!start->is_check || start->values || !why_widen(start->graph))
+        return false;
+
+    struct why_graph *wide = why_graph_at(start->graph->why, point.process, point.event, &(struct drd_error){0});
+    const uint32_t statement = wide ? why_point_find(wide->graph, &point) : 0;
+    if (statement) {
+        start->graph = wide;
+        start->statement = statement;
+    }
+    return statement != 0;
 }
 
 void why_trail(const struct why_start *start, struct why_answer *a)
 {
-    const struct why *w = start->graph->why;
-    struct trail t = {.answer = a, .stays_in_process = w->is_brief, .must_cross = start->is_asked};
-    t.is_close_up = t.must_cross;
-    int room = w->is_brief ? BRIEF_LINES : SCREEN_LINES - 2 * (int)a->notes;
-    for (size_t i = 0; i < a->rows; i++)
-        room -= why_row_height(&a->row[i]);
-    start_add(&t, start);
-    if (!trail_grow(&t, w->shows_all ? ALL_LINES : room))
-        a->is_cut = true;
+    struct trail t = {.answer = a, .first_note = a->notes};
+    struct trail_memory memory = {0};
+    struct why_start own = *start;
+    trail_make(&t, &own, &memory);
+    if (t.is_open && start_widen(&own)) {
+        map_free(&memory.obstacles);
+        trail_make(&t, &own, &memory);
+    }
+    if (own.is_unwanted && !t.has_obstacle &&
+        !t.has_waited) { /* Nothing was held up, so what did happen matters most. */
+        own.is_unwanted = false;
+        trail_make(&t, &own, &memory);
+    }
+    if (trail_ends_replay(&t))
+        trail_make(&t, &own, &memory);
+
     rows_append(&t, 0, 0);
+    if (t.memory && t.has_ended && !*a->history.field)
+        trail_end_note(&t);
     trail_fini(&t);
+    map_free(&memory.obstacles);
 }
 
 uint32_t why_maker(struct why_graph *g, uint32_t label)

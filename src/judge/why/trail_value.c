@@ -4,9 +4,12 @@
 #include "util/alloc.h"
 #include "util/text.h"
 #include "why/links.h"
+#include "why/obstacles.h"
 #include "why/trail.h"
 
 #define HOP_OPS 128
+#define RESULT_OPS 400
+#define SETUP_SHARE 8 /* The first eighth of a run sets its nodes up. */
 /* A trail enters a further process by itself only while that is cheap: all graphs together cover fewer events. */
 #define CROSSING_EVENTS_MOST 20000
 #define CROSSING_OPS_MOST 3000000
@@ -47,6 +50,13 @@ static bool is_bulk(const struct graph *g, uint32_t op)
     return g->op[op].kind == OP_COPY || (g->op[op].kind == OP_MOVE && (is_wide || i->kind == INSN_OTHER));
 }
 
+/* A constant of the program stands for what selected it: the text of a string, or a small number in an interface. */
+static bool is_looked_up(const struct graph *g, const struct op *o)
+{
+    const bool is_load = o->kind == OP_MOVE && o->flags & OP_LOADS;
+    return is_load && code_is_constant(g->code, o->address);
+}
+
 static void hop_find(const struct why_graph *wg, uint32_t label, struct hop *h)
 {
     const struct graph *g = wg->graph;
@@ -56,7 +66,9 @@ static void hop_find(const struct why_graph *wg, uint32_t label, struct hop *h)
     first.depth = 0;
     for (uint32_t op; (op = LABEL_OP(h->next)) && h->ops < HOP_OPS;) {
         const struct op *o = &g->op[op];
-        if (o->kind == OP_INPUT || (h->ops && op_changes_state(g, op)))
+        const bool is_cleared =
+            h->ops && o->kind == OP_CALL && op_accesses_field(g, h->op[h->ops - 1]) && !g->op[h->op[h->ops - 1]].value;
+        if (o->kind == OP_INPUT || is_cleared || (h->ops && op_changes_state(g, op)))
             return;
         if (!is_bulk(g, op)) {
             calls_at(g, op, &here);
@@ -72,6 +84,8 @@ static void hop_find(const struct why_graph *wg, uint32_t label, struct hop *h)
         follows_bulk = is_bulk(g, op);
         h->op[h->ops++] = op;
         h->next = carries_value(o) ? o->input[main_input(g, o)] : 0;
+        if (!h->next && is_looked_up(g, o))
+            h->next = o->index ?: o->base;
         /* An allocator computes its result from earlier allocations, which explain nothing. */
         if (h->next != LABEL_OP(h->next) && graph_op(g, h->next)->frame != o->frame && namer_is_pointer(wg->namer, op))
             h->next = 0;
@@ -100,7 +114,7 @@ static bool may_cross(struct trail *t, const struct strand *s, const struct byte
 static void remark_set(const struct trail *t, const struct strand *s, char *remark)
 {
     struct lead *l = t->lead[s->parent];
-    while (l != t->lead[0] && (l->kind != LEAD_ROW || l->is_minor || (l->is_done && !l->is_shown)))
+    while (l != t->lead[0] && (l->kind != LEAD_ROW || l->is_minor || l->is_folded || (l->is_done && !l->is_shown)))
         l = t->lead[l->at.parent];
     free(l->remark);
     l->remark = remark;
@@ -139,6 +153,7 @@ static void input_follow(struct trail *t, struct strand s, uint32_t input)
     }
     s.graph = why_graph_at(s.graph->why, origin.process, origin.event, &e);
     s.is_history = s.has_copy = false;
+    s.test = s.from = 0;
     s.crossed = origin.path ? WHY_SAVED : WHY_SENT;
     if (s.graph)
         trail_lead_add(t, LEAD_VALUE, s, links_written_label(s.graph->graph, &origin));
@@ -165,20 +180,36 @@ static bool is_chosen(const struct graph *g, uint32_t op, uint32_t use)
     return use != guard;
 }
 
+/* Optimized code sets a result first, and then branches to the return. */
+static uint32_t constant_guard(const struct why_graph *wg, uint32_t constant)
+{
+    const struct graph *g = wg->graph;
+    uint32_t guard = g->op[constant].control;
+    for (uint32_t op = constant; op < g->ops && op < constant + RESULT_OPS && !code_program(g->code)->go; op++) {
+        if (g->op[op].frame != g->op[constant].frame)
+            continue;
+        if (g->op[op].kind == OP_RETURN)
+            return value_source(g, op, true) == constant ? guard : g->op[constant].control;
+        guard = op_decides(wg, op) ? op : guard;
+    }
+    return g->op[constant].control;
+}
+
 /* The hop's last operation made the value. */
 static void origin_follow(struct trail *t, struct strand s, uint32_t op)
 {
     const struct op *o = graph_op(s.graph->graph, op);
     const struct code_line *line = why_line_of(s.graph, op);
     if (o->kind == OP_COMPARE) {
+        s.test = op;
         trail_lead_add(t, LEAD_VALUE, s, o->input[0]);
         trail_lead_add(t, LEAD_VALUE, s, o->input[1]);
     } else if (o->kind == OP_CONSTANT) {
         /* A flag or an error code stands for its guard. */
-        trail_lead_add(t, LEAD_GUARDS, strand_aside(s, s.is_history), o->control);
+        trail_lead_add(t, LEAD_GUARDS, strand_aside(s, s.is_history), constant_guard(s.graph, op));
     } else if (o->kind == OP_CALL && line) {
         trail_line_follow(t, strand_aside(s, 1), op, line);
-        trail_lead_add(t, LEAD_GUARDS, strand_aside(s, 1 + s.is_history), o->control);
+        trail_lead_add(t, LEAD_GUARDS, strand_aside(strand_plain(s), 1 + s.is_history), o->control);
     } else if (!o->input[0]) {
         unlabelled_describe(t, &s, op);
     }
@@ -218,10 +249,17 @@ static void asides_add(struct trail *t, struct strand s, uint32_t op)
     const struct graph *g = s.graph->graph;
     const struct op *o = &g->op[op];
     const unsigned steps = 1 + s.is_history;
-    if (changes_value(s.graph, op))
-        trail_lead_add(t, LEAD_VALUE, strand_aside(s, steps), o->input[!main_input(g, o)]);
-    if (op_changes_state(g, op) && !is_bulk(g, op))
-        trail_lead_add(t, LEAD_GUARDS, strand_aside(s, steps), o->control);
+    /* An operand that left the value as it was may be the one that should have changed it. */
+    const bool is_idle =
+        s.is_unwanted && (o->kind == OP_SELECT || (o->kind == OP_COMPUTE && !changes_value(s.graph, op)));
+    if (is_idle || changes_value(s.graph, op))
+        trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_idle ? 0 : steps), o->input[!main_input(g, o)]);
+    if (op_changes_state(g, op) && !is_bulk(g, op)) {
+        const struct op *source = &g->op[value_source(g, op, true)];
+        const bool is_flag = source->kind == OP_CONSTANT && source->frame == o->frame;
+        trail_lead_add(t, LEAD_GUARDS, strand_aside(is_flag ? s : strand_plain(s), steps), o->control);
+    }
+    s = strand_plain(s);
     if (o->flags & OP_LOADS && !(o->flags & OP_ON_STACK)) {
         trail_lead_add(t, LEAD_VALUE, strand_aside(s, steps + 1), o->index);
         trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_element(g, o->base) ? 1 : steps + 3), o->base);
@@ -258,6 +296,16 @@ static bool is_major(const struct walk *w, uint32_t op, enum why_role role, cons
     return is_named && w->previous && w->previous->function != line->function && (is_watched || w->is_in_setter);
 }
 
+/* A call with a wrong argument may be one that should not have been made. */
+static void argument_row_add(struct walk *w)
+{
+    const struct graph *g = w->strand.graph->graph;
+    const uint32_t call = op_in_line(g, w->argument, w->previous_top->file, w->previous_top->line).op;
+    trail_row_add(w->trail, &w->strand, WHY_PASSED, w->argument, w->previous_top, false);
+    if (!w->strand.asides && op_decides(w->strand.graph, g->op[call].control))
+        trail_lead_add(w->trail, LEAD_GUARDS, strand_aside(strand_plain(w->strand), 1), g->op[call].control);
+}
+
 /* Adds the lines of the top function that only called others. Returns whether the operation begins a line there. */
 static bool top_rows_add(struct walk *w, uint32_t op, const struct calls *calls)
 {
@@ -269,11 +317,11 @@ static bool top_rows_add(struct walk *w, uint32_t op, const struct calls *calls)
     const bool is_new = !w->previous_top || !lines_are_equal(top, w->previous_top);
     const bool begins_line = is_at_top && (is_new || w->argument);
     if (w->argument && (is_new || is_at_top))
-        trail_row_add(w->trail, &w->strand, WHY_PASSED, w->argument, w->previous_top, false);
+        argument_row_add(w);
     if (is_new || is_at_top)
         w->argument = !is_at_top && !w->previous_top ? op : 0;
     if (is_new && !is_at_top && w->previous_top)
-        trail_row_add(w->trail, &w->strand, WHY_COMPUTED, op, top, false);
+        trail_row_add(w->trail, &w->strand, WHY_COMPUTED, op, top, w->trail->has_obstacle);
     w->previous_top = top;
     return begins_line;
 }
@@ -290,13 +338,69 @@ static void rows_add(struct walk *w, uint32_t op, enum why_role role, const stru
         trail_row_add(w->trail, s, role, op, line, !is_named && !s->turn);
     else if (role == WHY_STORED || (is_named && (!w->previous || !lines_are_equal(line, w->previous))))
         trail_row_add(w->trail, s, role, op, line, true);
-    asides_add(w->trail, *s, op);
+    if (!trail_is_in_codec(w->trail, s, op))
+        asides_add(w->trail, *s, op);
 
     s->has_copy |= role == WHY_STORED;
     if (role == WHY_STORED || (w->previous && w->previous->function != line->function))
         w->is_in_setter = role == WHY_STORED && !s->is_history;
     if (line_is_statement(s->graph->graph, op, line))
         w->previous = line;
+}
+
+/* A message is read once, and soon. A node's state was there before, or is read again and again. */
+static bool is_state(const struct graph *g, uint32_t load)
+{
+    const struct op *o = &g->op[load];
+    const uint32_t store = LABEL_OP(o->input[0]);
+    if (!(o->flags & OP_LOADS) || !op_accesses_field(g, load))
+        return false;
+    if (!store || g->op[store].kind == OP_CALL || store < load / 2)
+        return true;
+
+    for (uint32_t op = load - 1; op; op--) {
+        if (g->op[op].address == o->address && g->op[op].insn == o->insn)
+            return !(o->flags & OP_ON_STACK) || op > store;
+    }
+    return false;
+}
+
+/* The leads for a field that the graph alone does not explain. */
+static void field_leads_add(struct trail *t, struct strand s, uint32_t op)
+{
+    const struct graph *g = s.graph->graph;
+    const struct op *o = &g->op[op];
+    if (!t->memory || o->kind != OP_MOVE || !(o->flags & OP_LOADS) || !op_accesses_field(g, op))
+        return;
+    const uint32_t string = namer_string_of(s.graph->namer, op);
+    if ((string && string != op) || is_looked_up(g, o))
+        return;
+
+    /* A library keeps the size of a map, and no operation shows its changes. */
+    const bool is_unexplained = (!o->input[0] && g->from) || namer_is_map_size(s.graph->namer, op);
+    const bool is_link = !string && namer_is_pointer(s.graph->namer, op);
+    if (is_unexplained && !is_link && !(o->flags & OP_ON_STACK)) {
+        struct strand earlier = strand_plain(s);
+        if (!s.is_unwanted && trail_end_has_changed(t, &s, op)) /* Nothing else leads out of the window. */
+            earlier.turn = earlier.asides = 0;
+        trail_lead_add(t, LEAD_EARLIER, earlier, op);
+    }
+    t->is_open |= s.is_unwanted && !is_link && !o->input[0] && g->from;
+    if (s.is_unwanted && !is_link && (!t->has_obstacle || is_state(g, op)))
+        trail_lead_add(t, LEAD_OBSTACLES, s, op);
+}
+
+/* A call that takes a value apart into the bytes of a buffer, or puts it together, is part of a codec. */
+static void codecs_mark(struct walk *w)
+{
+    const struct graph *g = w->strand.graph->graph;
+    for (size_t i = 0; i < w->hop.ops; i++) {
+        const struct op *o = &g->op[w->hop.op[i]];
+        const bool is_on_wire = w->strand.crossed ? o->flags & OP_STORES : graph_op(g, o->input[0])->kind == OP_INPUT;
+        const bool is_byte = graph_insn(g, w->hop.op[i])->operand[!(o->flags & OP_STORES)].size == 1;
+        if (is_on_wire && is_byte && o->index)
+            map_put(&w->trail->codecs, map_pair_key((uintptr_t)w->strand.graph, o->frame), w->trail);
+    }
 }
 
 /* False: the strand ends in the hop. */
@@ -317,24 +421,49 @@ static bool hop_walk(struct walk *w)
         const enum why_role role = is_constant ? WHY_COMPUTED : role_of(s->graph, op);
         const uint32_t use = strand_use(w->trail, s);
         rows_add(w, op, role, &calls);
+        field_leads_add(w->trail, *s, op);
         if (is_constant) {
             trail_lead_add(w->trail, LEAD_GUARDS, *s, guard);
             return false;
         }
         const struct lead *row = w->trail->lead[s->parent];
-        const bool has_row = row->label == op && !row->is_done && row->line == calls.level[calls.depth - 1].line;
+        const bool has_row = row->label == op && !row->is_done && !trail_is_in_codec(w->trail, s, op) &&
+                             row->line == calls.level[calls.depth - 1].line;
         const bool is_current = !s->is_history && !is_bulk(s->graph->graph, op);
         if (has_row && is_current && op_decides(s->graph, guard) && is_chosen(s->graph->graph, op, use))
-            trail_lead_add(w->trail, LEAD_GUARDS, strand_aside(*s, role == WHY_PASSED ? 2 : 1), guard);
+            trail_lead_add(w->trail, LEAD_GUARDS,
+                           strand_aside(role == WHY_STORED ? strand_plain(*s) : *s, role == WHY_PASSED ? 2 : 1), guard);
     }
     if (w->argument)
-        trail_row_add(w->trail, s, WHY_PASSED, w->argument, w->previous_top, false);
+        argument_row_add(w);
     return true;
+}
+
+static void local_obstacles_add(struct trail *t, struct strand s, const struct hop *h)
+{
+    const struct graph *g = s.graph->graph;
+    const uint32_t constant = h->op[h->ops - 1];
+    struct obstacles found;
+    uint32_t use = s.test;
+    for (size_t i = 0; g->op[use].frame != g->op[constant].frame; i++)
+        use = h->op[i];
+    obstacles_of_local(&found, s.graph, constant, use);
+    trail_obstacles_add(t, s, &found);
+}
+
+/* The field got its only value near the start of the run, as an id does. */
+static bool is_setting(const struct graph *g, uint32_t store, uint32_t load)
+{
+    const struct op *o = &g->op[store];
+    const bool is_first = o->kind != OP_COMPUTE && !op_changes_state(g, o->input[1]);
+    return !g->from && store && store < load / SETUP_SHARE &&
+           (o->kind == OP_CALL || (op_changes_state(g, store) && is_first));
 }
 
 void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
 {
     const struct graph *g = s.graph->graph;
+    const struct strand start = s;
     struct walk w = {t, .strand = s};
     if (graph_op(g, label)->kind == OP_INPUT) {
         input_follow(t, s, label);
@@ -342,6 +471,7 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
     }
     const uint32_t use = strand_use(t, &s);
     hop_find(s.graph, label, &w.hop);
+    codecs_mark(&w);
     if (!hop_walk(&w))
         return;
 
@@ -354,11 +484,21 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
     const uint32_t origin = w.hop.op[w.hop.ops - 1];
     const bool is_initial = g->op[origin].kind == OP_CONSTANT && use && !is_chosen(g, origin, use);
     const bool is_allocated = g->op[origin].kind == OP_CALL && namer_is_pointer(s.graph->namer, w.hop.op[0]);
+    if (s.is_unwanted && g->op[origin].kind == OP_CONSTANT)
+        local_obstacles_add(t, start, &w.hop);
+    if (is_initial || is_allocated)
+        s = strand_plain(s);
     if (!LABEL_OP(w.hop.next))
         origin_follow(t, strand_aside(s, is_allocated || is_initial ? 2 : 0), origin);
-    if (op_changes_state(g, label) && !is_bulk(g, LABEL_OP(label)) && !s.is_history) {
+    if (is_setting(g, LABEL_OP(w.hop.next), origin) && !t->is_close_up) {
+        s = strand_aside(strand_plain(s), 2);
+    } else if (op_changes_state(g, label) && !is_bulk(g, LABEL_OP(label)) && !s.is_history && !s.is_unwanted) {
         s = strand_aside(s, 1);
         s.is_history = true;
+    } else if (s.is_unwanted && is_state(g, origin)) {
+        s.turn++;
+        s.asides++;
+        s.is_unwanted = false;
     }
     trail_lead_add(t, LEAD_VALUE, s, w.hop.next);
 }

@@ -6,9 +6,11 @@
 #include "util/term.h"
 #include "why/anchors.h"
 #include "why/links.h"
+#include "why/not_code.h"
 
-#define EVENTS_BEFORE 15000 /* several election timeouts of an etcd server */
-#define EVENTS_AFTER 64     /* A step goes on after its first fact. */
+#define EVENTS_NARROW 1500
+#define EVENTS_WIDE 15000 /* several election timeouts of an etcd server */
+#define EVENTS_AFTER 64   /* A step goes on after its first fact. */
 
 static struct progress bar = {.what = "following values", .has_lines = true};
 
@@ -19,6 +21,8 @@ static void bar_step(uint64_t done, uint64_t total)
 
 static void why_graph_free(struct why_graph *g)
 {
+    free(g->tests_type);
+    routines_free(g->routines);
     anchors_free(g->anchors);
     namer_destroy(g->namer);
     graph_free(g->graph);
@@ -57,6 +61,18 @@ static bool window_serves(const struct why_window *window, uint32_t process, uin
     return window->process == process && first <= event && event <= window->until;
 }
 
+static uint64_t window_reach(const struct why_window *window)
+{
+    return window->from ? window->until - window->from : UINT64_MAX;
+}
+
+bool why_widen(const struct why_graph *g)
+{
+    const bool is_narrow = !g->why->events && g->reach < EVENTS_WIDE;
+    g->why->is_wide |= is_narrow;
+    return is_narrow;
+}
+
 static struct why_graph *why_graph_make(struct why *w, struct why_window window, struct drd_error *e)
 {
     struct graph_request r = {w->store, w->names.process, w->names.processes, .number = window.process};
@@ -80,7 +96,8 @@ static struct why_graph *why_graph_make(struct why *w, struct why_window window,
     }
 
     struct why_graph *g = xmalloc(sizeof *g);
-    *g = (struct why_graph){w, graph, namer_create(graph, w->store), anchors, w->graphs};
+    *g =
+        (struct why_graph){w, graph, namer_create(graph, w->store), anchors, w->graphs, .reach = window_reach(&window)};
     w->graphs = g;
     anchors_bind(anchors, g);
     return g;
@@ -97,13 +114,15 @@ struct why_graph *why_graph_at(struct why *w, uint32_t process, uint64_t event, 
     const bool ends_at_panic = w->panic.process == process && event <= w->panic.until + EVENTS_AFTER;
     const uint64_t end = ends_at_panic ? w->panic.until : p->events;
     event = event < end ? event : end;
+    const uint64_t least_reach = w->is_wide && !w->events ? EVENTS_WIDE : 0;
     for (struct why_graph *g = w->graphs; g; g = g->next) {
         const struct graph *made = g->graph;
-        if (window_serves(&(struct why_window){made->process, made->from, made->until + 1}, process, event))
+        if (g->reach >= least_reach &&
+            window_serves(&(struct why_window){made->process, made->from, made->until + 1}, process, event))
             return g;
     }
     for (size_t i = w->windows; i--;) {
-        if (!window_serves(&w->window[i], process, event))
+        if (window_reach(&w->window[i]) < least_reach || !window_serves(&w->window[i], process, event))
             continue;
         struct why_graph *g = why_graph_make(w, w->window[i], e);
         if (!g || g->graph->from <= event)
@@ -111,7 +130,10 @@ struct why_graph *why_graph_at(struct why *w, uint32_t process, uint64_t event, 
         break;
     }
 
-    const uint64_t before = w->events ?: EVENTS_BEFORE;
+    /* A short run costs little more than its end, and no trail leaves it. */
+    const bool is_narrow = !w->is_wide && event > 2 * EVENTS_NARROW;
+    const uint64_t by_default = is_narrow ? EVENTS_NARROW : EVENTS_WIDE;
+    const uint64_t before = w->events ?: by_default;
     const uint64_t until = event + EVENTS_AFTER < end ? event + EVENTS_AFTER : end;
     const struct why_window window = {process, event > before ? event - before : 0, until};
     w->windows %= WHY_WINDOWS;

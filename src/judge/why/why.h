@@ -11,6 +11,10 @@ struct why_graph {
     struct namer *namer;
     struct anchors *anchors;
     struct why_graph *next;
+    uint64_t reach;            /* the number of events that were requested */
+    struct routines *routines; /* made at their first use */
+    bool *tests_type;          /* by instruction: see not_misses.c; made at its first use */
+    uint64_t searched;         /* operations, in all passes of `why not` */
 };
 
 #define WHY_WINDOWS 16
@@ -28,6 +32,7 @@ struct why {
     const char *also;  /* see code_open */
     const char *cache; /* see graph_request */
     uint64_t events;   /* how far a graph reaches back; 0: the default */
+    bool is_wide;      /* The default window was too small for this answer. */
     bool is_implicit;
     bool is_brief;                         /* Only the first rows are wanted, so a trail stays in its process. */
     bool shows_all;                        /* The number of rows has no limit that a screen sets. */
@@ -48,6 +53,9 @@ struct code *why_code(struct why *w, uint32_t process, struct drd_error *e);
 /* Returns a graph that covers the event and the time before it. TRACER_NO_EVENT is the end of the process. */
 struct why_graph *why_graph_at(struct why *w, uint32_t process, uint64_t event, struct drd_error *e);
 
+/* Makes later graphs reach further back than `g`. False: they cannot. */
+bool why_widen(const struct why_graph *g);
+
 /* ---- rows.c ---- */
 
 /* The innermost followed line of an operation, or else of its caller. May be NULL. A branch has the line of its
@@ -59,6 +67,7 @@ struct why_row *why_row_add(struct why_answer *a, struct why_graph *g, enum why_
                             const struct code_line *line);
 /* Adds the values of a further operation of the line, if it is a test or a store, or if the line names them. */
 void why_row_extend(struct why_row *row, struct why_graph *g, uint32_t op, const struct code_line *line);
+size_t why_row_number(const struct why_answer *a, const struct code_line *line); /* 0: no row shows it */
 struct why_point why_point_of(const struct graph *g, uint32_t op);
 uint32_t why_point_find(const struct graph *g, const struct why_point *p); /* 0: the graph lacks it */
 /* The stack of an operation, in followed code. Returns the number of frames. */
@@ -76,10 +85,14 @@ struct why_start {
     uint32_t statement; /* an operation, or the `control` of a moment, whose guards count; may be 0 */
     /* Optional: a line of `statement` or of a caller. It is the first row, and all that it used is followed. */
     const struct code_line *line;
-    bool is_asked;    /* The user chose that line. */
-    bool is_decision; /* The line should not have run, so only its guards are followed. */
+    bool is_asked;                     /* The user chose that line. */
+    bool is_unwanted;                  /* Another value or way was expected, so what did not happen matters too. */
+    const struct obstacles *obstacles; /* Optional: the trail goes on from what `why not` has found. */
+    bool is_check;                     /* The line is a check of a test, so the test's other lines are folded. */
+    bool is_decision;                  /* The line should not have run, so only its guards are followed. */
 };
 
+/* A check that waited for a field may need a wider graph. The trail then moves its start there. */
 void why_trail(const struct why_start *start, struct why_answer *a);
 /* The statement that made a value: the first row of its trail. Returns its operation, or 0. */
 uint32_t why_maker(struct why_graph *g, uint32_t label);

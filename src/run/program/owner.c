@@ -361,3 +361,11 @@ enum code_owner unit_owner(const char *directory, const char *path, const char *
     }
     return owner == CODE_PROJECT && glob_matches("vendor/*", rest) ? CODE_DEPENDENCY : owner;
 }
+
+bool code_is_of_test(const char *path, const char *function)
+{
+    const char *name = text_base_name(path);
+    const bool is_in_cargo_tests = text_ends(name, ".rs") && (size_t)(name - path) >= strlen("/tests/") &&
+                                   text_starts(name - strlen("/tests/"), "/tests/");
+    return text_starts(name, "test") || strstr(name, "_test.") || strstr(function, "::tests::") || is_in_cargo_tests;
+}

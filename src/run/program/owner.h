@@ -39,6 +39,8 @@ bool function_carries_calls(enum code_owner owner, const char *function);
 bool function_runs_tasks(const char *function);
 /* The function is of a test runner, an assertion library or a library of mocks, in Go or on the JVM. */
 bool function_is_of_test_library(const char *function);
+/* The file or the module is named as each language names its tests. */
+bool code_is_of_test(const char *path, const char *function);
 /* The file is of the crate that runs Rust's tests. */
 bool path_is_rust_harness(const char *path);
 /* The file is drd.h, or one that docs/marks.md has people copy. It is DRD's code, although the project has it. */

@@ -19,7 +19,7 @@
 static struct {
     struct args_list nodes;
     const char *from, *to, *file;
-    int64_t limit;
+    int64_t limit, callers;
     bool csv, guess;
 } options = {.limit = 1000};
 
@@ -28,6 +28,7 @@ static const struct args_option rows[] = {
     {ARGS_STRING, 0, "from", "WHEN", "start at an event (n2@4711) or a time in seconds", &options.from},
     {ARGS_STRING, 0, "to", "WHEN", "stop at an event or a time", &options.to},
     {ARGS_INT, 0, "limit", "N", "print at most N rows; 0 prints all (default: 1000)", &options.limit},
+    {ARGS_INT, 0, "callers", "N", "also print the function and N of its callers", &options.callers},
     {ARGS_FLAG, 0, "csv", NULL, "print CSV", &options.csv},
     {ARGS_STRING, 0, "file", "FILE", "read Raft facts with a probe file, and store them in the run", &options.file},
     {ARGS_FLAG, 0, "guess", NULL, "print a guessed probe file for your own Raft, and use it", &options.guess},
@@ -80,7 +81,8 @@ static bool rows_show(struct cmd_context *c, const struct run_view *v, const str
     uint64_t *range = xcalloc(2 * v->count + 1, sizeof *range);
     struct rows *found = xcalloc(v->count + 1, sizeof *found);
     const struct probe_run run = {v->store, v->process, v->count, .progress = bar_step};
-    const struct rows_request request = {probe, probes, range, range + v->count, (size_t)options.limit};
+    const struct rows_request request = {
+        probe, probes, range, range + v->count, (size_t)options.limit, (size_t)options.callers};
     struct probe_printing printing = {v, &request, found, options.csv ? PROBE_CSV : PROBE_TEXT, .color = c->color};
     if (c->json)
         printing.format = PROBE_JSON;
@@ -168,14 +170,15 @@ static bool file_apply(struct cmd_context *c)
 
 static bool usage_check(const struct cmd_context *c, struct drd_error *e)
 {
-    const bool has_row_options = options.csv || c->json || options.from || options.to || options.nodes.count;
+    const bool has_row_options =
+        options.csv || c->json || options.from || options.to || options.nodes.count || options.callers;
     if (options.file || options.guess)
         return (!has_row_options && c->argc <= 1 && !(options.file && options.guess)) ||
                error_set(e, DRD_EXIT_USAGE, "--%s takes only a run", options.file ? "file" : "guess");
     if (options.csv && c->json)
         return error_set(e, DRD_EXIT_USAGE, "--csv cannot be used with --json");
-    if (options.limit < 0)
-        return error_set(e, DRD_EXIT_USAGE, "--limit expects a number from 0 up");
+    if (options.limit < 0 || options.callers < 0)
+        return error_set(e, DRD_EXIT_USAGE, "--%s expects a number from 0 up", options.limit < 0 ? "limit" : "callers");
     const bool is_only_run = c->argc == 1 && !strchr(c->argv[0], ' ') && strstr(c->argv[0], ".drd");
     return (c->argc && !is_only_run) ||
            error_set(e, DRD_EXIT_USAGE, "expected a probe, such as 'raft.go:812 r.currentTerm'");

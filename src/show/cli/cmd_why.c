@@ -10,6 +10,7 @@
 #include "conclude/conclude.h"
 #include "question/first_question.h"
 #include "sections/account.h"
+#include "stall/stall.h"
 #include "util/alloc.h"
 #include "util/guard.h"
 #include "util/text.h"
@@ -28,7 +29,7 @@ static struct {
 static const struct args_option rows[] = {
     {ARGS_FLAG, 0, "all", NULL, "print more than a screen, and unfold calls", &options.all},
     {ARGS_FLAG, 0, "failure", NULL, "start at the test's own failure, not at a violation", &options.failure},
-    {ARGS_INT, 0, "events", "N", "follow values back for N events (default: 15000)", &options.events},
+    {ARGS_INT, 0, "events", "N", "follow values back for N events (default: as needed)", &options.events},
     {ARGS_STRING, 0, "into", "PATH", "also show the lines of files whose path contains PATH", &options.into},
     {ARGS_FLAG, 0, "gdb", NULL, "stop gdb at ROW", &options.gdb},
     {ARGS_STRING, 0, "gdb-args", "WORDS", "pass more arguments to gdb", &options.gdb_args},
@@ -299,6 +300,9 @@ static bool first_answer(struct job *job, struct drd_error *e)
     job->view.conclusion = c;
     job->why.names.model = c->model;
     job->why.windows = 0;
+
+    if (options.failure && c->verdict.finding && !c->verdict.stalls) /* A violation makes the conclusion skip them. */
+        c->verdict.stalls = stalls_find(c, &run, false);
 
     struct drd_error reason = {0};
     const enum question *questions =

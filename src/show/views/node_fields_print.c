@@ -6,7 +6,7 @@
 #include "views/node_fields.h"
 #include "views/text_table.h"
 
-#define CELL_WIDTH 48
+#define VALUE_WIDTH 40
 
 enum likeness { ONE_DIFFERS, SEVERAL_DIFFER, ALL_EQUAL, LIKENESSES };
 
@@ -77,7 +77,7 @@ static void table_print(struct columns all, const char *heading, enum likeness w
             continue;
         if (!t) {
             putchar('\n');
-            t = text_table_create(1 + columns, CELL_WIDTH, color, stdout);
+            t = text_table_create(1 + columns, 0, color, stdout);
             cell_put(t, heading);
             for (size_t k = 0; k < columns; k++)
                 cell_put(t, columns < all.count ? "all" : all.column[k].name);
@@ -85,7 +85,9 @@ static void table_print(struct columns all, const char *heading, enum likeness w
         cell_put(t, path[i]);
         for (size_t k = 0; k < columns; k++) {
             const struct outline_row *r = row_find(&all.column[k], path[i]);
-            cell_put(t, r ? r->value : "-");
+            char *value = r ? text_visible(r->value, strlen(r->value), VALUE_WIDTH) : xstrdup("-");
+            cell_put(t, value);
+            free(value);
         }
     }
     if (t)
@@ -159,6 +161,8 @@ void node_fields_print(const struct node_fields *f, bool color)
     }
     if (f->node->hidden)
         printf("Clocks, locks, channels and the like are left out (%zu of the first node).\n", f->node->hidden);
+    if (f->node->has_bare_pointers)
+        puts("A pointer shows only the first element there, even if that memory was freed.");
     puts("To open a {...}, name its field after --fields.");
 }
 

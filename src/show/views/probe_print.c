@@ -8,6 +8,7 @@
 #include "util/json.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "why/answer.h"
 
 static bool is_at(struct probe_bound b, const struct trace_event *event)
 {
@@ -49,6 +50,27 @@ static void csv_put(const char *text, bool is_text)
     putchar('"');
 }
 
+/* "(*Raft).send < (*Raft).step (raft.go:80)"; to be freed. */
+static char *frames_text(const struct row *row)
+{
+    char function[WHY_TEXT];
+    char *text = NULL;
+    size_t length;
+    FILE *out = xopen_memstream(&text, &length);
+    for (size_t i = 0; i < row->frames; i++) {
+        const struct replay_frame *f = &row->frame[i];
+        fputs(i ? " < " : "", out);
+        text_plain(*f->function ? why_function_text(f->function, function) : f->object, out);
+        if (i && f->line) {
+            fputs(" (", out);
+            text_plain(text_base_name(f->file), out);
+            fprintf(out, ":%u)", f->line);
+        }
+    }
+    fclose(out);
+    return text;
+}
+
 static void csv_head(const struct rows_request *r)
 {
     fputs("event,time_ns,thread,place", stdout);
@@ -58,7 +80,7 @@ static void csv_head(const struct rows_request *r)
             csv_put(r->probe[i].column[k].text, true);
         }
     }
-    putchar('\n');
+    puts(r->callers ? ",callers" : "");
 }
 
 static void csv_row(const struct rows_request *r, const struct row *row, const char *event, uint64_t ns)
@@ -77,6 +99,12 @@ static void csv_row(const struct rows_request *r, const struct row *row, const c
                 csv_put(bare ? bare : c->text, c->kind != CELL_NUMBER);
             free(bare);
         }
+    }
+    if (r->callers) {
+        char *frames = frames_text(row);
+        putchar(',');
+        csv_put(frames, true);
+        free(frames);
     }
     putchar('\n');
 }
@@ -99,6 +127,14 @@ static void json_value(const struct cell *c, struct json_writer *j)
         jw_uint(j, strtoull(c->text, NULL, 10));
 }
 
+static void frames_json(const struct row *row, struct json_writer *j)
+{
+    jw_put_array(j, "frames");
+    for (size_t i = 0; i < row->frames; i++)
+        why_frame_json(&row->frame[i], j);
+    jw_end(j);
+}
+
 static void json_row(const struct print_probe *probe, const struct row *row, const char *node, const char *event,
                      uint64_t ns)
 {
@@ -109,6 +145,8 @@ static void json_row(const struct print_probe *probe, const struct row *row, con
     jw_put_uint(&j, "time_ns", ns);
     jw_put_uint(&j, "thread", row->thread);
     jw_put_string(&j, "place", probe->place);
+    if (row->frames)
+        frames_json(row, &j);
     jw_put_object(&j, "values");
     for (size_t i = 0; i < probe->columns; i++) {
         jw_key(&j, probe->column[i].text);
@@ -149,6 +187,11 @@ static void row_print(const struct probe_printing *p, const struct store_process
            "", ns / 1000000000, ns / 1000000 % 1000);
     if (p->request->probes > 1 || !probe->columns)
         printf("  %s", probe->place);
+    if (row->frames) {
+        char *frames = frames_text(row);
+        printf("  in %s", frames);
+        free(frames);
+    }
     for (size_t i = 0; i < probe->columns; i++)
         printf("  %s=%s", probe->column[i].text, row->cell[i].text);
     putchar('\n');

@@ -121,7 +121,9 @@ static int node_next(const struct step_moment *m, const struct step_names *n, in
             continue;
         const char *name = step_node_name(n, i);
         const bool is_later = node < 0 || strverscmp(name, step_node_name(n, node)) > 0;
-        if (is_later && (next < 0 || strverscmp(name, step_node_name(n, next)) < 0))
+        const int order = next < 0 ? -1 : strverscmp(name, step_node_name(n, next));
+        const bool is_newer_incarnation = !order && m->state[i].step.order > m->state[next].step.order;
+        if (is_later && (order < 0 || is_newer_incarnation))
             next = i;
     }
     return next;

@@ -265,6 +265,8 @@ JNIEXPORT jint JNICALL Agent_OnLoad(JavaVM *vm, char *options, void *reserved)
                                             .can_access_local_variables = 1,
                                             .can_generate_method_entry_events = 1,
                                             .can_tag_objects = 1,
+                                            .can_get_current_contended_monitor = 1,
+                                            .can_get_monitor_info = 1,
                                             .can_get_source_file_name = 1,
                                             .can_get_line_numbers = 1};
     const jvmtiEventCallbacks callbacks = {

@@ -141,4 +141,10 @@ bool stack_is_of_test(struct hit *h);
 void throws_begin(JavaVM *vm);
 void throws_end(void);
 
+/* stack.c: appends a line, if the class has line numbers and the line fits. */
+bool frame_describe(const jvmtiFrameInfo *frame, jclass class, char out[STACK_TEXT_MOST]);
+
+/* locks.c: if a thread waits for a lock that another holds, notes all threads in the run. */
+void locks_note(JNIEnv *jni);
+
 #endif

@@ -27,8 +27,7 @@ static int line_of(const jvmtiFrameInfo *frame)
     return best.line_number;
 }
 
-/* Appends a line, if the class has line numbers and the line fits. */
-static bool frame_describe(const jvmtiFrameInfo *frame, jclass class, char out[STACK_TEXT_MOST])
+bool frame_describe(const jvmtiFrameInfo *frame, jclass class, char out[STACK_TEXT_MOST])
 {
     char *signature = NULL, *method = NULL, *file = NULL;
     const int line = line_of(frame);

@@ -13,6 +13,18 @@ static jobject (*fill)(JNIEnv *jni, jobject throwable, jint unused);
 static jvmtiEnv *own;
 static bool has_ended;
 
+/* Looking for a class by its name could throw. */
+static bool is_assertion(JNIEnv *jni, jclass class)
+{
+    bool is_found = false;
+    for (char *signature; class && !is_found && !(*own)->GetClassSignature(own, class, &signature, NULL);) {
+        is_found = !strcmp(signature, "Ljava/lang/AssertionError;");
+        (*own)->Deallocate(own, (unsigned char *)signature);
+        class = (*jni)->GetSuperclass(jni, class);
+    }
+    return is_found;
+}
+
 static jobject fill_noted(JNIEnv *jni, jobject throwable, jint unused)
 {
     char *signature = NULL;
@@ -20,7 +32,8 @@ static jobject fill_noted(JNIEnv *jni, jobject throwable, jint unused)
     if (class && !(*own)->GetClassSignature(own, class, &signature, NULL)) {
         const char *slash = strrchr(signature, '/');
         const char *name = slash ? slash + 1 : signature + 1; /* "Ljava/lang/Error;" */
-        prctl(JAVA_THROW_CALL, name, strcspn(name, ";"), 0, 0);
+        if (prctl(JAVA_THROW_CALL, name, strcspn(name, ";"), 0, 0) == 1 && is_assertion(jni, class))
+            locks_note(jni);
         (*own)->Deallocate(own, (unsigned char *)signature);
     }
     return fill(jni, throwable, unused);

@@ -1,0 +1,40 @@
+/* What kept a value from changing. This is the part of `why not` from which a trail goes on. */
+#ifndef DRD_WHY_OBSTACLES_H
+#define DRD_WHY_OBSTACLES_H
+
+#include "why/not.h"
+
+#define OBSTACLES 3
+#define SEARCHED_OPS_MOST 50000000 /* take about 3 s */
+
+/* How much a branch has to do with it, the most first. */
+enum obstacle_kind {
+    OBSTACLE_ALWAYS, /* It never led to the statement, in any node. */
+    OBSTACLE_SINCE,  /* It has not since the value last changed. */
+    OBSTACLE_SOMETIMES,
+};
+
+struct obstacles {
+    struct obstacle {
+        uint32_t op; /* the latest turn of a branch, or a statement that ran in vain */
+        const struct code_line *line;
+        struct code_line skipped; /* Its file is NULL for such a statement. */
+        uint64_t times;
+        enum obstacle_kind kind;
+        unsigned senders, distance; /* the messages and the guards between it and the value */
+        bool has_ceased;            /* The program did not come there in the second half of the wait. */
+        char awaited[FIELD_NAME];   /* the message that the skipped line would have made; may be "" */
+    } item[OBSTACLES];
+    size_t count;
+    uint32_t from;     /* the operation from which on the value was awaited */
+    unsigned searches; /* for senders */
+};
+
+/* Takes the nearest branch before each goal. If that only waits for a message, it goes on in the sender. */
+void obstacles_choose(struct obstacles *out, const struct misses *m);
+/* For the field that an operation loaded. `value` is the one that was wanted, or NULL. */
+void obstacles_of_field(struct obstacles *out, struct why_graph *g, uint32_t load, const char *value, uint32_t from);
+/* For a local variable that got a constant, and was used later in that call. */
+void obstacles_of_local(struct obstacles *out, struct why_graph *g, uint32_t constant, uint32_t use);
+
+#endif

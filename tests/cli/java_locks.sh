@@ -1,0 +1,31 @@
+#!/bin/sh
+# At a failed assertion, a simulated JVM shows who holds the lock for which a thread waits.
+#   java_locks.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+command -v javac >/dev/null && [ -e "${drd%/*}/libdrd_jvm.so" ] && [ "$(uname -m)" = x86_64 ] || exit 77
+cp "$here/source/HeldLock.java" .
+javac -J-XX:TieredStopAtLevel=1 HeldLock.java
+
+# explained KIND OPTION...
+explained() {
+    kind=$1
+    shift
+    rm -f run.drd
+    expect 1 "$drd" simulate --jvm "$@" -o run.drd -- java -Xint -XX:+UseSerialGC HeldLock "$kind"
+    "$drd" explain run.drd >out 2>err || true
+    grep -q 'the worker did not finish' out || wrong "$kind: $(cat out err)"
+}
+
+for kind in lock monitor; do
+    explained $kind
+    grep -q 'thread "main" held a lock for which "worker" waited' out || wrong "$kind: $(cat out)"
+done
+explained idle
+! grep -q 'held a lock' out || wrong "nobody holds a semaphore: $(cat out)"
+
+# The dump is an event, and an old plan must give the same events.
+echo 'simulator 1' >old.plan
+explained lock --plan old.plan
+! grep -q 'held a lock' out || wrong "an old plan got a dump"
+leave
