@@ -28,6 +28,20 @@ folded=$(awk '/ s  gets / { n += match($0, /  \[[0-9]+ (times|like this)/) ? sub
 [ "$folded" = "$(value T07.drd "SELECT count(*) FROM step WHERE node = 's2' AND type IS NOT NULL")" ] ||
     wrong "the rows stand for $folded steps"
 
+# Lines that differ only in their numbers fold in a run with a cluster, and nowhere else.
+trace='for round in $(seq 50); do echo "trace round $round"; done'
+expect 0 "$drd" record -o lines.drd -- sh -c "$trace"
+expect 0 "$drd" log lines.drd
+[ "$(grep -c '| trace round' out)" -eq 50 ] || wrong "lines are folded without a cluster"
+if [ -x "$1/tests/nodes/raftkv" ]; then
+    "$drd" simulate -o traced.drd -- sh -c "$trace"'; sh "$@"' sh "$root/tests/cluster/raftkv/T15b.sh" "$1" </dev/null >out 2>err || true
+    expect 0 "$drd" log traced.drd
+    has '\| trace round .*like this'
+    lacks '\| trace round 25'
+    expect 0 "$drd" log --kind output traced.drd
+    has '\| trace round 25$'
+fi
+
 # Filters reach steps and events.
 expect 0 "$drd" log --kind leader T01.drd
 [ "$(cut -d @ -f 1 out | tr '\n' ' ')" = "n2 n1 " ] || wrong "not the two leaders"

@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "log/words.h"
 #include "protocol/fact_words.h"
 #include "protocol/probed.h"
 #include "trace/schedule.h"
@@ -115,7 +116,7 @@ static struct log_row row_make(struct teller *t, const struct step_at *at, const
     return (struct log_row){.text = memory_take(t)};
 }
 
-enum weight { IS_PLAIN, IS_LANDMARK, MAY_REPEAT };
+enum weight { IS_PLAIN, IS_LANDMARK, MAY_REPEAT, IS_OUTPUT };
 
 /* Adds a row that is no step. */
 static void note_add(struct teller *t, const struct flow_at *at, unsigned kinds, enum weight weight, const char *text)
@@ -131,6 +132,8 @@ static void note_add(struct teller *t, const struct flow_at *at, unsigned kinds,
     row.is_landmark = weight == IS_LANDMARK;
     if (weight == MAY_REPEAT && folds(s))
         row.shape = map_pair_key(at->process, map_text_key(text));
+    if (weight == IS_OUTPUT && folds(s) && !s->json && t->names->model->nodes)
+        row.shape = map_pair_key(at->process, log_template_read(text).shape);
     t->event_has_row = true;
     waiting_add(t, row);
 }
@@ -253,7 +256,7 @@ static void ends_add(struct teller *t, uint64_t before)
 static void line_see(void *context, const struct flow_at *at, const char *line)
 {
     char *text = xasprintf("| %s", line);
-    note_add(context, at, LOG_KIND_OUTPUT, IS_PLAIN, text);
+    note_add(context, at, LOG_KIND_OUTPUT, IS_OUTPUT, text);
     free(text);
 }
 
