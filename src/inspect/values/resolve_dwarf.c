@@ -204,6 +204,7 @@ struct search {
     Dwarf_Die unit;
     const char *wanted;
     void (*see)(struct search *s, Dwarf_Die *die, const char *name);
+    bool enters_functions; /* to see the calls that were inlined there */
     struct sites *out;
     struct site *site;
     const char ***names;
@@ -221,7 +222,7 @@ static void search_below(struct search *s, Dwarf_Die *parent, int depth)
         if (name)
             s->see(s, &child, name);
         const bool has_code = tag == DW_TAG_subprogram || tag == DW_TAG_lexical_block || is_inlined;
-        if (tag == DW_TAG_namespace || (has_code && s->out))
+        if (tag == DW_TAG_namespace || (has_code && s->enters_functions))
             search_below(s, &child, depth + 1);
     }
 }
@@ -528,6 +529,6 @@ struct type *dwarf_first_parameter(struct program *p, Dwarf_Die *function)
 size_t dwarf_functions_list(struct program *p)
 {
     if (!p->functions)
-        search_all(&(struct search){.program = p, .see = see_function});
+        search_all(&(struct search){.program = p, .see = see_function, .enters_functions = true});
     return p->functions;
 }
