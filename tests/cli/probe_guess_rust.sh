@@ -57,6 +57,10 @@ expect 0 "$drd" record -o made.drd -- ./plain made_up
 says made.drd '[.rule_breaks, (.not_seen | map(select(test("makes up|outside")) | sub(".*: "; "")) | sort)]' \
     '[[],["a node was changed outside its functions","the test makes up the state of a node, or its messages"]]'
 
+# DRD does not follow idle nodes for minutes, and reports that.
+expect 0 "$drd" record -o idle.drd -- ./plain idles
+says idle.drd '[.checked.nodes, any(.not_seen[]; test("no node started or committed"))]' '[3,true]'
+
 # A term alone makes no Raft.
 printf '%s\n' 'struct Course { id: u32, term: u32, state: u8 }' 'impl Course { fn next(&mut self) { self.term += self.id + self.state as u32 } }' \
     'fn main() { Course { id: 1, term: 1, state: 0 }.next() }' >course.rs

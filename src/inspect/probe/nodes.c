@@ -11,6 +11,7 @@
 #include "util/text.h"
 
 #define NOTES_MOST 2000 /* bytes */
+#define IDLE_HITS 50000
 
 void nodes_note(struct nodes *n, const char *format, ...)
 {
@@ -300,6 +301,21 @@ static bool place_hit(struct action *a, const struct bound_place *p, struct drd_
     return true;
 }
 
+/* A test in Rust may tick its nodes for millions of rounds before it gives up. That takes one second, but its hits
+ * would take a quarter of an hour. */
+static bool idle_hit_count(struct nodes *n)
+{
+    struct binding *b = n->now;
+    if (!b->borrows || ++b->hits % IDLE_HITS)
+        return false;
+
+    const uint64_t before = b->progress;
+    b->progress = n->lives;
+    for (size_t i = 0; i < n->lives; i++)
+        b->progress += n->life[i]->commit;
+    return b->progress == before;
+}
+
 static enum session_next hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
 {
     struct nodes *n = context;
@@ -309,6 +325,11 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
         return SESSION_GO_ON;
 
     action_init(&a, n, h);
+    if (idle_hit_count(n)) {
+        nodes_note(n, "the rest of %.80s: no node started or committed an entry in %d calls and returns",
+                   h->process->node, IDLE_HITS);
+        return SESSION_LEAVE;
+    }
     if (n->origins)
         n->origins->entry_bytes = 0;
     if (p->kind == PLACE_REUSE) { /* A new node, or a new part of one, may lie where that of a dead one lay. */

@@ -462,6 +462,17 @@ fn stale_leader_stands() {
 
 #[cfg(plain)]
 #[test]
+fn idles() {
+    let mut cluster = Cluster::new();
+    cluster.run(&[0, 1, 2], &[Input::Timeout, Input::Propose("a")]);
+    cluster.run(&[1, 2], &[Input::Timeout, Input::Propose("b")]);
+    for _ in 0..200_000 {
+        cluster.run(&[2], &[Input::Propose("refused")]);
+    }
+}
+
+#[cfg(plain)]
+#[test]
 fn made_up_message() {
     let mut cluster = Cluster::new();
     cluster.run(&[0, 1, 2], &[Input::Timeout, Input::Propose("a")]);
