@@ -124,7 +124,10 @@ def answers_read(folder):
     shutil.copyfile(folder / "first.drd", folder / "run.drd")
     seen = []
     for command, lines in SCREEN_LINES.items():
-        output = shell(f"XDG_CACHE_HOME=$PWD/.cache drd {command} run.drd", folder).stdout
+        result = shell(f"XDG_CACHE_HOME=$PWD/.cache exec drd {command} run.drd", folder)
+        if result.returncode == TIMED_OUT or result.returncode < 0:
+            print(f"{folder.name} drd {command} timed out or crashed (status {result.returncode})")
+        output = result.stdout
         (folder / f"{command}.txt").write_text(output)
         seen += output.split("\n")[:lines]
     shutil.rmtree(folder / ".cache", ignore_errors=True)

@@ -62,4 +62,10 @@ cp -r "$here/../../docs/examples/raft" raft
 "$drd" simulate --seed 1 -- ./raft.test >out 2>err || true
 step=$("$drd" log | awk '/commits/ { name = $1 } END { print name }')
 holds '[.cluster[].term] == [.own_fields.nodes[].fields[] | select(.path == "currentTerm").value | tonumber]' show "$step" --fields
+
+# A later test has nodes of the same names, and they are meant.
+half=$(($(echo "${step#*@}" | cut -d . -f 1) / 2))
+"$drd" simulate --seed 1 -- ./raft.test -test.count 2 >out 2>err || true
+holds "(.history.rows[0].hit.sequence > $half) and any(.notes[]; startswith(\"Several groups\"))" why n1 currentTerm
+holds ".history.rows[0].hit.sequence < $half" why "n1@$half" currentTerm
 leave

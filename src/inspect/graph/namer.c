@@ -558,6 +558,12 @@ struct type *namer_field(struct namer *n, uint32_t op, uint64_t *address)
     return s.type;
 }
 
+const char *namer_holder(struct namer *n, uint32_t op)
+{
+    struct slot s;
+    return slot_of_access(n, LABEL_OP(op), &s) ? s.holder : NULL;
+}
+
 bool namer_is_map_size(struct namer *n, uint32_t op)
 {
     struct slot s;

@@ -35,6 +35,9 @@ struct type *namer_field(struct namer *n, uint32_t op, uint64_t *address);
 /* Whether the operation's value is an address, by its type or else by its size. */
 bool namer_is_pointer(struct namer *n, uint32_t op);
 uint64_t namer_field_offset(struct namer *n, uint32_t op); /* in its struct; 0 if that is not known */
+const char *namer_holder(struct namer *n, uint32_t op);    /* the name of that struct's type; may be NULL */
+/* The same for `variable.member`, at an instruction that need not have run. */
+const char *namer_holder_at(struct namer *n, uint64_t pc, const char *variable, const char *member);
 bool namer_is_map_size(struct namer *n, uint32_t op);
 /* If the operation loads a word of a string of Go, it is returned. For bytes of the text, the load of their pointer is.
  * Otherwise 0. */

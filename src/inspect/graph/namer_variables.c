@@ -144,6 +144,21 @@ bool variable_has_home(struct namer *n, uint32_t op, const char *name)
     return false;
 }
 
+const char *namer_holder_at(struct namer *n, uint64_t pc, const char *variable, const char *member)
+{
+    const struct scope *s = scope_at(n, pc);
+    for (size_t i = s->homes; i--;) {
+        if (!text_is(s->home[i].variable->name, variable))
+            continue;
+        struct type *type = type_defined(s->home[i].variable->type);
+        struct slot field = {.type = type->kind == TYPE_POINTER ? type_defined(type->element) : type};
+        uint64_t offset;
+        const bool has_member = field.type->kind == TYPE_STRUCT && type_field_find(field.type, member, &offset);
+        return has_member && slot_enter(&field, offset) ? field.holder : NULL;
+    }
+    return NULL;
+}
+
 static size_t register_find(const struct scope *s, struct use u, unsigned reg, struct slot out[SLOTS_MOST])
 {
     size_t count = 0;

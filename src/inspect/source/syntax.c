@@ -32,6 +32,11 @@ bool syntax_is_loop(const char *line)
     return begins_with_word(line, words);
 }
 
+bool syntax_is_iteration(const char *line)
+{
+    return expr_word(&line, "for") && (strpbrk(line, ";:") || strstr(line, "range ") || strstr(line, " in "));
+}
+
 /* ---- operands ---- */
 
 static bool is_keyword(const char *text)

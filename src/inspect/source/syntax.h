@@ -31,6 +31,7 @@ bool syntax_shared_variable(const struct line_pair *pair, struct line_operand *o
 /* Whether the line begins with `if`, after any "} else". Its start is then passed once before each run of its body. */
 bool syntax_is_condition(const char *line);
 bool syntax_is_loop(const char *line);
+bool syntax_is_iteration(const char *line); /* a loop with a counter, or over a collection */
 
 /* Chooses the lines of a file's text that explain the excerpt's place, and fills in `line` and `lines`. */
 void syntax_lines_choose(struct excerpt *x, const char *text);

@@ -35,7 +35,8 @@ static bool item_answer(struct why *w, const struct conclusion *c, const struct 
         if (!why_failure_start(w, process, event, &place, &start, e))
             return false;
     }
-    if (start.line && !start.is_check && !is_in_function(&start, &place)) /* That was a logger, or was deferred. */
+    /* The message may name a logger, a deferred function, or no line at all. */
+    if (start.line && (!place.line || (!start.is_check && !is_in_function(&start, &place))))
         place = replay_frame_at("", start.line->file, start.line->line);
 
     char *message = text_visible(item->message, strlen(item->message), MESSAGE_MOST);
@@ -103,8 +104,11 @@ static bool first_question_check(struct why *w, const struct conclusion *c, stru
         return false;
     if (item && item->line)
         return item_answer(w, c, item, a, e);
-    /* A command with further processes is mostly a script, and its shell is of no interest. */
     struct drd_error ignored = {0};
+    const bool has_call = item && item == c->failure.item && c->moment.source == MOMENT_CALL;
+    if (has_call && item_answer(w, c, item, a, &ignored))
+        return true;
+    /* A command with further processes is mostly a script, and its shell is of no interest. */
     if (p && end->end == FAILURE_END_EXIT)
         return end_answer(w, p, W_EXITCODE(end->status, 0), a, w->names.processes > 1 ? &ignored : e);
     return p && c->failure.crash.process && end_answer(w, p, end->status, a, e);

@@ -125,6 +125,9 @@ static uint32_t refusal_statement(struct why_graph *wg, const struct fact_anchor
             frame = g->op[first].kind == OP_ENTER ? first : g->op[first].frame;
         }
     }
+    const bool was_chosen = first == source && g->op[source].flags & OP_STORES && op_decides(wg, g->op[source].control);
+    if (was_chosen)
+        return source;
     for (uint32_t op = f->moment.next; !g->op[source].value && op-- > first;)
         if (g->op[op].frame == frame && op_decides(wg, op))
             return op;
@@ -143,6 +146,8 @@ static bool sent_ask(const struct inquiry *q, enum raft_type type, enum anchor_f
     start.statement = field == ANCHOR_SUCCESS ? refusal_statement(start.graph, f) : 0;
     if (!start.statement)
         anchors_start(&start, f, field, 0, &(bool){false});
+    else if (start.graph->graph->op[start.statement].flags & OP_STORES)
+        start.value[start.values++] = start.statement;
     snprintf(q->answer->title, WHY_TEXT, "%s %s %s, last at %s.", step_node_name(names, f->node), deed,
              f->peer < 0 ? "a peer" : step_node_name(names, f->peer), step_name(names, f->node, &f->step, step));
     why_trail(&start, q->answer);
@@ -234,8 +239,9 @@ static bool reason_ask(struct inquiry *q, const struct reason *r, const struct s
 {
     char first[RAFT_NODE_NAME];
     snprintf(first, sizeof first, "%.*s", (int)strcspn(r->nodes ?: "", "\n"), r->nodes ?: "");
-    const int node[] = {why_node_named(q->why, r->node ?: first), why_node_named(q->why, r->peer),
-                        q->stall->period.reign.leader};
+    const struct stall_period *p = &q->stall->period;
+    const int node[] = {why_node_named(q->why, p->cluster, r->node ?: first),
+                        why_node_named(q->why, p->cluster, r->peer), p->reign.leader};
     q->other = node[question->party == NODE ? PEER : NODE];
     if (!subject_set(q, node[question->party]))
         return false;

@@ -31,6 +31,9 @@ const char *why_function_text(const char *function, char out[WHY_TEXT])
     size_t used = 0, last = 0, start = 0;
     int depth = 0;
     if (!strstr(function, "::")) {
+        /* An inlined closure has its callers in its name too. */
+        for (const char *method = strstr(name, ".(*"); method; method = strstr(method + 1, ".(*"))
+            name = method;
         text_copy(strchr(name, '.') ? strchr(name, '.') + 1 : name, out, WHY_TEXT);
         return out;
     }

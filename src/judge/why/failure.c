@@ -10,7 +10,7 @@
 /* The call that reports a failure is the last on its line. */
 static uint32_t last_at_place(const struct graph *g, uint32_t last, const struct replay_frame *place)
 {
-    for (uint32_t op = last; op; op--) {
+    for (uint32_t op = last; op && place->line; op--) {
         if (g->op[op].kind == OP_CALL && op_line_at(g, op, text_base_name(place->file), place->line))
             return op;
     }
@@ -35,6 +35,8 @@ static uint32_t condition_before(const struct why_graph *wg, const struct call_l
     const struct graph *g = wg->graph;
     uint32_t nearest = 0;
     for (uint32_t op = at->op; op && g->op[op].kind != OP_ENTER; op = g->op[op].control) {
+        if (g->op[op].kind == OP_BRANCH && text_is_select(code_text(g->code, why_line_of(wg, op))))
+            break; /* Its line may be that of any case. */
         if (g->op[op].flags & OP_IS_DOOMED && line_is_statement(g, op, why_line_of(wg, op)))
             return !is_runtime_check(g, at->op) || op_line_at(g, op, at->line->file, at->line->line) ? op : 0;
         if (!op_decides(wg, op))

@@ -137,11 +137,16 @@ bool text_is_select(const char *text)
     return text_starts(text, "select {") || (text_starts(text, "case ") && strstr(text, "<-"));
 }
 
-bool text_is_case(const char *text)
+bool text_is_guarded_case(const char *text)
 {
     static const char *const comparisons[] = {"==", "!=", " < ", "<=", " > ", ">=", NULL};
+    return text_starts(text, "case ") && text_ends(text, ":") && text_mentions_any(text, comparisons);
+}
+
+bool text_is_case(const char *text)
+{
     const bool is_case = (text_starts(text, "case ") || text_starts(text, "default")) && text_ends(text, ":");
-    return is_case && !text_mentions_any(text, comparisons);
+    return is_case && !text_is_guarded_case(text);
 }
 
 /* A program may keep its whole node on the stack of `main`. Results and arguments are in the nearest frames. */

@@ -31,8 +31,9 @@ struct call_level op_in_line(const struct graph *g, uint32_t op, const char *fil
 size_t line_ops(const struct graph *g, uint32_t op, const struct code_line *line, uint32_t out[LINE_OPS]);
 /* Whether the line has a statement, and not only a bracket or the head of the function. */
 bool line_is_statement(const struct graph *g, uint32_t op, const struct code_line *line);
-bool text_is_select(const char *text); /* of Go, or one of its cases */
-bool text_is_case(const char *text);   /* "case X:", without a statement or a comparison */
+bool text_is_select(const char *text);       /* of Go, or one of its cases */
+bool text_is_guarded_case(const char *text); /* "case a < b:", which Go has for a chain of conditions */
+bool text_is_case(const char *text);         /* "case X:", without a statement or a comparison */
 
 /* Whether one of the known operations is another execution of the same instruction. */
 bool op_is_other_round(const struct graph *g, const struct op *o, const uint32_t *known, size_t count);

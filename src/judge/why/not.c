@@ -9,6 +9,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 #include "why/ask.h"
+#include "why/messages.h"
 
 bool omission_routines_read(struct omission *o, struct drd_error *e)
 {
@@ -23,18 +24,6 @@ void omission_fini(struct omission *o)
     free(o->frame_objects);
     free(o->goal);
     free(o->futile);
-}
-
-/* If DRD knows no nodes, a call is about another one if it used only other objects of the field's type. */
-bool omission_owns(const struct omission *o, uint32_t op)
-{
-    if (o->subject->node >= 0)
-        return anchors_node_of(o->why, op) == o->subject->node;
-
-    uint32_t frame = o->frame_objects ? o->graph->op[op].frame : 0;
-    while (frame && !o->frame_objects[frame])
-        frame = o->graph->op[frame].frame;
-    return !frame || o->frame_objects[frame] & USES_OWN_OBJECT;
 }
 
 const struct goal *omission_goal_at(const struct omission *o, uint64_t pc)
@@ -183,7 +172,9 @@ static bool row_ask(struct omission *o, struct drd_error *e)
         i++;
     if (g->op[o->until].flags & OP_STORES) /* The question is why that value stayed. */
         o->until = (uint32_t)g->ops - 1;
-    not_field_at(o, field[i % count], NULL, "field");
+    const uint32_t access = field[i % count];
+    o->is_of_message = !(g->op[access].flags & OP_STORES) && load_is_of_message(g, access) && default_origin(g, access);
+    not_field_at(o, access, NULL, "field");
     return true;
 }
 
@@ -211,7 +202,7 @@ static void answer_make(struct omission *o)
     struct why_answer *a = o->answer;
     const struct graph *g = o->graph;
     if (o->has_happened) {
-        if (o->since)
+        if (o->since && g->op[o->since].kind != OP_CALL)
             why_row_add(a, o->why, WHY_STORED, o->since, NULL);
         why_note(a, "It did happen.");
         return;

@@ -12,7 +12,8 @@
 bool why_not_since(struct why *w, const struct why_subject *subject, uint64_t from, const char *const *word,
                    size_t words, struct why_answer *a, struct drd_error *e);
 
-int why_node_named(const struct why *w, const char *name); /* -1: there is none, or the name is NULL */
+/* Several clusters of a run may use the same names. -1: there is no such node, or the name is NULL. */
+int why_node_named(const struct why *w, size_t cluster, const char *name);
 
 /* ---- the parts of an answer ---- */
 
@@ -33,10 +34,11 @@ struct omission {
     const char *verb;  /* what a goal would do: "raise it"; may be NULL */
     const char *value; /* that is wanted; may be NULL */
 
-    uint32_t since, from, until; /* operations; `since` is when it last happened, or 0 */
-    uint32_t change;             /* the last one of a field, to any value */
-    bool is_of_message;          /* Another node may have filled in the field, in a struct of its own. */
-    bool has_happened;           /* The field has the wanted value. */
+    uint32_t since, from, until;      /* operations; `since` is when it last happened, or 0 */
+    uint32_t change;                  /* the last one of a field, to any value */
+    const struct raft_node *receiver; /* Optional: without a node, the subject is the cluster of this one. */
+    bool is_of_message;               /* Another node may have filled in the field, in a struct of its own. */
+    bool has_happened;                /* The field has the wanted value. */
     struct goal *goal;
     size_t goals;
     struct map goal_numbers; /* by pc, from 1 */
@@ -53,7 +55,6 @@ enum { USES_OWN_OBJECT = 1, USES_OTHER_OBJECT = 2 };
 /* not.c */
 bool omission_routines_read(struct omission *o, struct drd_error *e);
 void omission_fini(struct omission *o);
-bool omission_owns(const struct omission *o, uint32_t op);
 void omission_goal_add(struct omission *o, uint64_t pc, const struct code_line *line, unsigned hops);
 const struct goal *omission_goal_at(const struct omission *o, uint64_t pc); /* may be NULL */
 void omission_title(struct omission *o, const char *format, ...) __attribute__((format(printf, 2, 3)));
@@ -96,6 +97,7 @@ uint32_t not_field_find(const struct omission *o, bool (*fits)(void *context, co
 struct field {
     char name[FIELD_NAME]; /* as the program has it; may be "" */
     const char *member;    /* its last part */
+    const char *holder;    /* the type of its struct; may be NULL */
     uint64_t address;      /* 0: the graph has no access */
     unsigned size;
     uint32_t *access; /* by instruction of the graph: an operation that accessed the field, or 0 */
@@ -117,12 +119,19 @@ size_t not_writers_find(struct omission *o, struct field *f);
 
 bool line_assigns(const char *text, const char *variable);
 
+/* not_owners.c */
+/* Whether the subject accesses this field there, in any object. */
+bool field_is_sibling(const struct omission *o, const struct field *f, uint32_t op);
+/* Also sets `since` to when the object was made, if that matters. */
+void omission_owners_find(struct omission *o, const struct field *f, uint32_t access);
+bool omission_owns(const struct omission *o, uint32_t op);
+
 /* not_senders.c. These add goals, and return whether there are new ones. */
 
 /* The statements that send on the channel of a select's case. */
 bool not_senders_add(struct omission *o, const struct code_line *skipped, unsigned distance);
-/* The same for the channels on which a function waits outside a select. */
-bool not_wakers_add(struct omission *o, const struct routine *r, unsigned distance);
+/* The same for the channels on which a function waits before a site. */
+bool not_wakers_add(struct omission *o, const struct routine *r, uint64_t site);
 /* The name by which a switch chooses the case around a line. */
 bool case_name_find(struct code *code, struct code_line line, char out[FIELD_NAME]);
 /* The calls of a function by its name, or through a pointer to it. */
@@ -142,6 +151,7 @@ struct turn {
     const struct goal *goal;
     unsigned distance; /* the guards that are left on the way to the goal */
     size_t callee;     /* 1 + the index in `turns.site` of the site in the function that this one calls; 0 at a goal */
+    bool retries;      /* This way repeats a loop before the site. */
 };
 
 /* By map_pair_key of a branch's pc and the next pc: the nearest site of those that the branch guards. */

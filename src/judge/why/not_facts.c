@@ -410,20 +410,27 @@ static void message_title(struct omission *o, const struct message_question *q, 
                    q->peer < 0 ? "" : step_node_name(&w->names, q->peer), step);
 }
 
-int why_node_named(const struct why *w, const char *name)
+int why_node_named(const struct why *w, size_t cluster, const char *name)
 {
-    for (int i = 0; name && i < (int)w->names.model->nodes; i++)
-        if (text_is(name, w->names.model->node[i].name) || text_is(name, step_node_name(&w->names, i)))
+    int elsewhere = -1;
+    for (int i = 0; name && i < (int)w->names.model->nodes; i++) {
+        const struct raft_node *node = &w->names.model->node[i];
+        if (!text_is(name, node->name) && !text_is(name, step_node_name(&w->names, i)))
+            continue;
+        if (node->cluster == cluster)
             return i;
-    return -1;
+        elsewhere = i; /* It may never have joined. */
+    }
+    return elsewhere;
 }
 
 bool not_message(struct omission *o, const char *word, const char *peer, struct drd_error *e)
 {
     struct message_question q = message_parse(word);
-    q.peer = why_node_named(o->why->why, peer);
     if (!q.type || o->subject->node < 0)
         return error_set(e, DRD_EXIT_USAGE, "expected a node and a message, as in drd why not n1 AppendEntries to n3");
+    const struct why *w = o->why->why;
+    q.peer = why_node_named(w, w->names.model->node[o->subject->node].cluster, peer);
     if (peer && q.peer < 0)
         return error_set(e, DRD_EXIT_NOTHING, "the run has no node %s", peer);
 

@@ -1,5 +1,6 @@
 /* Questions about a field of the program: which memory is meant, and when did it last change? */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "util/alloc.h"
 #include "util/text.h"
@@ -101,6 +102,7 @@ static void field_init(struct field *f, const struct omission *o, uint32_t acces
     f->access = xcalloc(g->insns + 1, sizeof *f->access);
     f->current = g->op[access].value;
     f->offset = namer_field_offset(o->why->namer, access);
+    f->holder = namer_holder(o->why->namer, access);
     name_read(o, access, f->name);
     for (uint32_t op = o->until; op; op--) {
         const struct op *other = &g->op[op];
@@ -114,14 +116,6 @@ static void field_init(struct field *f, const struct omission *o, uint32_t acces
     value_parse(f);
 }
 
-static bool is_sibling(const struct omission *o, const struct field *f, uint32_t op)
-{
-    const struct op *access = &o->graph->op[op];
-    const struct op *own = &o->graph->op[f->access[access->insn]];
-    const bool is_single = own->address == f->address && graph_insn(o->graph, op)->operand[0].size <= sizeof(uint64_t);
-    return is_single && op_accesses_field(o->graph, op) && omission_owns(o, op);
-}
-
 /* A leader has such a field for each peer. The one in question was read most often without having the wanted value,
  * since it last changed. */
 static uint32_t sibling_choose(const struct omission *o, const struct field *f)
@@ -129,7 +123,7 @@ static uint32_t sibling_choose(const struct omission *o, const struct field *f)
     struct map instances = {0};
     for (uint32_t op = 1; op <= o->until; op++) {
         const struct op *access = &o->graph->op[op];
-        if (!is_sibling(o, f, op))
+        if (!field_is_sibling(o, f, op))
             continue;
         struct instance *one = instance_get(&instances, access->address);
         if (access->kind == OP_COMPUTE && !(access->flags & OP_STORES))
@@ -143,33 +137,6 @@ static uint32_t sibling_choose(const struct omission *o, const struct field *f)
                  instances.count);
     map_free(&instances);
     return best;
-}
-
-static void others_find(struct omission *o, const struct field *f)
-{
-    for (uint32_t op = 1; op <= o->until; op++)
-        if (o->graph->op[op].address != f->address && is_sibling(o, f, op))
-            map_put(&o->others, op_object(o->graph, op), o);
-    /* The elements of an array may all have the same base. */
-    for (size_t i = 1; i < o->graph->insns; i++)
-        if (f->access[i])
-            map_remove(&o->others, op_object(o->graph, f->access[i]));
-    map_remove(&o->others, 0);
-}
-
-static void frame_objects_find(struct omission *o, uint64_t own)
-{
-    const struct graph *g = o->graph;
-    o->frame_objects = xcalloc(g->ops, sizeof *o->frame_objects);
-    for (uint32_t op = (uint32_t)g->ops; --op;) {
-        uint8_t *used = &o->frame_objects[g->op[op].frame];
-        if (g->op[op].kind == OP_ENTER)
-            *used |= o->frame_objects[op];
-        else if (op_accesses_field(g, op) && op_object(g, op) == own)
-            *used |= USES_OWN_OBJECT;
-        else if (op_accesses_field(g, op) && map_get(&o->others, op_object(g, op)))
-            *used |= USES_OTHER_OBJECT;
-    }
 }
 
 /* Operations; 0: there is none. */
@@ -224,7 +191,8 @@ static bool field_text(const struct omission *o, const struct field *f, uint32_t
 static void title_set(struct omission *o, const struct field *f, const struct history *h, const char *name)
 {
     char value[TEXT_MAX], step[STEP_NAME_SIZE];
-    const char *since = h->change ? anchors_step_name(o->why, h->change, step) : omission_start(o, step);
+    const uint32_t origin = o->is_of_message ? o->since : h->change;
+    const char *since = origin ? anchors_step_name(o->why, origin, step) : omission_start(o, step);
     if (field_text(o, f, h->latest, value))
         omission_title(o, "%s's %s has been %s since %s.", o->who, name, value, since);
     else
@@ -244,16 +212,14 @@ void not_field_at(struct omission *o, uint32_t access, const char *value, const 
     struct field f;
     field_init(&f, o, access, value);
     not_writers_find(o, &f);
-    if (!o->is_of_message)
-        others_find(o, &f);
-    if (o->subject->node < 0 && o->others.count)
-        frame_objects_find(o, op_object(o->graph, access));
+    omission_owners_find(o, &f, access);
     absence_note(o, value);
 
     const struct history h = history_read(o, &f);
     const struct op *latest = &o->graph->op[h.latest];
     o->change = h.change;
-    o->since = f.has_number && h.wanted != h.change ? h.lost : h.change;
+    if (!o->is_of_message)
+        o->since = MAX(o->since, f.has_number && h.wanted != h.change ? h.lost : h.change);
     if (value && *value == '"') { /* The graph does not show when a string had that text. */
         o->futiles = 0;
         omission_last_run_find(o);

@@ -81,7 +81,7 @@ static void branch_count(struct misses *m, uint32_t op)
     if (toward && (toward->distance <= away->distance || sites_share_line(g->code, toward->site, away->site)))
         return;
     const bool has_run_loop = g->op[*passed].frame == g->op[op].frame && m->left[g->op[op].insn] < *passed;
-    if (!toward && has_run_loop && is_loop_condition(g, op)) {
+    if (!toward && !away->retries && has_run_loop && is_loop_condition(g, op)) {
         m->left[g->op[op].insn] = op;
         return;
     }
@@ -97,7 +97,9 @@ static void misses_count(struct misses *m)
     m->passed = xcalloc(g->insns + 1, sizeof *m->passed);
     m->left = xcalloc(g->insns + 1, sizeof *m->left);
     m->ever_passed = xcalloc(g->insns + 1, sizeof *m->ever_passed);
-    for (uint32_t op = 1; op <= o->until; op++)
+    const uint32_t first = o->is_of_message ? o->since : 1;
+    o->why->searched += o->until - first;
+    for (uint32_t op = first; op <= o->until; op++)
         if (g->op[op].kind == OP_BRANCH)
             branch_count(m, op);
 
@@ -178,7 +180,8 @@ static bool *type_tests_find(const struct omission *o)
 
 static bool is_switch(const struct graph *g, const struct miss *m)
 {
-    const bool has_keyword = text_starts_any(code_text(g->code, m->line), switch_keywords);
+    const char *text = code_text(g->code, m->line);
+    const bool has_keyword = text_starts_any(text, switch_keywords) && !text_is_guarded_case(text);
     return m->turn.site && !m->decider && (graph_insn(g, m->op)->kind == INSN_JUMP || has_keyword);
 }
 
@@ -258,7 +261,7 @@ void misses_fini(struct misses *m)
 void misses_find(struct misses *m, struct omission *o)
 {
     *m = (struct misses){.omission = o};
-    o->why->searched += o->until;
+
     turns_find(o, &m->turns);
     misses_count(m);
     misses_choose(m);

@@ -39,10 +39,12 @@ static bool goals_add(struct omission *o, line_test *fits, const char *name, uns
             const struct code_line *line;
             const struct code_function *callee = i->kind == INSN_CALL ? code_function_at(code, i->target) : NULL;
             const bool is_call = i->kind == INSN_CALL && !(callee && callee->never_returns);
-            const bool acts = is_call || (fits == makes && insn_stores(i));
-            for (size_t k = acts ? code_lines_at(code, i->pc, &line) : 0; k--;)
-                if (fits(code_text(code, &line[k]), name))
+            for (size_t k = is_call || insn_stores(i) ? code_lines_at(code, i->pc, &line) : 0; k--;) {
+                const char *text = code_text(code, &line[k]);
+                const bool acts = is_call || fits == makes || text_is_select(text); /* A case only prepares the call. */
+                if (acts && fits(text, name))
                     omission_goal_add(o, i->pc, &line[k], 1);
+            }
         }
     }
     for (size_t i = before; i < o->goals; i++)
@@ -55,15 +57,20 @@ static bool holders_add(struct omission *o, line_test *fits, uint64_t address, u
 {
     struct map names = {0};
     bool has_added = false;
+    if (!address)
+        return false;
+
     o->why->searched += o->until;
-    for (uint32_t op = address ? o->until : 0; op; op--) {
+    for (uint32_t op = o->until; op; op--) {
         char name[FIELD_NAME];
         const bool is_new = o->graph->op[op].value == address && !map_get(&names, o->graph->op[op].insn);
         if (!is_new || !op_accesses_field(o->graph, op))
             continue;
         map_put(&names, o->graph->op[op].insn, o);
-        if (namer_location(o->why->namer, op, name, sizeof name))
-            has_added |= goals_add(o, fits, field_member(name), distance);
+        if (!namer_location(o->why->namer, op, name, sizeof name) || map_get(&names, map_text_key(field_member(name))))
+            continue;
+        map_put(&names, map_text_key(field_member(name)), o);
+        has_added |= goals_add(o, fits, field_member(name), distance);
     }
     map_fini(&names);
     return has_added;
@@ -113,10 +120,12 @@ static uint64_t channel_address(const struct omission *o, uint64_t call_pc)
     return 0;
 }
 
-bool not_wakers_add(struct omission *o, const struct routine *r, unsigned distance)
+bool not_wakers_add(struct omission *o, const struct routine *r, uint64_t site)
 {
     struct code *code = o->graph->code;
-    bool has_added = false;
+    const struct code_line *own;
+    const size_t lines = code_lines_at(code, site, &own);
+    bool has_added = lines && code_program(code)->go && not_senders_add(o, &own[lines - 1], 0);
     for (const struct insn *i = r->insn; i < r->insn + r->insns; i++) {
         const struct code_line *line;
         const bool receives =
@@ -131,8 +140,8 @@ bool not_wakers_add(struct omission *o, const struct routine *r, unsigned distan
             continue;
         start += text_starts(start, "range ") ? strlen("range ") : strspn(start, "<-");
         snprintf(channel, sizeof channel, "%.*s", (int)strcspn(start, " ;:)["), start);
-        has_added |= goals_add(o, sends_on, field_member(channel), distance) ||
-                     holders_add(o, sends_on, channel_address(o, i->pc), distance);
+        has_added |=
+            goals_add(o, sends_on, field_member(channel), 0) || holders_add(o, sends_on, channel_address(o, i->pc), 0);
     }
     return has_added;
 }
@@ -143,7 +152,7 @@ bool case_name_find(struct code *code, struct code_line line, char out[FIELD_NAM
 {
     for (unsigned i = 0; i < CASE_LINES && line.line; i++, line.line--) {
         const char *text = code_text(code, &line);
-        if (!expr_word(&text, "case") && !strstr(text, "=>"))
+        if (text_is_guarded_case(text) || (!expr_word(&text, "case") && !strstr(text, "=>")))
             continue;
 
         text += strspn(text, " *&\"");
@@ -173,7 +182,8 @@ bool not_callers_add(struct omission *o, const struct routine *r, char name[FIEL
     char function[WHY_TEXT];
     const char *own = field_member(why_function_text(code_function_name(o->graph->code, r->function->from), function));
     own = strrchr(own, ':') ? strrchr(own, ':') + 1 : own;
-    if (!holders_add(o, calls, r->function->from, 0) && !goals_add(o, calls, own, 0))
+    const uint64_t pointer = code_program(o->graph->code)->go ? 0 : r->function->from; /* Go stores a closure. */
+    if (!holders_add(o, calls, pointer, 0) && !goals_add(o, calls, own, 0))
         return false;
     text_copy(own, name, FIELD_NAME);
     return true;

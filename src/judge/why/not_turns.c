@@ -104,7 +104,8 @@ static bool way_leads_ahead(const struct approach *a, uint32_t from, uint32_t to
     return a->mark[to].leads_ahead && !goes_back(a, from, to);
 }
 
-/* Whether the source shows that the branch is not a loop's own condition. The line is that of its comparison. */
+/* Whether the source shows that the branch is a choice, or the condition for which a loop waits. The line is that of
+ * its comparison. */
 static bool is_choice(struct code *code, const struct approach *a, uint32_t b)
 {
     const struct code_line *line;
@@ -112,7 +113,7 @@ static bool is_choice(struct code *code, const struct approach *a, uint32_t b)
     for (size_t i = 0, count = code_lines_at(code, a->routine->insn[test].pc, &line); i < count; i++) {
         const char *text = code_text(code, &line[i]);
         if (syntax_is_loop(text))
-            return false;
+            return !syntax_is_iteration(text);
         if (syntax_is_condition(text) || text_starts(text, "case "))
             return true;
     }
@@ -199,9 +200,11 @@ static void branch_keep(const struct approach *a, uint32_t b, struct turn t, str
 {
     const struct block *block = &a->block[b];
     t.distance += a->mark[b].distance;
+
     for (uint32_t i = 0; i < block->nexts; i++) {
         const struct insn *insn = a->routine->insn;
         const uint64_t key = map_pair_key(insn[block->last].pc, insn[a->block[block->next[i]].first].pc);
+        t.retries = a->mark[b].retries && a->mark[block->next[i]].leads_there;
         if (!way_leads_there(a, b, block->next[i]))
             turn_keep(&out->away, key, &t);
         else if (a->mark[b].is_guard)
@@ -254,7 +257,7 @@ void turns_find(struct omission *o, struct turns *out)
     struct map done = {0};
     *out = (struct turns){0};
     for (size_t i = 0; i < o->goals; i++)
-        site_push(&left, (struct turn){o->goal[i].pc, &o->goal[i], o->goal[i].distance, 0});
+        site_push(&left, (struct turn){o->goal[i].pc, &o->goal[i], .distance = o->goal[i].distance});
     while (left.count) {
         struct turn t;
         heap_pop(left.heap, &left.count, sizeof t, &t, is_nearer);
@@ -269,7 +272,7 @@ void turns_find(struct omission *o, struct turns *out)
         const struct insn *call = &r->insn[routine_insn_at(r, t.site)];
         const bool is_wrapper = r->starts_task && call->kind == INSN_CALL && !call->target && t.site != t.goal->pc;
         for (size_t i = 0; i < r->callers && distance != UNREACHED && !is_wrapper; i++)
-            site_push(&left, (struct turn){r->caller[i], t.goal, distance, out->sites});
+            site_push(&left, (struct turn){r->caller[i], t.goal, distance, .callee = out->sites});
     }
     free(left.heap);
     map_fini(&done);

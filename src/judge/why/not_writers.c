@@ -5,6 +5,7 @@
 
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/expr.h"
 #include "why/not.h"
 
 #define SETTERS_MOST 3 /* calls through which a constant is followed */
@@ -141,6 +142,19 @@ static enum fit fit_by_text(const struct writers *w, const struct insn *i, const
     return stores ? FIT_STORE : i->kind == INSN_CALL && !text_starts(text, "let ") ? FIT_CALL : FIT_NONE;
 }
 
+/* The struct in which a statement `x.member = ...` has the member. NULL: the two types cannot be compared. */
+static const char *assigned_holder(const struct writers *w, uint64_t pc, const char *text)
+{
+    char variable[FIELD_NAME];
+    const struct field *f = w->field;
+    snprintf(variable, sizeof variable, "%.*s", (int)expr_name_length(text), text);
+    const char *rest = text + strlen(variable);
+    rest += strspn(rest, ".->");
+    if (!f->holder || !text_starts(rest, f->member) || !text_starts(rest + strlen(f->member), " "))
+        return NULL;
+    return namer_holder_at(w->omission->why->namer, pc, variable, f->member);
+}
+
 static struct writer writer_of(const struct writers *w, const struct insn *i)
 {
     const struct graph *g = w->omission->graph;
@@ -159,7 +173,10 @@ static struct writer writer_of(const struct writers *w, const struct insn *i)
     const bool has_offset = stores && map_get(&w->offsets, (uint64_t)i->displacement);
     /* Other types have a `self.state` too, and a pointer to any field has the offset 0. */
     const uint64_t receiver = receiver_key(found.line->function);
-    if (receiver && w->users.count && !map_get(&w->users, receiver) && !(has_offset && i->displacement))
+    const bool seems_other =
+        receiver && w->users.count && !map_get(&w->users, receiver) && !(has_offset && i->displacement);
+    const char *holder = assigned_holder(w, i->pc, text);
+    if (holder ? !text_is(holder, w->field->holder) : seems_other)
         return found;
     if (*text)
         found.fit = fit_by_text(w, i, text, has_offset);

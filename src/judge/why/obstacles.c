@@ -3,15 +3,15 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "program/owner.h"
 #include "source/syntax.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "values/expr.h"
+#include "why/messages.h"
 
 #define SENDERS_MOST 4 /* messages and channels in a row */
-#define SEARCHES_MOST 8
-#define MESSAGES_LEAST 4 /* Fewer objects may be the nodes of a cluster. */
-#define BODY_LINES 3     /* from a condition to the assignment that it guards */
+#define BODY_LINES 12  /* from a condition to the assignment that it guards */
 #define LOCAL_OPS_MOST 200000
 
 /* ---- goals ---- */
@@ -86,9 +86,9 @@ static bool is_before(const struct obstacle *a, const struct obstacle *b)
 {
     if (a->has_ceased != b->has_ceased)
         return b->has_ceased;
-    if (a->kind != b->kind)
-        return a->kind < b->kind;
-    return a->senders != b->senders ? a->senders < b->senders : a->distance < b->distance;
+    if (a->senders != b->senders)
+        return a->senders < b->senders;
+    return a->kind != b->kind ? a->kind < b->kind : a->distance < b->distance;
 }
 
 static void obstacle_add(struct obstacles *all, const struct obstacle *found)
@@ -106,6 +106,17 @@ static void obstacle_add(struct obstacles *all, const struct obstacle *found)
     all->item[at] = *found;
 }
 
+/* A test's callback may have the statement. Its other functions that did not run belong to other tests. */
+static bool lacks_caller(const struct choice *c, const struct turn *site, const struct routine *r)
+{
+    const struct code_line *line;
+    const size_t lines = code_lines_at(c->misses->omission->graph->code, site->site, &line);
+    const bool is_of_test = lines && code_is_of_test(line[lines - 1].file, line[lines - 1].function);
+    if (is_of_test && (c->senders || site->callee))
+        return false;
+    return !r->has_known_call && !map_get(&c->entered, r->function->from);
+}
+
 /* Without a miss, no branch is in the way: the function waits for a channel, or nobody has called it. */
 static void sender_goals_add(const struct choice *c, const struct turn *site, const struct miss *m,
                              struct omission *next, char name[FIELD_NAME])
@@ -115,8 +126,18 @@ static void sender_goals_add(const struct choice *c, const struct turn *site, co
         not_senders_add(next, m->skipped, 0);
     else if (m && case_name_find(next->graph->code, *m->skipped, name))
         not_makers_add(next, name);
-    else if (!m && !not_wakers_add(next, r, 0) && !r->has_known_call && !map_get(&c->entered, r->function->from))
+    else if (!m && !not_wakers_add(next, r, site->site) && lacks_caller(c, site, r))
         not_callers_add(next, r, name);
+}
+
+static bool search_claim(struct obstacles *all, uint64_t first_goal)
+{
+    for (unsigned i = 0; i < all->searches; i++) {
+        if (all->search[i] == first_goal)
+            return false;
+    }
+    all->search[all->searches++] = first_goal;
+    return true;
 }
 
 /* False: DRD found nothing in the way of a sender. */
@@ -128,28 +149,47 @@ static bool sender_ask(const struct choice *c, const struct turn *site, const st
     struct omission next = {o->why,  o->graph,          &subject,        o->who,           o->routines,
                             &unused, .since = o->since, .from = o->from, .until = o->until};
     char name[FIELD_NAME] = "";
+    if (o->is_of_message) /* It did arrive. */
+        return false;
     if (c->senders == SENDERS_MOST || c->out->searches == SEARCHES_MOST || o->why->searched > SEARCHED_OPS_MOST)
         return false;
 
     sender_goals_add(c, site, m, &next, name);
+    next.receiver = subject.node < 0 ? o->receiver : &o->why->why->names.model->node[subject.node];
     if (*name)
         subject.node = -1;
 
     const size_t before = c->out->count;
-    if (next.goals) {
+    const bool is_repeated = next.goals && !search_claim(c->out, next.goal->pc);
+    if (next.goals && !is_repeated) {
         struct misses misses;
-        c->out->searches++;
+
         misses_find(&misses, &next);
         choose(&(struct choice){&misses, .out = c->out, c->senders + 1, *name ? name : c->awaited});
         misses_fini(&misses);
     }
     omission_fini(&next);
-    return c->out->count > before;
+    return c->out->count > before || is_repeated;
 }
 
 static bool waits_for_message(const struct choice *c, const struct miss *m)
 {
     return !m || m == &c->misses->select || m->is_dispatch || m->tests_type;
+}
+
+/* The branch led straight into a library, which has not returned. */
+static bool sleeps_after(const struct omission *o, uint32_t branch)
+{
+    const struct graph *g = o->graph;
+    bool is_in_library = false;
+    for (uint32_t op = branch + 1; op <= o->until; op++) {
+        if (g->op[op].frame != g->op[branch].frame || g->op[op].kind == OP_COPY)
+            continue;
+        if (g->op[op].kind == OP_RETURN || op_decides(o->why, op))
+            return false;
+        is_in_library = g->op[op].kind == OP_CALL;
+    }
+    return is_in_library;
 }
 
 static void miss_add(const struct choice *c, const struct miss *m)
@@ -162,7 +202,8 @@ static void miss_add(const struct choice *c, const struct miss *m)
                              c->senders,
                              .distance = m->turn.distance};
     const struct omission *o = c->misses->omission;
-    found.has_ceased = m->op < c->out->from + (o->until - c->out->from) / 2;
+    found.is_waiting = m->turn.site && sleeps_after(o, m->op);
+    found.has_ceased = !found.is_waiting && m->op < (c->out->period.from + o->until) / 2;
     text_copy(c->awaited, found.awaited, sizeof found.awaited);
     obstacle_add(c->out, &found);
 }
@@ -200,7 +241,7 @@ static void choose(struct choice *c)
 void obstacles_choose(struct obstacles *out, const struct misses *m)
 {
     struct choice c = {m, .out = out, .awaited = ""};
-    *out = (struct obstacles){.from = MAX(m->omission->since, m->omission->from)};
+    *out = (struct obstacles){.period = {MAX(m->omission->since, m->omission->from), m->omission->until}};
     choose(&c);
     const bool has_branch = m->count && m->miss->turn.site && !m->miss->is_dispatch && !m->miss->is_early;
     if (!out->count && has_branch)
@@ -209,34 +250,21 @@ void obstacles_choose(struct obstacles *out, const struct misses *m)
 
 /* ---- fields ---- */
 
-/* Such an instruction finds a new object almost each time. */
-static bool reads_messages(const struct graph *g, uint32_t load)
-{
-    struct map objects = {0};
-    size_t executions = 0;
-    for (uint32_t op = load; op; op--) {
-        if (g->op[op].insn == g->op[load].insn && g->op[op].kind == OP_MOVE) {
-            executions++;
-            map_put(&objects, g->op[op].address, &objects);
-        }
-    }
-    const bool are_new = objects.count >= MESSAGES_LEAST && 2 * objects.count > executions;
-    map_fini(&objects);
-    return are_new;
-}
-
-void obstacles_of_field(struct obstacles *out, struct why_graph *g, uint32_t load, const char *value, uint32_t from)
+void obstacles_of_field(struct obstacles *out, struct why_graph *g, uint32_t load, const char *value,
+                        struct wait_period period)
 {
     struct why_subject subject = {anchors_node_of(g, load), g->graph->process, .event = g->graph->op[load].event};
     struct why_answer unused = {0};
-    struct omission o = {g, g->graph, &subject, "", .answer = &unused, .from = from < load ? from : 0, .until = load};
-    o.is_of_message = reads_messages(g->graph, load);
-    if (o.is_of_message)
-        subject.node = -1;
+    struct omission o = {g, g->graph, &subject, "", .answer = &unused, .until = load};
     *out = (struct obstacles){0};
+    o.is_of_message = !period.until && load_is_of_message(g->graph, load);
+    if (o.is_of_message && !default_origin(g->graph, load)) /* Its sender has filled the field in. */
+        return;
+    o.until = MAX(load, period.until);
+    o.from = period.from < o.until ? period.from : 0;
     if (omission_routines_read(&o, &(struct drd_error){0}))
         not_field_at(&o, load, value, "");
-    if (o.goals) {
+    if (o.goals && o.change <= load) {
         struct misses m;
         misses_find(&m, &o);
         obstacles_choose(out, &m);
@@ -247,16 +275,20 @@ void obstacles_of_field(struct obstacles *out, struct why_graph *g, uint32_t loa
 
 /* ---- local variables. They live in registers, so only the source shows who would have set one. ---- */
 
-/* The line just below a condition that assigns to one of the variables of `use`; or 0. */
+/* The line in the body of a condition that assigns to one of the variables of `use`; or 0. */
 static unsigned guarded_assignment(struct code *code, struct code_line line, const char *use)
 {
-    for (unsigned i = 0; i < BODY_LINES; i++) {
+    while (text_ends(code_text(code, &line), "&&") || text_ends(code_text(code, &line), "||"))
+        line.line++;
+    int depth = text_ends(code_text(code, &line), "{");
+    for (unsigned i = 0; i < BODY_LINES && (!i || depth > 0); i++) {
         char variable[FIELD_NAME];
         line.line++;
         const char *text = code_text(code, &line);
         snprintf(variable, sizeof variable, "%.*s", (int)expr_name_length(text), text);
-        if (*text == '}')
+        if (*text == '}' && --depth <= 0)
             break;
+        depth += text_ends(text, "{");
         if (word_next(use, use, variable) && line_assigns(text, variable))
             return line.line;
     }
@@ -266,7 +298,8 @@ static unsigned guarded_assignment(struct code *code, struct code_line line, con
 static bool has_led_to(const struct graph *g, uint32_t branch, const struct code_line *line, unsigned number)
 {
     for (uint32_t op = branch + 1; op < g->ops && g->op[op].control >= branch && op < branch + LINE_OPS; op++) {
-        const bool is_further_test = g->op[op].kind == OP_BRANCH && g->op[op].control == branch;
+        const bool is_further_test =
+            g->op[op].kind == OP_BRANCH && g->op[op].control == branch && !(g->op[op].flags & OP_IS_CHECK);
         if (is_further_test || op_line_at(g, op, line->file, number))
             return true;
     }

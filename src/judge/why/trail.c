@@ -61,11 +61,17 @@ void trail_lead_add(struct trail *t, enum lead_kind kind, struct strand s, uint3
         lead_make(t, kind, s, label);
 }
 
-uint32_t strand_use(const struct trail *t, const struct strand *s)
+static const struct lead *row_above(const struct trail *t, const struct strand *s)
 {
     const struct lead *l = t->lead[s->parent];
     while (l->number && l->kind != LEAD_ROW)
         l = t->lead[l->at.parent];
+    return l;
+}
+
+uint32_t strand_use(const struct trail *t, const struct strand *s)
+{
+    const struct lead *l = row_above(t, s);
     return l->at.graph == s->graph ? LABEL_OP(l->label) : 0;
 }
 
@@ -74,14 +80,38 @@ bool trail_is_in_codec(const struct trail *t, const struct strand *s, uint32_t o
     return !t->is_close_up && map_get(&t->codecs, map_pair_key((uintptr_t)s->graph, s->graph->graph->op[op].frame));
 }
 
+bool trail_is_of_test(const struct trail *t, const struct code_line *line)
+{
+    return line->file == t->test_file || code_is_of_test(line->file, line->function);
+}
+
 /* A test's helpers and a message's encoders only pass on what the nodes decided. */
 static bool is_folded(const struct trail *t, const struct strand *s, uint32_t op, const struct code_line *line)
 {
     if (!line || !s->parent || t->is_close_up)
         return false;
-    const bool is_of_test =
-        t->is_of_check && (line->file == t->test_file || code_is_of_test(line->file, line->function));
-    return is_of_test || trail_is_in_codec(t, s, op);
+    return (t->folds_tests && trail_is_of_test(t, line)) || trail_is_in_codec(t, s, op);
+}
+
+/* Go gives a comparison the line of an earlier statement that loaded the same field. Its branch has the right line. */
+static const struct code_line *row_line(const struct trail *t, const struct strand *s, uint32_t op,
+                                        const struct code_line *line)
+{
+    const struct op *o = &s->graph->graph->op[op];
+    const struct op *use = &s->graph->graph->op[strand_use(t, s)];
+    const bool is_its_test =
+        use->kind == OP_BRANCH ? use->input[0] == op : use->kind == OP_COMPARE && use->insn == o->insn;
+    const struct code_line *tested = is_its_test ? row_above(t, s)->line : NULL;
+    line = line ?: why_line_of(s->graph, op);
+    return line && tested && tested->function == line->function ? tested : line;
+}
+
+/* Whether the operation sets or tests a truth value. */
+static bool is_flag(const struct graph *g, const struct op *o)
+{
+    if (o->kind == OP_BRANCH)
+        return graph_op(g, o->input[0])->size == 1;
+    return o->kind == OP_CONSTANT && o->size == 1;
 }
 
 struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role, uint32_t op,
@@ -92,8 +122,10 @@ struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role
     const bool is_load = role == WHY_PASSED && (o->flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS;
     is_minor |= t->has_obstacle && !s->crossed &&
                 (role == WHY_PASSED || o->kind == OP_COPY || (role == WHY_STORED && o->flags & OP_ON_STACK));
+    const bool is_far = !t->is_close_up && (s->asides || s->is_history || s->is_unwanted);
+    is_minor |= is_far && role == WHY_PASSED && !is_load;
     l->at = is_minor ? strand_aside(strand_plain(*s), MINOR_ASIDES) : *s;
-    l->line = line ?: why_line_of(s->graph, op);
+    l->line = row_line(t, s, op, line);
     l->is_folded = is_folded(t, s, op, l->line);
     l->at.turn += l->is_folded ? FOLDED_TURNS : 0;
     l->role = s->crossed && !is_minor && !l->is_folded ? s->crossed : role;
@@ -102,7 +134,8 @@ struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role
                  !placement_holds(s->graph, role, op, l->line, strand_use(t, s));
     l->rank = role == WHY_GUARDED ? ASIDES_MOST : l->rank;
     s->parent = t->leads - 1;
-    const bool is_detail = s->is_unwanted && t->has_obstacle && (role == WHY_STORED || role == WHY_COMPUTED);
+    const bool is_detail =
+        s->is_unwanted && t->has_obstacle && (role == WHY_STORED || role == WHY_COMPUTED) && o->kind != OP_CONSTANT;
     l->at.turn += is_detail ? DETAIL_TURNS : 0;
     if (l->is_done || is_minor || l->is_folded || is_detail)
         return l;
@@ -111,19 +144,21 @@ struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role
     const struct lead *known = map_get(&t->firsts, line_key(l->line));
     if (!known || known->at.turn > s->turn) {
         map_put(&t->firsts, line_key(l->line), l);
-        /* A load says little without the store before it, so both share a turn. */
-        s->turn += is_load ? 0 : 1u << s->asides;
-    } else if (graph_op(known->at.graph->graph, known->label)->visit != graph_op(s->graph->graph, op)->visit &&
-               role == WHY_STORED) {
+        /* A load says little without the store before it, and so does a flag without its guard. Both share a turn. */
+        s->turn += is_load || is_flag(s->graph->graph, o) ? 0 : 1u << s->asides;
+    } else if (role == WHY_STORED && graph_op(known->at.graph->graph, known->label)->visit != o->visit) {
         *s = strand_aside(*s, 1);
+    } else if (role == WHY_GUARDED && !s->is_unwanted &&
+               graph_op(known->at.graph->graph, known->label)->frame != o->frame) {
+        *s = strand_aside(*s, 2); /* The row has the values of another call. */
     }
     s->crossed = WHY_RAN;
     return l;
 }
 
-bool trail_claim(struct trail *t, const struct strand *s, enum lead_kind kind, uint32_t op)
+bool trail_claim(struct trail *t, const struct strand *s, enum lead_kind kind, uint64_t what)
 {
-    const uint64_t key = map_pair_key((uintptr_t)s->graph + kind, op);
+    const uint64_t key = map_pair_key((uintptr_t)s->graph + kind, what);
     if (map_get(&t->followed, key))
         return false;
     map_put(&t->followed, key, t);
@@ -282,8 +317,8 @@ static void start_add(struct trail *t, const struct why_start *start)
 {
     struct strand s = {.graph = start->graph, .is_unwanted = start->is_unwanted && t->memory};
     uint32_t statement = LABEL_OP(start->statement);
-    const bool has_polled = start->is_check && op_previous_round(s.graph->graph, statement);
-    s.from = has_polled ? s.graph->graph->op[statement].frame : 0;
+    const bool has_polled = start->is_check && check_has_polled(s.graph->graph, statement);
+    s.period.from = has_polled ? s.graph->graph->op[statement].frame : 0;
     t->first_message = first_message_find(s.graph);
     if (!start->obstacles && (start->values ? LABEL_OP(start->value[0]) : statement) < t->first_message)
         t->first_message = 0;
@@ -320,7 +355,8 @@ static bool trail_grow(struct trail *t, int room)
         l->is_done = true;
         struct strand below = l->at;
         below.parent = l->number;
-        const bool is_left_out = l->at.asides > ASIDES_SHOWN || (l->is_folded && t->has_obstacle);
+        const bool is_left_out =
+            l->at.asides > ASIDES_SHOWN || (l->is_folded && (t->has_obstacle || (t->has_waited && l->at.asides)));
         if (is_left_out && !l->at.graph->why->shows_all) {
             t->answer->is_cut = true;
             continue;
@@ -363,7 +399,8 @@ static void trail_make(struct trail *t, const struct why_start *start, struct tr
     *t = (struct trail){
         .answer = a, .first_note = a->notes, .memory = w->is_brief ? NULL : memory, .stays_in_process = w->is_brief};
     t->is_close_up = t->must_cross = start->is_asked;
-    t->is_of_check = start->is_check || start->obstacles;
+    const struct code_line *first = start->line ?: why_line_of(start->graph, start->statement);
+    t->folds_tests = start->is_check || start->obstacles || (first && !code_is_of_test(first->file, first->function));
     if (start->is_check && start->line && code_program(start->graph->graph->code)->go)
         t->test_file = start->line->file;
 

@@ -5,10 +5,11 @@
 #ifndef DRD_WHY_TRAIL_H
 #define DRD_WHY_TRAIL_H
 
-#include "why/lines.h"
+#include "why/obstacles.h"
 
 #define TRAIL_LEADS 6000
 #define MINOR_ASIDES 3
+#define POLLED_NODES 5
 #define STEP_OPS 20000 /* What is older came before the step: the start of the node, its event loop or the test. */
 
 enum lead_kind {
@@ -25,9 +26,9 @@ struct strand {
     size_t parent; /* a lead; 0 is the question */
     unsigned turn;
     unsigned asides;
-    bool is_unwanted;      /* as in why_start */
-    uint32_t test;         /* the comparison that the value failed, or 0 */
-    uint32_t from;         /* the operation from which on another value was awaited, or 0 */
+    bool is_unwanted; /* as in why_start */
+    uint32_t test;    /* the comparison that the value failed, or 0 */
+    struct wait_period period;
     bool has_copy;         /* It has passed a copy of a struct, and further copies are minor. */
     bool is_history;       /* It has passed a store, so it follows an older copy of the value. */
     enum why_role crossed; /* WHY_SENT or WHY_SAVED, until the first row in the writer; else WHY_RAN */
@@ -75,7 +76,7 @@ struct trail {
     size_t first_note;           /* that the trail added */
     struct trail_memory *memory; /* NULL: the trail only follows what its graph shows. */
     struct map codecs;           /* frames that turn a value into bytes, or back */
-    bool is_of_check;
+    bool folds_tests;
     const char *test_file; /* that has the failed check; may be NULL */
     bool has_obstacle;
     bool has_waited;        /* The check was made again and again, while time passed. */
@@ -94,9 +95,10 @@ void trail_lead_add(struct trail *t, enum lead_kind kind, struct strand s, uint3
 /* Moves the strand below the new row. A minor row only passes the value on, and is shown if there is room. */
 struct lead *trail_row_add(struct trail *t, struct strand *s, enum why_role role, uint32_t op,
                            const struct code_line *line, bool is_minor);
+bool trail_is_of_test(const struct trail *t, const struct code_line *line);
 bool trail_is_in_codec(const struct trail *t, const struct strand *s, uint32_t op);
 /* True only for the first call with these arguments. */
-bool trail_claim(struct trail *t, const struct strand *s, enum lead_kind kind, uint32_t op);
+bool trail_claim(struct trail *t, const struct strand *s, enum lead_kind kind, uint64_t what);
 /* Adds a lead for each value that a line took from other lines. */
 void trail_line_follow(struct trail *t, struct strand s, uint32_t op, const struct code_line *line);
 
@@ -106,7 +108,8 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label);
 void trail_guards_follow(struct trail *t, struct strand s, uint32_t from);
 /* Of `a || b` with `a` false and `b` true, only `b` decided. Both are branches. */
 bool branch_is_outvoted(const struct why_graph *g, uint32_t earlier, uint32_t last);
-uint32_t op_previous_round(const struct graph *g, uint32_t op); /* of its instruction in the same call, or 0 */
+/* Whether the check was repeated, or ran because a loop had just given up. */
+bool check_has_polled(const struct graph *g, uint32_t check);
 
 /* trail_obstacles.c */
 void trail_obstacles_add(struct trail *t, struct strand s, const struct obstacles *all);

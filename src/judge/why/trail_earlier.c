@@ -127,7 +127,7 @@ void trail_earlier_follow(struct trail *t, struct strand s, uint32_t load)
     struct open_end *end = end_find(m, s.graph, load);
     if (!end || !end->change.process || end->is_followed || m->earlier_graphs == EARLIER_GRAPHS_MOST)
         return;
-    if (end->is_setting && (s.asides || is_any_changed(m)))
+    if (end->is_setting && (s.asides || t->has_obstacle || is_any_changed(m)))
         return;
 
     const uint64_t events = w->events;

@@ -3,7 +3,7 @@
 #include "why/trail.h"
 
 #define CONDITION_LINES 4
-#define POLLED_NODES 5
+#define GIVING_UP_EVENTS 4 /* A test reads the clock between the end of its loop and its report. */
 
 /* Most calls are followed by a test that they did not fail. Such a test compares a fresh 0 with 0. */
 static bool is_routine(const struct why_graph *wg, uint32_t branch)
@@ -11,7 +11,7 @@ static bool is_routine(const struct why_graph *wg, uint32_t branch)
     const struct graph *g = wg->graph;
     const struct op *test = graph_op(g, g->op[branch].input[0]);
     const struct code_line *line = why_line_of(wg, branch);
-    if (!line || test->kind != OP_COMPARE || syntax_is_loop(code_text(g->code, line)))
+    if (!line || test->kind != OP_COMPARE || syntax_is_iteration(code_text(g->code, line)))
         return true;
     if (code_is_inlined_library(g->code, graph_insn(g, branch)->pc) && !syntax_is_condition(code_text(g->code, line)))
         return true;
@@ -72,7 +72,8 @@ bool branch_is_outvoted(const struct why_graph *wg, uint32_t earlier, uint32_t l
     return other_way == g->op[last].value || have_one_line;
 }
 
-uint32_t op_previous_round(const struct graph *g, uint32_t op)
+/* The previous execution of its instruction in the same call, or 0. */
+static uint32_t op_previous_round(const struct graph *g, uint32_t op)
 {
     const struct op *o = &g->op[op];
     for (uint32_t n = op - 1; op && n > o->frame; n--) {
@@ -80,6 +81,21 @@ uint32_t op_previous_round(const struct graph *g, uint32_t op)
             return n;
     }
     return 0;
+}
+
+bool check_has_polled(const struct graph *g, uint32_t check)
+{
+    if (op_previous_round(g, check))
+        return true;
+
+    uint32_t guard = g->op[check].control;
+    for (; g->op[guard].kind == OP_BRANCH && g->op[check].event - g->op[guard].event <= GIVING_UP_EVENTS;
+         guard = g->op[guard].control) {
+        const uint32_t round = op_previous_round(g, guard);
+        if (round && g->op[round].value != g->op[guard].value)
+            return true;
+    }
+    return false;
 }
 
 /* The rounds of a loop guard each other, and a test asks one node in each. */
@@ -116,7 +132,10 @@ void trail_guards_follow(struct trail *t, struct strand s, uint32_t from)
     const bool is_further = parent->role == WHY_GUARDED && g->op[guarded].kind == OP_BRANCH && !is_in_search;
     const bool is_same_condition = is_further && !is_call && parent->line &&
                                    lines_are_equal(why_line_of(s.graph, op) ?: parent->line, parent->line);
-    if (is_call || (is_further && !is_same_condition && !parent->is_folded))
+
+    const bool has_found =
+        round && g->op[round].value != g->op[op].value && guarded > op + STEP_OPS; /* in an earlier wait */
+    if (is_call || has_found || (is_further && !is_same_condition && !parent->is_folded))
         s = strand_plain(s);
     if (guarded > op + STEP_OPS && !is_in_search)
         s = strand_aside(s, MINOR_ASIDES);

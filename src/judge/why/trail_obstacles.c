@@ -31,14 +31,28 @@ static void use_unfold(struct trail *t, const struct strand *s)
     }
 }
 
+/* Most nodes are held up by the same branch. Its row has the values of one node, so only those are followed. */
+static bool obstacle_claim(struct trail *t, const struct strand *s, const struct obstacle *o)
+{
+    const struct op *op = s->graph->graph->op;
+    const uint32_t caller = op[op[o->op].frame].frame;
+    return trail_is_of_test(t, o->line) ||
+           trail_claim(t, s, LEAD_OBSTACLES, map_pair_key(op[o->op].insn, op[caller].insn));
+}
+
 void trail_obstacles_add(struct trail *t, struct strand s, const struct obstacles *all)
 {
     s.is_unwanted = true;
     s.is_history = s.has_copy = false;
     s.test = 0;
-    s.from = all->from ?: s.from;
+    s.period.from = all->period.from ?: s.period.from;
     for (const struct obstacle *o = all->item; o < all->item + all->count; o++) {
-        struct strand own = strand_aside(s, o->kind + 2 * o->has_ceased);
+        if (!obstacle_claim(t, &s, o))
+            continue;
+        const bool is_past = o->has_ceased && !all->item->has_ceased;
+        const bool is_remote = o->senders > all->item->senders;
+        struct strand own = strand_aside(s, o->kind + 2 * (o->has_ceased || is_remote));
+        own.period.until = o->is_waiting ? all->period.until : 0; /* A sleeping task does not look again. */
         const bool is_branch = o->skipped.file != NULL;
         struct lead *l = trail_row_add(t, &own, is_branch ? WHY_TURNED_AWAY : WHY_RAN, o->op, o->line, false);
         l->remark = remark_make(o);
@@ -46,6 +60,8 @@ void trail_obstacles_add(struct trail *t, struct strand s, const struct obstacle
         if (!l->is_folded && !t->has_obstacle)
             use_unfold(t, &s);
         t->has_obstacle |= !l->is_folded;
+        if (is_past)
+            own = strand_aside(strand_plain(own), 1);
         trail_line_follow(t, own, o->op, o->line);
         if (!is_branch)
             trail_lead_add(t, LEAD_VALUE, own, o->op);
@@ -91,7 +107,7 @@ void trail_obstacles_follow(struct trail *t, struct strand s, uint32_t load)
 
     if (!map_get(known, key) && known->count < FIELDS_MOST && s.graph->searched < SEARCHED_OPS_MOST) {
         struct obstacles *found = xmalloc(sizeof *found);
-        obstacles_of_field(found, s.graph, load, value, s.from);
+        obstacles_of_field(found, s.graph, load, value, s.period);
         map_put(known, key, found);
     }
     if (map_get(known, key))

@@ -3,7 +3,7 @@
 
 #include "util/alloc.h"
 #include "util/text.h"
-#include "why/links.h"
+#include "why/messages.h"
 #include "why/obstacles.h"
 #include "why/trail.h"
 
@@ -84,6 +84,7 @@ static void hop_find(const struct why_graph *wg, uint32_t label, struct hop *h)
         follows_bulk = is_bulk(g, op);
         h->op[h->ops++] = op;
         h->next = carries_value(o) ? o->input[main_input(g, o)] : 0;
+        h->next = message_zero_store(wg, op) ?: h->next;
         if (!h->next && is_looked_up(g, o))
             h->next = o->index ?: o->base;
         /* An allocator computes its result from earlier allocations, which explain nothing. */
@@ -110,29 +111,27 @@ static bool may_cross(struct trail *t, const struct strand *s, const struct byte
     return is_asked || (events < CROSSING_EVENTS_MOST && ops < CROSSING_OPS_MOST);
 }
 
-/* Gives the remark to the nearest row above the strand. */
+/* Gives the remark to the nearest row above the strand, if that row has this very value. */
 static void remark_set(const struct trail *t, const struct strand *s, char *remark)
 {
     struct lead *l = t->lead[s->parent];
-    while (l != t->lead[0] && (l->kind != LEAD_ROW || l->is_minor || l->is_folded || (l->is_done && !l->is_shown)))
-        l = t->lead[l->at.parent];
+    while (l != t->lead[0] && (l->kind != LEAD_ROW || l->is_minor || l->is_folded || (l->is_done && !l->is_shown))) {
+        const bool is_decision = l->kind == LEAD_ROW && (l->role == WHY_GUARDED || l->role == WHY_TURNED_AWAY);
+        const bool is_repeated = l->kind == LEAD_ROW && l->role == WHY_STORED &&
+                                 (!l->is_minor || load_is_of_state(l->at.graph->graph, strand_use(t, &l->at))) &&
+                                 !l->is_folded;
+        l = t->lead[is_decision || is_repeated ? 0 : l->at.parent];
+    }
     free(l->remark);
     l->remark = remark;
     text_copy(remark, l->row.remark, sizeof l->row.remark);
-}
-
-static bool input_origin(const struct strand *s, uint32_t input, struct byte_origin *out)
-{
-    struct why *w = s->graph->why;
-    w->links = w->links ?: links_read(w->store);
-    return links_origin(w->links, s->graph->graph->process, graph_op(s->graph->graph, input), out);
 }
 
 static void input_describe(const struct trail *t, const struct strand *s, uint32_t input)
 {
     struct byte_origin origin;
     char name[STEP_NAME_SIZE];
-    if (t->stays_in_process || !input_origin(s, input, &origin))
+    if (t->stays_in_process || !why_input_origin(s->graph, input, &origin))
         return;
     const struct step_at at = {origin.process, .sequence = origin.event};
     if (origin.path)
@@ -145,7 +144,7 @@ static void input_follow(struct trail *t, struct strand s, uint32_t input)
 {
     struct byte_origin origin;
     struct drd_error e = {0};
-    if (t->stays_in_process || !input_origin(&s, input, &origin) || !origin.process)
+    if (t->stays_in_process || !why_input_origin(s.graph, input, &origin) || !origin.process)
         return;
     if (!may_cross(t, &s, &origin)) {
         why_note(t->answer, "Ask about a row to follow its value into the process that wrote it.");
@@ -153,7 +152,8 @@ static void input_follow(struct trail *t, struct strand s, uint32_t input)
     }
     s.graph = why_graph_at(s.graph->why, origin.process, origin.event, &e);
     s.is_history = s.has_copy = false;
-    s.test = s.from = 0;
+    s.test = 0;
+    s.period = (struct wait_period){0};
     s.crossed = origin.path ? WHY_SAVED : WHY_SENT;
     if (s.graph)
         trail_lead_add(t, LEAD_VALUE, s, links_written_label(s.graph->graph, &origin));
@@ -166,7 +166,7 @@ static void unlabelled_describe(const struct trail *t, const struct strand *s, u
     char name[STEP_NAME_SIZE];
     if (g->op[op].flags & OP_DIFFERS || (g->gaps && g->gap[0].next <= op))
         why_note(t->answer, "A trail ends where DRD could not confirm its copy of the execution.");
-    else if (g->from)
+    else if (g->from && s->graph == t->lead[0]->at.graph && t->answer->view != WHY_NOT)
         why_note(t->answer, "DRD followed values back to %s; --events N goes further.",
                  step_name(&s->graph->why->names, -1, &from, name));
 }
@@ -193,6 +193,23 @@ static uint32_t constant_guard(const struct why_graph *wg, uint32_t constant)
         guard = op_decides(wg, op) ? op : guard;
     }
     return g->op[constant].control;
+}
+
+/* A library searches or counts by calling the program's closure, so the closure's results decided. */
+static void callbacks_follow(struct trail *t, struct strand s, uint32_t call)
+{
+    const struct graph *g = s.graph->graph;
+    unsigned count = 0;
+    for (uint32_t op = call + 1; op < g->ops && op < call + STEP_OPS && count < POLLED_NODES; op++) {
+        const struct op *o = &g->op[op];
+        const bool has_returned = o->frame == g->op[call].frame && o->kind != OP_ENTER && o->kind != OP_COPY;
+        if (has_returned)
+            return;
+        if (o->kind == OP_RETURN && g->op[o->frame].control == call && graph_op(g, o->input[0])->size == 1) {
+            trail_lead_add(t, LEAD_VALUE, s, o->input[0]);
+            count++;
+        }
+    }
 }
 
 /* The hop's last operation made the value. */
@@ -249,11 +266,14 @@ static void asides_add(struct trail *t, struct strand s, uint32_t op)
     const struct graph *g = s.graph->graph;
     const struct op *o = &g->op[op];
     const unsigned steps = 1 + s.is_history;
-    /* An operand that left the value as it was may be the one that should have changed it. */
-    const bool is_idle =
-        s.is_unwanted && (o->kind == OP_SELECT || (o->kind == OP_COMPUTE && !changes_value(s.graph, op)));
+    /* A condition that left the value as it was may be the one that should have changed it. */
+    const struct op *second = &g->op[value_source(g, o->input[!main_input(g, o)], true)];
+    const bool adds_flag = o->kind == OP_COMPUTE && (second->size == 1 || second->kind == OP_COMPARE);
+    const bool has_counted = adds_flag && changes_value(s.graph, op);
+    const bool is_idle = s.is_unwanted && (o->kind == OP_SELECT || (adds_flag && !changes_value(s.graph, op)));
     if (is_idle || changes_value(s.graph, op))
-        trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_idle ? 0 : steps), o->input[!main_input(g, o)]);
+        trail_lead_add(t, LEAD_VALUE, strand_aside(has_counted ? strand_plain(s) : s, is_idle ? 0 : steps),
+                       o->input[!main_input(g, o)]);
     if (op_changes_state(g, op) && !is_bulk(g, op)) {
         const struct op *source = &g->op[value_source(g, op, true)];
         const bool is_flag = source->kind == OP_CONSTANT && source->frame == o->frame;
@@ -261,8 +281,9 @@ static void asides_add(struct trail *t, struct strand s, uint32_t op)
     }
     s = strand_plain(s);
     if (o->flags & OP_LOADS && !(o->flags & OP_ON_STACK)) {
+        const bool is_of_node = value_source(g, o->base, true) < o->frame && load_is_of_state(g, op);
         trail_lead_add(t, LEAD_VALUE, strand_aside(s, steps + 1), o->index);
-        trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_element(g, o->base) ? 1 : steps + 3), o->base);
+        trail_lead_add(t, LEAD_VALUE, strand_aside(s, is_element(g, o->base) && !is_of_node ? 1 : steps + 3), o->base);
     }
 }
 
@@ -348,23 +369,6 @@ static void rows_add(struct walk *w, uint32_t op, enum why_role role, const stru
         w->previous = line;
 }
 
-/* A message is read once, and soon. A node's state was there before, or is read again and again. */
-static bool is_state(const struct graph *g, uint32_t load)
-{
-    const struct op *o = &g->op[load];
-    const uint32_t store = LABEL_OP(o->input[0]);
-    if (!(o->flags & OP_LOADS) || !op_accesses_field(g, load))
-        return false;
-    if (!store || g->op[store].kind == OP_CALL || store < load / 2)
-        return true;
-
-    for (uint32_t op = load - 1; op; op--) {
-        if (g->op[op].address == o->address && g->op[op].insn == o->insn)
-            return !(o->flags & OP_ON_STACK) || op > store;
-    }
-    return false;
-}
-
 /* The leads for a field that the graph alone does not explain. */
 static void field_leads_add(struct trail *t, struct strand s, uint32_t op)
 {
@@ -386,8 +390,26 @@ static void field_leads_add(struct trail *t, struct strand s, uint32_t op)
         trail_lead_add(t, LEAD_EARLIER, earlier, op);
     }
     t->is_open |= s.is_unwanted && !is_link && !o->input[0] && g->from;
-    if (s.is_unwanted && !is_link && (!t->has_obstacle || is_state(g, op)))
+    if (s.is_unwanted && !is_link && (!t->has_obstacle || s.period.until || load_is_of_state(g, op)))
         trail_lead_add(t, LEAD_OBSTACLES, s, op);
+}
+
+/* The load of the map in which a library looked this value up; or 0. */
+static uint32_t searched_map(const struct why_graph *wg, uint32_t op)
+{
+    const struct graph *g = wg->graph;
+    const uint32_t input = g->op[op].input[0];
+    const struct code_line *line = why_line_of(wg, op);
+    uint32_t ops[LINE_OPS];
+    if (!line || (input == LABEL_OP(input) && g->op[input].kind != OP_CALL))
+        return 0;
+    for (size_t i = line_ops(g, op, line, ops); i--;) {
+        uint64_t address;
+        const struct type *type = op_accesses_field(g, ops[i]) ? namer_field(wg->namer, ops[i], &address) : NULL;
+        if (type && type->kind == TYPE_MAP)
+            return ops[i];
+    }
+    return 0;
 }
 
 /* A call that takes a value apart into the bytes of a buffer, or puts it together, is part of a codec. */
@@ -422,6 +444,12 @@ static bool hop_walk(struct walk *w)
         const uint32_t use = strand_use(w->trail, s);
         rows_add(w, op, role, &calls);
         field_leads_add(w->trail, *s, op);
+        const uint32_t map = s->is_unwanted && !s->graph->graph->op[op].value ? searched_map(s->graph, op) : 0;
+        if (map) { /* The map lacked the key, and the key itself is hardly wrong. */
+            s->test = 0;
+            trail_lead_add(w->trail, LEAD_OBSTACLES, *s, map);
+            *s = strand_aside(strand_plain(*s), 2);
+        }
         if (is_constant) {
             trail_lead_add(w->trail, LEAD_GUARDS, *s, guard);
             return false;
@@ -486,6 +514,8 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
     const bool is_allocated = g->op[origin].kind == OP_CALL && namer_is_pointer(s.graph->namer, w.hop.op[0]);
     if (s.is_unwanted && g->op[origin].kind == OP_CONSTANT)
         local_obstacles_add(t, start, &w.hop);
+    if (g->op[origin].kind == OP_CALL)
+        callbacks_follow(t, s, origin);
     if (is_initial || is_allocated)
         s = strand_plain(s);
     if (!LABEL_OP(w.hop.next))
@@ -495,7 +525,7 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
     } else if (op_changes_state(g, label) && !is_bulk(g, LABEL_OP(label)) && !s.is_history && !s.is_unwanted) {
         s = strand_aside(s, 1);
         s.is_history = true;
-    } else if (s.is_unwanted && is_state(g, origin)) {
+    } else if (s.is_unwanted && load_is_of_state(g, origin) && w.hop.next == g->op[origin].input[0]) {
         s.turn++;
         s.asides++;
         s.is_unwanted = false;

@@ -5,7 +5,6 @@
 #include "util/alloc.h"
 #include "util/term.h"
 #include "why/anchors.h"
-#include "why/links.h"
 #include "why/not_code.h"
 
 #define EVENTS_NARROW 1500
@@ -52,6 +51,13 @@ struct code *why_code(struct why *w, uint32_t process, struct drd_error *e)
     if (code)
         map_put(&w->codes, process, code);
     return code;
+}
+
+bool why_input_origin(const struct why_graph *g, uint32_t input, struct byte_origin *out)
+{
+    struct why *w = g->why;
+    w->links = w->links ?: links_read(w->store);
+    return links_origin(w->links, g->graph->process, graph_op(g->graph, input), out);
 }
 
 /* An event near the start of a window has too little history there. */

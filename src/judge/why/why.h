@@ -3,6 +3,7 @@
 #define DRD_WHY_WHY_H
 
 #include "why/answer.h"
+#include "why/links.h"
 
 /* The graph of one process, with the names of its values and the places of its facts. */
 struct why_graph {
@@ -52,6 +53,8 @@ void why_fini(struct why *w);
 struct code *why_code(struct why *w, uint32_t process, struct drd_error *e);
 /* Returns a graph that covers the event and the time before it. TRACER_NO_EVENT is the end of the process. */
 struct why_graph *why_graph_at(struct why *w, uint32_t process, uint64_t event, struct drd_error *e);
+
+bool why_input_origin(const struct why_graph *g, uint32_t input, struct byte_origin *out); /* as links_origin */
 
 /* Makes later graphs reach further back than `g`. False: they cannot. */
 bool why_widen(const struct why_graph *g);

@@ -15,6 +15,7 @@
 #include "util/guard.h"
 #include "util/text.h"
 #include "views/step_moment.h"
+#include "why/anchors.h"
 #include "why/ask.h"
 #include "why/history.h"
 
@@ -93,6 +94,31 @@ static int node_find(const struct job *job, const char *name)
     return found;
 }
 
+/* The tests of one process use the same names. The user means the node that started last before the subject's event. */
+static void namesake_choose(struct job *job, struct why_subject *s)
+{
+    const struct raft_model *m = job->view.names.model;
+    bool *is_unseen = xcalloc(m->nodes + 1, sizeof *is_unseen);
+    bool has_namesake = false;
+    for (size_t i = 0; s->node >= 0 && i < m->nodes; i++) {
+        is_unseen[i] = text_is(m->node[i].name, m->node[s->node].name);
+        has_namesake |= is_unseen[i] && m->node[i].cluster != m->node[s->node].cluster;
+    }
+
+    const struct fact_anchor *fact;
+    const size_t count = has_namesake ? anchors_facts(&job->why, s->process, &fact) : 0;
+    for (size_t i = 0; i < count && fact[i].at.sequence <= s->event; i++) {
+        if (fact[i].node >= 0 && is_unseen[fact[i].node]) {
+            s->node = fact[i].node;
+            is_unseen[s->node] = false;
+        }
+    }
+    free(is_unseen);
+    if (has_namesake)
+        why_note(&job->answer, "Several groups have %s. This is the latest; name a step for another.",
+                 step_node_name(&job->view.names, s->node));
+}
+
 /* The node that a step or an event of this process is named after, or -1. */
 static int node_of_step(const struct job *job, const char *step, uint32_t process)
 {
@@ -118,6 +144,8 @@ static bool step_subject(struct job *job, const char *name, struct why_subject *
         *out = (struct why_subject){m.node, at.process, m.step.end.sequence, .step = m.step.at};
         snprintf(job->answer.title, WHY_TEXT, "%s %.250s:", step_name(&job->view.names, m.node, &m.step.at, step),
                  step_text(&job->view.names, &m.step, text));
+    } else if (is_read) {
+        namesake_choose(job, out);
     }
     step_moment_fini(&m);
     return is_read;
@@ -148,6 +176,7 @@ static bool node_subject(struct job *job, struct why_subject *out, struct drd_er
     if (job->run.count == 1)
         out->process = job->run.process[0].number;
     subject_limit(job, out);
+    namesake_choose(job, out);
     return out->process ||
            error_set(e, DRD_EXIT_USAGE, "name a node or a step before '%s', as in drd why n1 commit", name);
 }
