@@ -23,8 +23,13 @@ done
 if command -v rustc >/dev/null; then
     cp "$here/source/kettle.rs" .
     expect 0 rustc -g --edition 2021 --test kettle.rs
-    expect 101 "$drd" record -- ./kettle
+    expect 101 "$drd" record -- ./kettle tea
     expect 0 "$drd" why --json
     jq -e 'any(.rows[]; .role == "turned_away" and .text == "if self.is_plugged {")' out >/dev/null || wrong "$("$drd" why)"
+
+    # The first panic is the failure, and not the test's later assertion.
+    expect 101 "$drd" record -- ./kettle thread
+    expect 0 "$drd" why --json
+    jq -e '.rows[0].text | contains("cups[1]")' out >/dev/null || wrong "$("$drd" why)"
 fi
 leave

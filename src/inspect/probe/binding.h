@@ -38,7 +38,7 @@ struct binding {
     struct borrows *borrows; /* for `after change`; else NULL */
     struct life *abandoned;  /* groups and tests that are no longer checked; an empty group stands for all */
     size_t abandonments;
-    uint64_t hits, progress;
+    uint64_t hits, progress; /* see idle_hit_count */
 };
 
 /* bind.c. Fills n->now, whose `file` stays NULL if no file is for the program. False: the file does not fit. */

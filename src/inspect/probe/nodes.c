@@ -301,8 +301,8 @@ static bool place_hit(struct action *a, const struct bound_place *p, struct drd_
     return true;
 }
 
-/* A test in Rust may tick its nodes for millions of rounds before it gives up. That takes one second, but its hits
- * would take a quarter of an hour. */
+/* A test in Rust may tick its nodes 100,000 times before it gives up. That takes one second, but its hits would take
+ * over five minutes. Returns whether the nodes have been idle for too long. */
 static bool idle_hit_count(struct nodes *n)
 {
     struct binding *b = n->now;

@@ -20,23 +20,37 @@ static bool is_in_function(const struct why_start *start, const struct replay_fr
     return has_file && (!is_go || text_ends(start->line->function, place->function));
 }
 
+/* A node's thread may have panicked long before the test did. Returns NULL if there was only one panic. */
+static const struct account_panic *first_rust_panic(const struct conclusion *c)
+{
+    const struct account *a = c->verdict.account;
+    return a && a->panics > 1 && a->panic->printed && a->panic->is_replayed ? a->panic : NULL;
+}
+
 static bool item_answer(struct why *w, const struct conclusion *c, const struct failure_item *item,
                         struct why_answer *a, struct drd_error *e)
 {
-    const struct failure_place *library = &item->stack.dependency;
     const bool has_moment = c->moment.source == MOMENT_CALL && item == c->failure.item;
-    const uint32_t process = has_moment ? c->moment.at.process : item->process;
-    const uint64_t event = has_moment ? c->moment.at.sequence : item->event;
+    uint32_t process = has_moment ? c->moment.at.process : item->process;
+    uint64_t event = has_moment ? c->moment.at.sequence : item->event;
+    const struct account_panic *first = item->panic ? first_rust_panic(c) : NULL;
+    if (first) {
+        item = &first->printed->item;
+        process = first->process;
+        event = first->replayed.event;
+    }
+
+    const struct failure_place *library = &item->stack.dependency;
     struct replay_frame place = replay_frame_at(library->function, library->file, library->line);
     struct drd_error ignored = {0};
     struct why_start start;
     if (!place.line || !why_failure_start(w, process, event, &place, &start, &ignored)) {
-        place = replay_frame_at(item->function, item->file, item->line);
+        place =
+            item->line ? replay_frame_at(item->function, item->file, item->line) : account_place(c->verdict.account);
         if (!why_failure_start(w, process, event, &place, &start, e))
             return false;
     }
-    /* The message may name a logger, a deferred function, or no line at all. */
-    if (start.line && (!place.line || (!start.is_check && !is_in_function(&start, &place))))
+    if (start.line && !start.is_check && !is_in_function(&start, &place)) /* That was a logger, or was deferred. */
         place = replay_frame_at("", start.line->file, start.line->line);
 
     char *message = text_visible(item->message, strlen(item->message), MESSAGE_MOST);
@@ -106,7 +120,7 @@ static bool first_question_check(struct why *w, const struct conclusion *c, stru
         return item_answer(w, c, item, a, e);
     struct drd_error ignored = {0};
     const bool has_call = item && item == c->failure.item && c->moment.source == MOMENT_CALL;
-    if (has_call && item_answer(w, c, item, a, &ignored))
+    if (has_call && c->verdict.account->frames && item_answer(w, c, item, a, &ignored))
         return true;
     /* A command with further processes is mostly a script, and its shell is of no interest. */
     if (p && end->end == FAILURE_END_EXIT)
@@ -117,7 +131,10 @@ static bool first_question_check(struct why *w, const struct conclusion *c, stru
 void first_question_prepare(struct why *w, const struct conclusion *c)
 {
     const bool has_event = c->moment.source == MOMENT_CALL || c->moment.source == MOMENT_MESSAGE;
-    if (c->failure.panics && has_event)
+    const struct account_panic *first = first_rust_panic(c);
+    if (first)
+        w->panic = (struct why_window){first->process, .until = first->replayed.event};
+    else if (c->failure.panics && has_event)
         w->panic = (struct why_window){c->moment.at.process, .until = c->moment.at.sequence};
     else if (c->failure.panics == 1)
         w->panic = (struct why_window){c->failure.panic->item.process, .until = c->failure.panic->item.event};

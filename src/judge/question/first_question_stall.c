@@ -107,6 +107,27 @@ static const struct fact_anchor *message_find(const struct inquiry *q, enum raft
     return NULL;
 }
 
+/* No later line of its function names the field, so the stored value was no default. */
+static bool is_last_assignment(const struct why_graph *g, uint32_t store)
+{
+    char name[FIELD_NAME];
+    struct code *code = g->graph->code;
+    const struct code_line *own = why_line_of(g, store);
+    const struct code_function *f = own ? code_function_at(code, graph_insn(g->graph, store)->pc) : NULL;
+    if (!f || !namer_location(g->namer, store, name, sizeof name) ||
+        !line_assigns(code_text(code, own), field_member(name)))
+        return false;
+
+    for (uint64_t pc = f->from; pc < f->to; pc++) {
+        const struct code_line *line;
+        const bool is_later =
+            code_lines_at(code, pc, &line) && (line->function != own->function || line->line > own->line);
+        if (is_later && strstr(code_text(code, line), field_member(name)))
+            return false;
+    }
+    return true;
+}
+
 /* A refusal's flag is often a constant, and stands for its guard. If it is a default, the handler's last decision has
  * kept it. Returns 0 if the flag was computed. */
 static uint32_t refusal_statement(struct why_graph *wg, const struct fact_anchor *f)
@@ -125,8 +146,7 @@ static uint32_t refusal_statement(struct why_graph *wg, const struct fact_anchor
             frame = g->op[first].kind == OP_ENTER ? first : g->op[first].frame;
         }
     }
-    const bool was_chosen = first == source && g->op[source].flags & OP_STORES && op_decides(wg, g->op[source].control);
-    if (was_chosen)
+    if (first == source && is_last_assignment(wg, source))
         return source;
     for (uint32_t op = f->moment.next; !g->op[source].value && op-- > first;)
         if (g->op[op].frame == frame && op_decides(wg, op))

@@ -10,7 +10,7 @@
 /* The call that reports a failure is the last on its line. */
 static uint32_t last_at_place(const struct graph *g, uint32_t last, const struct replay_frame *place)
 {
-    for (uint32_t op = last; op && place->line; op--) {
+    for (uint32_t op = last; op; op--) {
         if (g->op[op].kind == OP_CALL && op_line_at(g, op, text_base_name(place->file), place->line))
             return op;
     }
@@ -26,7 +26,8 @@ static bool is_runtime_check(const struct graph *g, uint32_t call)
 static bool is_test_report(const struct graph *g, uint32_t call)
 {
     static const char *const reports[] = {"testing.(*common).Error", "testing.(*common).Fa", NULL};
-    return g->op[call].kind == OP_CALL && text_starts_any(code_function_name(g->code, g->op[call].value), reports);
+    const char *callee = g->op[call].kind == OP_CALL ? code_function_name(g->code, g->op[call].value) : "";
+    return text_starts_any(callee, reports) && !text_ends(callee, ".Failed");
 }
 
 /* The last branch that could still have avoided the failure. Later branches only word its message. */
@@ -105,6 +106,18 @@ static uint32_t condition_of_caller(const struct why_graph *g, uint32_t op)
     return condition;
 }
 
+/* A test's own Fatalf only prints its text, and then calls FailNow. */
+static bool is_own_report(const struct why_graph *wg, uint32_t call, uint32_t last)
+{
+    const struct graph *g = wg->graph;
+    const uint32_t report = last_inside(g, call, last);
+    const struct call_level at = {report, .line = why_line_of(wg, report)};
+    if (!at.line || !text_is(code_function_name(g->code, g->op[report].value), "testing.(*common).FailNow"))
+        return false;
+    const bool is_direct = g->op[g->op[report].frame].control == call;
+    return is_direct && !syntax_is_condition(code_text(g->code, why_line_of(wg, condition_before(wg, &at))));
+}
+
 /* A deferred function may panic again. Returns the call or the fault that began the first panic; or else `call`. */
 static uint32_t first_panic(const struct graph *g, uint32_t call)
 {
@@ -146,9 +159,10 @@ static bool place_start(struct why_start *out, uint32_t last, const struct repla
     while (at.op && at.line) {
         const uint32_t condition = is_assertion(g, at.op) ? 0 : condition_before(out->graph, &at);
         statement_start(out, condition ?: at.op);
-        out->is_check |= is_test_report(g, at.op) || is_assertion(g, at.op);
-        out->is_decision = !condition && is_test_report(g, at.op);
-        at.op = condition ? 0 : last_inside(g, at.op, last);
+        const bool is_report = is_test_report(g, at.op) || is_own_report(out->graph, at.op, last);
+        out->is_check |= is_report || is_assertion(g, at.op);
+        out->is_decision = !condition && is_report;
+        at.op = condition || is_report ? 0 : last_inside(g, at.op, last);
         at.line = why_line_of(out->graph, at.op);
     }
     const bool is_call = reported && g->op[out->statement].kind == OP_CALL;
@@ -185,11 +199,9 @@ bool why_failure_start(struct why *w, uint32_t process, uint64_t event, const st
     const uint32_t last = op_last_before(g, event);
     const bool is_fault = g->fault && (place ? op_in_line(g, g->fault, text_base_name(place->file), place->line).op != 0
                                              : g->fault >= last);
-    if (is_fault) {
+    if (is_fault)
         fault_start(out);
-        return true;
-    }
-    if (place ? place_start(out, last, place) : exit_start(out)) {
+    if (is_fault || (place ? place_start(out, last, place) : exit_start(out))) {
         out->is_check |= out->line && code_is_of_test(out->line->file, out->line->function);
         out->is_unwanted = out->is_check;
         return true;

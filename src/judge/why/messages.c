@@ -138,6 +138,18 @@ static uint32_t neighbour_store(const struct graph *g, uint32_t store, uint64_t 
     return found;
 }
 
+/* A literal may be built in a temporary, which has no type. Its line still names the member. */
+static bool is_same_member(const struct why_graph *g, uint32_t store, uint32_t load)
+{
+    char name[FIELD_NAME];
+    const char *holder = namer_holder(g->namer, store);
+    const char *text = code_text(g->graph->code, why_line_of(g, store));
+    if (!holder)
+        return namer_location(g->namer, load, name, sizeof name) && word_next(text, text, field_member(name));
+    return text_is(holder, namer_holder(g->namer, load)) &&
+           namer_field_offset(g->namer, store) == namer_field_offset(g->namer, load);
+}
+
 uint32_t message_zero_store(const struct why_graph *wg, uint32_t load)
 {
     const struct graph *g = wg->graph;
@@ -157,8 +169,7 @@ uint32_t message_zero_store(const struct why_graph *wg, uint32_t load)
         const uint64_t address = g->op[other[i].op].address + (o->address - other[i].field);
         const uint32_t store = address == o->address ? 0 : neighbour_store(g, other[i].op, address, load);
         const bool is_zero = store && !g->op[store].value && g->op[store].size == o->size;
-        if (is_zero && text_is(namer_holder(wg->namer, store) ?: "", message) &&
-            namer_field_offset(wg->namer, store) == namer_field_offset(wg->namer, load))
+        if (is_zero && is_same_member(wg, store, load))
             return store;
     }
     return 0;

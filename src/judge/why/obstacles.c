@@ -163,7 +163,6 @@ static bool sender_ask(const struct choice *c, const struct turn *site, const st
     const bool is_repeated = next.goals && !search_claim(c->out, next.goal->pc);
     if (next.goals && !is_repeated) {
         struct misses misses;
-
         misses_find(&misses, &next);
         choose(&(struct choice){&misses, .out = c->out, c->senders + 1, *name ? name : c->awaited});
         misses_fini(&misses);
@@ -255,12 +254,11 @@ void obstacles_of_field(struct obstacles *out, struct why_graph *g, uint32_t loa
 {
     struct why_subject subject = {anchors_node_of(g, load), g->graph->process, .event = g->graph->op[load].event};
     struct why_answer unused = {0};
-    struct omission o = {g, g->graph, &subject, "", .answer = &unused, .until = load};
+    struct omission o = {g, g->graph, &subject, "", .answer = &unused, .until = MAX(load, period.until)};
     *out = (struct obstacles){0};
     o.is_of_message = !period.until && load_is_of_message(g->graph, load);
     if (o.is_of_message && !default_origin(g->graph, load)) /* Its sender has filled the field in. */
         return;
-    o.until = MAX(load, period.until);
     o.from = period.from < o.until ? period.from : 0;
     if (omission_routines_read(&o, &(struct drd_error){0}))
         not_field_at(&o, load, value, "");
@@ -319,7 +317,13 @@ void obstacles_of_local(struct obstacles *out, struct why_graph *wg, uint32_t co
             continue;
         const unsigned number =
             guarded_assignment(g->code, *line, text) ?: guarded_assignment(g->code, *line, definition);
-        if (number && !has_led_to(g, op, line, number))
-            obstacle_add(out, &(struct obstacle){op, line, .skipped = {line->function, line->file, .line = number}});
+        if (!number || has_led_to(g, op, line, number))
+            continue;
+
+        const struct obstacle found = {op, line, .skipped = {line->function, line->file, .line = number}};
+        if (code_is_of_test(line->file, line->function) && out->count < OBSTACLES) /* Each round asked another node. */
+            out->item[out->count++] = found;
+        else
+            obstacle_add(out, &found);
     }
 }

@@ -355,8 +355,8 @@ static bool trail_grow(struct trail *t, int room)
         l->is_done = true;
         struct strand below = l->at;
         below.parent = l->number;
-        const bool is_left_out =
-            l->at.asides > ASIDES_SHOWN || (l->is_folded && (t->has_obstacle || (t->has_waited && l->at.asides)));
+        const bool needs_no_test = t->has_obstacle || (t->has_waited && l->at.asides);
+        const bool is_left_out = l->at.asides > ASIDES_SHOWN || (l->is_folded && needs_no_test);
         if (is_left_out && !l->at.graph->why->shows_all) {
             t->answer->is_cut = true;
             continue;

@@ -133,9 +133,8 @@ void trail_guards_follow(struct trail *t, struct strand s, uint32_t from)
     const bool is_same_condition = is_further && !is_call && parent->line &&
                                    lines_are_equal(why_line_of(s.graph, op) ?: parent->line, parent->line);
 
-    const bool has_found =
-        round && g->op[round].value != g->op[op].value && guarded > op + STEP_OPS; /* in an earlier wait */
-    if (is_call || has_found || (is_further && !is_same_condition && !parent->is_folded))
+    const bool ends_earlier_wait = round && g->op[round].value != g->op[op].value && guarded > op + STEP_OPS;
+    if (is_call || ends_earlier_wait || (is_further && !is_same_condition && !parent->is_folded))
         s = strand_plain(s);
     if (guarded > op + STEP_OPS && !is_in_search)
         s = strand_aside(s, MINOR_ASIDES);

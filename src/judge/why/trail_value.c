@@ -111,17 +111,20 @@ static bool may_cross(struct trail *t, const struct strand *s, const struct byte
     return is_asked || (events < CROSSING_EVENTS_MOST && ops < CROSSING_OPS_MOST);
 }
 
+/* The rows above this one depended on its value, but did not receive it. */
+static bool has_other_value(const struct trail *t, const struct lead *row)
+{
+    if (row->role != WHY_STORED || row->is_folded)
+        return row->role == WHY_GUARDED || row->role == WHY_TURNED_AWAY;
+    return !row->is_minor || load_is_of_state(row->at.graph->graph, strand_use(t, &row->at));
+}
+
 /* Gives the remark to the nearest row above the strand, if that row has this very value. */
 static void remark_set(const struct trail *t, const struct strand *s, char *remark)
 {
     struct lead *l = t->lead[s->parent];
-    while (l != t->lead[0] && (l->kind != LEAD_ROW || l->is_minor || l->is_folded || (l->is_done && !l->is_shown))) {
-        const bool is_decision = l->kind == LEAD_ROW && (l->role == WHY_GUARDED || l->role == WHY_TURNED_AWAY);
-        const bool is_repeated = l->kind == LEAD_ROW && l->role == WHY_STORED &&
-                                 (!l->is_minor || load_is_of_state(l->at.graph->graph, strand_use(t, &l->at))) &&
-                                 !l->is_folded;
-        l = t->lead[is_decision || is_repeated ? 0 : l->at.parent];
-    }
+    while (l != t->lead[0] && (l->kind != LEAD_ROW || l->is_minor || l->is_folded || (l->is_done && !l->is_shown)))
+        l = t->lead[l->kind == LEAD_ROW && has_other_value(t, l) ? 0 : l->at.parent];
     free(l->remark);
     l->remark = remark;
     text_copy(remark, l->row.remark, sizeof l->row.remark);
@@ -399,11 +402,15 @@ static uint32_t searched_map(const struct why_graph *wg, uint32_t op)
 {
     const struct graph *g = wg->graph;
     const uint32_t input = g->op[op].input[0];
-    const struct code_line *line = why_line_of(wg, op);
-    uint32_t ops[LINE_OPS];
-    if (!line || (input == LABEL_OP(input) && g->op[input].kind != OP_CALL))
+    if (input == LABEL_OP(input) && g->op[input].kind != OP_CALL)
         return 0;
-    for (size_t i = line_ops(g, op, line, ops); i--;) {
+
+    uint32_t call = op;
+    while (call > g->op[op].frame && op - call < LINE_OPS && g->op[call].kind != OP_CALL)
+        call--;
+    const struct code_line *line = g->op[call].kind == OP_CALL ? why_line_of(wg, call) : NULL;
+    uint32_t ops[LINE_OPS];
+    for (size_t i = line ? line_ops(g, call, line, ops) : 0; i--;) {
         uint64_t address;
         const struct type *type = op_accesses_field(g, ops[i]) ? namer_field(wg->namer, ops[i], &address) : NULL;
         if (type && type->kind == TYPE_MAP)

@@ -333,6 +333,10 @@ static bool first_answer(struct job *job, struct drd_error *e)
     if (options.failure && c->verdict.finding && !c->verdict.stalls) /* A violation makes the conclusion skip them. */
         c->verdict.stalls = stalls_find(c, &run, false);
 
+    struct account *account = c->verdict.account;
+    if (c->moment.source == MOMENT_CALL && account->item && !account_place(account).line) /* Only a replay shows it. */
+        account_find_source(account, c, &run, true);
+
     struct drd_error reason = {0};
     const enum question *questions =
         options.failure ? questions_of_failure(&c->verdict) : questions_of_subject(&c->verdict);

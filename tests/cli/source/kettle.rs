@@ -29,4 +29,11 @@ mod tests {
         all.iter_mut().for_each(Kettle::heat);
         all.iter().filter(|kettle| kettle.boils()).last().unwrap();
     }
+
+    #[test]
+    fn thread() {
+        let cups: Vec<u32> = Vec::new();
+        let poured = std::thread::spawn(move || cups[1]).join();
+        assert!(poured.is_ok());
+    }
 }

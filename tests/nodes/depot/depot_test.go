@@ -106,6 +106,14 @@ func TestRecord(t *testing.T) {
 	}
 }
 
+// The message of such a helper names no line.
+//
+//go:noinline
+func Fatalf(t *testing.T, text string) {
+	fmt.Println("Fatal:", text)
+	t.FailNow()
+}
+
 type harbour struct {
 	sync.Mutex
 	arrived map[int]bool
@@ -131,11 +139,16 @@ func (h *harbour) await(t *testing.T, d *depot) {
 		}
 	}
 	if h.strict {
-		t.Fatal("nothing arrived")
+		Fatalf(t, "nothing arrived")
 	}
 }
 
 func TestSleeper(t *testing.T) {
+	defer func() {
+		if !t.Failed() {
+			fmt.Println("passed")
+		}
+	}()
 	all := newDepots(1)
 	block(all, "load")
 	h := &harbour{arrived: map[int]bool{}, strict: true}
