@@ -558,10 +558,18 @@ struct type *namer_field(struct namer *n, uint32_t op, uint64_t *address)
     return s.type;
 }
 
+/* Go's runtime and its DWARF spell packages and type arguments differently. */
+const char *slot_holder_name(const struct slot *s)
+{
+    if (!s->holder || strpbrk(s->holder, "[{"))
+        return NULL;
+    return strrchr(s->holder, '.') ? strrchr(s->holder, '.') + 1 : s->holder;
+}
+
 const char *namer_holder(struct namer *n, uint32_t op)
 {
     struct slot s;
-    return slot_of_access(n, LABEL_OP(op), &s) ? s.holder : NULL;
+    return slot_of_access(n, LABEL_OP(op), &s) ? slot_holder_name(&s) : NULL;
 }
 
 bool namer_is_map_size(struct namer *n, uint32_t op)

@@ -63,6 +63,7 @@ struct slot {
 
 bool slot_enter(struct slot *s, uint64_t offset); /* narrows an object to the number that begins there */
 uint64_t slot_size(const struct slot *s);
+const char *slot_holder_name(const struct slot *s); /* for comparisons; may be NULL */
 bool slot_of_access(struct namer *n, uint32_t op, struct slot *out);
 struct type *use_type(struct namer *n, struct use u); /* from any copy; may be NULL */
 

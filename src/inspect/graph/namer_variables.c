@@ -154,7 +154,7 @@ const char *namer_holder_at(struct namer *n, uint64_t pc, const char *variable, 
         struct slot field = {.type = type->kind == TYPE_POINTER ? type_defined(type->element) : type};
         uint64_t offset;
         const bool has_member = field.type->kind == TYPE_STRUCT && type_field_find(field.type, member, &offset);
-        return has_member && slot_enter(&field, offset) ? field.holder : NULL;
+        return has_member && slot_enter(&field, offset) ? slot_holder_name(&field) : NULL;
     }
     return NULL;
 }

@@ -1,3 +1,3 @@
-module depot
+module example.test/inland/depot
 
 go 1.19
