@@ -98,8 +98,10 @@ static size_t field_stores_add(const struct why_graph *wg, uint32_t access, stru
     const struct graph *g = wg->graph;
     const char *message = namer_holder(wg->namer, access);
     for (uint32_t op = access; op && count < MESSAGE_STORES; op = source_of(wg, op)) {
-        const char *holder = op_accesses_field(g, op) ? namer_holder(wg->namer, op) : NULL;
-        if (holder && message && !text_is(holder, message))
+        const bool reads_field = (g->op[op].flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS && op_accesses_field(g, op);
+        const char *holder = reads_field && message ? namer_holder(wg->namer, op) : NULL;
+        const bool is_of_message = op == access || (holder && text_is(holder, message));
+        if ((reads_field && !is_of_message) || g->op[op].kind == OP_COMPUTE)
             break;
         if (g->op[op].flags & OP_STORES)
             out[count++] = (struct message_store){op, g->op[access].address};
@@ -159,12 +161,8 @@ uint32_t message_zero_store(const struct why_graph *wg, uint32_t load)
         return 0;
 
     struct message_store other[MESSAGE_STORES];
-    const char *message = namer_holder(wg->namer, load);
-    const size_t count = message ? message_stores_find(wg, load, other) : 0;
-    for (size_t i = 0; i < count; i++) {
-        if (other[i].field == o->address) /* The field has a trail of its own. */
-            return 0;
-    }
+    const bool has_own_trail = field_stores_add(wg, load, other, 0) > 0;
+    const size_t count = !has_own_trail && namer_holder(wg->namer, load) ? message_stores_find(wg, load, other) : 0;
     for (size_t i = 0; i < count; i++) {
         const uint64_t address = g->op[other[i].op].address + (o->address - other[i].field);
         const uint32_t store = address == o->address ? 0 : neighbour_store(g, other[i].op, address, load);

@@ -125,6 +125,8 @@ static void remark_set(const struct trail *t, const struct strand *s, char *rema
     struct lead *l = t->lead[s->parent];
     while (l != t->lead[0] && (l->kind != LEAD_ROW || l->is_minor || l->is_folded || (l->is_done && !l->is_shown)))
         l = t->lead[l->kind == LEAD_ROW && has_other_value(t, l) ? 0 : l->at.parent];
+    if (l->role == WHY_TURNED_AWAY) /* It keeps the line that it skipped. */
+        l = t->lead[0];
     free(l->remark);
     l->remark = remark;
     text_copy(remark, l->row.remark, sizeof l->row.remark);
