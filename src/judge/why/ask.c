@@ -318,6 +318,10 @@ bool ask_word(struct why *w, const struct why_subject *subject, const char *word
         return true;
     if (reason.exit_code)
         *e = reason;
+    else if (has_place && subject->node >= 0)
+        error_set(e, DRD_EXIT_NOTHING,
+                  "DRD did not see '%s' in that node's struct; leave the node out, or check the place with drd probe",
+                  word);
     else if (has_place)
         error_set(e, DRD_EXIT_NOTHING, "DRD did not see '%s'; check the place with drd probe", word);
     return false;
