@@ -3,7 +3,6 @@
 
 #include "account/account.h"
 #include "question/first_question.h"
-#include "source/syntax.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -150,7 +149,7 @@ static uint32_t refusal_statement(struct why_graph *wg, const struct fact_anchor
     if (first == source && is_last_assignment(wg, source))
         return source;
     for (uint32_t op = f->moment.next; !g->op[source].value && op-- > first;)
-        if (g->op[op].frame == frame && op_decides(wg, op) && !syntax_is_loop(code_text(g->code, why_line_of(wg, op))))
+        if (g->op[op].frame == frame && op_decides(wg, op) && !op_is_loop_condition(g, op))
             return op;
     return source;
 }

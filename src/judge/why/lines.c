@@ -166,6 +166,15 @@ bool op_decides(const struct why_graph *g, uint32_t op)
     return o->kind == OP_BRANCH && !has_passed && !namer_is_bookkeeping(g->namer, op);
 }
 
+bool op_is_loop_condition(const struct graph *g, uint32_t op)
+{
+    const struct code_line *line;
+    for (size_t i = op_lines(g, op, &line); i--;)
+        if (syntax_is_loop(code_text(g->code, &line[i])))
+            return true;
+    return false;
+}
+
 uint32_t op_last_before(const struct graph *g, uint64_t event)
 {
     uint32_t op = g->ops ? (uint32_t)g->ops - 1 : 0;

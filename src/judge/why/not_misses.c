@@ -1,7 +1,6 @@
 /* Counts the branches that turned away, and sorts them by how near they came to a goal. */
 #include <stdlib.h>
 
-#include "source/syntax.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "why/not.h"
@@ -54,15 +53,6 @@ static uint32_t innermost_decider(const struct omission *o, uint32_t op)
     return found;
 }
 
-static bool is_loop_condition(const struct graph *g, uint32_t op)
-{
-    const struct code_line *line;
-    for (size_t i = op_lines(g, op, &line); i--;)
-        if (syntax_is_loop(code_text(g->code, &line[i])))
-            return true;
-    return false;
-}
-
 static void branch_count(struct misses *m, uint32_t op)
 {
     const struct omission *o = m->omission;
@@ -81,7 +71,7 @@ static void branch_count(struct misses *m, uint32_t op)
     if (toward && (toward->distance <= away->distance || sites_share_line(g->code, toward->site, away->site)))
         return;
     const bool has_run_loop = g->op[*passed].frame == g->op[op].frame && m->left[g->op[op].insn] < *passed;
-    if (!toward && !away->retries && has_run_loop && is_loop_condition(g, op)) {
+    if (!toward && !away->retries && has_run_loop && op_is_loop_condition(g, op)) {
         m->left[g->op[op].insn] = op;
         return;
     }
