@@ -21,8 +21,8 @@
 #include "util/secret.h"
 #include "util/text.h"
 
-#define LARGE_DATA (8 << 20) /* bytes. The JDK's modules would take many seconds at LEVEL. */
-#define LEVEL 9          /* of zstd: packs are made once and carried about */
+#define LARGE_DATA (8 << 20) /* bytes. The JDK's modules get the fastest level. */
+#define LEVEL 3          /* of zstd. At level 9, a Go test is 4 % smaller and takes four times as long. */
 #define PIECE (1u << 17) /* bytes written at a time */
 
 static const char tables[] =

@@ -545,7 +545,7 @@ void triage_judge_store(struct store *store, const struct triage_watch *watch, s
     judge_store(store_path(store), store, false, watch, false, out);
 }
 
-void triage_judge_read(const char *path, const struct conclusion_run *run, struct conclusion *conclusion,
+void triage_judge_read(const char *path, const struct conclusion_run *run, struct conclusion *conclusion, bool where,
                        struct triage_result *out)
 {
     struct stat st;
@@ -554,5 +554,5 @@ void triage_judge_read(const char *path, const struct conclusion_run *run, struc
     memset(out, 0, sizeof *out);
     out->bytes = stat(path, &st) == 0 ? (uint64_t)st.st_size : 0;
     read_facts(&j);
-    judge(&j, run, false);
+    judge(&j, run, where);
 }

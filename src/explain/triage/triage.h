@@ -175,7 +175,7 @@ void triage_judge_store(struct store *store, const struct triage_watch *watch, s
 /* The same of a run that somebody has read already. */
 struct conclusion;
 struct conclusion_run;
-void triage_judge_read(const char *path, const struct conclusion_run *run, struct conclusion *conclusion,
+void triage_judge_read(const char *path, const struct conclusion_run *run, struct conclusion *conclusion, bool where,
                        struct triage_result *out);
 /* Takes the run's result in out[0], and adds those of its other failed tests. Returns how many there are now. */
 size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *conclusion,

@@ -361,6 +361,12 @@ static void classify(const struct inquiry *q)
     q->out->is_lost_wakeup = is_lost_wakeup(q);
 }
 
+void defect_classify(struct defect_found *out, const struct conclusion *c, const struct conclusion_run *run)
+{
+    *out = (struct defect_found){0};
+    classify(&(struct inquiry){c, run, out});
+}
+
 void defect_read(struct defect_found *out, const char *path)
 {
     struct drd_error ignored = {0};
@@ -374,7 +380,7 @@ void defect_read(struct defect_found *out, const char *path)
     const bool is_listed = store_processes(run.store, &process, &run.processes, &ignored);
     run.process = process;
     if (is_listed && conclusion_read(&c, &run, CONCLUSION_QUIET | CONCLUSION_ACCOUNT | CONCLUSION_SOURCE, &ignored)) {
-        classify(&(struct inquiry){&c, &run, out});
+        defect_classify(out, &c, &run);
         conclusion_fini(&c);
     }
     store_processes_free(process, run.processes);

@@ -63,6 +63,7 @@ void catch_init(struct catch *c, const struct catch_options *o, const struct run
         test_add(c, &tests->test[i]);
     if (!o->shard_index)
         unselected_add(c, &tests->unselected);
+    c->options.stops_at_first &= tests->count == 1 && !catch_is_of_service(c);
 }
 
 void catch_fini(struct catch *c)
@@ -95,7 +96,9 @@ static bool job_start(struct pool *p, struct job job, uint64_t taken, struct drd
     const uint64_t seconds = job.seconds + (job.kind == JOB_RECORD ? 0 : GRACE_SECONDS);
     p->job[place] = job;
     p->started[place] = monotonic_seconds();
-    c->test[job.test].is_busy |= !job_is_native_search(&job);
+    c->test[job.test].is_busy |= !job_is_real_search(&job);
+    if (!job_is_search(&job))
+        c->failure[job.failure].is_in_job = true;
     if (job.kind == JOB_SHRINK && c->options.examine)
         c->options.examine(c->options.context, &c->failure[job.failure], job.seconds);
     return workers_start(p->workers, place, seconds < INT_MAX ? (unsigned)seconds : INT_MAX, work, p, e);
@@ -143,8 +146,10 @@ static bool job_end(struct pool *p, int place, const struct worker_end *end, str
         text_copy("drd crashed while it ran the test: please report this bug", r->note, sizeof r->note);
     }
     r->tally.seconds = (monotonic_seconds() - p->started[place]) * (job.width ? job.width : 1);
+    if (!r->is_done)
+        r->tally.processor = r->tally.seconds;
     p->started[place] = 0;
-    if (!job_is_native_search(&job))
+    if (!job_is_real_search(&job))
         p->catch->test[job.test].is_busy = false;
     return results_take(p->catch, &job, r, e);
 }

@@ -21,16 +21,32 @@
 #define CATCH_NATIVE_RUNS 10 /* that give a rate */
 #define CATCH_SCREENS 3
 
+enum catch_way {
+    WAY_SIMULATED,
+    WAY_RECORDED,
+    WAY_OVERLOADED, /* recorded, with many copies on one processor */
+    WAY_NATIVE,
+    CATCH_WAYS
+};
+
+/* The runs of one way. */
 struct catch_tally {
     uint64_t runs, passes; /* runs that could be checked */
     double seconds;        /* real time, including that of other runs */
+    double processor;      /* seconds, likewise */
+};
+
+/* What recordings under overload have shown, besides their tally. DRD checks only those that fail. */
+struct catch_overload {
+    unsigned rounds;
+    unsigned waiting; /* failed runs that are still to be checked */
+    bool is_over;     /* The test cannot run that way. */
 };
 
 /* What runs without DRD have shown, besides their tally. */
 struct catch_natives {
     struct tally failed;
     double slowest;           /* seconds, of those that passed */
-    double processor;         /* seconds, of all */
     uint64_t memory;          /* bytes, of the largest process */
     unsigned overruns;        /* runs that were stopped before any had passed */
     struct trial overrun;     /* the shortest of them */
@@ -54,7 +70,8 @@ struct catch_trials {
 
 struct catch_test {
     const struct runner_test *runner;
-    struct catch_tally simulated, recorded, native;
+    struct catch_tally simulated, recorded, overloaded, native;
+    struct catch_overload overload;
     struct catch_natives natives;
     struct catch_trials trials;
     char unconfirmed[512];       /* the words of go_batch_unconfirmed */
@@ -67,6 +84,7 @@ struct catch_test {
     bool lacks_cluster;          /* with faults: it has no nodes that faults could strike */
     enum project_lines project_lines;
     unsigned overruns;    /* jobs that were stopped before their first run had ended */
+    unsigned chases;      /* recordings and rounds of overload for a failure that had no run */
     bool skips_simulator; /* it is only recorded */
     bool is_left_out;     /* It skipped itself under DRD. */
     bool is_skipped;      /* without DRD too; `note` says why */
@@ -74,24 +92,27 @@ struct catch_test {
     bool is_excluded;     /* It cannot run; `note` says why. */
     bool is_repeat_red;   /* It failed in a run that `repeats` a violation. */
     bool is_swept;        /* as in a search */
-    bool is_busy;         /* A routine native run does not count. */
+    bool is_busy;         /* A job on the real machine does not count, unless it works on a failure. */
     bool is_over;
-    double checking; /* seconds in which its failures were confirmed and weighed */
+    bool is_answered; /* It is over, because the catch stops at its first failure. */
+    double checking;  /* seconds in which its failures were confirmed and weighed */
     struct raft_seen raft_seen;
     struct deeds deeds;
     bool polls_briefly;
-    size_t repeats; /* 1 + the index of another test's violation that it showed too; 0: none */
-    char *note;     /* why a method does not work for it; NULL: no problem was seen */
+    bool is_announced; /* `seen` was called */
+    size_t repeats;    /* 1 + the index of another test's violation that it showed too; 0: none */
+    char *note;        /* why a method does not work for it; NULL: no problem was seen */
 };
 
 /* A failure passes through these stages, and may skip some. */
 enum catch_stage {
     CATCH_CONFIRM, /* Does the test always fail, even without DRD? */
     CATCH_CONTROL, /* Does the test always fail in the simulator? */
+    CATCH_COMPARE, /* Does the test fail in this way without DRD too? */
     CATCH_WEIGH,   /* Is it a defect of the product, and how long a pause does it need? */
     CATCH_RANKED,  /* It waits while the search goes on, and is then shrunk. */
     CATCH_DROPPED, /* Another finding says the same, or more. */
-    CATCH_SHOW,    /* A violation is printed at once. It is never shrunk, because its screen names events of its run. */
+    CATCH_SHOW,    /* It is printed at once, and never shrunk, because its screen names events of its run. */
     CATCH_KEEP,
     CATCH_PATCH, /* Does a sleep in the source fail it without DRD? */
     CATCH_DONE,
@@ -109,12 +130,14 @@ struct catch_failure {
     struct defect_found defect;
     struct pause pause;
     unsigned weighings;
-    unsigned batches; /* of its test, when it was found */
-    uint64_t number;  /* of the run, among those of its test */
-    double seconds;   /* that its test had been searched */
-    bool is_recorded, is_known, is_shrunk;
+    unsigned batches;   /* of its test, when it was found */
+    uint64_t number;    /* of the run, among those of its test */
+    double seconds;     /* that its test had been searched */
+    enum catch_way way; /* of its run, when it was found */
+    bool is_known, is_weighed, is_shrunk;
     bool is_reduced; /* A batch has found that it needs each of its sleeps. */
     bool is_warning;
+    bool is_in_job;                /* A job works on it, so only that job may change its stage. */
     bool is_native;                /* Only runs without DRD showed it, so it has no run and no result. */
     bool needs_others;             /* It is native, and the order of its test's target names them. */
     bool has_passed;               /* the test itself noticed nothing */
@@ -126,18 +149,22 @@ struct catch_failure {
     struct diagnostic *diagnostic; /* NULL until it is shown or kept; its title is "" if the run was not explained */
 };
 
+struct catch_seen;
+
 struct catch_options {
     char *const *command;         /* as typed */
     struct search_options search; /* what the searches of all tests share: known, holds, first, faults */
     uint64_t seconds;             /* 0: no limit */
     uint64_t runs;                /* of each test; 0: no limit */
     unsigned jobs;
-    unsigned shard_index, shards;    /* from 0; no shards: all tests */
-    bool are_flaky;                  /* the tests are known to have failed outside the simulator */
-    bool is_strict;                  /* notes set the exit status too */
-    const volatile int *stop;        /* becomes the number of a signal */
-    void (*finish)(const char *run); /* makes a run self-contained; called in a worker */
-    void (*found)(void *context, const struct catch_failure *f);                     /* once for each */
+    unsigned shard_index, shards; /* from 0; no shards: all tests */
+    bool are_flaky;               /* the tests are known to have failed outside the simulator */
+    bool is_strict;               /* notes set the exit status too */
+    bool stops_at_first;          /* The user has set no limit, so one failure of a single test is enough. */
+    const volatile int *stop;     /* becomes the number of a signal */
+    void (*finish)(const char *run, bool has_stacks); /* makes a run self-contained; called in a worker */
+    void (*seen)(void *context, size_t test, const struct catch_seen *seen); /* a test's first failure, at once */
+    void (*found)(void *context, const struct catch_failure *f);             /* once for each */
     void (*examine)(void *context, const struct catch_failure *f, uint64_t seconds); /* before its experiments */
     void (*progress)(void *context);
     void *context;
@@ -162,6 +189,11 @@ struct catch
 static inline bool catch_has_faults(const struct catch *c)
 {
     return c->options.search.setting.faults;
+}
+
+static inline bool catch_is_recorded(const struct catch_failure *f)
+{
+    return f->way != WAY_SIMULATED;
 }
 
 static inline bool catch_is_of_service(const struct catch *c)
@@ -212,6 +244,8 @@ uint64_t catch_native_runs(const struct catch *c, const struct catch_failure *f)
 /* Whether a long pause, or DRD itself, may be its only cause. The same check may then also fail for a better reason. */
 bool catch_may_be_stall(const struct catch *c, const struct catch_failure *f);
 bool catch_fails_natively(const struct catch *c, const struct catch_failure *f);
+/* It fails natively too, but not always. Its run is enough to work with, so it gets no experiments. */
+bool catch_is_frequent(const struct catch *c, const struct catch_failure *f);
 bool catch_is_finding(const struct catch *c, const struct catch_failure *f); /* It has a line in the table. */
 bool catch_counts(const struct catch *c, const struct catch_failure *f);     /* It sets the exit status. */
 bool catch_is_before(const struct catch *c, const struct catch_failure *a, const struct catch_failure *b);
@@ -233,6 +267,7 @@ struct catch_seen_list {
 };
 
 struct catch_seen catch_seen_of(const struct catch_failure *f);
+struct catch_seen catch_seen_of_symptom(const struct symptom *s);
 struct catch_seen_list catch_seen_list(const struct catch *c, size_t test); /* once for each line */
 void catch_seen_print(const struct catch_seen *seen, FILE *out);            /* the rest of a line */
 

@@ -8,14 +8,17 @@
 #define SLICE_SECONDS 5
 #define FEW_RUNS 3 /* that each test gets before one gets MANY_RUNS */
 #define MANY_RUNS 32
-#define PATIENCE_LEAST 5   /* seconds for a first run, however many tests share the time */
-#define PATIENCE_RUNS 10   /* a run may take this many times as long as its test's usual one */
-#define PATIENCE_MOST 900  /* without a time limit */
-#define SIMULATED_FIRST 24 /* runs before the first recording */
-#define RECORDED_PART 4    /* recordings get a quarter of the runs and of the time */
-#define BESIDE_TRIALS 10   /* A JVM for one run costs as much as many trials, so such runs get a tenth of the time. */
-#define JVM_SECONDS 2      /* for a native run, at least */
-#define SWEPT_SHARES 8     /* A test whose places have all been tried gets less time. */
+#define PATIENCE_LEAST 5      /* seconds for a first run, however many tests share the time */
+#define PATIENCE_RUNS 10      /* a run may take this many times as long as its test's usual one */
+#define PATIENCE_MOST 900     /* without a time limit */
+#define SIMULATED_FIRST 24    /* runs before the first recording */
+#define RECORDED_PART 4       /* recordings get a quarter of --runs */
+#define CHASES_MOST 12        /* for the failures without a run of a test whose search is over */
+#define RUN_PATIENCE_LEAST 20 /* seconds */
+#define BRIEF_SECONDS 3       /* A real run of this length may end by itself when nobody needs it any more. */
+#define BESIDE_TRIALS 10 /* A JVM for one run costs as much as many trials, so such runs get a tenth of the time. */
+#define JVM_SECONDS 2    /* for a native run, at least */
+#define SWEPT_SHARES 8   /* A test whose places have all been tried gets less time. */
 #define TRIALS_PER_RECORDING 100
 #define PROOF_RUNS                                                                                                     \
     (PROOF_RUNS_LEAST + 2 * RATES_RUNS_LEAST) /* that it takes to reduce and prove the sleeps of a batch */
@@ -54,15 +57,16 @@ bool job_is_search(const struct job *job)
     return job->kind < JOB_CONFIRM;
 }
 
-bool job_is_native_search(const struct job *job)
+bool job_is_real_search(const struct job *job)
 {
-    return job->kind == JOB_NATIVE || job->kind == JOB_STRESS || job->kind == JOB_ORDER;
+    return job_is_search(job) && job->kind != JOB_SIMULATE && job->kind != JOB_BATCH;
 }
 
-/* A runner starts the tests of a suite one after the other, so they may all use the same port. */
+/* A runner starts the tests of a suite one after the other, so they may all use the same port. Overload has its
+ * own ports, but it would slow a native run down. */
 bool job_needs_machine(const struct job *job)
 {
-    return job->records || job->kind == JOB_RECORD || job_is_native_search(job) || job->kind == JOB_CONFIRM ||
+    return job->records || job_is_real_search(job) || job->kind == JOB_CONFIRM || job->kind == JOB_COMPARE ||
            job->kind == JOB_PATCH;
 }
 
@@ -82,6 +86,13 @@ static double native_length(const struct catch_test *t)
     return t->searched && t->simulated.passes == t->searched ? (double)t->world / 1e9 / (double)t->searched : 0;
 }
 
+double catch_real_seconds(const struct catch_test *t)
+{
+    if (t->native.runs)
+        return t->native.passes ? t->natives.slowest : t->native.seconds / (double)t->native.runs;
+    return t->simulated.runs ? (double)t->world / 1e9 / (double)t->simulated.runs : t->slowest;
+}
+
 /* Failures may be examined for a quarter of the time limit after the search has ended. */
 static double seconds_after_search(const struct catch *c)
 {
@@ -97,12 +108,56 @@ static double seconds_left(const struct catch *c)
     return most(0, (double)c->options.seconds - c->seconds + seconds_after_search(c));
 }
 
+bool catch_chases(const struct catch *c, const struct catch_test *t, enum catch_way way)
+{
+    const double end = (double)c->options.seconds + seconds_after_search(c) / 2;
+    const bool has_time = !c->stopped_by && (!c->options.seconds || c->seconds + catch_real_seconds(t) < end);
+    return has_time && !c->is_ending && !t->is_answered && t->chases < CHASES_MOST && ways_lacking_runs(c, t, way);
+}
+
+/* Whether a native run may still raise the rank of a failure. */
+static bool has_open_failure(const struct catch *c)
+{
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->stage != CATCH_DROPPED && !f->is_reported && !f->is_warning && !catch_is_frequent(c, f))
+            return true;
+    }
+    return false;
+}
+
+static bool awaits_screen(const struct catch *c, size_t test)
+{
+    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
+        if (f->test == test && f->stage == CATCH_SHOW)
+            return true;
+    }
+    return false;
+}
+
+/* The search for a failure that is already there would only make the user wait. */
+bool job_is_needless(const struct catch *c, const struct job *job)
+{
+    const struct catch_test *t = &c->test[job->test];
+    const bool is_brief = catch_real_seconds(t) < BRIEF_SECONDS;
+    switch (job->kind) {
+    case JOB_SHRINK: return catch_is_frequent(c, &c->failure[job->failure]) && !job->records;
+    case JOB_SIMULATE: return t->is_answered || awaits_screen(c, job->test);
+    case JOB_STRESS: return t->is_answered;
+    case JOB_OVERLOAD: return t->is_answered || (t->is_over && !job->chases && !t->overload.waiting);
+    case JOB_RECORD: return t->is_over && !is_brief && (t->is_answered || !job->chases);
+    case JOB_NATIVE: return t->is_answered && !is_brief && !has_open_failure(c);
+    default: return false;
+    }
+}
+
 /* A run that is killed cannot remove its files. So a real run may end by itself, if its test is known to be short. */
 bool job_is_late(const struct catch *c, const struct job *job)
 {
     const struct catch_test *t = &c->test[job->test];
     if (c->stopped_by)
         return job->kind != JOB_KEEP && job->kind != JOB_SHOW && job->seconds;
+    if (job_is_needless(c, job))
+        return true;
     if (!job_is_search(job) || !catch_is_out_of_time(c))
         return false;
 
@@ -110,7 +165,8 @@ bool job_is_late(const struct catch *c, const struct job *job)
     if (job->kind == JOB_BATCH) /* A batch that is stopped reports nothing. */
         return c->seconds >= (double)c->options.seconds + 2 * grace;
     const double length = t->native.passes ? t->natives.slowest : native_length(t);
-    const bool may_end = job_needs_machine(job) && length > 0 && length < grace;
+    const bool is_short = length > 0 && length < grace;
+    const bool may_end = job->chases || (job_needs_machine(job) && is_short);
     return !may_end || c->seconds >= (double)c->options.seconds + grace;
 }
 
@@ -119,7 +175,7 @@ bool job_is_late(const struct catch *c, const struct job *job)
 /* The time goes to the failure that CI saw, as long as there is hope for it. */
 static bool is_put_off(const struct catch *c, const struct catch_failure *f)
 {
-    if (!target_excludes(c, f) || f->stage < CATCH_WEIGH || c->is_ending)
+    if (!target_excludes(c, f) || f->stage < CATCH_COMPARE || c->is_ending)
         return false;
     return !c->test[f->test].is_over && !catch_is_out_of_time(c) && !target_is_settled(c, f->test);
 }
@@ -152,6 +208,10 @@ static struct job check_job(const struct catch *c, const struct catch_failure *f
         job.kind = JOB_CONTROL;
         job.runs = CATCH_CONTROL_RUNS - 1;
         seconds = CHECK_SECONDS;
+    } else if (f->stage == CATCH_COMPARE && share >= 2 * CATCH_COMPARE_SECONDS) {
+        job.kind = JOB_COMPARE;
+        job.runs = t->native.runs < CATCH_NATIVE_RUNS ? CATCH_NATIVE_RUNS - t->native.runs : 1;
+        seconds = CHECK_SECONDS;
     }
     job.seconds = (uint64_t)least(seconds, share);
     return job;
@@ -180,16 +240,20 @@ static bool is_recording_due(const struct catch *c, const struct catch_test *t)
 {
     if (catch_has_faults(c)) /* Only the simulator injects them. */
         return false;
+    if (t->is_over || catch_is_out_of_time(c))
+        return catch_chases(c, t, WAY_RECORDED);
     if (has_simulated_all(c, t))
         return true;
+    if (ways_lacking_runs(c, t, WAY_RECORDED))
+        return !t->chases || way_is_due(c, t, WAY_RECORDED, 0);
     if (t->overruns && !t->simulated.runs) /* The test may be too slow in the simulator. */
         return t->recorded.seconds < t->simulated.seconds;
 
     if (t->trials.are_possible)
         return (t->recorded.seconds + t->natives.slowest) * BESIDE_TRIALS < t->simulated.seconds && t->native.passes;
 
-    const bool is_behind = t->recordings * (RECORDED_PART - 1) < t->searched &&
-                           t->recorded.seconds * (RECORDED_PART - 1) < t->simulated.seconds;
+    const bool has_runs_left = !c->options.runs || t->recordings * (RECORDED_PART - 1) < t->searched;
+    const bool is_behind = has_runs_left && way_is_due(c, t, WAY_RECORDED, 0);
     const bool is_early = !c->options.seconds || c->seconds < (double)c->options.seconds / 2;
     const uint64_t first = target_symptom(t) && is_early ? CATCH_SWEEP_RUNS : SIMULATED_FIRST;
     if (t->searched < first || !is_behind)
@@ -211,8 +275,9 @@ static bool has_lead(const struct catch *c, const struct catch_test *t)
 
 static double seconds_of(const struct catch *c, const struct catch_test *t)
 {
+    const double recorded = t->recorded.seconds + t->overloaded.processor;
     const double others = t->checking + (t->target ? t->target->stress.processor : 0);
-    const double seconds = catch_has_faults(c) ? t->debt : t->simulated.seconds + t->recorded.seconds + others;
+    const double seconds = catch_has_faults(c) ? t->debt : t->simulated.seconds + recorded + others;
     if (t->trials.is_swept && t->trials.are_possible)
         return seconds * SWEPT_SHARES;
     return has_lead(c, t) ? seconds / LEAD_SHARES : seconds;
@@ -252,6 +317,18 @@ static double patience_of(const struct catch *c, const struct catch_test *t, uns
     return most(1, first * (double)(1U << (overruns < 8 ? overruns : 8)));
 }
 
+/* One simulated run may take half of the time, or much longer than the test's other runs. The search then goes on with
+ * the next run, or with recordings. Faults leave no such choice, and make the length of runs vary. */
+static unsigned run_patience(const struct catch *c, const struct catch_test *t)
+{
+    if (!c->options.seconds || catch_has_faults(c))
+        return 0;
+    const double half = (double)c->options.seconds / 2;
+    const double usual = t->simulated.runs ? t->simulated.seconds / (double)t->searched : half;
+    return (unsigned)least(PATIENCE_MOST,
+                           most(least(PATIENCE_RUNS * usual, half), least(RUN_PATIENCE_LEAST, 2 * half)));
+}
+
 /* ---- native runs ---- */
 
 static bool has_failed(const struct catch *c, const struct catch_test *t)
@@ -270,6 +347,8 @@ static uint64_t natives_wanted(const struct catch *c, const struct catch_test *t
         return 0;
     if (catch_has_faults(c))
         return t->is_left_out;
+    if (t->is_answered && !has_open_failure(c))
+        return 0;
     if (t->natives.failed.kinds || (t->is_over && has_failed(c, t)))
         return t->native.seconds < NATIVE_LATE_SECONDS || !t->is_over ? CATCH_NATIVE_RUNS : 0;
     if (target_symptom(t) && t->native.passes) /* Stress finds more in the same time. */
@@ -282,14 +361,14 @@ static uint64_t natives_wanted(const struct catch *c, const struct catch_test *t
 /* A test that has failed under DRD, if only after a long pause, is the most likely to fail natively. */
 static double machine_seconds_of(const struct catch *c, const struct catch_test *t)
 {
-    const double seconds = t->native.seconds + t->recorded.seconds;
+    const double seconds = t->native.seconds + t->recorded.seconds + t->overloaded.seconds;
     return has_failed(c, t) ? seconds / LEAD_SHARES : seconds;
 }
 
 /* Such a test leaves the processors to the others. */
 static bool mostly_waits(const struct catch_test *t)
 {
-    return t->native.seconds > 0 ? 2 * t->natives.processor < t->native.seconds : !t->skips_simulator || t->searched;
+    return t->native.seconds > 0 ? 2 * t->native.processor < t->native.seconds : !t->skips_simulator || t->searched;
 }
 
 /* Until a native run has passed, nothing tells a slow one from one that hangs. It must not block the machine for long.
@@ -313,10 +392,10 @@ static bool is_native_due(const struct catch *c, const struct catch_test *t)
     if (c->options.seconds && 2 * native_length(t) > (double)c->options.seconds - c->seconds)
         return false;
     if (t->trials.are_possible && t->simulated.runs && (t->native.runs || (!has_failed(c, t) && !t->is_over)))
-        return (t->natives.processor + JVM_SECONDS) * BESIDE_TRIALS < t->simulated.seconds;
+        return (t->native.processor + JVM_SECONDS) * BESIDE_TRIALS < t->simulated.seconds;
     if (t->is_over || !t->native.seconds || (mostly_waits(t) && !has_simulated_all(c, t)))
         return true;
-    return 2 * t->native.seconds < t->simulated.seconds + t->recorded.seconds;
+    return way_is_due(c, t, WAY_NATIVE, 0);
 }
 
 /* ---- the search ---- */
@@ -338,35 +417,75 @@ static bool lacks_few_runs(const struct catch_test *t)
     return !t->is_over && !t->is_busy && !t->overruns && t->searched + t->recordings < FEW_RUNS;
 }
 
+/* False: no job on the real machine is due. */
+static bool real_job_choose(const struct catch *c, size_t test, struct job *job)
+{
+    static const enum job_kind kind_of[CATCH_WAYS] = {
+        [WAY_RECORDED] = JOB_RECORD, [WAY_OVERLOADED] = JOB_OVERLOAD, [WAY_NATIVE] = JOB_NATIVE};
+    const struct catch_test *t = &c->test[test];
+    const bool may_search = !catch_is_out_of_time(c);
+    const bool is_due[CATCH_WAYS] = {[WAY_RECORDED] = !unranked_of(c, t) && is_recording_due(c, t),
+                                     [WAY_OVERLOADED] = !unranked_of(c, t) && overload_is_due(c, test),
+                                     [WAY_NATIVE] = may_search && is_native_due(c, t)};
+    if (may_search && order_is_due(c, test)) {
+        job->kind = JOB_ORDER;
+        return true;
+    }
+    if (may_search && t->target && stress_is_due(c, test, is_due[WAY_NATIVE] || is_due[WAY_RECORDED])) {
+        job->kind = JOB_STRESS;
+        return true;
+    }
+
+    enum catch_way best = WAY_SIMULATED;
+    for (enum catch_way way = WAY_NATIVE; way > WAY_SIMULATED; way--) {
+        if (is_due[way] && (best == WAY_SIMULATED || way_machine_use(c, t, way) < way_machine_use(c, t, best)))
+            best = way;
+    }
+    if (best == WAY_SIMULATED)
+        return false;
+    job->kind = kind_of[best];
+    job->chases = ways_lacking_runs(c, t, best) > 0;
+    return true;
+}
+
+static bool job_mostly_waits(const struct catch_test *t, const struct job *job)
+{
+    switch (job->kind) {
+    case JOB_STRESS: return stress_mostly_waits(t);
+    case JOB_OVERLOAD: return overload_mostly_waits(t);
+    case JOB_RECORD: return t->native.runs && mostly_waits(t);
+    default: return job_needs_machine(job) && mostly_waits(t);
+    }
+}
+
+/* False: the test has no job that can start now. */
+static bool test_job_choose(const struct catch *c, const struct job_room *room, size_t test, struct job *job)
+{
+    const struct catch_test *t = &c->test[test];
+    const struct catch_failure *f = unranked_of(c, t);
+    if (f && !t->is_busy) {
+        *job = check_job(c, f);
+        return room->has_machine || !job_needs_machine(job);
+    }
+
+    *job = (struct job){.kind = t->trials.are_possible ? JOB_BATCH : JOB_SIMULATE, .test = test};
+    if (c->is_ending)
+        return false;
+    if (room->has_machine && real_job_choose(c, test, job))
+        return true;
+    return !catch_is_out_of_time(c) && !t->is_busy && !t->is_over && !has_simulated_all(c, t);
+}
+
 /* Offers the test's next job that needs a slot, or that can run beside the slots. */
 static void jobs_offer(const struct catch *c, const struct job_room *room, size_t test, struct turn *in_slot,
                        struct turn *beside)
 {
     const struct catch_test *t = &c->test[test];
-    const struct catch_failure *f = unranked_of(c, t);
-    const bool may_search = !catch_is_out_of_time(c) && !c->is_ending;
-    const bool may_use_machine = may_search && room->has_machine;
-    struct job job = {.kind = JOB_SIMULATE, .test = test};
-    if (f && !t->is_busy)
-        job = check_job(c, f);
-    else if (may_use_machine && order_is_due(c, test))
-        job.kind = JOB_ORDER;
-    else if (may_use_machine && t->target && stress_is_due(c, test, is_native_due(c, t) || is_recording_due(c, t)))
-        job.kind = JOB_STRESS;
-    else if (may_use_machine && is_native_due(c, t))
-        job.kind = JOB_NATIVE;
-    else if (!may_search || t->is_busy || t->is_over)
+    struct job job;
+    if (!test_job_choose(c, room, test, &job))
         return;
-    else if ((room->has_machine && is_recording_due(c, t)) || has_simulated_all(c, t))
-        job.kind = JOB_RECORD;
-    else if (t->trials.are_possible)
-        job.kind = JOB_BATCH;
-
-    if (job_needs_machine(&job) && !room->has_machine)
-        return;
-    const bool waits = job.kind == JOB_STRESS ? stress_mostly_waits(t) : mostly_waits(t);
-    if (job_needs_machine(&job) && waits && (job.kind != JOB_RECORD || t->native.runs))
-        turn_offer(beside, t, job.kind == JOB_CONFIRM ? 0 : machine_seconds_of(c, t), job);
+    if (job_mostly_waits(t, &job))
+        turn_offer(beside, t, job_is_search(&job) ? machine_seconds_of(c, t) : 0, job);
     else
         turn_offer(in_slot, t, seconds_of(c, t) + (job.kind == JOB_NATIVE ? t->native.seconds : 0), job);
 }
@@ -422,6 +541,8 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
         job->seconds = (uint64_t)native_patience(c, t);
     } else if (job->kind == JOB_STRESS) {
         job->seconds = (uint64_t)(2 * stress_options_of(c, job->test).limit);
+    } else if (job->kind == JOB_OVERLOAD) {
+        job->seconds = (uint64_t)(2 * overload_options_of(c, job->test).limit);
     } else if (job->kind == JOB_ORDER) {
         job->seconds = order_seconds(c, job->test);
     } else if (job->kind == JOB_BATCH) {
@@ -430,6 +551,7 @@ static bool search_choose(const struct catch *c, const struct job_room *room, st
     } else if (job_is_search(job)) {
         job->runs = job->kind == JOB_SIMULATE ? slice_runs(c, t, job->width) : 1;
         job->seconds = (uint64_t)patience_of(c, t, t->overruns);
+        job->patience = run_patience(c, t);
         /* Until a recording has passed, nothing stops one that hangs. That must not delay a failure that is known. */
         if (job->kind == JOB_RECORD && has_failed(c, t))
             job->seconds = (uint64_t)least((double)job->seconds, native_patience(c, t) * (t->overruns + 1));
@@ -452,6 +574,8 @@ static bool has_each_test_had(const struct catch *c, uint64_t runs)
 
 static bool is_worth_experiments(const struct catch *c, const struct catch_failure *f)
 {
+    if (catch_is_frequent(c, f))
+        return false;
     if (match_is_sure(f->match)) /* CI's failure may need no pause on one processor, and still lack a wait. */
         return !f->is_known && (c->test[f->test].runner->is_go || !catch_is_constant(c, f));
     const bool is_aside = target_excludes(c, f) && catch_rank(c, f) == CATCH_RANK_NOTE;
@@ -503,7 +627,7 @@ static uint64_t seconds_to_patch(const struct catch *c, const struct catch_failu
 /* The simulator has not repeated it so far. */
 static bool is_recording(const struct catch_failure *f)
 {
-    return f->is_recorded && !f->is_shrunk;
+    return catch_is_recorded(f) && !f->is_shrunk;
 }
 
 static bool examination_choose(const struct catch *c, const struct job_room *room, struct job *job)
@@ -538,7 +662,7 @@ static bool examination_choose(const struct catch *c, const struct job_room *roo
     return true;
 }
 
-static bool violation_choose(const struct catch *c, struct job *job)
+static bool screen_choose(const struct catch *c, struct job *job)
 {
     for (size_t i = 0; i < c->failures; i++) {
         const struct catch_failure *f = &c->failure[i];
@@ -552,7 +676,7 @@ static bool violation_choose(const struct catch *c, struct job *job)
 
 bool job_choose(const struct catch *c, const struct job_room *room, struct job *job)
 {
-    if (room->slots && (violation_choose(c, job) || examination_choose(c, room, job)))
+    if (room->slots && (screen_choose(c, job) || examination_choose(c, room, job)))
         return true;
     return search_choose(c, room, job);
 }

@@ -90,6 +90,7 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     json_rank(j, c, index);
     json_tally(j, "simulated", &t->simulated);
     json_tally(j, "recorded", &t->recorded);
+    json_tally(j, "overloaded", &t->overloaded);
     json_tally(j, "native", &t->native);
     json_native_failures(j, &t->natives);
     json_seen(j, c, index);
@@ -133,7 +134,7 @@ static void json_failure(struct json_writer *j, const struct catch *c, const str
     jw_put_bool(j, "test_passed", f->has_passed);
     jw_put_bool(j, "always", catch_is_constant(c, f));
     jw_put_bool(j, "simulator_only", catch_reason(c, f) == REASON_ONLY_UNDER_DRD);
-    jw_put_string(j, "method", f->is_recorded ? "recorded" : "simulated");
+    jw_put_string(j, "method", catch_is_recorded(f) ? "recorded" : "simulated");
     jw_put_uint(j, "number", f->number);
     jw_put_bool(j, "shrunk", f->is_shrunk);
     jw_put_string(j, "title", f->result.title);

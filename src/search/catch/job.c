@@ -5,22 +5,16 @@
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/stat.h>
+#include <time.h>
 #include <unistd.h>
 
-#include "account/diagnosis.h"
-#include "answer/answer.h"
-#include "catch/repetition.h"
 #include "catch/target.h"
-#include "explore/recurrence.h"
 #include "explore/search_plan.h"
 #include "runner/native.h"
 #include "runner/output.h"
-#include "runner/typed.h"
-#include "util/alloc.h"
 #include "util/secret.h"
 #include "util/text.h"
 
-#define HANG_MARGIN 20  /* seconds */
 #define TEST_SEEDS 1000 /* A seed chooses lines of the library, so tests with equal seeds would get like faults. */
 
 static volatile int stop;
@@ -30,13 +24,19 @@ void job_path(const struct catch *c, size_t test, const char *name, char out[PAT
     snprintf(out, PATH_MAX, "%.3900s/%zu/%.100s", c->scratch, test, name);
 }
 
-static void judge(const struct catch *c, const char *run, struct triage_result *out)
+/* A real run and a simulation of one test may end at the same time. */
+void job_found_path(const struct catch *c, const struct job *job, char out[PATH_MAX])
+{
+    job_path(c, job->test, job_is_real_search(job) ? "recorded.run" : JOB_FOUND, out);
+}
+
+void job_judge(const struct catch *c, const char *run, struct triage_result *out)
 {
     triage_judge_watch(run, &(struct triage_watch){.known = c->options.search.known}, out);
 }
 
 /* The tests of a runner were listed, but any other command may turn out to have none. */
-static bool has_run_tests(const struct catch *c, const char *run, struct drd_error *e)
+bool job_has_run_tests(const struct catch *c, const char *run, struct drd_error *e)
 {
     return c->runner || output_check_tests_ran(run, c->options.command, e);
 }
@@ -79,7 +79,7 @@ static bool slice_note(void *context, const char *run, struct drd_error *e)
     struct slice *s = context;
     s->passes = passes_of(&s->search);
     s->out->is_left_out = runner_test_was_left_out(s->catch->test[s->job->test].runner, run, &s->out->end);
-    return s->search.done || s->out->is_left_out || has_run_tests(s->catch, run, e);
+    return s->search.done || s->out->is_left_out || job_has_run_tests(s->catch, run, e);
 }
 
 static bool slice_keep(void *context, const char *run, struct search_case *found, struct drd_error *e)
@@ -95,6 +95,7 @@ static bool slice_keep(void *context, const char *run, struct search_case *found
     char path[PATH_MAX];
     job_path(s->catch, s->job->test, JOB_FOUND, path);
     s->out->has_failure = !rename(run, path);
+    s->out->result = *s->search.judged;
     return s->out->has_failure || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", path);
 }
 
@@ -144,6 +145,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     o.resume = true;
     o.batches_until = c->options.runs ? catch_simulated_most(c, t) : UINT64_MAX; /* A batch may exceed the slice. */
     o.omits_causes = o.keeps_passing = true;
+    o.setting.patience = job->patience;
     o.stop = &stop;
     sweep_aim(c, job->test, &o);
 
@@ -179,7 +181,8 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     job_path(c, job->test, JOB_FOUND, path);
     if (!out->has_failure)
         return;
-    judge(c, path, &out->result);
+    if (out->result.is_familiar) /* The search has skipped its replays. */
+        job_judge(c, path, &out->result);
     out->has_failure = novelty_check(c, job->test, &out->result, out);
 }
 
@@ -192,65 +195,16 @@ static void search_in_batch(const struct catch *c, const struct job *job, struct
     if (!out->has_failure)
         return;
     job_path(c, job->test, JOB_FOUND, path);
-    judge(c, path, &out->result);
+    job_judge(c, path, &out->result);
     out->has_failure = novelty_check(c, job->test, &out->result, out);
 }
 
-/* ---- recordings ---- */
+/* ---- real runs ---- */
 
-static void warning_ignore(const char *text)
+static void overload(const struct catch *c, const struct job *job, struct job_result *out)
 {
-    (void)text;
-}
-
-static bool recording_make(const struct catch *c, const struct catch_test *t, const char *path, struct drd_error *e)
-{
-    struct recorder_options o = {
-        .output = path, .carries = true, .command = t->runner->command.word, .warn = warning_ignore};
-    const uint64_t seed = search_first_seed(&c->options.search) + t->recordings;
-    if (t->recordings) /* The first recording shows how the test behaves by itself, and how long it takes. */
-        o.holds = repetition_holds(seed);
-    if (t->recorded.passes)
-        o.timeout = repetition_timeout(t->slowest, HANG_MARGIN);
-    else
-        o.timeout = 1000 * job_own_limit(t->runner);
-
-    struct recorder_result result;
-    if (!native_enter(t->runner->directory, t->runner->environment.word))
-        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot enter %s", t->runner->directory);
-    return repetition_record(&o, NULL, &result, e);
-}
-
-static void record(const struct catch *c, const struct job *job, struct job_result *out)
-{
-    char path[PATH_MAX];
-    char passed[PATH_MAX];
-    struct drd_error e = {0};
-    job_path(c, job->test, JOB_FOUND, path);
-    job_path(c, job->test, JOB_PASSED, passed);
-    unlink(path);
-    const bool is_made = recording_make(c, &c->test[job->test], path, &e);
-    out->is_left_out = is_made && runner_test_was_left_out(c->test[job->test].runner, path, &out->end);
-    if (!is_made || out->is_left_out || !has_run_tests(c, path, &e)) {
-        out->unchecked = 1;
-        text_copy(e.message, out->note, sizeof out->note);
-        return;
-    }
-
-    judge(c, path, &out->result);
-    const enum triage_kind kind = out->result.kind;
-    out->unchecked = kind == TRIAGE_BROKEN;
-    out->has_error = out->result.has_error;
-    out->tally.runs = !out->unchecked;
-    out->tally.passes = out->tally.runs && !triage_kinds[kind].failure;
-    out->has_failure = novelty_read(c, job->test, path, &out->result, out);
-    out->raft_seen = out->result.raft_seen;
-    if (out->unchecked)
-        text_copy(out->result.note, out->note, sizeof out->note);
-    if (out->tally.passes && !out->has_failure && access(passed, F_OK))
-        rename(path, passed);
-    else if (!out->has_failure)
-        unlink(path);
+    processors_take(c, job);
+    overload_run(c, job, &stop, out);
 }
 
 static void run_natively(const struct catch *c, const struct job *job, struct job_result *out)
@@ -300,7 +254,8 @@ static void weigh(const struct catch *c, const struct job *job, struct job_resul
     native_enter(NULL, t->runner->environment.word);
     defect_read(&out->defect, f->run.path);
 
-    const bool needs_reruns = out->defect.kind == DEFECT_NONE && !catch_is_constant(c, f) && !f->is_reduced;
+    const bool needs_reruns =
+        out->defect.kind == DEFECT_NONE && !catch_is_constant(c, f) && !catch_is_frequent(c, f) && !f->is_reduced;
     const struct pause_options o = {.scratch = scratch,
                                     .jobs = job->width,
                                     .seconds = job->seconds,
@@ -316,13 +271,9 @@ static void weigh(const struct catch *c, const struct job *job, struct job_resul
     }
     if (f->is_reduced && out->pause.kind == PAUSE_UNKNOWN)
         out->pause.kind = PAUSE_LONG;
+    if (f->way == WAY_OVERLOADED && !out->is_shrunk && !f->is_shrunk) /* Overload pauses a process for any time. */
+        out->pause.kind = PAUSE_UNKNOWN;
     unlink(whole);
-}
-
-/* A recorded hang gets another fingerprint when the simulator repeats it. */
-static bool is_same_failure(const struct catch_failure *f, const struct triage_result *rerun)
-{
-    return shrink_is_same(&(struct shrink_origin){.result = f->result, .is_recorded = f->is_recorded}, rerun);
 }
 
 static bool shrink_call(struct words *arguments, struct native_result *r)
@@ -363,91 +314,12 @@ static void shrink_run(const struct catch *c, const struct job *job, struct job_
     native_result_fini(&r);
 
     /* If a node broke a rule, shrink may end the run there, before the test has failed. */
-    judge(c, shrunk, &out->result);
+    job_judge(c, shrunk, &out->result);
     const bool needs_no_fault = f.result.kind == TRIAGE_FAULT_RULE && out->result.kind == TRIAGE_RULE;
     const bool is_failure = triage_kinds[out->result.kind].failure || needs_no_fault;
-    const bool is_same = is_failure && is_same_failure(&f, &out->result);
+    const bool is_same = is_failure && failure_recurs(&f, &out->result);
     out->is_shrunk = is_same && still_matches(c, &f, shrunk) && !rename(shrunk, f.run.path);
     unlink(shrunk);
-}
-
-/* `drd explain` compares a recording with a passing one. */
-static void passing_keep(const struct catch *c, size_t test)
-{
-    char path[PATH_MAX];
-    char kept[PATH_MAX];
-    job_path(c, test, JOB_PASSED, path);
-    if (c->runner && !access(path, F_OK))
-        typed_shorten(path, c->test[test].runner->command.word, NULL);
-    repetition_keep_passing(path, kept);
-}
-
-/* Events and source lines are now those of the kept run. Other tests may have failed in it too. */
-static void result_refresh(const struct catch_failure *f, struct triage_result *result)
-{
-    const char *path = f->run.path;
-    struct triage_result *all = xcalloc(TRIAGE_FAILURES, sizeof *all);
-    struct store *run = triage_open(path, all);
-    const size_t count = run ? triage_judge_each(path, run, true, all) : 0;
-    for (size_t i = 0; i < count; i++)
-        if (text_is(all[i].fingerprint, f->result.fingerprint) || (count == 1 && is_same_failure(f, all)))
-            *result = all[i];
-    store_close(run);
-    free(all);
-}
-
-/* Experiments tell the pause more exactly than the weighing did. */
-static void pause_refresh(const char *path, struct pause *pause)
-{
-    struct diagnosis *d = xcalloc(1, sizeof *d);
-    struct store *run = store_open(path, STORE_READ, NULL);
-    if (run && diagnosis_load(run, d) && d->delays == 1 && d->fails_ns) {
-        const bool is_short = d->fails_ns <= PAUSE_SHORT_MOST;
-        /* Their steps are too coarse to overrule a short pause that has failed. */
-        if (is_short || pause->kind == PAUSE_LONG || pause->kind == PAUSE_UNKNOWN) {
-            *pause = (struct pause){.kind = is_short ? PAUSE_SHORT : PAUSE_LONG, .count = 1, .ns = d->fails_ns};
-            text_copy(d->delay->place, pause->place, sizeof pause->place);
-        }
-    }
-    store_close(run);
-    free(d);
-}
-
-static void command_store(const struct catch *c, const struct catch_failure *f)
-{
-    const struct runner_test *test = c->test[f->test].runner;
-    if (c->runner && typed_write(f->run.path, c->options.command, test, NULL))
-        typed_shorten(f->run.path, test->command.word, NULL);
-}
-
-static void show(const struct catch *c, const struct job *job, struct job_result *out)
-{
-    const struct catch_failure *f = &c->failure[job->failure];
-    command_store(c, f);
-    diagnostic_read(&out->diagnostic, f->run.path, f->run.id);
-}
-
-static void keep(const struct catch *c, const struct job *job, struct job_result *out)
-{
-    struct catch_failure f = c->failure[job->failure];
-    const struct runner_test *test = c->test[job->test].runner;
-    if (f.is_native)
-        return;
-    if (!f.is_reported)
-        command_store(c, &f);
-    if (f.is_recorded && !f.has_passed)
-        passing_keep(c, job->test);
-    c->options.finish(f.run.path);
-
-    out->result = f.result;
-    out->pause = f.pause;
-    pause_refresh(f.run.path, &out->pause);
-    if (job->explains || (f.is_recorded && f.is_shrunk))
-        result_refresh(&f, &out->result);
-    if (!job->explains || f.is_reported)
-        return;
-    diagnostic_read(&out->diagnostic, f.run.path, f.run.id);
-    out->may_patch = !f.has_passed && patch_is_possible(test, f.run.path);
 }
 
 static void patch(const struct catch *c, const struct job *job, struct job_result *out)
@@ -473,16 +345,19 @@ static void stop_now(int signal)
     stop = 1;
 }
 
+static double processor_seconds(void)
+{
+    return (double)clock() / CLOCKS_PER_SEC + trial_usage().seconds;
+}
+
 void job_run(const struct catch *c, const struct job *job, struct job_result *out)
 {
     static void (*const work[])(const struct catch *, const struct job *, struct job_result *) = {
-        [JOB_SIMULATE] = simulate,   [JOB_RECORD] = record,
-        [JOB_NATIVE] = run_natively, [JOB_CONFIRM] = run_natively,
-        [JOB_WEIGH] = weigh,         [JOB_CONTROL] = simulate,
-        [JOB_SHRINK] = shrink_run,   [JOB_KEEP] = keep,
-        [JOB_STRESS] = stress,       [JOB_ORDER] = run_with_others,
-        [JOB_PATCH] = patch,         [JOB_BATCH] = search_in_batch,
-        [JOB_SHOW] = show,
+        [JOB_SIMULATE] = simulate,     [JOB_RECORD] = recording_run, [JOB_NATIVE] = run_natively,
+        [JOB_CONFIRM] = run_natively,  [JOB_WEIGH] = weigh,          [JOB_CONTROL] = simulate,
+        [JOB_SHRINK] = shrink_run,     [JOB_KEEP] = keeping_finish,  [JOB_STRESS] = stress,
+        [JOB_ORDER] = run_with_others, [JOB_PATCH] = patch,          [JOB_BATCH] = search_in_batch,
+        [JOB_SHOW] = keeping_show,     [JOB_OVERLOAD] = overload,    [JOB_COMPARE] = run_natively,
     };
     char directory[PATH_MAX];
     job_path(c, job->test, "", directory);
@@ -490,5 +365,6 @@ void job_run(const struct catch *c, const struct job *job, struct job_result *ou
     if (job->kind != JOB_KEEP && job->kind != JOB_SHOW)
         sigaction(SIGTERM, &(struct sigaction){.sa_handler = stop_now}, NULL);
     work[job->kind](c, job, out);
+    out->tally.processor = processor_seconds();
     out->is_done = true;
 }

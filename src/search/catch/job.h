@@ -5,6 +5,7 @@
 #include "catch/catch.h"
 
 #define CATCH_CONTROL_RUNS 8
+#define CATCH_COMPARE_SECONDS 10 /* after which no further native run delays the weighing of a failure */
 #define CATCH_SWEEP_RUNS 96 /* simulated runs within which the random delays and the sweep make most of their finds */
 
 /* The kinds from JOB_CONFIRM on work on a failure. */
@@ -12,11 +13,13 @@ enum job_kind {
     JOB_SIMULATE,
     JOB_BATCH,
     JOB_RECORD,
+    JOB_OVERLOAD,
     JOB_NATIVE,
     JOB_STRESS,
     JOB_ORDER,
     JOB_CONFIRM,
     JOB_CONTROL,
+    JOB_COMPARE,
     JOB_WEIGH,
     JOB_SHRINK,
     JOB_SHOW,
@@ -28,12 +31,14 @@ struct job {
     enum job_kind kind;
     size_t test;
     size_t failure;
-    uint64_t runs;    /* to simulate, or to run natively */
-    uint64_t seconds; /* time limit */
-    unsigned width;   /* runs at a time; 0: one that mostly waits, and so runs beside the --jobs */
-    uint64_t slots;   /* a bit for each of the --jobs that it takes up */
-    bool records;     /* JOB_SHRINK: it may really run the test */
-    bool explains;    /* JOB_KEEP */
+    uint64_t runs;     /* to simulate, or to run natively */
+    uint64_t seconds;  /* time limit */
+    unsigned patience; /* seconds for one simulated run; 0: only the time limit applies */
+    unsigned width;    /* runs at a time; 0: one that mostly waits, and so runs beside the --jobs */
+    uint64_t slots;    /* a bit for each of the --jobs that it takes up */
+    bool chases;       /* It records the test for a failure that has no run. */
+    bool records;      /* JOB_SHRINK: it may really run the test */
+    bool explains;     /* JOB_KEEP */
 };
 
 /* The result of the failure that a batch proposed. */
@@ -61,7 +66,8 @@ struct job_result {
     bool polls_briefly;
     size_t repeats;     /* as in a test */
     bool is_repeat_red; /* the test failed in such a run */
-    bool has_failure;   /* a new one or a new warning, whose run is at job_path(..., JOB_FOUND) */
+    bool has_failure;   /* a new one or a new warning, whose run is at job_found_path */
+    unsigned waiting;   /* as in struct catch_overload */
     uint64_t longest;   /* ns: the longest pause of that run; UINT64_MAX: not known */
     struct symptom symptom;
     enum symptom_match match;
@@ -87,6 +93,10 @@ struct job_result {
 #define JOB_FOUND "found.run"
 #define JOB_PASSED "passed.run"
 void job_path(const struct catch *c, size_t test, const char *name, char out[PATH_MAX]);
+void job_found_path(const struct catch *c, const struct job *job, char out[PATH_MAX]);
+
+void job_judge(const struct catch *c, const char *run, struct triage_result *out);
+bool job_has_run_tests(const struct catch *c, const char *run, struct drd_error *e);
 
 /* Runs in a worker. SIGTERM makes it end soon. */
 void job_run(const struct catch *c, const struct job *job, struct job_result *out);
@@ -107,10 +117,31 @@ bool novelty_read(const struct catch *c, size_t test, const char *path, const st
                   struct job_result *out);
 bool novelty_check(const struct catch *c, size_t test, const struct triage_result *run, struct job_result *out);
 
+/* ---- keeping.c ---- */
+
+void keeping_show(const struct catch *c, const struct job *job, struct job_result *out);
+void keeping_finish(const struct catch *c, const struct job *job, struct job_result *out);
+bool failure_recurs(const struct catch_failure *f, const struct triage_result *rerun);
+
 /* ---- natives.c ---- */
 
 void natives_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
 void natives_add(struct catch_test *to, const struct catch_natives *more); /* after its tally */
+
+/* ---- recordings.c ---- */
+
+void recording_run(const struct catch *c, const struct job *job, struct job_result *out);
+void overload_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out);
+
+/* ---- ways.c ---- */
+
+bool catch_has_run_like(const struct catch *c, size_t test, const struct tally_kind *native);
+/* How many failures the test has shown without DRD, of which this way may still get a run. */
+unsigned ways_lacking_runs(const struct catch *c, const struct catch_test *t, enum catch_way way);
+/* Whether the way is still within its share after `cost` more processor-seconds. */
+bool way_is_due(const struct catch *c, const struct catch_test *t, enum catch_way way, double cost);
+/* The real machine takes one job at a time. The way with the least use goes next. */
+double way_machine_use(const struct catch *c, const struct catch_test *t, enum catch_way way);
 
 /* ---- stages.c ---- */
 
@@ -119,6 +150,9 @@ bool stress_is_due(const struct catch *c, size_t test, bool has_rival);
 bool stress_mostly_waits(const struct catch_test *t);
 struct stress_options stress_options_of(const struct catch *c, size_t test);
 void stress_take(struct catch_target *target, const struct stress *round, double seconds);
+bool overload_is_due(const struct catch *c, size_t test);
+bool overload_mostly_waits(const struct catch_test *t);
+struct stress_options overload_options_of(const struct catch *c, size_t test);
 bool order_is_due(const struct catch *c, size_t test);
 uint64_t order_seconds(const struct catch *c, size_t test);
 
@@ -140,10 +174,14 @@ struct job_room {
 /* False: no job can start now. */
 bool job_choose(const struct catch *c, const struct job_room *room, struct job *job);
 bool job_is_search(const struct job *job);
+bool job_is_needless(const struct catch *c, const struct job *job);
 bool job_is_late(const struct catch *c, const struct job *job); /* It is to be stopped. */
-bool job_is_native_search(const struct job *job);               /* Simulations of its test may go on meanwhile. */
+bool job_is_real_search(const struct job *job);                 /* Simulations of its test may go on meanwhile. */
 uint64_t catch_simulated_most(const struct catch *c, const struct catch_test *t); /* of --runs */
 bool job_needs_machine(const struct job *job);
-bool catch_is_out_of_time(const struct catch *c); /* or stopped */
+/* Whether a failure that has no run is still worth a job of this way, even if the search is over. */
+bool catch_chases(const struct catch *c, const struct catch_test *t, enum catch_way way);
+double catch_real_seconds(const struct catch_test *t); /* of a run outside the simulator; 0: not known */
+bool catch_is_out_of_time(const struct catch *c);      /* or stopped */
 
 #endif

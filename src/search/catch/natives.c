@@ -33,7 +33,6 @@ void natives_add(struct catch_test *t, const struct catch_natives *more)
         to->overrun = more->overrun;
     to->slowest = MAX(to->slowest, more->slowest);
     to->memory = MAX(to->memory, more->memory);
-    to->processor += more->processor;
     to->overruns += more->overruns;
     to->passes_in_order += more->passes_in_order;
     to->is_over |= more->is_over;
@@ -46,12 +45,24 @@ void natives_add(struct catch_test *t, const struct catch_natives *more)
     }
 }
 
-static bool wants_more(const struct catch_test *t, const struct job *job, const struct job_result *r, double elapsed)
+static bool has_failed_alike(const struct catch *c, const struct catch_failure *f, const struct tally *failed)
 {
+    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++) {
+        if (catch_is_like_native(c, f, k))
+            return true;
+    }
+    return false;
+}
+
+static bool wants_more(const struct catch *c, const struct job *job, const struct job_result *r, double elapsed)
+{
+    const struct catch_test *t = &c->test[job->test];
     if (r->tally.runs >= job->runs || elapsed >= (double)job->seconds)
         return false;
-    if (job->kind == JOB_NATIVE)
-        return elapsed < SLICE_SECONDS;
+    if (job->kind == JOB_NATIVE) /* The first failure is recorded at once. */
+        return elapsed < SLICE_SECONDS && (t->natives.failed.kinds || !r->natives.failed.kinds);
+    if (job->kind == JOB_COMPARE)
+        return elapsed < CATCH_COMPARE_SECONDS && !has_failed_alike(c, &c->failure[job->failure], &r->natives.failed);
     return !r->tally.passes && (elapsed < CONFIRM_QUICK_SECONDS || t->native.runs + r->tally.runs < CONFIRM_SLOW_RUNS);
 }
 
@@ -144,13 +155,11 @@ void natives_run(const struct catch *c, const struct job *job, const volatile in
     double elapsed = 0;
     while (one_run(t, (double)job->seconds - elapsed, stop, out)) {
         elapsed = monotonic_seconds() - began;
-        if (!wants_more(t, job, out, elapsed))
+        if (!wants_more(c, job, out, elapsed))
             break;
     }
 
-    const struct trial_usage used = trial_usage();
-    out->natives.processor = used.seconds;
-    out->natives.memory = used.bytes;
+    out->natives.memory = trial_usage().bytes;
 
     const bool has_passed = t->native.passes || out->tally.passes;
     if (job->kind == JOB_CONFIRM && !has_passed && !t->target)

@@ -46,7 +46,9 @@ bool catch_is_like_native(const struct catch *c, const struct catch_failure *f, 
     const char *place = *f->symptom.place ? f->symptom.place : f->result.place;
     if (f->is_warning || f->has_passed || f->needs_others || match_is_sure(f->match) != match_is_sure(kind->match))
         return false;
-    if (match_is_sure(f->match) || f->is_native || !c->test[f->test].native.passes)
+    const struct catch_test *t = &c->test[f->test];
+    const bool always_fails = !t->native.passes && (!catch_passes(t) || t->native.runs >= CATCH_NATIVE_RUNS);
+    if (match_is_sure(f->match) || f->is_native || always_fails)
         return true;
     if (native->is_data_race || is_data_race(f))
         return native->is_data_race && (is_data_race(f) || f->is_known);
@@ -71,6 +73,11 @@ uint64_t catch_native_runs(const struct catch *c, const struct catch_failure *f)
 bool catch_fails_natively(const struct catch *c, const struct catch_failure *f)
 {
     return catch_native_runs(c, f) > 0;
+}
+
+bool catch_is_frequent(const struct catch *c, const struct catch_failure *f)
+{
+    return catch_fails_natively(c, f) && !catch_is_constant(c, f) && !c->test[f->test].natives.passes_in_order;
 }
 
 static bool fails_under_stress(const struct catch_test *t, const struct catch_failure *f)
@@ -128,12 +135,8 @@ unsigned catch_rank(const struct catch *c, const struct catch_failure *f)
 bool catch_may_be_stall(const struct catch *c, const struct catch_failure *f)
 {
     const enum catch_reason reason = catch_reason(c, f);
-    const bool is_long = f->pause.kind == PAUSE_LONG || f->pause.kind == PAUSE_UNKNOWN;
     if (reason == REASON_ORDER)
         return !order_is_found(&c->test[f->test].target->order);
-    /* Native runs show that the check is weak, but not that this pause is why. */
-    if (reason == REASON_NATIVE)
-        return is_long && match_is_sure(f->match) && !f->is_native && !catch_is_constant(c, f);
     return reason >= REASON_UNWEIGHED;
 }
 

@@ -19,8 +19,9 @@
 #define FURTHER_RUNS_SWEPT 32
 #define HARM_RUNS 16
 #define FURTHER_SECONDS 10
-#define STALL_TIMES 4 /* as many, after a match that needs a long pause */
-#define HOPELESS 3    /* recordings that cannot be checked */
+#define STALL_TIMES 4  /* as many, after a match that needs a long pause */
+#define ROUND_CHASES 4 /* A round of overload counts as this many recordings. */
+#define HOPELESS 3     /* recordings that cannot be checked */
 
 /* ---- runs of a test ---- */
 
@@ -44,6 +45,7 @@ static void tally_add(struct catch_tally *to, const struct catch_tally *more)
     to->runs += more->runs;
     to->passes += more->passes;
     to->seconds += more->seconds;
+    to->processor += more->processor;
 }
 
 /* A native run will tell whether DRD is the reason. */
@@ -90,6 +92,14 @@ static void recording_take(struct catch_test *t, const struct job_result *r)
         note_set(t, r->note);
 }
 
+static void overload_take(struct catch_test *t, const struct job_result *r)
+{
+    tally_add(&t->overloaded, &r->tally);
+    t->overload.rounds += r->tally.runs > 0;
+    t->overload.waiting = r->waiting;
+    t->overload.is_over = !t->overloaded.passes;
+}
+
 static void natives_take(struct catch_test *t, const struct job_result *r)
 {
     tally_add(&t->native, &r->tally);
@@ -125,7 +135,7 @@ static bool has_looked_past(const struct catch *c, const struct catch_failure *f
 
     const struct catch_test *t = &c->test[f->test];
     const unsigned times = catch_may_be_stall(c, f) ? STALL_TIMES : 1;
-    const uint64_t runs = catch_runs(t) - f->number;
+    const uint64_t runs = catch_runs(t) > f->number ? catch_runs(t) - f->number : 0;
     const double seconds = t->simulated.seconds + t->recorded.seconds - f->seconds;
     const uint64_t enough = t->is_swept ? FURTHER_RUNS_SWEPT : FURTHER_RUNS;
     if (t->trials.are_possible && t->trials.batches > f->batches)
@@ -137,6 +147,19 @@ static bool has_looked_past(const struct catch *c, const struct catch_failure *f
 static bool has_done_harm(const struct catch_failure *f)
 {
     return f->result.kind == TRIAGE_VIOLATION || f->result.is_loss;
+}
+
+/* With a report, only the failure of that report is an answer. */
+static bool is_answer(const struct catch *c, const struct catch_failure *f)
+{
+    const struct catch_test *t = &c->test[f->test];
+    if (!c->options.stops_at_first || f->stage < CATCH_RANKED || !catch_counts(c, f))
+        return false;
+    if (catch_is_constant(c, f) || catch_reason(c, f) == REASON_ONLY_UNDER_DRD)
+        return false;
+    if (target_symptom(t))
+        return match_is_sure(f->match);
+    return !t->target || !f->has_passed;
 }
 
 /* A known failure must not hide a new one. Nor must a note, a bug that the test does not notice, or a failure that CI
@@ -151,6 +174,8 @@ static bool ends_search(const struct catch *c, const struct catch_failure *f)
         return true;
     if (target_symptom(&c->test[f->test]))
         return f == target_failure(c, f->test) && has_looked_past(c, f);
+    if (c->options.seconds && ways_lacking_runs(c, &c->test[f->test], WAY_RECORDED))
+        return false;
     const bool may_hide = f->is_known || f->has_passed || catch_has_faults(c) || catch_rank(c, f) == CATCH_RANK_NOTE;
     return !may_hide && has_looked_past(c, f);
 }
@@ -158,6 +183,23 @@ static bool ends_search(const struct catch *c, const struct catch_failure *f)
 static bool is_of_raft(const struct catch_failure *f)
 {
     return f->is_warning || f->result.kind == TRIAGE_VIOLATION;
+}
+
+/* A failure that CI did not see waits for the one that it saw. */
+static bool needs_no_experiment(const struct catch *c, const struct catch_failure *f)
+{
+    return !f->is_known && !f->is_warning && catch_is_frequent(c, f) && !target_excludes(c, f);
+}
+
+/* The search may have kept several runs of one check, in the hope of a shorter pause. */
+static bool has_screen_like(const struct catch *c, const struct catch_failure *f)
+{
+    for (const struct catch_failure *other = c->failure; other < c->failure + c->failures; other++) {
+        const bool is_shown = other->test == f->test && other->stage >= CATCH_SHOW && !other->is_native;
+        if (is_shown && *f->symptom.place && symptom_is_same(&other->symptom, &f->symptom))
+            return true;
+    }
+    return false;
 }
 
 static void test_settle(struct catch *c, size_t test)
@@ -168,21 +210,34 @@ static void test_settle(struct catch *c, size_t test)
     for (struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
         if (f->test == test && t->natives.passes_in_order && f->stage <= CATCH_RANKED && !is_of_raft(f))
             f->stage = CATCH_DROPPED;
+        const bool is_waiting = f->stage >= CATCH_COMPARE && f->stage <= CATCH_RANKED && !f->is_in_job;
+        if (f->test == test && is_waiting && needs_no_experiment(c, f))
+            f->stage = has_screen_like(c, f) ? CATCH_DROPPED : CATCH_SHOW;
+        t->is_answered |= f->test == test && is_answer(c, f);
     }
     t->is_excluded |= t->natives.passes_in_order > 0;
-    t->is_over = t->is_skipped || t->is_excluded || is_explained || has_had_enough(c, t);
+    t->is_over = t->is_skipped || t->is_excluded || t->is_answered || is_explained || has_had_enough(c, t);
     for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++)
         t->is_over |= f->test == test && ends_search(c, f);
 }
 
 /* ---- the stages of a failure ---- */
 
+/* A few native runs cost less than the weighing that they may save. A native hang would take long. */
+static bool is_worth_comparing(const struct catch *c, const struct catch_failure *f)
+{
+    const struct catch_test *t = &c->test[f->test];
+    const bool may_run = !catch_has_faults(c) && !t->natives.is_over && !t->natives.overruns && !t->runner->is_jvm;
+    const bool is_quick = 2 * catch_real_seconds(t) < CATCH_COMPARE_SECONDS && f->result.kind != TRIAGE_HANG;
+    return may_run && is_quick && t->native.runs < CATCH_NATIVE_RUNS && !catch_fails_natively(c, f);
+}
+
 /* Moves the failure to the first stage from `from` on that can tell something. */
 static void failure_advance(struct catch *c, struct catch_failure *f, enum catch_stage from)
 {
     struct catch_test *t = &c->test[f->test];
     const bool passes_outside = t->native.passes || t->recorded.passes;
-    const bool fails_only_simulated = !f->is_recorded && f->result.red && passes_outside && !t->simulated.passes;
+    const bool fails_only_simulated = !catch_is_recorded(f) && f->result.red && passes_outside && !t->simulated.passes;
     const bool is_violation = f->result.kind == TRIAGE_VIOLATION;
     const bool blames_simulator = fails_only_simulated && !is_violation && !catch_fails_natively(c, f);
     if (f->is_warning)
@@ -197,10 +252,12 @@ static void failure_advance(struct catch *c, struct catch_failure *f, enum catch
         f->stage = CATCH_CONTROL;
     else if (f->is_known)
         f->stage = CATCH_KEEP;
+    else if (from <= CATCH_COMPARE && is_worth_comparing(c, f))
+        f->stage = CATCH_COMPARE;
     else
         f->stage = from <= CATCH_WEIGH && !catch_has_faults(c) ? CATCH_WEIGH : CATCH_RANKED;
 
-    if (from == CATCH_WEIGH && blames_simulator && t->simulated.runs >= SUSPECT_LEAST)
+    if (from == CATCH_COMPARE && blames_simulator && t->simulated.runs >= SUSPECT_LEAST)
         f->is_suspect = t->skips_simulator = true;
 }
 
@@ -209,6 +266,7 @@ static void weight_take(struct catch *c, struct catch_failure *f, const struct j
 {
     f->defect = r->defect;
     f->pause = r->pause;
+    f->is_weighed = true;
     f->is_shrunk |= r->is_shrunk;
     /* A reduction that ran out of time goes on in the test's next turn. */
     const bool goes_on = r->is_shrunk && f->pause.kind == PAUSE_UNKNOWN && !catch_fails_natively(c, f);
@@ -240,6 +298,13 @@ static bool is_known(const struct catch *c, const struct triage_result *result)
     return known_covers(c->options.search.known, result->fingerprint, result->aliases);
 }
 
+static enum catch_way way_of(const struct job *job)
+{
+    if (job->kind == JOB_OVERLOAD)
+        return WAY_OVERLOADED;
+    return job->kind == JOB_RECORD ? WAY_RECORDED : WAY_SIMULATED;
+}
+
 static bool failure_add(struct catch *c, const struct job *job, const struct job_result *r, struct drd_error *e)
 {
     const struct triage_result *result = &r->result;
@@ -255,9 +320,9 @@ static bool failure_add(struct catch *c, const struct job *job, const struct job
                                 .symptom = r->symptom,
                                 .match = r->match,
                                 .pause.longest = r->longest,
-                                .number = catch_runs(t),
+                                .number = catch_runs(t) + (job->kind == JOB_OVERLOAD),
                                 .seconds = t->simulated.seconds + t->recorded.seconds,
-                                .is_recorded = job->kind == JOB_RECORD,
+                                .way = way_of(job),
                                 .batches = t->trials.batches,
                                 .is_reduced = r->trials.is_reduced,
                                 .is_warning = result->kind == TRIAGE_RULE,
@@ -267,7 +332,7 @@ static bool failure_add(struct catch *c, const struct job *job, const struct job
     failure_advance(c, f, CATCH_CONFIRM);
 
     char found[PATH_MAX];
-    job_path(c, job->test, JOB_FOUND, found);
+    job_found_path(c, job, found);
     if (!refs_new(&f->run, e))
         return false;
     return !rename(found, f->run.path) || error_set_errno(e, DRD_EXIT_CANNOT, "cannot write %s", f->run.path);
@@ -297,13 +362,28 @@ static void diagnostic_take(const struct catch *c, struct catch_failure *f, cons
     f->has_screen = *r->diagnostic.title && catch_is_top(c, f);
 }
 
-static void kept_take(struct catch *c, struct catch_failure *f, const struct job_result *r)
+static void result_take(const struct catch *c, struct catch_failure *f, const struct job_result *r)
 {
-    struct stat st;
     text_copy(f->result.fingerprint, f->found_as, sizeof f->found_as);
     if (r->is_done && (triage_kinds[r->result.kind].failure || f->is_warning))
         f->result = r->result;
     f->is_known |= is_known(c, &f->result);
+}
+
+static void shown_take(struct catch *c, struct catch_failure *f, const struct job_result *r)
+{
+    result_take(c, f, r);
+    f->defect = r->defect;
+    f->pause = r->pause;
+    diagnostic_take(c, f, r);
+    failure_report(c, f);
+}
+
+static void kept_take(struct catch *c, struct catch_failure *f, const struct job_result *r)
+{
+    struct stat st;
+    if (!f->is_reported)
+        result_take(c, f, r);
     f->bytes = stat(f->run.path, &st) ? 0 : (uint64_t)st.st_size;
     if (!f->is_reported)
         diagnostic_take(c, f, r);
@@ -319,24 +399,28 @@ static void failure_take(struct catch *c, const struct job *job, const struct jo
 {
     struct catch_failure *f = &c->failure[job->failure];
     struct catch_test *t = &c->test[job->test];
+    f->is_in_job = false;
     if (job->kind == JOB_CONFIRM) {
         natives_take(t, r);
         t->checking += r->tally.seconds;
         failure_advance(c, f, CATCH_CONTROL);
     } else if (job->kind == JOB_CONTROL) {
         simulations_take(t, r);
-        failure_advance(c, f, CATCH_WEIGH);
+        failure_advance(c, f, CATCH_COMPARE);
+    } else if (job->kind == JOB_COMPARE) {
+        natives_take(t, r);
+        t->checking += r->tally.seconds;
+        f->stage = CATCH_WEIGH;
     } else if (job->kind == JOB_WEIGH) {
         t->checking += r->tally.seconds;
         weight_take(c, f, r);
-        if (f->is_recorded && f->stage == CATCH_RANKED)
+        if (catch_is_recorded(f) && f->stage == CATCH_RANKED)
             suspect_clear(c, f);
     } else if (job->kind == JOB_SHRINK) {
         f->is_shrunk |= r->is_shrunk;
         f->stage = CATCH_KEEP;
     } else if (job->kind == JOB_SHOW) {
-        diagnostic_take(c, f, r);
-        failure_report(c, f);
+        shown_take(c, f, r);
     } else if (job->kind == JOB_PATCH) {
         f->patch = r->patch;
         failure_report(c, f);
@@ -370,15 +454,19 @@ static bool runs_take(struct catch *c, const struct job *job, struct job_result 
     struct catch_test *t = &c->test[job->test];
     raft_seen_add(&t->raft_seen, &r->raft_seen);
     t->has_error |= r->has_error;
+    t->chases += job->chases * (job->kind == JOB_OVERLOAD ? ROUND_CHASES : 1);
     if (job->kind == JOB_RECORD)
         recording_take(t, r);
+    else if (job->kind == JOB_OVERLOAD)
+        overload_take(t, r);
     else
         simulations_take(t, r);
     if (catch_is_of_service(c) && !service_take(c, t, r, e))
         return false;
     if (job->kind == JOB_BATCH)
         batch_job_take(t, r);
-    if (!r->tally.runs && !r->unchecked && !r->trials.is_unsuited) {
+    const bool has_overrun = !r->tally.runs && !r->unchecked && !r->trials.is_unsuited;
+    if (has_overrun && job->kind != JOB_OVERLOAD && !job_is_needless(c, job)) {
         t->overruns++;
         const double seconds = r->tally.seconds / (job->width ? job->width : 1);
         /* A run that began shortly before the end of the search says nothing about its test. */
@@ -422,6 +510,24 @@ static void order_take(struct catch *c, size_t test, const struct order *order)
         tally_count(&t->natives.failed, &order->symptom, target_symptom(t));
 }
 
+/* Experiments may take minutes, and the user should not wait for them to learn that the test fails. */
+static void first_failure_announce(struct catch *c, size_t test)
+{
+    struct catch_test *t = &c->test[test];
+    if (t->is_announced || !c->options.seen)
+        return;
+    const struct catch_failure *f = c->failure;
+    while (f < c->failure + c->failures && (f->test != test || f->is_warning || f->is_known))
+        f++;
+
+    const bool has_run = f < c->failure + c->failures;
+    t->is_announced = has_run || (t->natives.failed.kinds && !c->options.search.known);
+    if (!t->is_announced || (has_run && f->stage == CATCH_SHOW))
+        return;
+    const struct catch_seen seen = has_run ? catch_seen_of(f) : catch_seen_of_symptom(&t->natives.failed.kind->symptom);
+    c->options.seen(c->options.context, test, &seen);
+}
+
 bool results_take(struct catch *c, const struct job *job, struct job_result *r, struct drd_error *e)
 {
     bool is_taken = true;
@@ -436,6 +542,7 @@ bool results_take(struct catch *c, const struct job *job, struct job_result *r, 
     else
         failure_take(c, job, r);
     test_settle(c, job->test);
+    first_failure_announce(c, job->test);
     return is_taken;
 }
 
@@ -464,15 +571,6 @@ static bool adds_nothing(const struct catch *c, const struct catch_failure *f, b
     return false;
 }
 
-static bool has_finding_like(const struct catch *c, size_t test, const struct tally_kind *native)
-{
-    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->test == test && f->stage != CATCH_DROPPED && catch_is_like_native(c, f, native))
-            return true;
-    }
-    return false;
-}
-
 /* A test that fails in several ways natively is named once, apart from the failure that CI saw. */
 static void native_findings_add(struct catch *c, size_t test)
 {
@@ -483,7 +581,7 @@ static void native_findings_add(struct catch *c, size_t test)
     if (reported && !target_failure(c, test))
         native_add(c, test, &reported->symptom, reported->match);
     for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++) {
-        if (k != reported && has_finding_like(c, test, k))
+        if (k != reported && catch_has_run_like(c, test, k))
             return;
         if (k != reported && (!other || k->match > other->match))
             other = k;
@@ -522,10 +620,13 @@ void results_close(struct catch *c)
 static void top_passing_keep(const struct catch *c, const struct catch_failure *top)
 {
     char directory[PATH_MAX];
-    const bool has_recording = top->is_recorded && passed_renew(top->run.path);
+    const bool has_recording = catch_is_recorded(top) && passed_renew(top->run.path);
+    /* Only a shrunk run needs a twin. Any run needs some passing run. */
+    const bool has_passing = catch_is_frequent(c, top) && c->test[top->test].simulated.passes;
+    const bool may_simulate = !c->stopped_by && !catch_is_constant(c, top) && !has_passing;
     job_path(c, top->test, "", directory);
     if (!c->test[top->test].is_left_out && (!has_recording || top->is_shrunk))
-        passing_choose(directory, top->run.path, !c->stopped_by && !catch_is_constant(c, top));
+        passing_choose(directory, top->run.path, may_simulate);
 }
 
 void results_tidy_store(struct catch *c)

@@ -32,10 +32,15 @@ static struct catch_seen seen_of(const char *place, const char *text)
     return seen;
 }
 
+struct catch_seen catch_seen_of_symptom(const struct symptom *s)
+{
+    return seen_of(s->place, s->text);
+}
+
 struct catch_seen catch_seen_of(const struct catch_failure *f)
 {
     if (*f->symptom.text && !f->has_passed)
-        return seen_of(f->symptom.place, f->symptom.text);
+        return catch_seen_of_symptom(&f->symptom);
     return seen_of(*f->symptom.place ? f->symptom.place : f->result.place,
                    *f->result.message ? f->result.message : f->result.title);
 }
@@ -43,7 +48,7 @@ struct catch_seen catch_seen_of(const struct catch_failure *f)
 static void tally_add(struct catch_seen_list *all, const struct tally *failed)
 {
     for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++) {
-        const struct catch_seen seen = seen_of(k->symptom.place, k->symptom.text);
+        const struct catch_seen seen = catch_seen_of_symptom(&k->symptom);
         seen_add(all, &seen);
     }
 }

@@ -40,8 +40,13 @@ static void pause_print(const struct pause *p, FILE *out)
 
 static void unweighed_print(const struct catch_failure *f, FILE *out)
 {
+    if (f->way == WAY_OVERLOADED && !f->is_shrunk) {
+        fputs("fails under overload, which can outlast any deadline", out);
+        return;
+    }
     if (!f->pause.count) {
-        fputs(f->is_recorded ? "timed out in a recording, which is slower than a native run" : "failed under DRD", out);
+        fputs(catch_is_recorded(f) ? "timed out in a recording, which is slower than a native run" : "failed under DRD",
+              out);
         return;
     }
     fputs("fails after ", out);
@@ -68,8 +73,8 @@ static void reason_print(const struct catch *c, const struct catch_failure *f, F
     } else if (reason == REASON_ORDER) {
         target_order_print(&c->test[f->test], out);
     } else if (reason == REASON_NO_PAUSE) {
-        fputs(c->test[f->test].simulated.passes || f->is_recorded ? "fails without any pause"
-                                                                  : "fails in every simulated run",
+        fputs(c->test[f->test].simulated.passes || catch_is_recorded(f) ? "fails without any pause"
+                                                                        : "fails in every simulated run",
               out);
     } else if (reason == REASON_SHORT_PAUSE || reason == REASON_LONG_PAUSE) {
         fputs("fails after ", out);

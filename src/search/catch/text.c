@@ -92,9 +92,15 @@ static void headline_print(const struct catch *c, const struct catch_failure *f,
     } else if (catch_reason(c, f) == REASON_ONLY_UNDER_DRD) {
         fprintf(out, ", in every run under DRD (%" PRIu64 "), but not natively: DRD may be the cause", catch_runs(t));
     } else {
-        fprintf(out, ", in run %" PRIu64 " (%s", f->number, f->is_recorded ? "recorded, " : "");
+        static const char *const ways[CATCH_WAYS] = {
+            [WAY_SIMULATED] = "", [WAY_RECORDED] = "recorded, ", [WAY_OVERLOADED] = "recorded under overload, "};
+        fprintf(out, ", in run %" PRIu64 " (%s", f->number, ways[f->way]);
         seconds_print(f->seconds, out);
         fputs(f->has_passed ? "); the test's own checks passed" : ")", out);
+        if (catch_is_frequent(c, f)) {
+            fputs(", and in ", out);
+            catch_text_rate(c, f, out);
+        }
     }
 }
 
@@ -105,8 +111,8 @@ static void natives_print(const struct catch *c, const struct catch_failure *f, 
         order_print(&t->target->order, out);
         return;
     }
-    fprintf(out, "%-10s DRD did not get this failure in its %" PRIu64 " run%s.%s\n", "", catch_runs(t),
-            plural(catch_runs(t)),
+    const uint64_t runs = catch_runs(t) + t->overloaded.runs;
+    fprintf(out, "%-10s DRD did not get this failure in its %" PRIu64 " run%s.%s\n", "", runs, plural(runs),
             catch_counts(c, f) ? "" : " So it cannot tell whether --known lists it, and does not count it.");
 }
 
@@ -194,7 +200,7 @@ static void suspect_print(const struct catch *c, size_t test, FILE *out)
     const struct catch_failure *f = c->failure;
     while (f->test != test || f->stage == CATCH_DROPPED || catch_reason(c, f) != REASON_ONLY_UNDER_DRD)
         f++;
-    if (f->is_recorded)
+    if (catch_is_recorded(f))
         fprintf(out, " failed in all %" PRIu64 " runs under DRD", catch_runs(t));
     else if (t->simulated.passes)
         fputs(" failed in the simulator, where its work takes longer", out);

@@ -366,6 +366,7 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
                   struct drd_error *e)
 {
     case_make(c, s, o);
+    s->judged = &o->result;
     if (c->trials)
         return go_batch_review(s, c, o, path, e) && case_commit(s, c, e);
     raft_seen_add(&s->raft_seen, &o->result.raft_seen);

@@ -145,6 +145,7 @@ struct search {
     uint64_t raised_limit;   /* seconds, for runs until one has passed (limit.h); 0: no run needed that */
     double processor;        /* seconds, of this start */
     double real;             /* seconds, of this start */
+    const struct triage_result *judged; /* of the run that the `keep` of a share is called for */
     bool has_error;          /* of any run, as in struct triage_result */
     char note[400];          /* why the last one was not judged, "" */
 };

@@ -1,19 +1,15 @@
 #include "native/stress.h"
 
-#include <net/if.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/ioctl.h>
 #include <sys/param.h>
-#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "native/trial.h"
+#include "native/isolation.h"
 #include "util/monotonic.h"
-#include "util/namespaces.h"
 #include "util/temporary.h"
 #include "util/text.h"
 #include "util/workers.h"
@@ -41,17 +37,6 @@ static volatile int copy_stop;
 
 /* ---- a copy ---- */
 
-static bool network_isolate(void)
-{
-    struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP | IFF_LOOPBACK | IFF_RUNNING};
-    const int any = namespaces_enter(CLONE_NEWNET) ? socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1;
-    if (any < 0)
-        return false;
-    const bool is_up = !ioctl(any, SIOCSIFFLAGS, &loopback);
-    close(any);
-    return is_up;
-}
-
 static void stop_now(int signal)
 {
     (void)signal;
@@ -61,8 +46,11 @@ static void stop_now(int signal)
 /* False: no further run is to follow. */
 static bool copy_run_once(const struct crowd *c, struct copy_result *out)
 {
+    const struct stress_options *o = c->options;
     struct trial trial;
-    if (!trial_run(c->test, c->options->limit, &copy_stop, &trial) || copy_stop)
+    const bool has_run =
+        o->run ? o->run(o->context, &copy_stop, &trial) : trial_run(c->test, o->limit, &copy_stop, &trial);
+    if (!has_run || copy_stop)
         return false;
     if (trial.end.ending == TEST_SKIPPED || trial.end.ending == TEST_NOT_FOUND)
         return false;
@@ -73,7 +61,7 @@ static bool copy_run_once(const struct crowd *c, struct copy_result *out)
     if (trial.end.ending == TEST_PASSED)
         out->stress.passes++;
     else
-        tally_count(&out->stress.failed, &trial.symptom, c->options->reported);
+        tally_count(&out->stress.failed, &trial.symptom, o->reported);
     return true;
 }
 
@@ -83,7 +71,7 @@ static void copy_run(void *context, int place, void *result)
     struct copy_result *out = result;
     char directory[PATH_MAX];
     sigaction(SIGTERM, &(struct sigaction){.sa_handler = stop_now}, NULL);
-    out->is_isolated = !c->is_shared && network_isolate();
+    out->is_isolated = !c->is_shared && isolation_network();
     if (!c->is_shared && !out->is_isolated)
         return;
 
@@ -197,7 +185,8 @@ void stress_run(const struct runner_test *t, const struct stress_options *o, str
 
     processor_keep();
     const double before = trial_usage().seconds;
-    if (o->is_shared || !crowd_run(&c, out)) {
+    const bool is_isolated = !o->is_shared && crowd_run(&c, out);
+    if (!is_isolated && !o->run) {
         c.copies = 1;
         c.is_shared = true;
         crowd_run(&c, out);

@@ -1,8 +1,9 @@
-/* Many copies of a test on one processor, without DRD. They delay each other at random, as on a busy CI machine. */
+/* Many copies of a test on one processor. They delay each other at random, as on a busy CI machine. */
 #ifndef DRD_NATIVE_STRESS_H
 #define DRD_NATIVE_STRESS_H
 
 #include "native/tally.h"
+#include "native/trial.h"
 
 #define STRESS_COPIES_MOST 24
 
@@ -16,6 +17,9 @@ struct stress_options {
     uint64_t memory;                /* bytes that a copy needs */
     const volatile int *stop;
     volatile bool *is_idle; /* becomes true when the last runs only wait */
+    /* NULL: the copies run without DRD. Otherwise this makes each run, and no copy shares the caller's network. */
+    bool (*run)(void *context, const volatile int *stop, struct trial *out);
+    void *context;
 };
 
 /* Plain data. */

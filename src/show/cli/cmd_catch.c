@@ -24,6 +24,8 @@
 #define SECONDS_STANDARD 300
 #define RUNS_STANDARD 1000
 #define SCREEN_ROWS 10 /* of each outcome, so that they do not push the failures off a terminal */
+#define LOG_FIRST_SECONDS 4
+#define LOG_LAST_SECONDS 60
 #define NO_NUMBER INT64_MIN
 
 static struct args_list reports;
@@ -58,11 +60,23 @@ struct session {
     FILE *junit, *markdown;
     struct progress bar;
     char status[160];
+    double logged; /* seconds of the search at the last line of progress */
     bool is_examining;
     double examined_from, examined_for; /* seconds */
 };
 
 /* ---- while it runs ---- */
+
+/* A log has no bar. It gets its first line soon, and then lines at growing intervals. */
+static void progress_log(struct session *s)
+{
+    const double seconds = s->catch.seconds;
+    if (!s->bar.silent || s->cmd->json ||
+        seconds < s->logged + MIN(MAX(s->logged, LOG_FIRST_SECONDS), LOG_LAST_SECONDS))
+        return;
+    s->logged = seconds;
+    fprintf(stderr, "drd: %s, after %.0f s\n", s->status, seconds);
+}
 
 static void progress_show(void *context)
 {
@@ -84,6 +98,7 @@ static void progress_show(void *context)
     snprintf(s->status, sizeof s->status, "%zu of %zu tests, %" PRIu64 " runs, %zu failed", begun, c->tests, done,
              catch_failed(c));
     s->bar.what = s->status;
+    progress_log(s);
 
     const uint64_t total = c->options.seconds ? c->options.seconds * 1000 : c->options.runs * c->tests;
     const uint64_t so_far = c->options.seconds ? (uint64_t)(c->seconds * 1000) : done;
@@ -103,6 +118,16 @@ static void examination_print(void *context, const struct catch_failure *f, uint
     fprintf(stderr, ", for up to %" PRIu64 " s\n", seconds);
 }
 
+static void sighting_print(void *context, size_t test, const struct catch_seen *seen)
+{
+    struct session *s = context;
+    progress_finish(&s->bar);
+    fputs("drd: ", stderr);
+    catch_text_name(&s->catch, test, stderr);
+    fputs(" has failed: ", stderr);
+    catch_seen_print(seen, stderr);
+}
+
 static void failure_print(void *context, const struct catch_failure *f)
 {
     struct session *s = context;
@@ -115,10 +140,13 @@ static void failure_print(void *context, const struct catch_failure *f)
     fflush(stdout);
 }
 
-static void run_finish(const char *path)
+static void run_finish(const char *path, bool has_stacks)
 {
     run_view_finish(path);
-    keep_self_contained(path);
+    if (has_stacks)
+        keep_programs(path);
+    else
+        keep_self_contained(path);
 }
 
 /* ---- before and after ---- */
@@ -138,6 +166,7 @@ static bool options_read(struct session *s, struct catch_options *o, struct drd_
     if (!o->runs && !o->seconds) {
         o->runs = RUNS_STANDARD;
         o->seconds = SECONDS_STANDARD;
+        o->stops_at_first = true;
     }
     const int64_t wanted = jobs == NO_NUMBER ? processors_usable() : jobs;
     o->jobs = wanted < WORKERS_MOST ? (unsigned)wanted : WORKERS_MOST - 1;
@@ -228,6 +257,7 @@ static int run_catch(struct cmd_context *c)
     struct catch_options o = {.search = {.holds = "mixed"},
                               .stop = cmd_catch_stop(),
                               .finish = run_finish,
+                              .seen = sighting_print,
                               .found = failure_print,
                               .examine = examination_print,
                               .progress = progress_show,
@@ -266,6 +296,7 @@ const struct drd_command cmd_catch = {
             "threads. Checks the rules of Raft in every run, also if the test passes. Keeps\n"
             "one self-contained run for each failure, and explains the top three.\n"
             "Ends with a table that ranks all findings. Those of rank 4 are only notes.\n"
+            "For one test and no --for or --runs, stops at the first failure that counts.\n"
             "With --failed, says for each test whether it failed as it did in CI.\n"
             "Ctrl-C stops the search and prints the results so far.\n"
             "\n"

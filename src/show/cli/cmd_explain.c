@@ -380,7 +380,7 @@ static int answer_find(struct cmd_context *c, struct judged *j)
     char *path = xstrdup(j->v.path);
     const struct conclusion_run run = { .store = j->v.store, .process = j->v.process, .processes = j->v.count };
     struct triage_result *result = xcalloc(TRIAGE_FAILURES, sizeof *result);
-    triage_judge_read(path, &run, &j->conclusion, result);
+    triage_judge_read(path, &run, &j->conclusion, false, result);
     verdict_keep(j, result, triage_judge_others(&run, &j->conclusion, result));
     if (question)
         explain_answer_store(path, question, text, code);

@@ -78,21 +78,21 @@ static bool pack_to(struct store *run, const char *part, struct drd_error *e)
     return is_packed;
 }
 
-static bool pack_in_place(const char *path, const char *part, struct drd_error *e)
+static bool pack_in_place(const char *path, const char *part, bool needs_stacks, struct drd_error *e)
 {
     struct store *run = store_open(path, STORE_READ, e);
     if (!run)
         return false;
 
     struct drd_error no_stacks = {0};
-    if (!keep_stacks(run, NULL, &no_stacks))
+    if (needs_stacks && !keep_stacks(run, NULL, &no_stacks))
         cmd_warn("source lines are not stored in the run: %s", no_stacks.message);
     bool is_packed = pack_to(run, part, e);
     store_close(run);
     return is_packed && (!rename(part, path) || error_set_errno(e, DRD_EXIT_FATAL, "%s", path));
 }
 
-uint64_t keep_self_contained(const char *path)
+static uint64_t pack_in_child(const char *path, bool needs_stacks)
 {
     char part[PATH_MAX + 32];
     char journal[sizeof part + 16];
@@ -104,7 +104,7 @@ uint64_t keep_self_contained(const char *path)
     pid_t pid = fork();
     if (pid == 0) {
         struct drd_error e = {0};
-        if (!pack_in_place(path, part, &e))
+        if (!pack_in_place(path, part, needs_stacks, &e))
             cmd_warn("the programs are not stored in the run: %s", e.message);
         _exit(0);
     }
@@ -116,4 +116,14 @@ uint64_t keep_self_contained(const char *path)
     unlink(part);
     unlink(journal);
     return show_file_size(path);
+}
+
+uint64_t keep_self_contained(const char *path)
+{
+    return pack_in_child(path, true);
+}
+
+uint64_t keep_programs(const char *path)
+{
+    return pack_in_child(path, false);
 }

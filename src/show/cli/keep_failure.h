@@ -17,5 +17,7 @@ bool keep_stacks(struct store *run, char *names, struct drd_error *e);
 /* Stores the stacks, programs, libraries and symbols in the finished run. A problem is only a warning, and leaves the
  * run as it was. Returns the size of the file. */
 uint64_t keep_self_contained(const char *path);
+/* The same for a run that has its stacks already, because it was explained. */
+uint64_t keep_programs(const char *path);
 
 #endif

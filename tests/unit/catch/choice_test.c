@@ -10,7 +10,10 @@ static const struct job_room machine_taken = {.slots = 3};
 
 static struct catch_test searched(uint64_t runs, double seconds)
 {
-    return (struct catch_test){.simulated = {runs, runs, seconds}, .searched = runs, .natives.is_over = true};
+    return (struct catch_test){.simulated = {runs, runs, seconds, seconds},
+                               .searched = runs,
+                               .natives.is_over = true,
+                               .overload.is_over = true};
 }
 
 static struct catch_failure ranked(size_t test, enum pause_kind pause, const char *fingerprint)
@@ -97,14 +100,14 @@ static void only_a_native_run_that_waits_needs_no_slot(void **state)
     struct catch_test test[] = {searched(4, 10)};
     const struct catch c = catch_of(test, 1);
     struct job job;
-    test[0].native = (struct catch_tally){2, 2, 4};
-    test[0].natives = (struct catch_natives){.processor = 0.1};
+    test[0].native = (struct catch_tally){2, 2, 4, 0.1};
+    test[0].natives = (struct catch_natives){0};
     assert_true(job_choose(&c, &no_slot, &job) && job.kind == JOB_NATIVE && job.width == 0);
 
-    test[0].natives.processor = 4;
+    test[0].native.processor = 4;
     assert_false(job_choose(&c, &no_slot, &job));
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_NATIVE && job.width == 1);
-    test[0].native.seconds = 6;
+    test[0].native.seconds = test[0].native.processor = 6;
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
 }
 
@@ -115,7 +118,7 @@ static void a_slow_test_waits_for_one_that_runs_natively(void **state)
     const struct catch c = catch_of(test, 2);
     struct job job;
     test[0].overruns = 1;
-    test[0].native.seconds = test[0].natives.processor = 20;
+    test[0].native.seconds = test[0].native.processor = 20;
     test[1].natives.is_over = false;
     assert_true(job_choose(&c, &all_free, &job) && job.test == 1 && job.kind == JOB_NATIVE);
     test[1].simulated.seconds = 40;

@@ -9,7 +9,7 @@
 static struct catch catch_of_one_test(void)
 {
     struct catch c = {0};
-    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {8, 7, 1}, .native = {10, 10, 1}};
+    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {8, 7, 1, 1}, .native = {10, 10, 1, 1}};
     return c;
 }
 
@@ -88,7 +88,7 @@ static void a_stopped_native_run_has_hung_if_a_later_one_is_quick(void **state)
     struct catch_test quick = {0};
     natives_add(&quick, &stopped);
     assert_int_equal(quick.natives.failed.kinds, 0);
-    quick.native = (struct catch_tally){1, 1, 21};
+    quick.native = (struct catch_tally){1, 1, 21, 1};
 
     struct catch_test slow = quick;
     natives_add(&slow, &(struct catch_natives){.slowest = 15});

@@ -16,10 +16,11 @@ static struct catch catch_of_report(uint64_t runs)
     struct catch c = {.options = {.seconds = 60, .jobs = 1, .are_flaky = true}};
     struct catch_target *target = xcalloc(1, sizeof *target);
     target->has_symptom = true;
-    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {runs, runs, 1},
+    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.simulated = {runs, runs, 1, 1},
                                                       .searched = runs,
-                                                      .native = {10, 10, 1},
-                                                      .natives = {.slowest = 0.1, .processor = 1, .is_over = true},
+                                                      .native = {10, 10, 1, 1},
+                                                      .natives = {.slowest = 0.1, .is_over = true},
+                                                      .overload.is_over = true,
                                                       .target = target};
     return c;
 }
@@ -104,11 +105,13 @@ static void the_shortest_pause_is_kept(void **state)
     catch_fini(&c);
 }
 
-static void stress_comes_first_and_then_shares_the_time(void **state)
+static void stress_comes_soon_and_then_shares_the_time(void **state)
 {
     (void)state;
     struct catch c = catch_of_report(1);
     struct job job;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
+    c.test->simulated.seconds = 3;
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_STRESS && job.width == 1);
     stress_take(c.test->target, &(struct stress){.runs = 30, .passes = 30, .processor = 3}, 3);
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
@@ -144,6 +147,7 @@ static void a_test_that_cannot_pass_in_a_namespace_runs_without_one(void **state
     (void)state;
     struct catch c = catch_of_report(1);
     const struct stress round = {.runs = 30, .failed = {.kinds = 1, .kind = {{.match = MATCH_SAME, .runs = 30}}}};
+    c.test->simulated.seconds = 3;
     stress_take(c.test->target, &round, 3);
     assert_int_equal(target_state(&c, 0), TARGET_UNMATCHED);
     assert_true(stress_is_due(&c, 0, false) && stress_options_of(&c, 0).is_shared);
@@ -172,7 +176,7 @@ int main(void)
         cmocka_unit_test(another_failure_does_not_end_the_search),
         cmocka_unit_test(a_first_failure_ends_the_search_only_later),
         cmocka_unit_test(the_shortest_pause_is_kept),
-        cmocka_unit_test(stress_comes_first_and_then_shares_the_time),
+        cmocka_unit_test(stress_comes_soon_and_then_shares_the_time),
         cmocka_unit_test(only_the_reported_failure_counts_under_stress),
         cmocka_unit_test(a_test_that_cannot_pass_in_a_namespace_runs_without_one),
         cmocka_unit_test(another_failure_is_weighed_last),

@@ -1,6 +1,7 @@
 package queue
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"testing"
@@ -51,9 +52,10 @@ func TestCrash(t *testing.T) {
 	Pass(margin(25 * time.Millisecond))
 }
 
-// Outside the simulator, only every third run passes.
+// Without DRD, only every third run passes.
 func TestOutside(t *testing.T) {
-	if isSimulated() {
+	maps, _ := os.ReadFile("/proc/self/maps")
+	if isSimulated() || bytes.Contains(maps, []byte("drd_loader")) {
 		return
 	}
 	path := filepath.Join(os.Getenv("TMPDIR"), "outside.count")
