@@ -4,10 +4,14 @@
 Both builds take turns, and who begins changes with each round. Both run the nodes and scripts of NEW; each reads runs that it
 has made itself. A ratio is NEW by OLD, the median of the rounds: below 1, NEW is quicker. Behind it stands where 90 % of the
 medians of resampled rounds lie. Processor time is that of all processes of the command.
+
+The cells `catch/frequent`, `verify/*` and `explore/etcd` do not need NEW's tests. `go mod tidy` fetches hashicorp/raft for them.
 """
 import argparse
+import contextlib
 import ctypes
 import fnmatch
+import json
 import os
 import random
 import re
@@ -18,16 +22,28 @@ import subprocess
 import sys
 import tempfile
 import time
+from collections import defaultdict
 from dataclasses import dataclass
 from pathlib import Path
 
 TESTS = Path(__file__).resolve().parent.parent
 PR_SET_CHILD_SUBREAPER = 36
+# Fields of /proc/PID/stat, counted from the one after the name: ppid; utime, stime, cutime and cstime.
+STAT_PARENT, STAT_TIMES = 1, slice(11, 15)
+BUILT = ("drd", "drd_loader", "drd_machine", "drd_workload", "drd_hook.image", "drd_lines.jar", "libdrd_*.so", "*.model")
 
 # Commands are for sh, in an empty directory. $W: workloads; $S: scenes of raftkv; $T: tests.
 SCENES = "T01a T02a T05a T07a T10b T12a T14a T18a"
 LOAD = "KILL=no RATE=0 SNAPSHOT=100000000"
+SERVICE = "cp $T/../docs/examples/service/* . && go mod tidy"
+FREQUENT = f"{SERVICE} && cp $T/bench/frequent/* . && go test -c -o /dev/null"
+CATCH_FREQUENT = "drd catch -j 1 -- go test"
 INPUTS = {
+    "frequent_source": FREQUENT,
+    "frequent": f"{FREQUENT} && {{ {CATCH_FREQUENT}; test $? = 1; }}",
+    "service": f"{SERVICE} && go build"
+    " && { drd catch -j 1 Procfile --put 'PUT /keys/KEY VALUE' --get 'GET /keys/KEY'; test $? = 1; }",
+    "etcd_procfile": "cp $T/bench/etcd/Procfile .",
     "scenes": f"for id in {SCENES}; do drd record -o $id.drd -- sh $S/$id.sh; test -e $id.drd || exit; done",
     "healthy": "for n in 1 2 3; do COMMANDS=2000 drd record -o $n.drd -- sh $W/raftkv.sh || exit; done",
     "simulated": "drd simulate --seed 1 -o a.drd -- sh $S/T07a.sh; test -e a.drd",
@@ -52,6 +68,8 @@ class Cell:
     statuses: tuple[int, ...] = (0,)
     figures: tuple[str, ...] = ()  # NAME=NUMBER in what it prints, compared in place of its times
     before: str = ""  # a command that runs first, and is not timed
+    screen: str = ""  # a regular expression: the processor time until a line begins with it is a figure too
+    needs_tests: bool = True  # the programs that NEW builds for its tests
 
 
 def writing_cells():
@@ -87,6 +105,25 @@ def seeking_cells():
     yield Cell("whatif", "drd whatif --from n3@200 --seeds 4 T07a.drd", "scenes", (0, 1))
 
 
+def answering_cells():
+    yield Cell("catch/frequent", CATCH_FREQUENT, "frequent_source", (1,), screen="error: ", needs_tests=False)
+
+    # The fix polls. The other change makes the leader send heartbeats, which do not carry the commit index.
+    for name, change, status in (
+        ("fix", r's/time.Sleep(90 .*//; s/if color := .*{/if color := ""; !eventually(func() bool { color = s.get("color");'
+         r' return color == "red" }) {/', 0),
+        ("no-cure", r"s/t.Log(.*/must(t, leader.VerifyLeader().Error())/", 1),
+    ):
+        before = f"sed -i '{change}' cluster_test.go && go test -c -o /dev/null"
+        yield Cell(f"verify/{name}", "drd verify -j 1 @ -- go test", "frequent", (status,), before=before, needs_tests=False)
+    before = "sed -i s/pairs/Pairs/ main.go && go build"
+    yield Cell("verify/service", "drd verify -j 1 @", "service", before=before, needs_tests=False)
+
+    # The requests are for etcd's second API, which takes keys and values as plain text.
+    requests = "--put 'PUT /v2/keys/KEY?value=VALUE' --get 'GET /v2/keys/KEY'"
+    yield Cell("explore/etcd", f"drd explore -j 1 --runs 8 Procfile {requests}", "etcd_procfile", needs_tests=False)
+
+
 def reading_cells():
     yield Cell("explain/scenes", "for run in *.drd; do drd explain --json $run; test $? -le 1 || exit; done", "scenes")
     yield Cell("explain/example", "drd explain", "example", (1,))
@@ -116,6 +153,30 @@ def processor_seconds():
     return usage.ru_utime + usage.ru_stime
 
 
+def running_seconds():
+    """Of all descendants, also those that still run. Its resolution is a clock tick."""
+    children = defaultdict(list)
+    for file in Path("/proc").glob("[0-9]*/stat"):
+        with contextlib.suppress(OSError):  # The process has ended.
+            fields = file.read_text(errors="replace").rpartition(")")[2].split()
+            children[int(fields[STAT_PARENT])].append((int(file.parent.name), sum(map(int, fields[STAT_TIMES]))))
+
+    def ticks_below(parent):
+        return sum(ticks + ticks_below(pid) for pid, ticks in children[parent])
+
+    ended = resource.getrusage(resource.RUSAGE_CHILDREN)
+    return ended.ru_utime + ended.ru_stime + ticks_below(os.getpid()) / os.sysconf("SC_CLK_TCK")
+
+
+def go_environment():
+    """Both sides use the caller's Go and its caches, so that neither compiles the libraries again."""
+    names = ["GOCACHE", "GOMODCACHE", "GOPROXY", "GOFLAGS", "GOTOOLCHAIN"]
+    if not shutil.which("go"):
+        return {}
+    certificates = {name: value for name, value in os.environ.items() if name.startswith("SSL_CERT_")}
+    return certificates | json.loads(subprocess.check_output(["go", "env", "-json", *names]))
+
+
 class Side:
     """One build of DRD, beside the test programs of another."""
 
@@ -123,11 +184,14 @@ class Side:
         self.home = home
         own = home / "build"
         own.mkdir(parents=True)
-        for file in [build / "drd", *build.glob("drd_loader"), *build.glob("libdrd_*.so")]:
-            shutil.copy(file, own)
+        for pattern in BUILT:
+            for file in build.glob(pattern):
+                shutil.copy(file, own)
         (own / "tests").symlink_to(tests)
+        go = Path(shutil.which("go") or "/usr/bin/go").parent
         self.environment = {
-            "PATH": f"{own}:/usr/bin:/bin:/usr/sbin",
+            **go_environment(),
+            "PATH": f"{own}:{go}:/usr/bin:/bin:/usr/sbin",
             "HOME": home,
             "DRD_BUILD": own,
             "T": TESTS,
@@ -135,12 +199,16 @@ class Side:
             "S": TESTS / "cluster/raftkv",
         }
 
-    def run(self, command, directory, statuses=(0,)):
-        done = subprocess.run(command, shell=True, cwd=directory, env=self.environment, stdin=subprocess.DEVNULL,
-                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace")
-        if done.returncode not in statuses:
-            sys.exit(f"{done.stdout[-1000:]}\n{self.home.name}: {command}: status {done.returncode}")
-        return done.stdout
+    def run(self, command, directory, statuses=(0,), on_line=lambda line: None):
+        said = ""
+        with subprocess.Popen(command, shell=True, cwd=directory, env=self.environment, stdin=subprocess.DEVNULL,
+                              stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, errors="replace") as process:
+            for line in process.stdout:
+                on_line(line)
+                said += line
+        if process.returncode not in statuses:
+            sys.exit(f"{said[-1000:]}\n{self.home.name}: {command}: status {process.returncode}")
+        return said
 
     def prepare(self, inputs):
         work = self.home / "work"
@@ -155,12 +223,27 @@ class Side:
         os.sync()
         return work
 
+    def until_screen(self, cell, work):
+        """Runs the whole command, and returns the processor seconds that it had used at the first line of its screen."""
+        moments = [running_seconds()]
+
+        def note(line):
+            if re.match(cell.screen, line):
+                moments.append(running_seconds())
+
+        said = self.run(cell.command, work, cell.statuses, note)
+        if len(moments) == 1:
+            sys.exit(f"{said[-1000:]}\n{self.home.name}: {cell.command}: no line begins with {cell.screen!r}")
+        return moments[1] - moments[0]
+
     def measure(self, cell):
         """Figures by name, of which less is better."""
         work = self.prepare(cell.inputs)
         if cell.before:
-            self.run(cell.before, work, cell.statuses)
+            self.run(cell.before, work)
         processor, wall = processor_seconds(), time.monotonic()
+        if cell.screen:
+            return {"screen ms": self.until_screen(cell, work) * 1e3, "processor ms": (processor_seconds() - processor) * 1e3}
         said = self.run(cell.command, work, cell.statuses)
         if not cell.figures:
             return {"wall ms": (time.monotonic() - wall) * 1e3, "processor ms": (processor_seconds() - processor) * 1e3}
@@ -185,7 +268,7 @@ def compare(cell, old, new, rounds):
 
 
 def main():
-    cells = [*writing_cells(), *seeking_cells(), *reading_cells()]
+    cells = [*writing_cells(), *seeking_cells(), *answering_cells(), *reading_cells()]
     parser = argparse.ArgumentParser(description=__doc__, epilog="Cells: " + " ".join(cell.name for cell in cells))
     parser.add_argument("old", metavar="OLD", type=Path, help="a build directory")
     parser.add_argument("new", metavar="NEW", type=Path, help="another one, with its tests built")
@@ -195,7 +278,8 @@ def main():
     cells = [cell for cell in cells if any(fnmatch.fnmatch(cell.name, pattern) for pattern in options.cells)]
     if not cells or options.rounds < 1:
         parser.error("nothing to measure: --help lists the cells")
-    for needed in options.old / "drd", options.new / "drd", options.new / "tests/nodes/raftkv":
+    nodes = [options.new / "tests/nodes/raftkv"] if any(cell.needs_tests for cell in cells) else []
+    for needed in options.old / "drd", options.new / "drd", *nodes:
         if not needed.exists():
             parser.error(f"{needed} is not built")
 
