@@ -14,13 +14,15 @@ examples
 
 # The searches count runs, because a time limit would depend on the machine's load. They have one job, because
 # the first of several to fail may show another line.
-counted='drd catch=>drd catch --jobs 1 --runs 1000'
+# On several processors, one native run of the Go example in a thousand fails, and it would then get no experiments.
+alone="taskset -c $(sed -n 's/^Cpus_allowed_list:.*[^0-9]//p' /proc/self/status) drd catch"
+counted="drd catch=>$alone --jobs 1 --runs 1000"
 follow docs/failed-test.md "$counted"
 grep -q 'class="threads of' docs/examples/flaky/flaky.html || wrong "the report lacks the lanes of the guide's picture"
 
 examples
 cd docs/examples/flaky
-follow docs/agents.md '--for 2min=>--jobs 1 --runs 1000' "drd verify=>sed -i '19{h;d};20G' apply_test.go; drd verify"
+follow docs/agents.md "drd catch=>$alone" '--for 2min=>--jobs 1 --runs 1000' "drd verify=>sed -i '19{h;d};20G' apply_test.go; drd verify"
 grep -q '^CURED' out || wrong "the agent's fix is not verified"
 cd "$scratch"
 
