@@ -106,8 +106,8 @@ static const struct arrow {
      "proof fingerprint verdict explore triage simulate incident failure history raft protocol flow store trace"},
     {"diagnose", "sections conclude account verdict source runner record explore triage simulate tracer replay program "
                  "incident failure history raft protocol flow store trace"},
-    {"verify", "doc promise account diagnose explore triage simulate replay program diff failure runner protocol store "
-               "trace waits jvm"},
+    {"verify", "doc promise account verdict diagnose explore triage simulate replay program diff failure runner "
+               "protocol store trace waits jvm"},
     {"export", "steps answer sections doc account verdict incident failure history raft protocol flow store trace"},
     {"native", "runner failure program store trace"},
     {"patch", "native diagnose triage source failure replay runner store"},

@@ -1,318 +1,34 @@
-/* From a failed run to a case. Experiments with the old build find the conditions under which it fails most often. */
-#include "verify/verify.h"
+#include "verify/baseline.h"
 
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
 
-#include "account/holds.h"
-#include "diagnose/delay_search.h"
-#include "diagnose/diagnose.h"
-#include "explore/search_plan.h"
+#include "explore/recurrence.h"
 #include "runner/typed.h"
 #include "simulate/environment.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
-#include "verify/rerun.h"
+#include "verify/conditions.h"
+#include "verify/old_count.h"
 
-#define PILOT_RUNS 6
 #define RARE_FACTOR 10 /* a rare failure gets up to this many times the usual runs */
 #define RARE_JVM_FACTOR 4
 #define OTHERS_MOST 8
 
 struct baseline {
-    struct verify_case *subject;
-    const struct verify_options *options;
-    struct shrink_origin origin;
-    struct programs programs;
-    struct diagnosis diagnosis; /* all zeros if there is none */
-    struct words command;       /* that starts the old build */
-    struct reruns reruns;
-    char *copies; /* directory of the old build's programs */
-    bool is_brief;
+    struct old_build build;
+    struct old_count count;
+    unsigned attempts; /* that have begun */
+    struct attempt attempt;
+    bool is_lost;      /* The old build did not fail again. */
+    bool is_exhausted; /* All attempts were given up. */
+    bool has_news;     /* that the stored count lacks */
 };
 
-static unsigned pilot_runs(const struct baseline *b)
-{
-    return case_is_of_jvm(b->subject) ? MIN(PILOT_RUNS, verify_runs(b->subject, b->options)) : PILOT_RUNS;
-}
-
-/* ---- the reduced run ---- */
-
-static bool is_reduced(struct baseline *b, const char *path)
-{
-    struct store *run = b->origin.is_recorded ? NULL : store_open(path, STORE_READ, NULL);
-    const bool has_diagnosis = run && diagnosis_load(run, &b->diagnosis);
-    const bool is_done = has_diagnosis || (run && store_fact(run, HOLDS_NEEDED_FACT, NULL, 0));
-    store_close(run);
-    return is_done || plan_find(&b->origin.plan, PLAN_END);
-}
-
-static void shrink_stage_see(void *context, const struct shrink_stage *stage)
-{
-    (void)context;
-    (void)stage;
-}
-
-static void shrink_trial_see(void *context, uint64_t tries, size_t steps)
-{
-    const struct verify_options *o = ((const struct baseline *)context)->options;
-    o->progress(o->context, "shrinking the run", tries, tries + 2 * steps + 1);
-}
-
-/* The experiments know no overlay, so they are right only if the command itself names the old build. A JVM needs none.
- */
-static void delays_diagnose(struct baseline *b, const char *reduced)
-{
-    const struct diagnose_options o = {.jobs = b->options->jobs, .stop = b->options->stop, .only_delays = true};
-    const bool can_run = !b->reruns.setting.overlay || b->programs.processes == 1 || b->origin.is_jvm;
-    if (can_run && plan_delays(&b->subject->plan) && diagnose(reduced, &o, &(struct drd_error){0})) {
-        struct store *run = store_open(reduced, STORE_READ, NULL);
-        if (run)
-            diagnosis_load(run, &b->diagnosis);
-        store_close(run);
-    }
-}
-
-/* If the old build does not fail again, the plan stays as it is. A recording has none. */
-static bool plan_reduce(struct baseline *b, struct drd_error *e)
-{
-    const struct shrink_options o = {.setting = b->reruns.setting,
-                                     .jobs = b->options->jobs,
-                                     .scratch = b->options->scratch,
-                                     .stop = b->options->stop,
-                                     .stage = shrink_stage_see,
-                                     .trial = shrink_trial_see,
-                                     .context = b};
-    struct shrink_origin from = b->origin;
-    struct shrink_result r = {0};
-    char *path = xasprintf("%s/reduced.drd", b->options->scratch);
-    from.command = b->command.word;
-    if (diagnose_reduce(&from, &o, path, &r, &(struct drd_error){0})) {
-        plan_fini(&b->subject->plan);
-        b->subject->plan = plan_copy(&r.plan);
-        b->subject->seed = r.seed;
-        delays_diagnose(b, path);
-    }
-    shrink_result_fini(&r);
-    free(path);
-    return !*b->options->stop || error_set(e, DRD_EXIT_CANNOT, "interrupted");
-}
-
-/* With other seeds the failure may come later, and a cured test may take longer. A hang keeps its short limit, since
- * each run of the old build reaches it. */
-static void plan_widen(struct verify_case *c, uint64_t length)
-{
-    struct plan_step *end = plan_find(&c->plan, PLAN_END);
-    const struct plan_step *limit = plan_find(&c->plan, PLAN_LIMIT);
-    const bool has_hung = limit && length + SECOND >= (uint64_t)limit->value;
-    const uint64_t wanted = MAX(4 * length, SEARCH_LIMIT * SECOND);
-    if (end)
-        end->at += end->at / 4 + SECOND / 2;
-    else if (!has_hung && (!limit || (uint64_t)limit->value < wanted))
-        plan_set(&c->plan, &(struct plan_step){.kind = PLAN_LIMIT, .value = (int64_t)wanted});
-}
-
-/* A wrapper such as `timeout` changes the numbers of processes, so a number is kept only if it chooses between some. */
-static void processes_forget(struct plan *p, const struct programs *programs)
-{
-    for (size_t i = 0; programs->processes == 1 && i < p->count; i++)
-        if (p->step[i].kind == PLAN_SLEEP)
-            p->step[i].sleep.process = 0;
-}
-
-/* ---- the delay ---- */
-
-static bool fails_again(struct baseline *b, const struct variant *v, bool *does, struct drd_error *e)
-{
-    struct tally t = {0};
-    const bool is_good = reruns_run(&b->reruns, v, 1, RERUN_ALL, &t, e);
-    *does = t.same > 0;
-    return is_good;
-}
-
-struct adoption {
-    struct baseline *baseline;
-    struct drd_error *e;
-};
-
-/* The case keeps the plan if the old build fails with it. */
-static enum delay_result plan_adopt(void *context, struct plan plan)
-{
-    const struct adoption *a = context;
-    struct verify_case *c = a->baseline->subject;
-    struct plan before = c->plan;
-    bool is_repeated;
-    c->plan = plan;
-    const bool is_good = fails_again(a->baseline, &(struct variant){0}, &is_repeated, a->e);
-    c->plan = is_repeated ? plan : before;
-    plan_fini(is_repeated ? &before : &plan);
-    if (!is_good)
-        return DELAY_UNKNOWN;
-    return is_repeated ? DELAY_FAILS : DELAY_SURVIVED;
-}
-
-/* The diagnosis has found the visit of each hold. */
-static bool sleeps_adopt(struct baseline *b, struct drd_error *e)
-{
-    const struct diagnosis *d = &b->diagnosis;
-    const struct plan *holds = &b->subject->plan;
-    struct plan sleeps = plan_without(holds, plan_is_delay);
-    bool has_sleeps = plan_find(holds, PLAN_HOLD) && d->delays == plan_delays(holds);
-    for (const struct diagnosis_delay *delay = d->delay; delay < d->delay + d->delays; delay++) {
-        const struct plan_step sleep = plan_sleep_in(delay->process, delay->place, delay->visit, delay->ns);
-        plan_append(&sleeps, &sleep);
-        has_sleeps = has_sleeps && delay->visit;
-    }
-
-    const bool is_good = !has_sleeps || sleeps_try(&sleeps, 0, plan_adopt, &(struct adoption){b, e}) != DELAY_UNKNOWN;
-    plan_fini(&sleeps);
-    return is_good;
-}
-
-static bool threshold_find(struct baseline *b, uint64_t *fails, struct drd_error *e)
-{
-    struct verify_case *c = b->subject;
-    const struct diagnosis *d = &b->diagnosis;
-    if (d->fails_ns && !strcmp(d->delay[0].place, plan_longest(&c->plan)->words)) {
-        c->survived = d->survives_ns;
-        *fails = d->fails_ns;
-        return true;
-    }
-    *fails = plan_longest_ns(&c->plan);
-    b->reruns.stage = "shortening the delay";
-    return case_is_of_jvm(c) || reruns_bisect(&b->reruns, 1, &c->survived, fails, e);
-}
-
-/* A busy machine delays a thread by 100 ms, so a cure must survive that, and twice the delay that failed. It need not
- * survive any delay: a test that polls gives up some time. A delay that causes other failures is too long. */
-static bool delay_choose(struct baseline *b, uint64_t fails, struct tally *pilot, struct drd_error *e)
-{
-    struct plan *plan = &b->subject->plan;
-    const uint64_t candidate[] = {b->options->delay ? b->options->delay : MAX(2 * fails, 100 * MILLISECOND),
-                                  MAX(2 * fails, 10 * MILLISECOND), MAX(2 * fails, MILLISECOND), plan_longest_ns(plan)};
-    const size_t last = b->options->delay ? 0 : sizeof candidate / sizeof *candidate - 1;
-    b->reruns.stage = "lengthening the delay";
-    for (size_t i = 0; i <= last; i++) {
-        if (i && i < last && candidate[i] == candidate[i - 1])
-            continue;
-
-        *pilot = (struct tally){0};
-        plan_delays_scale(plan, candidate[i]);
-        if (!reruns_range(&b->reruns, 0, pilot_runs(b), 0, RERUN_ALL, pilot, e))
-            return false;
-        if (pilot->same > pilot->unknown)
-            break;
-    }
-    return true;
-}
-
-/* ---- how often the old build fails ---- */
-
-static bool other_note(void *context, const struct explore_outcome *o, const char *path, struct drd_error *e)
-{
-    struct verify_case *c = ((struct baseline *)context)->subject;
-    const struct case_failure f = rerun_failure(c, &o->result);
-    (void)path;
-    (void)e;
-    if (*f.fingerprint && !case_is_same(c, &f) && !case_is_other(c, &f) && c->others < OTHERS_MOST)
-        *ARRAY_ADD(c->other, c->others) = f;
-    return true;
-}
-
-/* Continues a tally of the first `done` variants. */
-static bool failures_count(struct baseline *b, struct tally *t, unsigned done, struct drd_error *e)
-{
-    struct verify_case *c = b->subject;
-    const unsigned batch = verify_runs(c, b->options);
-    const unsigned most = b->options->runs ? batch : (case_is_of_jvm(c) ? RARE_JVM_FACTOR : RARE_FACTOR) * batch;
-    b->reruns.stage = "running the old build";
-    b->reruns.see = other_note;
-    const bool may_stop = !b->options->runs && !b->options->is_thorough && batch > PILOT_RUNS;
-    for (unsigned until = may_stop ? PILOT_RUNS : batch; until <= most; until += batch - until % batch) {
-        if (!reruns_range(&b->reruns, done, until, 0, RERUN_ALL, t, e))
-            return false;
-        done = until;
-        c->runs = t->runs;
-        c->failed = t->same;
-
-        /* The failure's own seed is not a sample. */
-        const bool is_hopeless = until >= 4 * batch && t->same <= 1;
-        b->is_brief = until < batch && t->same == until;
-        if (b->is_brief || is_hopeless || (until >= batch && case_is_reliable(c)))
-            break;
-    }
-    return true;
-}
-
-/* New seeds are the better test, since they do not depend on the random numbers that the build draws. */
-static bool variation_choose(struct baseline *b, struct tally *seeds, struct drd_error *e)
-{
-    struct verify_case *c = b->subject;
-    struct tally schedules = {0};
-    if (2 * seeds->same > seeds->runs)
-        return true;
-
-    c->variation = VARY_SCHEDULE;
-    if (!reruns_range(&b->reruns, 0, pilot_runs(b), 0, RERUN_ALL, &schedules, e))
-        return false;
-    if (schedules.same > seeds->same + 1)
-        *seeds = schedules;
-    else
-        c->variation = VARY_SEED;
-    return true;
-}
-
-/* The pilot runs count, unless they have failures to be noted or are too many. */
-static bool provoked_count(struct baseline *b, struct drd_error *e)
-{
-    struct tally t = {0};
-    uint64_t fails = 0;
-    bool is_good;
-    if (plan_delays(&b->subject->plan))
-        is_good = threshold_find(b, &fails, e) && delay_choose(b, fails, &t, e);
-    else
-        is_good = reruns_range(&b->reruns, 0, pilot_runs(b), 0, RERUN_ALL, &t, e);
-    if (!is_good || !variation_choose(b, &t, e))
-        return false;
-
-    const bool are_too_many = b->options->runs && b->options->runs < pilot_runs(b);
-    if (t.unknown || are_too_many)
-        return failures_count(b, &(struct tally){0}, 0, e);
-    return failures_count(b, &t, pilot_runs(b), e);
-}
-
-/* Without delays and faults, the seed or the clock made the run fail. */
-static bool unprovoked_count(struct baseline *b, struct drd_error *e)
-{
-    if (!failures_count(b, &(struct tally){0}, 0, e))
-        return false;
-    if (case_is_reliable(b->subject))
-        return true;
-    b->subject->variation = VARY_SCHEDULE;
-    return failures_count(b, &(struct tally){0}, 0, e);
-}
-
-static bool old_build_measure(struct baseline *b, struct drd_error *e)
-{
-    struct verify_case *c = b->subject;
-    bool is_repeated;
-    bool ignores_clock = true;
-    if (!fails_again(b, &(struct variant){0}, &is_repeated, e))
-        return false;
-    if (!is_repeated)
-        return true;
-
-    if (plan_find(&c->plan, PLAN_START) && !case_is_of_jvm(c) &&
-        !fails_again(b, &(struct variant){.clock = -(int64_t)SECOND / 2}, &ignores_clock, e))
-        return false;
-    c->needs_clock = !ignores_clock;
-    return plan_delays(&c->plan) || plan_has_faults(&c->plan) ? provoked_count(b, e) : unprovoked_count(b, e);
-}
-
-/* ---- all of it ---- */
+/* ---- the failed run ---- */
 
 static bool command_names(char *const *command, const char *test)
 {
@@ -348,82 +64,323 @@ static void command_fill(struct verify_case *c, const struct shrink_origin *o)
     store_close(run);
 }
 
-static void case_fill(struct verify_case *c, const struct shrink_origin *o)
+static void failure_fill(struct verify_case *c, const struct shrink_origin *o)
 {
     text_copy(o->result.test, c->test, sizeof c->test);
-    command_fill(c, o);
     c->failure = case_failure_make(o->result.kind, o->result.fingerprint, o->result.title);
-    c->seed = o->seed;
     c->recovery = o->recovery;
-    c->plan = plan_copy(&o->plan);
-}
-
-/* A run from another machine may name a directory that is not here. */
-static void setting_make(struct baseline *b)
-{
-    struct shrink_origin *o = &b->origin;
-    b->copies = xasprintf("%s/old", b->options->scratch);
-    if (runner_compiles(o->command) && programs_failed_test(o->path, &b->command, o->directory))
-        b->programs.processes = 1;
-    else
-        words_add_all(&b->command, o->command);
-    programs_restore(&b->programs, b->command.word, o->directory, b->copies);
-    b->reruns = (struct reruns){.subject = b->subject, .options = b->options, .context = b};
-    b->reruns.setting = (struct explore_setting){.command = b->command.word,
-                                                 .directory = access(o->directory, X_OK) ? NULL : o->directory,
-                                                 .environment = *o->environment ? o->environment : NULL,
-                                                 .overlay = access(b->copies, F_OK) ? NULL : b->copies,
-                                                 .recovery = o->recovery,
-                                                 .is_confined = o->is_foreign};
-}
-
-static bool baseline_make(struct baseline *b, const char *run, struct drd_error *e)
-{
-    struct verify_case *c = b->subject;
-    case_fill(c, &b->origin);
-    programs_read(&b->programs, run);
-    setting_make(b);
-    if (!is_reduced(b, run) && !plan_reduce(b, e))
-        return false;
-
-    plan_widen(c, b->origin.world);
-    b->reruns.stage = "running the old build";
-    if (!reruns_open(&b->reruns, e) || !sleeps_adopt(b, e))
-        return false;
-
-    processes_forget(&c->plan, &b->programs);
-    programs_anchor(&b->programs, &b->diagnosis, c);
-    if (!old_build_measure(b, e))
-        return false;
-    if (!c->runs && plan_delays(&c->plan))
-        plan_delays_scale(&c->plan, b->options->delay ? b->options->delay : 2 * plan_longest_ns(&c->plan));
-    return true;
 }
 
 bool verify_baseline(struct verify_result *r, const char *run, const struct verify_options *o, struct drd_error *e)
 {
-    struct baseline *b = xcalloc(1, sizeof *b);
-    b->subject = &r->subject;
-    b->options = o;
-    const bool is_good = shrink_origin_read(&b->origin, run, e) && baseline_make(b, run, e);
-    if (!is_good && e->exit_code == DRD_EXIT_NOTHING && b->origin.result.kind == TRIAGE_HEALTHY)
-        error_set(e, DRD_EXIT_NOTHING, "%.300s did not fail; give the run that failed before the change", r->name);
-    r->is_foreign = b->origin.is_foreign;
-    r->is_from_run = true;
-    r->is_brief = b->is_brief;
-    r->site = verify_site_of(&b->origin.result);
-    programs_anchor_line(&b->programs, r->site.place, &r->site_anchor);
+    struct baseline *b = r->baseline = xcalloc(1, sizeof *b);
+    const struct shrink_origin *origin = &b->build.origin;
+    if (!old_build_open(&b->build, run, o, e)) {
+        if (e->exit_code == DRD_EXIT_NOTHING && origin->result.kind == TRIAGE_HEALTHY)
+            error_set(e, DRD_EXIT_NOTHING, "%.300s did not fail; give the run that failed before the change", r->name);
+        return false;
+    }
+
+    failure_fill(&b->build.subject, origin);
+    failure_fill(&r->subject, origin);
+    command_fill(&r->subject, origin);
+    r->is_foreign = origin->is_foreign;
+    r->site = verify_site_of(&origin->result);
 
     /* On another machine, nearly all variables are different. */
-    char **environment = is_good && !r->is_foreign ? environment_of(run, &(struct drd_error){0}) : NULL;
+    char **environment = r->is_foreign ? NULL : environment_of(run, &(struct drd_error){0});
     words_add_all(&r->environment, environment);
     words_free(environment);
+    return true;
+}
 
-    reruns_close(&b->reruns);
-    words_fini(&b->command);
-    programs_fini(&b->programs);
-    shrink_origin_fini(&b->origin);
-    free(b->copies);
+void baseline_keep(const struct baseline *b)
+{
+    old_build_keep(&b->build);
+}
+
+/* A run from elsewhere could claim any count. */
+void baseline_restore(struct baseline *b, struct verify_result *r)
+{
+    old_build_restore(&b->build);
+    programs_anchor_line(&b->build.programs, r->site.place, &r->site_anchor);
+    if (!b->build.origin.is_foreign)
+        old_count_load(&b->count, b->build.origin.path, b->build.options->delay);
+    case_others_set(&b->build.subject, &b->count.base);
+}
+
+static bool has_failed_again(const struct baseline *b)
+{
+    const struct old_series *plain = &b->count.series[SERIES_PLAIN];
+    return b->count.is_shrunk || old_series_rate(plain, 0, CASE_RUNS_MOST, true).failed;
+}
+
+/* An old build that stopped failing may have lost a script or a variable, which the user can bring back. */
+static void count_store(struct baseline *b)
+{
+    const struct old_build *old = &b->build;
+    if (!b->has_news || b->is_lost || b->is_exhausted || old->origin.is_foreign || !has_failed_again(b))
+        return;
+    b->count.base.failure = old->subject.failure;
+    case_others_set(&b->count.base, &old->subject);
+    old_count_store(&b->count, old->origin.path, old->options->delay);
+}
+
+void baseline_destroy(struct baseline *b)
+{
+    if (!b)
+        return;
+    count_store(b);
+    case_fini(&b->count.base);
+    old_build_close(&b->build);
     free(b);
+}
+
+const struct verify_case *baseline_case(const struct baseline *b)
+{
+    return &b->build.subject;
+}
+
+const struct shrink_origin *baseline_origin(const struct baseline *b)
+{
+    return &b->build.origin;
+}
+
+unsigned baseline_runs_made(const struct baseline *b)
+{
+    return b->build.shrinking_runs + b->build.reruns.made;
+}
+
+bool baseline_is_lost(const struct baseline *b)
+{
+    return b->is_lost;
+}
+
+/* ---- how often the old build fails ---- */
+
+static struct old_series *series_of(struct baseline *b)
+{
+    return &b->count.series[b->attempt.series];
+}
+
+static void figures_set(struct baseline *b, unsigned variants)
+{
+    struct verify_case *c = &b->build.subject;
+    const struct rate rate = old_series_rate(series_of(b), 0, variants, true);
+    c->runs = rate.runs;
+    c->failed = rate.failed;
+    c->needs_clock = series_of(b)->clock == OLD_CLOCK_NEEDED;
+}
+
+static enum old_outcome outcome_of(const struct baseline *b, const struct case_failure *f,
+                                   const struct triage_result *result)
+{
+    if (!*f->fingerprint)
+        return OLD_PASSED;
+    if (!case_is_same(&b->build.subject, f))
+        return OLD_OTHER;
+    const bool is_at_check = case_failure_is_of_raft(f) || recurrence_is_at_same_place(&b->build.origin.result, result);
+    return is_at_check ? OLD_FAILED : OLD_ALIKE;
+}
+
+static bool outcome_note(void *context, const struct rerun *run, struct drd_error *e)
+{
+    struct baseline *b = context;
+    struct verify_case *c = &b->build.subject;
+    const enum old_outcome outcome = outcome_of(b, &run->failure, &run->outcome->result);
+    (void)e;
+    series_of(b)->outcome[run->variant->number] = (char)outcome;
+    if (outcome == OLD_OTHER && !case_is_other(c, &run->failure) && c->others < OTHERS_MOST)
+        *ARRAY_ADD(c->other, c->others) = run->failure;
+    return true;
+}
+
+/* Runs the variants below `last` that have not been run. The outcomes of an interrupted batch are dropped. */
+static bool series_extend(struct baseline *b, unsigned last, enum rerun_end end, struct drd_error *e)
+{
+    struct reruns *reruns = &b->build.reruns;
+    struct old_series *series = series_of(b);
+    const unsigned first = old_series_length(series);
+    struct tally t = {0};
+    last = MIN(last, CASE_RUNS_MOST);
+    if (last <= first)
+        return true;
+
+    memset(series->outcome + first, OLD_UNJUDGED, last - first);
+    reruns->stage = "running the old build";
+    reruns->see = outcome_note;
+    reruns->context = b;
+    const bool is_good = reruns_range(reruns, first, last, 0, end, &t, e);
+    reruns->see = NULL;
+    const unsigned made = is_good ? tally_ended(&t) : 0;
+    memset(series->outcome + first + made, 0, last - first - made);
+    b->has_news = true;
+    figures_set(b, CASE_RUNS_MOST);
     return is_good;
+}
+
+/* A run that could not be judged counts as one that passed. So it weakens the test, and the series still ends. */
+struct stopping baseline_stopping(const struct baseline *b, bool counts_alike)
+{
+    const struct old_series *series = &b->count.series[b->attempt.series];
+    const bool is_jvm = case_is_of_jvm(&b->build.subject);
+    const struct rate old = {MAX(old_series_length(series), 1) - 1,
+                             old_series_rate(series, 1, CASE_RUNS_MOST, counts_alike).failed};
+    return (struct stopping){.attempt = b->attempt,
+                             .old_most = is_jvm ? RARE_JVM_FACTOR * VERIFY_JVM_RUNS : RARE_FACTOR * VERIFY_RUNS,
+                             .old = old};
+}
+
+bool baseline_run(struct baseline *b, unsigned runs, struct drd_error *e)
+{
+    return series_extend(b, MAX(old_series_length(series_of(b)), 1) + runs, RERUN_ALL, e);
+}
+
+bool baseline_seek(struct baseline *b, const struct case_failure *f, unsigned variants, struct drd_error *e)
+{
+    const struct verify_case *c = &b->build.subject;
+    variants = MIN(variants, CASE_RUNS_MOST);
+    while (!b->is_lost && !case_is_other(c, f) && old_series_length(series_of(b)) < variants)
+        if (!series_extend(b, variants, RERUN_UNTIL_UNKNOWN, e))
+            return false;
+    return true;
+}
+
+static bool is_last_attempt(const struct baseline *b)
+{
+    const struct plan *plan = &b->build.subject.plan;
+    return !stopping_attempt(b->attempts, plan_delays(plan) || plan_has_faults(plan));
+}
+
+/* Counts until the stopping rule has enough failures or gives up, but only the first `variants`. */
+static bool failures_count(struct baseline *b, unsigned variants, bool *is_given_up, struct drd_error *e)
+{
+    for (;;) {
+        const struct stopping s = baseline_stopping(b, true);
+        const unsigned runs = stopping_old_runs(&s);
+        *is_given_up = !runs && s.old.failed < STOPPING_FAILURES;
+        if (!runs || old_series_length(series_of(b)) >= variants)
+            return true;
+        if (!series_extend(b, MIN(1 + s.old.runs + runs, variants), RERUN_ALL, e))
+            return false;
+    }
+}
+
+/* A saved case gets as many runs as the old build had, so that many must pass the test of the stopping rule. */
+static bool is_enough_to_save(const struct baseline *b)
+{
+    struct stopping s = baseline_stopping(b, true);
+    s.passes = s.old.runs;
+    return case_is_reliable(&b->build.subject) && stopping_shows_cure(&s);
+}
+
+bool baseline_count_all(struct baseline *b, bool *is_final, struct drd_error *e)
+{
+    const struct verify_options *o = b->build.options;
+    const unsigned batch = verify_runs(&b->build.subject, o);
+    const unsigned most = o->runs ? o->runs : baseline_stopping(b, true).old_most;
+    bool is_given_up;
+    if (!failures_count(b, most, &is_given_up, e))
+        return false;
+    *is_final = is_last_attempt(b);
+    if (is_given_up && !*is_final)
+        return true;
+
+    for (unsigned until = batch; until <= most; until += batch) {
+        if (!series_extend(b, until, RERUN_ALL, e))
+            return false;
+        if (is_given_up || is_enough_to_save(b))
+            break;
+    }
+    figures_set(b, most);
+    *is_final = *is_final || case_is_reliable(&b->build.subject);
+    return true;
+}
+
+/* The clock matters if the old build passes at another fraction of a second in runs that should have two failures. */
+bool baseline_clock_try(struct baseline *b, struct drd_error *e)
+{
+    struct verify_case *c = &b->build.subject;
+    struct old_series *series = series_of(b);
+    if (series->clock != OLD_CLOCK_UNTRIED || !c->failed || !plan_find(&c->plan, PLAN_START) || case_is_of_jvm(c))
+        return true;
+
+    struct variant v[VERIFY_RUNS];
+    struct tally t = {0};
+    const unsigned count = MIN(2 * c->runs / c->failed, VERIFY_RUNS);
+    for (unsigned i = 0; i < count; i++)
+        v[i] = (struct variant){.number = i, .clock = -(int64_t)SECOND / 2};
+    b->build.reruns.stage = "running the old build";
+    if (!reruns_run(&b->build.reruns, v, count, RERUN_UNTIL_SAME, &t, e))
+        return false;
+    series->clock = t.same ? OLD_CLOCK_NEEDLESS : OLD_CLOCK_NEEDED;
+    c->needs_clock = !t.same;
+    b->has_news = true;
+    return true;
+}
+
+void baseline_pause(struct baseline *b)
+{
+    reruns_close(&b->build.reruns);
+}
+
+/* ---- the attempts ---- */
+
+bool baseline_own_plan(struct baseline *b)
+{
+    return !b->count.is_shrunk && conditions_own(&b->build);
+}
+
+static bool is_same_plan(const struct verify_case *a, const struct verify_case *b)
+{
+    char *first = plan_text(&a->plan);
+    char *second = plan_text(&b->plan);
+    const bool is_same = a->seed == b->seed && text_is(first, second);
+    free(first);
+    free(second);
+    return is_same;
+}
+
+/* An old build that lacks the run's failure is probably the new one, so its other failures excuse nothing. */
+static bool shrunk_plan_make(struct baseline *b, struct drd_error *e)
+{
+    struct verify_case *c = &b->build.subject;
+    struct verify_case plain = {0};
+    bool is_repeated = false;
+    case_conditions_set(&plain, c);
+    const bool is_good = conditions_shrink(&b->build, &is_repeated, e);
+    if (is_good && is_repeated) {
+        b->count.is_shrunk = b->has_news = true;
+        case_conditions_set(&b->count.base, c);
+        if (is_same_plan(&plain, c))
+            b->count.series[SERIES_SEED] = b->count.series[SERIES_PLAIN];
+    } else if (is_good) {
+        b->is_lost = true;
+        c->others = 0;
+    }
+    case_fini(&plain);
+    return is_good;
+}
+
+bool baseline_next(struct baseline *b, bool *has_next, struct drd_error *e)
+{
+    struct verify_case *c = &b->build.subject;
+    if (!b->attempts && !conditions_plain(&b->build))
+        b->attempts++;
+    if (b->attempts == 1 && b->count.is_shrunk)
+        case_conditions_set(c, &b->count.base);
+    else if (b->attempts == 1 && !shrunk_plan_make(b, e))
+        return false;
+
+    const struct attempt *next = stopping_attempt(b->attempts, plan_delays(&c->plan) || plan_has_faults(&c->plan));
+    *has_next = next != NULL;
+    b->is_exhausted = !next;
+    if (!next)
+        return true;
+
+    b->attempts++;
+    b->attempt = *next;
+    c->variation = next->series == SERIES_SCHEDULE ? VARY_SCHEDULE : VARY_SEED;
+    figures_set(b, CASE_RUNS_MOST);
+    return true;
 }

@@ -5,6 +5,7 @@
 
 #include "promise/promise.h"
 #include "simulate/plan_holds.h"
+#include "util/alloc.h"
 #include "util/text.h"
 
 /* If a change has no effect, the chance that all of N failures fall on the old build is about 2^-N. */
@@ -21,12 +22,37 @@ void case_fini(struct verify_case *c)
     *c = (struct verify_case){0};
 }
 
+void case_conditions_set(struct verify_case *to, const struct verify_case *from)
+{
+    plan_fini(&to->plan);
+    to->plan = plan_copy(&from->plan);
+    to->seed = from->seed;
+    to->variation = from->variation;
+    to->survived = from->survived;
+    to->anchors = 0;
+    for (size_t i = 0; i < from->anchors; i++)
+        *ARRAY_ADD(to->anchor, to->anchors) = from->anchor[i];
+}
+
+void case_others_set(struct verify_case *to, const struct verify_case *from)
+{
+    to->others = 0;
+    for (size_t i = 0; i < from->others; i++)
+        *ARRAY_ADD(to->other, to->others) = from->other[i];
+}
+
 struct case_failure case_failure_make(enum triage_kind kind, const char *fingerprint, const char *title)
 {
     struct case_failure f = {.kind = kind};
     text_copy(fingerprint, f.fingerprint, sizeof f.fingerprint);
     text_copy(title, f.title, sizeof f.title);
     return f;
+}
+
+bool case_failure_is_of_raft(const struct case_failure *f)
+{
+    const bool is_named_by_rule = strstr(f->fingerprint, "-T") && !strstr(f->fingerprint, "-T00");
+    return is_named_by_rule || f->kind == TRIAGE_VIOLATION || f->kind == TRIAGE_FAULT_RULE || f->kind == TRIAGE_RULE;
 }
 
 /* A fingerprint may contain a line number, so an equal title counts too. */

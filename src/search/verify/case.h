@@ -1,4 +1,4 @@
-/* A case: all that is needed to provoke one failure in any build. It is made from a run (verify/baseline.c), and can be
+/* A case: all that is needed to provoke one failure in any build. It is made from a run (verify/baseline.h), and can be
  * saved as a few lines of text (docs/dev/searching.md). */
 #ifndef DRD_VERIFY_CASE_H
 #define DRD_VERIFY_CASE_H
@@ -49,13 +49,19 @@ struct verify_case {
 };
 
 void case_fini(struct verify_case *c);
+/* Copies the plan, with its seed, its anchors, its variation and the delay that the old build survived. */
+void case_conditions_set(struct verify_case *to, const struct verify_case *from);
+void case_others_set(struct verify_case *to, const struct verify_case *from);
 
 struct case_failure case_failure_make(enum triage_kind kind, const char *fingerprint, const char *title);
+/* Raft names the failure, whichever check notices it. */
+bool case_failure_is_of_raft(const struct case_failure *f);
 bool case_is_same(const struct verify_case *c, const struct case_failure *f);
 bool case_is_other(const struct verify_case *c, const struct case_failure *f);
 /* A JVM gets fewer runs, and no experiments that the verdict does not need. */
 bool case_is_of_jvm(const struct verify_case *c);
-/* Whether the old build failed so often that as many passing runs are no accident. */
+/* Whether the old build failed so often that as many passing runs are no accident. It decides where the
+ * number of runs is given: by --runs, or by a saved case. */
 bool case_is_reliable(const struct verify_case *c);
 
 /* ---- case_file.c ---- */

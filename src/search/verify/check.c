@@ -1,165 +1,23 @@
-/* Runs a case on the new build. */
-#include "verify/verify.h"
+/* Takes the new build through the stages of a check. */
+#include "verify/check.h"
 
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
+#include <sys/param.h>
 
 #include "diagnose/weak_check.h"
 #include "explore/search.h"
-#include "explore/shrink.h"
-#include "protocol/protocol.h"
 #include "runner/typed.h"
-#include "util/alloc.h"
 #include "util/text.h"
-#include "verify/rerun.h"
-#include "verify/target.h"
+#include "verify/baseline.h"
 
 #define SURVIVAL_MOST UINT64_C(5000000000) /* ns: the longest delay that is tried, unless the case's own is near it */
 #define SURVIVAL_VARIANTS_MOST 10
-#define VISITS_NEARBY 3  /* on each side */
-#define CLOCKS_NEARBY 10 /* on each side: 1 ms, 2 ms, and so on */
-#define SEARCH_FACTOR 4  /* a search has this many times the runs of a repetition */
-#define SWEEP_FACTOR 2   /* the same for the sweep that looks for another failure */
-#define WEIGHINGS 6
-
-struct check {
-    struct verify_result *result;
-    struct verify_case subject; /* with the lines of the new build */
-    const struct verify_options *options;
-    struct reruns reruns;
-    const struct search *search;
-};
-
-/* ---- the runs that are kept ---- */
-
-struct verify_site verify_site_of(const struct triage_result *failure)
-{
-    struct verify_site site;
-    text_copy(text_base_name(failure->place), site.place, sizeof site.place);
-    text_copy(failure->message, site.message, sizeof site.message);
-    return site;
-}
-
-/* Two checks may share a fingerprint. The failure is another one only if the old check is known to be at another line.
- */
-bool verify_is_old_failure(const struct verify_result *r, const struct case_failure *f, const struct verify_site *site)
-{
-    return case_is_same(&r->subject, f) && (!*r->site_now || !*site->place || text_ends_path(r->site_now, site->place));
-}
-
-/* A story begins with the command, which the user has just typed, and which is often long. */
-static void story_copy(struct verify_example *x, const char *story, const char *path)
-{
-    char command[161] = ""; /* Triage cuts it there. */
-    struct store *run = store_open(path, STORE_READ, NULL);
-    if (run)
-        store_fact(run, "command", command, sizeof command);
-    store_close(run);
-
-    const size_t length = strlen(command);
-    if (length && !strncmp(story, command, length))
-        snprintf(x->story, sizeof x->story, "the command%.500s", story + length);
-    else
-        text_copy(story, x->story, sizeof x->story);
-}
-
-static bool example_keep(struct verify_example *x, const struct case_failure *f, const char *story, const char *path,
-                         bool keeps_run, struct drd_error *e)
-{
-    struct refs_entry entry;
-    if (*x->failure.fingerprint)
-        return true;
-    x->failure = *f;
-    story_copy(x, story, path);
-    text_copy(x->story, x->shown, sizeof x->shown);
-    struct triage_result result;
-    triage_judge_watch(path, &(struct triage_watch){0}, &result);
-    if (text_is(result.fingerprint, f->fingerprint))
-        x->site = verify_site_of(&result);
-    if (text_is(result.story, x->story))
-        text_copy(result.shown.story, x->shown, sizeof x->shown);
-    if (!keeps_run)
-        return true;
-
-    if (!refs_new(&entry, e))
-        return false;
-    if (rename(path, entry.path))
-        return error_set_errno(e, DRD_EXIT_CANNOT, "cannot keep a run as %s", entry.path);
-    protocol_index_kept(entry.path);
-    memcpy(x->run, entry.id, sizeof x->run);
-    return true;
-}
-
-/* A repetition has the old conditions, so any new failure counts. Other runs may fail for reasons of their own. */
-static bool failure_note(struct check *k, const struct case_failure *f, const char *story, const char *path,
-                         struct drd_error *e)
-{
-    struct verify_result *r = k->result;
-    const bool is_known = case_is_other(&k->subject, f);
-    if (!*f->fingerprint)
-        return true;
-    if (case_is_same(&k->subject, f) || (r->stage == STAGE_REPEAT && !is_known))
-        return example_keep(&r->failure, f, story, path, true, e);
-    return example_keep(&r->other, f, story, path, !is_known, e);
-}
-
-static bool run_see(void *context, const struct explore_outcome *o, const char *path, struct drd_error *e)
-{
-    struct check *k = context;
-    const struct case_failure f = rerun_failure(&k->subject, &o->result);
-    return failure_note(k, &f, o->result.story, path, e);
-}
-
-static bool has_failed(const struct check *k)
-{
-    return *k->result->failure.failure.fingerprint;
-}
-
-/* ---- the delayed lines ---- */
-
-static bool build_see(void *context, const struct explore_outcome *o, const char *path, struct drd_error *e)
-{
-    struct check *k = context;
-    struct programs programs;
-    struct plan_step *limit = plan_find(&k->subject.plan, PLAN_LIMIT);
-    (void)e;
-    if (limit && !o->result.red && !o->is_overdue && limit->value < shrink_limit(o->world).value)
-        *limit = shrink_limit(o->world); /* A cure may make the test slower. */
-
-    programs_read(&programs, path);
-    k->result->move = programs_relocate(&programs, &k->subject, &k->result->moves);
-    struct anchor site;
-    if (programs_find_anchor(&programs, &k->result->site_anchor, &site))
-        text_copy(site.place, k->result->site_now, sizeof k->result->site_now);
-    programs_fini(&programs);
-    return true;
-}
-
-static bool has_gone_line(const struct verify_result *r)
-{
-    for (size_t i = 0; i < r->moves; i++)
-        if (!*r->move[i].to)
-            return true;
-    return false;
-}
-
-/* Only a run shows which programs the command starts, and how long they take. */
-static bool lines_find(struct check *k, struct drd_error *e)
-{
-    struct tally t = {0};
-    const bool has_lines = plan_delays(&k->subject.plan) || *k->result->site_anchor.place;
-    if (!has_lines && k->subject.failure.kind != TRIAGE_HANG)
-        return true;
-
-    k->reruns.stage = "finding the delayed lines";
-    k->reruns.see = build_see;
-    if (!reruns_run(&k->reruns, &(struct variant){.is_undelayed = true}, 1, RERUN_ALL, &t, e))
-        return false;
-    return t.runs || error_set(e, DRD_EXIT_CANNOT, "the command cannot be simulated: %s", t.why);
-}
-
-/* ---- the stages ---- */
+#define VISITS_NEARBY 3    /* on each side */
+#define CLOCKS_NEARBY 10   /* on each side: 1 ms, 2 ms, and so on */
+#define SEARCH_FACTOR 4    /* a search has this many times the usual runs */
+#define SPARE_RUNS_LEAST 6 /* A bisection from 100 ms to 5 s takes so many. */
+#define RUNS_PER_WEIGHING 12
 
 unsigned verify_runs(const struct verify_case *c, const struct verify_options *o)
 {
@@ -174,58 +32,21 @@ static bool is_jvm(const struct check *k)
     return case_is_of_jvm(&k->result->subject);
 }
 
-static unsigned runs_wanted(const struct check *k)
+static unsigned search_runs(const struct check *k)
 {
-    const bool follows_old_build = k->subject.runs && !k->options->runs && !k->result->is_brief;
-    return follows_old_build ? k->subject.runs : verify_runs(&k->result->subject, k->options);
+    return verify_runs(&k->result->subject, k->options);
 }
 
-static enum verify_doubt doubt_of(const struct check *k, const struct tally *t)
-{
-    const struct verify_case *c = &k->subject;
-    if (has_gone_line(k->result) || t->unplaced)
-        return DOUBT_GONE;
-    if (2 * t->other >= t->runs)
-        return DOUBT_OTHER;
-
-    /* The old build may have missed the delay in some runs too, but not in those that failed. */
-    const bool is_reached = c->runs ? 2ull * t->reached * c->runs >= (uint64_t)c->failed * t->runs : t->reached > 0;
-    if (!is_reached)
-        return DOUBT_UNREACHED;
-    if (!c->runs)
-        return DOUBT_NO_OLD_BUILD;
-
-    struct verify_case expected = *c; /* --runs may ask for fewer runs than the old build had. */
-    expected.runs = t->runs;
-    expected.failed = t->runs < c->runs ? c->failed * t->runs / c->runs : c->failed;
-    return case_is_reliable(t->runs < c->runs ? &expected : c) ? DOUBT_NONE : DOUBT_RARE;
-}
-
-static bool repeat(struct check *k, struct drd_error *e)
-{
-    struct verify_result *r = k->result;
-    struct tally t = {0};
-    k->reruns.stage = "running the new build";
-    k->reruns.see = run_see;
-    if (!reruns_range(&k->reruns, 0, runs_wanted(k), 0, RERUN_ALL, &t, e))
-        return false;
-    if (t.unjudged > t.runs)
-        return error_set(e, DRD_EXIT_CANNOT, "%u runs cannot be checked: %s", t.unjudged, t.why);
-
-    r->runs = t.runs;
-    r->failed = tally_failed(&t);
-    r->others = t.other;
-    r->reached = t.reached;
-    r->doubt = doubt_of(k, &t);
-    return true;
-}
+/* ---- nearby plans, and a fresh search ---- */
 
 static bool nearby_run(struct check *k, enum verify_stage stage, const struct variant *v, size_t count,
                        struct drd_error *e)
 {
     struct tally t = {0};
-    k->result->stage = stage;
+    k->stage = stage;
     k->reruns.stage = "running the new build with nearby plans";
+    k->reruns.see = example_see;
+    k->reruns.context = k;
     const bool is_good = reruns_run(&k->reruns, v, count, RERUN_UNTIL_SAME, &t, e);
     k->result->nearby += t.runs;
     return is_good;
@@ -257,6 +78,8 @@ static bool clocks_try(struct check *k, struct drd_error *e)
         v[2 * i] = (struct variant){.clock = -(int64_t)(MILLISECOND << i)};
         v[2 * i + 1] = (struct variant){.clock = (int64_t)(MILLISECOND << i)};
     }
+    if (!clock_need_find(k, e))
+        return false;
     return !k->subject.needs_clock || nearby_run(k, STAGE_CLOCK, v, sizeof v / sizeof *v, e);
 }
 
@@ -268,18 +91,16 @@ static bool seeds_try(struct check *k, struct drd_error *e)
     if (c->variation != VARY_SCHEDULE)
         return true;
 
-    k->result->stage = STAGE_SEED;
+    const unsigned count = k->options->runs ? k->options->runs : MAX(c->runs, search_runs(k));
+    k->stage = STAGE_SEED;
     k->reruns.stage = "running the new build with new seeds";
+    k->reruns.see = example_see;
+    k->reruns.context = k;
     c->variation = VARY_SEED;
-    const bool is_good = reruns_range(&k->reruns, 1, 1 + runs_wanted(k), 0, RERUN_UNTIL_SAME, &t, e);
+    const bool is_good = reruns_range(&k->reruns, 1, 1 + count, 0, RERUN_UNTIL_SAME, &t, e);
     c->variation = VARY_SCHEDULE;
     k->result->nearby += t.runs;
     return is_good;
-}
-
-static unsigned search_runs(const struct check *k)
-{
-    return verify_runs(&k->result->subject, k->options);
 }
 
 static bool search_note(void *context, const char *run, struct drd_error *e)
@@ -295,12 +116,21 @@ static bool search_keep(void *context, const char *run, struct search_case *c, s
     struct check *k = context;
     const struct case_failure f = case_failure_make(c->kind, c->fingerprint, c->title);
     const bool is_failure = triage_kinds[c->kind].failure || case_is_same(&k->subject, &f);
-    return !is_failure || failure_note(k, &f, c->story, run, e);
+    const bool is_needless = !case_is_same(&k->subject, &f) && *k->result->other.failure.fingerprint;
+    if (!is_failure || is_needless || check_has_failed(k))
+        return true;
+
+    /* A search does not tell the place of a failure. */
+    struct triage_result result;
+    struct verify_example x;
+    triage_judge_watch(run, &(struct triage_watch){.known = &k->others}, &result);
+    example_fill(&x, &f, &result, run);
+    return example_note(k, &x, run, e);
 }
 
 static bool search_is_needless(void *context)
 {
-    return has_failed(context);
+    return check_has_failed(context);
 }
 
 static void search_progress(void *context)
@@ -329,7 +159,7 @@ static bool search_afresh(struct check *k, struct drd_error *e)
     o.setting.faults = has_faults;
     o.setting.strikes = model_default.until;
     k->search = &s;
-    k->result->stage = STAGE_SEARCH;
+    k->stage = STAGE_SEARCH;
     const bool is_good = search_open(&s, &o, e) && search_run(&s, e);
     k->result->searched = (unsigned)s.done;
     search_close(&s);
@@ -346,32 +176,41 @@ static bool wants_search(const struct check *k)
 
 /* ---- another failure of the same test ---- */
 
+/* What the verdict does not need gets a quarter of the runs that were made so far. */
+static unsigned spare_runs(const struct check *k)
+{
+    const struct verify_result *r = k->result;
+    const unsigned made = k->reruns.made + r->searched + (r->baseline ? baseline_runs_made(r->baseline) : 0);
+    return MAX(made / 4, SPARE_RUNS_LEAST);
+}
+
 static void remains_progress(void *context, unsigned runs)
 {
     const struct check *k = context;
-    k->options->progress(k->options->context, "looking for another failure", runs, (SWEEP_FACTOR + 1) * search_runs(k));
+    k->options->progress(k->options->context, "looking for another failure", runs, spare_runs(k));
 }
 
-/* A saved case gets no such search, so that its cost and its result in CI depend only on its own failure. */
+/* A test in which one check lacks a wait often has a second such check. A saved case gets no search, so that its cost
+ * and its result in CI depend only on its own failure. */
 static bool remains_find(struct check *k, struct drd_error *e)
 {
     struct verify_result *r = k->result;
+    const struct plan *plan = &r->subject.plan;
     const struct plan_step *limit = plan_find(&k->subject.plan, PLAN_LIMIT);
-    if (!r->is_from_run || is_jvm(k) || plan_has_faults(&k->subject.plan) || plan_has_inside(&k->subject.plan))
+    if (!r->baseline || !plan_delays(plan) || is_jvm(k) || plan_has_faults(plan))
         return true;
 
     struct weak_check found;
     const struct weak_check_options o = {.hunt = {.setting = k->reruns.setting,
                                                   .jobs = k->options->jobs,
-                                                  .sweep_runs = (uint64_t)SWEEP_FACTOR * search_runs(k),
-                                                  .random_runs = search_runs(k),
+                                                  .sweep_runs = spare_runs(k),
                                                   .limit = limit ? (uint64_t)limit->value / SECOND : 0,
                                                   .scratch = k->options->scratch,
                                                   .stop = k->options->stop,
                                                   .progress = remains_progress,
                                                   .context = k},
                                          .test = k->subject.test,
-                                         .weighings = WEIGHINGS};
+                                         .weighings = 1 + spare_runs(k) / RUNS_PER_WEIGHING};
     if (!weak_check_find(&o, &found, e))
         return false;
     if (*k->options->stop)
@@ -381,24 +220,24 @@ static bool remains_find(struct check *k, struct drd_error *e)
         return true;
 
     const struct case_failure f = rerun_failure(&k->subject, &found.failure);
-    const struct verify_site site = verify_site_of(&found.failure);
-    if (verify_is_old_failure(r, &f, &site)) {
-        r->stage = STAGE_SEARCH;
-        return example_keep(&r->failure, &f, found.failure.story, found.run, true, e);
-    }
+    struct verify_example x;
+    example_fill(&x, &f, &found.failure, found.run);
+    k->stage = STAGE_SEARCH;
+    if (verify_is_old_failure(r, &f, &x.site))
+        return example_note(k, &x, found.run, e);
     r->remains.pause = found.pause;
-    return example_keep(&r->remains.example, &f, found.failure.story, found.run, true, e);
+    r->remains.example = x;
+    return example_keep(&r->remains.example, found.run, e);
 }
 
 /* ---- how long a delay the new build survives ---- */
 
-/* About three of these variants failed with the old build. */
+/* About three of these variants failed with the old build, or one if it always failed. */
 static unsigned survival_variants(const struct check *k)
 {
     const struct verify_case *c = &k->subject;
-    unsigned count = c->failed ? 3 * c->runs / c->failed : 3;
-    count = count < SURVIVAL_VARIANTS_MOST ? count : SURVIVAL_VARIANTS_MOST;
-    return count < runs_wanted(k) ? count : runs_wanted(k);
+    const unsigned count = c->failed && c->failed < c->runs ? 3 * c->runs / c->failed : 1;
+    return MIN(MIN(count, SURVIVAL_VARIANTS_MOST), spare_runs(k));
 }
 
 static bool survival_measure(struct check *k, struct drd_error *e)
@@ -419,9 +258,11 @@ static bool survival_measure(struct check *k, struct drd_error *e)
         return true;
 
     struct tally t = {0};
+    const unsigned variants = survival_variants(k);
+    const unsigned until = k->reruns.made + spare_runs(k);
     k->reruns.stage = "lengthening the delay";
     k->reruns.see = NULL;
-    if (!reruns_range(&k->reruns, 0, survival_variants(k), first, RERUN_UNTIL_FAILURE, &t, e))
+    if (!reruns_range(&k->reruns, 0, variants, first, RERUN_UNTIL_FAILURE, &t, e))
         return false;
     const bool has_survived = t.runs > t.other && !tally_failed(&t);
     if (!has_survived && !is_cured)
@@ -431,78 +272,112 @@ static bool survival_measure(struct check *k, struct drd_error *e)
         survives = first;
     else
         fails = first;
-    const bool is_good = reruns_bisect(&k->reruns, survival_variants(k), &survives, &fails, e);
+    const bool is_good = reruns_bisect(&k->reruns, variants, until, &survives, &fails, e);
     r->survives = survives;
     return is_good;
 }
 
 /* ---- all stages ---- */
 
-static bool stages_run(struct check *k, struct drd_error *e)
+void check_settle(struct check *k)
 {
     struct verify_result *r = k->result;
-    if (!lines_find(k, e) || !repeat(k, e))
-        return false;
-    if (!has_failed(k) && !visits_try(k, e))
-        return false;
-    if (!has_failed(k) && !clocks_try(k, e))
-        return false;
-    if (!has_failed(k) && !seeds_try(k, e))
-        return false;
-    if (!has_failed(k) && wants_search(k) && !search_afresh(k, e))
-        return false;
-    if (!has_failed(k) && !remains_find(k, e))
-        return false;
-
-    if (has_failed(k))
+    if (k->is_settled)
+        return;
+    k->is_settled = true;
+    if (check_has_failed(k))
         r->verdict = VERIFY_FAILS;
     else
         r->verdict = r->doubt ? VERIFY_UNKNOWN : VERIFY_CURED;
+    k->options->settled(k->options->context, r);
+}
+
+/* After another failure, only the test of the stopping rule shows a cure. */
+static enum verify_verdict own_verdict(const struct check *k)
+{
+    const struct verify_result *r = k->result;
+    const struct verify_case *c = &k->subject;
+    if (k->has_recurred)
+        return VERIFY_FAILS;
+    if (r->verdict != VERIFY_FAILS)
+        return r->verdict;
+    if (r->doubt || !c->failed)
+        return VERIFY_UNKNOWN;
+
+    const struct stopping saved = {.attempt.series = SERIES_SEED, .old = {c->runs - 1, c->failed - 1}};
+    struct stopping s = r->baseline ? baseline_stopping(r->baseline, false) : saved;
+    s.passes = r->passes;
+    return stopping_shows_cure(&s) ? VERIFY_CURED : VERIFY_UNKNOWN;
+}
+
+/* After another failure, nearby plans are of use only if they can confirm a cure. */
+static bool is_open(const struct check *k)
+{
+    return !check_has_failed(k) || own_verdict(k) == VERIFY_CURED;
+}
+
+static bool stages_run(struct check *k, struct drd_error *e)
+{
+    bool (*const nearby[])(struct check *, struct drd_error *) = {visits_try, clocks_try, seeds_try};
+    if (!builds_compare(k, e))
+        return false;
+    for (size_t i = 0; i < sizeof nearby / sizeof *nearby; i++) {
+        if (check_has_failed(k))
+            check_settle(k);
+        if (is_open(k) && !nearby[i](k, e))
+            return false;
+    }
+    if (!check_has_failed(k) && wants_search(k) && !search_afresh(k, e))
+        return false;
+    if (!check_has_failed(k) && !remains_find(k, e)) /* It may find the old failure. */
+        return false;
+
+    check_settle(k);
+    k->result->own = own_verdict(k);
     return survival_measure(k, e);
+}
+
+static bool target_build(struct check *k, struct drd_error *e)
+{
+    struct verify_result *r = k->result;
+    struct verify_case unmasked = r->subject;
+    unmasked.command = (struct words){0};
+    typed_restore(&unmasked.command, r->subject.command.word);
+    if (r->baseline && runner_compiles(unmasked.command.word))
+        baseline_keep(r->baseline);
+    const bool is_built = target_open(&k->target, &unmasked, k->options->stop, e);
+    words_fini(&unmasked.command);
+    if (is_built && r->baseline)
+        baseline_restore(r->baseline, r);
+    return is_built;
 }
 
 bool verify_check(struct verify_result *r, const struct verify_options *o, struct drd_error *e)
 {
-    struct target target;
-    struct check k = {.result = r, .subject = r->subject, .options = o};
-    k.subject.plan = plan_copy(&r->subject.plan);
-    k.subject.anchor = xmemdup(r->subject.anchor, r->subject.anchors * sizeof *r->subject.anchor);
-
-    struct known others = {.word = xcalloc(r->subject.others + 1, sizeof *others.word), .words = r->subject.others};
-    for (size_t i = 0; i < others.words; i++)
-        others.word[i] = r->subject.other[i].fingerprint;
-
-    struct verify_case unmasked = r->subject;
-    unmasked.command = (struct words){0};
-    typed_restore(&unmasked.command, r->subject.command.word);
-    bool is_good = target_open(&target, &unmasked, o->stop, e);
+    struct check k = {.result = r, .subject = {.failure = r->subject.failure}, .options = o};
+    text_copy(r->subject.test, k.subject.test, sizeof k.subject.test);
+    bool is_good = target_build(&k, e);
     if (is_good) {
-        k.reruns = (struct reruns){.subject = &k.subject, .options = o, .context = &k};
-        k.reruns.setting = (struct explore_setting){.command = target.test->command.word,
-                                                    .directory = target.test->directory,
-                                                    .known = &others,
+        const struct shrink_origin *origin = r->baseline ? baseline_origin(r->baseline) : NULL;
+        k.reruns = (struct reruns){.subject = &k.subject, .origin = origin, .options = o};
+        k.reruns.setting = (struct explore_setting){.command = k.target.test->command.word,
+                                                    .directory = k.target.test->directory,
+                                                    .known = &k.others,
+                                                    .recovery = r->subject.recovery,
                                                     .is_confined = r->is_foreign};
         target_compare_environment(&r->environment);
-        is_good = reruns_open(&k.reruns, e) && stages_run(&k, e);
+        is_good = stages_run(&k, e);
         reruns_close(&k.reruns);
     }
-    target_close(&target);
-    words_fini(&unmasked.command);
-    free(others.word);
-
-    /* A case that has lost a line must keep it, for a build in which the line is back. */
-    if (!has_gone_line(r)) {
-        const struct verify_case old = r->subject;
-        r->subject = k.subject;
-        k.subject = old;
-    }
-    plan_fini(&k.subject.plan);
-    free(k.subject.anchor);
+    target_close(&k.target);
+    case_fini(&k.subject);
+    free(k.others.word);
     return is_good;
 }
 
 void verify_result_fini(struct verify_result *r)
 {
+    baseline_destroy(r->baseline);
     free(r->name);
     free(r->move);
     words_fini(&r->environment);

@@ -192,11 +192,57 @@ static bool file_has(const char *path, const uint8_t *bytes, size_t size)
     return is_same;
 }
 
+static char *java_path(const struct java_file *f, const char *directory)
+{
+    return *f->path == '/' ? xstrdup(f->path) : xasprintf("%s/%s", directory, f->path);
+}
+
+static void jar_copy(const char *path, const char *copies)
+{
+    struct stat file;
+    const int fd = is_system_file(path) || !pack_path_good(path) ? -1 : open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK);
+    if (fd < 0)
+        return;
+
+    char *copy = xasprintf("%s%s", copies, path);
+    const bool is_copied = !fstat(fd, &file) && S_ISREG(file.st_mode) && file_copy(fd, copy);
+    if (!is_copied || utimensat(AT_FDCWD, copy, (struct timespec[]){file.st_atim, file.st_mtim}, 0))
+        unlink(copy);
+    free(copy);
+    close(fd);
+}
+
+void programs_jars_copy(const char *run, const char *directory, const char *copies)
+{
+    struct programs p;
+    programs_read(&p, run);
+    for (const struct java_file *f = p.classes.file; f < p.classes.file + p.classes.count; f++) {
+        char *path = java_path(f, directory);
+        if (text_ends(path, ".jar"))
+            jar_copy(path, copies);
+        free(path);
+    }
+    programs_fini(&p);
+}
+
+static void unchanged_jar_drop(const struct java_file *f, const char *directory, const char *copies)
+{
+    struct stat now;
+    struct stat before;
+    char *path = java_path(f, directory);
+    char *copy = xasprintf("%s%s", copies, path);
+    const bool has_copy = pack_path_good(path) && !stat(copy, &before) && !stat(path, &now);
+    if (has_copy && now.st_size == before.st_size && !memcmp(&now.st_mtim, &before.st_mtim, sizeof now.st_mtim))
+        unlink(copy);
+    free(copy);
+    free(path);
+}
+
 /* A jar cannot be restored, since the run has only the classes that it loaded. */
 static void class_restore(const struct java_file *f, const char *directory, const char *copies)
 {
     uint8_t *bytes = java_class_bytes(f);
-    char *path = *f->path == '/' ? xstrdup(f->path) : xasprintf("%s/%s", directory, f->path);
+    char *path = java_path(f, directory);
     if (bytes && pack_path_good(path) && !file_has(path, bytes, f->end)) {
         char *copy = xasprintf("%s%s", copies, path);
         parents_make(copy);
@@ -214,8 +260,10 @@ static void class_restore(const struct java_file *f, const char *directory, cons
  * fit this machine's ld.so. */
 void programs_restore(const struct programs *p, char **command, const char *directory, const char *copies)
 {
-    for (size_t i = 0; i < p->classes.count; i++)
+    for (size_t i = 0; i < p->classes.count; i++) {
+        unchanged_jar_drop(&p->classes.file[i], directory, copies);
         class_restore(&p->classes.file[i], directory, copies);
+    }
     for (const struct program_file *f = p->file; f < p->file + p->count; f++) {
         if (f->is_here || f->fd < 0 || is_system_file(f->path) || !pack_path_good(f->path))
             continue;

@@ -314,7 +314,6 @@ void verify_print(const struct verify_result *r, bool color, FILE *out)
     }
 
     counts_print(r, out);
-    survival_print(r, out);
     conditions_print(r, out);
     const bool is_doubt_relevant = r->doubt == DOUBT_GONE || (r->doubt && !r->failed);
     if (is_doubt_relevant)
@@ -327,6 +326,27 @@ void verify_print(const struct verify_result *r, bool color, FILE *out)
     else if (r->verdict == VERIFY_CURED)
         none_remaining_print(&r->remains, out);
     other_print(r, out);
+}
+
+static void own_print(const struct verify_result *r, FILE *out)
+{
+    fputs("OLD        ", out);
+    if (r->own == VERIFY_FAILS)
+        fputs("The old failure recurred too.\n", out);
+    else if (r->own == VERIFY_CURED)
+        fprintf(out, "The old failure is cured: %u runs got past its check.\n", r->passes);
+    else
+        fprintf(out, "The old failure did not recur, but a cure is not shown: %u run%s got past its check.\n",
+                r->passes, r->passes == 1 ? "" : "s");
+}
+
+void verify_print_rest(const struct verify_result *r, FILE *out)
+{
+    if (r->verdict == VERIFY_ERROR)
+        return;
+    if (r->verdict == VERIFY_FAILS && !verify_is_old_failure(r, &r->failure.failure, &r->failure.site))
+        own_print(r, out);
+    survival_print(r, out);
 }
 
 void verify_print_sum(const struct verify_result *r, size_t count, FILE *out)

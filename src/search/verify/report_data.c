@@ -87,6 +87,7 @@ static void json_result(struct json_writer *j, const struct verify_result *r)
     jw_object(j);
     jw_put_string(j, "name", r->name);
     jw_put_string(j, "result", verify_verdict_ids[r->verdict]);
+    jw_put_string(j, "own_result", verify_verdict_ids[r->verdict == VERIFY_ERROR ? VERIFY_ERROR : r->own]);
     jw_put_text(j, "error", r->error.message);
     jw_put_text(j, "test", c->test);
     jw_put_text(j, "fingerprint", c->failure.fingerprint);
@@ -132,6 +133,7 @@ static void junit_case(const struct verify_result *r, FILE *out)
     size_t size;
     FILE *memory = xopen_memstream(&text, &size);
     verify_print(r, false, memory);
+    verify_print_rest(r, memory);
     fclose(memory);
 
     junit_case_begin(r->name, verify_title(r), r->seconds, out);

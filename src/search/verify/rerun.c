@@ -6,18 +6,45 @@
 #include "account/holds.h"
 #include "diagnose/delay_search.h"
 #include "explore/again.h"
+#include "explore/recurrence.h"
 #include "explore/search_plan.h"
 #include "triage/known.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
+#include "verdict/conclusion.h"
 
 #define HOPELESS 3 /* runs that cannot be judged, before any that can */
 
-bool reruns_open(struct reruns *r, struct drd_error *e)
+/* Replays may rename a failure. So another failure's fingerprint says nothing if the run's failure began with it too.
+ */
+static bool is_familiar(void *context, const char *fingerprint, bool is_overdue)
 {
-    r->setting.recovery = r->subject->recovery;
-    r->pool = explore_pool_create(&r->setting, r->options->jobs, r->options->scratch, e);
+    const struct reruns *r = context;
+    if (is_overdue)
+        return false;
+    if (recurrence_has_name(r->origin, fingerprint))
+        return !r->origin->result.is_deadlock && text_is(fingerprint, r->subject->failure.fingerprint);
+
+    for (size_t i = 0; i < r->subject->others; i++)
+        if (text_is(fingerprint, r->subject->other[i].fingerprint))
+            return true;
+    return false;
+}
+
+/* A saved case does not say how its failure was named, so its runs are judged in full. */
+static bool pool_open(struct reruns *r, struct drd_error *e)
+{
+    if (r->pool)
+        return true;
+    r->pooled = r->setting;
+    if (r->origin) {
+        const bool needs_probes = r->origin->result.needs_probes || case_failure_is_of_raft(&r->subject->failure);
+        r->pooled.checks = needs_probes ? 0 : CONCLUSION_PROBED_IF_FAILED;
+        r->pooled.is_familiar = is_familiar;
+        r->pooled.context = r;
+    }
+    r->pool = explore_pool_create(&r->pooled, r->options->jobs, r->options->scratch, e);
     return r->pool != NULL;
 }
 
@@ -141,9 +168,10 @@ static bool faults_came(const struct plan *p, uint64_t length)
     return true;
 }
 
-static bool outcome_count(struct reruns *r, const struct explore_outcome *o, const char *path, struct tally *t,
-                          struct drd_error *e)
+static bool outcome_count(struct reruns *r, const struct variant *v, const struct explore_outcome *o, const char *path,
+                          struct tally *t, struct drd_error *e)
 {
+    r->made++;
     if (o->is_unplaced) {
         t->unplaced++;
         return true;
@@ -151,10 +179,12 @@ static bool outcome_count(struct reruns *r, const struct explore_outcome *o, con
     if (!o->done || o->stopped || o->result.kind == TRIAGE_BROKEN) {
         t->unjudged++;
         text_copy(o->done ? o->result.note : o->why, t->why, sizeof t->why);
-        return t->runs || t->unjudged < HOPELESS || error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", t->why);
+        const bool is_hopeless = !r->is_old && !r->has_judged && t->unjudged >= HOPELESS;
+        return !is_hopeless || error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", t->why);
     }
 
     const struct case_failure f = rerun_failure(r->subject, &o->result);
+    r->has_judged = true;
     t->runs++;
     t->reached += !o->missed && faults_came(&r->subject->plan, o->world) && holds_happened(&r->subject->plan, path);
     if (case_is_same(r->subject, &f))
@@ -163,7 +193,7 @@ static bool outcome_count(struct reruns *r, const struct explore_outcome *o, con
         t->other++;
     else if (*f.fingerprint)
         t->unknown++;
-    return !r->see || r->see(r->context, o, path, e);
+    return !r->see || r->see(r->context, &(struct rerun){v, o, f, path}, e);
 }
 
 /* ---- several ---- */
@@ -190,13 +220,14 @@ static enum again_next variant_ended(void *context, size_t job, const struct exp
                                      struct drd_error *e)
 {
     struct batch *b = context;
-    (void)job;
     b->ended++;
-    if (!outcome_count(b->reruns, o, path, b->tally, e))
+    if (!outcome_count(b->reruns, &b->variant[job], o, path, b->tally, e))
         return AGAIN_ERROR;
     if (b->end == RERUN_UNTIL_SAME && b->tally->same)
-        return AGAIN_ENOUGH;
-    return b->end == RERUN_UNTIL_FAILURE && tally_failed(b->tally) ? AGAIN_ENOUGH : AGAIN_GO_ON;
+        return AGAIN_FOUND;
+    if (b->end == RERUN_UNTIL_FAILURE && tally_failed(b->tally))
+        return AGAIN_FOUND;
+    return b->end == RERUN_UNTIL_UNKNOWN && b->tally->unknown ? AGAIN_ENOUGH : AGAIN_GO_ON;
 }
 
 static void batch_show(void *context)
@@ -209,6 +240,9 @@ static void batch_show(void *context)
 bool reruns_run(struct reruns *r, const struct variant *v, size_t count, enum rerun_end end, struct tally *t,
                 struct drd_error *e)
 {
+    if (!pool_open(r, e))
+        return false;
+
     struct batch batch = {.reruns = r, .variant = v, .count = count, .end = end, .tally = t};
     const struct again again = {.pool = r->pool,
                                 .stop = r->options->stop,
@@ -233,7 +267,7 @@ bool reruns_range(struct reruns *r, unsigned first, unsigned last, uint64_t dela
 
 struct bisection {
     struct reruns *reruns;
-    unsigned variants;
+    unsigned variants, until;
     struct drd_error *e;
     bool is_good;
 };
@@ -242,15 +276,18 @@ static enum delay_result delay_try(void *context, uint64_t ns)
 {
     struct bisection *b = context;
     struct tally t = {0};
+    if (b->reruns->made >= b->until)
+        return DELAY_UNKNOWN;
     b->is_good = reruns_range(b->reruns, 0, b->variants, ns, RERUN_UNTIL_FAILURE, &t, b->e);
     if (!b->is_good || !t.runs)
         return DELAY_UNKNOWN;
     return tally_failed(&t) || t.other == t.runs ? DELAY_FAILS : DELAY_SURVIVED;
 }
 
-bool reruns_bisect(struct reruns *r, unsigned variants, uint64_t *survives, uint64_t *fails, struct drd_error *e)
+bool reruns_bisect(struct reruns *r, unsigned variants, unsigned until, uint64_t *survives, uint64_t *fails,
+                   struct drd_error *e)
 {
-    struct bisection b = {r, variants, e, true};
+    struct bisection b = {r, variants, until, e, true};
     struct threshold t = {*survives, *fails};
     threshold_narrow(&t, THRESHOLD_ROUND, delay_try, &b);
     *survives = t.survives;

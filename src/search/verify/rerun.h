@@ -2,19 +2,8 @@
 #ifndef DRD_VERIFY_RERUN_H
 #define DRD_VERIFY_RERUN_H
 
-#include "explore/explore.h"
+#include "explore/shrink.h"
 #include "verify/verify.h"
-
-struct reruns {
-    const struct verify_case *subject;
-    const struct verify_options *options;
-    struct explore_setting setting;
-    struct explore_pool *pool;
-    const char *stage; /* for the progress bar */
-    /* Sees each judged run while its file exists. May be NULL. */
-    bool (*see)(void *context, const struct explore_outcome *outcome, const char *path, struct drd_error *e);
-    void *context;
-};
 
 struct variant {
     unsigned number;   /* 0: the failure's own seed */
@@ -22,6 +11,31 @@ struct variant {
     int visits;        /* added to the visit of the longest sleep */
     int64_t clock;     /* ns added to the time of day */
     bool is_undelayed; /* without the delays, and with a generous limit */
+};
+
+/* A run that was judged. */
+struct rerun {
+    const struct variant *variant;
+    const struct explore_outcome *outcome;
+    struct case_failure failure; /* as rerun_failure gives it */
+    const char *path;
+};
+
+struct reruns {
+    const struct verify_case *subject;
+    const struct shrink_origin *origin; /* the failed run; NULL for a saved case */
+    bool is_old;                        /* It is no error if no run can be judged. */
+    const struct verify_options *options;
+    struct explore_setting setting;
+    const char *stage; /* for the progress bar */
+    /* Sees each judged run while its file exists. May be NULL. */
+    bool (*see)(void *context, const struct rerun *run, struct drd_error *e);
+    void *context;
+
+    unsigned made; /* runs so far */
+    bool has_judged;
+    struct explore_pool *pool;
+    struct explore_setting pooled; /* the setting with its shortcuts */
 };
 
 struct tally {
@@ -39,10 +53,19 @@ static inline unsigned tally_failed(const struct tally *t)
     return t->same + t->unknown;
 }
 
-enum rerun_end { RERUN_ALL, RERUN_UNTIL_SAME, RERUN_UNTIL_FAILURE };
+static inline unsigned tally_ended(const struct tally *t)
+{
+    return t->runs + t->unplaced + t->unjudged;
+}
 
-/* The caller has set the subject, the options and the setting. */
-bool reruns_open(struct reruns *r, struct drd_error *e);
+enum rerun_end {
+    RERUN_ALL,
+    RERUN_UNTIL_SAME,    /* Later variants that have begun are cancelled. */
+    RERUN_UNTIL_FAILURE, /* likewise */
+    RERUN_UNTIL_UNKNOWN, /* They are finished. */
+};
+
+/* Ends the pool, which the next run makes again. */
 void reruns_close(struct reruns *r);
 
 /* These functions add to the tally. An interruption is an error. */
@@ -51,8 +74,10 @@ bool reruns_run(struct reruns *r, const struct variant *v, size_t count, enum re
 /* Runs the variants `first` to `last` - 1 with a delay. */
 bool reruns_range(struct reruns *r, unsigned first, unsigned last, uint64_t delay, enum rerun_end end, struct tally *t,
                   struct drd_error *e);
-/* Narrows the interval between a delay that the first `variants` survive and one that they do not, to about 25%. */
-bool reruns_bisect(struct reruns *r, unsigned variants, uint64_t *survives, uint64_t *fails, struct drd_error *e);
+/* Narrows the interval between a delay that the first `variants` survive and one that they do not, to about 25%.
+ * It begins no step once `made` has reached `until`. */
+bool reruns_bisect(struct reruns *r, unsigned variants, unsigned until, uint64_t *survives, uint64_t *fails,
+                   struct drd_error *e);
 
 /* The failure of a run. Its fingerprint is "" if the run passed, or only broke a rule that is not the case's. */
 struct case_failure rerun_failure(const struct verify_case *c, const struct triage_result *result);

@@ -67,8 +67,14 @@ bool target_open(struct target *t, const struct verify_case *c, const volatile i
 
     t->test = t->tests.test;
     environment_enter(t);
-    if (!case_is_of_jvm(c))
+    return true;
+}
+
+bool target_lines_enable(struct target *t, const struct verify_case *c, struct drd_error *e)
+{
+    if (t->has_agent || !case_is_of_jvm(c))
         return true;
+    t->has_agent = true;
     variable_save(t, JVM_VARIABLE);
     return jvm_lines_enable(t->test->command.word, e);
 }

@@ -9,10 +9,13 @@ struct target {
     struct runner_tests tests;
     const struct runner_test *test;
     struct words restore; /* NAME=value, or NAME for a variable that was not set */
+    bool has_agent;
 };
 
 /* Until target_close, this process has the test's environment variables. Call that function in any case. */
 bool target_open(struct target *t, const struct verify_case *c, const volatile int *stop, struct drd_error *e);
+/* A sleep at a Java line needs the agent. Does nothing if the case has none, or the target has the agent. */
+bool target_lines_enable(struct target *t, const struct verify_case *c, struct drd_error *e);
 void target_close(struct target *t);
 
 /* Replaces a list of NAME=value by the names whose value is different now, except those that differ between shells. */

@@ -1,7 +1,8 @@
 /* drd verify: whether a change cured a failure.
  *
- * baseline.c turns a failed run into a case, with which the old build fails as often as possible. check.c runs a case
- * on the new build. Its result is data, and report*.c turn it into words. */
+ * check.c builds the new code and takes it through the stages. The first stage is compare.c, which runs the new and the
+ * old build (baseline.h) until the stopping rule (stopping.h) has an answer. The result is data, and report*.c turn it
+ * into words. */
 #ifndef DRD_VERIFY_VERIFY_H
 #define DRD_VERIFY_VERIFY_H
 
@@ -13,14 +14,19 @@
 #define VERIFY_RUNS 26
 #define VERIFY_JVM_RUNS 6 /* A run of a JVM takes seconds. */
 
+struct baseline;
+struct verify_result;
+
 struct verify_options {
     unsigned jobs;
-    unsigned runs;       /* of each build; 0: VERIFY_RUNS, and more if the failure is rare */
-    bool is_thorough;    /* The old build gets all runs, even if the first ones all fail. */
+    unsigned runs;       /* of each build; 0: as the stopping rule or the saved case says */
+    bool is_saving;      /* The old build gets all the runs that a saved case needs. */
     uint64_t delay;      /* ns; 0: chosen by experiment */
     const char *scratch; /* an empty directory; absolute */
     const volatile int *stop;
     void (*progress)(void *context, const char *stage, uint64_t done, uint64_t total);
+    /* Called once, when nothing can change the verdict. Further runs may add what verify_print_rest prints. */
+    void (*settled)(void *context, const struct verify_result *r);
     void *context;
 };
 
@@ -66,15 +72,16 @@ struct verify_result {
     struct verify_case subject;    /* its lines are those of the new build, unless one is gone */
     bool is_foreign;               /* a run from elsewhere chose the command */
     struct words environment;      /* NAME=value of the failed run; verify_check leaves the names that have changed */
-    bool is_brief;                 /* The old build failed in all of its first runs, and got no more. */
-    bool is_from_run;              /* and not from a saved case, which has no site and no anchor for it */
+    struct baseline *baseline;     /* NULL for a saved case, which has no site and no anchor for it */
     struct verify_site site;       /* of the failure, in the old build */
     struct anchor site_anchor;     /* no place: the line has none */
     char site_now[SCHEDULE_PLACE]; /* the same line in the new build; "": not found */
     enum verify_verdict verdict;
+    enum verify_verdict own; /* of the case's own failure alone */
     enum verify_doubt doubt;
     enum verify_stage stage;
     unsigned runs, failed;
+    unsigned passes;  /* runs with new seeds that got past the failure's check */
     unsigned reached; /* runs in which all delays, faults and overrides happened */
     unsigned others;  /* runs with a failure that the old build had too; they are not in `failed` */
     unsigned nearby;  /* further runs with the delay at other visits, other times of day, or new seeds */
@@ -88,11 +95,11 @@ struct verify_result {
     double seconds;
 };
 
-/* Makes `r->subject` from a run, with the command of that run. */
+/* Begins `r->subject` with the failure and the command of a run. It runs nothing. */
 bool verify_baseline(struct verify_result *r, const char *run, const struct verify_options *o, struct drd_error *e);
 /* Builds and runs `r->subject`, and fills the rest of `r`. */
 bool verify_check(struct verify_result *r, const struct verify_options *o, struct drd_error *e);
-unsigned verify_runs(const struct verify_case *c, const struct verify_options *o); /* of each build, at first */
+unsigned verify_runs(const struct verify_case *c, const struct verify_options *o); /* where no rule chooses them */
 struct verify_site verify_site_of(const struct triage_result *failure);
 bool verify_is_old_failure(const struct verify_result *r, const struct case_failure *f, const struct verify_site *site);
 void verify_result_fini(struct verify_result *r);
@@ -103,7 +110,8 @@ extern const char *const verify_verdict_ids[VERIFY_VERDICTS];
 size_t verify_count(const struct verify_result *r, size_t count, enum verify_verdict verdict);
 int verify_exit(const struct verify_result *r, size_t count);
 const char *verify_title(const struct verify_result *r);
-void verify_print(const struct verify_result *r, bool color, FILE *out);
+void verify_print(const struct verify_result *r, bool color, FILE *out); /* up to the verdict */
+void verify_print_rest(const struct verify_result *r, FILE *out);
 void verify_print_sum(const struct verify_result *r, size_t count, FILE *out);
 void verify_json(const struct verify_result *r, size_t count, FILE *out); /* docs/schemas/verify.schema.json */
 void verify_junit(const struct verify_result *r, size_t count, FILE *out);

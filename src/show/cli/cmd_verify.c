@@ -27,7 +27,7 @@ static int64_t runs = -1, jobs = -1, delay_ms = -1;
 
 static const struct args_option options[] = {
     {ARGS_STRING, 's', "save", "FILE", "save the case as FILE, or as TEST.verify if FILE is a directory", &save},
-    {ARGS_INT, 'n', "runs", "N", "run each build N times (default: 26, more for a rare failure)", &runs},
+    {ARGS_INT, 'n', "runs", "N", "run each build N times (default: until the result is known)", &runs},
     {ARGS_MILLISECONDS, 'd', "delay", "DURATION", "require the test to survive this delay (default: 100ms or more)",
      &delay_ms},
     {ARGS_STRING, 0, "junit", "FILE", "write JUnit XML, for GitLab and Jenkins", &junit},
@@ -55,6 +55,16 @@ static void progress_show(void *context, const char *stage, uint64_t done, uint6
     progress_step(&s->bar, done, total);
 }
 
+static void verdict_show(void *context, const struct verify_result *r)
+{
+    struct session *s = context;
+    if (s->context->json)
+        return;
+    progress_finish(&s->bar);
+    verify_print(r, s->context->color, stdout);
+    fflush(stdout);
+}
+
 /* ---- the arguments ---- */
 
 static bool options_read(struct session *s, struct drd_error *e)
@@ -70,10 +80,11 @@ static bool options_read(struct session *s, struct drd_error *e)
     s->options = (struct verify_options){.jobs = (unsigned)(wanted < EXPLORE_JOBS ? wanted : EXPLORE_JOBS),
                                          .runs = runs > 0 ? (unsigned)runs : 0,
                                          .delay = delay_ms > 0 ? (uint64_t)delay_ms * 1000000 : 0,
-                                         .is_thorough = save != NULL, /* A case lists the other failures too. */
+                                         .is_saving = save != NULL,
                                          .scratch = s->scratch,
                                          .stop = cmd_catch_stop(),
                                          .progress = progress_show,
+                                         .settled = verdict_show,
                                          .context = s};
     return true;
 }
@@ -237,7 +248,7 @@ static bool new_build_check(struct session *s, struct verify_result *r)
     return is_good;
 }
 
-static bool builds_compare(struct session *s, struct verify_result *r)
+static bool result_make(struct session *s, struct verify_result *r)
 {
     if (!subject_read(s, r))
         return false;
@@ -248,25 +259,6 @@ static bool builds_compare(struct session *s, struct verify_result *r)
         r->is_foreign = false;
     }
     return new_build_check(s, r);
-}
-
-/* If the new build fails in another way, only all runs of the old build tell whether that failure is new. */
-static bool result_make(struct session *s, struct verify_result *r)
-{
-    char path[PATH_MAX];
-    if (!builds_compare(s, r))
-        return false;
-    if (!r->is_brief || r->verdict != VERIFY_FAILS || case_is_same(&r->subject, &r->failure.failure))
-        return true;
-
-    if (refs_resolve(r->failure.run, path, NULL)) /* It has become @. */
-        unlink(path);
-    char *name = xstrdup(r->name);
-    verify_result_fini(r);
-    r->name = name;
-    s->options.is_thorough = true;
-    temporary_tree_remove(s->scratch);
-    return scratch_make(s, &r->error) && builds_compare(s, r);
 }
 
 /* One of many cases that cannot be run is a result. */
@@ -288,7 +280,9 @@ static bool cases_run(struct session *s, struct drd_error *e)
         if (s->context->json)
             continue;
 
-        verify_print(r, s->context->color, stdout);
+        if (!is_made)
+            verify_print(r, s->context->color, stdout);
+        verify_print_rest(r, stdout);
         if (s->is_many)
             putchar('\n');
         fflush(stdout);
@@ -360,13 +354,14 @@ const struct drd_command cmd_verify = {
     .max = -1,
     .flags = CMD_JSON | CMD_DRIVES | CMD_PROBES | CMD_FOLDS,
     .options = options,
-    .help = "Simulates the build that failed in RUN, and then CMD, with the failure's delay\n"
-            "lengthened, with its faults, and with new seeds. CMD may be a test runner such\n"
-            "as go test. Without CMD, runs the command of RUN. FILE is a case that --save\n"
-            "wrote, and DIR stands for all *.verify files below it.\n"
+    .help = "Simulates CMD with the faults of RUN and new seeds, and with the failure's delay\n"
+            "lengthened if it needs one. The build that failed in RUN is simulated as often\n"
+            "as the comparison needs. CMD may be a test runner such as go test. Without CMD,\n"
+            "runs the command of RUN. FILE is a case that --save wrote, and DIR stands for\n"
+            "all *.verify files below it.\n"
             "\n"
-            "If the failure of RUN is cured, a short search looks for another failure of\n"
-            "the test. Such a failure is reported, and does not change the exit status.\n"
+            "If the failure of RUN needed a delay, a short search looks for another failure\n"
+            "of the test. Such a failure is reported, and does not change the exit status.\n"
             "\n"
             "Exit status: 0 cured, 1 the test still fails, 2 unknown, 5 RUN did not fail or\n"
             "DIR has no cases, 125 a case cannot be built or simulated.\n",

@@ -1,0 +1,39 @@
+/* The old build of a failed run, and the plans under which it may fail again. */
+#ifndef DRD_VERIFY_CONDITIONS_H
+#define DRD_VERIFY_CONDITIONS_H
+
+#include "explore/shrink.h"
+#include "verify/rerun.h"
+
+struct old_build {
+    const struct verify_options *options;
+    struct shrink_origin origin;
+    struct verify_case subject; /* with the lines of the old build, and without a command */
+    struct programs programs;
+    struct diagnosis diagnosis; /* all zeros if there is none */
+    bool is_reduced;            /* The failed run has been shrunk already. */
+    struct words command;       /* that starts the old build */
+    char *copies;               /* directory of the old build's programs */
+    struct reruns reruns;       /* of `subject` */
+    unsigned shrinking_runs;
+};
+
+/* Reads the failed run. `b` is zeroed, and must be closed in any case. */
+bool old_build_open(struct old_build *b, const char *run, const struct verify_options *o, struct drd_error *e);
+/* Call this before a command that builds, to keep the files that the run lacks. */
+void old_build_keep(const struct old_build *b);
+/* Makes it ready to run. Call this after the new build, which may replace its programs. */
+void old_build_restore(struct old_build *b);
+void old_build_close(struct old_build *b);
+
+/* These functions set the plan of the subject, with its seed and its anchors. The first two make no run, and return
+ * false if the failed run has no such plan. */
+
+/* The run's own delay, but no longer than the one that conditions_shrink would choose. */
+bool conditions_own(struct old_build *b);
+/* No delays. */
+bool conditions_plain(struct old_build *b);
+/* The shrunk plan with a longer delay. `is_repeated`: the old build failed again with the failure's own seed. */
+bool conditions_shrink(struct old_build *b, bool *is_repeated, struct drd_error *e);
+
+#endif

@@ -1,0 +1,64 @@
+#include "verify/stopping.h"
+
+#include <stddef.h>
+#include <sys/param.h>
+
+/* Shrinking costs about as much as the 40 runs in which such an attempt ends. */
+#define RUNS_PER_FAILURE_MOST 8
+
+static const double level[SERIES_KINDS] = {[SERIES_PLAIN] = 0.005, [SERIES_SEED] = 0.0025, [SERIES_SCHEDULE] = 0.0025};
+
+/* New seeds are the better test, since they do not depend on the random numbers that the build draws. But a delay or a
+ * fault often hits its moment only with the random numbers of the failure. */
+const struct attempt *stopping_attempt(unsigned index, bool is_provoked)
+{
+    static const struct attempt provoked[] = {
+        {SERIES_PLAIN, false}, {SERIES_SEED, false}, {SERIES_SCHEDULE, false}, {SERIES_SEED, true}};
+    static const struct attempt unprovoked[] = {{SERIES_PLAIN, false}, {SERIES_SEED, true}, {SERIES_SCHEDULE, true}};
+    if (is_provoked)
+        return index < sizeof provoked / sizeof *provoked ? &provoked[index] : NULL;
+    return index < sizeof unprovoked / sizeof *unprovoked ? &unprovoked[index] : NULL;
+}
+
+static unsigned old_runs_most(const struct stopping *s)
+{
+    if (!s->attempt.is_patient)
+        return MIN(s->old_most, RUNS_PER_FAILURE_MOST * (s->old.failed + 1));
+    return s->old.failed ? s->old_most : 2 * s->old_most / STOPPING_FAILURES; /* Two failures were due by then. */
+}
+
+/* A rare failure gets larger batches than it is sure to need, so that they keep several processors busy. */
+unsigned stopping_old_runs(const struct stopping *s)
+{
+    const unsigned most = old_runs_most(s);
+    if (s->old.failed >= STOPPING_FAILURES || s->old.runs >= most)
+        return 0;
+    return MIN(MAX(STOPPING_FAILURES - s->old.failed, s->old.runs / 4), most - s->old.runs);
+}
+
+static bool is_significant(const struct stopping *s, unsigned passes)
+{
+    return rates_p_value((struct rates){s->old, {passes, 0}}) <= level[s->attempt.series];
+}
+
+bool stopping_shows_cure(const struct stopping *s)
+{
+    return s->old.failed >= STOPPING_FAILURES && s->passes >= STOPPING_PASSES_LEAST && is_significant(s, s->passes);
+}
+
+struct stopping_step stopping_next(const struct stopping *s)
+{
+    /* The new build stays ahead, since one failure of it makes the old build's runs needless. */
+    const unsigned old_runs = stopping_old_runs(s);
+    if (old_runs && s->passes < s->old.runs + old_runs)
+        return (struct stopping_step){STOPPING_RUN_NEW, s->old.runs + old_runs - s->passes};
+    if (old_runs)
+        return (struct stopping_step){STOPPING_RUN_OLD, old_runs};
+    if (s->old.failed < STOPPING_FAILURES)
+        return (struct stopping_step){STOPPING_GIVE_UP, 0};
+
+    unsigned needed = MAX(s->passes, STOPPING_PASSES_LEAST);
+    while (!is_significant(s, needed))
+        needed++;
+    return (struct stopping_step){needed > s->passes ? STOPPING_RUN_NEW : STOPPING_CURED, needed - s->passes};
+}

@@ -1,0 +1,160 @@
+/* Simulates drd verify with builds that fail at random. */
+#include "verify/stopping.h"
+
+#include "lib/check.h"
+#include "trace/splitmix.h"
+
+#define OLD_MOST 260
+
+/* A failed run, and the count of its old build that drd verify has stored. */
+struct failure {
+    unsigned percent[SERIES_KINDS];
+    bool is_provoked;
+    struct rate stored[SERIES_KINDS];
+};
+
+struct answer {
+    bool is_cured;
+    unsigned old_runs, new_runs;
+};
+
+static const unsigned percents[] = {1, 2, 3, 5, 8, 10, 12, 15, 20, 30, 50, 70, 90, 100};
+#define PERCENTS (sizeof percents / sizeof *percents)
+
+static bool fails(unsigned percent, uint64_t *random)
+{
+    return splitmix_next(random) % 100 < percent;
+}
+
+static void old_build_run(struct failure *f, enum series series, unsigned runs, uint64_t *random)
+{
+    f->stored[series].runs += runs;
+    while (runs--)
+        f->stored[series].failed += fails(f->percent[series], random);
+}
+
+/* The new build draws random numbers of its own, as it does after any change. */
+static struct answer verify(struct failure *f, bool is_cure, uint64_t *random)
+{
+    struct answer a = {0};
+    const struct attempt *attempt;
+    unsigned passes[SERIES_KINDS] = {0}; /* An attempt that continues a series repeats its seeds. */
+    for (unsigned index = 0; (attempt = stopping_attempt(index, f->is_provoked)) != NULL; index++) {
+        struct stopping s = {*attempt, OLD_MOST, f->stored[attempt->series], passes[attempt->series]};
+        for (struct stopping_step step; (step = stopping_next(&s)).action != STOPPING_GIVE_UP;) {
+            assert_int_equal(step.action == STOPPING_CURED, stopping_shows_cure(&s));
+            a.is_cured = step.action == STOPPING_CURED;
+            if (a.is_cured)
+                return a;
+            if (step.action == STOPPING_RUN_OLD) {
+                old_build_run(f, attempt->series, step.runs, random);
+                s.old = f->stored[attempt->series];
+                a.old_runs += step.runs;
+                continue;
+            }
+            for (unsigned i = 0; i < step.runs; i++, s.passes++) {
+                a.new_runs++;
+                if (!is_cure && fails(f->percent[attempt->series], random))
+                    return a;
+            }
+        }
+        passes[attempt->series] = s.passes;
+    }
+    return a;
+}
+
+static struct failure failure_of(unsigned percent, bool is_provoked)
+{
+    return (struct failure){{percent, percent, percent}, is_provoked, {{0}}};
+}
+
+enum history { FIRST_CHANGE, AFTER_NO_CURE, AFTER_26_RUNS, HISTORIES };
+
+static void false_cures_check(const struct failure *fresh, enum history history, uint64_t *random)
+{
+    const unsigned trials = 10000;
+    unsigned cured = 0;
+    for (unsigned i = 0; i < trials; i++) {
+        struct failure f = *fresh;
+        if (history == AFTER_NO_CURE)
+            verify(&f, false, random);
+        for (enum series series = 0; history == AFTER_26_RUNS && series < SERIES_KINDS; series++)
+            old_build_run(&f, series, 25, random);
+        cured += verify(&f, false, random).is_cured;
+    }
+    assert_in_range(cured, 0, trials / 100);
+}
+
+static void a_change_that_cures_nothing_passes_in_at_most_one_percent(void **state)
+{
+    uint64_t random = 1;
+    (void)state;
+    for (size_t i = 0; i < 2 * PERCENTS; i++) {
+        const struct failure f = failure_of(percents[i / 2], i % 2);
+        for (enum history history = 0; history < HISTORIES; history++)
+            false_cures_check(&f, history, &random);
+    }
+}
+
+/* Each series is most often wrong at another rate. */
+static void that_holds_if_the_rates_of_the_series_differ(void **state)
+{
+    static const unsigned some[] = {3, 10, 20};
+    uint64_t random = 2;
+    (void)state;
+    for (unsigned i = 0; i < 27; i++) {
+        const struct failure f = {{some[i % 3], some[i / 3 % 3], some[i / 9]}, true, {{0}}};
+        false_cures_check(&f, FIRST_CHANGE, &random);
+    }
+}
+
+/* `percent_least` of the cures are accepted, with `runs_most` runs of both builds on average. */
+static void cures_check(unsigned percent, unsigned percent_least, unsigned runs_most)
+{
+    const unsigned trials = 200;
+    uint64_t random = 3;
+    unsigned cured = 0;
+    unsigned runs = 0;
+    for (unsigned i = 0; i < trials; i++) {
+        struct failure f = failure_of(percent, false);
+        const struct answer a = verify(&f, true, &random);
+        cured += a.is_cured;
+        runs += a.old_runs + a.new_runs;
+        assert_int_equal(verify(&f, true, &random).old_runs, 0);
+    }
+    assert_in_range(100 * cured / trials, percent_least, 100);
+    assert_in_range(runs / trials, 0, runs_most);
+}
+
+static void a_cure_is_accepted_within_few_runs(void **state)
+{
+    (void)state;
+    cures_check(100, 100, 10);
+    cures_check(50, 100, 27);
+    cures_check(30, 100, 50);
+    cures_check(10, 100, 200);
+    cures_check(3, 95, 560);
+}
+
+static void a_change_that_cures_nothing_seldom_needs_the_old_build(void **state)
+{
+    uint64_t random = 4;
+    unsigned needed = 0;
+    (void)state;
+    for (unsigned i = 0; i < 1000; i++) {
+        struct failure f = failure_of(50, false);
+        needed += verify(&f, false, &random).old_runs > 0;
+    }
+    assert_in_range(needed, 0, 50);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_change_that_cures_nothing_passes_in_at_most_one_percent),
+        cmocka_unit_test(that_holds_if_the_rates_of_the_series_differ),
+        cmocka_unit_test(a_cure_is_accepted_within_few_runs),
+        cmocka_unit_test(a_change_that_cures_nothing_seldom_needs_the_old_build),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
