@@ -33,6 +33,7 @@ except ImportError:
 moved='s|/\* TOP \*/|\n\n\n|'
 line=$(grep -n DELAYED "$here/verify/replica.c" | cut -d: -f1)
 build t ''
+cp t flaky
 echo "sleep replica.c:$line 2 0.005" >late.plan
 expect 1 "$drd" simulate --plan late.plan -o failed.drd -- ./t
 expect 0 "$drd" simulate -o passed.drd -- ./t
@@ -64,12 +65,18 @@ says "at replica.c:$((line + 3)), moved from replica.c:$line\$"
 expect 0 "$drd" verify script.drd -n 4
 says 'before: failed 4 of 4   now: failed 0 of 4'
 
-# An old build that always fails gets few runs, unless it may also have the new build's failure.
-expect 0 "$drd" verify failed.drd
-says 'before: failed 6 of 6   now: failed 0 of 26'
+# Without -n, both builds get few runs. A failure of the new build makes the old one needless.
+expect 1 "$drd" simulate --plan late.plan -o fresh.drd -- ./flaky
+expect 1 "$drd" verify fresh.drd -j 1
+says 'before: not measured   now: failed 1 of 1'
+expect 0 "$drd" verify fresh.drd -- ./t
+says 'before: failed 5 of 5   now: failed 0 of 7'
+
+# Another failure decides the result. It hides the old failure only if it comes first.
 build hangs 's|/\* WAIT \*/|await(2, 10000); pause();|' -static # For each hang, DRD would read libc's debug information.
-expect 1 "$drd" verify failed.drd -- ./hangs
-says 'before: failed 26 of 26'
+expect 1 "$drd" verify fresh.drd -j 1 -- ./hangs
+says '^FAILS      The test still fails, in another way'
+says '^OLD        .* a cure is not shown: 0 runs'
 
 # A cure has its limits, and a short sleep is no cure.
 build second "s|/\* WAIT \*/|await(2, 1000);|"
@@ -86,13 +93,13 @@ expect 1 "$drd" verify "$case" -- ./moved
 says "at replica.c:$((line + 4)), moved from"
 build renamed "$moved; s|apply(|commit(|"
 expect 1 "$drd" verify "$case" -- ./renamed
-says 'now: failed 8 of 8'
+says "at replica.c:$((line + 3)), moved from"
 build visits "s|/\* SETUP \*/|propose(3); await(3, 10000);|"
 expect 1 "$drd" verify "$case" -- ./visits
 says 'still fails if the delay is at another visit'
 build reworded 's|lacks the entry|is behind|'
-expect 1 "$drd" verify "$case" --json -- ./reworded
-valid 'cases[0]["now"]["failed"] == 8 and cases[0]["found_by"] == "repeat"'
+expect 1 "$drd" verify "$case" -j 1 --json -- ./reworded
+valid 'cases[0]["now"]["failed"] == cases[0]["now"]["runs"] == 1 and cases[0]["found_by"] == "repeat"'
 
 # The line is gone, or is not reached.
 inline='/^static void apply/,/^}/d; s|apply(entry);|applied = entry;|'

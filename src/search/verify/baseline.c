@@ -188,33 +188,56 @@ static bool outcome_note(void *context, const struct rerun *run, struct drd_erro
     struct baseline *b = context;
     struct verify_case *c = &b->build.subject;
     const enum old_outcome outcome = outcome_of(b, &run->failure, &run->outcome->result);
+    struct old_series *series = series_of(b);
     (void)e;
-    series_of(b)->outcome[run->variant->number] = (char)outcome;
+    series->outcome[run->variant->number] = (char)outcome;
+    if (outcome == OLD_FAILED && (!series->failed_ns || run->outcome->world < series->failed_ns))
+        series->failed_ns = run->outcome->world;
     if (outcome == OLD_OTHER && !case_is_other(c, &run->failure) && c->others < OTHERS_MOST)
         *ARRAY_ADD(c->other, c->others) = run->failure;
     return true;
 }
 
-/* Runs the variants below `last` that have not been run. The outcomes of an interrupted batch are dropped. */
-static bool series_extend(struct baseline *b, unsigned last, enum rerun_end end, struct drd_error *e)
+static bool variants_run(struct baseline *b, unsigned first, unsigned last, enum rerun_end end, struct tally *t,
+                         struct drd_error *e)
 {
     struct reruns *reruns = &b->build.reruns;
+    reruns->stage = "running the old build";
+    reruns->see = outcome_note;
+    reruns->context = b;
+    const bool is_good = reruns_range(reruns, first, last, 0, end, t, e);
+    reruns->see = NULL;
+    b->has_news = true;
+    return is_good;
+}
+
+/* Runs the new seeds below `last` that have not been run. The outcomes of an interrupted batch are dropped. */
+static bool series_extend(struct baseline *b, unsigned last, enum rerun_end end, struct drd_error *e)
+{
     struct old_series *series = series_of(b);
-    const unsigned first = old_series_length(series);
+    const unsigned length = old_series_length(series);
+    const unsigned first = MAX(length, 1);
     struct tally t = {0};
     last = MIN(last, CASE_RUNS_MOST);
     if (last <= first)
         return true;
 
-    memset(series->outcome + first, OLD_UNJUDGED, last - first);
-    reruns->stage = "running the old build";
-    reruns->see = outcome_note;
-    reruns->context = b;
-    const bool is_good = reruns_range(reruns, first, last, 0, end, &t, e);
-    reruns->see = NULL;
+    memset(series->outcome + length, OLD_UNJUDGED, last - length);
+    const bool is_good = variants_run(b, first, last, end, &t, e);
     const unsigned made = is_good ? tally_ended(&t) : 0;
     memset(series->outcome + first + made, 0, last - first - made);
-    b->has_news = true;
+    figures_set(b, CASE_RUNS_MOST);
+    return is_good;
+}
+
+/* The failure's own seed is no sample, so it is run only for a whole count, or to look for another failure. */
+static bool own_seed_run(struct baseline *b, struct drd_error *e)
+{
+    char *outcome = series_of(b)->outcome;
+    if (*outcome && *outcome != OLD_UNJUDGED)
+        return true;
+    *outcome = OLD_UNJUDGED;
+    const bool is_good = variants_run(b, 0, 1, RERUN_ALL, &(struct tally){0}, e);
     figures_set(b, CASE_RUNS_MOST);
     return is_good;
 }
@@ -231,6 +254,12 @@ struct stopping baseline_stopping(const struct baseline *b, bool counts_alike)
                              .old = old};
 }
 
+uint64_t baseline_failed_ns(const struct baseline *b)
+{
+    const uint64_t ns = b->count.series[b->attempt.series].failed_ns;
+    return ns ? ns : UINT64_MAX;
+}
+
 bool baseline_run(struct baseline *b, unsigned runs, struct drd_error *e)
 {
     return series_extend(b, MAX(old_series_length(series_of(b)), 1) + runs, RERUN_ALL, e);
@@ -240,7 +269,11 @@ bool baseline_seek(struct baseline *b, const struct case_failure *f, unsigned va
 {
     const struct verify_case *c = &b->build.subject;
     variants = MIN(variants, CASE_RUNS_MOST);
-    while (!b->is_lost && !case_is_other(c, f) && old_series_length(series_of(b)) < variants)
+    if (b->is_lost || case_is_other(c, f))
+        return true;
+    if (!own_seed_run(b, e))
+        return false;
+    while (!case_is_other(c, f) && old_series_length(series_of(b)) < variants)
         if (!series_extend(b, variants, RERUN_UNTIL_UNKNOWN, e))
             return false;
     return true;
@@ -280,7 +313,7 @@ bool baseline_count_all(struct baseline *b, bool *is_final, struct drd_error *e)
     const unsigned batch = verify_runs(&b->build.subject, o);
     const unsigned most = o->runs ? o->runs : baseline_stopping(b, true).old_most;
     bool is_given_up;
-    if (!failures_count(b, most, &is_given_up, e))
+    if (!own_seed_run(b, e) || !failures_count(b, most, &is_given_up, e))
         return false;
     *is_final = is_last_attempt(b);
     if (is_given_up && !*is_final)
@@ -303,6 +336,8 @@ bool baseline_clock_try(struct baseline *b, struct drd_error *e)
     struct verify_case *c = &b->build.subject;
     struct old_series *series = series_of(b);
     if (series->clock != OLD_CLOCK_UNTRIED || !c->failed || !plan_find(&c->plan, PLAN_START) || case_is_of_jvm(c))
+        return true;
+    if (c->varies_clock && !b->build.options->is_saving) /* A saved case has one time of day. */
         return true;
 
     struct variant v[VERIFY_RUNS];
@@ -335,7 +370,7 @@ static bool is_same_plan(const struct verify_case *a, const struct verify_case *
 {
     char *first = plan_text(&a->plan);
     char *second = plan_text(&b->plan);
-    const bool is_same = a->seed == b->seed && text_is(first, second);
+    const bool is_same = a->seed == b->seed && a->varies_clock == b->varies_clock && text_is(first, second);
     free(first);
     free(second);
     return is_same;

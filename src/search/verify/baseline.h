@@ -30,6 +30,8 @@ bool baseline_next(struct baseline *b, bool *has_next, struct drd_error *e);
 /* The state of the attempt, without passes. `counts_alike`: failures at another check with the same fingerprint count.
  */
 struct stopping baseline_stopping(const struct baseline *b, bool counts_alike);
+/* The length of the attempt's shortest run that failed at the check; UINT64_MAX if none did. */
+uint64_t baseline_failed_ns(const struct baseline *b);
 /* Adds so many samples. */
 bool baseline_run(struct baseline *b, unsigned runs, struct drd_error *e);
 /* Runs the old build until it shows another failure, which joins those of the case, or has had so many variants. */

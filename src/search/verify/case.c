@@ -28,6 +28,7 @@ void case_conditions_set(struct verify_case *to, const struct verify_case *from)
     to->plan = plan_copy(&from->plan);
     to->seed = from->seed;
     to->variation = from->variation;
+    to->varies_clock = from->varies_clock;
     to->survived = from->survived;
     to->anchors = 0;
     for (size_t i = 0; i < from->anchors; i++)

@@ -41,6 +41,7 @@ struct verify_case {
     uint64_t recovery; /* as explore_setting.recovery */
     struct plan plan;
     enum case_variation variation;
+    bool varies_clock;     /* New seeds also start at another fraction of a second. It is not saved. */
     bool needs_clock;      /* the old build passed at another fraction of a second */
     struct anchor *anchor; /* of the plan's lines; a line has several if files share a name */
     size_t anchors;

@@ -163,7 +163,7 @@ static bool attempt_begin(struct comparison *c, struct drd_error *e)
 
 /* ---- runs of the new build ---- */
 
-/* In a loop or a helper, a later line may come first. So the run must also have lasted as long as the failed one. */
+/* In a loop or a helper, a later line may come first. So the run must also have lasted as long as a failed one. */
 static bool has_failed_later(const struct comparison *c, const struct rerun *run)
 {
     char own_file[SCHEDULE_PLACE];
@@ -176,7 +176,7 @@ static bool has_failed_later(const struct comparison *c, const struct rerun *run
     if (!anchor_place_split(text_base_name(c->result->site_now), own_file, &own_line) ||
         !anchor_place_split(site.place, file, &line))
         return false;
-    return text_is(file, own_file) && line > own_line && run->outcome->world >= baseline_origin(c->old)->world;
+    return text_is(file, own_file) && line > own_line && run->outcome->world >= baseline_failed_ns(c->old);
 }
 
 /* With --runs or --save, the old build has had all its runs already. */
@@ -201,13 +201,17 @@ static bool run_see(void *context, const struct rerun *run, struct drd_error *e)
     if (*c->result->site_anchor.place)
         programs_note(c, run->path);
     c->next = MAX(c->next, run->variant->number + 1);
-    if (run->variant->number && (!*f->fingerprint || has_failed_later(c, run)))
-        c->result->passes++;
 
     const bool is_stranger = *f->fingerprint && !case_is_same(&k->subject, f) && !case_is_other(&k->subject, f);
     if (is_stranger && is_sequential(c) && !check_has_failed(k))
         return stranger_add(c, run, e);
-    return example_see(k, run, e);
+    if (!example_see(k, run, e))
+        return false;
+
+    /* A test is cured only by runs that pass. Once it has failed, the question is only about the old failure. */
+    const bool has_passed = !*f->fingerprint || (check_has_failed(k) && has_failed_later(c, run));
+    c->result->passes += run->variant->number && has_passed;
+    return true;
 }
 
 /* A failure is new if the old build does not show it in as many runs as the new build has had, and at least the usual.

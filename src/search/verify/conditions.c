@@ -263,6 +263,7 @@ static void plan_begin(struct old_build *b, struct plan plan)
     c->plan = plan;
     c->seed = b->origin.seed;
     c->variation = VARY_SEED;
+    c->varies_clock = false;
     c->anchors = 0;
 }
 
@@ -327,6 +328,7 @@ bool conditions_plain(struct old_build *b)
         plan_begin(b, b->is_reduced ? plan_copy(&o->plan) : plan_without(&o->plan, is_at_line));
     }
     plan_widen(&b->subject, o->world);
+    b->subject.varies_clock = plan_find(&b->subject.plan, PLAN_START) != NULL;
     return true;
 }
 

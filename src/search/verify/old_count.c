@@ -45,6 +45,7 @@ static const char *string_get(const json_t *object, const char *key)
 static void series_read(struct old_series *s, const json_t *object)
 {
     text_copy(string_get(object, "outcomes"), s->outcome, sizeof s->outcome);
+    s->failed_ns = (uint64_t)json_integer_value(json_object_get(object, "failed_ns"));
     for (enum old_clock clock = 0; clock < OLD_CLOCKS; clock++)
         if (text_is(string_get(object, "clock"), clock_names[clock]))
             s->clock = clock;
@@ -99,6 +100,7 @@ static void series_put(struct json_writer *j, const char *name, const struct old
     jw_put_object(j, name);
     jw_put_string(j, "outcomes", s->outcome);
     jw_put_bool(j, "complete", old_series_rate(s, 1, CASE_RUNS_MOST, true).failed >= STOPPING_FAILURES);
+    jw_put_uint(j, "failed_ns", s->failed_ns);
     jw_put_string(j, "clock", clock_names[s->clock]);
     jw_end(j);
 }

@@ -12,7 +12,7 @@ enum old_outcome {
     OLD_FAILED = 'F',   /* at the check of the failed run */
     OLD_ALIKE = 'f',    /* with the same fingerprint, at another check */
     OLD_OTHER = 'o',    /* in another way */
-    OLD_UNJUDGED = '?', /* or could not be run */
+    OLD_UNJUDGED = '?', /* or not run */
 };
 
 enum old_clock { OLD_CLOCK_UNTRIED, OLD_CLOCK_NEEDED, OLD_CLOCK_NEEDLESS, OLD_CLOCKS };
@@ -20,6 +20,7 @@ enum old_clock { OLD_CLOCK_UNTRIED, OLD_CLOCK_NEEDED, OLD_CLOCK_NEEDLESS, OLD_CL
 struct old_series {
     char outcome[CASE_RUNS_MOST + 1]; /* by the number of the variant; a string */
     enum old_clock clock;
+    uint64_t failed_ns; /* the shortest run with OLD_FAILED; 0: there is none */
 };
 
 struct old_count {

@@ -103,6 +103,8 @@ static struct plan plan_make(const struct verify_case *c, const struct variant *
         delay_set(&p, v->delay);
     if (v->visits)
         plan_longest(&p)->sleep.visit += (uint32_t)v->visits;
+    if (v->number && c->varies_clock)
+        clock_shift(&p, (int64_t)(schedule_draw(c->seed, v->number, 1) % SECOND));
     if (v->clock)
         clock_shift(&p, v->clock);
     if (v->is_undelayed) {

@@ -17,7 +17,7 @@
 #define STOPPING_PASSES_LEAST 5
 
 enum series {
-    SERIES_PLAIN,    /* the run's plan without delays, and new seeds */
+    SERIES_PLAIN,    /* the run's plan without delays, with new seeds and times of day */
     SERIES_SEED,     /* the shrunk plan, and new seeds */
     SERIES_SCHEDULE, /* the shrunk plan, and new schedules */
     SERIES_KINDS
