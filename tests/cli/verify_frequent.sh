@@ -47,7 +47,7 @@ before=$(jq -c '.cases[0].before' out)
 
 case="a new failure before the check"
 verify 1 even.drd 's|// BEFORE|if owner < 255 { t.Fatal("it is missing") }|' \
-    '.failure.same == false and .own_result == "unknown"'
+    '.failure.same == false and .own_result == "unknown" and .now.runs <= 7'
 
 case="the stored count"
 echo 'exit 0' >old.sh

@@ -267,6 +267,8 @@ static bool new_build_run(struct comparison *c, unsigned last, struct drd_error 
     const unsigned first = c->next;
     const enum rerun_end end = check_has_failed(k) ? RERUN_UNTIL_SAME : RERUN_UNTIL_FAILURE;
     struct tally t = {0};
+    if (k->is_settled && !c->result->passes)
+        last = MIN(last, FUTILE_RUNS + 1);
     k->reruns.stage = "running the new build";
     k->reruns.see = run_see;
     k->reruns.context = c;
@@ -348,11 +350,9 @@ static bool fixed_run(struct comparison *c, struct drd_error *e)
     struct check *k = c->check;
     const bool follows_old_build = k->subject.runs && !k->options->runs && !is_sequential(c);
     const unsigned wanted = follows_old_build ? k->subject.runs : verify_runs(&c->result->subject, k->options);
-    while (c->next < wanted && !k->has_recurred && !(k->is_settled && is_futile(c))) {
-        const bool may_be_futile = k->is_settled && c->next <= FUTILE_RUNS;
-        if (!new_build_run(c, may_be_futile ? MIN(wanted, FUTILE_RUNS + 1) : wanted, e))
+    while (c->next < wanted && !k->has_recurred && !(k->is_settled && is_futile(c)))
+        if (!new_build_run(c, wanted, e))
             return false;
-    }
 
     const bool is_cut_short = k->has_recurred && !k->options->runs;
     if (!c->result->doubt && !is_cut_short)

@@ -63,6 +63,8 @@ void old_build_restore(struct old_build *b)
     else
         words_add_all(&b->command, o->command);
     programs_restore(&b->programs, b->command.word, o->directory, b->copies);
+    if (!o->is_foreign) /* Otherwise each run would copy and pack a program that go test has built. */
+        runner_go_adopt(&b->command, &(struct drd_error){0});
     b->reruns = (struct reruns){
         .subject = &b->subject, .origin = o, .is_old = true, .options = b->options, .setting = setting_of(b)};
 }
