@@ -46,7 +46,7 @@ verify 1 even.drd "$cure; s|// AFTER|for i := 0; i < 1000; i++ { draw() }; t.Fat
 before=$(jq -c '.cases[0].before' out)
 
 case="a new failure before the check"
-verify 1 even.drd 's|// BEFORE|if owner < 255 { t.Fatal("it is missing") }|' \
+verify 1 even.drd 's|// BEFORE|t.Fatal("it is missing")|' \
     '.failure.same == false and .own_result == "unknown" and .now.runs <= 7'
 
 case="the stored count"

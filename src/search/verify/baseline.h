@@ -27,8 +27,7 @@ bool baseline_own_plan(struct baseline *b);
 /* Takes the conditions of the next attempt (verify/stopping.h), which may shrink the run. */
 bool baseline_next(struct baseline *b, bool *has_next, struct drd_error *e);
 
-/* The state of the attempt, without passes. `counts_alike`: failures at another check with the same fingerprint count.
- */
+/* The state of the attempt, without passes. `counts_alike`: the same fingerprint at another check counts too. */
 struct stopping baseline_stopping(const struct baseline *b, bool counts_alike);
 /* The length of the attempt's shortest run that failed at the check; UINT64_MAX if none did. */
 uint64_t baseline_failed_ns(const struct baseline *b);
