@@ -138,7 +138,7 @@ void overload_run(const struct catch *c, const struct job *job, const volatile i
 bool catch_has_run_like(const struct catch *c, size_t test, const struct tally_kind *native);
 /* How many failures the test has shown without DRD, of which this way may still get a run. */
 unsigned ways_lacking_runs(const struct catch *c, const struct catch_test *t, enum catch_way way);
-/* Whether the way is still within its share after `cost` more processor-seconds. */
+/* Whether the way is still within its share halfway through a job of `cost` processor-seconds. */
 bool way_is_due(const struct catch *c, const struct catch_test *t, enum catch_way way, double cost);
 /* The real machine takes one job at a time. The way with the least use goes next. */
 double way_machine_use(const struct catch *c, const struct catch_test *t, enum catch_way way);

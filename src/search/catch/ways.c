@@ -8,7 +8,7 @@
 
 /* Simulated runs get most of the time at first, because they skip a test's sleeps and can be reduced. */
 static const double first_weight[CATCH_WAYS] = {
-    [WAY_SIMULATED] = 1, [WAY_RECORDED] = 1.0 / 6, [WAY_OVERLOADED] = 1.0 / 3, [WAY_NATIVE] = 1.0 / 2};
+    [WAY_SIMULATED] = 1, [WAY_RECORDED] = 1.0 / 6, [WAY_OVERLOADED] = 1.0 / 2, [WAY_NATIVE] = 1.0 / 2};
 
 bool catch_has_run_like(const struct catch *c, size_t test, const struct tally_kind *native)
 {
@@ -59,7 +59,7 @@ bool way_is_due(const struct catch *c, const struct catch_test *t, enum catch_wa
 {
     const double simulated = t->simulated.processor / weight_of(c, t, WAY_SIMULATED);
     const double recorded = t->recorded.processor / weight_of(c, t, WAY_RECORDED);
-    const double own = (tally_of(t, way)->processor + cost) / weight_of(c, t, way);
+    const double own = (tally_of(t, way)->processor + cost / 2) / weight_of(c, t, way);
     return own < (t->skips_simulator ? simulated + recorded : simulated);
 }
 

@@ -2,6 +2,7 @@
 
 #include <fcntl.h>
 #include <limits.h>
+#include <mntent.h>
 #include <net/if.h>
 #include <sched.h>
 #include <stdint.h>
@@ -74,11 +75,12 @@ static bool directory_cover(const struct directory *d, size_t number)
     return !mount("overlay", d->path, "overlay", 0, options);
 }
 
-static bool directory_share(const struct directory *d)
+/* The directory stays read-only. */
+static bool directory_uncover(const struct directory *d)
 {
     char source[64];
     snprintf(source, sizeof source, "/proc/self/fd/%d", d->fd);
-    return !mount(source, d->path, NULL, MS_BIND, NULL) && attributes_change(d->path, 0, 0, READ_ONLY);
+    return !mount(source, d->path, NULL, MS_BIND | MS_REC, NULL);
 }
 
 /* A directory comes before those inside it. */
@@ -94,6 +96,27 @@ static void directories_open(struct directory **all, size_t *count, const char *
         if (directory_open(&d, path[i]) && !text_is(d.path, "/"))
             *ARRAY_ADD(*all, *count) = d;
     }
+}
+
+static bool is_inside(const struct directory *all, size_t count, const char *path)
+{
+    for (size_t i = 0; i < count; i++)
+        if (text_is_below(path, all[i].path))
+            return true;
+    return false;
+}
+
+/* An overlay hides the mounts inside its directory, such as a container's volumes. So each gets an overlay too. */
+static void submounts_open(struct directory **all, size_t *count)
+{
+    const size_t outer = *count;
+    FILE *mounts = setmntent("/proc/self/mounts", "re");
+    if (!mounts)
+        return;
+    for (const struct mntent *m; (m = getmntent(mounts));)
+        if (is_inside(*all, outer, m->mnt_dir))
+            directories_open(all, count, (const char *[]){m->mnt_dir}, 1);
+    endmntent(mounts);
 }
 
 static bool machine_protect(void)
@@ -119,16 +142,17 @@ bool isolation_files(const char *const *own, const char *shared)
         owns++;
     directories_open(&all, &count, usual, sizeof usual / sizeof *usual);
     directories_open(&all, &count, own, owns);
+    submounts_open(&all, &count);
     if (count)
         qsort(all, count, sizeof *all, by_path);
 
     bool is_good = machine_protect();
     for (size_t i = 0; i < count; i++) {
         const bool is_covered = i && text_is(all[i].path, all[i - 1].path);
-        is_good = is_good && (is_covered || directory_cover(&all[i], i));
+        is_good = is_good && (is_covered || directory_cover(&all[i], i) || directory_uncover(&all[i]));
         close(all[i].fd);
     }
-    is_good = is_good && directory_share(&kept);
+    is_good = is_good && directory_uncover(&kept) && attributes_change(kept.path, 0, 0, READ_ONLY);
     close(kept.fd);
     free(all);
     return is_good && !chdir(here); /* The working directory was that of the machine. */

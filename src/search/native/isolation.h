@@ -9,8 +9,8 @@ bool isolation_network(void);
 
 /* Gives this process its own view of the files. It can change the directories of `own`, which ends with NULL, and the
  * temporary, home and cache directories. Those changes stay in memory, and end with the process. Only its changes in
- * `shared` reach the machine. All other files are read-only, and /run and /dev/shm are empty. False: the system does
- * not allow this, and the process must not run the test. */
+ * `shared` reach the machine. All other files are read-only, as is a directory that can have no overlay, and /run and
+ * /dev/shm are empty. False: the system does not allow this, and the process must not run the test. */
 bool isolation_files(const char *const *own, const char *shared);
 
 #endif

@@ -53,9 +53,9 @@ static void every_way_has_a_share(void **state)
     (void)state;
     struct catch_test t = test_that_passes();
     search_play(&(struct catch){.options = {.seconds = 300, .jobs = 1}, .test = &t, .tests = 1});
-    assert_percent(&t.simulated, 67);
-    assert_percent(&t.recorded, 11);
-    assert_percent(&t.overloaded, 22);
+    assert_percent(&t.simulated, 60);
+    assert_percent(&t.recorded, 10);
+    assert_percent(&t.overloaded, 30);
 }
 
 static void the_way_that_finds_failures_gets_the_time(void **state)
@@ -66,8 +66,8 @@ static void the_way_that_finds_failures_gets_the_time(void **state)
     struct catch_test t = test_that_passes();
     search_play(&(struct catch){
         .options = {.seconds = 300, .jobs = 1}, .test = &t, .tests = 1, .failure = failure, .failures = 2});
-    assert_percent(&t.overloaded, 67);
-    assert_percent(&t.simulated, 29);
+    assert_percent(&t.overloaded, 68);
+    assert_percent(&t.simulated, 27);
     assert_percent(&t.recorded, 5);
 }
 
@@ -77,8 +77,8 @@ static void a_native_failure_moves_the_time_to_the_real_machine(void **state)
     struct catch_test t = test_that_passes();
     native_failure_add(&t, "a_test.go:7");
     search_play(&(struct catch){.options = {.seconds = 300, .jobs = 1}, .test = &t, .tests = 1});
-    assert_percent(&t.recorded, 33);
-    assert_percent(&t.overloaded, 38);
+    assert_percent(&t.recorded, 32);
+    assert_percent(&t.overloaded, 41);
 }
 
 static void a_native_failure_is_recorded_beyond_the_limits_but_not_for_ever(void **state)
