@@ -4,7 +4,7 @@
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/.drd"
-unset PORT MODE
+unset PORT MODE GOMAXPROCS VERBOSE
 cc -I"$here/../../include" -o store "$here/service/store.c"
 put='PUT /KEY/VALUE' get='GET /KEY'
 
@@ -39,6 +39,52 @@ simulate 125 single
 has 'a write of another key replaced'
 simulate 125 apart
 has 'no node shows all writes'
+
+# From simulator 2 on, the final checks read only the key that differs.
+final_requests() {
+    printf 'simulator %s\nworkload\n' "$1" >versioned
+    expect 1 "$drd" simulate --plan versioned Procfile --put "$put" --get "$get"
+    has 'DRD broken equal node=b .* which a has'
+    requests=$(grep -c '^GET /k01' err || true)
+}
+nodes diverges
+export VERBOSE=yes
+final_requests 1
+each_round=$requests
+final_requests 2
+unset VERBOSE
+[ $((4 * requests)) -lt "$each_round" ] || wrong "$requests reads of equal keys, and $each_round with an old plan"
+
+# A node that always crashes is given up. A node that crashes twice recovers.
+starts() {
+    printf 'a: ./store good\nb: echo start >>starts; echo b starts; %s && kill -ABRT $$; exec ./store good\n' "$2" >Procfile
+    printf 'simulator %s\nworkload\nat 12 kill b\n' "$1" >versioned
+    expect "$3" "$drd" simulate --plan versioned Procfile --put "$put" --get "$get"
+    starts=$(grep -c '^b starts' out)
+}
+starts 1 '[ $(wc -l <starts) != 1 ]' 1
+[ "$starts" -gt 10 ] || wrong "an old plan has only $starts starts"
+fingerprint=$("$drd" explain --json | jq -r .fingerprint.value)
+starts 2 '[ $(wc -l <starts) != 1 ]' 1
+has 'DRD broken recovers node=b: b shows no new write, [23][0-9] s after'
+[ "$starts" = 4 ] || wrong "$starts starts of a node that always crashes"
+[ "$("$drd" explain --json | jq -r .fingerprint.value)" = "$fingerprint" ] || wrong "the early report has another fingerprint"
+starts 2 'wc -l <starts | grep -qx "[23]"' 0
+[ "$starts" = 4 ] || wrong "$starts starts of a node that crashes twice"
+
+# Go gets one processor in most seeds, and four with an old plan or if the service polls.
+echo 'a: echo "processors $GOMAXPROCS"' >Procfile
+processors() {
+    printf '%b' "$1" >versioned
+    "$drd" simulate --seed "$2" --plan versioned Procfile 2>&1 | sed -n 's/^processors //p'
+}
+drawn=$(for seed in $(seq 12); do processors 'simulator 2' "$seed"; done | sort | uniq -c | sort -rn | awk '{ printf "%s ", $2 }')
+[ "$drawn" = '1 4 ' ] || wrong "the seeds have these processors, most frequent first: $drawn"
+for seed in 1 2; do
+    [ "$(processors 'simulator 1' $seed)" = 4 ] || wrong "an old plan has lost its processors"
+    [ "$(processors 'simulator 2\nloops timed\npolls brief' $seed)" = 4 ] || wrong "a service that polls has one processor"
+    [ "$(export GOMAXPROCS=3 && processors 'simulator 2' $seed)" = 3 ] || wrong "the user's GOMAXPROCS does not count"
+done
 
 # A known violation excuses no broken promise.
 export LEADERS=yes

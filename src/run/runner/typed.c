@@ -109,6 +109,15 @@ bool typed_is_service(char *const *command)
     return is_workload && command[1] && text_is(command[1], "service") && command[2];
 }
 
+bool typed_service_has_version(char *const *command)
+{
+    for (; *command; command++) {
+        if (text_starts(*command, TYPED_SERVICE_VERSION))
+            return true;
+    }
+    return false;
+}
+
 char *typed_service_text(char *const *command)
 {
     char *const *procfile = command;
@@ -122,7 +131,7 @@ char *typed_service_text(char *const *command)
     for (char *const *word = command + 2; word < procfile; word++) {
         if (words_listed("--put --get --linearizable", *word, strlen(*word))) {
             fprintf(out, " %s", *word);
-        } else if (!text_starts(*word, "--for=")) {
+        } else if (!text_starts(*word, "--for=") && !text_starts(*word, TYPED_SERVICE_VERSION)) {
             fputc(' ', out);
             text_shell(*word, out);
         }

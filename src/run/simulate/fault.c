@@ -76,7 +76,7 @@ static void cuts_set(struct machine *m, const uint32_t *node, int count, bool on
     sockets_let_go(m);
 }
 
-static bool runs(const struct machine *m, uint32_t node)
+bool fault_node_runs(const struct machine *m, uint32_t node)
 {
     for (const struct process *p = m->processes; p; p = p->next)
         if (p->node == node && p->state == PROCESS_ALIVE)
@@ -96,7 +96,7 @@ size_t nodes_running(const struct machine *m, const char *name[MACHINE_NODES])
 {
     size_t count = 0;
     for (uint32_t i = 1; i < m->nodes; i++)
-        if (runs(m, i))
+        if (fault_node_runs(m, i))
             name[count++] = m->node[i].name;
     return count;
 }
@@ -145,7 +145,7 @@ static bool nodes_find(const struct machine *m, const struct fault *f, uint32_t 
         known(m, names, sizeof names);
         if (!node[i])
             return error_set(e, DRD_EXIT_FATAL, "no node %s; the nodes are %s", name, names);
-        const bool is_running = runs(m, node[i]);
+        const bool is_running = fault_node_runs(m, node[i]);
         if (wants_running && !is_running)
             return error_set(e, DRD_EXIT_FATAL, "node %s is not running", name);
         const bool ends_it = f->kind == FAULT_KILL || f->kind == FAULT_CRASH;

@@ -11,6 +11,7 @@
 
 uint32_t fault_node(struct machine *m, const char *name); /* its number, a new one for a new name; 0 for "" */
 uint32_t fault_node_find(const struct machine *m, const char *name); /* 0: there is none */
+bool fault_node_runs(const struct machine *m, uint32_t node);
 bool fault_is_cut(const struct machine *m, uint32_t a, uint32_t b);
 bool fault_is_paused(const struct machine *m, const struct process *p);
 bool fault_is_held(const struct machine *m, uint32_t a, uint32_t b);

@@ -641,8 +641,7 @@ struct machine *machine_create(const struct machine_options *options, int spool_
     m->asks_for_waits = slow_is_chosen(getenv(SLOW_VARIABLE), "waits");
     m->touches_pages = slow_is_chosen(getenv(SLOW_VARIABLE), "pages");
     m->network = model_default.network;
-    const struct plan_step *version = plan_find(m->options.plan, PLAN_SIMULATOR);
-    m->version = version ? (enum simulator_version)version->value : SIMULATOR_FIRST;
+    m->version = plan_version(m->options.plan);
     chance_seeded(m, &m->turns, options->seed, STREAM_TURNS);
     m->tree = tree_create(m);
     if (m->tree && box_create(m, spool_directory, e) && socket_serve(m, SPOOL_WORLD SPOOL_CONTROL)) {

@@ -236,6 +236,7 @@ struct machine {
         struct start *start;     /* how its first program was started, NULL: not known */
         struct start *first;     /* the same, but an exec inside the node does not replace it */
         bool wants_restart;
+        int status;              /* of its process that ended last */
         bool was_refused;        /* It has connected to a TCP port on which nobody listened. */
         struct {
             uint64_t slow;       /* ns more for each sync */

@@ -490,6 +490,12 @@ struct plan_step *plan_find(const struct plan *p, enum plan_kind kind)
     return NULL;
 }
 
+enum simulator_version plan_version(const struct plan *p)
+{
+    const struct plan_step *version = plan_find(p, PLAN_SIMULATOR);
+    return version ? (enum simulator_version)version->value : SIMULATOR_FIRST;
+}
+
 void plan_set(struct plan *p, const struct plan_step *step)
 {
     struct plan_step *old = plan_find(p, step->kind);

@@ -160,6 +160,7 @@ struct plan plan_without(const struct plan *p, bool (*is_left_out)(const struct 
 size_t plan_count(const struct plan *p, bool (*counts)(const struct plan_step *));
 struct plan_step *plan_find(const struct plan *p, enum plan_kind kind); /* the last one, which counts; NULL: none. `p` may be NULL */
 void plan_set(struct plan *p, const struct plan_step *step);            /* replaces the step that plan_find returns, or adds it */
+enum simulator_version plan_version(const struct plan *p);              /* `p` may be NULL */
 struct plan_step plan_sleep(const char *place, uint32_t visit, uint64_t ns);
 struct plan_step plan_sleep_in(uint32_t process, const char *place, uint32_t visit, uint64_t ns); /* process 0: in each */
 struct plan_step plan_hold(const char *place, const struct schedule_hold *hold);

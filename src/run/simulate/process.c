@@ -163,7 +163,7 @@ void process_end(struct machine *m, struct process *p, int status)
     struct task *first = task_of(m, p);
     struct task *parent = first ? first->vfork_parent : NULL;
     p->state = PROCESS_ZOMBIE;
-    p->status = status;
+    p->status = m->node[p->node].status = status;
     /* No record shows an abort. A workload's promise keeps its fingerprint with this status; a script's failure would not. */
     const bool is_of_workload = p->node && workload_output_applies(&m->workload);
     const bool crashes_unseen = first && !parent && !p->died && trace_is_crash(status);

@@ -159,14 +159,11 @@ struct set {
 
 static struct set *sets; /* all of them: one machine lives in a process */
 
+/* Each turn looks at all sockets of each waiting process, and few of them have changed. */
 static uint32_t watched_ready(struct machine *m, struct watched *w)
 {
-    if (w->off)
-        return 0;
-    uint32_t ready = file_ready(m, w->file) & ((w->events & 0xffff) | ALWAYS);
-    if (!ready || !(w->events & EPOLLET))
-        return ready;
-    return w->seen == w->file->changes + 1 ? 0 : ready;
+    const bool is_told = w->events & EPOLLET && w->seen == w->file->changes + 1;
+    return w->off || is_told ? 0 : file_ready(m, w->file) & ((w->events & 0xffff) | ALWAYS);
 }
 
 static uint32_t set_poll(struct machine *m, struct file *f)

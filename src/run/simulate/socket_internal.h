@@ -217,8 +217,9 @@ long receive_from(struct machine *m, struct task *t, struct socket *s);
 long send_message(struct machine *m, struct task *t, struct socket *s);
 long receive_message(struct machine *m, struct task *t, struct socket *s);
 
-/* ---- listeners.c ---- */
+/* ---- workload_questions.c ---- */
 
-bool listeners_serve(const struct machine *m, const char *line, char *answer, size_t size); /* false: another line */
+/* False: the line is no question. */
+bool workload_question_serve(const struct machine *m, const char *line, char *answer, size_t size);
 
 #endif

@@ -208,7 +208,7 @@ static long service_take(struct machine *m, struct socket *s, const uint8_t *dat
         }
         s->line[s->line_size] = 0;
         /* After a dropped step, the test goes on as if the fault had been injected. */
-        if (!listeners_serve(m, s->line, answer, sizeof answer) && !step_drop(m->asking))
+        if (!workload_question_serve(m, s->line, answer, sizeof answer) && !step_drop(m->asking))
             fault_serve(m, s->line, answer, sizeof answer);
         if (s->peer != client)
             return (long)size; /* the fault ended who asked for it */

@@ -77,6 +77,16 @@ static bool plan_load(struct plan *plan, const char *path, struct drd_error *e)
     return ok;
 }
 
+static bool plan_choose(struct plan *plan, struct drd_error *e)
+{
+    if (!plan_file)
+        plan_append(plan, &(struct plan_step){.kind = PLAN_SIMULATOR, .value = SIMULATOR_NEWEST});
+    else if (!plan_load(plan, plan_file, e))
+        return false;
+    service_command_fit(plan);
+    return true;
+}
+
 static bool environment_load(char ***environment, const char *name, struct drd_error *e)
 {
     char path[PATH_MAX];
@@ -208,8 +218,11 @@ static int run(struct cmd_context *c)
         return cmd_failed(c);
     if (start_directory && !(output_choose(&entry, &c->error) && directory_enter(entry.path, &c->error)))
         return cmd_failed(c);
-    if (!service_command_prepare(c, model_file, true))
+    struct plan plan = {0};
+    if (!plan_choose(&plan, &c->error) || !service_command_prepare(c, model_file, true)) {
+        plan_fini(&plan);
         return cmd_failed(c);
+    }
     if (service_command() && faults)
         model_file = service_command()->model_path;
 
@@ -217,7 +230,6 @@ static int run(struct cmd_context *c)
                                  .masked = masked.item, .maskeds = masked.count, .keeps_secrets = no_mask,
                                  .command = c->argc ? c->argv : NULL, .warn = cmd_warn_text};
     struct recorder_result result;
-    struct plan plan = {0};
     struct model model = model_default;
     char **environment = NULL;
     struct simulate_options s = {.seed = (uint64_t)seed, .plan = &plan, .model = faults || model_file ? &model : NULL,
@@ -230,9 +242,6 @@ static int run(struct cmd_context *c)
     bool ok = arguments_fit(c) && (!below || error_set(&c->error, DRD_EXIT_USAGE, "%s: a time must not be negative", below));
     ok = ok && (recovery >= 0 || error_set(&c->error, DRD_EXIT_USAGE, "--recover-within must not be negative"));
     ok = ok && (*entry.path || output_choose(&entry, &c->error));
-    ok = ok && (!plan_file || plan_load(&plan, plan_file, &c->error));
-    if (!plan_file)
-        plan_append(&plan, &(struct plan_step){.kind = PLAN_SIMULATOR, .value = SIMULATOR_NEWEST});
     ok = ok && (!model_file || model_file_read(&model, model_file, &c->error));
     ok = ok && (!like || environment_load(&environment, like, &c->error));
     if (environment && start_directory)

@@ -19,7 +19,7 @@
 
 #define STANDARD_NAME "Procfile"
 
-static struct service_command chosen;
+static struct service_command chosen = {.version = SIMULATOR_NEWEST};
 
 const struct args_option service_options[] = {
     {ARGS_STRING, 0, "put", "REQUEST", "with a Procfile, write like this: 'PUT /keys/KEY VALUE'", &chosen.put},
@@ -88,6 +88,11 @@ const struct service_command *service_command(void)
     return chosen.procfile ? &chosen : NULL;
 }
 
+void service_command_fit(const struct plan *plan)
+{
+    chosen.version = plan_version(plan);
+}
+
 /* Each restart would compile again, under faults. */
 static bool lines_check(const struct node_list *lines, struct drd_error *e)
 {
@@ -133,12 +138,18 @@ static bool environment_export(const char *procfile, bool is_simulated, struct d
     if (is_good && is_simulated) {
         is_good = lines_check(&p.lines, e) || error_wrap(e, "%s", procfile);
         setenv("PYTHONDONTWRITEBYTECODE", "1", 0); /* One node's power failure would tear the files of all. */
-        setenv("GOMAXPROCS", "4", 0);              /* A goroutine that polls would hold the only processor. */
         jvm_flags_export();
     }
     setenv("PYTHONUNBUFFERED", "1", 0); /* A killed node would never print its last lines. */
     node_list_fini(&p.lines);
     return is_good;
+}
+
+/* A workload with a version chooses the processors of each run itself. */
+static void processors_export(const struct words *command)
+{
+    if (!typed_service_has_version(command->word))
+        setenv("GOMAXPROCS", "4", 0);
 }
 
 bool service_command_prepare(struct cmd_context *c, const char *model, bool is_simulated)
@@ -158,11 +169,15 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
     words_add_all(&s->words, (char *[]){workload, "service", NULL});
     if (is_simulated)
         words_take(&s->words, xasprintf("--for=%" PRIu64, (uint64_t)((s->model.until + SECOND - 1) / SECOND)));
+    if (s->version >= SIMULATOR_INDEPENDENT)
+        words_take(&s->words, xasprintf(TYPED_SERVICE_VERSION "%d", s->version));
     if (s->put)
         words_add_all(&s->words, (char *[]){"--put", (char *)s->put, "--get", (char *)s->get, NULL});
     if (s->is_linearizable)
         words_add(&s->words, "--linearizable");
     words_add(&s->words, s->procfile);
+    if (is_simulated)
+        processors_export(&s->words);
     c->argv = s->words.word;
     c->argc = (int)s->words.count;
     secrets_note(c->argv);
@@ -178,6 +193,7 @@ bool service_command_renew(struct words *command, const char *directory, struct 
         return false;
     words_remove(command, 0);
     words_insert(command, 0, workload);
+    processors_export(command);
 
     const char *name = command->word[command->count - 1];
     char *procfile = *name != '/' && *directory ? xasprintf("%s/%s", directory, name) : xstrdup(name);

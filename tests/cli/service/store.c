@@ -2,6 +2,7 @@
  * Only the node with port 5000 accepts writes, and the others refuse with status 200.
  *   store MODE    MODE is good, or a mistake: memory, diverges, stale, single or apart
  * With LEADERS in the environment, each node marks itself as the leader of term 1.
+ * With VERBOSE, it prints each read.
  * A node crashes if a client talks to the port of its peers, which is $PORT - 1. */
 #include <arpa/inet.h>
 #include <drd/drd.h>
@@ -82,6 +83,8 @@ static void serve(int fd)
         sscanf(request, "*3 $3 SET %*s %19s %*s %19s", key, value) == 2) {
         put(key, value, answer);
     } else if (sscanf(request, "GET /%19s", key) == 1 || sscanf(request, "*2 $3 GET %*s %19s", key) == 1) {
+        if (getenv("VERBOSE"))
+            fprintf(stderr, "GET /%s\n", key);
         get(key, answer);
     } else {
         dprintf(fd, "HTTP/1.1 405 No\r\n\r\nuse \033[1mPUT\n");

@@ -27,22 +27,8 @@ struct difference {
     const struct write *write; /* NULL: there is none */
     const struct node *lacks, *has;
     bool is_unanswered;
+    struct write *last; /* of its key */
 };
-
-/* Most supervisors start a server again that has exited. */
-static void nodes_repair(const struct service *s, bool is_first)
-{
-    if (is_first)
-        cluster_fault(NULL, "heal");
-    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
-        if (!n->pid)
-            continue;
-        if (is_first)
-            cluster_node_repair(n->line->name);
-        else
-            cluster_fault(NULL, "restart %s", n->line->name);
-    }
-}
 
 /* Some followers apply an entry only when the next one arrives, so the marks of the round before count too. */
 static void marks_look(struct ending *e)
@@ -125,12 +111,23 @@ static struct difference keys_compare(struct ending *e)
         const bool may_exist = w->replaces || w->answer.kind == ANSWER_GIVEN || w->answer.kind == ANSWER_NONE;
         if (w->replaced_by || !may_exist || (w->replaces && !s->can_replace))
             continue;
-        const struct difference d = key_compare(e, w);
+        struct difference d = key_compare(e, w);
+        d.last = w;
         if (d.write && !d.has)
             return d;
         first = first.write ? first : d;
     }
     return first;
+}
+
+/* The other keys matter only once the key that differed is equal. */
+static struct difference difference_find(struct ending *e, const struct difference *before)
+{
+    if (!before->write || !e->service->is_sparing)
+        return keys_compare(e);
+    struct difference d = key_compare(e, before->last);
+    d.last = before->last;
+    return d.write ? d : keys_compare(e);
 }
 
 static void difference_report(const struct ending *e, const struct difference *d)
@@ -164,7 +161,23 @@ static bool reaches_all(const struct service *s)
     return reaches_each_node(s->put, s->put_kind) && reaches_each_node(s->get, s->get_kind);
 }
 
-static void outage_report(const struct ending *e)
+/* Whether the service waits for nodes that are not restarted any more. A majority may still recover without them. */
+static bool is_hopeless(const struct ending *e)
+{
+    const struct service *s = e->service;
+    if (e->current)
+        return node_behind(e) && node_is_given_up(node_behind(e));
+
+    size_t servers = 0;
+    size_t given_up = 0;
+    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
+        servers += n->pid != 0;
+        given_up += node_is_given_up(n);
+    }
+    return given_up && 2 * given_up >= servers;
+}
+
+static void outage_report(const struct ending *e, int seconds)
 {
     const struct service *s = e->service;
     char words[WORDS_SIZE];
@@ -176,17 +189,17 @@ static void outage_report(const struct ending *e)
     }
     struct node *behind = e->current ? node_behind(e) : NULL;
     if (e->current && !behind)
-        workload_unchecked("the nodes' answers did not settle within %d s after the faults", RECOVERY_SECONDS);
+        workload_unchecked("the nodes' answers did not settle within %d s after the faults", seconds);
     if (behind) {
         p.node_name = behind->line->name;
         workload_log("%s", get_words(behind, w, words));
-        workload_broken(&p, "%s shows no new write, %d s after the faults", p.node_name, RECOVERY_SECONDS);
+        workload_broken(&p, "%s shows no new write, %d s after the faults", p.node_name, seconds);
     }
     workload_log("%s", put_words(w, words));
     if (!reaches_all(s))
         workload_unchecked("no write succeeds after the faults, but the requests may miss the leader; a command "
                            "needs PORT or NODE to reach each node");
-    workload_broken(&p, "no write succeeds, %d s after the faults", RECOVERY_SECONDS);
+    workload_broken(&p, "no write succeeds, %d s after the faults", seconds);
 }
 
 /* An acknowledgement may name the term or the leader, which have changed. A mark's own answer may be a timeout. */
@@ -228,7 +241,7 @@ void service_check(struct service *s)
 
         if (e.current && !node_behind(&e)) {
             acknowledgements_renew(&e);
-            const struct difference d = keys_compare(&e);
+            const struct difference d = difference_find(&e, &before);
             if (!d.write)
                 break;
             const bool is_same =
@@ -240,7 +253,9 @@ void service_check(struct service *s)
                 difference_report(&e, &d);
         }
         if (waited > RECOVERY_SECONDS * SECOND)
-            outage_report(&e);
+            outage_report(&e, RECOVERY_SECONDS);
+        if (is_hopeless(&e))
+            outage_report(&e, (int)(waited / SECOND));
     }
     kept_report(&e);
 }

@@ -1,4 +1,4 @@
-/* Starts the lines of a Procfile. */
+/* Starts, restarts and stops the lines of a Procfile. */
 #include "workload/service/service.h"
 
 #include <errno.h>
@@ -17,6 +17,7 @@
 #define FIRST_ELECTION (3 * SECOND) /* hashicorp/raft and etcd's library need up to 2 s. */
 #define JOIN (500 * MILLISECOND)
 #define STARTS_MOST 6
+#define CRASHES_MOST 3
 #define RELEASE_PATIENCE (60 * SECOND)
 #define STOP_LOOKS 75
 #define STOP_LOOK_MS 20
@@ -167,6 +168,59 @@ void nodes_start(struct service *s)
     if (last)
         release(s, last);
 }
+
+/* ---- after the faults ---- */
+
+bool node_is_given_up(const struct node *n)
+{
+    return n->crashes.count == CRASHES_MOST;
+}
+
+static void crash_count(struct node *n)
+{
+    /* A start may fail until the others have a leader, or until a session of the node's earlier life has expired. */
+    static const uint64_t pause[CRASHES_MOST] = {3 * SECOND, 20 * SECOND};
+    char question[CONTROL_LINE];
+    char answer[CONTROL_LINE] = "";
+    snprintf(question, sizeof question, "status %s", n->line->name);
+    if (!cluster_ask(question, answer, sizeof answer, NULL))
+        return;
+
+    const int status = (int)strtol(answer + strlen("ok"), NULL, 10);
+    const bool is_repeated = status == n->crashes.status && status != SIGKILL; /* A late fault is no crash. */
+    n->crashes.count = is_repeated ? n->crashes.count + 1 : 1;
+    n->crashes.status = status;
+    n->crashes.restart_at = workload_now() + pause[n->crashes.count - 1];
+}
+
+static void node_restart(struct node *n)
+{
+    if (!n->crashes.restart_at)
+        crash_count(n);
+    if (!n->crashes.restart_at || workload_now() < n->crashes.restart_at || node_is_given_up(n))
+        return;
+    cluster_fault(NULL, "restart %s", n->line->name);
+    n->crashes.restart_at = 0;
+}
+
+/* Most supervisors start a server again that has exited. */
+void nodes_repair(struct service *s, bool is_first)
+{
+    if (is_first)
+        cluster_fault(NULL, "heal");
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        if (!n->pid)
+            continue;
+        if (is_first)
+            cluster_node_repair(n->line->name);
+        else if (s->is_sparing)
+            node_restart(n);
+        else
+            cluster_fault(NULL, "restart %s", n->line->name);
+    }
+}
+
+/* ---- the end of a real run ---- */
 
 static bool groups_signal(const struct service *s, int number)
 {

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+#include "simulate/plan.h"
 #include "trace/spool.h"
 #include "util/args.h"
 #include "util/text.h"
@@ -14,15 +15,17 @@
 #define REPLACES_EVERY 4
 #define AFTER_FAULTS (2 * SECOND)
 #define ELECTION (4 * SECOND)
+#define PARALLEL_EVERY 8 /* runs */
 
 static struct service service;
-static int64_t seconds;
+static int64_t seconds, version;
 
 static const struct args_option options[] = {
     {ARGS_STRING, 0, "put", "REQUEST", "write with this request", &service.put},
     {ARGS_STRING, 0, "get", "REQUEST", "read with this request", &service.get},
     {ARGS_FLAG, 0, "linearizable", NULL, "check reads during the faults too", &service.is_linearizable},
     {ARGS_SECONDS, 0, "for", "SECONDS", "expect faults for this time", &seconds},
+    {ARGS_INT, 0, "version", "N", "behave as with this version of the simulator", &version},
     {0},
 };
 
@@ -110,6 +113,15 @@ static void idle(struct service *s)
     workload_sleep((uint64_t)seconds * SECOND + AFTER_FAULTS + ELECTION);
 }
 
+/* Each goroutine that wakes another wakes a thread too, unless Go has only one processor. But a goroutine that polls
+ * would hold that processor, and some failures need a second. */
+static void processors_choose(struct chance *c)
+{
+    const bool is_drawn = !chance_below(c, PARALLEL_EVERY);
+    const bool polls = cluster_ask("polls", (char[CONTROL_LINE]){0}, CONTROL_LINE, NULL);
+    setenv("GOMAXPROCS", is_drawn || polls ? "4" : "1", 0);
+}
+
 static void service_stop(void)
 {
     nodes_stop(&service);
@@ -136,6 +148,9 @@ void service_workload(int argc, char **argv, struct chance *c)
         for (const int *number = (const int[]){SIGINT, SIGTERM, SIGHUP, SIGPIPE, 0}; *number; number++)
             signal(*number, signal_end);
     }
+    s->is_sparing = version >= SIMULATOR_INDEPENDENT;
+    if (s->is_simulated && s->is_sparing)
+        processors_choose(c);
     nodes_start(s);
     if (s->put)
         clients_run(s, c);

@@ -28,6 +28,11 @@ struct node {
     bool is_struck; /* A fault has killed it, so the simulator starts it from then on. */
     unsigned starts;
     bool seeks_peer; /* A connection of it was refused. */
+    struct {
+        unsigned count; /* in a row after the faults, with one status */
+        int status;
+        uint64_t restart_at; /* 0: its latest end is not counted yet */
+    } crashes;
     struct port port[PORTS_MOST];
     size_t ports;
     struct port target; /* of requests; without a number, it gets none */
@@ -50,6 +55,7 @@ struct service {
     const char *put, *get;
     enum request_kind put_kind, get_kind;
     bool is_linearizable, is_simulated;
+    bool is_sparing; /* of processors, requests and restarts. An older command must make the calls that it made. */
     struct procfile procfile;
     struct node node[PROCFILE_NODES];
     size_t nodes;
@@ -68,6 +74,8 @@ struct service {
 void nodes_start(struct service *s);
 void nodes_stop(const struct service *s); /* A signal handler may call it. */
 bool nodes_tend(struct service *s); /* before the faults: starts nodes that have failed again. False: none runs. */
+void nodes_repair(struct service *s, bool is_first); /* after the faults, in the simulator */
+bool node_is_given_up(const struct node *n);         /* It keeps crashing, and is not restarted any more. */
 pid_t shell_start(const char *command, const char *directory, char *const *variables, int output);
 
 /* ---- ports.c ---- */

@@ -1,5 +1,9 @@
-/* The question "listeners NODE" at the socket of `drd fault`, with which a workload finds a server's ports. The answer
- * is "ok", or "ok refused" if a connection of the node was refused, and then ",HOST PORT PEERS" for each listener. */
+/* The questions that drd_workload asks at the socket of `drd fault`.
+ *
+ *   listeners NODE   "ok", or "ok refused" if a connection of the node was refused, and then ",HOST PORT PEERS" for
+ *                    each listener
+ *   status NODE      "ok STATUS" with the wait status of its last process, or "no" while it runs
+ *   polls            "ok" if the plan has `polls brief`, and otherwise "no" */
 #include "simulate/socket_internal.h"
 
 #include <netdb.h>
@@ -7,7 +11,8 @@
 #include "simulate/fault.h"
 #include "util/text.h"
 
-#define QUESTION "listeners "
+#define LISTENERS "listeners "
+#define STATUS "status "
 #define ROW_MOST 80
 
 /* Connections that stay open count twice: Raft keeps its own, and a request to join does not. */
@@ -21,11 +26,8 @@ static unsigned peers_count(const struct machine *m, const struct socket *listen
     return count;
 }
 
-bool listeners_serve(const struct machine *m, const char *line, char *answer, size_t size)
+static void listeners_answer(const struct machine *m, uint32_t node, char *answer, size_t size)
 {
-    if (!text_starts(line, QUESTION))
-        return false;
-    const uint32_t node = fault_node_find(m, line + strlen(QUESTION));
     size_t used = (size_t)snprintf(answer, size, "ok%s", node && m->node[node].was_refused ? " refused" : "");
     for (const struct socket *s = m->sockets; node && s && used + ROW_MOST < size; s = s->next) {
         char host[INET6_ADDRSTRLEN];
@@ -36,5 +38,25 @@ bool listeners_serve(const struct machine *m, const char *line, char *answer, si
                                      peers_count(m, s));
     }
     snprintf(answer + used, size - used, "\n");
+}
+
+static void status_answer(const struct machine *m, uint32_t node, char *answer, size_t size)
+{
+    if (node && !fault_node_runs(m, node))
+        snprintf(answer, size, "ok %d\n", m->node[node].status);
+    else
+        text_copy("no\n", answer, size);
+}
+
+bool workload_question_serve(const struct machine *m, const char *line, char *answer, size_t size)
+{
+    if (text_starts(line, LISTENERS))
+        listeners_answer(m, fault_node_find(m, line + strlen(LISTENERS)), answer, size);
+    else if (text_starts(line, STATUS))
+        status_answer(m, fault_node_find(m, line + strlen(STATUS)), answer, size);
+    else if (text_is(line, "polls"))
+        text_copy(m->box->polls_briefly ? "ok\n" : "no\n", answer, size);
+    else
+        return false;
     return true;
 }
