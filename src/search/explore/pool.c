@@ -69,15 +69,16 @@ static void kill_own_group(int signal)
     kill(0, SIGKILL);
 }
 
-/* The parent sends SIGTERM to the worker's whole process group. When the parent dies, only the worker gets it,
- * and must keep the time limit itself. */
-static void pass_on_if_orphaned(int signal)
+/* The signal ends the command, which must not be judged as its failure. The parent sends SIGTERM to the worker's whole
+ * process group. When the parent dies, only the worker gets it, and must keep the time limit itself. */
+static void stop_note(int signal)
 {
+    const bool has_had_time = worker_outcome->stopped;
+    worker_outcome->stopped = true;
     if (!worker_parent || getppid() == worker_parent)
         return;
     worker_parent = 0;
-    alarm(worker_outcome->stopped ? 1 : ORPHAN_SECONDS); /* If it was stopped before, it has had its time. */
-    worker_outcome->stopped = true;
+    alarm(has_had_time ? 1 : ORPHAN_SECONDS);
     kill(0, signal);
 }
 
@@ -85,7 +86,7 @@ static void pass_on_if_orphaned(int signal)
 static void work(void *context, int place, void *result)
 {
     const struct explore_pool *p = context;
-    struct sigaction act = {.sa_handler = pass_on_if_orphaned};
+    struct sigaction act = {.sa_handler = stop_note};
     worker_parent = getppid();
     worker_outcome = result;
     signal(SIGALRM, kill_own_group);
