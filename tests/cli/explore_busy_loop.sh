@@ -1,5 +1,5 @@
 #!/bin/sh
-# A search of a program whose goroutines poll a lock without ever sleeping.
+# A search of a program whose goroutines never sleep: they poll a lock or a channel, or do work.
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"
 
@@ -30,7 +30,40 @@ func (n *node) wait() {
 	}
 }
 
+//go:noinline
+func await(c chan int) {
+	for {
+		select {
+		case <-c: // the loop
+			return
+		default:
+		}
+	}
+}
+
+var garbage []byte
+
+func work() {
+	requests := 0
+	for start := time.Now(); time.Since(start) < 500*time.Millisecond; requests++ {
+		garbage = make([]byte, 1024)
+	}
+	println(requests)
+	os.Exit(0)
+}
+
 func main() {
+	switch os.Args[1] {
+	case "works":
+		work()
+	case "late":
+		time.Sleep(4 * time.Second)
+		fallthrough
+	case "select":
+		go await(make(chan int))
+		time.Sleep(time.Second)
+		os.Exit(3)
+	}
 	runtime.GOMAXPROCS(4)
 	for i := 0; i < 3; i++ {
 		n := &node{}
@@ -61,4 +94,19 @@ search busy
 grep -q '^sleep busy.go:1[78] every' plans || wrong "the loop got no sleep: $(cat plans)"
 search idle
 ! grep -q '^sleep' plans || wrong "a program without a busy loop got a sleep"
+
+# Most instructions of this loop are the runtime's.
+line=$(grep -n 'the loop$' busy.go | cut -d : -f 1)
+for mode in select late; do
+    search $mode
+    grep -q "^sleep busy.go:$line every" plans || wrong "$mode: the loop got no sleep: $(cat plans)"
+done
+
+# A loop that allocates gets less done in the same simulated time. An old plan keeps its pace.
+requests() {
+    printf 'simulator %s\nloops timed\n' "$1" >plan
+    "$drd" simulate --plan plan -- ./busy works 2>&1 | grep -x '[0-9]*'
+}
+old=$(requests 1) new=$(requests 2)
+[ $((3 * new)) -lt $((2 * old)) ] || wrong "$new requests, and $old with an old plan"
 leave

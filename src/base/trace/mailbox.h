@@ -155,6 +155,7 @@ struct mailbox {
     uint32_t decodes_counter;     /* from the plan's `simulator 1` on: "counter" in trace/record.h */
     uint32_t polls_gap;           /* ns that a polling loop may pause and still be remembered */
     uint32_t notes_java_locks; /* from `simulator 2` on: see JAVA_THROW_CALL */
+    uint32_t paces_work;       /* from `simulator 2` on: shim/spin.c */
 };
 _Static_assert(LEASE_WORDS >= MAILBOX_THREADS, "every thread may wait");
 

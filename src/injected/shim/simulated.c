@@ -248,6 +248,8 @@ static uint64_t allocation_size(const struct call *call, long result)
 void simulated_allocation(const struct call *call, long result)
 {
     static uint64_t unreported;
+    if (call->nr == SYS_mmap && call->arg[3] & MAP_FIXED && call->arg[3] & MAP_ANONYMOUS && !stream.is_linking)
+        spin_heap_grows(allocation_size(call, result));
     if (!simulated->report_every || stream.is_linking || process_vfork_child)
         return;
     unreported += allocation_size(call, result);

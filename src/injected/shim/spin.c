@@ -5,6 +5,8 @@
  * depend on when the signal came, so the same seed still gives the same run. */
 #include "shim/holds.h"
 
+#include <sys/param.h>
+
 #include "shim/door.h"
 
 #define READS_AT_FIRST 500000 /* A program that merely measures 50 ms in a loop is left alone. */
@@ -12,6 +14,9 @@
 #define READS_POLLING 256          /* with the plan's `loops timed`, */
 #define POLLS_LEAST 16             /* after so many waits in a row */
 #define READS_BRIEF 8              /* in place of READS_POLLING, with `polls brief` */
+#define READS_WORKING 16           /* the least that `work.reads` becomes */
+#define WORK_PER_BYTE 4            /* ns between two collections on a slow machine, for each byte of Go's heap */
+#define WORK_ENDS 4                /* after so many of these periods without a collection */
 #define WAIT_BRIEF 2000000u        /* ns */
 #define COUNTER_WEIGHT 16          /* in clock reads, once a thread polls: each read of the counter is a fault */
 #define COLLECTIONS_APART 2000000u /* ns that it takes at least to fill Go's smallest heap */
@@ -36,6 +41,15 @@ static struct {
     uint64_t last; /* when the latest ended */
 } polling;
 
+/* A loop that serves requests reads the clock as a polling loop does, but computes a hundred times as much in between.
+ * Its garbage shows that. So it gets fewer reads in a millisecond, until Go collects no more often than on a real
+ * machine. A course's key-value store needed 5 s of the processor for each simulated second without this. */
+static struct {
+    uint64_t period;    /* ns that a real machine needs from one collection to the next */
+    uint64_t collected; /* when Go last began one */
+    uint32_t reads;     /* in place of READS_POLLING; 0: Go has not collected yet */
+} work;
+
 static struct {
     uint32_t steps, most;
     uint32_t stop_at; /* the step at which the thread waits; 0: not decided yet */
@@ -58,6 +72,10 @@ static bool thread_wait(ucontext_t *frame, bool is_exact)
     h.registers = is_exact ? frame_kept(frame) : 0;
     all_waits++;
     simulated->charged += frame ? 0 : ns;
+    if (frame) {
+        registers_there(frame, simulated->registers);
+        simulated->registers_are_there = 1;
+    }
     const uint32_t before = waits;
     const bool is_over = hold_make(&h);
     waits = before + 1;
@@ -67,6 +85,11 @@ static bool thread_wait(ucontext_t *frame, bool is_exact)
 void spin_asked(void)
 {
     reads = waits = 0;
+}
+
+static bool is_working(void)
+{
+    return work.reads && work.reads < READS_POLLING && simulated->now - work.collected < WORK_ENDS * work.period;
 }
 
 /* Each sync interrupts a node's loop. Recognizing the loop from the start again made 9 of 10 events in such a run. */
@@ -79,11 +102,14 @@ static uint32_t reads_until_wait(void)
 {
     if (!schedule || !schedule->has_timed_loops)
         return all_waits || holds_are_made() ? READS_LATER : READS_AT_FIRST;
-    if (simulated->now - polling.last > (simulated->polls_briefly ? 2 * WAIT_BRIEF : WAIT_MOST))
+    const bool has_paused = simulated->now - polling.last > (simulated->polls_briefly ? 2 * WAIT_BRIEF : WAIT_MOST);
+    if (has_paused && !is_working())
         polling.waits = may_resume_polls() ? POLLS_LEAST - 1 : 0;
     if (polling.waits < POLLS_LEAST)
         return READS_LATER;
-    return simulated->polls_briefly ? READS_BRIEF : READS_POLLING;
+    if (simulated->polls_briefly)
+        return READS_BRIEF;
+    return is_working() ? work.reads : READS_POLLING;
 }
 
 static void read_count(uint32_t weight)
@@ -113,6 +139,25 @@ void spin_counter_read(void)
         read_count(COUNTER_WEIGHT);
 }
 
+void spin_heap_grows(uint64_t size)
+{
+    work.period += size * WORK_PER_BYTE;
+}
+
+/* Several threads may wait at once, so the pace follows from its effect. One collection changes it by a factor of two
+ * at most, because a test may ask for collections. */
+static void work_pace(void)
+{
+    if (!simulated->paces_work || !work.period)
+        return;
+
+    const uint64_t before = is_working() ? work.reads : READS_POLLING;
+    uint64_t fitting = before * (simulated->now - work.collected) / work.period;
+    fitting = MIN(MAX(fitting, before / 2), 2 * before);
+    work.reads = (uint32_t)MIN(MAX(fitting, READS_WORKING), READS_POLLING);
+    work.collected = simulated->now;
+}
+
 /* Computing takes no simulated time, so a loop that allocates would run for hundreds of collections before Go's monitor
  * thread preempts it. Each collection that directly follows another begins with a longer hold. */
 bool spin_collects(struct hold *h)
@@ -121,6 +166,8 @@ bool spin_collects(struct hold *h)
     static uint64_t ns;
     static bool has_waited;
     const bool follows = last && simulated->now - last < COLLECTIONS_APART;
+    if (!has_waited)
+        work_pace();
     if (has_waited || !follows) {
         ns = has_waited ? ns : 0;
         has_waited = false;

@@ -31,6 +31,7 @@
 
 #define BEGINNING SECOND /* of a world that begins anew */
 #define MACHINE_NODES 64
+#define SPIN_LOOP_TEXT 256
 
 #define BURST_MOST LEASE_BURST
 
@@ -263,7 +264,12 @@ struct machine {
     uint64_t crawl_began;     /* `crawl_waits` counts the waits in loops since then */
     unsigned crawl_waits;
     bool crawls, polls;
-    bool has_spun;            /* some thread has waited in a loop */
+    bool has_spun;            /* a probe has found a thread that waited in a loop */
+    unsigned probe_misses;    /* probes since the latest such wait */
+    struct {
+        uint64_t waits, waited_at; /* those of a millisecond or more, and the time of the latest */
+        char text[SPIN_LOOP_TEXT]; /* see spin_loop */
+    } loop;
     unsigned calm;                           /* no message is late: so many steps of the plan say so at this moment */
     bool cut_short;                          /* by the plan */
     bool stopped;                            /* from outside, by another thread */

@@ -11,6 +11,7 @@
 #include "simulate/inside.h"
 #include "simulate/machine.h"
 #include "simulate/plan_holds.h"
+#include "simulate/spin.h"
 #include "store/workload_index.h"
 #include "store/lowered.h"
 #include "util/alloc.h"
@@ -201,6 +202,8 @@ static bool run(void *context, struct drd_error *e)
         fact(s, DISK_EFFECTS_FACT, disk_effects_text(&s->machine->effects), &more);
     if (s->machine->project_lines)
         fact(s, SCHEDULE_LINES_FACT, xstrdup(s->machine->project_lines), &more);
+    if ((s->machine->crawls || s->machine->stopped) && spin_loop(s->machine))
+        fact(s, SIMULATE_LOOP_FACT, xstrdup(spin_loop(s->machine)), &more);
     if (s->machine->lowered)
         fact(s, LOWERED_FACT, s->machine->lowered, &more);
     if (inside_faults(s->machine))

@@ -35,6 +35,8 @@ extern const char *const simulate_end_names[SIMULATE_ENDS];
 /* The run has this fact if most of its time was charged for work. A busy program may need much less natively. */
 #define SIMULATE_CHARGED_FACT "charged_ns"
 #define SIMULATE_POLLS_FACT "node_polls" /* With SIMULATE_CRAWLS: the loop was a node's, and read the clock. */
+/* "FILE:LINE FUNCTION" of a loop in which a thread waited when the run crawled or was stopped. */
+#define SIMULATE_LOOP_FACT "busy_loop"
 /* "PROCESS ALLOCATED LIMIT": the number of the process that reached the limit, and two sizes in bytes. The process is 0 if the
  * simulated files reached it. */
 #define SIMULATE_MEMORY_FACT "memory_reached"

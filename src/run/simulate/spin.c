@@ -16,6 +16,7 @@
 #include "replay/frames.h"
 #include "trace/spool.h"
 #include "util/monotonic.h"
+#include "util/text.h"
 
 #define STILL_MOST (120 * SECOND) /* it does not even compute: something real holds it up, which a busy machine may do for a while */
 #define ANSWER_TIME 2  /* s of ours until the shim has said where it is */
@@ -113,6 +114,11 @@ void process_called(const struct machine *m, const struct process *p, char *text
 #define CRAWL_WAITS 150
 #define CRAWL_WINDOW (50 * MILLISECOND)
 #define CRAWL_UNTIL (3 * SECOND)
+#define LATE_WAITS_LEAST 128
+#define WAIT_COST 300 /* The probes for one wait cost as much as so many system calls. */
+#define MISSES_PER_DOUBLING 4
+#define LOOP_WAITS_LEAST 16
+#define LOOP_FRAMES 16
 #define POLLS_ACROSS_READY (2 * SECOND)
 #define POLLS_WITHOUT_READY (5 * SECOND) /* 1.3 million clock reads */
 #define OVERDUE_MOST 100
@@ -134,7 +140,14 @@ long spin_pause(const struct machine *m, const struct process *p, const struct s
     const bool has_computed_long = s->next_probe > LOOK_FIRST;
     if (p->is_jvm)
         return (long)(jvm_first_probe(p) < LOOK_FIRST ? jvm_first_probe(p) : LOOK_FIRST);
-    return (long)(m->has_spun && !has_computed_long ? LOOK_AGAIN : LOOK_FIRST);
+    if (!m->has_spun || has_computed_long)
+        return LOOK_FIRST;
+
+    /* A probe costs several times LOOK_AGAIN. Go's collector waits in a loop now and then, and mostly computes. */
+    uint64_t pause = LOOK_AGAIN;
+    for (unsigned left = m->probe_misses / MISSES_PER_DOUBLING; left && 2 * pause < LOOK_FIRST; left--)
+        pause *= 2;
+    return (long)pause;
 }
 
 /* Can anything still end a wait of this thread? */
@@ -178,13 +191,55 @@ static bool probe(struct machine *m, struct task *t, struct spin *s, uint64_t co
         const uint64_t gap_most = p->is_jvm ? 2 * JVM_PROBE_LATE : 4 * LOOK_FIRST;
         s->next_probe = computes + (computes < gap_most ? computes : gap_most);
         p->early_probe = 4 * p->early_probe < JVM_PROBE_LATE ? 4 * p->early_probe : 0;
+        m->probe_misses++;
         probe_send(m, t, computes, false);
     }
     return false;
 }
 
-/* One thread that waits for a while yields about once a millisecond. Loops that never end show early in a test, and a
- * later restart would waste more than it saves. */
+/* The thread stands in its hold, and the shim has noted the program's registers. */
+static void loop_find(struct machine *m, const struct task *t)
+{
+    struct replay_file at = {.pid = (uint32_t)t->process->real};
+    struct replay_frame frame[LOOP_FRAMES];
+    size_t frames = 0;
+    if (!t->arg[2] || t->process->is_jvm || !m->box->registers_are_there)
+        return;
+    memcpy(at.registers, m->box->registers, sizeof at.registers);
+    replay_frames_live(&at, frame, LOOP_FRAMES, &frames, (char[256]){0});
+
+    const struct replay_frame *f = frame;
+    while (f < frame + frames && (!f->line || replay_frame_is_library(f)))
+        f++;
+    if (f < frame + frames)
+        snprintf(m->loop.text, sizeof m->loop.text, "%.100s:%u %s", text_base_name(f->file), f->line, f->function);
+}
+
+/* The runtime's own loops end after a few short waits. Reading a stack costs as much as a dozen waits. */
+static void probed_wait_count(struct machine *m, const struct task *t)
+{
+    m->has_spun = true;
+    m->probe_misses = 0;
+    if ((uint64_t)t->arg[0] < MILLISECOND)
+        return;
+    const uint64_t waits = ++m->loop.waits;
+    m->loop.waited_at = machine_now(m);
+    if (waits >= LOOP_WAITS_LEAST && !(waits & (waits - 1)))
+        loop_find(m, t);
+}
+
+const char *spin_loop(const struct machine *m)
+{
+    return *m->loop.text && machine_now(m) - m->loop.waited_at < SPIN_POLLS_GAP ? m->loop.text : NULL;
+}
+
+/* A restart repeats the run so far, so late in a run the waits must have cost more than the rest. */
+static bool crawls_late(const struct machine *m)
+{
+    return spin_loop(m) && m->loop.waits >= LATE_WAITS_LEAST && m->loop.waits * WAIT_COST > m->answered;
+}
+
+/* One thread that waits for a while yields about once a millisecond. Most loops that never end show early in a test. */
 static void crawl_count(struct machine *m)
 {
     const uint64_t now = machine_now(m);
@@ -192,7 +247,9 @@ static void crawl_count(struct machine *m)
         m->crawl_began = now;
         m->crawl_waits = 0;
     }
-    if (++m->crawl_waits < CRAWL_WAITS || now - m->beginning > CRAWL_UNTIL || m->failure.exit_code)
+    m->crawl_waits++;
+    const bool crawls_early = m->crawl_waits >= CRAWL_WAITS && now - m->beginning <= CRAWL_UNTIL;
+    if (!(crawls_early || crawls_late(m)) || m->failure.exit_code)
         return;
     m->crawls = true;
     error_set(&m->failure, DRD_EXIT_CANNOT, "threads wait in loops all the time, so the simulation would take too long");
@@ -227,15 +284,16 @@ long spin_hold_answer(struct machine *m, struct task *t)
     m->box->spin_is_overdue = false;
     if (is_spin && !t->spins_since)
         t->spins_since = machine_now(m);
-    m->has_spun |= is_spin;
+    if (t->arg[2] && !t->begun) /* A loop that reads the clock yields without a probe. */
+        probed_wait_count(m, t);
     if (t->arg[2])
         t->process->early_probe = JVM_PROBE_SOON;
     if (is_spin && m->options.ends_if_crawling) {
         const bool reads_clock = !t->arg[2];
-        if (reads_clock && t->process->node)
-            polls_count(m, t);
-        else
+        if (!reads_clock) /* Only such a wait shows where a sleep would help. */
             crawl_count(m);
+        else if (t->process->node)
+            polls_count(m, t);
     }
     if (task_times_out(m, t, (uint64_t)t->arg[0])) {
         t->has_mask = false;

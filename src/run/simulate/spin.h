@@ -21,6 +21,7 @@ struct spin {
 bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_error *e);
 /* Real ns until the next spin_look. */
 long spin_pause(const struct machine *m, const struct process *p, const struct spin *s);
+const char *spin_loop(const struct machine *m);           /* SIMULATE_LOOP_FACT; NULL: no such loop has waited lately */
 long spin_hold_answer(struct machine *m, struct task *t); /* to MAIL_HOLD */
 
 #endif

@@ -5,6 +5,7 @@
 
 #include "probe/apply.h"
 #include "program/owner.h"
+#include "simulate/simulate.h"
 #include "trace/preemption.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -12,6 +13,7 @@
 #define SLEEP "0.005" /* seconds: much less than a heartbeat */
 #define WAITS_LEAST 16
 #define INLINED_MOST 16
+#define LOOP_TEXT 256
 
 struct loop {
     uint64_t function;
@@ -23,6 +25,7 @@ struct waits {
     uint64_t *address;
     size_t count;
     unsigned most;
+    bool has_go;
     char *out;
     size_t size;
 };
@@ -62,6 +65,7 @@ static bool program_look(void *context, struct program *p)
     struct waits *w = context;
     struct loop *loop = NULL, seen;
     size_t loops = 0;
+    w->has_go |= p->go != NULL;
     for (size_t i = 0; p->go && i < w->count; i++) {
         if (!line_find(p->go, w->address[i], &seen))
             continue;
@@ -98,5 +102,25 @@ bool busy_loop_step(struct store *run, char *out, size_t size)
     }
     free(w.address);
     store_processes_free(process, processes);
-    return w.most > WAITS_LEAST;
+    if (w.most > WAITS_LEAST)
+        return true;
+
+    /* Most instructions of a loop may be in the runtime, as with a select that has a default. */
+    char loop[LOOP_TEXT];
+    if (!w.has_go || !store_fact(run, SIMULATE_LOOP_FACT, loop, sizeof loop))
+        return false;
+    snprintf(out, size, "sleep %.*s every " SLEEP "\n", (int)strcspn(loop, " "), loop);
+    return true;
+}
+
+bool busy_loop_words(struct store *run, char *out, size_t size)
+{
+    char loop[LOOP_TEXT];
+    char *function = store_fact(run, SIMULATE_LOOP_FACT, loop, sizeof loop) ? strchr(loop, ' ') : NULL;
+    if (!function)
+        return false;
+    *function++ = 0;
+    snprintf(out, size, "it was stopped while %s (%s) spun without blocking, which slows a simulation down",
+             text_base_name(function), loop);
+    return true;
 }

@@ -8,5 +8,7 @@
 /* Writes the step of a plan that lets the busiest loop of this run sleep, with its newline. Returns false if no loop of
  * the project's Go code was seen to wait. */
 bool busy_loop_step(struct store *run, char *out, size_t size);
+/* Writes one line that names the loop in which a stopped run was. Returns false if it was in none. */
+bool busy_loop_words(struct store *run, char *out, size_t size);
 
 #endif
