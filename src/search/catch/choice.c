@@ -166,7 +166,8 @@ bool job_is_late(const struct catch *c, const struct job *job)
         return c->seconds >= (double)c->options.seconds + 2 * grace;
     const double length = t->native.passes ? t->natives.slowest : native_length(t);
     const bool is_short = length > 0 && length < grace;
-    const bool may_end = job->chases || (job_needs_machine(job) && is_short);
+    const bool has_failures = job->chases || (job->kind == JOB_OVERLOAD && t->overload.waiting);
+    const bool may_end = has_failures || (job_needs_machine(job) && is_short);
     return !may_end || c->seconds >= (double)c->options.seconds + grace;
 }
 

@@ -74,8 +74,8 @@ static void simulations_take(struct catch_test *t, const struct job_result *r)
         note_set(t, "it got no faults: DRD found no cluster that it can strike");
     if (r->is_left_out) {
         left_out_take(t, &r->end);
-    } else if (r->unchecked && t->searched > 2 * t->simulated.runs) {
-        t->skips_simulator = true;
+    } else if (r->unchecked) {
+        t->skips_simulator |= t->searched > 2 * t->simulated.runs;
         note_set(t, r->note);
     }
 }

@@ -5,15 +5,15 @@
 
 #include "catch/repetition.h"
 #include "catch/target.h"
+#include "native/isolation.h"
 
 #define ROUND_SECONDS 3.0
 #define STRESS_PART 0.5        /* of the processor time, until the failure has shown */
 #define STRESS_PART_EARLY 0.25 /* before the sweep has had its runs */
 #define STRESS_BESIDE_TRIALS 5
 #define COPIES_STEP 8
-#define ROUND_PROCESSOR 8.0                   /* seconds for one run of all copies, if a run is expensive */
-#define RECORDING_COST 2                      /* in native runs, about */
-#define RECORDER_MEMORY (UINT64_C(128) << 20) /* bytes, with its spool and the files that a copy writes */
+#define ROUND_PROCESSOR 8.0 /* seconds for one run of all copies, if a run is expensive */
+#define RECORDING_COST 2    /* in native runs, about */
 #define OVERLOAD_COPIES_LEAST 4
 #define HANG_MARGIN 20 /* seconds */
 #define ORDER_AFTER_RUNS 30
@@ -158,7 +158,7 @@ struct stress_options overload_options_of(const struct catch *c, size_t test)
                                    .seconds = round_seconds(c),
                                    .limit = (double)repetition_timeout(round, HANG_MARGIN) / 1000,
                                    .runs = c->options.seconds ? 0 : MAX(c->options.runs, OVERLOAD_COPIES_LEAST),
-                                   .memory = t->natives.memory + RECORDER_MEMORY};
+                                   .memory = t->natives.memory + ISOLATION_BYTES};
 }
 
 /* ---- with the other tests ---- */

@@ -230,6 +230,15 @@ static void unrepeated_print(const struct catch_test *t, FILE *out)
         fprintf(out, "; %" PRIu64 " run%s failed without a new finding", count, plural(count));
 }
 
+static void unchecked_print(const struct catch_test *t, FILE *out)
+{
+    const uint64_t count = t->searched + t->recordings - catch_runs(t);
+    if (!count || !t->note || !*t->note)
+        return;
+    fprintf(out, "; %" PRIu64 " run%s could not be checked: ", count, plural(count));
+    text_plain(t->note, out);
+}
+
 static void row_print(const struct catch *c, size_t test, enum catch_outcome outcome, FILE *out)
 {
     const struct catch_test *t = &c->test[test];
@@ -243,6 +252,8 @@ static void row_print(const struct catch *c, size_t test, enum catch_outcome out
         if (t->native.passes)
             fprintf(out, ", and %" PRIu64 " without DRD", t->native.passes);
         unrepeated_print(t, out);
+        if (!catch_is_of_service(c))
+            unchecked_print(t, out);
     } else if (outcome == CATCH_NOT_RUN) {
         fputs(t->native.passes || t->natives.overruns ? " under DRD" : "", out);
         natives_passed_print(t, out);

@@ -121,8 +121,10 @@ static void submounts_open(struct directory **all, size_t *count)
 
 static bool machine_protect(void)
 {
+    char size[32];
+    snprintf(size, sizeof size, "size=%d", ISOLATION_BYTES);
     return attributes_change("/", WITH_SUBMOUNTS, READ_ONLY, 0) && attributes_change("/proc", 0, 0, READ_ONLY) &&
-           !mount("tmpfs", LAYERS, "tmpfs", 0, NULL) && !mount("tmpfs", "/dev/shm", "tmpfs", 0, NULL);
+           !mount("tmpfs", LAYERS, "tmpfs", 0, size) && !mount("tmpfs", "/dev/shm", "tmpfs", 0, NULL);
 }
 
 bool isolation_files(const char *const *own, const char *shared)

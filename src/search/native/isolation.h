@@ -4,6 +4,8 @@
 
 #include <stdbool.h>
 
+#define ISOLATION_BYTES (512 << 20) /* of files that one process may write */
+
 /* Gives this process a network that has only a loopback. */
 bool isolation_network(void);
 
