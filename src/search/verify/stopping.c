@@ -3,8 +3,10 @@
 #include <stddef.h>
 #include <sys/param.h>
 
-/* Shrinking costs about as much as the 40 runs in which such an attempt ends. */
+/* Shrinking costs more than the 48 runs in which such an attempt ends. The attempt may be one failure behind that rate,
+ * or it would be given up for a third of the tests that fail in one run of eight. */
 #define RUNS_PER_FAILURE_MOST 8
+#define FAILURES_BEHIND_MOST 1
 
 static const double level[SERIES_KINDS] = {[SERIES_PLAIN] = 0.005, [SERIES_SEED] = 0.0025, [SERIES_SCHEDULE] = 0.0025};
 
@@ -23,7 +25,7 @@ const struct attempt *stopping_attempt(unsigned index, bool is_provoked)
 static unsigned old_runs_most(const struct stopping *s)
 {
     if (!s->attempt.is_patient)
-        return MIN(s->old_most, RUNS_PER_FAILURE_MOST * (s->old.failed + 1));
+        return MIN(s->old_most, RUNS_PER_FAILURE_MOST * (s->old.failed + 1 + FAILURES_BEHIND_MOST));
     return s->old.failed ? s->old_most : 2 * s->old_most / STOPPING_FAILURES; /* Two failures were due by then. */
 }
 

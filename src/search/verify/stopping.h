@@ -26,7 +26,7 @@ enum series {
 /* One attempt to count enough failures of the old build. A later attempt may continue the same series. */
 struct attempt {
     enum series series;
-    bool is_patient; /* Otherwise it is given up if fewer than one run in eight fails. */
+    bool is_patient; /* Otherwise it is given up if clearly fewer than one run in eight fails. */
 };
 
 /* The attempts in their order; NULL after the last. `is_provoked`: the shrunk plan has delays or faults. The first

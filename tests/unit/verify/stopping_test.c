@@ -133,7 +133,7 @@ static void a_cure_is_accepted_within_few_runs(void **state)
     cures_check(50, 100, 27);
     cures_check(30, 100, 50);
     cures_check(10, 100, 200);
-    cures_check(3, 95, 560);
+    cures_check(3, 95, 580);
 }
 
 static void a_change_that_cures_nothing_seldom_needs_the_old_build(void **state)
