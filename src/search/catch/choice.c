@@ -13,9 +13,7 @@
 #define PATIENCE_MOST 900     /* without a time limit */
 #define SIMULATED_FIRST 24    /* runs before the first recording */
 #define RECORDED_PART 4       /* recordings get a quarter of --runs */
-#define CHASES_MOST 12        /* for the failures without a run of a test whose search is over */
 #define RUN_PATIENCE_LEAST 20 /* seconds */
-#define BRIEF_SECONDS 3       /* A real run of this length may end by itself when nobody needs it any more. */
 #define BESIDE_TRIALS 10 /* A JVM for one run costs as much as many trials, so such runs get a tenth of the time. */
 #define JVM_SECONDS 2    /* for a native run, at least */
 #define SWEPT_SHARES 8   /* A test whose places have all been tried gets less time. */
@@ -32,9 +30,7 @@
 #define CHECK_SECONDS 60
 #define CHECK_HANG_SECONDS 15
 #define WEIGH_RUNS 30
-#define WEIGH_LEAST 10   /* seconds */
-#define EXAMINE_LEAST 30 /* seconds after the search */
-#define EXAMINE_UNLIMITED 300
+#define WEIGH_LEAST 10    /* seconds */
 #define SHRINK_LEAST 3    /* seconds */
 #define KEEP_SECONDS 2    /* to pack and explain a run, about */
 #define PATCH_LEAST 15    /* seconds, for a build and some runs */
@@ -70,105 +66,9 @@ bool job_needs_machine(const struct job *job)
            job->kind == JOB_PATCH;
 }
 
-bool catch_is_out_of_time(const struct catch *c)
-{
-    return c->stopped_by || (c->options.seconds && c->seconds >= (double)c->options.seconds);
-}
-
 static double run_seconds(const struct catch_test *t)
 {
     return catch_runs(t) ? (t->simulated.seconds + t->recorded.seconds) / (double)catch_runs(t) : 0;
-}
-
-/* Seconds; 0 if the simulator cannot tell. */
-static double native_length(const struct catch_test *t)
-{
-    return t->searched && t->simulated.passes == t->searched ? (double)t->world / 1e9 / (double)t->searched : 0;
-}
-
-double catch_real_seconds(const struct catch_test *t)
-{
-    if (t->native.runs)
-        return t->native.passes ? t->natives.slowest : t->native.seconds / (double)t->native.runs;
-    return t->simulated.runs ? (double)t->world / 1e9 / (double)t->simulated.runs : t->slowest;
-}
-
-/* Failures may be examined for a quarter of the time limit after the search has ended. */
-static double seconds_after_search(const struct catch *c)
-{
-    return most((double)c->options.seconds / 4, EXAMINE_LEAST);
-}
-
-static double seconds_left(const struct catch *c)
-{
-    if (c->stopped_by)
-        return 0;
-    if (!c->options.seconds)
-        return EXAMINE_UNLIMITED;
-    return most(0, (double)c->options.seconds - c->seconds + seconds_after_search(c));
-}
-
-bool catch_chases(const struct catch *c, const struct catch_test *t, enum catch_way way)
-{
-    const double end = (double)c->options.seconds + seconds_after_search(c) / 2;
-    const bool has_time = !c->stopped_by && (!c->options.seconds || c->seconds + catch_real_seconds(t) < end);
-    return has_time && !c->is_ending && !t->is_answered && t->chases < CHASES_MOST && ways_lacking_runs(c, t, way);
-}
-
-/* Whether a native run may still raise the rank of a failure. */
-static bool has_open_failure(const struct catch *c)
-{
-    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->stage != CATCH_DROPPED && !f->is_reported && !f->is_warning && !catch_is_frequent(c, f))
-            return true;
-    }
-    return false;
-}
-
-static bool awaits_screen(const struct catch *c, size_t test)
-{
-    for (const struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
-        if (f->test == test && f->stage == CATCH_SHOW)
-            return true;
-    }
-    return false;
-}
-
-/* The search for a failure that is already there would only make the user wait. */
-bool job_is_needless(const struct catch *c, const struct job *job)
-{
-    const struct catch_test *t = &c->test[job->test];
-    const bool is_brief = catch_real_seconds(t) < BRIEF_SECONDS;
-    switch (job->kind) {
-    case JOB_SHRINK: return catch_is_frequent(c, &c->failure[job->failure]) && !job->records;
-    case JOB_SIMULATE: return t->is_answered || awaits_screen(c, job->test);
-    case JOB_STRESS: return t->is_answered;
-    case JOB_OVERLOAD: return t->is_answered || (t->is_over && !job->chases && !t->overload.waiting);
-    case JOB_RECORD: return t->is_over && !is_brief && (t->is_answered || !job->chases);
-    case JOB_NATIVE: return t->is_answered && !is_brief && !has_open_failure(c);
-    default: return false;
-    }
-}
-
-/* A run that is killed cannot remove its files. So a real run may end by itself, if its test is known to be short. */
-bool job_is_late(const struct catch *c, const struct job *job)
-{
-    const struct catch_test *t = &c->test[job->test];
-    if (c->stopped_by)
-        return job->kind != JOB_KEEP && job->kind != JOB_SHOW && job->seconds;
-    if (job_is_needless(c, job))
-        return true;
-    if (!job_is_search(job) || !catch_is_out_of_time(c))
-        return false;
-
-    const double grace = seconds_after_search(c) / 2;
-    if (job->kind == JOB_BATCH) /* A batch that is stopped reports nothing. */
-        return c->seconds >= (double)c->options.seconds + 2 * grace;
-    const double length = t->native.passes ? t->natives.slowest : native_length(t);
-    const bool is_short = length > 0 && length < grace;
-    const bool has_failures = job->chases || (job->kind == JOB_OVERLOAD && t->overload.waiting);
-    const bool may_end = has_failures || (job_needs_machine(job) && is_short);
-    return !may_end || c->seconds >= (double)c->options.seconds + grace;
 }
 
 /* ---- the checks that give a failure its rank ---- */
@@ -197,7 +97,7 @@ static struct job check_job(const struct catch *c, const struct catch_failure *f
     for (size_t i = 0; i < c->failures; i++)
         waiting += c->failure[i].stage < CATCH_RANKED;
     const bool yields = target_excludes(c, f) && target_failure(c, f->test);
-    const double share = seconds_left(c) / (double)(waiting + 1) / (yields ? 3 : 1);
+    const double share = catch_seconds_left(c) / (double)(waiting + 1) / (yields ? 3 : 1);
 
     struct job job = {.kind = JOB_WEIGH, .test = f->test, .failure = (size_t)(f - c->failure)};
     double seconds = least(most(WEIGH_LEAST, WEIGH_RUNS * run_seconds(t)), CHECK_SECONDS);
@@ -348,7 +248,7 @@ static uint64_t natives_wanted(const struct catch *c, const struct catch_test *t
         return 0;
     if (catch_has_faults(c))
         return t->is_left_out;
-    if (t->is_answered && !has_open_failure(c))
+    if (t->is_answered && !catch_has_open_rank(c))
         return 0;
     if (t->natives.failed.kinds || (t->is_over && has_failed(c, t)))
         return t->native.seconds < NATIVE_LATE_SECONDS || !t->is_over ? CATCH_NATIVE_RUNS : 0;
@@ -377,7 +277,7 @@ static bool mostly_waits(const struct catch_test *t)
 static double native_patience(const struct catch *c, const struct catch_test *t)
 {
     const double usual = most(NATIVE_PATIENCE, PATIENCE_RUNS * run_seconds(t)) * (1U << 2 * t->natives.overruns);
-    return most(least(usual, patience_of(c, t, t->natives.overruns)), 3 * native_length(t));
+    return most(least(usual, patience_of(c, t, t->natives.overruns)), 3 * catch_simulated_length(t));
 }
 
 static bool is_native_due(const struct catch *c, const struct catch_test *t)
@@ -390,7 +290,7 @@ static bool is_native_due(const struct catch *c, const struct catch_test *t)
     const bool is_hopeless = t->natives.is_over || (t->natives.overruns && !t->native.runs && !deserves_retry);
     if (!has_begun || is_hopeless || t->native.runs >= natives_wanted(c, t))
         return false;
-    if (c->options.seconds && 2 * native_length(t) > (double)c->options.seconds - c->seconds)
+    if (c->options.seconds && 2 * catch_simulated_length(t) > (double)c->options.seconds - c->seconds)
         return false;
     if (t->trials.are_possible && t->simulated.runs && (t->native.runs || (!has_failed(c, t) && !t->is_over)))
         return (t->native.processor + JVM_SECONDS) * BESIDE_TRIALS < t->simulated.seconds;
@@ -596,10 +496,10 @@ static double seconds_to_shrink(const struct catch *c, const struct catch_failur
         const bool yields = match_is_sure(f->match) && !match_is_sure(other->match);
         rivals += !is_top || (!yields && is_worth_experiments(c, other) && catch_is_top(c, other));
     }
-    const double keeping = least(KEEP_SECONDS * (double)waiting, seconds_left(c) / 3);
-    double seconds = (seconds_left(c) - keeping) / (double)(c->options.seconds ? rivals : 1);
+    const double keeping = least(KEEP_SECONDS * (double)waiting, catch_seconds_left(c) / 3);
+    double seconds = (catch_seconds_left(c) - keeping) / (double)(c->options.seconds ? rivals : 1);
     if (c->options.seconds && !has_each_test_had(c, UINT64_MAX))
-        seconds = least(seconds, seconds_after_search(c));
+        seconds = least(seconds, catch_seconds_after_search(c));
     const double run = c->test[f->test].trials.alone_seconds;
     const double proof = most(PROOF_RUNS_LEAST * run, PROOF_RUNS * run <= PROOF_SECONDS ? PROOF_RUNS * run : 0);
     if (proof > 0 && is_top && !c->stopped_by) /* Without the proof, the first screen has no line. */
@@ -621,7 +521,7 @@ static bool is_ready(const struct catch *c, const struct catch_failure *f, bool 
 static uint64_t seconds_to_patch(const struct catch *c, const struct catch_failure *f)
 {
     const bool is_reported = c->test[f->test].target && (match_is_sure(f->match) || !target_failure(c, f->test));
-    const double seconds = least(most(seconds_left(c), is_reported ? PATCH_REPORTED : 0), PATCH_MOST);
+    const double seconds = least(most(catch_seconds_left(c), is_reported ? PATCH_REPORTED : 0), PATCH_MOST);
     return c->stopped_by || seconds < PATCH_LEAST ? 0 : (uint64_t)seconds;
 }
 
@@ -658,7 +558,7 @@ static bool examination_choose(const struct catch *c, const struct job_room *roo
                         .failure = index,
                         .seconds = seconds > 0 ? (uint64_t)seconds : PATIENCE_MOST,
                         .records = seconds > 0 && is_recording(best),
-                        .explains = seconds_left(c) > 0 || catch_is_top(c, best)};
+                        .explains = catch_seconds_left(c) > 0 || catch_is_top(c, best)};
     job->width = width_of(c, room, job);
     return true;
 }

@@ -174,14 +174,21 @@ struct job_room {
 /* False: no job can start now. */
 bool job_choose(const struct catch *c, const struct job_room *room, struct job *job);
 bool job_is_search(const struct job *job);
-bool job_is_needless(const struct catch *c, const struct job *job);
-bool job_is_late(const struct catch *c, const struct job *job); /* It is to be stopped. */
-bool job_is_real_search(const struct job *job);                 /* Simulations of its test may go on meanwhile. */
-uint64_t catch_simulated_most(const struct catch *c, const struct catch_test *t); /* of --runs */
+bool job_is_real_search(const struct job *job); /* Simulations of its test may go on meanwhile. */
 bool job_needs_machine(const struct job *job);
+uint64_t catch_simulated_most(const struct catch *c, const struct catch_test *t); /* of --runs */
+
+/* ---- ending.c ---- */
+
+bool catch_is_out_of_time(const struct catch *c); /* or stopped */
+double catch_seconds_after_search(const struct catch *c);
+double catch_seconds_left(const struct catch *c);          /* with those after the search */
+double catch_simulated_length(const struct catch_test *t); /* seconds; 0 unless all simulated runs have passed */
+double catch_real_seconds(const struct catch_test *t);     /* of a run outside the simulator; 0: not known */
 /* Whether a failure that has no run is still worth a job of this way, even if the search is over. */
 bool catch_chases(const struct catch *c, const struct catch_test *t, enum catch_way way);
-double catch_real_seconds(const struct catch_test *t); /* of a run outside the simulator; 0: not known */
-bool catch_is_out_of_time(const struct catch *c);      /* or stopped */
+bool catch_has_open_rank(const struct catch *c); /* A native run may still raise the rank of a failure. */
+bool job_is_needless(const struct catch *c, const struct job *job);
+bool job_is_late(const struct catch *c, const struct job *job); /* It is to be stopped. */
 
 #endif
