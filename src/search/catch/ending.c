@@ -74,7 +74,7 @@ bool job_is_needless(const struct catch *c, const struct job *job)
     case JOB_SHRINK: return catch_is_frequent(c, &c->failure[job->failure]) && !job->records;
     case JOB_SIMULATE: return t->is_answered || awaits_screen(c, job->test);
     case JOB_STRESS: return t->is_answered;
-    case JOB_OVERLOAD: return t->is_answered || (t->is_over && !job->chases && !t->overload.waiting);
+    case JOB_OVERLOAD: return t->is_answered || (t->is_over && !job->chases && !overload_has_failures(t));
     case JOB_RECORD: return t->is_over && !is_brief && (t->is_answered || !job->chases);
     case JOB_NATIVE: return t->is_answered && !is_brief && !catch_has_open_rank(c);
     default: return false;
@@ -97,7 +97,7 @@ bool job_is_late(const struct catch *c, const struct job *job)
         return c->seconds >= (double)c->options.seconds + 2 * grace;
     const double length = t->native.passes ? t->natives.slowest : catch_simulated_length(t);
     const bool is_short = length > 0 && length < grace;
-    const bool has_failures = job->chases || (job->kind == JOB_OVERLOAD && t->overload.waiting);
+    const bool has_failures = job->chases || (job->kind == JOB_OVERLOAD && overload_has_failures(t));
     const bool may_end = has_failures || (job_needs_machine(job) && is_short);
     return !may_end || c->seconds >= (double)c->options.seconds + grace;
 }

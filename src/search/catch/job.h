@@ -151,6 +151,7 @@ bool stress_mostly_waits(const struct catch_test *t);
 struct stress_options stress_options_of(const struct catch *c, size_t test);
 void stress_take(struct catch_target *target, const struct stress *round, double seconds);
 bool overload_is_due(const struct catch *c, size_t test);
+bool overload_has_failures(const struct catch_test *t); /* that its next job is to check */
 bool overload_mostly_waits(const struct catch_test *t);
 struct stress_options overload_options_of(const struct catch *c, size_t test);
 bool order_is_due(const struct catch *c, size_t test);

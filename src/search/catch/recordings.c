@@ -166,9 +166,8 @@ static bool copy_run(void *context, const volatile int *stop, struct trial *out)
     return has_run;
 }
 
-/* Checks the waiting runs up to the first new failure, and counts the others. Without `is_valid`, it deletes them all.
- */
-static void waiting_check(const struct catch *c, const struct job *job, bool is_valid, struct job_result *out)
+/* Checks the waiting runs up to the first new failure, and counts the others. */
+static void waiting_check(const struct catch *c, const struct job *job, struct job_result *out)
 {
     char directory[PATH_MAX];
     char found[PATH_MAX];
@@ -184,7 +183,7 @@ static void waiting_check(const struct catch *c, const struct job *job, bool is_
             out->waiting++;
             continue;
         }
-        if (!renameat(dirfd(d), entry->d_name, AT_FDCWD, found) && is_valid) {
+        if (!renameat(dirfd(d), entry->d_name, AT_FDCWD, found)) {
             job_judge(c, found, &out->result);
             out->has_failure = novelty_read(c, job->test, found, &out->result, out);
         }
@@ -192,7 +191,7 @@ static void waiting_check(const struct catch *c, const struct job *job, bool is_
     closedir(d);
 }
 
-/* A test that never passes this way may need a server or a file outside its namespaces. Its failures say nothing. */
+/* A test may need a server or a file outside its namespaces. So its failures wait until some copy has passed. */
 void overload_run(const struct catch *c, const struct job *job, const volatile int *stop, struct job_result *out)
 {
     const struct catch_test *t = &c->test[job->test];
@@ -207,5 +206,6 @@ void overload_run(const struct catch *c, const struct job *job, const volatile i
         stress_run(t->runner, &o, &out->stress);
     out->tally = (struct catch_tally){.runs = out->stress.runs, .passes = out->stress.passes};
     out->is_idle = false;
-    waiting_check(c, job, t->overloaded.passes || out->tally.passes, out);
+    if (t->overloaded.passes || out->tally.passes)
+        waiting_check(c, job, out);
 }

@@ -97,7 +97,7 @@ static void overload_take(struct catch_test *t, const struct job_result *r)
     tally_add(&t->overloaded, &r->tally);
     t->overload.rounds += r->tally.runs > 0;
     t->overload.waiting = r->waiting;
-    t->overload.is_over = !t->overloaded.passes;
+    t->overload.is_over = !t->overloaded.passes && (!r->tally.runs || t->overload.rounds > 1);
 }
 
 static void natives_take(struct catch_test *t, const struct job_result *r)

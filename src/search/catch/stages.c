@@ -14,6 +14,7 @@
 #define COPIES_STEP 8
 #define ROUND_PROCESSOR 8.0 /* seconds for one run of all copies, if a run is expensive */
 #define RECORDING_COST 2    /* in native runs, about */
+#define CONTROL_RUNS 3
 #define OVERLOAD_COPIES_LEAST 4
 #define HANG_MARGIN 20 /* seconds */
 #define ORDER_AFTER_RUNS 30
@@ -120,9 +121,22 @@ static double recording_processor(const struct catch_test *t)
     return known->runs ? known->processor / (double)known->runs : RECORDING_COST * run_processor(t);
 }
 
+/* If all copies have failed, one copy alone shows whether the overload was the cause. */
+static bool needs_control(const struct catch_test *t)
+{
+    return t->overload.rounds && !t->overloaded.passes;
+}
+
 static unsigned overload_copies(const struct catch_test *t)
 {
+    if (needs_control(t))
+        return 1;
     return MAX(OVERLOAD_COPIES_LEAST, copies_in_round(t->overload.rounds, recording_processor(t)));
+}
+
+bool overload_has_failures(const struct catch_test *t)
+{
+    return t->overload.waiting || needs_control(t);
 }
 
 bool overload_mostly_waits(const struct catch_test *t)
@@ -143,6 +157,8 @@ bool overload_is_due(const struct catch *c, size_t test)
     const double length = MAX(catch_real_seconds(t), processor);
     if (c->options.seconds && length > (double)c->options.seconds - c->seconds)
         return false;
+    if (needs_control(t))
+        return !c->stopped_by && !t->is_answered;
     if (t->is_over || !c->options.seconds)
         return catch_chases(c, t, WAY_OVERLOADED) && (t->chases || !ways_lacking_runs(c, t, WAY_RECORDED));
     const double rounds = MAX(1, round_seconds(c) / length);
@@ -152,12 +168,13 @@ bool overload_is_due(const struct catch *c, size_t test)
 struct stress_options overload_options_of(const struct catch *c, size_t test)
 {
     const struct catch_test *t = &c->test[test];
+    const uint64_t runs = c->options.seconds ? 0 : MAX(c->options.runs, OVERLOAD_COPIES_LEAST);
     const double round = catch_real_seconds(t) + overload_copies(t) * recording_processor(t);
     return (struct stress_options){.reported = target_symptom(t),
                                    .copies = overload_copies(t),
                                    .seconds = round_seconds(c),
                                    .limit = (double)repetition_timeout(round, HANG_MARGIN) / 1000,
-                                   .runs = c->options.seconds ? 0 : MAX(c->options.runs, OVERLOAD_COPIES_LEAST),
+                                   .runs = needs_control(t) ? CONTROL_RUNS : runs,
                                    .memory = t->natives.memory + ISOLATION_BYTES};
 }
 

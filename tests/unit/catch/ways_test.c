@@ -1,6 +1,9 @@
 #include "catch/job.h"
 
+#include <stdlib.h>
+
 #include "lib/check.h"
+#include "util/alloc.h"
 #include "util/text.h"
 
 #define TURNS 3000
@@ -100,6 +103,29 @@ static void a_native_failure_is_recorded_beyond_the_limits_but_not_for_ever(void
     assert_false(job_choose(&c, &all_free, &job));
 }
 
+static void round_take(struct catch *c, uint64_t runs, uint64_t passes)
+{
+    struct job_result *r = xcalloc(1, sizeof *r);
+    r->tally = (struct catch_tally){runs, passes, 100, 100};
+    assert_true(results_take(c, &(struct job){.kind = JOB_OVERLOAD}, r, NULL));
+    free(r);
+}
+
+static void one_copy_alone_shows_whether_overload_has_failed_all(void **state)
+{
+    (void)state;
+    for (uint64_t passes = 0; passes < 2; passes++) {
+        struct catch_test t = test_that_passes();
+        struct catch c = {.options = {.seconds = 300, .jobs = 1}, .test = &t, .tests = 1};
+        round_take(&c, 16, 0);
+        assert_true(overload_is_due(&c, 0));
+        assert_int_equal(overload_options_of(&c, 0).copies, 1);
+        round_take(&c, 1, passes);
+        assert_int_equal(t.overload.is_over, !passes);
+        assert_false(overload_is_due(&c, 0));
+    }
+}
+
 static void one_simulated_run_cannot_take_all_the_time(void **state)
 {
     (void)state;
@@ -120,6 +146,7 @@ int main(void)
         cmocka_unit_test(the_way_that_finds_failures_gets_the_time),
         cmocka_unit_test(a_native_failure_moves_the_time_to_the_real_machine),
         cmocka_unit_test(a_native_failure_is_recorded_beyond_the_limits_but_not_for_ever),
+        cmocka_unit_test(one_copy_alone_shows_whether_overload_has_failed_all),
         cmocka_unit_test(one_simulated_run_cannot_take_all_the_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
