@@ -370,7 +370,7 @@ static bool test_job_choose(const struct catch *c, const struct job_room *room, 
     }
 
     *job = (struct job){.kind = t->trials.are_possible ? JOB_BATCH : JOB_SIMULATE, .test = test};
-    if (c->is_ending)
+    if (c->is_ending || c->stopped_by)
         return false;
     if (room->has_machine && real_job_choose(c, test, job))
         return true;

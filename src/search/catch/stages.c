@@ -149,7 +149,7 @@ bool overload_is_due(const struct catch *c, size_t test)
 {
     const struct catch_test *t = &c->test[test];
     if (t->overload.waiting)
-        return !c->stopped_by && !t->is_answered;
+        return !t->is_answered;
     if (t->overload.is_over || !t->native.runs || t->is_left_out || t->runner->is_jvm || catch_has_faults(c))
         return false;
 
@@ -158,7 +158,7 @@ bool overload_is_due(const struct catch *c, size_t test)
     if (c->options.seconds && length > (double)c->options.seconds - c->seconds)
         return false;
     if (needs_control(t))
-        return !c->stopped_by && !t->is_answered;
+        return !t->is_answered;
     if (t->is_over || !c->options.seconds)
         return catch_chases(c, t, WAY_OVERLOADED) && (t->chases || !ways_lacking_runs(c, t, WAY_RECORDED));
     const double rounds = MAX(1, round_seconds(c) / length);

@@ -1,5 +1,6 @@
 #include "catch/job.h"
 
+#include <signal.h>
 #include <stdlib.h>
 
 #include "lib/check.h"
@@ -103,6 +104,18 @@ static void a_native_failure_is_recorded_beyond_the_limits_but_not_for_ever(void
     assert_false(job_choose(&c, &all_free, &job));
 }
 
+static void no_way_goes_on_after_a_signal(void **state)
+{
+    (void)state;
+    struct catch_test t = test_that_passes();
+    struct job job;
+    t.simulated.processor = 100;
+    t.overload.waiting = 1;
+    native_failure_add(&t, "a_test.go:7");
+    const struct catch c = {.options = {.seconds = 300, .jobs = 1}, .test = &t, .tests = 1, .stopped_by = SIGINT};
+    assert_false(job_choose(&c, &all_free, &job));
+}
+
 static void round_take(struct catch *c, uint64_t runs, uint64_t passes)
 {
     struct job_result *r = xcalloc(1, sizeof *r);
@@ -146,6 +159,7 @@ int main(void)
         cmocka_unit_test(the_way_that_finds_failures_gets_the_time),
         cmocka_unit_test(a_native_failure_moves_the_time_to_the_real_machine),
         cmocka_unit_test(a_native_failure_is_recorded_beyond_the_limits_but_not_for_ever),
+        cmocka_unit_test(no_way_goes_on_after_a_signal),
         cmocka_unit_test(one_copy_alone_shows_whether_overload_has_failed_all),
         cmocka_unit_test(one_simulated_run_cannot_take_all_the_time),
     };
