@@ -148,7 +148,7 @@ static void a_test_without_a_passing_run_has_not_passed(void **state)
     (void)state;
     static const struct runner_test runner = {0};
     struct catch c = catch_of_one_test();
-    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.runner = &runner, .simulated = {1, 0, 30}};
+    *ARRAY_ADD(c.test, c.tests) = (struct catch_test){.runner = &runner, .simulated = {1, 0, 30, 30}};
     results_close(&c);
     assert_int_equal(catch_outcome(&c, 0), CATCH_PASSED);
     assert_int_equal(catch_outcome(&c, 1), CATCH_NOT_CHECKED);
