@@ -5,6 +5,7 @@
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
 /* Returns how many of the two numbers the file begins with. */
@@ -84,4 +85,17 @@ unsigned processors_usable(void)
     if (sched_getaffinity(0, sizeof allowed, &allowed) == 0)
         count = CPU_COUNT(&allowed);
     return lower_limit(count > 0 ? (unsigned)count : 1, own_quota());
+}
+
+static double usage_seconds(int who)
+{
+    struct rusage used = {0};
+    getrusage(who, &used);
+    return (double)(used.ru_utime.tv_sec + used.ru_stime.tv_sec) +
+           (double)(used.ru_utime.tv_usec + used.ru_stime.tv_usec) / 1e6;
+}
+
+double processor_seconds(void)
+{
+    return usage_seconds(RUSAGE_SELF) + usage_seconds(RUSAGE_CHILDREN);
 }

@@ -9,4 +9,7 @@ unsigned processors_usable(void);
  * of the hierarchy. Returns 0 if there is no quota. */
 unsigned processors_quota(const char *root, const char *group);
 
+/* The processor time of this process, and of the children that it has waited for. */
+double processor_seconds(void);
+
 #endif

@@ -5,13 +5,13 @@
 #include <stdlib.h>
 #include <sys/param.h>
 #include <sys/stat.h>
-#include <time.h>
 #include <unistd.h>
 
 #include "catch/target.h"
 #include "explore/search_plan.h"
 #include "runner/native.h"
 #include "runner/output.h"
+#include "util/processors.h"
 #include "util/secret.h"
 #include "util/text.h"
 
@@ -343,11 +343,6 @@ static void stop_now(int signal)
 {
     (void)signal;
     stop = 1;
-}
-
-static double processor_seconds(void)
-{
-    return (double)clock() / CLOCKS_PER_SEC + trial_usage().seconds;
 }
 
 void job_run(const struct catch *c, const struct job *job, struct job_result *out)

@@ -6,7 +6,6 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/stat.h>
-#include <sys/times.h>
 #include <time.h>
 #include <unistd.h>
 #include <xxhash.h>
@@ -18,6 +17,7 @@
 #include "store/tags.h"
 #include "util/alloc.h"
 #include "util/monotonic.h"
+#include "util/processors.h"
 #include "util/text.h"
 #include "util/textfile.h"
 #include "verdict/conclusion.h"
@@ -522,13 +522,6 @@ static bool finish(struct search *s, struct explore_pool *pool, int place, struc
 
     const char *path = explore_pool_path(pool, place);
     return r->sweep.kind ? sweep_ended(s, path, o, r, e) : ended(s, path, o, &r->result, e);
-}
-
-static double processor_seconds(void)
-{
-    struct tms used;
-    times(&used);
-    return (double)(used.tms_utime + used.tms_stime + used.tms_cutime + used.tms_cstime) / (double)sysconf(_SC_CLK_TCK);
 }
 
 bool search_run(struct search *s, struct drd_error *e)
