@@ -118,7 +118,7 @@ static const struct arrow {
     {"workload", "simulate record"},
     {"workload/etcd", "formats workload protocol"},
     {"workload/nats", "workload"},
-    {"workload/service", "workload simulate record store trace"},
+    {"workload/service", "workload history simulate record store trace"},
     {"jvm", "trace"},
     {"jvm/agent", "jvm trace"},
     {"views",

@@ -1,6 +1,8 @@
 #include "store/workload_index.h"
 
+#include <limits.h>
 #include <stdio.h>
+#include <string.h>
 
 #include "store/workload_line.h"
 
@@ -30,4 +32,11 @@ bool workload_index_has(struct store *s, uint32_t process)
 {
     char key[KEY_SIZE];
     return store_fact(s, process_key(process, key), NULL, 0);
+}
+
+bool workload_is_of_service(struct store *s)
+{
+    char command[PATH_MAX] = "";
+    store_fact(s, "command", command, sizeof command);
+    return strstr(command, "drd_workload service ") || strstr(command, "drd_workload' service ");
 }

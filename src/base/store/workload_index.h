@@ -13,5 +13,7 @@ bool workload_index_add(struct store *s, uint32_t process, const uint8_t *bytes,
 bool workload_index_is_empty(struct store *s);
 /* The process has read or written bytes that look like such a line. */
 bool workload_index_has(struct store *s, uint32_t process);
+/* The run's command is DRD's workload for a Procfile. */
+bool workload_is_of_service(struct store *s);
 
 #endif

@@ -34,6 +34,7 @@
 #include "store/derived.h"
 #include "store/live.h"
 #include "store/redact.h"
+#include "store/workload_index.h"
 #include "util/alloc.h"
 #include "util/io_error.h"
 #include "util/text.h"
@@ -150,13 +151,6 @@ static void state_read(struct conclusion *c, struct store *s)
     }
 }
 
-static bool is_of_service(struct store *s)
-{
-    char command[PATH_MAX] = "";
-    store_fact(s, "command", command, sizeof command);
-    return strstr(command, "drd_workload service ") || strstr(command, "drd_workload' service ");
-}
-
 /* The model, and the verdict that follows from it. */
 static bool read_model(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
@@ -193,7 +187,7 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         library_breaks_mark(c->model, run);
         verdict_init(&c->verdict, c->model, run->process, run->processes, c->state);
         c->verdict.has_inside_faults = has_inside_faults;
-        c->verdict.is_service = is_of_service(run->store);
+        c->verdict.is_service = workload_is_of_service(run->store);
         lowered_read(&c->verdict.lowered, run->store);
         c->verdict.history = history;
         c->verdict.moment = c->moment;

@@ -10,6 +10,7 @@
 #include "store/hosts.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
+#include "trace/request_mark.h"
 #include "util/alloc.h"
 #include "util/map.h"
 
@@ -468,6 +469,8 @@ static void on_timerfd(struct index *x, const struct trace_event *event, const s
 
 static void on_mark(struct index *x, const struct trace_event *event, const struct flow_at *at)
 {
+    if (mark_is_of_request(event->field[0])) /* DRD's own client is no node that marks. */
+        return;
     struct trace_bytes text = event->field_bytes[4];
     bind_event(x, INSERT_MARK, at);
     for (int i = 0; i < 4; i++)

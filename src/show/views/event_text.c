@@ -7,6 +7,7 @@
 #include "drd/drd.h"
 #include "trace/inside.h"
 #include "trace/message_mark.h"
+#include "trace/request_mark.h"
 #include "trace/preemption.h"
 #include "util/text.h"
 #include "views/event_words.h"
@@ -116,6 +117,8 @@ static void put_mark(const struct trace_event *e, int quote, FILE *out)
         fprintf(out, "of %" PRId64 ", ", node);
     if (k >= MARK_SENT && k <= MARK_MESSAGES_END)
         fputs((const char *[]){"send", "receive", "end of messages"}[k - MARK_SENT], out);
+    else if (mark_is_of_request(k))
+        fprintf(out, "%s %" PRId64, (const char *[]){"request", "answer to", "outcome of"}[k - MARK_REQUEST], e->field[1]);
     else
         fprintf(out, "%s %" PRIu64 " %" PRIu64 " %" PRIx64, kind[k > 0 && k < (int64_t)(sizeof kind / sizeof *kind) ? k : 0],
                 (uint64_t)e->field[1], (uint64_t)e->field[2], (uint64_t)e->field[3]);

@@ -77,20 +77,29 @@ static struct request_words words_of(const struct node *n, const struct write *w
     return (struct request_words){w->key, w->value, n->target.host, port, n->line->name};
 }
 
-static struct answer ask(struct node *n, enum request_kind kind, const char *request, const struct write *w)
+static struct answer request_send(struct node *n, enum request_kind kind, const char *filled,
+                                  const struct request_words *words)
 {
     if (!n->target.number)
         return (struct answer){.kind = ANSWER_UNSENT, .text = xstrdup("the node listens on no port")};
-
-    char port[TEXT_MAX];
-    const struct request_words words = words_of(n, w, port);
-    char *filled = request_fill(request, &words);
-    char *bytes = kind == REQUEST_COMMAND ? NULL : request_encode(kind, filled, &words);
-    const struct answer a = bytes ? socket_ask(n, kind, bytes) : command_ask(filled, NULL, n->service->patience);
-    n->answers |= a.kind >= ANSWER_REFUSED;
+    if (kind == REQUEST_COMMAND)
+        return command_ask(filled, NULL, n->service->patience);
+    char *bytes = request_encode(kind, filled, words);
+    const struct answer a = socket_ask(n, kind, bytes);
     free(bytes);
-    free(filled);
     return a;
+}
+
+static void ask(struct exchange *x, enum request_kind kind, const char *request)
+{
+    struct node *n = x->node;
+    char port[TEXT_MAX];
+    const struct request_words words = words_of(n, x->write, port);
+    char *filled = request_fill(request, &words);
+    exchange_begin(x, filled);
+    exchange_end(x, request_send(n, kind, filled, &words));
+    n->answers |= x->answer.kind >= ANSWER_REFUSED;
+    free(filled);
 }
 
 /* Keys and values have only letters and digits, and are valid base64 too, so they need no escapes anywhere. A real run
@@ -101,23 +110,26 @@ struct write *service_put(struct node *n, struct write *replaces)
     struct write *w = xcalloc(1, sizeof *w);
     const unsigned number = (unsigned)s->writes % 10000000;
     *ARRAY_ADD(s->write, s->writes) = w;
-    *w = (struct write){.node = n, .replaces = replaces};
+    *w = (struct write){.put = {.kind = OPERATION_PUT, .node = n, .write = w}, .replaces = replaces};
     snprintf(w->key, sizeof w->key, "%sk%03u", s->is_simulated ? "" : s->tag, number);
     snprintf(w->value, sizeof w->value, "v%07u%s", number, s->tag);
     if (replaces) {
         text_copy(replaces->key, w->key, sizeof w->key);
         replaces->replaced_by = w;
     }
-    w->answer = ask(n, s->put_kind, s->put, w);
+    ask(&w->put, s->put_kind, s->put);
     w->answered = workload_now();
     if (!w->known && write_is_acknowledged(w))
         w->known = w->answered;
     return w;
 }
 
-struct answer service_get(struct node *n, const struct write *w)
+const struct exchange *service_get(struct node *n, struct write *w)
 {
-    return ask(n, n->service->get_kind, n->service->get, w);
+    struct exchange *x = xmalloc(sizeof *x);
+    *x = (struct exchange){.kind = OPERATION_GET, .node = n, .write = w};
+    ask(x, n->service->get_kind, n->service->get);
+    return x;
 }
 
 struct write *write_shown(const struct answer *a, struct write *w)
@@ -129,22 +141,19 @@ struct write *write_shown(const struct answer *a, struct write *w)
     return w;
 }
 
-bool service_shows(struct node *n, const struct write *w)
+bool service_shows(struct node *n, struct write *w)
 {
-    const struct answer a = service_get(n, w);
-    const bool shows = answer_shows(&a, w->value);
-    free(a.text);
-    return shows;
+    return answer_shows(&service_get(n, w)->answer, w->value);
 }
 
 bool write_is_acknowledged(const struct write *w)
 {
-    return acknowledgements_match(&w->node->service->acknowledgements, &w->answer);
+    return w->put.outcome == OPERATION_DONE;
 }
 
 /* ---- for people ---- */
 
-static char *text_shorten(const char *text)
+char *words_flatten(const char *text)
 {
     char *line = xstrdup(text);
     size_t length = 0;
@@ -154,15 +163,37 @@ static char *text_shorten(const char *text)
         else if (length && !strchr(" \t\r\n", text[1]))
             line[length++] = ' ';
     }
-    char *visible = text_visible(line, length, QUOTED_COLUMNS);
+    line[length] = '\0';
+    return line;
+}
+
+static char *text_shorten(const char *text)
+{
+    char *line = words_flatten(text);
+    char *visible = text_visible(line, strlen(line), QUOTED_COLUMNS);
     free(line);
     return visible;
 }
 
+/* A JVM first prints the options that DRD has set. */
+static const char *own_text(const struct answer *a)
+{
+    return a->text + (text_starts(a->text, "Picked up JAVA_TOOL_OPTIONS") ? strcspn(a->text, "\n") : 0);
+}
+
+char *answer_line(enum request_kind kind, const struct answer *a)
+{
+    char *text = words_flatten(own_text(a));
+    if (a->kind < ANSWER_REFUSED || kind == REQUEST_REDIS)
+        return text;
+    char *line = xasprintf("status %d%s%s", a->status, *text ? ": " : "", text);
+    free(text);
+    return line;
+}
+
 const char *answer_words(enum request_kind kind, const struct answer *a, char out[WORDS_SIZE])
 {
-    const bool is_of_jvm = text_starts(a->text, "Picked up JAVA_TOOL_OPTIONS"); /* which DRD has set */
-    char *text = text_shorten(a->text + (is_of_jvm ? strcspn(a->text, "\n") : 0));
+    char *text = text_shorten(own_text(a));
     if (a->kind < ANSWER_REFUSED)
         snprintf(out, WORDS_SIZE, "failed: %s", text);
     else if (kind == REQUEST_REDIS)
@@ -188,15 +219,14 @@ static void exchange_words(const struct node *n, const char *request, const stru
 
 const char *put_words(const struct write *w, char out[WORDS_SIZE])
 {
-    const struct service *s = w->node->service;
-    exchange_words(w->node, s->put, w, answer_words(s->put_kind, &w->answer, (char[WORDS_SIZE]){0}), out);
+    const struct service *s = w->put.node->service;
+    exchange_words(w->put.node, s->put, w, answer_words(s->put_kind, &w->put.answer, (char[WORDS_SIZE]){0}), out);
     return out;
 }
 
-const char *get_words(struct node *n, const struct write *w, char out[WORDS_SIZE])
+const char *get_words(struct node *n, struct write *w, char out[WORDS_SIZE])
 {
-    const struct answer a = service_get(n, w);
+    const struct answer a = service_get(n, w)->answer;
     exchange_words(n, n->service->get, w, answer_words(n->service->get_kind, &a, (char[WORDS_SIZE]){0}), out);
-    free(a.text);
     return out;
 }

@@ -24,7 +24,7 @@ struct ending {
 };
 
 struct difference {
-    const struct write *write; /* NULL: there is none */
+    struct write *write; /* NULL: there is none */
     const struct node *lacks, *has;
     bool is_unanswered;
     struct write *last; /* of its key */
@@ -39,7 +39,7 @@ static void marks_look(struct ending *e)
     for (size_t n = 0; n < s->nodes; n++) {
         e->shown[n] = NULL;
         for (size_t i = first; i < s->writes && !e->shown[n] && s->node[n].answers; i++) {
-            if (s->write[i]->answer.kind == ANSWER_GIVEN && service_shows(&s->node[n], s->write[i]))
+            if (s->write[i]->put.answer.kind == ANSWER_GIVEN && service_shows(&s->node[n], s->write[i]))
                 e->shown[n] = s->write[i];
         }
         e->current += e->shown[n] != NULL;
@@ -74,16 +74,15 @@ static bool is_before(const struct write *a, const struct write *b)
 static struct difference key_compare(struct ending *e, struct write *last)
 {
     struct service *s = e->service;
-    const struct write *promised = write_is_acknowledged(last) ? last : last->replaces;
+    struct write *promised = write_is_acknowledged(last) ? last : last->replaces;
     const struct write *oldest = NULL;
     struct difference d = {0};
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {
         if (!e->shown[n - s->node])
             continue;
-        const struct answer a = service_get(n, last);
-        const struct write *w = write_shown(&a, last);
-        free(a.text);
-        if (a.kind < ANSWER_REFUSED)
+        const struct exchange *read = service_get(n, last);
+        struct write *w = read->shown;
+        if (read->answer.kind < ANSWER_REFUSED)
             return (struct difference){.write = promised, .lacks = n, .is_unanswered = true};
         if (!d.lacks || is_before(w, oldest)) {
             d.lacks = n;
@@ -108,7 +107,7 @@ static struct difference keys_compare(struct ending *e)
     e->read_back = 0;
     for (size_t i = s->first_checked; i < e->writes; i++) {
         struct write *w = s->write[i];
-        const bool may_exist = w->replaces || w->answer.kind == ANSWER_GIVEN || w->answer.kind == ANSWER_NONE;
+        const bool may_exist = w->replaces || w->put.answer.kind == ANSWER_GIVEN || w->put.answer.kind == ANSWER_NONE;
         if (w->replaced_by || !may_exist || (w->replaces && !s->can_replace))
             continue;
         struct difference d = key_compare(e, w);
@@ -132,13 +131,13 @@ static struct difference difference_find(struct ending *e, const struct differen
 
 static void difference_report(const struct ending *e, const struct difference *d)
 {
-    const struct write *w = d->write;
+    struct write *w = d->write;
     struct promise p = {
         .name = "durable", .data = w->value, .acknowledged = write_is_acknowledged(w) ? w->answered : 0};
     if (d->is_unanswered)
         workload_unchecked("%s does not answer a read of \"%s\"", d->lacks->line->name, w->key);
     if (!d->has)
-        workload_broken(&p, "%s acknowledged \"%s\", and %s", w->node->line->name, w->key,
+        workload_broken(&p, "%s acknowledged \"%s\", and %s", w->put.node->line->name, w->key,
                         e->current == e->service->nodes ? "no node has it" : "it cannot be read");
     p.name = "equal";
     p.node_name = d->lacks->line->name;
@@ -182,10 +181,10 @@ static void outage_report(const struct ending *e, int seconds)
     const struct service *s = e->service;
     char words[WORDS_SIZE];
     struct promise p = {.name = "recovers"};
-    const struct write *w = s->write[s->writes - 1];
+    struct write *w = s->write[s->writes - 1];
     for (size_t n = 0; n < s->nodes; n++) {
-        const struct write *other = e->current ? e->shown[n] : s->write[s->writes - s->nodes + n];
-        w = other && other->answer.kind >= w->answer.kind ? other : w;
+        struct write *other = e->current ? e->shown[n] : s->write[s->writes - s->nodes + n];
+        w = other && other->put.answer.kind >= w->put.answer.kind ? other : w;
     }
     struct node *behind = e->current ? node_behind(e) : NULL;
     if (e->current && !behind)
@@ -209,10 +208,10 @@ static void acknowledgements_renew(const struct ending *e)
     for (size_t n = 0; n < s->nodes; n++) {
         if (!e->shown[n] || write_is_acknowledged(e->shown[n]))
             continue;
-        const struct write *w = service_put(e->shown[n]->node, NULL);
+        struct write *w = service_put(e->shown[n]->put.node, NULL);
         workload_sleep(PAUSE_LEAST);
         if (service_shows(&s->node[n], w))
-            acknowledgements_learn(&s->acknowledgements, &w->answer);
+            acknowledgement_add(w);
         return;
     }
 }

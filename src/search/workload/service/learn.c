@@ -27,24 +27,24 @@ static size_t round_put(struct service *s)
     return first;
 }
 
-static bool is_readable(struct service *s, const struct write *w)
+static bool is_readable(struct service *s, struct write *w)
 {
-    for (struct node *n = s->node; w->answer.kind == ANSWER_GIVEN && n < s->node + s->nodes; n++) {
+    for (struct node *n = s->node; w->put.answer.kind == ANSWER_GIVEN && n < s->node + s->nodes; n++) {
         if (service_shows(n, w))
             return true;
     }
     return false;
 }
 
-static void best_note(struct best *b, const struct write *w, size_t rank)
+static void best_note(struct best *b, struct write *w, size_t rank)
 {
-    if ((int)w->answer.kind < b->kind ||
-        ((int)w->answer.kind == b->kind && (rank || w->node != w->node->service->node)))
+    if ((int)w->put.answer.kind < b->kind ||
+        ((int)w->put.answer.kind == b->kind && (rank || w->put.node != w->put.node->service->node)))
         return;
-    b->kind = (int)w->answer.kind;
+    b->kind = (int)w->put.answer.kind;
     put_words(w, b->put);
-    if (w->answer.kind == ANSWER_GIVEN)
-        get_words(w->node, w, b->get);
+    if (w->put.answer.kind == ANSWER_GIVEN)
+        get_words(w->put.node, w, b->get);
 }
 
 /* Asks each node at its port of this rank. Returns a write that could be read back, or NULL. */
@@ -92,12 +92,12 @@ static struct write *first_write(struct service *s)
 }
 
 /* A node may have begun to listen late, or have other ports than the node that took the write. */
-static void target_mend(struct node *n, const struct write *w)
+static void target_mend(struct node *n, struct write *w)
 {
-    if (n->answers && n->ports == w->node->ports)
+    if (n->answers && n->ports == w->put.node->ports)
         return;
     struct port chosen = n->answers ? n->target : (struct port){0};
-    for (size_t i = 0; i < n->ports && n->port[i].peers <= MAX(n->port->peers, w->node->target.peers); i++) {
+    for (size_t i = 0; i < n->ports && n->port[i].peers <= MAX(n->port->peers, w->put.node->target.peers); i++) {
         n->target = n->port[i];
         n->answers = false;
         if (service_shows(n, w))
@@ -116,7 +116,7 @@ static size_t readers_find(struct service *s, size_t first, size_t end)
     for (size_t i = first; i < end; i++) {
         if (!s->write[i]->known && is_readable(s, s->write[i])) {
             s->write[i]->known = workload_now();
-            acknowledgements_learn(&s->acknowledgements, &s->write[i]->answer);
+            acknowledgement_add(s->write[i]);
         }
     }
     s->readers = 0;
@@ -155,7 +155,7 @@ static void command_check(struct service *s, struct node *n, size_t first)
         workload_sleep(SPREAD);
     }
     for (size_t i = first; i < s->writes; i++) {
-        const struct write *w = s->write[i];
+        struct write *w = s->write[i];
         if (!w->replaces && write_is_acknowledged(w) && !is_readable(s, w))
             workload_unchecked("the command of --put answers alike whether or not it wrote; let its output or exit "
                                "status tell: %s",
@@ -164,16 +164,15 @@ static void command_check(struct service *s, struct node *n, size_t first)
 }
 
 /* A service that keeps only one value would seem to lose writes. */
-static void keys_check(struct service *s, const struct write *opening, size_t first)
+static void keys_check(struct service *s, struct write *opening, size_t first)
 {
     workload_sleep(SPREAD);
-    const struct answer a = service_get(opening->node, opening);
+    const struct answer a = service_get(opening->put.node, opening)->answer;
     for (size_t i = first; i < s->writes && !answer_shows(&a, opening->value); i++) {
         if (answer_shows(&a, s->write[i]->value))
             workload_unchecked("a write of another key replaced %s; both requests need KEY where the key belongs",
                                opening->key);
     }
-    free(a.text);
 }
 
 void service_learn(struct service *s)
@@ -189,7 +188,7 @@ void service_learn(struct service *s)
         round_put(s);
     const size_t end = s->writes;
     keys_check(s, opening, first);
-    const struct write *again = service_put(opening->node, opening);
+    struct write *again = service_put(opening->put.node, opening);
     for (int round = 0; round < SPREAD_ROUNDS; round++) {
         workload_sleep(SPREAD << round);
         if (!readers_find(s, first, end))
@@ -199,15 +198,15 @@ void service_learn(struct service *s)
         workload_unchecked("no node shows all writes, even without faults; if nodes must be told to join, do that in "
                            "a line \"release: COMMAND\"");
 
-    acknowledgements_learn(&s->acknowledgements, &opening->answer);
+    acknowledgement_add(opening);
     s->can_replace = is_readable(s, again);
     if (s->can_replace)
-        acknowledgements_learn(&s->acknowledgements, &again->answer);
+        acknowledgement_add(again);
     else if (s->is_linearizable)
         workload_unchecked("--linearizable needs writes that replace a value: %s",
                            put_words(again, (char[WORDS_SIZE]){0}));
     patience_learn(s, first);
     if (s->put_kind == REQUEST_COMMAND)
-        command_check(s, opening->node, first);
+        command_check(s, opening->put.node, first);
     s->first_checked = first;
 }

@@ -64,9 +64,7 @@ static void reader_step(void *context, struct chance *c)
     struct write *known = known_find(n->service, true);
     if (!known)
         return;
-    const struct answer a = service_get(n, known);
-    struct write *shown = write_shown(&a, known);
-    free(a.text);
+    struct write *shown = service_get(n, known)->shown;
     if (shown && !shown->known)
         shown->known = workload_now();
     if (shown && strcmp(shown->value, known->value) < 0) {

@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <sys/types.h>
 
+#include "history/operations.h"
 #include "record/procfile.h"
 #include "workload/service/request.h"
 #include "workload/workload.h"
@@ -41,11 +42,22 @@ struct node {
     struct write *last; /* of its client */
 };
 
+/* A request with its answer. */
+struct exchange {
+    size_t number;
+    enum operation_kind kind;
+    enum operation_outcome outcome; /* by what is known about acknowledgements now */
+    struct node *node;
+    struct write *write; /* that it sends, or whose key it reads */
+    struct write *shown; /* the latest of that key in a read's answer; NULL: none */
+    struct answer answer;
+    uint64_t call, answered; /* moments of the history; 0: not yet */
+};
+
 /* Each write has its own value. A key is written again only after an acknowledgement, so its values have one order. */
 struct write {
     char key[16], value[16];
-    struct node *node;
-    struct answer answer;
+    struct exchange put;
     uint64_t answered;
     uint64_t known; /* when it was first acknowledged or read; 0: never */
     struct write *replaces, *replaced_by;
@@ -66,6 +78,9 @@ struct service {
     bool can_replace;
     struct write **write;
     size_t writes;
+    struct exchange **exchange; /* the history, in the order of the calls */
+    size_t exchanges;
+    uint64_t moment;      /* counts the calls and the answers */
     size_t first_checked; /* Earlier writes may have gone to a wrong port. */
 };
 
@@ -87,13 +102,21 @@ void ports_rank(struct service *s); /* reads those of all nodes; the likeliest p
 
 struct answer command_ask(const char *command, const char *directory, uint64_t patience);
 struct write *service_put(struct node *n, struct write *replaces);
-struct answer service_get(struct node *n, const struct write *w);
+const struct exchange *service_get(struct node *n, struct write *w);
 struct write *write_shown(const struct answer *a, struct write *w); /* the latest of its key; NULL: none */
-bool service_shows(struct node *n, const struct write *w);
+bool service_shows(struct node *n, struct write *w);
 bool write_is_acknowledged(const struct write *w);
+char *words_flatten(const char *text);                             /* This result and the next are to be freed. */
+char *answer_line(enum request_kind kind, const struct answer *a); /* without a verb */
 const char *answer_words(enum request_kind kind, const struct answer *a, char out[WORDS_SIZE]);
 const char *put_words(const struct write *w, char out[WORDS_SIZE]);
-const char *get_words(struct node *n, const struct write *w, char out[WORDS_SIZE]); /* asks again */
+const char *get_words(struct node *n, struct write *w, char out[WORDS_SIZE]); /* asks again */
+
+/* ---- history.c ---- */
+
+void exchange_begin(struct exchange *x, const char *request); /* which has its kind, node and write */
+void exchange_end(struct exchange *x, struct answer a);
+void acknowledgement_add(const struct write *sample); /* learns from its answer, and judges all writes again */
 
 /* ---- learn.c, ending.c: these end the workload if they fail ---- */
 
