@@ -160,7 +160,7 @@ static void place_json(const struct diagnostic_place *p, struct json_writer *j)
 
 static void fact_json(const struct diagnostic_fact *f, struct json_writer *j)
 {
-    static const char *const kinds[FACT_KINDS] = {"state", "progress", "step", "wait", "line", "write"};
+    static const char *const kinds[FACT_KINDS] = {"state", "progress", "step", "wait", "line", "write", "operation"};
     jw_object(j);
     jw_put_string(j, "kind", kinds[f->kind]);
     jw_put_string(j, "name", f->name);

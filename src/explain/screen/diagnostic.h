@@ -81,7 +81,16 @@ struct diagnostic_logs {
     } log[DIAGNOSTIC_LOGS];
 };
 
-enum diagnostic_fact_kind { FACT_STATE, FACT_PROGRESS, FACT_STEP, FACT_WAIT, FACT_LINE, FACT_WRITE, FACT_KINDS };
+enum diagnostic_fact_kind {
+    FACT_STATE,
+    FACT_PROGRESS,
+    FACT_STEP,
+    FACT_WAIT,
+    FACT_LINE,
+    FACT_WRITE,
+    FACT_OPERATION,
+    FACT_KINDS
+};
 
 /* A screen that is too full loses facts in this order, and the oldest step first. */
 enum diagnostic_need { NEED_SPARE, NEED_USEFUL, NEED_IMPORTANT, NEED_KEY, NEED_LAST };
@@ -103,7 +112,7 @@ extern const char *const node_column_names[NODE_COLUMNS];
 struct diagnostic_fact {
     enum diagnostic_fact_kind kind;
     enum diagnostic_need need;
-    char name[128]; /* of the step, or else of the node; FACT_WRITE: its time */
+    char name[128]; /* of the step, or else of the node; a write and an operation have their time */
     char text[DIAGNOSTIC_TEXT];
     uint64_t count;                           /* of equal steps, from this one on */
     char mark[DIAGNOSTIC_MARK];               /* "T17"; may be "" */

@@ -164,6 +164,8 @@ char *diagnostic_facts_heading(const struct diagnostic *d)
 {
     if (d->fact->kind == FACT_WRITE)
         return xstrdup("The write:");
+    if (d->fact->kind == FACT_OPERATION)
+        return xstrdup("The clients:");
 
     char *text = NULL;
     size_t size;

@@ -3,7 +3,7 @@
 #include "screen/parts.h"
 #include "util/text.h"
 
-static void row_describe(struct diagnostic *d, const struct why_row *row, const char *label, bool is_context)
+void why_row_describe(struct diagnostic *d, const struct why_row *row, const char *label, bool is_context)
 {
     struct excerpt x = {.line = {{.number = row->place.line}}, .lines = *row->text != '\0'};
     text_copy(row->text, x.line->text, sizeof x.line->text);
@@ -44,15 +44,15 @@ void first_answer_describe(struct diagnostic *d, const struct verdict *v)
     if (question == OF_LOSS && is_rule_shown && a->notes) {
         diagnostic_note(d, NOTE_HARM, "%s", a->note[0]);
     } else if (a->rows && (question != OF_RULE || is_rule_shown) && row->role == WHY_TURNED_AWAY) {
-        row_describe(d, row, "turned away at this line, last at", false);
+        why_row_describe(d, row, "turned away at this line, last at", false);
     } else if (a->rows && a->view == WHY_TRAIL && has_start) {
         while (row < a->row + a->rows && (row->role == WHY_PASSED || shows_function(d, &row->place)))
             row++;
         if (row < a->row + a->rows)
-            row_describe(d, row,
-                         question == OF_CRASH ? "the failure depended on this line, at"
-                                              : "the decision depended on this line, at",
-                         true);
+            why_row_describe(d, row,
+                             question == OF_CRASH ? "the failure depended on this line, at"
+                                                  : "the decision depended on this line, at",
+                             true);
     }
 }
 
@@ -60,6 +60,6 @@ bool first_answer_is_offered(const struct diagnostic *d, const struct verdict *v
 {
     const struct first_answer *a = v->first_answer;
     if (a && a->question == OF_CHECK)
-        return d->evidence == CLAIM_POSSIBLE;
+        return d->evidence == CLAIM_POSSIBLE || v->checked;
     return a && (a->answer.rows || a->question == OF_LOSS);
 }

@@ -48,6 +48,9 @@ void diagnostic_add_cluster(struct diagnostic *d, const struct verdict *v);
 
 /* first_answer.c: adds one place or note from `drd why`, after those of the failure. */
 void first_answer_describe(struct diagnostic *d, const struct verdict *v);
+struct why_row;
+/* Adds the row's line as a place. Its step follows the label. */
+void why_row_describe(struct diagnostic *d, const struct why_row *row, const char *label, bool is_context);
 bool first_answer_is_offered(const struct diagnostic *d, const struct verdict *v);
 
 #endif

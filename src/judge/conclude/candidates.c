@@ -2,6 +2,7 @@
 
 #include "account/reruns.h"
 #include "cause/safety.h"
+#include "clients/checked.h"
 #include "clues/clues.h"
 #include "conclude/reproduce.h"
 #include "conclude/states.h"
@@ -152,6 +153,18 @@ bool rule_claim(const struct verdict *v, struct claim *out)
     const bool has_failed = verdict_has_failed(v) || hangs_event(v->hangs);
     const bool is_reported = v->cause.certainty != CERTAINTY_LIKELY || *v->raft_seen.guessed;
     return !has_failed && is_reported;
+}
+
+bool operation_claim(const struct verdict *v, struct claim *out)
+{
+    if (!v->checked)
+        return false;
+
+    const struct unexplained *u = v->checked->subject;
+    const struct store_process *p = store_process_find(v->process, v->processes, u->process);
+    if (p && u->answered)
+        event_name(p, u->answered, out->stop, sizeof out->stop);
+    return true;
 }
 
 /* ---- threads ---- */

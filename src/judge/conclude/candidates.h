@@ -15,6 +15,7 @@ bool violation_claim(const struct verdict *v, struct claim *out);
 bool rule_claim(const struct verdict *v, struct claim *out);
 bool deadlock_claim(const struct verdict *v, struct claim *out);
 bool leak_claim(const struct verdict *v, struct claim *out);
+bool operation_claim(const struct verdict *v, struct claim *out);
 bool race_claim(const struct verdict *v, struct claim *out);
 bool reruns_claim(const struct verdict *v, struct claim *out);
 bool stall_claim(const struct verdict *v, struct claim *out);

@@ -11,6 +11,7 @@
 #include "cause/inside.h"
 #include "cause/library.h"
 #include "cause/safety.h"
+#include "clients/checked.h"
 #include "clues/clues.h"
 #include "clues/stale_lead.h"
 #include "conclude/choice.h"
@@ -478,6 +479,8 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
     good = io_error_check(e) && good;
     if (good)
         probing_error_conclude(c);
+    if (good && (wanted & CONCLUSION_ACCOUNT) && !(wanted & CONCLUSION_QUIET))
+        checked_conclude(c, run);
     if (good && c->verdict.exhaustion)
         wanted &= ~(unsigned)CONCLUSION_SOURCE;
     const bool has_answer = (wanted & CONCLUSION_SOURCE) && !(wanted & CONCLUSION_QUIET);
@@ -531,6 +534,8 @@ void verdict_fini(struct verdict *v)
     v->others = 0;
     first_answer_free(v->first_answer);
     v->first_answer = NULL;
+    checked_free(v->checked);
+    v->checked = NULL;
     promise_free(v->promise);
     v->promise = NULL;
     free(v->unchecked);

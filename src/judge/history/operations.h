@@ -29,6 +29,7 @@ struct operation {
     const char *client, *node;
     const char *key;
     const char *value;            /* that it wrote or read */
+    bool is_number;               /* That value is no string. */
     const char *request, *answer; /* for people */
     uint64_t index;               /* of its log entry; 0: unknown */
     uint64_t start, end;          /* ns, on the clock of all events; 0: unknown */

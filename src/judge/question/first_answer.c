@@ -58,12 +58,17 @@ static bool answer_load(struct first_answer *a, const struct verdict *v, struct 
     return is_read;
 }
 
+static bool is_for_screen(enum question question)
+{
+    return question < OF_NOTHING || question == OF_OPERATION;
+}
+
 /* False: a later command may get further. */
 static bool answer_find(struct first_answer *a, struct why *w, const struct conclusion *c)
 {
     struct drd_error e = {0};
     for (const enum question *q = questions_of_subject(&c->verdict); *q != OF_NOTHING && !e.exit_code; q++) {
-        if (*q > OF_NOTHING) /* The screen shows nothing of these answers. */
+        if (!is_for_screen(*q))
             continue;
         a->question = *q;
         w->events = *q == OF_STALL ? 0 : w->events; /* A stall needs several timeouts. */
@@ -103,8 +108,9 @@ void first_answer_conclude(struct conclusion *c, const struct conclusion_run *ru
     const struct verdict safety = first_question_safety(c);
     const struct raft_witness *at = decision_witness(&safety);
     /* Another probe file, or a longer recording, may give another question. */
-    char *key = xasprintf("%" PRIu64 " %" PRIu64 " %d ", c->model->facts, at ? at->order : 0, c->kind);
-    const bool may_ask = c->model->nodes && store_has(run->store, STORE_STREAMS);
+    char *key = xasprintf("%s%" PRIu64 " %" PRIu64 " %d ", v->checked ? "history " : "", c->model->facts,
+                          at ? at->order : 0, c->kind);
+    const bool may_ask = (c->model->nodes || v->checked) && store_has(run->store, STORE_STREAMS);
     if (!answer_load(a, v, run->store, key) && may_ask && answer_find(a, w, c))
         answer_store(a, run->store, key);
     free(key);

@@ -158,6 +158,7 @@ bool first_question_ask(struct why *w, const struct conclusion *c, enum question
     case OF_TICKS: return first_question_ticks(w, c, a, e);
     case OF_CHECK: return first_question_check(w, c, a, e);
     case OF_OPEN_STALL: return first_question_open_stall(w, c, a, e);
+    case OF_OPERATION: return first_question_operation(w, &c->verdict, a, e);
     case OF_NOTHING: break;
     }
     return false;
@@ -171,6 +172,9 @@ const enum question *questions_of_failure(const struct verdict *v)
     static const enum question of_progress[] = {OF_EXIT, OF_STALL, OF_NOTHING};
     static const enum question of_command[] = {OF_CRASH, OF_EXIT,       OF_STALL,  OF_TICKS,
                                                OF_CHECK, OF_OPEN_STALL, OF_NOTHING};
+    static const enum question of_history[] = {OF_OPERATION, OF_CHECK, OF_NOTHING};
+    if (v->checked)
+        return of_history;
     if (v->promise)
         return v->promise->is_about_progress ? of_progress : no_questions;
     return of_command;

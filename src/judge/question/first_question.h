@@ -7,7 +7,7 @@
 #include "verdict/conclusion.h"
 #include "why/why.h"
 
-/* Runs store these numbers. The first screen asks only the questions before OF_NOTHING. */
+/* Runs store these numbers. */
 enum question {
     OF_LOSS, /* a rule that was broken because a restart lost a term, a vote or an entry */
     OF_RULE,
@@ -18,6 +18,7 @@ enum question {
     OF_TICKS, /* nodes that the failed test drove in vain */
     OF_CHECK,
     OF_OPEN_STALL, /* that lasted until the failure, without a link to it */
+    OF_OPERATION,  /* the first that no order explains, in a history that the test checked */
 };
 
 /* The questions to try in turn, up to OF_NOTHING. The lists differ if the command's failure is below a violation. */
@@ -39,6 +40,7 @@ bool first_question_ask(struct why *w, const struct conclusion *c, enum question
 
 /* The questions that have files of their own, beside first_question_rule. */
 bool first_question_loss(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e);
+bool first_question_operation(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e);
 bool first_question_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
 bool first_question_ticks(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
 bool first_question_open_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);

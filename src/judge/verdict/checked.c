@@ -124,6 +124,7 @@ void verdict_evidence(struct verdict *v, const struct evidence *evidence)
         verdict_gap_add(v, false, "the state after each apply was not seen, so only the order of applies was checked");
     if (v->gaps > first)
         v->gap[first].is_about_states = true;
+    const size_t of_clients = v->gaps;
     if (!evidence->responses)
         verdict_gap_add(v, false, "no responses to clients were seen, so lost writes and stale reads were not checked");
     else if (!v->history.operations)
@@ -134,6 +135,8 @@ void verdict_evidence(struct verdict *v, const struct evidence *evidence)
     else if (has_probed_cluster(v->model))
         verdict_gap_add(v, false,
                         "reads that do not ask the Raft library first (VerifyLeader, ReadIndex) were not checked");
+    if (v->gaps > of_clients)
+        v->gap[of_clients].is_about_clients = true;
     if (v->history.unknown_keys)
         verdict_gap_add(v, false,
                         "linearizability is unknown for %" PRIu64 " of %" PRIu64 " keys: "

@@ -33,6 +33,7 @@ extern const char *const verdict_status_names[3];
 struct verdict_gap {
     bool decisive; /* without a finding it leaves open whether there is one */
     bool is_about_states; /* A comparison of the nodes' data closes it. */
+    bool is_about_clients; /* A history that the test checked closes it. */
     bool has_cluster; /* it concerns only `cluster` */
     size_t cluster;
     char text[320];
@@ -78,6 +79,7 @@ struct verdict {
     struct excerpt_visit visit;               /* to that frame's line, if a graph gave the stack */
     enum decision_place place;                /* what that line has to do with the decision */
     struct first_answer *first_answer;        /* owned (conclusion_read); NULL: drd why has none, or was not asked */
+    struct checked *checked;                  /* owned (conclusion_read): a history that failed the test; may be NULL */
     struct excerpts excerpts;                 /* owned (conclusion_read): source lines and values of all places */
     uint64_t acting; /* the event whose stack it is: where the node acts on what it was told */
     enum replay_site site; /* the kind of that event */

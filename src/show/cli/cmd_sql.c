@@ -7,6 +7,7 @@
 #include "cli/sql_guard.h"
 #include "util/textfile.h"
 #include "views/run_view.h"
+#include "views/sql_operations.h"
 #include "views/sql_print.h"
 #include "views/sql_steps.h"
 
@@ -22,7 +23,7 @@ static const char tables[] =
     "SELECT m.name AS \"table\", group_concat(c.name, ', ') AS columns FROM"
     " (SELECT name FROM sqlite_master UNION SELECT name FROM sqlite_temp_master) m, pragma_table_info(m.name) c"
     " WHERE m.name IN ('node', 'message', 'timer', 'draw', 'mark', 'durable_write', 'sync', 'fault', 'connection', "
-    "'step', 'fact', 'disk', 'member', 'entry', 'finding')"
+    "'step', 'operation', 'fact', 'disk', 'member', 'entry', 'finding')"
     " GROUP BY 1 ORDER BY 1";
 
 /* ---- the query ---- */
@@ -102,7 +103,8 @@ static int run(struct cmd_context *c)
         return cmd_failed(c);
     }
     run_view_decrypt(&v);
-    bool ok = run_view_rows(&v, &c->error) && sql_steps_add(&v, query, &c->error);
+    bool ok =
+        run_view_rows(&v, &c->error) && sql_steps_add(&v, query, &c->error) && sql_operations_add(&v, query, &c->error);
     if (ok && !query)
         ok = run_statements(c, store_database(v.store), tables);
     else if (ok) {

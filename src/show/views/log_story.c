@@ -11,6 +11,7 @@
 #include "views/event_text.h"
 #include "views/log_kinds.h"
 #include "views/log_lines.h"
+#include "views/log_operations.h"
 #include "views/show.h"
 
 #define WAITING_MAX 100000 /* rows; bounds the memory */
@@ -30,6 +31,7 @@ struct teller {
     struct steps *steps;
     struct log_lines lines;
     struct log_rows rows;
+    struct log_operations operations;
     struct waiting_row *waiting;
     size_t first_waiting, waitings, capacity;
 
@@ -348,6 +350,14 @@ static void event_add(struct teller *t, const struct trace_event *event)
     free(text);
 }
 
+static void operations_add_rows(struct teller *t, const struct trace_event *event)
+{
+    const struct flow_at at = flow_at(event);
+    char text[OPERATION_WORDS];
+    for (const struct operation *op; (op = log_operations_next(&t->operations, &at));)
+        note_add(t, &at, LOG_KIND(RESULT), IS_OUTPUT, operation_words(op, text));
+}
+
 static bool event_see(void *context, const struct trace_event *event)
 {
     struct teller *t = context;
@@ -359,6 +369,7 @@ static bool event_see(void *context, const struct trace_event *event)
     log_lines_see(&t->lines, event, p && t->is_node[p - t->run->process]);
     if (p && event->sequence + 1 == p->events)
         log_lines_end(&t->lines, p->number);
+    operations_add_rows(t, event);
     event_add(t, event);
     t->event_has_row = false;
 
@@ -387,12 +398,14 @@ bool log_story_print(const struct log_story *story, uint64_t *rows, struct drd_e
     log_lines_init(&t.lines, line_see, &t);
     nodes_find(&t);
     t.has_group_labels = has_group_labels(t.names->model);
-    const bool is_read = step_view_read(story->view, &(struct step_pass){t.steps, &t, fact_see, event_see}, e);
+    const bool is_read = log_operations_read(&t.operations, t.run, e) &&
+                         step_view_read(story->view, &(struct step_pass){t.steps, &t, fact_see, event_see}, e);
 
     log_lines_fini(&t.lines);
     ends_add(&t, UINT64_MAX);
     waiting_release(&t, UINT64_MAX);
     log_rows_finish(&t.rows);
+    log_operations_fini(&t.operations);
     *rows = t.rows.printed;
     steps_destroy(t.steps);
     fclose(t.memory);

@@ -1,0 +1,221 @@
+/* Keeps porcupine's histories in the run, and links a rejected one to the test's failure. */
+#include "clients/checked.h"
+
+#include <stdlib.h>
+
+#include "clients/porcupine.h"
+#include "store/derived.h"
+#include "store/redact.h"
+#include "tracer/tracer.h"
+#include "util/alloc.h"
+#include "util/json_read.h"
+#include "util/units.h"
+
+#define CHECKED_FACT "checked_history"
+#define CHECKED_VERSION 1
+
+/* Between the check and its report, a test at most draws the history. That takes well under a millisecond for each
+ * operation. A test that goes on for longer has expected the result, or has ignored it. */
+#define REPORT_DELAY (100 * MILLISECOND)
+#define REPORT_DELAY_PER_OPERATION MILLISECOND
+
+/* ---- the stored form ---- */
+
+static void operation_write(const struct operation *op, struct json_writer *j)
+{
+    jw_object(j);
+    jw_put_uint(j, "kind", op->kind);
+    jw_put_string(j, "client", op->client);
+    jw_put_string(j, "key", op->key);
+    jw_put_string(j, "value", op->value);
+    jw_put_bool(j, "is_number", op->is_number);
+    jw_put_string(j, "request", op->request);
+    jw_put_string(j, "answer", op->answer);
+    jw_put_uint(j, "start", op->start);
+    jw_put_uint(j, "end", op->end);
+    jw_put_uint(j, "process", op->ended.process);
+    jw_put_uint(j, "sequence", op->ended.sequence);
+    jw_end(j);
+}
+
+static void operation_parse(struct operations *all, const json_t *from)
+{
+    const uint64_t kind = jr_uint(from, "kind");
+    const uint64_t end = jr_wide_uint(from, "end");
+    operations_add(all, &(struct operation){
+                            .source = OPERATION_OF_CHECKER,
+                            .kind = kind <= OPERATION_DELETE ? (enum operation_kind)kind : OPERATION_OTHER,
+                            .outcome = OPERATION_DONE,
+                            .client = jr_text(from, "client"),
+                            .key = jr_text(from, "key"),
+                            .value = jr_text(from, "value"),
+                            .is_number = jr_bool(from, "is_number"),
+                            .request = jr_text(from, "request"),
+                            .answer = jr_text(from, "answer"),
+                            .start = jr_wide_uint(from, "start"),
+                            .end = end,
+                            .ended = {(uint32_t)jr_uint(from, "process"), jr_uint(from, "sequence"), end, 0},
+                        });
+}
+
+static void unexplained_write(const struct unexplained *u, struct json_writer *j)
+{
+    jw_object(j);
+    jw_put_uint(j, "process", u->process);
+    jw_put_uint(j, "task", u->task);
+    jw_put_uint(j, "checked", u->checked);
+    jw_put_uint(j, "operations", u->operations);
+    jw_put_uint(j, "operation", u->operation);
+    jw_put_uint(j, "source", u->source);
+    jw_put_uint(j, "missed", u->missed);
+    jw_put_string(j, "got", u->got);
+    jw_put_string(j, "expected", u->expected);
+    jw_put_uint(j, "asked", u->asked);
+    jw_put_uint(j, "answered", u->answered);
+    jw_put_uint(j, "input", u->input);
+    jw_put_uint(j, "output", u->output);
+    jw_put_array(j, "members");
+    for (size_t i = 0; i < UNEXPLAINED_MEMBERS; i++)
+        jw_uint(j, u->member[i]);
+    jw_end(j);
+    jw_end(j);
+}
+
+/* A run may come from anybody, so an index is checked. */
+static size_t index_parse(const struct checked *c, const json_t *from, const char *key)
+{
+    const uint64_t index = jr_wide_uint(from, key);
+    return index < c->history.count ? index : NO_OPERATION;
+}
+
+static void unexplained_parse(struct checked *c, const json_t *from)
+{
+    struct unexplained u = {.process = (uint32_t)jr_uint(from, "process"),
+                            .task = jr_uint(from, "task"),
+                            .checked = jr_wide_uint(from, "checked"),
+                            .operations = jr_uint(from, "operations"),
+                            .operation = index_parse(c, from, "operation"),
+                            .source = index_parse(c, from, "source"),
+                            .missed = index_parse(c, from, "missed"),
+                            .asked = jr_uint(from, "asked"),
+                            .answered = jr_uint(from, "answered"),
+                            .input = jr_uint(from, "input"),
+                            .output = jr_uint(from, "output")};
+    jr_text_copy(from, "got", u.got, sizeof u.got);
+    jr_text_copy(from, "expected", u.expected, sizeof u.expected);
+    for (size_t i = 0; i < UNEXPLAINED_MEMBERS; i++)
+        u.member[i] = (uint64_t)json_integer_value(json_array_get(json_object_get(from, "members"), i));
+    if (u.operation != NO_OPERATION)
+        *ARRAY_ADD(c->unexplained, c->count) = u;
+}
+
+static void checked_store(const struct checked *c, struct store *s)
+{
+    char *text = NULL;
+    size_t size;
+    struct json_writer j;
+    FILE *out = xopen_memstream(&text, &size);
+    jw_init(&j, out);
+    jw_object(&j);
+    jw_put_uint(&j, "version", CHECKED_VERSION);
+    jw_put_array(&j, "operations");
+    for (size_t i = 0; i < c->history.count; i++)
+        operation_write(&c->history.item[i], &j);
+    jw_end(&j);
+    jw_put_array(&j, "unexplained");
+    for (size_t i = 0; i < c->count; i++)
+        unexplained_write(&c->unexplained[i], &j);
+    jw_end(&j);
+    jw_end(&j);
+    fclose(out);
+    derived_replace(s, DERIVED_NONE, NULL, 0, CHECKED_FACT, text, NULL);
+    free(text);
+}
+
+static bool checked_load(struct checked *c, struct store *s)
+{
+    char *text = store_fact_text(s, CHECKED_FACT);
+    json_t *stored = json_loads(text, 0, NULL);
+    const json_t *operations = json_object_get(stored, "operations");
+    const json_t *unexplained = json_object_get(stored, "unexplained");
+    const bool is_current = jr_uint(stored, "version") == CHECKED_VERSION;
+    for (size_t i = 0; is_current && i < json_array_size(operations); i++)
+        operation_parse(&c->history, json_array_get(operations, i));
+    for (size_t i = 0; is_current && i < json_array_size(unexplained); i++)
+        unexplained_parse(c, json_array_get(unexplained, i));
+    json_decref(stored);
+    free(text);
+    return is_current;
+}
+
+/* ---- reading ---- */
+
+bool checked_read(struct checked *out, const struct conclusion_run *run, struct drd_error *e)
+{
+    *out = (struct checked){0};
+    if (checked_load(out, run->store) || !store_has(run->store, STORE_STREAMS))
+        return true;
+
+    bool has_replayed = false;
+    bool is_whole = true; /* A run that is still being recorded may get more. */
+    for (const struct store_process *p = run->process; p < run->process + run->processes; p++) {
+        const struct checked_process test = {run->store, run->process, run->processes, p->number};
+        if (!failure_is_go_test(p) || !porcupine_is_linked(&test))
+            continue;
+        if (!checked_add(out, &test, e))
+            return false;
+        has_replayed = true;
+        is_whole &= p->complete;
+    }
+    if (has_replayed && is_whole && !tracer_any_failed())
+        checked_store(out, run->store);
+    return true;
+}
+
+void checked_fini(struct checked *c)
+{
+    operations_fini(&c->history);
+    free(c->unexplained);
+    *c = (struct checked){0};
+}
+
+static bool has_led_to(const struct unexplained *u, const struct moment *m)
+{
+    const uint64_t delay = REPORT_DELAY + u->operations * REPORT_DELAY_PER_OPERATION;
+    const bool is_same_task = u->process == m->at.process && u->task == m->task;
+    /* The time of a failure is that of the last event before it. */
+    return is_same_task && u->checked <= m->at.time && m->at.time - u->checked <= delay;
+}
+
+void checked_conclude(struct conclusion *c, const struct conclusion_run *run)
+{
+    if (!c->failure.failed || c->moment.source != MOMENT_CALL)
+        return;
+
+    struct checked *all = xmalloc(sizeof *all);
+    const bool is_read = checked_read(all, run, &(struct drd_error){0});
+    for (size_t i = 0; is_read && i < all->count; i++) {
+        if (has_led_to(&all->unexplained[i], &c->moment))
+            all->subject = &all->unexplained[i];
+    }
+    if (!all->subject) {
+        checked_free(all);
+        return;
+    }
+
+    struct verdict *v = &c->verdict;
+    size_t kept = 0;
+    for (size_t i = 0; i < v->gaps; i++) {
+        if (!v->gap[i].is_about_clients)
+            v->gap[kept++] = v->gap[i];
+    }
+    v->gaps = kept;
+    v->checked = all;
+}
+
+void checked_free(struct checked *c)
+{
+    if (c)
+        checked_fini(c);
+    free(c);
+}

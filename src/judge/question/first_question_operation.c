@@ -1,0 +1,217 @@
+/* Where did the answer come from that no order explains? */
+#include <inttypes.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "clients/checked.h"
+#include "program/owner.h"
+#include "question/first_question.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "why/anchors.h"
+#include "why/lines.h"
+#include "why/messages.h"
+#include "why/not.h"
+
+#define EVENTS_BEFORE 1500 /* the request, for what the nodes did just before it */
+#define EVENTS_MOST 15000
+#define EVENTS_AFTER 64 /* between the clock's reading and the entry in the history */
+
+/* ---- the answer's bytes ---- */
+
+static bool stores_to(const struct op *o, uint64_t address)
+{
+    const bool is_store = o->flags & OP_STORES || o->kind == OP_COPY;
+    return is_store && o->address <= address && address < o->address + o->size;
+}
+
+/* An interface points to a copy that nothing changes, so the last store made it. Returns 0 if the graph has none. */
+static uint32_t last_store(const struct graph *g, uint64_t address, uint64_t first_event, uint64_t last_event)
+{
+    for (uint32_t op = op_last_before(g, last_event); op && g->op[op].event >= first_event; op--) {
+        if (stores_to(&g->op[op], address))
+            return op;
+    }
+    return 0;
+}
+
+/* Go needs no copy of an empty string or a small number: the interface points into a table. That pointer comes from the
+ * value, and is used in the call that puts the input into its interface. */
+static uint32_t constant_box(const struct graph *g, const struct unexplained *u)
+{
+    uint32_t input = op_last_before(g, u->answered + EVENTS_AFTER);
+    while (input && (g->op[input].value != u->input || g->op[input].kind != OP_MOVE))
+        input--;
+    const uint32_t frame = g->op[input].frame;
+    uint32_t found = 0;
+    for (uint32_t op = frame; input && op < g->ops && g->op[op].event <= u->answered + EVENTS_AFTER; op++) {
+        const struct op *o = &g->op[op];
+        if (o->frame == frame && o->value == u->output && o->event + EVENTS_AFTER >= u->answered)
+            found = found ?: op;
+    }
+    return found;
+}
+
+static void values_find(struct why_start *start, const struct unexplained *u)
+{
+    const struct graph *g = start->graph->graph;
+    for (size_t i = 0; i < UNEXPLAINED_MEMBERS && u->member[i]; i++) {
+        const uint32_t store = last_store(g, u->member[i], u->asked, u->answered + EVENTS_AFTER);
+        if (store)
+            start->value[start->values++] = store;
+    }
+    const uint32_t box = start->values ? 0 : constant_box(g, u);
+    if (box)
+        start->value[start->values++] = box;
+}
+
+/* ---- the line that served it ---- */
+
+static bool is_older_than_request(const struct graph *g, uint32_t load, const struct unexplained *u)
+{
+    const struct op *o = &g->op[load];
+    const bool loads_field = (o->flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS;
+    const struct op *store = graph_op(g, o->input[0]);
+    return loads_field && !(o->flags & OP_DIFFERS) && (!LABEL_OP(o->input[0]) || store->event < u->asked);
+}
+
+/* A reply passes the value on, and so do its encoders. The answer was made where the request read a value that had been
+ * there before it, or where a constant was chosen. Returns 0 if the value's way is not known that far. */
+static uint32_t serving_op(struct why_graph *wg, uint32_t label, const struct unexplained *u)
+{
+    const struct graph *g = wg->graph;
+    if (!u->asked || u->asked < g->from || g->gaps)
+        return 0;
+
+    for (uint32_t op = LABEL_OP(label); op;) {
+        const struct op *o = &g->op[op];
+        const uint32_t omitted = message_zero_store(wg, op);
+        const bool is_origin = !omitted && (o->kind == OP_CONSTANT || is_older_than_request(g, op, u));
+        const struct code_line *line = is_origin ? why_line_of(wg, op) : NULL;
+        if (is_origin) {
+            const bool is_of_service = line && !code_is_of_test(line->file, line->function);
+            return is_of_service && line_is_statement(g, op, line) ? op : 0;
+        }
+        op = o->kind == OP_CALL ? 0 : omitted ?: LABEL_OP(o->input[0]);
+    }
+    return 0;
+}
+
+/* ---- the node that served it ---- */
+
+struct standing {
+    uint64_t term, applied;
+    bool is_leader, has_applies;
+};
+
+static void standing_update(struct standing *all, const struct fact_anchor *f)
+{
+    struct standing *s = &all[f->node];
+    if (f->kind == RAFT_FACT_START || f->kind == RAFT_FACT_STOP) {
+        *s = (struct standing){0};
+    } else if (f->kind == RAFT_FACT_ROLE || f->kind == RAFT_FACT_TERM) {
+        const bool is_same_term = s->term == f->value[ANCHOR_TERM];
+        s->is_leader =
+            f->kind == RAFT_FACT_ROLE ? f->value[ANCHOR_ROLE] == RAFT_VIEW_IS_LEADER : s->is_leader && is_same_term;
+        s->term = f->value[ANCHOR_TERM];
+    } else if (f->kind == RAFT_FACT_APPLY || (f->kind == RAFT_FACT_SNAPSHOT && s->has_applies)) {
+        s->applied = MAX(s->applied, f->value[f->kind == RAFT_FACT_APPLY ? ANCHOR_APPLIED : ANCHOR_SNAPSHOT]);
+        s->has_applies = true;
+    }
+}
+
+/* The result has one element for each node, and is to be freed. */
+static struct standing *standings_at(struct why_graph *g, uint32_t op)
+{
+    struct standing *all = xcalloc(g->why->names.model->nodes + 1, sizeof *all);
+    const uint64_t event = g->graph->op[op].event;
+    const struct fact_anchor *f;
+    for (size_t i = 0, count = anchors_facts(g->why, g->graph->process, &f); i < count; i++) {
+        if (f[i].at.sequence < event)
+            standing_update(all, &f[i]);
+    }
+    for (size_t i = 0, count = anchors_list(g, &f); i < count; i++) {
+        if (f[i].at.sequence == event && f[i].moment.next && f[i].moment.next <= op)
+            standing_update(all, &f[i]);
+    }
+    return all;
+}
+
+static void standing_write(const struct step_names *names, int node, const struct standing *s, FILE *out)
+{
+    fprintf(out, "%s was %s term %" PRIu64, step_node_name(names, node), s->is_leader ? "the leader of" : "in",
+            s->term);
+    if (s->has_applies)
+        fprintf(out, " and had applied %" PRIu64, s->applied);
+}
+
+static bool is_ahead(const struct standing *a, const struct standing *b)
+{
+    return a->is_leader && (a->term > b->term || (b->has_applies && a->applied > b->applied));
+}
+
+/* Says how far the node was, and a leader that was further. */
+static void standings_note(struct why_graph *g, uint32_t op, struct why_answer *a)
+{
+    const struct step_names *names = &g->why->names;
+    const int node = anchors_node_of(g, op);
+    if (node < 0)
+        return;
+
+    struct standing *all = standings_at(g, op);
+    int ahead = node;
+    for (int i = 0; (size_t)i < names->model->nodes; i++) {
+        if (names->model->node[i].cluster == names->model->node[node].cluster && is_ahead(&all[i], &all[ahead]))
+            ahead = i;
+    }
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    standing_write(names, node, &all[node], out);
+    if (ahead != node) {
+        fputs(", but ", out);
+        standing_write(names, ahead, &all[ahead], out);
+    }
+    fclose(out);
+    if (all[node].term)
+        why_note(a, "When it answered, %s.", text);
+    free(text);
+    free(all);
+}
+
+/* ---- the question ---- */
+
+/* The graph should cover the whole request, unless the user has chosen its size. */
+static struct why_graph *graph_of_request(struct why *w, const struct unexplained *u, struct drd_error *e)
+{
+    const uint64_t chosen = w->events;
+    if (u->asked && (!chosen || w->is_brief))
+        w->events = MIN(u->answered - u->asked + EVENTS_BEFORE, EVENTS_MOST);
+    struct why_graph *g = why_graph_at(w, u->process, u->answered, e);
+    w->events = chosen;
+    return g;
+}
+
+bool first_question_operation(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e)
+{
+    const struct unexplained *u = v->checked ? v->checked->subject : NULL;
+    struct why_start start = {.graph = u && u->answered ? graph_of_request(w, u, e) : NULL};
+    if (!start.graph)
+        return false;
+    values_find(&start, u);
+    if (!start.values)
+        return false;
+
+    const struct operation *op = &v->checked->history.item[u->operation];
+    char *answer = text_visible(*u->got ? u->got : op->answer, strlen(*u->got ? u->got : op->answer), WHY_TEXT / 4);
+    snprintf(a->title, sizeof a->title, "%s got the answer %s, which no order explains", op->client, answer);
+    free(answer);
+
+    start.statement = serving_op(start.graph, start.value[0], u);
+    if (start.statement) {
+        start.line = why_line_of(start.graph, start.statement);
+        standings_note(start.graph, start.statement, a);
+    }
+    why_trail(&start, a);
+    return a->rows > 0;
+}
