@@ -49,7 +49,7 @@ static const char *read_words(const struct verdict *v, char out[OPERATION_WORDS]
     return out;
 }
 
-static void title_write(const struct verdict *v, char out[DIAGNOSTIC_TEXT])
+void operation_title(const struct verdict *v, char out[DIAGNOSTIC_TEXT])
 {
     const struct unexplained *u = v->checked->subject;
     const struct operation *op = operation_at(v, u->operation);
@@ -114,7 +114,7 @@ static void operation_screen(struct diagnostic *d, const struct explanation *x, 
     const struct verdict *v = x->verdict;
     const struct unexplained *u = v->checked->subject;
     const struct why_row *row = serving_row(v);
-    title_write(v, d->title);
+    operation_title(v, d->title);
     d->evidence = CLAIM_SEEN;
     d->stop_label = *d->stop_event ? "stop at the answer" : NULL;
     if (row)
@@ -128,13 +128,6 @@ static void operation_screen(struct diagnostic *d, const struct explanation *x, 
         diagnostic_note(d, NOTE_EVIDENCE, "porcupine found no order, not even up to this first answer");
     rows_add(d, v);
     diagnostic_add_failure(d, x);
-}
-
-void operation_aside(struct diagnostic *d, const struct verdict *v)
-{
-    char title[DIAGNOSTIC_TEXT];
-    title_write(v, title);
-    diagnostic_note(d, NOTE_HARM, "In its history, %s.", title);
 }
 
 const struct describer operation_describer = {

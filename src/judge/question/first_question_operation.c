@@ -207,10 +207,16 @@ bool first_question_operation(struct why *w, const struct verdict *v, struct why
     snprintf(a->title, sizeof a->title, "%s got the answer %s, which no order explains", op->client, answer);
     free(answer);
 
-    start.statement = serving_op(start.graph, start.value[0], u);
-    if (start.statement) {
-        start.line = why_line_of(start.graph, start.statement);
-        standings_note(start.graph, start.statement, a);
+    const uint32_t serving = serving_op(start.graph, start.value[0], u);
+    if (serving) {
+        start = (struct why_start){.graph = start.graph,
+                                   .value = {serving},
+                                   .values = start.graph->graph->op[serving].kind != OP_CONSTANT,
+                                   .statement = serving,
+                                   .line = why_line_of(start.graph, serving),
+                                   .delivered = start.value[0]};
+        start.is_decision = !start.values;
+        standings_note(start.graph, serving, a);
     }
     why_trail(&start, a);
     return a->rows > 0;

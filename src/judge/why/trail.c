@@ -325,6 +325,7 @@ static void start_add(struct trail *t, const struct why_start *start)
     lead_make(t, LEAD_VALUE, s, 0)->is_done = true;
     if (start->obstacles)
         trail_obstacles_add(t, s, start->obstacles);
+    const struct strand of_question = s;
     if (start->line)
         trail_row_add(t, &s, WHY_RAN, statement, start->line, false)->is_done = false;
     for (size_t i = 0; i < start->values; i++)
@@ -339,6 +340,7 @@ static void start_add(struct trail *t, const struct why_start *start)
     if (has_values && !has_polled)
         s = strand_plain(s);
     trail_lead_add(t, LEAD_GUARDS, strand_aside(s, has_values && !has_polled), statement);
+    trail_lead_add(t, LEAD_VALUE, strand_aside(strand_plain(of_question), 2), start->delivered);
 }
 
 /* It would come before the statement that made the value, which must be the first row. */

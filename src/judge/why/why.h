@@ -88,6 +88,7 @@ struct why_start {
     uint32_t statement; /* an operation, or the `control` of a moment, whose guards count; may be 0 */
     /* Optional: a line of `statement` or of a caller. It is the first row, and all that it used is followed. */
     const struct code_line *line;
+    uint32_t delivered;                /* Optional: a later copy of the line's value. Its way there is a side branch. */
     bool is_asked;                     /* The user chose that line. */
     bool is_unwanted;                  /* Another value or way was expected, so what did not happen matters too. */
     const struct obstacles *obstacles; /* Optional: the trail goes on from what `why not` has found. */
