@@ -81,9 +81,9 @@ static const struct arrow {
     {"fingerprint", "stall cause verdict raft failure simulate store trace"},
     {"hang", "fingerprint stall cause verdict source waits incident replay store trace"},
     {"account", "hang cause verdict diff raft source waits incident failure protocol replay program store trace"},
-    {"promise", "account fingerprint stall cause verdict raft copies incident failure flow simulate store"},
+    {"promise", "account fingerprint stall cause verdict history raft copies incident failure flow simulate store"},
     {"clues", "account stall verdict diff history raft incident failure protocol store trace"},
-    {"question", "promise account stall cause verdict why flow replay store"},
+    {"question", "promise account stall cause verdict why copies flow replay store"},
     {"proof", "fingerprint verdict store"},
     {"conclude", "steps proof question clues promise account hang fingerprint stall cause verdict autopsy raft states "
                  "source guess probe waits incident failure protocol simulate replay store trace"},

@@ -99,10 +99,10 @@ static void commands_add(struct diagnostic *d, const struct verdict *v, const ch
     char run[PATH_MAX];
     text_shell_word(name, run, sizeof run);
     const struct lost_entry *lost = v->promise ? v->promise->entry : NULL;
-    if (lost && lost->first)
-        command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, lost->entry.index);
-    else if (replays && !lost && first_answer_is_offered(d, v))
+    if (replays && first_answer_is_offered(d, v))
         command_add(d, "ask why", "drd why %s", run);
+    else if (lost && lost->first)
+        command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, lost->entry.index);
     if (replays && has_failure_below(v))
         command_add(d, "ask why it failed", "drd why %s --failure", run);
     if (d->evidence == CLAIM_POSSIBLE || !replays)
@@ -226,12 +226,12 @@ static void failure_describe(struct diagnostic *d, const struct explanation *x)
         describer->failure(d, x);
     else
         diagnostic_add_failure(d, x);
+    first_answer_describe(d, v);
     if (v->promise && !v->promise->is_about_progress) { /* The rest is about the end of the run, long after the harm. */
-        if (!v->promise->entry)
+        if (!d->facts)
             diagnostic_add_cluster(d, v);
         return;
     }
-    first_answer_describe(d, v);
     ids_describe(d, v);
     const struct diagnosis *found = v->account->diagnosis;
     if (found && *found->second.place)

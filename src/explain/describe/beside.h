@@ -52,7 +52,7 @@ bool verdict_passed_without_raft(const struct verdict *v);
 
 /* loss.c. These need a promise. */
 bool diagnostic_loss_title(const struct verdict *v, char *out, size_t size); /* False: Raft does not explain it. */
-void diagnostic_add_write(struct diagnostic *d, const struct verdict *v);    /* needs the promise's entry */
+void diagnostic_add_write(struct diagnostic *d, const struct verdict *v);    /* and the read that missed it */
 void copies_section(struct doc *d, const struct loss *l);                    /* accepts NULL */
 
 /* operation.c. It needs verdict.checked. */

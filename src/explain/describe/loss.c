@@ -1,4 +1,4 @@
-/* A lost write: its steps from the request to the loss, and the cause that they show. */
+/* A lost write: its steps from the request to the read that missed it, and the cause that they show. */
 #include <inttypes.h>
 #include <stdarg.h>
 #include <string.h>
@@ -7,6 +7,7 @@
 #include "describe/beside.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
+#include "promise/requests.h"
 #include "screen/diagnostic.h"
 #include "util/text.h"
 #include "util/units.h"
@@ -19,7 +20,7 @@
 struct story {
     struct diagnostic *out;
     const struct verdict *v;
-    const struct lost_entry *x;
+    const struct lost_entry *x;      /* may be NULL */
     uint64_t time[DIAGNOSTIC_FACTS]; /* of each row */
 };
 
@@ -34,7 +35,7 @@ __attribute__((format(printf, 5, 6))) static void row_add(struct story *s, uint6
 {
     struct diagnostic *d = s->out;
     struct diagnostic_fact row = {.kind = FACT_WRITE, .need = need, .count = 1};
-    snprintf(row.name, sizeof row.name, "%.3f s", (double)(time - s->x->loss->begin) / SECOND);
+    snprintf(row.name, sizeof row.name, "%.3f s", (double)(time - store_processes_begin(s->v->process, s->v->processes)) / SECOND);
     text_copy(mark, row.mark, sizeof row.mark);
     va_list arguments;
     va_start(arguments, format);
@@ -91,25 +92,97 @@ static void obstacles_add(struct story *s, uint64_t answered)
     }
 }
 
-static void answer_add(struct story *s)
+static const char *client_name(const struct operation *op)
 {
-    const struct lost_entry *x = s->x;
-    const struct copies_answer *a = &x->loss->copies.answer;
-    if (!a->sent.process)
+    return *op->client ? op->client : "a client";
+}
+
+static void request_add(struct story *s, const struct operation *write)
+{
+    if (write->start && *write->key)
+        row_add(s, write->start, NEED_KEY, "", "%s puts %s = \"%s\" on %s", client_name(write), write->key,
+                write->value, write->node);
+    else if (write->start)
+        row_add(s, write->start, NEED_KEY, "", "%s sends \"%s\" to %s", client_name(write), write->value, write->node);
+}
+
+/* How safe the write was when it was answered. */
+static void safety_say(struct sentence *out, const struct lost_entry *x, const struct loss *l)
+{
+    if (l && (!x || l->has_power_failure))
+        loss_syncs_say(out, l);
+    if (!x || !sentence_is_empty(out) || !l->copies.answer.sent.process)
         return;
 
-    char reach[DIAGNOSTIC_COLUMNS] = "no entry gets the value";
     unsigned followers = 0;
     for (size_t i = 0; x->first && i < x->seats; i++)
         followers += x->seat[i].was_reached && i != x->first->at.node;
     if (followers)
-        snprintf(reach, sizeof reach, "the entry has reached %u follower%s", followers, followers == 1 ? "" : "s");
+        sentence_say(out, followers == 1 ? "the entry has reached {} follower" : "the entry has reached {} followers",
+                     say_number(followers));
     else if (x->first)
-        text_copy(x->voters > 1 ? "no follower has the entry" : "it is the only voter", reach, sizeof reach);
-    row_add(s, a->sent.time, NEED_KEY, lost_entry_is_early(x) ? "too early" : "", "%s answers %s; %s",
-            a->sent.process->node, *a->status ? a->status : "the client", reach);
-    if (lost_entry_is_early(x))
-        obstacles_add(s, a->sent.time);
+        sentence_say(out, x->voters > 1 ? "no follower has the entry" : "it is the only voter");
+    else
+        sentence_say(out, "no entry gets the value");
+}
+
+static void answer_add(struct story *s, const struct promise_request *write)
+{
+    const struct operation *op = write->op;
+    const uint64_t time = promise_request_end(write);
+    const bool is_early = lost_entry_is_early(s->x);
+    if (op->outcome > OPERATION_REFUSED)
+        return;
+
+    char text[SENTENCE_MAX], words[EXCHANGE_WORDS];
+    const char *answer = promise_request_answer(write, words);
+    struct sentence safety = {0};
+    safety_say(&safety, s->x, s->v->promise->loss);
+    sentence_text(&safety, text, sizeof text);
+    row_add(s, time, NEED_LAST, is_early ? "too early" : "", "%s answers %s%s%s",
+            write->bytes.node ?: *op->node ? op->node : "the service", *answer ? answer : "the client",
+            *text ? "; " : "", text);
+    if (is_early)
+        obstacles_add(s, time);
+}
+
+/* What the node had done with the entry by that time. "": DRD does not know the entry or the node. */
+static const char *progress_words(const struct story *s, const char *server, uint64_t time)
+{
+    static const struct {
+        enum blame_kind kind;
+        const char *words;
+    } latest_first[] = {{BLAME_APPLIED, "had applied it"},
+                        {BLAME_COMMITTED, "had committed it"},
+                        {BLAME_HELD, "had received it"}};
+    int node = s->x && s->x->commit && !s->x->rival ? (int)s->x->seats - 1 : -1;
+    while (node >= 0 && (s->v->model->node[node].cluster != s->x->cluster ||
+                         !text_is(lost_entry_server(s->v->model, node), server)))
+        node--;
+    if (node < 0 || s->x->seat[node].restored.process)
+        return "";
+    for (size_t i = 0; i < sizeof latest_first / sizeof *latest_first; i++) {
+        const struct blame_event *e = lost_entry_event(s->x, latest_first[i].kind, node);
+        if (e && e->time <= time)
+            return latest_first[i].words;
+    }
+    return "had shown no copy of it";
+}
+
+static void read_add(struct story *s, const struct promise_request *read)
+{
+    const struct operation *op = read->op;
+    const uint64_t time = promise_request_end(read);
+    const bool is_subject = !lost_entry_is_early(s->x) && !(s->x && s->x->kind == LOST_BY_RESTORE);
+    const char *progress = progress_words(s, op->node, time);
+    char state[DIAGNOSTIC_COLUMNS] = "", words[EXCHANGE_WORDS];
+    const char *answer = promise_request_answer(read, words);
+    if (*progress)
+        snprintf(state, sizeof state, "; %s %s", op->node, progress);
+    row_add(s, time, NEED_LAST, is_subject ? "missed" : "", "%s gets %s from %s%s%s%s", client_name(op), op->key,
+            op->node, *answer ? ": " : "", answer, state);
+    if (is_subject)
+        fault_add(s, incidents_trouble(s->v->account->incidents, op->node, time));
 }
 
 static void node_add(struct story *s, int node)
@@ -119,7 +192,6 @@ static void node_add(struct story *s, int node)
     const char *name = node_name(s->v, (size_t)node);
     const struct blame_event *held = lost_entry_event(x, BLAME_HELD, node);
     const struct blame_event *lost = lost_entry_event(x, BLAME_LOST, node);
-    const struct blame_event *applied = lost_entry_event(x, BLAME_APPLIED, node);
     if (x->rival || x->kind == LOST_UNCOMMITTED || x->kind == LOST_FROM_LOGS) {
         if (held)
             down_add(s, lost_entry_server(s->v->model, node), held->time,
@@ -130,35 +202,44 @@ static void node_add(struct story *s, int node)
     }
     if (*x->node && !text_is(x->node, name))
         return;
-    if (applied)
-        row_add(s, applied->time, NEED_USEFUL, "", "%s applies it", name);
     if (seat->restored.process)
-        row_add(s, seat->restored.time, NEED_KEY,
+        row_add(s, seat->restored.time, node == x->restorer ? NEED_LAST : NEED_IMPORTANT,
                 x->kind == LOST_BY_RESTORE && node == x->restorer ? "the restore" : "",
                 "%s %s snapshot of index %" PRIu64, name,
                 seat->is_installed ? "installs the leader's" : "restarts from its", seat->snapshot);
 }
 
-void diagnostic_add_write(struct diagnostic *d, const struct verdict *v)
+static void entry_add(struct story *s)
 {
-    const struct lost_entry *x = v->promise->entry;
-    struct story s = {.out = d, .v = v, .x = x};
-    if (x->first)
-        row_add(&s, x->first->time, NEED_KEY, "", "%s appends the value at index %" PRIu64 " in term %" PRIu64,
-                node_name(v, x->first->at.node), x->entry.index, x->entry.term);
+    const struct lost_entry *x = s->x;
+    row_add(s, x->first->time, NEED_KEY, "", "%s appends the value at index %" PRIu64 " in term %" PRIu64,
+            node_name(s->v, x->first->at.node), x->entry.index, x->entry.term);
     if (x->commit)
-        row_add(&s, x->commit->time, NEED_IMPORTANT, "", "%s shows that it is committed",
-                node_name(v, x->commit->at.node));
-    answer_add(&s);
-    for (int i = 0; x->first && (size_t)i < x->seats; i++)
-        node_add(&s, i);
+        row_add(s, x->commit->time, NEED_IMPORTANT, "", "%s shows that it is committed",
+                node_name(s->v, x->commit->at.node));
+    for (int i = 0; (size_t)i < x->seats; i++)
+        node_add(s, i);
     if (x->next_time && !x->rival && x->commit)
-        row_add(&s, x->next_time, NEED_IMPORTANT, "", "index %" PRIu64 " is committed, with the same key: %s",
+        row_add(s, x->next_time, NEED_IMPORTANT, "", "index %" PRIu64 " is committed, with the same key: %s",
                 x->next.index, x->next.text);
     if (x->rival)
-        row_add(&s, x->rival->time, NEED_KEY, "", "%s commits %s of term %" PRIu64 " at index %" PRIu64,
-                node_name(v, x->rival->at.node), x->rival->variant->type == 'n' ? "a no-op" : "another entry",
+        row_add(s, x->rival->time, NEED_KEY, "", "%s commits %s of term %" PRIu64 " at index %" PRIu64,
+                node_name(s->v, x->rival->at.node), x->rival->variant->type == 'n' ? "a no-op" : "another entry",
                 x->rival->variant->term, x->entry.index);
+}
+
+void diagnostic_add_write(struct diagnostic *d, const struct verdict *v)
+{
+    const struct promise_requests *r = v->promise->requests;
+    struct story s = {.out = d, .v = v, .x = v->promise->entry};
+    if (r)
+        request_add(&s, r->write.op);
+    if (s.x && s.x->first)
+        entry_add(&s);
+    if (r)
+        answer_add(&s, &r->write);
+    if (r && r->read.op)
+        read_add(&s, &r->read);
 }
 
 bool diagnostic_loss_title(const struct verdict *v, char *out, size_t size)

@@ -47,8 +47,7 @@ static void promise_failure(struct diagnostic *d, const struct explanation *x)
     const bool has_reason = x->account->quoted || v->finding;
     if (v->promise->is_about_progress && !has_reason)
         diagnostic_add_last_lines(d, x);
-    if (v->promise->entry)
-        diagnostic_add_write(d, v);
+    diagnostic_add_write(d, v);
 }
 
 void promise_leads_section(struct doc *d, const struct promise *p)

@@ -237,7 +237,7 @@ static void stop_choose(struct loss *l)
 }
 
 struct loss *loss_read(struct store *s, const struct store_process *process, size_t processes,
-                       const struct workload_log *log)
+                       const struct workload_log *log, const char *key)
 {
     const struct workload_event *broken = log->broken;
     if (!broken || !*broken->line.data)
@@ -253,7 +253,7 @@ struct loss *loss_read(struct store *s, const struct store_process *process, siz
         l->acknowledged = broken->time - broken->line.age;
 
     l->reported = broken->time;
-    sscanf(broken->line.text + strcspn(broken->line.text, "\""), "\"%63[^\"]", l->key);
+    l->key = key;
     const struct copies_query query = {l->value, broken->process, broken->time, l->acknowledged, l->key};
     if (!copies_read(&l->copies, s, process, processes, &query, &(struct drd_error){0})) {
         loss_free(l);

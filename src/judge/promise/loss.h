@@ -8,7 +8,7 @@
 #include "util/sentence.h"
 #include "verdict/claim.h"
 
-#define LOSS_SUMMARY 4
+#define LOSS_SUMMARY 3
 
 struct account;
 
@@ -34,7 +34,7 @@ struct loss {
 
     struct copies copies;
     char value[COPIES_VALUE_MOST];
-    char key[64];            /* the first quoted word of the report; may be "" */
+    const char *key;         /* a word that may name the write; may be "" */
     uint64_t reported;       /* ns */
     uint64_t begin;          /* ns: the start of the run */
     uint64_t acknowledged;   /* ns; 0: unknown */
@@ -53,9 +53,9 @@ struct loss {
 };
 
 /* Reads the run once, up to `log->broken`. NULL: no promise is broken, its line has no `data`, or the run is damaged.
- * `process` must outlive the result. */
+ * `process` and `key` must outlive the result. */
 struct loss *loss_read(struct store *s, const struct store_process *process, size_t processes,
-                       const struct workload_log *log);
+                       const struct workload_log *log, const char *key);
 void loss_free(struct loss *l); /* accepts NULL */
 
 const char *loss_kind_id(enum loss_kind kind); /* "never-written"; it never changes, so a fingerprint may use it */
@@ -75,6 +75,8 @@ struct loss_note {
     struct sentence says;
 };
 size_t loss_summary(const struct loss *l, struct loss_note out[LOSS_SUMMARY]);
+/* Who had synced the value at its acknowledgement. It says nothing if DRD does not know. */
+void loss_syncs_say(struct sentence *s, const struct loss *l);
 /* How a copy was stored, and what became of it. */
 void loss_storing_say(struct sentence *s, const struct loss *l, const struct copy *c);
 void loss_fate_say(struct sentence *s, const struct loss *l, const struct copy *c);

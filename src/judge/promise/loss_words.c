@@ -117,39 +117,21 @@ static size_t node_add(const char *node[NODES_SHOWN], size_t count, const char *
     return count;
 }
 
-/* The nodes that had a copy at the acknowledgement, synced or not. */
-static size_t holders_list(const struct loss *l, bool is_synced, const char *node[NODES_SHOWN])
+void loss_syncs_say(struct sentence *s, const struct loss *l)
 {
-    size_t count = 0;
-    for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
-        const struct copies_event at = is_synced ? c->synced : c->stored;
-        if (at.process && at.time <= l->acknowledged)
-            count = node_add(node, count, c->node);
-    }
-    return count;
-}
-
-static void acknowledgement_say(struct sentence *s, const struct loss *l)
-{
-    if (l->copies.acknowledger)
-        sentence_say(s, "{} acknowledged the value at {} ({})", say_node(l->copies.acknowledger),
-                     SAY_TIME(l, l->acknowledged), SAY_EVENT(l->copies.acknowledgement));
-    else
-        sentence_say(s, "the value was acknowledged at {}", SAY_TIME(l, l->acknowledged));
     /* Without the receive, the time is too rough to be compared with those of syncs. */
     if (!l->copies.acknowledger || l->copies.doubt || !l->copies.count)
         return;
 
-    const char *node[NODES_SHOWN];
-    const size_t synced = holders_list(l, true, node);
-    if (synced) {
-        sentence_say(s, ", after ");
-        sentence_list(s, node, synced);
-        sentence_say(s, " had synced it");
-    } else if (l->has_power_failure) {
-        sentence_say(s, holders_list(l, false, node) ? ", before any node had synced it"
-                                                     : ", before any node had written it");
+    const char *node[NODES_SHOWN] = {0};
+    size_t synced = 0;
+    for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
+        if (c->synced.process && c->synced.time <= l->acknowledged)
+            synced = node_add(node, synced, c->node);
     }
+    sentence_list(s, node, synced);
+    if (synced || l->has_power_failure)
+        sentence_say(s, synced ? " had synced it" : "no node had synced it");
 }
 
 static void doubt_say(struct sentence *s, const struct loss *l)
@@ -260,8 +242,6 @@ static struct sentence *note_begin(struct loss_note *note, enum claim_evidence e
 size_t loss_summary(const struct loss *l, struct loss_note out[LOSS_SUMMARY])
 {
     size_t count = 0;
-    if (l->acknowledged)
-        acknowledgement_say(note_begin(&out[count++], CLAIM_SEEN), l);
     if (l->harmed) {
         harm_say(note_begin(&out[count], loss_is_by_fault(l->harmed) ? CLAIM_SEEN : CLAIM_POSSIBLE), l);
         count += !sentence_is_empty(&out[count].says);

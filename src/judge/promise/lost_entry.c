@@ -116,11 +116,13 @@ static void restore_see(const struct lost_entry *x, struct lost_seat *seat, cons
     const bool installs = f->kind == RAFT_FACT_SENT && m->success && m->match >= seat->offered;
     const uint64_t index = loads ? f->index : installs ? seat->offered : 0;
     const bool is_first = !seat->restored.process || (loads && seat->restored.process == f->process);
-    if (!is_first || index < x->entry.index || index <= seat->snapshot)
-        return;
-    seat->restored = loads ? raft_fact_at(f) : seat->offer;
-    seat->snapshot = index;
-    seat->is_installed = installs;
+    if (is_first && index >= x->entry.index && index > seat->snapshot) {
+        seat->restored = loads ? raft_fact_at(f) : seat->offer;
+        seat->snapshot = index;
+        seat->is_installed = installs;
+    }
+    if (f->kind == RAFT_FACT_SENT && seat->restored.process == f->process && !seat->resumed)
+        seat->resumed = f->sequence;
 }
 
 /* Compression may hide one value and spare its neighbours. So a command that reached a follower between the request
@@ -221,7 +223,7 @@ static enum lost_kind state_judge(struct lost_entry *x, const struct verdict *v)
         lacking++;
         restored += at->process != 0;
         committed += n->commit >= x->entry.index;
-        if (at->process && (x->restorer < 0 || at->time > x->seat[x->restorer].restored.time))
+        if (at->process && (x->restorer < 0 || at->time < x->seat[x->restorer].restored.time))
             x->restorer = i;
     }
     if (lacking && restored == lacking)
@@ -302,6 +304,11 @@ void lost_entry_free(struct lost_entry *x)
     blame_fini(&x->blame);
     free(x->seat);
     free(x);
+}
+
+const struct copy *lost_entry_snapshot_copy(const struct lost_entry *x, const struct raft_model *m, int node)
+{
+    return loss_copy_beside_log(x->loss, lost_entry_server(m, node), x->commit->time, x->seat[node].restored.time);
 }
 
 bool lost_entry_is_early(const struct lost_entry *x)

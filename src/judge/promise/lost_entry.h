@@ -24,6 +24,7 @@ struct lost_seat {
     struct flow_at offer;
     uint64_t offered;        /* the index of the snapshot received at `offer` in this life; 0: none */
     struct flow_at restored; /* its first restore of a snapshot that covers the entry; process 0: none */
+    uint64_t resumed;        /* the event of its next message in that life; 0: none */
     uint64_t snapshot;       /* the index of that snapshot */
     bool is_installed;       /* That snapshot came from the leader. */
 };
@@ -41,7 +42,7 @@ struct lost_entry {
     uint64_t next_time;                       /* of its commit; 0: there is none */
     struct lost_seat *seat;                   /* by node */
     size_t seats;
-    int restorer;    /* the node in question that restored such a snapshot last; -1: none did */
+    int restorer;    /* the node in question that restored such a snapshot first; -1: none did */
     unsigned voters; /* when the entry was new */
     bool is_asked, is_answered;
 };
@@ -57,6 +58,8 @@ void lost_entry_free(struct lost_entry *x); /* accepts NULL */
 const char *lost_entry_server(const struct raft_model *m, int node); /* the name by which files and faults know it */
 /* The first event of this kind for the entry, on one node or on any (-1). NULL: there is none. */
 const struct blame_event *lost_entry_event(const struct lost_entry *x, enum blame_kind kind, int node);
+/* The value in a file beside the node's log, when it restored a snapshot. NULL: DRD saw none. */
+const struct copy *lost_entry_snapshot_copy(const struct lost_entry *x, const struct raft_model *m, int node);
 bool lost_entry_is_early(const struct lost_entry *x); /* The answer is the cause. Accepts NULL, as the next does. */
 bool lost_entry_follows_violation(const struct lost_entry *x, const struct verdict *v);
 

@@ -7,6 +7,7 @@
 #include "failure/phrase.h"
 #include "incident/incident.h"
 #include "promise/lost_entry.h"
+#include "promise/requests.h"
 #include "stall/link.h"
 #include "store/fault.h"
 #include "util/alloc.h"
@@ -64,7 +65,8 @@ struct promise *promise_read(const struct conclusion *c, const struct conclusion
     p->headline = c->failure.item[0].message;
     p->time = broken->time > begin ? broken->time - begin : 0;
     conclusion_name_event(run, broken->process, broken->sequence, p->event, sizeof p->event);
-    p->loss = loss_read(run->store, run->process, run->processes, &c->failure.workload);
+    sscanf(p->line->text + strcspn(p->line->text, "\""), "\"%63[^\"]", p->key);
+    p->loss = loss_read(run->store, run->process, run->processes, &c->failure.workload, p->key);
     p->is_documented = *p->line->setting && !shows_other_cause(p->loss) && power_has_failed(run);
     p->is_about_progress = !*p->line->data && (text_is(p->line->name, "recovers") || link_reports_wait(p->headline));
     return p;
@@ -74,6 +76,7 @@ void promise_free(struct promise *p)
 {
     if (!p)
         return;
+    promise_requests_free(p->requests);
     lost_entry_free(p->entry);
     loss_free(p->loss);
     free(p);

@@ -12,11 +12,13 @@
 #define FAULTS_RATE_FACT "faults_rate" /* `RUNS FAILED`: the reruns with all remaining faults */
 
 #define PROMISE_CLASS "PROMISE" /* the last part of its fingerprints */
+#define PROMISE_KEY 64
 #define PROMISE_LEADS 16
 #define PROMISE_LEAD_TEXT 600
 
 struct loss;
 struct lost_entry;
+struct promise_requests;
 
 /* Something that led, or may have led, to the broken promise. */
 struct promise_lead {
@@ -28,6 +30,7 @@ struct promise_lead {
 struct promise {
     const struct workload_line *line; /* of the conclusion's failure */
     const char *headline;             /* likewise */
+    char key[PROMISE_KEY];            /* the first quoted word of its text; may be "" */
     char event[96];                   /* that reported it */
     uint64_t time;                    /* ns from the run's start to that event */
     bool is_documented;               /* The run fits the loss that line->setting documents. */
@@ -36,7 +39,8 @@ struct promise {
     const char *origin; /* a constant: the kind of loss after which promise_rename has named it; or NULL */
     struct verdict_fingerprint apart;        /* its own, if the run is named after a violation that has no link to it */
     bool is_about_progress;                  /* A stall or an exit can break it. */
-    struct promise_lead lead[PROMISE_LEADS]; /* from promise_explain, the most telling first */
+    struct promise_requests *requests;       /* owned; from promise_explain; NULL: DRD found no write */
+    struct promise_lead lead[PROMISE_LEADS]; /* likewise, the most telling first */
     size_t leads;
     bool is_reduced;        /* likewise: drd shrink could remove no more faults */
     char stop[96];          /* likewise: the event of a node at which a debugger should stop; may be "" */

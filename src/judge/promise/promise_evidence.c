@@ -11,6 +11,7 @@
 #include "promise/fault_story.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
+#include "promise/requests.h"
 #include "stall/stall.h"
 #include "util/rates.h"
 #include "util/text.h"
@@ -64,7 +65,7 @@ static void restore_add(const struct promise_inquiry *q, const struct lost_entry
     char event[96], path[INCIDENT_TEXT];
     const struct flow_at *at = &x->seat[x->restorer].restored;
     const char *node = lost_entry_server(q->conclusion->model, x->restorer);
-    const struct copy *c = loss_copy_beside_log(x->loss, node, x->commit->time, at->time);
+    const struct copy *c = lost_entry_snapshot_copy(x, q->conclusion->model, x->restorer);
     conclusion_name_event(q->run, at->process, at->sequence, event, sizeof event);
     if (c)
         promise_lead_add(q->promise, CLAIM_SEEN, event, "at the restore, the value was in %s's %s", node,
@@ -324,11 +325,11 @@ static void stop_offer(struct promise *p, const char *label, const char *event)
     p->stop_label = label;
 }
 
-static void step_offer(const struct promise_inquiry *q, const char *label, const struct blame_event *e)
+static void event_offer(const struct promise_inquiry *q, const char *label, uint32_t process, uint64_t sequence)
 {
     char event[96] = "";
-    if (e)
-        conclusion_name_event(q->run, e->at.process, e->at.sequence, event, sizeof event);
+    if (process)
+        conclusion_name_event(q->run, process, sequence, event, sizeof event);
     stop_offer(q->promise, label, event);
 }
 
@@ -337,21 +338,21 @@ static void stop_choose(const struct promise_inquiry *q)
     struct promise *p = q->promise;
     const struct account *a = q->conclusion->verdict.account;
     const struct lost_entry *x = p->entry;
-    char event[96];
-    if (lost_entry_is_early(x) && p->loss->copies.answer.sent.process) {
-        event_name(p->loss->copies.answer.sent.process, p->loss->copies.answer.sent.sequence, event, sizeof event);
-        stop_offer(p, "stop at the answer", event);
-    }
+    const struct copies_event *answer = lost_entry_is_early(x) ? &p->loss->copies.answer.sent : NULL;
+    const struct flow_at *read = p->requests ? &p->requests->read.bytes.answer.first : NULL;
+    if (answer && answer->process)
+        event_offer(q, "stop at the answer", answer->process->number, answer->sequence);
     if (x && x->kind == LOST_BY_RESTORE)
         stop_offer(p, "stop at the restore", p->lead->event);
     for (const struct promise_lead *lead = p->lead; lead < p->lead + p->leads; lead++)
         stop_offer(p, p->loss && text_is(lead->event, p->loss->stop) ? "stop at the loss" : "stop in the node",
                    lead->event);
-    if (x) {
-        step_offer(q, "stop at the other commit", x->rival);
-        step_offer(q, "stop at the apply", lost_entry_event(x, BLAME_APPLIED, -1));
-        step_offer(q, "stop at the append", x->first);
-    }
+    if (x && x->rival)
+        event_offer(q, "stop at the other commit", x->rival->at.process, x->rival->at.sequence);
+    if (read)
+        event_offer(q, "stop at the read", read->process, read->sequence);
+    if (x && x->first)
+        event_offer(q, "stop at the append", x->first->at.process, x->first->at.sequence);
     if (a->exits->count && a->endings)
         stop_offer(p, "stop at the exit", a->ending[0].event);
     for (size_t i = 0; i < a->answers; i++) {
@@ -369,6 +370,7 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
     struct promise_inquiry q = {p, c, run, .node = *p->line->node ? p->line->node : p->loss ? p->loss->node : NULL};
     fault_story_init(&q.story, c, run);
     stalls_weigh(&q);
+    p->requests = promise_requests_find(p, run);
 
     /* Logs are truncated and compacted as a matter of course, so the end of a copy may mean nothing. */
     const enum lost_kind kind = p->entry ? p->entry->kind : LOST_UNEXPLAINED;

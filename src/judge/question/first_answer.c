@@ -60,7 +60,7 @@ static bool answer_load(struct first_answer *a, const struct verdict *v, struct 
 
 static bool is_for_screen(enum question question)
 {
-    return question < OF_NOTHING || question == OF_OPERATION;
+    return question < OF_NOTHING || question == OF_OPERATION || question == OF_PROMISE;
 }
 
 /* False: a later command may get further. */
@@ -110,7 +110,8 @@ void first_answer_conclude(struct conclusion *c, const struct conclusion_run *ru
     /* Another probe file, or a longer recording, may give another question. */
     char *key = xasprintf("%s%" PRIu64 " %" PRIu64 " %d ", v->checked ? "history " : "", c->model->facts,
                           at ? at->order : 0, c->kind);
-    const bool may_ask = (c->model->nodes || v->checked) && store_has(run->store, STORE_STREAMS);
+    const bool has_subject = c->model->nodes || v->checked || v->promise;
+    const bool may_ask = has_subject && store_has(run->store, STORE_STREAMS);
     if (!answer_load(a, v, run->store, key) && may_ask && answer_find(a, w, c))
         answer_store(a, run->store, key);
     free(key);

@@ -159,6 +159,7 @@ bool first_question_ask(struct why *w, const struct conclusion *c, enum question
     case OF_CHECK: return first_question_check(w, c, a, e);
     case OF_OPEN_STALL: return first_question_open_stall(w, c, a, e);
     case OF_OPERATION: return first_question_operation(w, &c->verdict, a, e);
+    case OF_PROMISE: return first_question_promise(w, &c->verdict, a, e);
     case OF_NOTHING: break;
     }
     return false;
@@ -170,13 +171,14 @@ static const enum question no_questions[] = {OF_NOTHING};
 const enum question *questions_of_failure(const struct verdict *v)
 {
     static const enum question of_progress[] = {OF_EXIT, OF_STALL, OF_NOTHING};
+    static const enum question of_promise[] = {OF_PROMISE, OF_NOTHING};
     static const enum question of_command[] = {OF_CRASH, OF_EXIT,       OF_STALL,  OF_TICKS,
                                                OF_CHECK, OF_OPEN_STALL, OF_NOTHING};
     static const enum question of_history[] = {OF_OPERATION, OF_CHECK, OF_NOTHING};
     if (v->checked)
         return of_history;
     if (v->promise)
-        return v->promise->is_about_progress ? of_progress : no_questions;
+        return v->promise->is_about_progress ? of_progress : of_promise;
     return of_command;
 }
 
@@ -189,9 +191,9 @@ const enum question *questions_of_subject(const struct verdict *v)
     case CLAIM_VIOLATION: return of_safety;
     case CLAIM_RULE: return v->cause.explains_crash ? of_rule_and_crash : of_safety;
     case CLAIM_RACE: return of_race;
+    case CLAIM_DIFFERENCE: return v->promise ? questions_of_failure(v) : no_questions;
     case CLAIM_LEAK:
     case CLAIM_DEADLOCK:
-    case CLAIM_DIFFERENCE:
     case CLAIM_UNCHECKED: return no_questions;
     default: return questions_of_failure(v);
     }

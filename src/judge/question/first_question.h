@@ -19,6 +19,7 @@ enum question {
     OF_CHECK,
     OF_OPEN_STALL, /* that lasted until the failure, without a link to it */
     OF_OPERATION,  /* the first that no order explains, in a history that the test checked */
+    OF_PROMISE,    /* the write or the read of a broken promise */
 };
 
 /* The questions to try in turn, up to OF_NOTHING. The lists differ if the command's failure is below a violation. */
@@ -41,6 +42,7 @@ bool first_question_ask(struct why *w, const struct conclusion *c, enum question
 /* The questions that have files of their own, beside first_question_rule. */
 bool first_question_loss(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e);
 bool first_question_operation(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e);
+bool first_question_promise(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e);
 bool first_question_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
 bool first_question_ticks(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);
 bool first_question_open_stall(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e);

@@ -289,6 +289,34 @@ bool history_of_access(struct why_graph *g, uint32_t op, uint64_t until, struct 
     return true;
 }
 
+void history_of_key(struct why_graph *g, uint32_t op, const char *key, uint64_t until, struct why_answer *a)
+{
+    struct why_answer all = {0};
+    const bool showed_all = g->why->shows_all;
+    g->why->shows_all = true; /* A row that is folded or left out may have the key. */
+    history_of_access(g, op, until, &all, &(struct drd_error){0});
+    g->why->shows_all = showed_all;
+
+    char quoted[SAMPLE_TEXT];
+    const char *heading = "";
+    text_quote(key, strlen(key), quoted, sizeof quoted);
+    for (const struct why_access *r = all.history.row; r < all.history.row + all.history.rows; r++) {
+        heading = *r->heading ? r->heading : heading;
+        if (!strstr(r->change, quoted))
+            continue;
+        struct why_access *kept = ARRAY_ADD(a->history.row, a->history.rows);
+        *kept = *r;
+        text_copy(heading, kept->heading, sizeof kept->heading);
+        heading = "";
+    }
+    if (a->history.rows) {
+        snprintf(a->history.field, sizeof a->history.field, "%.200s[%s]", all.history.field, quoted);
+        for (size_t i = 0; i < all.notes; i++)
+            why_note(a, "%s", all.note[i]);
+    }
+    why_answer_fini(&all);
+}
+
 /* ---- from a row to a graph ---- */
 
 const struct why_access *history_last_change(const struct why_history *h)

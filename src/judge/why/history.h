@@ -10,6 +10,8 @@ bool history_of_field(struct why *w, const struct why_subject *subject, const st
                       struct why_answer *a, struct drd_error *e);
 /* For the number that an operation accessed, up to the event `until`. */
 bool history_of_access(struct why_graph *g, uint32_t op, uint64_t until, struct why_answer *a, struct drd_error *e);
+/* The same for a map, with only the changes of one key. If DRD saw none, the answer gets no history. */
+void history_of_key(struct why_graph *g, uint32_t op, const char *key, uint64_t until, struct why_answer *a);
 
 const struct why_access *history_last_change(const struct why_history *h); /* in followed code; may be NULL */
 /* Makes a graph for a row, and returns the row's store, load or call there; or 0. */

@@ -4,6 +4,7 @@
 
 #include "flow/flow.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define LINKS_BYTES_MOST (128u << 20) /* Later transfers are not linked. */
 #define KEPT_BYTES_MOST 16384         /* of one write */
@@ -19,10 +20,15 @@ struct transfer {
     bool is_write;
 };
 
+struct named_stream {
+    uintptr_t stream;
+    char path[];
+};
+
 struct links {
     struct transfer *transfer;
     size_t transfers, bytes;
-    struct map streams; /* by path */
+    struct map streams; /* struct named_stream, by path */
     uintptr_t files;
 };
 
@@ -37,12 +43,26 @@ static struct transfer *transfer_add(struct links *l, struct transfer t, const s
     return memcpy(ARRAY_ADD(l->transfer, l->transfers), &t, sizeof t);
 }
 
+static void name_remove(struct links *l, const char *path)
+{
+    free(map_get(&l->streams, map_text_key(path)));
+    map_remove(&l->streams, map_text_key(path));
+}
+
+static uintptr_t name_add(struct links *l, const char *path, uintptr_t stream)
+{
+    struct named_stream *name = xmalloc(sizeof *name + strlen(path) + 1);
+    name->stream = stream;
+    memcpy(name->path, path, strlen(path) + 1);
+    name_remove(l, path);
+    map_put(&l->streams, map_text_key(path), name);
+    return stream;
+}
+
 static uintptr_t stream_of(struct links *l, const char *path)
 {
-    const uint64_t key = map_text_key(path);
-    if (!map_get(&l->streams, key))
-        map_put(&l->streams, key, (void *)++l->files);
-    return (uintptr_t)map_get(&l->streams, key);
+    const struct named_stream *name = map_get(&l->streams, map_text_key(path));
+    return name ? name->stream : name_add(l, path, ++l->files);
 }
 
 static void bytes_see(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
@@ -75,15 +95,32 @@ static void read_see(void *context, const struct flow_read *r)
 static void removal_see(void *context, const char *path, const struct flow_at *at)
 {
     (void)at;
-    map_remove(&((struct links *)context)->streams, map_text_key(path));
+    name_remove(context, path);
 }
 
+/* A snapshot often gets its name by a rename of its directory. */
 static void rename_see(void *context, const char *from, const char *to, const struct flow_at *at)
 {
     struct links *l = context;
-    const uintptr_t stream = stream_of(l, from);
-    removal_see(l, from, at);
-    map_put(&l->streams, map_text_key(to), (void *)stream);
+    struct named_stream **moved = NULL;
+    size_t count = 0;
+    (void)at;
+    for (size_t i = 0; i < l->streams.capacity; i++) {
+        struct named_stream *name = l->streams.slot[i].value;
+        if (name && text_starts(name->path, from) && strchr("/", name->path[strlen(from)]))
+            *ARRAY_ADD(moved, count) = name;
+    }
+    if (!count)
+        name_remove(l, to);
+    for (size_t i = 0; i < count; i++)
+        map_remove(&l->streams, map_text_key(moved[i]->path));
+    for (size_t i = 0; i < count; i++) {
+        char *path = xasprintf("%s%s", to, moved[i]->path + strlen(from));
+        name_add(l, path, moved[i]->stream);
+        free(path);
+        free(moved[i]);
+    }
+    free((void *)moved);
 }
 
 static void resize_see(void *context, struct flow_file *file, uint64_t size, const struct flow_at *at)
@@ -120,7 +157,7 @@ void links_free(struct links *l)
     for (size_t i = 0; i < l->transfers; i++)
         free(l->transfer[i].file);
     free(l->transfer);
-    map_fini(&l->streams);
+    map_free(&l->streams);
     free(l);
 }
 

@@ -93,7 +93,7 @@ void suspects_read(struct suspects *x, const char *path, const struct plan *plan
     *x = (struct suspects){.plan = plan_copy(plan), .failed = out->failed ? out->failed : out->world};
     if (s && store_processes(s, &process, &count, NULL) && workload_log_read(&log, s, process, count, NULL)) {
         const uint64_t begin = store_processes_begin(process, count);
-        struct loss *loss = loss_read(s, process, count, &log);
+        struct loss *loss = loss_read(s, process, count, &log, "");
         x->ready = log.ready ? log.ready->time - begin : 0;
         x->harmed = x->failed = log.broken ? log.broken->time - begin : x->failed;
         text_copy(log.broken ? log.broken->line.node : out->result.node, x->harmed_node, sizeof x->harmed_node);

@@ -9,6 +9,7 @@
 #include "describe/beside.h"
 #include "promise/loss.h"
 #include "promise/promise.h"
+#include "promise/requests.h"
 #include "report/axis.h"
 #include "report/html.h"
 #include "stall/stall.h"
@@ -247,8 +248,9 @@ static void choose_window(struct chart *c)
     const struct promise *promise = c->run->verdict->promise;
     if (promise && c->run->scene.harm.time)
         from = MIN(from, c->run->scene.harm.time);
-    if (promise && promise->loss && promise->loss->acknowledged)
-        from = MIN(from, promise->loss->acknowledged);
+    const struct operation *write = promise && promise->requests ? promise->requests->write.op : NULL;
+    if (write)
+        from = MIN(from, write->start ?: write->end);
 
     const uint64_t begin = test_begin(c);
     const bool is_moment = from >= to;

@@ -1,0 +1,244 @@
+#include "promise/requests.h"
+
+#include <ctype.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "copies/similar.h"
+#include "history/of_clients.h"
+#include "promise/loss.h"
+#include "promise/promise.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "util/units.h"
+#include "verdict/conclusion.h"
+
+#define TIME_LAG (2 * MILLISECOND) /* between the time stamps of two processes */
+#define READ_WITHIN (5 * SECOND)   /* of the report; an older request for the key was not the workload's check */
+
+struct request_search {
+    struct promise_requests *out;
+    const struct promise *promise;
+    const struct conclusion_run *run;
+    uint64_t reported; /* ns */
+    char key[PROMISE_KEY];
+    struct exchange other_write; /* of a similar value */
+};
+
+static void exchanges_search(struct request_search *s, exchange_observer see)
+{
+    if (!redact_is(s->run->store))
+        exchanges_read(s->run->store, s->run->process, s->run->processes, s->reported + TIME_LAG, see, s);
+}
+
+static bool is_in_question(const struct request_search *s, const char *node)
+{
+    return !*s->promise->line->node || text_is(node, s->promise->line->node);
+}
+
+/* ---- from a history ---- */
+
+static const struct operation *put_find(const struct operations *all, const char *value)
+{
+    for (const struct operation *op = all->item; op < all->item + all->count; op++) {
+        if (op->kind == OPERATION_PUT && text_is(op->value, value))
+            return op;
+    }
+    return NULL;
+}
+
+/* The last answered read of the key that did not return `value`. */
+static const struct operation *miss_find(const struct request_search *s, const char *key, const char *value)
+{
+    const struct operations *all = &s->out->history;
+    for (size_t i = all->count; i-- > 0;) {
+        const struct operation *op = &all->item[i];
+        const bool is_answered = op->outcome <= OPERATION_REFUSED && op->end <= s->reported;
+        const bool lacks_value = !*value || !text_is(op->value, value);
+        if (op->kind == OPERATION_GET && is_answered && lacks_value && text_is(op->key, key) &&
+            is_in_question(s, op->node))
+            return op;
+    }
+    return NULL;
+}
+
+/* The last write after the one that `read` returned, which a client had seen acknowledged or had read before. */
+static const struct operation *replacement_find(const struct operations *all, const struct operation *read)
+{
+    const struct operation *replaced = put_find(all, read->value);
+    const struct operation *found = NULL;
+    for (const struct operation *op = all->item; replaced && op < read; op++) {
+        const bool is_known = op->outcome == OPERATION_DONE && op->end <= read->start && text_is(op->key, read->key);
+        const struct operation *write = is_known ? put_find(all, op->value) : NULL;
+        if (write && write > (found ?: replaced))
+            found = write;
+    }
+    return found;
+}
+
+static void bytes_offer(struct promise_request *r, const struct exchange *x)
+{
+    if (!r->bytes.node || x->request.first.time > r->bytes.request.first.time)
+        r->bytes = *x;
+}
+
+static bool is_during(const struct exchange *x, const struct operation *op)
+{
+    return op && x->request.first.time + TIME_LAG >= op->start && x->answer.first.time <= op->end + TIME_LAG;
+}
+
+static bool has_value(const struct exchange_part *part, const char *value)
+{
+    return similar_search(value, part->data, part->length) & SIMILAR_SAME;
+}
+
+/* A client program may send a write to any node. Several clients may read one key at once, each from its own node. */
+static void operation_bytes_see(void *context, const struct exchange *x)
+{
+    struct promise_requests *r = ((struct request_search *)context)->out;
+    const struct operation *read = r->read.op;
+    if (is_during(x, r->write.op) && has_value(&x->request, r->write.op->value))
+        bytes_offer(&r->write, x);
+    if (is_during(x, read) && text_is(x->node, read->node) && exchange_has_word(&x->request, read->key) &&
+        !similar_search(r->write.op->value, x->request.data, x->request.length))
+        bytes_offer(&r->read, x);
+}
+
+static void history_search(struct request_search *s)
+{
+    struct promise_requests *r = s->out;
+    const char *value = s->promise->line->data;
+    if (*value) {
+        r->write.op = put_find(&r->history, value);
+        r->read.op = r->write.op ? miss_find(s, r->write.op->key, value) : NULL;
+    } else {
+        r->read.op = miss_find(s, s->key, "");
+        r->write.op = r->read.op ? replacement_find(&r->history, r->read.op) : NULL;
+    }
+    if (r->write.op)
+        exchanges_search(s, operation_bytes_see);
+}
+
+/* ---- from the bytes of the requests ---- */
+
+static void write_see(void *context, const struct exchange *x)
+{
+    struct request_search *s = context;
+    const struct loss *l = s->promise->loss;
+    const struct copies_event *sent = &l->copies.answer.sent;
+    if (sent->process && sent->process->number == x->answer.first.process &&
+        x->answer.first.sequence <= sent->sequence && sent->sequence <= x->answer.last.sequence &&
+        has_value(&x->request, l->value))
+        s->out->write.bytes = *x;
+    else if (!s->other_write.node && similar_search(l->value, x->request.data, x->request.length) == SIMILAR_OTHER)
+        s->other_write = *x;
+}
+
+/* The key is the first word in which two writes differ. Ports and lengths differ too, but have no letter. */
+static void key_infer(struct request_search *s)
+{
+    const struct exchange_part *own = &s->out->write.bytes.request;
+    const uint8_t *value = memmem(own->data, own->length, s->promise->loss->value, strlen(s->promise->loss->value));
+    *s->key = '\0';
+    for (const uint8_t *at = own->data; value && s->other_write.node && at < value; at++) {
+        const uint8_t *start = at;
+        bool has_letter = false;
+        for (; at < value && isalnum(*at); at++)
+            has_letter |= isalpha(*at) != 0;
+        snprintf(s->key, sizeof s->key, "%.*s", (int)(at - start), start);
+        if (has_letter && !exchange_has_word(&s->other_write.request, s->key))
+            return;
+        *s->key = '\0';
+    }
+}
+
+static void read_see(void *context, const struct exchange *x)
+{
+    struct request_search *s = context;
+    const struct loss *l = s->promise->loss;
+    const uint64_t time = x->request.first.time;
+    if (time + READ_WITHIN < s->reported || time < s->out->write.bytes.answer.first.time || x->answer.is_cut)
+        return;
+    const bool is_read =
+        exchange_has_word(&x->request, s->key) && !similar_search(l->value, x->request.data, x->request.length);
+    if (is_read && is_in_question(s, x->node) && !has_value(&x->answer, l->value))
+        bytes_offer(&s->out->read, x);
+}
+
+static void operation_add(struct promise_requests *r, struct operation op, const struct exchange *x)
+{
+    if (x->node) {
+        op.node = x->node;
+        op.start = x->request.first.time;
+        op.end = x->answer.first.time;
+    }
+    operations_add(&r->history, &op);
+}
+
+static void bytes_search(struct request_search *s)
+{
+    struct promise_requests *r = s->out;
+    const struct loss *l = s->promise->loss;
+    const struct copies_event *sent = &l->copies.answer.sent;
+    if (!sent->process && !l->acknowledged)
+        return;
+
+    if (sent->process)
+        exchanges_search(s, write_see);
+    if (!exchange_has_word(&r->write.bytes.request, s->key))
+        key_infer(s);
+    if (*s->key)
+        exchanges_search(s, read_see);
+
+    const struct operation write = {.kind = OPERATION_PUT,
+                                    .node = sent->process ? sent->process->node : l->copies.acknowledger,
+                                    .key = s->key,
+                                    .value = l->value,
+                                    .answer = l->copies.answer.status,
+                                    .end = sent->process ? sent->time : l->acknowledged};
+    operation_add(r, write, &r->write.bytes);
+    if (r->read.bytes.node)
+        operation_add(r, (struct operation){.kind = OPERATION_GET, .key = s->key}, &r->read.bytes);
+    r->write.op = &r->history.item[0];
+    r->read.op = r->read.bytes.node ? &r->history.item[1] : NULL;
+}
+
+struct promise_requests *promise_requests_find(const struct promise *p, const struct conclusion_run *run)
+{
+    if (!*p->line->data && !*p->key)
+        return NULL;
+
+    struct promise_requests *r = xcalloc(1, sizeof *r);
+    struct request_search s = {r, p, run, .reported = store_processes_begin(run->process, run->processes) + p->time};
+    text_copy(p->key, s.key, sizeof s.key);
+    operations_of_clients(&r->history, run->store, run->process, run->processes, &(struct drd_error){0});
+    if (r->history.count)
+        history_search(&s);
+    else if (p->loss)
+        bytes_search(&s);
+    if (r->write.op)
+        return r;
+    promise_requests_free(r);
+    return NULL;
+}
+
+void promise_requests_free(struct promise_requests *r)
+{
+    if (r)
+        operations_fini(&r->history);
+    free(r);
+}
+
+uint64_t promise_request_end(const struct promise_request *r)
+{
+    return r->bytes.node ? r->bytes.answer.first.time : r->op->end;
+}
+
+const char *promise_request_answer(const struct promise_request *r, char out[EXCHANGE_WORDS])
+{
+    *out = '\0';
+    if (r->bytes.node)
+        exchange_answer_words(&r->bytes, r->op->kind == OPERATION_GET, out);
+    return *out ? out : r->op->answer;
+}

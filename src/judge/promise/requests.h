@@ -1,0 +1,31 @@
+/* The subject of a broken promise: a write, and the read that missed it. The first screen, `drd why` and the report
+ * all start from these two operations. */
+#ifndef DRD_PROMISE_REQUESTS_H
+#define DRD_PROMISE_REQUESTS_H
+
+#include "copies/exchanges.h"
+#include "history/operations.h"
+
+struct promise;
+struct conclusion_run;
+
+struct promise_request {
+    const struct operation *op; /* NULL: DRD did not find it */
+    struct exchange bytes;      /* Its node is NULL if no socket of a node shows the request. */
+};
+
+struct promise_requests {
+    struct promise_request write, read;
+    struct operations history; /* owns both */
+};
+
+/* Takes them from the history of DRD's own client. Without one, it finds them by the value and the key of the promise's
+ * line. NULL: it found no write. */
+struct promise_requests *promise_requests_find(const struct promise *p, const struct conclusion_run *run);
+void promise_requests_free(struct promise_requests *r); /* accepts NULL */
+
+uint64_t promise_request_end(const struct promise_request *r); /* ns: when its node answered; 0: unknown */
+/* What its node sent if that is text, or else what the client noted. May be "". */
+const char *promise_request_answer(const struct promise_request *r, char out[EXCHANGE_WORDS]);
+
+#endif
