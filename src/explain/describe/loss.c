@@ -134,13 +134,14 @@ static void answer_add(struct story *s, const struct promise_request *write)
     if (op->outcome > OPERATION_REFUSED)
         return;
 
-    char text[SENTENCE_MAX], words[EXCHANGE_WORDS];
-    const char *answer = promise_request_answer(write, words);
+    char text[SENTENCE_MAX], answer[SERVED_WORDS];
     struct sentence safety = {0};
     safety_say(&safety, s->x, s->v->promise->loss);
     sentence_text(&safety, text, sizeof text);
-    row_add(s, time, NEED_LAST, is_early ? "too early" : "", "%s answers %s%s%s",
-            write->bytes.node ?: *op->node ? op->node : "the service", *answer ? answer : "the client",
+    served_answer_words(&write->served, answer);
+    const char *verb = op->outcome == OPERATION_DONE ? "acknowledges it" : "does not acknowledge it";
+    row_add(s, time, NEED_LAST, is_early ? "too early" : "", "%s %s%s%s%s",
+            write->served.node ?: *op->node ? op->node : "a node", *answer ? "answers " : verb, answer,
             *text ? "; " : "", text);
     if (is_early)
         obstacles_add(s, time);
@@ -175,10 +176,13 @@ static void read_add(struct story *s, const struct promise_request *read)
     const uint64_t time = promise_request_end(read);
     const bool is_subject = !lost_entry_is_early(s->x) && !(s->x && s->x->kind == LOST_BY_RESTORE);
     const char *progress = progress_words(s, op->node, time);
-    char state[DIAGNOSTIC_COLUMNS] = "", words[EXCHANGE_WORDS];
-    const char *answer = promise_request_answer(read, words);
+    char state[DIAGNOSTIC_COLUMNS] = "", words[SERVED_WORDS];
+    served_answer_words(&read->served, words);
+    const char *answer = *words ? words : op->answer;
     if (*progress)
         snprintf(state, sizeof state, "; %s %s", op->node, progress);
+    else if (!is_subject)
+        text_copy("; it lacks the value", state, sizeof state);
     row_add(s, time, NEED_LAST, is_subject ? "missed" : "", "%s gets %s from %s%s%s%s", client_name(op), op->key,
             op->node, *answer ? ": " : "", answer, state);
     if (is_subject)

@@ -87,13 +87,15 @@ static bool carries_entry(const struct lost_entry *x, const struct raft_message 
 }
 
 /* A file that is no log, and had the value well before any snapshot did, belongs to the state machine. */
-static void database_see(const struct lost_entry *x, struct lost_seat *seat, const struct raft_observation *seen)
+static void database_see(struct lost_entry *x, struct lost_seat *seat, const struct raft_observation *seen)
 {
     const struct raft_fact *f = seen->fact;
     seat->has_database |= f->from_database;
     if (f->kind != RAFT_FACT_SNAPSHOT || f->index < x->entry.index || seat->has_snapshot)
         return;
     seat->has_snapshot = true;
+    if (!f->loaded && !x->saved.process)
+        x->saved = raft_fact_at(f);
     const char *node = lost_entry_server(seen->model, seen->node);
     seat->has_database |= !f->loaded && loss_copy_beside_log(x->loss, node, f->time, f->time - SNAPSHOT_WRITING);
 }

@@ -42,6 +42,7 @@ struct lost_entry {
     uint64_t next_time;                       /* of its commit; 0: there is none */
     struct lost_seat *seat;                   /* by node */
     size_t seats;
+    struct flow_at saved; /* the first snapshot that a node made of it; process 0: none */
     int restorer;    /* the node in question that restored such a snapshot first; -1: none did */
     unsigned voters; /* when the entry was new */
     bool is_asked, is_answered;

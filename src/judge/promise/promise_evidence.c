@@ -300,6 +300,45 @@ static void actions_add(const struct promise_inquiry *q)
     promise_lead_add(q->promise, CLAIM_POSSIBLE, "", "the last action%s: %s", count == 1 ? "" : "s", list);
 }
 
+/* ---- the node that made no progress ---- */
+
+/* The node that the promise names, or else the running node with the shortest log, if another has a longer one. */
+static const char *lagging_node(const struct promise_inquiry *q)
+{
+    const struct raft_model *m = q->conclusion->model;
+    int last = -1;
+    uint64_t longest = 0;
+    for (int i = 0; !q->node && (size_t)i < m->nodes; i++) {
+        if (!m->node[i].speaks || m->node[i].cluster != m->node->cluster)
+            continue;
+        longest = MAX(longest, m->node[i].last);
+        last = last < 0 || m->node[i].last < m->node[last].last ? i : last;
+    }
+    return last >= 0 && m->node[last].last < longest ? lost_entry_server(m, last) : q->node;
+}
+
+/* Quotes the gravest problem that it logged in its last life, and of equal ones the latest. */
+static void complaint_add(const struct promise_inquiry *q)
+{
+    const struct incidents *all = q->story.incidents;
+    const char *node = lagging_node(q);
+    const struct incident *gravest = NULL;
+    for (const struct incident *i = NULL; node && (i = incidents_next(all, i, INCIDENT_LOG_LINE, node));) {
+        const bool is_graver = !gravest || i->severity > gravest->severity;
+        const bool is_later = gravest && i->severity == gravest->severity && i->last.time > gravest->last.time;
+        if ((is_graver || is_later) && !incidents_end_of(all, i->process) && i->process->end >= all->end)
+            gravest = i;
+    }
+    if (!gravest)
+        return;
+
+    char words[INCIDENT_WORDS], event[96], time[TEXT_MAX];
+    incident_words(gravest, words, sizeof words);
+    conclusion_name_event(q->run, gravest->at.process, gravest->at.sequence, event, sizeof event);
+    promise_lead_add(q->promise, CLAIM_SEEN, event, "at %s, %s",
+                     incident_seconds(gravest->at.time - q->story.begin, time, sizeof time), words);
+}
+
 /* ---- all ---- */
 
 /* A workload has clients that wait at any time, and a promise such as "one leader" shares words with a stall. So a
@@ -339,7 +378,7 @@ static void stop_choose(const struct promise_inquiry *q)
     const struct account *a = q->conclusion->verdict.account;
     const struct lost_entry *x = p->entry;
     const struct copies_event *answer = lost_entry_is_early(x) ? &p->loss->copies.answer.sent : NULL;
-    const struct flow_at *read = p->requests ? &p->requests->read.bytes.answer.first : NULL;
+    const struct flow_at *read = p->requests ? &p->requests->read.served.exchange.answered : NULL;
     if (answer && answer->process)
         event_offer(q, "stop at the answer", answer->process->number, answer->sequence);
     if (x && x->kind == LOST_BY_RESTORE)
@@ -380,6 +419,9 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
         restore_add(&q, p->entry);
     else if (p->loss && !lost_entry_is_early(p->entry) && (!kind || has_named_fault || (lacks_cause && p->loss->kept)))
         loss_add(p);
+
+    if (p->is_about_progress && !c->verdict.account->quoted)
+        complaint_add(&q);
 
     const bool wants_faults = !proof_add(&q) && !has_named_fault && lacks_cause;
     const bool has_damage = wants_faults && damage_add(&q);

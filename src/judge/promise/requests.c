@@ -23,13 +23,13 @@ struct request_search {
     const struct conclusion_run *run;
     uint64_t reported; /* ns */
     char key[PROMISE_KEY];
-    struct exchange other_write; /* of a similar value */
+    struct served other_write; /* of a similar value */
 };
 
-static void exchanges_search(struct request_search *s, exchange_observer see)
+static void served_search(struct request_search *s, served_observer see)
 {
     if (!redact_is(s->run->store))
-        exchanges_read(s->run->store, s->run->process, s->run->processes, s->reported + TIME_LAG, see, s);
+        served_read(s->run, s->reported + TIME_LAG, see, s);
 }
 
 static bool is_in_question(const struct request_search *s, const char *node)
@@ -77,32 +77,43 @@ static const struct operation *replacement_find(const struct operations *all, co
     return found;
 }
 
-static void bytes_offer(struct promise_request *r, const struct exchange *x)
+static void served_offer(struct promise_request *r, const struct served *x)
 {
-    if (!r->bytes.node || x->request.first.time > r->bytes.request.first.time)
-        r->bytes = *x;
+    if (x->exchange.asked.time > r->served.exchange.asked.time)
+        served_keep(&r->served, x);
 }
 
-static bool is_during(const struct exchange *x, const struct operation *op)
+static bool is_during(const struct served *x, const struct operation *op)
 {
-    return op && x->request.first.time + TIME_LAG >= op->start && x->answer.first.time <= op->end + TIME_LAG;
+    return op && x->exchange.asked.time + TIME_LAG >= op->start && x->exchange.answered.time <= op->end + TIME_LAG;
 }
 
-static bool has_value(const struct exchange_part *part, const char *value)
+/* Returns the bits SIMILAR_SAME and SIMILAR_OTHER. */
+static uint64_t values_find(const struct buffer *head, const char *value)
 {
-    return similar_search(value, part->data, part->length) & SIMILAR_SAME;
+    return similar_search(value, head->data, head->length) & (SIMILAR_SAME | SIMILAR_OTHER);
+}
+
+static bool has_value(const struct buffer *head, const char *value)
+{
+    return values_find(head, value) & SIMILAR_SAME;
+}
+
+/* A request with the key and a similar value is another write. */
+static bool is_read_of(const struct served *x, const char *key, const char *value)
+{
+    return served_has_word(x, key) && !values_find(&x->exchange.request, value);
 }
 
 /* A client program may send a write to any node. Several clients may read one key at once, each from its own node. */
-static void operation_bytes_see(void *context, const struct exchange *x)
+static void operation_see(void *context, const struct served *x)
 {
     struct promise_requests *r = ((struct request_search *)context)->out;
     const struct operation *read = r->read.op;
-    if (is_during(x, r->write.op) && has_value(&x->request, r->write.op->value))
-        bytes_offer(&r->write, x);
-    if (is_during(x, read) && text_is(x->node, read->node) && exchange_has_word(&x->request, read->key) &&
-        !similar_search(r->write.op->value, x->request.data, x->request.length))
-        bytes_offer(&r->read, x);
+    if (is_during(x, r->write.op) && has_value(&x->exchange.request, r->write.op->value))
+        served_offer(&r->write, x);
+    if (is_during(x, read) && text_is(x->node, read->node) && is_read_of(x, read->key, r->write.op->value))
+        served_offer(&r->read, x);
 }
 
 static void history_search(struct request_search *s)
@@ -117,29 +128,30 @@ static void history_search(struct request_search *s)
         r->write.op = r->read.op ? replacement_find(&r->history, r->read.op) : NULL;
     }
     if (r->write.op)
-        exchanges_search(s, operation_bytes_see);
+        served_search(s, operation_see);
 }
 
 /* ---- from the bytes of the requests ---- */
 
-static void write_see(void *context, const struct exchange *x)
+static void write_see(void *context, const struct served *x)
 {
     struct request_search *s = context;
     const struct loss *l = s->promise->loss;
     const struct copies_event *sent = &l->copies.answer.sent;
-    if (sent->process && sent->process->number == x->answer.first.process &&
-        x->answer.first.sequence <= sent->sequence && sent->sequence <= x->answer.last.sequence &&
-        has_value(&x->request, l->value))
-        s->out->write.bytes = *x;
-    else if (!s->other_write.node && similar_search(l->value, x->request.data, x->request.length) == SIMILAR_OTHER)
-        s->other_write = *x;
+    if (sent->process && sent->process->number == x->exchange.answered.process &&
+        x->exchange.answered.sequence <= sent->sequence && sent->sequence <= x->exchange.last.sequence &&
+        has_value(&x->exchange.request, l->value))
+        served_keep(&s->out->write.served, x);
+    else if (!s->other_write.node && values_find(&x->exchange.request, l->value) == SIMILAR_OTHER)
+        served_keep(&s->other_write, x);
 }
 
 /* The key is the first word in which two writes differ. Ports and lengths differ too, but have no letter. */
 static void key_infer(struct request_search *s)
 {
-    const struct exchange_part *own = &s->out->write.bytes.request;
-    const uint8_t *value = memmem(own->data, own->length, s->promise->loss->value, strlen(s->promise->loss->value));
+    const struct buffer *own = &s->out->write.served.exchange.request;
+    const char *text = s->promise->loss->value;
+    const uint8_t *value = own->data ? memmem(own->data, own->length, text, strlen(text)) : NULL;
     *s->key = '\0';
     for (const uint8_t *at = own->data; value && s->other_write.node && at < value; at++) {
         const uint8_t *start = at;
@@ -147,31 +159,30 @@ static void key_infer(struct request_search *s)
         for (; at < value && isalnum(*at); at++)
             has_letter |= isalpha(*at) != 0;
         snprintf(s->key, sizeof s->key, "%.*s", (int)(at - start), start);
-        if (has_letter && !exchange_has_word(&s->other_write.request, s->key))
+        if (has_letter && !served_has_word(&s->other_write, s->key))
             return;
         *s->key = '\0';
     }
 }
 
-static void read_see(void *context, const struct exchange *x)
+static void read_see(void *context, const struct served *x)
 {
     struct request_search *s = context;
     const struct loss *l = s->promise->loss;
-    const uint64_t time = x->request.first.time;
-    if (time + READ_WITHIN < s->reported || time < s->out->write.bytes.answer.first.time || x->answer.is_cut)
+    const uint64_t time = x->exchange.asked.time;
+    const bool is_cut = x->exchange.answer.length == EXCHANGE_HEAD;
+    if (time + READ_WITHIN < s->reported || time < s->out->write.served.exchange.answered.time || is_cut)
         return;
-    const bool is_read =
-        exchange_has_word(&x->request, s->key) && !similar_search(l->value, x->request.data, x->request.length);
-    if (is_read && is_in_question(s, x->node) && !has_value(&x->answer, l->value))
-        bytes_offer(&s->out->read, x);
+    if (is_read_of(x, s->key, l->value) && is_in_question(s, x->node) && !has_value(&x->exchange.answer, l->value))
+        served_offer(&s->out->read, x);
 }
 
-static void operation_add(struct promise_requests *r, struct operation op, const struct exchange *x)
+static void operation_add(struct promise_requests *r, struct operation op, const struct served *x)
 {
     if (x->node) {
         op.node = x->node;
-        op.start = x->request.first.time;
-        op.end = x->answer.first.time;
+        op.start = x->exchange.asked.time;
+        op.end = x->exchange.answered.time;
     }
     operations_add(&r->history, &op);
 }
@@ -185,23 +196,22 @@ static void bytes_search(struct request_search *s)
         return;
 
     if (sent->process)
-        exchanges_search(s, write_see);
-    if (!exchange_has_word(&r->write.bytes.request, s->key))
+        served_search(s, write_see);
+    if (!served_has_word(&r->write.served, s->key))
         key_infer(s);
     if (*s->key)
-        exchanges_search(s, read_see);
+        served_search(s, read_see);
 
     const struct operation write = {.kind = OPERATION_PUT,
                                     .node = sent->process ? sent->process->node : l->copies.acknowledger,
                                     .key = s->key,
                                     .value = l->value,
-                                    .answer = l->copies.answer.status,
                                     .end = sent->process ? sent->time : l->acknowledged};
-    operation_add(r, write, &r->write.bytes);
-    if (r->read.bytes.node)
-        operation_add(r, (struct operation){.kind = OPERATION_GET, .key = s->key}, &r->read.bytes);
+    operation_add(r, write, &r->write.served);
+    if (r->read.served.node)
+        operation_add(r, (struct operation){.kind = OPERATION_GET, .key = s->key}, &r->read.served);
     r->write.op = &r->history.item[0];
-    r->read.op = r->read.bytes.node ? &r->history.item[1] : NULL;
+    r->read.op = r->read.served.node ? &r->history.item[1] : NULL;
 }
 
 struct promise_requests *promise_requests_find(const struct promise *p, const struct conclusion_run *run)
@@ -217,6 +227,7 @@ struct promise_requests *promise_requests_find(const struct promise *p, const st
         history_search(&s);
     else if (p->loss)
         bytes_search(&s);
+    served_fini(&s.other_write);
     if (r->write.op)
         return r;
     promise_requests_free(r);
@@ -225,20 +236,15 @@ struct promise_requests *promise_requests_find(const struct promise *p, const st
 
 void promise_requests_free(struct promise_requests *r)
 {
-    if (r)
-        operations_fini(&r->history);
+    if (!r)
+        return;
+    served_fini(&r->write.served);
+    served_fini(&r->read.served);
+    operations_fini(&r->history);
     free(r);
 }
 
 uint64_t promise_request_end(const struct promise_request *r)
 {
-    return r->bytes.node ? r->bytes.answer.first.time : r->op->end;
-}
-
-const char *promise_request_answer(const struct promise_request *r, char out[EXCHANGE_WORDS])
-{
-    *out = '\0';
-    if (r->bytes.node)
-        exchange_answer_words(&r->bytes, r->op->kind == OPERATION_GET, out);
-    return *out ? out : r->op->answer;
+    return r->served.node ? r->served.exchange.answered.time : r->op->end;
 }

@@ -3,15 +3,15 @@
 #ifndef DRD_PROMISE_REQUESTS_H
 #define DRD_PROMISE_REQUESTS_H
 
-#include "copies/exchanges.h"
 #include "history/operations.h"
+#include "promise/served.h"
 
 struct promise;
 struct conclusion_run;
 
 struct promise_request {
     const struct operation *op; /* NULL: DRD did not find it */
-    struct exchange bytes;      /* Its node is NULL if no socket of a node shows the request. */
+    struct served served;       /* Its node is NULL if no socket of a node shows the request. */
 };
 
 struct promise_requests {
@@ -25,7 +25,5 @@ struct promise_requests *promise_requests_find(const struct promise *p, const st
 void promise_requests_free(struct promise_requests *r); /* accepts NULL */
 
 uint64_t promise_request_end(const struct promise_request *r); /* ns: when its node answered; 0: unknown */
-/* What its node sent if that is text, or else what the client noted. May be "". */
-const char *promise_request_answer(const struct promise_request *r, char out[EXCHANGE_WORDS]);
 
 #endif

@@ -49,22 +49,23 @@ static void trail_add(const struct service_line *l, enum why_role role, struct w
 
 /* ---- requests ---- */
 
-static struct service_line answer_line(struct why *w, const struct exchange *x, const char *deed, struct drd_error *e)
+static struct service_line answer_line(struct why *w, const struct served *x, const char *deed, struct drd_error *e)
 {
     struct service_line l = {.deed = deed};
-    l.graph = x->node ? why_graph_at(w, x->answer.last.process, x->answer.last.sequence, e) : NULL;
+    const struct exchange *at = &x->exchange;
+    l.graph = x->node ? why_graph_at(w, at->last.process, at->last.sequence, e) : NULL;
     if (l.graph)
-        l.at = own_answer_line(l.graph, (struct call_range){x->request.first.sequence, x->request.last.sequence},
-                               (struct call_range){x->answer.first.sequence, x->answer.last.sequence}, &l.label);
+        l.at = own_answer_line(l.graph, (struct answer_events){at->asked.sequence, at->answered.sequence, at->last.sequence},
+                               &l.label);
     return l;
 }
 
 /* The map from which the read was served has the key's history. */
 static void history_add(const struct service_line *read, const struct promise_request *r, struct why_answer *a)
 {
-    const uint32_t map = own_map_load(read->graph, r->bytes.request.first.sequence, read->at.op);
+    const uint32_t map = own_map_load(read->graph, r->served.exchange.asked.sequence, read->at.op);
     if (map)
-        history_of_key(read->graph, map, r->op->key, r->bytes.answer.first.sequence, a);
+        history_of_key(read->graph, map, r->op->key, r->served.exchange.answered.sequence, a);
 }
 
 /* ---- restores ---- */
@@ -106,7 +107,7 @@ static uint32_t snapshot_input_find(const struct why_graph *wg, const struct los
 
 static struct service_line snapshot_line(struct why *w, struct byte_origin origin)
 {
-    struct service_line l = {.deed = "it made a snapshot that was restored"};
+    struct service_line l = {.deed = "it made a snapshot that should hold the write"};
     for (unsigned hops = 0; origin.process && hops < SNAPSHOT_HOPS; hops++) {
         l.graph = why_graph_at(w, origin.process, origin.event, &(struct drd_error){0});
         if (!l.graph)
@@ -130,7 +131,9 @@ static void restore_add(struct why *w, const struct verdict *v, struct why_answe
 {
     const struct lost_entry *x = v->promise->entry;
     const struct lost_seat *seat = &x->seat[x->restorer];
-    struct service_line restore = {.deed = "it restored the snapshot"};
+    const bool was_saved = lost_entry_snapshot_copy(x, v->model, x->restorer) != NULL;
+    struct service_line restore = {.deed = was_saved ? "it restored a snapshot that had the value"
+                                                     : "it restored a snapshot in which DRD did not see the value"};
     struct service_line snapshot = {0};
     struct byte_origin origin;
     restore.graph =
@@ -140,8 +143,10 @@ static void restore_add(struct why *w, const struct verdict *v, struct why_answe
         return;
 
     restore.at = own_reader_line(restore.graph, input, seat->restored.sequence);
-    if (!lost_entry_snapshot_copy(x, v->model, x->restorer))
+    if (!was_saved)
         snapshot = snapshot_line(w, origin);
+    if (!was_saved && !snapshot.at.op) /* An empty snapshot has no byte to follow. */
+        snapshot = snapshot_line(w, (struct byte_origin){.process = x->saved.process, .event = x->saved.sequence});
     if (!snapshot.at.op || !w->is_brief)
         row_add(&restore, WHY_STORED, a);
     trail_add(&snapshot, WHY_SAVED, a);
@@ -153,7 +158,7 @@ bool first_question_promise(struct why *w, const struct verdict *v, struct why_a
     const struct lost_entry *x = v->promise->entry;
     const bool is_restored = x && x->kind == LOST_BY_RESTORE;
     if (r && lost_entry_is_early(x)) {
-        const struct service_line write = answer_line(w, &r->write.bytes, "the acknowledgement followed", e);
+        const struct service_line write = answer_line(w, &r->write.served, "the acknowledgement followed", e);
         snprintf(a->title, sizeof a->title, "%s acknowledged \"%s\" before it was committed", r->write.op->node,
                  r->write.op->value);
         trail_add(&write, WHY_RAN, a);
@@ -168,7 +173,7 @@ bool first_question_promise(struct why *w, const struct verdict *v, struct why_a
 
     struct service_line read = {0};
     if (r && r->read.op) {
-        read = answer_line(w, &r->read.bytes, "the answer to the read followed", e);
+        read = answer_line(w, &r->read.served, "the answer to the read followed", e);
         snprintf(a->title, sizeof a->title, "%s answered a read of \"%s\" without \"%s\"", r->read.op->node,
                  r->read.op->key, r->write.op->value);
     }

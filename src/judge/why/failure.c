@@ -185,6 +185,8 @@ static bool exit_start(struct why_start *out)
     for (; call > g->call && !call->at.control && !out->values;)
         call--;
     out->statement = call->at.control;
+    if (g->fault && out->statement && first_panic(g, out->statement) == g->fault) /* A deferred function ran last. */
+        fault_start(out);
     return out->values || out->statement;
 }
 

@@ -7,6 +7,7 @@
 #include "why/messages.h"
 #include "why/not.h"
 
+#define WRITE_LENGTH 2      /* among the arguments of write and pwrite */
 #define TASK_OPS_MOST 50000 /* between a library's system call and its next call of the project */
 
 static bool is_own(const struct graph *g, const struct code_line *line)
@@ -48,7 +49,7 @@ static uint64_t task_of(const struct graph *g, uint32_t op)
     return g->op[g->op[op].kind == OP_ENTER ? op : g->op[op].frame].value;
 }
 
-/* The nearest statement or return of the project in the task of a call: after it with step 1, and before it with -1. */
+/* The nearest line of the project in the task of a call: after it with step 1, and before it with -1. */
 static struct call_level task_statement(const struct why_graph *wg, const struct graph_call *c, int step)
 {
     const struct graph *g = wg->graph;
@@ -57,8 +58,7 @@ static struct call_level task_statement(const struct why_graph *wg, const struct
     for (unsigned n = 0; c->at.control && !at.op && op && op < g->ops && n < TASK_OPS_MOST; n++, op += (uint32_t)step) {
         if (task_of(g, op) != task_of(g, c->at.control))
             continue;
-        const bool is_own_return = g->op[op].kind == OP_RETURN && is_own(g, why_line_of(wg, op));
-        at = is_own_return ? own_level(g, op) : own_statement(wg, op);
+        at = step < 0 ? own_level(g, op) : own_statement(wg, op); /* A function may do nothing but return. */
     }
     return at;
 }
@@ -86,14 +86,14 @@ static struct call_level maker_level(struct why_graph *g, uint32_t label, uint64
 }
 
 /* The first operation of the project that used a byte of the request, or what was computed from one; or 0. */
-static uint32_t first_use_find(const struct graph *g, struct call_range request, uint32_t until)
+static uint32_t first_use_find(const struct graph *g, uint64_t asked, uint32_t until)
 {
     bool *is_of_request = xcalloc(g->ops, sizeof *is_of_request);
     uint32_t found = 0;
     for (uint32_t op = 1; op < until && !found; op++) {
         const struct op *o = &g->op[op];
         if (o->kind == OP_INPUT) {
-            is_of_request[op] = o->event == request.first || o->event == request.last;
+            is_of_request[op] = o->event == asked;
             continue;
         }
         const bool has_old_value = o->flags & OP_STORES && o->kind != OP_COMPUTE;
@@ -114,20 +114,19 @@ static uint32_t handler_of(const struct graph *g, uint32_t op, uint64_t since)
     return frame;
 }
 
-struct call_level own_answer_line(struct why_graph *wg, struct call_range request, struct call_range answer,
-                                  uint32_t *label)
+struct call_level own_answer_line(struct why_graph *wg, struct answer_events answer, uint32_t *label)
 {
     const struct graph *g = wg->graph;
     const struct graph_call *sending = call_find(g, answer.first);
-    *label = own_byte_find(g, call_find(g, answer.last), request.first, own_byte_find(g, sending, request.first, 0));
+    *label = own_byte_find(g, call_find(g, answer.last), answer.asked, own_byte_find(g, sending, answer.asked, 0));
     if (*label)
-        return maker_level(wg, *label, request.first);
+        return maker_level(wg, *label, answer.asked);
     if (!sending)
         return (struct call_level){0};
 
     struct call_level at = own_level(g, sending->at.control);
-    const uint32_t use = at.op ? 0 : first_use_find(g, request, sending->at.next);
-    const uint32_t handler = use ? handler_of(g, use, request.first) : 0;
+    const uint32_t use = at.op ? 0 : first_use_find(g, answer.asked, sending->at.next);
+    const uint32_t handler = use ? handler_of(g, use, answer.asked) : 0;
     for (uint32_t op = sending->at.next - 1; handler && op > handler && !at.op; op--) {
         if (g->op[op].frame == handler)
             at = own_statement(wg, op);
@@ -165,15 +164,28 @@ struct call_level own_reader_line(const struct why_graph *wg, uint32_t input, ui
     return next.op && g->op[next.frame].event > since ? next : open;
 }
 
+/* The earliest line of the project through which the value was passed. */
+static struct call_level first_holder(const struct graph *g, uint32_t label)
+{
+    struct call_level first = {0};
+    for (uint32_t op = LABEL_OP(label); op;) {
+        const struct op *o = &g->op[op];
+        const struct call_level at = own_level(g, op);
+        first = at.op && line_is_statement(g, at.op, at.line) ? at : first;
+        op = o->kind == OP_COPY || o->kind == OP_MOVE || o->kind == OP_RETURN ? LABEL_OP(o->input[0]) : 0;
+    }
+    return first;
+}
+
 struct call_level own_writer_line(const struct why_graph *wg, const struct byte_origin *written)
 {
     const struct graph *g = wg->graph;
-    struct call_level first = {0};
-    for (uint32_t op = LABEL_OP(links_written_label(g, written)); op;) {
-        const struct call_level at = own_level(g, op);
-        first = at.op && line_is_statement(g, at.op, at.line) ? at : first;
-        op = g->op[op].kind == OP_COPY || g->op[op].kind == OP_MOVE ? LABEL_OP(g->op[op].input[0]) : 0;
-    }
-    const struct graph_call *c = first.op ? NULL : call_find(g, written->event);
-    return c ? task_statement(wg, c, -1) : first;
+    const struct graph_call *c = call_find(g, written->event);
+    if (!c)
+        return (struct call_level){0};
+
+    struct call_level at = first_holder(g, links_written_label(g, written));
+    if (!at.op && c->bytes) /* The text of a library's constant has no label, but its length has. */
+        at = first_holder(g, c->argument_label[WRITE_LENGTH]);
+    return at.op ? at : task_statement(wg, c, -1);
 }

@@ -5,15 +5,14 @@
 
 #include "why/lines.h"
 
-/* The first and the last of some system calls of a graph's process. */
-struct call_range {
-    uint64_t first, last;
+/* The system calls with which a process began to read a request, and began and ended its answer. */
+struct answer_events {
+    uint64_t asked, first, last;
 };
 
 /* The line that made an answer. If a library made all its bytes, it is the last line of the request's handler. `label`
  * gets a byte that the line made, or 0. */
-struct call_level own_answer_line(struct why_graph *g, struct call_range request, struct call_range answer,
-                                  uint32_t *label);
+struct call_level own_answer_line(struct why_graph *g, struct answer_events answer, uint32_t *label);
 /* The line that read the input, or else the next one in its task. Functions that began before `since` only called the
  * library that read it. */
 struct call_level own_reader_line(const struct why_graph *g, uint32_t input, uint64_t since);
