@@ -44,7 +44,7 @@ void first_answer_describe(struct diagnostic *d, const struct verdict *v)
     if (question == OF_LOSS && is_rule_shown && a->notes) {
         diagnostic_note(d, NOTE_HARM, "%s", a->note[0]);
     } else if (question == OF_PROMISE && a->rows) {
-        row_describe(d, row, "this line ran at", false);
+        why_row_describe(d, row, "this line ran at", false);
     } else if (a->rows && (question != OF_RULE || is_rule_shown) && row->role == WHY_TURNED_AWAY) {
         why_row_describe(d, row, "turned away at this line, last at", false);
     } else if (a->rows && a->view == WHY_TRAIL && has_start) {

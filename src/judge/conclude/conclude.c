@@ -470,6 +470,8 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         failed_tests_conclude(c, run);
         return reading_end(c, good, wanted, e);
     }
+    if (good && (wanted & CONCLUSION_ACCOUNT) && !(wanted & CONCLUSION_QUIET))
+        checked_conclude(c, run);
     if (good && (wanted & CONCLUSION_ACCOUNT))
         c->verdict.is_violation_apart = subject_excludes_violation(c, run);
     if (good && !c->is_familiar && !c->verdict.unchecked && !c->verdict.exhaustion) {
@@ -479,8 +481,6 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
     good = io_error_check(e) && good;
     if (good)
         probing_error_conclude(c);
-    if (good && (wanted & CONCLUSION_ACCOUNT) && !(wanted & CONCLUSION_QUIET))
-        checked_conclude(c, run);
     if (good && c->verdict.exhaustion)
         wanted &= ~(unsigned)CONCLUSION_SOURCE;
     const bool has_answer = (wanted & CONCLUSION_SOURCE) && !(wanted & CONCLUSION_QUIET);

@@ -1,25 +1,39 @@
 #include "conclude/subject.h"
 
 #include "account/account.h"
+#include "clients/checked.h"
 #include "conclude/failed_tests.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
 #include "stall/stuck.h"
 #include "verdict/last_steps.h"
 
-bool subject_precedes(const struct conclusion *c, const struct conclusion_run *run, const struct verdict *v)
+static bool precedes_violation(const struct moment *m, const struct conclusion_run *run, const struct verdict *v)
 {
     const struct raft_break *b = v->cause.rule_break;
     const struct raft_finding *f = v->finding;
     if (b)
-        return moment_precedes(&c->moment, run->store, b->at.process, b->at.sequence);
+        return moment_precedes(m, run->store, b->at.process, b->at.sequence);
 
     for (size_t i = 0; f && i < f->sides; i++) {
         const struct raft_witness *w = &f->side[i].witness[0];
-        if (f->side[i].witnesses && moment_precedes(&c->moment, run->store, w->process, w->sequence))
+        if (f->side[i].witnesses && moment_precedes(m, run->store, w->process, w->sequence))
             return true;
     }
     return false;
+}
+
+bool subject_precedes(const struct conclusion *c, const struct conclusion_run *run, const struct verdict *v)
+{
+    return precedes_violation(&c->moment, run, v);
+}
+
+/* A test checks its history long after the harm. */
+static bool answer_precedes(const struct conclusion_run *run, const struct verdict *v)
+{
+    const struct unexplained *u = v->checked ? v->checked->subject : NULL;
+    const struct flow_at *answer = u ? &v->checked->history.item[u->operation].ended : NULL;
+    return answer && precedes_violation(&(struct moment){.source = MOMENT_CALL, .at = *answer}, run, v);
 }
 
 bool subject_excludes_violation(const struct conclusion *c, const struct conclusion_run *run)
@@ -32,6 +46,9 @@ bool subject_excludes_violation(const struct conclusion *c, const struct conclus
         const bool is_in_other_group = lost && lost->first && lost->cluster != v->finding->cluster;
         return v->is_after_failure || is_in_other_group;
     }
+
+    if (answer_precedes(run, v))
+        return true;
 
     const bool do_tests_count = c->failure.failed && !v->has_inside_faults;
     return do_tests_count && failed_tests_exclude_violation(c, run);

@@ -10,8 +10,9 @@
 #include "util/text.h"
 #include "why/anchors.h"
 #include "why/lines.h"
-#include "why/messages.h"
 #include "why/not.h"
+#include "why/own_lines.h"
+#include "why/request.h"
 
 #define EVENTS_BEFORE 1500 /* the request, for what the nodes did just before it */
 #define EVENTS_MOST 15000
@@ -67,34 +68,16 @@ static void values_find(struct why_start *start, const struct unexplained *u)
 
 /* ---- the line that served it ---- */
 
-static bool is_older_than_request(const struct graph *g, uint32_t load, const struct unexplained *u)
-{
-    const struct op *o = &g->op[load];
-    const bool loads_field = (o->flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS;
-    const struct op *store = graph_op(g, o->input[0]);
-    return loads_field && !(o->flags & OP_DIFFERS) && (!LABEL_OP(o->input[0]) || store->event < u->asked);
-}
-
 /* A reply passes the value on, and so do its encoders. The answer was made where the request read a value that had been
  * there before it, or where a constant was chosen. Returns 0 if the value's way is not known that far. */
-static uint32_t serving_op(struct why_graph *wg, uint32_t label, const struct unexplained *u)
+static uint32_t serving_op(const struct why_graph *wg, const struct why_request *r)
 {
     const struct graph *g = wg->graph;
-    if (!u->asked || u->asked < g->from || g->gaps)
-        return 0;
-
-    for (uint32_t op = LABEL_OP(label); op;) {
-        const struct op *o = &g->op[op];
-        const uint32_t omitted = message_zero_store(wg, op);
-        const bool is_origin = !omitted && (o->kind == OP_CONSTANT || is_older_than_request(g, op, u));
-        const struct code_line *line = is_origin ? why_line_of(wg, op) : NULL;
-        if (is_origin) {
-            const bool is_of_service = line && !code_is_of_test(line->file, line->function);
-            return is_of_service && line_is_statement(g, op, line) ? op : 0;
-        }
-        op = o->kind == OP_CALL ? 0 : omitted ?: LABEL_OP(o->input[0]);
-    }
-    return 0;
+    const bool is_covered = r->asked && r->asked >= g->from && !g->gaps;
+    const uint32_t op = is_covered ? request_source(wg, r->delivered, r) : 0;
+    const struct code_line *line = op && g->op[op].kind != OP_CALL ? why_line_of(wg, op) : NULL;
+    const bool is_of_service = line && !code_is_of_test(line->file, line->function);
+    return is_of_service && line_is_statement(g, op, line) ? op : 0;
 }
 
 /* ---- the node that served it ---- */
@@ -192,6 +175,15 @@ static struct why_graph *graph_of_request(struct why *w, const struct unexplaine
     return g;
 }
 
+/* The harm may be far older than the graph. A map's history takes several replays, so the user asks for it. */
+static void history_offer(struct why_graph *g, uint32_t map, struct why_answer *a)
+{
+    char name[FIELD_NAME];
+    const size_t row = why_row_number(a, why_line_of(g, map));
+    if (row && !g->why->is_brief && namer_location(g->namer, map, name, sizeof name))
+        why_note(a, "The request read %s; 'drd why %zu %s' shows its history.", name, row, field_member(name));
+}
+
 bool first_question_operation(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e)
 {
     const struct unexplained *u = v->checked ? v->checked->subject : NULL;
@@ -207,17 +199,23 @@ bool first_question_operation(struct why *w, const struct verdict *v, struct why
     snprintf(a->title, sizeof a->title, "%s got the answer %s, which no order explains", op->client, answer);
     free(answer);
 
-    const uint32_t serving = serving_op(start.graph, start.value[0], u);
+    const struct why_request request = {u->asked, start.value[0]};
+    const uint32_t serving = serving_op(start.graph, &request);
     if (serving) {
         start = (struct why_start){.graph = start.graph,
                                    .value = {serving},
                                    .values = start.graph->graph->op[serving].kind != OP_CONSTANT,
                                    .statement = serving,
                                    .line = why_line_of(start.graph, serving),
-                                   .delivered = start.value[0]};
+                                   .request = request};
         start.is_decision = !start.values;
         standings_note(start.graph, serving, a);
     }
+    const uint32_t map = serving ? own_map_load(start.graph, u->asked, serving) : 0;
+    if (map)
+        start.value[start.values++] = map;
     why_trail(&start, a);
+    if (map)
+        history_offer(start.graph, map, a);
     return a->rows > 0;
 }

@@ -9,6 +9,7 @@
 #include "util/text.h"
 #include "why/anchors.h"
 #include "why/placement.h"
+#include "why/request.h"
 
 #define SCREEN_LINES 31 /* With the title, the notes and the next commands, an answer has 40. */
 #define BRIEF_LINES 12
@@ -57,6 +58,8 @@ void trail_lead_add(struct trail *t, enum lead_kind kind, struct strand s, uint3
         s.graph == t->lead[0]->at.graph && LABEL_OP(label) < t->first_message && (s.asides || s.has_copy);
     if (is_setting)
         s = strand_aside(s, 2);
+    if (kind == LEAD_VALUE && s.graph == t->lead[0]->at.graph && request_has_sent(s.graph, label, &t->request))
+        s = strand_aside(s, ASIDES_SHOWN);
     if (LABEL_OP(label) && t->leads < TRAIL_LEADS)
         lead_make(t, kind, s, label);
 }
@@ -320,6 +323,7 @@ static void start_add(struct trail *t, const struct why_start *start)
     const bool has_polled = start->is_check && check_has_polled(s.graph->graph, statement);
     s.period.from = has_polled ? s.graph->graph->op[statement].frame : 0;
     t->first_message = first_message_find(s.graph);
+    t->request = start->request;
     if (!start->obstacles && (start->values ? LABEL_OP(start->value[0]) : statement) < t->first_message)
         t->first_message = 0;
     lead_make(t, LEAD_VALUE, s, 0)->is_done = true;
@@ -340,7 +344,7 @@ static void start_add(struct trail *t, const struct why_start *start)
     if (has_values && !has_polled)
         s = strand_plain(s);
     trail_lead_add(t, LEAD_GUARDS, strand_aside(s, has_values && !has_polled), statement);
-    trail_lead_add(t, LEAD_VALUE, strand_aside(strand_plain(of_question), 2), start->delivered);
+    trail_lead_add(t, LEAD_VALUE, strand_aside(strand_plain(of_question), 2), start->request.delivered);
 }
 
 /* It would come before the statement that made the value, which must be the first row. */

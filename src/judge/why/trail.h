@@ -79,10 +79,11 @@ struct trail {
     bool folds_tests;
     const char *test_file; /* that has the failed check; may be NULL */
     bool has_obstacle;
-    bool has_waited;        /* The check was made again and again, while time passed. */
-    bool has_ended;         /* before the screen was full */
-    bool is_open;           /* An unwanted value is older than the graph. */
-    uint32_t first_message; /* an operation of the first graph; 0 if the question is about the time before it */
+    bool has_waited;            /* The check was made again and again, while time passed. */
+    bool has_ended;             /* before the screen was full */
+    bool is_open;               /* An unwanted value is older than the graph. */
+    uint32_t first_message;     /* an operation of the first graph; 0 if the question is about the time before it */
+    struct why_request request; /* in the first graph */
     bool stays_in_process;
     bool is_close_up; /* The question is about one line, so each function on the way of its values gets a row. */
     bool must_cross;  /* The user asked about this row, so one more process is replayed whatever it costs. */

@@ -80,6 +80,12 @@ size_t why_frames(const struct why_graph *g, uint32_t op, struct replay_frame *o
 
 #define WHY_STARTS 8
 
+/* A client's request in one graph. */
+struct why_request {
+    uint64_t asked;     /* the event at which it began */
+    uint32_t delivered; /* the label of the answer, as the client has it */
+};
+
 /* What a trail explains: values, and the fact that a statement ran. */
 struct why_start {
     struct why_graph *graph;
@@ -88,9 +94,9 @@ struct why_start {
     uint32_t statement; /* an operation, or the `control` of a moment, whose guards count; may be 0 */
     /* Optional: a line of `statement` or of a caller. It is the first row, and all that it used is followed. */
     const struct code_line *line;
-    uint32_t delivered;                /* Optional: a later copy of the line's value. Its way there is a side branch. */
-    bool is_asked;                     /* The user chose that line. */
-    bool is_unwanted;                  /* Another value or way was expected, so what did not happen matters too. */
+    struct why_request request; /* Optional: the line served it. The ways of the request and its answer are minor. */
+    bool is_asked;              /* The user chose that line. */
+    bool is_unwanted;           /* Another value or way was expected, so what did not happen matters too. */
     const struct obstacles *obstacles; /* Optional: the trail goes on from what `why not` has found. */
     bool is_check;                     /* The line is a check of a test, so the test's other lines are folded. */
     bool is_decision;                  /* The line should not have run, so only its guards are followed. */
