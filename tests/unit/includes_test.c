@@ -19,8 +19,8 @@ static const struct area {
     {"read", "flow formats protocol index checkout merge log failure incident copies"},
     {"inspect", "tracer waits values probe guess hook resident source states debugger code fields machine graph"},
     {"judge",
-     "raft steps history diff autopsy why verdict cause stall fingerprint hang account promise clues question proof "
-     "conclude"},
+     "raft steps history diff autopsy why verdict cause stall fingerprint hang account promise clients clues question "
+     "proof conclude"},
     {"explain", "doc sections screen describe answer triage"},
     {"search", "explore prove diagnose verify native order patch trials catch workload"},
     {"show", "report export views cli packaging"},
@@ -81,19 +81,22 @@ static const struct arrow {
     {"fingerprint", "stall cause verdict raft failure simulate store trace"},
     {"hang", "fingerprint stall cause verdict source waits incident replay store trace"},
     {"account", "hang cause verdict diff raft source waits incident failure protocol replay program store trace"},
-    {"promise", "account fingerprint stall cause verdict history raft copies incident failure protocol flow simulate store"},
+    {"promise",
+     "account fingerprint stall cause verdict history raft copies incident failure protocol flow simulate store"},
+    {"clients", "verdict history code values tracer flow store"},
     {"clues", "account stall verdict diff history raft incident failure protocol store trace"},
-    {"question", "promise account stall cause verdict why copies flow replay store"},
+    {"question", "clients program promise account stall cause verdict why copies flow replay store"},
     {"proof", "fingerprint verdict store"},
-    {"conclude", "steps proof question clues promise account hang fingerprint stall cause verdict autopsy raft states "
-                 "source guess probe waits incident failure protocol simulate replay store trace"},
+    {"conclude",
+     "steps proof question clients clues promise account hang fingerprint stall cause verdict autopsy raft states "
+     "source guess probe waits incident failure protocol simulate replay store trace"},
     {"diff", "steps simulate replay raft protocol flow store trace"},
     {"doc", "source"},
     {"sections", "doc proof clues account hang cause verdict log program"},
     {"screen",
      "incident steps sections doc conclude proof question clues account hang stall cause verdict raft source log"},
-    {"describe",
-     "screen sections conclude clues promise account hang stall cause verdict autopsy raft states failure program"},
+    {"describe", "question clients history screen sections conclude clues promise account hang stall cause verdict "
+                 "autopsy raft states failure program"},
     {"answer", "describe screen sections doc conclude proof clues promise account hang stall cause verdict autopsy "
                "history source failure simulate store"},
     {"triage", "answer describe screen sections doc conclude proof promise account hang fingerprint cause verdict "
@@ -121,9 +124,9 @@ static const struct arrow {
     {"workload/service", "workload history simulate record store trace"},
     {"jvm", "trace"},
     {"jvm/agent", "jvm trace"},
-    {"views",
-     "fields log export report patch verify explore answer screen sections doc conclude cause verdict why diff steps "
-     "raft code source probe failure index protocol flow runner simulate replay record store trace"},
+    {"views", "clients history fields log export report patch verify explore answer screen sections doc conclude cause "
+              "verdict why diff steps "
+              "raft code source probe failure index protocol flow runner simulate replay record store trace"},
     {"cli", "*"},
     {"packaging", ""}, /* no code */
 };

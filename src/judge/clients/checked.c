@@ -71,6 +71,7 @@ static void unexplained_write(const struct unexplained *u, struct json_writer *j
     jw_put_string(j, "got", u->got);
     jw_put_string(j, "expected", u->expected);
     jw_put_uint(j, "asked", u->asked);
+    jw_put_uint(j, "asked_store", u->asked_store);
     jw_put_uint(j, "answered", u->answered);
     jw_put_uint(j, "input", u->input);
     jw_put_uint(j, "output", u->output);
@@ -98,6 +99,7 @@ static void unexplained_parse(struct checked *c, const json_t *from)
                             .source = index_parse(c, from, "source"),
                             .missed = index_parse(c, from, "missed"),
                             .asked = jr_uint(from, "asked"),
+                            .asked_store = jr_uint(from, "asked_store"),
                             .answered = jr_uint(from, "answered"),
                             .input = jr_uint(from, "input"),
                             .output = jr_uint(from, "output")};

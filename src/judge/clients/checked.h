@@ -28,8 +28,9 @@ struct unexplained {
     char got[UNEXPLAINED_TEXT], expected[UNEXPLAINED_TEXT];
 
     /* Where a graph finds the answer. */
-    uint64_t asked, answered;             /* events; 0: unknown */
-    uint64_t input, output;               /* the addresses in the two interfaces */
+    uint64_t asked, answered; /* events; 0: unknown */
+    uint64_t asked_store;     /* Not 0: the request began with the store to this address, and not with that event. */
+    uint64_t input, output;   /* the addresses in the two interfaces */
     uint64_t member[UNEXPLAINED_MEMBERS]; /* addresses of the parts of the output that may be wrong; the rest is 0 */
 };
 

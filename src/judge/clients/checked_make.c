@@ -203,6 +203,7 @@ static void events_find(const struct maker *m, const struct checked_operation *o
     uint64_t output;
     boxing_events_find(m->process, m->check, op, &input, &output);
     u->asked = input < output ? input : 0;
+    u->asked_store = boxing_address(&op->input);
     u->answered = MAX(input, output);
 }
 

@@ -116,9 +116,11 @@ static const char *read_learn(const struct meaning *m, const struct partition *p
 /* If no read has succeeded, an output with one member of the register's type has no other place for the value. */
 static const char *only_output(const struct meaning *m, const struct partition *p)
 {
+    if (!p->is_illegal)
+        return NULL;
     const struct boxed *output = &p->operation[p->unexplained].output;
     const struct member *held = meaning_held(m, p, p->ordered);
-    const bool fits = p->is_illegal && held && output->members == 1 && output->member->is_string == held->is_string;
+    const bool fits = held && output->members == 1 && output->member->is_string == held->is_string;
     return fits ? output->member->name : NULL;
 }
 
@@ -126,7 +128,9 @@ static bool is_key(const struct check *c, const char *name)
 {
     const struct member *previous = NULL;
     for (const struct partition *p = c->partition; p < c->partition + c->partitions; p++) {
-        const struct member *key = p->operations ? boxed_member(&p->operation->input, name) : NULL;
+        if (!p->operations)
+            continue;
+        const struct member *key = boxed_member(&p->operation->input, name);
         if (!is_set(key) || !key->is_string || are_equal(key, previous))
             return false;
         for (size_t i = 0; i < p->operations; i++) {

@@ -31,7 +31,7 @@ struct move {
 /* The search of one partition, which is depth first. */
 struct search {
     size_t check;
-    struct partition partition;
+    struct partition *partition;
     size_t *by_return; /* the operations in the order of their returns */
     struct move *path, *best;
     size_t depth, best_depth;
@@ -52,6 +52,7 @@ struct watcher {
     struct program *program;
     struct sites sites[STAGES];
     struct reader reader;
+    struct map planned;  /* searches that have not begun, by the address of their entries */
     struct map searches; /* by goroutine */
     struct checks *checks;
     struct patience *patience; /* by check */
@@ -82,16 +83,6 @@ static uint64_t variable_number(struct watcher *w, enum stage stage, const char 
     return variable_get(w, stage, name, &v) && value_integer(&w->reader, v, &number, &(bool){false}) ? number : 0;
 }
 
-static void check_begin(struct watcher *w)
-{
-    const int64_t timeout = (int64_t)variable_number(w, AT_CHECK, "timeout");
-    *ARRAY_ADD(w->checks->item, w->checks->count) =
-        (struct check){.task = inspector_task(w->in), .event = w->in->stop->event};
-    *ARRAY_ADD(w->patience, w->patiences) =
-        (struct patience){.until = timeout > 0 ? inspector_now(w->in) + (uint64_t)timeout : UINT64_MAX,
-                          .is_verbose = variable_number(w, AT_CHECK, "computeInfo") != 0};
-}
-
 /* ---- one partition ---- */
 
 static void partition_fini(struct partition *p)
@@ -103,13 +94,13 @@ static void partition_fini(struct partition *p)
     }
     free(p->operation);
     free(p->order);
+    *p = (struct partition){0};
 }
 
 static void search_free(struct search *s)
 {
     if (!s)
         return;
-    partition_fini(&s->partition);
     free(s->by_return);
     free(s->path);
     free(s->best);
@@ -121,7 +112,7 @@ static void search_free(struct search *s)
 static bool entries_read(struct search *s, struct reader *r, struct value history)
 {
     size_t returns = 0;
-    for (size_t i = 0; i < 2 * s->partition.operations; i++) {
+    for (size_t i = 0; i < 2 * s->partition->operations; i++) {
         struct value entry;
         struct value value;
         uint64_t id;
@@ -132,10 +123,10 @@ static bool entries_read(struct search *s, struct reader *r, struct value histor
                              value_field_number(r, entry, "id", &id) && value_field_number(r, entry, "time", &time) &&
                              value_field_number(r, entry, "kind", &is_return) &&
                              value_field_number(r, entry, "clientId", &client);
-        if (!is_read || id >= s->partition.operations)
+        if (!is_read || id >= s->partition->operations)
             return false;
 
-        struct checked_operation *op = &s->partition.operation[id];
+        struct checked_operation *op = &s->partition->operation[id];
         struct boxed *boxed = is_return ? &op->output : &op->input;
         if (boxed->text)
             return false;
@@ -148,29 +139,62 @@ static bool entries_read(struct search *s, struct reader *r, struct value histor
     return true;
 }
 
-/* Checks that overlap in time are rare, and their partitions count for the latest one. */
-static void partition_begin(struct watcher *w)
+/* A partition that cannot be read stays empty. */
+static void partition_plan(struct watcher *w, struct partition *p, struct value history)
 {
-    struct value history;
     uint64_t entries;
-    const bool has_history =
-        variable_get(w, AT_PARTITION, "history", &history) && value_length(&w->reader, history, &entries);
-    if (!has_history || !w->checks->count || entries % 2 || entries / 2 > OPERATIONS_MOST)
+    uint64_t address;
+    const bool has_history = value_length(&w->reader, history, &entries) &&
+                             value_copy(&w->reader, history, history.type->data_at, &address, sizeof address);
+    if (!has_history || !entries || entries % 2 || entries / 2 > OPERATIONS_MOST)
         return;
 
-    const size_t count = entries / 2;
-    struct search *s = xcalloc(1, sizeof *s);
-    s->check = w->checks->count - 1;
-    s->partition.operation = xcalloc(count + 1, sizeof *s->partition.operation);
-    s->partition.operations = count;
-    s->by_return = xcalloc(count + 1, sizeof *s->by_return);
-    s->path = xcalloc(count + 1, sizeof *s->path);
-    s->best = xcalloc(count + 1, sizeof *s->best);
-    s->on_path = xcalloc(count / WORD_BITS + 1, sizeof *s->on_path);
+    struct search *s = xmemdup(&(struct search){.check = w->checks->count - 1, .partition = p}, sizeof *s);
+    p->operations = entries / 2;
+    p->operation = xcalloc(p->operations, sizeof *p->operation);
+    s->by_return = xcalloc(p->operations + 1, sizeof *s->by_return);
+    s->path = xcalloc(p->operations, sizeof *s->path);
+    s->best = xcalloc(p->operations, sizeof *s->best);
+    s->on_path = xcalloc(p->operations / WORD_BITS + 1, sizeof *s->on_path);
     if (!entries_read(s, &w->reader, history)) {
+        partition_fini(p);
         search_free(s);
         return;
     }
+    search_free(map_remove(&w->planned, address));
+    map_put(&w->planned, address, s);
+}
+
+/* The test may end before the search of some partition has begun, so all of them are read here. */
+static void check_begin(struct watcher *w)
+{
+    const int64_t timeout = (int64_t)variable_number(w, AT_CHECK, "timeout");
+    struct value all;
+    struct value history;
+    uint64_t count;
+    if (!variable_get(w, AT_CHECK, "history", &all) || !value_length(&w->reader, all, &count) ||
+        count > OPERATIONS_MOST)
+        return;
+
+    struct check *check = ARRAY_ADD(w->checks->item, w->checks->count);
+    *check = (struct check){.task = inspector_task(w->in), .event = w->in->stop->event, .partitions = count};
+    check->partition = xcalloc(count + 1, sizeof *check->partition);
+    *ARRAY_ADD(w->patience, w->patiences) =
+        (struct patience){.until = timeout > 0 ? inspector_now(w->in) + (uint64_t)timeout : UINT64_MAX,
+                          .is_verbose = variable_number(w, AT_CHECK, "computeInfo") != 0};
+    for (size_t i = 0; i < count && value_element(&w->reader, all, (int64_t)i, &history); i++)
+        partition_plan(w, &check->partition[i], history);
+}
+
+static void partition_begin(struct watcher *w)
+{
+    struct value history;
+    uint64_t address;
+    const bool has_history = variable_get(w, AT_PARTITION, "history", &history) &&
+                             value_copy(&w->reader, history, history.type->data_at, &address, sizeof address);
+    struct search *s = has_history ? map_remove(&w->planned, address) : NULL;
+    if (!s)
+        return;
     map_put(&w->searches, inspector_task(w->in), s);
 
     const size_t known = w->in->points;
@@ -187,7 +211,7 @@ static uint64_t bit_of(size_t operation)
 /* The search has gone back to a part of its path, and added one operation. False: the set does not fit the path. */
 static bool path_extend(struct search *s, const uint64_t *set, struct move move)
 {
-    const size_t words = (s->partition.operations + WORD_BITS - 1) / WORD_BITS;
+    const size_t words = (s->partition->operations + WORD_BITS - 1) / WORD_BITS;
     size_t count = 0;
     for (size_t i = 0; i < words; i++)
         count += (size_t)__builtin_popcountll(set[i]);
@@ -202,7 +226,7 @@ static bool path_extend(struct search *s, const uint64_t *set, struct move move)
     while (!(set[word] & ~s->on_path[word]))
         word++;
     move.operation = word * WORD_BITS + (size_t)__builtin_ctzll(set[word] & ~s->on_path[word]);
-    if (move.operation >= s->partition.operations)
+    if (move.operation >= s->partition->operations)
         return false;
     s->on_path[word] |= bit_of(move.operation);
     s->path[s->depth++] = move;
@@ -212,7 +236,8 @@ static bool path_extend(struct search *s, const uint64_t *set, struct move move)
 static void best_update(struct search *s)
 {
     size_t reach = 0;
-    while (reach < s->partition.operations && s->on_path[s->by_return[reach] / WORD_BITS] & bit_of(s->by_return[reach]))
+    while (reach < s->partition->operations &&
+           s->on_path[s->by_return[reach] / WORD_BITS] & bit_of(s->by_return[reach]))
         reach++;
     if (reach <= s->reach)
         return;
@@ -241,7 +266,7 @@ static void order_see(struct watcher *w)
     if (!s)
         return;
 
-    const size_t size = (s->partition.operations + WORD_BITS - 1) / WORD_BITS * sizeof(uint64_t);
+    const size_t size = (s->partition->operations + WORD_BITS - 1) / WORD_BITS * sizeof(uint64_t);
     uint64_t *set = reader_allocate(r, size);
     const bool has_set = order_argument(w, "linearized", &bits) &&
                          value_copy(r, bits, bits.type->data_at, &address, sizeof address) &&
@@ -261,7 +286,7 @@ static void partition_end(struct watcher *w)
     if (!s)
         return;
 
-    struct partition *p = &s->partition;
+    struct partition *p = s->partition;
     p->order = xcalloc(s->best_depth + 1, sizeof *p->order);
     for (const struct move *m = s->best; m < s->best + s->best_depth; m++) {
         p->order[p->ordered++] = m->operation;
@@ -276,10 +301,8 @@ static void partition_end(struct watcher *w)
     p->unexplained = s->by_return[s->reach];
     patience->has_failed |= p->is_illegal;
 
-    struct check *check = &w->checks->item[s->check];
-    check->ended = w->in->begin + inspector_now(w->in);
-    *ARRAY_ADD(check->partition, check->partitions) = *p;
-    *p = (struct partition){0};
+    if (p->is_illegal || patience->is_verbose)
+        w->checks->item[s->check].ended = w->in->begin + inspector_now(w->in);
     search_free(s);
 }
 
@@ -333,6 +356,13 @@ static bool hits_follow(struct watcher *w, struct drd_error *e)
     return !inspector_is_lost(w->in) || error_set(e, DRD_EXIT_CANNOT, "the replay diverged");
 }
 
+static void searches_free(struct map *all)
+{
+    for (size_t i = 0; i < all->capacity; i++)
+        search_free(all->slot[i].value);
+    map_fini(all);
+}
+
 bool porcupine_read(struct checks *out, const struct checked_process *p, struct drd_error *e)
 {
     const struct tracer_options options = {
@@ -354,11 +384,10 @@ bool porcupine_read(struct checks *out, const struct checked_process *p, struct 
     w->reader = (struct reader){&w->program->types, tracer_reader, in->tracer, .store = p->store};
     const bool is_read = points_set(w, e) && hits_follow(w, e);
 
-    for (size_t i = 0; i < w->searches.capacity; i++)
-        search_free(w->searches.slot[i].value);
+    searches_free(&w->planned);
+    searches_free(&w->searches);
     for (enum stage stage = 0; stage < STAGES; stage++)
         sites_fini(&w->sites[stage]);
-    map_fini(&w->searches);
     reader_reset(&w->reader);
     program_close(w->program);
     free(w->patience);

@@ -46,7 +46,7 @@ struct partition {
 struct check {
     uint64_t task;  /* the goroutine that called it */
     uint64_t event; /* at which it began */
-    uint64_t ended; /* ns, on the clock of all events */
+    uint64_t ended; /* ns, on the clock of all events: when the last search that it waited for ended */
     struct partition *partition;
     size_t partitions;
 };

@@ -69,13 +69,18 @@ bool test_clock_origin(const struct readings *all, const struct check *c, uint64
 }
 
 /* New memory is zero already, so only another value is sure to be written. */
-static size_t watch_add(struct inspector *in, const struct boxed *b)
+uint64_t boxing_address(const struct boxed *b)
 {
     for (const struct member *m = b->member; m < b->member + b->members; m++) {
         if (!m->is_zero)
-            return inspector_point(in, (struct tracer_point){TRACER_WRITE, 1, m->address}, 0);
+            return m->address;
     }
-    return SIZE_MAX;
+    return 0;
+}
+
+static size_t watch_add(struct inspector *in, const struct boxed *b)
+{
+    return inspector_point(in, (struct tracer_point){TRACER_WRITE, 1, boxing_address(b)}, 0);
 }
 
 void boxing_events_find(const struct checked_process *p, const struct check *c, const struct checked_operation *op,

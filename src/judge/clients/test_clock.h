@@ -28,5 +28,6 @@ const struct flow_at *test_clock_at(const struct readings *all, uint64_t origin,
  * output were put into their interfaces. An event is 0 if the value is a constant. */
 void boxing_events_find(const struct checked_process *p, const struct check *c, const struct checked_operation *op,
                         uint64_t *input, uint64_t *output);
+uint64_t boxing_address(const struct boxed *b); /* whose last store those events are; 0: it has none */
 
 #endif

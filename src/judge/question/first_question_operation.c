@@ -68,12 +68,20 @@ static void values_find(struct why_start *start, const struct unexplained *u)
 
 /* ---- the line that served it ---- */
 
+/* An operation has the number of the next event, so those with the number of the clock's reading came before it. */
+static uint32_t request_begin(const struct graph *g, const struct unexplained *u)
+{
+    if (!u->asked || u->asked < g->from)
+        return 0;
+    return u->asked_store ? last_store(g, u->asked_store, u->asked, u->asked) : op_last_before(g, u->asked) + 1;
+}
+
 /* A reply passes the value on, and so do its encoders. The answer was made where the request read a value that had been
  * there before it, or where a constant was chosen. Returns 0 if the value's way is not known that far. */
 static uint32_t serving_op(const struct why_graph *wg, const struct why_request *r)
 {
     const struct graph *g = wg->graph;
-    const bool is_covered = r->asked && r->asked >= g->from && !g->gaps;
+    const bool is_covered = r->begin && !g->gaps;
     const uint32_t op = is_covered ? request_source(wg, r->delivered, r) : 0;
     const struct code_line *line = op && g->op[op].kind != OP_CALL ? why_line_of(wg, op) : NULL;
     const bool is_of_service = line && !code_is_of_test(line->file, line->function);
@@ -199,7 +207,7 @@ bool first_question_operation(struct why *w, const struct verdict *v, struct why
     snprintf(a->title, sizeof a->title, "%s got the answer %s, which no order explains", op->client, answer);
     free(answer);
 
-    const struct why_request request = {u->asked, start.value[0]};
+    const struct why_request request = {request_begin(start.graph->graph, u), start.value[0]};
     const uint32_t serving = serving_op(start.graph, &request);
     if (serving) {
         start = (struct why_start){.graph = start.graph,

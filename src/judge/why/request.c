@@ -7,7 +7,7 @@
 static bool makes_zeros(const struct graph *g, uint32_t call, const struct why_request *r)
 {
     const struct op *o = &g->op[call];
-    return o->kind == OP_CALL && o->event >= r->asked &&
+    return o->kind == OP_CALL && call >= r->begin &&
            !text_starts(code_function_name(g->code, o->value), "runtime.mapaccess");
 }
 
@@ -15,8 +15,7 @@ static bool loads_older_value(const struct graph *g, uint32_t load, const struct
 {
     const struct op *o = &g->op[load];
     const bool loads_field = (o->flags & (OP_LOADS | OP_ON_STACK)) == OP_LOADS;
-    const bool is_older = !LABEL_OP(o->input[0]) || graph_op(g, o->input[0])->event < r->asked;
-    return loads_field && !(o->flags & OP_DIFFERS) && is_older;
+    return loads_field && !(o->flags & OP_DIFFERS) && LABEL_OP(o->input[0]) < r->begin;
 }
 
 uint32_t request_source(const struct why_graph *wg, uint32_t label, const struct why_request *r)
