@@ -129,7 +129,7 @@ char *typed_service_text(char *const *command)
     FILE *out = xopen_memstream(&text, &size);
     text_shell(*procfile, out);
     for (char *const *word = command + 2; word < procfile; word++) {
-        if (words_listed("--put --get --linearizable", *word, strlen(*word))) {
+        if (words_listed("--put --get --client --address --linearizable", *word, strlen(*word))) {
             fprintf(out, " %s", *word);
         } else if (!text_starts(*word, "--for=") && !text_starts(*word, TYPED_SERVICE_VERSION)) {
             fputc(' ', out);

@@ -447,6 +447,8 @@ static void service_print(const struct catch *c, FILE *out)
     const uint64_t unchecked = t->searched - t->simulated.runs;
     if (t->polls_briefly)
         fputs(SEARCH_POLLS_NOTE "\n", out);
+    if (catch_outcome(c, 0) == CATCH_NOT_CHECKED && catch_runs(t))
+        fprintf(out, "%" PRIu64 " of %" PRIu64 " runs could not be checked.\n", unchecked, t->searched);
     if (catch_new(c) || catch_outcome(c, 0) == CATCH_NOT_CHECKED || !catch_runs(t))
         return;
     deeds_print(&t->deeds, 0, out);

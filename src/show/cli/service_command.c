@@ -8,7 +8,7 @@
 #include "cli/server_command.h"
 #include "explore/search.h"
 #include "jvm/option.h"
-#include "record/procfile.h"
+#include "record/procfile_address.h"
 #include "runner/jvm_flags.h"
 #include "runner/typed.h"
 #include "simulate/environment.h"
@@ -24,6 +24,8 @@ static struct service_command chosen = {.version = SIMULATOR_NEWEST};
 const struct args_option service_options[] = {
     {ARGS_STRING, 0, "put", "REQUEST", "with a Procfile, write like this: 'PUT /keys/KEY VALUE'", &chosen.put},
     {ARGS_STRING, 0, "get", "REQUEST", "and read like this: 'GET /keys/KEY'", &chosen.get},
+    {ARGS_STRING, 0, "client", "COMMAND", "give the requests to this program, one per line", &chosen.client},
+    {ARGS_LIST, 0, "address", "NODE=PORT", "send this node's requests to [HOST:]PORT, or none", &chosen.addresses},
     {ARGS_FLAG, 0, "linearizable", NULL, "with --get, count a stale read as a failure", &chosen.is_linearizable},
     {0},
 };
@@ -49,9 +51,18 @@ static bool names_procfile(const struct cmd_context *c)
     return (has_name || (has_request && !access(*c->argv, R_OK))) && !is_program(*c->argv);
 }
 
+static bool client_check(const struct service_command *s, struct drd_error *e)
+{
+    if (!s->client[strspn(s->client, " \t")])
+        return error_set(e, DRD_EXIT_USAGE, "--client is empty; expected a command such as 'java Client HOST:PORT'");
+    if (strchr(s->put, '\n') || strchr(s->get, '\n'))
+        return error_set(e, DRD_EXIT_USAGE, "with --client, each request must be one line");
+    return true;
+}
+
 static bool requests_check(const struct service_command *s, struct drd_error *e)
 {
-    if (!s->put != !s->get || (s->is_linearizable && !s->put))
+    if (!s->put != !s->get || ((s->is_linearizable || s->client || s->addresses.count) && !s->put))
         return error_set(e, DRD_EXIT_USAGE, "give both --put and --get, so that writes can be read back");
     if (!s->put)
         return true;
@@ -62,6 +73,8 @@ static bool requests_check(const struct service_command *s, struct drd_error *e)
                          "--put lacks the word VALUE; expected a request such as 'PUT /keys/KEY VALUE'");
     if (!s->get[strspn(s->get, " \t")])
         return error_set(e, DRD_EXIT_USAGE, "--get is empty; expected a request such as 'GET /keys/KEY'");
+    if (s->client)
+        return client_check(s, e);
     if (text_starts(s->put + strspn(s->put, "ACEGHOPSTU"), " https://"))
         return error_set(e, DRD_EXIT_USAGE, "--put: DRD's client has no TLS; use a command, such as curl with PORT");
     return true;
@@ -134,7 +147,8 @@ static void jvm_flags_export(void)
 static bool environment_export(const char *procfile, bool is_simulated, struct drd_error *e)
 {
     struct procfile p = {0};
-    bool is_good = procfile_open(&p, procfile, cmd_warn_text, e) && dotenv_export(p.directory, e);
+    bool is_good = procfile_open(&p, procfile, cmd_warn_text, e) && dotenv_export(p.directory, e) &&
+                   procfile_addresses_read(&p, &chosen.addresses, (struct procfile_address[PROCFILE_NODES]){0}, e);
     if (is_good && is_simulated) {
         is_good = lines_check(&p.lines, e) || error_wrap(e, "%s", procfile);
         setenv("PYTHONDONTWRITEBYTECODE", "1", 0); /* One node's power failure would tear the files of all. */
@@ -173,6 +187,10 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
         words_take(&s->words, xasprintf(TYPED_SERVICE_VERSION "%d", s->version));
     if (s->put)
         words_add_all(&s->words, (char *[]){"--put", (char *)s->put, "--get", (char *)s->get, NULL});
+    if (s->client)
+        words_add_all(&s->words, (char *[]){"--client", (char *)s->client, NULL});
+    for (size_t i = 0; i < s->addresses.count; i++)
+        words_add_all(&s->words, (char *[]){"--address", (char *)s->addresses.item[i], NULL});
     if (s->is_linearizable)
         words_add(&s->words, "--linearizable");
     words_add(&s->words, s->procfile);

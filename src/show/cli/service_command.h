@@ -13,7 +13,8 @@ extern const struct args_option service_options[];
 
 struct service_command {
     const char *procfile; /* NULL: the command is no service */
-    const char *put, *get;
+    const char *put, *get, *client;
+    struct args_list addresses;
     bool is_linearizable;
     enum simulator_version version;
     char model_path[PATH_MAX];

@@ -7,7 +7,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-enum { HTTP_OK = 200, HTTP_ACCEPTED = 202, HTTP_NO_CONTENT = 204, HTTP_REDIRECT = 300 };
+enum { HTTP_CONTINUE = 100, HTTP_OK = 200, HTTP_ACCEPTED = 202, HTTP_NO_CONTENT = 204, HTTP_REDIRECT = 300 };
 
 char *answer_text(const void *bytes, size_t size)
 {
@@ -54,17 +54,39 @@ static const char *header_find(const char *head, const char *body, const char *n
     return at && at < body ? at + strlen(name) : NULL;
 }
 
+/* NULL: the head has no end yet. */
+static const char *body_find(const char *text)
+{
+    while (text && *text != '\r' && *text != '\n')
+        text = line_after(text);
+    return text ? line_after(text) : NULL;
+}
+
+static int status_read(const char *text)
+{
+    return (int)strtol(text + strcspn(text, " "), NULL, 10);
+}
+
+void answer_drop_interim(struct buffer *bytes)
+{
+    char *text = answer_text(bytes->data, bytes->length);
+    const char *at = text;
+    while (text_starts(at, "HTTP/") && body_find(at) && status_read(at) >= HTTP_CONTINUE && status_read(at) < HTTP_OK)
+        at = body_find(at);
+    bytes->length -= (size_t)(at - text);
+    if (at > text)
+        memmove(bytes->data, bytes->data + (at - text), bytes->length);
+    free(text);
+}
+
 /* This function and the next set the text only if the answer is complete. */
 static void http_parse(struct answer *a, const char *text, bool has_ended)
 {
-    const char *body = text;
-    while (body && *body != '\r' && *body != '\n')
-        body = line_after(body);
-    body = body ? line_after(body) : NULL;
+    const char *body = body_find(text);
     if (!body)
         return;
 
-    a->status = (int)strtol(text + strcspn(text, " "), NULL, 10);
+    a->status = status_read(text);
     a->kind = a->status >= HTTP_OK && a->status < HTTP_REDIRECT ? ANSWER_GIVEN : ANSWER_REFUSED;
     const char *length = a->status == HTTP_NO_CONTENT ? "0" : header_find(text, body, "\nContent-Length:");
     const size_t size = length ? strtoul(length, NULL, 10) : strlen(body);
@@ -121,7 +143,13 @@ bool answer_shows(const struct answer *a, const char *value)
     return a->kind == ANSWER_GIVEN && (strstr(a->text, value) || strstr(a->text, encoded));
 }
 
-/* ---- acknowledgements ---- */
+/* Status 202 says that the work is not done yet, so it promises nothing. */
+bool answer_may_acknowledge(const struct answer *a)
+{
+    return a->kind == ANSWER_GIVEN && a->status != HTTP_ACCEPTED;
+}
+
+/* ---- acknowledgements before version 2 ---- */
 
 /* A word, or one other character. Dates, fractions and UUIDs are one word. */
 struct token {
@@ -175,10 +203,9 @@ static bool sample_matches(const struct acknowledgements *known, const struct an
     return matches;
 }
 
-/* Status 202 says that the work is not done yet, so it promises nothing. */
 void acknowledgements_learn(struct acknowledgements *known, const struct answer *a)
 {
-    if (a->kind == ANSWER_GIVEN && a->status != HTTP_ACCEPTED)
+    if (answer_may_acknowledge(a))
         *ARRAY_ADD(known->sample, known->count) = (struct answer){a->kind, a->status, xstrdup(a->text)};
 }
 

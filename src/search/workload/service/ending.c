@@ -12,6 +12,8 @@
 
 #define RECOVERY_SECONDS 60
 #define LASTING (5 * SECOND)
+#define UNREAD_PATIENCE (20 * SECOND)
+#define MORE_SAMPLES 8
 #define PAUSE_LEAST (250 * MILLISECOND)
 #define PAUSE_MOST (4 * SECOND)
 
@@ -21,6 +23,7 @@ struct ending {
     struct write *shown[PROCFILE_NODES]; /* the mark that each node shows now, or NULL */
     size_t current;                      /* nodes that show one */
     size_t read_back;
+    bool has_more_samples;
 };
 
 struct difference {
@@ -39,7 +42,7 @@ static void marks_look(struct ending *e)
     for (size_t n = 0; n < s->nodes; n++) {
         e->shown[n] = NULL;
         for (size_t i = first; i < s->writes && !e->shown[n] && s->node[n].answers; i++) {
-            if (s->write[i]->put.answer.kind == ANSWER_GIVEN && service_shows(&s->node[n], s->write[i]))
+            if (s->write[i]->put->answer.kind == ANSWER_GIVEN && service_shows(&s->node[n], s->write[i]))
                 e->shown[n] = s->write[i];
         }
         e->current += e->shown[n] != NULL;
@@ -75,6 +78,8 @@ static struct difference key_compare(struct ending *e, struct write *last)
 {
     struct service *s = e->service;
     struct write *promised = write_is_acknowledged(last) ? last : last->replaces;
+    while (s->is_sparing && promised && !write_is_acknowledged(promised))
+        promised = promised->replaces;
     const struct write *oldest = NULL;
     struct difference d = {0};
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {
@@ -107,7 +112,7 @@ static struct difference keys_compare(struct ending *e)
     e->read_back = 0;
     for (size_t i = s->first_checked; i < e->writes; i++) {
         struct write *w = s->write[i];
-        const bool may_exist = w->replaces || w->put.answer.kind == ANSWER_GIVEN || w->put.answer.kind == ANSWER_NONE;
+        const bool may_exist = w->replaces || w->put->answer.kind == ANSWER_GIVEN || w->put->answer.kind == ANSWER_NONE;
         if (w->replaced_by || !may_exist || (w->replaces && !s->can_replace))
             continue;
         struct difference d = key_compare(e, w);
@@ -136,28 +141,13 @@ static void difference_report(const struct ending *e, const struct difference *d
         .name = "durable", .data = w->value, .acknowledged = write_is_acknowledged(w) ? w->answered : 0};
     if (d->is_unanswered)
         workload_unchecked("%s does not answer a read of \"%s\"", d->lacks->line->name, w->key);
-    if (!d->has)
-        workload_broken(&p, "%s acknowledged \"%s\", and %s", w->put.node->line->name, w->key,
+    if (!d->has) /* Before version 2, the opening write counts also if its status was 202. */
+        workload_broken(&p, "%s %s \"%s\", and %s", w->put->node->line->name,
+                        write_is_acknowledged(w) ? "acknowledged" : "stored", w->key,
                         e->current == e->service->nodes ? "no node has it" : "it cannot be read");
     p.name = "equal";
     p.node_name = d->lacks->line->name;
     workload_broken(&p, "%s lacks the write of \"%s\", which %s has", p.node_name, w->key, d->has->line->name);
-}
-
-static bool reaches_each_node(const char *request, enum request_kind kind)
-{
-    return kind != REQUEST_COMMAND || request_names(request, "PORT") || request_names(request, "NODE") ||
-           request_names(request, "HOST");
-}
-
-/* Otherwise the new leader may be a node that no request reaches. */
-static bool reaches_all(const struct service *s)
-{
-    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
-        if (n->pid && !n->answers)
-            return false;
-    }
-    return reaches_each_node(s->put, s->put_kind) && reaches_each_node(s->get, s->get_kind);
 }
 
 /* Whether the service waits for nodes that are not restarted any more. A majority may still recover without them. */
@@ -176,29 +166,18 @@ static bool is_hopeless(const struct ending *e)
     return given_up && 2 * given_up >= servers;
 }
 
-static void outage_report(const struct ending *e, int seconds)
+/* `was_current`: all readers showed a mark shortly before, so one bad round is no outage. */
+static void deadline_report(const struct ending *e, bool was_current, uint64_t began, int seconds)
 {
-    const struct service *s = e->service;
-    char words[WORDS_SIZE];
-    struct promise p = {.name = "recovers"};
-    struct write *w = s->write[s->writes - 1];
-    for (size_t n = 0; n < s->nodes; n++) {
-        struct write *other = e->current ? e->shown[n] : s->write[s->writes - s->nodes + n];
-        w = other && other->put.answer.kind >= w->put.answer.kind ? other : w;
-    }
     struct node *behind = e->current ? node_behind(e) : NULL;
-    if (e->current && !behind)
+    if (was_current || (e->current && !behind))
         workload_unchecked("the nodes' answers did not settle within %d s after the faults", seconds);
-    if (behind) {
-        p.node_name = behind->line->name;
-        workload_log("%s", get_words(behind, w, words));
-        workload_broken(&p, "%s shows no new write, %d s after the faults", p.node_name, seconds);
-    }
-    workload_log("%s", put_words(w, words));
-    if (!reaches_all(s))
-        workload_unchecked("no write succeeds after the faults, but the requests may miss the leader; a command "
-                           "needs PORT or NODE to reach each node");
-    workload_broken(&p, "no write succeeds, %d s after the faults", seconds);
+    struct write *mark = NULL;
+    for (size_t n = 0; n < e->service->nodes; n++)
+        mark = e->shown[n] ?: mark;
+    if (behind) /* The report quotes this read. */
+        service_get(behind, mark);
+    outage_report(e->service, behind, began, seconds);
 }
 
 /* An acknowledgement may name the term or the leader, which have changed. A mark's own answer may be a timeout. */
@@ -208,7 +187,7 @@ static void acknowledgements_renew(const struct ending *e)
     for (size_t n = 0; n < s->nodes; n++) {
         if (!e->shown[n] || write_is_acknowledged(e->shown[n]))
             continue;
-        struct write *w = service_put(e->shown[n]->put.node, NULL);
+        struct write *w = service_put(e->shown[n]->put->node, NULL);
         workload_sleep(PAUSE_LEAST);
         if (service_shows(&s->node[n], w))
             acknowledgement_add(w);
@@ -216,11 +195,43 @@ static void acknowledgements_renew(const struct ending *e)
     }
 }
 
+/* Acknowledgements may have a rare form. Returns whether more writes count as acknowledged now. */
+static bool samples_extend(struct ending *e)
+{
+    struct service *s = e->service;
+    const struct write_counts before = writes_count(s, s->faults_began, s->faults_ended);
+    if (!s->is_sparing || e->has_more_samples || !before.unjudged)
+        return false;
+    e->has_more_samples = true;
+    size_t n = 0;
+    while (!e->shown[n])
+        n++;
+    const size_t first = s->writes;
+    for (size_t i = 0; i < MORE_SAMPLES; i++)
+        service_put(e->shown[n]->put->node, NULL);
+    workload_sleep(PAUSE_LEAST);
+    for (size_t i = first; i < s->writes; i++) {
+        if (service_shows(&s->node[n], s->write[i]))
+            acknowledgement_add(s->write[i]);
+    }
+    return writes_count(s, s->faults_began, s->faults_ended).acknowledged > before.acknowledged;
+}
+
 static void kept_report(const struct ending *e)
 {
+    if (e->service->is_sparing)
+        coverage_check(e->service);
     workload_log("DRD done " WORKLOAD_READ_BACK " count=%zu", e->read_back);
-    if (e->current > 1 && reaches_each_node(e->service->get, e->service->get_kind))
+    if (e->current > 1 && request_reaches_each_node(e->service, e->service->get, e->service->get_kind))
         workload_log("DRD done " WORKLOAD_COMPARED);
+}
+
+static void marks_put(struct service *s)
+{
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        target_renew(n);
+        service_put(n, NULL);
+    }
 }
 
 void service_check(struct service *s)
@@ -228,19 +239,23 @@ void service_check(struct service *s)
     struct ending e = {.service = s, .writes = s->writes};
     struct difference before = {0};
     uint64_t since = 0;
+    uint64_t compared = 0; /* the last wait after which the keys were compared */
     const uint64_t began = workload_now();
     s->patience *= 2;
+    writes_judge(s);
     for (uint64_t waited = 0;; waited = workload_now() - began) {
         if (s->is_simulated)
             nodes_repair(s, !waited);
-        for (struct node *n = s->node; n < s->node + s->nodes; n++)
-            service_put(n, NULL);
+        marks_put(s);
         workload_sleep(MIN(PAUSE_LEAST + waited / 4, PAUSE_MOST));
         marks_look(&e);
 
-        if (e.current && !node_behind(&e)) {
+        const bool awaits_node = s->is_sparing && waited < UNREAD_PATIENCE && node_unread(s);
+        if (e.current && !node_behind(&e) && !awaits_node) {
             acknowledgements_renew(&e);
-            const struct difference d = difference_find(&e, &before);
+            struct difference d = difference_find(&e, &before);
+            if (!d.write && samples_extend(&e))
+                d = keys_compare(&e);
             if (!d.write)
                 break;
             const bool is_same =
@@ -250,11 +265,12 @@ void service_check(struct service *s)
                 since = workload_now();
             if (workload_now() - since >= LASTING)
                 difference_report(&e, &d);
+            compared = waited;
         }
         if (waited > RECOVERY_SECONDS * SECOND)
-            outage_report(&e, RECOVERY_SECONDS);
+            deadline_report(&e, s->is_sparing && compared + 2 * LASTING > waited, began, RECOVERY_SECONDS);
         if (is_hopeless(&e))
-            outage_report(&e, (int)(waited / SECOND));
+            deadline_report(&e, false, began, (int)(waited / SECOND));
     }
     kept_report(&e);
 }

@@ -1,17 +1,21 @@
 /* Before the faults: which ports serve clients, what an acknowledgement looks like, and which nodes serve reads. */
 #include "workload/service/service.h"
 
+#include <ctype.h>
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "util/alloc.h"
+#include "util/text.h"
+
 #define LEARN_PATIENCE (45 * SECOND)
 #define PEERS_SPARED (20 * SECOND) /* if another port answers */
-#define FIRST_PATIENCE (8 * SECOND)
 #define PATIENCE_LEAST SECOND
 #define SPREAD (250 * MILLISECOND) /* A follower learns of a commit with the next heartbeat. */
 #define SPREAD_ROUNDS 4            /* Each is twice as long as the one before. */
 #define SAMPLE_ROUNDS 2
 #define CLOSED_PORT 1
+#define SEPARATORS " \t=,\"'"
 
 /* Of all attempts, the one that came furthest. */
 struct best {
@@ -29,7 +33,7 @@ static size_t round_put(struct service *s)
 
 static bool is_readable(struct service *s, struct write *w)
 {
-    for (struct node *n = s->node; w->put.answer.kind == ANSWER_GIVEN && n < s->node + s->nodes; n++) {
+    for (struct node *n = s->node; w->put->answer.kind == ANSWER_GIVEN && n < s->node + s->nodes; n++) {
         if (service_shows(n, w))
             return true;
     }
@@ -38,20 +42,31 @@ static bool is_readable(struct service *s, struct write *w)
 
 static void best_note(struct best *b, struct write *w, size_t rank)
 {
-    if ((int)w->put.answer.kind < b->kind ||
-        ((int)w->put.answer.kind == b->kind && (rank || w->put.node != w->put.node->service->node)))
+    if ((int)w->put->answer.kind < b->kind ||
+        ((int)w->put->answer.kind == b->kind && (rank || w->put->node != w->put->node->service->node)))
         return;
-    b->kind = (int)w->put.answer.kind;
-    put_words(w, b->put);
-    if (w->put.answer.kind == ANSWER_GIVEN)
-        get_words(w->put.node, w, b->get);
+    b->kind = (int)w->put->answer.kind;
+    exchange_words(w->put, b->put);
+    if (w->put->answer.kind == ANSWER_GIVEN)
+        exchange_words(service_get(w->put->node, w), b->get);
+}
+
+/* A node without a port of this rank is asked at its last again. */
+static size_t rank_of(const struct node *n, size_t rank, bool spares_peers)
+{
+    rank = MIN(rank, n->ports - 1);
+    while (spares_peers && n->port[rank].peers > n->port->peers)
+        rank--;
+    return rank;
 }
 
 /* Asks each node at its port of this rank. Returns a write that could be read back, or NULL. */
-static struct write *rank_try(struct service *s, size_t rank, uint64_t pause, struct best *b)
+static struct write *rank_try(struct service *s, size_t rank, bool spares_peers, uint64_t pause, struct best *b)
 {
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {
-        n->target = n->ports ? n->port[MIN(rank, n->ports - 1)] : (struct port){0};
+        const bool waits = !n->ports || (s->is_sparing && spares_peers && target_may_open_later(n));
+        if (!n->is_named)
+            n->target = waits ? (struct port){0} : n->port[rank_of(n, rank, s->is_sparing && spares_peers)];
         n->answers = false;
     }
     const size_t first = round_put(s);
@@ -67,10 +82,15 @@ static struct write *rank_try(struct service *s, size_t rank, uint64_t pause, st
 static bool has_rank(const struct service *s, size_t rank, bool spares_peers)
 {
     for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
-        if (rank < n->ports && (!spares_peers || n->port[rank].peers == n->port->peers))
+        if (rank < n->ports && !n->is_named && (!spares_peers || n->port[rank].peers == n->port->peers))
             return true;
     }
     return !rank;
+}
+
+static bool are_peers_spared(const struct service *s, const struct best *b, uint64_t waited)
+{
+    return (b->kind >= ANSWER_REFUSED && waited < PEERS_SPARED) || (s->is_sparing && waited < LATE_PORT);
 }
 
 static struct write *first_write(struct service *s)
@@ -80,8 +100,8 @@ static struct write *first_write(struct service *s)
     for (uint64_t waited = 0; waited < LEARN_PATIENCE; waited = workload_now() - began) {
         nodes_tend(s);
         ports_rank(s);
-        for (size_t rank = 0; has_rank(s, rank, b.kind >= ANSWER_REFUSED && waited < PEERS_SPARED); rank++) {
-            struct write *w = rank_try(s, rank, SPREAD + waited / 4, &b);
+        for (size_t rank = 0; has_rank(s, rank, are_peers_spared(s, &b, waited)); rank++) {
+            struct write *w = rank_try(s, rank, are_peers_spared(s, &b, waited), SPREAD + waited / 4, &b);
             if (w)
                 return w;
         }
@@ -91,13 +111,13 @@ static struct write *first_write(struct service *s)
     workload_unchecked("no write succeeded: %s", b.put);
 }
 
-/* A node may have begun to listen late, or have other ports than the node that took the write. */
+/* Before version 2, this is the only look at a node that listens late, or has other ports than the one that wrote. */
 static void target_mend(struct node *n, struct write *w)
 {
-    if (n->answers && n->ports == w->put.node->ports)
+    if (n->is_named || (n->answers && n->ports == w->put->node->ports))
         return;
     struct port chosen = n->answers ? n->target : (struct port){0};
-    for (size_t i = 0; i < n->ports && n->port[i].peers <= MAX(n->port->peers, w->put.node->target.peers); i++) {
+    for (size_t i = 0; i < n->ports && n->port[i].peers <= MAX(n->port->peers, w->put->node->target.peers); i++) {
         n->target = n->port[i];
         n->answers = false;
         if (service_shows(n, w))
@@ -159,7 +179,7 @@ static void command_check(struct service *s, struct node *n, size_t first)
         if (!w->replaces && write_is_acknowledged(w) && !is_readable(s, w))
             workload_unchecked("the command of --put answers alike whether or not it wrote; let its output or exit "
                                "status tell: %s",
-                               put_words(w, (char[WORDS_SIZE]){0}));
+                               exchange_words(w->put, (char[WORDS_SIZE]){0}));
     }
 }
 
@@ -167,7 +187,7 @@ static void command_check(struct service *s, struct node *n, size_t first)
 static void keys_check(struct service *s, struct write *opening, size_t first)
 {
     workload_sleep(SPREAD);
-    const struct answer a = service_get(opening->put.node, opening)->answer;
+    const struct answer a = service_get(opening->put->node, opening)->answer;
     for (size_t i = first; i < s->writes && !answer_shows(&a, opening->value); i++) {
         if (answer_shows(&a, s->write[i]->value))
             workload_unchecked("a write of another key replaced %s; both requests need KEY where the key belongs",
@@ -175,12 +195,68 @@ static void keys_check(struct service *s, struct write *opening, size_t first)
     }
 }
 
+/* The next word of a command, as an answer could have it. The result is to be freed. */
+static char *word_take(const char **at)
+{
+    *at += strspn(*at, SEPARATORS);
+    char *word = xstrndup(*at, strcspn(*at, SEPARATORS));
+    *at += strlen(word);
+    return word;
+}
+
+/* At some place, each node's command has another word, as after --id. Two such words could be true and false. */
+static void ids_learn(struct service *s)
+{
+    const char *at[PROCFILE_NODES];
+    size_t count = 0;
+    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
+        if (node_may_serve(n))
+            at[count++] = n->line->command;
+    }
+    while (count > 2 && *at[0]) {
+        char *word[PROCFILE_NODES];
+        bool differ = true;
+        for (size_t i = 0; i < count; i++) {
+            word[i] = word_take(&at[i]);
+            for (size_t k = 0; k < i; k++)
+                differ = differ && !text_is(word[k], word[i]);
+        }
+        for (size_t i = 0; i < count; i++) {
+            if (differ && isalpha((unsigned char)*word[i]))
+                likeness_add_name(&s->likeness, word[i]);
+            free(word[i]);
+        }
+    }
+}
+
+/* Notes the refusals, the late nodes, and the names by which an answer may call a leader. */
+static void others_learn(struct service *s, size_t first, size_t end)
+{
+    for (size_t i = first; i < end; i++) {
+        if (!s->write[i]->known)
+            likeness_learn(&s->likeness, FORM_REFUSAL, &s->write[i]->put->answer);
+    }
+    s->likeness.nodes = s->nodes;
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        n->is_late = !n->layout.served.number;
+        likeness_add_name(&s->likeness, n->line->name);
+        for (size_t i = 0; i < n->ports; i++) {
+            char number[TEXT_MAX];
+            text_number(n->port[i].number, number, sizeof number);
+            likeness_add_name(&s->likeness, number);
+        }
+    }
+    ids_learn(s);
+}
+
 void service_learn(struct service *s)
 {
     s->patience = FIRST_PATIENCE;
-    struct write *opening = first_write(s);
+    struct write *opening = s->opening = first_write(s);
     ports_rank(s);
-    for (struct node *n = s->node; n < s->node + s->nodes; n++)
+    if (s->is_sparing)
+        targets_find(s);
+    for (struct node *n = s->node; !s->is_sparing && n < s->node + s->nodes; n++)
         target_mend(n, opening);
 
     const size_t first = s->writes;
@@ -188,7 +264,7 @@ void service_learn(struct service *s)
         round_put(s);
     const size_t end = s->writes;
     keys_check(s, opening, first);
-    struct write *again = service_put(opening->put.node, opening);
+    struct write *again = service_put(opening->put->node, opening);
     for (int round = 0; round < SPREAD_ROUNDS; round++) {
         workload_sleep(SPREAD << round);
         if (!readers_find(s, first, end))
@@ -198,15 +274,17 @@ void service_learn(struct service *s)
         workload_unchecked("no node shows all writes, even without faults; if nodes must be told to join, do that in "
                            "a line \"release: COMMAND\"");
 
+    if (s->is_sparing)
+        others_learn(s, first, end);
     acknowledgement_add(opening);
     s->can_replace = is_readable(s, again);
     if (s->can_replace)
         acknowledgement_add(again);
     else if (s->is_linearizable)
         workload_unchecked("--linearizable needs writes that replace a value: %s",
-                           put_words(again, (char[WORDS_SIZE]){0}));
+                           exchange_words(again->put, (char[WORDS_SIZE]){0}));
     patience_learn(s, first);
-    if (s->put_kind == REQUEST_COMMAND)
-        command_check(s, opening->put.node, first);
+    if (s->put_kind >= REQUEST_COMMAND)
+        command_check(s, opening->put->node, first);
     s->first_checked = first;
 }

@@ -36,7 +36,7 @@ static void shell_become(const char *command)
     execl("/bin/sh", "sh", "-c", command, NULL);
 }
 
-pid_t shell_start(const char *command, const char *directory, char *const *variables, int output)
+pid_t shell_start(const char *command, const char *directory, char *const *variables, int input, int output)
 {
     const pid_t pid = fork();
     if (pid < 0)
@@ -45,11 +45,11 @@ pid_t shell_start(const char *command, const char *directory, char *const *varia
         return pid;
 
     setpgid(0, 0);
-    dup2(open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
-    if (output >= 0) {
+    dup2(input >= 0 ? input : open("/dev/null", O_RDONLY | O_CLOEXEC), STDIN_FILENO);
+    if (output >= 0)
         dup2(output, STDOUT_FILENO);
+    if (output >= 0 && input < 0)
         dup2(output, STDERR_FILENO);
-    }
     for (; variables && *variables; variables++)
         putenv(*variables);
     if (!directory || !chdir(directory))
@@ -62,7 +62,7 @@ static void node_start(struct node *n)
     const struct procfile *p = &n->service->procfile;
     char *variable[] = {xasprintf("DRD_NODE=%s", n->line->name), xasprintf("PORT=%ld", procfile_port(p, n->line)),
                         xasprintf("PS=%s.1", n->line->name), NULL};
-    n->pid = n->group = shell_start(n->line->command, p->directory, variable, -1);
+    n->pid = n->group = shell_start(n->line->command, p->directory, variable, -1, -1);
     n->starts++;
     for (size_t i = 0; variable[i]; i++)
         free(variable[i]);
@@ -227,8 +227,10 @@ static bool groups_signal(const struct service *s, int number)
     bool any_exists = false;
     while (waitpid(-1, NULL, WNOHANG) > 0)
         continue;
-    for (const struct node *n = s->node; n < s->node + s->nodes; n++)
+    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
         any_exists |= n->group && !kill(-n->group, number);
+        any_exists |= n->program.pid && !kill(-n->program.pid, number);
+    }
     return any_exists;
 }
 

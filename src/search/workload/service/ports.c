@@ -37,6 +37,7 @@ static void port_add(struct node *n, struct port p)
         return;
     memmove(&n->port[at + 1], &n->port[at], (n->ports++ - at) * sizeof p);
     n->port[at] = p;
+    n->has_listened = true;
 }
 
 static void simulator_ask(struct node *n)

@@ -4,7 +4,10 @@
 
 #include "util/buffer.h"
 
-enum request_kind { REQUEST_HTTP, REQUEST_REDIS, REQUEST_COMMAND };
+#define ANSWER_MOST (1 << 20)
+
+/* DRD's client sends the first two kinds itself. The last is a line for the program of --client. */
+enum request_kind { REQUEST_HTTP, REQUEST_REDIS, REQUEST_COMMAND, REQUEST_LINE };
 
 struct request_words {
     const char *key, *value, *host, *port, *node;
@@ -35,10 +38,12 @@ struct answer {
 
 /* False: more bytes are needed, which is never so if the connection `has_ended`. */
 bool answer_parse(struct answer *a, enum request_kind kind, const struct buffer *bytes, bool has_ended);
+void answer_drop_interim(struct buffer *bytes);    /* removes whole answers of HTTP with status 1xx from the start */
 char *answer_text(const void *bytes, size_t size); /* Null bytes become blanks. */
 bool answer_shows(const struct answer *a, const char *value);
+bool answer_may_acknowledge(const struct answer *a); /* by its status */
 
-/* Some services refuse with status 200. So an answer is an acknowledgement only if it is like those of writes that
+/* Before version 2 (see likeness.h), an answer is an acknowledgement only if it is like those of writes that
  * could be read back. A word with a digit may differ if it differs among them, as an index does. */
 struct acknowledgements {
     struct answer *sample;

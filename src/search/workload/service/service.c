@@ -19,10 +19,13 @@
 
 static struct service service;
 static int64_t seconds, version;
+static struct args_list addresses;
 
 static const struct args_option options[] = {
     {ARGS_STRING, 0, "put", "REQUEST", "write with this request", &service.put},
     {ARGS_STRING, 0, "get", "REQUEST", "read with this request", &service.get},
+    {ARGS_STRING, 0, "client", "COMMAND", "give the requests to this program, one per line", &service.client},
+    {ARGS_LIST, 0, "address", "NODE=PORT", "send this node's requests there", &addresses},
     {ARGS_FLAG, 0, "linearizable", NULL, "check reads during the faults too", &service.is_linearizable},
     {ARGS_SECONDS, 0, "for", "SECONDS", "expect faults for this time", &seconds},
     {ARGS_INT, 0, "version", "N", "behave as with this version of the simulator", &version},
@@ -45,6 +48,9 @@ static void writer_step(void *context, struct chance *c)
 {
     struct node *n = context;
     const struct service *s = n->service;
+    target_renew(n);
+    if (!n->target.number && !n->last)
+        return;
     const bool replaces = s->can_replace && !chance_below(c, s->is_linearizable ? 2 : REPLACES_EVERY);
     const bool is_action = s->is_simulated && (!n->last || n->last->known);
     if (is_action)
@@ -53,45 +59,45 @@ static void writer_step(void *context, struct chance *c)
     if (is_action && n->last->known)
         workload_log("DRD done write");
     else if (is_action)
-        workload_log("DRD failed write: %s", put_words(n->last, (char[WORDS_SIZE]){0}));
+        workload_log("DRD failed write: %s", exchange_words(n->last->put, (char[WORDS_SIZE]){0}));
 }
 
-/* Only an older value proves a stale read. An answer without a value may be a refusal. */
 static void reader_step(void *context, struct chance *c)
 {
     (void)c;
     struct node *n = context;
     struct write *known = known_find(n->service, true);
-    if (!known)
+    if (!known || !n->target.number)
         return;
     struct write *shown = service_get(n, known)->shown;
     if (shown && !shown->known)
         shown->known = workload_now();
-    if (shown && strcmp(shown->value, known->value) < 0) {
-        workload_broken(&(struct promise){.name = "linearizable", .node_name = n->line->name},
-                        "a stale read: %s returned %s for \"%s\" after %s was %s", n->line->name, shown->value,
-                        known->key, known->value, known->known == known->answered ? "acknowledged" : "read");
-    }
+    if (shown)
+        stale_reads_check(n->service, known);
 }
 
 static void clients_run(struct service *s, struct chance *c)
 {
     for (size_t i = 0; i + 1 < sizeof s->tag; i++)
         s->tag[i] = (char)('g' + chance_below(c, 'z' - 'g' + 1)); /* no hexadecimal digit: see copies/similar.h */
-    s->put_kind = request_kind_of(s->put);
-    s->get_kind = request_kind_of(s->get);
+    s->put_kind = s->client ? REQUEST_LINE : request_kind_of(s->put);
+    s->get_kind = s->client ? REQUEST_LINE : request_kind_of(s->get);
+    targets_name(s, &addresses);
     service_learn(s);
 
     workload_ready();
+    s->faults_began = s->moment;
     const uint64_t end = workload_now() + (uint64_t)seconds * SECOND + AFTER_FAULTS;
     const uint64_t pause = s->put_kind == REQUEST_COMMAND ? COMMAND_PAUSES * PAUSE : PAUSE;
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {
-        if (n->target.number)
+        const bool may_listen = n->target.number || (s->is_sparing && !n->is_named);
+        if (may_listen)
             workload_loop(c, end, pause, writer_step, n);
-        if (n->target.number && s->is_linearizable)
+        if (may_listen && s->is_linearizable)
             workload_loop(c, end, pause / 2, reader_step, n);
     }
     workload_join();
+    s->faults_ended = s->moment;
     service_check(s);
     workload_log("All promises were kept.");
 }

@@ -7,17 +7,38 @@
 #include <sys/types.h>
 
 #include "history/operations.h"
-#include "record/procfile.h"
+#include "record/procfile_address.h"
+#include "workload/service/likeness.h"
 #include "workload/service/request.h"
 #include "workload/workload.h"
 
 #define PORTS_MOST 12
 #define WORDS_SIZE 400
+#define FIRST_PATIENCE (8 * SECOND) /* for an answer, while nothing is known about its usual time */
+#define LATE_PORT (8 * SECOND)      /* A node may open its port for clients this long after its port for peers. */
 
 struct port {
     char host[INET6_ADDRSTRLEN];
     unsigned number;
     unsigned peers; /* grows with the connections of other nodes */
+};
+
+/* The ports of a node when one of them served a client. */
+struct layout {
+    struct port served; /* number 0: none has */
+    unsigned number[PORTS_MOST];
+    size_t ports;
+    bool is_shared; /* Peers use no other port more. */
+};
+
+/* The process of --client for one node. */
+struct program {
+    char *command; /* as it was started; NULL: it does not run */
+    pid_t pid;
+    int fd;
+    bool is_taken;       /* by a thread */
+    uint64_t owed_since; /* 0: it has answered each request */
+    struct buffer output;
 };
 
 struct node {
@@ -36,52 +57,71 @@ struct node {
     } crashes;
     struct port port[PORTS_MOST];
     size_t ports;
+    bool has_listened;
     struct port target; /* of requests; without a number, it gets none */
-    bool answers;       /* there, in the protocol of the requests */
-    bool is_reader;     /* It showed all writes before the faults. */
-    struct write *last; /* of its client */
+    bool is_named;      /* The user has chosen the target. */
+    bool has_had_target;
+    struct layout layout;
+    struct {
+        bool is_needed, is_running;
+        uint64_t ports, since; /* a digest of its ports, and when they changed or were last all tried */
+    } search;
+    bool answers;   /* at its target, in the protocol of the requests */
+    bool is_late;   /* It had not served when the faults began. */
+    bool is_reader; /* It showed all writes before the faults, or is late and has shown one. */
+    struct program program;
+    struct write *last;         /* of its client */
+    struct exchange *last_read; /* that has ended */
 };
 
-/* A request with its answer. */
+/* A request with its answer. The history is the list of all. */
 struct exchange {
     size_t number;
     enum operation_kind kind;
     enum operation_outcome outcome; /* by what is known about acknowledgements now */
     struct node *node;
-    struct write *write; /* that it sends, or whose key it reads */
-    struct write *shown; /* the latest of that key in a read's answer; NULL: none */
-    struct answer answer;
+    struct port port;
+    struct write *write;     /* that it sends, or whose key it reads */
+    struct write *shown;     /* the latest of that key in a read's answer; NULL: none */
+    struct answer answer;    /* A read keeps its text until the next read of its node ends. */
     uint64_t call, answered; /* moments of the history; 0: not yet */
+    struct exchange *next;
 };
 
 /* Each write has its own value. A key is written again only after an acknowledgement, so its values have one order. */
 struct write {
     char key[16], value[16];
-    struct exchange put;
+    struct exchange *put;
     uint64_t answered;
     uint64_t known; /* when it was first acknowledged or read; 0: never */
     struct write *replaces, *replaced_by;
+    bool was_shown;
 };
 
 struct service {
-    const char *put, *get;
+    const char *put, *get, *client;
     enum request_kind put_kind, get_kind;
     bool is_linearizable, is_simulated;
-    bool is_sparing; /* of processors, requests and restarts. An older command must make the calls that it made. */
+    /* Version 2 spares processors, requests and restarts, and learns more. An older command must make the calls that it
+     * made. */
+    bool is_sparing;
     struct procfile procfile;
     struct node node[PROCFILE_NODES];
     size_t nodes;
     char tag[5]; /* tells the values of this run from those in old data */
     uint64_t patience;
-    struct acknowledgements acknowledgements;
+    struct acknowledgements acknowledgements; /* before version 2 */
+    struct likeness likeness;
+    struct write *opening; /* the first that could be read back */
+    struct layout layout;  /* of the node that took it */
     size_t readers;
     bool can_replace;
     struct write **write;
     size_t writes;
-    struct exchange **exchange; /* the history, in the order of the calls */
-    size_t exchanges;
-    uint64_t moment;      /* counts the calls and the answers */
     size_t first_checked; /* Earlier writes may have gone to a wrong port. */
+    struct exchange *first, *latest;
+    uint64_t moment;                     /* counts the calls and the answers */
+    uint64_t faults_began, faults_ended; /* moments; 0: not yet */
 };
 
 /* ---- nodes.c ---- */
@@ -91,36 +131,72 @@ void nodes_stop(const struct service *s); /* A signal handler may call it. */
 bool nodes_tend(struct service *s); /* before the faults: starts nodes that have failed again. False: none runs. */
 void nodes_repair(struct service *s, bool is_first); /* after the faults, in the simulator */
 bool node_is_given_up(const struct node *n);         /* It keeps crashing, and is not restarted any more. */
-pid_t shell_start(const char *command, const char *directory, char *const *variables, int output);
+/* `output` gets the errors too, unless there is an `input`. Each may be -1. */
+pid_t shell_start(const char *command, const char *directory, char *const *variables, int input, int output);
 
 /* ---- ports.c ---- */
 
 void ports_read(struct node *n);
 void ports_rank(struct service *s); /* reads those of all nodes; the likeliest port for clients comes first */
 
+/* ---- targets.c ---- */
+
+void targets_name(struct service *s, const struct args_list *addresses);
+bool target_may_open_later(const struct node *n); /* after ports_rank: a request now may reach a port for peers */
+void target_note(const struct exchange *x);
+void targets_find(struct service *s); /* once the opening write is known */
+void target_renew(struct node *n);    /* asks for its listeners again if a request has failed */
+bool node_may_serve(const struct node *n);
+
 /* ---- ask.c ---- */
 
 struct answer command_ask(const char *command, const char *directory, uint64_t patience);
+bool service_names(const struct service *s, const char *request, const char *placeholder); /* there or in --client */
+bool request_reaches_each_node(const struct service *s, const char *request, enum request_kind kind);
+enum request_kind exchange_kind(const struct exchange *x);
+char *exchange_fill(const struct exchange *x, const char *request); /* The result is to be freed. */
 struct write *service_put(struct node *n, struct write *replaces);
 const struct exchange *service_get(struct node *n, struct write *w);
-struct write *write_shown(const struct answer *a, struct write *w); /* the latest of its key; NULL: none */
 bool service_shows(struct node *n, struct write *w);
-bool write_is_acknowledged(const struct write *w);
-char *words_flatten(const char *text);                             /* This result and the next are to be freed. */
-char *answer_line(enum request_kind kind, const struct answer *a); /* without a verb */
-const char *answer_words(enum request_kind kind, const struct answer *a, char out[WORDS_SIZE]);
-const char *put_words(const struct write *w, char out[WORDS_SIZE]);
-const char *get_words(struct node *n, struct write *w, char out[WORDS_SIZE]); /* asks again */
+
+/* ---- program.c ---- */
+
+struct answer program_ask(struct node *n, const char *command, const char *line);
 
 /* ---- history.c ---- */
 
-void exchange_begin(struct exchange *x, const char *request); /* which has its kind, node and write */
+struct exchange *exchange_create(struct node *n, enum operation_kind kind, struct write *w);
+void exchange_begin(struct exchange *x, const char *request);
 void exchange_end(struct exchange *x, struct answer a);
-void acknowledgement_add(const struct write *sample); /* learns from its answer, and judges all writes again */
+bool write_is_acknowledged(const struct write *w);
+void acknowledgement_add(const struct write *sample); /* learns from its answer, and calls writes_judge */
+void writes_judge(struct service *s);                 /* again, by all that is known now */
 
-/* ---- learn.c, ending.c: these end the workload if they fail ---- */
+struct write_counts {
+    size_t acknowledged;
+    size_t unjudged; /* They took effect, and had a status of success, but an answer unlike the samples. */
+    const struct write *last_acknowledged, *last_unjudged, *furthest; /* `furthest` has the best kind of answer. */
+};
+
+struct write_counts writes_count(const struct service *s, uint64_t from, uint64_t until); /* called in these moments */
+/* The latest write from after the moment that the node has shown; NULL: none. */
+const struct write *node_latest_shown(const struct node *n, uint64_t from);
+
+/* ---- words.c: for people ---- */
+
+char *words_flatten(const char *text);                             /* This result and the next are to be freed. */
+char *answer_line(enum request_kind kind, const struct answer *a); /* without a verb */
+const char *answer_words(enum request_kind kind, const struct answer *a, char out[WORDS_SIZE]);
+const char *exchange_words(const struct exchange *x, char out[WORDS_SIZE]);
+
+/* ---- These end the workload if they fail. Each has its own file. ---- */
 
 void service_learn(struct service *s);
+void stale_reads_check(struct service *s, const struct write *of_key);
 void service_check(struct service *s);
+/* `behind` does not show the latest writes, which others show; it may be NULL. */
+void outage_report(struct service *s, struct node *behind, uint64_t began, int seconds) __attribute__((noreturn));
+const struct node *node_unread(const struct service *s); /* NULL: there is none */
+void coverage_check(const struct service *s);
 
 #endif
