@@ -3,10 +3,13 @@
  *   store MODE    MODE is good, or a mistake: memory, diverges, stale, single or apart
  * With LEADERS in the environment, each node marks itself as the leader of term 1.
  * With VERBOSE, it prints each read.
+ * With LATE, it opens its port for clients after that many seconds. With MOVES, each start has another such port.
+ * With STATUS, HTTP has that status. With QUOTA, it accepts only that many writes.
  * A node crashes if a client talks to the port of its peers, which is $PORT - 1. */
 #include <arpa/inet.h>
 #include <drd/drd.h>
 #include <fcntl.h>
+#include <limits.h>
 #include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
@@ -25,6 +28,12 @@ static long born;
 static bool is(const char *name)
 {
     return !strcmp(mode, name);
+}
+
+static int number_of(const char *variable, int otherwise)
+{
+    const char *text = getenv(variable);
+    return text ? (int)strtol(text, NULL, 10) : otherwise;
 }
 
 static int socket_at(int number, bool listens)
@@ -50,7 +59,7 @@ static int key_open(const char *key, int flags)
 static void put(const char *key, const char *value, char *answer)
 {
     static int index;
-    const bool accepts = port % 500 == 0 || is("apart");
+    const bool accepts = (port % 500 == 0 || is("apart")) && index < number_of("QUOTA", INT_MAX);
     if (accepts) {
         const int fd = key_open(key, O_WRONLY | O_CREAT | O_APPEND);
         dprintf(fd, "%s", value);
@@ -93,7 +102,7 @@ static void serve(int fd)
     if (*request == '*')
         dprintf(fd, "$%zu\r\n%s\r\n", strlen(answer), answer);
     else
-        dprintf(fd, "HTTP/1.1 200 OK\r\n\r\n%s", answer);
+        dprintf(fd, "HTTP/1.1 %d OK\r\n\r\n%s", number_of("STATUS", 200), answer);
 }
 
 int main(int argc, char **argv)
@@ -111,9 +120,16 @@ int main(int argc, char **argv)
         drd_term(1);
         drd_role(1, DRD_LEADER);
     }
-    struct pollfd fd[] = {{socket_at(port, true), POLLIN, 0}, {socket_at(port - 1, true), POLLIN, 0}};
+    const int for_clients = port + (getenv("MOVES") ? (int)(born % 90) : 0);
+    const int late = number_of("LATE", 0);
+    struct pollfd fd[] = {{late ? -1 : socket_at(for_clients, true), POLLIN, 0},
+                          {socket_at(port - 1, true), POLLIN, 0}};
     socket_at(port - port % 500 - 1, false);
-    while (poll(fd, 2, -1) > 0) {
+    for (int ready; (ready = poll(fd, 2, fd->fd < 0 ? 100 : -1)) >= 0;) {
+        if (fd->fd < 0 && time(NULL) >= born + late)
+            fd->fd = socket_at(for_clients, true);
+        if (!ready)
+            continue;
         const int client = accept(fd[!fd->revents].fd, NULL, NULL);
         if (fd->revents) {
             serve(client);

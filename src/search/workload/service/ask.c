@@ -160,3 +160,23 @@ bool service_shows(struct node *n, struct write *w)
 {
     return answer_shows(&service_get(n, w)->answer, w->value);
 }
+
+size_t round_put(struct service *s)
+{
+    const size_t first = s->writes;
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        target_renew(n);
+        service_put(n, NULL);
+    }
+    return first;
+}
+
+bool write_is_readable(struct write *w)
+{
+    struct service *s = w->put->node->service;
+    for (struct node *n = s->node; w->put->answer.kind == ANSWER_GIVEN && n < s->node + s->nodes; n++) {
+        if (service_shows(n, w))
+            return true;
+    }
+    return false;
+}

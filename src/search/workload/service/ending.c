@@ -13,7 +13,7 @@
 #define RECOVERY_SECONDS 60
 #define LASTING (5 * SECOND)
 #define UNREAD_PATIENCE (20 * SECOND)
-#define MORE_SAMPLES 8
+#define MORE_ROUNDS 6
 #define PAUSE_LEAST (250 * MILLISECOND)
 #define PAUSE_MOST (4 * SECOND)
 
@@ -195,7 +195,8 @@ static void acknowledgements_renew(const struct ending *e)
     }
 }
 
-/* Acknowledgements may have a rare form. Returns whether more writes count as acknowledged now. */
+/* Acknowledgements may have a rare form, or the last sample may have met an election. Returns whether more writes count
+ * as acknowledged now. */
 static bool samples_extend(struct ending *e)
 {
     struct service *s = e->service;
@@ -203,15 +204,13 @@ static bool samples_extend(struct ending *e)
     if (!s->is_sparing || e->has_more_samples || !before.unjudged)
         return false;
     e->has_more_samples = true;
-    size_t n = 0;
-    while (!e->shown[n])
-        n++;
     const size_t first = s->writes;
-    for (size_t i = 0; i < MORE_SAMPLES; i++)
-        service_put(e->shown[n]->put->node, NULL);
-    workload_sleep(PAUSE_LEAST);
+    for (int round = 0; round < MORE_ROUNDS; round++) {
+        round_put(s);
+        workload_sleep(PAUSE_LEAST);
+    }
     for (size_t i = first; i < s->writes; i++) {
-        if (service_shows(&s->node[n], s->write[i]))
+        if (!write_is_acknowledged(s->write[i]) && write_is_readable(s->write[i]))
             acknowledgement_add(s->write[i]);
     }
     return writes_count(s, s->faults_began, s->faults_ended).acknowledged > before.acknowledged;
@@ -226,14 +225,6 @@ static void kept_report(const struct ending *e)
         workload_log("DRD done " WORKLOAD_COMPARED);
 }
 
-static void marks_put(struct service *s)
-{
-    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
-        target_renew(n);
-        service_put(n, NULL);
-    }
-}
-
 void service_check(struct service *s)
 {
     struct ending e = {.service = s, .writes = s->writes};
@@ -246,7 +237,7 @@ void service_check(struct service *s)
     for (uint64_t waited = 0;; waited = workload_now() - began) {
         if (s->is_simulated)
             nodes_repair(s, !waited);
-        marks_put(s);
+        round_put(s);
         workload_sleep(MIN(PAUSE_LEAST + waited / 4, PAUSE_MOST));
         marks_look(&e);
 

@@ -23,23 +23,6 @@ struct best {
     char put[WORDS_SIZE], get[WORDS_SIZE];
 };
 
-static size_t round_put(struct service *s)
-{
-    const size_t first = s->writes;
-    for (struct node *n = s->node; n < s->node + s->nodes; n++)
-        service_put(n, NULL);
-    return first;
-}
-
-static bool is_readable(struct service *s, struct write *w)
-{
-    for (struct node *n = s->node; w->put->answer.kind == ANSWER_GIVEN && n < s->node + s->nodes; n++) {
-        if (service_shows(n, w))
-            return true;
-    }
-    return false;
-}
-
 static void best_note(struct best *b, struct write *w, size_t rank)
 {
     if ((int)w->put->answer.kind < b->kind ||
@@ -72,7 +55,7 @@ static struct write *rank_try(struct service *s, size_t rank, bool spares_peers,
     const size_t first = round_put(s);
     workload_sleep(pause);
     for (size_t i = first; i < s->writes; i++) {
-        if (is_readable(s, s->write[i]))
+        if (write_is_readable(s->write[i]))
             return s->write[i];
         best_note(b, s->write[i], rank);
     }
@@ -81,6 +64,10 @@ static struct write *rank_try(struct service *s, size_t rank, bool spares_peers,
 
 static bool has_rank(const struct service *s, size_t rank, bool spares_peers)
 {
+    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
+        if (s->is_sparing && spares_peers && !n->is_named && target_may_open_later(n))
+            return !rank; /* That node may be the leader. */
+    }
     for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
         if (rank < n->ports && !n->is_named && (!spares_peers || n->port[rank].peers == n->port->peers))
             return true;
@@ -134,7 +121,7 @@ static size_t readers_find(struct service *s, size_t first, size_t end)
 {
     size_t lacking = 0;
     for (size_t i = first; i < end; i++) {
-        if (!s->write[i]->known && is_readable(s, s->write[i])) {
+        if (!s->write[i]->known && write_is_readable(s->write[i])) {
             s->write[i]->known = workload_now();
             acknowledgement_add(s->write[i]);
         }
@@ -176,7 +163,7 @@ static void command_check(struct service *s, struct node *n, size_t first)
     }
     for (size_t i = first; i < s->writes; i++) {
         struct write *w = s->write[i];
-        if (!w->replaces && write_is_acknowledged(w) && !is_readable(s, w))
+        if (!w->replaces && write_is_acknowledged(w) && !write_is_readable(w))
             workload_unchecked("the command of --put answers alike whether or not it wrote; let its output or exit "
                                "status tell: %s",
                                exchange_words(w->put, (char[WORDS_SIZE]){0}));
@@ -277,7 +264,7 @@ void service_learn(struct service *s)
     if (s->is_sparing)
         others_learn(s, first, end);
     acknowledgement_add(opening);
-    s->can_replace = is_readable(s, again);
+    s->can_replace = write_is_readable(again);
     if (s->can_replace)
         acknowledgement_add(again);
     else if (s->is_linearizable)

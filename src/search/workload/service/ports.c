@@ -118,7 +118,9 @@ static int by_peers(const void *left, const void *right)
 {
     const struct port *a = left;
     const struct port *b = right;
-    return a->peers != b->peers ? (int)a->peers - (int)b->peers : (int)a->number - (int)b->number;
+    if (a->peers != b->peers)
+        return (int)a->peers - (int)b->peers;
+    return a->is_favoured != b->is_favoured ? b->is_favoured - a->is_favoured : (int)a->number - (int)b->number;
 }
 
 /* A client's request may crash the reader of Raft's messages, so ports that peers use come last. Nobody may have
@@ -132,8 +134,10 @@ void ports_rank(struct service *s)
             peers[n->ports][i] += n->port[i].peers;
     }
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {
-        for (size_t i = 0; i < n->ports; i++)
+        for (size_t i = 0; i < n->ports; i++) {
             n->port[i].peers = peers[n->ports][i];
+            n->port[i].is_favoured = s->is_sparing && n->port[i].number == procfile_port(&s->procfile, n->line);
+        }
         qsort(n->port, n->ports, sizeof *n->port, by_peers);
     }
 }

@@ -20,7 +20,8 @@
 struct port {
     char host[INET6_ADDRSTRLEN];
     unsigned number;
-    unsigned peers; /* grows with the connections of other nodes */
+    unsigned peers;   /* grows with the connections of other nodes */
+    bool is_favoured; /* It is the node's $PORT, which by convention is for clients. Set by ports_rank. */
 };
 
 /* The ports of a node when one of them served a client. */
@@ -28,7 +29,8 @@ struct layout {
     struct port served; /* number 0: none has */
     unsigned number[PORTS_MOST];
     size_t ports;
-    bool is_shared; /* Peers use no other port more. */
+    bool is_shared;     /* Peers use that port, and no other more. */
+    bool has_peer_port; /* They use another more. */
 };
 
 /* The process of --client for one node. */
@@ -158,6 +160,8 @@ char *exchange_fill(const struct exchange *x, const char *request); /* The resul
 struct write *service_put(struct node *n, struct write *replaces);
 const struct exchange *service_get(struct node *n, struct write *w);
 bool service_shows(struct node *n, struct write *w);
+size_t round_put(struct service *s);     /* writes a new key at each node, and returns the place of the first write */
+bool write_is_readable(struct write *w); /* at any node */
 
 /* ---- program.c ---- */
 

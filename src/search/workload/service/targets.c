@@ -54,7 +54,6 @@ bool node_may_serve(const struct node *n)
     return n->has_listened && shares_program(n, n->service->opening->put->node);
 }
 
-/* By convention, $PORT is for clients. */
 bool target_may_open_later(const struct node *n)
 {
     const struct service *s = n->service;
@@ -64,7 +63,7 @@ bool target_may_open_later(const struct node *n)
         if (other->ports > n->ports && shares_program(n, other))
             return true;
     }
-    return n->ports == 1 && n->port->peers && n->port->number != procfile_port(&s->procfile, n->line);
+    return n->ports == 1 && n->port->peers && !n->port->is_favoured;
 }
 
 /* ---- what has worked ---- */
@@ -76,6 +75,15 @@ static const struct port *port_find(const struct node *n, unsigned number)
             return p;
     }
     return NULL;
+}
+
+static bool has_peers(const struct node *n)
+{
+    for (const struct port *p = n->port; p < n->port + n->ports; p++) {
+        if (p->peers)
+            return true;
+    }
+    return false;
 }
 
 static bool has_most_peers(const struct node *n, const struct port *p)
@@ -91,6 +99,7 @@ static struct layout layout_of(const struct node *n, const struct port *served)
 {
     const struct port *listed = port_find(n, served->number);
     struct layout l = {.served = *served, .ports = n->ports, .is_shared = listed && has_most_peers(n, listed)};
+    l.has_peer_port = has_peers(n) && !l.is_shared;
     for (size_t i = 0; i < n->ports; i++)
         l.number[i] = n->port[i].number;
     return l;
@@ -165,17 +174,8 @@ static bool ports_change(struct node *n)
     return n->search.ports != before;
 }
 
-static bool has_peers(const struct node *n)
-{
-    for (const struct port *p = n->port; p < n->port + n->ports; p++) {
-        if (p->peers)
-            return true;
-    }
-    return false;
-}
-
 /* A node with the usual number of ports has them in the usual order. Another port is tried if the port for peers is
- * known, or if the node has had enough time to open more. */
+ * known, or if the node needs none and has had enough time to open more. */
 static void target_search(struct node *n)
 {
     const bool is_new = ports_change(n);
@@ -190,16 +190,19 @@ static void target_search(struct node *n)
 
     const struct layout *usual = n->layout.ports ? &n->layout : &n->service->layout;
     const struct port *likeliest = n->ports == usual->ports ? &n->port[layout_place(usual)] : NULL;
+    const bool may_be_for_peers = n->service->layout.has_peer_port && shares_program(n, n->service->opening->put->node);
+    const bool has_waited = is_overdue && !may_be_for_peers;
     if (likeliest && may_try(n, likeliest))
         ports_try(n, likeliest, is_overdue && has_peers(n) && n->service->readers > 1);
     else
-        ports_try(n, NULL, is_overdue || has_peers(n) || n->ports > usual->ports);
+        ports_try(n, NULL, has_waited || has_peers(n) || n->ports > usual->ports);
 }
 
 void target_renew(struct node *n)
 {
     const bool is_needed = n->search.is_needed || !n->target.number;
-    if (!n->service->is_sparing || n->is_named || n->search.is_running || !is_needed)
+    const bool may_search = n->service->is_sparing && n->service->opening && !n->is_named;
+    if (!may_search || n->search.is_running || !is_needed)
         return;
     ports_read(n);
     n->search.is_running = true;
