@@ -239,6 +239,8 @@ static void others_learn(struct service *s, size_t first, size_t end)
 void service_learn(struct service *s)
 {
     s->patience = FIRST_PATIENCE;
+    if (s->is_sparing)
+        peers_await(s);
     struct write *opening = s->opening = first_write(s);
     ports_rank(s);
     if (s->is_sparing)

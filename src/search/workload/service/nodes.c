@@ -14,7 +14,6 @@
 
 #define LOOK (100 * MILLISECOND)
 #define LISTEN_PATIENCE (10 * SECOND)
-#define FIRST_ELECTION (3 * SECOND) /* hashicorp/raft and etcd's library need up to 2 s. */
 #define JOIN (500 * MILLISECOND)
 #define STARTS_MOST 6
 #define CRASHES_MOST 3

@@ -14,6 +14,7 @@
 
 #define PORTS_MOST 12
 #define WORDS_SIZE 400
+#define FIRST_ELECTION (3 * SECOND) /* hashicorp/raft and etcd's library need up to 2 s. */
 #define FIRST_PATIENCE (8 * SECOND) /* for an answer, while nothing is known about its usual time */
 #define LATE_PORT (8 * SECOND)      /* A node may open its port for clients this long after its port for peers. */
 
@@ -144,6 +145,7 @@ void ports_rank(struct service *s); /* reads those of all nodes; the likeliest p
 /* ---- targets.c ---- */
 
 void targets_name(struct service *s, const struct args_list *addresses);
+void peers_await(struct service *s);              /* Their connections tell the ports apart. */
 bool target_may_open_later(const struct node *n); /* after ports_rank: a request now may reach a port for peers */
 void target_note(const struct exchange *x);
 void targets_find(struct service *s); /* once the opening write is known */

@@ -86,6 +86,24 @@ static bool has_peers(const struct node *n)
     return false;
 }
 
+/* A node may connect to its peers only for the first election. */
+void peers_await(struct service *s)
+{
+    const uint64_t deadline = workload_now() + FIRST_ELECTION;
+    while (requests_use_port(s) && workload_now() < deadline) {
+        size_t undecided = 0;
+        for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+            ports_read(n);
+            if (has_peers(n))
+                return;
+            undecided += n->ports && !n->is_named;
+        }
+        if (undecided < 2)
+            return;
+        workload_sleep(LOOK);
+    }
+}
+
 static bool has_most_peers(const struct node *n, const struct port *p)
 {
     for (const struct port *other = n->port; other < n->port + n->ports; other++) {
