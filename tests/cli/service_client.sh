@@ -42,6 +42,9 @@ none_crashed
 simulate 0 --address c=none --address b=localhost:5100
 expect 0 "$drd" ls
 has ' --address c=none --address b=localhost:5100$'
+printf '%s: test $PORT != 5100 || sleep 1000; ./store good\n' a b >Procfile
+simulate 125
+has 'DRD unchecked: b was never read'
 nodes '' '' ''
 simulate 125 --address b=5150
 has "b was never read, so check its --address: 'GET /k.*' to b (port 5150) failed: cannot connect"
@@ -67,6 +70,7 @@ sed -i 's/^a: /&QUOTA=60 /' Procfile
 simulate 1
 has 'DRD broken recovers node=b: b shows no new write, 60 s after the faults; .* acknowledged in that time, the last after'
 sed -i '/^b: /d; s/=60/=20/' Procfile
+plan
 simulate 1
 has 'DRD broken recovers: no write succeeds, 60 s after the faults$'
 
@@ -99,6 +103,9 @@ starts=$(sed -n 's/^client of \(.\) starts/\1/p' err | sort | tr -d '\n')
 expect 0 "$drd" replay
 simulate 125 --client 'echo welcome; sh client NODE'
 has 'printed more lines than it got requests'
+sed 's/echo stored/{ [ $count -gt 12 -a $count -lt 45 ] \&\& echo fine || echo stored; }/; /mkdir/d' client >unlike
+simulate 125 --client 'sh unlike NODE'
+has "DRD unchecked: .* writes that took effect during the faults had an answer that is unlike .* got 'fine'"
 simulate 125 --client true
 has 'no write succeeded: .*ended without an answer'
 refuse 129 '*--client is empty*' "$drd" catch --put "$put" --get "$get" --client ''

@@ -1,22 +1,13 @@
 /* A run whose promises were kept has passed only if the client has seen enough of it. */
 #include "workload/service/service.h"
 
-static bool was_reached(const struct node *n)
-{
-    for (const struct exchange *x = n->service->first; x; x = x->next) {
-        if (x->node == n && x->port.number == n->target.number && x->answer.kind != ANSWER_UNSENT)
-            return true;
-    }
-    return false;
-}
-
 /* If only the leader serves reads, a follower need not answer, and its port is enough. */
 const struct node *node_unread(const struct service *s)
 {
     if (!request_reaches_each_node(s, s->get, s->get_kind))
         return NULL;
     for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
-        if (node_may_serve(n) && !node_latest_shown(n, 0) && (s->readers > 1 || !was_reached(n)))
+        if (node_may_serve(n) && !node_latest_shown(n, 0) && (s->readers > 1 || !n->was_reached))
             return n;
     }
     return NULL;

@@ -3,15 +3,17 @@
 
 #include <inttypes.h>
 
+#define FAR_BEHIND (10 * SECOND) /* more than two rounds */
+
 /* Otherwise the new leader may be a node that no request reaches. */
 static void reach_check(const struct service *s)
 {
     for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
-        const bool may_lead = !s->is_sparing || (n->has_listened && (!n->is_named || n->target.number));
-        if (n->pid && !n->answers && may_lead)
-            workload_unchecked(
-                "no write can be read after the faults, but %s has never answered, and may be the leader",
-                n->line->name);
+        const bool has_port = n->is_named ? n->target.number != 0 : n->has_listened;
+        const bool is_missed = s->is_sparing ? has_port && !n->answers && !n->was_reached : !n->answers;
+        if (n->pid && is_missed)
+            workload_unchecked("no write can be read after the faults, but no request has reached %s, which may lead",
+                               n->line->name);
     }
     if (!request_reaches_each_node(s, s->put, s->put_kind) || !request_reaches_each_node(s, s->get, s->get_kind))
         workload_unchecked("no write can be read after the faults, but the requests may miss the leader; a command "
@@ -26,11 +28,12 @@ static const struct write *latest_shown(const struct service *s)
     return latest;
 }
 
-/* A reader that has shown no write from after the faults. */
-static struct node *node_never_current(struct service *s)
+/* A reader that has shown no write since long before this one. */
+static struct node *node_left_behind(struct service *s, const struct write *shown)
 {
     for (struct node *n = s->node; s->readers > 1 && n < s->node + s->nodes; n++) {
-        if (n->is_reader && !node_latest_shown(n, s->faults_ended))
+        const struct write *own = node_latest_shown(n, s->faults_ended);
+        if (n->is_reader && (!own || own->answered + FAR_BEHIND < shown->answered))
             return n;
     }
     return NULL;
@@ -63,7 +66,7 @@ void outage_report(struct service *s, struct node *behind, uint64_t began, int s
     const struct write *shown = latest_shown(s);
     const bool is_total = !behind;
     if (is_total && shown)
-        behind = node_never_current(s);
+        behind = node_left_behind(s, shown);
     const bool is_unshown = c.acknowledged && (!shown || c.last_acknowledged->put->call > shown->put->call);
 
     char words[WORDS_SIZE];
@@ -85,6 +88,6 @@ void outage_report(struct service *s, struct node *behind, uint64_t began, int s
     if (is_unshown)
         workload_broken(&p, "no node shows %s, %d s after the faults%s", shown ? "the last write" : "a new write",
                         seconds, words);
-    workload_broken(&p, "%s, %d s after the faults%s", shown ? "the service has stopped working" : "no write succeeds",
-                    seconds, words);
+    workload_broken(&p, "%s, %d s after the faults%s",
+                    shown ? "no node shows a new write any more" : "no write succeeds", seconds, words);
 }

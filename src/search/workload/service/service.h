@@ -69,9 +69,10 @@ struct node {
         bool is_needed, is_running;
         uint64_t ports, since; /* a digest of its ports, and when they changed or were last all tried */
     } search;
-    bool answers;   /* at its target, in the protocol of the requests */
-    bool is_late;   /* It had not served when the faults began. */
-    bool is_reader; /* It showed all writes before the faults, or is late and has shown one. */
+    bool was_reached; /* at its target, which may have closed the connection to refuse */
+    bool answers;     /* at its target, in the protocol of the requests */
+    bool is_late;     /* It had not served when the faults began. */
+    bool is_reader;   /* It showed all writes before the faults, or is late and has shown one. */
     struct program program;
     struct write *last;         /* of its client */
     struct exchange *last_read; /* that has ended */

@@ -11,6 +11,7 @@
 #include "util/text.h"
 
 #define LOOK (250 * MILLISECOND)
+#define DIGITS "0123456789"
 
 void targets_name(struct service *s, const struct args_list *addresses)
 {
@@ -40,18 +41,31 @@ static bool shares_program(const struct node *n, const struct node *other)
         word = strchr(word, ' ') + 1;
     char *path = xstrndup(word, strcspn(word, " "));
     char *name = (char *)text_base_name(path);
-    name[strcspn(name, "0123456789")] = '\0';
+    name[strcspn(name, DIGITS)] = '\0';
     const bool shares = strstr(n->line->command, name);
     free(path);
     return shares;
 }
 
-/* A worker has no port. A database beside the service has, but is another program. */
+static bool differ_only_in_digits(const char *a, const char *b)
+{
+    for (;; a++, b++) {
+        a += strspn(a, DIGITS);
+        b += strspn(b, DIGITS);
+        if (*a != *b || !*a)
+            return *a == *b;
+    }
+}
+
+/* A database beside the service has a port, but is another program. A worker has no port, and other arguments. */
 bool node_may_serve(const struct node *n)
 {
+    const struct node *server = n->service->opening->put->node;
     if (n->is_named)
         return n->target.number;
-    return n->has_listened && shares_program(n, n->service->opening->put->node);
+    if (n->has_listened)
+        return shares_program(n, server);
+    return n->pid && differ_only_in_digits(n->line->command, server->line->command);
 }
 
 bool target_may_open_later(const struct node *n)
@@ -92,11 +106,12 @@ void peers_await(struct service *s)
     const uint64_t deadline = workload_now() + FIRST_ELECTION;
     while (requests_use_port(s) && workload_now() < deadline) {
         size_t undecided = 0;
-        for (struct node *n = s->node; n < s->node + s->nodes; n++) {
-            ports_read(n);
+        ports_rank(s);
+        for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
             if (has_peers(n))
                 return;
-            undecided += n->ports && !n->is_named;
+            const bool is_decided = n->is_named || !n->ports || (n->ports == 1 && n->port->is_favoured);
+            undecided += !is_decided;
         }
         if (undecided < 2)
             return;
@@ -139,6 +154,7 @@ void target_note(const struct exchange *x)
     const bool is_served = x->shown || (x->kind == OPERATION_PUT && x->outcome == OPERATION_DONE);
     if (is_served && x->port.number != n->layout.served.number)
         n->layout = layout_of(n, &x->port);
+    n->was_reached |= n->service->opening && !n->search.is_running && x->answer.kind != ANSWER_UNSENT;
     n->is_reader |= x->shown && n->is_late && n->service->readers > 1;
 
     const bool is_of_socket = exchange_kind(x) < REQUEST_COMMAND;
