@@ -65,10 +65,10 @@ printf '%s\n' 'a: ./store good' 'b: mkdir once || exec sleep 1000; exec ./store 
 plan 'at 22 kill b'
 simulate 1
 has "^'GET /k.*' to b (port 5100) failed: cannot connect"
-has 'DRD broken recovers node=b: b shows no new write, 60 s after the faults; [1-9][0-9] writes were acknowledged'
+has 'DRD broken recovers node=b: b shows no new write, 60 s after the faults; [1-9][0-9] writes were acknowledged since then$'
 sed -i 's/^a: /&QUOTA=60 /' Procfile
 simulate 1
-has 'DRD broken recovers node=b: b shows no new write, 60 s after the faults; .* acknowledged in that time, the last after'
+has 'DRD broken recovers node=b: b shows no new write, 60 s after the faults; .* acknowledged since then, but none after [1-4][0-9] s$'
 sed -i '/^b: /d; s/=60/=20/' Procfile
 plan
 simulate 1

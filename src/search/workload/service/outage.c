@@ -39,14 +39,16 @@ static struct node *node_left_behind(struct service *s, const struct write *show
     return NULL;
 }
 
-static const char *acknowledged_words(const struct write_counts *c, uint64_t began, char out[WORDS_SIZE])
+static void acknowledged_words(const struct write_counts *c, uint64_t began, int seconds, char out[WORDS_SIZE])
 {
     *out = '\0';
-    if (c->acknowledged)
-        snprintf(out, WORDS_SIZE, "; %zu write%s acknowledged in that time, %safter %" PRIu64 " s", c->acknowledged,
-                 c->acknowledged == 1 ? " was" : "s were", c->acknowledged == 1 ? "" : "the last ",
-                 (c->last_acknowledged->answered - began) / SECOND);
-    return out;
+    if (!c->acknowledged)
+        return;
+    const int length = snprintf(out, WORDS_SIZE, "; %zu write%s acknowledged since then", c->acknowledged,
+                                c->acknowledged == 1 ? " was" : "s were");
+    const uint64_t last = c->last_acknowledged->answered - began;
+    if (last + FAR_BEHIND < (uint64_t)seconds * SECOND)
+        snprintf(out + length, WORDS_SIZE - (size_t)length, ", but none after %" PRIu64 " s", last / SECOND + 1);
 }
 
 /* The last write that came as far as any in the last round. */
@@ -77,7 +79,7 @@ void outage_report(struct service *s, struct node *behind, uint64_t began, int s
         reach_check(s);
 
     struct promise p = {.name = "recovers"};
-    acknowledged_words(&c, began, words);
+    acknowledged_words(&c, began, seconds, words);
     if (behind) {
         p.node_name = behind->line->name;
         workload_broken(&p, "%s %s, %d s after the faults%s", p.node_name,
