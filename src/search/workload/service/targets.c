@@ -242,7 +242,7 @@ void target_renew(struct node *n)
     n->search.is_running = true;
     if (n->ports && requests_use_port(n->service))
         target_search(n);
-    else if (n->ports)
+    else if (n->ports && !n->target.number)
         n->target = *n->port;
     n->search.is_running = false;
 }
