@@ -246,7 +246,8 @@ static void failure_describe(struct diagnostic *d, const struct explanation *x)
         diagnostic_add_waits(d, x);
     else if (unread_words(v) && seems_to_have_raft(v))
         diagnostic_note(d, NOTE_DETAIL, "DRD %s", unread_words(v));
-    diagnostic_add_facts(d, v);
+    if (!v->checked) /* The screen has the clients' operations instead. */
+        diagnostic_add_facts(d, v);
     if (d->evidence == CLAIM_POSSIBLE)
         diagnostic_add_exit_files(d, x);
 }
@@ -277,6 +278,8 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
     if (!cause || !describer_of(cause->kind)->fills_screen)
         failure_describe(d, x);
 
+    if (v->checked)
+        operation_rows_add(d, v);
     asides_describe(d, v);
     refusals_describe(d, v);
     char legend[DIAGNOSTIC_COLUMNS - sizeof "note:"];

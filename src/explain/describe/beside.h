@@ -55,8 +55,8 @@ bool diagnostic_loss_title(const struct verdict *v, char *out, size_t size); /* 
 void diagnostic_add_write(struct diagnostic *d, const struct verdict *v);    /* and the read that missed it */
 void copies_section(struct doc *d, const struct loss *l);                    /* accepts NULL */
 
-/* operation.c. It needs verdict.checked. */
-void operation_title(const struct verdict *v, char out[DIAGNOSTIC_TEXT]);
+/* operation.c: the impossible operation, and those that bear on it. It needs verdict.checked. */
+void operation_rows_add(struct diagnostic *d, const struct verdict *v);
 
 /* promise.c: the key "promise" of an open object. Accepts NULL for both. */
 void promise_json(const struct promise *p, const struct diagnostic *d, struct json_writer *j);

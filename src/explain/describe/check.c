@@ -209,11 +209,6 @@ void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x)
     const bool has_place = !wordless_node(a) || silent_crash(a);
     const bool wants_place = !has_title || !(is_about_raft || failure_race(a->failure, a->item) || v->checked);
     failure_words(x, has_place && wants_place && place_describe(d, v, has_title), words, sizeof words);
-    if (v->checked && claims_cause_kind(&v->claims) != CLAIM_OPERATION) {
-        char operation[DIAGNOSTIC_TEXT];
-        operation_title(v, operation);
-        snprintf(words + strlen(words), sizeof words - strlen(words), ": %s", operation);
-    }
     if (has_title && (is_about_raft || states_are_verdict(v))) /* No events link a violation to a test's check. */
         diagnostic_note(d, NOTE_HARM, "Possibly as a result, %s", words);
     else if (has_title)

@@ -49,7 +49,7 @@ static const char *read_words(const struct verdict *v, char out[OPERATION_WORDS]
     return out;
 }
 
-void operation_title(const struct verdict *v, char out[DIAGNOSTIC_TEXT])
+static void title_write(const struct verdict *v, char out[DIAGNOSTIC_TEXT])
 {
     const struct unexplained *u = v->checked->subject;
     const struct operation *op = operation_at(v, u->operation);
@@ -90,7 +90,7 @@ static struct diagnostic_fact *row_add(struct diagnostic *d, const struct verdic
                            *end ? "; returns at " : "", end);
 }
 
-static void rows_add(struct diagnostic *d, const struct verdict *v)
+void operation_rows_add(struct diagnostic *d, const struct verdict *v)
 {
     const struct unexplained *u = v->checked->subject;
     const struct operation *op = operation_at(v, u->operation);
@@ -98,14 +98,13 @@ static void rows_add(struct diagnostic *d, const struct verdict *v)
     const struct operation *missed = operation_at(v, u->missed);
     char words[2 * OPERATION_WORDS];
     if (source)
-        row_add(d, v, source, missed ? NEED_IMPORTANT : NEED_KEY, operation_words(source, words));
+        row_add(d, v, source, missed ? NEED_USEFUL : NEED_IMPORTANT, operation_words(source, words));
     if (missed)
-        row_add(d, v, missed, NEED_KEY, operation_words(missed, words));
+        row_add(d, v, missed, NEED_IMPORTANT, operation_words(missed, words));
     if (*u->got)
         snprintf(words, sizeof words, "%s gets %s", op->client, read_words(v, (char[OPERATION_WORDS]){0}));
     struct diagnostic_fact *row = row_add(d, v, op, NEED_LAST, *u->got ? words : operation_words(op, words));
-    if (row)
-        text_copy("impossible", row->mark, sizeof row->mark);
+    text_copy("impossible", row->mark, sizeof row->mark);
 }
 
 static void operation_screen(struct diagnostic *d, const struct explanation *x, const struct claim *claim)
@@ -114,7 +113,7 @@ static void operation_screen(struct diagnostic *d, const struct explanation *x, 
     const struct verdict *v = x->verdict;
     const struct unexplained *u = v->checked->subject;
     const struct why_row *row = serving_row(v);
-    operation_title(v, d->title);
+    title_write(v, d->title);
     d->evidence = CLAIM_SEEN;
     d->stop_label = *d->stop_event ? "stop at the answer" : NULL;
     if (row)
@@ -126,7 +125,6 @@ static void operation_screen(struct diagnostic *d, const struct explanation *x, 
                         *u->got ? "the value" : "the state", u->expected);
     else
         diagnostic_note(d, NOTE_EVIDENCE, "porcupine found no order, not even up to this first answer");
-    rows_add(d, v);
     diagnostic_add_failure(d, x);
 }
 

@@ -28,12 +28,16 @@ bool subject_precedes(const struct conclusion *c, const struct conclusion_run *r
     return precedes_violation(&c->moment, run, v);
 }
 
-/* A test checks its history long after the harm. */
-static bool answer_precedes(const struct conclusion_run *run, const struct verdict *v)
+/* A test checks its history long after the harm. And a counter that goes back changes no entry and no state: if that
+ * followed, the run would have a graver finding. */
+static bool cannot_explain_answer(const struct conclusion_run *run, const struct verdict *v)
 {
-    const struct unexplained *u = v->checked ? v->checked->subject : NULL;
-    const struct flow_at *answer = u ? &v->checked->history.item[u->operation].ended : NULL;
-    return answer && precedes_violation(&(struct moment){.source = MOMENT_CALL, .at = *answer}, run, v);
+    if (!v->checked)
+        return false;
+    if (v->finding->property == RAFT_COMMIT_MONOTONIC || v->finding->property == RAFT_TERM_MONOTONIC)
+        return true;
+    const struct flow_at *answer = &v->checked->history.item[v->checked->subject->operation].ended;
+    return precedes_violation(&(struct moment){.source = MOMENT_CALL, .at = *answer}, run, v);
 }
 
 bool subject_excludes_violation(const struct conclusion *c, const struct conclusion_run *run)
@@ -47,7 +51,7 @@ bool subject_excludes_violation(const struct conclusion *c, const struct conclus
         return v->is_after_failure || is_in_other_group;
     }
 
-    if (answer_precedes(run, v))
+    if (cannot_explain_answer(run, v))
         return true;
 
     const bool do_tests_count = c->failure.failed && !v->has_inside_faults;

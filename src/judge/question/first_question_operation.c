@@ -15,6 +15,7 @@
 #include "why/request.h"
 
 #define EVENTS_BEFORE 1500 /* the request, for what the nodes did just before it */
+#define FIRST_OP 1
 #define EVENTS_MOST 15000
 #define EVENTS_AFTER 64 /* between the clock's reading and the entry in the history */
 
@@ -71,19 +72,26 @@ static void values_find(struct why_start *start, const struct unexplained *u)
 /* An operation has the number of the next event, so those with the number of the clock's reading came before it. */
 static uint32_t request_begin(const struct graph *g, const struct unexplained *u)
 {
-    if (!u->asked || u->asked < g->from)
+    if (!u->asked)
         return 0;
+    if (u->asked < g->from)
+        return FIRST_OP;
     return u->asked_store ? last_store(g, u->asked_store, u->asked, u->asked) : op_last_before(g, u->asked) + 1;
 }
 
 /* A reply passes the value on, and so do its encoders. The answer was made where the request read a value that had been
  * there before it, or where a constant was chosen. Returns 0 if the value's way is not known that far. */
-static uint32_t serving_op(const struct why_graph *wg, const struct why_request *r)
+static uint32_t serving_op(struct why_graph *wg, const struct why_request *r)
 {
     const struct graph *g = wg->graph;
-    const bool is_covered = r->begin && !g->gaps;
-    const uint32_t op = is_covered ? request_source(wg, r->delivered, r) : 0;
-    const struct code_line *line = op && g->op[op].kind != OP_CALL ? why_line_of(wg, op) : NULL;
+    const uint32_t op = g->gaps ? 0 : request_source(wg, r->delivered, r);
+    if (!op || g->op[op].kind == OP_CALL)
+        return 0;
+    /* The client may only have read a reply that was on its way when the graph began. */
+    if (r->begin == FIRST_OP && g->op[op].kind != OP_CONSTANT && anchors_node_of(wg, op) < 0)
+        return 0;
+
+    const struct code_line *line = why_line_of(wg, op);
     const bool is_of_service = line && !code_is_of_test(line->file, line->function);
     return is_of_service && line_is_statement(g, op, line) ? op : 0;
 }

@@ -82,7 +82,7 @@ size_t why_frames(const struct why_graph *g, uint32_t op, struct replay_frame *o
 
 /* A client's request in one graph. */
 struct why_request {
-    uint32_t begin;     /* its first operation; 0: the graph lacks it */
+    uint32_t begin;     /* its first operation in the graph; 0: unknown */
     uint32_t delivered; /* the label of the answer, as the client has it */
 };
 

@@ -77,28 +77,29 @@ enum grammar_state {
 
 /* What a line does; several at once. */
 enum grammar_action {
-    DO_FIND = 1,          /* a failure begins, with what the row captures */
-    DO_ADD = 2,           /* the captured text completes the current failure */
-    DO_JOIN = 4,          /* its message goes on */
-    DO_REPLACE = 8,       /* this says it better: the message, or the place, or both */
-    DO_NEAR = 16,         /* a place that will do if none better comes */
-    DO_RUN = 32,          /* this test runs, or the following lines are about it */
-    DO_PASS = 64,         /* it passed: what was seen in it is no failure */
-    DO_FAIL = 128,        /* it failed: what has no test yet is its */
-    DO_LEAVE = 256,       /* the following lines are about no test */
-    DO_AGAIN = 512,       /* only the state changes: the line is read again there */
-    DO_CHAIN = 1024,      /* the failure told last was the cause of the next */
-    DO_NOTHING = 2048,    /* a line of every failure: it names none */
-    DO_NAME = 4096,       /* what was taken for the message of the failure is the name of its test */
-    DO_BEFORE = 8192,     /* the line before names the test: "- the log stays sorted" */
-    DO_GO_ON = 16384,     /* its sentence goes on in this line */
-    DO_START = 32768,     /* this test begins, and the runner will tell how it ended */
-    DO_QUOTE = 65536,     /* the line before says why */
-    DO_ONCE = 131072,     /* only if it was written in one piece with the failure: else the program speaks */
-    DO_GO_LINE = 262144,  /* a line that a Go test wrote: its reason, or one of its logs. go_line.c tells which */
-    DO_RETRIED = 1 << 19, /* the test passed on a retry */
-    DO_RERUN = 1 << 20,   /* the test failed again in retry number %L */
-    DO_FINAL = 1 << 21,   /* the failure stands if the test passes later, as with go test -count */
+    DO_FIND = 1,           /* a failure begins, with what the row captures */
+    DO_ADD = 2,            /* the captured text completes the current failure */
+    DO_JOIN = 4,           /* its message goes on */
+    DO_REPLACE = 8,        /* this says it better: the message, or the place, or both */
+    DO_NEAR = 16,          /* a place that will do if none better comes */
+    DO_RUN = 32,           /* this test runs, or the following lines are about it */
+    DO_PASS = 64,          /* it passed: what was seen in it is no failure */
+    DO_FAIL = 128,         /* it failed: what has no test yet is its */
+    DO_LEAVE = 256,        /* the following lines are about no test */
+    DO_AGAIN = 512,        /* only the state changes: the line is read again there */
+    DO_CHAIN = 1024,       /* the failure told last was the cause of the next */
+    DO_NOTHING = 2048,     /* a line of every failure: it names none */
+    DO_NAME = 4096,        /* what was taken for the message of the failure is the name of its test */
+    DO_BEFORE = 8192,      /* the line before names the test: "- the log stays sorted" */
+    DO_GO_ON = 16384,      /* its sentence goes on in this line */
+    DO_START = 32768,      /* this test begins, and the runner will tell how it ended */
+    DO_QUOTE = 65536,      /* the line before says why */
+    DO_ONCE = 131072,      /* only if it was written in one piece with the failure: else the program speaks */
+    DO_GO_LINE = 262144,   /* a line that a Go test wrote: its reason, or one of its logs. go_line.c tells which */
+    DO_RETRIED = 1 << 19,  /* the test passed on a retry */
+    DO_RERUN = 1 << 20,    /* the test failed again in retry number %L */
+    DO_FINAL = 1 << 21,    /* the failure stands if the test passes later, as with go test -count */
+    DO_ONE_WORD = 1 << 22, /* only if the test's name has no blank: else the program prints a title of its own */
 };
 
 #define WEIGHT_GO_LINE 85

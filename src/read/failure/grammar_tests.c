@@ -97,7 +97,7 @@ const struct grammar_row grammar_tests[] = {
     {IN_ANY, "%T (%W) ... FAIL", DO_RUN | DO_FAIL, IN_ANY, 0, 0},
     {IN_ANY, "%T (%W) ... ERROR", DO_RUN | DO_FAIL, IN_ANY, 0, 0},
     {IN_ANY, "%T (%W) ... ok", DO_PASS, IN_ANY, 0, 0},
-    {IN_ANY, "%T (%W) ...", DO_RUN | DO_START, IN_ANY, 0, 0},
+    {IN_ANY, "%T (%W) ...", DO_RUN | DO_START | DO_ONE_WORD, IN_ANY, 0, 0},
     {IN_ANY, "FAIL: %U (%A)", DO_RUN | DO_FAIL, IN_ANY, 0, 0},
     {IN_ANY, "ERROR: %U (%W)", DO_RUN | DO_FAIL, IN_ANY, 0, 0},
     {IN_ANY, "ERROR: %U (%W) %A", DO_RUN | DO_FAIL, IN_ANY, 0, 0},

@@ -173,8 +173,19 @@ static void ended_test_leave(struct said *w, struct voice *v, const struct gramm
         v->test[0] = v->failed[0] = '\0';
 }
 
+/* Earlier releases took such a title for a test that never ended. */
+static bool skips_title(struct said *w, const struct grammar_row *g, const struct match *m)
+{
+    if (!(g->action & DO_ONE_WORD) || !memchr(m->test.at, ' ', m->test.length))
+        return false;
+    w->output.has_changed = true;
+    return !w->output.is_old;
+}
+
 static void act(struct said *w, struct voice *v, const struct grammar_row *g, const struct match *m)
 {
+    if (skips_title(w, g, m))
+        return;
     act_on_test(w, v, g->action, m);
     ended_test_leave(w, v, g);
     retried_see(w, v, g->action, m);

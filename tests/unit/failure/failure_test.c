@@ -269,6 +269,18 @@ static void several_tests(void **state)
     failure_fini(&f);
 }
 
+/* Python's unittest begins a test with a line of the same form. */
+static void title_of_a_test_is_no_test(void **state)
+{
+    (void)state;
+    struct failure f;
+    read_text("\1Test: many clients (3B) ...\n--- FAIL: TestMany (1.00s)\n    kv_test.go:9: wrong value\nFAIL\n",
+              1 << 8, &f);
+    assert_int_equal(f.items, 1);
+    assert_string_equal(f.item->test, "TestMany");
+    failure_fini(&f);
+}
+
 static void assert_own_check(const char *output, const char *message, unsigned line)
 {
     struct failure f;
@@ -422,6 +434,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(real_output),
         cmocka_unit_test(several_tests),
+        cmocka_unit_test(title_of_a_test_is_no_test),
         cmocka_unit_test(checks_of_a_project),
         cmocka_unit_test(callers_of_a_helper_are_no_message),
         cmocka_unit_test(others_between),
