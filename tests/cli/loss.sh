@@ -22,7 +22,7 @@ lose() {
     simulate "$2" "${seed-1}" "DRD_NODE=n1 $program node $3 & ${4:+DRD_NODE=n2 $program node $4 &} $program client ${5-}"
 }
 is() { jq -e ".promise.loss | $1" json >/dev/null || wrong "$name: not $1 in $(jq -c .promise.loss json)"; }
-notes() { jq -r '.diagnostic.notes[].text, (.promise.leads[] | select(.evidence == "possible").text)' json; }
+notes() { jq -r '.diagnostic.notes[].text, (.diagnostic.facts[] | .name + " " + .text), (.promise.leads[] | select(.evidence == "possible").text)' json; }
 says() { notes | grep -qE -- "$1" || wrong "$name: no '$1' in: $(notes)"; }
 says_not() { ! notes | grep -qE -- "$1" || wrong "$name: '$1' in: $(notes)"; }
 
@@ -31,14 +31,14 @@ kinds=
 for seed in 1 2 3; do
     lose unsynced "at 2s crash n1; at 3s restart n1" "other:log sync:log split:log ack then check:log"
     kinds="$kinds $(jq -r .promise.loss.kind json)"
-    says "n1 acknowledged the value at 0\.5"
+    says "^0\.5.* n1 (answers|acknowledges)"
     if grep -q "^holds" unsynced.log; then
         is '.kind == "on-disk"'
         says_not "discarded|harm"
     else
         is '.kind == "unsynced" and .evidence == "seen" and .copies[0].end == "discarded"'
         discarding=$seed
-        says "before any node had synced it"
+        says "; no node had synced it"
         says "last copy was lost at 2.000 s: a power failure discarded n1's write to n1/log .* never synced"
     fi
     rm unsynced.drd
@@ -73,7 +73,7 @@ is '.kind == "never-written" and .suspect.kind == "crash" and .acknowledged.node
 
 lose flipped "at 2s kill n1; at 2s damage n1 flip 1 log" "vector:log sync:log syncdir ack"
 is '.kind == "damaged" and .copies[0].end == "damaged" and .copies[0].directory_synced != null'
-says "after n1 had synced it"
+says "; n1 had synced it"
 says "a fault flipped a bit in n1's n1/log, inside the value"
 
 # The damage is elsewhere in the file, and the node drops all that follows it.
@@ -123,7 +123,7 @@ says_not "deleted"
 
 lose encoded "" "encode:log ack"
 is '.kind == "unknown" and .doubt == "not-plain"'
-says_not "ever wrote|before any node"
+says_not "in no write|no node had"
 
 lose mapped "" "put:wal map:db ack remove:wal"
 is '.kind == "unknown" and .doubt == "mapped"'
@@ -136,6 +136,10 @@ says "rm deleted n1's directory n1 "
 name=short
 simulate "" 1 "DRD_NODE=n1 sh -c 'echo v1 >file; rm file'; sleep 1; echo 'DRD broken kept data=v1 age=0.5: lost'"
 is '.kind == "unknown" and .doubt == "too-short" and .copies == [] and .acknowledged.node == null'
+
+name=long
+simulate "" 1 "echo 'DRD broken kept data=$(printf 'v%0150d' 1): lost'"
+says "only the first 127 bytes"
 
 # After random calls and three power failures, DRD knows which files still hold the value.
 for seed in 12 13 14 15; do

@@ -46,6 +46,10 @@ def serve(verb, word="", value=""):
         call(peers, candidateId=me, lastLogIndex=len(log), lastLogTerm=log[-1]["term"] if log else 0)
     if verb == "hide":
         return serve("put", word, value[::-1])
+    if verb == "cut":
+        return serve("put", word, "the start of a value...")
+    if verb == "print":
+        print(word, flush=True)
     if verb in ("put", "pair", "early"):
         log.append({"term": term, "command": binascii.b2a_base64(f"{word}={value}".encode(), newline=False).decode()})
     if verb in ("put", "pair", "beat"):

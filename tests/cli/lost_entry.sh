@@ -25,7 +25,7 @@ lacks() { ! grep -q -e "$1" words || wrong "$name: '$1' in: $(cat words)"; }
 successor='2/elect/2 2/put/c 2/beat'
 
 lose unsent "1/early/b $successor 2" 'at 3s kill n3\n'
-shows '^error: n1 acknowledged "b" before it was committed, and no log shows it' 'n1 answers 200'
+shows '^error: n1 acknowledged "b" before it was committed, and no log shows it' 'puts b = "value-98x" on n1' 'n1 answers 200'
 lacks killed
 event=$(sed 's/.*stop at the answer: .* --until \([^ ]*\).*/\1/' words)
 "$drd" log --all --node n1 unsent.drd | grep -q "^$event .*200 OK" || wrong "$event is not the answer"
@@ -33,6 +33,9 @@ event=$(sed 's/.*stop at the answer: .* --until \([^ ]*\).*/\1/' words)
 
 lose compressed 1/hide/b
 shows '^error: "b" is gone The workload'
+lacks 'only the start'
+lose cut 1/cut/b
+shows '^error: "b" is gone The workload' 'it read only the start of some'
 
 lose overwritten "1/early/b 1/send/3 2 $successor" 'at 2s kill n1 n3\nat 2.1s restart n1 n3\n'
 shows '^error: n1 acknowledged "b" before it was committed, and it was lost' 'no follower has the entry' \
@@ -56,4 +59,13 @@ lacks 'too early'
 lose restored "$snapshot" '' node=n3
 shows '^error: n3 restored a snapshot that should hold "b"' "installs the leader's snapshot of index 3" 'stop at the restore'
 lacks 'seen: a snapshot'
+
+# A promise about progress quotes the node that lags.
+name=lagging
+"$drd" simulate --seed 1 -o lagging.drd -- sh -c "for n in 1 2 3; do DRD_NODE=n\$n $program node \$n & done
+    $program client 1 1/elect/1 1/put/a 1/pair/b 3/print/dropped 2/print/fine && echo 'DRD broken recovers: no write'" >lagging.log 2>&1 || true
+expect 1 "$drd" explain --no-source lagging.drd
+sed -E '/^[A-Z]{4,} /,$d' out | tr -s ' \n' '  ' >words
+shows 'n3 printed at [0-9.]* s: dropped'
+lacks fine
 leave

@@ -5,7 +5,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/.drd"
 unset PORT MODE GOMAXPROCS VERBOSE
-cc -I"$here/../../include" -o store "$here/service/store.c"
+cc -g -I"$here/../../include" -o store "$here/service/store.c"
 put='PUT /KEY/VALUE' get='GET /KEY'
 
 nodes() { printf '%s: ./store %s\n' a "$1" b "$1" c "$1" >Procfile; }
@@ -35,6 +35,12 @@ simulate 1 diverges
 has 'DRD broken equal node=b .* which a has'
 simulate 1 stale --linearizable
 has 'DRD broken linearizable node=[bc]: a stale read'
+printf 'simulator 2\nworkload\nat 12 kill a\n' >versioned
+expect 1 "$drd" simulate --plan versioned Procfile --put "$put" --get "$get" --linearizable
+expect 1 "$drd" explain
+has '^  .* c[0-9]* puts k[0-9]* = "v.*" on a$'
+has '^> .* c[0-9]* gets k[0-9]* from [bc]: "v.*<-- missed'
+[ "$(uname -m)" != x86_64 ] || has '--> .*store.c:'
 simulate 125 single
 has 'a write of another key replaced'
 simulate 125 apart
@@ -110,7 +116,7 @@ line=$(sed -n 's/^   REPRODUCE  drd//p' out)
 ! echo "$line" | grep -q 'drd_workload\|service.model' || wrong "REPRODUCE shows DRD's own files"
 expect 1 sh -c "'$drd' $line"
 has 'DRD broken durable'
-acknowledged=$("$drd" explain | sed -n 's/.*acknowledged the value at \([0-9.]*\) s.*/\1/p' | head -n 1)
+acknowledged=$("$drd" explain | sed -n 's/^. \([0-9.]*\) s  *c[0-9]* puts .*/\1/p' | head -n 1)
 expect 0 "$drd" report -o page.html
 sed -n 's/.*data-window="\([0-9]*\) .*/\1/p' page.html | awk -v at="$acknowledged" '$1 <= at * 1e9 { ok = 1 } END { exit !ok }' ||
     wrong "the report's timeline begins after the lost write"

@@ -20,4 +20,7 @@ sed 's/kv 4/kv 3/' docs/examples/service/failover.sh >fixed.sh
 expect 0 env -C docs/examples/service "$drd" simulate -- sh "$scratch/fixed.sh"
 
 follow 'docs/service.md#' 'catch Procfile=>catch Procfile --jobs 1'
+expect 0 "$drd" why "$(cd "$DRD_STORE/tags" && echo catch-*-PROMISE)"
+grep -q 'main.go:[0-9]*, in (\*machine).Restore' out && grep -q 'main.go:[0-9]*, in (\*machine).Snapshot' out ||
+    wrong "drd why does not lead through the restore to the snapshot"
 leave

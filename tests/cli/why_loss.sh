@@ -23,6 +23,7 @@ notes 'to data/moved, and read nothing' sh -c "$first data/old; mv data/old data
 notes 'to data/old, which was removed' sh -c "$first data/old; rm data/old; $node 2 data/old data/old"
 notes 'to data/old, which was emptied' sh -c "$first data/old; truncate -s 0 data/old; $node 2 data/old data/old"
 notes 'had term 7 .* no write' sh -c "$first nowhere/old; $node 2 data/old data/old"
+notes 'had term 7 .* after an earlier restart' sh -c "$first data/old; $node 2 data/old nowhere/old; $node 2 data/new data/new"
 if [ -x "$1/tests/nodes/raftkv" ]; then
     notes 'wrote term 3 to n3/vote\. The restart read n3/log, n3/vote' sh "$here/../cluster/raftkv/T15b.sh" "$1"
 fi

@@ -81,8 +81,8 @@ static const struct arrow {
     {"fingerprint", "stall cause verdict raft failure simulate store trace"},
     {"hang", "fingerprint stall cause verdict source waits incident replay store trace"},
     {"account", "hang cause verdict diff raft source waits incident failure protocol replay program store trace"},
-    {"promise",
-     "account fingerprint stall cause verdict history raft copies incident failure protocol flow simulate store"},
+    {"promise", "account fingerprint stall cause verdict history raft copies incident failure log protocol flow "
+                "simulate store"},
     {"clients", "verdict history code values tracer flow store"},
     {"clues", "account stall verdict diff history raft incident failure protocol store trace"},
     {"question", "clients program promise account stall cause verdict why copies flow replay store"},

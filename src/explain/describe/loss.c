@@ -35,7 +35,8 @@ __attribute__((format(printf, 5, 6))) static void row_add(struct story *s, uint6
 {
     struct diagnostic *d = s->out;
     struct diagnostic_fact row = {.kind = FACT_WRITE, .need = need, .count = 1};
-    snprintf(row.name, sizeof row.name, "%.3f s", (double)(time - store_processes_begin(s->v->process, s->v->processes)) / SECOND);
+    snprintf(row.name, sizeof row.name, "%.3f s",
+             (double)(time - store_processes_begin(s->v->process, s->v->processes)) / SECOND);
     text_copy(mark, row.mark, sizeof row.mark);
     va_list arguments;
     va_start(arguments, format);
@@ -141,8 +142,10 @@ static void answer_add(struct story *s, const struct promise_request *write)
     served_answer_words(&write->served, answer);
     const char *verb = op->outcome == OPERATION_DONE ? "acknowledges it" : "does not acknowledge it";
     row_add(s, time, NEED_LAST, is_early ? "too early" : "", "%s %s%s%s%s",
-            write->served.node ?: *op->node ? op->node : "a node", *answer ? "answers " : verb, answer,
-            *text ? "; " : "", text);
+            write->served.node
+                ?: *op->node ? op->node
+                             : "a node",
+            *answer ? "answers " : verb, answer, *text ? "; " : "", text);
     if (is_early)
         obstacles_add(s, time);
 }
@@ -153,12 +156,11 @@ static const char *progress_words(const struct story *s, const char *server, uin
     static const struct {
         enum blame_kind kind;
         const char *words;
-    } latest_first[] = {{BLAME_APPLIED, "had applied it"},
-                        {BLAME_COMMITTED, "had committed it"},
-                        {BLAME_HELD, "had received it"}};
+    } latest_first[] = {
+        {BLAME_APPLIED, "had applied it"}, {BLAME_COMMITTED, "had committed it"}, {BLAME_HELD, "had received it"}};
     int node = s->x && s->x->commit && !s->x->rival ? (int)s->x->seats - 1 : -1;
-    while (node >= 0 && (s->v->model->node[node].cluster != s->x->cluster ||
-                         !text_is(lost_entry_server(s->v->model, node), server)))
+    while (node >= 0 &&
+           (s->v->model->node[node].cluster != s->x->cluster || !text_is(lost_entry_server(s->v->model, node), server)))
         node--;
     if (node < 0 || s->x->seat[node].restored.process)
         return "";
@@ -249,7 +251,7 @@ void diagnostic_add_write(struct diagnostic *d, const struct verdict *v)
 bool diagnostic_loss_title(const struct verdict *v, char *out, size_t size)
 {
     const struct lost_entry *x = v->promise->entry;
-    if (!x || x->kind == LOST_UNEXPLAINED)
+    if (!x || x->kind == LOST_UNEXPLAINED || loss_value_is_cut(x->loss))
         return false;
 
     const struct loss *l = x->loss;

@@ -31,6 +31,11 @@ static void promise_describe(struct diagnostic *d, const struct verdict *v)
         if (p->lead[i].evidence != CLAIM_POSSIBLE)
             diagnostic_note(d, p->lead[i].evidence == CLAIM_PROVED ? NOTE_PROOF : NOTE_EVIDENCE, "%s", p->lead[i].text);
     }
+    if (loss_value_is_cut(p->loss))
+        diagnostic_note(d, NOTE_HARM, "DRD followed only the first %zu bytes of data=, which other values may share.",
+                        strlen(p->loss->value));
+    if (p->has_cut_entries)
+        diagnostic_note(d, NOTE_DETAIL, "DRD cannot tell which entry had the value: it read only the start of some");
     if (*p->line->setting && !p->is_documented)
         diagnostic_note(d, NOTE_DETAIL, "the setting %s documents only the loss of unsynced data in a power failure",
                         p->line->setting);

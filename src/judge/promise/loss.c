@@ -278,6 +278,11 @@ struct loss *loss_read(struct store *s, const struct store_process *process, siz
     return l;
 }
 
+bool loss_value_is_cut(const struct loss *l)
+{
+    return l && strlen(l->value) == sizeof l->value - 1;
+}
+
 uint64_t loss_time(const struct loss *l)
 {
     return l->last ? l->last->ended.time : l->dropped ? l->dropped->ended.time : 0;

@@ -63,6 +63,9 @@ const char *loss_kind_id(enum loss_kind kind); /* "never-written"; it never chan
 /* Whether a fault ended the copy, or the node did as the first thing after a fault had changed the file. */
 bool loss_is_by_fault(const struct copy *c);
 
+/* Whether the value may have been longer than DRD keeps. Other values may then begin with it. Accepts NULL. */
+bool loss_value_is_cut(const struct loss *l);
+
 uint64_t loss_time(const struct loss *l); /* ns: when `last` or `dropped` ended; 0: neither did */
 /* Whether the copy is in the kind of file that got the value first, and no later than its commit. */
 bool loss_is_in_log(const struct loss *l, const struct copy *c, uint64_t committed);

@@ -159,10 +159,10 @@ static void outcome_say(struct sentence *s, const struct loss *l)
     if (l->kind == LOSS_UNKNOWN) {
         doubt_say(s, l);
     } else if (l->kind == LOSS_NEVER_WRITTEN && l->copies.count) {
-        sentence_say(s, "{} never wrote the value to a file, though {} did", say_node(l->node),
+        sentence_say(s, "DRD found the value in no write of {}, though {} wrote it to a file", say_node(l->node),
                      say_node(l->copies.copy->node));
     } else if (l->kind == LOSS_NEVER_WRITTEN) {
-        sentence_say(s, "no node ever wrote the value to a file, though similar values were written");
+        sentence_say(s, "DRD found the value in no write to a file, though it found similar values");
     } else if (l->dropped) {
         if (*l->scope)
             sentence_say(s, "{} lost its copy", say_node(l->dropped->node));

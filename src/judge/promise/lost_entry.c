@@ -34,7 +34,7 @@ static bool is_unreplicated(const struct loss *l, uint64_t readable)
 }
 
 /* A client that retries makes several entries. The write is safe if any of them is committed. */
-static bool entry_choose(struct lost_entry *x, const struct raft_reading *reading, uint64_t until)
+static bool entry_choose(struct lost_entry *x, const struct raft_reading *reading, struct promise *p)
 {
     struct entry_names *names = xcalloc(1, sizeof *names);
     struct named_entries all;
@@ -43,7 +43,7 @@ static bool entry_choose(struct lost_entry *x, const struct raft_reading *readin
     names->count = SIMILAR_BITS;
     names->search = similar_search;
     names->value = x->loss->value;
-    const bool is_read = named_entries_read(&all, *reading, names, until);
+    const bool is_read = named_entries_read(&all, *reading, names, p->loss->reported);
     for (const struct named_entry *e = all.item; is_read && !is_committed && e < all.item + all.count; e++) {
         found |= e->names;
         if (e->names & SIMILAR_SAME) {
@@ -54,6 +54,7 @@ static bool entry_choose(struct lost_entry *x, const struct raft_reading *readin
     }
     if (found == SIMILAR_OTHER && reading->like->nodes > 1 && is_unreplicated(x->loss, all.item->at.time))
         x->kind = LOST_UNAPPENDED;
+    p->has_cut_entries = !x->entry.index && found & SIMILAR_CUT;
     free(all.item);
     free(names);
     return x->entry.index || x->kind == LOST_UNAPPENDED;
@@ -141,16 +142,22 @@ static bool may_hide_value(const struct raft_observation *seen)
            !node_leads(&seen->model->node[seen->node]);
 }
 
+/* The text may be cut in the middle of a longer key. */
+static bool has_key(const char *text, const char *key)
+{
+    const char *found = strstr(text, key);
+    const char *end = found ? found + strlen(key) : NULL;
+    return found && !isalnum((unsigned char)*end) && !text_is(end, "...");
+}
+
 /* Writes that are answered early may reach the log in another order. */
 static void next_see(struct lost_entry *x, const struct raft_observation *seen)
 {
     struct raft_cluster *c = &seen->model->cluster[x->cluster];
-    const char *key = x->loss->key;
     while (x->loss->copies.answer.has_key && !x->next_time &&
            x->next.index < MIN(c->committed, x->entry.index + NEXT_WITHIN)) {
         const struct raft_variant *v = raft_cluster_entries(c, ++x->next.index);
-        const char *found = v && v->committed.how ? strstr(v->text, key) : NULL;
-        if (found && !isalnum((unsigned char)found[strlen(key)])) {
+        if (v && v->committed.how && has_key(v->text, x->loss->key)) {
             text_copy(v->text, x->next.text, sizeof x->next.text);
             x->next_time = seen->fact->time;
         }
@@ -274,7 +281,7 @@ static enum lost_kind entry_judge(struct lost_entry *x, const struct verdict *v)
 
 struct lost_entry *lost_entry_read(const struct conclusion *c, const struct conclusion_run *run)
 {
-    const struct promise *p = c->verdict.promise;
+    struct promise *p = c->verdict.promise;
     if (!p->loss || p->loss->copies.doubt == COPIES_TOO_SHORT || !c->model->nodes ||
         !store_has(run->store, STORE_STREAMS))
         return NULL;
@@ -284,7 +291,7 @@ struct lost_entry *lost_entry_read(const struct conclusion *c, const struct conc
     x->seat = xcalloc(x->seats, sizeof *x->seat);
     const struct raft_observer observer = {x, pass_begin, fact_see};
     struct raft_reading reading = {run->store, run->process, run->processes, &observer, 1, .like = c->model};
-    if (entry_choose(x, &reading, p->loss->reported)) {
+    if (entry_choose(x, &reading, p)) {
         reading.keep = (struct raft_keep){x->entry.index, x->entry.index};
         reading.event = event_see;
         reading.event_context = x;

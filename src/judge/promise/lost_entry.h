@@ -43,8 +43,8 @@ struct lost_entry {
     struct lost_seat *seat;                   /* by node */
     size_t seats;
     struct flow_at saved; /* the first snapshot that a node made of it; process 0: none */
-    int restorer;    /* the node in question that restored such a snapshot first; -1: none did */
-    unsigned voters; /* when the entry was new */
+    int restorer;         /* the node in question that restored such a snapshot first; -1: none did */
+    unsigned voters;      /* when the entry was new */
     bool is_asked, is_answered;
 };
 
@@ -52,7 +52,8 @@ struct conclusion;
 struct conclusion_run;
 struct verdict;
 
-/* Reads the run twice. NULL: no value is lost, or the entries say nothing about it. */
+/* Reads the run twice, and sets the promise's `has_cut_entries`. NULL: no value is lost, or the entries say nothing
+ * about it. */
 struct lost_entry *lost_entry_read(const struct conclusion *c, const struct conclusion_run *run);
 void lost_entry_free(struct lost_entry *x); /* accepts NULL */
 

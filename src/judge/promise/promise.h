@@ -36,6 +36,7 @@ struct promise {
     bool is_documented;               /* The run fits the loss that line->setting documents. */
     struct loss *loss;                /* owned; NULL: the line names no data */
     struct lost_entry *entry;         /* owned; NULL: Raft shows nothing of that data */
+    bool has_cut_entries;             /* No entry showed the data, but DRD read only the start of some. */
     const char *origin; /* a constant: the kind of loss after which promise_rename has named it; or NULL */
     struct verdict_fingerprint apart;        /* its own, if the run is named after a violation that has no link to it */
     bool is_about_progress;                  /* A stall or an exit can break it. */

@@ -8,6 +8,7 @@
 #include "account/account.h"
 #include "account/exit_groups.h"
 #include "cause/inside.h"
+#include "log/last_lines.h"
 #include "promise/fault_story.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
@@ -302,7 +303,7 @@ static void actions_add(const struct promise_inquiry *q)
 
 /* ---- the node that made no progress ---- */
 
-/* The node that the promise names, or else the running node with the shortest log, if another has a longer one. */
+/* The node that the promise names, or else the node with the shortest log, if another has a longer one. */
 static const char *lagging_node(const struct promise_inquiry *q)
 {
     const struct raft_model *m = q->conclusion->model;
@@ -317,26 +318,38 @@ static const char *lagging_node(const struct promise_inquiry *q)
     return last >= 0 && m->node[last].last < longest ? lost_entry_server(m, last) : q->node;
 }
 
-/* Quotes the gravest problem that it logged in its last life, and of equal ones the latest. */
-static void complaint_add(const struct promise_inquiry *q)
+static void printed_add(const struct promise_inquiry *q, const char *node, const struct flow_at *at, const char *text)
+{
+    char event[96], time[TEXT_MAX];
+    conclusion_name_event(q->run, at->process, at->sequence, event, sizeof event);
+    promise_lead_add(q->promise, CLAIM_SEEN, event, "%s printed at %s: %s", node,
+                     incident_seconds(at->time - q->story.begin, time, sizeof time), text);
+}
+
+/* Quotes its last error and its last line, from its last life. The screen has the lines of a node that exited. */
+static void last_words_add(const struct promise_inquiry *q)
 {
     const struct incidents *all = q->story.incidents;
     const char *node = lagging_node(q);
-    const struct incident *gravest = NULL;
-    for (const struct incident *i = NULL; node && (i = incidents_next(all, i, INCIDENT_LOG_LINE, node));) {
-        const bool is_graver = !gravest || i->severity > gravest->severity;
-        const bool is_later = gravest && i->severity == gravest->severity && i->last.time > gravest->last.time;
-        if ((is_graver || is_later) && !incidents_end_of(all, i->process) && i->process->end >= all->end)
-            gravest = i;
-    }
-    if (!gravest)
+    const struct incident *start = NULL, *error = NULL;
+    for (const struct incident *i = NULL; node && (i = incidents_next(all, i, INCIDENT_START, node));)
+        start = i;
+    if (!start || incidents_end_of(all, start->process))
         return;
 
-    char words[INCIDENT_WORDS], event[96], time[TEXT_MAX];
-    incident_words(gravest, words, sizeof words);
-    conclusion_name_event(q->run, gravest->at.process, gravest->at.sequence, event, sizeof event);
-    promise_lead_add(q->promise, CLAIM_SEEN, event, "at %s, %s",
-                     incident_seconds(gravest->at.time - q->story.begin, time, sizeof time), words);
+    for (const struct incident *i = start; (i = incidents_next(all, i, INCIDENT_LOG_LINE, node));) {
+        if (i->severity >= INCIDENT_ERROR && (!error || i->last.time > error->last.time))
+            error = i;
+    }
+    if (error)
+        printed_add(q, node, &error->at, error->text);
+
+    const struct last_line *last;
+    char quote[INCIDENT_TEXT];
+    if (!incidents_last_lines(all, start->process, all->end, 1, &last) || (error && error->last.time >= last->at.time))
+        return;
+    last_line_quote(last, quote, sizeof quote);
+    printed_add(q, node, &(struct flow_at){last->at.process, last->at.sequence, .time = last->at.time}, quote);
 }
 
 /* ---- all ---- */
@@ -421,7 +434,7 @@ void promise_explain(struct conclusion *c, const struct conclusion_run *run)
         loss_add(p);
 
     if (p->is_about_progress && !c->verdict.account->quoted)
-        complaint_add(&q);
+        last_words_add(&q);
 
     const bool wants_faults = !proof_add(&q) && !has_named_fault && lacks_cause;
     const bool has_damage = wants_faults && damage_add(&q);

@@ -259,6 +259,20 @@ static const char *fate_of(const struct loss *l)
     return f->removed ? ", which was removed or replaced later" : ", and read nothing back from it";
 }
 
+/* A restarted node may have loaded what it has before its first message, so an even earlier life would have saved it.
+ */
+static bool may_be_loaded(struct why *w, const struct loss *l)
+{
+    const struct fact_anchor *fact;
+    const struct store_process *p = store_process_find(w->names.process, w->names.processes, l->had->process);
+    bool is_starting = p && p->incarnation > 1;
+    for (size_t i = 0, count = anchors_facts(w, l->had->process, &fact); i < count; i++) {
+        if (fact[i].node == l->lost->node && fact[i].at.sequence < l->change->at.sequence)
+            is_starting = fact[i].kind == RAFT_FACT_STOP || (is_starting && !fact[i].type);
+    }
+    return is_starting;
+}
+
 static void note_add(struct why *w, const struct loss *l, struct why_answer *a)
 {
     char text[WHY_TEXT] = "", what[2 * TEXT_MAX], event[STEP_NAME_SIZE];
@@ -274,6 +288,8 @@ static void note_add(struct why *w, const struct loss *l, struct why_answer *a)
     if (l->save)
         fprintf(out, "At %s, %s wrote %s to %s%s.", event, node, what, short_path(l->file[l->save->file].path),
                 fate_of(l));
+    else if (may_be_loaded(w, l))
+        fprintf(out, "%s had %s at %s, right after an earlier restart.", node, what, event);
     else
         fprintf(out, "%s had %s at %s, and DRD found no write that saved it.", node, what, event);
     reads_write(l, out);

@@ -55,8 +55,8 @@ static struct service_line answer_line(struct why *w, const struct served *x, co
     const struct exchange *at = &x->exchange;
     l.graph = x->node ? why_graph_at(w, at->last.process, at->last.sequence, e) : NULL;
     if (l.graph)
-        l.at = own_answer_line(l.graph, (struct answer_events){at->asked.sequence, at->answered.sequence, at->last.sequence},
-                               &l.label);
+        l.at = own_answer_line(
+            l.graph, (struct answer_events){at->asked.sequence, at->answered.sequence, at->last.sequence}, &l.label);
     return l;
 }
 
