@@ -123,7 +123,7 @@ says_not "deleted"
 
 lose encoded "" "encode:log ack"
 is '.kind == "unknown" and .doubt == "not-plain"'
-says_not "in no write|no node had"
+says_not "but not this one|no node had"
 
 lose mapped "" "put:wal map:db ack remove:wal"
 is '.kind == "unknown" and .doubt == "mapped"'

@@ -228,7 +228,7 @@ static void failure_describe(struct diagnostic *d, const struct explanation *x)
         diagnostic_add_failure(d, x);
     first_answer_describe(d, v);
     if (v->promise && !v->promise->is_about_progress) { /* The rest is about the end of the run, long after the harm. */
-        if (!d->facts)
+        if (!diagnostic_fact_count(d, FACT_WRITE))
             diagnostic_add_cluster(d, v);
         return;
     }

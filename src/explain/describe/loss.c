@@ -132,8 +132,13 @@ static void answer_add(struct story *s, const struct promise_request *write)
     const struct operation *op = write->op;
     const uint64_t time = promise_request_end(write);
     const bool is_early = lost_entry_is_early(s->x);
+    const char *node = write->served.node ?: op->node;
     if (op->outcome > OPERATION_REFUSED)
         return;
+    if (!*node) {
+        row_add(s, time, NEED_LAST, "", "the workload has its acknowledgement; DRD did not see from which node");
+        return;
+    }
 
     char text[SENTENCE_MAX], answer[SERVED_WORDS];
     struct sentence safety = {0};
@@ -141,11 +146,8 @@ static void answer_add(struct story *s, const struct promise_request *write)
     sentence_text(&safety, text, sizeof text);
     served_answer_words(&write->served, answer);
     const char *verb = op->outcome == OPERATION_DONE ? "acknowledges it" : "does not acknowledge it";
-    row_add(s, time, NEED_LAST, is_early ? "too early" : "", "%s %s%s%s%s",
-            write->served.node
-                ?: *op->node ? op->node
-                             : "a node",
-            *answer ? "answers " : verb, answer, *text ? "; " : "", text);
+    row_add(s, time, NEED_LAST, is_early ? "too early" : "", "%s %s%s%s%s", node, *answer ? "answers " : verb, answer,
+            *text ? "; " : "", text);
     if (is_early)
         obstacles_add(s, time);
 }

@@ -162,7 +162,7 @@ static void outcome_say(struct sentence *s, const struct loss *l)
         sentence_say(s, "DRD found the value in no write of {}, though {} wrote it to a file", say_node(l->node),
                      say_node(l->copies.copy->node));
     } else if (l->kind == LOSS_NEVER_WRITTEN) {
-        sentence_say(s, "DRD found the value in no write to a file, though it found similar values");
+        sentence_say(s, "DRD found similar values in the writes to files, but not this one; it may be encoded there");
     } else if (l->dropped) {
         if (*l->scope)
             sentence_say(s, "{} lost its copy", say_node(l->dropped->node));

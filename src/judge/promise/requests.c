@@ -122,7 +122,8 @@ static void history_search(struct request_search *s)
     const char *value = s->promise->line->data;
     if (*value) {
         r->write.op = put_find(&r->history, value);
-        r->read.op = r->write.op ? miss_find(s, r->write.op->key, value) : NULL;
+        const struct operation *read = r->write.op ? miss_find(s, r->write.op->key, value) : NULL;
+        r->read.op = read && read > r->write.op ? read : NULL;
     } else {
         r->read.op = miss_find(s, s->key, "");
         r->write.op = r->read.op ? replacement_find(&r->history, r->read.op) : NULL;
@@ -133,16 +134,24 @@ static void history_search(struct request_search *s)
 
 /* ---- from the bytes of the requests ---- */
 
+/* The search for copies finds the answer only to a request that has the value as plain bytes. */
+static bool may_be_acknowledgement(const struct exchange *x, const struct loss *l)
+{
+    const struct copies_event *sent = &l->copies.answer.sent;
+    if (!sent->process)
+        return x->answered.time <= l->acknowledged + TIME_LAG;
+    return sent->process->number == x->answered.process && x->answered.sequence <= sent->sequence &&
+           sent->sequence <= x->last.sequence;
+}
+
 static void write_see(void *context, const struct served *x)
 {
     struct request_search *s = context;
     const struct loss *l = s->promise->loss;
-    const struct copies_event *sent = &l->copies.answer.sent;
-    if (sent->process && sent->process->number == x->exchange.answered.process &&
-        x->exchange.answered.sequence <= sent->sequence && sent->sequence <= x->exchange.last.sequence &&
-        has_value(&x->exchange.request, l->value))
-        served_keep(&s->out->write.served, x);
-    else if (!s->other_write.node && values_find(&x->exchange.request, l->value) == SIMILAR_OTHER)
+    const uint64_t values = values_find(&x->exchange.request, l->value);
+    if (values & SIMILAR_SAME && may_be_acknowledgement(&x->exchange, l))
+        served_offer(&s->out->write, x);
+    else if (values == SIMILAR_OTHER && !s->other_write.node)
         served_keep(&s->other_write, x);
 }
 
@@ -195,8 +204,7 @@ static void bytes_search(struct request_search *s)
     if (!sent->process && !l->acknowledged)
         return;
 
-    if (sent->process)
-        served_search(s, write_see);
+    served_search(s, write_see);
     if (!served_has_word(&r->write.served, s->key))
         key_infer(s);
     if (*s->key)
