@@ -37,9 +37,10 @@ def follow(request):
     return json.dumps({"term": term, "voteGranted" if "candidateId" in request else "success": True}) + "\n"
 
 
-def serve(verb, word="", value=""):
+def serve(verb, word="", *rest):
     """`put` commits and tells nobody yet, `pair` does so without node 3, `hide` garbles the value, and `early` only appends."""
     global term, commit
+    value = rest[-1] if rest else ""
     peers = [n for n in (1, 2, 3) if n != me and (verb, n) != ("pair", 3)]
     if verb == "elect":
         term = int(word)
@@ -75,4 +76,5 @@ if sys.argv[1] == "node":
 for step in sys.argv[2:]:
     time.sleep(0.1 if "/" in step else float(step))
     if "/" in step:
-        ask(8000 + int(step[0]), f"PUT {step[1:]}/value-{ord(step[-1])}x HTTP/1.0\r\n\r\n")
+        value = "" if "/get/" in step else f"/value-{ord(step[-1])}x"
+        ask(8000 + int(step[0]), f"PUT {step[1:]}{value} HTTP/1.0\r\n\r\n")

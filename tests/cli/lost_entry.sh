@@ -60,6 +60,12 @@ lose restored "$snapshot" '' node=n3
 shows '^error: n3 restored a snapshot that should hold "b"' "installs the leader's snapshot of index 3" 'stop at the restore'
 lacks 'seen: a snapshot'
 
+# A request for the key is the read that missed the write only if no other write has replaced the value.
+lose missed '1/put/b 1/beat 2/get/b'
+shows 'gets b from n2: 200 OK.* <-- missed' 'stop at the read'
+lose replaced '1/put/b 1/put/b/c 1/beat 2/get/b'
+lacks 'gets b'
+
 # A promise about progress quotes the node that lags.
 name=lagging
 "$drd" simulate --seed 1 -o lagging.drd -- sh -c "for n in 1 2 3; do DRD_NODE=n\$n $program node \$n & done

@@ -23,6 +23,7 @@ struct request_search {
     const struct conclusion_run *run;
     uint64_t reported; /* ns */
     char key[PROMISE_KEY];
+    bool is_replaced;          /* A later request had the key and a similar value. */
     struct served other_write; /* of a similar value */
 };
 
@@ -177,13 +178,23 @@ static void key_infer(struct request_search *s)
 static void read_see(void *context, const struct served *x)
 {
     struct request_search *s = context;
-    const struct loss *l = s->promise->loss;
-    const uint64_t time = x->exchange.asked.time;
-    const bool is_cut = x->exchange.answer.length == EXCHANGE_HEAD;
-    if (time + READ_WITHIN < s->reported || time < s->out->write.served.exchange.answered.time || is_cut)
+    const bool follows_write = x->exchange.asked.time >= s->out->write.served.exchange.answered.time;
+    if (!follows_write || !served_has_word(x, s->key))
         return;
-    if (is_read_of(x, s->key, l->value) && is_in_question(s, x->node) && !has_value(&x->exchange.answer, l->value))
+    const uint64_t values = values_find(&x->exchange.request, s->promise->loss->value);
+    s->is_replaced |= values == SIMILAR_OTHER;
+    if (!values && is_in_question(s, x->node))
         served_offer(&s->out->read, x);
+}
+
+/* Whether the last request for the key can be the one on which the workload based its report. After another write of
+ * the key, a read may rightly lack the value. */
+static bool is_miss(const struct request_search *s, const struct exchange *x)
+{
+    const struct store_process *node = store_process_find(s->run->process, s->run->processes, x->answered.process);
+    const bool is_recent = node && x->asked.time + READ_WITHIN >= s->reported && node->end + TIME_LAG >= s->reported;
+    const bool is_whole = x->answer.length < EXCHANGE_HEAD;
+    return is_recent && is_whole && !s->is_replaced && !has_value(&x->answer, s->promise->loss->value);
 }
 
 static void operation_add(struct promise_requests *r, struct operation op, const struct served *x)
@@ -205,10 +216,15 @@ static void bytes_search(struct request_search *s)
         return;
 
     served_search(s, write_see);
-    if (!served_has_word(&r->write.served, s->key))
+    const bool is_named = served_has_word(&r->write.served, s->key) && !strstr(s->key, l->value);
+    if (!is_named)
         key_infer(s);
     if (*s->key)
         served_search(s, read_see);
+    if (r->read.served.node && !is_miss(s, &r->read.served.exchange))
+        served_fini(&r->read.served);
+    if (!is_named && !r->read.served.node) /* Only a read confirms the word, which may be the id of a request. */
+        *s->key = '\0';
 
     const struct operation write = {.kind = OPERATION_PUT,
                                     .node = sent->process ? sent->process->node : l->copies.acknowledger,
