@@ -61,4 +61,23 @@ shows 'gets kept from n.* <-- missed' 'stop at the read'
 starts_at 'io.WriteString(w, value)'
 grep -q -- "- \"kept\" *$(line_of 'delete(m.pairs' | tr -d ,) " out || wrong "the key's history lacks the deletion"
 ! grep -q '"first"\|"purge"' out || wrong "the history has other keys"
+
+# A deferred function runs between a node's fault and its exit.
+mkdir fault
+cat >fault/main.go <<'END'
+package main
+
+import "os"
+
+var state *int
+
+func main() {
+	defer func() { os.Chdir(".") }()
+	os.Exit(*state)
+}
+END
+go build -buildvcs=false -o faulty ./fault
+expect 1 "$drd" simulate -o fault.drd -- sh -c 'echo DRD ready; DRD_NODE=n1 ./faulty; sleep 1; echo DRD broken recovers: no write'
+expect 0 "$drd" why fault.drd
+grep -q '^ 1 main.go:9,' out || wrong "drd why does not start at the fault"
 leave
