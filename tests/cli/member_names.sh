@@ -1,6 +1,6 @@
 #!/bin/sh
 # A healthy cluster of hashicorp/raft breaks no rule, however its configuration writes the addresses.
-# long: it simulates four clusters of a Go server
+# long: it simulates five clusters of a Go server
 server=$1/tests/nodes/hashicorp_named
 [ -x "$server" ] || exit 77
 . "$(dirname "$0")/lib.sh"
@@ -28,6 +28,8 @@ is_matched() {
 cluster 127.0.0.1:700%d localhost:700%d grows-bolt
 is_matched
 cluster 127.0.0.1:700%d localhost:700%d bolt
+is_matched
+cluster 127.0.0.1:700%d localhost:700%d grows-alone-bolt
 is_matched
 cluster 127.0.0.1:700%d :700%d grows
 is_matched

@@ -38,7 +38,7 @@ has 'DRD broken linearizable node=[bc]: a stale read'
 printf 'simulator 2\nworkload\nat 12 kill a\n' >versioned
 expect 1 "$drd" simulate --plan versioned Procfile --put "$put" --get "$get" --linearizable
 expect 1 "$drd" explain
-has '^  .* c[0-9]* puts k[0-9]* = "v.*" on a$'
+has '^  .* c[0-9]* writes "v.*" to k[0-9]* on a$'
 has '^> .* c[0-9]* gets k[0-9]* from [bc]: "v.*<-- missed'
 [ "$(uname -m)" != x86_64 ] || has '--> .*store.c:'
 simulate 125 single
@@ -116,7 +116,7 @@ line=$(sed -n 's/^   REPRODUCE  drd//p' out)
 ! echo "$line" | grep -q 'drd_workload\|service.model' || wrong "REPRODUCE shows DRD's own files"
 expect 1 sh -c "'$drd' $line"
 has 'DRD broken durable'
-acknowledged=$("$drd" explain | sed -n 's/^. \([0-9.]*\) s  *c[0-9]* puts .*/\1/p' | head -n 1)
+acknowledged=$("$drd" explain | sed -n 's/^. \([0-9.]*\) s  *c[0-9]* writes .*/\1/p' | head -n 1)
 expect 0 "$drd" report -o page.html
 sed -n 's/.*data-window="\([0-9]*\) .*/\1/p' page.html | awk -v at="$acknowledged" '$1 <= at * 1e9 { ok = 1 } END { exit !ok }' ||
     wrong "the report's timeline begins after the lost write"

@@ -48,7 +48,7 @@ starts_at() {
 
 # net/http sends these bytes after the handler has returned.
 lose queued
-shows 'puts queued = "value-2-end" on n' 'answers "true".* <-- too early' 'gets queued from n'
+shows 'writes "value-2-end" to queued on n' 'answers "true".* <-- too early' 'gets queued from n'
 starts_at 'Encode(true)'
 
 # No line of the service makes a byte of this answer.

@@ -5,6 +5,7 @@
 // LISTENS and MEMBER are formats of an address, with %d for N. HOW has some of these words:
 //
 //	grows  server 1 starts alone and adds the others
+//	alone  with grows: each server first bootstraps a cluster of itself, at the address at which it listens
 //	bolt   the log is in a file
 //	proxy  this process is no server, and forwards from MEMBER to LISTENS
 package main
@@ -76,6 +77,9 @@ func main() {
 	}
 	config := raft.DefaultConfig()
 	config.LocalID, config.LogOutput, config.CommitTimeout = members[n-1].ID, io.Discard, 300*time.Millisecond
+	if n > 1 && strings.Contains(how, "alone") { // It must not elect itself before it is added.
+		config.HeartbeatTimeout, config.ElectionTimeout = time.Minute, time.Minute
+	}
 	transport := raft.NewNetworkTransport(layer{must(net.Listen("tcp", listens))}, 2, time.Second, io.Discard)
 	node := must(raft.NewRaft(config, stateless{}, entries, entries, raft.NewInmemSnapshotStore(), transport))
 
@@ -83,7 +87,10 @@ func main() {
 	if strings.Contains(how, "grows") {
 		founders = 1
 	}
-	if n <= founders {
+	if n > founders && strings.Contains(how, "alone") {
+		self := raft.Server{ID: members[n-1].ID, Address: transport.LocalAddr()}
+		node.BootstrapCluster(raft.Configuration{Servers: []raft.Server{self}}).Error()
+	} else if n <= founders {
 		node.BootstrapCluster(raft.Configuration{Servers: members[:founders]}).Error()
 	}
 	for range node.LeaderCh() {

@@ -5,6 +5,7 @@
 
 #include "account/account.h"
 #include "describe/beside.h"
+#include "history/operation_words.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
 #include "promise/requests.h"
@@ -100,11 +101,9 @@ static const char *client_name(const struct operation *op)
 
 static void request_add(struct story *s, const struct operation *write)
 {
-    if (write->start && *write->key)
-        row_add(s, write->start, NEED_KEY, "", "%s puts %s = \"%s\" on %s", client_name(write), write->key,
-                write->value, write->node);
-    else if (write->start)
-        row_add(s, write->start, NEED_KEY, "", "%s sends \"%s\" to %s", client_name(write), write->value, write->node);
+    char words[OPERATION_WORDS];
+    if (write->start)
+        row_add(s, write->start, NEED_KEY, "", "%s", operation_request_words(write, words));
 }
 
 /* How safe the write was when it was answered. */

@@ -77,18 +77,29 @@ static void answer_write(const struct operation *op, FILE *out)
     free(words);
 }
 
-const char *operation_words(const struct operation *op, char out[OPERATION_WORDS])
+static const char *words_write(const struct operation *op, bool has_answer, char out[OPERATION_WORDS])
 {
     char *text = NULL;
     size_t size;
     FILE *memory = xopen_memstream(&text, &size);
     fprintf(memory, "%s ", *op->client ? op->client : "a client");
     request_write(op, memory);
-    answer_write(op, memory);
+    if (has_answer)
+        answer_write(op, memory);
     fclose(memory);
     text_copy(text, out, OPERATION_WORDS);
     free(text);
     return out;
+}
+
+const char *operation_request_words(const struct operation *op, char out[OPERATION_WORDS])
+{
+    return words_write(op, false, out);
+}
+
+const char *operation_words(const struct operation *op, char out[OPERATION_WORDS])
+{
+    return words_write(op, true, out);
 }
 
 const char *operation_noun(const struct operation *op, char out[OPERATION_WORDS])

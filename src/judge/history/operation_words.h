@@ -6,7 +6,8 @@
 
 #define OPERATION_WORDS 400
 
-/* `c1 puts x = "b" on n3`. An operation of an unknown kind has its request and its answer. */
+/* `c1 writes "b" to x on n3`. The second function adds the answer, unless that is a write's acknowledgement. */
+const char *operation_request_words(const struct operation *op, char out[OPERATION_WORDS]);
 const char *operation_words(const struct operation *op, char out[OPERATION_WORDS]);
 const char *operation_noun(const struct operation *op, char out[OPERATION_WORDS]); /* `c1's write of "b"` */
 char *operation_key_words(const struct operation *op); /* It is "" if the key is not known, and is to be freed. */

@@ -65,6 +65,13 @@ void hashicorp_name(struct walk *w, char address[RAFT_NODE_NAME])
         text_copy(name, address, RAFT_NODE_NAME);
 }
 
+/* The name under which `source` knows this socket of the same machine; or NULL. */
+static const char *local_name(const struct hashicorp_names *names, const char *address, unsigned source)
+{
+    const char *used = hashicorp_spelling_find(names, address, 0, source);
+    return used && hashicorp_is_local(used) && hashicorp_is_local(address) ? used : NULL;
+}
+
 bool hashicorp_address_match(struct walk *w, const char *address, uint64_t id, bool is_announced)
 {
     struct hashicorp_names *names = names_of(w);
@@ -74,10 +81,8 @@ bool hashicorp_address_match(struct walk *w, const char *address, uint64_t id, b
 
     const char *name = map_get(&names->addresses, key);
     if (!name && !hashicorp_is_spelled(names, address)) { /* Facts may have used this name already. */
-        name = hashicorp_spelling_find(names, address, id, HASHICORP_CONFIGURED);
-        const char *used = name ? NULL : hashicorp_spelling_find(names, address, 0, HASHICORP_ANNOUNCED);
-        if (used && hashicorp_is_local(used) && hashicorp_is_local(address))
-            name = used;
+        name = hashicorp_spelling_find(names, address, id, HASHICORP_CONFIGURED)
+                   ?: local_name(names, address, HASHICORP_ANNOUNCED);
         if (name)
             name_put(&names->addresses, key, name);
     }
@@ -260,8 +265,10 @@ static void server_add(struct hashicorp_names *names, struct hashicorp_server *s
     const char *name = count > 1 ? map_get(&names->seats, seat_key(all, server)) : NULL;
     if (!name)
         name = map_get(&names->addresses, map_text_key(server->address));
+    /* A server that bootstrapped alone is in its own configuration before it announces any address. */
     if (!name && !hashicorp_is_spelled(names, server->address))
-        name = hashicorp_spelling_find(names, server->address, server->id, HASHICORP_ANNOUNCED);
+        name = hashicorp_spelling_find(names, server->address, server->id, HASHICORP_ANNOUNCED)
+                   ?: local_name(names, server->address, HASHICORP_CONFIGURED);
     if (!name || is_taken(servers, count, name))
         name = server->address;
 

@@ -13,6 +13,7 @@
 #define PATIENCE_LEAST SECOND
 #define SPREAD (250 * MILLISECOND) /* A follower learns of a commit with the next heartbeat. */
 #define SPREAD_ROUNDS 4            /* Each is twice as long as the one before. */
+#define CONFIRMING_LOOKS 4
 #define SAMPLE_ROUNDS 2
 #define CLOSED_PORT 1
 #define SEPARATORS " \t=,\"'"
@@ -142,6 +143,25 @@ static size_t readers_find(struct service *s, size_t first, size_t end)
     return lacking;
 }
 
+static unsigned readers_set(const struct service *s)
+{
+    unsigned set = 0;
+    for (size_t i = 0; i < s->nodes; i++)
+        set |= (unsigned)s->node[i].is_reader << i;
+    return set;
+}
+
+/* If only the leader serves reads, an election during one look makes two nodes seem to serve them, or none. */
+static void readers_confirm(struct service *s, size_t first, size_t end)
+{
+    for (int look = 0; look < CONFIRMING_LOOKS && s->readers != 1; look++) {
+        const unsigned before = readers_set(s);
+        workload_sleep(SECOND);
+        if (!readers_find(s, first, end) || (before && readers_set(s) == before))
+            return;
+    }
+}
+
 static void patience_learn(struct service *s, size_t first)
 {
     s->patience = PATIENCE_LEAST;
@@ -254,11 +274,13 @@ void service_learn(struct service *s)
     const size_t end = s->writes;
     keys_check(s, opening, first);
     struct write *again = service_put(opening->put->node, opening);
-    for (int round = 0; round < SPREAD_ROUNDS; round++) {
+    size_t lacking = s->nodes;
+    for (int round = 0; round < SPREAD_ROUNDS && lacking; round++) {
         workload_sleep(SPREAD << round);
-        if (!readers_find(s, first, end))
-            break;
+        lacking = readers_find(s, first, end);
     }
+    if (s->is_sparing && lacking)
+        readers_confirm(s, first, end);
     if (!s->readers)
         workload_unchecked("no node shows all writes, even without faults; if nodes must be told to join, do that in "
                            "a line \"release: COMMAND\"");
