@@ -1,11 +1,14 @@
 #include "index/redact.h"
 
+#include <inttypes.h>
 #include <sqlite3.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "index/index.h"
 #include "protocol/facts.h"
+#include "protocol/probed.h"
 #include "protocol/storage.h"
 #include "util/alloc.h"
 
@@ -75,7 +78,10 @@ static void redact_fact(void *context, const struct raft_fact *told)
     char text[REDACT_TEXT];
     if (fact.kind != RAFT_FACT_START && fact.kind != RAFT_FACT_NODE) /* These have a name there. */
         redact_entry(r, &fact.entry);
-    if (fact.text && !text_stays(fact.kind)) {
+    if (fact_is_delivery(&fact)) { /* Its text is compared with the digests of entries. */
+        snprintf(text, sizeof text, "%" PRIx64, redact_number(r->key, strtoull(fact.text, NULL, 16)));
+        fact.text = text;
+    } else if (fact.text && !text_stays(fact.kind)) {
         redact_text(r->key, fact.text, strlen(fact.text), text);
         fact.text = text;
     }

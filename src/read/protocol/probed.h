@@ -51,6 +51,14 @@ static inline bool fact_is_deletion(const struct raft_fact *f)
     return f->kind == RAFT_FACT_STOP && f->index == PROBED_DELETED;
 }
 
+/* A RAFT_FACT_APPLY that was seen where the node hands it to its state machine. Snapshots take the same way, as applies
+ * without a term, so a snapshot in the log does not show how far the state machine is. `text` has the digest of the
+ * entry's content in hex, which is 0 if it was not read. */
+static inline bool fact_is_delivery(const struct raft_fact *f)
+{
+    return f->kind == RAFT_FACT_APPLY && f->text && fact_is_probed(f);
+}
+
 struct probed;
 struct probed *probed_open(struct store *s); /* NULL if the run has no such facts */
 void probed_close(struct probed *p);         /* accepts NULL */

@@ -1,6 +1,10 @@
 /* What reaches the state machine: T23, T24. What clients are told of it: rules/clients.c. */
 
+#include <stdlib.h>
+
+#include "protocol/probed.h"
 #include "raft/rules/families.h"
+#include "util/alloc.h"
 
 /* Marks state each apply; an adapter may only see how far a node is. */
 static bool is_each(const struct raft_fact *f)
@@ -18,6 +22,10 @@ struct machine {
     uint64_t late;          /* a snapshot that ends before what was applied, stated since the state was last seen to be right; 0: none */
     uint64_t late_applied;
     struct raft_witness late_at;
+    bool is_fed;               /* Its applies are deliveries: see fact_is_delivery. */
+    uint64_t restored;         /* the index of the latest snapshot that it was fed */
+    uint64_t overtaken;        /* the last entry before that snapshot, or the last that came late */
+    uint64_t gap_from, gap_to; /* the indexes that it left out last */
 };
 
 /* Indices that a node did not apply. Entries without a command (a leader's no-op, a configuration) need not reach the state machine: it
@@ -29,8 +37,18 @@ struct gap {
     struct raft_witness at, before;
 };
 
+/* The first delivery of an index, by any node. */
+#define DELIVERIES_KEPT 4096
+struct delivery {
+    size_t cluster;
+    struct raft_entry entry;  /* with the digest of its content */
+    bool is_logged, is_other; /* The node's log has the same content; it has other content. */
+    struct raft_witness at;
+};
+
 struct apply {
     struct each machine;        /* struct machine */
+    struct delivery *delivery;  /* by index; NULL before the first */
     struct gap gap[GAPS_KEPT];  /* a ring: the latest */
     size_t gaps;
     uint64_t agreed, agreed_state; /* the latest index after which two nodes had the same state, and that */
@@ -49,8 +67,13 @@ static void order_broken(struct step *s, const struct machine *m, uint64_t index
     raft_properties_check(s->model, &(struct raft_change){.kind = RAFT_CHANGE_ORDER, .cluster = s->node->cluster,
                                                           .witness = step_witness(s, RAFT_HOW_APPLIED, true),
                                                           .before = m->applied, .now = index});
-    break_text(b, "again", "{} applied index {} again, after it had applied index {}", say_subject(s->node->name),
-               say_index(index), say_index(m->applied));
+    const bool was_left_out = m->gap_from <= index && index <= m->gap_to;
+    if (m->is_fed && was_left_out)
+        break_text(b, "late", "{} applied index {} out of order, after it had applied index {}",
+                   say_subject(s->node->name), say_index(index), say_index(m->applied));
+    else
+        break_text(b, "again", "{} applied index {} again, after it had applied index {}", say_subject(s->node->name),
+                   say_index(index), say_index(m->applied));
     if (b)
         break_reason(b, &m->at, "applies index {}", say_index(m->applied));
 }
@@ -100,11 +123,29 @@ static bool others_applied(struct step *s, struct apply *a, const struct gap *g)
     return false;
 }
 
-static void gap_seen(struct step *s, struct apply *a, const struct machine *m, uint64_t index)
+/* NULL: nobody has delivered that index, or it was long ago. */
+static struct delivery *delivery_find(const struct step *s, const struct apply *a, uint64_t index)
+{
+    struct delivery *d = a->delivery ? &a->delivery[index % DELIVERIES_KEPT] : NULL;
+    return d && d->entry.index == index && d->cluster == s->node->cluster ? d : NULL;
+}
+
+static bool was_delivered(const struct step *s, const struct apply *a, const struct gap *g)
+{
+    for (uint64_t i = g->from; i <= g->to && i - g->from < DELIVERIES_KEPT; i++) {
+        if (delivery_find(s, a, i))
+            return true;
+    }
+    return false;
+}
+
+static void gap_seen(struct step *s, struct apply *a, struct machine *m, uint64_t index)
 {
     struct gap g = {.node = (uint16_t)(s->node - s->model->node), .from = m->applied + 1, .to = index - 1,
                     .term = s->fact->entry.term, .at = step_witness(s, RAFT_HOW_APPLIED, true), .before = m->at};
-    if (others_applied(s, a, &g))
+    m->gap_from = g.from;
+    m->gap_to = g.to;
+    if (m->is_fed ? was_delivered(s, a, &g) : others_applied(s, a, &g))
         gap_broken(s, &g);
     else
         a->gap[a->gaps++ % GAPS_KEPT] = g;
@@ -139,11 +180,104 @@ static void check_order(struct step *s, struct apply *a)
     m->at = step_witness(s, RAFT_HOW_APPLIED, true);
 }
 
+/* A snapshot has overtaken entries that were on their way. Many state machines ignore those, which is not seen. So no
+ * property is violated. */
+static void overtaken_broken(struct step *s, struct machine *m)
+{
+    const struct raft_entry *e = &s->fact->entry;
+    struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_STATE, e->term, e->index, "overtaken");
+    break_text(b, "overtaken", "{} handed index {} to its state machine after a snapshot up to index {}",
+               say_subject(s->node->name), say_index(e->index), say_index(m->restored));
+    break_likely(b, "the state machine may ignore entries that its snapshot has");
+    m->overtaken = e->index;
+}
+
+/* Returns whether the delivery is a single entry that is still to be checked. */
+static bool machine_feed(struct step *s, struct apply *a)
+{
+    struct machine *m = machine_of(s, a);
+    const uint64_t index = s->fact->entry.index;
+    if (!m->is_fed) /* So far only the snapshots in its log have counted. */
+        *m = (struct machine){.is_fed = true};
+    if (is_each(s->fact) && (index <= m->overtaken || index > m->restored))
+        return true;
+    if (is_each(s->fact)) {
+        overtaken_broken(s, m);
+        return false;
+    }
+    const bool follows_snapshot = m->applied == m->restored && m->overtaken < m->restored;
+    if (!follows_snapshot)
+        m->overtaken = m->applied;
+    m->applied = m->restored = index;
+    m->at = step_witness(s, RAFT_HOW_APPLIED, true);
+    return false;
+}
+
+static void content_broken(struct step *s, const struct delivery *wrong, const struct delivery *right)
+{
+    struct step of = *s;
+    of.node = &s->model->node[wrong->at.node];
+    struct raft_break *b = break_add(&of, RAFT_T23, RAFT_SPOILS_LOG, wrong->entry.term, wrong->entry.index, "content");
+    break_text(b, "content", "{} applied a different command at index {} than its log has there",
+               say_subject(of.node->name), say_index(wrong->entry.index));
+    if (b) {
+        b->at = wrong->at;
+        break_reason(b, &right->at, "applies the command of the log at index {}", say_index(right->entry.index));
+    }
+
+    struct raft_variant *v = entry_find(s, wrong->entry.index, &wrong->entry);
+    if (!v || v->committed.how != RAFT_HOW_NONE)
+        return;
+    v->committed = wrong->at;
+    raft_properties_check(s->model, &(struct raft_change){.kind = RAFT_CHANGE_COMMITTED, .cluster = s->node->cluster,
+                                                          .witness = wrong->at, .variant = v, .now = UINT64_MAX});
+}
+
+/* If all nodes depart from the log alike, they may only number their commands differently, as without no-ops. */
+static void check_content(struct step *s, struct apply *a)
+{
+    struct delivery now = {s->node->cluster, s->fact->entry, .at = step_witness(s, RAFT_HOW_APPLIED, true)};
+    const struct raft_variant *logged = applied_entry(s);
+    now.entry.digest = strtoull(s->fact->text, NULL, 16);
+    now.entry.members = NULL;
+    if (now.entry.digest && logged && logged->digest) {
+        now.is_logged = logged->digest == now.entry.digest;
+        now.is_other = !now.is_logged;
+    }
+
+    const struct delivery *first = delivery_find(s, a, now.entry.index);
+    const bool differs = first && first->entry.digest != now.entry.digest;
+    if (differs && first->is_logged && now.is_other)
+        content_broken(s, &now, first);
+    if (differs && first->is_other && now.is_logged)
+        content_broken(s, first, &now);
+    if (!a->delivery)
+        a->delivery = xcalloc(DELIVERIES_KEPT, sizeof *a->delivery);
+    if (!first || !first->is_logged)
+        a->delivery[now.entry.index % DELIVERIES_KEPT] = now;
+}
+
+/* A leader's apply counts as its commit, which rules/commit.c checks. */
+static void check_committed(struct step *s)
+{
+    const struct raft_node *n = s->node;
+    const struct raft_entry *e = &s->fact->entry;
+    const struct raft_variant *v = applied_entry(s);
+    const uint64_t commit = n->stated_commit[0];
+    if (!commit || e->index <= commit || node_leads(n) || !v || v->committed.how != RAFT_HOW_NONE)
+        return;
+    struct raft_break *b = break_add(s, RAFT_T23, RAFT_SPOILS_COMMIT, e->term, e->index, "early");
+    break_text(b, "early", "{} applied index {} before any node had committed it; its commit index was {}",
+               say_subject(n->name), say_index(e->index), say_index(commit));
+}
+
 /* The state begins anew at the snapshot: one that was taken of it leaves it as it is. */
 static void machine_snapshot(struct step *s, struct apply *a)
 {
     struct machine *m = machine_of(s, a);
     const struct raft_fact *f = s->fact;
+    if (m && m->is_fed)
+        return;
     if (m && f->index < m->applied && !f->written && !f->durable && !f->loaded) {
         m->late = f->index;
         m->late_applied = m->applied;
@@ -395,10 +529,21 @@ static void before(struct step *s, void *state)
         machine_snapshot(s, state);
     if (f->kind != RAFT_FACT_APPLY || f->from_database)
         return;
+    if (fact_is_delivery(f)) {
+        if (!machine_feed(s, state))
+            return;
+        check_committed(s);
+        check_content(s, state);
+    }
     check_order(s, state);
     check_outcome(s, state);
 }
 
+static void fini(void *state)
+{
+    free(((struct apply *)state)->delivery);
+}
+
 const struct raft_rules rules_apply = {
-    .size = sizeof(struct apply), .each = sizeof(struct machine), .forgets = true, .before = before,
+    .size = sizeof(struct apply), .each = sizeof(struct machine), .forgets = true, .before = before, .fini = fini,
 };
