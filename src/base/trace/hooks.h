@@ -65,6 +65,7 @@ enum hook_turn { HOOK_PROCESS_RUNS, HOOK_DRD_READS };
 enum hook_call {
     HOOK_OPEN_HEAP = 1, /* the descriptor of its memfd */
     HOOK_SET_POINTS,    /* the address and the number of all its struct tracer_point */
+    HOOK_LEAVE,         /* It has read enough. drd does not answer. */
 };
 
 /* What the resident engine knows of its process. The request of the tracer's client follows the switches. */

@@ -160,18 +160,9 @@ struct choice {
     size_t first; /* of the shipped files */
 };
 
-static bool has_applies(const struct probe_file *f)
-{
-    for (size_t i = 0; i < f->places; i++) {
-        if (block_find(&f->place[i], WORD_apply))
-            return true;
-    }
-    return false;
-}
-
 static bool file_fits(const struct choice *c, const struct probe_file *f, struct program *p)
 {
-    if (c->need == PROBE_NEEDS_APPLIES && !has_applies(f))
+    if (c->need == PROBE_NEEDS_APPLIES && !probe_file_has(f, WORD_apply))
         return false;
     const char *package = probe_file_package(f, p, c->need != PROBE_NEEDS_LINK && f->versions);
     if (package && c->name)

@@ -4,7 +4,10 @@
 #include <string.h>
 
 #include "probe/borrows.h"
+#include "probe/senders.h"
+#include "probe/sends.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 /* ---- which file is for which program ---- */
 
@@ -90,6 +93,8 @@ enum probe_check probe_word_check(enum probe_word word)
     case WORD_learner:
     case WORD_leader: return CHECK_ROLES;
     case WORD_commit: return CHECK_COMMITS;
+    case WORD_delivers:
+    case WORD_restores:
     case WORD_apply: return CHECK_APPLIES;
     case WORD_read:
     case WORD_write:
@@ -133,7 +138,8 @@ static bool checks_disable(struct nodes *n, unsigned checks, const struct drd_er
                                         "commits", "applies",  "clients", "shutdowns", "deciding lines"};
     struct binding *b = n->now;
     char list[160] = "";
-    const bool is_extra = b->file->is_guessed && !(checks & ~(CHECK_MESSAGES | CHECK_MEMBERS | CHECK_SOURCE));
+    const unsigned extras = CHECK_MESSAGES | CHECK_MEMBERS | CHECK_APPLIES | CHECK_SOURCE;
+    const bool is_extra = b->file->is_guessed && !(checks & ~extras);
     if (!is_extra && (!b->file->versions || (checks & CHECK_ALL)))
         return false;
 
@@ -162,6 +168,8 @@ static void go_form_bind(struct binding *b, struct program *program, struct boun
     } else if (b->node_type && !strcmp(form, "new")) {
         p->kind = PLACE_NEW;
         resolve_go_allocations(program, NULL, b->node_type->element, b->file->node_name, &p->sites);
+    } else if (text_starts(form, SENDS_PLACE "(")) {
+        sends_bind(b, program, p, form + strlen(SENDS_PLACE));
     } else {
         p->caller = !strncmp(form, "*.", 2) ? block->caller : NULL;
         resolve_place(program, form, b->package, p->caller ? NULL : block->caller, &p->sites);
@@ -361,6 +369,7 @@ void binding_free(struct binding *b)
     for (size_t i = 0; b->file && b->place && i < b->file->places; i++) {
         sites_fini(&b->place[i].sites);
         sites_fini(&b->place[i].callers);
+        sends_destroy(b->place[i].sends);
     }
     for (size_t i = 0; i < b->lets.capacity; i++) {
         struct kept_value *k = b->lets.slot[i].value;
@@ -375,6 +384,8 @@ void binding_free(struct binding *b)
     sites_fini(&b->reuse.sites);
     tests_destroy(b->tests);
     borrows_destroy(b->borrows);
+    senders_destroy(b->senders);
+    free(b->delivery);
     free(b->abandoned);
     free(b->place);
     free(b);

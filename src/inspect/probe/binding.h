@@ -5,7 +5,7 @@
 
 #include "probe/nodes.h"
 
-enum place_kind { PLACE_CODE, PLACE_UNLOCK, PLACE_NEW, PLACE_REUSE, PLACE_CHANGE };
+enum place_kind { PLACE_CODE, PLACE_UNLOCK, PLACE_NEW, PLACE_REUSE, PLACE_CHANGE, PLACE_SEND };
 
 struct bound_place {
     enum place_kind kind;
@@ -14,6 +14,7 @@ struct bound_place {
     const char *caller;   /* of a method that is called through an interface: it is known only at the hit */
     struct sites callers; /* the same outside Go */
     bool is_inlined;      /* The function has no body of its own. */
+    struct sends *sends;  /* of PLACE_SEND */
 };
 
 struct binding {
@@ -35,8 +36,11 @@ struct binding {
     struct map lets;      /* task and name to struct kept_value */
     struct map requests;  /* an address to its struct open_request */
     struct tests *tests;
-    struct borrows *borrows; /* for `after change`; else NULL */
-    struct life *abandoned;  /* groups and tests that are no longer checked; an empty group stands for all */
+    struct borrows *borrows;   /* for `after change`; else NULL */
+    struct senders *senders;   /* for `delivers` in Go; else NULL */
+    struct delivery *delivery; /* those that wait for a sample, or for the end of a select */
+    size_t deliveries;
+    struct life *abandoned; /* groups and tests that are no longer checked; an empty group stands for all */
     size_t abandonments;
     uint64_t hits, progress; /* see idle_hit_count */
 };
@@ -51,6 +55,7 @@ bool binding_is_node_type(const struct binding *b, const struct type *t);
 void action_init(struct action *a, struct nodes *n, struct hit *h);
 bool statement_is_active(const struct nodes *n, enum probe_mode mode, const struct statement *s);
 bool place_execute(struct action *a, const struct bound_place *p);
+bool statements_execute(struct action *a, const struct probe_block *block); /* for the life at hand */
 bool action_failed(const struct action *a, unsigned line, const char *what, struct drd_error *e);
 
 /* batches.c: gives the life at hand its `batch` and `group_name`. `origin` owned the storage that it has a copy of, and

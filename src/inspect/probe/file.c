@@ -349,6 +349,15 @@ const struct statement *block_find(const struct probe_block *b, enum probe_word 
     return NULL;
 }
 
+bool probe_file_has(const struct probe_file *f, enum probe_word word)
+{
+    for (size_t i = 0; i < f->places; i++) {
+        if (block_find(&f->place[i], word))
+            return true;
+    }
+    return false;
+}
+
 bool probe_file_checks_messages(const struct probe_file *f)
 {
     return !(f->dialect >> PROBED_FLAG_unchecked_messages & 1);

@@ -48,6 +48,8 @@
     WORD(lacks, 1, 1, false, true)                                                                                     \
     WORD(ends, 1, 1, false, true)                                                                                      \
     WORD(apply, 2, 2, false, true)                                                                                     \
+    WORD(delivers, 1, 2, false, true)                                                                                  \
+    WORD(restores, 1, 1, false, true)                                                                                  \
     WORD(send, 0, 0, false, true)                                                                                      \
     WORD(receive, 0, 0, false, true)                                                                                   \
     WORD(read, 1, 2, false, true)                                                                                      \
@@ -156,6 +158,7 @@ struct probe_file *probe_file_parse(const char *name, const char *text, struct d
 void probe_file_free(struct probe_file *f); /* accepts NULL */
 const struct statement *block_find(const struct probe_block *b, enum probe_word word);
 
+bool probe_file_has(const struct probe_file *f, enum probe_word word); /* under any place */
 bool probe_file_checks_messages(const struct probe_file *f);
 
 /* shipped.c: the files that come with DRD. NULL after the last. */

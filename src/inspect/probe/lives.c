@@ -2,6 +2,8 @@
 #include <stdlib.h>
 
 #include "probe/binding.h"
+#include "probe/deliveries.h"
+#include "probe/senders.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -144,6 +146,7 @@ bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_s
         a->life = *ARRAY_ADD(a->nodes->life, a->nodes->lives) = xcalloc(1, sizeof *a->life);
         a->life->test = *tests_scope(b->tests, a->hit);
         map_put(&b->owners, address, a->life);
+        senders_see(a, a->life);
     }
     a->life->process = a->hit->process;
     a->life->address = address;
@@ -280,6 +283,11 @@ bool life_find(struct action *a, const struct bound_place *p)
         return true;
     const bool is_known = hit_find(a->hit, r, b->file->node_type ? name : b->file->node_name, &v) &&
                           (p->kind == PLACE_UNLOCK ? value_copy(r, v, 0, &address, 8) : value_identity(r, v, &address));
+    const struct life *known = is_known ? map_get(&b->owners, address) : NULL;
+    if (b->senders && block_delivers(p->block) && !(known && known->address == address)) {
+        a->life = caller_find(a, known ? address : 0);
+        return true;
+    }
     if (!is_known) /* An inlined copy may have lost the variable, and the other copies would give half of the facts. */
         return !p->is_inlined || block_find(p->block, WORD_of);
     if (p->kind == PLACE_NEW)
@@ -291,6 +299,7 @@ bool life_find(struct action *a, const struct bound_place *p)
 
     const struct open_request *request = block_find(p->block, WORD_done) ? map_get(&b->requests, address) : NULL;
     struct life *owner = map_get(&b->owners, address);
+    senders_see(a, owner);
     a->replaced = owner && owner->replaced ? owner : NULL;
     a->life = request ? request->life : life_owning(b, address);
     if (block_find(p->block, WORD_deleted)) /* A node may be shut down long before it is deleted. */

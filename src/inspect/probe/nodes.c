@@ -5,8 +5,12 @@
 #include <string.h>
 
 #include "probe/borrows.h"
+#include "probe/deliveries.h"
 #include "probe/resident.h"
+#include "probe/senders.h"
+#include "probe/sends.h"
 #include "probe/statements.h"
+#include "probe/table.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -146,6 +150,8 @@ static bool execute(struct action *a, const struct statement *s, void *context)
     case WORD_write:
     case WORD_done: return action_request(a, s, &a->nodes->now->requests);
     case WORD_sample: return action_sample(a);
+    case WORD_delivers:
+    case WORD_restores: return delivery_see(a, s);
     case WORD_stops:
     case WORD_gone:
         action_stop(a);
@@ -210,16 +216,33 @@ static bool is_dispensable(const struct action *a, const struct statement *s)
     return a->hit->reader->read && (s->message || s->word == WORD_let) && !probe_file_checks_messages(a->file);
 }
 
+bool statements_execute(struct action *a, const struct probe_block *block)
+{
+    const bool is_dry = !a->hit->reader->read;
+    for (size_t i = 0; i < block->statements; i++) {
+        const struct statement *s = &block->statement[i];
+        const bool is_helping = s->word == WORD_of || (s->word == WORD_sample && a->mode == PROBE_APPLIES);
+        const bool has_node = a->life && (!a->life->is_gone || s->word == WORD_deleted);
+        const bool may_run = (is_helping || statement_is_active(a->nodes, a->mode, s)) && (!needs_node(s) || has_node);
+        if ((may_run || is_dry) && !statement_each(a, s, execute, NULL) && !is_dispensable(a, s))
+            return false;
+        a->failed = NULL;
+    }
+    return true;
+}
+
 bool place_execute(struct action *a, const struct bound_place *p)
 {
     const bool is_dry = !a->hit->reader->read;
     if (p->kind == PLACE_CHANGE)
         return borrows_hit(a, p);
+    if (p->kind == PLACE_SEND)
+        return sends_hit(a, p);
     if (!life_find(a, p))
         return false;
     if (p->kind == PLACE_NEW)
         return !is_dry || life_begin(a, 0, NULL, true);
-    if (a->life && a->life->creator) {
+    if (a->life && a->life->creator && !block_delivers(p->block)) {
         if (!is_handler(a, p) && is_being_set_up(a))
             return true;
         if (!life_identify(a))
@@ -230,16 +253,7 @@ bool place_execute(struct action *a, const struct bound_place *p)
     }
     if (p->kind == PLACE_UNLOCK && a->life && !action_sample(a))
         return false;
-    for (size_t i = 0; i < p->block->statements; i++) {
-        const struct statement *s = &p->block->statement[i];
-        const bool is_helping = s->word == WORD_of || (s->word == WORD_sample && a->mode == PROBE_APPLIES);
-        const bool has_node = a->life && (!a->life->is_gone || s->word == WORD_deleted);
-        const bool may_run = (is_helping || statement_is_active(a->nodes, a->mode, s)) && (!needs_node(s) || has_node);
-        if ((may_run || is_dry) && !statement_each(a, s, execute, NULL) && !is_dispensable(a, s))
-            return false;
-        a->failed = NULL;
-    }
-    return true;
+    return statements_execute(a, p->block);
 }
 
 void action_init(struct action *a, struct nodes *n, struct hit *h)
@@ -339,7 +353,7 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
     } else if (!place_hit(&a, p, e)) {
         return SESSION_FAIL;
     }
-    return SESSION_GO_ON;
+    return n->sampled == table_add && table_has_enough(n->context) ? SESSION_LEAVE : SESSION_GO_ON;
 }
 
 /* ---- processes ---- */
@@ -385,13 +399,18 @@ static bool begin(void *context, struct session *s, struct program *program, con
     for (size_t i = 0; i < b->reuse.sites.count; i++)
         session_add(s, &b->reuse.sites.site[i], false, &b->reuse);
     for (struct bound_place *p = b->place; p < b->place + b->file->places; p++) {
-        for (size_t i = 0; is_place_active(n, p) && i < p->sites.count; i++)
+        for (size_t i = 0; is_place_active(n, p) && i < p->sites.count; i++) {
             session_add(s, &p->sites.site[i], p->block->is_after && p->sites.site[i].can_return, p);
+            if (p->sends && sends_may_refuse(p, i))
+                session_add(s, &p->sites.site[i], true, p);
+        }
     }
     for (size_t i = 0; n->origins && i < n->origins->wanted.returns; i++)
         session_add_return(s, n->origins->wanted.return_address[i]);
     if (n->origins && n->origins->wanted.until < process->events - 1)
         session_until(s, n->origins->wanted.until);
+    if (program->go && probe_file_has(b->file, WORD_delivers))
+        b->senders = senders_create(program);
     b->tests = tests_create(s, program, n->run->store, process);
     n->applied = b->file;
     return true;

@@ -56,6 +56,8 @@ struct life {
     uint64_t expected;        /* the commit index in its latest message, if that is a heartbeat; else 0 */
     bool has_log_sample;
     uint64_t log_end; /* the index of `last` */
+    uint64_t offered; /* the index of the latest snapshot that it delivered, which its state machine may refuse */
+    size_t waiting;   /* deliveries that the next sample reports */
     size_t campaign;  /* the number of the fact from which it has only stood for elections; 0: it has done more */
 
     /* For clusters.c. Moments are numbers of facts. */
@@ -160,6 +162,7 @@ struct action {
         struct value value;
     } local[8];
     size_t locals;
+    size_t choice;                    /* 1 + the case of a select that may send the value at hand; 0: it is sent */
     uint64_t keeper;                  /* the address that `with` has named; 0: the task keeps the values of `let` */
     const struct statement *defining; /* the `let` of the node whose value is being computed */
     struct expr_scope scope;

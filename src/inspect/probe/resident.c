@@ -120,13 +120,16 @@ static bool table_copy(struct nodes *n, const struct table *from, struct tracer 
         return true;
     void *rows = tracer_resident_copy(t, from->rows.data, from->rows.length, 1);
     void *texts = tracer_resident_copy(t, from->texts.data, from->texts.length, 1);
-    if (!rows || !texts) {
+    void *deliveries = tracer_resident_copy(t, from->deliveries.data, from->deliveries.length, 1);
+    if (!rows || !texts || !deliveries) {
+        free(deliveries);
         free(rows);
         free(texts);
         return false;
     }
     struct table *to = n->context;
     to->rows = (struct buffer){rows, from->rows.length, from->rows.length};
+    to->deliveries = (struct buffer){deliveries, from->deliveries.length, from->deliveries.length};
     to->texts = (struct buffer){texts, from->texts.length, from->texts.length};
     return true;
 }

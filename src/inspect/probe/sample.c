@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "probe/borrows.h"
+#include "probe/deliveries.h"
 #include "probe/log_end.h"
 #include "probe/statements.h"
 #include "protocol/probed.h"
@@ -499,6 +500,8 @@ static bool changes_report(struct action *a, struct sample *now)
     l->commit = now->commit <= INT64_MAX ? now->commit : 0;
     if (a->nodes->facts > now->first_fact)
         made_up_check(a, now->first_fact, is_first, l->led != led);
+    if (l->waiting)
+        deliveries_flush(a);
     if (a->nodes->sampled && a->hit->reader->read)
         a->nodes->sampled(a->nodes->context, a);
     return true;

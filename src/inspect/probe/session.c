@@ -356,9 +356,10 @@ struct session *session_enter(const struct probe_run *run, const struct session_
     return has_sites && points_update(s, NULL) ? s : NULL;
 }
 
-bool session_step(struct session *s, const struct tracer_stop *stop)
+enum session_next session_step(struct session *s, const struct tracer_stop *stop)
 {
-    return stop_handle(s, s->run->process, stop, NULL) == SESSION_GO_ON && points_update(s, NULL);
+    const enum session_next next = stop_handle(s, s->run->process, stop, NULL);
+    return next != SESSION_GO_ON || points_update(s, NULL) ? next : SESSION_FAIL;
 }
 
 static struct tracer *process_open(struct session *s, const struct store_process *p, struct drd_error *e)

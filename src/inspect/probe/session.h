@@ -71,7 +71,7 @@ bool session_run(const struct probe_run *run, const bool *wanted, const struct s
 /* The same for the resident engine, whose process has begun, and calls it at each hit. The run has only that process.
  * NULL: the client has no sites. */
 struct session *session_enter(const struct probe_run *run, const struct session_client *client, struct tracer *t);
-bool session_step(struct session *s, const struct tracer_stop *stop); /* False: the client did not go on. */
+enum session_next session_step(struct session *s, const struct tracer_stop *stop);
 /* The site must last until `end`. With `is_after`, the hit comes when the function returns. */
 void session_add(struct session *s, struct site *site, bool is_after, void *cookie);
 /* Other paths may have led to a return address before the first call did. So its visits up to the next event have the

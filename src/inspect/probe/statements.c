@@ -337,20 +337,13 @@ static bool is_decoded_json(struct action *a, const struct expr *x)
     return value_deref(a->hit->reader, v, &v) && v.type && text_is(v.type->name, "map[string]interface {}");
 }
 
-static bool entry_fill(struct action *a, const struct statement *s, void *context)
+bool action_content_read(struct action *a, const struct expr *x, bool is_membership, struct raft_entry *e)
 {
-    struct raft_entry *e = context;
     const char *text;
     size_t length;
-    uint64_t is_membership;
-    *e = (struct raft_entry){.type = '?'};
-    if (!action_index(a, s->value[0], &e->index) || !action_index(a, s->value[1], &e->term))
-        return false;
-    if (a->nodes->origins)
-        origins_entry_add(a->nodes->origins, a, e);
-    if (!s->value[2] || is_decoded_json(a, s->value[2])) /* A witness keeps only the index and the term. */
+    if (!x || is_decoded_json(a, x)) /* A witness keeps only the index and the term. */
         return true;
-    if (!content_read(a, s->value[2], &text, &length) || !action_number(a, s->value[3], &is_membership))
+    if (!content_read(a, x, &text, &length))
         return false;
     const char type = length ? 'c' : 'n';
     entry_content(e, is_membership ? 'm' : type, text, length);
@@ -362,6 +355,18 @@ static bool entry_fill(struct action *a, const struct statement *s, void *contex
     if (is_membership && e->term == 1) /* Each server makes the first configuration by itself. */
         e->digest = 0;
     return true;
+}
+
+static bool entry_fill(struct action *a, const struct statement *s, void *context)
+{
+    struct raft_entry *e = context;
+    uint64_t is_membership;
+    *e = (struct raft_entry){.type = '?'};
+    if (!action_index(a, s->value[0], &e->index) || !action_index(a, s->value[1], &e->term))
+        return false;
+    if (a->nodes->origins)
+        origins_entry_add(a->nodes->origins, a, e);
+    return action_number(a, s->value[3], &is_membership) && action_content_read(a, s->value[2], is_membership, e);
 }
 
 bool action_entry_read(struct action *a, struct value element, uint64_t index, struct raft_entry *e)

@@ -20,6 +20,8 @@ void action_vote(struct action *a, const char *candidate, uint64_t term);
 size_t life_log_place(const struct life *l, uint64_t index);
 void action_truncate(struct action *a, uint64_t last);
 void action_snapshot(struct action *a, uint64_t index, uint64_t term);
+/* Fills in the type, digest and text of an entry. They stay as they are if its content differs between nodes. */
+bool action_content_read(struct action *a, const struct expr *x, bool is_membership, struct raft_entry *e);
 bool action_entry_read(struct action *a, struct value element, uint64_t index, struct raft_entry *e);
 void action_append(struct action *a, const struct raft_entry *e);
 /* Whether `other` has this id, and is in the same process and group as `l`. */

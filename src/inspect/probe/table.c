@@ -7,6 +7,7 @@
 #include "values/rust_value.h"
 
 #define BYTES_MOST (32u << 20) /* Later rows are dropped. */
+#define DELIVERIES_ENOUGH 100  /* A guess reads each value in about five ways that fit, so these are 20 entries. */
 
 static int64_t text_read(struct table *t, struct reader *r, struct value v)
 {
@@ -72,8 +73,23 @@ void table_add(void *table, struct action *a)
         buffer_add(&t->rows, latest, count * sizeof *latest);
 }
 
+void table_delivery_add(struct table *t, const struct action *a, struct table_delivery d)
+{
+    d.life = (uint64_t)life_index(a);
+    buffer_add(&t->deliveries, &d, sizeof d);
+    const bool is_held = d.digest && (d.digest == d.held[0] || d.digest == d.held[1]);
+    t->committed[d.is_leader] += is_held && d.index - 1 <= d.commit;
+}
+
+bool table_has_enough(const struct table *t)
+{
+    const bool has_both = t->committed[0] >= DELIVERIES_ENOUGH && t->committed[1] >= DELIVERIES_ENOUGH;
+    return has_both || t->deliveries.length > BYTES_MOST;
+}
+
 void table_fini(struct table *t)
 {
+    free(t->deliveries.data);
     free(t->rows.data);
     free(t->texts.data);
     map_free(&t->latest);

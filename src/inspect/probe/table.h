@@ -14,15 +14,28 @@ struct table_text {
     char text[TABLE_TEXT + 1];
 };
 
+/* In place of its fact, each `delivers` shows how its values compare with the node's log. */
+struct table_delivery {
+    uint64_t line, life; /* of the statement; the index of the life in struct nodes */
+    uint64_t index, digest;
+    uint64_t held[2]; /* the digests that the log has at `index` - 1 and at `index`; 0: not known */
+    uint64_t commit, is_leader;
+};
+
 struct table {
-    struct buffer rows;  /* of int64_t: the index of the life in struct nodes, then the values */
-    struct buffer texts; /* of struct table_text */
-    struct map latest;   /* by life: its last row */
-    struct map has_text; /* by hash */
+    struct buffer deliveries; /* of struct table_delivery */
+    size_t committed[2];      /* those that have a committed entry of the log: of other nodes, and of leaders */
+    struct buffer rows;       /* of int64_t: the index of the life in struct nodes, then the values */
+    struct buffer texts;      /* of struct table_text */
+    struct map latest;        /* by life: its last row */
+    struct map has_text;      /* by hash */
 };
 
 /* For `sampled` in struct nodes, with a table as the context. */
 void table_add(void *table, struct action *a);
+void table_delivery_add(struct table *t, const struct action *a, struct table_delivery d); /* fills in `life` */
+/* Whether further deliveries would hardly show more, so that the replay may end. */
+bool table_has_enough(const struct table *t);
 void table_fini(struct table *t);
 
 #endif

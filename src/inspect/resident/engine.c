@@ -137,6 +137,9 @@ void resident_hit(const struct hook_frame *frame, uint64_t site)
     stop.thread = START->switched[tracer.turn].thread;
     hook_registers_export(frame, site, stop.registers.value);
     tracer.frame = frame;
-    if (!session_step(session, &stop))
+    const enum session_next next = session_step(session, &stop);
+    if (next == SESSION_LEAVE)
+        hook_drd_call(HOOK_LEAVE, 0, 0);
+    if (next != SESSION_GO_ON)
         hook_give_up();
 }

@@ -169,8 +169,8 @@ size_t tracer_objects(struct tracer *t, const struct tracer_object **objects);
 
 /* Whether it can start: the process has hooks, and has not moved. */
 bool tracer_resident_suits(const struct tracer *t);
-/* Gives the request to the engine, and runs to the end. If that fails, the tracer can only be closed. `e` is set only
- * if another attempt would fail too. */
+/* Gives the request to the engine, and runs until it is done. If that fails, the tracer can only be closed. `e` is set
+ * only if another attempt would fail too. */
 bool tracer_resident_run(struct tracer *t, const void *request, size_t size, struct drd_error *e);
 /* A copy of an array in the engine's heap, to be freed. NULL if it is not there. The process may have written anything.
  */

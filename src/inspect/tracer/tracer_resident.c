@@ -104,6 +104,8 @@ bool tracer_resident_run(struct tracer *t, const void *request, size_t size, str
     do
         outcome = hooks_await(t, TRACER_NO_EVENT, e);
     while (outcome == HOOKS_CALLED && call_answer(t));
+    if (outcome == HOOKS_CALLED)
+        return t->hooks->mailbox->call == HOOK_LEAVE;
     return outcome == HOOKS_STOPPED && t->hooks->points && !t->hooks->mailbox->is_evaluating;
 }
 
