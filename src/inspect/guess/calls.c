@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "guess/outlets.h"
 #include "probe/apply.h"
 #include "util/alloc.h"
 
@@ -69,6 +70,7 @@ static bool program_read(void *context, struct program *p)
     crashes_write(&c);
     messages_write(&c);
     members_write(&c);
+    g->outlets = outlets_find(&c);
     fclose(c.node_lines);
     fclose(c.places);
     return true;

@@ -25,6 +25,11 @@ struct guessed_calls {
     bool has_messages, has_grants, has_crashes;
 };
 
+/* The lines that read applies. The texts may be NULL. */
+struct guessed_applies {
+    char *node_lines, *places;
+};
+
 /* What rust.c knows besides the layout. */
 struct rust_draft {
     bool is_rust;
@@ -37,11 +42,14 @@ struct guess {
     struct layout layout; /* Its types are gone when the program is closed. */
     char type[GO_NAME], package[GO_NAME];
     char entry_term[GO_NAME], entry_index[LAYOUT_INDEXES][GO_NAME], entry_content[GO_NAME];
+    char content_type[GO_NAME]; /* the name of the type of `entry_content` */
     bool is_allocated, is_vote_signed;
 
     struct sampling sampling;
     struct learned learned;
     struct guessed_calls calls;
+    struct outlets *outlets; /* through which entries may leave the node; may be NULL */
+    struct guessed_applies applies;
     struct rust_draft rust;
 };
 
@@ -52,6 +60,10 @@ bool guess_survey(struct guess *g, const struct probe_request *run, size_t runs,
 
 /* guess.c. Copies a layout with what must outlast its program. */
 void guess_layout_keep(struct guess *g, const struct layout *l);
+
+/* Replays a run with a file, and fills the table. The caller releases the table and `n`. */
+void guess_replay(struct probe_file *file, const struct probe_request *r, struct table *table, struct nodes *n,
+                  struct drd_error *e);
 
 /* rust.c. The first chooses the struct and its fields, without a replay. False if none looks like a node. */
 bool guess_rust_find(struct guess *g, const struct probe_request *r);
@@ -70,6 +82,10 @@ char *guess_draft_write(const struct guess *g, const struct sampling *s);
 /* calls.c: fills g->calls. guess_calls_fini frees its texts. */
 void guess_calls_find(struct guess *g, const struct probe_request *r);
 void guess_calls_fini(struct guess *g);
+
+/* applies.c: tries g->outlets in a replay, and fills g->applies. guess_applies_fini frees both. */
+void guess_applies_learn(struct guess *g, const struct probe_request *run, size_t runs);
+void guess_applies_fini(struct guess *g);
 
 /* log_lines.c */
 void guess_log_write(const struct guess *g, FILE *out);

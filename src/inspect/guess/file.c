@@ -124,8 +124,10 @@ char *guess_file_write(const struct guess *g)
     guess_log_write(g, out);
     commit_write(g, out);
     fputs(g->calls.node_lines ? g->calls.node_lines : "", out);
+    fputs(g->applies.node_lines ? g->applies.node_lines : "", out);
     guess_places_write(g, &g->sampling, out);
     fputs(g->calls.places ? g->calls.places : "", out);
+    fputs(g->applies.places ? g->applies.places : "", out);
     fclose(out);
     return text;
 }

@@ -2,8 +2,10 @@
 #include "guess/guess.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "guess/draft.h"
+#include "guess/signature.h"
 #include "probe/apply.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -20,6 +22,20 @@ static const char *name_keep(const char *name, char out[GO_NAME])
     return name ? out : NULL;
 }
 
+static const char *content_type(const struct layout *l)
+{
+    const struct layout_field *log = layout_find(l, MEANS_LOG);
+    char *path = xstrdup(l->entry_content ? l->entry_content : "");
+    struct type *t = log ? log->entry : NULL;
+    for (char *rest = path, *name; t && (name = strsep(&rest, ".")) != NULL;) {
+        uint64_t offset;
+        const struct type_field *f = struct_of(t) ? type_field_find(struct_of(t), name, &offset) : NULL;
+        t = f ? f->type : NULL;
+    }
+    free(path);
+    return t ? t->name : "";
+}
+
 void guess_layout_keep(struct guess *g, const struct layout *l)
 {
     const struct layout_field *vote = layout_find(l, MEANS_VOTE);
@@ -28,6 +44,7 @@ void guess_layout_keep(struct guess *g, const struct layout *l)
     for (size_t i = 0; i < LAYOUT_INDEXES; i++)
         g->layout.entry_index[i] = name_keep(l->entry_index[i], g->entry_index[i]);
     g->layout.entry_content = name_keep(l->entry_content, g->entry_content);
+    text_copy(content_type(l), g->content_type, sizeof g->content_type);
     g->is_vote_signed = vote && vote->type->kind == TYPE_INT;
 }
 
@@ -62,26 +79,37 @@ static bool program_is_for(void *file, struct program *p)
     return probe_file_package(file, p, true) != NULL;
 }
 
-static void samples_read(struct samples *samples, struct probe_file *file, const struct probe_request *r,
-                         struct drd_error *e)
+void guess_replay(struct probe_file *file, const struct probe_request *r, struct table *table, struct nodes *n,
+                  struct drd_error *e)
 {
     enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
     bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
     const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, .progress = r->progress};
-    struct table table = {0};
-    struct nodes n = {&run, &file, 1, mode, .sampled = table_add, .context = &table};
+    *table = (struct table){0};
+    *n = (struct nodes){&run, &file, 1, mode, .sampled = table_add, .context = table};
     const bool has_nodes = probe_programs_each(r, program_is_for, file, wanted);
     size_t processes = 0;
     for (size_t i = 0; i < r->processes; i++)
         processes += wanted[i] && r->process[i].number; /* Process 0 holds the faults. */
-    n.may_be_resident = processes == 1;
-    if (has_nodes && nodes_read(&n, wanted, e) && n.misfit.exit_code && !n.lives)
-        *e = n.misfit;
+    n->may_be_resident = processes == 1;
+    if (has_nodes && nodes_read(n, wanted, e) && n->misfit.exit_code && !n->lives)
+        *e = n->misfit;
+    n->run = NULL;
+    n->file = NULL;
+    n->mode = NULL;
+    free(wanted);
+    free(mode);
+}
+
+static void samples_read(struct samples *samples, struct probe_file *file, const struct probe_request *r,
+                         struct drd_error *e)
+{
+    struct table table;
+    struct nodes n;
+    guess_replay(file, r, &table, &n, e);
     samples_add(samples, &table, &n);
     table_fini(&table);
     nodes_fini(&n);
-    free(wanted);
-    free(mode);
 }
 
 static bool guess_learn(struct guess *g, const void *lessons, struct drd_error *e)
@@ -122,7 +150,9 @@ bool probe_guess(const struct probe_request *r, size_t runs, char **text, struct
     *text = NULL;
     if (is_usable) {
         guess_calls_find(g, r);
+        guess_applies_learn(g, r, runs);
         *text = guess_file_write(g);
+        guess_applies_fini(g);
         guess_calls_fini(g);
     }
     free(g);

@@ -144,6 +144,7 @@ void learn(const struct samples *s, struct learned *out)
     EACH_SAMPLE (s, x) {
         if (rise_of(s, x, l.term))
             out->evidence = SAW_TERMS;
+        out->has_entries |= rise_of_log(s, x, LENGTH) > 0;
     }
 
     id_learn(&l);

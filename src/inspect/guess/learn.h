@@ -38,6 +38,7 @@ struct learned {
     int64_t relative_shift;  /* takes away the first value of what is then added to it */
     bool doubts_commit;      /* No field behaved like a commit index. */
     bool has_log;
+    bool has_entries;                                      /* A log grew in the runs. */
     const struct layout_field *last, *last_term, *log_map; /* They show the end of a log that is no list. */
     const char *index;                                     /* the field in which entries keep their index */
     int64_t index_shift;

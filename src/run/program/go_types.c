@@ -5,6 +5,7 @@
 
 enum { TYPE_FLAGS = 20, TYPE_KIND = 23, TYPE_NAME = 40, TYPE_ELEMENT = 48 };
 enum { STRUCT_FIELDS = 56, TYPE_COUNT = 64, STRUCT_CAPACITY = 72, STRUCT_SIZE = 80 };
+enum { CHANNEL_SIZE = 64, FUNCTION_ARGUMENTS = 48, FUNCTION_SIZE = 56, UNCOMMON_SIZE = 16 };
 enum { FIELD_TYPE = 8, FIELD_OFFSET = 16, FIELD_SIZE = 24 };
 enum { KIND_MASK = 31, FLAG_UNCOMMON = 1, FLAG_EXTRA_STAR = 2, FIELDS_MOST = 65536 };
 
@@ -69,6 +70,29 @@ uint64_t go_struct_find(const struct go_types *types, const char *name, uint64_t
             return range.start + at;
     }
     return 0;
+}
+
+/* A channel is one pointer, so its descriptor begins with two words of 8. */
+uint64_t go_channel_find(const struct go_types *types, uint64_t after)
+{
+    const struct go_range range = types->range;
+    const uint8_t *bytes = go_bytes(types->program, range.start, range.size);
+    uint64_t at = after >= range.start ? after - range.start + 8 : -range.start % 8;
+    for (; bytes && at + CHANNEL_SIZE <= range.size; at += 8) {
+        const uint8_t *type = bytes + at;
+        if ((type[TYPE_KIND] & KIND_MASK) == GO_CHAN && number_of(type, 8) == 8 && number_of(type + 8, 8) == 8)
+            return range.start + at;
+    }
+    return 0;
+}
+
+uint64_t go_argument_at(const struct go_types *types, uint64_t type, uint64_t i)
+{
+    const uint8_t *bytes = go_bytes(types->program, type, FUNCTION_SIZE);
+    if (!bytes || (bytes[TYPE_KIND] & KIND_MASK) != GO_FUNC || i >= number_of(bytes + FUNCTION_ARGUMENTS, 2))
+        return 0;
+    const uint64_t first = type + FUNCTION_SIZE + (bytes[TYPE_FLAGS] & FLAG_UNCOMMON ? UNCOMMON_SIZE : 0);
+    return go_pointer(types->program, first + 8 * i);
 }
 
 bool go_type_read(const struct go_types *types, uint64_t type, struct go_type *out)

@@ -64,6 +64,10 @@ bool go_types_init(struct go_types *types, const struct go_program *g);
 /* The first struct type of this name, such as "runtime.g", at an address above `after`; 0 if there is none. Packages
  * with the same last name have types of the same name. NULL is any name. Takes some milliseconds in a large program. */
 uint64_t go_struct_find(const struct go_types *types, const char *name, uint64_t after);
+/* The same for channel types. */
+uint64_t go_channel_find(const struct go_types *types, uint64_t after);
+/* The type of a function type's argument; 0 after the last. */
+uint64_t go_argument_at(const struct go_types *types, uint64_t type, uint64_t i);
 bool go_type_read(const struct go_types *types, uint64_t type, struct go_type *out);
 /* The import path of the package that declares a struct. False if the struct has no name. */
 bool go_struct_package(const struct go_types *types, uint64_t type, char out[GO_NAME]);
