@@ -41,6 +41,11 @@ expect 1 "$drd" explain
 has '^  .* c[0-9]* writes "v.*" to k[0-9]* on a$'
 has '^> .* c[0-9]* gets k[0-9]* from [bc]: "v.*<-- missed'
 [ "$(uname -m)" != x86_64 ] || has '--> .*store.c:'
+expect 0 "$drd" log --kind result
+has ' c[0-9]* gets k[0-9]* from [bc]: "v'
+expect 0 "$drd" sql "SELECT 'reads=' || count(*) FROM operation r JOIN operation w USING (key, value)
+    WHERE r.kind = 'get' AND w.kind = 'put' AND r.source = 'client' AND w.time < r.ended"
+has '^reads=[1-9]'
 simulate 125 single
 has 'a write of another key replaced'
 simulate 125 apart
