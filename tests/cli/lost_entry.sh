@@ -25,7 +25,7 @@ lacks() { ! grep -q -e "$1" words || wrong "$name: '$1' in: $(cat words)"; }
 successor='2/elect/2 2/put/c 2/beat'
 
 lose unsent "1/early/b $successor 2" 'at 3s kill n3\n'
-shows '^error: n1 acknowledged "b" before it was committed, and no log shows it' 'puts b = "value-98x" on n1' 'n1 answers 200'
+shows '^error: n1 acknowledged "b" before it was committed, and no log shows it' 'writes "value-98x" to b on n1' 'n1 answers 200'
 lacks killed
 event=$(sed 's/.*stop at the answer: .* --until \([^ ]*\).*/\1/' words)
 "$drd" log --all --node n1 unsent.drd | grep -q "^$event .*200 OK" || wrong "$event is not the answer"

@@ -101,4 +101,9 @@ before=$(cksum <old.drd)
 expect 0 "$drd" sql --csv old.drd "SELECT count(*), count(sender), min(type) FROM message WHERE type LIKE 'Append%'"
 [ "$(tail -n 1 out | tr -d '\r')" = "23,23,AppendEntries" ] || wrong "a redacted pack of 0.1.0: $(tail -n 1 out)"
 [ "$(cksum <old.drd)" = "$before" ] || wrong "the pack was changed"
+
+# A node's protocol shows its clients' requests.
+cp "$here/../../traces/T24.drd" clients.drd
+expect 0 "$drd" sql --csv clients.drd "SELECT node, kind, key, value, outcome, log_index, source FROM operation"
+[ "$(tail -n 1 out | tr -d '\r')" = "n1,put,x,A,done,3,node" ] || wrong "operations: $(tail -n 1 out)"
 exit $failed

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "store/workload_line.h"
+#include "util/text.h"
 
 #define INDEX_FACT "workload_lines"
 #define KEY_SIZE 32
@@ -32,6 +33,11 @@ bool workload_index_has(struct store *s, uint32_t process)
 {
     char key[KEY_SIZE];
     return store_fact(s, process_key(process, key), NULL, 0);
+}
+
+bool workload_is_own_process(const struct store_process *p)
+{
+    return p && p->exe && text_is(text_base_name(p->exe), "drd_workload");
 }
 
 bool workload_is_of_service(struct store *s)

@@ -13,6 +13,7 @@ bool workload_index_add(struct store *s, uint32_t process, const uint8_t *bytes,
 bool workload_index_is_empty(struct store *s);
 /* The process has read or written bytes that look like such a line. */
 bool workload_index_has(struct store *s, uint32_t process);
+bool workload_is_own_process(const struct store_process *p); /* It runs drd_workload. Accepts NULL. */
 /* The run's command is DRD's workload for a Procfile. */
 bool workload_is_of_service(struct store *s);
 

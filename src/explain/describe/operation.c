@@ -118,7 +118,7 @@ static void operation_screen(struct diagnostic *d, const struct explanation *x, 
     d->stop_label = *d->stop_event ? "stop at the answer" : NULL;
     if (row)
         why_row_describe(d, row, "the answer came from this line, at", false);
-    if (*serving_node(v) && v->first_answer->answer.notes && text_starts(*v->first_answer->answer.note, "When"))
+    if (*serving_node(v) && v->first_answer->answer.notes) /* The first says how far that node was. */
         diagnostic_note(d, NOTE_HARM, "%s", *v->first_answer->answer.note);
     if (*u->expected)
         diagnostic_note(d, NOTE_EVIDENCE, "porcupine found no order; the one that got furthest left %s %s",

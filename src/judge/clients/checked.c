@@ -200,19 +200,10 @@ void checked_conclude(struct conclusion *c, const struct conclusion_run *run)
         if (has_led_to(&all->unexplained[i], &c->moment))
             all->subject = &all->unexplained[i];
     }
-    if (!all->subject) {
+    if (all->subject)
+        c->verdict.checked = all;
+    else
         checked_free(all);
-        return;
-    }
-
-    struct verdict *v = &c->verdict;
-    size_t kept = 0;
-    for (size_t i = 0; i < v->gaps; i++) {
-        if (!v->gap[i].is_about_clients)
-            v->gap[kept++] = v->gap[i];
-    }
-    v->gaps = kept;
-    v->checked = all;
 }
 
 void checked_free(struct checked *c)

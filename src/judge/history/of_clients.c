@@ -116,7 +116,7 @@ bool operations_of_clients(struct operations *out, struct store *s, const struct
     if (!workload_is_of_service(s))
         return true;
     for (const struct store_process *p = process; p < process + processes; p++) {
-        if (!p->forked && p->exe && text_is(text_base_name(p->exe), "drd_workload"))
+        if (!p->forked && workload_is_own_process(p))
             return client_read(out, s, p->number, e);
     }
     return true;

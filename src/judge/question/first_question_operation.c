@@ -15,9 +15,9 @@
 #include "why/request.h"
 
 #define EVENTS_BEFORE 1500 /* the request, for what the nodes did just before it */
-#define FIRST_OP 1
 #define EVENTS_MOST 15000
 #define EVENTS_AFTER 64 /* between the clock's reading and the entry in the history */
+#define FIRST_OP 1
 
 /* ---- the answer's bytes ---- */
 
@@ -149,7 +149,7 @@ static bool is_ahead(const struct standing *a, const struct standing *b)
     return a->is_leader && (a->term > b->term || (b->has_applies && a->applied > b->applied));
 }
 
-/* Says how far the node was, and a leader that was further. */
+/* Says how far the node was, and a leader that was further. The first screen shows this first note. */
 static void standings_note(struct why_graph *g, uint32_t op, struct why_answer *a)
 {
     const struct step_names *names = &g->why->names;
@@ -174,6 +174,8 @@ static void standings_note(struct why_graph *g, uint32_t op, struct why_answer *
     fclose(out);
     if (all[node].term)
         why_note(a, "When it answered, %s.", text);
+    else
+        why_note(a, "When it answered, DRD had seen no term of %s.", step_node_name(names, node));
     free(text);
     free(all);
 }

@@ -33,7 +33,7 @@ extern const char *const verdict_status_names[3];
 struct verdict_gap {
     bool decisive; /* without a finding it leaves open whether there is one */
     bool is_about_states; /* A comparison of the nodes' data closes it. */
-    bool is_about_clients; /* A history that the test checked closes it. */
+    bool is_about_clients; /* A check by the test or by DRD's client closes it. */
     bool has_cluster; /* it concerns only `cluster` */
     size_t cluster;
     char text[320];

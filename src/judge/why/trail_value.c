@@ -1,6 +1,7 @@
 /* Follows a value back by one hop: from a store or a use to the store before it, or to its origin. */
 #include <stdlib.h>
 
+#include "store/workload_index.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "why/messages.h"
@@ -151,6 +152,9 @@ static void input_follow(struct trail *t, struct strand s, uint32_t input)
     struct drd_error e = {0};
     if (t->stays_in_process || !why_input_origin(s.graph, input, &origin) || !origin.process)
         return;
+    const struct step_names *names = &s.graph->why->names;
+    if (workload_is_own_process(store_process_find(names->process, names->processes, origin.process)))
+        return; /* The lines of DRD's own client explain nothing. */
     if (!may_cross(t, &s, &origin)) {
         why_note(t->answer, "Ask about a row to follow its value into the process that wrote it.");
         return;
