@@ -24,5 +24,5 @@ expect 0 "$drd" why "$(cd "$DRD_STORE/tags" && echo catch-*-PROMISE)"
 grep -q 'main.go:[0-9]*, in (\*machine).Restore' out && grep -q 'main.go:[0-9]*, in (\*machine).Snapshot' out ||
     wrong "drd why does not lead through the restore to the snapshot"
 "$drd" explain -v "$(cd "$DRD_STORE/tags" && echo catch-*-PROMISE)" >out 2>err || true
-grep -q '^NOT SEEN' out && ! grep -q 'lost writes and stale reads' out || wrong "NOT SEEN denies the client's checks"
+grep -q ' stale reads were not checked; --linearizable' out || wrong "NOT SEEN is not about the client's checks"
 leave

@@ -40,9 +40,19 @@ bool workload_is_own_process(const struct store_process *p)
     return p && p->exe && text_is(text_base_name(p->exe), "drd_workload");
 }
 
-bool workload_is_of_service(struct store *s)
+static bool command_has(struct store *s, const char *words)
 {
     char command[PATH_MAX] = "";
     store_fact(s, "command", command, sizeof command);
-    return strstr(command, "drd_workload service ") || strstr(command, "drd_workload' service ");
+    return strstr(command, words);
+}
+
+bool workload_is_of_service(struct store *s)
+{
+    return command_has(s, "drd_workload service ") || command_has(s, "drd_workload' service ");
+}
+
+bool workload_checks_reads(struct store *s)
+{
+    return command_has(s, " --linearizable ");
 }

@@ -16,5 +16,6 @@ bool workload_index_has(struct store *s, uint32_t process);
 bool workload_is_own_process(const struct store_process *p); /* It runs drd_workload. Accepts NULL. */
 /* The run's command is DRD's workload for a Procfile. */
 bool workload_is_of_service(struct store *s);
+bool workload_checks_reads(struct store *s); /* That command has --linearizable. */
 
 #endif

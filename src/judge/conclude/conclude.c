@@ -15,6 +15,7 @@
 #include "clues/clues.h"
 #include "clues/stale_lead.h"
 #include "conclude/choice.h"
+#include "conclude/client_gap.h"
 #include "conclude/failed_tests.h"
 #include "conclude/probing.h"
 #include "conclude/states.h"
@@ -305,28 +306,11 @@ static void recovery_find(struct conclusion *c, const struct conclusion_run *run
     c->verdict.worked_until = committed > violated + SECOND ? committed - begin : 0;
 }
 
-/* The gap says that nobody checked the clients' results, but the test or DRD's client has. */
-static void client_gap_close(struct conclusion *c)
-{
-    struct verdict *v = &c->verdict;
-    const struct workload_log *log = &c->failure.workload;
-    bool is_checked = v->checked || (v->is_service && v->promise);
-    for (size_t i = 0; v->is_service && i < log->events; i++)
-        is_checked |= text_is(log->event[i].line.name, WORKLOAD_READ_BACK);
-
-    size_t kept = 0;
-    for (size_t i = 0; i < v->gaps; i++) {
-        if (!is_checked || !v->gap[i].is_about_clients)
-            v->gap[kept++] = v->gap[i];
-    }
-    v->gaps = kept;
-}
-
 static void add_parts(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     struct verdict *v = &c->verdict;
     failed_tests_conclude(c, run);
-    client_gap_close(c);
+    client_gap_correct(c, run->store);
     if (v->has_inside_faults && !(wanted & CONCLUSION_QUIET))
         inside_conclude(c, run);
     if (!v->has_inside_faults && !(wanted & CONCLUSION_QUIET))
