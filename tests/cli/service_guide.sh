@@ -23,6 +23,4 @@ follow 'docs/service.md#' 'catch Procfile=>catch Procfile --jobs 1'
 expect 0 "$drd" why "$(cd "$DRD_STORE/tags" && echo catch-*-PROMISE)"
 grep -q 'main.go:[0-9]*, in (\*machine).Restore' out && grep -q 'main.go:[0-9]*, in (\*machine).Snapshot' out ||
     wrong "drd why does not lead through the restore to the snapshot"
-"$drd" explain -v "$(cd "$DRD_STORE/tags" && echo catch-*-PROMISE)" >out 2>err || true
-grep -q ' stale reads were not checked; --linearizable' out || wrong "NOT SEEN is not about the client's checks"
 leave

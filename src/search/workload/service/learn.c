@@ -162,10 +162,10 @@ static void readers_confirm(struct service *s, size_t first, size_t end)
     }
 }
 
-static void patience_learn(struct service *s, size_t first)
+static void patience_learn(struct service *s, size_t first, size_t end)
 {
     s->patience = PATIENCE_LEAST;
-    for (size_t i = first + 1; i < s->writes; i++) {
+    for (size_t i = first + 1; i < end; i++) {
         if (s->write[i]->known && !s->write[i]->replaces)
             s->patience = MAX(s->patience, 3 * (s->write[i]->answered - s->write[i - 1]->answered));
     }
@@ -256,6 +256,21 @@ static void others_learn(struct service *s, size_t first, size_t end)
     ids_learn(s);
 }
 
+/* An election may have met the first attempt to replace a value. Returns the second attempt, or else `failed`. */
+static struct write *replacement_repeat(struct service *s, struct write *failed)
+{
+    const size_t first = round_put(s);
+    workload_sleep(SECOND);
+    for (size_t i = first, end = s->writes; i < end; i++) {
+        if (write_is_acknowledged(s->write[i])) {
+            struct write *again = service_put(s->write[i]->put->node, s->write[i]);
+            workload_sleep(SECOND);
+            return again;
+        }
+    }
+    return failed;
+}
+
 void service_learn(struct service *s)
 {
     s->patience = FIRST_PATIENCE;
@@ -289,12 +304,16 @@ void service_learn(struct service *s)
         others_learn(s, first, end);
     acknowledgement_add(opening);
     s->can_replace = write_is_readable(again);
+    if (s->is_sparing && !s->can_replace) {
+        again = replacement_repeat(s, again);
+        s->can_replace = write_is_readable(again);
+    }
     if (s->can_replace)
         acknowledgement_add(again);
     else if (s->is_linearizable)
         workload_unchecked("--linearizable needs writes that replace a value: %s",
                            exchange_words(again->put, (char[WORDS_SIZE]){0}));
-    patience_learn(s, first);
+    patience_learn(s, first, end);
     if (s->put_kind >= REQUEST_COMMAND)
         command_check(s, opening->put->node, first);
     s->first_checked = first;
