@@ -60,8 +60,10 @@ class Run:
 
     def ready(self):
         """Returns the time of day at which the set-up ended."""
-        start, ready = self.printed(r"started at (\d+)"), self.printed("DRD ready")
-        return int(start[2]) + round(1000 * (float(ready[1]) - float(start[1])))
+        ready = self.printed("DRD ready")
+        # A node may be delayed between its clock reading and its line, which makes the time of day seem earlier.
+        starts = re.findall(r"(\d+\.\d+) s +\| started at (\d+)", self.output[: ready.start()])
+        return max(int(day) + round(1000 * (float(ready[1]) - float(time))) for time, day in starts)
 
     def verdict(self):
         """Returns "passed", the name of the broken promise or "unchecked", and DRD's reason."""

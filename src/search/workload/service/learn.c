@@ -162,10 +162,10 @@ static void readers_confirm(struct service *s, size_t first, size_t end)
     }
 }
 
-static void patience_learn(struct service *s, size_t first, size_t end)
+static void patience_learn(struct service *s, size_t first)
 {
     s->patience = PATIENCE_LEAST;
-    for (size_t i = first + 1; i < end; i++) {
+    for (size_t i = first + 1; i < s->writes; i++) {
         if (s->write[i]->known && !s->write[i]->replaces)
             s->patience = MAX(s->patience, 3 * (s->write[i]->answered - s->write[i - 1]->answered));
     }
@@ -256,26 +256,15 @@ static void others_learn(struct service *s, size_t first, size_t end)
     ids_learn(s);
 }
 
-/* An election may have met the first attempt to replace a value. Returns the second attempt, or else `failed`. */
-static struct write *replacement_repeat(struct service *s, struct write *failed)
-{
-    const size_t first = round_put(s);
-    workload_sleep(SECOND);
-    for (size_t i = first, end = s->writes; i < end; i++) {
-        if (write_is_acknowledged(s->write[i])) {
-            struct write *again = service_put(s->write[i]->put->node, s->write[i]);
-            workload_sleep(SECOND);
-            return again;
-        }
-    }
-    return failed;
-}
+/* The writes of one attempt to learn. */
+struct samples {
+    size_t first, end;
+    struct write *again; /* It replaces the opening write. */
+};
 
-void service_learn(struct service *s)
+static struct samples samples_take(struct service *s)
 {
-    s->patience = FIRST_PATIENCE;
-    if (s->is_sparing)
-        peers_await(s);
+    s->opening = NULL;
     struct write *opening = s->opening = first_write(s);
     ports_rank(s);
     if (s->is_sparing)
@@ -296,25 +285,32 @@ void service_learn(struct service *s)
     }
     if (s->is_sparing && lacking)
         readers_confirm(s, first, end);
+    s->can_replace = s->readers && write_is_readable(again);
+    return (struct samples){first, end, again};
+}
+
+void service_learn(struct service *s)
+{
+    s->patience = FIRST_PATIENCE;
+    if (s->is_sparing)
+        peers_await(s);
+    struct samples taken = samples_take(s);
+    if (s->is_sparing && !s->can_replace) /* An election may have met the samples. */
+        taken = samples_take(s);
     if (!s->readers)
         workload_unchecked("no node shows all writes, even without faults; if nodes must be told to join, do that in "
                            "a line \"release: COMMAND\"");
 
     if (s->is_sparing)
-        others_learn(s, first, end);
-    acknowledgement_add(opening);
-    s->can_replace = write_is_readable(again);
-    if (s->is_sparing && !s->can_replace) {
-        again = replacement_repeat(s, again);
-        s->can_replace = write_is_readable(again);
-    }
+        others_learn(s, taken.first, taken.end);
+    acknowledgement_add(s->opening);
     if (s->can_replace)
-        acknowledgement_add(again);
+        acknowledgement_add(taken.again);
     else if (s->is_linearizable)
         workload_unchecked("--linearizable needs writes that replace a value: %s",
-                           exchange_words(again->put, (char[WORDS_SIZE]){0}));
-    patience_learn(s, first, end);
+                           exchange_words(taken.again->put, (char[WORDS_SIZE]){0}));
+    patience_learn(s, taken.first);
     if (s->put_kind >= REQUEST_COMMAND)
-        command_check(s, opening->put->node, first);
-    s->first_checked = first;
+        command_check(s, s->opening->put->node, taken.first);
+    s->first_checked = taken.first;
 }
