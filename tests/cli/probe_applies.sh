@@ -52,8 +52,16 @@ for seed in ${SEEDS:-0 1 2 3 4 5 6 7 8 9}; do
     fi
 done
 
-# The lines serve in a file that its user has checked, too.
+# A release that saw no applies named this failure after its commit index.
+echo 4:c1b7e5-T08 >known.txt
+says lowered 'Applied in order: *'
+"$drd" triage --known known.txt run.drd >out 2>err || true
+grep -q '^KNOWN' out || wrong "the fingerprint without the applies is no alias"
 says twice 'Applied in order: *'
+"$drd" triage --known known.txt run.drd >out 2>err || true
+grep -q '^NEW' out || wrong "a failure without a lowered commit index has that alias"
+
+# The lines serve in a file that its user has checked, too.
 expect 0 "$drd" probe --guess run.drd
 sed '/^guessed$/d' out >own.probes
 expect 1 "$drd" explain --no-passing --no-source --probes own.probes run.drd

@@ -160,6 +160,7 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
     struct evidence evidence;
     struct raft_observer observer[OBSERVERS_MOST];
     struct raft_reading reading = {run->store, run->process, run->processes, observer, .unread = &unread};
+    reading.skip_deliveries = wanted & CONCLUSION_OLD_APPLIES;
     observer[reading.observers++] = evidence_observer(&evidence);
     c->progress.until = progress_until(c, run);
     observer[reading.observers++] = raft_progress_observer(&c->progress);
@@ -403,9 +404,12 @@ static void old_release_alias(struct conclusion *c, const struct conclusion_run 
 }
 
 /* Lists of known failures hold the fingerprints of earlier releases. Those may have chosen another frame, and may have
- * named a failure after the test's cleanup, or after a stall that has no link to it. */
+ * named a failure after the test's cleanup, or after a stall that has no link to it. Their probes saw no applies. */
 static void old_releases_alias(struct conclusion *c, const struct conclusion_run *run)
 {
+    const bool has_mistakes = c->model->findings || c->model->breaks;
+    if (has_mistakes && c->verdict.evidence.applies && derived_any(run->store) && !c->verdict.promise)
+        old_release_alias(c, run, CONCLUSION_OLD_APPLIES);
     if (c->failure.has_changed_output && !c->verdict.promise)
         old_release_alias(c, run, 0);
     if (c->failure.has_changed_choice && !c->verdict.promise && !c->verdict.finding)

@@ -41,7 +41,7 @@ static void pass_fact(void *context, const struct raft_fact *fact)
     const struct raft_reading *r = pass->reading;
     if (r->accepts && !r->accepts(r->accepts_context, fact))
         return;
-    if (raft_relays_has(&pass->model->relays, fact->process))
+    if (raft_relays_has(&pass->model->relays, fact->process) || (r->skip_deliveries && fact_is_delivery(fact)))
         return;
 
     raft_read_fact(pass->model, r->observer, r->observers, fact);

@@ -36,6 +36,7 @@ struct raft_reading {
     struct latencies *latencies;    /* with `unread`: receives the durations of requests */
     struct raft_keep keep;          /* log indexes whose details must outlast compaction of the model */
     bool skip_rules;                /* only the state is wanted */
+    bool skip_deliveries;           /* see fact_is_delivery */
     /* An earlier model of the same run. Its layout is reused, so one pass is enough and nodes keep their indexes. */
     const struct raft_model *like;
     /* Leaves out the facts for which it returns false. Needs `like`. */

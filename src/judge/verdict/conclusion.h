@@ -31,6 +31,7 @@ enum conclusion_part {
     CONCLUSION_OLD_CHOICE = 1 << 12,       /* FAILURE_OLD_CHOICE: for aliases */
     CONCLUSION_OLD_OUTPUT = 1 << 13,       /* FAILURE_OLD_OUTPUT: likewise */
     CONCLUSION_APPLIES = 1 << 14,          /* a run that passed is probed for its applies, as one that failed is */
+    CONCLUSION_OLD_APPLIES = 1 << 15,      /* the applies that probes saw are left out: for aliases */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */

@@ -1,7 +1,7 @@
 """appliers.py SEED: prints a Go program with a correct Raft, whose way of applying entries the seed chooses.
 
-The program has no timers. Its argument switches on a bug in one follower: twice, skip, order, early, content or
-overtaken. It prints how many entries its state machines got. The first line of the source names the choices.
+The program has no timers. Its argument switches on a bug in one follower: twice, skip, order, early, content,
+lowered or overtaken. It prints how many entries its state machines got. The first line of the source names the choices.
 """
 import random
 import sys
@@ -308,6 +308,9 @@ func main() {
     nodes[$victim].armed = true
     write(1, 2)
     runAll()
+    if bug == "lowered" {
+        nodes[2].change(func() { nodes[2].commitIndex, nodes[2].lastApplied = 0, 0 })
+    }
     start(1, nodes[1]) // It applies from the start.
     write(1, 2)
     runAll()
