@@ -11,6 +11,12 @@ uint64_t line_key(const struct code_line *line)
     return map_pair_key((uintptr_t)line->file, line->line);
 }
 
+uint64_t op_task(const struct graph *g, uint32_t label)
+{
+    const struct op *o = graph_op(g, label);
+    return o->kind == OP_ENTER ? o->value : g->op[o->frame].value;
+}
+
 static size_t own_lines(const struct graph *g, uint32_t op, const struct code_line **lines)
 {
     return graph_op(g, op)->insn ? code_lines_at(g->code, graph_insn(g, op)->pc, lines) : 0;

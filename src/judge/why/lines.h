@@ -35,6 +35,7 @@ bool text_is_select(const char *text);       /* of Go, or one of its cases */
 bool text_is_guarded_case(const char *text); /* "case a < b:", which Go has for a chain of conditions */
 bool text_is_case(const char *text);         /* "case X:", without a statement or a comparison */
 
+uint64_t op_task(const struct graph *g, uint32_t label); /* the thread or goroutine that ran it */
 /* Whether one of the known operations is another execution of the same instruction. */
 bool op_is_other_round(const struct graph *g, const struct op *o, const uint32_t *known, size_t count);
 /* Whether it writes memory that outlives the call. */

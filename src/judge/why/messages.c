@@ -56,18 +56,13 @@ static bool is_read_often(const struct graph *g, uint64_t address)
     return calls > READERS_MOST;
 }
 
-static uint64_t task_of(const struct graph *g, uint32_t label)
-{
-    return g->op[graph_op(g, label)->frame].value;
-}
-
 bool load_is_of_message(const struct graph *g, uint32_t load)
 {
     const struct op *o = &g->op[load];
-    const bool is_foreign = task_of(g, default_origin(g, load) ?: value_source(g, load, false)) != task_of(g, load);
+    const bool is_foreign = op_task(g, default_origin(g, load) ?: value_source(g, load, false)) != op_task(g, load);
     if (is_foreign && graph_op(g, o->input[0])->kind == OP_COPY)
         return true;
-    const bool is_own_copy = is_foreign && task_of(g, o->input[0]) == task_of(g, load);
+    const bool is_own_copy = is_foreign && op_task(g, o->input[0]) == op_task(g, load);
     return (is_own_copy || reads_messages(g, load)) && !is_read_often(g, o->address);
 }
 

@@ -44,11 +44,6 @@ static const struct graph_call *call_find(const struct graph *g, uint64_t event)
     return NULL;
 }
 
-static uint64_t task_of(const struct graph *g, uint32_t op)
-{
-    return g->op[g->op[op].kind == OP_ENTER ? op : g->op[op].frame].value;
-}
-
 /* The nearest line of the project in the task of a call: after it with step 1, and before it with -1. */
 static struct call_level task_statement(const struct why_graph *wg, const struct graph_call *c, int step)
 {
@@ -56,7 +51,7 @@ static struct call_level task_statement(const struct why_graph *wg, const struct
     struct call_level at = {0};
     uint32_t op = c->at.next - (step < 0);
     for (unsigned n = 0; c->at.control && !at.op && op && op < g->ops && n < TASK_OPS_MOST; n++, op += (uint32_t)step) {
-        if (task_of(g, op) != task_of(g, c->at.control))
+        if (op_task(g, op) != op_task(g, c->at.control))
             continue;
         at = step < 0 ? own_level(g, op) : own_statement(wg, op); /* A function may do nothing but return. */
     }
@@ -140,7 +135,7 @@ uint32_t own_map_load(const struct why_graph *wg, uint64_t since, uint32_t until
     for (uint32_t op = until; op && (g->op[op].event > since || g->op[op].kind == OP_INPUT); op--) {
         uint64_t address;
         const bool is_candidate = g->op[op].flags & OP_LOADS && op_accesses_field(g, op) &&
-                                  task_of(g, op) == task_of(g, until) && is_own(g, why_line_of(wg, op));
+                                  op_task(g, op) == op_task(g, until) && is_own(g, why_line_of(wg, op));
         const struct type *type = is_candidate ? namer_field(wg->namer, op, &address) : NULL;
         if (type && type->kind == TYPE_MAP && load_is_of_state(g, op))
             return op;

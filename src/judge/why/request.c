@@ -1,6 +1,7 @@
 #include "why/request.h"
 
 #include "util/text.h"
+#include "why/lines.h"
 #include "why/messages.h"
 
 /* A map that lacks a key returns a zero that is older than any request. Other calls return new memory. */
@@ -35,20 +36,15 @@ uint32_t request_source(const struct why_graph *wg, uint32_t label, const struct
     return 0;
 }
 
-static uint64_t task_of(const struct graph *g, uint32_t op)
-{
-    return g->op[g->op[op].frame].value;
-}
-
 /* A client may also call the node's code itself. Then nothing is sent. */
 bool request_has_sent(const struct why_graph *wg, uint32_t label, const struct why_request *r)
 {
     const struct graph *g = wg->graph;
-    const uint64_t client = task_of(g, LABEL_OP(r->delivered));
-    if (!r->delivered || task_of(g, LABEL_OP(label)) == client)
+    const uint64_t client = op_task(g, r->delivered);
+    if (!r->delivered || op_task(g, label) == client)
         return false;
     const uint32_t source = request_source(wg, label, r);
     const bool is_omitted_zero =
-        makes_zeros(g, source, r) && !graph_op(g, label)->value && task_of(g, source) != task_of(g, LABEL_OP(label));
-    return is_omitted_zero || (source && task_of(g, source) == client);
+        makes_zeros(g, source, r) && !graph_op(g, label)->value && op_task(g, source) != op_task(g, label);
+    return is_omitted_zero || (source && op_task(g, source) == client);
 }

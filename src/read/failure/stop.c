@@ -13,6 +13,7 @@
 #include "failure/printed.h"
 #include "store/connection.h"
 #include "store/redact.h"
+#include "store/workload_index.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/map.h"
@@ -383,7 +384,7 @@ static enum failure_stop stop_classify(const struct stop_search *s, const struct
 
 static bool is_own_workload(const struct endings *n)
 {
-    return n->count && text_is(text_base_name(n->process->exe), "drd_workload");
+    return n->count && workload_is_own_process(n->process);
 }
 
 /* DRD's own workload is no test. So it has not hung if a signal or --timeout ends its recording. */
