@@ -63,7 +63,8 @@ size_t anchors_facts(struct why *w, uint32_t process, const struct fact_anchor *
         struct reading r = {w, f, steps_create(NULL, NULL)};
         const struct raft_observer observer[] = {steps_observer(r.steps), {&r, .see = fact_see}};
         const struct step_names *n = &w->names;
-        const struct raft_reading all = {w->store, n->process, n->processes, observer, 2, .skip_rules = true, n->model};
+        const struct raft_reading all = {w->store, n->process,         n->processes,    observer,
+                                         2,        .skip_rules = true, .like = n->model};
         if (n->model->nodes)
             raft_model_destroy(raft_read(&all, &ignored));
         steps_destroy(r.steps);
