@@ -38,7 +38,12 @@ static const struct kind {
     [FAULT_LATE] = {"late", 0, 0, "a percentage of messages and their maximum delay"},
     [FAULT_REFUSE] = {"refuse", 0, 0, NULL},
     [FAULT_DAMAGE] = {"damage", 1, 1, "flip or truncate"},
+    [FAULT_OPERATE] = {"operate", 1, 1, "restart, lag, replace or upgrade"},
+    [FAULT_RENEW] = {"renew", 1, 1, NULL},
 };
+
+const char *const fault_action_word[FAULT_ACTIONS] = {
+    [ACTION_RESTART] = "restart", [ACTION_LAG] = "lag", [ACTION_REPLACE] = "replace", [ACTION_UPGRADE] = "upgrade"};
 
 static const char *const disks[FAULT_DISKS] = {
     [FAULT_DISK_WELL] = "well", [FAULT_DISK_SLOW] = "slow", [FAULT_DISK_FAIL] = "fail",
@@ -193,6 +198,13 @@ static bool network_read(struct fault *f, const struct rest *r, struct drd_error
     return is_share || wrong(e, first, "not a percentage");
 }
 
+static bool action_read(struct fault *f, const char *word, struct drd_error *e)
+{
+    while (f->value < FAULT_ACTIONS && !text_is(word, fault_action_word[f->value]))
+        f->value++;
+    return f->value < FAULT_ACTIONS || wrong(e, word, "unknown action; expected restart, lag, replace or upgrade");
+}
+
 static bool value_read(struct fault *f, const struct rest *r, struct drd_error *e)
 {
     const char *value = r->word[0];
@@ -205,6 +217,8 @@ static bool value_read(struct fault *f, const struct rest *r, struct drd_error *
         return network_read(f, r, e);
     if (r->count > 1)
         return wrong(e, r->word[r->count - 1], "unexpected argument");
+    if (f->kind == FAULT_OPERATE)
+        return action_read(f, value, e);
     if (f->kind == FAULT_SKEW || f->kind == FAULT_JUMP)
         return fault_duration(value, &f->value) || wrong(e, value, "not a time");
     f->value = strtol(value, &end, 10);
@@ -301,6 +315,7 @@ static void value_text(const struct fault *f, char *out, size_t size)
     case FAULT_DELAY: snprintf(out, size, "%lldns %lldns", value, most); break;
     case FAULT_LATE: snprintf(out, size, "%g%% %lldns", (double)value / 100, most); break;
     case FAULT_DAMAGE: snprintf(out, size, "%s %lld", f->truncates ? "truncate" : "flip", value); break;
+    case FAULT_OPERATE: text_copy(fault_action_word[value], out, size); break;
     case FAULT_DISK:
         if (f->disk == FAULT_DISK_SLOW && f->value == FAULT_STALL_DELAY)
             snprintf(out, size, "stall");

@@ -27,8 +27,14 @@ enum fault_kind {
     FAULT_LATE,
     FAULT_REFUSE, /* only recorded: a node tried to connect across a cut */
     FAULT_DAMAGE,
-    FAULT_KINDS, /* no fault that is known */
+    FAULT_OPERATE, /* A service's operator begins an action. */
+    FAULT_RENEW,   /* The node has left its cluster and has no data, so it starts next as a new member. */
+    FAULT_KINDS,   /* no fault that is known */
 };
+
+/* The `value` of FAULT_OPERATE. */
+enum fault_action { ACTION_RESTART, ACTION_LAG, ACTION_REPLACE, ACTION_UPGRADE, FAULT_ACTIONS };
+extern const char *const fault_action_word[FAULT_ACTIONS];
 
 /* What a disk does from then on. */
 enum fault_disk { FAULT_DISK_WELL, FAULT_DISK_SLOW, FAULT_DISK_FAIL, FAULT_DISK_FULL, FAULT_DISK_LIE, FAULT_DISKS };
