@@ -1,4 +1,5 @@
 #include "store/fault.h"
+#include "store/fault_more.h"
 
 #include <ctype.h>
 #include <errno.h>
@@ -198,11 +199,23 @@ static bool network_read(struct fault *f, const struct rest *r, struct drd_error
     return is_share || wrong(e, first, "not a percentage");
 }
 
-static bool action_read(struct fault *f, const char *word, struct drd_error *e)
+/* restart|replace|upgrade, or lag [WRITES] */
+static bool action_read(struct fault *f, const struct rest *r, struct drd_error *e)
 {
-    while (f->value < FAULT_ACTIONS && !text_is(word, fault_action_word[f->value]))
+    while (f->value < FAULT_ACTIONS && !text_is(r->word[0], fault_action_word[f->value]))
         f->value++;
-    return f->value < FAULT_ACTIONS || wrong(e, word, "unknown action; expected restart, lag, replace or upgrade");
+    if (f->value == FAULT_ACTIONS)
+        return wrong(e, r->word[0], "unknown action; expected restart, lag, replace or upgrade");
+    if (r->count > (f->value == ACTION_LAG ? 2 : 1))
+        return wrong(e, r->word[r->count - 1], "unexpected argument");
+    f->most = FAULT_LAG_WRITES;
+    if (r->count == 1)
+        return true;
+
+    char *end;
+    f->most = strtoll(r->word[1], &end, 10);
+    const bool is_count = !*end && f->most > 0 && f->most <= FAULT_LAG_WRITES;
+    return is_count || wrong(e, r->word[1], "not a number of writes; expected 1 to 12000");
 }
 
 static bool value_read(struct fault *f, const struct rest *r, struct drd_error *e)
@@ -213,12 +226,12 @@ static bool value_read(struct fault *f, const struct rest *r, struct drd_error *
         return disk_read(f, r, e);
     if (f->kind == FAULT_DAMAGE)
         return damage_read(f, r, e);
+    if (f->kind == FAULT_OPERATE)
+        return action_read(f, r, e);
     if (f->kind == FAULT_DELAY || f->kind == FAULT_LATE)
         return network_read(f, r, e);
     if (r->count > 1)
         return wrong(e, r->word[r->count - 1], "unexpected argument");
-    if (f->kind == FAULT_OPERATE)
-        return action_read(f, value, e);
     if (f->kind == FAULT_SKEW || f->kind == FAULT_JUMP)
         return fault_duration(value, &f->value) || wrong(e, value, "not a time");
     f->value = strtol(value, &end, 10);
@@ -301,6 +314,19 @@ struct fault fault_of(enum fault_kind kind, const char *a, const char *b)
     return f;
 }
 
+bool fault_is_repair(const struct fault *f)
+{
+    switch (f->kind) {
+    case FAULT_HEAL:
+    case FAULT_RESTART:
+    case FAULT_RESUME: return true;
+    case FAULT_DISK: return f->disk == FAULT_DISK_WELL;
+    case FAULT_LOSE:
+    case FAULT_DUPLICATE: return !f->value;
+    default: return false;
+    }
+}
+
 /* Times are in ms where no unit is given. */
 static void value_text(const struct fault *f, char *out, size_t size)
 {
@@ -315,7 +341,9 @@ static void value_text(const struct fault *f, char *out, size_t size)
     case FAULT_DELAY: snprintf(out, size, "%lldns %lldns", value, most); break;
     case FAULT_LATE: snprintf(out, size, "%g%% %lldns", (double)value / 100, most); break;
     case FAULT_DAMAGE: snprintf(out, size, "%s %lld", f->truncates ? "truncate" : "flip", value); break;
-    case FAULT_OPERATE: text_copy(fault_action_word[value], out, size); break;
+    case FAULT_OPERATE:
+        snprintf(out, size, value == ACTION_LAG ? "%s %lld" : "%s", fault_action_word[value], most);
+        break;
     case FAULT_DISK:
         if (f->disk == FAULT_DISK_SLOW && f->value == FAULT_STALL_DELAY)
             snprintf(out, size, "stall");

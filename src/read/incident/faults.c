@@ -45,6 +45,7 @@ static bool is_repair(const struct fault *f)
 {
     switch (f->kind) {
     case FAULT_RESUME:
+    case FAULT_RENEW:
     case FAULT_RESTART: return true;
     case FAULT_DISK: return f->disk == FAULT_DISK_WELL;
     case FAULT_SKEW:
@@ -99,7 +100,8 @@ void faults_see(struct collector *c, const struct trace_event *event)
         i->duration = (uint64_t)f.value;
     if (f.kind == FAULT_DISK && f.disk == FAULT_DISK_FAIL)
         i->error = (int)f.value;
-    if (f.kind == FAULT_RESET || f.kind == FAULT_JUMP || f.kind == FAULT_HEAL || f.kind == FAULT_DAMAGE)
+    if (f.kind == FAULT_RESET || f.kind == FAULT_JUMP || f.kind == FAULT_HEAL || f.kind == FAULT_DAMAGE ||
+        f.kind == FAULT_OPERATE)
         i->until = at.time;
     snprintf(i->text, sizeof i->text, "%s", f.names);
     snprintf(i->detail, sizeof i->detail, "%.*s", (int)sizeof i->detail - 1, words);

@@ -1,6 +1,5 @@
 #include "simulate/damage.h"
 
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +7,7 @@
 #include <sys/param.h>
 
 #include "simulate/chance.h"
+#include "simulate/node_files.h"
 #include "simulate/start.h"
 #include "simulate/tree_internal.h"
 #include "util/alloc.h"
@@ -64,8 +64,11 @@ static bool is_data_of_node(const struct candidates *all, const struct inode *i,
     return !text_ends(path, ".pid") && !start_has_output(all->machine, all->node, i);
 }
 
-static void candidate_add(struct candidates *all, struct inode *i, const char *path)
+static void candidate_add(void *context, struct inode *i, const char *path)
 {
+    struct candidates *all = context;
+    if (!S_ISREG(i->mode))
+        return;
     if (!i->loaded || !is_data_of_node(all, i, path) || !fault_damages_path(all->fault, path))
         return;
     const uint64_t size = used_size(i, all->is_thorough);
@@ -73,26 +76,11 @@ static void candidate_add(struct candidates *all, struct inode *i, const char *p
         *ARRAY_ADD(all->file, all->count) = (struct candidate){xstrdup(path), i, size};
 }
 
-/* Directories are visited in the order of their names, so a seed always means the same file. */
-static void directory_collect(struct candidates *all, const struct inode *directory, const char *path)
-{
-    for (const struct entry *e = directory->entry; e < directory->entry + directory->entries; e++) {
-        if (!e->inode)
-            continue;
-        char *below = xasprintf("%s/%s", path, e->name);
-        if (S_ISDIR(e->inode->mode))
-            directory_collect(all, e->inode, below);
-        else if (S_ISREG(e->inode->mode))
-            candidate_add(all, e->inode, below);
-        free(below);
-    }
-}
-
 static struct candidates candidates_collect(const struct machine *m, uint32_t node, const struct fault *f)
 {
     const bool is_thorough = workload_output_applies(&m->workload) || f->has_offset || strpbrk(f->file, "/*?");
     struct candidates all = {.machine = m, .node = node, .fault = f, .is_thorough = is_thorough};
-    directory_collect(&all, m->tree, "");
+    files_visit(m, candidate_add, &all);
     return all;
 }
 
@@ -103,23 +91,6 @@ static void candidates_fini(struct candidates *all)
     free(all->file);
 }
 
-/* The path without the words that have a digit: msgs/1.blk and msgs/2.blk are one family. To be freed. */
-static char *family_of(const char *path)
-{
-    char *family = xstrdup(path);
-    char *to = family;
-    for (const char *at = path; *at;) {
-        size_t length = 1;
-        while (isalnum((unsigned char)*at) && isalnum((unsigned char)at[length]))
-            length++;
-        if (strcspn(at, "0123456789") >= length)
-            to = mempcpy(to, at, length);
-        at += length;
-    }
-    *to = '\0';
-    return family;
-}
-
 /* A log with many segments is hit as often as one small file of metadata. */
 static const struct candidate *candidate_by_family(const struct candidates *all, struct chance *c)
 {
@@ -127,7 +98,7 @@ static const struct candidate *candidate_by_family(const struct candidates *all,
     uint64_t best_family = 0, best_file = 0;
     const uint64_t salt = chance_next(c);
     for (const struct candidate *file = all->file; file < all->file + all->count; file++) {
-        char *family = family_of(file->path);
+        char *family = file_family(file->path);
         const uint64_t family_rank = chance_of_text(salt, family), file_rank = chance_next(c);
         free(family);
         if (!best || family_rank > best_family || (family_rank == best_family && file_rank > best_file)) {

@@ -104,6 +104,7 @@ void durable_done(struct inode *i)
  * must not tear a file that another node has opened. */
 void durable_open(const struct machine *m, struct inode *i, uint32_t node)
 {
+    i->has_several_nodes |= node && i->node && node != i->node;
     const bool is_of_other_node = node && i->unsynced.is_dirty && node != i->node;
     if (m->version >= SIMULATOR_LINUX && is_of_other_node)
         durable_done(i);
@@ -146,6 +147,7 @@ static void write_note(struct machine *m, uint32_t node, struct inode *i, struct
 
 void durable_write(struct machine *m, struct inode *i, uint64_t at, uint64_t size)
 {
+    m->operating.written_bytes += size;
     if (m->asking)
         write_note(m, m->asking->process->node, i, (struct span){at, at + size});
 }

@@ -13,6 +13,7 @@
 #include "simulate/start.h"
 #include "simulate/tree.h"
 #include "store/fault.h"
+#include "util/alloc.h"
 
 uint32_t fault_node_find(const struct machine *m, const char *name)
 {
@@ -157,6 +158,8 @@ static bool nodes_find(const struct machine *m, const struct fault *f, uint32_t 
             return error_set(e, DRD_EXIT_FATAL, "node %s is running", name);
         if (f->kind == FAULT_RESTART && !m->node[node[i]].start)
             return error_set(e, DRD_EXIT_FATAL, "node %s was not started by a program of this run", name);
+        if (!operator_allows(m, f, node[i], e))
+            return false;
     }
     return true;
 }
@@ -170,6 +173,8 @@ static void node_do(struct machine *m, const struct fault *f, uint32_t node)
     case FAULT_PAUSE: case FAULT_RESUME: m->node[node].paused = f->kind == FAULT_PAUSE; break;
     case FAULT_SKEW: m->node[node].off = f->value; clocks_tell(m, node); break;
     case FAULT_JUMP: m->node[node].off += f->value; clocks_tell(m, node); break;
+    case FAULT_OPERATE: *ARRAY_ADD(m->operating.due, m->operating.dues) = *f; break;
+    case FAULT_RENEW: m->node[node].operated.is_new = true; break;
     case FAULT_DISK: disk_set(m, node, f->disk, f->value); break;
     default: break;
     }
@@ -239,6 +244,8 @@ bool fault_execute_words(struct machine *m, const char *words, struct drd_error 
 void fault_serve(struct machine *m, const char *line, char *answer, size_t size)
 {
     struct drd_error e = {0};
+    if (operator_question_serve(m, line, answer, size))
+        return;
     if (fault_execute_words(m, line, &e))
         snprintf(answer, size, "ok\n");
     else

@@ -714,6 +714,7 @@ void machine_destroy(struct machine *m)
         free(m->drawn[i]);
     free(m->drawn);
     free(m->step);
+    operator_fini(m);
     free(m->ordinal);
     free(m->due);
     free(m->scratch);

@@ -17,6 +17,7 @@
 #include "simulate/durable.h"
 #include "simulate/memory_limit.h"
 #include "simulate/model_draw.h"
+#include "simulate/operator.h"
 #include "simulate/plan.h"
 #include "simulate/servers.h"
 #include "simulate/ticks.h"
@@ -192,6 +193,7 @@ struct machine {
     uint64_t model_origin;    /* ns after the beginning from which the model's times count */
     struct model_aim aim;
     struct workload_output workload;
+    struct operator_state operating;
     struct plan_step **drawn; /* from the model so far */
     size_t drawns;
     struct task *tasks;
@@ -237,6 +239,7 @@ struct machine {
         struct start *start;     /* how its first program was started, NULL: not known */
         struct start *first;     /* the same, but an exec inside the node does not replace it */
         bool wants_restart;
+        struct operated_node operated;
         int status;              /* of its process that ended last */
         bool was_refused;        /* It has connected to a TCP port on which nobody listened. */
         struct {

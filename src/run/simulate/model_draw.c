@@ -12,7 +12,7 @@
 #include "store/fault_stall.h"
 #include "util/alloc.h"
 
-static void drawn(struct machine *m, uint64_t at, const struct fault *f)
+void model_step_add(struct machine *m, uint64_t at, const struct fault *f)
 {
     struct plan_step *s = xcalloc(1, sizeof *s);
     *s = (struct plan_step){.kind = PLAN_FAULT, .at = at, .fault = *f, .drawn = true};
@@ -23,7 +23,7 @@ static void drawn(struct machine *m, uint64_t at, const struct fault *f)
 static void heal_drawn(struct machine *m, uint64_t at)
 {
     const struct fault all = fault_of(FAULT_HEAL, NULL, NULL);
-    drawn(m, at, &all);
+    model_step_add(m, at, &all);
 }
 
 /* What happens, and what undoes it. */
@@ -37,19 +37,19 @@ struct stroke {
 
 static void stroke_drawn(struct machine *m, const struct stroke *s, uint64_t at, uint64_t end)
 {
-    drawn(m, at, &s->fault);
+    model_step_add(m, at, &s->fault);
     if (s->damage.nodes)
-        drawn(m, at + 1, &s->damage);
+        model_step_add(m, at + 1, &s->damage);
     if (s->ends)
-        drawn(m, s->damage.nodes ? end + 1 : end, &s->after);
+        model_step_add(m, s->damage.nodes ? end + 1 : end, &s->after);
 
     /* Each node has its own steps, so a shrunk plan can drop some, and a node that runs again fails only its restart.
      */
     for (size_t i = 0; i < s->others; i++) {
         const struct fault fault = fault_of(s->fault.kind, s->other[i], NULL);
         const struct fault after = fault_of(s->after.kind, s->other[i], NULL);
-        drawn(m, at, &fault);
-        drawn(m, end, &after);
+        model_step_add(m, at, &fault);
+        model_step_add(m, end, &after);
     }
 }
 
@@ -373,9 +373,9 @@ static void network_begin(struct machine *m, const struct model_network *n)
     const struct fault delay = {.kind = FAULT_DELAY, .value = (int64_t)n->least, .most = (int64_t)n->most};
     const struct fault late = {.kind = FAULT_LATE, .value = n->late, .most = (int64_t)n->later};
     if (n->least != usual->least || n->most != usual->most)
-        drawn(m, 0, &delay);
+        model_step_add(m, 0, &delay);
     if (n->late != usual->late || n->later != usual->later)
-        drawn(m, 0, &late);
+        model_step_add(m, 0, &late);
 }
 
 /* One fault, as long as the model's file says and up to three times that, and none before it is over: so long that the
@@ -447,4 +447,20 @@ void model_ready(struct machine *m)
     const uint64_t first = elapsed(m) + m->model.from + 1 + chance_below(&m->faults, m->model.every);
     if (first < m->model.until)
         machine_due(m, m->beginning + first, model_happens, (void *)(uintptr_t)m->model_round);
+}
+
+void model_suspend(struct machine *m)
+{
+    m->model.until = elapsed(m);
+    m->model_round++;
+    m->model_messages = 0;
+    model_aim_cancel(m);
+}
+
+void model_extend(struct machine *m, uint64_t ns)
+{
+    if (!m->options.model || elapsed(m) + ns <= m->model.until)
+        return;
+    m->model.until = elapsed(m) + ns;
+    model_next(m);
 }

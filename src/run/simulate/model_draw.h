@@ -9,6 +9,7 @@
 #include "store/workload_line.h"
 
 struct due;
+struct fault;
 struct machine;
 struct task;
 
@@ -18,6 +19,9 @@ void model_begin(struct machine *m);
 void model_ready(struct machine *m);                                   /* The workload has said `DRD ready`. */
 void model_strike(struct machine *m, uint64_t seed, const char *node); /* "": any */
 void model_sent(struct machine *m, uint32_t from, uint32_t to);        /* a message between nodes; 0: no node */
+void model_suspend(struct machine *m);                                 /* No fault is drawn before model_extend. */
+void model_extend(struct machine *m, uint64_t ns);                     /* Faults are drawn for at least this time. */
+void model_step_add(struct machine *m, uint64_t at, const struct fault *f);
 /* A kind of fault that is possible now; MODEL_KINDS if there is none. */
 enum model_kind model_kind_draw(struct machine *m, const struct model *model);
 /* Schedules such a fault `delay` ns from now, on `target` if that node runs and the model allows it. */

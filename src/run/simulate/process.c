@@ -162,6 +162,7 @@ void process_end(struct machine *m, struct process *p, int status)
         return;
     struct task *first = task_of(m, p);
     struct task *parent = first ? first->vfork_parent : NULL;
+    operator_note_end(m, p);
     p->state = PROCESS_ZOMBIE;
     p->status = m->node[p->node].status = status;
     /* No record shows an abort. A workload's promise keeps its fingerprint with this status; a script's failure would not. */

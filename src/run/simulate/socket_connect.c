@@ -365,6 +365,7 @@ long listen_call(struct machine *m, struct task *t, struct socket *s)
         return -EADDRINUSE;
     port_give(m, s);
     s->state = SOCKET_LISTENING;
+    operator_note_listener(m, t->process->node);
     inside_socket_claim(m, s, NULL);
     servers_note_listener(m, t, s);
     snprintf(s->who, sizeof s->who, "%s", process_who(m, t->process));

@@ -25,6 +25,7 @@ struct start {
     struct file *file[3]; /* standard descriptors; NULL: closed, or nothing that can be had twice */
     uint32_t pid; /* had before: a script that keeps it finds the node there again */
     unsigned references;
+    size_t last_set; /* in `environment` */
 };
 
 static bool can_be_had_twice(const struct file *f)
@@ -126,8 +127,36 @@ bool start_has_output(const struct machine *m, uint32_t node, const struct inode
     return false;
 }
 
+bool start_variable_set(struct start *s, const char *assignment)
+{
+    if (!s)
+        return false;
+    size_t at = 0;
+    while (s->environment[at] && strncmp(s->environment[at], assignment, strcspn(assignment, "=") + 1) != 0)
+        at++;
+    if (!s->environment[at]) {
+        s->environment = xrealloc(s->environment, (at + 2) * sizeof *s->environment);
+        s->environment[at + 1] = NULL;
+    }
+    free(s->environment[at]);
+    s->environment[at] = xstrdup(assignment);
+    s->last_set = at;
+    return true;
+}
+
+bool start_variable_extend(struct start *s, const char *text)
+{
+    char *old = s ? s->environment[s->last_set] : NULL;
+    if (!old)
+        return false;
+    s->environment[s->last_set] = xasprintf("%s%s", old, text);
+    free(old);
+    return true;
+}
+
 void process_restart(struct machine *m, uint32_t node)
 {
+    m->node[node].operated.restarts++;
     m->node[node].wants_restart = true;
 }
 

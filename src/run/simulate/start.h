@@ -27,6 +27,9 @@ bool start_has_output(const struct machine *m, uint32_t node,
                       const struct inode *i);           /* as its standard output or error */
 void process_restart(struct machine *m, uint32_t node); /* as soon as no program is on its way */
 bool restart_next(struct machine *m);                   /* start one that is to be, if there is one */
+/* Both return false if `s` is NULL. The second appends to the variable that was set last. */
+bool start_variable_set(struct start *s, const char *assignment);
+bool start_variable_extend(struct start *s, const char *text);
 void start_destroy(struct machine *m, struct start *s); /* accepts NULL */
 
 #endif

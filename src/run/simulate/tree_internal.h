@@ -45,6 +45,8 @@ struct inode {
     bool was_named;
     uint32_t node;          /* the node that last changed it; 0: none did */
     uint32_t synced_by;     /* the node that last synced it; 0: none did */
+    uint32_t made_by;       /* likewise */
+    bool has_several_nodes; /* Another node has opened it than the one that changed it. */
     struct unsynced unsynced;
     struct space space;
 };

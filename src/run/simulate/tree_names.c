@@ -34,6 +34,7 @@ long inode_open(struct machine *m, struct task *t, struct inode *i, int64_t flag
 static struct inode *file_make(struct machine *m, const struct process *p, struct walk *w, uint32_t mode)
 {
     struct inode *i = inode_create(m, mode & ~(S_ISLNK(mode) ? 0 : p->umask));
+    i->made_by = p->node;
     durable_name(m, p, w->directory, w->name, i, false);
     w->directory->modified = w->directory->change = tree_time(m);
     return i;
@@ -56,6 +57,7 @@ static long open_path(struct machine *m, struct task *t, int64_t at, const char 
         flags &= O_PATH | O_CLOEXEC | O_DIRECTORY | O_NOFOLLOW;
     if ((flags & O_TMPFILE) == O_TMPFILE) {
         struct inode *i = inode_create(m, S_IFREG | ((uint32_t)mode & 07777 & ~t->process->umask));
+        i->made_by = t->process->node;
         i->links = 0;
         return inode_open(m, t, i, flags & ~O_TMPFILE);
     }

@@ -6,6 +6,7 @@
 #include "doc/fold.h"
 #include "explore/actions.h"
 #include "protocol/protocol.h"
+#include "store/fault_more.h"
 #include "store/workload_line.h"
 #include "util/alloc.h"
 #include "util/json.h"
@@ -26,6 +27,11 @@ static const struct {
     [DEED_ELECTION] = {"elections", "new election", "new elections"},
     [DEED_SNAPSHOT] = {"snapshots", "snapshot", "snapshots"},
     [DEED_RESTORE] = {"restores", "restore", "restores"},
+    [DEED_COMPACTION] = {"compactions", "probable snapshot (seen only in files)",
+                         "probable snapshots (seen only in files)"},
+    [DEED_ROLLING_RESTART] = {"rolling_restarts", "rolling restart", "rolling restarts"},
+    [DEED_REPLACEMENT] = {"replacements", "replaced member", "replaced members"},
+    [DEED_UPGRADE] = {"upgrades", "upgrade", "upgrades"},
 };
 
 static struct deed_snapshot *snapshot_of(struct deed_counter *c, uint32_t process)
@@ -79,16 +85,28 @@ void deeds_see(struct deed_counter *c, const struct raft_fact *fact)
     }
 }
 
+static uint64_t done_count(const struct actions *all, const char *name)
+{
+    for (const struct action_count *a = all->action; a < all->action + all->count; a++) {
+        if (text_is(a->name, name))
+            return a->done;
+    }
+    return 0;
+}
+
 void deeds_see_run(struct deeds *d, struct store *run, const struct actions *all)
 {
     struct lowered settings;
     lowered_read(&settings, run);
     if (settings.result == LOWERING_RAISED)
         lowered_text(&settings, d->raised);
-    for (const struct action_count *a = all->action; a < all->action + all->count; a++) {
-        d->count[DEED_READ_BACK] += text_is(a->name, WORKLOAD_READ_BACK) ? a->done : 0;
-        d->count[DEED_COMPARISON] += text_is(a->name, WORKLOAD_COMPARED) ? a->done : 0;
-    }
+    d->count[DEED_READ_BACK] += done_count(all, WORKLOAD_READ_BACK);
+    d->count[DEED_COMPARISON] += done_count(all, WORKLOAD_COMPARED);
+    d->count[DEED_ROLLING_RESTART] += done_count(all, fault_action_word[ACTION_RESTART]);
+    d->count[DEED_REPLACEMENT] += done_count(all, fault_action_word[ACTION_REPLACE]);
+    d->count[DEED_UPGRADE] += done_count(all, fault_action_word[ACTION_UPGRADE]);
+    if (!d->count[DEED_SNAPSHOT])
+        d->count[DEED_COMPACTION] += done_count(all, WORKLOAD_COMPACTION);
 }
 
 bool deeds_exist(const struct deeds *d)
@@ -118,6 +136,13 @@ void deeds_load(struct deeds *d, const json_t *parent)
         d->count[i] = jr_uint(json_object_get(parent, KEY), names[i].id);
 }
 
+static bool is_missing(const struct deeds *d, enum deed deed)
+{
+    if (deed == DEED_SNAPSHOT && d->count[DEED_COMPACTION])
+        return false;
+    return deed != DEED_COMPACTION && !d->count[deed];
+}
+
 static void list_print(const struct deeds *d, bool are_seen, size_t width, FILE *out)
 {
     char *text = NULL;
@@ -127,7 +152,7 @@ static void list_print(const struct deeds *d, bool are_seen, size_t width, FILE 
     fputs(are_seen ? "The runs had " : "Never seen, so perhaps not tested: ", line);
     for (int i = 0; i < DEEDS; i++) {
         char number[TEXT_MAX];
-        if (are_seen != (d->count[i] > 0))
+        if (are_seen ? !d->count[i] : !is_missing(d, (enum deed)i))
             continue;
         fputs(count++ ? ", " : "", line);
         if (are_seen)

@@ -17,6 +17,10 @@ enum deed {
     DEED_ELECTION, /* after the first of its run */
     DEED_SNAPSHOT,
     DEED_RESTORE,
+    DEED_COMPACTION, /* It shows in files, in a run whose Raft shows no snapshot. */
+    DEED_ROLLING_RESTART,
+    DEED_REPLACEMENT,
+    DEED_UPGRADE,
     DEEDS
 };
 

@@ -15,6 +15,7 @@
 
 #define PROBED_EVERY 7   /* Probing doubles the cost of a run. A prime meets all kinds of runs. */
 #define DEFAULTS_EVERY 4 /* seeds */
+#define OPERATED_SEEDS 3 /* They have each action of a service once, and come before all aimed runs. */
 #define INSPECTED_FAILURES 8
 #define PLAIN_SEEDS 8 /* in a row. As many seeds with holds follow, one for each mix of search_plan.c. */
 
@@ -93,6 +94,8 @@ static bool aim_choose(struct search *s, struct chance *c, struct aim_run *run)
     const struct model *model = s->options.model;
     if (!s->has_workload)
         return aim_next(&s->aim, model, s->started, c, run);
+    if (s->options.is_service && s->started <= OPERATED_SEEDS)
+        return false;
     return harms_next(&s->harms, model, s->started, c, run) || aim_next_of_workload(&s->aim, model, s->started, c, run);
 }
 

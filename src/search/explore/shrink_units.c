@@ -1,4 +1,5 @@
 #include "explore/shrink_units.h"
+#include "store/fault_more.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -9,19 +10,6 @@
 #include "util/text.h"
 
 #define NO_STEP SIZE_MAX
-
-static bool is_repair(const struct fault *f)
-{
-    switch (f->kind) {
-    case FAULT_HEAL:
-    case FAULT_RESTART:
-    case FAULT_RESUME: return true;
-    case FAULT_DISK: return f->disk == FAULT_DISK_WELL;
-    case FAULT_LOSE:
-    case FAULT_DUPLICATE: return !f->value;
-    default: return false;
-    }
-}
 
 static bool takes_down(const struct fault *f)
 {
@@ -71,7 +59,7 @@ static size_t repair_find(const struct plan *p, size_t after, const struct fault
 {
     for (size_t i = after + 1; i < p->count; i++) {
         const struct fault *end = &p->step[i].fault;
-        const bool is_reset = !begin->nodes && end->kind == begin->kind && is_repair(end);
+        const bool is_reset = !begin->nodes && end->kind == begin->kind && fault_is_repair(end);
         if (is_reset || shrink_undoes(end, begin))
             return i;
     }
@@ -124,7 +112,7 @@ static bool is_simultaneous(const struct plan_step *a, const struct plan_step *b
 
 static bool begins_unit(const struct plan_step *step, uint64_t end)
 {
-    return step_is_fault(step) && !is_repair(&step->fault) && step->at <= end;
+    return step_is_fault(step) && !fault_is_repair(&step->fault) && step->at <= end;
 }
 
 void units_init(struct units *u, const struct plan *plan, uint64_t end)

@@ -11,13 +11,24 @@ static const struct action *chosen[ACTIONS_MOST], *current;
 static size_t chosen_count;
 static bool has_begun;
 
+void action_begin_at(const char *name, const char *node)
+{
+    workload_log("DRD action %s%s%s", name, *node ? " node=" : "", node);
+}
+
+bool action_end(const char *name, bool is_done, const struct drd_error *e)
+{
+    if (is_done)
+        workload_log("DRD done %s", name);
+    else
+        workload_log("DRD failed %s: %s", name, e->message);
+    return is_done;
+}
+
 void action_begin(int node)
 {
     has_begun = true;
-    if (node)
-        workload_log("DRD action %s node=n%d", current->name, node);
-    else
-        workload_log("DRD action %s", current->name);
+    action_begin_at(current->name, node ? (char[]){'n', (char)('0' + node), 0} : "");
 }
 
 static void operator_step(void *context, struct chance *c)
@@ -26,10 +37,8 @@ static void operator_step(void *context, struct chance *c)
     current = chosen[chance_below(c, chosen_count)];
     has_begun = false;
     const bool is_done = current->act(context, c, &e);
-    if (has_begun && is_done)
-        workload_log("DRD done %s", current->name);
-    else if (has_begun)
-        workload_log("DRD failed %s: %s", current->name, e.message);
+    if (has_begun)
+        action_end(current->name, is_done, &e);
 }
 
 static bool is_listed(const char *list, const char *name)

@@ -1,5 +1,6 @@
 #include "workload/workload.h"
 
+#include <assert.h>
 #include <pthread.h>
 #include <string.h>
 #include <time.h>
@@ -49,6 +50,20 @@ void workload_sleep(uint64_t ns)
     workload_poll(NULL, 0, workload_now() + ns);
 }
 
+static void thread_start(pthread_t *thread, void *(*run)(void *), void *argument)
+{
+    const int problem = pthread_create(thread, NULL, run, argument);
+    if (problem)
+        workload_unchecked("cannot start a thread: %s", strerror(problem));
+}
+
+static void thread_join(pthread_t thread)
+{
+    pthread_mutex_unlock(&lock);
+    pthread_join(thread, NULL);
+    pthread_mutex_lock(&lock);
+}
+
 static void *loop_run(void *argument)
 {
     struct loop *l = argument;
@@ -71,19 +86,45 @@ void workload_loop(struct chance *c, uint64_t end, uint64_t pause, void (*step)(
     struct loop *l = &loop[loops++];
     *l = (struct loop){.end = end, .pause = pause, .step = step, .context = context};
     chance_init(&l->chance, chance_next(c), 0);
-    const int problem = pthread_create(&l->thread, NULL, loop_run, l);
-    if (problem)
-        workload_unchecked("cannot start a thread: %s", strerror(problem));
+    thread_start(&l->thread, loop_run, l);
+}
+
+void workload_loops_end(void)
+{
+    for (size_t i = 0; i < loops; i++)
+        loop[i].end = 0;
 }
 
 void workload_join(void)
 {
-    for (size_t i = 0; i < loops; i++) {
-        pthread_mutex_unlock(&lock);
-        pthread_join(loop[i].thread, NULL);
-        pthread_mutex_lock(&lock);
-    }
+    for (size_t i = 0; i < loops; i++)
+        thread_join(loop[i].thread);
     loops = 0;
+}
+
+struct parallel {
+    void (*run)(void *context);
+    void *context;
+};
+
+static void *parallel_run(void *argument)
+{
+    const struct parallel *p = argument;
+    pthread_mutex_lock(&lock);
+    p->run(p->context);
+    pthread_mutex_unlock(&lock);
+    return NULL;
+}
+
+void workload_parallel(size_t threads, void (*run)(void *context), void *context)
+{
+    pthread_t thread[LOOPS_MOST];
+    struct parallel p = {run, context};
+    assert(threads <= LOOPS_MOST);
+    for (size_t i = 0; i < threads; i++)
+        thread_start(&thread[i], parallel_run, &p);
+    for (size_t i = 0; i < threads; i++)
+        thread_join(thread[i]);
 }
 
 bool workload_within(uint64_t ns, bool (*attempt)(void *context, struct drd_error *e), void *context,

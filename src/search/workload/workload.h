@@ -43,7 +43,9 @@ bool workload_poll(struct pollfd *fd, size_t count, uint64_t deadline); /* false
  * fault that is removed from a plan does not change them. */
 void workload_loop(struct chance *c, uint64_t end, uint64_t pause, void (*step)(void *context, struct chance *c),
                    void *context);
-void workload_join(void); /* waits for all loops */
+void workload_loops_end(void);                                                     /* moves their end to now */
+void workload_join(void);                                                          /* waits for all loops */
+void workload_parallel(size_t threads, void (*run)(void *context), void *context); /* waits for them too */
 
 /* Repeats `attempt` until it succeeds or `ns` have passed. `e` gets the last error. */
 bool workload_within(uint64_t ns, bool (*attempt)(void *context, struct drd_error *e), void *context,
@@ -77,6 +79,9 @@ struct action {
 };
 
 void action_begin(int node); /* 0: it has no particular target */
+/* These two print the lines about an action. `node` may be "". The second returns `is_done`. */
+void action_begin_at(const char *name, const char *node);
+bool action_end(const char *name, bool is_done, const struct drd_error *e);
 /* Starts a loop with some actions of the table, which ends with an empty row. */
 void workload_operate(const struct workload_options *o, const struct action *table, struct chance *c, uint64_t end,
                       uint64_t pause, void *context);

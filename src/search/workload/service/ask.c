@@ -12,13 +12,13 @@
 
 #define PIECE 16384
 
-struct answer command_ask(const char *command, const char *directory, uint64_t patience)
+struct answer command_ask(const char *command, const char *directory, char *const *variables, uint64_t patience)
 {
     int end[2];
     if (pipe2(end, O_CLOEXEC))
         workload_unchecked("cannot create a pipe");
     const uint64_t deadline = workload_now() + patience;
-    const pid_t pid = shell_start(command, directory, NULL, -1, end[1]);
+    const pid_t pid = shell_start(command, directory, variables, -1, end[1]);
     close(end[1]);
 
     struct buffer output = {0};
@@ -107,7 +107,7 @@ static struct answer request_send(const struct exchange *x, const char *filled)
     if (!x->port.number)
         return (struct answer){.kind = ANSWER_UNSENT, .text = xstrdup("the node listens on no port for clients")};
     if (kind == REQUEST_COMMAND)
-        return command_ask(filled, NULL, n->service->patience);
+        return command_ask(filled, NULL, NULL, n->service->patience);
 
     char port[TEXT_MAX];
     const struct request_words words = words_of(x, port);
@@ -136,7 +136,8 @@ struct write *service_put(struct node *n, struct write *replaces)
     const unsigned number = (unsigned)s->writes % 10000000;
     *ARRAY_ADD(s->write, s->writes) = w;
     *w = (struct write){.put = exchange_create(n, OPERATION_PUT, w), .replaces = replaces};
-    snprintf(w->key, sizeof w->key, "%sk%03u", s->is_simulated ? "" : s->tag, number);
+    const int digits = s->is_sparing && number >= 1000 ? 7 : 3;
+    snprintf(w->key, sizeof w->key, "%sk%0*u", s->is_simulated ? "" : s->tag, digits, number);
     snprintf(w->value, sizeof w->value, "v%07u%s", number, s->tag);
     if (replaces) {
         text_copy(replaces->key, w->key, sizeof w->key);

@@ -13,8 +13,17 @@ const struct node *node_unread(const struct service *s)
     return NULL;
 }
 
+void membership_check(const struct service *s)
+{
+    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
+        if (n->doubt)
+            workload_unchecked("%s", n->doubt);
+    }
+}
+
 void coverage_check(const struct service *s)
 {
+    membership_check(s);
     char words[WORDS_SIZE];
     const struct node *n = node_unread(s);
     if (n && n->is_named && n->last_read)

@@ -41,6 +41,8 @@ static void marks_look(struct ending *e)
     e->current = 0;
     for (size_t n = 0; n < s->nodes; n++) {
         e->shown[n] = NULL;
+        if (s->node[n].doubt)
+            continue;
         for (size_t i = first; i < s->writes && !e->shown[n] && s->node[n].answers; i++) {
             if (s->write[i]->put->answer.kind == ANSWER_GIVEN && service_shows(&s->node[n], s->write[i]))
                 e->shown[n] = s->write[i];
@@ -113,6 +115,8 @@ static struct difference keys_compare(struct ending *e)
     for (size_t i = s->first_checked; i < e->writes; i++) {
         struct write *w = s->write[i];
         const bool may_exist = w->replaces || w->put->answer.kind == ANSWER_GIVEN || w->put->answer.kind == ANSWER_NONE;
+        if (w->is_skipped)
+            continue;
         if (w->replaced_by || !may_exist || (w->replaces && !s->can_replace))
             continue;
         struct difference d = key_compare(e, w);

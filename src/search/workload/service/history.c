@@ -134,7 +134,7 @@ void writes_judge(struct service *s)
 {
     for (struct exchange *x = s->first; x; x = x->next) {
         const enum operation_outcome before = x->outcome;
-        if (x->kind == OPERATION_PUT && x->answered)
+        if (x->kind == OPERATION_PUT && x->answered && !x->write->is_skipped)
             x->outcome = outcome_of(x);
         if (s->is_sparing && x->outcome != before)
             mark_leave(MARK_OUTCOME, x, x->outcome, "");
@@ -157,7 +157,7 @@ struct write_counts writes_count(const struct service *s, uint64_t from, uint64_
 {
     struct write_counts c = {0};
     for (const struct exchange *x = s->first; x && x->call <= until; x = x->next) {
-        if (x->kind != OPERATION_PUT || x->call <= from)
+        if (x->kind != OPERATION_PUT || x->call <= from || x->write->is_filler)
             continue;
         if (x->outcome == OPERATION_DONE) {
             c.acknowledged++;

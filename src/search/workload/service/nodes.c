@@ -134,7 +134,7 @@ static bool nodes_stay(struct service *s)
 static void release(const struct service *s, const char *command)
 {
     for (unsigned attempt = 1;; attempt++) {
-        const struct answer a = command_ask(command, s->procfile.directory, RELEASE_PATIENCE);
+        const struct answer a = command_ask(command, s->procfile.directory, NULL, RELEASE_PATIENCE);
         if (a.kind == ANSWER_NONE || (a.kind == ANSWER_REFUSED && attempt == STARTS_MOST))
             workload_unchecked("the release line %s", answer_words(REQUEST_COMMAND, &a, (char[WORDS_SIZE]){0}));
         free(a.text);

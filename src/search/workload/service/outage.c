@@ -20,6 +20,16 @@ static void reach_check(const struct service *s)
                            "needs PORT or NODE to reach each node");
 }
 
+/* A failed change of the members does not explain that. */
+static bool has_crashing_member(const struct service *s)
+{
+    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
+        if (!n->doubt && node_is_given_up(n))
+            return true;
+    }
+    return false;
+}
+
 static const struct write *latest_shown(const struct service *s)
 {
     const struct write *latest = NULL;
@@ -75,6 +85,8 @@ void outage_report(struct service *s, struct node *behind, uint64_t began, int s
     const struct exchange *read = is_unshown ? c.last_acknowledged->put->node->last_read : NULL;
     read = behind ? behind->last_read : read;
     workload_log("%s", exchange_words(read ?: last_put(s), words));
+    if (!has_crashing_member(s))
+        membership_check(s);
     if (is_total)
         reach_check(s);
 

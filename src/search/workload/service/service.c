@@ -9,11 +9,11 @@
 #include "trace/spool.h"
 #include "util/args.h"
 #include "util/text.h"
+#include "workload/service/operate.h"
 
 #define PAUSE (350 * MILLISECOND) /* A leader that is cut off may step down within half a second. */
 #define COMMAND_PAUSES 2          /* A process costs as much as dozens of requests. */
 #define REPLACES_EVERY 4
-#define AFTER_FAULTS (2 * SECOND)
 #define ELECTION (4 * SECOND)
 #define PARALLEL_EVERY 8 /* runs */
 
@@ -37,6 +37,8 @@ static struct write *known_find(const struct service *s, bool replaces)
 {
     for (size_t i = s->writes; i-- > s->first_checked;) {
         struct write *w = s->write[i];
+        if (w->is_filler)
+            continue;
         if (replaces ? w->known && w->replaces : !w->replaced_by && write_is_acknowledged(w))
             return w;
     }
@@ -48,6 +50,8 @@ static void writer_step(void *context, struct chance *c)
 {
     struct node *n = context;
     const struct service *s = n->service;
+    if (n->is_held)
+        return;
     target_renew(n);
     if (!n->target.number && !n->last)
         return;
@@ -76,6 +80,11 @@ static void reader_step(void *context, struct chance *c)
         stale_reads_check(n->service, known);
 }
 
+static bool has_operator(const struct service *s)
+{
+    return s->is_simulated && s->is_sparing;
+}
+
 static void clients_run(struct service *s, struct chance *c)
 {
     for (size_t i = 0; i + 1 < sizeof s->tag; i++)
@@ -87,7 +96,7 @@ static void clients_run(struct service *s, struct chance *c)
 
     workload_ready();
     s->faults_began = s->moment;
-    const uint64_t end = workload_now() + (uint64_t)seconds * SECOND + AFTER_FAULTS;
+    const uint64_t end = has_operator(s) ? UINT64_MAX : workload_now() + (uint64_t)seconds * SECOND + AFTER_FAULTS;
     const uint64_t pause = s->put_kind == REQUEST_COMMAND ? COMMAND_PAUSES * PAUSE : PAUSE;
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {
         const bool may_listen = n->target.number || (s->is_sparing && !n->is_named);
@@ -95,6 +104,10 @@ static void clients_run(struct service *s, struct chance *c)
             workload_loop(c, end, pause, writer_step, n);
         if (may_listen && s->is_linearizable)
             workload_loop(c, end, pause / 2, reader_step, n);
+    }
+    if (has_operator(s)) {
+        service_operate(s, (uint64_t)seconds * SECOND);
+        workload_loops_end();
     }
     workload_join();
     s->faults_ended = s->moment;
@@ -114,7 +127,13 @@ static void idle(struct service *s)
     if (!nodes_tend(s))
         workload_unchecked("all lines have ended; each must keep its server in the foreground");
     workload_ready();
-    workload_sleep((uint64_t)seconds * SECOND + AFTER_FAULTS + ELECTION);
+    if (has_operator(s)) {
+        service_operate(s, (uint64_t)seconds * SECOND);
+        workload_sleep(ELECTION);
+        membership_check(s);
+    } else {
+        workload_sleep((uint64_t)seconds * SECOND + AFTER_FAULTS + ELECTION);
+    }
 }
 
 /* Each goroutine that wakes another wakes a thread too, unless Go has only one processor. But a goroutine that polls
@@ -153,6 +172,8 @@ void service_workload(int argc, char **argv, struct chance *c)
             signal(*number, signal_end);
     }
     s->is_sparing = version >= SIMULATOR_INDEPENDENT;
+    if (s->is_sparing)
+        s->operations = procfile_operations_take(&s->procfile.lines);
     if (s->is_simulated && s->is_sparing)
         processors_choose(c);
     nodes_start(s);

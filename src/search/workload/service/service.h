@@ -8,12 +8,14 @@
 
 #include "history/operations.h"
 #include "record/procfile_address.h"
+#include "record/procfile_operations.h"
 #include "workload/service/likeness.h"
 #include "workload/service/request.h"
 #include "workload/workload.h"
 
 #define PORTS_MOST 12
 #define WORDS_SIZE 400
+#define AFTER_FAULTS (2 * SECOND)
 #define FIRST_ELECTION (3 * SECOND) /* hashicorp/raft and etcd's library need up to 2 s. */
 #define FIRST_PATIENCE (8 * SECOND) /* for an answer, while nothing is known about its usual time */
 #define LATE_PORT (8 * SECOND)      /* A node may open its port for clients this long after its port for peers. */
@@ -58,6 +60,12 @@ struct node {
         int status;
         uint64_t restart_at; /* 0: its latest end is not counted yet */
     } crashes;
+    struct {
+        unsigned count;
+        uint64_t restart_at;
+    } exits;      /* likewise, while the operator waits */
+    bool is_held; /* The operator keeps it down. */
+    char *doubt;  /* why it may be no member any more; may be NULL */
     struct port port[PORTS_MOST];
     size_t ports;
     bool has_listened;
@@ -100,6 +108,8 @@ struct write {
     uint64_t known; /* when it was first acknowledged or read; 0: never */
     struct write *replaces, *replaced_by;
     bool was_shown;
+    bool is_filler;  /* The operator sent it to get a snapshot. */
+    bool is_skipped; /* It is a filler that is not read back. */
 };
 
 struct service {
@@ -126,6 +136,9 @@ struct service {
     struct exchange *first, *latest;
     uint64_t moment;                     /* counts the calls and the answers */
     uint64_t faults_began, faults_ended; /* moments; 0: not yet */
+    struct procfile_operations operations;
+    uint64_t period, faults_until; /* how long faults last without an action, and when they end */
+    struct node *writer;           /* of the last write that the operator could read */
 };
 
 /* ---- nodes.c ---- */
@@ -155,7 +168,7 @@ bool node_may_serve(const struct node *n);
 
 /* ---- ask.c ---- */
 
-struct answer command_ask(const char *command, const char *directory, uint64_t patience);
+struct answer command_ask(const char *command, const char *directory, char *const *variables, uint64_t patience);
 bool service_names(const struct service *s, const char *request, const char *placeholder); /* there or in --client */
 bool request_reaches_each_node(const struct service *s, const char *request, enum request_kind kind);
 enum request_kind exchange_kind(const struct exchange *x);
@@ -204,6 +217,7 @@ void service_check(struct service *s);
 /* `behind` does not show the latest writes, which others show; it may be NULL. */
 void outage_report(struct service *s, struct node *behind, uint64_t began, int seconds) __attribute__((noreturn));
 const struct node *node_unread(const struct service *s); /* NULL: there is none */
+void membership_check(const struct service *s);
 void coverage_check(const struct service *s);
 
 #endif
