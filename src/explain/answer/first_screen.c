@@ -280,6 +280,7 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
 
     if (v->checked)
         operation_rows_add(d, v);
+    diagnostic_add_actions(d, v);
     asides_describe(d, v);
     refusals_describe(d, v);
     char legend[DIAGNOSTIC_COLUMNS - sizeof "note:"];

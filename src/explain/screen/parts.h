@@ -37,6 +37,9 @@ void diagnostic_add_exit_files(struct diagnostic *d, const struct explanation *x
 /* Quotes the last lines of the first node that exited, as far as the screen has room. */
 void diagnostic_add_last_lines(struct diagnostic *d, const struct explanation *x);
 
+/* actions.c */
+void diagnostic_add_actions(struct diagnostic *d, const struct verdict *v);
+
 /* steps.c: the facts about a node that crashed, exited or made no progress. */
 void diagnostic_add_facts(struct diagnostic *d, const struct verdict *v);
 

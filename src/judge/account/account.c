@@ -272,6 +272,7 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
     a->excerpts = &c->verdict.excerpts;
     a->failed = c->failure.failed || c->crashed;
     a->is_stuck = *c->world_end;
+    a->actions = past_actions_read(c, run);
     if (!a->failed)
         return a;
     store_fact(run->store, "command", a->command, sizeof a->command);
@@ -309,6 +310,7 @@ void account_free(struct account *a)
     if (!a)
         return;
     free(a->diagnosis);
+    free(a->actions.item);
     free(a->exits);
     free(a->ending);
     free(a->other_test);

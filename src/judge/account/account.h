@@ -7,6 +7,7 @@
 
 #include "account/holds.h"
 #include "account/key_events.h"
+#include "account/needed.h"
 #include "failure/failure.h"
 #include "replay/frames.h"
 #include "source/excerpt.h"
@@ -80,6 +81,7 @@ struct account {
     struct key_events timeline;
     struct key_event end; /* the failure, as the last row of the timeline */
     struct account_holds holds;
+    struct past_actions actions;
     struct diagnosis *diagnosis; /* owned; NULL: drd shrink has stored none */
     char command[256];
     char event[96]; /* of the words, else the last one of who ended */

@@ -136,6 +136,7 @@ static struct fault_sentence fault_words(const struct fault_story *s, const stru
     struct fault_sentence w = {0};
     char time[TEXT_MAX];
     char part[INCIDENT_TEXT];
+    struct fault step;
     const struct disk_effect *effect = incident_is_damage(i) ? effect_of(s, i) : NULL;
     const bool is_of_one = i->kind == INCIDENT_FAULT && !strchr(i->text, ' ');
     incident_seconds(i->at.time > s->begin ? i->at.time - s->begin : 0, time, sizeof time);
@@ -146,6 +147,8 @@ static struct fault_sentence fault_words(const struct fault_story *s, const stru
     else if (i->kind == INCIDENT_END)
         snprintf(w.text, sizeof w.text, "%s got %s from %s at %s", i->process->node,
                  text_signal(i->signal, part, sizeof part), incident_actor(i->other, i->other_is_server), time);
+    else if (i->fault == FAULT_OPERATE && fault_read(&step, i->detail, NULL))
+        snprintf(w.text, sizeof w.text, "DRD began %s at %s", action_words(&step, (char[INCIDENT_WORDS]){0}), time);
     else if (is_of_one && incident_is_down(i))
         snprintf(w.text, sizeof w.text, "%s %s at %s", i->text,
                  i->fault == FAULT_KILL ? "was killed" : "had a power failure", time);

@@ -7,9 +7,7 @@
 #include "util/json.h"
 #include "verdict/claim.h"
 
-/* drd shrink stores a line `NS RUNS FAULT` for each fault without which the promise was kept in RUNS reruns. */
-#define FAULTS_NEEDED_FACT "faults_needed"
-#define FAULTS_RATE_FACT "faults_rate" /* `RUNS FAILED`: the reruns with all remaining faults */
+#define FAULTS_RATE_FACT "faults_rate" /* `RUNS FAILED`: the reruns of drd shrink with all remaining faults */
 
 #define PROMISE_CLASS "PROMISE" /* the last part of its fingerprints */
 #define PROMISE_KEY 64

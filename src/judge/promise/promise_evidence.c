@@ -98,8 +98,9 @@ static const struct workload_line *action_during(const struct workload_log *log,
 static void fault_add(const struct promise_inquiry *q, enum claim_evidence evidence, const struct incident *fault)
 {
     const struct fault_sentence says = fault_story_say(&q->story, fault);
+    const bool stands_alone = incident_is_damage(fault) || fault->fault == FAULT_OPERATE;
     const struct workload_line *action =
-        incident_is_damage(fault) ? NULL : action_during(&q->conclusion->failure.workload, fault->at.time);
+        stands_alone ? NULL : action_during(&q->conclusion->failure.workload, fault->at.time);
     promise_lead_add(q->promise, evidence, says.event, "%s%s%s", says.text, action ? ", during the action " : "",
                      action ? action->name : "");
 }
@@ -160,22 +161,6 @@ static bool damage_add(const struct promise_inquiry *q)
     return count && q->node && incident_is_of(best[0].damage, q->node);
 }
 
-/* A line of FAULTS_NEEDED_FACT. */
-struct needed_fault {
-    uint64_t time;
-    unsigned reruns;
-    const char *words;
-};
-
-static bool needed_read(const char *line, struct needed_fault *out)
-{
-    char *rest;
-    out->time = strtoull(line, &rest, 10);
-    out->reruns = (unsigned)strtoul(rest, &rest, 10);
-    out->words = rest + strspn(rest, " ");
-    return out->reruns && *out->words;
-}
-
 /* `reruns` passed without each of the faults. Returns the evidence for those faults. */
 static enum claim_evidence needed_heading_add(const struct promise_inquiry *q, size_t count, unsigned reruns)
 {
@@ -205,7 +190,7 @@ static bool needed_add(const struct promise_inquiry *q)
     char *rest = text;
     for (const char *line; (line = strsep(&rest, "\n"));) {
         struct needed_fault fault;
-        if (!needed_read(line, &fault))
+        if (!needed_fault_read(line, &fault))
             continue;
         reruns = MIN(reruns, fault.reruns);
         if (count++ < NEEDED_SHOWN)

@@ -249,6 +249,23 @@ static void put_damage(struct words *w)
         fputs(f.truncates ? " (truncated)" : " (one bit flipped)", w->out);
 }
 
+char *action_words(const struct fault *step, char out[INCIDENT_WORDS])
+{
+    switch (step->value) {
+    case ACTION_LAG: snprintf(out, INCIDENT_WORDS, "a burst of writes (lag of %.64s)", step->names); break;
+    case ACTION_REPLACE: snprintf(out, INCIDENT_WORDS, "the replacement of %.64s (leave, join)", step->names); break;
+    default: snprintf(out, INCIDENT_WORDS, "a rolling %s", fault_action_word[step->value]); break;
+    }
+    return out;
+}
+
+static void put_action(struct words *w)
+{
+    struct fault step;
+    if (fault_read(&step, w->first->detail, NULL))
+        fprintf(w->out, "DRD begins %s", action_words(&step, (char[INCIDENT_WORDS]){0}));
+}
+
 static void put_fault(struct words *w)
 {
     const struct incident *i = w->first;
@@ -260,6 +277,7 @@ static void put_fault(struct words *w)
     case FAULT_CRASH: put_verb(w, "has a power failure", "have a power failure"); return;
     case FAULT_RESET: fprintf(w->out, "the connections between %s are reset", w->subject); break;
     case FAULT_DISK: put_disk_fault(w); break;
+    case FAULT_OPERATE: put_action(w); return;
     case FAULT_DAMAGE: put_damage(w); return;
     default: fprintf(w->out, "the fault \"%s\" is injected", i->detail); break;
     }

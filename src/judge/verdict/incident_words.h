@@ -16,6 +16,8 @@ void incident_group_words(const struct incident *const *group, size_t count, cha
 const char *incident_actor(const struct store_process *p, bool is_server);
 /* The end of a long path, which tells the files of a run apart: ".../n1/member/wal". Returns `out`. */
 char *incident_path(const char *path, char *out, size_t size);
+/* Of FAULT_OPERATE: "the replacement of n2". Returns `out`. */
+char *action_words(const struct fault *step, char out[INCIDENT_WORDS]);
 /* "0.25 s", "4.0 s", "128 s". Returns `out`. */
 char *incident_seconds(uint64_t ns, char *out, size_t size);
 /* The state in which a fault, a pause or an end leaves the node: "partitioned from n2", "paused", "down". */

@@ -95,7 +95,7 @@ void faults_see(struct collector *c, const struct trace_event *event)
     i = records_add(c, INCIDENT_FAULT, NULL, &at);
     i->fault = f.kind;
     i->disk = f.disk;
-    i->shape = map_pair_key(f.kind, f.disk);
+    i->shape = map_pair_key(f.kind, f.kind == FAULT_OPERATE ? (uint64_t)f.value : f.disk);
     if (f.kind == FAULT_DISK && f.disk == FAULT_DISK_SLOW)
         i->duration = (uint64_t)f.value;
     if (f.kind == FAULT_DISK && f.disk == FAULT_DISK_FAIL)

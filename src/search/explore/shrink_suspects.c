@@ -134,6 +134,7 @@ static bool lasts_until(const struct units *u, size_t unit, uint64_t time)
 static double kind_weight(enum fault_kind kind)
 {
     switch (kind) {
+    case FAULT_OPERATE:
     case FAULT_DAMAGE: return 4;
     case FAULT_KILL:
     case FAULT_CRASH: return 2;

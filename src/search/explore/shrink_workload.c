@@ -7,6 +7,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "account/needed.h"
 #include "explore/recurrence.h"
 #include "explore/shrink_odds.h"
 #include "explore/shrink_suspects.h"
