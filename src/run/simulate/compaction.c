@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 
+#include "util/alloc.h"
 #include "util/map.h"
 
 #define SHRINK_LEAST 64 /* bytes. A file with a term and a vote varies by less. */
@@ -35,7 +36,7 @@ static const struct looked_file *counterpart_find(const struct look_index *x, co
 /* A preallocated segment is truncated when it is closed. */
 static bool has_lost_bytes(const struct looked_file *old, const struct looked_file *now)
 {
-    if (old->is_busy || old->size < SHRINK_LEAST)
+    if (old->is_busy || !old->size)
         return false;
     if (!now)
         return true;
@@ -43,26 +44,41 @@ static bool has_lost_bytes(const struct looked_file *old, const struct looked_fi
     return !now->is_busy && !is_sealed && now->size + SHRINK_LEAST <= old->size;
 }
 
-static size_t finished_files_count(const struct file_look *now, const struct look_index *before)
-{
-    struct map logs = {0};
-    for (size_t i = 0; i < now->files; i++) {
-        struct looked_file *f = &now->file[i];
-        const struct looked_file *old = counterpart_find(before, f);
-        const bool was_in_use = old && (old->is_open || (old->size && f->size > old->size));
-        if (f->is_open || was_in_use)
-            map_put(&logs, f->family, f);
-    }
+struct family_look {
+    bool is_log;
+    size_t finished; /* new files */
+};
 
-    size_t count = 0;
+static struct family_look *family_of(struct map *families, const struct looked_file *f)
+{
+    if (!map_get(families, f->family))
+        map_put(families, f->family, xcalloc(1, sizeof(struct family_look)));
+    return map_get(families, f->family);
+}
+
+/* Marks the files of logs. Returns whether another family has a new, finished file. */
+static bool families_sort(struct file_look *now, const struct look_index *before, size_t writes)
+{
+    struct map families = {0};
     for (size_t i = 0; i < now->files; i++) {
         const struct looked_file *f = &now->file[i];
         const struct looked_file *old = counterpart_find(before, f);
-        const bool is_new = f->size && (!old || !old->size);
-        count += is_new && !f->is_busy && !map_get(&logs, f->family);
+        struct family_look *family = family_of(&families, f);
+        const bool is_new = !old || !old->size;
+        const bool was_in_use = !is_new && (old->is_log || old->is_open || f->size > old->size);
+        family->finished += is_new && f->size && !f->is_busy;
+        family->is_log |= was_in_use || (f->is_open && !f->is_busy);
+        family->is_log |= 2 * family->finished >= writes; /* Some stores have a file for each entry or key. */
     }
-    map_fini(&logs);
-    return count;
+
+    bool has_snapshot = false;
+    for (size_t i = 0; i < now->files; i++) {
+        const struct family_look *family = family_of(&families, &now->file[i]);
+        now->file[i].is_log = family->is_log;
+        has_snapshot |= family->finished && !family->is_log;
+    }
+    map_free(&families);
+    return has_snapshot;
 }
 
 static void busy_files_defer(struct file_look *now, const struct look_index *before)
@@ -85,9 +101,7 @@ bool file_look_advance(struct file_look *now, const struct file_look *before, si
     struct look_index earlier = index_make(before);
     struct look_index later = index_make(now);
 
-    /* Some stores have a file for each entry or key. */
-    const size_t finished = finished_files_count(now, &earlier);
-    bool is_compacted = finished && 2 * finished < writes;
+    bool is_compacted = families_sort(now, &earlier, writes);
     for (size_t i = 0; i < before->files; i++)
         is_compacted |= has_lost_bytes(&before->file[i], counterpart_find(&later, &before->file[i]));
 

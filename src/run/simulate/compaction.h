@@ -12,6 +12,7 @@ struct looked_file {
     uint64_t path, family; /* digests */
     uint64_t inode, size;
     bool is_open;
+    bool is_log;  /* Its family grows with the writes. Set by file_look_advance. */
     bool is_busy; /* It has just changed, so it may be temporary, or half rewritten. */
 };
 
