@@ -45,7 +45,8 @@ const struct incident *clue_address_owner(const struct clue_search *s, const str
     const struct incident *owner = NULL;
     for (const struct incident *i = NULL; (i = incidents_next(s->incidents, i, INCIDENT_LISTEN, NULL));) {
         const bool is_visible = i->process->host == viewer->host || is_reached_at(s, i, address);
-        if (incident_address_fits(address, i->text) && is_visible)
+        const bool has_own = *s->incidents->hosts.text && owner && incident_is_of(owner, viewer->node);
+        if (incidents_bind_fits(s->incidents, address, i) && is_visible && !has_own)
             owner = i;
     }
     return owner;
@@ -177,6 +178,9 @@ static void add_listeners(const struct clue_search *s, const struct incident *fa
         bool is_dialer = false;
         for (size_t n = 0; n < dialers; n++)
             is_dialer |= incident_is_of(i, dialer[n]);
+        char host[SPOOL_NAME];
+        if (host_table_node(&s->incidents->hosts, failure->text, host) && !incident_is_of(i, host))
+            continue;
         if (i->until != INCIDENT_NEVER || !port || strcmp(port, incident_port(failure->text)) != 0 || is_dialer)
             continue;
         reasons_add(

@@ -96,7 +96,7 @@ uint64_t stall_listener_closed(const struct stall_inquiry *q, const char *addres
 {
     uint64_t closed = 0;
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_LISTEN, NULL));) {
-        if (i->at.time > time || !incident_address_fits(address, i->text))
+        if (i->at.time > time || !incidents_bind_fits(q->incidents, address, i))
             continue;
         const bool went_on = !i->process->end || i->process->end >= time;
         closed = i->until < time && went_on ? i->until : 0;
@@ -129,13 +129,18 @@ static const struct incident *new_address(const struct stall_inquiry *q, const c
     return unused_before;
 }
 
+static bool dials(const struct stall_inquiry *q, const struct incident *connect, const char *id)
+{
+    return incident_address_fits(id, connect->text) || host_table_equal(&q->incidents->hosts, id, connect->text);
+}
+
 /* A node that dials nobody shows no obstacle itself. An address that refuses another node would refuse it too. */
 static const struct incident *refused_for_all(const struct stall_inquiry *q, const struct stall_obstacle *o,
                                               struct stall_window w)
 {
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, NULL));) {
         const bool is_refused = i->call == SYS_connect && i->error == ECONNREFUSED && touches(i, w) && i->until > w.to;
-        if (is_refused && i->other && incident_address_fits(o->member.id, i->text) &&
+        if (is_refused && i->other && dials(q, i, o->member.id) &&
             !incidents_listener(q->incidents, i->other->node, i->text, w.to))
             return i;
     }
@@ -150,7 +155,7 @@ static bool find_connect(const struct stall_inquiry *q, struct stall_obstacle *o
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, viewer));) {
         if (i->call != SYS_connect || !touches(i, w) || i->until <= stall_window_middle(w))
             continue;
-        if (incident_address_fits(o->member.id, i->text)) {
+        if (dials(q, i, o->member.id)) {
             best = i;
             break;
         }

@@ -64,7 +64,7 @@ static const char *server_at(const struct stall_inquiry *q, const char *address)
     for (size_t n = 0; n < q->incidents->count; n++) {
         const struct incident *i = &q->incidents->item[n];
         const bool is_bind = i->kind == INCIDENT_LISTEN || (i->kind == INCIDENT_CALL_FAILED && i->call == SYS_bind);
-        if (is_bind && i->process && i->at.time <= q->evidence->to && incident_address_fits(address, i->text))
+        if (is_bind && i->process && i->at.time <= q->evidence->to && incidents_bind_fits(q->incidents, address, i))
             name = i->process->node;
     }
     return name;

@@ -98,7 +98,8 @@ static void finish(struct collector *c, struct store *s, bool may_have_teardown,
     memory_finish(c);
     all->usage = c->usage;
     all->usages = c->usages;
-    network_finish(c);
+    host_table_read(&all->hosts, s);
+    network_finish(c, &all->hosts);
     settings_finish(c, all);
     output_finish(c, all);
     files_finish(c);

@@ -180,7 +180,7 @@ void network_address_text(struct trace_bytes bytes, char out[FLOW_ADDRESS_MAX]);
 void network_attach(struct flow_handler *handler);
 void network_see(struct collector *c, const struct store_process *p, const struct trace_event *event);
 bool network_has_ended(const struct flow_end *end); /* its owner has read the end of the stream, or a reset */
-void network_finish(struct collector *c);
+void network_finish(struct collector *c, const struct host_table *hosts);
 
 /* files.c */
 void files_attach(struct flow_handler *handler);

@@ -9,6 +9,7 @@
 
 #include "flow/flow.h"
 #include "store/fault.h"
+#include "store/host_table.h"
 #include "store/store.h"
 #include "util/map.h"
 
@@ -169,6 +170,7 @@ struct incidents {
     uint64_t end;                  /* ns: the limit that was given, or the start of the teardown, or the last event */
     bool has_teardown;             /* the test stopped all servers at `end`; what followed is left out */
     struct incident sync;          /* the longest sync of a server, however short; `count` 0: there was none */
+    struct host_table hosts;
 };
 
 struct exchange_listener;
@@ -212,6 +214,8 @@ const struct incident *incidents_trouble(const struct incidents *all, const char
 const char *incident_port(const char *address);
 /* Whether a process that listens on `listening` accepts connections to `address`. */
 bool incident_address_fits(const char *address, const char *listening);
+/* The same for a listen or bind. The name or address of a simulated host fits only that host. */
+bool incidents_bind_fits(const struct incidents *all, const char *address, const struct incident *bind);
 /* The socket on which the node (NULL: any node) listened for that address at that time. NULL: there was none. */
 const struct incident *incidents_listener(const struct incidents *all, const char *node, const char *address,
                                           uint64_t time);

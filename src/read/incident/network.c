@@ -583,13 +583,33 @@ static bool is_meant(const struct incident *listen, const struct incident *failu
     return listen->process->host == failure->process->host && overlap(listen->text, failure->text);
 }
 
+/* The simulated host that a connect was for. A host's own listener hides those of the others. False: any. */
+static bool host_find(const struct collector *c, const struct host_table *hosts, const struct incident *failure,
+                      char node[SPOOL_NAME])
+{
+    if (!*hosts->text || !is_loopback(failure->text))
+        return host_table_node(hosts, failure->text, node);
+    snprintf(node, SPOOL_NAME, "%s", failure->process->node);
+    const struct incident *i;
+    for (size_t n = 0; (i = records_at(c, INCIDENT_LISTEN, n)); n++) {
+        if (incident_is_of(i, node) && overlap(i->text, failure->text))
+            return true;
+    }
+    return false;
+}
+
 /* The last server that listened at the address before the connect failed, else the first that did later. A test that
  * only probed for a free port does not count. */
-static const struct store_process *find_listener(const struct collector *c, const struct incident *failure)
+static const struct store_process *find_listener(const struct collector *c, const struct host_table *hosts,
+                                                 const struct incident *failure)
 {
+    char node[SPOOL_NAME];
+    const bool has_host = host_find(c, hosts, failure, node);
     const struct store_process *acceptor = failure->process->host ? find_acceptor(c, failure) : NULL;
     const struct incident *i, *found = NULL;
     for (size_t n = 0; (i = records_at(c, INCIDENT_LISTEN, n)); n++) {
+        if (has_host && !incident_is_of(i, node))
+            continue;
         const bool is_probe = store_process_is_helper(i->process) && i->until - i->at.time < CLOCK_SLACK;
         if (!is_probe && is_meant(i, failure, acceptor) && (!found || i->at.time <= failure->at.time))
             found = i;
@@ -612,13 +632,13 @@ static uint64_t end_of_life(const struct collector *c, const struct incident *li
     return INCIDENT_NEVER;
 }
 
-void network_finish(struct collector *c)
+void network_finish(struct collector *c, const struct host_table *hosts)
 {
     struct incident *i;
     for (size_t n = 0; (i = records_at(c, INCIDENT_CALL_FAILED, n)); n++) {
         if (i->call != SYS_connect)
             continue;
-        i->other = find_listener(c, i);
+        i->other = find_listener(c, hosts, i);
         if (!i->other && !port_of(i->text)) /* libc looks for nscd and syslog in every process */
             i->count = 0;
     }

@@ -107,11 +107,19 @@ bool incident_address_fits(const char *address, const char *listening)
     return is_wildcard || is_localhost || !strcmp(address, listening);
 }
 
+bool incidents_bind_fits(const struct incidents *all, const char *address, const struct incident *bind)
+{
+    char node[SPOOL_NAME];
+    if (host_table_node(&all->hosts, address, node) && !incident_is_of(bind, node))
+        return false;
+    return incident_address_fits(address, bind->text) || host_table_equal(&all->hosts, address, bind->text);
+}
+
 const struct incident *incidents_listener(const struct incidents *all, const char *node, const char *address,
                                           uint64_t time)
 {
     for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_LISTEN, node));) {
-        if (i->at.time <= time && i->until > time && incident_address_fits(address, i->text))
+        if (i->at.time <= time && i->until > time && incidents_bind_fits(all, address, i))
             return i;
     }
     return NULL;

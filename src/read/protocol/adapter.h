@@ -120,6 +120,7 @@ void walk_member(struct walk *w, const struct protocol_adapter *a, const struct 
                  const char *cluster);
 /* The node with this id is reached at this address ("127.0.0.1:9001"). */
 void walk_address(struct walk *w, const char *address, const char *id);
+const struct host_table *walk_hosts(const struct walk *w); /* store/host_table.h */
 /* Whether the process has shown one id, and has exchanged Raft messages with another process. */
 bool walk_is_lone(const struct walk *w, uint32_t process);
 /* A message that the process sent gives this address as its own. */

@@ -14,6 +14,7 @@
 #include "protocol/stored.h"
 #include "protocol/way.h"
 #include "store/derived.h"
+#include "store/host_table.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -74,6 +75,7 @@ struct walk {
     struct derived *plain_text; /* protocol/plain_text.h; may be NULL */
     struct derived *generic;    /* protocol/generic.h; may be NULL */
     bool is_damaged;            /* one of these two is */
+    struct host_table hosts;
     void *state[ADAPTERS];
     struct map nodes;     /* process number to struct name */
     struct map clusters;  /* process number to struct name */
@@ -166,6 +168,11 @@ void walk_address(struct walk *w, const char *address, const char *id)
     uint64_t key = map_text_key(address);
     if (w->addresses.count < ADDRESSES_MAX || map_get(&w->addresses, key))
         name_put(&w->addresses, key, id);
+}
+
+const struct host_table *walk_hosts(const struct walk *w)
+{
+    return &w->hosts;
 }
 
 bool walk_is_lone(const struct walk *w, uint32_t process)
@@ -852,6 +859,7 @@ void walk_event(struct walk *w, const struct trace_event *event)
 
 void walk_attach_traffic(struct walk *w, struct store *s)
 {
+    host_table_read(&w->hosts, s);
     w->plain_text = derived_open(s, DERIVED_PLAIN_TEXT);
     w->generic = generic_is_used(s) ? derived_open(s, DERIVED_GENERIC) : NULL;
 }

@@ -9,16 +9,27 @@
 
 #define EXPECTED "expected NODE=PORT, NODE=HOST:PORT or NODE=none"
 
-static bool host_read(struct procfile_address *a, const char *text, size_t length)
+static const struct recorder_node *line_find(const struct node_list *lines, const char *text, size_t length)
+{
+    for (const struct recorder_node *line = lines->item; line < lines->item + lines->count; line++) {
+        if (strlen(line->name) == length && text_starts(text, line->name) && !text_is(line->name, PROCFILE_RELEASE))
+            return line;
+    }
+    return NULL;
+}
+
+static bool host_read(const struct node_list *lines, struct procfile_address *a, const char *text, size_t length)
 {
     const bool is_ipv6 = length > 2 && *text == '[' && text[length - 1] == ']';
     snprintf(a->host, sizeof a->host, "%.*s", (int)(is_ipv6 ? length - 2 : length), text + is_ipv6);
-    if (!length || text_is(a->host, "localhost"))
+    a->line = line_find(lines, text, length);
+    if (!length || a->line || text_is(a->host, "localhost"))
         text_copy("127.0.0.1", a->host, sizeof a->host);
     return inet_pton(is_ipv6 ? AF_INET6 : AF_INET, a->host, &(struct in6_addr){0}) == 1;
 }
 
-static bool address_read(struct procfile_address *a, const char *text, struct drd_error *e)
+static bool address_read(const struct node_list *lines, struct procfile_address *a, const char *text,
+                         struct drd_error *e)
 {
     if (a->is_named)
         return error_set(e, DRD_EXIT_USAGE, "this node has an address already");
@@ -35,8 +46,8 @@ static bool address_read(struct procfile_address *a, const char *text, struct dr
     if (!number || number > UINT16_MAX)
         return error_set(e, DRD_EXIT_USAGE, "expected a port from 1 to %d", UINT16_MAX);
     a->port = (unsigned)number;
-    return host_read(a, text, colon ? (size_t)(colon - text) : 0) ||
-           error_set(e, DRD_EXIT_USAGE, "expected a numeric host, such as 127.0.0.2 or [::1]");
+    return host_read(lines, a, text, colon ? (size_t)(colon - text) : 0) ||
+           error_set(e, DRD_EXIT_USAGE, "expected a numeric host, such as 127.0.0.2 or [::1], or a node's name");
 }
 
 static bool assignment_read(const struct node_list *lines, const char *text, struct procfile_address *out,
@@ -45,11 +56,9 @@ static bool assignment_read(const struct node_list *lines, const char *text, str
     const size_t length = strcspn(text, "=");
     if (!length || !text[length])
         return error_set(e, DRD_EXIT_USAGE, EXPECTED);
-    for (size_t i = 0; i < lines->count; i++) {
-        const char *name = lines->item[i].name;
-        if (strlen(name) == length && text_starts(text, name) && !text_is(name, PROCFILE_RELEASE))
-            return address_read(&out[i], text + length + 1, e);
-    }
+    const struct recorder_node *line = line_find(lines, text, length);
+    if (line)
+        return address_read(lines, &out[line - lines->item], text + length + 1, e);
     return error_set(e, DRD_EXIT_USAGE, "the Procfile has no node of this name");
 }
 

@@ -9,8 +9,9 @@
 
 struct procfile_address {
     bool is_named;
-    char host[INET6_ADDRSTRLEN]; /* numeric */
-    unsigned port;               /* 0: the line serves no clients */
+    char host[INET6_ADDRSTRLEN];      /* numeric */
+    const struct recorder_node *line; /* whose name was given as the host; may be NULL */
+    unsigned port;                    /* 0: the line serves no clients */
 };
 
 /* Fills `out`, which begins with zeros, in the order of the lines. */

@@ -10,10 +10,24 @@
 #include "simulate/machine.h"
 #include "simulate/user.h"
 
-const struct interface interfaces[] = {
+/* 10.77.0.0 is private, as servers demand of an address that they advertise, and rare in their settings. */
+#define HOSTS_NETWORK 77
+
+static const struct interface interfaces[] = {
     {"lo", 1, IFF_UP | IFF_LOOPBACK | IFF_RUNNING, 65536, ARPHRD_LOOPBACK, {0}, INADDR_LOOPBACK, 8, {[15] = 1}, 128},
     {"eth0", 2, IFF_UP | IFF_RUNNING, 1500, ARPHRD_ETHER, {2, [5] = 2}, 0x0a000002, 24, {0xfd, [15] = 2}, 64},
 };
+
+struct interface interface_of(const struct machine *m, uint32_t node, size_t place)
+{
+    struct interface i = interfaces[place];
+    if (place == INTERFACE_ETHERNET && hosts_have(m, node)) {
+        i.ipv4 = (i.ipv4 & IN_CLASSA_NET) | HOSTS_NETWORK << 16 | node;
+        i.ipv6[1] = i.hardware_address[1] = HOSTS_NETWORK;
+        i.ipv6[15] = i.hardware_address[5] = (uint8_t)node;
+    }
+    return i;
+}
 
 size_t interfaces_count(const struct machine *m)
 {
@@ -38,7 +52,7 @@ static long list_answer(struct machine *m, struct task *t)
         if (list.ifc_buf && list.ifc_len < used + (int)sizeof r)
             break;
         strcpy(r.ifr_name, interfaces[i].name);
-        address_set(&r, interfaces[i].ipv4);
+        address_set(&r, interface_of(m, t->process->node, i).ipv4);
         if (list.ifc_buf && !user_put(m, t, (int64_t)(uintptr_t)list.ifc_buf + used, &r, sizeof r))
             return -EFAULT;
         used += (int)sizeof r;
@@ -76,10 +90,11 @@ long interfaces_request(struct machine *m, struct task *t)
     if (!user_get(m, t, &r, t->arg[2], sizeof r))
         return -EFAULT;
 
-    for (const struct interface *i = interfaces; i < interfaces + interfaces_count(m); i++) {
-        if (request == SIOCGIFNAME ? r.ifr_ifindex != i->index : strncmp(r.ifr_name, i->name, sizeof r.ifr_name) != 0)
+    for (size_t place = 0; place < interfaces_count(m); place++) {
+        const struct interface i = interface_of(m, t->process->node, place);
+        if (request == SIOCGIFNAME ? r.ifr_ifindex != i.index : strncmp(r.ifr_name, i.name, sizeof r.ifr_name) != 0)
             continue;
-        property_get(i, request, &r);
+        property_get(&i, request, &r);
         return user_put(m, t, t->arg[2], &r, sizeof r) ? 0 : -EFAULT;
     }
     return -ENODEV;

@@ -24,7 +24,10 @@ struct interface {
     uint8_t ipv6_prefix;
 };
 
-extern const struct interface interfaces[];
+enum { INTERFACE_LOOPBACK, INTERFACE_ETHERNET };
+
+/* The addresses of a host (hosts.h) end with the number of its node. */
+struct interface interface_of(const struct machine *m, uint32_t node, size_t place);
 size_t interfaces_count(const struct machine *m);
 
 /* Answers an ioctl on a socket; -ENOTTY if it is not about interfaces. */

@@ -704,6 +704,7 @@ void machine_destroy(struct machine *m)
     processes_destroy(m, m->gone);
     sockets_end(m);
     free(m->servers.stream);
+    free(m->hosts.port);
     sysv_fini(m);
     tree_destroy(m);
     if (m->box)

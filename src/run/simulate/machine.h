@@ -15,6 +15,7 @@
 
 #include "simulate/chance.h"
 #include "simulate/durable.h"
+#include "simulate/hosts.h"
 #include "simulate/memory_limit.h"
 #include "simulate/model_draw.h"
 #include "simulate/operator.h"
@@ -252,6 +253,7 @@ struct machine {
     } node[MACHINE_NODES];
     uint32_t nodes; /* [0] is for processes without a name */
     struct servers servers;
+    struct hosts hosts;
     bool has_struck; /* A fault has hit a node. */
     bool cut[MACHINE_NODES][MACHINE_NODES], alone[MACHINE_NODES];
     bool together[MACHINE_NODES][MACHINE_NODES]; /* healed between these two, though one of them is alone */

@@ -12,6 +12,7 @@
 #include "simulate/machine.h"
 #include "simulate/plan_holds.h"
 #include "simulate/spin.h"
+#include "store/host_table.h"
 #include "store/workload_index.h"
 #include "store/lowered.h"
 #include "util/alloc.h"
@@ -171,6 +172,8 @@ static void nodes_report(struct simulation *s)
     const struct machine *m = s->machine;
     for (size_t i = 0; i < m->servers.streams; i++)
         s->notes.name(s->notes.recorder, m->servers.stream[i].stream, m->node[m->servers.stream[i].node].name);
+    if (m->hosts.nodes)
+        fact(s, HOST_TABLE_FACT, hosts_text(m), &(struct drd_error){0});
 
     bool wants_faults = s->options.names_servers;
     for (int k = 0; s->options.model && k < MODEL_KINDS; k++)

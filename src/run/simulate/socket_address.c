@@ -89,8 +89,10 @@ static long bind_ip(struct machine *m, const struct task *t, struct socket *s, s
     s->local = s->requested = *a;
     s->bound = true;
     port_give(m, s);
-    if (s->type == SOCK_DGRAM)
+    if (s->type == SOCK_DGRAM) {
+        route_note_listener(m, s);
         servers_note_listener(m, t, s);
+    }
     return 0;
 }
 

@@ -123,7 +123,7 @@ static void connect_again(struct machine *m, void *what)
         connect_look(m, s);
     if (s->state != SOCKET_CONNECTING || s->error != ETIMEDOUT || !p)
         return;
-    struct socket *l = s->is_strict ? route_find(m, s->type, &s->local, &s->remote) : bound_to(m, &s->remote, s->type);
+    struct socket *l = s->is_strict ? route_find(m, s, &s->local, &s->remote) : bound_to(m, &s->remote, s->type);
     if (l && fault_is_cut(m, s->node, l->node))
         l = NULL;
     if (!nobody_answers(m, s, l)) {
@@ -248,7 +248,7 @@ static void disconnect(struct machine *m, struct socket *s)
 
 static long handshake_begin(struct machine *m, struct task *t, struct socket *s, struct sockaddr_storage *a)
 {
-    const long error = route_choose(s, &s->local, a);
+    const long error = route_choose(m, s, &s->local, a);
     if (error)
         return error;
     s->remote = *a;
@@ -256,7 +256,7 @@ static long handshake_begin(struct machine *m, struct task *t, struct socket *s,
     port_give(m, s);
     s->state = SOCKET_CONNECTING;
 
-    struct socket *l = route_find(m, s->type, &s->local, a);
+    struct socket *l = route_find(m, s, &s->local, a);
     inside_socket_claim(m, s, l);
     if (l && fault_is_cut(m, s->node, l->node))
         l = NULL;
@@ -367,6 +367,7 @@ long listen_call(struct machine *m, struct task *t, struct socket *s)
     s->state = SOCKET_LISTENING;
     operator_note_listener(m, t->process->node);
     inside_socket_claim(m, s, NULL);
+    route_note_listener(m, s);
     servers_note_listener(m, t, s);
     snprintf(s->who, sizeof s->who, "%s", process_who(m, t->process));
     if (s->is_strict)

@@ -63,12 +63,12 @@ static long udp_give(struct machine *m, struct socket *s, const struct given *g)
         return -EDESTADDRREQ;
     if (s->family == AF_INET && to.ss_family == AF_UNSPEC)
         to.ss_family = AF_INET;
-    const long error = route_choose(s, &from, &to);
+    const long error = route_choose(m, s, &from, &to);
     if (error)
         return error;
     if (s->error || s->no_write)
         return s->error ? socket_error_take(s) : -EPIPE;
-    struct socket *target = route_find(m, SOCK_DGRAM, &from, &to);
+    struct socket *target = route_find(m, s, &from, &to);
     if (!target && s->remote_size && route_equal(&to, &s->remote))
         refuse(s);
     return deliver(m, s, target, &(struct given){.data = g->data, .size = g->size, .from = &from});
@@ -131,7 +131,7 @@ long datagram_connect(struct machine *m, struct task *t, struct socket *s, struc
         return 0;
     }
     port_give(m, s);
-    if ((error = route_choose(s, &s->local, to)))
+    if ((error = route_choose(m, s, &s->local, to)))
         return error;
     s->remote = *to;
     s->remote_size = s->local_size;

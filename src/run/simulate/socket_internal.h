@@ -148,10 +148,12 @@ uint16_t route_port(const struct sockaddr_storage *a);
 socklen_t route_convert(struct sockaddr_storage *a, int family); /* maps or unmaps an IPv4 address */
 bool route_equal(const struct sockaddr_storage *a, const struct sockaddr_storage *b);
 bool route_is_taken(const struct machine *m, const struct socket *s, const struct sockaddr_storage *a);
+void route_note_listener(struct machine *m, const struct socket *s);
+bool route_needs_host(const struct machine *m, const struct socket *listener); /* Its address fits other hosts too. */
 long route_check_bind(const struct socket *s, const struct sockaddr_storage *a);
 /* Replaces a wildcard in `to`, and chooses the source address. */
-long route_choose(const struct socket *s, struct sockaddr_storage *from, struct sockaddr_storage *to);
-struct socket *route_find(const struct machine *m, int type, const struct sockaddr_storage *from, const struct sockaddr_storage *to);
+long route_choose(const struct machine *m, const struct socket *s, struct sockaddr_storage *from, struct sockaddr_storage *to);
+struct socket *route_find(const struct machine *m, const struct socket *sender, const struct sockaddr_storage *from, const struct sockaddr_storage *to);
 
 /* ---- socket_tcp.c ---- */
 int tcp_state(const struct machine *m, const struct socket *s); /* as in TCP_INFO */
@@ -220,6 +222,6 @@ long receive_message(struct machine *m, struct task *t, struct socket *s);
 /* ---- workload_questions.c ---- */
 
 /* False: the line is no question. */
-bool workload_question_serve(const struct machine *m, const char *line, char *answer, size_t size);
+bool workload_question_serve(struct machine *m, const char *line, char *answer, size_t size);
 
 #endif

@@ -117,10 +117,11 @@ long netlink_give(struct machine *m, struct socket *s, const struct given *g)
 
     const uint8_t family = g->size > sizeof r.request ? g->data[sizeof r.request] : AF_UNSPEC;
     for (size_t i = 0; i < interfaces_count(m); i++) {
+        const struct interface own = interface_of(m, s->node, i);
         if (type == RTM_GETLINK)
-            link_add(&r, &interfaces[i]);
+            link_add(&r, &own);
         else if (type == RTM_GETADDR)
-            addresses_add(&r, &interfaces[i], family);
+            addresses_add(&r, &own, family);
     }
     reply_send(m, s, &r);
     message_add(&r, NLMSG_DONE, &(int){0}, sizeof(int));

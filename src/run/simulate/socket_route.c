@@ -6,6 +6,9 @@
 #include <netinet/in.h>
 #include <string.h>
 
+#include "simulate/interfaces.h"
+#include "util/alloc.h"
+
 static struct in6_addr mapped(in_addr_t ipv4)
 {
     return (struct in6_addr){.s6_addr32 = {0, 0, htonl(0xffff), ipv4}};
@@ -80,6 +83,98 @@ static bool covers(const struct socket *s, const struct sockaddr_storage *own, c
     return is_ipv4(host_of(to)) ? !is_ipv6_only(s) : !is_ipv4(host_of(own));
 }
 
+static bool receives(const struct socket *s)
+{
+    return socket_is_ip(s) && (s->type == SOCK_DGRAM ? s->bound : s->state == SOCKET_LISTENING);
+}
+
+/* ---- hosts ---- */
+
+static struct in6_addr ethernet_like(const struct machine *m, uint32_t node, struct in6_addr host)
+{
+    const struct interface i = interface_of(m, node, INTERFACE_ETHERNET);
+    struct in6_addr ipv6;
+    memcpy(&ipv6, i.ipv6, sizeof ipv6);
+    return is_ipv4(host) ? mapped(htonl(i.ipv4)) : ipv6;
+}
+
+/* 0: no host has this address. */
+static uint32_t node_at(const struct machine *m, struct in6_addr host)
+{
+    const uint32_t node = host.s6_addr[15];
+    const struct in6_addr own = ethernet_like(m, node, host);
+    return hosts_have(m, node) && IN6_ARE_ADDR_EQUAL(&own, &host) ? node : 0;
+}
+
+static bool is_on_each_host(struct in6_addr host)
+{
+    return is_wildcard(host) || is_loopback(host);
+}
+
+static bool are_on_two_hosts(const struct machine *m, const struct socket *a, const struct socket *b)
+{
+    return a->node != b->node && hosts_have(m, a->node) && hosts_have(m, b->node);
+}
+
+void route_note_listener(struct machine *m, const struct socket *s)
+{
+    const uint16_t port = route_port(&s->requested);
+    if (!socket_is_ip(s) || !port || !hosts_have(m, s->node))
+        return;
+    m->hosts.servers |= 1ULL << s->node;
+    for (const struct socket *o = m->sockets; o; o = o->next) {
+        const bool has_port = receives(o) && o->type == s->type && route_port(&o->local) == port;
+        if (!has_port || !are_on_two_hosts(m, s, o))
+            continue;
+        m->hosts.have_equal_ports = true;
+        const bool overlap = covers(o, &o->local, &s->local) || covers(s, &s->local, &o->local);
+        if (overlap && !hosts_private_port(m, port))
+            *ARRAY_ADD(m->hosts.port, m->hosts.ports) = (struct private_port){port, o->node};
+    }
+}
+
+bool route_needs_host(const struct machine *m, const struct socket *listener)
+{
+    return is_on_each_host(host_of(&listener->local)) && hosts_private_port(m, route_port(&listener->local));
+}
+
+/* Whether `s` gets what the node sends to `to`. DRD's client and the release line are on no host. They reach a host's
+ * loopback by that host's address, and the first host by their own loopback. */
+static bool is_reached(const struct machine *m, uint32_t node, const struct socket *s,
+                       const struct sockaddr_storage *to)
+{
+    const bool is_outside = !hosts_have(m, node);
+    const bool is_covered = covers(s, &s->local, to);
+    const uint32_t addressed = node_at(m, host_of(to));
+    if (addressed)
+        return s->node == addressed && (is_covered || (is_outside && is_loopback(host_of(&s->local))));
+    if (!is_covered || !route_needs_host(m, s))
+        return is_covered;
+    const uint32_t meant = is_outside ? hosts_private_port(m, route_port(to))->first : node;
+    return is_loopback(host_of(to)) && s->node == meant;
+}
+
+/* On one machine, `hostname` and localhost both lead to all nodes. A node that does not listen yet may mean itself. */
+static bool is_reached_on_one_machine(const struct machine *m, uint32_t node, const struct socket *s,
+                                      const struct sockaddr_storage *to)
+{
+    const struct in6_addr own = host_of(&s->local);
+    if (m->hosts.have_equal_ports || !is_ipv4(host_of(to)))
+        return false;
+    if (is_loopback(host_of(to)))
+        return is_ipv4(own) && node_at(m, own);
+    const bool is_own_name = m->hosts.servers >> node & 1 && node_at(m, host_of(to)) == node;
+    return is_own_name && (covers(s, &s->local, to) || node_at(m, own));
+}
+
+static struct in6_addr source_for(const struct machine *m, uint32_t node, struct in6_addr to)
+{
+    const bool leaves = hosts_have(m, node) ? !is_loopback(to) : node_at(m, to) != 0;
+    return leaves ? ethernet_like(m, node, to) : loopback_like(to);
+}
+
+/* ---- binding and sending ---- */
+
 static bool both_have(const struct socket *a, const struct socket *b, int option)
 {
     return option_value(a, SOL_SOCKET, option) && option_value(b, SOL_SOCKET, option);
@@ -91,6 +186,9 @@ bool route_is_taken(const struct machine *m, const struct socket *s, const struc
     for (const struct socket *o = m->sockets; o; o = o->next) {
         const bool has_port = o->bound && o->file && socket_is_ip(o) && o->state <= SOCKET_LISTENING;
         if (o == s || !has_port || o->type != s->type)
+            continue;
+        const bool is_own_address = is_on_each_host(host_of(a)) || is_on_each_host(host_of(&o->local));
+        if (is_own_address && are_on_two_hosts(m, s, o))
             continue;
         const bool was_wildcard = is_wildcard(host_of(a)) && covers(o, &o->requested, a); /* before it connected */
         if (!was_wildcard && !covers(o, &o->local, a) && !covers(s, a, &o->local))
@@ -108,22 +206,25 @@ static int precedence(const struct socket *s)
     return !s->is_dead << 2 | !is_wildcard(host_of(&s->local)) << 1 | (s->remote_size != 0);
 }
 
-/* Every address is local here, but a socket without an address of its own answers from the loopback. */
-static bool is_peer(const struct socket *s, const struct sockaddr_storage *from)
+/* Every address is local here, but a socket without an address of its own answers from the loopback or its host. */
+static bool is_peer(const struct machine *m, const struct socket *s, const struct sockaddr_storage *from)
 {
-    const bool is_stand_in = is_loopback(host_of(from)) && !is_loopback(host_of(&s->remote));
+    const struct in6_addr remote = host_of(&s->remote);
+    const bool is_default = is_loopback(host_of(from)) || (node_at(m, host_of(from)) && !node_at(m, remote));
+    const bool is_stand_in = is_default && !is_loopback(remote);
     return is_stand_in ? route_port(&s->remote) == route_port(from) : route_equal(&s->remote, from);
 }
 
-struct socket *route_find(const struct machine *m, int type, const struct sockaddr_storage *from,
+struct socket *route_find(const struct machine *m, const struct socket *sender, const struct sockaddr_storage *from,
                           const struct sockaddr_storage *to)
 {
     struct socket *best = NULL;
     for (struct socket *s = m->sockets; s; s = s->next) {
-        const bool receives = type == SOCK_DGRAM ? s->bound : s->state == SOCKET_LISTENING;
-        if (!receives || s->type != type || !socket_is_ip(s) || !covers(s, &s->local, to))
+        if (!receives(s) || s->type != sender->type || route_port(&s->local) != route_port(to))
             continue;
-        if (type == SOCK_DGRAM && s->remote_size && !is_peer(s, from))
+        if (!is_reached(m, sender->node, s, to) && !is_reached_on_one_machine(m, sender->node, s, to))
+            continue;
+        if (s->type == SOCK_DGRAM && s->remote_size && !is_peer(m, s, from))
             continue;
         if (!best || precedence(s) > precedence(best))
             best = s;
@@ -139,7 +240,8 @@ long route_check_bind(const struct socket *s, const struct sockaddr_storage *a)
     return is_ipv6_only(s) && is_ipv4(host_of(a)) ? -EINVAL : 0;
 }
 
-long route_choose(const struct socket *s, struct sockaddr_storage *from, struct sockaddr_storage *to)
+long route_choose(const struct machine *m, const struct socket *s, struct sockaddr_storage *from,
+                  struct sockaddr_storage *to)
 {
     const bool is_dual_udp = s->type == SOCK_DGRAM && to->ss_family == AF_INET;
     if (to->ss_family != s->family && !is_dual_udp)
@@ -158,6 +260,6 @@ long route_choose(const struct socket *s, struct sockaddr_storage *from, struct 
     if (!is_ipv4(host) && is_ipv4(own))
         return -EAFNOSUPPORT;
     address_make(to, s->family, host, route_port(to));
-    address_make(from, s->family, is_wildcard(own) ? loopback_like(host) : own, route_port(&s->local));
+    address_make(from, s->family, is_wildcard(own) ? source_for(m, s->node, host) : own, route_port(&s->local));
     return 0;
 }

@@ -118,12 +118,25 @@ static void status_write(const struct machine *m, const struct process *p, char 
              signals->caught);
 }
 
+static struct inode *nameless_file(struct machine *m, const char *text)
+{
+    struct inode *i = inode_create(m, S_IFREG | 0444);
+    i->links = 0;
+    content_write(m, i, (const uint8_t *)text, strlen(text), 0);
+    return i;
+}
+
 /* /proc/PID/stat, /proc/PID/task/TID/stat, /proc/PID/comm: how a process is, in proc(5)'s words. NULL: no such process or file. */
 struct inode *process_file(struct machine *m, const struct process *asks, const char *path)
 {
     unsigned pid = asks->pid, tid = 0;
     int n = 0;
     char what[16] = "", text[300];
+    const bool is_host_name = !strcmp(path, "/etc/hostname") || !strcmp(path, "/proc/sys/kernel/hostname");
+    if (is_host_name && hosts_have(m, asks->node)) {
+        snprintf(text, sizeof text, "%s\n", hosts_name(m, asks->node));
+        return nameless_file(m, text);
+    }
     if (sscanf(path, "/proc/%u/%n", &pid, &n) != 1 && strncmp(path, "/proc/self/", n = 11))
         return NULL;
     const struct process *p = machine_process(m, pid);
@@ -142,8 +155,5 @@ struct inode *process_file(struct machine *m, const struct process *asks, const 
                  state_letter(m, p, tid ? tid : pid), p->parent, p->group, p->session);
     else
         return NULL;
-    struct inode *i = inode_create(m, S_IFREG | 0444);
-    i->links = 0;
-    content_write(m, i, (const uint8_t *)text, strlen(text), 0);
-    return i;
+    return nameless_file(m, text);
 }

@@ -61,7 +61,7 @@ static long open_path(struct machine *m, struct task *t, int64_t at, const char 
         i->links = 0;
         return inode_open(m, t, i, flags & ~O_TMPFILE);
     }
-    struct inode *of_process = strncmp(path, "/proc/", 6) ? NULL : process_file(m, t->process, path);
+    struct inode *of_process = process_file(m, t->process, path);
     if (of_process)
         return inode_open(m, t, of_process, O_RDONLY | (flags & O_CLOEXEC));
     bool exclusive = (flags & (O_CREAT | O_EXCL)) == (O_CREAT | O_EXCL);

@@ -1,6 +1,5 @@
 /* Who and where a process is, its limits, chance. Every machine of this world is the same. */
 #include "simulate/answer.h"
-#include "simulate/interfaces.h"
 #include "simulate/jvm.h"
 #include "simulate/machine.h"
 #include "simulate/plan_holds.h"
@@ -25,7 +24,8 @@
 
 static long name_get(struct machine *m, struct task *t)
 {
-    struct utsname u = {.sysname = "Linux", .nodename = SIMULATED_HOST_NAME, .release = "6.1.0", .version = "#1", .machine = MACHINE};
+    struct utsname u = {.sysname = "Linux", .release = "6.1.0", .version = "#1", .machine = MACHINE};
+    strcpy(u.nodename, hosts_name(m, t->process->node));
     return user_put(m, t, t->arg[0], &u, sizeof u) ? 0 : -EFAULT;
 }
 

@@ -1,5 +1,6 @@
 /* The questions that drd_workload asks at the socket of `drd fault`.
  *
+ *   host NODE        makes the node a host; "ok ADDRESS"
  *   listeners NODE   "ok", or "ok refused" if a connection of the node was refused, and then ",HOST PORT PEERS" for
  *                    each listener
  *   status NODE      "ok STATUS" with the wait status of its last process, or "no" while it runs
@@ -11,6 +12,7 @@
 #include "simulate/fault.h"
 #include "util/text.h"
 
+#define HOST "host "
 #define LISTENERS "listeners "
 #define STATUS "status "
 #define ROW_MOST 80
@@ -34,7 +36,8 @@ static void listeners_answer(const struct machine *m, uint32_t node, char *answe
         const bool listens = s->node == node && s->state == SOCKET_LISTENING && socket_is_ip(s);
         if (listens &&
             !getnameinfo((const void *)&s->local, sizeof s->local, host, sizeof host, NULL, 0, NI_NUMERICHOST))
-            used += (size_t)snprintf(answer + used, size - used, ",%s %u %u", host, route_port(&s->local),
+            used += (size_t)snprintf(answer + used, size - used, ",%s %u %u",
+                                     route_needs_host(m, s) ? hosts_address(m, node) : host, route_port(&s->local),
                                      peers_count(m, s));
     }
     snprintf(answer + used, size - used, "\n");
@@ -48,10 +51,12 @@ static void status_answer(const struct machine *m, uint32_t node, char *answer, 
         text_copy("no\n", answer, size);
 }
 
-bool workload_question_serve(const struct machine *m, const char *line, char *answer, size_t size)
+bool workload_question_serve(struct machine *m, const char *line, char *answer, size_t size)
 {
     if (text_starts(line, LISTENERS))
         listeners_answer(m, fault_node_find(m, line + strlen(LISTENERS)), answer, size);
+    else if (text_starts(line, HOST))
+        snprintf(answer, size, "ok %s\n", hosts_address(m, hosts_add(m, line + strlen(HOST))));
     else if (text_starts(line, STATUS))
         status_answer(m, fault_node_find(m, line + strlen(STATUS)), answer, size);
     else if (text_is(line, "polls"))

@@ -15,9 +15,11 @@
 #include "util/alloc.h"
 #include "util/secret.h"
 #include "util/text.h"
+#include "util/textfile.h"
 #include "util/units.h"
 
 #define STANDARD_NAME "Procfile"
+#define COMPOSE_KEY "services:"
 
 static struct service_command chosen = {.version = SIMULATOR_NEWEST};
 
@@ -51,6 +53,21 @@ static bool names_procfile(const struct cmd_context *c)
     return (has_name || (has_request && !access(*c->argv, R_OK))) && !is_program(*c->argv);
 }
 
+static bool names_compose_file(const struct cmd_context *c)
+{
+    const bool is_yaml = text_ends(*c->argv, ".yml") || text_ends(*c->argv, ".yaml");
+    if (is_program(*c->argv) || (!is_yaml && !names_procfile(c)))
+        return false;
+    char *text = textfile_read(*c->argv, DRD_EXIT_USAGE, NULL);
+    bool is_compose = text && is_yaml && strstr(text_base_name(*c->argv), "compose");
+    for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
+        const char *value = text_starts(line, COMPOSE_KEY) ? line + strlen(COMPOSE_KEY) : NULL;
+        is_compose |= value && strspn(value, " \t\r") == strcspn(value, "#");
+    }
+    free(text);
+    return is_compose;
+}
+
 static bool client_check(const struct service_command *s, struct drd_error *e)
 {
     if (!s->client[strspn(s->client, " \t")])
@@ -82,6 +99,11 @@ static bool requests_check(const struct service_command *s, struct drd_error *e)
 
 bool service_command_parse(struct cmd_context *c, const struct args_option *const *tables)
 {
+    if (c->argc && names_compose_file(c))
+        return error_set(&c->error, DRD_EXIT_USAGE,
+                         "%.200s: DRD reads no compose file; write each service as a line of a Procfile, as in "
+                         "docs/service.md#from-a-compose-file",
+                         *c->argv);
     if (!c->argc && (chosen.put || chosen.get)) {
         chosen.procfile = STANDARD_NAME;
     } else if (c->argc && names_procfile(c)) {
@@ -143,10 +165,21 @@ static void jvm_flags_export(void)
     words_fini(&flags);
 }
 
+/* Each host gets its own $HOSTNAME, unless the user has chosen one. */
+static void host_name_forget(void)
+{
+    char own[HOST_NAME_MAX + 1] = "";
+    const char *given = getenv("HOSTNAME");
+    if (given && !gethostname(own, sizeof own) && text_is(given, own))
+        unsetenv("HOSTNAME");
+}
+
 /* The workload does not read .env itself, because only secrets of the environment are masked. */
 static bool environment_export(const char *procfile, bool is_simulated, struct drd_error *e)
 {
     struct procfile p = {0};
+    if (is_simulated && chosen.version >= SIMULATOR_INDEPENDENT)
+        host_name_forget();
     bool is_good = procfile_open(&p, procfile, cmd_warn_text, e) && dotenv_export(p.directory, e) &&
                    procfile_addresses_read(&p, &chosen.addresses, (struct procfile_address[PROCFILE_NODES]){0}, e);
     if (is_good && is_simulated) {

@@ -15,6 +15,7 @@
 
 /* The first five maps give the name of a server. */
 struct hashicorp_names {
+    const struct host_table *hosts;
     struct map addresses, servers, seats, directories, requests;
     struct map processes;
     uint64_t clock; /* orders what processes do */

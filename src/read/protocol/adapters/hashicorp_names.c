@@ -13,6 +13,7 @@
 
 #include "protocol/adapters/hashicorp.h"
 #include "protocol/stored.h"
+#include "store/host_table.h"
 #include "util/alloc.h"
 #include "util/map.h"
 #include "util/text.h"
@@ -33,6 +34,7 @@ struct server_process {
 static struct hashicorp_names *names_of(struct walk *w)
 {
     struct hashicorp *state = walk_state(w, &adapter_hashicorp);
+    state->names.hosts = walk_hosts(w);
     return &state->names;
 }
 
@@ -69,6 +71,8 @@ void hashicorp_name(struct walk *w, char address[RAFT_NODE_NAME])
 static const char *local_name(const struct hashicorp_names *names, const char *address, unsigned source)
 {
     const char *used = hashicorp_spelling_find(names, address, 0, source);
+    if (used && host_table_equal(names->hosts, used, address))
+        return used;
     return used && hashicorp_is_local(used) && hashicorp_is_local(address) ? used : NULL;
 }
 

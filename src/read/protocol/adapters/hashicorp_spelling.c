@@ -4,6 +4,7 @@
 #include <sys/socket.h>
 
 #include "protocol/adapters/hashicorp.h"
+#include "store/host_table.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -89,7 +90,12 @@ const char *hashicorp_spelling_find(const struct hashicorp_names *names, const c
         const bool is_free = s->sources == source;
         if (is_other || !(s->sources & source))
             continue;
-        if (may_be_one_socket(address, s->name)) {
+        if (host_table_equal(names->hosts, address, s->name))
+            return s->name;
+        char node[SPOOL_NAME];
+        const bool are_known =
+            host_table_node(names->hosts, address, node) && host_table_node(names->hosts, s->name, node);
+        if (!are_known && may_be_one_socket(address, s->name)) {
             by_port = is_free || (hashicorp_is_local(address) && hashicorp_is_local(s->name)) ? s->name : NULL;
             ports++;
         }

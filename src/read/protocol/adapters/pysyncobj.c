@@ -6,6 +6,7 @@
  * next_node_idx, which answers append_entries, names no term. On a connection both keep their order and each
  * append_entries is answered before the next one is looked at, so that the term of what an answer answers can be told. */
 #include "protocol/adapters/pysyncobj.h"
+#include "store/host_table.h"
 #include "util/alloc.h"
 #include "util/bytes.h"
 
@@ -168,15 +169,19 @@ static bool is_address(const struct pickle_value *v, char id[RAFT_NODE_NAME])
 
 /* The id of who is reached at this address, in the style of the id of another node: a cluster on "localhost" says so
  * of all its nodes, and else an id that is not heard is most likely the address itself. */
-static void id_at(const struct flow_address *a, const char *style, char id[RAFT_NODE_NAME])
+static void id_at(const struct walk *w, const struct flow_address *a, const char *style, char id[RAFT_NODE_NAME])
 {
     char text[FLOW_ADDRESS_MAX + 16];
     flow_address_text(a, text, sizeof text);
     const char *port = strrchr(text, ':'), *host = text + (*text == '[');
+    char node[SPOOL_NAME];
+    const bool has_names = style[strspn(style, "0123456789.")] != ':';
     if (!port || port == text)
         *id = '\0';
     else if (!strncmp(style, "localhost:", 10))
         snprintf(id, RAFT_NODE_NAME, "localhost%s", port);
+    else if (has_names && host_table_node(walk_hosts(w), text, node))
+        snprintf(id, RAFT_NODE_NAME, "%.57s%.6s", node, port);
     else
         snprintf(id, RAFT_NODE_NAME, "%.*s%s", (int)(port - host - (*text == '[')), host, port);
 }
@@ -199,7 +204,7 @@ static void listener_named(struct state *s, struct walk *w, const struct flow_en
     const struct flow_address *a = own ? &end->local : &end->peer;
     char address[FLOW_ADDRESS_MAX + 16], id[RAFT_NODE_NAME];
     flow_address_text(a, address, sizeof address);
-    id_at(a, style, id);
+    id_at(w, a, style, id);
     address_put(s, w, address, id, false);
     if (!own || !*id || map_get(&s->named, at->process))
         return;

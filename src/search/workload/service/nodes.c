@@ -56,11 +56,21 @@ pid_t shell_start(const char *command, const char *directory, char *const *varia
     _exit(NOT_FOUND);
 }
 
+static void host_create(struct node *n)
+{
+    char question[CONTROL_LINE];
+    char answer[CONTROL_LINE] = "";
+    snprintf(question, sizeof question, "host %s", n->line->name);
+    if (cluster_ask(question, answer, sizeof answer, NULL))
+        sscanf(answer, "ok %15s", n->host);
+}
+
 static void node_start(struct node *n)
 {
     const struct procfile *p = &n->service->procfile;
+    char *host_name = *n->host && !getenv("HOSTNAME") ? xasprintf("HOSTNAME=%s", n->line->name) : NULL;
     char *variable[] = {xasprintf("DRD_NODE=%s", n->line->name), xasprintf("PORT=%ld", procfile_port(p, n->line)),
-                        xasprintf("PS=%s.1", n->line->name), NULL};
+                        xasprintf("PS=%s.1", n->line->name), host_name, NULL};
     n->pid = n->group = shell_start(n->line->command, p->directory, variable, -1, -1);
     n->starts++;
     for (size_t i = 0; variable[i]; i++)
@@ -154,6 +164,8 @@ void nodes_start(struct service *s)
         else
             s->node[s->nodes++] = (struct node){.service = s, .line = line};
     }
+    for (size_t i = 0; s->is_simulated && s->is_sparing && i < s->nodes; i++)
+        host_create(&s->node[i]);
 
     bool has_server = false;
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {

@@ -49,7 +49,8 @@ struct program {
 struct node {
     struct service *service;
     const struct recorder_node *line;
-    pid_t pid; /* of the last start by the workload; 0: that has ended */
+    char host[INET_ADDRSTRLEN]; /* its own address; "": it is no host */
+    pid_t pid;                  /* of the last start by the workload; 0: that has ended */
     pid_t group;
     int status;
     bool is_struck; /* A fault has killed it, so the simulator starts it from then on. */

@@ -13,20 +13,6 @@
 #define LOOK (250 * MILLISECOND)
 #define DIGITS "0123456789"
 
-void targets_name(struct service *s, const struct args_list *addresses)
-{
-    struct drd_error e = {0};
-    struct procfile_address address[PROCFILE_NODES] = {0};
-    if (!procfile_addresses_read(&s->procfile, addresses, address, &e))
-        workload_unchecked("%s", e.message);
-    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
-        const struct procfile_address *a = &address[n->line - s->procfile.lines.item];
-        n->is_named = a->is_named;
-        n->target.number = a->port;
-        text_copy(a->host, n->target.host, sizeof n->target.host);
-    }
-}
-
 static bool requests_use_port(const struct service *s)
 {
     return s->put_kind < REQUEST_COMMAND || s->get_kind < REQUEST_COMMAND || service_names(s, s->put, "PORT") ||
@@ -163,6 +149,56 @@ void target_note(const struct exchange *x)
     n->search.is_needed = !is_served && !is_known_refusal;
 }
 
+/* ---- the user's choice ---- */
+
+/* A port alone means the node's own listener. The loopback may lead to another host's. */
+static void named_host_find(struct node *n)
+{
+    const struct service *s = n->service;
+    if (!*n->host || !text_is(n->target.host, "127.0.0.1"))
+        return;
+    ports_read(n);
+    const struct port *own = port_find(n, n->target.number);
+    bool needs_host = own && text_is(own->host, n->host);
+    for (const struct node *other = s->node; !own && other < s->node + s->nodes; other++)
+        needs_host |= port_find(other, n->target.number) && shares_program(n, other);
+    if (needs_host)
+        text_copy(n->host, n->target.host, sizeof n->target.host);
+}
+
+void targets_name(struct service *s, const struct args_list *addresses)
+{
+    struct drd_error e = {0};
+    struct procfile_address address[PROCFILE_NODES] = {0};
+    if (!procfile_addresses_read(&s->procfile, addresses, address, &e))
+        workload_unchecked("%s", e.message);
+    for (struct node *n = s->node; n < s->node + s->nodes; n++) {
+        const struct procfile_address *a = &address[n->line - s->procfile.lines.item];
+        n->is_named = a->is_named;
+        n->target.number = a->port;
+        text_copy(a->host, n->target.host, sizeof n->target.host);
+        for (const struct node *other = s->node; other < s->node + s->nodes; other++) {
+            if (other->line == a->line && *other->host)
+                text_copy(other->host, n->target.host, sizeof n->target.host);
+        }
+    }
+}
+
+/* Such a command would reach one node in the name of all. */
+static void host_demand(const struct service *s, const char *request, enum request_kind kind)
+{
+    const bool names_host = service_names(s, request, "HOST") || service_names(s, request, "NODE");
+    if (kind < REQUEST_COMMAND || names_host || !service_names(s, request, "PORT"))
+        return;
+    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
+        for (const struct node *other = s->node; *n->host && other < n; other++) {
+            if (text_is(n->target.host, n->host) && n->target.number == other->target.number)
+                workload_unchecked("%s and %s both have port %u, so write HOST:PORT in the client's command",
+                                   other->line->name, n->line->name, n->target.number);
+        }
+    }
+}
+
 /* ---- the search ---- */
 
 /* A port that the node had beside its served port is for something else. */
@@ -234,6 +270,8 @@ static void target_search(struct node *n)
 
 void target_renew(struct node *n)
 {
+    if (n->is_named)
+        named_host_find(n);
     const bool is_needed = n->search.is_needed || !n->target.number;
     const bool may_search = n->service->is_sparing && n->service->opening && !n->is_named;
     if (!may_search || n->search.is_running || !is_needed)
@@ -264,4 +302,6 @@ void targets_find(struct service *s)
         if (waits)
             workload_sleep(LOOK);
     }
+    host_demand(s, s->put, s->put_kind);
+    host_demand(s, s->get, s->get_kind);
 }
