@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "trace/spool.h"
+#include "util/text.h"
 #include "util/textfile.h"
 
 #define PORT_FIRST 5000
@@ -105,6 +106,14 @@ static bool lines_read(struct node_list *l, const char *path, void (*warn)(const
 bool procfile_read(struct node_list *l, const char *path, struct drd_error *e)
 {
     return lines_read(l, path, NULL, e);
+}
+
+bool command_builds(const char *command, bool any)
+{
+    static const char *const runner[] = {"go run ", "cargo run", "mvn ", "./mvnw ", "gradle ", "./gradlew ", NULL};
+    static const char *const compiler[] = {"go run", "go build", "go install", "cargo build", "mvnw ", "gradlew ",
+                                           "javac ", "cc ", "gcc ", "c++ ", "g++ ", NULL};
+    return text_starts_any(command, runner) || (any && text_starts_any(command, compiler));
 }
 
 static void warning_ignore(const char *text)

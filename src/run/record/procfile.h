@@ -34,6 +34,8 @@ struct procfile {
 /* Skips lines of another form, as foreman does. `warn` may be NULL. */
 bool procfile_open(struct procfile *p, const char *path, void (*warn)(const char *text), struct drd_error *e);
 long procfile_port(const struct procfile *p, const struct recorder_node *line); /* its $PORT */
+/* Whether the text begins with a build tool that runs a program, or with `any` also with one that only compiles. */
+bool command_builds(const char *command, bool any);
 /* Sets the variables of the directory's .env. The last value of a name counts, also over that of the environment. */
 bool dotenv_export(const char *directory, struct drd_error *e);
 

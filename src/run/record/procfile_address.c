@@ -59,7 +59,7 @@ static bool assignment_read(const struct node_list *lines, const char *text, str
     const struct recorder_node *line = line_find(lines, text, length);
     if (line)
         return address_read(lines, &out[line - lines->item], text + length + 1, e);
-    return error_set(e, DRD_EXIT_USAGE, "the Procfile has no node of this name");
+    return error_set(e, DRD_EXIT_USAGE, "the service has no node of this name");
 }
 
 bool procfile_addresses_read(const struct procfile *p, const struct args_list *given,

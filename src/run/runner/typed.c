@@ -127,15 +127,19 @@ char *typed_service_text(char *const *command)
     char *text = NULL;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
-    text_shell(*procfile, out);
-    for (char *const *word = command + 2; word < procfile; word++) {
+    const bool is_script = text_is(procfile[-1], TYPED_SERVICE_SCRIPT);
+    if (!is_script)
+        text_shell(*procfile, out);
+    for (char *const *word = command + 2; word < procfile - is_script; word++) {
         if (words_listed("--put --get --client --address --linearizable", *word, strlen(*word))) {
-            fprintf(out, " %s", *word);
+            fprintf(out, "%s%s", ftell(out) ? " " : "", *word);
         } else if (!text_starts(*word, "--for=") && !text_starts(*word, TYPED_SERVICE_VERSION)) {
             fputc(' ', out);
             text_shell(*word, out);
         }
     }
+    if (is_script)
+        fprintf(out, " -- %s", *procfile);
     fclose(out);
     return text;
 }

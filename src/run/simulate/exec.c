@@ -7,6 +7,7 @@
 #include "simulate/signals.h"
 #include "simulate/socket.h"
 #include "simulate/start.h"
+#include "simulate/start_script.h"
 #include "simulate/sysv.h"
 #include "simulate/tree.h"
 #include "simulate/user.h"
@@ -155,6 +156,8 @@ static long exec_begin(struct machine *m, struct task *t)
         return -EACCES;
     if ((why = cannot_run(host)))
         return is_loader_query(m, t, host, s.path) ? -ENOEXEC : exec_impossible(m, host, why);
+    if (!start_script_may_exec(m, t))
+        return -ENOEXEC;
     if (!machine_find_mail(m))
         return -EAGAIN;
     struct task *next = machine_task(m, p, TASK_STARTING);

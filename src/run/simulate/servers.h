@@ -15,7 +15,8 @@ struct task;
 
 struct servers {
     bool are_named;
-    uint32_t nodes; /* The nodes from 1 to this number are named by address. */
+    bool is_script_starting, is_script_held; /* start_script.h */
+    uint32_t nodes;                          /* The nodes from 1 to this number are named by address. */
     struct server_stream {
         uint32_t stream, node;
     } *stream;

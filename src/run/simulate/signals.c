@@ -3,6 +3,7 @@
 #include "simulate/machine.h"
 #include "simulate/process.h"
 #include "simulate/signals.h"
+#include "simulate/start_script.h"
 #include "simulate/user.h"
 
 #include <errno.h>
@@ -269,7 +270,7 @@ static long kill_processes(struct machine *m, struct task *t, int64_t which, int
         if (!hit)
             continue;
         found = 0;
-        if (signo)
+        if (signo && start_script_may_signal(m, sender, p))
             process_signal(m, p, &info);
     }
     return found;

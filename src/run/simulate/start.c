@@ -72,6 +72,11 @@ void start_note(struct machine *m, const struct task *t, const char *program, co
     p->start = s;
 }
 
+char *const *start_words(const struct start *s)
+{
+    return s ? s->argv : NULL;
+}
+
 void start_destroy(struct machine *m, struct start *s)
 {
     if (!s || --s->references)

@@ -20,7 +20,8 @@ long exec_answer(struct machine *m, struct task *t);
 
 /* ---- start.c ---- */
 void start_note(struct machine *m, const struct task *t, const char *program,
-                const struct script *s); /* the thread becomes this program */
+                const struct script *s);         /* the thread becomes this program */
+char *const *start_words(const struct start *s); /* NULL for NULL */
 /* It has begun, and its node is known. `enters_node`: the process was not a part of that node before. */
 void start_take(struct machine *m, struct process *p, bool enters_node);
 bool start_has_output(const struct machine *m, uint32_t node,

@@ -4,17 +4,24 @@
  *   listeners NODE   "ok", or "ok refused" if a connection of the node was refused, and then ",HOST PORT PEERS" for
  *                    each listener
  *   status NODE      "ok STATUS" with the wait status of its last process, or "no" while it runs
+ *   script begin, script idle, script hold: see start_script.h
+ *   server N         "ok NAME STATUS COMMAND" for the script's server N, from 0, or "no". STATUS is -1 while it runs,
+ *                    and COMMAND is empty if it cannot be restarted.
  *   polls            "ok" if the plan has `polls brief`, and otherwise "no" */
 #include "simulate/socket_internal.h"
 
 #include <netdb.h>
+#include <stdlib.h>
 
 #include "simulate/fault.h"
+#include "simulate/start.h"
+#include "simulate/start_script.h"
 #include "util/text.h"
 
 #define HOST "host "
 #define LISTENERS "listeners "
 #define STATUS "status "
+#define SERVER "server "
 #define ROW_MOST 80
 
 /* Connections that stay open count twice: Raft keeps its own, and a request to join does not. */
@@ -51,6 +58,19 @@ static void status_answer(const struct machine *m, uint32_t node, char *answer, 
         text_copy("no\n", answer, size);
 }
 
+static void server_answer(const struct machine *m, unsigned long place, char *answer, size_t size)
+{
+    const uint32_t withdrawn = m->servers.are_named ? 0 : m->servers.nodes;
+    if (place >= MACHINE_NODES || 1 + withdrawn + place >= m->nodes) {
+        text_copy("no\n", answer, size);
+        return;
+    }
+    const uint32_t node = 1 + withdrawn + (uint32_t)place;
+    snprintf(answer, size, "ok %s %d", m->node[node].name, fault_node_runs(m, node) ? -1 : m->node[node].status);
+    for (char *const *word = start_words(m->node[node].first); word && *word; word++)
+        snprintf(answer + strlen(answer), size - strlen(answer), " %s", *word);
+}
+
 bool workload_question_serve(struct machine *m, const char *line, char *answer, size_t size)
 {
     if (text_starts(line, LISTENERS))
@@ -59,6 +79,14 @@ bool workload_question_serve(struct machine *m, const char *line, char *answer, 
         snprintf(answer, size, "ok %s\n", hosts_address(m, hosts_add(m, line + strlen(HOST))));
     else if (text_starts(line, STATUS))
         status_answer(m, fault_node_find(m, line + strlen(STATUS)), answer, size);
+    else if (text_starts(line, SERVER))
+        server_answer(m, strtoul(line + strlen(SERVER), NULL, 10), answer, size);
+    else if (text_is(line, "script begin"))
+        start_script_begin(m);
+    else if (text_is(line, "script idle"))
+        text_copy(start_script_is_idle(m) ? "ok\n" : "no\n", answer, size);
+    else if (text_is(line, "script hold"))
+        start_script_hold(m);
     else if (text_is(line, "polls"))
         text_copy(m->box->polls_briefly ? "ok\n" : "no\n", answer, size);
     else

@@ -307,6 +307,7 @@ const struct drd_command cmd_catch = {
             "CMD may be a Procfile. DRD then runs its nodes under kills, partitions and power\n"
             "failures, and checks with --put and --get that no acknowledged write is lost.\n"
             "A request is HTTP, a Redis command, or a shell command with the word PORT.\n"
+            "With both requests, CMD may also be a script that starts the servers.\n"
             "\n"
             "Exit status: 0 no new failure, 1 new failures, 5 CMD selects no test, 125 the\n"
             "tests do not build, or no run could be checked, 130 Ctrl-C.\n",

@@ -6,6 +6,7 @@
 
 #include "cli/plan_file.h"
 #include "cli/server_command.h"
+#include "cli/service_file.h"
 #include "explore/search.h"
 #include "jvm/option.h"
 #include "record/procfile_address.h"
@@ -15,58 +16,18 @@
 #include "util/alloc.h"
 #include "util/secret.h"
 #include "util/text.h"
-#include "util/textfile.h"
 #include "util/units.h"
-
-#define STANDARD_NAME "Procfile"
-#define COMPOSE_KEY "services:"
 
 static struct service_command chosen = {.version = SIMULATOR_NEWEST};
 
 const struct args_option service_options[] = {
-    {ARGS_STRING, 0, "put", "REQUEST", "with a Procfile, write like this: 'PUT /keys/KEY VALUE'", &chosen.put},
+    {ARGS_STRING, 0, "put", "REQUEST", "for a service, write like this: 'PUT /keys/KEY VALUE'", &chosen.put},
     {ARGS_STRING, 0, "get", "REQUEST", "and read like this: 'GET /keys/KEY'", &chosen.get},
     {ARGS_STRING, 0, "client", "COMMAND", "give the requests to this program, one per line", &chosen.client},
     {ARGS_LIST, 0, "address", "NODE=PORT", "send this node's requests to [HOST:]PORT, or none", &chosen.addresses},
     {ARGS_FLAG, 0, "linearizable", NULL, "with --get, count a stale read as a failure", &chosen.is_linearizable},
     {0},
 };
-
-static bool is_program(const char *path)
-{
-    char start[5] = "";
-    FILE *in = access(path, X_OK) ? NULL : fopen(path, "re");
-    const bool is_read = in && fgets(start, sizeof start, in);
-    if (in)
-        fclose(in);
-    return is_read && (text_starts(start, "#!") || text_is(start, "\177ELF"));
-}
-
-/* A Procfile from a Windows drive is executable. With requests, it may have any name. */
-static bool names_procfile(const struct cmd_context *c)
-{
-    const char *name = text_base_name(*c->argv);
-    const char *dot = strrchr(name, '.');
-    const bool has_name =
-        !strncasecmp(name, STANDARD_NAME, strlen(STANDARD_NAME)) || (dot && !strcasecmp(dot + 1, STANDARD_NAME));
-    const bool has_request = chosen.put || (!c->dashed && words_value(c->argv, "--put"));
-    return (has_name || (has_request && !access(*c->argv, R_OK))) && !is_program(*c->argv);
-}
-
-static bool names_compose_file(const struct cmd_context *c)
-{
-    const bool is_yaml = text_ends(*c->argv, ".yml") || text_ends(*c->argv, ".yaml");
-    if (is_program(*c->argv) || (!is_yaml && !names_procfile(c)))
-        return false;
-    char *text = textfile_read(*c->argv, DRD_EXIT_USAGE, NULL);
-    bool is_compose = text && is_yaml && strstr(text_base_name(*c->argv), "compose");
-    for (char *rest = text, *line; (line = strsep(&rest, "\n"));) {
-        const char *value = text_starts(line, COMPOSE_KEY) ? line + strlen(COMPOSE_KEY) : NULL;
-        is_compose |= value && strspn(value, " \t\r") == strcspn(value, "#");
-    }
-    free(text);
-    return is_compose;
-}
 
 static bool client_check(const struct service_command *s, struct drd_error *e)
 {
@@ -84,7 +45,8 @@ static bool requests_check(const struct service_command *s, struct drd_error *e)
     if (!s->put)
         return true;
     if (!s->procfile)
-        return error_set(e, DRD_EXIT_USAGE, "--put and --get need a Procfile in place of the command");
+        return error_set(e, DRD_EXIT_USAGE,
+                         "--put and --get need a Procfile or a start script in place of the command");
     if (!strstr(s->put, "VALUE"))
         return error_set(e, DRD_EXIT_USAGE,
                          "--put lacks the word VALUE; expected a request such as 'PUT /keys/KEY VALUE'");
@@ -97,24 +59,61 @@ static bool requests_check(const struct service_command *s, struct drd_error *e)
     return true;
 }
 
+/* The script may follow its interpreter. A recorded test may have an option --put of its own. */
+static bool names_script(const struct cmd_context *c, bool has_request)
+{
+    if (!chosen.put && (!has_request || text_is(c->command->name, "record")))
+        return false;
+    for (int i = 0; i < c->argc && (c->dashed || !text_starts(c->argv[i], "--")); i++) {
+        if (service_file_kind(c->argv[i], true) == SERVICE_FILE_SCRIPT)
+            return true;
+    }
+    return chosen.put && c->argc > 1; /* such as `sh -c`, or `make run` */
+}
+
+/* Without "--", the options that follow the script are DRD's, as after a Procfile. */
+static bool script_parse(struct cmd_context *c, const struct args_option *const *tables)
+{
+    if (text_is(c->command->name, "record"))
+        return error_set(&c->error, DRD_EXIT_USAGE,
+                         "a start script with requests needs the simulator; use drd simulate, or a Procfile");
+    if (!service_script_check(c->argv, &c->error))
+        return false;
+    struct words command = {0};
+    for (char **word = c->argv; *word && (c->dashed || **word != '-'); word++)
+        words_add(&command, *word);
+    chosen.procfile = words_shell(command.word);
+    chosen.is_script = true;
+    c->argv += command.count - 1;
+    c->argc -= (int)command.count - 1;
+    words_fini(&command);
+    if (!args_parse(tables, true, &c->argc, &c->argv, &c->error))
+        return error_wrap(&c->error, "after the start script (its own options need `-- SCRIPT ARGS` at the end)");
+    return true;
+}
+
 bool service_command_parse(struct cmd_context *c, const struct args_option *const *tables)
 {
-    if (c->argc && names_compose_file(c))
+    const bool has_request = chosen.put || (!c->dashed && words_value(c->argv, "--put"));
+    const enum service_file kind = c->argc ? service_file_kind(*c->argv, has_request) : SERVICE_FILE_OTHER;
+    if (kind == SERVICE_FILE_COMPOSE)
         return error_set(&c->error, DRD_EXIT_USAGE,
                          "%.200s: DRD reads no compose file; write each service as a line of a Procfile, as in "
                          "docs/service.md#from-a-compose-file",
                          *c->argv);
     if (!c->argc && (chosen.put || chosen.get)) {
-        chosen.procfile = STANDARD_NAME;
-    } else if (c->argc && names_procfile(c)) {
+        chosen.procfile = SERVICE_FILE_DEFAULT;
+    } else if (kind == SERVICE_FILE_PROCFILE) {
         chosen.procfile = *c->argv;
         if (!args_parse(tables, true, &c->argc, &c->argv, &c->error))
             return false;
-        if (c->argc)
-            return error_set(&c->error, DRD_EXIT_USAGE,
-                             "%.64s: unexpected after a Procfile; put each request in quotes%s", *c->argv,
-                             text_is(c->command->name, "record") ? ", or use --procfile FILE -- CMD" : "");
+    } else if (names_script(c, has_request) && !script_parse(c, tables)) {
+        return false;
     }
+    if (chosen.procfile && c->argc)
+        return error_set(&c->error, DRD_EXIT_USAGE, "%.64s: unexpected after a %s; put each request in quotes%s",
+                         *c->argv, chosen.is_script ? "start script" : "Procfile",
+                         text_is(c->command->name, "record") ? ", or use --procfile FILE -- CMD" : "");
     return requests_check(&chosen, &c->error);
 }
 
@@ -131,10 +130,9 @@ void service_command_fit(const struct plan *plan)
 /* Each restart would compile again, under faults. */
 static bool lines_check(const struct node_list *lines, struct drd_error *e)
 {
-    static const char *const builder[] = {"go run ", "cargo run", "mvn ", "./mvnw ", "gradle ", "./gradlew ", NULL};
     for (const struct recorder_node *line = lines->item; line < lines->item + lines->count; line++) {
         for (const char *at = line->command; *at; at++) {
-            if ((at == line->command || at[-1] == ' ') && text_starts_any(at, builder))
+            if ((at == line->command || at[-1] == ' ') && command_builds(at, false))
                 return error_set(e, DRD_EXIT_USAGE, "%s runs a build tool; build first, and name the program there",
                                  line->name);
         }
@@ -174,6 +172,15 @@ static void host_name_forget(void)
         unsetenv("HOSTNAME");
 }
 
+static void runtimes_export(bool is_simulated)
+{
+    if (is_simulated) {
+        setenv("PYTHONDONTWRITEBYTECODE", "1", 0); /* One node's power failure would tear the files of all. */
+        jvm_flags_export();
+    }
+    setenv("PYTHONUNBUFFERED", "1", 0); /* A killed node would never print its last lines. */
+}
+
 /* The workload does not read .env itself, because only secrets of the environment are masked. */
 static bool environment_export(const char *procfile, bool is_simulated, struct drd_error *e)
 {
@@ -182,12 +189,8 @@ static bool environment_export(const char *procfile, bool is_simulated, struct d
         host_name_forget();
     bool is_good = procfile_open(&p, procfile, cmd_warn_text, e) && dotenv_export(p.directory, e) &&
                    procfile_addresses_read(&p, &chosen.addresses, (struct procfile_address[PROCFILE_NODES]){0}, e);
-    if (is_good && is_simulated) {
+    if (is_good && is_simulated)
         is_good = lines_check(&p.lines, e) || error_wrap(e, "%s", procfile);
-        setenv("PYTHONDONTWRITEBYTECODE", "1", 0); /* One node's power failure would tear the files of all. */
-        jvm_flags_export();
-    }
-    setenv("PYTHONUNBUFFERED", "1", 0); /* A killed node would never print its last lines. */
     node_list_fini(&p.lines);
     return is_good;
 }
@@ -206,7 +209,10 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
     char workload[PATH_MAX];
     if (!s->procfile || s->words.count) /* A search runs drd simulate in a fork, with the prepared words. */
         return true;
-    if (!environment_export(s->procfile, is_simulated, e) || !server_part_find("drd_workload", workload, e))
+    if (!s->is_script && !environment_export(s->procfile, is_simulated, e))
+        return false;
+    runtimes_export(is_simulated);
+    if (!server_part_find("drd_workload", workload, e))
         return false;
     text_copy(model ? model : "", s->model_path, sizeof s->model_path);
     if ((!model && !server_part_find("service.model", s->model_path, e)) ||
@@ -226,6 +232,8 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
         words_add_all(&s->words, (char *[]){"--address", (char *)s->addresses.item[i], NULL});
     if (s->is_linearizable)
         words_add(&s->words, "--linearizable");
+    if (s->is_script)
+        words_add(&s->words, TYPED_SERVICE_SCRIPT);
     words_add(&s->words, s->procfile);
     if (is_simulated)
         processors_export(&s->words);
@@ -248,7 +256,8 @@ bool service_command_renew(struct words *command, const char *directory, struct 
 
     const char *name = command->word[command->count - 1];
     char *procfile = *name != '/' && *directory ? xasprintf("%s/%s", directory, name) : xstrdup(name);
-    const bool is_good = environment_export(procfile, true, e);
+    const bool is_good = words_have(command->word, TYPED_SERVICE_SCRIPT) || environment_export(procfile, true, e);
+    runtimes_export(true);
     free(procfile);
     return is_good;
 }

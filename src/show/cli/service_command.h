@@ -1,4 +1,4 @@
-/* A Procfile in place of a command (docs/service.md). The command becomes drd_workload, which runs the service. */
+/* A Procfile or a start script in place of a command (docs/service.md). The command becomes drd_workload. */
 #ifndef DRD_CLI_SERVICE_COMMAND_H
 #define DRD_CLI_SERVICE_COMMAND_H
 
@@ -13,6 +13,7 @@ extern const struct args_option service_options[];
 
 struct service_command {
     const char *procfile; /* NULL: the command is no service */
+    bool is_script;       /* `procfile` is the shell command of a start script. */
     const char *put, *get, *client;
     struct args_list addresses;
     bool is_linearizable;

@@ -21,6 +21,7 @@
 #define STOP_LOOKS 75
 #define STOP_LOOK_MS 20
 #define NOT_FOUND 127
+#define UNKNOWN_PID INT_MAX /* of a script's server, which is no child of the workload */
 
 /* A shell that waited for the server would be a process of the node too. */
 static void shell_become(const char *command)
@@ -65,8 +66,26 @@ static void host_create(struct node *n)
         sscanf(answer, "ok %15s", n->host);
 }
 
+/* False: the node runs. */
+static bool status_ask(const struct node *n, int *status)
+{
+    char question[CONTROL_LINE];
+    char answer[CONTROL_LINE] = "";
+    snprintf(question, sizeof question, "status %s", n->line->name);
+    if (!cluster_ask(question, answer, sizeof answer, NULL))
+        return false;
+    *status = (int)strtol(answer + strlen("ok"), NULL, 10);
+    return true;
+}
+
 static void node_start(struct node *n)
 {
+    if (n->service->has_script) {
+        if (n->starts++)
+            cluster_fault(NULL, "restart %s", n->line->name);
+        n->pid = UNKNOWN_PID;
+        return;
+    }
     const struct procfile *p = &n->service->procfile;
     char *host_name = *n->host && !getenv("HOSTNAME") ? xasprintf("HOSTNAME=%s", n->line->name) : NULL;
     char *variable[] = {xasprintf("DRD_NODE=%s", n->line->name), xasprintf("PORT=%ld", procfile_port(p, n->line)),
@@ -77,9 +96,14 @@ static void node_start(struct node *n)
         free(variable[i]);
 }
 
+static bool node_reap(struct node *n)
+{
+    return n->service->has_script ? status_ask(n, &n->status) : waitpid(n->pid, &n->status, WNOHANG) != 0;
+}
+
 static bool node_runs(struct node *n)
 {
-    if (n->pid && !n->is_struck && waitpid(n->pid, &n->status, WNOHANG)) {
+    if (n->pid && !n->is_struck && node_reap(n)) {
         n->is_struck = n->service->is_simulated && WIFSIGNALED(n->status) && WTERMSIG(n->status) == SIGKILL;
         n->pid = n->is_struck ? n->pid : 0;
     }
@@ -164,13 +188,13 @@ void nodes_start(struct service *s)
         else
             s->node[s->nodes++] = (struct node){.service = s, .line = line};
     }
-    for (size_t i = 0; s->is_simulated && s->is_sparing && i < s->nodes; i++)
+    for (size_t i = 0; s->is_simulated && s->is_sparing && !s->has_script && i < s->nodes; i++)
         host_create(&s->node[i]);
 
     bool has_server = false;
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {
         node_start(n);
-        if (n + 1 < s->node + s->nodes)
+        if (n + 1 < s->node + s->nodes && !s->has_script)
             node_settle(n, has_server ? JOIN : FIRST_ELECTION);
         has_server |= n->ports > 0;
     }
@@ -191,13 +215,10 @@ static void crash_count(struct node *n)
 {
     /* A start may fail until the others have a leader, or until a session of the node's earlier life has expired. */
     static const uint64_t pause[CRASHES_MOST] = {3 * SECOND, 20 * SECOND};
-    char question[CONTROL_LINE];
-    char answer[CONTROL_LINE] = "";
-    snprintf(question, sizeof question, "status %s", n->line->name);
-    if (!cluster_ask(question, answer, sizeof answer, NULL))
+    int status;
+    if (!status_ask(n, &status))
         return;
 
-    const int status = (int)strtol(answer + strlen("ok"), NULL, 10);
     const bool is_repeated = status == n->crashes.status && status != SIGKILL; /* A late fault is no crash. */
     n->crashes.count = is_repeated ? n->crashes.count + 1 : 1;
     n->crashes.status = status;

@@ -136,7 +136,8 @@ void ports_rank(struct service *s)
     for (struct node *n = s->node; n < s->node + s->nodes; n++) {
         for (size_t i = 0; i < n->ports; i++) {
             n->port[i].peers = peers[n->ports][i];
-            n->port[i].is_favoured = s->is_sparing && n->port[i].number == procfile_port(&s->procfile, n->line);
+            n->port[i].is_favoured =
+                s->is_sparing && !s->has_script && n->port[i].number == procfile_port(&s->procfile, n->line);
         }
         qsort(n->port, n->ports, sizeof *n->port, by_peers);
     }

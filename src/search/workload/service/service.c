@@ -27,6 +27,7 @@ static const struct args_option options[] = {
     {ARGS_STRING, 0, "client", "COMMAND", "give the requests to this program, one per line", &service.client},
     {ARGS_LIST, 0, "address", "NODE=PORT", "send this node's requests there", &addresses},
     {ARGS_FLAG, 0, "linearizable", NULL, "check reads during the faults too", &service.is_linearizable},
+    {ARGS_FLAG, 0, "script", NULL, "take the last word as the command of a start script", &service.has_script},
     {ARGS_SECONDS, 0, "for", "SECONDS", "expect faults for this time", &seconds},
     {ARGS_INT, 0, "version", "N", "behave as with this version of the simulator", &version},
     {0},
@@ -162,7 +163,9 @@ void service_workload(int argc, char **argv, struct chance *c)
     struct service *s = &service;
     struct drd_error e = {.message = "expected a Procfile, and both requests or none"};
     const bool is_parsed = args_parse((const struct args_option *const[]){options, NULL}, true, &argc, &argv, &e);
-    if (!is_parsed || argc != 1 || !s->put != !s->get || !procfile_open(&s->procfile, *argv, NULL, &e))
+    if (!is_parsed || argc != 1 || !s->put != !s->get)
+        workload_unchecked("%s", e.message);
+    if (!s->has_script && !procfile_open(&s->procfile, *argv, NULL, &e))
         workload_unchecked("%s", e.message);
 
     s->is_simulated = !access(SPOOL_WORLD SPOOL_CONTROL, F_OK);
@@ -176,6 +179,8 @@ void service_workload(int argc, char **argv, struct chance *c)
         s->operations = procfile_operations_take(&s->procfile.lines);
     if (s->is_simulated && s->is_sparing)
         processors_choose(c);
+    if (s->has_script)
+        script_run(s, *argv);
     nodes_start(s);
     if (s->put)
         clients_run(s, c);

@@ -120,6 +120,7 @@ struct service {
     /* Version 2 spares processors, requests and restarts, and learns more. An older command must make the calls that it
      * made. */
     bool is_sparing;
+    bool has_script; /* It has started the nodes, and `procfile` lists them. */
     struct procfile procfile;
     struct node node[PROCFILE_NODES];
     size_t nodes;
@@ -151,6 +152,10 @@ void nodes_repair(struct service *s, bool is_first); /* after the faults, in the
 bool node_is_given_up(const struct node *n);         /* It keeps crashing, and is not restarted any more. */
 /* `output` gets the errors too, unless there is an `input`. Each may be -1. */
 pid_t shell_start(const char *command, const char *directory, char *const *variables, int input, int output);
+
+/* ---- script.c ---- */
+
+void script_run(struct service *s, const char *typed); /* a shell command */
 
 /* ---- ports.c ---- */
 
