@@ -71,6 +71,10 @@ for address in b=5000 b=b:5000 c=none; do
     has 'DRD failed write: .*\bb\b'
     ! grep 'DRD failed write: .*\b[ac]\b.*10\.77' out || wrong "a request went to another host"
 done
+if command -v curl >/dev/null; then
+    expect 125 "$drd" simulate Procfile --put "$put" --get 'curl -s --noproxy "*" localhost:PORT/KEY'
+    has 'a and b both have port 5000, so write HOST:PORT'
+fi
 
 printf '\357\273\277services:\r\n  a:\r\n    image: kv\r\n' >stack.yaml
 refuse 129 '*docs/service.md#from-a-compose-file*' "$drd" catch stack.yaml --put "$put" --get "$get"

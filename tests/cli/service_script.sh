@@ -40,6 +40,7 @@ kill_at 44 127.0.0.1:5100
 survives "$a &" "$b &" '(while kill -0 $!; do sleep 3; done; kill 0) &'
 kill_at 12 b
 survives "$stop" "DRD_NODE=a $a &" "DRD_NODE=b $b &" 'wait $!'
+survives 'export DRD_NODE=a' "$a &" 'sleep 2' 'export DRD_NODE=b' "$b &" wait
 
 printf 'simulator 2\nworkload\n' >plan
 simulate 125 "$a &" 'exit 3'

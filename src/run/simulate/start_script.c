@@ -7,6 +7,7 @@
 #include "record/procfile.h"
 #include "simulate/machine.h"
 #include "simulate/pipe.h"
+#include "simulate/socket_internal.h"
 #include "simulate/user.h"
 #include "util/alloc.h"
 #include "trace/numbers.h"
@@ -51,10 +52,22 @@ static bool is_idle(const struct machine *m, const struct task *t)
     }
 }
 
-bool start_script_is_idle(const struct machine *m)
+/* After `export DRD_NODE`, the script's own commands belong to a node too. */
+static bool is_of_server(struct machine *m, const struct process *p)
+{
+    if (!p || !p->node)
+        return false;
+    for (const struct socket *s = m->sockets; s; s = s->next) {
+        if (s->owner_pid == p->pid && (s->state == SOCKET_LISTENING || s->requested.ss_family))
+            return true;
+    }
+    return is_of_server(m, machine_process(m, p->parent));
+}
+
+bool start_script_is_idle(struct machine *m)
 {
     for (const struct task *t = m->tasks; t; t = t->next) {
-        if (t->process != m->root && !t->process->node && !is_idle(m, t))
+        if (t->process != m->root && !is_of_server(m, t->process) && !is_idle(m, t))
             return false;
     }
     return true;

@@ -13,7 +13,7 @@ void start_script_begin(struct machine *m);
 /* Ends the simulation if the script builds. False: it does. */
 bool start_script_may_exec(struct machine *m, const struct task *t);
 /* Whether all its processes are servers, or only wait for servers, for input or for a long time. */
-bool start_script_is_idle(const struct machine *m);
+bool start_script_is_idle(struct machine *m);
 void start_script_hold(struct machine *m);
 /* A watchdog in the background is not held, so its signals are dropped. */
 bool start_script_may_signal(const struct machine *m, const struct process *from, const struct process *to);

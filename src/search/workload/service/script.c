@@ -96,12 +96,12 @@ void script_run(struct service *s, const char *typed)
     if (waitpid(pid, &status, WNOHANG) == pid && status) {
         char how[2 * TEXT_MAX];
         text_end(status, how, sizeof how);
-        workload_unchecked("the start script %s; check that it works without DRD", how);
+        workload_unchecked("the start script %s; drd simulate shows its output", how);
     }
     struct server server;
     for (size_t i = 0; server_read(i, &server); i++)
         server_add(&s->procfile.lines, &server);
     if (!s->procfile.lines.count)
-        workload_unchecked("the start script left no server running; each needs a fixed port, or a DRD_NODE");
+        workload_unchecked("the start script left no server running on a fixed port; drd simulate shows its output");
     text_copy(".", s->procfile.directory, sizeof s->procfile.directory);
 }
