@@ -32,7 +32,7 @@ a='PORT=5000 ./store good' b='PORT=5100 ./store good' stop="trap 'rm -f key-*; k
 kill_at 12 127.0.0.1:5100
 survives 'rm -rf key-*' 'PORT=5000 nohup ./store good >a.log 2>&1 &' "$b &"
 survives '#!/bin/sh -e' "$stop" "$a &" 'sleep 4' "$b"
-survives '#!/usr/bin/env bash' "$stop" "$a 2>&1 | tee a.log &" "$b | tee b.log &" 'wait -n'
+survives '#!/usr/bin/env bash' "$stop" "$a 2>&1 | tee a.log &" "$b > >(tee b.log) &" 'wait -n'
 survives "$stop" "$a &" "(while :; do $b; done) &" 'read -r key'
 survives "$stop" "$a &" "$b &" 'sleep infinity'
 survives "$a &" "exec env $b"

@@ -1,5 +1,6 @@
 /* Calls that make, change and remove names: open(2), mkdir(2), unlink(2), rename(2), link(2), symlink(2). */
 #include "simulate/jvm.h"
+#include "simulate/pipe.h"
 #include "simulate/tree_internal.h"
 #include "simulate/user.h"
 
@@ -48,6 +49,16 @@ static long open_check(struct machine *m, const struct inode *i, int64_t flags)
     return flags & O_PATH || is_wrong_kind ? 0 : permissions_check(m, i, (reads ? R_OK : 0) | (writes ? W_OK : 0));
 }
 
+/* The pipe that /dev/fd/N names, as in bash's `> >(tee log)`. NULL: the path names none that is open this way. */
+static struct file *named_pipe(const struct machine *m, const struct task *t, const char *path, int64_t flags)
+{
+    int fd, length = 0;
+    if (m->version < SIMULATOR_INDEPENDENT || sscanf(path, "/dev/fd/%d%n", &fd, &length) != 1 || path[length])
+        return NULL;
+    struct file *f = file_of(t, fd);
+    return f && f->kind == &file_pipe && (f->flags & O_ACCMODE) == (flags & O_ACCMODE) ? f : NULL;
+}
+
 static long open_path(struct machine *m, struct task *t, int64_t at, const char *path, int64_t flags, int64_t mode)
 {
     struct walk w;
@@ -60,6 +71,11 @@ static long open_path(struct machine *m, struct task *t, int64_t at, const char 
         i->made_by = t->process->node;
         i->links = 0;
         return inode_open(m, t, i, flags & ~O_TMPFILE);
+    }
+    struct file *piped = named_pipe(m, t, path, flags);
+    if (piped) {
+        piped->references++;
+        return file_install(m, t->process, piped, flags & O_CLOEXEC, 0);
     }
     struct inode *of_process = process_file(m, t->process, path);
     if (of_process)
