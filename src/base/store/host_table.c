@@ -20,7 +20,7 @@ bool host_table_node(const struct host_table *t, const char *address, char node[
 {
     char number[SPOOL_NAME];
     int length = 0;
-    for (const char *at = t->text; sscanf(at, "%63s %63s%n", number, node, &length) == 2; at += length) {
+    for (const char *at = t ? t->text : ""; sscanf(at, "%63s %63s%n", number, node, &length) == 2; at += length) {
         if (has_host(address, number) || has_host(address, node))
             return true;
     }

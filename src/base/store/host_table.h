@@ -15,7 +15,7 @@ struct host_table {
 };
 
 void host_table_read(struct host_table *t, struct store *s); /* Other runs have an empty table. */
-/* The node at HOST:PORT, where HOST is a name or an address. False: that is no host of the table. */
+/* The node at HOST:PORT, where HOST is a name or an address. False: the table lacks it, or is NULL. */
 bool host_table_node(const struct host_table *t, const char *address, char node[SPOOL_NAME]);
 bool host_table_equal(const struct host_table *t, const char *a, const char *b); /* the same port of one such host */
 
