@@ -98,11 +98,11 @@ static uint64_t nanoseconds(struct timespec t)
     return (uint64_t)t.tv_sec * SECOND + (uint64_t)t.tv_nsec;
 }
 
-/* A file that the nodes share changes its last writer, and would seem to come and go. */
+/* A file that the nodes share stays in the list, and is never judged. Otherwise it would seem to have been deleted. */
 static void look_visit(void *context, struct inode *i, const char *path)
 {
     struct file_search *s = context;
-    if (!is_data(s, i) || i->has_several_nodes)
+    if (!is_data(s, i) && !i->has_several_nodes)
         return;
     char *family = file_family(path);
     *ARRAY_ADD(s->look->file, s->look->files) = (struct looked_file){
@@ -111,7 +111,7 @@ static void look_visit(void *context, struct inode *i, const char *path)
         .inode = i->number,
         .size = i->size,
         .is_open = map_get(&s->open, i->number) || i->unsynced.is_watched,
-        .is_busy = nanoseconds(tree_time(s->machine)) < nanoseconds(i->modified) + BUSY,
+        .is_busy = i->has_several_nodes || nanoseconds(tree_time(s->machine)) < nanoseconds(i->modified) + BUSY,
     };
     free(family);
 }

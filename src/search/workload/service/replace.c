@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "runner/words.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -29,23 +28,28 @@ static long port_of(const struct node *n)
     return is_used || !n->target.number ? given : n->target.number;
 }
 
-static void variables_add(struct words *all, const struct node *n, const char *name, const char *prefix)
+/* A listener on all addresses accepts IPv4 too, and such a host needs no brackets before its port. */
+static const char *host_of(const struct node *n)
 {
-    words_take(all, xasprintf("%s=%s", name, n->line->name));
-    words_take(all, xasprintf("%sHOST=%s", prefix, *n->target.host ? n->target.host : "127.0.0.1"));
-    words_take(all, xasprintf("%sPORT=%ld", prefix, port_of(n)));
+    const char *host = *n->target.host ? n->target.host : n->port->host;
+    return text_is(host, "::1") ? "127.0.0.1" : host;
 }
 
 static bool change_try(struct change *c, const struct node *via)
 {
-    struct words variables = {0};
-    variables_add(&variables, c->node, "NODE", "");
-    variables_add(&variables, via, "VIA", "VIA_");
-    const struct answer a = command_ask(c->command, via->service->procfile.directory, variables.word, COMMAND_PATIENCE);
+    char *variable[] = {xasprintf("NODE=%s", c->node->line->name),
+                        xasprintf("HOST=%s", host_of(c->node)),
+                        xasprintf("PORT=%ld", port_of(c->node)),
+                        xasprintf("VIA=%s", via->line->name),
+                        xasprintf("VIA_HOST=%s", host_of(via)),
+                        xasprintf("VIA_PORT=%ld", port_of(via)),
+                        NULL};
+    const struct answer a = command_ask(c->command, via->service->procfile.directory, variable, COMMAND_PATIENCE);
     answer_words(REQUEST_COMMAND, &a, c->answer);
     workload_log("%s %s via %s %s", c->name, c->node->line->name, via->line->name, c->answer);
     free(a.text);
-    words_fini(&variables);
+    for (size_t i = 0; variable[i]; i++)
+        free(variable[i]);
     return a.kind == ANSWER_GIVEN;
 }
 
