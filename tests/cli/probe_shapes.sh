@@ -38,6 +38,7 @@ has 'role type(n.current)'
 has 'leader "leaderRole"'
 has 'commit n.commitIndex.value'
 grep -q '^log n.backend.entries,' guessed || wrong "the log is not that of the store that ran"
+! grep snapLen guessed || wrong "a size in bytes counts as an index"
 
 shape libraries hidden
 has 'leader 3'

@@ -47,6 +47,7 @@ struct learned {
     int64_t first_base, slip;               /* While `base` has its first value, the shift is less by `slip`. */
     const struct layout_field *tail_offset; /* The list has only the entries from this index on. */
     int64_t initial_entries;                /* Each node makes them itself, before there is a leader. */
+    const struct layout_field *named_base;  /* by its name, and not refuted by its values */
     bool has_seen_base;                     /* The runs had snapshots, and `base` followed them. */
     bool shares_process;                    /* The other nodes can fill in what a file does not read of a log. */
     bool has_dummy;                         /* Element 0 is no entry, or the last one of the snapshot. */

@@ -1,5 +1,6 @@
 /* Learns how a guessed node numbers its entries, and which field is its commit index. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "guess/samples.h"
 
@@ -48,6 +49,22 @@ static bool changes_only_with(const struct samples *s, const struct layout_field
     return has_changed == has_base_changed;
 }
 
+/* A name may also mean the snapshot's bytes. An index cannot outgrow all the entries that the logs have gained. */
+static const struct layout_field *base_by_name(const struct samples *s)
+{
+    for (const struct layout_field *f = NULL; (f = layout_next(s->layout, MEANS_BASE, f));) {
+        int64_t entries = 1;
+        int64_t highest = 0;
+        EACH_SAMPLE (s, x) {
+            entries += MAX(0, x->previous ? rise_of_log(s, x, LENGTH) : of_log(s, x, LENGTH));
+            highest = MAX(highest, of(s, x, f));
+        }
+        if (highest <= entries)
+            return f;
+    }
+    return NULL;
+}
+
 static void base_learn(const struct learning *l)
 {
     const struct samples *s = l->s;
@@ -63,7 +80,7 @@ static void base_learn(const struct learning *l)
         }
     }
     out->has_seen_base = out->base != NULL;
-    out->base = out->base ? out->base : layout_find(s->layout, MEANS_BASE);
+    out->base = out->base ? out->base : out->named_base;
     const int64_t first_base = out->base ? of(s, l->origin, out->base) : 0;
     if (first_base < -1 || first_base > 1) /* The run began after a snapshot, or this is something else. */
         out->base = NULL;
@@ -258,6 +275,7 @@ static void list_learn(struct learning *l)
         return;
     out->first_shift = !out->has_dummy;
     index_learn(l);
+    out->named_base = base_by_name(s);
     const struct learned without_base = *out;
     base_learn(l);
     if (out->base && is_log_contradicted(l))

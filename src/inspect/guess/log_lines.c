@@ -42,7 +42,7 @@ static void base_snapshot_write(const struct guess *g, const char *log, FILE *ou
 static void index_snapshot_write(const struct guess *g, const char *log, FILE *out)
 {
     const struct learned *l = &g->learned;
-    const struct layout_field *named = layout_find(&g->layout, MEANS_BASE);
+    const struct layout_field *named = l->named_base;
     if (!l->shares_process) {
         if (!l->has_dummy)
             return;

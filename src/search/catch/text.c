@@ -449,10 +449,10 @@ static void service_print(const struct catch *c, FILE *out)
         fputs(SEARCH_POLLS_NOTE "\n", out);
     if (catch_outcome(c, 0) == CATCH_NOT_CHECKED && catch_runs(t))
         fprintf(out, "%" PRIu64 " of %" PRIu64 " runs could not be checked.\n", unchecked, t->searched);
-    if (catch_new(c) || catch_outcome(c, 0) == CATCH_NOT_CHECKED || !catch_runs(t))
+    if (catch_outcome(c, 0) == CATCH_NOT_CHECKED || !catch_runs(t))
         return;
     deeds_print(&t->deeds, 0, out);
-    if (unchecked && t->note) {
+    if (unchecked && t->note && !catch_new(c)) {
         fprintf(out, "%" PRIu64 " more run%s could not be checked: ", unchecked, plural(unchecked));
         text_plain(t->note, out);
         fputc('\n', out);

@@ -44,13 +44,25 @@ static struct deed_snapshot *snapshot_of(struct deed_counter *c, uint32_t proces
     return &c->snapshot[c->snapshots - 1];
 }
 
+/* A guessed probe file does not say that a snapshot was loaded. */
+static bool is_from_earlier_life(const struct deed_counter *c, const struct deed_snapshot *s, uint64_t index)
+{
+    if (s->latest || s->has_received)
+        return false;
+    for (const struct deed_snapshot *earlier = c->snapshot; earlier < s; earlier++) {
+        if (earlier->latest == index)
+            return true;
+    }
+    return false;
+}
+
 /* Several sources may show one snapshot. A node that starts may read several, and restores only the last. */
 static void snapshot_see(struct deed_counter *c, const struct raft_fact *fact)
 {
     struct deed_snapshot *s = snapshot_of(c, fact->process);
     if (fact->index <= s->latest)
         return;
-    if (fact->loaded)
+    if (fact->loaded || is_from_earlier_life(c, s, fact->index))
         c->deeds.count[DEED_RESTORE] += !s->latest;
     else
         c->deeds.count[fact->index == s->offered ? DEED_RESTORE : DEED_SNAPSHOT]++;
@@ -68,6 +80,8 @@ static void leader_see(struct deed_counter *c, uint64_t term)
 void deeds_see(struct deed_counter *c, const struct raft_fact *fact)
 {
     const struct raft_message *m = fact->message;
+    if (fact->kind == RAFT_FACT_RECEIVED)
+        snapshot_of(c, fact->process)->has_received = true;
     if (fact->kind == RAFT_FACT_FAULT && !fact->process) {
         c->deeds.count[DEED_KILL] += fact->fault == FAULT_KILL;
         c->deeds.count[DEED_PARTITION] += fact->fault == FAULT_CUT || fact->fault == FAULT_CUT_ONE_WAY;

@@ -35,6 +35,7 @@ struct deed_counter {
     uint64_t leader_term;
     struct deed_snapshot {
         uint32_t process;
+        bool has_received;        /* a message */
         uint64_t offered, latest; /* indexes */
     } *snapshot;                  /* to be freed */
     size_t snapshots;

@@ -69,8 +69,8 @@ static bool change_make(struct change *c, uint64_t deadline)
 /* A command that failed may have taken effect, so nothing is expected of the node any more. */
 static bool change_give_up(const struct change *c, struct drd_error *e)
 {
-    error_set(e, DRD_EXIT_CANNOT, "the %s line kept failing for %s; it must succeed also when it is repeated, but %s",
-              c->name, c->node->line->name, *c->answer ? c->answer : "no other member ran");
+    error_set(e, DRD_EXIT_CANNOT, "the %s line kept failing for %s (it must be repeatable); the last try %s", c->name,
+              c->node->line->name, *c->answer ? c->answer : "found no running member");
     c->node->doubt = xstrdup(e->message);
     c->node->is_reader = c->node->is_late = false;
     return false;

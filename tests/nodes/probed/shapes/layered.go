@@ -62,6 +62,7 @@ type Server struct {
 	backend     logStore
 	commitIndex *watched
 	current     behaviour
+	snapLen     int // bytes, although the name may mean an index
 }
 
 func stored(index, term int, command interface{}) *storedEntry {
@@ -108,7 +109,7 @@ func (s *Server) Campaign() int {
 func (s *Server) Vote(term, candidate int) {
 	s.do(func() { s.adopt(term, fmt.Sprint("s", candidate)) })
 }
-func (s *Server) Lead()            { s.do(func() { s.current = &leaderRole{Server: s} }) }
+func (s *Server) Lead()            { s.do(func() { s.current, s.snapLen = &leaderRole{Server: s}, 4096 }) }
 func (s *Server) Commit(index int) { s.do(func() { s.commitIndex.value = index }) }
 
 func (s *Server) Propose(text string) {
