@@ -63,6 +63,11 @@ ask <<'END'
 b 7001 none
 END
 
+# A client gets an IPv4 address for a listener on all addresses.
+echo 'a: ./host serve :: 7003' >Procfile
+expect 125 "$drd" simulate Procfile --put 'false HOST:PORT VALUE' --get false
+has "'false 127.0.0.1:7003 "
+
 # The client tells equal ports apart: only the writes at b fail.
 printf '%s: PORT=5000 ./store %s\n' a good b good c good >Procfile
 printf 'simulator 2\nworkload\nat 14 kill b\n' >plan

@@ -148,6 +148,7 @@ uint16_t route_port(const struct sockaddr_storage *a);
 socklen_t route_convert(struct sockaddr_storage *a, int family); /* maps or unmaps an IPv4 address */
 bool route_equal(const struct sockaddr_storage *a, const struct sockaddr_storage *b);
 bool route_is_taken(const struct machine *m, const struct socket *s, const struct sockaddr_storage *a);
+bool route_takes_all_ipv4(const struct socket *s);
 void route_note_listener(struct machine *m, const struct socket *s);
 bool route_needs_host(const struct machine *m, const struct socket *listener); /* Its address fits other hosts too. */
 long route_check_bind(const struct socket *s, const struct sockaddr_storage *a);

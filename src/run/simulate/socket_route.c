@@ -83,6 +83,11 @@ static bool covers(const struct socket *s, const struct sockaddr_storage *own, c
     return is_ipv4(host_of(to)) ? !is_ipv6_only(s) : !is_ipv4(host_of(own));
 }
 
+bool route_takes_all_ipv4(const struct socket *s)
+{
+    return is_wildcard(host_of(&s->local)) && !is_ipv6_only(s);
+}
+
 static bool receives(const struct socket *s)
 {
     return socket_is_ip(s) && (s->type == SOCK_DGRAM ? s->bound : s->state == SOCKET_LISTENING);

@@ -35,17 +35,26 @@ static unsigned peers_count(const struct machine *m, const struct socket *listen
     return count;
 }
 
+/* IPv4 is preferred, because few clients can read an IPv6 address in HOST:PORT. */
+static const char *listener_host(const struct machine *m, const struct socket *s, char out[INET6_ADDRSTRLEN])
+{
+    if (route_needs_host(m, s))
+        return hosts_address(m, s->node);
+    if (m->version >= SIMULATOR_INDEPENDENT && route_takes_all_ipv4(s))
+        return "0.0.0.0";
+    return getnameinfo((const void *)&s->local, sizeof s->local, out, INET6_ADDRSTRLEN, NULL, 0, NI_NUMERICHOST) ? "?"
+                                                                                                                 : out;
+}
+
 static void listeners_answer(const struct machine *m, uint32_t node, char *answer, size_t size)
 {
     size_t used = (size_t)snprintf(answer, size, "ok%s", node && m->node[node].was_refused ? " refused" : "");
     for (const struct socket *s = m->sockets; node && s && used + ROW_MOST < size; s = s->next) {
         char host[INET6_ADDRSTRLEN];
         const bool listens = s->node == node && s->state == SOCKET_LISTENING && socket_is_ip(s);
-        if (listens &&
-            !getnameinfo((const void *)&s->local, sizeof s->local, host, sizeof host, NULL, 0, NI_NUMERICHOST))
-            used += (size_t)snprintf(answer + used, size - used, ",%s %u %u",
-                                     route_needs_host(m, s) ? hosts_address(m, node) : host, route_port(&s->local),
-                                     peers_count(m, s));
+        if (listens)
+            used += (size_t)snprintf(answer + used, size - used, ",%s %u %u", listener_host(m, s, host),
+                                     route_port(&s->local), peers_count(m, s));
     }
     snprintf(answer + used, size - used, "\n");
 }

@@ -41,8 +41,6 @@ static void marks_look(struct ending *e)
     e->current = 0;
     for (size_t n = 0; n < s->nodes; n++) {
         e->shown[n] = NULL;
-        if (s->node[n].doubt)
-            continue;
         for (size_t i = first; i < s->writes && !e->shown[n] && s->node[n].answers; i++) {
             if (s->write[i]->put->answer.kind == ANSWER_GIVEN && service_shows(&s->node[n], s->write[i]))
                 e->shown[n] = s->write[i];
@@ -143,6 +141,10 @@ static void difference_report(const struct ending *e, const struct difference *d
     struct write *w = d->write;
     struct promise p = {
         .name = "durable", .data = w->value, .acknowledged = write_is_acknowledged(w) ? w->answered : 0};
+    for (size_t n = 0; n < e->service->nodes; n++) {
+        if (e->shown[n] && e->service->node[n].doubt) /* It may be a cluster of its own. */
+            membership_check(e->service);
+    }
     if (d->is_unanswered)
         workload_unchecked("%s does not answer a read of \"%s\"", d->lacks->line->name, w->key);
     if (!d->has) /* Before version 2, the opening write counts also if its status was 202. */

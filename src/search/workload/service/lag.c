@@ -7,7 +7,6 @@
 #include "store/fault_more.h"
 #include "store/workload_line.h"
 
-#define MEMBERS_LEAST 3 /* Fewer cannot commit without the member, so it stays up. */
 #define TIME_MOST (40 * SECOND)
 #define WRITE_EVENTS 200         /* The budget for each write, which is about a millisecond of a processor. */
 #define BEAT (120 * MILLISECOND) /* A library may look at its threshold only once in a second. */
@@ -150,7 +149,7 @@ static void others_restart(struct node *lagging)
 bool member_lag(struct node *n, size_t writes, struct drd_error *e)
 {
     struct service *s = n->service;
-    const bool may_stop = members_count(s) >= MEMBERS_LEAST;
+    const bool may_stop = members_count(s) >= MEMBERS_TO_SPARE_ONE;
     const bool can_write = (!may_stop || member_stop(n, e)) && member_await(n, e);
     if (can_write) {
         burst_write(n, writes);

@@ -5,6 +5,8 @@
 
 #include "workload/service/service.h"
 
+#define MEMBERS_TO_SPARE_ONE 3 /* Fewer cannot commit without one of them. */
+
 /* ---- operate.c ---- */
 
 void service_operate(struct service *s, uint64_t period); /* returns after the faults, which last at least `period` */

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 
+#include "workload/service/operate.h"
+
 #define FAR_BEHIND (10 * SECOND) /* more than two rounds */
 
 /* Otherwise the new leader may be a node that no request reaches. */
@@ -18,16 +20,6 @@ static void reach_check(const struct service *s)
     if (!request_reaches_each_node(s, s->put, s->put_kind) || !request_reaches_each_node(s, s->get, s->get_kind))
         workload_unchecked("no write can be read after the faults, but the requests may miss the leader; a command "
                            "needs PORT or NODE to reach each node");
-}
-
-/* A failed change of the members does not explain that. */
-static bool has_crashing_member(const struct service *s)
-{
-    for (const struct node *n = s->node; n < s->node + s->nodes; n++) {
-        if (!n->doubt && node_is_given_up(n))
-            return true;
-    }
-    return false;
 }
 
 static const struct write *latest_shown(const struct service *s)
@@ -85,7 +77,7 @@ void outage_report(struct service *s, struct node *behind, uint64_t began, int s
     const struct exchange *read = is_unshown ? c.last_acknowledged->put->node->last_read : NULL;
     read = behind ? behind->last_read : read;
     workload_log("%s", exchange_words(read ?: last_put(s), words));
-    if (!has_crashing_member(s))
+    if (members_count(s) < MEMBERS_TO_SPARE_ONE) /* Otherwise the others are a majority, whatever became of one. */
         membership_check(s);
     if (is_total)
         reach_check(s);

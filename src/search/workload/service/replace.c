@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "util/alloc.h"
-#include "util/text.h"
 
 #define COMMAND_PATIENCE (8 * SECOND)
 #define FIRST_TRIES (3 * SECOND) /* before the member is stopped or started, which the command may need */
@@ -28,11 +27,9 @@ static long port_of(const struct node *n)
     return is_used || !n->target.number ? given : n->target.number;
 }
 
-/* A listener on all addresses accepts IPv4 too, and such a host needs no brackets before its port. */
 static const char *host_of(const struct node *n)
 {
-    const char *host = *n->target.host ? n->target.host : n->port->host;
-    return text_is(host, "::1") ? "127.0.0.1" : host;
+    return *n->target.host ? n->target.host : n->port->host;
 }
 
 static bool change_try(struct change *c, const struct node *via)
