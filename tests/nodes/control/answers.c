@@ -164,7 +164,9 @@ static void value_send(const struct connection *c, const char *stored)
 
 void answer_result(const struct connection *c, const struct message *result)
 {
-    if (*c->request.value)
+    if (c->request.node)
+        dprintf(c->fd, "done");
+    else if (*c->request.value)
         acknowledge(c, result);
     else
         value_send(c, result->entry.value);

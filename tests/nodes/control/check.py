@@ -2,6 +2,7 @@
 
 Prints a line for each wrong verdict, and the score. Keeps the folders of those seeds, each with its runs in .drd.
 A seed with a bug runs twice: the run without the bug shows when DRD's set-up ends, and the bug starts after that.
+SEED:OTHER gives DRD the seed OTHER, which chooses the faults and the operator's actions.
 DRD in the environment names another drd.
 """
 
@@ -26,7 +27,14 @@ PROMISES = {
     "ALL_CRASH": "recovers",
     "ONE_HANGS": "recovers",
     "ONE_STAYS_BEHIND": "recovers",
+    "JOINER_FORGETS_KEY": "equal",
+    "SNAPSHOT_OMITS_KEY": "equal",
+    "UPGRADE_FORGETS_KEY": "equal",
+    "STOP_RUINS_FILES": "recovers",
+    "REMOVAL_CRASHES": "failed",
 }
+ACTION = "restart|lag|replace|upgrade"
+CURED = {"SNAPSHOT_OMITS_KEY": ["equal", "passed"], "STOP_RUINS_FILES": ["failed"]}
 
 
 def described(program, seed):
@@ -65,6 +73,18 @@ class Run:
         starts = re.findall(r"(\d+\.\d+) s +\| started at (\d+)", self.output[: ready.start()])
         return max(int(day) + round(1000 * (float(ready[1]) - float(time))) for time, day in starts)
 
+    def actions(self):
+        return re.findall(rf"\| DRD done ({ACTION})", self.output)
+
+    def is_in_burst(self, line):
+        """Returns whether the line came while the operator wrote in order to force a snapshot."""
+        begin, end = self.printed("DRD action lag"), self.printed("The operator sent")
+        return bool(line and end) and float(begin[1]) <= float(line[1]) <= float(end[1])
+
+    def claims_snapshot(self):
+        totals = self.result.get("totals", {})
+        return bool(totals.get("snapshots") or totals.get("compactions"))
+
     def verdict(self):
         """Returns "passed", the name of the broken promise or "unchecked", and DRD's reason."""
         broken = self.printed(r"DRD broken (\w+)(.*)")
@@ -77,14 +97,45 @@ class Run:
 
 def complaint_of(run, right):
     verdict, reason = run.verdict()
+    if run.claims_snapshot() and not run.printed("snapshot of"):
+        return "the summary has a snapshot, but the service took none"
     return None if verdict in right else f"{verdict} instead of {right[0]}: {reason[:200]}"
 
 
-def try_seed(drd, folder, seed, service):
-    """Returns what is wrong, or None, and the bug that started."""
+def right_verdicts(faulty, service):
+    bug = service["freedom"][0]
+    promise = PROMISES[bug]
+    affected = set(re.findall(r"\| injected on (\w+)", faulty.output))
+    if promise == "equal" and len(affected) == (5 if "FIVE_NODES" in service["freedom"] else 3):
+        promise = "durable"
+    right = [promise]
+    # A new member has neither the snapshot nor the files of the member that it replaces.
+    if "replace" in faulty.actions():
+        right += CURED.get(bug, [])
+    # No promise covers a node that serves no reads, but its crash fails the run.
+    if bug == "STOP_RUINS_FILES" and "READS_AT_LEADER" in service["freedom"]:
+        right.append("failed")
+    # A reader may see a loss before the final checks do.
+    if promise == "durable" and "CLAIMS_LINEARIZABLE" in service["freedom"]:
+        right.append("linearizable")
+    # DRD reads only a sample of the operator's writes back.
+    if bug.endswith("_KEY") and faulty.is_in_burst(faulty.printed("chose the victim")):
+        right.append("passed")
+    return right
+
+
+def try_seed(drd, folder, seed, service, done):
+    """Returns what is wrong, or None, and the bug that started. Counts the operator's work in `done`."""
     correct = Run(drd, folder, seed, service, 0)
+    done.update(correct.actions())
+    done["runs with a snapshot"] += bool(correct.printed("snapshot of"))
+    done["summaries with a snapshot"] += correct.claims_snapshot()
     complaint = complaint_of(correct, ["passed"])
     bug = service["freedom"][0]
+    if correct.is_in_burst(correct.printed("snapshot of")) and not correct.claims_snapshot():
+        complaint = complaint or "the summary lacks the snapshot that the operator forced"
+    if failed := correct.printed(f"DRD (failed ({ACTION}).*)"):
+        complaint = complaint or failed[2][:200]
     if complaint or bug == "NO_BUG":
         return complaint, "NO_BUG"
 
@@ -94,22 +145,20 @@ def try_seed(drd, folder, seed, service):
         return complaint_of(faulty, ["passed"]), "NO_BUG"
     if not faulty.printed("DRD ready") or float(injected[1]) < float(faulty.printed("DRD ready")[1]):
         sys.exit(f"seed {seed}: the bug started during the set-up")
-    # A reader may see a loss before the final checks do.
-    is_read_early = PROMISES[bug] == "durable" and "CLAIMS_LINEARIZABLE" in service["freedom"]
-    return complaint_of(faulty, [PROMISES[bug], "linearizable"] if is_read_early else [PROMISES[bug]]), bug
+    return complaint_of(faulty, right_verdicts(faulty, service)), bug
 
 
 def main():
-    build, seeds = Path(sys.argv[1]).resolve(), [int(seed) for seed in sys.argv[2:]]
+    build, seeds = Path(sys.argv[1]).resolve(), sys.argv[2:]
     drd = Path(os.environ.get("DRD", build / "drd")).resolve()
-    right, tried = collections.Counter(), collections.Counter()
+    right, tried, done = collections.Counter(), collections.Counter(), collections.Counter()
     taken = set()
     for seed in seeds:
-        folder = Path(f"seed{seed}").resolve()
+        folder = Path(f"seed{seed.replace(':', '-')}").resolve()
         shutil.rmtree(folder, ignore_errors=True)
         folder.mkdir()
-        service = described(build / "tests/nodes/control", seed)
-        complaint, bug = try_seed(drd, folder, seed, service)
+        service = described(build / "tests/nodes/control", seed.split(":")[0])
+        complaint, bug = try_seed(drd, folder, seed.split(":")[-1], service, done)
         taken.update([bug, *service["freedom"][1:]])
         tried[PROMISES.get(bug, "passed")] += 1
         right[PROMISES.get(bug, "passed")] += not complaint
@@ -120,6 +169,7 @@ def main():
 
     freedoms = re.findall(r"^FREEDOM\(\w+, (\w+)", Path(__file__).with_name("freedoms.def").read_text(), re.M)
     print("never taken:", " ".join(name for name in freedoms if name not in taken) or "none")
+    print("without bugs:", ", ".join(f"{name} {done[name]}" for name in sorted(done)))
     parts = ", ".join(f"{verdict} {right[verdict]} of {tried[verdict]}" for verdict in sorted(tried))
     print(f"right in {right.total()} of {len(seeds)} runs ({parts})")
     return right.total() < len(seeds)

@@ -54,16 +54,9 @@ static bool is_hung(void)
     return store_suffers(ALL_HANG) || store_suffers(ONE_HANGS);
 }
 
-static void request_serve(struct connection *c)
+static void request_submit(struct connection *c, bool is_forwarded)
 {
-    const bool is_write = *c->request.value;
-    const bool is_forwarded = takes(is_write ? WRITES_FORWARDED : READS_FORWARDED);
-    answer_interim(c);
-    if (!is_write && takes(READS_LOCAL)) {
-        struct message result = {.entry = c->request};
-        replica_read_locally(&result.entry);
-        answer_result(c, &result);
-    } else if (leader == self || (leader && is_forwarded)) {
+    if (leader == self || (leader && is_forwarded)) {
         c->id = draw() | 1;
         replica_submit(c->id, &c->request);
     } else {
@@ -71,14 +64,41 @@ static void request_serve(struct connection *c)
     }
 }
 
+static void request_serve(struct connection *c)
+{
+    const bool is_write = *c->request.value;
+    answer_interim(c);
+    if (!is_write && takes(READS_LOCAL)) {
+        struct message result = {.entry = c->request};
+        store_read(&result.entry);
+        answer_result(c, &result);
+    } else {
+        request_submit(c, takes(is_write ? WRITES_FORWARDED : READS_FORWARDED));
+    }
+}
+
+static bool command_serve(struct connection *c)
+{
+    char digit;
+    const bool leaves = sscanf(c->bytes, "leave %c", &digit) == 1;
+    if (!leaves && sscanf(c->bytes, "join %c", &digit) != 1)
+        return false;
+    c->request = (struct entry){.kind = leaves ? LEAVE : JOIN, .node = (unsigned)(digit - '0')};
+    c->length = 0;
+    request_submit(c, takes(COMMANDS_FORWARDED));
+    return true;
+}
+
 void client_receive(struct connection *c, bool has_ended)
 {
     if (c->is_acknowledged && now() < c->active + RECEIPT_MS && store_wants_bug(c->active)) {
-        c->request.is_injection = true;
+        c->request.kind = INJECTION;
         replica_submit(0, &c->request);
     }
     c->is_acknowledged = false;
-    if (has_ended || is_hung() || !(takes(REDIS) ? redis_is_complete(c->bytes) : http_complete(c->bytes)))
+    if (has_ended || is_hung())
+        return;
+    if (command_serve(c) || !(takes(REDIS) ? redis_is_complete(c->bytes) : http_complete(c->bytes)))
         return;
 
     struct entry *e = &c->request;
@@ -104,8 +124,9 @@ void clients_finish(const struct message *result)
 
 void clients_expire(void)
 {
+    const uint64_t time = now();
     for (struct connection *c = NULL; (c = connection_next(c));) {
-        if (!c->id || now() < c->active + RESULT_MS)
+        if (!c->id || time < c->active + RESULT_MS)
             continue;
         c->id = 0;
         answer_refusal(c, "timeout");

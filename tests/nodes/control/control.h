@@ -7,7 +7,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { NODES_MOST = 5, ENTRIES_MOST = 1000, WORD = 24, TEXT = 1000 };
+enum { NODES_MOST = 5, ENTRIES_MOST = 60000, BATCH_MOST = 256, WORD = 24, TEXT = 1000 };
 
 enum freedom {
 #define FREEDOM(group, name, weight) name,
@@ -17,35 +17,43 @@ enum freedom {
 };
 
 struct entry {
+    /* An injection starts the bug. Its key and value are those of an acknowledged write. */
+    enum { DATA, INJECTION, ELECTION, LEAVE, JOIN, PROMOTION } kind;
+    unsigned term;
+    unsigned node, id;           /* of the member that changes */
     char key[WORD], value[WORD]; /* A read has no value. */
-    bool is_injection;           /* It starts the bug. The key and the value are those of an acknowledged write. */
 };
 
-struct log {
-    unsigned stamp; /* the term of the leader that the log came from */
-    unsigned count;
-    struct entry entry[ENTRIES_MOST];
+enum message_kind {
+    VOTE_ASKED,
+    VOTE_GIVEN,
+    LOG_SENT,
+    LOG_STORED,
+    LOG_REFUSED,
+    DISMISSAL,
+    REQUEST,
+    RESULT,
+    MESSAGE_KINDS
 };
-
-enum message_kind { VOTE_ASKED, VOTE_GIVEN, LOG_SENT, LOG_STORED, REQUEST, RESULT, MESSAGE_KINDS };
 
 struct message {
     enum message_kind kind;
-    unsigned from, term;
-    unsigned stamp, count, commit; /* of the sender's log */
-    unsigned round;
-    unsigned entries; /* that follow: none, or all */
-    uint64_t id;      /* of a client's request */
+    unsigned from, member; /* the sender's node and id */
+    unsigned term, commit, round;
+    unsigned count, last_term; /* of a prefix of the sender's log */
+    unsigned entries;          /* that follow this prefix, and the message */
+    uint64_t id;               /* of a client's request */
     struct entry entry;
 };
 
 /* ---- freedoms.c ---- */
 
-extern unsigned self, nodes; /* Ids begin with 1. */
+extern unsigned self, nodes; /* Nodes begin with 1. */
 
 void freedoms_choose(uint64_t seed);
 void freedoms_print(const char *program);
 bool takes(enum freedom f);
+bool some_nodes_forget(void);
 unsigned seeded(unsigned question, unsigned below);
 unsigned client_port(unsigned node);
 unsigned peer_port(unsigned node);
@@ -57,6 +65,48 @@ unsigned faulty_node(void);
 void need(bool condition, const char *what);
 uint64_t now(void); /* the time of day, in milliseconds */
 uint64_t draw(void);
+uint32_t hash(const void *bytes, size_t size);
+bool is_upgraded(void);
+
+/* ---- command.c ---- */
+
+int command_run(const char *verb, const char *name, const char *via);
+
+/* ---- log.c ---- */
+
+enum { FOUNDER }; /* the id of each node's first member */
+enum role { VOTER, LEARNER, REMOVED };
+
+extern struct log {
+    unsigned count, synced;
+    unsigned changed; /* the count after the last election or change of members */
+    const struct entry *injection;
+    struct member {
+        enum role role;
+        unsigned id;
+    } member[NODES_MOST + 1];
+    struct entry entry[ENTRIES_MOST];
+} raft_log;
+
+void log_put(unsigned index, const struct entry *e); /* Drops all later entries. */
+unsigned log_term(unsigned count);
+unsigned member_new_id(void);
+bool member_is(unsigned node, unsigned id, enum role role);
+unsigned members_voting(void);
+
+/* ---- disk.c ---- */
+
+extern struct saved {
+    unsigned id, term, vote, commit;
+    unsigned format, first_segment;
+    unsigned snapshot; /* its number of entries */
+    bool is_ruined;
+} saved;
+extern unsigned restored; /* the entries that this process loaded from a snapshot */
+
+void disk_load(void);
+void disk_save_state(void);
+void disk_save_log(void);
 
 /* ---- network.c ---- */
 
@@ -65,13 +115,14 @@ struct connection {
     bool is_peer;
     uint64_t active; /* when it last received bytes */
     size_t length;
-    char bytes[sizeof(struct message) + sizeof(struct log)];
+    char bytes[sizeof(struct message) + BATCH_MOST * sizeof(struct entry) + 1];
     struct entry request;
     uint64_t id;          /* of the request that waits for its result, or 0 */
     bool is_acknowledged; /* The last answer acknowledged the request. */
 };
 
 void network_listen(bool is_for_peers);
+int network_connect(unsigned port, int wait_ms); /* A failure shows at the first write. */
 void network_stop_clients(void);
 void network_send(unsigned to, const struct message *m, const struct entry *entries);
 void network_serve(uint64_t until);
@@ -86,16 +137,15 @@ void replica_start(void);
 uint64_t replica_tick(void); /* Returns when it must be called again. */
 void replica_receive(const struct message *m, const struct entry *entries);
 void replica_submit(uint64_t id, const struct entry *e);
-void replica_read_locally(struct entry *e);
 
 /* ---- store.c ---- */
 
 extern uint64_t ready; /* the time at which DRD's set-up ends; 0: the bug never starts */
 
 bool store_wants_bug(uint64_t requested);
-bool store_accepts(const struct log *log, const struct entry *e);
-void store_read(const struct log *log, unsigned commit, struct entry *e);
-bool store_starts_bug(const struct log *log, unsigned commit);
+bool store_accepts(const struct entry *e);
+void store_apply(void);
+void store_read(struct entry *read);
 bool store_suffers(enum freedom bug);
 
 /* ---- clients.c ---- */

@@ -33,10 +33,16 @@ unsigned seeded(unsigned question, unsigned below)
     return (unsigned)((x ^ x >> 31) % below);
 }
 
+bool some_nodes_forget(void)
+{
+    return takes(ONE_FORGETS_KEY) || takes(JOINER_FORGETS_KEY) || takes(SNAPSHOT_OMITS_KEY) ||
+           takes(UPGRADE_FORGETS_KEY);
+}
+
 /* A freedom may depend only on those of earlier groups. */
 static unsigned weight_of(enum freedom f)
 {
-    const bool needs_local_reads = takes(ONE_FORGETS_KEY) || takes(ONE_STAYS_BEHIND);
+    const bool needs_local_reads = some_nodes_forget() || takes(ONE_STAYS_BEHIND);
     bool is_possible = true;
     switch (f) {
     case READS_AT_LEADER: is_possible = !needs_local_reads && !takes(ONE_HANGS); break;
@@ -55,6 +61,12 @@ static unsigned weight_of(enum freedom f)
     case INTERIM_100:
     case INTERIM_102:
     case INTERIM_103: is_possible = !takes(REDIS); break;
+    case FIXED_MEMBERS: is_possible = !takes(JOINER_FORGETS_KEY) && !takes(REMOVAL_CRASHES); break;
+    case NO_UPGRADE: is_possible = !takes(UPGRADE_FORGETS_KEY); break;
+    case SIGTERM_KILLS:
+    case SIGTERM_IGNORED: is_possible = !takes(STOP_RUINS_FILES); break;
+    case ONE_LOG:
+    case SEGMENTS_ROTATE: is_possible = !takes(SNAPSHOT_OMITS_KEY); break;
     default: break;
     }
     return is_possible ? freedom[f].weight : 0;
@@ -113,4 +125,12 @@ void freedoms_print(const char *program)
         printf("line n%u: %s %" PRIu64 " %u READY\n", node, program, seed, node);
     if (takes(WORKER_LAST))
         puts(worker);
+
+    const char *via = takes(OWN_PORT) ? "$VIA" : "$VIA_PORT";
+    if (!takes(FIXED_MEMBERS)) {
+        printf("line leave: %s %" PRIu64 " leave $NODE %s\n", program, seed, via);
+        printf("line join: %s %" PRIu64 " join $NODE %s\n", program, seed, via);
+    }
+    if (!takes(NO_UPGRADE))
+        puts("line upgrade: CONTROL_UPGRADED=1");
 }

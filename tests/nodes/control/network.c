@@ -8,13 +8,14 @@
 
 #include "control.h"
 
-enum { CONNECTIONS = 64, CONNECT_MS = 25, SILENCE_MS = 1000 };
+enum { CONNECTIONS = 64, CONNECT_MS = 25, RETRY_MS = 80, SILENCE_MS = 1000 };
 
 static struct connection connection[CONNECTIONS];
 static int peer_listener = -1, client_listener = -1;
 static struct peer {
     int fd;
     uint64_t heard; /* or connected */
+    uint64_t failed;
 } peer[NODES_MOST + 1];
 
 static struct sockaddr_in address_of(unsigned port)
@@ -44,6 +45,16 @@ void network_stop_clients(void)
     }
 }
 
+int network_connect(unsigned port, int wait_ms)
+{
+    const struct sockaddr_in a = address_of(port);
+    const int fd = socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0);
+    setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
+    if (connect(fd, (const void *)&a, sizeof a))
+        poll(&(struct pollfd){fd, POLLOUT, 0}, 1, wait_ms);
+    return fd;
+}
+
 static void peer_close(struct peer *p)
 {
     close(p->fd);
@@ -56,16 +67,15 @@ void network_send(unsigned to, const struct message *m, const struct entry *entr
     struct peer *p = &peer[to];
     if (p->fd && now() > p->heard + SILENCE_MS)
         peer_close(p);
-    if (!p->fd) {
-        const struct sockaddr_in a = address_of(peer_port(to));
-        *p = (struct peer){socket(AF_INET, SOCK_STREAM | SOCK_NONBLOCK, 0), now()};
-        setsockopt(p->fd, IPPROTO_TCP, TCP_NODELAY, &(int){1}, sizeof(int));
-        if (connect(p->fd, (const void *)&a, sizeof a))
-            poll(&(struct pollfd){p->fd, POLLOUT, 0}, 1, CONNECT_MS);
-    }
+    if (!p->fd && now() < p->failed + RETRY_MS)
+        return;
+    if (!p->fd)
+        *p = (struct peer){.fd = network_connect(peer_port(to), CONNECT_MS), .heard = now()};
     const struct iovec part[] = {{(void *)m, sizeof *m}, {(void *)entries, m->entries * sizeof *entries}};
-    if (writev(p->fd, part, 2) != (ssize_t)(part[0].iov_len + part[1].iov_len))
+    if (writev(p->fd, part, 2) != (ssize_t)(part[0].iov_len + part[1].iov_len)) {
         peer_close(p);
+        p->failed = now();
+    }
 }
 
 void connection_close(struct connection *c)
@@ -107,7 +117,7 @@ static void connection_accept(int listener)
 /* Returns false if the bytes are no message, as when a client has tried this port. */
 static bool messages_take(struct connection *c)
 {
-    static struct entry entries[ENTRIES_MOST];
+    static struct entry entries[BATCH_MOST];
     struct message m;
     if (c->length && (unsigned char)*c->bytes >= MESSAGE_KINDS)
         return false;

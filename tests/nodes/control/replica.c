@@ -1,57 +1,37 @@
-/* Raft, simplified: a leader stamps its log with its term and sends all of it. Logs are ordered by stamp, then length.
+/* Raft, with changes of one member at a time, as in Ongaro's thesis.
  *
- * Why it is correct under kills, partitions and power failures:
- * 1. A node saves its term, vote and log before it sends anything that depends on them. It syncs a new file, renames
- *    it and syncs the directory. It also does so at its start, because a kill may have interrupted these steps.
- * 2. A node votes once in a term, and a restarted node follows. So a term has one leader, which only appends. Hence
- *    logs with equal stamps are prefixes of each other. A node replaces its log only by a later one in the order.
- * 3. An entry is committed when a majority has saved it under the leader's stamp. A later leader has a vote from that
- *    majority, and a log that is not before the voter's. By induction on the term, that log has the entry.
- * 4. A request starts a round of messages, and gets its result when a majority has answered this round in the leader's
- *    term. Then the leader's log up to the request is committed, and no later leader existed when the request
- *    arrived. So the result is linearizable. No request is sent twice. A local read sees only committed entries.
- * 5. Once a majority runs and is connected, random timeouts elect a leader, and its heartbeats update all nodes.
+ * Why it is correct under kills, partitions, power failures and an operator:
+ * 1. A node saves its term, vote and log before it sends anything that depends on them.
+ * 2. A leader changes the members only after it has committed an entry of its term, and the previous change.
+ * 3. An empty node that joins draws a new id, and is a learner until it has the log. Votes and acknowledgements count
+ *    only for a voter's id. So no node takes the new member for the member that it replaces.
+ * 4. A request gets its result when the log up to the request is committed, and a majority has answered a later round
+ *    of messages. Then no later leader existed when the request arrived, so the result is linearizable. No request is
+ *    sent twice. A local read sees only committed entries.
+ * 5. Once the voters run and are connected, random timeouts elect a leader, and its heartbeats update all members.
+ *    At least two voters remain, so they never need a removed member, and ignore its elections.
  *
- * A refused write may still take effect, as after any timeout. */
-#include <fcntl.h>
+ * A refused request may still take effect, as after any timeout. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <unistd.h>
 
 #include "control.h"
 
-enum { HEARTBEAT_MS = 100, ELECTION_MS = 300, WAITING_MOST = 64 };
-
-static struct {
-    unsigned term, vote, commit;
-    struct log log;
-} saved;
+enum { HEARTBEAT_MS = 100, ELECTION_MS = 300, WAITING_MOST = 64, SET_UP_WRITES = 6 };
 
 /* All this starts again with each term. */
 static struct {
-    unsigned votes, round;
-    struct {
-        unsigned round, count;
-    } stored[NODES_MOST + 1];
-    struct message waiting[WAITING_MOST]; /* requests, by round. An overwritten request times out. */
+    unsigned votes, round, requests;
+    struct progress {
+        unsigned id, round, stored, sent;
+    } of[NODES_MOST + 1];
+    struct message waiting[WAITING_MOST]; /* An overwritten request times out. */
 } term;
 
 unsigned leader;
 static uint64_t deadline;
-
-static void save(void)
-{
-    char path[WORD];
-    char temporary[WORD];
-    snprintf(path, sizeof path, "n%u.log", self);
-    snprintf(temporary, sizeof temporary, "n%u.new", self);
-    const size_t size = (size_t)((char *)&saved.log.entry[saved.log.count] - (char *)&saved);
-    const int fd = open(temporary, O_WRONLY | O_CREAT | O_TRUNC, 0600);
-    need(write(fd, &saved, size) == (ssize_t)size && !fsync(fd) && !close(fd), temporary);
-    const int directory = open(".", O_RDONLY);
-    need(!rename(temporary, path) && !fsync(directory) && !close(directory), path);
-}
 
 static void election_postpone(void)
 {
@@ -60,94 +40,173 @@ static void election_postpone(void)
 
 void replica_start(void)
 {
-    char path[WORD];
-    snprintf(path, sizeof path, "n%u.log", self);
-    const int fd = open(path, O_RDONLY);
-    need(fd < 0 || (read(fd, &saved, sizeof saved) > 0 && !close(fd)), path);
-    save();
-    store_starts_bug(&saved.log, saved.commit);
+    disk_load();
+    store_apply();
     election_postpone();
 }
 
 static void send_to(unsigned to, struct message m)
 {
     m.from = self;
+    m.member = saved.id;
     m.term = saved.term;
-    m.stamp = saved.log.stamp;
-    m.count = saved.log.count;
+    m.last_term = log_term(m.count);
     m.commit = saved.commit;
     if (to == self)
         replica_receive(&m, NULL);
     else
-        network_send(to, &m, saved.log.entry);
-}
-
-static bool is_after_own_log(const struct message *m)
-{
-    return m->stamp != saved.log.stamp ? m->stamp > saved.log.stamp : m->count > saved.log.count;
+        network_send(to, &m, raft_log.entry + m.count);
 }
 
 static void commit_raise(unsigned commit)
 {
     saved.commit = MAX(saved.commit, commit);
-    if (store_starts_bug(&saved.log, saved.commit))
-        save(); /* A restart must not pause the bug. */
+    store_apply();
+}
+
+static void leader_forget(void)
+{
+    leader = 0;
+    election_postpone();
+}
+
+static void removal_obey(void)
+{
+    leader_forget();
+    if (ready && takes(REMOVAL_CRASHES)) {
+        fputs("injected at the removal\n", stderr);
+        abort();
+    }
+    if (takes(REMOVED_STAYS))
+        return;
+    fputs("error: this member was removed\n", stderr);
+    exit(takes(REMOVED_EXITS_WITH_1));
 }
 
 /* ---- the leader ---- */
 
+static bool is_settled(void)
+{
+    return raft_log.changed <= saved.commit;
+}
+
+/* The next round saves and sends all new entries together. */
+static void append(struct entry e)
+{
+    e.term = saved.term;
+    log_put(raft_log.count, &e);
+    deadline = 0;
+}
+
+static void entries_send(unsigned to)
+{
+    struct progress *p = &term.of[to];
+    const unsigned entries = MIN(raft_log.synced - p->sent, BATCH_MOST);
+    send_to(to, (struct message){.kind = LOG_SENT, .round = term.round, .count = p->sent, .entries = entries});
+    p->sent += entries;
+}
+
 static void round_start(void)
 {
-    term.stored[self].round = ++term.round;
-    term.stored[self].count = saved.log.count;
+    disk_save_log();
+    term.of[self] = (struct progress){.id = saved.id, .round = ++term.round, .stored = raft_log.count};
     for (unsigned to = 1; to <= nodes; to++) {
-        const unsigned entries = term.stored[to].count < saved.log.count ? saved.log.count : 0;
-        if (to != self)
-            send_to(to, (struct message){.kind = LOG_SENT, .round = term.round, .entries = entries});
+        if (to == self)
+            continue;
+        if (raft_log.member[to].role != REMOVED)
+            entries_send(to);
+        else if (is_settled())
+            send_to(to, (struct message){.kind = DISMISSAL, .entry.id = raft_log.member[to].id});
     }
     deadline = now() + HEARTBEAT_MS;
 }
 
+static bool changes_nothing(const struct entry *e)
+{
+    const bool is_removed = raft_log.member[e->node].role == REMOVED;
+    if (e->node)
+        return is_removed == (e->kind == LEAVE);
+    return !*e->value;
+}
+
+static bool may_append(const struct entry *e)
+{
+    if (!e->node)
+        return store_accepts(e);
+    return is_settled() && (raft_log.member[e->node].role != VOTER || members_voting() > 2);
+}
+
 static void request_take(const struct message *m)
 {
-    if (*m->entry.value) {
-        if (!store_accepts(&saved.log, &m->entry))
+    if (!changes_nothing(&m->entry)) {
+        if (!may_append(&m->entry))
             return;
-        need(saved.log.count < ENTRIES_MOST, "the log is full");
-        saved.log.entry[saved.log.count++] = m->entry;
-        save();
+        append(m->entry);
     }
-    round_start();
-    struct message *waiting = &term.waiting[term.round % WAITING_MOST];
+    struct message *waiting = &term.waiting[term.requests++ % WAITING_MOST];
     *waiting = *m;
-    waiting->round = term.round;
+    waiting->round = term.round + 1;
+    waiting->count = raft_log.count;
+    deadline = 0;
 }
 
 static bool majority_has(unsigned round, unsigned count)
 {
     unsigned have = 0;
-    for (unsigned node = 1; node <= nodes; node++)
-        have += term.stored[node].round >= round && term.stored[node].count >= count;
-    return have > nodes / 2;
+    for (unsigned node = 1; node <= nodes; node++) {
+        const struct progress *p = &term.of[node];
+        have += member_is(node, p->id, VOTER) && p->round >= round && p->stored >= count;
+    }
+    return have > members_voting() / 2;
+}
+
+static void results_send(void)
+{
+    for (struct message *w = term.waiting; w < term.waiting + WAITING_MOST; w++) {
+        if (!w->id || w->count > saved.commit || !majority_has(w->round, 0))
+            continue;
+        if (!*w->entry.value)
+            store_read(&w->entry);
+        send_to(w->from, (struct message){.kind = RESULT, .id = w->id, .entry = w->entry});
+        w->id = 0;
+    }
+}
+
+static bool wants_to_resign(void)
+{
+    const bool is_first_leader = log_term(1) == saved.term;
+    return takes(FIRST_LEADER_RESIGNS) && is_first_leader &&
+           saved.commit > 1 + seeded(FIRST_LEADER_RESIGNS, SET_UP_WRITES);
 }
 
 static void stored_note(const struct message *m)
 {
-    term.stored[m->from].round = MAX(term.stored[m->from].round, m->round);
-    term.stored[m->from].count = MAX(term.stored[m->from].count, m->count);
-    unsigned commit = saved.log.count;
-    while (commit > saved.commit && !majority_has(0, commit))
-        commit--;
-    commit_raise(commit);
+    struct progress *p = &term.of[m->from];
+    *p = (struct progress){m->member, m->round, m->count, p->sent};
+    if (log_term(m->count) == saved.term && majority_has(0, m->count))
+        commit_raise(m->count);
+    results_send();
+    if (p->sent < raft_log.synced)
+        entries_send(m->from);
 
-    for (struct message *w = term.waiting; w < term.waiting + WAITING_MOST; w++) {
-        if (!w->id || !majority_has(w->round, 0))
-            continue;
-        if (!*w->entry.value)
-            replica_read_locally(&w->entry);
-        send_to(w->from, (struct message){.kind = RESULT, .id = w->id, .entry = w->entry});
-        w->id = 0;
-    }
+    if (!is_settled())
+        return;
+    if (raft_log.member[self].role == REMOVED)
+        removal_obey();
+    else if (raft_log.member[m->from].role == LEARNER && m->count >= raft_log.changed)
+        append((struct entry){.kind = PROMOTION, .node = m->from, .id = m->member});
+    else if (wants_to_resign())
+        leader_forget();
+}
+
+static void leader_receive(const struct message *m)
+{
+    if (m->kind == LOG_STORED)
+        stored_note(m);
+    else if (m->kind == LOG_REFUSED)
+        term.of[m->from].sent = MIN(term.of[m->from].sent, m->count);
+    else if (m->kind == REQUEST)
+        request_take(m);
 }
 
 /* ---- followers and candidates ---- */
@@ -160,45 +219,64 @@ static void term_enter(unsigned number, unsigned vote)
     memset(&term, 0, sizeof term);
     saved.term = number;
     saved.vote = vote;
-    save();
+    disk_save_state();
+    disk_save_log();
 }
 
 static void vote_consider(const struct message *m)
 {
-    const bool has_own_log = m->stamp == saved.log.stamp && m->count == saved.log.count;
-    if (saved.vote || !(has_own_log || is_after_own_log(m)))
+    const unsigned last_term = log_term(raft_log.count);
+    const bool is_behind = m->last_term != last_term ? m->last_term < last_term : m->count < raft_log.count;
+    if (saved.vote || is_behind)
         return;
     saved.vote = m->from;
-    save();
+    disk_save_state();
     election_postpone();
     send_to(m->from, (struct message){.kind = VOTE_GIVEN});
 }
 
 /* Each voter answers only once. */
-static void vote_count(void)
+static void vote_count(const struct message *m)
 {
-    if (!term.votes || ++term.votes != nodes / 2 + 1)
+    if (!term.votes || !member_is(m->from, m->member, VOTER))
         return;
+    if (++term.votes <= members_voting() / 2)
+        return;
+    term.votes = 0;
     leader = self;
-    saved.log.stamp = saved.term;
-    save();
-    round_start();
+    for (unsigned node = 1; node <= nodes; node++)
+        term.of[node].sent = raft_log.count;
+    append((struct entry){.kind = ELECTION});
 }
 
-/* The leader omits the entries only if this node has saved them under its stamp. */
 static void log_take(const struct message *m, const struct entry *entries)
 {
     leader = m->from;
+    term.votes = 0;
     election_postpone();
-    if (is_after_own_log(m)) {
-        need(m->entries == m->count, "the log lacks entries");
-        memcpy(saved.log.entry, entries, m->entries * sizeof *entries);
-        saved.log.stamp = m->stamp;
-        saved.log.count = m->count;
-        save();
+    if (m->count > raft_log.count || log_term(m->count) != m->last_term) {
+        const unsigned hint = m->count > raft_log.count ? raft_log.count : saved.commit;
+        send_to(m->from, (struct message){.kind = LOG_REFUSED, .count = hint});
+        return;
     }
-    commit_raise(m->commit);
-    send_to(m->from, (struct message){.kind = LOG_STORED, .round = m->round});
+    const unsigned end = m->count + m->entries;
+    for (unsigned index = m->count; index < end; index++, entries++) {
+        if (index == raft_log.count || raft_log.entry[index].term != entries->term)
+            log_put(index, entries);
+    }
+    disk_save_log();
+    commit_raise(MIN(m->commit, end));
+    send_to(m->from, (struct message){.kind = LOG_STORED, .round = m->round, .count = end});
+}
+
+static void election_start(void)
+{
+    term_enter(saved.term + 1, self);
+    term.votes = 1;
+    for (unsigned to = 1; to <= nodes; to++) {
+        if (to != self && raft_log.member[to].role == VOTER)
+            send_to(to, (struct message){.kind = VOTE_ASKED, .count = raft_log.count});
+    }
 }
 
 uint64_t replica_tick(void)
@@ -209,43 +287,39 @@ uint64_t replica_tick(void)
         round_start();
         return deadline;
     }
-    term_enter(saved.term + 1, self);
-    term.votes = 1;
-    for (unsigned to = 1; to <= nodes; to++) {
-        if (to != self)
-            send_to(to, (struct message){.kind = VOTE_ASKED});
-    }
-    election_postpone();
+    if (member_is(self, saved.id, VOTER))
+        election_start();
+    leader_forget();
     return deadline;
 }
 
 void replica_receive(const struct message *m, const struct entry *entries)
 {
+    if (m->kind == DISMISSAL && m->entry.id == saved.id)
+        removal_obey();
+    if (m->kind == VOTE_ASKED && member_is(m->from, m->member, REMOVED))
+        return;
     if (m->term > saved.term)
         term_enter(m->term, 0);
-    if (m->term < saved.term)
+    if (m->term < saved.term) {
+        if (m->kind == LOG_SENT)
+            send_to(m->from, (struct message){.kind = LOG_REFUSED, .count = raft_log.count});
         return;
+    }
     if (m->kind == VOTE_ASKED)
         vote_consider(m);
     else if (m->kind == VOTE_GIVEN)
-        vote_count();
+        vote_count(m);
     else if (m->kind == LOG_SENT)
         log_take(m, entries);
     else if (m->kind == RESULT)
         clients_finish(m);
-    else if (m->kind == LOG_STORED && leader == self)
-        stored_note(m);
-    else if (m->kind == REQUEST && leader == self)
-        request_take(m);
+    else if (leader == self)
+        leader_receive(m);
 }
 
 void replica_submit(uint64_t id, const struct entry *e)
 {
     if (leader)
         send_to(leader, (struct message){.kind = REQUEST, .id = id, .entry = *e});
-}
-
-void replica_read_locally(struct entry *e)
-{
-    store_read(&saved.log, saved.commit, e);
 }
