@@ -164,7 +164,9 @@ static void say_start(const struct raft_model *m, const struct raft_incident *i,
 {
     const struct raft_process *before = process_before(m, &i->at);
     sentence_say(out, "is restarted");
-    if (ended_by(m, i, FAULT_DAMAGE))
+    if (ended_by(m, i, FAULT_RENEW))
+        sentence_say(out, ", as a new member without data");
+    else if (ended_by(m, i, FAULT_DAMAGE))
         sentence_say(out, ", with a damaged file");
     else if (ended_by(m, i, FAULT_CRASH))
         sentence_say(out, ", after a power failure");

@@ -259,6 +259,12 @@ void raft_identity_step(struct step *s)
         leader_view_take(s, view);
 }
 
+void raft_identity_retire(struct raft_model *m, const char *name)
+{
+    for (struct raft_node *n = m->node; n < m->node + m->nodes; n++)
+        n->is_retired |= text_is(n->name, name) || text_is_below(n->name, name);
+}
+
 void raft_identity_restart(struct step *s)
 {
     struct raft_node *n = s->node;

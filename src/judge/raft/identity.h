@@ -1,5 +1,6 @@
 /* Who is who. A member is an id in a group, whatever its address or process, and each start is an incarnation of it.
  * A member that was removed owes the group nothing, so it may return without its state, as a new member.
+ * The fault `renew` says so for certain. The new member takes over the node, with the same id or another.
  *
  * raft/groups.h and raft/shared.h find the groups and the processes that hold several nodes, before the last reading of
  * the run. Adapters and probes give a member that moves the id that it had first. raft/short_names.h names the members.
@@ -14,8 +15,9 @@ bool fact_is_incident(const struct raft_fact *fact); /* It comes from outside th
 /* The process, or the part of `whole`, that has the node of the fact. A new node is added. NULL: the fact has no node.
  */
 struct raft_process *raft_identity_find(struct raft_model *m, struct raft_process *whole, const struct raft_fact *fact);
-void raft_identity_restart(struct step *s); /* before the rules learn of a new incarnation */
-void raft_identity_step(struct step *s);    /* after the book has the fact */
+void raft_identity_retire(struct raft_model *m, const char *name); /* the nodes in the processes of this name */
+void raft_identity_restart(struct step *s);                        /* before the rules learn of a new incarnation */
+void raft_identity_step(struct step *s);                           /* after the book has the fact */
 void raft_identity_finish(struct raft_model *m);
 /* Whether a recorded node of the struct raft_cluster has this id. It suits members_all. */
 bool raft_identity_is_recorded(void *cluster, const char *id);

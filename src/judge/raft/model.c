@@ -196,6 +196,17 @@ static void node_restart(struct raft_node *n)
     book_restart(&n->book);
 }
 
+/* A new member has no stable state either. It keeps the id until it shows its own. */
+static void node_renew(struct raft_node *n)
+{
+    log_restart(n, 0);
+    pages_fini(&n->former);
+    pages_init(&n->former, sizeof(uint64_t));
+    n->snapshot = n->compacted = n->vote_term = 0;
+    *n->vote = '\0';
+    n->is_retired = false;
+}
+
 /* Shown by a file of the node, not stated or sent. */
 static bool on_disk(const struct raft_fact *fact)
 {
@@ -228,6 +239,8 @@ static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *f
         raft_identity_restart(&s);
         rules_restart(&s);
         node_restart(n);
+        if (n->is_retired)
+            node_renew(n);
     }
     n->incarnation = p->incarnation;
     n->process = p->number;
@@ -484,6 +497,8 @@ int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
         return -1;
     if (fact_is_unchecked(fact))
         return -1;
+    if (fact->kind == RAFT_FACT_FAULT && fact->fault == FAULT_RENEW)
+        raft_identity_retire(m, fact->peer);
     struct raft_node *n = node_of(m, fact);
     if (!n && fact->kind == RAFT_FACT_FAULT) /* what `drd fault` was asked to do; the recorder is no node */
         incident_add(m, fact, &(struct raft_witness){.process = fact->process, .sequence = fact->sequence, .order = m->facts,

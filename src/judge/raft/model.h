@@ -80,6 +80,7 @@ struct raft_node {
     bool is_voter;   /* in the latest leader's configuration */
     bool is_released; /* A leader has not counted it as a voter, and it has taken no entry as a voter since. */
     bool may_be_new;  /* This incarnation need not remember the earlier ones. */
+    bool is_retired;  /* An operator has removed and emptied it, so its next incarnation is a new member. */
     uint64_t unseen_change; /* raft_cluster.latest_change at its restart */
     size_t cluster;
     uint32_t process, incarnation; /* that it runs as now */

@@ -59,7 +59,8 @@ void rules_restart(struct step *s)
 {
     for (size_t i = 0; i < FAMILIES && !s->model->unjudged; i++) {
         const struct raft_rules *r = families[i];
-        void *item = r->forgets ? each_at(s->model->rule_state[i], (size_t)(s->node - s->model->node)) : NULL;
+        const bool forgets = r->forgets || (r->each && s->node->is_retired);
+        void *item = forgets ? each_at(s->model->rule_state[i], (size_t)(s->node - s->model->node)) : NULL;
         if (r->restart)
             r->restart(s, s->model->rule_state[i]);
         if (item)

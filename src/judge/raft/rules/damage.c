@@ -20,8 +20,12 @@ static const struct raft_incident *fault_before(const struct raft_model *m, cons
 {
     for (size_t n = m->incidents; n-- > 0;) {
         const struct raft_incident *i = &m->incident[n];
-        const bool is_earlier = i->kind == RAFT_FACT_FAULT && i->fault == kind && i->at.order <= at->order;
-        if (is_earlier && strikes(i, m->node[at->node].name))
+        const bool is_earlier = i->kind == RAFT_FACT_FAULT && i->at.order <= at->order;
+        if (!is_earlier || !strikes(i, m->node[at->node].name))
+            continue;
+        if (i->fault == FAULT_RENEW) /* Earlier faults hit the files of another member. */
+            return NULL;
+        if (i->fault == kind)
             return i;
     }
     return NULL;

@@ -98,7 +98,7 @@ static void before(struct step *s, void *state)
 static void restart(struct step *s, void *state)
 {
     struct member *d = each_at(state, (size_t)(s->node - s->model->node));
-    if (!is_deleted(d))
+    if (!is_deleted(d) || s->node->is_retired)
         return;
     check_deleted(s, state, d);
     *d = (struct member){0};

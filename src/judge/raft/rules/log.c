@@ -742,6 +742,10 @@ static void restart(struct step *s, void *state)
     struct journal *j = journal_of(s, state);
     if (j)
         j->append.at.how = j->carried.at.how = j->install.at.how = j->state.at.how = RAFT_HOW_NONE;
+    if (j && s->node->is_retired) { /* The caller zeroes the journal. */
+        free(j->append.terms);
+        free(j->carried.terms);
+    }
 }
 
 static void fini(void *state)
