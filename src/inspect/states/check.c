@@ -12,7 +12,7 @@
 #include "util/text.h"
 
 #define REPORT_FACT "states"
-#define REPORT_VERSION 4 /* Raise it when the same run gives another report. */
+#define REPORT_VERSION 5 /* Raise it when the same run gives another report. */
 
 #define VALUES_WHILE_LISTING 200000 /* per replica */
 #define VALUES_PER_PASS 3000000

@@ -175,6 +175,26 @@ static void children_compare(struct comparer *c, struct trail *t)
     }
 }
 
+static bool has_fields(const struct item *item)
+{
+    return item->shape == ITEM_RECORD && item->count && item->child->label.kind == LABEL_FIELD;
+}
+
+static bool is_retyped(const struct item *a, const struct item *b)
+{
+    return a->type && b->type && strcmp(a->type->name, b->type->name) != 0;
+}
+
+static void common_fields_compare(struct comparer *c, const struct trail *t)
+{
+    for (const struct item *a = t->item[0]->child; a < t->item[0]->child + t->item[0]->count; a++) {
+        for (const struct item *b = t->item[1]->child; b < t->item[1]->child + t->item[1]->count; b++) {
+            if (!label_compare(&a->label, &b->label) && !is_retyped(a, b))
+                trail_compare(c, &(struct trail){t, {a, b}, &a->label, t->anchored, t->labels + 1, t->anchor});
+        }
+    }
+}
+
 static void trail_compare(struct comparer *c, const struct trail *given)
 {
     const struct item *a = given->item[0];
@@ -189,7 +209,9 @@ static void trail_compare(struct comparer *c, const struct trail *given)
     const bool is_skipped = a->shape == ITEM_OPAQUE || b->shape == ITEM_OPAQUE || (a->file && c->options->skips_files);
     if (is_skipped || (is_empty_behind_pointers(a) && is_empty_behind_pointers(b)))
         return;
-    if (!items_match(a, b))
+    if (c->options->has_two_programs && has_fields(a) && has_fields(b))
+        common_fields_compare(c, arena_copy(&c->arena, given, sizeof *given));
+    else if (!items_match(a, b))
         mismatch_report(c, given);
     else if (a->shape == ITEM_POINTER)
         pointer_compare(c, arena_copy(&c->arena, given, sizeof *given));

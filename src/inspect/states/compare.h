@@ -24,6 +24,7 @@ struct comparison {
     void *context;
     bool shares_memory; /* Both images are of one process, so an object at the same address belongs to neither. */
     bool skips_files;
+    bool has_two_programs; /* An upgrade may add, move and retype fields, so only the common ones are compared. */
 };
 
 void images_compare(const struct image *a, const struct image *b, const struct comparison *c);

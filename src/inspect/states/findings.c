@@ -220,6 +220,7 @@ void meeting_compare(struct check *c, struct meeting *m)
         struct comparison options = {mismatch_add, &p,
                                      .shares_memory = first->replica->process == a->replica->process &&
                                                       first->replica != a->replica && !a->replica->original};
+        options.has_two_programs = strcmp(first->replica->process->exe, a->replica->process->exe) != 0;
         for (int i = 0; i < 2; i++) {
             const struct replica *r = p.side[i].replica;
             p.is_initial &= moment_of(&p.side[i])->origin == STATES_STARTED && !r->resumes_at;
