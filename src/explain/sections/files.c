@@ -128,8 +128,18 @@ static void describe_others(struct files_section *s, const struct incident *show
     doc_line(s->out, "%s", sentence_text(&says, text, sizeof text));
 }
 
+/* Whether an operator replaced the incident's node after it, and before that time. */
+static bool is_of_retired(const struct incidents *all, const struct incident *of, uint64_t time)
+{
+    for (const struct incident *i = of; (i = incidents_next(all, i, INCIDENT_FAULT, of->process->node));) {
+        if (i->fault == FAULT_RENEW && i->at.time < time)
+            return true;
+    }
+    return false;
+}
+
 /* The latest power failure of the node; of any node if it is NULL. Returns whether there was one. */
-static bool describe_unsynced(struct files_section *s, const char *node)
+static bool describe_unsynced(struct files_section *s, const char *node, uint64_t time)
 {
     char path[INCIDENT_TEXT + 4], bytes[TEXT_MAX], count[TEXT_MAX], files[TEXT_MAX + 16] = "";
     const struct incident *latest = NULL;
@@ -137,7 +147,7 @@ static bool describe_unsynced(struct files_section *s, const char *node)
         if (!latest || i->at.time > latest->at.time)
             latest = i;
     }
-    if (!latest)
+    if (!latest || is_of_retired(s->incidents, latest, time))
         return false;
 
     if (latest->count > 1)
@@ -156,7 +166,7 @@ static bool describe_history(struct files_section *s, const struct store_process
     bool has_changes = describe_changes(s, p, time);
     has_changes |= describe_start(s, p);
     if (!s->since)
-        has_changes |= describe_unsynced(s, p->node);
+        has_changes |= describe_unsynced(s, p->node, time);
     s->since = time;
     return has_changes;
 }
@@ -171,7 +181,7 @@ void files_section(struct doc *d, const struct account *a, const struct conclusi
     if (end && !exit_groups_have(a->exits, end->process))
         describe_history(&s, end->process, end->at.time);
     else if (!a->exits->count)
-        describe_unsynced(&s, NULL);
+        describe_unsynced(&s, NULL, 0);
 
     const struct store_process *previous = NULL;
     for (const struct exit_group *g = a->exits->item; g < a->exits->item + a->exits->count; g++) {

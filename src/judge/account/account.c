@@ -60,6 +60,8 @@ static const struct store_process *find_failed_node(const struct account *a, con
         const char *named = c->verdict.promise ? c->failure.workload.broken->line.node : NULL;
         if (named && (i->until != INCIDENT_NEVER || (*named && !incident_is_of(i, named))))
             continue;
+        if (ends_obeys_operator(endings, (size_t)(i->process - run->process)))
+            continue;
         if (!i->signal && i->status > 0 && i->process != command &&
             !account_is_failed_test(a, i->process)) { /* a server without a name */
             *status = i->status;

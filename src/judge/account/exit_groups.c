@@ -9,6 +9,7 @@
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/ends.h"
 #include "util/units.h"
 #include "verdict/conclusion.h"
 
@@ -216,6 +217,8 @@ struct exit_groups *exit_groups_find(const struct account *a, const struct concl
     while (like < end && like->process != only)
         like++;
     for (const struct node_exit *x = a->incidents->exit; x < end; x++) {
+        if (ends_obeys_operator(&a->failure->endings, (size_t)(x->process - run->process)))
+            continue;
         if (only ? like < end && group_key(run, x) == group_key(run, like) : !is_test(a, x))
             exit_add(all, x, group_key(run, x));
     }

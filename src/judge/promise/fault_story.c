@@ -194,6 +194,8 @@ const struct incident *fault_story_last(const struct fault_story *s, const char 
         const bool is_signal = i->kind == INCIDENT_END && i->signal && has_signals;
         if ((!incident_is_injected(i) && !is_signal) || incident_is_damage(i) || (node && !incident_is_of(i, node)))
             continue;
+        if (node && i->fault == FAULT_RENEW) /* Earlier faults hit another member. */
+            last = NULL;
         if (incident_is_down(i) ? !prepares_damage(s, i) : !last || !incident_is_down(last))
             last = i;
     }

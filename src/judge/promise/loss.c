@@ -15,9 +15,22 @@ const char *loss_kind_id(enum loss_kind kind)
     return ids[kind];
 }
 
-static bool is_in_scope(const struct loss *l, const char *node)
+static bool is_wiped(const struct copy *c)
 {
-    return !*l->scope || !strcmp(l->scope, node);
+    return c->is_retired && c->ended.process && store_process_is_helper(c->ended.process);
+}
+
+/* A new member never had the copies of the member that it replaces. The operator may delete those, so their end
+ * explains a loss only if there never was another copy. */
+static bool is_in_scope(const struct loss *l, const struct copy *c)
+{
+    if (*l->scope)
+        return !c->is_retired && !strcmp(l->scope, c->node);
+    for (size_t i = 0; is_wiped(c) && i < l->copies.count; i++) {
+        if (!is_wiped(&l->copies.copy[i]))
+            return false;
+    }
+    return true;
 }
 
 static bool is_node(const char *name, const struct store_process *process, size_t processes)
@@ -33,7 +46,7 @@ static bool is_node(const char *name, const struct store_process *process, size_
 static void ends_find(struct loss *l)
 {
     for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
-        if (!is_in_scope(l, c->node))
+        if (!is_in_scope(l, c))
             continue;
         if (c->end == COPY_KEPT && (!l->kept || c->stored.time > l->kept->stored.time))
             l->kept = c;
@@ -101,14 +114,14 @@ static bool is_superseded(const struct copies *all, const struct copy *harmed)
  * that their fault ended. */
 static int harm_rank(const struct loss *l, const struct copy *c)
 {
-    return 4 * is_in_scope(l, c->node) + 2 * !is_superseded(&l->copies, c) + loss_is_by_fault(c);
+    return 4 * is_in_scope(l, c) + 2 * !is_superseded(&l->copies, c) + loss_is_by_fault(c);
 }
 
 static void harmed_find(struct loss *l)
 {
     for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
         /* Harm on a peer does not explain why this node withholds a value that it has. */
-        if (!is_harmed(l, c) || (!is_in_scope(l, c->node) && !l->last))
+        if (!is_harmed(l, c) || (!is_in_scope(l, c) && !l->last))
             continue;
         const int better = l->harmed ? harm_rank(l, c) - harm_rank(l, l->harmed) : 1;
         if (better > 0 || (better == 0 && c->fault.time < l->harmed->fault.time))
@@ -142,7 +155,7 @@ static bool is_beyond_kept(const struct loss *l, const struct copy *lacking)
 {
     const struct copies *all = &l->copies;
     for (const struct copy *c = all->copy; c < all->copy + all->count; c++) {
-        if (c->end == COPY_KEPT && is_in_scope(l, c->node) && first_of_kind(all, c) >= first_of_kind(all, lacking))
+        if (c->end == COPY_KEPT && is_in_scope(l, c) && first_of_kind(all, c) >= first_of_kind(all, lacking))
             return false;
     }
     return true;
@@ -153,10 +166,10 @@ static void lack_find(struct loss *l)
 {
     for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
         const bool is_ended = c->end != COPY_KEPT && c->end != COPY_MISSING;
-        const bool is_candidate = is_in_scope(l, c->node) ? is_ended : c->end == COPY_KEPT;
+        const bool is_candidate = is_in_scope(l, c) ? is_ended : c->end == COPY_KEPT;
         if (!is_candidate || !is_beyond_kept(l, c))
             continue;
-        if (!is_in_scope(l, c->node))
+        if (!is_in_scope(l, c))
             l->elsewhere = l->elsewhere ? l->elsewhere : c;
         else if (!l->dropped || c->ended.time >= l->dropped->ended.time)
             l->dropped = c;
@@ -184,6 +197,15 @@ static void action_find(struct loss *l, const struct workload_log *log, uint64_t
     }
 }
 
+bool loss_is_of_new_member(const struct loss *l)
+{
+    for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
+        if (c->is_retired && !strcmp(l->scope, c->node))
+            return true;
+    }
+    return false;
+}
+
 static void conclude_unwritten(struct loss *l)
 {
     if (l->copies.doubt)
@@ -191,7 +213,7 @@ static void conclude_unwritten(struct loss *l)
     l->kind = LOSS_NEVER_WRITTEN;
     l->evidence = CLAIM_SEEN;
     l->node = *l->scope ? l->scope : l->copies.acknowledger;
-    if (l->acknowledged)
+    if (l->acknowledged && !loss_is_of_new_member(l))
         l->suspect = stop_after(&l->copies, l->node, l->acknowledged);
     l->has_power_failure = l->suspect && l->suspect->kind == COPIES_POWER_FAILURE;
 }

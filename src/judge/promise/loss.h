@@ -56,6 +56,8 @@ struct loss {
  * `process` and `key` must outlive the result. */
 struct loss *loss_read(struct store *s, const struct store_process *process, size_t processes,
                        const struct workload_log *log, const char *key);
+/* Whether the node in the scope had stored the value before an operator replaced it. */
+bool loss_is_of_new_member(const struct loss *l);
 void loss_free(struct loss *l); /* accepts NULL */
 
 const char *loss_kind_id(enum loss_kind kind); /* "never-written"; it never changes, so a fingerprint may use it */

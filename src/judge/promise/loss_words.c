@@ -154,10 +154,22 @@ static void ending_say(struct sentence *s, const struct loss *l, const struct co
         sentence_say(s, ", during the action {}", say_text(l->action));
 }
 
+/* A member that was replaced may have kept its copy for longer. */
+static const char *members_words(const struct loss *l, const struct copy *last)
+{
+    for (const struct copy *c = l->copies.copy; c < l->copies.copy + l->copies.count; c++) {
+        if (c->is_retired && c->ended.time > last->ended.time)
+            return " on a remaining member";
+    }
+    return "";
+}
+
 static void outcome_say(struct sentence *s, const struct loss *l)
 {
     if (l->kind == LOSS_UNKNOWN) {
         doubt_say(s, l);
+    } else if (l->kind == LOSS_NEVER_WRITTEN && loss_is_of_new_member(l)) {
+        sentence_say(s, "DRD found the value in no write of {} since it joined as a new member", say_node(l->node));
     } else if (l->kind == LOSS_NEVER_WRITTEN && l->copies.count) {
         sentence_say(s, "DRD found the value in no write of {}, though {} wrote it to a file", say_node(l->node),
                      say_node(l->copies.copy->node));
@@ -167,7 +179,8 @@ static void outcome_say(struct sentence *s, const struct loss *l)
         if (*l->scope)
             sentence_say(s, "{} lost its copy", say_node(l->dropped->node));
         else
-            sentence_say(s, "the last copy in {} was lost", SAY_PATH(l, l->dropped->first_path));
+            sentence_say(s, "the last copy in {}{} was lost", SAY_PATH(l, l->dropped->first_path),
+                         say_text(members_words(l, l->dropped)));
         ending_say(s, l, l->dropped);
         sentence_say(s, "; an earlier copy is left in {}'s {}", say_node(l->kept->node), SAY_PATH(l, l->kept->path));
     } else if (l->kept) {
@@ -175,13 +188,14 @@ static void outcome_say(struct sentence *s, const struct loss *l)
         sentence_say(s, is_other ? "another copy is still in {}'s {}" : "the value is still in {}'s {}",
                      say_node(l->kept->node), SAY_PATH(l, l->kept->path));
         if (l->elsewhere)
-            sentence_say(s, "; {} also wrote it to {}, but {} never did", say_node(l->elsewhere->node),
-                         SAY_PATH(l, l->elsewhere->path), say_node(l->scope));
+            sentence_say(s, "; {} also wrote it to {}, but {}{} never did", say_node(l->elsewhere->node),
+                         SAY_PATH(l, l->elsewhere->path), say_text(loss_is_of_new_member(l) ? "the new member " : ""),
+                         say_node(l->scope));
     } else {
         if (*l->scope)
             sentence_say(s, "{} lost its last copy", say_node(l->node));
         else
-            sentence_say(s, "the last copy was lost");
+            sentence_say(s, "the last copy{} was lost", say_text(members_words(l, l->last)));
         ending_say(s, l, l->last);
     }
 }

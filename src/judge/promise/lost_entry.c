@@ -164,11 +164,23 @@ static void next_see(struct lost_entry *x, const struct raft_observation *seen)
     }
 }
 
+/* A snapshot that a replaced member restored does not explain the new member's state. */
+static void seats_renew(struct lost_entry *x, const struct raft_model *m)
+{
+    for (size_t i = 0; i < MIN(x->seats, m->nodes); i++) {
+        if (m->node[i].is_retired)
+            x->seat[i] =
+                (struct lost_seat){.was_reached = x->seat[i].was_reached, .has_database = x->seat[i].has_database};
+    }
+}
+
 static void fact_see(void *context, const struct raft_observation *seen)
 {
     struct lost_entry *x = context;
     if (seen->node >= 0 && x->is_asked && !x->is_answered && may_hide_value(seen))
         x->kind = LOST_UNEXPLAINED;
+    if (seen->fact->kind == RAFT_FACT_FAULT && seen->fact->fault == FAULT_RENEW)
+        seats_renew(x, seen->model);
     if (!x->entry.index || seen->node < 0 || (size_t)seen->node >= x->seats || seen->cluster != x->cluster)
         return;
 

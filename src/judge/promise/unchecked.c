@@ -9,6 +9,7 @@
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/conclusion.h"
+#include "verdict/ends.h"
 
 #define REASON_MOST 360 /* bytes of the workload's reason; the node's error must fit a search's message too */
 
@@ -20,6 +21,8 @@ static const struct incident *node_end_find(const struct conclusion *c, const st
     for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_END, NULL));) {
         if (i->signal || i->status == -1 || i->until != INCIDENT_NEVER ||
             i->process->number == c->failure.command.process)
+            continue;
+        if (ends_obeys_operator(&c->failure.endings, (size_t)(i->process - run->process)))
             continue;
         const enum failure_excuse excuse = c->failure.endings.conduct[i->process - run->process].excuse;
         const bool was_stopped = WIFSIGNALED(i->status) ? !trace_is_crash(i->status) : excuse == EXCUSE_STOPPED;

@@ -64,6 +64,11 @@ static bool is_excused(const struct failure_endings *n, size_t which)
     return n->conduct[which].excuse && WIFEXITED(status) && !n->conduct[which].has_panicked;
 }
 
+bool ends_obeys_operator(const struct failure_endings *n, size_t which)
+{
+    return is_excused(n, which) && n->conduct[which].excuse == EXCUSE_OPERATED;
+}
+
 long ends_panic(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member)
 {
     long first = ends_crash(n, process, count, member, false);
@@ -119,6 +124,8 @@ long ends_left(const struct failure_endings *n, const struct store_process *proc
         const int status = n->status[i];
         bool is_early = status != -1 && status && p->end < until && (first < 0 || p->end < process[first].end);
         const bool was_stopped = n->conduct && n->conduct[i].stopped && WIFEXITED(status);
+        if (ends_obeys_operator(n, i))
+            continue;
         if (is_early && is_node(process, count, p) && !was_stopped && !asked(n, i))
             first = (long)i;
     }

@@ -18,6 +18,8 @@ long ends_crash(const struct failure_endings *n, const struct store_process *pro
 long ends_left(const struct failure_endings *n, const struct store_process *process, size_t count, uint64_t until);
 /* The first node that panicked, or died of a signal of its own; -1: none. A workload need not notice that. */
 long ends_panic(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member);
+/* Whether the process exited without a panic, after DRD's operator had stopped it or begun to remove it. */
+bool ends_obeys_operator(const struct failure_endings *n, size_t which);
 /* "SIGSEGV", "exit 3" */
 void ends_status(int status, char *out, size_t size);
 /* The last line that the process wrote to descriptor 2, or else 1; "" if there is none near its end. Fingerprints are

@@ -51,6 +51,7 @@ struct copy {
     struct copies_event synced, name_synced; /* the first sync of the value, and of the file's directory */
     bool has_false_sync;                     /* A sync returned while a fault made the disk lie. */
     bool is_mapped;                          /* Stores through a shared mapping may have changed the file unseen. */
+    bool is_retired;                         /* An operator has since replaced its node by a new member. */
 
     enum copy_end end;
     struct copies_event ended;

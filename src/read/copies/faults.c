@@ -38,6 +38,8 @@ void tracker_see_fault(struct tracker *t, const struct trace_event *event)
     if (f.kind == FAULT_RESTART) /* It may have the same time as the fault before it. */
         tracker_apply_effects(t, event->time + 1);
     t->has_unknown_fault |= (f.kind == FAULT_CRASH || f.kind == FAULT_DAMAGE) && !t->all->effects.count;
+    for (size_t i = 0; f.kind == FAULT_RENEW && i < t->all->count; i++)
+        t->all->copy[i].is_retired |= fault_has_name(f.names, t->all->copy[i].node);
 
     const char *names = f.names;
     for (char name[FAULT_NAME]; fault_next_name(&names, name, sizeof name);) {

@@ -18,12 +18,29 @@ static void excuse_raise(const struct endings *n, size_t which, enum failure_exc
         n->conduct[which].excuse = excuse;
 }
 
+/* A removal lasts until the node is renewed. If it fails, it lasts until the next action. */
+static void operator_see(struct endings *n, const struct fault *f, uint64_t time)
+{
+    const bool removes = f->kind == FAULT_OPERATE && f->value == ACTION_REPLACE;
+    n->has_operator = true;
+    for (size_t i = 0; i < n->count; i++) {
+        if (n->process[i].end <= time)
+            continue;
+        if (removes && fault_has_name(f->names, n->process[i].node))
+            excuse_raise(n, i, EXCUSE_OPERATED);
+        else if (n->conduct[i].excuse == EXCUSE_OPERATED)
+            n->conduct[i].excuse = EXCUSE_NONE;
+    }
+}
+
 /* A restart does not repair the files, so the fault also excuses the node's later processes. */
-static void fault_see(const struct endings *n, const struct trace_event *event)
+static void fault_see(struct endings *n, const struct trace_event *event)
 {
     struct fault f;
     if (!fault_of_event(&f, event, NULL))
         return;
+    if (f.kind == FAULT_OPERATE || f.kind == FAULT_RENEW)
+        operator_see(n, &f, event->time);
     const bool harms_disk = f.kind == FAULT_DISK && f.disk != FAULT_DISK_WELL && f.disk != FAULT_DISK_SLOW;
     if (f.kind != FAULT_DAMAGE && !(harms_disk && n->has_workload))
         return;
@@ -43,7 +60,7 @@ static bool reports_removal(struct trace_bytes printed)
 
 static void stop_see(const struct endings *n, size_t which, uint64_t time)
 {
-    excuse_raise(n, which, EXCUSE_STOPPED);
+    excuse_raise(n, which, n->has_operator ? EXCUSE_OPERATED : EXCUSE_STOPPED);
     if (!n->conduct[which].stopped)
         n->conduct[which].stopped = time;
 }

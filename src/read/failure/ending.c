@@ -13,14 +13,11 @@
 
 bool endings_init(struct endings *n, const struct store_process *process, size_t count)
 {
-    *n = (struct endings){process,
-                          count,
-                          calloc(count + 1, sizeof *n->status),
-                          calloc(count + 1, sizeof *n->sent),
-                          calloc(count + 1, sizeof *n->conduct),
-                          false,
-                          false,
-                          NULL};
+    *n = (struct endings){.process = process,
+                          .count = count,
+                          .status = calloc(count + 1, sizeof *n->status),
+                          .sent = calloc(count + 1, sizeof *n->sent),
+                          .conduct = calloc(count + 1, sizeof *n->conduct)};
     for (size_t i = 0; n->status && i < count; i++)
         n->status[i] = process[i].status;
     return n->status && n->sent && n->conduct;

@@ -114,10 +114,11 @@ struct failure_panic {
 /* Why a process may exit with an error and still be right. A later one excuses more. */
 enum failure_excuse {
     EXCUSE_NONE,
-    EXCUSE_STOPPED, /* It had got SIGTERM or SIGINT. */
-    EXCUSE_REMOVED, /* It had logged that it was removed from its cluster. */
-    EXCUSE_DISK,    /* A fault had made its node's disk fail, fill up or lie. Only in a run with a workload. */
-    EXCUSE_DAMAGE,  /* A fault had damaged a file of its node. */
+    EXCUSE_STOPPED,  /* It had got SIGTERM or SIGINT. */
+    EXCUSE_REMOVED,  /* It had logged that it was removed from its cluster. */
+    EXCUSE_OPERATED, /* DRD's operator had stopped it, or was removing it. */
+    EXCUSE_DISK,     /* A fault had made its node's disk fail, fill up or lie. Only in a run with a workload. */
+    EXCUSE_DAMAGE,   /* A fault had damaged a file of its node. */
 };
 
 struct failure_conduct {

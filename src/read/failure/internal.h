@@ -20,6 +20,7 @@ struct endings {
     int *status; /* as in struct failure_endings */
     uint64_t *sent;
     struct failure_conduct *conduct;
+    bool has_operator;
     bool has_workload;
     bool is_live;             /* The command is still being recorded. */
     struct step_signs *signs; /* of each process, while the output is read */

@@ -124,7 +124,8 @@ struct collector {
     struct usage *usage;
     size_t usages;
     bool has_disk_fault;
-    bool is_past_end; /* Only the last words of one process are still being read. */
+    bool is_replacing; /* DRD's operator has begun to replace a member, and has not renewed it yet. */
+    bool is_past_end;  /* Only the last words of one process are still being read. */
     struct incident longest_sync;
     uint64_t server_shapes[COLLECTOR_SHAPES / 64]; /* a bit for each log line that a server wrote */
 };

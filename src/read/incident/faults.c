@@ -90,6 +90,8 @@ void faults_see(struct collector *c, const struct trace_event *event)
     if (f.kind == FAULT_KILL || f.kind == FAULT_CRASH)
         take_down(c, &f, &at);
     c->disturbed = at.time;
+    if (f.kind == FAULT_OPERATE || f.kind == FAULT_RENEW)
+        c->is_replacing = f.kind == FAULT_OPERATE && f.value == ACTION_REPLACE;
     c->has_disk_fault |= f.kind == FAULT_DISK;
 
     i = records_add(c, INCIDENT_FAULT, NULL, &at);

@@ -8,6 +8,7 @@
 #include <sys/stat.h>
 
 #include "incident/tracked_file.h"
+#include "store/workload_index.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/map.h"
@@ -275,7 +276,9 @@ static void on_removed(void *context, const char *path, const struct flow_at *at
     f->unsynced = 0;
     f->is_removed = true;
     f->writer = NULL;
-    const bool is_by_owner = see_change(c, f, INCIDENT_FILE_REMOVED, at);
+    /* The operator deletes the files on behalf of a member that has left, so they explain no failure. */
+    const bool is_retired = c->is_replacing && workload_is_own_process(collector_process(c, at->process));
+    const bool is_by_owner = is_retired || see_change(c, f, INCIDENT_FILE_REMOVED, at);
     f->is_changed_by_other = false; /* A later file at this path has a history of its own. */
     f->first_write = f->failed_write = (struct flow_at){0};
     f->error = 0;
