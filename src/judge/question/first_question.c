@@ -102,11 +102,25 @@ static bool first_question_crash(struct why *w, const struct conclusion *c, stru
     return c->crashed && end_answer(w, c->crashed, c->crash_status, a, e);
 }
 
+/* Several nodes may exit with one message. */
+static bool is_panic_of(const struct failure_item *panic, const struct node_exit *x)
+{
+    return panic->process == x->process->number || (*x->message && strstr(panic->message, x->message));
+}
+
 static bool first_question_exit(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
     const struct exit_groups *exits = c->verdict.account->exits;
     const struct node_exit *first = c->failure.failed && exits && exits->count ? exits->item[0].first : NULL;
-    return first && end_answer(w, first->process, first->status, a, e);
+    if (!first)
+        return false;
+
+    /* Deferred functions run between a panic and the exit, so the stack trace is the better start. */
+    const struct failure_item *panic = c->failure.outranked;
+    const bool has_panic = panic && panic->line && is_panic_of(panic, first);
+    if (has_panic && item_answer(w, c, panic, a, &(struct drd_error){0}))
+        return true;
+    return end_answer(w, first->process, first->status, a, e);
 }
 
 static bool first_question_check(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)

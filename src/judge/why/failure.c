@@ -30,6 +30,18 @@ static bool is_test_report(const struct graph *g, uint32_t call)
     return text_starts_any(callee, reports) && !text_ends(callee, ".Failed");
 }
 
+/* `if t.Logger != nil` before `t.Logger.Panic(...)` decides only whether the failure can be reported. */
+static bool guards_receiver(const char *condition, const char *call)
+{
+    static const char keyword[] = "if ";
+    static const char test[] = " != nil {";
+    if (!text_starts(condition, keyword) || !text_ends(condition, test))
+        return false;
+    const char *receiver = condition + strlen(keyword);
+    const size_t length = strcspn(receiver, " ");
+    return text_is(receiver + length, test) && !strncmp(call, receiver, length) && call[length] == '.';
+}
+
 /* The last branch that could still have avoided the failure. Later branches only word its message. */
 static uint32_t condition_before(const struct why_graph *wg, const struct call_level *at)
 {
@@ -38,6 +50,9 @@ static uint32_t condition_before(const struct why_graph *wg, const struct call_l
     for (uint32_t op = at->op; op && g->op[op].kind != OP_ENTER; op = g->op[op].control) {
         if (g->op[op].kind == OP_BRANCH && text_is_select(code_text(g->code, why_line_of(wg, op))))
             break; /* Its line may be that of any case. */
+        const char *text = code_text(g->code, why_line_of(wg, op));
+        if (!is_runtime_check(g, at->op) && guards_receiver(text, code_text(g->code, at->line)))
+            continue;
         if (g->op[op].flags & OP_IS_DOOMED && line_is_statement(g, op, why_line_of(wg, op)))
             return !is_runtime_check(g, at->op) || op_line_at(g, op, at->line->file, at->line->line) ? op : 0;
         if (!op_decides(wg, op))

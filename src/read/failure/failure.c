@@ -189,6 +189,8 @@ static bool read_run(struct failure *f, struct store *s, struct endings *n, cons
 /* The promise comes first. Other tests of the run may have failed too, but all other words are noise. */
 static void promise_put(struct failure *f, const struct workload_event *broken)
 {
+    if (f->items && f->item->kind == FAILURE_PANIC)
+        f->outranked = xmemdup(f->item, sizeof *f->item);
     size_t tests = 0;
     for (size_t i = 0; i < f->items && tests + 1 < FAILURE_ITEMS; i++) {
         if (*f->item[i].test && *f->item[i].message)
@@ -271,6 +273,7 @@ void failure_fini(struct failure *f)
     free(f->go_calls);
     free(f->item);
     free(f->kill_notice);
+    free(f->outranked);
     free(f->step);
     free(f->race);
     free(f->leak);

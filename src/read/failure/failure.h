@@ -170,7 +170,8 @@ struct failure {
     /* A shell's notice of an intended kill, if it outweighed all items; or NULL. Known fingerprints may be made of it.
      */
     struct failure_item *kill_notice;
-    struct failure_step *step; /* only if a test has failed */
+    struct failure_item *outranked; /* The panic that a broken promise has displaced from the items; or NULL. */
+    struct failure_step *step;      /* only if a test has failed */
     size_t steps;
     bool is_ended_after_tests; /* by a time limit or a signal; that is the last step */
     struct failure_race *race;
