@@ -34,16 +34,39 @@ static bool is_asked_in_vain(const struct account *a, const char *node)
     return a->answers && !a->answer->is_answered && !strcmp(a->answer->node, node);
 }
 
+static bool has_exited(const struct account *a, const char *node)
+{
+    const struct incident *trouble = incidents_trouble(a->incidents, node, a->incidents->end - 1);
+    return trouble && trouble->kind == INCIDENT_END;
+}
+
+/* Whether the member that an operator last began to replace is down too, and is not in the group. */
+static bool lacks_replaced_member(const struct account *a, const struct exit_group *g)
+{
+    const char *node = NULL;
+    for (const struct incident *i = NULL; (i = incidents_next(a->incidents, i, INCIDENT_FAULT, NULL));) {
+        struct fault f;
+        if (i->fault == FAULT_OPERATE && fault_read(&f, i->detail, NULL))
+            node = f.value == ACTION_REPLACE ? i->text : NULL;
+    }
+    for (size_t i = 0; node && i < g->nodes; i++) {
+        if (text_is(g->node[i], node))
+            return false;
+    }
+    return node && has_exited(a, node);
+}
+
 /* Whether the exit keeps down the node that a promise names, or else a majority. */
 static bool breaks_promise(const struct account *a, const struct exit_group *g)
 {
     const char *named = a->verdict->promise->line->node;
     size_t down = 0;
-    for (size_t i = 0; i < g->nodes; i++) {
-        const struct incident *trouble = incidents_trouble(a->incidents, g->node[i], a->incidents->end - 1);
-        down += trouble && trouble->kind == INCIDENT_END && (!*named || text_is(named, g->node[i]));
-    }
-    return *named ? down > 0 : down > 1 && 2 * down >= a->verdict->model->nodes;
+    for (size_t i = 0; i < g->nodes; i++)
+        down += has_exited(a, g->node[i]) && (!*named || text_is(named, g->node[i]));
+    if (*named)
+        return down > 0;
+    down += lacks_replaced_member(a, g);
+    return down > 1 && 2 * down >= a->verdict->model->nodes;
 }
 
 static bool is_of_one_server(const struct exit_group *g)

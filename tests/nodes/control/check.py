@@ -61,6 +61,8 @@ class Run:
         self.status = ran.returncode
         self.result = json.loads(ran.stdout)
         self.output = ask("log", "--kind=output").stdout
+        is_explained = self.status == 1 and self.printed(f"DRD action ({ACTION})")
+        self.explanation = ask("explain", "--no-source").stdout if is_explained else ""
 
     def printed(self, pattern):
         """Returns the first such line, with its time in milliseconds as group 1."""
@@ -81,6 +83,11 @@ class Run:
         begin, end = self.printed("DRD action lag"), self.printed("The operator sent")
         return bool(line and end) and float(begin[1]) <= float(line[1]) <= float(end[1])
 
+    def blames_operator(self):
+        """Returns the words of the first screen about an exit or a deletion that the operator intended."""
+        screen = " ".join(self.explanation.split("\nFAILED")[0].split())
+        return re.search(r"exit\w* (\d+ times )?with status (1|143)\b.{0,80}|(deleted|removed) n\d's.{0,80}", screen)
+
     def claims_snapshot(self):
         totals = self.result.get("totals", {})
         return bool(totals.get("snapshots") or totals.get("compactions"))
@@ -99,6 +106,8 @@ def complaint_of(run, right):
     verdict, reason = run.verdict()
     if run.claims_snapshot() and not run.printed("snapshot of"):
         return "the summary has a snapshot, but the service took none"
+    if blame := run.blames_operator():
+        return f"the first screen blames the operator's work: {blame[0]}"
     return None if verdict in right else f"{verdict} instead of {right[0]}: {reason[:200]}"
 
 
