@@ -106,17 +106,54 @@ struct log_words log_words_read(const char *message)
     return words;
 }
 
-struct log_template log_template_read(const char *text)
+/* Moves `text` to its next word that has no digit and is no path. Returns its length, or 0 at the end. */
+static size_t word_find(const char **text)
 {
     static const char separators[] = " \t\"'=,:;()[]{}";
+    while (*(*text += strspn(*text, separators))) {
+        const size_t length = strcspn(*text, separators);
+        if (strcspn(*text, "0123456789/") >= length)
+            return length;
+        *text += length;
+    }
+    return 0;
+}
+
+static size_t length_without_punctuation(const char *word, size_t length)
+{
+    while (length && ispunct((unsigned char)word[length - 1]))
+        length--;
+    return length;
+}
+
+/* Moves `text` past the word. False: it lacks the word. */
+static bool word_skip(const char **text, const char *word, size_t length)
+{
+    for (size_t whole; (whole = word_find(text));) {
+        const bool is_same = length_without_punctuation(*text, whole) == length && !memcmp(*text, word, length);
+        *text += whole;
+        if (is_same)
+            return true;
+    }
+    return false;
+}
+
+bool log_has_words(const char *line, const char *message)
+{
+    for (size_t whole; (whole = word_find(&message)); message += whole) {
+        const size_t length = length_without_punctuation(message, whole);
+        if (length && !word_skip(&line, message, length))
+            return false;
+    }
+    return true;
+}
+
+struct log_template log_template_read(const char *text)
+{
     uint64_t word[TEMPLATE_WORDS];
     size_t words = 0;
-    while (words < TEMPLATE_WORDS && *(text += strspn(text, separators))) {
-        const size_t length = strcspn(text, separators);
-        if (strcspn(text, "0123456789/") >= length)
-            word[words++] = map_key(text, length);
-        text += length;
-    }
+    for (size_t length; words < TEMPLATE_WORDS && (length = word_find(&text)); text += length)
+        word[words++] = map_key(text, length);
     return (struct log_template){.shape = map_key(word, words * sizeof *word),
                                  .opening = map_key(word, MIN(words, OPENING_WORDS) * sizeof *word)};
 }

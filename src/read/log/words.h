@@ -21,6 +21,8 @@ struct log_words {
 };
 
 struct log_template log_template_read(const char *message);
+/* Whether the line has the words of the message's template in their order, perhaps among others. */
+bool log_has_words(const char *line, const char *message);
 struct log_words log_words_read(const char *message);
 /* Whether a message has words that people use when something is wrong. Fingerprints depend on these three. */
 bool log_sounds_wrong(const char *text);

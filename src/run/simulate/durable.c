@@ -6,6 +6,7 @@
 #include <sys/param.h>
 
 #include "simulate/mappings.h"
+#include "simulate/model_recovery.h"
 #include "util/alloc.h"
 #include "util/search.h"
 
@@ -267,6 +268,7 @@ struct sync durable_sync_begin(struct machine *m, struct inode *i, uint32_t node
 
 void durable_sync_end(struct machine *m, struct inode *i, uint32_t node, struct sync sync)
 {
+    recovery_note_sync(m, node, i);
     if (m->node[node].disk.lies)
         return;
     i->synced_by = node;

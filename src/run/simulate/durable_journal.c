@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "simulate/model_recovery.h"
 #include "util/alloc.h"
 
 #define COMMIT_EVERY (5 * SECOND)
@@ -124,6 +125,8 @@ void durable_name(struct machine *m, const struct process *p, struct inode *d, c
         change_add(m, p->node, c);
     }
     entry_set(d, name, now);
+    if (!is_joined)
+        recovery_note_name(m, d, name, now);
 }
 
 /* ---- writes ---- */

@@ -1,6 +1,7 @@
 /* execve(2) in the world: which file of the host is started, and the first words of the new program. */
 #include "simulate/chance.h"
 #include "simulate/machine.h"
+#include "simulate/model_recovery.h"
 #include "simulate/pipe.h"
 #include "simulate/process.h"
 #include "simulate/settings.h"
@@ -208,6 +209,7 @@ static long program_attach(struct machine *m, struct task *t)
     for (size_t i = 0; i < sizeof random / sizeof *random; i++)
         random[i] = chance_next(&c);
     start_take(m, p, p->node != node_before);
+    recovery_note_program(m, p);
     memcpy(task_mail(m, t)->text, random, sizeof random);
     task_mail(m, t)->stream = t->executed_by;
     if (p->home != t->mail)

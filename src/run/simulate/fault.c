@@ -8,6 +8,7 @@
 #include "simulate/damage.h"
 #include "simulate/disk.h"
 #include "simulate/fault.h"
+#include "simulate/model_recovery.h"
 #include "simulate/process.h"
 #include "simulate/socket.h"
 #include "simulate/start.h"
@@ -219,6 +220,7 @@ bool fault_execute_exactly(struct machine *m, struct fault *f, struct drd_error 
     m->has_struck |= f->nodes || (m->datagrams && (f->kind == FAULT_LOSE || f->kind == FAULT_DUPLICATE));
     note(m, f);
     fault_do(m, f, node);
+    recovery_note_fault(m, f, node);
     return true;
 }
 

@@ -3,6 +3,7 @@
 #include "simulate/inside.h"
 #include "simulate/lease.h"
 #include "simulate/machine.h"
+#include "simulate/model_recovery.h"
 #include "simulate/pipe.h"
 #include "simulate/process.h"
 #include "simulate/settings.h"
@@ -714,6 +715,7 @@ void machine_destroy(struct machine *m)
     for (size_t i = 0; i < m->drawns; i++)
         free(m->drawn[i]);
     free(m->drawn);
+    recovery_fini(m);
     free(m->step);
     operator_fini(m);
     free(m->ordinal);

@@ -193,6 +193,7 @@ struct machine {
     uint64_t model_messages;  /* until the next one, 0: it comes by time */
     uint64_t model_origin;    /* ns after the beginning from which the model's times count */
     struct model_aim aim;
+    struct recovery *recovery; /* model_recovery.h; may be NULL */
     struct workload_output workload;
     struct operator_state operating;
     struct plan_step **drawn; /* from the model so far */

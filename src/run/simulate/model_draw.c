@@ -7,10 +7,13 @@
 #include "simulate/damage.h"
 #include "simulate/fault.h"
 #include "simulate/machine.h"
+#include "simulate/model_recovery.h"
 #include "simulate/steps.h"
 #include "store/fault.h"
 #include "store/fault_stall.h"
 #include "util/alloc.h"
+
+#define INTERRUPTION (20 * MILLISECOND) /* Its peers have seen by then that the connections of a node are closed. */
 
 void model_step_add(struct machine *m, uint64_t at, const struct fault *f)
 {
@@ -315,6 +318,7 @@ bool model_hides(const struct machine *m, const struct due *due)
  * and what it has told one of them only is what a cluster can lose. */
 void model_sent(struct machine *m, uint32_t from, uint32_t to)
 {
+    recovery_note_message(m, from, to);
     uint64_t now = elapsed(m);
     const bool counts = (from && to) || m->workload.ready_at; /* A server's answer to a client is a promise. */
     if (!m->model_messages || !counts || --m->model_messages || now >= m->model.until)
@@ -411,6 +415,30 @@ static bool awaits_ready(const struct machine *m)
     return m->workload.is_awaited && !m->workload.ready_at;
 }
 
+static bool is_target(const struct machine *m, enum model_kind kind, const char *name)
+{
+    struct targets t;
+    targets_find(m, kind, &t);
+    for (size_t i = 0; i < t.alloweds; i++) {
+        if (!strcmp(t.running[t.allowed[i]], name))
+            return true;
+    }
+    return false;
+}
+
+bool model_interrupt(struct machine *m, enum model_kind kind, uint32_t node)
+{
+    const uint64_t now = elapsed(m);
+    const bool has_faults = !awaits_ready(m) && now >= m->model_origin + m->model.from && now < m->model.until;
+    if (!has_faults || !m->model.kind[kind].weight || !is_target(m, kind, m->node[node].name))
+        return false;
+    const struct stroke s = stroke_draw(m, kind, m->node[node].name, NULL);
+    if (!m->node[node].start || !fault_can(m, &s.fault))
+        return false;
+    stroke_drawn(m, &s, now + 1, now + INTERRUPTION);
+    return true;
+}
+
 void model_strike(struct machine *m, uint64_t seed, const char *node)
 {
     if (!m->options.model || awaits_ready(m) || elapsed(m) >= m->model.until)
@@ -427,6 +455,7 @@ void model_begin(struct machine *m)
     chance_named(m, &m->faults, CHANCE_FAULTS, "", "");
     network_begin(m, &m->options.model->network);
     model_vary(m);
+    recovery_begin(m);
     m->model_round = 1;
     if (!awaits_ready(m))
         machine_due(m, m->beginning + m->model.from, model_happens, (void *)(uintptr_t)1);

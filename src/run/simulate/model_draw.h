@@ -26,6 +26,8 @@ void model_step_add(struct machine *m, uint64_t at, const struct fault *f);
 enum model_kind model_kind_draw(struct machine *m, const struct model *model);
 /* Schedules such a fault `delay` ns from now, on `target` if that node runs and the model allows it. */
 void model_inject(struct machine *m, enum model_kind kind, uint64_t delay, const char *target);
+/* Schedules MODEL_KILL or MODEL_CRASH before the node's next call, and a quick restart. False: the model forbids it. */
+bool model_interrupt(struct machine *m, enum model_kind kind, uint32_t node);
 /* True if only the drawing needs this event. The stored plan lacks it, so it must not affect the run. */
 bool model_hides(const struct machine *m, const struct due *due);
 

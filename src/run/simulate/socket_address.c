@@ -1,4 +1,5 @@
 /* Addresses and ports: ip(7), unix(7), bind(2). */
+#include "simulate/model_recovery.h"
 #include "simulate/socket_internal.h"
 #include "simulate/tree.h"
 #include "simulate/user.h"
@@ -92,6 +93,7 @@ static long bind_ip(struct machine *m, const struct task *t, struct socket *s, s
     if (s->type == SOCK_DGRAM) {
         route_note_listener(m, s);
         servers_note_listener(m, t, s);
+        recovery_note_listener(m, t->process);
     }
     return 0;
 }

@@ -2,6 +2,7 @@
 #include "simulate/chance.h"
 #include "simulate/fault.h"
 #include "simulate/inside.h"
+#include "simulate/model_recovery.h"
 #include "simulate/socket_internal.h"
 #include "simulate/tree.h"
 
@@ -369,6 +370,7 @@ long listen_call(struct machine *m, struct task *t, struct socket *s)
     inside_socket_claim(m, s, NULL);
     route_note_listener(m, s);
     servers_note_listener(m, t, s);
+    recovery_note_listener(m, t->process);
     snprintf(s->who, sizeof s->who, "%s", process_who(m, t->process));
     if (s->is_strict)
         s->backlog = MIN((unsigned)t->arg[1], BACKLOG_MOST) + 1;

@@ -1,5 +1,6 @@
 /* Datagrams: udp(7), unix(7). On the network they may be lost, come twice and overtake each other. */
 #include "simulate/fault.h"
+#include "simulate/model_recovery.h"
 #include "simulate/socket_internal.h"
 #include "simulate/steps.h"
 #include "simulate/tree.h"
@@ -34,6 +35,7 @@ static long deliver(struct machine *m, struct socket *s, struct socket *target, 
 {
     const bool network = s->family != AF_UNIX;
     m->datagrams |= target && s->node && target->node && s->node != target->node;
+    recovery_note_message(m, s->node, target ? target->node : 0);
     if (!target || target->is_dead)
         return (long)g->size;
     if (!network && target->queued >= WINDOW)

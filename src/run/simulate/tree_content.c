@@ -4,6 +4,7 @@
 #include "simulate/disk_wait.h"
 #include "simulate/jvm.h"
 #include "simulate/mappings.h"
+#include "simulate/model_recovery.h"
 #include "simulate/shared_file.h"
 #include "simulate/steps.h"
 #include "simulate/tree_internal.h"
@@ -201,6 +202,8 @@ long content_write(struct machine *m, struct inode *i, const uint8_t *from, size
 void content_cut(struct machine *m, struct inode *i, uint64_t size)
 {
     content_load(m, i);
+    if (size < i->size)
+        recovery_note_truncation(m, i);
     durable_resize(m, i, size);
     content_reserve(m, i, size);
     if (size <= i->size)

@@ -43,6 +43,7 @@ struct inode {
     const char *virtual;    /* text that the world makes up */
     uint32_t device;        /* 1 null, 2 zero, 3 random, 4 full */
     bool was_named;
+    uint64_t name_shape;    /* of its latest name: model_recovery.c */
     uint32_t node;          /* the node that last changed it; 0: none did */
     uint32_t synced_by;     /* the node that last synced it; 0: none did */
     uint32_t made_by;       /* likewise */

@@ -35,6 +35,8 @@ static void test_add(struct catch *c, const struct runner_test *test)
                                                         .note = test->skipped ? xstrdup(test->skipped) : NULL};
     if (c->options.are_flaky && !catch_has_faults(c))
         c->test[c->tests - 1].target = target_create(test);
+    else if (c->options.logged)
+        c->test[c->tests - 1].target = target_of_symptom(c->options.logged);
 }
 
 static void unselected_add(struct catch *c, const struct failed_tests *failed)

@@ -159,6 +159,7 @@ struct catch_options {
     unsigned jobs;
     unsigned shard_index, shards; /* from 0; no shards: all tests */
     bool are_flaky;               /* the tests are known to have failed outside the simulator */
+    const struct symptom *logged; /* by a server of the service (target_log.h); may be NULL */
     bool is_strict;               /* notes set the exit status too */
     bool stops_at_first;          /* The user has set no limit, so one failure of a single test is enough. */
     const volatile int *stop;     /* becomes the number of a signal */

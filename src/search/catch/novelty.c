@@ -2,6 +2,7 @@
 #include "catch/job.h"
 
 #include "catch/target.h"
+#include "catch/target_log.h"
 #include "util/text.h"
 
 #define WEIGHINGS_MOST 3 /* of one failure of a test */
@@ -74,6 +75,8 @@ bool novelty_read(const struct catch *c, size_t test, const char *path, const st
     if (!has_failed)
         out->symptom = (struct symptom){0};
     out->match = has_failed && !catch_has_faults(c) ? target_match(t, &out->symptom) : MATCH_NONE;
+    if (c->options.logged && triage_kinds[run->kind].failure)
+        out->match = target_log_match(c->options.logged, path, run->red);
 
     /* The pauses are read only if they decide, or if the run is kept. */
     out->longest = 0;

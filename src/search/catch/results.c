@@ -168,6 +168,8 @@ static bool ends_search(const struct catch *c, const struct catch_failure *f)
 {
     if (f->stage < CATCH_RANKED || f->stage == CATCH_DROPPED)
         return false;
+    if (c->options.logged)
+        return match_is_sure(f->match);
     if (catch_is_of_service(c)) /* Another failure may hide a loss, or lead to one in a later run. */
         return !f->is_known && !f->is_warning && (has_done_harm(f) || catch_runs(c->test) >= f->number + HARM_RUNS);
     if (catch_is_constant(c, f))

@@ -10,6 +10,14 @@ struct catch_target *target_create(const struct runner_test *test)
     return target;
 }
 
+struct catch_target *target_of_symptom(const struct symptom *s)
+{
+    struct catch_target *target = xcalloc(1, sizeof *target);
+    target->symptom = *s;
+    target->has_symptom = true;
+    return target;
+}
+
 const struct symptom *target_symptom(const struct catch_test *t)
 {
     return t->target && t->target->has_symptom ? &t->target->symptom : NULL;

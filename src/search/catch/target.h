@@ -23,6 +23,7 @@ enum target_state {
 };
 
 struct catch_target *target_create(const struct runner_test *test); /* to be freed */
+struct catch_target *target_of_symptom(const struct symptom *s);    /* likewise */
 const struct symptom *target_symptom(const struct catch_test *t);   /* NULL: there is none */
 enum symptom_match target_match(const struct catch_test *t, const struct symptom *seen);
 /* False: the command of the run did not fail. */

@@ -113,6 +113,11 @@ void target_text(const struct catch *c, size_t test, FILE *out)
     const enum target_state state = target_state(c, test);
     fprintf(out, "%-10s ", says[state].label);
     catch_text_name(c, test, out);
+    if (c->options.logged) {
+        fprintf(out, " had %s failure with this line of the log:\n", state == TARGET_MATCHED ? "a" : "no");
+        symptom_line("", c->options.logged, out);
+        return;
+    }
     fprintf(out, " %s\n", state == TARGET_UNMATCHED && !target_symptom(t) ? "did not fail." : says[state].words);
     if (target_symptom(t))
         symptom_line(state == TARGET_UNSURE ? "CI had " : "", target_symptom(t), out);
@@ -165,5 +170,7 @@ const char *target_words(const struct catch *c, const struct catch_failure *f)
 {
     if (!target_symptom(&c->test[f->test]) || (f->has_passed && f->match == MATCH_NONE))
         return NULL;
+    if (c->options.logged)
+        return match_is_sure(f->match) ? "as in the log" : "not as in the log";
     return match_is_sure(f->match) ? "as in CI" : f->match == MATCH_UNSURE ? "perhaps as in CI" : "not as in CI";
 }

@@ -66,6 +66,11 @@ void catch_text_start(const struct catch *c, FILE *out)
         fprintf(out, "%s run%s%s", text_count(o->runs, count, sizeof count), plural(o->runs),
                 c->tests > 1 ? " each" : "");
     fputc('\n', out);
+    if (o->logged) { /* A user can then stop at once if DRD has chosen the wrong line. */
+        fputs("Looking for: ", out);
+        symptom_print(o->logged, out);
+        fputc('\n', out);
+    }
 }
 
 /* ---- a failure ---- */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "catch/catch.h"
+#include "catch/target_log.h"
 #include "cli/ci_output.h"
 #include "cli/duration.h"
 #include "cli/keep_failure.h"
@@ -55,6 +56,7 @@ struct session {
     struct words command;
     struct known known;
     struct failed_tests failed;
+    struct symptom failing_line;
     struct runner_tests tests;
     struct catch catch;
     FILE *junit, *markdown;
@@ -151,6 +153,19 @@ static void run_finish(const char *path, bool has_stacks)
 
 /* ---- before and after ---- */
 
+static bool has_test_reports(void)
+{
+    return reports.count && !service_command();
+}
+
+static bool log_take(struct session *s, struct catch_options *o, struct drd_error *e)
+{
+    if (reports.count > 1)
+        return error_set(e, DRD_EXIT_USAGE, "a service takes --failed once; give the log of the server that failed");
+    o->logged = &s->failing_line;
+    return target_log_read(reports.item[0], &s->failing_line, e);
+}
+
 static bool options_read(struct session *s, struct catch_options *o, struct drd_error *e)
 {
     if (runs != NO_NUMBER && runs < 1)
@@ -174,23 +189,23 @@ static bool options_read(struct session *s, struct catch_options *o, struct drd_
     o->search.setting.faults = faults;
     o->search.setting.strikes = faults ? model_default.until : 0;
     o->search.model = faults ? &model_default : NULL;
-    if (service_command() && reports.count)
-        return error_set(e, DRD_EXIT_USAGE, "--failed needs a test command, not a Procfile");
+    if (service_command() && reports.count && !log_take(s, o, e))
+        return false;
     if (!service_command_prepare(s->cmd, NULL, true))
         return false;
     if (service_command())
         service_command_aim(&o->search);
-    o->are_flaky = reports.count > 0;
+    o->are_flaky = has_test_reports();
     o->search.known = known ? &s->known : NULL;
     return !known || known_read(&s->known, known, e);
 }
 
 static bool tests_build(struct session *s, const volatile int *stop, struct drd_error *e)
 {
-    for (size_t i = 0; i < reports.count; i++)
+    for (size_t i = 0; has_test_reports() && i < reports.count; i++)
         if (!failed_read(&s->failed, reports.item[i], e))
             return false;
-    if (reports.count && !s->failed.count)
+    if (has_test_reports() && !s->failed.count)
         return true;
 
     words_add_all(&s->command, s->cmd->argv);
@@ -200,7 +215,7 @@ static bool tests_build(struct session *s, const volatile int *stop, struct drd_
         fputs("drd: building the tests\n", stderr);
 
     const struct runner_request request = {
-        .command = s->command.word, .failed = reports.count ? &s->failed : NULL, .stop = stop};
+        .command = s->command.word, .failed = has_test_reports() ? &s->failed : NULL, .stop = stop};
     if (!runner_build(&request, &s->tests, e))
         return false;
     if (service_command()) {
@@ -308,6 +323,7 @@ const struct drd_command cmd_catch = {
             "failures, and checks with --put and --get that no acknowledged write is lost.\n"
             "A request is HTTP, a Redis command, or a shell command with the word PORT.\n"
             "With both requests, CMD may also be a script that starts the servers.\n"
+            "With a server's log as --failed, the search ends at a failure with its error.\n"
             "\n"
             "Exit status: 0 no new failure, 1 new failures, 5 CMD selects no test, 125 the\n"
             "tests do not build, or no run could be checked, 130 Ctrl-C.\n",
