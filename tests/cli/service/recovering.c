@@ -102,7 +102,7 @@ static void serve(int fd)
         return;
     if (sscanf(request, "PUT /%19[^/ ]/%19s", key, value) == 2) {
         const bool is_stored = port == LEADER && !symlink(value, key);
-        sync();
+        fsync(progress); /* That commits the names too. */
         dprintf(fd, "HTTP/1.1 %d Done\r\n\r\n", is_stored ? 200 : 503);
     } else if (sscanf(request, "GET /%19s", key) == 1) {
         readlink(key, value, sizeof value - 1);
@@ -117,7 +117,8 @@ int main(int argc, char **argv)
         return 2;
     signal(SIGPIPE, SIG_IGN);
     port = (int)strtol(given, NULL, 10);
-    state[1] = (unsigned short)strtol(argv[1], NULL, 10);
+    const long seed = strtol(argv[1], NULL, 10);
+    state[1] = (unsigned short)(seed * seed * seed); /* Neighbouring states give similar windows. */
     const int alone = STEPS_LEAST + below(STEPS_MOST - STEPS_LEAST + 1);
     const int with_snapshot = STEPS_LEAST + below(STEPS_MOST - STEPS_LEAST + 1);
     const int late_ms = 1 << below(12);
