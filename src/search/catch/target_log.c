@@ -48,6 +48,18 @@ static bool is_graver(const struct complaint *a, const struct complaint *b)
     return a->level != b->level ? a->level > b->level : a->last.sequence > b->last.sequence;
 }
 
+/* A runtime may repeat the reason, as in "panic: REASON". That line does not depend on the logger's settings. */
+static const char *death_entry(const struct node_life *life)
+{
+    for (const struct log_tail *later = life->tail; later < life->reason; later++) {
+        const char *message = strstr(later->line->raw, ": ");
+        const bool is_of_runtime = later->complaint->level == PROBLEM_FATAL && !later->complaint->is_log;
+        if (is_of_runtime && message && log_has_words(life->reason->line->raw, message))
+            return later->line->raw;
+    }
+    return life->reason->line->raw;
+}
+
 /* The reason for the server's death, or else the last of its gravest complaints. NULL: it has none. */
 static const char *failing_entry(struct log *log)
 {
@@ -57,7 +69,7 @@ static const char *failing_entry(struct log *log)
     complaints_add_source(all, (struct complaint_source){.node = ""});
     life_ends_find(all, &life);
     if (life.end == LIFE_FATAL)
-        return life.reason->line->raw;
+        return death_entry(&life);
 
     const struct complaint *gravest = NULL;
     for (const struct complaint *c = all->item; c < all->item + all->count; c++) {

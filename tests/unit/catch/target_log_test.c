@@ -53,8 +53,8 @@ static void a_log_matches_only_its_failing_line(void **state)
         {"2024-01-01T10:00:00.000Z|00001|raft|INFO|term 2: elected leader\n"
          "2024-01-01T10:00:01.000Z|00002|raft|INFO|adding ad90 to cluster e15f failed (in progress)\n"
          "2024-01-01T10:00:02.000Z|00003|memory|INFO|9 kB peak size\n",
-         "2027-01-01T10:00:01.000Z|00009|raft|INFO|adding 11aa (tcp:a:1) to cluster 22bb failed (in progress)",
-         "2027-01-01T10:00:01.000Z|00009|raft|INFO|adding 11aa to cluster 22bb failed (not leader)"},
+         "adding 11aa (tcp:a:1) to cluster 22bb failed (in progress)",
+         "adding 11aa to cluster 22bb failed (not leader)"},
     };
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         struct symptom s;
