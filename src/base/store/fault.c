@@ -1,5 +1,4 @@
 #include "store/fault.h"
-#include "store/fault_more.h"
 
 #include <ctype.h>
 #include <errno.h>

@@ -44,6 +44,7 @@ enum fault_disk { FAULT_DISK_WELL, FAULT_DISK_SLOW, FAULT_DISK_FAIL, FAULT_DISK_
 #define FAULT_NAMES 400 /* of all, with blanks between */
 #define FAULT_FILE 300  /* of a path or a pattern, with its NUL */
 #define FAULT_TEXT 500
+#define FAULT_LAG_WRITES 12000 /* Usual thresholds for snapshots are 1,000 to 10,000 entries. */
 
 /* It can be copied as it is. */
 struct fault {
@@ -53,7 +54,7 @@ struct fault {
     int nodes;            /* in `names`: fault_next_name */
     int64_t value; /* SKEW, JUMP: ns; DISK slow: ns; DISK fail: errno; LOSE, DUPLICATE: percent; DELAY: ns, the least;
                       LATE: of 10,000 */
-    int64_t most;  /* DELAY, LATE: ns */
+    int64_t most;  /* DELAY, LATE: ns; OPERATE lag: writes */
     char names[FAULT_NAMES];
     char file[FAULT_FILE]; /* DAMAGE: fault_damages_path; "": the seed chooses among all files */
     bool has_offset;       /* DAMAGE: else the seed chooses it */
@@ -71,6 +72,7 @@ bool fault_of_event(struct fault *f, const struct trace_event *event, char *word
 char *fault_text(const struct fault *f, char *out, size_t size);
 /* Of one or two nodes; NULL: none. */
 struct fault fault_of(enum fault_kind kind, const char *a, const char *b);
+bool fault_is_repair(const struct fault *f);
 
 /* DAMAGE: the file; "" if the seed chooses it. A recorded fault has the base name, or the full path with `has_offset`.
  */

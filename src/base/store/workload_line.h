@@ -10,9 +10,10 @@
 #include <stdint.h>
 
 #define WORKLOAD_PREFIX "DRD "
-/* Two actions of a service, which a search sums up. */
+/* Results of a service, which a search sums up. */
 #define WORKLOAD_READ_BACK "read_back"
 #define WORKLOAD_COMPARED "compare"
+#define WORKLOAD_COMPACTION "compaction"
 
 enum workload_verb {
     WORKLOAD_READY,     /* The set-up is complete. */

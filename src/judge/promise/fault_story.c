@@ -149,6 +149,8 @@ static struct fault_sentence fault_words(const struct fault_story *s, const stru
                  text_signal(i->signal, part, sizeof part), incident_actor(i->other, i->other_is_server), time);
     else if (i->fault == FAULT_OPERATE && fault_read(&step, i->detail, NULL))
         snprintf(w.text, sizeof w.text, "DRD began %s at %s", action_words(&step, (char[INCIDENT_WORDS]){0}), time);
+    else if (i->fault == FAULT_RENEW)
+        snprintf(w.text, sizeof w.text, "DRD emptied %s at %s", i->text, time);
     else if (is_of_one && incident_is_down(i))
         snprintf(w.text, sizeof w.text, "%s %s at %s", i->text,
                  i->fault == FAULT_KILL ? "was killed" : "had a power failure", time);

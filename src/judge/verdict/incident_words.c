@@ -277,6 +277,7 @@ static void put_fault(struct words *w)
     case FAULT_CRASH: put_verb(w, "has a power failure", "have a power failure"); return;
     case FAULT_RESET: fprintf(w->out, "the connections between %s are reset", w->subject); break;
     case FAULT_DISK: put_disk_fault(w); break;
+    case FAULT_RENEW: fprintf(w->out, "DRD empties %s, which has left the cluster", w->subject); return;
     case FAULT_OPERATE: put_action(w); return;
     case FAULT_DAMAGE: put_damage(w); return;
     default: fprintf(w->out, "the fault \"%s\" is injected", i->detail); break;

@@ -45,7 +45,6 @@ static bool is_repair(const struct fault *f)
 {
     switch (f->kind) {
     case FAULT_RESUME:
-    case FAULT_RENEW:
     case FAULT_RESTART: return true;
     case FAULT_DISK: return f->disk == FAULT_DISK_WELL;
     case FAULT_SKEW:
@@ -54,6 +53,12 @@ static bool is_repair(const struct fault *f)
     case FAULT_LATE: return f->value == 0;
     default: return false;
     }
+}
+
+static bool needs_no_repair(enum fault_kind kind)
+{
+    const bool is_of_operator = kind == FAULT_OPERATE || kind == FAULT_RENEW;
+    return is_of_operator || kind == FAULT_RESET || kind == FAULT_JUMP || kind == FAULT_HEAL || kind == FAULT_DAMAGE;
 }
 
 static void take_down(struct collector *c, const struct fault *f, const struct flow_at *at)
@@ -102,8 +107,7 @@ void faults_see(struct collector *c, const struct trace_event *event)
         i->duration = (uint64_t)f.value;
     if (f.kind == FAULT_DISK && f.disk == FAULT_DISK_FAIL)
         i->error = (int)f.value;
-    if (f.kind == FAULT_RESET || f.kind == FAULT_JUMP || f.kind == FAULT_HEAL || f.kind == FAULT_DAMAGE ||
-        f.kind == FAULT_OPERATE)
+    if (needs_no_repair(f.kind))
         i->until = at.time;
     snprintf(i->text, sizeof i->text, "%s", f.names);
     snprintf(i->detail, sizeof i->detail, "%.*s", (int)sizeof i->detail - 1, words);

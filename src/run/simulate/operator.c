@@ -1,5 +1,4 @@
 #include "simulate/operator.h"
-#include "store/fault_more.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,6 +1,5 @@
 /* A search may have only a few runs, and random choice would leave out some actions. So seeds take them in turn. */
 #include "simulate/operator.h"
-#include "store/fault_more.h"
 
 #include "simulate/machine.h"
 

@@ -6,7 +6,6 @@
 #include "doc/fold.h"
 #include "explore/actions.h"
 #include "protocol/protocol.h"
-#include "store/fault_more.h"
 #include "store/workload_line.h"
 #include "util/alloc.h"
 #include "util/json.h"

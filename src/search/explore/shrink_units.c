@@ -1,5 +1,4 @@
 #include "explore/shrink_units.h"
-#include "store/fault_more.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,7 +4,6 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
-#include "store/fault_more.h"
 #include "store/workload_line.h"
 
 #define TIME_MOST (40 * SECOND)

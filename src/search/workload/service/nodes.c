@@ -11,6 +11,7 @@
 #include "record/launch.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "workload/service/operate.h"
 
 #define LOOK (100 * MILLISECOND)
 #define LISTEN_PATIENCE (10 * SECOND)
@@ -66,18 +67,6 @@ static void host_create(struct node *n)
         sscanf(answer, "ok %15s", n->host);
 }
 
-/* False: the node runs. */
-static bool status_ask(const struct node *n, int *status)
-{
-    char question[CONTROL_LINE];
-    char answer[CONTROL_LINE] = "";
-    snprintf(question, sizeof question, "status %s", n->line->name);
-    if (!cluster_ask(question, answer, sizeof answer, NULL))
-        return false;
-    *status = (int)strtol(answer + strlen("ok"), NULL, 10);
-    return true;
-}
-
 static void node_start(struct node *n)
 {
     if (n->service->has_script) {
@@ -98,7 +87,12 @@ static void node_start(struct node *n)
 
 static bool node_reap(struct node *n)
 {
-    return n->service->has_script ? status_ask(n, &n->status) : waitpid(n->pid, &n->status, WNOHANG) != 0;
+    if (!n->service->has_script)
+        return waitpid(n->pid, &n->status, WNOHANG) != 0;
+    const int status = member_status(n);
+    if (status >= 0)
+        n->status = status;
+    return status >= 0;
 }
 
 static bool node_runs(struct node *n)
@@ -215,8 +209,8 @@ static void crash_count(struct node *n)
 {
     /* A start may fail until the others have a leader, or until a session of the node's earlier life has expired. */
     static const uint64_t pause[CRASHES_MOST] = {3 * SECOND, 20 * SECOND};
-    int status;
-    if (!status_ask(n, &status))
+    const int status = member_status(n);
+    if (status < 0)
         return;
 
     const bool is_repeated = status == n->crashes.status && status != SIGKILL; /* A late fault is no crash. */
