@@ -202,7 +202,8 @@ bool operator_question_serve(struct machine *m, const char *line, char *answer, 
     const struct question_kind *kind = kinds;
     while (kind->word && !text_is(kind->word, word))
         kind++;
-    if (!kind->word)
+    const bool is_of_workload = m->asking && m->asking->process == m->root; /* and no mistyped `drd fault` */
+    if (!kind->word || !is_of_workload)
         return false;
 
     struct operator_question q = {.machine = m};
