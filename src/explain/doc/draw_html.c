@@ -1,4 +1,4 @@
-/* The sections of a document as cards. report/page/page.css has their classes. */
+/* The sections of a document as cards. page/web/page.css has their classes. */
 #include <string.h>
 
 #include "doc/draw.h"

@@ -13,7 +13,7 @@
 #include "cli/output.h"
 #include "conclude/conclude.h"
 #include "question/first_question.h"
-#include "report/html.h"
+#include "page/html.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"

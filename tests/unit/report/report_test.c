@@ -7,7 +7,7 @@
 
 #include "lib/check.h"
 #include "lib/judged.h"
-#include "report/html.h"
+#include "page/html.h"
 
 static void text_that_steers_becomes_visible(void **state)
 {

@@ -5,8 +5,8 @@
  * name are kept, of the others those that change what a node is. Memory is bounded by SCENE_STORED events and the messages
  * on
  * their way, whatever the size of the run. All text in it is as the nodes gave it: who writes it out cleans it (html.h). */
-#ifndef DRD_REPORT_SCENE_H
-#define DRD_REPORT_SCENE_H
+#ifndef DRD_PAGE_SCENE_H
+#define DRD_PAGE_SCENE_H
 
 #include "protocol/transit.h"
 #include "util/clocks.h"

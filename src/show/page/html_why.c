@@ -1,5 +1,5 @@
 /* The first answer of `drd why`. */
-#include "report/html.h"
+#include "page/html.h"
 #include "util/text.h"
 #include "why/answer.h"
 

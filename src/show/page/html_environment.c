@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "report/html.h"
+#include "page/html.h"
 #include "trace/msgpack.h"
 #include "util/text.h"
 

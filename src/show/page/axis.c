@@ -1,11 +1,11 @@
-#include "report/axis.h"
+#include "page/axis.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
-#include "report/html.h"
+#include "page/html.h"
 #include "util/text.h"
 
 #define NAME_CHARACTER 8 /* px of bold text, with some reserve */

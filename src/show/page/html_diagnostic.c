@@ -2,7 +2,7 @@
 #include <stdlib.h>
 
 #include "doc/draw.h"
-#include "report/html.h"
+#include "page/html.h"
 #include "screen/diagnostic.h"
 
 static void put_place(const struct diagnostic_place *p, FILE *out)

@@ -1,7 +1,7 @@
 /* A chart with time from left to right, as SVG. It shows a window of the run without JavaScript. Each element carries
  * its times, so that page/axis.js can move it when the reader zooms. */
-#ifndef DRD_REPORT_AXIS_H
-#define DRD_REPORT_AXIS_H
+#ifndef DRD_PAGE_AXIS_H
+#define DRD_PAGE_AXIS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -8,7 +8,7 @@
 #include "cause/library.h"
 #include "describe/beside.h"
 #include "fingerprint/fingerprint.h"
-#include "report/html.h"
+#include "page/html.h"
 #include "screen/diagnostic.h"
 #include "util/alloc.h"
 #include "util/text.h"

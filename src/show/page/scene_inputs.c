@@ -5,7 +5,7 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#include "report/scene.h"
+#include "page/scene.h"
 #include "trace/numbers.h"
 #include "util/text.h"
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "report/scene.h"
+#include "page/scene.h"
 #include "util/alloc.h"
 
 #define ROWS_BEFORE 100

@@ -3,7 +3,7 @@
 
 #include <xxhash.h>
 
-#include "report/html.h"
+#include "page/html.h"
 #include "util/alloc.h"
 
 /* --- in words --- */

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "report/html.h"
+#include "page/html.h"
 #include "util/alloc.h"
 
 #define ROWS_BEFORE 3

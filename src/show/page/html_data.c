@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "report/html.h"
+#include "page/html.h"
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/search.h"

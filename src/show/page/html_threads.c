@@ -7,7 +7,7 @@
 
 #include "doc/draw.h"
 #include "hang/hang.h"
-#include "report/html.h"
+#include "page/html.h"
 #include "sections/diagnosis_words.h"
 #include "sections/waits.h"
 #include "util/alloc.h"

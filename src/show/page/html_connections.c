@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "account/account.h"
-#include "report/html.h"
+#include "page/html.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"

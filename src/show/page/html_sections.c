@@ -3,7 +3,7 @@
 
 #include "answer/answer.h"
 #include "proof/proof.h"
-#include "report/html.h"
+#include "page/html.h"
 #include "util/alloc.h"
 
 enum page_part { PAGE_CAUSES, PAGE_DETAILS, PAGE_RAFT };

@@ -1,6 +1,6 @@
 /* The moment of the harm in a run that violates no property: the page opens there. */
 #include "promise/promise.h"
-#include "report/scene.h"
+#include "page/scene.h"
 #include "stall/stall.h"
 
 struct count {

@@ -7,7 +7,7 @@
 
 #include "autopsy/report.h"
 #include "doc/draw.h"
-#include "report/html.h"
+#include "page/html.h"
 
 #define LOG_ROWS 8
 #define LOG_ROWS_BEFORE 3 /* before the first index that differs */

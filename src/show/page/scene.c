@@ -1,4 +1,4 @@
-#include "report/scene.h"
+#include "page/scene.h"
 
 #include <stdlib.h>
 #include <string.h>

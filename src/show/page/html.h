@@ -2,17 +2,17 @@
  *
  * What is words stands in the page as markup and can be read without JavaScript; what is drawn stands there as JSON, gzip
  * and
- * base64. src/show/report/page/ has the page, its style and its script, which are part of the program (page.S). The same run
+ * base64. src/show/page/web/ has the page, its style and its script, which are part of the program (page.S). The same run
  * gives
  * the same bytes. Text of the nodes is data: it is cleaned and escaped here, and the script only ever uses textContent. */
-#ifndef DRD_REPORT_HTML_H
-#define DRD_REPORT_HTML_H
+#ifndef DRD_PAGE_HTML_H
+#define DRD_PAGE_HTML_H
 
 #include <stdio.h>
 
 #include "doc/escape.h"
 #include "report/comparison.h"
-#include "report/scene.h"
+#include "page/scene.h"
 #include "screen/diagnostic.h"
 #include "sections/explanation.h"
 

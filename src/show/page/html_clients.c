@@ -4,8 +4,8 @@
 #include <sys/param.h>
 
 #include "raft/conflict.h"
-#include "report/axis.h"
-#include "report/html.h"
+#include "page/axis.h"
+#include "page/html.h"
 #include "util/text.h"
 
 #define ROWS_MOST 4 /* of concurrent operations in one lane */

@@ -1,4 +1,4 @@
-#include "report/html.h"
+#include "page/html.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -6,7 +6,7 @@
 
 #include "util/alloc.h"
 
-/* src/show/report/page/, put into the program by page.S. */
+/* src/show/page/web/, put into the program by page.S. */
 extern const char report_page_html[], report_page_html_end[], report_page_css[], report_page_css_end[], report_page_js[],
     report_page_js_end[];
 

@@ -3,7 +3,7 @@
 
 #include "account/account.h"
 #include "conclude/failed_tests.h"
-#include "report/html.h"
+#include "page/html.h"
 #include "util/text.h"
 
 static void put_test(const struct report_run *run, const struct failure_item *item, FILE *out)

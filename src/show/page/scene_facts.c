@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "protocol/fact_words.h"
-#include "report/scene.h"
+#include "page/scene.h"
 
 const char *scene_peer(const struct scene_walk *w, const char *id)
 {

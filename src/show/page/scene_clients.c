@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "raft/conflict.h"
-#include "report/scene.h"
+#include "page/scene.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
