@@ -23,7 +23,7 @@ static const struct area {
      "proof conclude"},
     {"explain", "doc sections screen describe answer triage"},
     {"search", "explore prove diagnose verify native order patch trials catch workload"},
-    {"show", "report export views cli packaging"},
+    {"show", "report export views page cli packaging"},
 };
 
 /* A folder, and the folders whose headers it may include beside its own and util. "*" is everybody. A folder inside
@@ -101,8 +101,7 @@ static const struct arrow {
                "history source failure simulate store"},
     {"triage", "answer describe screen sections doc conclude proof promise account hang fingerprint cause verdict "
                "simulate source guess autopsy incident failure diff history raft protocol flow store trace"},
-    {"report", "steps answer describe screen sections doc conclude proof promise account hang fingerprint stall cause "
-               "verdict why source autopsy incident failure diff history raft protocol flow store trace"},
+    {"report", "answer doc verdict diff raft protocol store"},
     {"explore", "doc promise account fingerprint cause verdict waits guess probe diff triage simulate tracer replay "
                 "program incident failure history raft protocol flow runner store trace"},
     {"prove",

@@ -14,6 +14,7 @@
 #include "conclude/conclude.h"
 #include "question/first_question.h"
 #include "page/html.h"
+#include "store/passed.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -26,11 +27,12 @@ static struct {
 } options = {.max_size = REPORT_SIZE_DEFAULT};
 
 static const struct args_option rows[] = {
-    { ARGS_STRING, 'o', "output", "FILE",
-      "write to FILE, or to stdout with - (default: the run's name plus .html)", &options.output },
-    { ARGS_SIZE, 0, "max-size", "SIZE", "draw fewer events to stay under SIZE, at most 16M (default: 2M)", &options.max_size },
-    { ARGS_FLAG, 0, "no-source", NULL, "do not replay the node to find the source line", &options.no_source },
-    { 0 },
+    {ARGS_STRING, 'o', "output", "FILE", "write to FILE, or to stdout with - (default: the run's name plus .html)",
+     &options.output},
+    {ARGS_SIZE, 0, "max-size", "SIZE", "draw fewer events to stay under SIZE, at most 16M (default: 2M)",
+     &options.max_size},
+    {ARGS_FLAG, 0, "no-source", NULL, "do not replay the node to find the source line", &options.no_source},
+    {0},
 };
 
 /* One run with what is drawn of it. */
@@ -61,32 +63,54 @@ static bool side_judge(struct side *s, struct drd_error *e)
     return error_set(e, DRD_EXIT_UNKNOWN, "%s is not finished: 'drd fsck --repair' finishes it", v->path);
 }
 
-static void side_ask(struct side *s)
+/* A path may not exist where the page is read, so a file has only its base name. */
+static const char *side_name(struct side *s)
+{
+    char passed[PATH_MAX];
+    if (passed_latest(passed) && text_is(passed, s->view.path))
+        return PASSED_NAME;
+    return text_base_name(refs_name(s->view.path, s->id));
+}
+
+/* Finds all that the words of the page will name. */
+static void side_ask(struct side *s, struct report_run *run)
 {
     struct why w = {s->view.store, {s->conclusion.model, s->view.process, s->view.count}, .is_implicit = true};
     struct drd_error ignored = {0};
-    if (!options.no_source && store_has(w.store, STORE_STREAMS))
-        first_question_answer(&w, &s->conclusion, questions_of_subject(&s->conclusion.verdict), &s->why, &ignored);
+    const bool replays = !options.no_source && store_has(w.store, STORE_STREAMS);
+    report_run_describe(run, &s->explanation);
+    if (replays)
+        first_question_answer(&w, &s->conclusion, questions_of_subject(run->verdict), &s->why, &ignored);
+    pins_init(&run->pins, run->verdict, run->store, &run->screen, &s->why);
     why_fini(&w);
 }
 
-static bool side_open(struct side *s, struct report_run *run, const char *word, size_t limit, struct drd_error *e)
+static bool side_open(struct side *s, struct report_run *run, const char *word, struct drd_error *e)
 {
     if (!run_view_open(&s->view, word, e) || !side_judge(s, e))
         return false;
-    *run = (struct report_run){.verdict = &s->conclusion.verdict, .name = text_base_name(refs_name(s->view.path, s->id)), .store = s->view.store,
-                               .recorded = events_of(&s->view), .duration = s->view.end - s->view.begin};
-    if (!scene_init(&run->scene, &s->conclusion.verdict, s->view.store, s->view.process, s->view.count, s->view.begin, limit, e))
-        return false;
+    *run = (struct report_run){.verdict = &s->conclusion.verdict,
+                               .name = side_name(s),
+                               .store = s->view.store,
+                               .workload = &s->conclusion.failure.workload,
+                               .why = &s->why,
+                               .recorded = events_of(&s->view),
+                               .duration = s->view.end - s->view.begin};
+    side_ask(s, run);
 
-    report_run_describe(run, &s->explanation);
-    side_ask(s);
-    run->why = &s->why;
-    const struct verdict *v = run->verdict;
-    const struct conclusion_run whole = {.store = s->view.store, .process = s->view.process, .processes = s->view.count};
-    const bool needs_incidents = !v->finding && (v->account->failed || v->stalls || !run->scene.lanes);
-    if (needs_incidents || (!v->autopsy && store_has(whole.store, STORE_STREAMS)))
+    const struct conclusion_run whole = {
+        .store = s->view.store, .process = s->view.process, .processes = s->view.count};
+    if (!run->verdict->autopsy)
         run->incidents = conclusion_incidents(&s->conclusion, &whole);
+    return true;
+}
+
+static bool side_draw(struct side *s, struct report_run *run, size_t limit, struct drd_error *e)
+{
+    if (!scene_init(&run->scene, &s->view, &run->pins, run->incidents, limit, e))
+        return false;
+    if (run->scene.clients.count) /* The words can now name the operations' values. */
+        report_run_describe(run, &s->explanation);
     return true;
 }
 
@@ -94,6 +118,7 @@ static void side_close(struct side *s, struct report_run *run)
 {
     why_answer_fini(&s->why);
     scene_fini(&run->scene);
+    pins_fini(&run->pins);
     doc_fini(&run->sections);
     explanation_fini(&s->explanation);
     conclusion_fini(&s->conclusion);
@@ -121,10 +146,8 @@ static void say_written(const struct report *r, const char *path)
     struct stat st;
     uint64_t shown = 0, all = 0;
     for (size_t i = 0; i < r->runs; i++) {
-        if (!r->run[i].scene.lanes || r->run[i].verdict->autopsy)
-            continue;
-        shown += r->run[i].scene.drawn;
-        all += r->run[i].scene.seen > r->run[i].scene.drawn ? r->run[i].scene.seen : r->run[i].scene.drawn;
+        shown += r->run[i].scene.rows;
+        all += r->run[i].scene.seen;
     }
     printf("%s (%s)", path, text_size(stat(path, &st) == 0 ? (uint64_t)st.st_size : 0, size, sizeof size));
     if (all)
@@ -154,6 +177,19 @@ static bool write_report(struct report *r, struct drd_error *e)
 
 /* --- two --- */
 
+/* Twins have a first step that differs. Other runs have a first event that differs, or a last common event. */
+static void parting_pin(struct pins *pins, const struct comparison *c, int side)
+{
+    const struct diff_event *event = c->diff.first.event[side] ?: c->diff.first.after[side];
+    struct step_at at = {0};
+    if (comparison_has_step(c))
+        at = c->twins.step[side].at;
+    else if (event)
+        at = (struct step_at){event->process, .sequence = event->sequence, .order = event->order};
+    if (at.process || at.order)
+        pins_add(pins, PIN_PARTING, &at, "the runs diverge");
+}
+
 static bool sides_compare(struct side side[2], struct report *r, struct comparison *both, struct drd_error *e)
 {
     for (int i = 0; i < 2; i++) {
@@ -166,6 +202,8 @@ static bool sides_compare(struct side side[2], struct report *r, struct comparis
     comparison_add_inputs(both);
     r->comparison = both;
     r->diff = both->problem ? NULL : &both->diff;
+    for (int i = 0; r->diff && i < 2; i++)
+        parting_pin(&r->run[i].pins, both, i);
     return true;
 }
 
@@ -179,9 +217,11 @@ static int run_report(struct cmd_context *c)
     r->runs = c->argc > 1 ? 2 : 1;
     r->max_size = options.max_size;
     for (size_t i = 0; good && i < r->runs; i++)
-        good = side_open(&side[i], &r->run[i], c->argc ? c->argv[i] : NULL, SCENE_DRAWN / r->runs, &c->error);
+        good = side_open(&side[i], &r->run[i], c->argc ? c->argv[i] : NULL, &c->error);
     if (good && r->runs == 2)
         good = sides_compare(side, r, &both, &c->error);
+    for (size_t i = 0; good && i < r->runs; i++)
+        good = side_draw(&side[i], &r->run[i], SCENE_DRAWN / r->runs, &c->error);
     good = good && write_report(r, &c->error);
     comparison_fini(&both);
     for (size_t i = 0; i < 2; i++)
@@ -197,9 +237,9 @@ const struct drd_command cmd_report = {
     .max = 2,
     .flags = CMD_PROBES,
     .options = rows,
-    .help = "Writes one HTML file that needs no network and no DRD. It has the explanation,\n"
-            "the logs of all nodes, and a diagram of the events around the failure. With two\n"
-            "runs, it shows both side by side.\n"
+    .help = "Writes one HTML file that needs no network and no DRD. One screen has the\n"
+            "explanation, a timeline, the steps of drd log, and each node's state and log.\n"
+            "With two runs, it shows both side by side, and opens where they diverge.\n"
             "\n"
             "RUN is a file, a run id or its prefix, a tag, @ (the latest run, and the\n"
             "default) or @~1 (the run before it).\n"

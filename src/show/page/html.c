@@ -3,12 +3,12 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "util/alloc.h"
 
 /* src/show/page/web/, put into the program by page.S. */
-extern const char report_page_html[], report_page_html_end[], report_page_css[], report_page_css_end[], report_page_js[],
-    report_page_js_end[];
+extern const char report_page_html[], report_page_css[], report_page_css_end[], report_page_js[], report_page_js_end[];
 
 #define DRAWN_LEAST 100
 
@@ -20,47 +20,42 @@ static void put_hash(const char *hex, FILE *out)
     html_base64(bytes, sizeof bytes, out);
 }
 
-static void slot_style_hash(struct report *r, FILE *out)
+static void slot_style_hash(const struct report *r, FILE *out)
 {
     (void)r;
     put_hash(REPORT_CSS_SHA256, out);
 }
 
-static void slot_script_hash(struct report *r, FILE *out)
+static void slot_script_hash(const struct report *r, FILE *out)
 {
     (void)r;
     put_hash(REPORT_JS_SHA256, out);
 }
 
-static void slot_style(struct report *r, FILE *out)
+static void slot_style(const struct report *r, FILE *out)
 {
     (void)r;
     fwrite(report_page_css, 1, (size_t)(report_page_css_end - report_page_css), out);
 }
 
-static void slot_script(struct report *r, FILE *out)
+static void slot_script(const struct report *r, FILE *out)
 {
     (void)r;
     fwrite(report_page_js, 1, (size_t)(report_page_js_end - report_page_js), out);
 }
 
-static void slot_version(struct report *r, FILE *out)
+static void slot_version(const struct report *r, FILE *out)
 {
     (void)r;
     fputs(DRD_VERSION, out);
 }
 
-static void slot_title(struct report *r, FILE *out)
-{
-    report_title(r, out);
-}
-
-static void slot_mode(struct report *r, FILE *out)
+static void slot_mode(const struct report *r, FILE *out)
 {
     fputs(r->runs > 1 ? "two" : "one", out);
 }
 
-static void slot_data(struct report *r, FILE *out)
+static void slot_data(const struct report *r, FILE *out)
 {
     char *text = NULL;
     size_t size = 0;
@@ -71,38 +66,40 @@ static void slot_data(struct report *r, FILE *out)
     free(text);
 }
 
-/* A part of each run; of two, each in a column with its letter. */
-static void each_run(struct report *r, void (*part)(const struct report *r, size_t run, FILE *out), FILE *out)
-{
-    for (size_t i = 0; i < r->runs; i++) {
-        if (r->runs > 1)
-            fprintf(out, "<div class=\"column\"><h3>%c</h3>\n", i ? 'B' : 'A');
-        part(r, i, out);
-        fputs(r->runs > 1 ? "</div>\n" : "", out);
-    }
-}
-
-static void slot_verdicts(struct report *r, FILE *out)
+static void slot_letter(const struct report *r, size_t run, FILE *out)
 {
     if (r->runs > 1)
-        report_apart(r, out);
-    for (size_t i = 0; i < r->runs; i++)
-        report_verdict(r, i, out);
+        fputc(run ? 'B' : 'A', out);
 }
 
-static void slot_shown(struct report *r, FILE *out)
+static void slot_files(const struct report *r, size_t run, FILE *out)
 {
-    for (size_t i = 0; i < r->runs; i++) {
-        fprintf(out, "<p class=\"shown\">%s", r->runs > 1 ? i ? "B: " : "A: " : "");
-        report_shown(r, i, out);
-        fputs("</p>\n", out);
-    }
+    if (r->run[run].verdict->autopsy)
+        report_autopsy_logs(&r->run[run], out);
+}
+
+/* A run without nodes has its threads on the first screen. */
+static bool has_threads_on_screen(const struct report *r)
+{
+    return r->runs == 1 && r->run->scene.rows && !scene_has_raft(&r->run->scene);
+}
+
+static void slot_race(const struct report *r, size_t run, FILE *out)
+{
+    if (has_threads_on_screen(r))
+        report_threads(r, run, out);
+}
+
+static void slot_threads(const struct report *r, size_t run, FILE *out)
+{
+    if (!has_threads_on_screen(r))
+        report_threads(r, run, out);
 }
 
 /* A slot is filled once for the page, or once for each run. */
 static const struct slot {
     const char *name;
-    void (*put)(struct report *r, FILE *out);
+    void (*put)(const struct report *r, FILE *out);
     void (*part)(const struct report *r, size_t run, FILE *out);
 } slots[] = {
     {"style_hash", .put = slot_style_hash},
@@ -110,18 +107,19 @@ static const struct slot {
     {"style", .put = slot_style},
     {"script", .put = slot_script},
     {"version", .put = slot_version},
-    {"title", .put = slot_title},
+    {"title", .put = report_title},
     {"mode", .put = slot_mode},
-    {"verdicts", .put = slot_verdicts},
-    {"shown", .put = slot_shown},
     {"data", .put = slot_data},
-    {"timeline", .part = report_timeline},
-    {"leaders", .part = report_leaders},
-    {"tests", .part = report_tests},
+    {"apart", .put = report_apart},
+    {"differences", .put = report_differences},
+    {"letter", .part = slot_letter},
+    {"subject", .part = report_subject},
+    {"evidence", .part = report_evidence},
     {"why", .part = report_why},
-    {"threads", .part = report_threads},
-    {"conflict", .part = report_conflict},
-    {"clients", .part = report_clients},
+    {"race", .part = slot_race},
+    {"threads", .part = slot_threads},
+    {"tests", .part = report_tests},
+    {"files", .part = slot_files},
     {"causes", .part = report_causes},
     {"moments", .part = report_moments},
     {"details", .part = report_details},
@@ -131,7 +129,7 @@ static const struct slot {
     {"words", .part = report_words},
     {"chain", .part = report_chain},
     {"logs", .part = report_logs},
-    {"space", .part = report_shown},
+    {"shown", .part = report_shown},
     {"environment", .part = report_environment},
 };
 
@@ -144,66 +142,83 @@ static const struct slot *find_slot(const char *name, size_t length)
     return NULL;
 }
 
-static bool has_content(const struct report *r, const struct slot *slot)
+#define ALL_RUNS SIZE_MAX
+
+/* With ALL_RUNS, each of two runs gets a column with its letter. */
+static void slot_put(const struct report *r, const struct slot *slot, size_t run, FILE *out)
+{
+    if (slot->put) {
+        slot->put(r, out);
+    } else if (run != ALL_RUNS || r->runs == 1) {
+        slot->part(r, run == ALL_RUNS ? 0 : run, out);
+    } else {
+        for (size_t i = 0; i < r->runs; i++) {
+            fprintf(out, "<div class=\"column\" data-run=\"%1$c\"><h3>%1$c</h3>\n", i ? 'B' : 'A');
+            slot->part(r, i, out);
+            fputs("</div>\n", out);
+        }
+    }
+}
+
+static bool has_content(const struct report *r, const struct slot *slot, size_t run)
 {
     char *text = NULL;
     size_t size = 0;
     FILE *out = xopen_memstream(&text, &size);
-    for (size_t i = 0; slot && slot->part && i < r->runs; i++)
-        slot->part(r, i, out);
+    for (size_t i = 0; i < r->runs; i++) {
+        if (run == ALL_RUNS || run == i)
+            slot_put(r, slot, i, out);
+    }
     fclose(out);
     free(text);
     return size > 0;
 }
 
-/* Fills in each {{name}}. The text from {{?name}} to {{/}} is left out if that slot is empty for all runs. */
-static void put_page(struct report *r, FILE *out)
+/* Writes a template up to its end or its {{/}}, and returns the rest. Without `out` it only skips that text.
+ *
+ *     {{name}}            the slot
+ *     {{?name}}...{{/}}   only if the slot has content
+ *     {{*}}...{{/}}       once for each run */
+static const char *template_put(const struct report *r, const char *text, size_t run, FILE *out)
 {
-    const char *p = report_page_html, *end = report_page_html_end;
-    bool is_skipped = false;
-    while (p < end) {
-        const char *open = memmem(p, (size_t)(end - p), "{{", 2);
-        const char *close = open ? memmem(open, (size_t)(end - open), "}}", 2) : NULL;
-        if (!close) {
-            fwrite(p, 1, (size_t)(end - p), out);
-            return;
-        }
-        if (!is_skipped)
-            fwrite(p, 1, (size_t)(open - p), out);
+    for (;;) {
+        const char *open = strstr(text, "{{") ?: text + strlen(text);
+        if (out)
+            fwrite(text, 1, (size_t)(open - text), out);
+        if (!*open)
+            return open;
 
-        const bool is_condition = open[2] == '?';
-        const char *name = open + 2 + is_condition;
-        const struct slot *slot = find_slot(name, (size_t)(close - name));
-        if (is_condition || !slot)
-            is_skipped = is_condition && !has_content(r, slot);
-        else if (!is_skipped && slot->put)
-            slot->put(r, out);
-        else if (!is_skipped)
-            each_run(r, slot->part, out);
-        p = close + 2;
+        const char sign = open[2];
+        const char *name = open + strspn(open, "{?");
+        const char *body = strstr(open, "}}") + 2;
+        const struct slot *slot = find_slot(name, strcspn(name, "}"));
+        text = body;
+        if (sign == '/')
+            return text;
+        if (sign == '*') {
+            for (size_t i = 0; i < r->runs; i++)
+                text = template_put(r, body, i, out);
+        } else if (sign == '?') {
+            const bool is_wanted = out && has_content(r, slot, run);
+            text = template_put(r, body, run, is_wanted ? out : NULL);
+        } else if (out) {
+            slot_put(r, slot, run, out);
+        }
     }
 }
 
 static void page_make(struct report *r, char **text, size_t *size)
 {
     FILE *out = xopen_memstream(text, size);
-    put_page(r, out);
+    template_put(r, report_page_html, ALL_RUNS, out);
     bool is_whole = !ferror(out);
     if (fclose(out) || !is_whole)
         out_of_memory(*size);
 }
 
-/* The events that are drawn now. */
-static size_t drawn(const struct report *r)
-{
-    size_t most = 0;
-    for (size_t i = 0; i < r->runs; i++)
-        most = r->run[i].scene.drawn > most ? r->run[i].scene.drawn : most;
-    return most;
-}
-
 bool report_html(struct report *r, FILE *out, struct drd_error *e)
 {
+    size_t limit = MAX(r->run[0].scene.rows, r->run[r->runs - 1].scene.rows);
     for (;;) {
         char *text = NULL;
         size_t size = 0;
@@ -215,11 +230,11 @@ bool report_html(struct report *r, FILE *out, struct drd_error *e)
             return true;
         }
         free(text);
-        if (drawn(r) <= DRAWN_LEAST)
-            return error_set(e, DRD_EXIT_USAGE, "the page needs %zu bytes even without most of its events; raise --max-size",
-                             size);
-        size_t fewer = drawn(r) / 2;
+        if (limit <= DRAWN_LEAST)
+            return error_set(e, DRD_EXIT_USAGE,
+                             "the page needs %zu bytes even without most of its events; raise --max-size", size);
+        limit /= 2;
         for (size_t i = 0; i < r->runs; i++)
-            scene_select(&r->run[i].scene, fewer);
+            scene_select(&r->run[i].scene, limit);
     }
 }

@@ -214,7 +214,8 @@ void report_connections(const struct report *r, size_t run, FILE *out)
     struct graph *g = xcalloc(1, sizeof *g);
     bool has_links = false;
     const struct verdict *v = r->run[run].verdict;
-    const bool is_raft_the_subject = v->finding || (r->run[run].scene.lanes && !v->account->failed && !v->stalls);
+    const bool is_raft_the_subject =
+        v->finding || (scene_has_raft(&r->run[run].scene) && !v->account->failed && !v->stalls);
     if (r->run[run].incidents && !is_raft_the_subject)
         build(g, r->run[run].incidents);
     for (size_t n = 0; n < g->peers * g->peers; n++)

@@ -1,9 +1,11 @@
-/* The top of the page: the first screen of `drd explain`, below its title. */
+/* The first screen of `drd explain`, below its title. */
 #include <stdlib.h>
 
 #include "doc/draw.h"
 #include "page/html.h"
 #include "screen/diagnostic.h"
+#include "util/alloc.h"
+#include "util/text.h"
 
 static void put_place(const struct diagnostic_place *p, FILE *out)
 {
@@ -18,14 +20,23 @@ static void put_place(const struct diagnostic_place *p, FILE *out)
     fputs("</div>\n", out);
 }
 
-static void put_notes(const struct diagnostic *d, FILE *out)
+const struct diagnostic_note *report_harm(const struct report_run *run)
 {
+    const struct diagnostic *d = &run->screen;
+    return run->has_screen && d->notes && d->note->kind == NOTE_HARM ? d->note : NULL;
+}
+
+static void put_notes(const struct report_run *run, FILE *out)
+{
+    const struct diagnostic *d = &run->screen;
     if (!d->notes)
         return;
 
     fputs("<ul class=\"outcome\">\n", out);
     for (const struct diagnostic_note *note = d->note; note < d->note + d->notes; note++) {
         const char *prefix = diagnostic_prefix(d, note->kind);
+        if (note == report_harm(run))
+            continue;
         fputs("<li>", out);
         if (*prefix)
             fprintf(out, "<strong>%s:</strong> ", prefix);
@@ -53,8 +64,9 @@ static void put_nodes(const struct diagnostic *d, size_t nodes, FILE *out)
     fputs("</table></li>\n", out);
 }
 
-static void put_facts(const struct diagnostic *d, FILE *out)
+static void put_facts(const struct report *r, size_t run, FILE *out)
 {
+    const struct diagnostic *d = &r->run[run].screen;
     if (!d->facts)
         return;
 
@@ -70,7 +82,10 @@ static void put_facts(const struct diagnostic *d, FILE *out)
     for (const struct diagnostic_fact *f = d->fact + nodes; f < d->fact + d->facts; f++) {
         char *suffix = diagnostic_fact_suffix(f);
         fputs("<li><code>", out);
-        html_put(out, f->name);
+        if (f->kind == FACT_STEP)
+            report_event_link(r, run, f->name, out);
+        else
+            html_put(out, f->name);
         fputs(f->kind == FACT_LINE ? "</code> printed: " : "</code> ", out);
         html_put(out, f->text);
         fputs("<strong>", out);
@@ -81,21 +96,35 @@ static void put_facts(const struct diagnostic *d, FILE *out)
     fputs("</ul>\n", out);
 }
 
-void report_command(const char *label, const char *command, size_t number, FILE *out)
+static void put_command(const char *label, const char *command, FILE *out)
 {
-    fprintf(out, "<div class=\"reproduce\"><span class=\"label\">%s</span><code id=\"command%zu\">", label, number);
+    fprintf(out, "<div class=\"command\"><span class=\"label\">%s</span><code>", label);
     html_put(out, command);
-    fprintf(out, "</code><button type=\"button\" class=\"copy\" data-copy=\"command%zu\" hidden>Copy</button></div>\n",
-            number);
+    fputs("</code></div>\n", out);
+}
+
+static void put_replay(const struct report_run *run, FILE *out)
+{
+    char name[PATH_MAX];
+    char *command = xasprintf("drd replay %s", text_shell_word(run->name, name, sizeof name));
+    put_command("replay", command, out);
+    free(command);
 }
 
 /* The page has a larger table of the logs than the diagnostic. */
-void report_diagnostic(size_t run, const struct diagnostic *d, FILE *out)
+void report_evidence(const struct report *r, size_t run, FILE *out)
 {
-    for (size_t i = 0; i < d->places; i++)
-        put_place(&d->place[i], out);
-    put_notes(d, out);
-    put_facts(d, out);
-    for (size_t i = 0; i < d->commands; i++)
-        report_command(d->command[i].label, d->command[i].text, run * DIAGNOSTIC_COMMANDS + i, out);
+    const struct report_run *one = &r->run[run];
+    const struct diagnostic *d = &one->screen;
+    if (one->has_screen) {
+        for (size_t i = 0; i < d->places; i++)
+            put_place(&d->place[i], out);
+        put_notes(one, out);
+        for (size_t i = 0; i < d->commands; i++)
+            put_command(d->command[i].label, d->command[i].text, out);
+        put_facts(r, run, out);
+    } else if (!one->verdict->autopsy) {
+        put_replay(one, out);
+    }
+    report_badges(r, run, out);
 }

@@ -26,32 +26,24 @@ static void put_fact(struct store *s, const char *key, const char *name, FILE *o
         put_line(name, value, out);
 }
 
-/* Members of the cluster for which there was no lane. */
-static size_t nodes_left_out(const struct scene *s)
-{
-    const struct raft_model *m = s->verdict->model;
-    size_t left = 0;
-    for (size_t i = 0; i < m->nodes; i++)
-        left += scene_wants(s, i) && scene_lane_of(s, (int)i) == SCENE_OUTSIDE;
-    return left;
-}
-
 void report_shown(const struct report *r, size_t run, FILE *out)
 {
-    const struct report_run *one = &r->run[run];
-    const struct scene *s = &one->scene;
-    char drawn[TEXT_MAX], seen[TEXT_MAX], all[TEXT_MAX], late[TEXT_MAX];
-    if (!s->drawn || !s->lanes || s->verdict->autopsy) /* Files have no order of events to draw. */
+    const struct scene *s = &r->run[run].scene;
+    char kept[TEXT_MAX], seen[TEXT_MAX], all[TEXT_MAX];
+    if (!s->rows)
         return;
-    html_printf(out, "Showing %s of %s events about Raft and processes (%s were recorded in all). ",
-                text_count(s->drawn, drawn, sizeof drawn), text_count(s->seen > s->drawn ? s->seen : s->drawn, seen,
-                                                                      sizeof seen),
-                text_count(one->recorded, all, sizeof all));
-    if (nodes_left_out(s))
-        html_printf(out, "%zu nodes have no lane. ", nodes_left_out(s));
-    if (s->verdict->finding && s->in_cone < s->drawn)
-        html_printf(out, "%s events cannot have led to the violation, and are faint.",
-                    text_count(s->drawn - s->in_cone, late, sizeof late));
+    html_printf(out, "This file has %s of the %s rows of drd log (%s events were recorded).",
+                text_count(s->rows, kept, sizeof kept), text_count(s->seen, seen, sizeof seen),
+                text_count(r->run[run].recorded, all, sizeof all));
+
+    uint64_t bars = s->clients.count;
+    for (size_t i = 0; i < s->rows; i++)
+        bars += s->row[i].bar != NULL;
+    if (bars < s->clients.seen + s->bars_seen)
+        html_printf(out, " It has %s of %s operations.", text_count(bars, kept, sizeof kept),
+                    text_count(s->clients.seen + s->bars_seen, seen, sizeof seen));
+    if (s->nodes_left_out)
+        html_printf(out, " Raft nodes without a lane: %zu.", s->nodes_left_out);
 }
 
 /* --- programs --- */
@@ -108,7 +100,7 @@ static void put_process(const struct report_run *r, const struct store_process *
 static bool is_drawn(const struct scene *s, const struct store_process *p)
 {
     for (size_t i = 0; i < s->lanes; i++) {
-        if (p->node && !strcmp(s->lane[i].name, p->node))
+        if (p->node && !strcmp(s->lane[i].host, p->node))
             return true;
     }
     return false;
@@ -126,8 +118,8 @@ static void put_processes(const struct report_run *r, FILE *out)
     fputs("<div class=\"wide\" tabindex=\"0\" role=\"region\" aria-label=\"Processes\"><table class=\"processes\"><thead><tr><th scope=\"col\">node</th>"
           "<th scope=\"col\">incarnation</th><th scope=\"col\">program</th><th scope=\"col\">build-id</th><th scope=\"col\">events</th>"
           "<th scope=\"col\">end</th></tr></thead>\n<tbody>\n", out);
-    for (size_t i = 0; i < r->scene.processes; i++) {
-        const struct store_process *p = &r->scene.process[i];
+    for (size_t i = 0; i < r->scene.run->count; i++) {
+        const struct store_process *p = &r->scene.run->process[i];
         if (is_listed(&r->scene, p) && shown++ < PROCESSES_SHOWN)
             put_process(r, p, out);
         else
@@ -143,16 +135,16 @@ static void put_unrecorded(const struct report_run *r, FILE *out)
     char reason[512];
     bool any = store_fact(r->store, "incomplete", reason, sizeof reason) && *reason;
     bool is_whole = !any;
-    for (size_t i = 0; i < r->scene.processes; i++)
-        is_whole &= r->scene.process[i].complete;
+    for (size_t i = 0; i < r->scene.run->count; i++)
+        is_whole &= r->scene.run->process[i].complete;
     if (is_whole)
         return;
 
     fputs("<p><strong>Not recorded:</strong> ", out);
     if (any)
         html_printf(out, "%s. ", reason);
-    for (size_t i = 0; i < r->scene.processes; i++) {
-        const struct store_process *p = &r->scene.process[i];
+    for (size_t i = 0; i < r->scene.run->count; i++) {
+        const struct store_process *p = &r->scene.run->process[i];
         if (p->complete)
             continue;
         html_printf(out, "%s%s to its end%s%s", any ? "; " : "", p->node ? p->node : "a process",

@@ -20,25 +20,22 @@ struct table {
 static void table_fill(struct table *t, uint64_t order)
 {
     const struct scene_log *log = &t->scene->log;
-    for (size_t i = 0; i < log->changes && log->change[i].order <= order; i++) {
+    for (size_t i = 0; i < log->changes; i++) {
         const struct scene_change *c = &log->change[i];
-        uint64_t index = log->first + c->row;
-        if (index >= t->first && index < t->first + t->rows)
+        uint64_t index = c->index;
+        if (c->order <= order && index >= t->first && index < t->first + t->rows)
             t->cell[c->lane][index - t->first] = *c;
     }
 }
 
 static void cell_words(const struct scene *s, const struct scene_change *c, FILE *out)
 {
-    if (c->compacted)
-        fputs("(snapshot)", out);
-    if (!c->order || c->entry == SCENE_NONE)
+    if (!c->order || c->cell.entry == SCENE_NO_ENTRY)
         return;
-    const struct scene_entry *e = &s->log.entry[c->entry];
-    const char *text = scene_text(s, e->text);
-    html_printf(out, "%" PRIu64 " %s%s", e->term, e->type == 'm' ? "members" : e->type == 'n' ? "no-op" : *text ? text
-                : "entry",
-                c->applied ? " (applied)" : c->committed ? " (committed)" : "");
+    const struct raft_entry *e = &s->log.entry[c->cell.entry];
+    html_printf(out, "%" PRIu64 " %s", e->term, *scene_entry_text(e) ? scene_entry_text(e) : "entry");
+    if (c->cell.is_applied || c->cell.is_committed)
+        fputs(c->cell.is_applied ? " (applied)" : " (committed)", out);
 }
 
 static void put_row(const struct table *t, uint64_t row, FILE *out)
@@ -61,14 +58,10 @@ void report_logs(const struct report *r, size_t run, FILE *out)
 {
     const struct scene *s = &r->run[run].scene;
     const struct raft_finding *f = s->verdict->finding;
-    if (s->verdict->autopsy) {
-        report_autopsy_logs(&r->run[run], out);
-        return;
-    }
-    if (!s->log.highest || !s->drawn)
+    if (!s->log.last)
         return;
     struct table *t = xcalloc(1, sizeof *t);
-    uint64_t middle = s->log.divergent ? s->log.divergent : s->log.highest;
+    uint64_t middle = s->log.divergent && s->log.divergent < s->log.last ? s->log.divergent : s->log.last;
     t->scene = s;
     t->first = middle > ROWS_BEFORE + s->log.first ? middle - ROWS_BEFORE : s->log.first;
     t->rows = s->log.last - t->first + 1 < ROWS_SHOWN ? s->log.last - t->first + 1 : ROWS_SHOWN;

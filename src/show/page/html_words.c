@@ -7,6 +7,7 @@
 #include "cause/cause.h"
 #include "cause/library.h"
 #include "describe/beside.h"
+#include "doc/draw.h"
 #include "fingerprint/fingerprint.h"
 #include "page/html.h"
 #include "screen/diagnostic.h"
@@ -16,7 +17,7 @@
 
 static void event_of(const struct report *r, size_t run, uint32_t process, uint64_t sequence, char *out, size_t size)
 {
-    const struct store_process *p = store_process_find(r->run[run].scene.process, r->run[run].scene.processes, process);
+    const struct store_process *p = run_view_process(r->run[run].scene.run, process);
     if (p)
         event_name(p, sequence, out, size);
     else
@@ -28,6 +29,11 @@ void report_link(const struct report *r, size_t run, const struct raft_witness *
     char name[RAFT_NODE_NAME + 64];
     event_of(r, run, at->process, at->sequence, name, sizeof name);
     verdict_step_name(r->run[run].verdict, at, name, sizeof name);
+    report_event_link(r, run, name, out);
+}
+
+void report_event_link(const struct report *r, size_t run, const char *name, FILE *out)
+{
     fputs("<a class=\"event\" href=\"#", out);
     html_printf(out, "%s%s", r->runs > 1 ? run ? "B:" : "A:" : "", name);
     fputs("\">", out);
@@ -90,19 +96,11 @@ void report_title(const struct report *r, FILE *out)
 
 /* --- the verdict --- */
 
-static void put_replay(const struct report *r, size_t run, FILE *out)
-{
-    char name[PATH_MAX];
-    char *command = xasprintf("drd replay %s", text_shell_word(r->run[run].name, name, sizeof name));
-    report_command("Replay", command, run * DIAGNOSTIC_COMMANDS, out);
-    free(command);
-}
-
-static void put_badges(const struct report *r, size_t run, FILE *out)
+void report_badges(const struct report *r, size_t run, FILE *out)
 {
     const struct verdict *v = r->run[run].verdict;
     struct verdict_fingerprint f;
-    fprintf(out, "<p class=\"badges\"><span class=\"badge status\">%s</span>", badge_of(v));
+    fputs("<p class=\"badges\">", out);
     if (verdict_is_about_rule(v)) {
         fprintf(out, "<span class=\"badge\">rule %s at ", raft_classes[v->cause.rule_break->class].id);
         report_link(r, run, &v->cause.rule_break->at, out);
@@ -116,24 +114,22 @@ static void put_badges(const struct report *r, size_t run, FILE *out)
     fputs("</p>\n", out);
 }
 
-void report_verdict(const struct report *r, size_t run, FILE *out)
+void report_subject(const struct report *r, size_t run, FILE *out)
 {
-    const struct verdict *v = r->run[run].verdict;
-    fprintf(out, "<section class=\"verdict %s\" aria-label=\"Verdict\">\n", verdict_class(v));
-    if (r->runs > 1) {
-        fprintf(out, "<p class=\"side\">%c: ", run ? 'B' : 'A');
-        html_put(out, r->run[run].name);
+    const struct report_run *one = &r->run[run];
+    const struct diagnostic_note *harm = report_harm(one);
+    fprintf(out, "<div class=\"subject %s\"><span class=\"badge status\">", verdict_class(one->verdict));
+    if (r->runs > 1)
+        html_printf(out, "%c, %s: ", run ? 'B' : 'A', one->name);
+    fprintf(out, "%s</span>\n%s", badge_of(one->verdict), r->runs > 1 ? "<h2>" : "<h1>");
+    html_put(out, one->screen.title);
+    fputs(r->runs > 1 ? "</h2>\n" : "</h1>\n", out);
+    if (harm) {
+        fputs("<p>", out);
+        html_prose(harm->text, out);
         fputs("</p>\n", out);
     }
-    put_badges(r, run, out);
-    fputs(r->runs > 1 ? "<h2>" : "<h1>", out);
-    html_put(out, r->run[run].screen.title);
-    fputs(r->runs > 1 ? "</h2>\n" : "</h1>\n", out);
-    if (r->run[run].has_screen)
-        report_diagnostic(run, &r->run[run].screen, out);
-    else if (!v->autopsy)
-        put_replay(r, run, out);
-    fputs("</section>\n", out);
+    fputs("</div>\n", out);
 }
 
 /* --- the chain --- */
@@ -173,12 +169,11 @@ static void put_step(const struct report *r, size_t run, const struct chain_step
 static void put_time(const struct report_run *r, const struct raft_witness *at, FILE *out)
 {
     char when[TEXT_MAX];
-    uint32_t event = scene_find(&r->scene, at->process, at->sequence);
-    if (event == SCENE_NONE || r->scene.event[event].sequence != at->sequence)
+    uint64_t time;
+    if (!stream_time(r->store, at->process, at->sequence, &time, NULL))
         return;
-    uint64_t time = r->scene.event[event].time;
     fputs("<span class=\"when\">", out);
-    html_put(out, text_duration(time > r->scene.begin ? time - r->scene.begin : 0, when, sizeof when));
+    html_put(out, text_duration(run_view_since(r->scene.run, time), when, sizeof when));
     fputs("</span>", out);
 }
 
@@ -191,8 +186,8 @@ void report_chain(const struct report *r, size_t run, FILE *out)
     for (size_t i = 0; i < v->cause.steps; i++) {
         const struct chain_step *step = &v->cause.step[i];
         const char *class = step_class(v, step);
-        fprintf(out, "<li class=\"step %s\" data-run=\"%zu\" data-step=\"%zu\"><span class=\"number\" aria-hidden=\"true\">%zu</span><div>",
-                class, run, i, i + 1);
+        fprintf(out, "<li class=\"step %s\"><span class=\"number\" aria-hidden=\"true\">%zu</span><div>",
+                class, i + 1);
         report_link(r, run, &step->at, out);
         put_time(&r->run[run], &step->at, out);
         fputs(*class == 'c' ? "<span class=\"tag\">cause</span>" : *class ? "<span class=\"tag\">violation</span>" : "", out);
@@ -200,4 +195,34 @@ void report_chain(const struct report *r, size_t run, FILE *out)
         fputs("</div></li>\n", out);
     }
     fputs(v->cause.steps ? "</ol>\n" : "", out);
+}
+
+/* --- the key events --- */
+
+static const char *class_of(const struct key_event *row)
+{
+    if (row->is_failure)
+        return "failure";
+    return incident_is_external(row->incident[0]) ? "action" : "symptom";
+}
+
+void report_moments(const struct report *r, size_t run, FILE *out)
+{
+    const struct account *a = r->run[run].verdict->account;
+    if (!r->run[run].incidents || verdict_is_about_finding(r->run[run].verdict) || !a || !a->timeline.rows)
+        return;
+
+    const struct key_events *k = &a->timeline;
+    fputs("<ol class=\"moments\">\n", out);
+    for (size_t n = 0; n < k->rows; n++) {
+        const struct key_event *row = &k->row[n];
+        fprintf(out, "<li class=\"%s\"><span class=\"number\" aria-hidden=\"true\">%zu</span>", class_of(row), n + 1);
+        fprintf(out, "<span class=\"when\">%.2f s</span><span>", (double)row->time / 1e9);
+        html_put(out, row->text);
+        fputc(' ', out);
+        if (*row->event)
+            report_event_link(r, run, row->event, out);
+        fputs("</span></li>\n", out);
+    }
+    fputs("</ol>\n", out);
 }

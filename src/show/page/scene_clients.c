@@ -1,17 +1,18 @@
-/* The client operations of a scene: those up to the conflict on its key, or else the last ones of the run. */
+/* The operations that the nodes served. A long run keeps those up to the conflict, or else its last ones. */
 #include <drd/drd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "raft/conflict.h"
 #include "page/scene.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define AFTER_CONFLICT 10
 #define TIME_STEP 100
 
-const struct client_conflict *scene_conflict(const struct scene *s)
+/* The two operations that contradict each other, or NULL. */
+static const struct client_conflict *scene_conflict(const struct scene *s)
 {
     const struct raft_model *m = s->verdict->model;
     if (!s->verdict->finding)
@@ -64,44 +65,51 @@ static uint64_t time_next(struct scene_clients *c, const struct raft_fact *f)
     return c->time;
 }
 
-static void drop_oldest(struct scene_clients *c)
+/* Drops the oldest operations until a quarter of the room is free. Those on `key` stay, unless that is NULL. */
+static void room_make(struct scene_clients *c, const char *key)
 {
-    size_t oldest = 0;
-    while (c->item[oldest].side)
-        oldest++;
-    c->count--;
-    memmove(&c->item[oldest], &c->item[oldest + 1], (c->count - oldest) * sizeof *c->item);
+    const size_t count = c->count;
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        const bool is_needed = c->item[i].side || (key && text_is(c->item[i].request.key, key));
+        if (is_needed || c->count <= SCENE_OPERATIONS - SCENE_OPERATIONS / 4)
+            c->item[kept++] = c->item[i];
+        else
+            c->count--;
+    }
 }
 
-static void request_add(struct scene_walk *w, const struct raft_fact *f, uint8_t lane)
+static void request_add(struct scene *s, const struct raft_observation *seen, int lane, uint64_t step)
 {
-    struct scene_clients *c = &w->scene->clients;
-    const struct client_conflict *conflict = scene_conflict(w->scene);
-    const struct raft_message *m = f->message;
+    struct scene_clients *c = &s->clients;
+    const struct client_conflict *conflict = scene_conflict(s);
+    const struct raft_message *m = seen->fact->message;
+    const uint64_t order = seen->model->facts;
     unsigned side = 0;
-    c->seen++;
-    if (conflict) {
-        side = (w->order == conflict->first.call) + 2 * (w->order == conflict->second.call);
-        const bool is_other_key = strcmp(m->client.key, conflict->second.request.key) != 0;
-        const bool is_late = w->order > conflict->second.answer;
-        if (!side && (is_other_key || (is_late && c->late++ >= AFTER_CONFLICT)))
-            return;
-    }
+    if (conflict && order == conflict->first.call)
+        side = 1;
+    if (conflict && order == conflict->second.call)
+        side = 2;
 
+    c->seen++;
+    if (c->count == SCENE_OPERATIONS) {
+        if (conflict && order > MAX(conflict->first.call, conflict->second.call))
+            return;
+        if (conflict)
+            room_make(c, conflict->second.request.key);
+        room_make(c, NULL);
+    }
     if (!c->item)
         c->item = xcalloc(SCENE_OPERATIONS, sizeof *c->item);
-    if (c->count == SCENE_OPERATIONS)
-        drop_oldest(c);
     c->item[c->count++] = (struct scene_operation){.request = m->client,
-                                                   .from = time_next(c, f),
+                                                   .from = time_next(c, seen->fact),
                                                    .entry = m->entries ? m->entry[0].digest : 0,
-                                                   .process = f->process,
-                                                   .sequence = f->sequence,
+                                                   .step = step,
                                                    .lane = lane,
-                                                   .side = (uint8_t)side};
+                                                   .side = side};
 }
 
-static void result_add(struct scene_clients *c, const struct raft_fact *f, uint8_t lane)
+static void result_add(struct scene_clients *c, const struct raft_fact *f, int lane, uint64_t step)
 {
     for (size_t i = c->count; i-- > 0;) {
         struct scene_operation *op = &c->item[i];
@@ -113,6 +121,7 @@ static void result_add(struct scene_clients *c, const struct raft_fact *f, uint8
         op->is_done = f->message->success;
         op->result = f->message->client;
         op->index = f->message->match;
+        op->step = step;
         op->to = time_next(c, f);
         return;
     }
@@ -144,19 +153,18 @@ static void entry_see(struct scene_clients *c, const struct raft_entry *entry)
     }
 }
 
-void scene_clients_step(struct scene_walk *w, const struct raft_fact *f, uint8_t lane)
+void scene_clients_see(struct scene *s, const struct raft_observation *seen, int lane, uint64_t step)
 {
-    struct scene_clients *c = &w->scene->clients;
+    struct scene_clients *c = &s->clients;
+    const struct raft_fact *f = seen->fact;
     const struct raft_message *m = f->message;
-    if (w->scene->lane[lane].node < 0)
-        return;
     if (f->kind == RAFT_FACT_APPEND && f->entry.digest)
         entry_see(c, &f->entry);
     if (!m || m->type < RAFT_CLIENT_REQUEST || !*m->client.request)
         return;
 
     if (m->type == RAFT_CLIENT_REQUEST && f->kind == RAFT_FACT_RECEIVED && m->client.kind != CLIENT_OTHER)
-        request_add(w, f, lane);
+        request_add(s, seen, lane, step);
     else if (m->type == RAFT_CLIENT_RESULT && f->kind == RAFT_FACT_SENT)
-        result_add(c, f, lane);
+        result_add(c, f, lane, step);
 }

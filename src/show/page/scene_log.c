@@ -1,8 +1,11 @@
 /* The logs of the nodes around the first index at which they differ, and every change of them. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "page/scene.h"
+#include "promise/lost_entry.h"
+#include "promise/promise.h"
 #include "util/alloc.h"
 
 #define ROWS_BEFORE 100
@@ -53,68 +56,62 @@ static void rows_choose(struct scene *s)
         lowest = n->base + 1 < lowest ? n->base + 1 : lowest;
     }
     log->divergent = f && f->index ? f->index : differs_first(s, lowest, highest);
-    uint64_t middle = log->divergent ? log->divergent : highest;
-    log->highest = highest > middle ? highest : middle;
-    log->first = middle > ROWS_BEFORE ? middle - ROWS_BEFORE : 1;
-    if (!log->divergent)
-        log->first = highest >= SCENE_ROWS ? highest - SCENE_ROWS + 1 : 1;
-    log->last = log->first + SCENE_ROWS - 1;
-    if (log->last > log->highest)
-        log->last = log->highest;
+    const struct lost_entry *lost = s->verdict->promise ? s->verdict->promise->entry : NULL;
+    const uint64_t middle = !f && lost && lost->first ? lost->entry.index : log->divergent;
+    const uint64_t end = MAX(highest, middle);
+    log->last = middle ? MIN(end, MAX(middle, ROWS_BEFORE) - ROWS_BEFORE + SCENE_INDEXES) : end;
+    log->first = log->last - MIN(log->last, SCENE_INDEXES) + 1;
 }
 
 void scene_log_init(struct scene *s)
 {
     rows_choose(s);
-    s->log.cell = xcalloc(SCENE_LANES * SCENE_ROWS, sizeof *s->log.cell);
+    s->log.cell = xcalloc(SCENE_LANES, sizeof *s->log.cell);
+    for (size_t lane = 0; lane < s->lanes; lane++) {
+        for (size_t i = 0; i < SCENE_INDEXES; i++)
+            s->log.cell[lane][i].entry = SCENE_NO_ENTRY;
+    }
 }
 
 /* --- what changed --- */
 
-static uint32_t entry_number(struct scene *s, const struct raft_variant *v)
+/* Returns the entry's number. The model may learn an entry's content after its term, so the copy is renewed. */
+static int entry_keep(struct scene_log *log, const struct raft_variant *v)
 {
-    struct scene_log *log = &s->log;
-    if (!v)
-        return SCENE_NONE;
-    uintptr_t known = (uintptr_t)map_get(&log->numbers, (uintptr_t)v);
-    if (known)
-        return (uint32_t)known - 1;
-    ARRAY_GROW(log->variant, log->entries + 1, log->variant_capacity);
-    log->variant[log->entries] = v;
-    map_put(&log->numbers, (uintptr_t)v, (void *)(uintptr_t)(log->entries + 1));
-    return (uint32_t)log->entries++;
+    const uint64_t key = map_pair_key((uintptr_t)v, map_pair_key(v->index, v->term));
+    uintptr_t known = (uintptr_t)map_get(&log->numbers, key);
+    if (!known) {
+        *ARRAY_ADD(log->entry, log->entries) = (struct raft_entry){.index = v->index, .term = v->term};
+        known = log->entries;
+        map_put(&log->numbers, key, (void *)known);
+    }
+
+    struct raft_entry *entry = &log->entry[known - 1];
+    entry->digest = v->digest;
+    entry->type = v->type;
+    memcpy(entry->text, v->text, sizeof entry->text);
+    return (int)known - 1;
 }
 
-static struct scene_cell cell_of(struct raft_node *n, uint64_t index)
+static struct scene_cell cell_read(struct scene_log *log, struct raft_node *n, uint64_t index)
 {
     const struct raft_slot *slot = index <= n->last && index > n->base ? raft_node_slot(n, index) : NULL;
-    struct scene_cell cell = {.compacted = index <= n->base && n->base};
     if (!slot || !slot->variant)
-        return cell;
-    cell.variant = slot->variant;
-    cell.committed = slot->committed.how != RAFT_HOW_NONE || index <= n->commit;
-    cell.applied = index <= n->applied || slot->committed.how == RAFT_HOW_APPLIED;
-    cell.durable = slot->durable;
-    return cell;
+        return (struct scene_cell){.entry = SCENE_NO_ENTRY};
+    return (struct scene_cell){entry_keep(log, slot->variant),
+                               .is_committed = slot->committed.how != RAFT_HOW_NONE || index <= n->commit,
+                               .is_applied = index <= n->applied || slot->committed.how == RAFT_HOW_APPLIED};
 }
 
-static void rows_compare(struct scene_walk *w, uint8_t lane, struct raft_node *n)
+static void changes_add(struct scene_log *log, int lane, struct raft_node *n, uint64_t step)
 {
-    struct scene *s = w->scene;
-    struct scene_log *log = &s->log;
-    for (uint64_t i = log->first; i <= log->last; i++) {
-        struct scene_cell now = cell_of(n, i), *old = &log->cell[lane * SCENE_ROWS + (i - log->first)];
-        if (now.variant == old->variant && now.committed == old->committed && now.applied == old->applied &&
-            now.compacted == old->compacted && now.durable == old->durable)
+    for (uint64_t i = 0; i <= log->last - log->first && log->changes < SCENE_CHANGES; i++) {
+        const struct scene_cell now = cell_read(log, n, log->first + i);
+        struct scene_cell *old = &log->cell[lane][i];
+        if (now.entry == old->entry && now.is_committed == old->is_committed && now.is_applied == old->is_applied)
             continue;
         *old = now;
-        if (log->changes == SCENE_STORED)
-            return;
-        ARRAY_GROW(log->change, log->changes + 1, log->capacity);
-        log->change[log->changes++] = (struct scene_change){.order = w->order, .row = (uint32_t)(i - log->first),
-                                   .entry = entry_number(s, now.variant),
-                                   .lane = lane, .committed = now.committed, .applied = now.applied, .compacted = now.compacted,
-                                   .durable = now.durable};
+        *ARRAY_ADD(log->change, log->changes) = (struct scene_change){step, log->first + i, lane, now};
     }
 }
 
@@ -162,21 +159,18 @@ static bool touches(const struct scene_log *log, struct scene_lane *lane, const 
     return changed;
 }
 
-void scene_log_step(struct scene_walk *w, const struct raft_fact *f, uint8_t lane)
+void scene_log_see(struct scene *s, const struct raft_observation *seen, int lane, uint64_t step)
 {
-    struct scene_lane *l = &w->scene->lane[lane];
-    struct raft_node *n = node_of(w->model, l);
-    if (n && w->scene->log.last && touches(&w->scene->log, l, n, f))
-        rows_compare(w, lane, n);
+    struct raft_node *n = &seen->model->node[seen->node];
+    if (s->log.last && touches(&s->log, &s->lane[lane], n, seen->fact))
+        changes_add(&s->log, lane, n, step);
 }
 
-void scene_log_finish(struct scene *s)
+const char *scene_entry_text(const struct raft_entry *entry)
 {
-    struct scene_log *log = &s->log;
-    log->entry = xcalloc(log->entries + 1, sizeof *log->entry);
-    for (size_t i = 0; i < log->entries; i++) {
-        const struct raft_variant *v = log->variant[i];
-        log->entry[i] = (struct scene_entry){.index = v->index, .term = v->term, .digest = v->digest, .type = v->type,
-                                             .text = scene_keep(s, v->text)};
+    switch (entry->type) {
+    case 'm': return "members";
+    case 'n': return "no-op";
+    default: return entry->text;
     }
 }

@@ -22,6 +22,7 @@
 struct waiting_row {
     uint64_t order; /* of the fact before it */
     struct log_row row;
+    struct log_item item; /* for a listener */
 };
 
 struct teller {
@@ -29,6 +30,7 @@ struct teller {
     const struct run_view *run;
     const struct step_names *names;
     struct steps *steps;
+    const struct log_listener *listener; /* NULL: the rows are printed */
     struct log_lines lines;
     struct log_rows rows;
     struct log_operations operations;
@@ -45,6 +47,7 @@ struct teller {
     uint64_t first_order, last_order; /* of the steps in the range */
     uint64_t cause_order;
     bool event_has_row;
+    struct flow_at last_note;
     bool has_group_labels;
     FILE *memory; /* for the row at hand */
     char *text;
@@ -63,25 +66,34 @@ static char *memory_take(struct teller *t)
 
 static void waiting_release(struct teller *t, uint64_t before)
 {
-    while (t->first_waiting < t->waitings && t->waiting[t->first_waiting].order < before)
-        log_rows_add(&t->rows, t->waiting[t->first_waiting++].row);
+    while (t->first_waiting < t->waitings && t->waiting[t->first_waiting].order < before) {
+        struct waiting_row *w = &t->waiting[t->first_waiting++];
+        if (t->listener) {
+            w->item.text = w->row.text;
+            t->listener->item(t->listener->context, &w->item);
+            free(w->row.name);
+            free(w->row.text);
+        } else {
+            log_rows_add(&t->rows, w->row);
+        }
+    }
     if (t->first_waiting == t->waitings)
         t->first_waiting = t->waitings = 0;
 }
 
-static void waiting_add(struct teller *t, struct log_row row)
+static void waiting_add(struct teller *t, struct log_row row, struct log_item item)
 {
     if (t->waitings == WAITING_MAX) {
         steps_finish(t->steps);
         waiting_release(t, UINT64_MAX);
     }
     ARRAY_GROW(t->waiting, t->waitings + 1, t->capacity);
-    t->waiting[t->waitings++] = (struct waiting_row){t->order, row};
+    t->waiting[t->waitings++] = (struct waiting_row){t->order, row, item};
 }
 
-static bool folds(const struct log_story *s)
+static bool folds(const struct teller *t)
 {
-    return !s->kinds && !s->grep;
+    return !t->listener && !t->story->kinds && !t->story->grep;
 }
 
 static bool is_selected(const struct teller *t, uint32_t process, int node)
@@ -121,23 +133,27 @@ static struct log_row row_make(struct teller *t, const struct step_at *at, const
 enum weight { IS_PLAIN, IS_LANDMARK, MAY_REPEAT, IS_OUTPUT };
 
 /* Adds a row that is no step. */
-static void note_add(struct teller *t, const struct flow_at *at, unsigned kinds, enum weight weight, const char *text)
+static void note_add(struct teller *t, const struct flow_at *at, unsigned kinds, enum weight weight,
+                     struct log_item item)
 {
+    const char *text = item.text;
     const struct log_story *s = t->story;
     const bool is_in_range = t->has_begun && !t->has_ended && is_wanted(s, kinds, at->time);
     /* The recorder's faults concern every node. */
     if (!is_in_range || (at->process && !is_selected(t, at->process, -1)) || (s->grep && !strstr(text, s->grep)))
         return;
 
-    const struct step_at place = {at->process, 0, at->thread, at->sequence, .time = at->time};
-    struct log_row row = row_make(t, &place, NULL, text);
-    row.is_landmark = weight == IS_LANDMARK;
-    if (weight == MAY_REPEAT && folds(s))
+    item.at = (struct step_at){at->process, 0, at->thread, at->sequence, at->time, t->order};
+    item.is_landmark = weight == IS_LANDMARK;
+    struct log_row row = row_make(t, &item.at, NULL, text);
+    row.is_landmark = item.is_landmark;
+    if (weight == MAY_REPEAT && folds(t))
         row.shape = map_pair_key(at->process, map_text_key(text));
-    if (weight == IS_OUTPUT && folds(s) && !s->json && t->names->model->nodes)
+    if (weight == IS_OUTPUT && folds(t) && !s->json && t->names->model->nodes)
         row.shape = map_pair_key(at->process, log_template_read(text).shape);
     t->event_has_row = true;
-    waiting_add(t, row);
+    t->last_note = *at;
+    waiting_add(t, row, item);
 }
 
 /* ---- steps ---- */
@@ -148,7 +164,7 @@ static bool says_nothing_new(const struct teller *t, const struct raft_step *ste
         return false;
     if (step->kind == STEP_START) /* The start of a process has its own row. */
         return !step->after.term && !raft_shared_is(&t->names->model->shared, step->at.process);
-    return folds(t->story) && log_is_plain_receipt(step) && is_selected(t, step->sent_at.process, step->sender);
+    return folds(t) && log_is_plain_receipt(step) && is_selected(t, step->sent_at.process, step->sender);
 }
 
 static bool has_group_labels(const struct raft_model *m)
@@ -192,10 +208,14 @@ static void step_see(void *context, const struct raft_step *step)
     if (!text[label] || (s->grep && !strstr(text, s->grep)))
         return;
 
-    struct log_row row = row_make(t, &step->at, step, text);
     const uint64_t shape = is_cause ? 0 : log_shape_of(step);
+    if (t->listener) {
+        t->listener->item(t->listener->context, &(struct log_item){LOG_ITEM_STEP, !shape, text, step, .at = step->at});
+        return;
+    }
+    struct log_row row = row_make(t, &step->at, step, text);
     row.is_landmark = !shape;
-    row.shape = folds(s) ? shape : 0;
+    row.shape = folds(t) ? shape : 0;
     log_rows_add(&t->rows, row);
 }
 
@@ -226,7 +246,8 @@ static void nodes_find(struct teller *t)
     }
     for (size_t i = 0; i < t->run->count; i++) {
         const struct store_process *p = &t->run->process[i];
-        const bool is_asked_for = t->story->nodes && is_selected(t, p->number, -1);
+        const bool is_asked_for = t->listener ? t->listener->is_node(t->listener->context, p->number)
+                                              : t->story->nodes && is_selected(t, p->number, -1);
         const bool is_command = !p->parent || (p->same_pid && is_node(t, p->parent));
         t->is_node[i] |= p->number && (!store_process_is_helper(p) || is_command || is_asked_for);
         const struct store_process *parent = p->parent ? run_view_process(t->run, p->parent) : NULL;
@@ -251,14 +272,15 @@ static void ends_add(struct teller *t, uint64_t before)
             text_end(p->status, text, sizeof text);
         else if (show_is_killed(t->run, p))
             text_copy("is killed by DRD after this event", text, sizeof text);
-        note_add(t, &(struct flow_at){p->number, p->events - 1, p->end, 0}, LOG_KIND(EXIT), IS_LANDMARK, text);
+        note_add(t, &(struct flow_at){p->number, p->events - 1, p->end, 0}, LOG_KIND(EXIT), IS_LANDMARK,
+                 (struct log_item){LOG_ITEM_EXIT, .text = text});
     }
 }
 
 static void line_see(void *context, const struct flow_at *at, const char *line)
 {
     char *text = xasprintf("| %s", line);
-    note_add(context, at, LOG_KIND_OUTPUT, IS_OUTPUT, text);
+    note_add(context, at, LOG_KIND_OUTPUT, IS_OUTPUT, (struct log_item){LOG_ITEM_OUTPUT, .text = text});
     free(text);
 }
 
@@ -276,9 +298,13 @@ static void incident_add(struct teller *t, const struct raft_fact *f)
     char text[SENTENCE_MAX];
     sentence_begin(&says);
     fact_say(f, fact_peer(f), FACT_LINE, &says);
+    struct log_item item = {is_start ? LOG_ITEM_START : LOG_ITEM_FAULT,
+                            .text = sentence_text(&says, text, sizeof text)};
+    if (f->kind == RAFT_FACT_TEXT)
+        item.kind = LOG_ITEM_OUTPUT;
     note_add(t, &(struct flow_at){f->process, f->sequence, f->time, f->thread},
              f->kind == RAFT_FACT_WRITE_FAILED ? LOG_KIND(WRITE_FAILED) : 0, is_landmark ? IS_LANDMARK : MAY_REPEAT,
-             sentence_text(&says, text, sizeof text));
+             item);
 }
 
 /* Negative if the fact comes before the bound, 0 if the bound names it, and positive after it. */
@@ -319,6 +345,8 @@ static void fact_see(void *context, const struct raft_observation *seen)
     incident_add(t, seen->fact);
 
     t->order = seen->model->facts;
+    if (t->listener)
+        t->listener->fact(t->listener->context, seen, owner);
     t->event_has_row |= owner != NULL;
     const struct store_process *speaker =
         owner && seen->fact->message ? run_view_process(t->run, owner->process) : NULL;
@@ -346,8 +374,22 @@ static void event_add(struct teller *t, const struct trace_event *event)
     const struct flow_at at = flow_at(event);
     event_line(event, QUOTE, t->memory);
     char *text = memory_take(t);
-    note_add(t, &at, is_fault ? LOG_KIND(FAULT) : 0, is_fault ? IS_LANDMARK : IS_PLAIN, text);
+    note_add(t, &at, is_fault ? LOG_KIND(FAULT) : 0, is_fault ? IS_LANDMARK : IS_PLAIN,
+             (struct log_item){is_fault ? LOG_ITEM_FAULT : LOG_ITEM_NAMED, .text = text});
     free(text);
+}
+
+static void listener_row_add(struct teller *t, const struct trace_event *event)
+{
+    const struct flow_at at = flow_at(event);
+    const char *text = t->listener->event_text(t->listener->context, event);
+    if (!text || (t->last_note.process == at.process && t->last_note.sequence == at.sequence))
+        return;
+    for (size_t i = t->ended; i < t->endings && is_node(t, at.process); i++) {
+        if (t->ending[i]->number == at.process && t->ending[i]->events == at.sequence + 1)
+            return; /* The row of its end has that name. */
+    }
+    note_add(t, &at, 0, IS_PLAIN, (struct log_item){LOG_ITEM_NAMED, .text = text});
 }
 
 static void operations_add_rows(struct teller *t, const struct trace_event *event)
@@ -355,7 +397,8 @@ static void operations_add_rows(struct teller *t, const struct trace_event *even
     const struct flow_at at = flow_at(event);
     char text[OPERATION_WORDS];
     for (const struct operation *op; (op = log_operations_next(&t->operations, &at));)
-        note_add(t, &at, LOG_KIND(RESULT), IS_OUTPUT, operation_words(op, text));
+        note_add(t, &at, LOG_KIND(RESULT), IS_OUTPUT,
+                 (struct log_item){LOG_ITEM_OPERATION, .text = operation_words(op, text), .op = op});
 }
 
 static bool event_see(void *context, const struct trace_event *event)
@@ -371,25 +414,29 @@ static bool event_see(void *context, const struct trace_event *event)
         log_lines_end(&t->lines, p->number);
     operations_add_rows(t, event);
     event_add(t, event);
+    if (t->listener)
+        listener_row_add(t, event);
     t->event_has_row = false;
 
     const bool is_late = s->to.given && !s->to.is_event && event->time > s->to.at.time;
     if (s->event_print && !is_late) {
         s->event_print(s->context, event, t->memory);
         if (ftell(t->memory))
-            waiting_add(t, (struct log_row){.text = memory_take(t)});
+            waiting_add(t, (struct log_row){.text = memory_take(t)}, (struct log_item){0});
     }
     if (is_bound(&s->to, event) || is_late)
         range_end(t, t->order);
     return !t->has_ended && !ferror(stdout);
 }
 
-bool log_story_print(const struct log_story *story, uint64_t *rows, struct drd_error *e)
+static bool story_read(const struct log_story *story, const struct log_listener *listener, uint64_t *rows,
+                       struct drd_error *e)
 {
     struct teller t = {story,
                        story->view->run,
                        &story->view->names,
                        steps_create(step_see, &t),
+                       listener,
                        .rows.style = story->style,
                        .has_begun = !story->from.is_event,
                        .first_order = story->from.is_event ? UINT64_MAX : 0,
@@ -415,4 +462,15 @@ bool log_story_print(const struct log_story *story, uint64_t *rows, struct drd_e
     free(t.is_node);
     free(t.is_child);
     return is_read;
+}
+
+bool log_story_print(const struct log_story *story, uint64_t *rows, struct drd_error *e)
+{
+    return story_read(story, NULL, rows, e);
+}
+
+bool log_story_tell(const struct step_view *view, const struct log_listener *listener, struct drd_error *e)
+{
+    uint64_t printed;
+    return story_read(&(struct log_story){.view = view}, listener, &printed, e);
 }

@@ -2,6 +2,7 @@
 #ifndef DRD_VIEWS_LOG_STORY_H
 #define DRD_VIEWS_LOG_STORY_H
 
+#include "history/operations.h"
 #include "views/log_rows.h"
 #include "views/node_names.h"
 #include "views/step_view.h"
@@ -28,5 +29,38 @@ struct log_story {
 };
 
 bool log_story_print(const struct log_story *story, uint64_t *rows, struct drd_error *e);
+
+enum log_item_kind {
+    LOG_ITEM_STEP,
+    LOG_ITEM_START, /* of a process */
+    LOG_ITEM_EXIT,
+    LOG_ITEM_FAULT,
+    LOG_ITEM_OUTPUT,
+    LOG_ITEM_OPERATION,
+    LOG_ITEM_NAMED, /* an event that was asked for */
+};
+
+/* A row as data. It lasts for one call. */
+struct log_item {
+    enum log_item_kind kind;
+    bool is_landmark;
+    const char *text;
+    const struct raft_step *step; /* may be NULL */
+    const struct operation *op;   /* likewise */
+    struct step_at at;            /* A row that is no step has the order of the fact before it. */
+};
+
+struct log_listener {
+    void *context;
+    void (*item)(void *context, const struct log_item *item);
+    /* Comes before the item of the fact's step. `owner` is as steps_owner gives it. */
+    void (*fact)(void *context, const struct raft_observation *seen, const struct step_at *owner);
+    /* The text of a further row for an event that has only steps, or no row. NULL: it needs none. */
+    const char *(*event_text)(void *context, const struct trace_event *event);
+    bool (*is_node)(void *context, uint32_t process);
+};
+
+/* Gives every row to the listener. Nothing folds, and nothing is printed. */
+bool log_story_tell(const struct step_view *view, const struct log_listener *listener, struct drd_error *e);
 
 #endif

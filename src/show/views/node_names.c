@@ -73,7 +73,11 @@ static bool incarnations_add(const struct conclusion_run *run, const char *name,
         return true;
     }
 
-    struct short_names names = short_names_read(run);
+    struct short_names names = {0};
+    if (out->known)
+        short_names_copy(&names, out->known);
+    else
+        names = short_names_read(run);
     const struct short_name *first = short_names_find(&names, name);
     const size_t before = out->count;
     for (const struct short_name *n = first ?: names.item; n < names.item + names.count; n++) {
@@ -112,8 +116,8 @@ bool named_node_find(struct store *s, const char *name, struct named_node *out, 
     return all.count != 0;
 }
 
-static bool whole_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence,
-                             struct drd_error *e)
+static bool whole_event_find(struct store *s, const struct short_names *known, const char *name, uint32_t *process,
+                             uint64_t *sequence, struct drd_error *e)
 {
     const char *at = strrchr(name, '@');
     struct drd_error first = {0};
@@ -123,7 +127,7 @@ static bool whole_event_find(struct store *s, const char *name, uint32_t *proces
     if (!is_well_formed)
         return event_find(s, name, process, sequence, e);
 
-    struct named_nodes all = {.is_one_member = true};
+    struct named_nodes all = {.is_one_member = true, .known = known};
     char *node_name = xstrndup(name, (size_t)(at - name));
     const bool is_node = named_nodes_add(s, node_name, &all, e);
     free(node_name);
@@ -141,7 +145,8 @@ static bool whole_event_find(struct store *s, const char *name, uint32_t *proces
     return is_found;
 }
 
-bool named_step_find(struct store *s, const char *name, struct step_at *out, struct drd_error *e)
+bool named_step_resolve(struct store *s, const struct short_names *known, const char *name, struct step_at *out,
+                        struct drd_error *e)
 {
     const char *at = strrchr(name, '@');
     const char *dot = at ? strchr(at, '.') : NULL;
@@ -150,9 +155,14 @@ bool named_step_find(struct store *s, const char *name, struct step_at *out, str
     *out = (struct step_at){.part = has_part ? (uint32_t)strtoul(dot + 1, NULL, 10) : 0};
 
     char *event = out->part ? xstrndup(name, (size_t)(dot - name)) : xstrdup(name);
-    const bool is_found = whole_event_find(s, event, &out->process, &out->sequence, e);
+    const bool is_found = whole_event_find(s, known, event, &out->process, &out->sequence, e);
     free(event);
     return is_found;
+}
+
+bool named_step_find(struct store *s, const char *name, struct step_at *out, struct drd_error *e)
+{
+    return named_step_resolve(s, NULL, name, out, e);
 }
 
 bool named_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence, struct drd_error *e)

@@ -20,7 +20,8 @@ struct named_node {
 struct named_nodes {
     struct named_node *item; /* The caller frees it. */
     size_t count;
-    bool is_one_member; /* Set by the caller. Otherwise "n2" also means n2.1 and n2.2. */
+    bool is_one_member;              /* Set by the caller. Otherwise "n2" also means n2.1 and n2.2. */
+    const struct short_names *known; /* NULL: they are read from the run */
 };
 
 /* Adds the node once for each name that its processes had. If there is no such node, `e` lists the nodes of the run. */
@@ -30,6 +31,9 @@ bool named_nodes_have(const struct named_nodes *all, const struct store_process 
 bool named_node_find(struct store *s, const char *name, struct named_node *out, struct drd_error *e);
 /* As event_find, for any name of the node, and for a step: "n3@412.17". It does not check that the part exists. */
 bool named_step_find(struct store *s, const char *name, struct step_at *out, struct drd_error *e);
+/* The same for a caller that has a model, and so saves a pass over the run. */
+bool named_step_resolve(struct store *s, const struct short_names *known, const char *name, struct step_at *out,
+                        struct drd_error *e);
 /* The same for a command that works on system calls. A step stands for its event. */
 bool named_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence, struct drd_error *e);
 /* For commands that select whole processes: sets `wanted` for the processes of these nodes, and warns if

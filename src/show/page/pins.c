@@ -1,0 +1,171 @@
+#include "page/pins.h"
+
+#include <stdlib.h>
+
+#include "account/account.h"
+#include "cause/cause.h"
+#include "clients/checked.h"
+#include "conclude/reproduce.h"
+#include "describe/beside.h"
+#include "history/operation_words.h"
+#include "promise/promise.h"
+#include "promise/requests.h"
+#include "util/alloc.h"
+#include "util/text.h"
+#include "verdict/names.h"
+#include "views/node_names.h"
+#include "why/answer.h"
+
+struct pin *pins_add(struct pins *all, enum pin_role role, const struct step_at *at, const char *text)
+{
+    const struct verdict *v = all->verdict;
+    const struct store_process *p = store_process_find(v->process, v->processes, at->process);
+    if (!p)
+        return NULL;
+
+    struct pin *pin = ARRAY_ADD(all->item, all->count);
+    *pin = (struct pin){role, *at, .text = xstrdup(text)};
+    event_name(p, at->sequence, pin->name, sizeof pin->name);
+    return pin;
+}
+
+struct pin *pins_add_named(struct pins *all, enum pin_role role, const char *name, const char *text)
+{
+    struct drd_error ignored = {0}; /* The name may be that of a node, or a time. */
+    struct step_at at;
+    if (!named_step_resolve(all->store, &all->verdict->model->short_names, name, &at, &ignored))
+        return NULL;
+
+    struct pin *pin = pins_add(all, role, &at, text);
+    if (pin)
+        text_copy(name, pin->name, sizeof pin->name);
+    return pin;
+}
+
+static void witness_pin(struct pins *all, enum pin_role role, const struct raft_witness *w, const char *text,
+                        unsigned number)
+{
+    const struct step_at at = {w->process, w->part, .sequence = w->sequence, .order = w->order};
+    struct pin *pin = pins_add(all, role, &at, text);
+    if (!pin)
+        return;
+    verdict_step_name(all->verdict, w, pin->name, sizeof pin->name);
+    pin->number = number;
+}
+
+static void chain_pin(struct pins *all)
+{
+    const struct verdict *v = all->verdict;
+    const bool is_subject = verdict_is_about_finding(v);
+    char text[SENTENCE_MAX];
+    for (unsigned i = 0; i < v->cause.steps; i++) {
+        const struct chain_step *step = &v->cause.step[i];
+        const struct sentence says = verdict_short_sentence(v, &step->says);
+        witness_pin(all, PIN_NAMED, &step->at, sentence_text(&says, text, sizeof text), is_subject ? i + 1 : 0);
+    }
+    for (size_t i = 0; is_subject && i < v->finding->sides; i++) {
+        if (v->finding->side[i].witnesses)
+            witness_pin(all, PIN_VIOLATION, v->finding->side[i].witness, "shows the violation", 0);
+    }
+    if (verdict_is_about_rule(v))
+        witness_pin(all, PIN_CAUSE, &v->cause.rule_break->at, "breaks the rule", 0);
+}
+
+static void operation_pin(struct pins *all, enum pin_role role, const struct operation *op, const struct flow_at *at)
+{
+    char text[OPERATION_WORDS];
+    if (!at->process)
+        return;
+    struct pin *pin =
+        pins_add(all, role, &(struct step_at){at->process, .sequence = at->sequence}, operation_words(op, text));
+    if (pin)
+        pin->op = op;
+}
+
+static void request_pin(struct pins *all, enum pin_role role, const struct promise_request *r)
+{
+    if (r->op)
+        operation_pin(all, role, r->op, r->op->ended.process ? &r->op->ended : &r->served.exchange.answered);
+}
+
+static void operations_pin(struct pins *all)
+{
+    const struct verdict *v = all->verdict;
+    if (v->promise && v->promise->requests) {
+        request_pin(all, PIN_MISSED, &v->promise->requests->write);
+        request_pin(all, PIN_IMPOSSIBLE, &v->promise->requests->read);
+    }
+    if (v->checked && v->checked->subject) {
+        const struct unexplained *u = v->checked->subject;
+        const struct operation *op = v->checked->history.item;
+        if (u->missed != NO_OPERATION)
+            operation_pin(all, PIN_MISSED, &op[u->missed], &op[u->missed].ended);
+        operation_pin(all, PIN_IMPOSSIBLE, &op[u->operation], &op[u->operation].ended);
+    }
+}
+
+static void key_events_pin(struct pins *all)
+{
+    const struct account *a = all->verdict->account;
+    if (!a || verdict_is_about_finding(all->verdict))
+        return;
+    for (unsigned i = 0; i < a->timeline.rows; i++) {
+        const struct key_event *row = &a->timeline.row[i];
+        struct pin *pin = pins_add_named(all, PIN_NAMED, row->event, row->text);
+        if (pin)
+            pin->number = i + 1;
+    }
+}
+
+static void why_pin(struct pins *all, const struct why_answer *why)
+{
+    for (size_t i = 0; i < why->rows; i++) {
+        const struct why_row *row = &why->row[i];
+        char *text = xasprintf("runs %s:%u", text_base_name(row->place.file), row->place.line);
+        pins_add_named(all, PIN_NAMED, row->step, text);
+        free(text);
+    }
+}
+
+/* The place at which the page's replay command stops. A violation and a broken rule have their own pins. */
+static void stop_pin(struct pins *all, const struct diagnostic *screen)
+{
+    const struct verdict *v = all->verdict;
+    const bool has_own_stop = *screen->stop_event && !verdict_is_about_finding(v) && !verdict_is_about_rule(v);
+    if (v->account && v->account->failed)
+        pins_add_named(all, PIN_FAILURE, v->account->event, "the failure is reported");
+    pins_add_named(all, PIN_FAILURE, has_own_stop ? screen->stop_event : reproduce_event(v), "the replay stops here");
+}
+
+void pins_init(struct pins *all, const struct verdict *v, struct store *store, const struct diagnostic *screen,
+               const struct why_answer *why)
+{
+    *all = (struct pins){v, .store = store};
+    operations_pin(all);
+    chain_pin(all);
+    key_events_pin(all);
+    why_pin(all, why);
+    for (const struct diagnostic_fact *f = screen->fact; f < screen->fact + screen->facts; f++) {
+        if (f->kind == FACT_STEP)
+            pins_add_named(all, PIN_NAMED, f->name, f->text);
+    }
+    stop_pin(all, screen);
+}
+
+void pins_fini(struct pins *all)
+{
+    for (size_t i = 0; i < all->count; i++)
+        free(all->item[i].text);
+    free(all->item);
+}
+
+const struct pin *pins_subject(const struct pins *all)
+{
+    const struct pin *best = NULL;
+    for (size_t i = 0; i < all->count; i++) {
+        const struct pin *pin = &all->item[i];
+        if (!best || pin->role > best->role || (pin->role == best->role && pin->at.order >= best->at.order))
+            best = pin;
+    }
+    return best;
+}

@@ -1,0 +1,129 @@
+// Each node's state and log after the present row. What that row changed is marked, and shows its earlier value.
+
+const STATE_FIELDS = {
+    role: "role",
+    term: "term",
+    vote: "vote",
+    last: "log end",
+    commit: "commit",
+    applied: "applied",
+    snapshot: "snapshot"
+};
+const TERM_COLORS = 8;
+
+function heading(scope, text) {
+    return Object.assign(element("th", "", text), {scope, title: text});
+}
+
+function entryText(cell) {
+    return cell?.term === undefined ? "" : `${cell.term} ${cell.text}`;
+}
+
+function entrySign(cell) {
+    if (cell?.applied)
+        return "●";
+    return cell?.committed ? "✓" : "";
+}
+
+class Nodes {
+    constructor(root, run) {
+        this.run = run;
+        this.lanes = [...run.lanes.keys()];
+        const isSeen = (field) => run.states.some((states) => states.some((state) => state[field]));
+        this.fields = Object.keys(STATE_FIELDS).filter(isSeen);
+        this.states = element("div");
+        this.log = element("div", "log");
+        this.log.tabIndex = 0;
+        this.log.hidden = !run.log.changes.length;
+        this.log.setAttribute("role", "group");
+        this.log.setAttribute("aria-label", "The nodes' logs");
+        root.replaceChildren(this.states, this.log);
+    }
+
+    show(row) {
+        if (this.fields.length)
+            this.showStates(row);
+        if (!this.log.hidden)
+            this.showLogs(row);
+    }
+
+    makeTable(className, corner, lines) {
+        const names = [corner, ...this.run.lanes.map((lane) => lane.name)];
+        const head = element("tr", "", ...names.map((name) => heading("col", name)));
+        return element("table", className, element("thead", "", head), element("tbody", "", ...lines));
+    }
+
+    showStates(row) {
+        const lines = this.fields.map((field) => {
+            const cells = this.lanes.map((lane) => this.stateCell(row, lane, field));
+            return element("tr", "", heading("row", STATE_FIELDS[field]), ...cells);
+        });
+        const table = this.makeTable("states", "node", lines);
+        table.prepend(element("caption", "", "As last seen, after ", element("code", "", row.name)));
+        this.states.replaceChildren(table);
+    }
+
+    stateCell(row, lane, field) {
+        const state = this.run.stateAt(lane, row.serial);
+        const now = state?.[field] || "–";
+        const before = this.run.stateAt(lane, row.serial - 1)?.[field] || "–";
+        const cell = element("td", field === "role" || state?.role === "down" ? state?.role : "", now);
+        cell.title = now;
+        cell.classList.toggle("changed", now !== before);
+        if (now !== before && before !== "–")
+            cell.append(" ", element("del", "", before));
+        return cell;
+    }
+
+    showLogs(row) {
+        const {first, last, divergent, full, changes} = this.run.log;
+        const states = this.lanes.map((lane) => this.run.stateAt(lane, row.serial));
+        const now = this.run.logsAt(row.order);
+        const before = row.step ? this.run.logsAt(row.order - 1) : now;
+        const filled = [...now, ...before].flatMap((log) => [...log.values()].filter(entryText));
+        const end = Math.max(0, ...filled.map((cell) => cell.index), ...states.map((state) => state?.last ?? 0));
+        const isKnown = !full || row.order < changes.at(-1).order;
+
+        const lines = [];
+        const count = isKnown ? Math.min(end, last) - first + 1 : 0;
+        for (let i = 0; i < count; i++) {
+            const index = Number(first) + i;
+            const cells =
+                states.map((state, lane) => this.logCell(index, now[lane].get(index), before[lane].get(index), state));
+            const isDivergent = index === divergent;
+            lines.push(element("tr", isDivergent ? "divergent" : "", heading("row", isDivergent ? `✗ ${index}` : index),
+                               ...cells));
+        }
+        this.log.replaceChildren(this.makeTable("", "index", lines));
+        if (first > 1 || end > last || !isKnown) {
+            const limit = isKnown ? `has only indexes ${first} to ${last}` : "lacks the logs of this moment";
+            this.log.append(element("p", "hint", `This file ${limit}. drd blame shows any index.`));
+        }
+
+        const changed = [...this.log.querySelectorAll(".changed")].at(-1);
+        const target = changed ?? this.log.querySelector(".divergent") ?? lines.at(-1);
+        if (target)
+            reveal(this.log, target);
+    }
+
+    logCell(index, now, before, state) {
+        const cell = element("td");
+        if (entryText(now)) {
+            cell.className = `t${now.term % TERM_COLORS}`;
+            cell.title = `term ${now.term}: ${now.text}`;
+            cell.append(element("span", "sign", entrySign(now)), element("strong", "", now.term), ` ${now.text}`);
+        } else if (index <= state?.snapshot) {
+            cell.append("snapshot");
+        } else if (index <= state?.last) {
+            // DRD no longer knows the entry. That is no change of the node's log.
+            cell.append("?");
+            return cell;
+        }
+
+        const isReplaced = entryText(now) !== entryText(before);
+        cell.classList.toggle("changed", isReplaced || entrySign(now) !== entrySign(before));
+        if (isReplaced && entryText(before))
+            cell.append(" ", element("del", "", entryText(before)));
+        return cell;
+    }
+}
