@@ -15,8 +15,9 @@ static const char *const group_names[SCENE_GROUPS] = {
 };
 
 static const char *const pin_role_names[PIN_ROLES] = {
-    [PIN_DETAIL] = "detail",         [PIN_NAMED] = "named",         [PIN_MISSED] = "missed", [PIN_FAILURE] = "failure",
-    [PIN_IMPOSSIBLE] = "impossible", [PIN_VIOLATION] = "violation", [PIN_CAUSE] = "cause",   [PIN_PARTING] = "parting",
+    [PIN_DETAIL] = "detail",       [PIN_NAMED] = "named", [PIN_MISSED] = "missed",
+    [PIN_FAILURE] = "failure",     [PIN_STOP] = "stop",   [PIN_IMPOSSIBLE] = "impossible",
+    [PIN_VIOLATION] = "violation", [PIN_CAUSE] = "cause", [PIN_PARTING] = "parting",
 };
 
 void data_put_text(struct json_writer *j, const char *key, const char *text)

@@ -12,7 +12,7 @@
 #include "util/text.h"
 
 #define TICKS_MOST 300    /* the latest incidents that the test did not cause */
-#define ACTIONS_MOST 1000 /* the latest lines of a workload */
+#define ACTIONS_MOST 1000 /* the latest */
 
 struct timeline {
     const struct report_run *run;
@@ -167,12 +167,25 @@ static uint64_t line_serial(const struct scene *s, const struct workload_event *
     return 0;
 }
 
+/* DRD's client for services also reports its writes as actions. */
+static bool is_of_operator(const struct timeline *t, const struct workload_event *e)
+{
+    const struct verdict *v = t->run->verdict;
+    for (size_t i = 0; v->account && i < v->account->actions.count; i++) {
+        if (v->account->actions.item[i].time == run_view_since(t->scene->run, e->time))
+            return true;
+    }
+    return !v->is_service;
+}
+
 static void put_actions(struct timeline *t, const struct workload_log *log)
 {
-    for (size_t i = log->events - MIN(log->events, ACTIONS_MOST); i < log->events; i++) {
+    size_t count = 0;
+    for (size_t i = log->events; i-- > 0 && count < ACTIONS_MOST;) {
         const struct workload_event *action = &log->event[i];
-        if (action->line.verb != WORKLOAD_ACTION)
+        if (action->line.verb != WORKLOAD_ACTION || !is_of_operator(t, action))
             continue;
+        count++;
 
         const struct workload_event *result = action_result(log, action);
         const bool has_failed = result && result->line.verb == WORKLOAD_FAILED;
@@ -227,8 +240,8 @@ static void put_served(struct timeline *t)
         char *text = scene_operation_words(s, op);
         char *track = xasprintf("asking %s", s->lane[op->lane].name);
         put_item(t, &(struct item){operation_kind(role_of_side[op->side], op->is_done, op->request.kind == CLIENT_GET),
-                                   op->from, op->is_answered ? op->to : UINT64_MAX, text, .track = track,
-                                   .serial = row ? row->serial : 0, .is_in_window = op->side != 0});
+                                   op->from, op->to, text, .track = track, .serial = row ? row->serial : 0,
+                                   .is_in_window = op->side != 0});
         free(text);
         free(track);
     }

@@ -57,7 +57,7 @@ static void put_row(const struct table *t, uint64_t row, FILE *out)
 void report_logs(const struct report *r, size_t run, FILE *out)
 {
     const struct scene *s = &r->run[run].scene;
-    const struct raft_finding *f = s->verdict->finding;
+    const struct raft_finding *f = scene_finding(s);
     if (!s->log.last)
         return;
     struct table *t = xcalloc(1, sizeof *t);

@@ -149,7 +149,7 @@ static bool shows_violation(const struct verdict *v, const struct raft_witness *
 static const char *step_class(const struct verdict *v, const struct chain_step *step)
 {
     const struct raft_break *b = v->cause.rule_break;
-    if (b && b->at.process == step->at.process && b->at.sequence == step->at.sequence)
+    if (b && b->at.process == step->at.process && b->at.sequence == step->at.sequence && b->at.part == step->at.part)
         return "cause";
     return shows_violation(v, &step->at) ? "violation" : "";
 }
@@ -179,7 +179,7 @@ static void put_time(const struct report_run *r, const struct raft_witness *at, 
 
 void report_chain(const struct report *r, size_t run, FILE *out)
 {
-    const struct verdict *v = r->run[run].verdict;
+    const struct verdict *v = pins_violation(r->run[run].verdict) ?: r->run[run].verdict;
     if (v->autopsy)
         return;
     fputs(v->cause.steps ? "<ol class=\"chain\">\n" : "", out);
@@ -209,7 +209,7 @@ static const char *class_of(const struct key_event *row)
 void report_moments(const struct report *r, size_t run, FILE *out)
 {
     const struct account *a = r->run[run].verdict->account;
-    if (!r->run[run].incidents || verdict_is_about_finding(r->run[run].verdict) || !a || !a->timeline.rows)
+    if (!r->run[run].incidents || pins_violation(r->run[run].verdict) || !a || !a->timeline.rows)
         return;
 
     const struct key_events *k = &a->timeline;

@@ -53,10 +53,22 @@ static void witness_pin(struct pins *all, enum pin_role role, const struct raft_
     pin->number = number;
 }
 
+const struct verdict *pins_violation(const struct verdict *v)
+{
+    if (verdict_is_about_finding(v))
+        return v;
+    return claims_cause_kind(&v->claims) == CLAIM_VIOLATION ? verdict_violation(v) : NULL;
+}
+
 static void chain_pin(struct pins *all)
 {
-    const struct verdict *v = all->verdict;
-    const bool is_subject = verdict_is_about_finding(v);
+    const struct verdict *v = pins_violation(all->verdict) ?: all->verdict;
+    const bool is_subject = pins_violation(all->verdict) != NULL;
+    const bool is_own_cause = v != all->verdict && v->cause.rule_break && v->cause.evidence != CLAIM_POSSIBLE;
+    const bool has_cause = is_own_cause || verdict_is_about_rule(all->verdict);
+    if (!is_subject && !has_cause)
+        return;
+
     char text[SENTENCE_MAX];
     for (unsigned i = 0; i < v->cause.steps; i++) {
         const struct chain_step *step = &v->cause.step[i];
@@ -67,7 +79,7 @@ static void chain_pin(struct pins *all)
         if (v->finding->side[i].witnesses)
             witness_pin(all, PIN_VIOLATION, v->finding->side[i].witness, "shows the violation", 0);
     }
-    if (verdict_is_about_rule(v))
+    if (has_cause)
         witness_pin(all, PIN_CAUSE, &v->cause.rule_break->at, "breaks the rule", 0);
 }
 
@@ -107,7 +119,7 @@ static void operations_pin(struct pins *all)
 static void key_events_pin(struct pins *all)
 {
     const struct account *a = all->verdict->account;
-    if (!a || verdict_is_about_finding(all->verdict))
+    if (!a || pins_violation(all->verdict))
         return;
     for (unsigned i = 0; i < a->timeline.rows; i++) {
         const struct key_event *row = &a->timeline.row[i];
@@ -131,10 +143,11 @@ static void why_pin(struct pins *all, const struct why_answer *why)
 static void stop_pin(struct pins *all, const struct diagnostic *screen)
 {
     const struct verdict *v = all->verdict;
-    const bool has_own_stop = *screen->stop_event && !verdict_is_about_finding(v) && !verdict_is_about_rule(v);
-    if (v->account && v->account->failed)
+    if (v->account && v->account->failed && failure_has_message(v))
         pins_add_named(all, PIN_FAILURE, v->account->event, "the failure is reported");
-    pins_add_named(all, PIN_FAILURE, has_own_stop ? screen->stop_event : reproduce_event(v), "the replay stops here");
+    if (!pins_violation(v) && !verdict_is_about_rule(v))
+        pins_add_named(all, PIN_STOP, *screen->stop_event ? screen->stop_event : reproduce_event(v),
+                       "the replay stops here");
 }
 
 void pins_init(struct pins *all, const struct verdict *v, struct store *store, const struct diagnostic *screen,

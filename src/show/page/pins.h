@@ -14,6 +14,7 @@ enum pin_role {
     PIN_NAMED,
     PIN_MISSED, /* an acknowledged write that a read did not see */
     PIN_FAILURE,
+    PIN_STOP,       /* of the page's replay command */
     PIN_IMPOSSIBLE, /* an operation that no order explains */
     PIN_VIOLATION,
     PIN_CAUSE,
@@ -48,6 +49,8 @@ void pins_fini(struct pins *all);
 /* A result lasts until the next pin is added. NULL: the run has no such event. */
 struct pin *pins_add(struct pins *all, enum pin_role role, const struct step_at *at, const char *text);
 struct pin *pins_add_named(struct pins *all, enum pin_role role, const char *name, const char *text);
+/* The violation that is the subject; in a test with several clusters it may not be `v`. NULL: there is none. */
+const struct verdict *pins_violation(const struct verdict *v);
 /* The page opens at the last pin with the highest role. NULL: there is none. */
 const struct pin *pins_subject(const struct pins *all);
 

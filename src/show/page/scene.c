@@ -45,6 +45,20 @@ static void step_state_add(struct scene *s, const struct scene_row *row, const s
         state_add(s, row, row->lane, &step->after);
 }
 
+/* A node that only waits until the test's teardown is not down. */
+static bool is_end(const struct scene *s, const struct log_item *item)
+{
+    if (item->kind != LOG_ITEM_LAST_EVENT)
+        return item->kind == LOG_ITEM_EXIT;
+
+    const struct store_process *p = run_view_process(s->run, item->at.process);
+    for (const struct store_process *later = p; later < s->run->process + s->run->count; later++) {
+        if (later->incarnation > p->incarnation && text_is(later->node, p->node))
+            return true;
+    }
+    return s->incidents && incidents_end_of(s->incidents, p);
+}
+
 static void exit_states_add(struct scene *s, const struct scene_row *row)
 {
     const uint32_t lanes = scene_process_lanes(s, row->at.process);
@@ -90,6 +104,21 @@ static void messages_add(struct scene *s, struct scene_row *row, const struct ra
             map_put(&s->flying, m->order, m);
         }
     }
+}
+
+/* The request and the answer of a client's operation. */
+static void exchange_add(const struct scene *s, struct scene_row *row, const struct operation *op)
+{
+    int lane = 0;
+    while (lane < (int)s->lanes && !text_is(s->lane[lane].host, op->node))
+        lane++;
+    if (lane == (int)s->lanes || op->outcome == OPERATION_UNSENT)
+        return;
+
+    row->message = xcalloc(2, sizeof *row->message);
+    row->message[row->messages++] = (struct scene_message){lane, .is_sent = true};
+    if (op->outcome != OPERATION_UNANSWERED)
+        row->message[row->messages++] = (struct scene_message){.peer = lane};
 }
 
 /* ---- rows ---- */
@@ -174,7 +203,10 @@ static void item_see(void *context, const struct log_item *item)
     if (step) {
         messages_add(s, row, step);
         step_state_add(s, row, step);
-    } else if (item->kind == LOG_ITEM_EXIT) {
+    } else if (item->op) {
+        s->has_history = true;
+        exchange_add(s, row, item->op);
+    } else if (is_end(s, item)) {
         exit_states_add(s, row);
     } else if (item->kind == LOG_ITEM_START && lane != SCENE_TEST) {
         state_add(s, row, lane, &(struct step_state){0});
@@ -190,7 +222,7 @@ static void fact_see(void *context, const struct raft_observation *seen, const s
     if (lane == SCENE_TEST)
         return;
     if (f->kind == RAFT_FACT_SENT && f->message->type < RAFT_CLIENT_REQUEST)
-        s->lane[lane].sends_bytes = !fact_is_probed(f) && !text_is(f->protocol, "marks");
+        s->lane[lane].sends_bytes = !fact_is_probed(f) && !text_is(f->protocol, "mark");
     scene_pins_see_fact(s, seen, owner);
     scene_log_see(s, seen, lane, step);
     scene_clients_see(s, seen, lane, step);
@@ -205,10 +237,10 @@ bool scene_init(struct scene *s, const struct run_view *run, struct pins *pins, 
                 size_t limit, struct drd_error *e)
 {
     const struct verdict *v = pins->verdict;
-    *s = (struct scene){v, run, pins, .names = {v->model, run->process, run->count}};
+    *s = (struct scene){v, run, pins, incidents, .names = {v->model, run->process, run->count}};
     if (v->autopsy) /* Files have no order of events. */
         return true;
-    scene_lanes_init(s, incidents);
+    scene_lanes_init(s);
     scene_log_init(s);
     scene_pins_begin(s);
 
@@ -216,6 +248,9 @@ bool scene_init(struct scene *s, const struct run_view *run, struct pins *pins, 
     const struct log_listener listener = {s, item_see, fact_see, scene_pins_text, has_lane};
     if (!log_story_tell(&view, &listener, e))
         return false;
+    /* If the clients' own history is known, the nodes' view of it would only repeat it. */
+    if (s->has_history && !scene_conflict(s))
+        s->clients.count = s->clients.seen = 0;
     scene_select(s, limit);
     return true;
 }

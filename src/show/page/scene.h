@@ -130,6 +130,7 @@ struct scene {
     const struct verdict *verdict;
     const struct run_view *run;
     struct pins *pins;
+    const struct incidents *incidents; /* may be NULL */
     struct step_names names;
     struct scene_lane lane[SCENE_LANES];
     size_t lanes;
@@ -145,6 +146,7 @@ struct scene {
     struct scene_clients clients;
 
     /* For the pass. */
+    bool has_history;                       /* from clients or a checker */
     struct map pinned_events, pinned_steps; /* sets */
     struct map flying;                      /* struct scene_message, by the order of its sending */
 };
@@ -160,8 +162,9 @@ void scene_select(struct scene *s, size_t limit);
 void scene_row_fini(struct scene *s, struct scene_row *row);
 
 /* scene_lanes.c */
-void scene_lanes_init(struct scene *s, const struct incidents *incidents);
+void scene_lanes_init(struct scene *s);
 bool scene_has_raft(const struct scene *s);
+const struct raft_finding *scene_finding(const struct scene *s); /* of the drawn cluster; may be NULL */
 int scene_node_lane(const struct scene *s, int node);
 uint32_t scene_process_lanes(const struct scene *s, uint32_t process);
 int scene_process_lane(const struct scene *s, uint32_t process); /* SCENE_TEST unless it has exactly one */
@@ -178,6 +181,8 @@ void scene_log_init(struct scene *s);
 void scene_log_see(struct scene *s, const struct raft_observation *seen, int lane, uint64_t step);
 const char *scene_entry_text(const struct raft_entry *entry); /* may be "" */
 void scene_clients_see(struct scene *s, const struct raft_observation *seen, int lane, uint64_t step);
+/* The two operations that contradict each other, or NULL. */
+const struct client_conflict *scene_conflict(const struct scene *s);
 /* The text of a value with this digest, if an operation or its log entry has it; otherwise NULL. */
 const char *scene_value_text(const struct scene *s, uint64_t value);
 void scene_name_values(const struct scene *s, struct client_conflict *conflict);      /* fills in those texts */

@@ -11,17 +11,17 @@
 
 #define TIME_STEP 100
 
-/* The two operations that contradict each other, or NULL. */
-static const struct client_conflict *scene_conflict(const struct scene *s)
+const struct client_conflict *scene_conflict(const struct scene *s)
 {
     const struct raft_model *m = s->verdict->model;
-    if (!s->verdict->finding)
+    const struct raft_finding *f = scene_finding(s);
+    if (!f)
         return NULL;
-    if (s->verdict->finding->conflict)
-        return s->verdict->finding->conflict;
+    if (f->conflict)
+        return f->conflict;
 
     for (size_t i = 0; i < m->findings; i++) {
-        if (m->finding[i].conflict && m->finding[i].cluster == s->verdict->finding->cluster)
+        if (m->finding[i].conflict && m->finding[i].cluster == f->cluster)
             return m->finding[i].conflict;
     }
     return NULL;

@@ -8,14 +8,25 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
+const struct raft_finding *scene_finding(const struct scene *s)
+{
+    const struct verdict *v = s->verdict;
+    if (pins_violation(v))
+        return pins_violation(v)->finding;
+    const bool is_elsewhere =
+        v->finding && v->failed_cluster && v->failed_cluster != &v->model->cluster[v->finding->cluster];
+    return is_elsewhere ? NULL : v->finding;
+}
+
 /* The cluster in which something went wrong. Raft groups share their processes, so only one of them is ever drawn:
  * without a failure, the group that committed most. SIZE_MAX: all clusters are drawn. */
-static size_t cluster_choose(const struct verdict *v)
+static size_t cluster_choose(const struct scene *s)
 {
+    const struct verdict *v = s->verdict;
     const struct raft_model *m = v->model;
     const struct stall *stall = stalls_failure(v->stalls);
-    if (v->finding && !(v->is_violation_apart && v->failed_cluster))
-        return v->finding->cluster;
+    if (scene_finding(s))
+        return scene_finding(s)->cluster;
     if (stall)
         return stall->period.cluster;
     if (verdict_is_about_rule(v))
@@ -36,7 +47,7 @@ static size_t cluster_choose(const struct verdict *v)
 static void nodes_add(struct scene *s)
 {
     const struct raft_model *m = s->verdict->model;
-    const size_t cluster = cluster_choose(s->verdict);
+    const size_t cluster = cluster_choose(s);
     for (int i = 0; i < (int)m->nodes; i++) {
         const struct store_process *p = run_view_process(s->run, m->node[i].process);
         const bool is_wanted = cluster == SIZE_MAX || m->node[i].cluster == cluster;
@@ -85,11 +96,11 @@ static int by_name(const void *one, const void *other)
     return strverscmp(a->name, b->name) ?: a->node - b->node;
 }
 
-void scene_lanes_init(struct scene *s, const struct incidents *incidents)
+void scene_lanes_init(struct scene *s)
 {
     const struct raft_model *m = s->verdict->model;
     nodes_add(s);
-    servers_add(s, incidents);
+    servers_add(s, s->incidents);
     qsort(s->lane, s->lanes, sizeof *s->lane, by_name);
 
     s->lanes_of = xcalloc(s->run->count + 1, sizeof *s->lanes_of);

@@ -46,7 +46,7 @@ static uint64_t differs_first(const struct scene *s, uint64_t lowest, uint64_t h
 static void rows_choose(struct scene *s)
 {
     struct scene_log *log = &s->log;
-    const struct raft_finding *f = s->verdict->finding;
+    const struct raft_finding *f = scene_finding(s);
     uint64_t lowest = UINT64_MAX, highest = 0;
     for (size_t i = 0; i < s->lanes; i++) {
         const struct raft_node *n = node_of((struct raft_model *)s->verdict->model, &s->lane[i]);

@@ -61,6 +61,8 @@ static bool is_row_of(const struct pin *pin, const struct log_item *item)
 {
     if (item->step)
         return pin->step == item->at.order;
+    if (item->kind == LOG_ITEM_START) /* The step of a start has no row if it shows no state. */
+        return pin->at.process == item->at.process && pin->at.sequence == item->at.sequence;
     return waits_at(pin, item->at.process, item->at.sequence) && !is_other_operation(pin->op, item->op);
 }
 

@@ -37,8 +37,9 @@ struct teller {
     struct waiting_row *waiting;
     size_t first_waiting, waitings, capacity;
 
-    bool *is_node;  /* as run_view.process */
-    bool *is_child; /* likewise: it only inherited the name of a node, so its start and exit are not the node's */
+    bool *is_node;    /* as run_view.process */
+    bool *is_child;   /* likewise: it only inherited the name of a node, so its start and exit are not the node's */
+    bool *is_running; /* likewise: the pass is between its first and its last event */
     const struct store_process **ending; /* by the time of their ends */
     size_t endings, ended;
 
@@ -238,6 +239,7 @@ static void nodes_find(struct teller *t)
 {
     const struct raft_model *m = t->names->model;
     t->is_node = xcalloc(t->run->count + 1, sizeof *t->is_node);
+    t->is_running = xcalloc(t->run->count + 1, sizeof *t->is_running);
     t->is_child = xcalloc(t->run->count + 1, sizeof *t->is_child);
     for (const struct raft_process *r = m->process; r < m->process + m->processes; r++) {
         const struct store_process *p = run_view_process(t->run, r->number);
@@ -261,19 +263,30 @@ static void nodes_find(struct teller *t)
 }
 
 /* A killed process has no event for its end, so the row has the name of its last event. */
+static void end_add(struct teller *t, const struct store_process *p)
+{
+    char text[SHOW_STATUS] = "ends after this event";
+    struct log_item item = {LOG_ITEM_EXIT, .text = text};
+    if (p->status >= 0)
+        text_end(p->status, text, sizeof text);
+    else if (show_is_killed(t->run, p))
+        text_copy("is killed by DRD after this event", text, sizeof text);
+    else
+        item.kind = LOG_ITEM_LAST_EVENT;
+    note_add(t, &(struct flow_at){p->number, p->events - 1, p->end, 0}, LOG_KIND(EXIT), IS_LANDMARK, item);
+}
+
+/* The causal order may put the events of a process after the time of its end. That end then waits for them. */
 static void ends_add(struct teller *t, uint64_t before)
 {
-    for (; t->ended < t->endings && t->ending[t->ended]->end < before; t->ended++) {
-        const struct store_process *p = t->ending[t->ended];
-        char text[SHOW_STATUS] = "ends after this event";
-        if (!is_node(t, p->number))
+    for (size_t i = t->ended; i < t->endings && t->ending[i]->end < before; i++) {
+        const struct store_process *p = t->ending[i];
+        if (t->is_running[p - t->run->process] && before != UINT64_MAX)
             continue;
-        if (p->status >= 0)
-            text_end(p->status, text, sizeof text);
-        else if (show_is_killed(t->run, p))
-            text_copy("is killed by DRD after this event", text, sizeof text);
-        note_add(t, &(struct flow_at){p->number, p->events - 1, p->end, 0}, LOG_KIND(EXIT), IS_LANDMARK,
-                 (struct log_item){LOG_ITEM_EXIT, .text = text});
+        t->ending[i] = t->ending[t->ended];
+        t->ending[t->ended++] = p;
+        if (is_node(t, p->number))
+            end_add(t, p);
     }
 }
 
@@ -407,6 +420,8 @@ static bool event_see(void *context, const struct trace_event *event)
     const struct log_story *s = t->story;
     const struct store_process *p = run_view_process(t->run, event->process);
     ends_add(t, event->time);
+    if (p)
+        t->is_running[p - t->run->process] = event->sequence + 1 < p->events;
     if (is_bound(&s->from, event))
         range_begin(t, t->order + 1);
     log_lines_see(&t->lines, event, p && t->is_node[p - t->run->process]);
@@ -461,6 +476,7 @@ static bool story_read(const struct log_story *story, const struct log_listener 
     free(t.ending);
     free(t.is_node);
     free(t.is_child);
+    free(t.is_running);
     return is_read;
 }
 

@@ -34,6 +34,7 @@ enum log_item_kind {
     LOG_ITEM_STEP,
     LOG_ITEM_START, /* of a process */
     LOG_ITEM_EXIT,
+    LOG_ITEM_LAST_EVENT, /* The process may have waited for long before it ended. */
     LOG_ITEM_FAULT,
     LOG_ITEM_OUTPUT,
     LOG_ITEM_OPERATION,

@@ -26,12 +26,12 @@ class Answer {
         this.root.replaceChildren(head);
         row.messages.forEach((message) => head.append(...this.messageWords(message)));
 
-        const sent = row.messages.find((message) => message.event);
+        const sent = row.messages.find((message) => message.event && !message.lost);
         if (row.step && this.run.replays)
-            this.addCommand("the lines that it ran", `drd why ${run} ${shellWord(row.name)}`);
+            this.addCommand("list its lines", `drd why ${run} ${shellWord(row.name)}`);
         if (sent && this.run.replays)
             this.addCommand("lose its message", `drd whatif ${run} --drop ${shellWord(sent.event)}`);
-        this.addCommand("all about it", `drd show ${shellWord(`${this.run.name}@${row.name}`)}`);
+        this.addCommand("see the details", `drd show ${shellWord(`${this.run.name}@${row.name}`)}`);
     }
 
     messageWords(message) {

@@ -71,7 +71,7 @@ class Nodes {
         cell.title = now;
         cell.classList.toggle("changed", now !== before);
         if (now !== before && before !== "–")
-            cell.append(" ", element("del", "", before));
+            cell.append(" ", element("span", "was", `(was ${before})`));
         return cell;
     }
 
@@ -84,10 +84,12 @@ class Nodes {
         const end = Math.max(0, ...filled.map((cell) => cell.index), ...states.map((state) => state?.last ?? 0));
         const isKnown = !full || row.order < changes.at(-1).order;
 
+        // One row stands for the indexes that no log has any more.
+        const begin = Math.max(first, Math.min(end, ...filled.map((cell) => cell.index - 1)));
+        const count = isKnown ? Math.min(end, last) - begin + 1 : 0;
         const lines = [];
-        const count = isKnown ? Math.min(end, last) - first + 1 : 0;
         for (let i = 0; i < count; i++) {
-            const index = Number(first) + i;
+            const index = begin + i;
             const cells =
                 states.map((state, lane) => this.logCell(index, now[lane].get(index), before[lane].get(index), state));
             const isDivergent = index === divergent;
@@ -123,7 +125,7 @@ class Nodes {
         const isReplaced = entryText(now) !== entryText(before);
         cell.classList.toggle("changed", isReplaced || entrySign(now) !== entrySign(before));
         if (isReplaced && entryText(before))
-            cell.append(" ", element("del", "", entryText(before)));
+            cell.append(" ", element("span", "was", `(was ${entryText(before)})`));
         return cell;
     }
 }

@@ -5,6 +5,7 @@ const TRACK_HEIGHT = 19;
 const SCALE_HEIGHT = 20;
 const MARK_SIZE = 16;
 const LETTER_WIDTH = 6.5;
+const TEXT_HEIGHT = 10;
 const BAR_LEAST = 4;
 const LEVELS_MOST = 3; // of concurrent operations in one track
 const DRAG_LEAST = 4;
@@ -32,7 +33,7 @@ function nodeItems(run, lane) {
         ...lives.map((life) => ({...life, kind: "life", serial: 0, text: `${name} runs`})),
         ...terms.map((term) => {
             const label = `leads term ${term.value}`;
-            return {...term, kind: "leads", label, text: `${name} ${label}`};
+            return {...term, kind: "leads", label, shortLabel: `term ${term.value}`, text: `${name} ${label}`};
         }),
     ];
 }
@@ -53,15 +54,19 @@ const isSubject = (item) => /impossible|missed/.test(item.kind);
 
 function tracksOf(run) {
     const items = [...run.lanes.flatMap((_, lane) => nodeItems(run, lane)), ...run.timeline.items];
+    const isBehind = (item) => Number(item.kind === "fault" || item.kind === "life");
+    items.sort((a, b) => isBehind(b) - isBehind(a));
     const lanes = [...run.lanes.keys(), TEST_LANE].map(
         (lane) => { return {name: run.laneName(lane), items: items.filter((item) => item.lane === lane), levels: 1}; });
     const names = [...new Set(items.flatMap((item) => item.track ?? []))];
     names.sort((a, b) => a.localeCompare(b, "en", {numeric: true}));
     const others = names.map((name) => {
-        const own = items.filter((item) => item.track === name);
-        return {name, items: own, levels: assignLevels(own.filter((item) => !item.label && !isSubject(item)))};
+        const own = items.filter((item) => item.track === name && !isSubject(item));
+        return {name, items: own, levels: assignLevels(own.filter((item) => !item.label))};
     });
-    return [...lanes, ...others].filter((track) => track.items.length);
+    // The operations of the subject have tracks of their own, so that nothing covers their words.
+    const subjects = items.filter(isSubject).map((item) => ({name: item.track, items: [item], levels: 1}));
+    return [...lanes, ...others, ...subjects].filter((track) => track.items.length);
 }
 
 class Timeline {
@@ -80,7 +85,7 @@ class Timeline {
                             button("all", "Show the whole run", () => this.zoom(Infinity))));
         root.hidden = !this.tracks.length;
 
-        const {from, to} = run.timeline;
+        const {from, to} = run.timeline.from < run.timeline.to ? run.timeline : {from: 0, to: run.timeline.end};
         const margin = (to - from) / 20;
         this.setWindow(from - margin, to - from + 2 * margin);
         this.listen();
@@ -178,18 +183,20 @@ class Timeline {
     drawTrack(track, top, height) {
         const letters = Math.floor(TRACK_NAMES / LETTER_WIDTH) - 1;
         const name = track.name.length > letters ? "…" + track.name.slice(1 - letters) : track.name;
-        if (height >= 9 || track.items.some(isSubject))
+        if (height >= TEXT_HEIGHT || track.items.some(isSubject))
             draw(draw(this.svg, "text", {x: 6, y: top + height / 2 + 4, class: "name"}, name), "title", {}, track.name);
 
         // What is drawn last is on top.
         const items = track.items.filter((item) => this.isInWindow(item));
+        const marks = this.placeMarks(items.filter(isMark));
         for (const item of items.filter((item) => !isMark(item) && !isSubject(item))) {
             const levels = item.level === undefined ? 1 : track.levels;
-            this.drawBar(item, top + (item.level ?? 0) * height / levels, height / levels);
+            const shape = this.drawBar(item, top + (item.level ?? 0) * height / levels, height / levels);
+            if (item.label && height >= TEXT_HEIGHT)
+                this.drawLabel(shape, item, marks, top + height / 2);
         }
-        const subjects = items.filter(isSubject);
-        subjects.forEach((item) => this.drawSubject(item, top, height, subjects.length > 1));
-        this.drawMarks(items.filter(isMark), top + height / 2);
+        items.filter(isSubject).forEach((item) => this.drawSubject(item, top, height));
+        marks.forEach((mark) => this.drawMark(mark, top + height / 2));
     }
 
     drawShape(item, rectangle) {
@@ -203,40 +210,52 @@ class Timeline {
 
     drawBar(item, top, room) {
         const x = this.x(item.from);
-        const width = Math.max(this.x(item.to) - x, item.kind === "tick" ? 2 : BAR_LEAST);
-        const height = room * ({life: 0.25, tick: 0.5, fault: 0.95}[item.kind] ?? 0.72);
-        const shape = this.drawShape(item, {x, y: top + (room - height) / 2, width, height});
-        const fits = item.label && height >= 9 && item.label.length * LETTER_WIDTH <= width;
-        if (fits)
-            draw(shape, "text", {x: x + width / 2, y: top + room / 2 + 4, class: "middle"}, item.label);
-        return shape;
+        const width = Math.max(this.x(item.to) - x, isSubject(item) ? 2 * BAR_LEAST : BAR_LEAST);
+        if (item.kind === "tick")
+            return this.drawShape(item, {x, y: top + room - BAR_LEAST, width: 2, height: BAR_LEAST});
+        const height = room * ({life: 0.25, fault: 0.95}[item.kind] ?? 0.7);
+        return this.drawShape(item, {x, y: top + (room - height) / 2, width, height});
     }
 
-    /** The words are on the side with more room. If both operations share a track, only the second has words. */
-    drawSubject(item, top, height, sharesTrack) {
+    /** The label is in the bar's widest part without a mark. */
+    drawLabel(shape, item, marks, y) {
+        const [left, right] = [this.x(item.from), this.x(item.to)];
+        const edges = [left, ...marks.map((mark) => mark.x).filter((x) => x > left && x < right), right];
+        const parts = edges.slice(1).map((x, i) => ({width: x - edges[i], middle: (x + edges[i]) / 2}));
+        const [widest] = parts.sort((a, b) => b.width - a.width);
+        const fits = (text) => text && text.length * LETTER_WIDTH <= widest.width - MARK_SIZE;
+        const label = [item.label, item.shortLabel].find(fits);
+        if (label)
+            draw(shape, "text", {x: widest.middle, y: y + 4, class: "middle"}, label);
+    }
+
+    /** The words are on the side with more room. */
+    drawSubject(item, top, height) {
         const shape = this.drawBar(item, top, height);
-        const isImpossible = item.kind.endsWith("impossible");
         const roomBefore = this.x(item.from) - TRACK_NAMES;
         const roomAfter = TRACK_NAMES + this.room - this.x(item.to);
         const letters = Math.floor(Math.max(roomBefore, roomAfter) / LETTER_WIDTH * 0.8);
-        const words = (isImpossible ? "✗ " : "") + item.text;
-        const place = roomBefore > roomAfter ? {x: this.x(item.from) - 6, class: "end"} : {x: this.x(item.to) + 10};
-        if (isImpossible || !sharesTrack)
-            draw(shape, "text", {...place, y: top + height / 2 + 4},
-                 words.length > letters ? words.slice(0, letters) + "…" : words);
+        const words = item.kind.endsWith("impossible") ? `✗ impossible: ${item.text}` : item.text;
+        const place = roomBefore > roomAfter ? {x: this.x(item.from) - 6, class: "end"} : {x: this.x(item.to) + 12};
+        const text = words.length > letters ? words.slice(0, letters) + "…" : words;
+        draw(shape, "text", {...place, y: top + height / 2 + 4}, text);
     }
 
     /** Marks that would overlap move apart, and stay inside the track. */
-    drawMarks(marks, y) {
+    placeMarks(marks) {
         marks.sort((a, b) => a.from - b.from || a.serial - b.serial);
         let x = -Infinity;
-        marks.forEach((mark, i) => {
+        return marks.map((mark, i) => {
             const rightmost = TRACK_NAMES + this.room - (marks.length - 1 - i) * MARK_SIZE;
             x = Math.min(Math.max(this.x(mark.from), x + MARK_SIZE), rightmost);
-            const radius = MARK_SIZE / 2;
-            const shape = this.drawShape(mark, {x: x - radius, y: y - radius, width: MARK_SIZE, height: MARK_SIZE});
-            shape.classList.toggle("bad", this.run.bySerial.get(mark.serial)?.tags.size > 0);
-            draw(shape, "text", {x, y: y + 3.5}, mark.label);
+            return {...mark, x};
         });
+    }
+
+    drawMark(mark, y) {
+        const radius = MARK_SIZE / 2;
+        const shape = this.drawShape(mark, {x: mark.x - radius, y: y - radius, width: MARK_SIZE, height: MARK_SIZE});
+        shape.classList.toggle("bad", this.run.bySerial.get(mark.serial)?.tags.size > 0);
+        draw(shape, "text", {x: mark.x, y: y + 3.5}, mark.label);
     }
 }
