@@ -1,56 +1,69 @@
 #!/bin/sh
-# Runs every "$ " command of the manual as a user types it, and compares the output with the page. It does so in a clean
-# checkout, and in copies of the manuals of the archive and of the Debian package, each with its own drd.
-# The tests in tests/cli follow the same pages, but with shorter searches, and mostly in the checkout.
-#   manual.sh BUILD [checkout|archive|package]...      BUILD must have the target `archive`
+# Runs every "$ " command of the manual as a user types it, and compares the output with the page.
+#   manual.sh BUILD [KIND]...      (default: all kinds)
+# Each kind has its own drd and its own pages:
+#   checkout   a clean clone of HEAD, built by the README's docs/quickstart.sh
+#   git        HEAD, built and installed by docs/install.sh from a file:// URL
+#   archive    BUILD's archive, installed by docs/install.sh; build the target `archive` first
+#   package    BUILD's Debian package, made by cpack and unpacked; tests/cli/package.sh tries dpkg on it
+# It does not run the README's tests/run.sh, or commands without a "$ ". The tests in tests/cli follow the guides' patterns.
 set -eu
 root=$(cd "$(dirname "$0")/../.." && pwd)
-build=$(cd "$1" && pwd)
+build=$(cd "${1:?usage: manual.sh BUILD [checkout|git|archive|package]...}" && pwd)
 shift
-[ $# -gt 0 ] || set -- checkout archive package
+[ $# -gt 0 ] || set -- checkout git archive package
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-unset DRD_STORE DRD_SHIM
+trap 'exit 130' INT TERM
+unset BUILD DRD_STORE DRD_SHIM
 failed=0
 
-# install KIND: sets `manual` and `drd`.
+# Installs this kind, and sets `manual` and `drd`.
 install() {
-    prefix=$scratch/$1
-    case $1 in
-    checkout)
-        git clone -q "$root" "$prefix"
-        manual=$prefix drd=$build/drd
-        return
-        ;;
-    archive) sh "$root/docs/install.sh" --prefix "$prefix" "$build"/drd-*-linux-*.tar.gz >/dev/null ;;
-    package)
-        cpack --config "$build/CPackConfig.cmake" -B "$scratch/cpack" >/dev/null
-        dpkg-deb -x "$scratch"/cpack/drd_*.deb "$prefix"
-        prefix=$prefix/usr
-        ;;
-    esac
+    prefix=$scratch/$kind/usr
     manual=$prefix/share/doc/drd drd=$prefix/bin/drd
+    case $kind in
+    checkout)
+        manual=$scratch/checkout drd=$scratch/checkout/build/drd
+        git clone -q "file://$root" "$manual" && (cd "$manual" && TMPDIR=$scratch sh docs/quickstart.sh)
+        ;;
+    git) sh "$root/docs/install.sh" --prefix "$prefix" "file://$root" ;;
+    archive) sh "$root/docs/install.sh" --prefix "$prefix" "$build"/drd-*-linux-*.tar.gz ;;
+    package)
+        cpack --config "$build/CPackConfig.cmake" -B "$scratch/cpack" && dpkg-deb -x "$scratch"/cpack/drd_*.deb "$scratch/$kind"
+        ;;
+    *) echo "unknown kind; expected checkout, git, archive or package" && false ;;
+    esac
 }
 
 # follow PAGE: pages that continue with the README's run start in its directory. The others get a new copy.
 follow() {
-    if grep -q '^ *\$ \(cd \|.*traces/\)' "$manual/$1"; then
-        start=$scratch/$kind-$(basename "$1" .md)
-        mkdir "$start"
-        cp -R "$manual/docs" "$manual/traces" "$start"
-    else
+    start=$scratch/$kind-$(basename "$1" .md)
+    if ! grep -q '^ *\$ \(cd \|.*traces/\)' "$manual/$1"; then
         start=$scratch/$kind-README/docs/examples/raft
+    elif [ "$kind" = checkout ]; then
+        git clone -q "$manual" "$start" || return
+    else
+        cp -R "$manual" "$start" || return
     fi
 
+    # The README says that terms may differ, so its recording is repeated until they are those of the page.
+    [ "$1" != README.md ] || set -- "$1" "drd record=>sh '$root/tests/tools/usual_runs.sh' drd record"
+    (cd "$start" && /usr/bin/python3 "$root/tests/tools/pages_check.py" "$manual" "$drd" "$@" --prompted)
+}
+
+# step COMMAND...: prints the result and the time, and the output after a failure.
+step() {
     result=ok began=$(date +%s)
-    (cd "$start" && /usr/bin/python3 "$root/tests/tools/pages_check.py" "$manual" "$drd" "$1" --prompted) || result=FAILED failed=1
-    echo "$result  $kind  $1  $(($(date +%s) - began)) s"
+    "$@" >"$scratch/log" 2>&1 || { result=FAILED failed=1 && cat "$scratch/log"; }
+    echo "$result  $kind  $*  $(($(date +%s) - began)) s"
 }
 
 for kind; do
-    install "$kind"
-    for page in $(cd "$manual" && grep -l '^ *\$ ' README.md docs/*.md); do
-        follow "$page"
+    step install
+    [ $result = ok ] || continue
+    for page in README.md $(cd "$manual" && grep -l '^ *\$ ' docs/*.md); do
+        step follow "$page"
     done
 done
 exit $failed
