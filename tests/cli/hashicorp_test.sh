@@ -28,7 +28,7 @@ says "^#0 .* kv.TestDelete (.*kv_test.go:$fails\$" '"TestDelete"' '= 2$' '= 1$'
 
 . "$here/guide.inc"
 examples
-follow 'docs/service.md#Write a workload' 'cd ..=>cd docs/examples' '--until failure=>--until failure --jobs 1'
+follow 'docs/workloads.md#' '--until failure=>--until failure --jobs 1'
 
 # The guide has removed the barrier. With it, the same faults break no promise, and none comes before `ready`.
 cd docs/examples/hashicorp

@@ -26,6 +26,6 @@ grep -q 'only in the simulator' err || wrong "the workload starts servers outsid
 ln -sf "$(command -v etcd)" "$(command -v nats-server)" .
 echo 'snapshot-count: 50' >etcd.yaml
 echo 'max_payload: 65536' >server.conf
-follow 'docs/service.md#etcd and nats-server' '--nodes 1=>--nodes 1 --runs 1' '--snapshot-count=50=>--config-file etcd.yaml'
+follow 'docs/workloads.md#etcd and nats-server' '--nodes 1=>--nodes 1 --runs 1' '--snapshot-count=50=>--config-file etcd.yaml'
 "$drd" explore --server ./nats-server --nodes 1 --runs 1 -- -c server.conf >out 2>err || [ $? = 1 ] || wrong "no run was checked"
 leave

@@ -1,5 +1,5 @@
 #!/bin/sh
-# The guide "Test your service": three processes on hashicorp/raft lose a write in a snapshot, and pass after the fix.
+# The README's service and its guide: three processes on hashicorp/raft lose a write in a snapshot, and pass after the fix.
 #   service_guide.sh BUILD SCRATCH
 # long: builds the Go module of hashicorp/raft
 here=$(cd "$(dirname "$0")" && pwd)
@@ -19,7 +19,14 @@ follow docs/no-leader.md
 sed 's/kv 4/kv 3/' docs/examples/service/failover.sh >fixed.sh
 expect 0 env -C docs/examples/service "$drd" simulate -- sh "$scratch/fixed.sh"
 
-follow 'docs/service.md#' 'catch Procfile=>catch Procfile --jobs 1'
+cd docs/examples/raft
+follow 'README.md#A service in five lines'
+cp out "$scratch/caught"
+cd "$scratch"
+
+# The guide has the same search, so it gets the README's run and output.
+search=$(sed -n 's/^    \$ \(drd catch Procfile.*\)/\1/p' "$root/README.md")
+follow 'docs/service.md#' "$search=>cat '$scratch/caught'"
 expect 0 "$drd" why "$(cd "$DRD_STORE/tags" && echo catch-*-PROMISE)"
 grep -q 'main.go:[0-9]*, in (\*machine).Restore' out && grep -q 'main.go:[0-9]*, in (\*machine).Snapshot' out ||
     wrong "drd why does not lead through the restore to the snapshot"

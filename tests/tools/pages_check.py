@@ -242,12 +242,17 @@ def follow(target: str, options: list[str]) -> None:
 
 def check_guides() -> None:
     folder = os.path.join(sources, "tests/cli")
-    scripts = "".join(text(f"tests/cli/{name}") for name in os.listdir(folder) if name.endswith(".sh"))
+    scripts = "".join(text(f"tests/cli/{name}") for name in os.listdir(folder) if name.endswith((".sh", ".inc")))
     listed = text("README.md").partition("## Guides\n")[2].partition("\n## ")[0]
     prompted = [page for page in pages() if os.path.dirname(page) == "docs" and re.search(r"^ +\$ (?!.*traces/)", text(page), re.M)]
     for page in [*prompted, *re.findall(r"\]\((docs/[\w-]+\.md)\)", listed)]:
         if not re.search(rf"\bfollow '?{re.escape(page)}", scripts):
             wrong(f"{page}: no test in tests/cli follows this guide")
+
+    for section in text("README.md").split("\n## ")[1:]:
+        heading = section.partition("\n")[0]
+        if "\n    $ " in section and f"'README.md#{heading}'" not in scripts:
+            wrong(f"README.md: no test in tests/cli follows the section {heading}")
 
 
 def check_size() -> None:
