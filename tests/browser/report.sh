@@ -1,6 +1,6 @@
 #!/bin/sh
-# drd report in Chromium: opens without an error or a request, lands on the divergence, keys, links, search, filters, two runs side by
-# side, dark, narrow, print, without JavaScript, hostile payloads, accessibility. Screenshots stay in the scratch directory.
+# drd report in Chromium: the panes of four kinds of failure, keys, links, search, filters, two runs, dark, narrow, print,
+# without JavaScript, hostile text, accessibility. Screenshots stay in the scratch directory.
 #   report.sh BUILD SCRATCH
 # long: a browser looks at dozens of pages
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -9,11 +9,12 @@ build=$1
 
 chromium=$(command -v chromium || true) driver=$(command -v chromedriver || true)
 python=/usr/bin/python3
-if [ -z "$chromium" ] || [ -z "$driver" ] || [ ! -x $python ]; then
-    echo "skipped: chromium, chromium-driver or python3 is not installed"
+if [ -z "$chromium" ] || [ -z "$driver" ] || [ ! -x $python ] || ! command -v go >/dev/null; then
+    echo "skipped: chromium, chromium-driver, python3 or go is not installed"
     exit 77
 fi
 
+export GOFLAGS='' GOTOOLCHAIN=local DRD_STORE="$scratch/runs" DEBUGINFOD_URLS=''
 mkdir pages shots
 cp "$root"/traces/T*.drd . # drd report stores its answers in the run
 for run in T*.drd; do
@@ -43,6 +44,32 @@ if [ "$(uname -m)" = x86_64 ]; then
     expect 134 "$drd" simulate --plan plan -o delayed.drd -- ./race
     expect 0 "$drd" shrink --jobs 1 -o race.drd delayed.drd
     expect 0 "$drd" report -o pages/race.html race.drd
+
+    # The README's violation, and a crash of the same Raft. In both, n0 begins the third election.
+    cp "$root"/docs/examples/raft/* .
+    rm race.c # Go would compile it.
+    sed -i 's/^\tcommit(t, network, "c")/\tnodes[0].Campaign()\n&/' raft_test.go
+    go test -c
+    expect 1 "$drd" simulate --seed 1 -o violation.drd -- ./raft.test
+    mkdir crash
+    cp ./*.go go.mod crash
+    sed -i 's/index == len(r.log) ||/index == len(r.log) \&\& index < 2 ||/' crash/raft.go
+    (cd crash && go test -c)
+    expect 2 "$drd" simulate --seed 1 -o crash.drd -- crash/raft.test
+
+    expect 1 env STALL=leaderless STATUS=1 MESSAGE='the key is still missing after 12 s' \
+        "$drd" simulate --seed 1 -o stall.drd -- sh "$root/tests/cluster/workload/stalls.sh" "$build"
+
+    # A service that keeps its keys in memory loses them in a rolling restart.
+    mkdir service
+    cp "$root/tests/cli/service/store.c" service
+    cc -g -I"$root/include" -o store service/store.c
+    printf '%s: ./store memory\n' a b c >Procfile
+    printf 'simulator 2\nworkload\nat 12 operate a restart\n' >plan
+    expect 1 "$drd" simulate --seed 1 --plan plan -o lost.drd Procfile --put 'PUT /KEY/VALUE' --get 'GET /KEY'
+    for kind in violation crash stall lost; do
+        expect 0 "$drd" report -o "pages/$kind.html" "$kind.drd"
+    done
 fi
 
 # axe-core is no Debian package: from the registry of npm, where there is one
@@ -53,7 +80,7 @@ else
     echo "not checked with axe-core: the registry of npm cannot be reached"
 fi
 # shellcheck disable=SC2086
-PYTHONDONTWRITEBYTECODE=1 "$python" "$root/tests/browser/report.py" "$driver" "$chromium" "$PWD/pages" "$PWD/shots" $axe >out 2>err || wrong "in the browser"
+DRD=$drd PYTHONDONTWRITEBYTECODE=1 "$python" "$root/tests/browser/report.py" "$driver" "$chromium" $axe >out 2>err || wrong "in the browser"
 cat out
 find tmp spool -mindepth 1 -delete 2>/dev/null || true
 exit $failed

@@ -17,7 +17,7 @@ nothing_new() { # no file, whole or half, is left by what failed
 expect 0 "$drd" record -o none.drd -- true
 expect 0 "$drd" report -o none.page none.drd
 grep -q '<h1>Passed, and nothing was checked' none.page || wrong "no page for a run without Raft"
-[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' none.page | xargs)" = environment ] || wrong "an empty section"
+[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' none.page | xargs)" = "timeline space logs environment" ] || wrong "an empty section"
 rm none.page
 refuse 128 "drd: no such run: no-such.drd: *" "$drd" report no-such.drd
 refuse 128 "drd: cannot write no/such/dir.html: No such file or directory" "$drd" report -o no/such/dir.html "$root/traces/T05.drd"
@@ -41,13 +41,13 @@ has run.html '<h1>n3 acknowledged index 2 to n1 in term 2 before it was on stabl
 has run.html 'Result: State Machine Safety violated at index 3: n1 applied &quot;x=A&quot; (term 2), but n2 and n3 applied a no-op (term 3)'
 has run.html 'drd replay run.drd --until n3@168 --gdb'
 has run.html 'persistent state is updated on stable storage before responding to RPCs'
-grep -q 'Showing \([0-9]*\) of \1 events' run.html || wrong "how much it shows"
+grep -q 'has \([0-9]*\) of the \1 rows' run.html || wrong "how much it shows"
 [ "$(grep -c '<li class="step' run.html)" -eq 10 ] || wrong "the chain"
 grep -q '<a class="event" href="#n3@168">n3@168</a>.*<span class="tag">cause</span>' run.html || wrong "the cause in the chain"
-[ "$(sed '/^<title>/d; /<ol class="chain"/,/<\/ol>/d; /<svg class="chart/,/<\/svg>/d' run.html | grep -c 'before it was on stable storage')" -eq 1 ] ||
+[ "$(sed '/^<title>/d; /<ol class="chain"/,/<\/ol>/d' run.html | grep -c 'before it was on stable storage')" -eq 1 ] ||
     wrong "outside the chain, the cause is not stated once"
-[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' run.html | xargs)" = "logs space leaders chain words clients environment" ] ||
-    wrong "the logs do not come first"
+[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' run.html | xargs)" = "timeline space logs chain words environment" ] ||
+    wrong "the panes do not come first"
 
 # ---- nothing from outside, and nothing but its own script and style: the hashes are those of what stands there ----
 /usr/bin/python3 - run.html >hashes <<'PYTHON' || wrong "the hashes"
@@ -64,11 +64,16 @@ assert not re.search(rb'(src|href)="(?!#)', body), "an address outside the page"
 PYTHON
 
 # ---- size ----
-expect 0 "$drd" report --max-size 132K -o small.html "$root/traces/T07.drd"
-[ "$(wc -c <small.html)" -le 135168 ] || wrong "larger than --max-size"
-grep -q 'Showing [0-9][0-9][0-9] of 1,[0-9]* events' small.html || wrong "a small one does not say how much it shows"
 expect 0 "$drd" report -o whole.html "$root/traces/T07.drd"
-grep -q 'Showing \(1,[0-9]*\) of \1 events' whole.html || wrong "a whole one does not show all"
+grep -q 'has \([0-9,]*\) of the \1 rows' whole.html || wrong "a whole one does not show all"
+size=$(($(wc -c <whole.html) - 1000))
+expect 0 "$drd" report --max-size $size -o small.html "$root/traces/T07.drd"
+[ "$(wc -c <small.html)" -le $size ] || wrong "larger than --max-size"
+has small.html "This file has $(sh "$root/tests/tools/page_data.sh" small.html '.rows | length') of the"
+
+# An exit comes after the last step of its process, although that step has a later time.
+expect 0 "$drd" log --node n1 "$root/traces/T21.drd"
+tail -n 1 out | grep -q '^n1@570 .*exits' || wrong "n1 acts after its exit"
 
 # ---- a healthy run; one of which not all was seen ----
 expect 0 "$drd" report -o healthy.html "$root/traces/T13.drd"

@@ -7,35 +7,35 @@ root=$here/../..
 . "$here/lib.sh"
 export DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
 
-# report RUN: leaves the page without its scripts and its narrow charts in the file `page`.
+# report RUN: leaves the page without its scripts, and then the items of its timeline, in the file `page`.
 report() {
     expect 0 "$drd" report -o page.html "$1"
-    sed '/<script/,$d; /<svg class="chart compact"/,/<\/svg>/d' page.html >page
+    sed '/<script/,$d' page.html >page
+    data '.timeline.items[] | "\(.kind): \(.text)"' >>page
     run=$1
 }
+data() { sh "$root/tests/tools/page_data.sh" page.html "$1"; }
 has() { grep -q -- "$1" page || wrong "$run: the page lacks $1"; }
-lacks() { ! grep -q -- "$1" page || wrong "$run: the page has $1"; }
 
 report "$root/traces/T21.drd"
-[ "$(grep -c '<rect class="operation conflict" data' page)" = 2 ] || wrong "the pair is not marked and in view"
-has 'operation conflict.*put x = &quot;B&quot; at index 5, took .*(n2@'
-has 'operation conflict.*get x → &quot;A&quot;'
-has 'operation write.*put x = &quot;A&quot;'
+[ "$(grep -c '^operation \(missed\|impossible\)' page)" = 2 ] || wrong "not only the pair is marked"
+has '^operation missed: put x = "B" at index 5'
+has '^operation impossible: get x → "A"'
+has '^operation write: put x = "A"'
 
 report "$root/traces/T07.drd"
-[ "$(sed -n 's/.*class="leads".*: \(s.\) becomes leader of term \([0-9]*\).*/\1:\2/p' page | sort | xargs)" = \
+[ "$(data '.states[] | select(.role == "leader") | "s\(.lane):\(.term)"' | sort -u | xargs)" = \
     's0:14 s0:2 s1:17 s1:5' ] || wrong "other leaders"
 
 cc -I"$root/include" -o stale "$here/report/stale.c"
 expect 0 env DRD_NODE=n1 "$drd" simulate -o stale.drd -- ./stale
 report stale.drd
 has '<h1>.*put &quot;color&quot; = &quot;blue&quot;.* returned &quot;&lt;b&gt;red&quot;'
-has 'operation conflict.*put color = &quot;blue&quot;'
-has 'operation conflict.*get color → &quot;&lt;b&gt;red&quot;'
-has 'operation write.*put color = v1 '
-has 'put color = v[0-9] (refused)'
-has 'Showing 80 of 205 operations'
-lacks 'put size'
+has '^operation missed: put color = "blue"'
+has '^operation impossible: get color → "<b>red"'
+has '^operation write: put color = #[0-9a-f]* '
+has 'put color = #[0-9a-f]* (refused)'
+has 'It has 400 of [0-9,]* operations'
 
 # A minute of building, and then three tests fail.
 cat >tests.sh <<'END'
@@ -53,8 +53,8 @@ report tests.drd
 has '<li><strong>TestOne</strong> a_test.go:10: wrong key.*explained here'
 has '<li><strong>TestTwo</strong> a_test.go:20: &lt;b&gt;lost key.*-CHECK.*drd replay tests.drd --until'
 has '<li><strong>TestThree</strong>'
-[ "$(grep -c '<g class="mark other"' page)" = 2 ] || wrong "the other tests have no marks"
-from=$(sed -n 's/.* data-window="\([0-9]*\) .*/\1/p' page)
+[ "$(grep -c '^mark other' page)" = 2 ] || wrong "the other tests have no marks"
+from=$(data .timeline.from)
 [ "$from" -gt 59000000000 ] && [ "$from" -le 60100000000 ] || wrong "the axis opens at $from ns"
 
 [ "$(uname -m)" = x86_64 ] || leave

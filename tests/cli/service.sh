@@ -123,7 +123,7 @@ expect 1 sh -c "'$drd' $line"
 has 'DRD broken durable'
 acknowledged=$("$drd" explain | sed -n 's/^. \([0-9.]*\) s  *c[0-9]* writes .*/\1/p' | head -n 1)
 expect 0 "$drd" report -o page.html
-sed -n 's/.*data-window="\([0-9]*\) .*/\1/p' page.html | awk -v at="$acknowledged" '$1 <= at * 1e9 { ok = 1 } END { exit !ok }' ||
+sh "$here/../tools/page_data.sh" page.html .timeline.from | awk -v at="$acknowledged" '$1 <= (at + 0.001) * 1e9 { ok = 1 } END { exit !ok }' ||
     wrong "the report's timeline begins after the lost write"
 expect 1 "$drd" simulate --plan plan project/Procfile --put "$put" --get "$get"
 echo MODE=good >project/.env

@@ -159,12 +159,13 @@ EOT
 
 expect 0 "$drd" report --no-source symptoms.drd
 sed '/<script/,$d' symptoms.html >text
-[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' text | xargs)" = "timeline causes moments details connections environment" ] ||
+[ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' text | xargs)" = "timeline space logs causes details connections environment" ] ||
     wrong "the page has other sections"
 ! grep -q 'marks' text || wrong "plain HTTP servers get advice about marks"
-[ "$(grep -c '<g class="mark' text)" -eq 10 ] || wrong "the two sizes of the chart do not mark the five rows"
+sh "$here/../tools/page_data.sh" symptoms.html '.timeline.items[] | "\(.kind): \(.text)"' >>text
+[ "$(grep -c '^mark: ' text)" -eq 5 ] || wrong "the timeline does not mark the five rows"
 says '<li class="symptom">.*n1 answers n2 with HTTP 412 &quot;wrong cluster&quot;, 3 times'
-says '<rect class="faulted".*the disk of n2 is slow'
+says '^fault: .*the disk of n2 is slow'
 says '<tr class="failing"><td>n2</td><td>n1</td><td class="right">3</td>'
 
 scene full <<'EOT'

@@ -74,7 +74,7 @@ is '.diagnostic.commands[-1].command' "drd show linked.drd@$step"
 expect 0 "$drd" show "linked.drd@$step"
 says 'gets AppendEntries 3 .* from n1'
 expect 0 "$drd" report -o page.html linked.drd
-grep -q "<code>$step</code> gets AppendEntries 3" page.html || wrong "the report lacks the step"
+grep -q ">$step</a></code> gets AppendEntries 3" page.html || wrong "the report lacks the step"
 evidence leaderless 'the selection has 2 rows' possible
 says '^POSSIBLE'
 

@@ -80,3 +80,5 @@ PACKAGES_LONG="$PACKAGES_LONG cargo gotestsum python3-pytest python3-pytest-reru
 PACKAGES_STYLE="clang-format-19 clang-tidy-19"
 # The type checker for Python, and its stubs for gdb.
 PACKAGES_STYLE="$PACKAGES_STYLE mypy python3-typeshed"
+# The checkers for the scripts of drd report, and for their tests.
+PACKAGES_STYLE="$PACKAGES_STYLE nodejs node-typescript pyflakes3 black"

@@ -1,9 +1,10 @@
 #!/bin/sh
-# Formatter and linter, on all C and Java files but the older ones that .clang-format-ignore lists.
+# Formatter and linter, on all C, Java and JavaScript files but the older ones that .clang-format-ignore lists.
 #   style.sh format            clang-format-19 with .clang-format; `clang-format-19 -i FILE` mends what it finds
 #   style.sh lint BUILD        clang-tidy-19 with .clang-tidy, on what was compiled in the directory BUILD
 #   style.sh java              javac's warnings, on the Java agent
 #   style.sh types             mypy on the Python files in src, with Debian's stubs for gdb
+#   style.sh page              TypeScript's checker on the scripts of drd report; pyflakes and black on their tests
 # Exit code 77: the program is not installed.
 set -eu
 build=${2:+$(cd "$2" && pwd)}
@@ -21,7 +22,7 @@ need() {
 case ${1-} in
 format)
     need clang-format-19
-    if ! { judged '*.[ch]'; judged '*.java'; } | xargs -r clang-format-19 --dry-run -Werror; then
+    if ! { judged '*.[ch]'; judged '*.java'; find src -name '*.js'; } | xargs -r clang-format-19 --dry-run -Werror; then
         echo "Format these files with: clang-format-19 -i FILE"
         exit 1
     fi
@@ -54,8 +55,17 @@ types)
     find src -name '*.py' -exec /usr/bin/mypy --strict --no-warn-unused-ignores --namespace-packages \
         --explicit-package-bases --cache-dir=/dev/null {} +
     ;;
+page)
+    need /usr/bin/tsc
+    need pyflakes3
+    need /usr/bin/black
+    /usr/bin/tsc --allowJs --checkJs --noEmit --skipLibCheck --target es2022 --noUnusedLocals --noUnusedParameters \
+        --typeRoots src/show/page/web src/show/page/web/*.js
+    pyflakes3 tests/browser
+    /usr/bin/black --quiet --check --diff --line-length 120 --exclude 'webdriver|screenshot' tests/browser
+    ;;
 *)
-    sed -n '2,7s/^# //p' "$0"
+    sed -n '2,8s/^# //p' "$0"
     exit 2
     ;;
 esac
