@@ -235,6 +235,9 @@ static struct lead *row_of_line(const struct trail *t, const struct code_line *l
 
 static bool is_same_execution(const struct lead *a, const struct lead *b)
 {
+    if (a->at.graph != b->at.graph) /* A label has no meaning in another graph. */
+        return false;
+
     uint32_t ops[LINE_OPS];
     const uint32_t earlier = a->label < b->label ? a->label : b->label;
     const uint32_t later = a->label < b->label ? b->label : a->label;
