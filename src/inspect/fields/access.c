@@ -13,6 +13,8 @@ struct inspector *field_replay_open(const struct field_scope *scope, bool goes_b
         .stops_often = true,
         .allowance = allowance_begin("the values of fields", run->process, run->processes),
     };
+    if (!field_budget_spend(scope->budget, BUDGET_PER_REPLAY + scope->until))
+        return NULL;
     return inspector_open(run->store, run->process, run->processes, &options, e);
 }
 

@@ -290,6 +290,8 @@ static void replay_watch(struct watch *w)
     const uint64_t before_end = w->request->end.event ? w->request->end.event - 1 : 0;
     uint64_t next = watchers_switch(w, 0);
     for (size_t stops = 0; next != TRACER_NO_EVENT; stops++) {
+        if (!field_budget_spend(w->request->scope->budget, BUDGET_PER_STOP))
+            return;
         const uint64_t until = w->in->stop->event < before_end ? MIN(next, before_end) : next;
         if (points_set(w))
             inspector_step(w->in);
@@ -339,7 +341,10 @@ static void watchers_reset(struct watch *w)
 
 static bool replays_watch(struct watch *w, struct drd_error *e)
 {
+    const struct field_scope *scope = w->request->scope;
     do {
+        if (w->first_slot && !field_budget_spend(scope->budget, BUDGET_PER_REPLAY + scope->until))
+            return false;
         watchers_reset(w);
         w->known_writers = w->writers;
         if (!w->first_slot || inspector_goto(w->in, 0))

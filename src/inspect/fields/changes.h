@@ -50,6 +50,7 @@ void field_changes_fini(struct field_changes *c);
 
 /* ---- access.c ---- */
 
+/* NULL without an error: the budget has refused. */
 struct inspector *field_replay_open(const struct field_scope *scope, bool goes_back, struct drd_error *e);
 
 enum access_kind {

@@ -126,6 +126,8 @@ static enum session_next search_hit(void *context, void *cookie, struct hit *h, 
 static bool search_run(struct search *s, struct drd_error *e)
 {
     const struct probe_run *run = &s->scope->run;
+    if (!field_budget_spend_search(s->scope))
+        return false;
     bool *wanted = xcalloc(run->processes, sizeof *wanted);
     wanted[store_process_find(run->process, run->processes, s->scope->process) - run->process] = true;
     const bool has_run =
@@ -328,4 +330,20 @@ bool homes_with_field(struct homes *out, const struct field_scope *scope, const 
         return true;
     homes_fini(out);
     return !program->go && !path->steps && !e->exit_code && global_find(out, scope, path);
+}
+
+bool field_budget_spend(struct field_budget *b, uint64_t events)
+{
+    if (!b)
+        return true;
+    b->has_refused |= events > b->events;
+    if (!b->has_refused)
+        b->events -= events;
+    return !b->has_refused;
+}
+
+bool field_budget_spend_search(const struct field_scope *s)
+{
+    const struct store_process *p = store_process_find(s->run.process, s->run.processes, s->process);
+    return field_budget_spend(s->budget, BUDGET_PER_SEARCH + p->events);
 }

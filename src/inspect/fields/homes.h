@@ -27,13 +27,30 @@ struct homes {
     char name[FIELD_PATH_TEXT]; /* of their variable; "" if only their type is known */
 };
 
+/* A limit on replays. It counts events and not time, so a run always gets the same answers. */
+struct field_budget {
+    uint64_t events;  /* that are left */
+    bool has_refused; /* An answer is missing or incomplete. */
+};
+
+#define BUDGET_PER_REPLAY 10000 /* Starting a replay takes as long as this many events: about 40 ms. */
+#define BUDGET_PER_SEARCH 40000 /* the same for a replay that first has to place probes */
+#define BUDGET_PER_STOP 25      /* the same for a stop at a watchpoint */
+
+/* False: too few events are left. A NULL budget has no limit. */
+bool field_budget_spend(struct field_budget *b, uint64_t events);
+
 /* One process up to an event. The types in all results are those of `code`. */
 struct field_scope {
     struct probe_run run;
     uint32_t process;
     struct code *code;
     uint64_t until;
+    struct field_budget *budget; /* may be NULL */
 };
+
+/* Pays for a replay with probes, which may run to the end of the process. */
+bool field_budget_spend_search(const struct field_scope *s);
 
 /* The probe has one expression, which is a path. Each address of its variable is an object. */
 bool homes_at_place(struct homes *out, const struct field_scope *scope, const struct print_probe *p,

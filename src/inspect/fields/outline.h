@@ -17,6 +17,11 @@ struct field_outline {
     size_t rows;
     bool has_bare_pointers; /* of C or C++, which may lead to an array or to freed memory */
     size_t hidden;          /* values that are clocks, locks, channels and the like */
+
+    /* The caller may note whose struct this is, and before which event it was read. */
+    int node;
+    uint32_t process;
+    uint64_t event;
 };
 
 /* Replays to the end of the scope, or to the visit if that has a number. Fills in the rows of out[i] for home i. */

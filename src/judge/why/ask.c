@@ -45,24 +45,57 @@ static void call_answer(struct why_graph *g, const struct call_level *at, bool i
     listing_of_call(g, at, is_inside, a);
 }
 
-static bool value_answer(struct why_graph *g, const struct call_level *at, uint32_t op, const char *name,
-                         struct why_answer *a)
+/* A line may have both `term` and `r.term`, so a whole name comes before the end of a name. The result's operation is 0
+ * if the line has neither. */
+static struct named_value value_find(struct why_graph *g, const struct call_level *at, uint32_t op, const char *name)
 {
+    struct named_value found = {0};
     uint32_t ops[LINE_OPS + 1];
     size_t count = line_ops(g->graph, at->op, at->line, ops);
     for (ops[count++] = op; count--;) {
         struct named_values values = {0};
         namer_add(g->namer, ops[count], at->line, &values);
         for (const struct named_value *v = values.value; v < values.value + values.count; v++) {
-            if (!has_name(v->name, name))
-                continue;
-            snprintf(a->title, sizeof a->title, "%s was %s at %s:%u", v->name, v->text, text_base_name(at->line->file),
-                     at->line->line);
-            why_trail(&(struct why_start){g, {v->op}, .values = 1, .is_asked = true}, a);
-            return true;
+            if (text_is(v->name, name))
+                return *v;
+            if (!found.op && has_name(v->name, name))
+                found = *v;
         }
     }
-    return false;
+    return found;
+}
+
+/* The access to the field that holds a value, or 0. A name does not decide, as in `args.term > r.term`. */
+static uint32_t value_field_find(struct why_graph *g, const struct call_level *at, const struct named_value *v)
+{
+    char member[FIELD_NAME], location[FIELD_NAME];
+    const char *name = field_member(text_starts(v->name, "len(") ? v->name + strlen("len(") : v->name);
+    snprintf(member, sizeof member, "%.*s", (int)expr_name_length(name), name);
+    const bool is_field = op_accesses_field(g->graph, v->op) && !namer_is_map_size(g->namer, v->op);
+    if (!is_field || !namer_location(g->namer, v->op, location, sizeof location))
+        return 0;
+
+    const struct op *o = graph_op(g->graph, v->op);
+    const bool is_own_access = o->frame == at->frame && v->is_stored == !!(o->flags & OP_STORES);
+    if (is_own_access)
+        return text_is(field_member(location), member) ? v->op : 0;
+
+    /* An operand in memory has no load of its own, so the value starts at the store that put it there. */
+    const uint32_t use = v->is_stored ? 0 : line_field_find(g, at->op, at->line, member);
+    return use && use != v->op && graph_op(g->graph, use)->address == o->address ? use : 0;
+}
+
+bool ask_row_values(struct why_graph *g, const struct why_row *row, struct row_value out[NAMED_VALUES])
+{
+    const uint32_t op = why_point_find(g->graph, &row->point);
+    const struct call_level at = op_in_line(g->graph, op, row->place.file, row->place.line);
+    for (size_t i = 0; at.op && i < row->values.count; i++) {
+        const struct named_value *shown = &row->values.value[i];
+        const struct named_value found = value_find(g, &at, op, shown->name);
+        out[i].is_found = text_is(found.name, shown->name) && text_is(found.text, shown->text);
+        out[i].field = out[i].is_found ? value_field_find(g, &at, &found) : 0;
+    }
+    return at.op != 0;
 }
 
 static void change_answer(struct why_graph *g, uint32_t op, const char *field, const char *deed, struct why_answer *a)
@@ -114,10 +147,16 @@ bool ask_row(struct why *w, const struct why_row *row, const char *name, enum wh
     if (view == WHY_LISTING || !name)
         return true;
 
-    const uint32_t field = line_field_find(g, at.op, at.line, field_member(name));
+    const struct named_value v = value_find(g, &at, op, name);
+    uint32_t field = v.op ? value_field_find(g, &at, &v) : 0;
+    field = field ?: line_field_find(g, at.op, at.line, field_member(name));
     const bool has_history = field && history_of_access(g, field, row->point.event, a, &(struct drd_error){0});
-    if (value_answer(g, &at, op, name, a))
+    if (v.op) {
+        snprintf(a->title, sizeof a->title, "%s was %s at %s:%u", v.name, v.text, text_base_name(at.line->file),
+                 at.line->line);
+        why_trail(&(struct why_start){g, {v.op}, .values = 1, .is_asked = true}, a);
         return true;
+    }
     if (!has_history)
         return error_set(e, DRD_EXIT_NOTHING, "the row shows no value %s; leave the name out to follow all", name);
     last_change_answer(w, a);

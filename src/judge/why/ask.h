@@ -12,6 +12,15 @@ bool ask_step(struct why *w, const struct why_subject *subject, struct why_answe
 bool ask_word(struct why *w, const struct why_subject *subject, const char *word, struct why_answer *a,
               struct drd_error *e);
 
+/* What ask_row makes of the name of a row's value. */
+struct row_value {
+    bool is_found;  /* The name leads to that value. */
+    uint32_t field; /* the access for history_of_access; 0: DRD knows no field that holds the value */
+};
+
+/* Starts no replay. False: the graph lacks the row. */
+bool ask_row_values(struct why_graph *g, const struct why_row *row, struct row_value out[NAMED_VALUES]);
+
 /* The last operation that a question is about. */
 uint32_t subject_end(struct why_graph *g, const struct why_subject *subject);
 

@@ -157,11 +157,25 @@ static void limits_note(const struct chronicle *c, uint32_t process, const struc
                  step_name(&c->why->names, -1, &(struct step_at){process, .sequence = all->cut_at}, step));
 }
 
+/* A later home of an object has the number of its first. */
+static bool has_moved(const struct homes *all)
+{
+    for (size_t i = 0; i < all->count; i++) {
+        if (all->home[i].object < i)
+            return true;
+    }
+    return false;
+}
+
 static bool process_add(struct chronicle *c, const struct node_homes *n, bool is_last, struct drd_error *e)
 {
+    if (c->why->needs_fixed_home && has_moved(&n->homes))
+        return error_set(e, DRD_EXIT_CANNOT, "the program moved its struct");
+
     struct why_history *h = &c->answer->history;
     const bool has_one_value = n->homes.count == 1 || (c->is_one_node && !*n->homes.name);
-    const struct changes_request request = {&n->scope, &n->homes, n->end, is_last && has_one_value && !n->end.number};
+    const bool can_have_readers = is_last && has_one_value && !n->end.number;
+    const struct changes_request request = {&n->scope, &n->homes, n->end, can_have_readers && !c->why->omits_readers};
     struct field_changes all;
     if (!field_changes_read(&all, &request, e))
         return false;
@@ -245,9 +259,10 @@ bool history_of_field(struct why *w, const struct why_subject *subject, const st
     return is_read;
 }
 
-/* A field of the node's own struct has a history in its earlier incarnations too. */
+/* A field of the node's own struct has a history in its earlier incarnations too. `may_be_inner`: a struct inside the
+ * node's has a field of that name. */
 static bool node_field_add(struct why_graph *g, const struct home *field, uint64_t until, const char *name,
-                           struct why_answer *a)
+                           struct why_answer *a, bool *may_be_inner)
 {
     const struct why_subject subject = {field->node, g->graph->process, .event = until};
     struct field_choice choice = {0};
@@ -261,8 +276,18 @@ static bool node_field_add(struct why_graph *g, const struct home *field, uint64
     uint64_t offset;
     const bool is_that_field = type_field_find(last->type, name, &offset) && last->address + offset == field->address;
     const bool is_added = is_that_field && incarnations_add(g->why, &subject, &choice, &n, a, &ignored);
+    *may_be_inner = n.homes.path.steps > choice.path.steps;
     homes_fini(&n.homes);
     return is_added;
+}
+
+static bool shares_process(const struct raft_model *m, int node)
+{
+    for (size_t i = 0; node >= 0 && i < m->nodes; i++) {
+        if (m->node[i].process == m->node[node].process && m->node[i].member != m->node[node].member)
+            return true;
+    }
+    return false;
 }
 
 bool history_of_access(struct why_graph *g, uint32_t op, uint64_t until, struct why_answer *a, struct drd_error *e)
@@ -278,14 +303,21 @@ bool history_of_access(struct why_graph *g, uint32_t op, uint64_t until, struct 
         !why_scope_set(&n.scope, g->why, g->graph->process, until, e))
         return false;
 
-    if (node_field_add(g, &home, until, field_member(name), a))
+    bool may_be_inner = false;
+    if (node_field_add(g, &home, until, field_member(name), a, &may_be_inner))
         return true;
+    if (g->why->needs_fixed_home && o->flags & OP_ON_STACK)
+        return false;
 
+    /* Another node of the process may have written a message, so the rows get the name of the process. */
+    const int user = home.node;
+    if (!may_be_inner && shares_process(g->why->names.model, user))
+        home.node = -1;
     home.until = n.scope.until;
     snprintf(n.homes.name, sizeof n.homes.name, "%.*s", (int)expr_name_length(field_member(name)), field_member(name));
     if (!process_add(&c, &n, true, e))
         return false;
-    field_name_set(g->why, home.node, name, &a->history);
+    field_name_set(g->why, user, name, &a->history);
     return true;
 }
 

@@ -26,7 +26,7 @@ bool why_scope_set(struct field_scope *out, struct why *w, uint32_t process, uin
     if (!p)
         return error_set(e, DRD_EXIT_CANNOT, "the process was not recorded");
     const struct probe_run run = {w->store, n->process, n->processes, .is_implicit = w->is_implicit};
-    *out = (struct field_scope){run, process, why_code(w, process, e), MIN(until, p->events)};
+    *out = (struct field_scope){run, process, why_code(w, process, e), MIN(until, p->events), w->budget};
     return out->code != NULL;
 }
 
@@ -145,19 +145,18 @@ static struct tracer_visit step_end_cut(struct anchors *a, const struct step_at 
     return end->visit;
 }
 
-/* Returns the process's only node, or -1. */
-static int probed_homes_find(struct node_homes *out, struct why *w, const struct why_subject *subject)
+/* The result lasts until why_fini, because all fields of a moment need the same replay. NULL: the budget has refused.
+ */
+static const struct anchors *home_anchors_get(struct why *w, const struct field_scope *s, bool has_step)
 {
-    const struct field_scope *s = &out->scope;
     struct graph_request r = {w->store, s->run.process, s->run.processes, s->process, .is_implicit = w->is_implicit};
     r.until = s->until;
-    r.from = subject->step.order ? s->until : s->until + 1;
-    struct anchors *a = anchors_prepare(w, &r);
-    const int only_node = a->only_node;
-    out->end = step_end_cut(a, &subject->step);
-    probed_homes_add(out, w, a, subject->node);
-    anchors_free(a);
-    return only_node;
+    r.from = has_step ? s->until : s->until + 1;
+    const uint64_t window[] = {r.number, r.from, r.until};
+    const uint64_t key = map_key(window, sizeof window);
+    if (!map_get(&w->home_anchors, key) && field_budget_spend_search(s))
+        map_put(&w->home_anchors, key, anchors_prepare(w, &r));
+    return map_get(&w->home_anchors, key);
 }
 
 /* ---- all ways ---- */
@@ -177,8 +176,14 @@ bool node_homes_find(struct node_homes *out, struct why *w, const struct why_sub
     *out = (struct node_homes){0};
     if (!why_scope_set(&out->scope, w, subject->process, subject->event, e))
         return false;
+    const struct anchors *all = home_anchors_get(w, &out->scope, subject->step.order != 0);
+    if (!all)
+        return false;
 
-    const int only_node = probed_homes_find(out, w, subject);
+    struct anchors until_step = *all;
+    const int only_node = all->only_node;
+    out->end = step_end_cut(&until_step, &subject->step);
+    probed_homes_add(out, w, &until_step, subject->node);
     if (!choice->probe.place && out->homes.count && homes_path_set(&out->homes, out->homes.home->type, &choice->path))
         return true;
 

@@ -38,6 +38,11 @@ void why_fini(struct why *w)
     for (size_t i = 0; i < w->codes.capacity; i++)
         code_close(w->codes.slot[i].value);
     map_fini(&w->codes);
+    for (size_t i = 0; i < w->home_anchors.capacity; i++) {
+        if (w->home_anchors.slot[i].value)
+            anchors_free(w->home_anchors.slot[i].value);
+    }
+    map_fini(&w->home_anchors);
     why_facts_free(w->facts);
     links_free(w->links);
     w->facts = NULL;

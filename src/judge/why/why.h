@@ -39,9 +39,13 @@ struct why {
     bool shows_all;                        /* The number of rows has no limit that a screen sets. */
     struct why_window window[WHY_WINDOWS]; /* of earlier questions, so that the cache has their graphs */
     size_t windows;
-    struct why_window panic; /* Rust takes seconds to print a backtrace, so a graph ends at `until` if it can. */
+    struct why_window panic;     /* Rust takes seconds to print a backtrace, so a graph ends at `until` if it can. */
+    struct field_budget *budget; /* of the replays that read fields; may be NULL */
+    bool omits_readers;          /* of a history's last value */
+    bool needs_fixed_home;       /* A history of a moved or temporary struct may have the writes of other objects. */
 
-    struct map codes; /* by process */
+    struct map codes;        /* by process */
+    struct map home_anchors; /* of node_homes.c */
     struct links *links;
     struct why_graph *graphs;
     struct why_facts *facts; /* of anchors.c */

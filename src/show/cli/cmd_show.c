@@ -158,8 +158,11 @@ static bool show_named(struct cmd_context *c, struct run_view *v)
     around.is_read =
         step_view_open(&around.view, v, c->json ? STEPS_AS_DATA : STEPS_WITH_CAUSE, e) && step_moment_read(&around.moment, &around.view, &at, e);
     bool ok = around.is_read || !needs_cluster;
-    if (ok && options.fields)
-        ok = node_fields_read(&around.fields, &around.view, &around.moment, c->argc > 1 ? c->argv[1] : NULL, e);
+    if (ok && options.fields) {
+        struct why w = {v->store, .names = around.view.names};
+        ok = node_fields_read(&around.fields, &w, &around.moment, c->argc > 1 ? c->argv[1] : NULL, e);
+        why_fini(&w);
+    }
     if (ok && around.is_read && around.moment.is_probed)
         show_probed_step(c, &around);
     else if (ok)

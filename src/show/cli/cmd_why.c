@@ -14,8 +14,7 @@
 #include "util/alloc.h"
 #include "util/guard.h"
 #include "util/text.h"
-#include "views/step_moment.h"
-#include "why/anchors.h"
+#include "views/why_subject.h"
 #include "why/ask.h"
 #include "why/history.h"
 
@@ -79,78 +78,6 @@ static bool run_open(struct job *job, struct drd_error *e)
 
 /* ---- subjects ---- */
 
-/* The latest incarnation, in the first group that has the name. */
-static int node_find(const struct job *job, const char *name)
-{
-    const struct raft_model *m = job->view.names.model;
-    const struct short_name *known = short_names_find(&m->short_names, name);
-    const bool is_of_member = known && text_is(known->name, name);
-    int found = -1;
-    for (size_t i = 0; i < m->nodes; i++) {
-        if (found < 0 ? text_is(m->node[i].name, known ? known->node : name)
-                      : is_of_member && m->node[i].member == m->node[found].member)
-            found = (int)i;
-    }
-    return found;
-}
-
-/* The tests of one process use the same names. The user means the node that started last before the subject's event. */
-static void namesake_choose(struct job *job, struct why_subject *s)
-{
-    const struct raft_model *m = job->view.names.model;
-    bool *is_unseen = xcalloc(m->nodes + 1, sizeof *is_unseen);
-    bool has_namesake = false;
-    for (size_t i = 0; s->node >= 0 && i < m->nodes; i++) {
-        is_unseen[i] = text_is(m->node[i].name, m->node[s->node].name);
-        has_namesake |= is_unseen[i] && m->node[i].cluster != m->node[s->node].cluster;
-    }
-
-    const struct fact_anchor *fact;
-    const size_t count = has_namesake ? anchors_facts(&job->why, s->process, &fact) : 0;
-    for (size_t i = 0; i < count && fact[i].at.sequence <= s->event; i++) {
-        if (fact[i].node >= 0 && is_unseen[fact[i].node]) {
-            s->node = fact[i].node;
-            is_unseen[s->node] = false;
-        }
-    }
-    free(is_unseen);
-    if (has_namesake)
-        why_note(&job->answer, "Several groups have %s. This is the latest; name a step for another.",
-                 step_node_name(&job->view.names, s->node));
-}
-
-/* The node that a step or an event of this process is named after, or -1. */
-static int node_of_step(const struct job *job, const char *step, uint32_t process)
-{
-    const struct raft_model *m = job->view.names.model;
-    char *name = xstrndup(step, strcspn(step, "@"));
-    const int node = node_find(job, name);
-    free(name);
-    for (const struct raft_process *p = m->process; node >= 0 && p < m->process + m->processes; p++) {
-        if (p->number == process && p->node >= 0 && m->node[p->node].member == m->node[node].member)
-            return p->node;
-    }
-    return node;
-}
-
-static bool step_subject(struct job *job, const char *name, struct why_subject *out, struct drd_error *e)
-{
-    struct step_at at;
-    struct step_moment m = {0};
-    const bool is_read = named_step_find(job->run.store, name, &at, e) && step_moment_read(&m, &job->view, &at, e);
-    *out = (struct why_subject){node_of_step(job, name, at.process), at.process, .event = at.sequence};
-    if (is_read && m.has_step) {
-        char step[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
-        *out = (struct why_subject){m.node, at.process, m.step.end.sequence, .step = m.step.at};
-        snprintf(job->answer.title, WHY_TEXT, "%s %.250s:", step_name(&job->view.names, m.node, &m.step.at, step),
-                 step_text(&job->view.names, &m.step, text));
-    } else if (is_read) {
-        namesake_choose(job, out);
-    }
-    step_moment_fini(&m);
-    return is_read;
-}
-
 /* A test's cleanup is not what the user asks about. */
 static void subject_limit(const struct job *job, struct why_subject *s)
 {
@@ -163,7 +90,7 @@ static void subject_limit(const struct job *job, struct why_subject *s)
 static bool node_subject(struct job *job, struct why_subject *out, struct drd_error *e)
 {
     const char *name = *job->word ?: "";
-    *out = (struct why_subject){node_find(job, name), .event = TRACER_NO_EVENT};
+    *out = (struct why_subject){subject_node_find(&job->why, name), .event = TRACER_NO_EVENT};
     for (size_t i = 0; i < job->run.count; i++)
         out->process = text_is(job->run.process[i].node, name) ? job->run.process[i].number : out->process;
     if (out->node >= 0)
@@ -176,7 +103,7 @@ static bool node_subject(struct job *job, struct why_subject *out, struct drd_er
     if (job->run.count == 1)
         out->process = job->run.process[0].number;
     subject_limit(job, out);
-    namesake_choose(job, out);
+    subject_namesake_choose(&job->why, out, &job->answer);
     return out->process ||
            error_set(e, DRD_EXIT_USAGE, "name a node or a step before '%s', as in drd why n1 commit", name);
 }
@@ -193,7 +120,7 @@ static bool row_is_next(const struct job *job)
         if (text_is(job->run.process[i].node, word))
             return false;
     }
-    return !job->word[1] || node_find(job, word) < 0;
+    return !job->word[1] || subject_node_find(&job->why, word) < 0;
 }
 
 static const struct why_row *history_row_take(struct job *job, struct drd_error *e)
@@ -254,7 +181,7 @@ static bool row_question_answer(struct job *job, enum why_view view, struct drd_
     if (view != WHY_NOT)
         return ask_row(&job->why, row, *job->word, view, &job->answer, e);
 
-    subject = (struct why_subject){node_of_step(job, row->step, row->point.process), row->point.process,
+    subject = (struct why_subject){subject_node_of_step(&job->why, row->step, row->point.process), row->point.process,
                                    row->point.event, .point = row->point};
     return why_not(&job->why, &subject, job->word, words_left(job), &job->answer, e);
 }
@@ -281,7 +208,8 @@ static bool question_answer(struct job *job, struct drd_error *e)
     const char *step = job->run.event;
     if (!*step && *job->word && strchr(*job->word, '@'))
         step = *job->word++;
-    if (*step ? !step_subject(job, step, &subject, e) : !node_subject(job, &subject, e))
+    if (*step ? !subject_of_step(&job->why, &job->view, step, &subject, &job->answer, e)
+              : !node_subject(job, &subject, e))
         return false;
 
     const size_t words = words_left(job);

@@ -7,7 +7,7 @@
 #include "why/node_homes.h"
 
 struct survey {
-    struct why why;
+    struct why *why;
     const struct step_moment *moment;
     struct field_choice choice;
     struct node_fields *out;
@@ -16,7 +16,7 @@ struct survey {
 static bool is_running(const struct survey *s, int node)
 {
     const struct moment_node *state = &s->moment->state[node];
-    return s->why.names.model->node[node].cluster == s->moment->cluster && state->step.process && !state->is_down;
+    return s->why->names.model->node[node].cluster == s->moment->cluster && state->step.process && !state->is_down;
 }
 
 /* A probe file has found each incarnation of a node, and only the latest counts. */
@@ -37,7 +37,7 @@ static void homes_choose(const struct survey *s, struct homes *all)
 static void outline_name_set(const struct survey *s, const struct node_homes *n, const struct home *home,
                              struct field_outline *o)
 {
-    const struct step_names *names = &s->why.names;
+    const struct step_names *names = &s->why->names;
     const char *owner = home->node >= 0 ? step_node_name(names, home->node)
                                         : store_process_find(names->process, names->processes, n->scope.process)->node;
     size_t namesakes = 0;
@@ -56,13 +56,14 @@ static bool process_read(struct survey *s, const struct why_subject *subject, st
     struct node_fields *out = s->out;
     struct node_homes n;
     const size_t first = out->nodes;
-    if (!node_homes_find(&n, &s->why, subject, &s->choice, e))
+    if (!node_homes_find(&n, s->why, subject, &s->choice, e))
         return !e->exit_code;
 
     out->name = out->name ?: homes_field_name(&n.homes);
     homes_choose(s, &n.homes);
     for (size_t i = 0; i < n.homes.count; i++) {
-        *ARRAY_ADD(out->node, out->nodes) = (struct field_outline){0};
+        *ARRAY_ADD(out->node, out->nodes) =
+            (struct field_outline){.node = n.homes.home[i].node, n.scope.process, n.scope.until};
         outline_name_set(s, &n, &n.homes.home[i], &out->node[first + i]);
     }
     const bool is_read = !n.homes.count || field_outlines_read(out->node + first, &n.scope, &n.homes, &n.end, e);
@@ -84,7 +85,7 @@ static uint64_t event_after(struct store *store, uint32_t process, uint64_t time
 
 static bool has_running_node(const struct survey *s, uint32_t process)
 {
-    for (int node = 0; node < (int)s->why.names.model->nodes; node++) {
+    for (int node = 0; node < (int)s->why->names.model->nodes; node++) {
         if (is_running(s, node) && s->moment->state[node].step.process == process)
             return true;
     }
@@ -94,7 +95,7 @@ static bool has_running_node(const struct survey *s, uint32_t process)
 static bool processes_read(struct survey *s, struct drd_error *e)
 {
     const struct step_moment *m = s->moment;
-    const struct step_names *names = &s->why.names;
+    const struct step_names *names = &s->why->names;
     struct why_subject own = {-1, m->at.process, .event = m->at.sequence};
     if (m->has_step) { /* A node acts on a message after the call that read it. */
         own.step = m->step.at;
@@ -107,7 +108,7 @@ static bool processes_read(struct survey *s, struct drd_error *e)
             continue;
         struct why_subject subject = own;
         if (p->number != own.process)
-            subject = (struct why_subject){-1, p->number, .event = event_after(s->why.store, p->number, m->time)};
+            subject = (struct why_subject){-1, p->number, .event = event_after(s->why->store, p->number, m->time)};
         has_nodes = true;
         if (!process_read(s, &subject, e))
             return false;
@@ -118,8 +119,8 @@ static bool processes_read(struct survey *s, struct drd_error *e)
 static void unread_nodes_list(const struct survey *s)
 {
     struct node_fields *out = s->out;
-    for (int node = 0; !s->choice.probe.place && node < (int)s->why.names.model->nodes; node++) {
-        const char *name = step_node_name(&s->why.names, node);
+    for (int node = 0; !s->choice.probe.place && node < (int)s->why->names.model->nodes; node++) {
+        const char *name = step_node_name(&s->why->names, node);
         size_t i = 0;
         while (i < out->nodes && !text_is(out->node[i].name, name))
             i++;
@@ -133,10 +134,10 @@ static int by_name(const void *a, const void *b)
     return strverscmp(((const struct field_outline *)a)->name, ((const struct field_outline *)b)->name);
 }
 
-bool node_fields_read(struct node_fields *out, const struct step_view *v, const struct step_moment *m,
-                      const char *choice, struct drd_error *e)
+bool node_fields_read(struct node_fields *out, struct why *w, const struct step_moment *m, const char *choice,
+                      struct drd_error *e)
 {
-    struct survey s = {{v->run->store, .names = v->names}, m, .out = out};
+    struct survey s = {w, m, .out = out};
     *out = (struct node_fields){0};
     const bool is_parsed = field_choice_parse(&s.choice, choice, e);
     const bool is_read = is_parsed && processes_read(&s, e) && out->nodes;
@@ -149,7 +150,6 @@ bool node_fields_read(struct node_fields *out, const struct step_view *v, const 
                   choice ?: "the struct of a node");
     }
     field_choice_fini(&s.choice);
-    why_fini(&s.why);
     return is_read;
 }
 

@@ -15,7 +15,7 @@ struct columns {
     size_t count;
 };
 
-static const struct outline_row *row_find(const struct field_outline *o, const char *path)
+const struct outline_row *outline_row_find(const struct field_outline *o, const char *path)
 {
     for (size_t i = 0; i < o->rows; i++) {
         if (text_is(o->row[i].path, path))
@@ -32,7 +32,7 @@ static const char **paths_list(struct columns all, size_t *count)
     for (const struct field_outline *o = all.column; o < all.column + all.count; o++) {
         for (size_t i = 0; i < o->rows; i++) {
             const struct field_outline *first = all.column;
-            while (!row_find(first, o->row[i].path))
+            while (!outline_row_find(first, o->row[i].path))
                 first++;
             if (first == o)
                 *ARRAY_ADD(path, *count) = o->row[i].path;
@@ -52,12 +52,30 @@ static enum likeness likeness_of(struct columns all, const char *path)
     for (size_t i = 0; i < all.count; i++) {
         size_t equals = 0;
         for (size_t k = 0; k < all.count; k++)
-            equals += rows_are_equal(row_find(&all.column[i], path), row_find(&all.column[k], path));
+            equals += rows_are_equal(outline_row_find(&all.column[i], path), outline_row_find(&all.column[k], path));
         most = equals > most ? equals : most;
     }
     if (most == all.count)
         return ALL_EQUAL;
     return most + 1 == all.count ? ONE_DIFFERS : SEVERAL_DIFFER;
+}
+
+const char **node_fields_paths(const struct node_fields *f, size_t *count, size_t *differing)
+{
+    const struct columns all = {f->node, f->nodes};
+    size_t paths;
+    const char **path = paths_list(all, &paths), **sorted = NULL;
+    *count = 0;
+    for (enum likeness likeness = 0; likeness < LIKENESSES; likeness++) {
+        if (likeness == ALL_EQUAL)
+            *differing = *count;
+        for (size_t i = 0; i < paths; i++) {
+            if (likeness_of(all, path[i]) == likeness)
+                *ARRAY_ADD(sorted, *count) = path[i];
+        }
+    }
+    free(path);
+    return sorted;
 }
 
 static void cell_put(struct text_table *t, const char *text)
@@ -84,7 +102,7 @@ static void table_print(struct columns all, const char *heading, enum likeness w
         }
         cell_put(t, path[i]);
         for (size_t k = 0; k < columns; k++) {
-            const struct outline_row *r = row_find(&all.column[k], path[i]);
+            const struct outline_row *r = outline_row_find(&all.column[k], path[i]);
             char *value = r ? text_visible(r->value, strlen(r->value), VALUE_WIDTH) : xstrdup("-");
             cell_put(t, value);
             free(value);
@@ -104,7 +122,7 @@ static bool tables_are_equal(const struct outline_row *a, const struct outline_r
         if (!text_is(one->name, other->name) || one->rows != other->rows)
             return false;
         for (size_t k = 0; k < one->rows; k++) {
-            if (!rows_are_equal(&one->row[k], row_find(other, one->row[k].path)))
+            if (!rows_are_equal(&one->row[k], outline_row_find(other, one->row[k].path)))
                 return false;
         }
     }
@@ -115,7 +133,7 @@ static bool tables_are_equal(const struct outline_row *a, const struct outline_r
 static void collection_print(const struct node_fields *f, size_t node, const struct outline_row *r, bool color)
 {
     for (size_t i = 0; i < node; i++) {
-        if (tables_are_equal(r, row_find(&f->node[i], r->path)))
+        if (tables_are_equal(r, outline_row_find(&f->node[i], r->path)))
             return;
     }
 
@@ -124,7 +142,7 @@ static void collection_print(const struct node_fields *f, size_t node, const str
     FILE *out = xopen_memstream(&heading, &size);
     fprintf(out, "%s of", r->path);
     for (size_t i = node; i < f->nodes; i++) {
-        if (tables_are_equal(r, row_find(&f->node[i], r->path)))
+        if (tables_are_equal(r, outline_row_find(&f->node[i], r->path)))
             fprintf(out, "%s %s", i > node ? "," : "", f->node[i].name);
     }
     fclose(out);
@@ -146,7 +164,7 @@ void node_fields_print(const struct node_fields *f, bool color)
     const char **path = paths_list(all, &paths);
     for (size_t i = 0; i < paths; i++) {
         for (size_t node = 0; node < f->nodes; node++) {
-            const struct outline_row *r = row_find(&f->node[node], path[i]);
+            const struct outline_row *r = outline_row_find(&f->node[node], path[i]);
             if (r && r->elements)
                 collection_print(f, node, r, color);
         }

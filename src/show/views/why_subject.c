@@ -1,0 +1,78 @@
+#include "views/why_subject.h"
+
+#include <stdlib.h>
+
+#include "util/alloc.h"
+#include "util/text.h"
+#include "views/step_moment.h"
+#include "why/anchors.h"
+
+int subject_node_find(const struct why *w, const char *name)
+{
+    const struct raft_model *m = w->names.model;
+    const struct short_name *known = short_names_find(&m->short_names, name);
+    const bool is_of_member = known && text_is(known->name, name);
+    int found = -1;
+    for (size_t i = 0; i < m->nodes; i++) {
+        if (found < 0 ? text_is(m->node[i].name, known ? known->node : name)
+                      : is_of_member && m->node[i].member == m->node[found].member)
+            found = (int)i;
+    }
+    return found;
+}
+
+void subject_namesake_choose(struct why *w, struct why_subject *s, struct why_answer *a)
+{
+    const struct raft_model *m = w->names.model;
+    bool *is_unseen = xcalloc(m->nodes + 1, sizeof *is_unseen);
+    bool has_namesake = false;
+    for (size_t i = 0; s->node >= 0 && i < m->nodes; i++) {
+        is_unseen[i] = text_is(m->node[i].name, m->node[s->node].name);
+        has_namesake |= is_unseen[i] && m->node[i].cluster != m->node[s->node].cluster;
+    }
+
+    const struct fact_anchor *fact;
+    const size_t count = has_namesake ? anchors_facts(w, s->process, &fact) : 0;
+    for (size_t i = 0; i < count && fact[i].at.sequence <= s->event; i++) {
+        if (fact[i].node >= 0 && is_unseen[fact[i].node]) {
+            s->node = fact[i].node;
+            is_unseen[s->node] = false;
+        }
+    }
+    free(is_unseen);
+    if (has_namesake)
+        why_note(a, "Several groups have %s. This is the latest; name a step for another.",
+                 step_node_name(&w->names, s->node));
+}
+
+int subject_node_of_step(const struct why *w, const char *step, uint32_t process)
+{
+    const struct raft_model *m = w->names.model;
+    char *name = xstrndup(step, strcspn(step, "@"));
+    const int node = subject_node_find(w, name);
+    free(name);
+    for (const struct raft_process *p = m->process; node >= 0 && p < m->process + m->processes; p++) {
+        if (p->number == process && p->node >= 0 && m->node[p->node].member == m->node[node].member)
+            return p->node;
+    }
+    return node;
+}
+
+bool subject_of_step(struct why *w, const struct step_view *v, const char *name, struct why_subject *out,
+                     struct why_answer *a, struct drd_error *e)
+{
+    struct step_at at;
+    struct step_moment m = {0};
+    const bool is_read = named_step_find(w->store, name, &at, e) && step_moment_read(&m, v, &at, e);
+    *out = (struct why_subject){subject_node_of_step(w, name, at.process), at.process, .event = at.sequence};
+    if (is_read && m.has_step) {
+        char step[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
+        *out = (struct why_subject){m.node, at.process, m.step.end.sequence, .step = m.step.at};
+        snprintf(a->title, WHY_TEXT, "%s %.250s:", step_name(&w->names, m.node, &m.step.at, step),
+                 step_text(&w->names, &m.step, text));
+    } else if (is_read) {
+        subject_namesake_choose(w, out, a);
+    }
+    step_moment_fini(&m);
+    return is_read;
+}
