@@ -1,23 +1,44 @@
 /* The first answer of `drd why`. */
+#include "page/fields_parts.h"
 #include "page/html.h"
 #include "util/text.h"
 #include "why/answer.h"
 
-static void put_row(const struct why_row *r, size_t number, FILE *out)
+static void put_values(const struct report *r, size_t run, size_t index, FILE *out)
 {
-    char function[WHY_TEXT], relation[WHY_TEXT], values[WHY_TEXT];
-    fputs("<li class=\"place\"><code>", out);
-    html_printf(out, "%s:%u", text_base_name(r->place.file), r->place.line);
+    const struct why_row *row = &r->run[run].why->row[index];
+    const struct page_fields *f = &r->run[run].fields;
+    for (size_t i = 0; i < row->values.count; i++) {
+        char text[WHY_TEXT];
+        const struct page_value v = f->why ? f->why[index * NAMED_VALUES + i] : (struct page_value){0};
+        why_values_text(&(struct named_values){{row->values.value[i]}, 1}, text);
+        fputs(i ? ", " : "", out);
+        report_value(r, run, &v, text, out);
+    }
+    html_printf(out, "%s%s", row->values.count && *row->remark ? "; " : "", row->remark);
+}
+
+static void put_row(const struct report *r, size_t run, size_t index, FILE *out)
+{
+    const struct why_row *row = &r->run[run].why->row[index];
+    char function[WHY_TEXT], relation[WHY_TEXT];
+    fputs("<li class=\"place", out);
+    if (*row->step) {
+        fputs("\" data-at=\"", out);
+        html_put(out, row->step);
+    }
+    fputs("\"><code>", out);
+    html_printf(out, "%s:%u", text_base_name(row->place.file), row->place.line);
     fputs("</code>", out);
-    html_printf(out, ", in %s%s ", why_function_text(r->place.function, function),
-                why_relation_text(r, number, relation));
-    fputs("<code>", out);
-    html_put(out, r->step);
-    fputs("</code><div class=\"source\"><span class=\"line\"><code>", out);
-    html_put(out, r->text);
-    if (*why_values_text(&r->values, values) || *r->remark) {
+    html_printf(out, ", in %s%s ", why_function_text(row->place.function, function),
+                why_relation_text(row, index + 1, relation));
+    if (*row->step)
+        report_event_link(r, run, row->step, out);
+    fputs("<div class=\"source\"><span class=\"line\"><code>", out);
+    html_put(out, row->text);
+    if (row->values.count || *row->remark) {
         fputs("</code><code class=\"values\">", out);
-        html_printf(out, "%s%s%s", values, *values && *r->remark ? "; " : "", r->remark);
+        put_values(r, run, index, out);
     }
     fputs("</code></span></div></li>\n", out);
 }
@@ -29,16 +50,18 @@ void report_why(const struct report *r, size_t run, FILE *out)
     if (!a || !a->rows)
         return;
 
-    fputs("<div><p>", out);
+    fputs("<p>", out);
     html_put(out, why_title_text(a, title));
     fputs("</p>\n<ol>\n", out);
     for (size_t i = 0; i < a->rows; i++)
-        put_row(&a->row[i], i + 1, out);
+        put_row(r, run, i, out);
     fputs("</ol>\n", out);
-    for (size_t i = 0; i < a->notes; i++) {
-        fputs("<p class=\"hint\">", out);
-        html_put(out, a->note[i]);
+    const struct page_value subject = {.history = r->run[run].fields.subject_history};
+    if (subject.history) {
+        fputs("<p>The history of ", out);
+        report_value(r, run, &subject, a->history.field, out);
         fputs("</p>\n", out);
     }
-    fputs("</div>\n", out);
+    for (size_t i = 0; i < a->notes; i++)
+        report_hint(a->note[i], out);
 }

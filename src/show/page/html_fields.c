@@ -1,0 +1,131 @@
+/* The nodes' own fields, the histories of fields, and the buttons that open them. */
+#include <inttypes.h>
+
+#include "page/fields_parts.h"
+#include "page/html.h"
+#include "util/text.h"
+
+static void put_between(const char *open, const char *text, const char *close, FILE *out)
+{
+    fputs(open, out);
+    html_put(out, text);
+    fputs(close, out);
+}
+
+static void put_argument(const char *word, FILE *out)
+{
+    char quoted[PATH_MAX];
+    if (*word)
+        html_printf(out, " %s", text_shell_word(word, quoted, sizeof quoted));
+}
+
+void report_hint(const char *text, FILE *out)
+{
+    put_between("<p class=\"hint\">", text, "</p>\n", out);
+}
+
+void report_value(const struct report *r, size_t run, const struct page_value *v, const char *text, FILE *out)
+{
+    fputs("<button type=\"button\" class=\"value\" data-command=\"drd why", out);
+    put_argument(r->run[run].name, out);
+    if (v->row) { /* A row's number refers to the previous answer, so the command asks the first question again. */
+        html_put(out, " >/dev/null && drd why");
+        put_argument(r->run[run].name, out);
+        fprintf(out, " %zu", v->row);
+    }
+    put_argument(v->step, out);
+    put_argument(v->name, out);
+    if (v->history)
+        fprintf(out, "\" data-history=\"history-%zu-%zu", run, v->history);
+    put_between("\">", text, "</button>", out);
+}
+
+/* ---- the table ---- */
+
+static void put_table(const struct report *r, size_t run, FILE *out)
+{
+    const struct page_fields *f = &r->run[run].fields;
+    put_between("<table class=\"fields\"><caption>", f->own->name, " at ", out);
+    report_event_link(r, run, f->moment, out);
+    fputs("</caption>\n<thead><tr><th scope=\"col\">field</th>", out);
+    for (size_t node = 0; node < f->own->nodes; node++)
+        put_between("<th scope=\"col\">", f->own->node[node].name, "</th>", out);
+    fputs("</tr></thead>\n<tbody>\n", out);
+
+    for (size_t i = 0; i < f->rows; i++) {
+        fputs(i < f->differing ? "<tr class=\"differs\">" : "<tr>", out);
+        put_between("<th scope=\"row\">", f->path[i], "</th>", out);
+        for (size_t node = 0; node < f->own->nodes; node++) {
+            const struct outline_row *field = outline_row_find(&f->own->node[node], f->path[i]);
+            fputs(field ? "<td>" : "<td>-", out);
+            if (field)
+                report_value(r, run, &f->cell[i * f->own->nodes + node], field->value, out);
+            fputs("</td>", out);
+        }
+        fputs("</tr>\n", out);
+    }
+    fputs("</tbody></table>\n", out);
+    for (size_t i = 0; i < f->own->unreads; i++)
+        put_between("<p class=\"hint\">DRD did not find the struct of ", f->own->unread[i], ".</p>\n", out);
+}
+
+void report_fields(const struct report *r, size_t run, FILE *out)
+{
+    const struct page_fields *f = &r->run[run].fields;
+    char moment[PATH_MAX];
+    if (f->rows)
+        put_table(r, run, out);
+    if (f->is_too_long)
+        fputs("<p class=\"hint\">This run is long, so the report lacks the nodes' fields.", out);
+    else if (f->rows < f->paths)
+        fprintf(out, "<p class=\"hint\">The table has %zu of %zu fields.", f->rows, f->paths);
+    else
+        return;
+
+    snprintf(moment, sizeof moment, "%s@%s", r->run[run].name, f->moment);
+    fputs(" To print all fields, run <code>drd show", out);
+    put_argument(moment, out);
+    fputs(" --fields</code></p>\n", out);
+}
+
+/* ---- histories ---- */
+
+static void put_change(const struct report *r, size_t run, const struct why_access *c, FILE *out)
+{
+    char function[WHY_TEXT];
+    put_between("<li data-at=\"", c->step, "\">", out);
+    if (*c->heading)
+        report_hint(c->heading, out);
+    if (c->skipped)
+        fprintf(out, "<p class=\"hint\">... %" PRIu64 " more change%s</p>", c->skipped, c->skipped == 1 ? "" : "s");
+    report_event_link(r, run, c->step, out);
+    put_between(" <code>", c->change, "</code> ", out);
+    if (!*c->place->file)
+        fputs(c->visit.number ? "in a library" : "when DRD first saw it", out);
+    for (size_t i = 0; i <= WHY_CALLERS && *c->place[i].file; i++)
+        html_printf(out, "%s%s:%u, in %s", i ? " < " : "", text_base_name(c->place[i].file), c->place[i].line,
+                    why_function_text(c->place[i].function, function));
+    if (c->times > 1)
+        html_printf(out, " [%" PRIu64 " changes from %s on]", c->times, c->first_step);
+    fputs("</li>\n", out);
+}
+
+void report_histories(const struct report *r, size_t run, FILE *out)
+{
+    const struct page_fields *f = &r->run[run].fields;
+    for (size_t i = 0; i < f->histories; i++) {
+        const struct why_answer *a = &f->history[i].answer;
+        fprintf(out, "<div class=\"history\" id=\"history-%zu-%zu\" hidden>", run, i + 1);
+        put_between("<h3>", a->history.field, "</h3>\n<ol>\n", out);
+        for (size_t k = 0; k < a->history.rows; k++)
+            put_change(r, run, &a->history.row[k], out);
+        fputs("</ol>\n", out);
+        if (*f->history[i].end)
+            put_between("<p class=\"hint\">Changes after ", f->history[i].end, " are left out.</p>\n", out);
+        for (size_t k = 0; k < a->notes; k++)
+            report_hint(a->note[k], out);
+        if (a->is_cut)
+            report_hint("With --all, the command lists each change.", out);
+        fputs("</div>\n", out);
+    }
+}
