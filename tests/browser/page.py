@@ -32,7 +32,9 @@ class Page:
 
     def each(self, selector, expression):
         """The value of a JavaScript expression for each element `e`."""
-        return self.browser.js(f"return [...document.querySelectorAll(arguments[0])].map((e) => {expression})", selector)
+        return self.browser.js(
+            f"return [...document.querySelectorAll(arguments[0])].map((e) => {expression})", selector
+        )
 
     def texts(self, selector):
         return self.each(selector, "e.textContent")

@@ -37,10 +37,14 @@ def threads_have_lanes(browser):
     for width, columns in ((420, 1), (SCREEN[0], 2)):
         browser.size(width, SCREEN[1])
         page = Page(browser, "race")
-        page.check(len(set(page.each(".act", "e.getBoundingClientRect().left"))) == columns, "has other lanes at", width)
+        page.check(
+            len(set(page.each(".act", "e.getBoundingClientRect().left"))) == columns, "has other lanes at", width
+        )
         page.check(browser.js("return document.documentElement.scrollWidth") <= width, "does not fit", width)
     page.check(page.shows(".act"), "needs scrolling for the threads")
-    page.check("<img src=x" in page.text("#threads") and "</code><script>" in page.text("#threads"), "lacks source or values")
+    page.check(
+        "<img src=x" in page.text("#threads") and "</code><script>" in page.text("#threads"), "lacks source or values"
+    )
     page.check(browser.js("return window.hostile === undefined && !document.images.length"), "made markup of a value")
 
 
@@ -128,7 +132,9 @@ def links_work(browser):
         page = Page(browser, "T21", section)
         page.check(page.shows(".states") and page.shows(".row.here"), "hides the panes at", section)
     page = Page(browser, "T05", "#n1@223000")
-    page.check(page.moment().startswith("n1@") and "no row for n1@223000" in page.text(".answer"), "hides a missing event")
+    page.check(
+        page.moment().startswith("n1@") and "no row for n1@223000" in page.text(".answer"), "hides a missing event"
+    )
     for odd in ("#%", "#@", "#n9@1", "#%3Cimg%20src=x%20onerror=hostile=1%3E@1"):
         page = Page(browser, "T01", odd)
     browser.js("location.hash = '#n1@194'")
@@ -183,7 +189,14 @@ def without_scripts(browser):
     browser.scripts(False)
     browser.open("file://" + os.path.abspath("pages/T07.html"))
     text = browser.do("GET", f"/element/{browser.element('main')}/text")
-    wanted = ("Safety violated at index 2", "candidate of term 14", "a leader advances", "drd replay", "need JavaScript", "x=A")
+    wanted = (
+        "Safety violated at index 2",
+        "candidate of term 14",
+        "a leader advances",
+        "drd replay",
+        "need JavaScript",
+        "x=A",
+    )
     for words in wanted:
         check(words in text, "without JavaScript, the page lacks:", words)
     browser.screenshot("shots/without-scripts.png")

@@ -35,7 +35,7 @@ has '^operation missed: put color = "blue"'
 has '^operation impossible: get color → "<b>red"'
 has '^operation write: put color = #[0-9a-f]* '
 has 'put color = #[0-9a-f]* (refused)'
-has 'It has 400 of [0-9,]* operations'
+has 'It has 3[0-9]* of 505 operations'
 
 # A minute of building, and then three tests fail.
 cat >tests.sh <<'END'

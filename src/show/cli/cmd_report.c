@@ -72,6 +72,11 @@ static const char *side_name(struct side *s)
     return text_base_name(refs_name(s->view.path, s->id));
 }
 
+static void change_pin(void *pins, const char *step, const char *words)
+{
+    pins_add_named(pins, PIN_DETAIL, step, words);
+}
+
 /* Finds all that the words of the page will name. */
 static void side_ask(struct side *s, struct report_run *run)
 {
@@ -82,6 +87,12 @@ static void side_ask(struct side *s, struct report_run *run)
     if (replays)
         first_question_answer(&w, &s->conclusion, questions_of_subject(run->verdict), &s->why, &ignored);
     pins_init(&run->pins, run->verdict, run->store, &run->screen, &s->why);
+    if (replays) {
+        const struct pin *subject = pins_subject(&run->pins);
+        const struct step_view steps = {&s->view, .names = w.names};
+        page_fields_read(&run->fields, &w, &s->why, &steps, subject ? subject->name : "");
+        page_fields_each_change(&run->fields, change_pin, &run->pins);
+    }
     why_fini(&w);
 }
 
@@ -118,6 +129,7 @@ static void side_close(struct side *s, struct report_run *run)
 {
     why_answer_fini(&s->why);
     scene_fini(&run->scene);
+    page_fields_fini(&run->fields);
     pins_fini(&run->pins);
     doc_fini(&run->sections);
     explanation_fini(&s->explanation);

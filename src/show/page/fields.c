@@ -128,7 +128,7 @@ static void table_read(struct gathering *g)
     struct drd_error ignored = {0};
     struct step_moment m = {0};
     struct step_at at;
-    if (!*f->moment || !named_step_find(g->why->store, f->moment, &at, &ignored))
+    if (!*f->moment || !named_step_resolve(g->why->store, &g->why->names.model->short_names, f->moment, &at, &ignored))
         return;
 
     /* The moment takes a pass over the run, which would be in vain. */

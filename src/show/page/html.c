@@ -116,6 +116,8 @@ static const struct slot {
     {"subject", .part = report_subject},
     {"evidence", .part = report_evidence},
     {"why", .part = report_why},
+    {"fields", .part = report_fields},
+    {"histories", .part = report_histories},
     {"race", .part = slot_race},
     {"threads", .part = slot_threads},
     {"tests", .part = report_tests},

@@ -10,6 +10,7 @@
 
 #include "doc/escape.h"
 #include "failure/workload.h"
+#include "page/fields.h"
 #include "page/scene.h"
 #include "report/comparison.h"
 #include "screen/diagnostic.h"
@@ -23,6 +24,7 @@ struct report_run {
     const struct verdict *verdict;
     const char *name; /* how to call it in a command line */
     struct store *store;
+    struct page_fields fields;
     struct pins pins;
     struct scene scene;
     struct diagnostic screen; /* without `has_screen`, only its title */
@@ -70,6 +72,8 @@ void report_causes(const struct report *r, size_t run,
 void report_details(const struct report *r, size_t run, FILE *out); /* the rest of such a failure */
 void report_effects(const struct report *r, size_t run, FILE *out); /* both, if Raft was violated */
 void report_why(const struct report *r, size_t run, FILE *out);
+void report_fields(const struct report *r, size_t run, FILE *out);
+void report_histories(const struct report *r, size_t run, FILE *out);
 void report_tests(const struct report *r, size_t run, FILE *out);   /* if several tests failed */
 void report_threads(const struct report *r, size_t run, FILE *out); /* of a race or a deadlock */
 void report_moments(const struct report *r, size_t run, FILE *out); /* the numbered rows of the timeline */

@@ -36,16 +36,16 @@ int main(void)
     drd_term(1);
     drd_vote(1, 1);
     drd_role(1, DRD_LEADER);
-    for (uint64_t index = 1; index <= 200; index++)
+    for (uint64_t index = 1; index <= 500; index++)
         put(index, "color", "opaque", "encoded");
-    put(201, "color", "<b>red", "set color <b>red;");
-    put(202, "size", "large", "set size large;");
-    put(203, "color", "blue", "set color blue;");
+    put(501, "color", "<b>red", "set color <b>red;");
+    put(502, "size", "large", "set size large;");
+    put(503, "color", "blue", "set color blue;");
 
-    drd_put(300, "color", digest("green"), 0);
-    drd_rejected(300);
-    drd_read(301, "color");
+    drd_put(600, "color", digest("green"), 0);
+    drd_rejected(600);
+    drd_read(601, "color");
     pass_time();
-    drd_result(301, 0, digest("<b>red"));
+    drd_result(601, 0, digest("<b>red"));
     return 0;
 }
