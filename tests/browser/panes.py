@@ -1,10 +1,8 @@
 """Clicks through a violation, a stall, a crash and a lost write. The panes must agree with each other, and with the terminal."""
 
 import json
-import os
 import random
 import re
-import shlex
 import subprocess
 
 from page import Page
@@ -14,7 +12,7 @@ TERMINAL_FIELDS = {"term": "term", "log end": "last_index", "commit": "commit"}
 
 
 def drd(*words):
-    return subprocess.run([os.environ["DRD"], *words], capture_output=True, text=True, errors="replace")
+    return subprocess.run(["drd", *words], capture_output=True, text=True, errors="replace")
 
 
 class Failure(Page):
@@ -85,7 +83,7 @@ class Failure(Page):
         commands = self.texts(".answer .command code")
         self.check(commands, "offers no command")
         for command in commands:
-            done = drd(*shlex.split(command)[1:])
+            done = subprocess.run(command, shell=True, capture_output=True)
             self.check(done.returncode in (0, 1) and done.stdout, command, "fails:", done.stderr)
 
 
@@ -141,6 +139,7 @@ def crash(browser):
     page.check_first_screen("index out of range")
     page.check(page.shows(".evidence .source"), "hides the source")
     page.check(not page.texts("td.down"), "opens after the crash")
+    page.check(not page.texts(".divergent"), "marks logs that differ lawfully")
     page.click_why()
     page.click_rows(".row:is(.elections, .entries)")
     page.click_rows(".row.output")
@@ -160,6 +159,7 @@ def lost_write(browser):
     page.click_bar(".action", "DRD action restart")
     page.click_bar(".impossible", f"gets {key}.*impossible")
     page.check(not page.texts("td.down"), "shows a node as down that only waits")
+    page.check("drd_workload" not in page.text(".own"), "shows the fields of DRD's own client")
     page.click_why()
 
     browser.click(".zoom button:last-child")

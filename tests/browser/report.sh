@@ -80,7 +80,7 @@ else
     echo "not checked with axe-core: the registry of npm cannot be reached"
 fi
 # shellcheck disable=SC2086
-DRD=$drd PYTHONDONTWRITEBYTECODE=1 "$python" "$root/tests/browser/report.py" "$driver" "$chromium" $axe >out 2>err || wrong "in the browser"
+PATH=${drd%/*}:$PATH PYTHONDONTWRITEBYTECODE=1 "$python" "$root/tests/browser/report.py" "$driver" "$chromium" $axe >out 2>err || wrong "in the browser"
 cat out
 find tmp spool -mindepth 1 -delete 2>/dev/null || true
 exit $failed

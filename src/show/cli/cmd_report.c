@@ -12,6 +12,8 @@
 
 #include "cli/output.h"
 #include "conclude/conclude.h"
+#include "promise/promise.h"
+#include "promise/requests.h"
 #include "question/first_question.h"
 #include "page/html.h"
 #include "store/passed.h"
@@ -72,6 +74,22 @@ static const char *side_name(struct side *s)
     return text_base_name(refs_name(s->view.path, s->id));
 }
 
+/* The moment of the nodes' fields. A workload's own event would give the workload's fields. */
+static void fields_moment_name(const struct side *s, const struct report_run *run, char out[STEP_NAME_SIZE])
+{
+    const struct promise *promise = run->verdict->promise;
+    const struct pin *subject = pins_subject(&run->pins);
+    const bool is_of_workload =
+        subject && run->workload->events && subject->at.process == run->workload->event->process;
+    text_copy(subject && !is_of_workload ? subject->name : "", out, STEP_NAME_SIZE);
+    if (is_of_workload && promise && promise->requests && promise->requests->read.served.node) {
+        const struct flow_at *answer = &promise->requests->read.served.exchange.answered;
+        const struct store_process *node = run_view_process(&s->view, answer->process);
+        if (node)
+            event_name(node, answer->sequence, out, STEP_NAME_SIZE);
+    }
+}
+
 static void change_pin(void *pins, const char *step, const char *words)
 {
     pins_add_named(pins, PIN_DETAIL, step, words);
@@ -88,9 +106,10 @@ static void side_ask(struct side *s, struct report_run *run)
         first_question_answer(&w, &s->conclusion, questions_of_subject(run->verdict), &s->why, &ignored);
     pins_init(&run->pins, run->verdict, run->store, &run->screen, &s->why);
     if (replays) {
-        const struct pin *subject = pins_subject(&run->pins);
+        char moment[STEP_NAME_SIZE];
+        fields_moment_name(s, run, moment);
         const struct step_view steps = {&s->view, .names = w.names};
-        page_fields_read(&run->fields, &w, &s->why, &steps, subject ? subject->name : "");
+        page_fields_read(&run->fields, &w, &s->why, &steps, moment);
         page_fields_each_change(&run->fields, change_pin, &run->pins);
     }
     why_fini(&w);

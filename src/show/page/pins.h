@@ -10,7 +10,7 @@
 struct why_answer;
 
 enum pin_role {
-    PIN_DETAIL, /* The rows around it may be left out. */
+    PIN_DETAIL, /* a change of a field; the rows around it may be left out */
     PIN_NAMED,
     PIN_MISSED, /* an acknowledged write that a read did not see */
     PIN_FAILURE,
@@ -31,7 +31,8 @@ struct pin {
     unsigned number;            /* in the chain, or among the key events; 0: none */
 
     /* The scene fills these in. */
-    uint64_t step;   /* the order of its step; 0: none */
+    uint64_t step; /* the order of its step; 0: none */
+    bool has_several_steps;
     uint64_t serial; /* of its row; 0: none */
 };
 

@@ -96,7 +96,7 @@ struct scene_change {
 
 struct scene_log {
     uint64_t first, last; /* the indexes that it follows */
-    uint64_t divergent;   /* of the violation, or else where the logs first differ at the end; 0: none */
+    uint64_t divergent;   /* the index of the violation; 0: none */
     struct scene_change *change;
     size_t changes;
     struct raft_entry *entry; /* without `members` */

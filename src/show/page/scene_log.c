@@ -55,9 +55,11 @@ static void rows_choose(struct scene *s)
         highest = n->last > highest ? n->last : highest;
         lowest = n->base + 1 < lowest ? n->base + 1 : lowest;
     }
-    log->divergent = f && f->index ? f->index : differs_first(s, lowest, highest);
+    log->divergent = f ? f->index : 0;
     const struct lost_entry *lost = s->verdict->promise ? s->verdict->promise->entry : NULL;
-    const uint64_t middle = !f && lost && lost->first ? lost->entry.index : log->divergent;
+    uint64_t middle = log->divergent;
+    if (!middle)
+        middle = lost && lost->first ? lost->entry.index : differs_first(s, lowest, highest);
     const uint64_t end = MAX(highest, middle);
     log->last = middle ? MIN(end, MAX(middle, ROWS_BEFORE) - ROWS_BEFORE + SCENE_INDEXES) : end;
     log->first = log->last - MIN(log->last, SCENE_INDEXES) + 1;

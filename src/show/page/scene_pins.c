@@ -1,4 +1,5 @@
 /* A pin gets the row of its fact's step, or else another row of its event, or else a row of its own. */
+#include <string.h>
 #include <sys/param.h>
 
 #include "page/scene.h"
@@ -23,6 +24,16 @@ static bool waits_at(const struct pin *pin, uint32_t process, uint64_t sequence)
     return !is_placed && pin->at.process == process && pin->at.sequence == sequence;
 }
 
+/* A history names only a node and an event, such as "n2@1178". That means the node's step there, if it has only one. */
+static void writer_place(struct scene *s, struct pin *pin, int node, const struct step_at *owner)
+{
+    const char *name = step_node_name(&s->names, node);
+    if (!text_starts(pin->name, name) || pin->name[strlen(name)] != '@')
+        return;
+    pin->has_several_steps |= pin->step && pin->step != owner->order;
+    pin->step = pin->has_several_steps ? 0 : owner->order;
+}
+
 void scene_pins_see_fact(struct scene *s, const struct raft_observation *seen, const struct step_at *owner)
 {
     const struct raft_fact *f = seen->fact;
@@ -30,11 +41,14 @@ void scene_pins_see_fact(struct scene *s, const struct raft_observation *seen, c
         return;
     for (struct pin *pin = s->pins->item; pin < s->pins->item + s->pins->count; pin++) {
         const bool is_its_fact = pin->at.order ? pin->at.order == seen->model->facts : pin->at.part == f->part;
-        if (is_its_fact && waits_at(pin, f->process, f->sequence)) {
+        if (pin->at.process != f->process || pin->at.sequence != f->sequence)
+            continue;
+        if (pin->role == PIN_DETAIL && !pin->at.part)
+            writer_place(s, pin, seen->node, owner);
+        else if (is_its_fact && !pin->step)
             pin->step = owner->order;
-            map_put(&s->pinned_steps, pin->step, s);
-        }
     }
+    map_put(&s->pinned_steps, owner->order, s);
 }
 
 const char *scene_pins_text(void *scene, const struct trace_event *event)

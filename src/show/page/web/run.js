@@ -101,7 +101,8 @@ class Run {
         return this.rows.flatMap((row) => {
             const own = parseEvent(row.name);
             const event = [own, parseEvent(row.event)].find(isMeant);
-            return event ? [{row, number: event.number, part: own.part}] : [];
+            // The steps between two events come before the other rows of the second event.
+            return event ? [{row, number: event.number, part: row.step ? own.part : Infinity}] : [];
         });
     }
 
