@@ -16,6 +16,7 @@ def main():
             b.size(int(width), int(height))
             b.open("file://" + os.path.abspath(page))
             b.ready()
+            print(page, "opened in", round(b.js("return performance.getEntriesByName('ready')[0].startTime")), "ms")
             b.screenshot(out)
             for message in b.console():
                 print(page, message)

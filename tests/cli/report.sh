@@ -71,6 +71,21 @@ expect 0 "$drd" report --max-size $size -o small.html "$root/traces/T07.drd"
 [ "$(wc -c <small.html)" -le $size ] || wrong "larger than --max-size"
 has small.html "This file has $(sh "$root/tests/tools/page_data.sh" small.html '.rows | length') of the"
 
+# The pass drops rows on its way. The failure in the middle keeps its neighbors, and random lines do not pack.
+cat >long.sh <<'END'
+seq 50000
+printf '%s\n' '--- FAIL: TestLong (1.00s)' '    a_test.go:7: wrong key'
+head -c 4000000 /dev/urandom | base64 -w 600
+seq 50000
+exit 1
+END
+expect 1 sh -c '"$0" record -o long.drd -- sh long.sh >/dev/null' "$drd"
+expect 0 "$drd" report --no-source --max-size 300K long.drd
+[ "$(wc -c <long.html)" -le 307200 ] || wrong "the long run is larger than --max-size"
+sh "$root/tests/tools/page_data.sh" long.html '.subject as $s | .rows[] | select(.serial == $s - 50) | .text' >out
+has out '| 49951'
+rm long.drd
+
 # An exit comes after the last step of its process, although that step has a later time.
 expect 0 "$drd" log --node n1 "$root/traces/T21.drd"
 tail -n 1 out | grep -q '^n1@570 .*exits' || wrong "n1 acts after its exit"

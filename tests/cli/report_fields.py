@@ -94,7 +94,7 @@ for key, button in openers.items():
     print(f"{button.text}: {histories[key].findtext('h3')}")
 
 others = [button for button in buttons if not button.get("data-history")]
-for button in others[::stride]:
+for button in others[stride - 1 :: stride]:
     command = button.get("data-command")
     answer, name = ask(command), shlex.split(command)[-1]
     if answer and "&&" not in command:

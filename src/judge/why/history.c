@@ -306,7 +306,8 @@ bool history_of_access(struct why_graph *g, uint32_t op, uint64_t until, struct 
     bool may_be_inner = false;
     if (node_field_add(g, &home, until, field_member(name), a, &may_be_inner))
         return true;
-    if (g->why->needs_fixed_home && o->flags & OP_ON_STACK)
+    const bool may_hold_others = o->flags & OP_ON_STACK || home.type->is_rust; /* Rust moves structs. */
+    if (g->why->needs_fixed_home && may_hold_others)
         return false;
 
     /* Another node of the process may have written a message, so the rows get the name of the process. */

@@ -151,6 +151,7 @@ static void put_pins(const struct pins *all, struct json_writer *j)
 {
     const struct pin *subject = pins_subject(all);
     jw_put_uint(j, "subject", subject ? subject->serial : 0);
+    data_put_text(j, "subjectName", subject ? subject->name : "");
     jw_put_array(j, "pins");
     for (size_t i = 0; i < all->count; i++) {
         const struct pin *pin = &all->item[i];

@@ -32,7 +32,7 @@ void report_shown(const struct report *r, size_t run, FILE *out)
     char kept[TEXT_MAX], seen[TEXT_MAX], all[TEXT_MAX];
     if (!s->rows)
         return;
-    html_printf(out, "This file has %s of the %s rows of drd log (%s events were recorded).",
+    html_printf(out, "This file has %s of the %s rows of the diagram (%s events were recorded).",
                 text_count(s->rows, kept, sizeof kept), text_count(s->seen, seen, sizeof seen),
                 text_count(r->run[run].recorded, all, sizeof all));
 

@@ -60,6 +60,21 @@ const struct verdict *pins_violation(const struct verdict *v)
     return claims_cause_kind(&v->claims) == CLAIM_VIOLATION ? verdict_violation(v) : NULL;
 }
 
+/* A step of the chain may name other events, such as the random number behind a timer. */
+static void sentence_pin(struct pins *all, const struct sentence *says)
+{
+    for (size_t i = 0; i < says->parts; i++) {
+        char number[24];
+        size_t length;
+        if (says->part[i].kind != SENTENCE_EVENT)
+            continue;
+        const char *words = sentence_words(says, i, number, &length);
+        char *name = xstrndup(words, length);
+        pins_add_named(all, PIN_DETAIL, name, "");
+        free(name);
+    }
+}
+
 static void chain_pin(struct pins *all)
 {
     const struct verdict *v = pins_violation(all->verdict) ?: all->verdict;
@@ -74,6 +89,7 @@ static void chain_pin(struct pins *all)
         const struct chain_step *step = &v->cause.step[i];
         const struct sentence says = verdict_short_sentence(v, &step->says);
         witness_pin(all, PIN_NAMED, &step->at, sentence_text(&says, text, sizeof text), is_subject ? i + 1 : 0);
+        sentence_pin(all, &step->says);
     }
     for (size_t i = 0; is_subject && i < v->finding->sides; i++) {
         if (v->finding->side[i].witnesses)

@@ -10,7 +10,7 @@
 struct why_answer;
 
 enum pin_role {
-    PIN_DETAIL, /* a change of a field; the rows around it may be left out */
+    PIN_DETAIL, /* such as a change of a field; the rows around it may be left out */
     PIN_NAMED,
     PIN_MISSED, /* an acknowledged write that a read did not see */
     PIN_FAILURE,

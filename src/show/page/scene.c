@@ -45,13 +45,18 @@ static void step_state_add(struct scene *s, const struct scene_row *row, const s
         state_add(s, row, row->lane, &step->after);
 }
 
-/* A node that only waits until the test's teardown is not down. */
+/* A node is not down if only its forked worker has ended, or if it only waits until the test's teardown. */
 static bool is_end(const struct scene *s, const struct log_item *item)
 {
-    if (item->kind != LOG_ITEM_LAST_EVENT)
-        return item->kind == LOG_ITEM_EXIT;
+    if (item->kind != LOG_ITEM_EXIT && item->kind != LOG_ITEM_LAST_EVENT)
+        return false;
 
     const struct store_process *p = run_view_process(s->run, item->at.process);
+    const struct store_process *parent = p->forked ? run_view_process(s->run, p->parent) : NULL;
+    if (parent && text_is(parent->node, p->node) && parent->end > p->end)
+        return false;
+    if (item->kind == LOG_ITEM_EXIT)
+        return true;
     for (const struct store_process *later = p; later < s->run->process + s->run->count; later++) {
         if (later->incarnation > p->incarnation && text_is(later->node, p->node))
             return true;

@@ -56,11 +56,12 @@ const char *scene_pins_text(void *scene, const struct trace_event *event)
     const struct scene *s = scene;
     if (!is_pinned(s, event->process, event->sequence))
         return NULL;
+    const struct pin *best = NULL;
     for (const struct pin *pin = s->pins->item; pin < s->pins->item + s->pins->count; pin++) {
-        if (waits_at(pin, event->process, event->sequence))
-            return pin->text;
+        if (waits_at(pin, event->process, event->sequence) && (!best || !*best->text))
+            best = pin;
     }
-    return NULL;
+    return best ? best->text : NULL;
 }
 
 /* Several operations may end at one event. */

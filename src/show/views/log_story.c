@@ -402,7 +402,10 @@ static void listener_row_add(struct teller *t, const struct trace_event *event)
         if (t->ending[i]->number == at.process && t->ending[i]->events == at.sequence + 1)
             return; /* The row of its end has that name. */
     }
-    note_add(t, &at, 0, IS_PLAIN, (struct log_item){LOG_ITEM_NAMED, .text = text});
+    event_line(event, QUOTE, t->memory);
+    char *line = memory_take(t);
+    note_add(t, &at, 0, IS_PLAIN, (struct log_item){LOG_ITEM_NAMED, .text = *text ? text : line});
+    free(line);
 }
 
 static void operations_add_rows(struct teller *t, const struct trace_event *event)

@@ -56,7 +56,8 @@ struct log_listener {
     void (*item)(void *context, const struct log_item *item);
     /* Comes before the item of the fact's step. `owner` is as steps_owner gives it. */
     void (*fact)(void *context, const struct raft_observation *seen, const struct step_at *owner);
-    /* The text of a further row for an event that has only steps, or no row. NULL: it needs none. */
+    /* The text of a further row for an event that has only steps, or no row. NULL: it needs none. "": the event is
+     * described as by --all. */
     const char *(*event_text)(void *context, const struct trace_event *event);
     bool (*is_node)(void *context, uint32_t process);
 };

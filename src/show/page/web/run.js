@@ -31,7 +31,6 @@ class Run {
         this.timeline = data.timeline;
         this.states = this.lanes.map((_, lane) => data.states.filter((state) => state.lane === lane));
         this.bySerial = new Map(this.rows.map((row) => [row.serial, row]));
-        this.subject = this.bySerial.get(data.subject) ?? this.lastActiveRow();
 
         // Rows of one event share a name. A name means its pin's row, or else the first row.
         this.byName = new Map();
@@ -42,6 +41,8 @@ class Run {
                 this.byName.set(row.name, row);
         }
         data.pins.forEach((pin) => this.addPin(pin));
+        // A redacted run has no rows for plain events.
+        this.subject = this.bySerial.get(data.subject) ?? this.find(data.subjectName)?.row ?? this.lastActiveRow();
         this.hasChain = data.pins.some((pin) => pin.role === "violation");
     }
 
