@@ -16,6 +16,6 @@ SNAPSHOT=100000000 KILL=no RATE=0 WINDOW=1 COMMANDS=25000 "$drd" record -o libra
 for run in violation libraft; do
     "$tools/measure" measured "$drd" report $run.drd
     grep -o '[0-9,]* events were recorded' $run.html
-    cat measured
+    tail -n 1 measured
     /usr/bin/python3 -B "$bench/../browser/screenshot.py" $run.html:1440:900:$run.png
 done

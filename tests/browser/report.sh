@@ -1,7 +1,7 @@
 #!/bin/sh
 # drd report in Chromium: the panes of four kinds of failure, keys, links, search, filters, two runs, dark, narrow, print,
 # without JavaScript, hostile text, accessibility. Screenshots stay in the scratch directory.
-#   report.sh BUILD SCRATCH
+#   report.sh BUILD SCRATCH       SEED=N makes other runs
 # long: a browser looks at dozens of pages
 root=$(cd "$(dirname "$0")/../.." && pwd)
 build=$1
@@ -50,15 +50,15 @@ if [ "$(uname -m)" = x86_64 ]; then
     rm race.c # Go would compile it.
     sed -i 's/^\tcommit(t, network, "c")/\tnodes[0].Campaign()\n&/' raft_test.go
     go test -c
-    expect 1 "$drd" simulate --seed 1 -o violation.drd -- ./raft.test
+    expect 1 "$drd" simulate --seed "${SEED:-1}" -o violation.drd -- ./raft.test
     mkdir crash
     cp ./*.go go.mod crash
     sed -i 's/index == len(r.log) ||/index == len(r.log) \&\& index < 2 ||/' crash/raft.go
     (cd crash && go test -c)
-    expect 2 "$drd" simulate --seed 1 -o crash.drd -- crash/raft.test
+    expect 2 "$drd" simulate --seed "${SEED:-1}" -o crash.drd -- crash/raft.test
 
     expect 1 env STALL=leaderless STATUS=1 MESSAGE='the key is still missing after 12 s' \
-        "$drd" simulate --seed 1 -o stall.drd -- sh "$root/tests/cluster/workload/stalls.sh" "$build"
+        "$drd" simulate --seed "${SEED:-1}" -o stall.drd -- sh "$root/tests/cluster/workload/stalls.sh" "$build"
 
     # A service that keeps its keys in memory loses them in a rolling restart.
     mkdir service
@@ -66,7 +66,7 @@ if [ "$(uname -m)" = x86_64 ]; then
     cc -g -I"$root/include" -o store service/store.c
     printf '%s: ./store memory\n' a b c >Procfile
     printf 'simulator 2\nworkload\nat 12 operate a restart\n' >plan
-    expect 1 "$drd" simulate --seed 1 --plan plan -o lost.drd Procfile --put 'PUT /KEY/VALUE' --get 'GET /KEY'
+    expect 1 "$drd" simulate --seed "${SEED:-1}" --plan plan -o lost.drd Procfile --put 'PUT /KEY/VALUE' --get 'GET /KEY'
     for kind in violation crash stall lost; do
         expect 0 "$drd" report -o "pages/$kind.html" "$kind.drd"
     done

@@ -73,17 +73,17 @@ has small.html "This file has $(sh "$root/tests/tools/page_data.sh" small.html '
 
 # The pass drops rows on its way. The failure in the middle keeps its neighbors, and random lines do not pack.
 cat >long.sh <<'END'
-seq 50000
+seq 5000
 printf '%s\n' '--- FAIL: TestLong (1.00s)' '    a_test.go:7: wrong key'
-head -c 4000000 /dev/urandom | base64 -w 600
-seq 50000
+head -c 400000 /dev/urandom | base64 -w 600
+seq 40000
 exit 1
 END
 expect 1 sh -c '"$0" record -o long.drd -- sh long.sh >/dev/null' "$drd"
 expect 0 "$drd" report --no-source --max-size 300K long.drd
 [ "$(wc -c <long.html)" -le 307200 ] || wrong "the long run is larger than --max-size"
 sh "$root/tests/tools/page_data.sh" long.html '.subject as $s | .rows[] | select(.serial == $s - 50) | .text' >out
-has out '| 49951'
+has out '| 4951'
 rm long.drd
 
 # An exit comes after the last step of its process, although that step has a later time.

@@ -78,6 +78,14 @@ has 'has_replied = 1; /\* delayed &lt;img src=x'
 has 'class="values">has_replied = 0, text = &quot;&lt;/code&gt;&lt;script'
 ! grep -q "$SERVICE_TOKEN\|<img" page.html || wrong "a secret or markup is in the page"
 
+# The lines before a crash come after the last event, and still have a row.
+printf '%s\n' 'int *nowhere;' 'int main(void) {' 'return *nowhere; }' >null.c
+cc -g -o null null.c
+expect 139 "$drd" record -o null.drd -- ./null
+report null.drd
+step=$(sed -n 's/.*<li class="place" data-at="\([^"]*\)".*/\1/p' page | head -n 1)
+data '.pins[].name' | grep -qxF "${step:-none}" || wrong "the first row of Why has no row in the diagram"
+
 # The report of a race detector.
 cat >detected.sh <<'END'
 printf '%s\n' ================== 'WARNING: DATA RACE' 'Write at 0x00c000012345 by goroutine 8:' '  shop.add()' \

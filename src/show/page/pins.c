@@ -147,9 +147,16 @@ static void key_events_pin(struct pins *all)
 
 static void why_pin(struct pins *all, const struct why_answer *why)
 {
+    const struct verdict *v = all->verdict;
     for (size_t i = 0; i < why->rows; i++) {
         const struct why_row *row = &why->row[i];
-        char *text = xasprintf("runs %s:%u", text_base_name(row->place.file), row->place.line);
+        char *text = xasprintf("has run %s:%u", text_base_name(row->place.file), row->place.line);
+        const struct store_process *p = store_process_find(v->process, v->processes, row->point.process);
+        if (p && p->events && row->point.event >= p->events) {
+            /* The lines just before a crash are named after an event that never came. */
+            struct pin *pin = pins_add(all, PIN_NAMED, &(struct step_at){p->number, .sequence = p->events - 1}, text);
+            text_copy(row->step, pin->name, sizeof pin->name);
+        }
         pins_add_named(all, PIN_NAMED, row->step, text);
         free(text);
     }
