@@ -123,6 +123,7 @@ def stall(browser):
     page = Failure(browser, "stall")
     page.check_first_screen("No leader")
     page.check(page.text(".timeline .stall text") == "no leader", "does not draw the stall")
+    page.check("n1" in page.texts(".fields thead th"), "lacks the nodes' fields")
     page.check(not page.texts("td.leader, td.down"), "opens with a leader, or with a node that is down")
     page.click_rows(".row:is(.elections, .entries)")
     page.search("is killed")

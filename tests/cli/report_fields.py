@@ -44,7 +44,10 @@ def check_history(command, history):
     compare(command, history.findtext("h3"), wanted["field"])
     compare(
         command,
-        [(li.get("data-at"), li.findtext("code"), re.findall(r"(\S+:\d+), in", text_of(li))) for li in history.iter("li")],
+        [
+            (li.get("data-at"), li.findtext("code"), re.findall(r"(\S+:\d+), in", text_of(li)))
+            for li in history.iter("li")
+        ],
         [
             (row["step"], row["change"], [f"{os.path.basename(f['file'])}:{f['line']}" for f in row["frames"]])
             for row in wanted["rows"]

@@ -61,8 +61,8 @@ page)
     need /usr/bin/black
     /usr/bin/tsc --allowJs --checkJs --noEmit --skipLibCheck --target es2022 --noUnusedLocals --noUnusedParameters \
         --typeRoots src/show/page/web src/show/page/web/*.js
-    pyflakes3 tests/browser
-    /usr/bin/black --quiet --check --diff --line-length 120 --exclude 'webdriver|screenshot' tests/browser
+    pyflakes3 tests/browser tests/cli/report_fields.py
+    /usr/bin/black --quiet --check --diff --line-length 120 --exclude 'webdriver|screenshot' tests/browser tests/cli/report_fields.py
     ;;
 *)
     sed -n '2,8s/^# //p' "$0"

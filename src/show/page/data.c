@@ -39,8 +39,6 @@ static void put_lanes(const struct scene *s, struct json_writer *j)
     for (size_t i = 0; i < s->lanes; i++) {
         jw_object(j);
         data_put_text(j, "name", s->lane[i].name);
-        data_put_text(j, "host", s->lane[i].host);
-        put_flag(j, "raft", s->lane[i].node >= 0);
         jw_end(j);
     }
     jw_end(j);

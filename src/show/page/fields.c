@@ -141,6 +141,22 @@ static void table_read(struct gathering *g)
     step_moment_fini(&m);
 }
 
+/* A test may report its failure after the nodes' last events. The answer's latest row is then the nearest moment. */
+static void table_read_earlier(struct gathering *g, const struct why_answer *a)
+{
+    struct page_fields *f = g->out;
+    const struct why_row *latest = a->row;
+    for (size_t i = 0; i < a->rows; i++) {
+        if (a->row[i].point.process == latest->point.process && a->row[i].point.event > latest->point.event)
+            latest = &a->row[i];
+    }
+    node_fields_fini(f->own);
+    *f->own = (struct node_fields){0};
+    free(f->moment);
+    f->moment = xstrdup(latest->step);
+    table_read(g);
+}
+
 static bool is_number(const char *text)
 {
     return *text && !text[strspn(text, "-0123456789")];
@@ -200,6 +216,9 @@ void page_fields_read(struct page_fields *out, struct why *w, const struct why_a
     w->omits_readers = w->needs_fixed_home = true;
 
     table_read(&g);
+    const bool has_missed_nodes = !out->cell && !g.budget.has_refused && w->names.model->nodes;
+    if (has_missed_nodes && answer->rows)
+        table_read_earlier(&g, answer);
     g.budget = (struct field_budget){0};
     subject_history_copy(&g, &answer->history);
     for (size_t i = 0; i < answer->rows; i++)
