@@ -45,7 +45,7 @@ expect 1 "$drd" explain --states clock.drd
 grep -q "^CAUSE  *Apply read the clock at app.go:$(line clock), and" out || wrong "the text lacks the cause"
 sed -n 's/^NOTE  *fingerprint //p' out >known.txt
 expect 0 "$drd" report --states -o clock.html clock.drd
-grep -q '<h1>Apply read the clock' clock.html && grep -q '<li>So the data differ.*Opened' clock.html && grep -q "<li>Apply read the clock at app.go:$(line clock)" clock.html ||
+grep -q '<h1>Apply read the clock' clock.html && grep -q '<p>So the data differ.*Opened' clock.html && grep -q "<li>Apply read the clock at app.go:$(line clock)" clock.html ||
     wrong "the report lacks the difference"
 expect 0 "$drd" explain --states --exit-code --known known.txt clock.drd
 expect 0 "$drd" triage --no-source --states --known known.txt clock.drd
