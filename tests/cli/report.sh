@@ -86,6 +86,15 @@ sh "$root/tests/tools/page_data.sh" long.html '.subject as $s | .rows[] | select
 has out '| 4951'
 rm long.drd
 
+# A line joins two writes, and so the halves of a secret.
+export API_TOKEN=made-up-secret-value
+expect 1 "$drd" record -o secret.drd -- sh -c 'printf token=made-up-se; echo cret-value; exit 1'
+expect 0 "$drd" report secret.drd
+sh "$root/tests/tools/page_data.sh" secret.html tojson >data
+has data '| token=MASK'
+! grep -q "$API_TOKEN" data secret.html || wrong "a secret is in the page"
+unset API_TOKEN
+
 # An exit comes after the last step of its process, although that step has a later time.
 expect 0 "$drd" log --node n1 "$root/traces/T21.drd"
 tail -n 1 out | grep -q '^n1@570 .*exits' || wrong "n1 acts after its exit"

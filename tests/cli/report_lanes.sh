@@ -78,13 +78,15 @@ has 'has_replied = 1; /\* delayed &lt;img src=x'
 has 'class="values">has_replied = 0, text = &quot;&lt;/code&gt;&lt;script'
 ! grep -q "$SERVICE_TOKEN\|<img" page.html || wrong "a secret or markup is in the page"
 
-# The lines before a crash come after the last event, and still have a row.
+# The lines before a crash come after the last event, and have the name of the restart.
 printf '%s\n' 'int *nowhere;' 'int main(void) {' 'return *nowhere; }' >null.c
 cc -g -o null null.c
-expect 139 "$drd" record -o null.drd -- ./null
+expect 1 "$drd" record -o null.drd -- sh -c 'DRD_NODE=n1 ./null; DRD_NODE=n1 /bin/true; exit 1'
 report null.drd
 step=$(sed -n 's/.*<li class="place" data-at="\([^"]*\)".*/\1/p' page | head -n 1)
-data '.pins[].name' | grep -qxF "${step:-none}" || wrong "the first row of Why has no row in the diagram"
+data "[.pins[] | select(.name == \"$step\")][-1].serial as \$s | .rows[] | select(.serial == \$s) | .name" >out
+grep -qxF "$(data '.rows[] | select(.text == "is killed by signal 11") | .name')" out ||
+    wrong "the first row of Why does not lead to the last event before the crash"
 
 # The report of a race detector.
 cat >detected.sh <<'END'

@@ -1,9 +1,12 @@
 /* The scenes as JSON. Only the page's own script reads it; web/run.js describes it. */
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
 #include "page/html.h"
 #include "store/redact.h"
+#include "util/alloc.h"
+#include "util/secret.h"
 #include "util/text.h"
 
 #define CLEAN_TEXT 4096
@@ -23,7 +26,10 @@ static const char *const pin_role_names[PIN_ROLES] = {
 void data_put_text(struct json_writer *j, const char *key, const char *text)
 {
     char clean[CLEAN_TEXT];
-    html_clean(text, clean, sizeof clean);
+    char *masked = xstrdup(text);
+    secret_hide(masked, strlen(masked)); /* The output's own filter cannot read packed data. */
+    html_clean(masked, clean, sizeof clean);
+    free(masked);
     jw_put_string(j, key, clean);
 }
 

@@ -31,6 +31,11 @@ struct pin *pins_add(struct pins *all, enum pin_role role, const struct step_at 
 
 struct pin *pins_add_named(struct pins *all, enum pin_role role, const char *name, const char *text)
 {
+    for (size_t i = 0; role == PIN_DETAIL && i < all->count; i++) {
+        if (text_is(all->item[i].name, name)) /* A detail needs only a row, and the name has one. */
+            return &all->item[i];
+    }
+
     struct drd_error ignored = {0}; /* The name may be that of a node, or a time. */
     struct step_at at;
     if (!named_step_resolve(all->store, &all->verdict->model->short_names, name, &at, &ignored))
@@ -153,11 +158,12 @@ static void why_pin(struct pins *all, const struct why_answer *why)
         char *text = xasprintf("has run %s:%u", text_base_name(row->place.file), row->place.line);
         const struct store_process *p = store_process_find(v->process, v->processes, row->point.process);
         if (p && p->events && row->point.event >= p->events) {
-            /* The lines just before a crash are named after an event that never came. */
+            /* The lines just before a crash are named after an event that never came, or that begins the restart. */
             struct pin *pin = pins_add(all, PIN_NAMED, &(struct step_at){p->number, .sequence = p->events - 1}, text);
             text_copy(row->step, pin->name, sizeof pin->name);
+        } else {
+            pins_add_named(all, PIN_NAMED, row->step, text);
         }
-        pins_add_named(all, PIN_NAMED, row->step, text);
         free(text);
     }
 }

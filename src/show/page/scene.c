@@ -7,6 +7,7 @@
 #include "protocol/probed.h"
 #include "util/alloc.h"
 #include "util/search.h"
+#include "util/secret.h"
 #include "util/text.h"
 #include "views/log_kinds.h"
 
@@ -161,12 +162,20 @@ static enum scene_group group_of(const struct log_item *item)
     }
 }
 
-static char *text_shorten(const char *text)
+/* Secrets are masked before the cut, while they are whole. */
+static char *row_text_make(const char *line)
 {
+    char *text = xstrdup(line);
+    secret_hide(text, strlen(text));
     size_t length = strnlen(text, TEXT_BYTES);
+    if (!text[length])
+        return text;
+
     while (length && (text[length] & 0xc0) == 0x80) /* inside a character */
         length--;
-    return text[length] ? xasprintf("%.*s ...", (int)length, text) : xstrdup(text);
+    char *start = xasprintf("%.*s ...", (int)length, text);
+    free(text);
+    return start;
 }
 
 static void bar_add(struct scene *s, struct scene_row *row, const struct operation *op)
@@ -196,7 +205,7 @@ static void item_see(void *context, const struct log_item *item)
     *row = (struct scene_row){.serial = ++s->seen,
                               .at = item->at,
                               .last_sequence = step ? step->end.sequence : item->at.sequence,
-                              .text = text_shorten(item->text),
+                              .text = row_text_make(item->text),
                               .lane = lane,
                               .group = group_of(item),
                               .is_step = step != NULL,
