@@ -314,7 +314,7 @@ static void notes_add(struct verdict *v, char *notes)
 void probing_note(struct conclusion *c, struct store *s)
 {
     if (generic_is_used(s)) {
-        notes_add(&c->verdict, generic_notes(s));
+        notes_add(&c->verdict, generic_notes(s, false));
         return;
     }
     if (derived_is_hidden(s) || !store_fact(s, PROBED_FACT, NULL, 0))

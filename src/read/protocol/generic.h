@@ -35,8 +35,8 @@ bool generic_derive(struct store *s, const struct generic_hint *h);
 /* Probed facts take the place of these messages, unless generic_prefer was called since they were stored. */
 bool generic_is_used(struct store *s);
 bool generic_prefer(struct store *s); /* false: the run has no such messages */
-/* What was left unchecked and why, one line each; to be freed. */
-char *generic_notes(struct store *s);
+/* What was left unchecked and why, one line each; to be freed. `has_state`: another source shows the nodes' state. */
+char *generic_notes(struct store *s, bool has_state);
 
 static inline bool protocol_is_generic(const char *protocol)
 {

@@ -4,6 +4,7 @@
 
 #include "formats/tree.h"
 #include "protocol/adapter.h"
+#include "store/derived.h"
 #include "util/map.h"
 
 /* What a name can mean: a field, or a word in the name of a message. */
@@ -144,5 +145,14 @@ char *generic_members(struct generic *g, struct generic_node *n); /* to be freed
 /* generic_raft.c: all steps from the kinds to the checks. */
 void generic_interpret(struct generic *g);
 void generic_fini(struct generic *g);
+
+/* generic_facts.c. The records point into `g`. */
+struct derived_record *generic_records(struct generic *g, size_t *records);
+void generic_records_free(struct derived_record *record, size_t records);
+
+/* generic_stored.c. Makes the pass unless the run has had it. True: the run has new records or doubts. */
+bool generic_read(struct store *s);
+bool generic_doubts(struct store *s, unsigned *doubts); /* false: the run has no usable reading */
+bool generic_fact_store(struct store *s, const char *key, const char *value);
 
 #endif

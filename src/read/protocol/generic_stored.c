@@ -1,0 +1,99 @@
+/* What the generic adapter leaves in a run: its records, its version, and its doubts. */
+#include "protocol/generic_parts.h"
+
+#include <stdlib.h>
+
+#include "protocol/facts.h"
+#include "protocol/generic.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define VERSION "6." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
+#define SCHEMA_FACT "generic_schema"
+
+bool generic_fact_store(struct store *s, const char *key, const char *value)
+{
+    return derived_replace(s, DERIVED_NONE, NULL, 0, key, value, NULL);
+}
+
+static bool facts_store(struct generic *g, struct store *s)
+{
+    size_t records = 0;
+    char state[TEXT_MAX];
+    struct derived_record *record = g->doubts & DOUBTS_OF_ALL ? NULL : generic_records(g, &records);
+    snprintf(state, sizeof state, VERSION "%u", g->doubts);
+    char *schema = records && json_object_size(g->used_schema) ? json_dumps(g->used_schema, JSON_COMPACT) : NULL;
+    const bool is_stored = (!schema || generic_fact_store(s, SCHEMA_FACT, schema)) &&
+                           (!records || generic_fact_store(s, "index_version", "")) &&
+                           derived_replace(s, DERIVED_GENERIC, record, records, GENERIC_FACT, state, NULL);
+    generic_records_free(record, records);
+    free(schema);
+    return is_stored;
+}
+
+bool generic_doubts(struct store *s, unsigned *doubts)
+{
+    char state[TEXT_MAX] = "";
+    const bool is_read =
+        !derived_is_hidden(s) && store_fact(s, GENERIC_FACT, state, sizeof state) && text_starts(state, VERSION);
+    *doubts = is_read ? (unsigned)strtoul(state + strlen(VERSION), NULL, 10) : DOUBT_EMPTY;
+    return is_read;
+}
+
+bool generic_read(struct store *s)
+{
+    struct store_process *process;
+    size_t processes;
+    unsigned before;
+    /* The user may have added the missing .proto file. */
+    if ((generic_doubts(s, &before) && !(before & DOUBT_SCHEMA)) || !store_processes(s, &process, &processes, NULL))
+        return false;
+
+    char *schema = store_fact_text(s, SCHEMA_FACT);
+    struct generic g = {.kept_schema = json_loads(schema, 0, NULL), .used_schema = json_object()};
+    const bool is_collected = generic_collect(&g, s, process, processes);
+    generic_interpret(&g);
+    const bool is_new =
+        is_collected && !(before & g.doubts & DOUBT_SCHEMA) && facts_store(&g, s) && g.doubts != DOUBT_EMPTY;
+    generic_fini(&g);
+    free(schema);
+    store_processes_free(process, processes);
+    return is_new;
+}
+
+char *generic_notes(struct store *s, bool has_state)
+{
+    static const struct {
+        enum doubt doubt;
+        const char *text;
+    } words[] = {
+        {DOUBT_SCHEMA, "Raft's gRPC messages: no schema in the program or in a .proto file of the project fits them"},
+        {DOUBT_BYTES, "Raft's messages: the run has too much traffic to read them by their field names"},
+        {DOUBT_NODES,
+         "Raft's messages: some cannot be attributed to a recorded node, as with a proxy or a test's own requests"},
+        {DOUBT_GROUPS, "Raft's messages: the processes seem to run several Raft groups"},
+        {DOUBT_ENTRIES, "only elections were checked: DRD could not read the entries or log positions in the messages"},
+        {DOUBT_CONTRADICTION, "only elections were checked: a leader's messages contradict each other about its log"},
+        {DOUBT_REPLIES,
+         "only elections were checked: DRD could not pair the replies to AppendEntries with their requests"},
+        {DOUBT_MEMBERS, "majorities: the votes that DRD read do not show the members; nodes may have joined later"},
+        {DOUBT_HEARTBEATS,
+         "some heartbeats were not checked: a follower accepted them, but was not seen to get their previous entry"},
+        {DOUBT_FROM_ZERO,
+         "index 0: the program counts its entries from 0, so each index here is 1 higher than its own"},
+        {DOUBT_RESTART, "later messages: the nodes' process opened another port, as for a restart or the next test"},
+    };
+    unsigned doubts;
+    generic_doubts(s, &doubts);
+    char *notes;
+    size_t size;
+    FILE *out = xopen_memstream(&notes, &size);
+    for (size_t i = 0; i < sizeof words / sizeof *words; i++) {
+        if (doubts & words[i].doubt)
+            fprintf(out, "%s\n", words[i].text);
+    }
+    if (!has_state && !(doubts & DOUBTS_OF_ALL))
+        fputs("the nodes' own state: DRD read only their messages, by the field names of the Raft paper\n", out);
+    fclose(out);
+    return notes;
+}
