@@ -1,0 +1,64 @@
+"""What a seed chooses. The servers get each setting as an environment variable."""
+
+import random
+
+# Each bug, and its class in docs/classes.md.
+BUGS = {
+    "second-vote": "T01",
+    "vote-for-shorter-log": "T04",
+    "unverified-commit": "T08",
+    "minority-commit": "T09",
+    "kept-entry": "T10",
+    "lost-log": "T14",
+    "forgotten-vote": "T15",
+    "unchecked-previous-term": "T17",
+}
+
+# A value that is listed several times is chosen more often.
+CLUSTER = {
+    "bug": [*BUGS] + 4 * ["none"],
+    "state": 4 * ["printed"] + 2 * ["none"] + ["some-print", "marks", "probe"],
+    "encoding": ["json", "json", "msgpack", "struct"],  # DRD cannot read a struct, and then has only the state.
+    "transport": ["tcp", "udp", "pipes"],
+    "replies": ["same-connection", "own-connection"],
+    "sends": ["direct", "direct", "queued"],
+    "nodes": ["3", "3", "5"],
+    "ids": ["from-0", "from-1", "words", "addresses"],
+    "first": ["0", "1", "placeholder"],
+    "snapshots": ["no", "yes"],
+    "restarts": ["no", "yes", "yes"],
+    "named": ["no", "yes"],  # by DRD_NODE
+}
+LINE = {
+    "line": ["text", "json"],
+    "output": 3 * ["stdout"] + 3 * ["file"] + ["stderr", "buffered"],
+    "prefix": ["no", "yes"],
+    "spelling": ["c", "python", "java", "go"],
+    "extent": ["whole", "whole", "end"],
+    "members": ["no", "yes"],
+    "omit": 4 * ["nothing"] + ["vote", "role", "snapshot-term", "unchanged-log"],
+    "prints": ["always", "always", "not-at-send"],
+}
+
+
+def choose(seed, fixed):
+    """Each setting has its own random numbers, so a new setting does not change the others."""
+
+    def choose_from(table):
+        return {name: fixed.get(name) or random.Random(f"{seed} {name}").choice(table[name]) for name in table}
+
+    settings = choose_from(CLUSTER)
+    if settings["bug"] in ("lost-log", "forgotten-vote"):
+        settings["restarts"] = "yes"
+    if settings["state"] in ("printed", "some-print"):
+        settings |= choose_from(LINE)
+        if settings["spelling"] == "go" and settings["ids"] == "from-0":
+            settings["spelling"] = "c"  # Go's 0 for "no vote" would be a node.
+    return settings
+
+
+def reporting_nodes(settings):
+    """The nodes whose every state DRD gets in time."""
+    if settings["state"] == "none" or settings.get("output") == "buffered":
+        return set()
+    return set(range(0, int(settings["nodes"]), 2 if settings["state"] == "some-print" else 1))
