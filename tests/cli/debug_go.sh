@@ -33,9 +33,28 @@ in_editor go go.drd "$event" 'print leader' locals next continue
 says "^entry: kv.TestTerm:$fails <- testing.tRunner" '^  term = -1$' "^step: kv.TestTerm:$((fails + 2)) " '^terminated' 'exited with status 1$'
 grep -q 'Delve is too old' out || says '^  t = .*testing.T'
 
-# From the start, it reaches a breakpoint in another goroutine, and disconnects there.
+# The next delve chooses a port that is taken. Only a delve that runs forwards chooses a port.
+mkdir unlucky
+if [ "$(cat /proc/sys/kernel/perf_event_paranoid || echo 2)" -gt 1 ]; then
+    cat >unlucky/dlv <<'END'
+#!/usr/bin/python3
+import os, select, socket, subprocess
+
+os.rename(__file__, __file__ + ".used")
+taken = socket.create_server(("127.0.0.1", 0))
+port = taken.getsockname()[1]
+print(f"API server listening at: 127.0.0.1:{port}", flush=True)
+select.select([taken], [], [])  # The editor has connected.
+subprocess.run(["lldb-server", "gdbserver", f":{port}"])
+END
+    chmod +x unlucky/dlv
+fi
+PATH=$PWD/unlucky:$PATH
+
+# From the start, the editor reaches a breakpoint in another goroutine, and disconnects there.
 in_editor go go.drd "${event%@*}@1" "break kv/kv_test.go:$corrupts" continue 'print leader.term' next 'print leader.term'
 says "^breakpoint: kv.(\*node).add:$corrupts " '^leader.term = 7$' '^step: ' '^leader.term = -1$'
+[ -z "$(ls unlucky)" ] || says 'restarting delve$'
 
 # At any other event, gdb selects the program's own frame.
 last=$("$drd" log --grep @ go.drd --node "${event%@*}" | sed -n '$s/ .*//p')

@@ -155,7 +155,12 @@ def main() -> None:
     words = [event if word == "EVENT" else word for word in shlex.split(command, comments=True)]
     replay = subprocess.Popen([drd, *words, run], stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True, start_new_session=True)
     try:
-        debug(configuration, read_port(replay.stdout), actions)
+        try:
+            debug(configuration, read_port(replay.stdout), actions)
+        except ConnectionError as error:
+            # drd restarts delve if its port was taken. Otherwise read_port prints why delve ended, and fails.
+            print(error)
+            debug(configuration, read_port(replay.stdout), actions)
         print(replay.stdout.read(), end="")
         while living(replay.pid):
             time.sleep(0.02)

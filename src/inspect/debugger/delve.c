@@ -1,15 +1,19 @@
 /* Starts delve. It talks the GDB remote protocol only to a server that it started itself, as `lldb-server` or `rr`.
  * So a script of that name comes first in its PATH, and connects it with drd. */
+#include <assert.h>
 #include <fcntl.h>
+#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
 #include "debugger/debugger.h"
 #include "util/alloc.h"
 
 #define PARANOID "/proc/sys/kernel/perf_event_paranoid"
+#define STARTS_MOST 3
 
 /* Each script ends when drd closes the FIFO `alive`. delve's second argument is the address that it will dial. */
 static const char as_lldb_server[] = "#!/bin/sh\n"
@@ -55,21 +59,43 @@ static bool spawn(struct debugger *d, const char *command, const char *target, c
     return debugger_write_file(d, "init", text, script, e) && debugger_spawn(d, words, d->directory.path, e);
 }
 
+/* delve finds a free port, releases it, and passes its number to the script, which writes it to `told`. Any process
+ * can take that port before drd binds it. delve would dial it forever, so only a new delve can choose another. */
+static bool serve_chosen_port(struct debugger *d, int told, struct drd_error *e)
+{
+    for (int starts = 1;; starts++) {
+        char text[16] = "";
+        if (!spawn(d, "exec", d->program, "--backend=lldb", e))
+            return false;
+        if (!debugger_wait(d, told) || read(told, text, sizeof text - 1) <= 0)
+            return true; /* delve has ended, or drd got a signal. */
+
+        unsigned port = (unsigned)atoi(text);
+        const bool is_last = starts == STARTS_MOST;
+        const int listener = listen_on_port(&port, is_last ? e : NULL);
+        if (listener >= 0) {
+            listen_serve(d, listener);
+            return true;
+        }
+        if (is_last)
+            return false;
+
+        debugger_notice(d, "cannot listen on port %u, which delve chose; restarting delve", port);
+        assert(d->child > 0);
+        kill(d->child, SIGKILL);
+        waitpid(d->child, NULL, 0);
+        d->child = 0;
+    }
+}
+
 static bool run_forwards(struct debugger *d, struct drd_error *e)
 {
-    char script[PATH_MAX], text[16] = "";
+    char script[PATH_MAX];
     const int told = fifo_open(d, "port", e);
-    bool ok = told >= 0 && debugger_write_file(d, "lldb-server", as_lldb_server, script, e) &&
-              spawn(d, "exec", d->program, "--backend=lldb", e);
-    if (ok && debugger_wait(d, told) && read(told, text, sizeof text - 1) > 0) {
-        unsigned port = (unsigned)atoi(text);
-        const int listener = listen_on_port(&port, e);
-        ok = listener >= 0;
-        if (ok)
-            listen_serve(d, listener);
-    }
-    if (told >= 0)
-        close(told);
+    if (told < 0)
+        return false;
+    const bool ok = debugger_write_file(d, "lldb-server", as_lldb_server, script, e) && serve_chosen_port(d, told, e);
+    close(told);
     return ok;
 }
 
