@@ -69,6 +69,8 @@ PACKAGES_TESTS="$PACKAGES_TESTS cmark-gfm python3-yaml"
 PACKAGES_TESTS="$PACKAGES_TESTS sqlite3"
 # Only the long tests need these: a root without libraries, for the archive; Kafka.
 PACKAGES_LONG="busybox-static $PACKAGES_JAVA maven"
+# The recipe for JavaScript in docs/own-raft.md.
+PACKAGES_LONG="$PACKAGES_LONG nodejs"
 # What reads the exports, the pages of drd report, and the Debian package.
 PACKAGES_LONG="$PACKAGES_LONG tshark graphviz cmark xxd python3-fastjsonschema
     chromium chromium-driver fonts-dejavu-core lintian"
@@ -80,5 +82,5 @@ PACKAGES_LONG="$PACKAGES_LONG cargo gotestsum python3-pytest python3-pytest-reru
 PACKAGES_STYLE="clang-format-19 clang-tidy-19"
 # The type checker for Python, and its stubs for gdb.
 PACKAGES_STYLE="$PACKAGES_STYLE mypy python3-typeshed"
-# The checkers for the scripts of drd report, and for their tests.
-PACKAGES_STYLE="$PACKAGES_STYLE nodejs node-typescript pyflakes3 black"
+# The checkers for JavaScript, Python and shell scripts.
+PACKAGES_STYLE="$PACKAGES_STYLE node-typescript pyflakes3 black shellcheck"

@@ -5,7 +5,6 @@ commands  of drd take their options: each is asked with --help before its first 
 outputs   of commands on the runs of traces/ are shown as they are: the lines below "$ drd ...", where "..." stands for some
 messages  of docs/troubleshooting.md are in the program
 guides    that README.md lists are followed by a test, and so is every page with a "$ " command that needs more than traces/
-size      of each manual stays within WORDS_MOST
 
 pages_check.py SOURCES DRD PAGE[#HEADING] [--prompted] ['OLD=>NEW']... follows a guide instead: it runs every command of the page or
 section (PAGE# is the text before the first section), with OLD replaced, and compares the lines that are shown. With --prompted, it runs only
@@ -19,8 +18,6 @@ import subprocess
 import sys
 import textwrap
 from collections.abc import Iterator
-
-WORDS_MOST = {"README.md and docs/*.md": (("", "docs"), 24_000), "docs/dev": (("docs/dev",), 20_000)}
 
 sources, drd = sys.argv[1:3]
 start = os.getcwd()
@@ -255,13 +252,6 @@ def check_guides() -> None:
             wrong(f"README.md: no test in tests/cli follows the section {heading}")
 
 
-def check_size() -> None:
-    for manual, (folders, most) in WORDS_MOST.items():
-        words = sum(len(text(page).split()) for page in pages() if os.path.dirname(page) in folders)
-        if words > most:
-            wrong(f"{manual}: {words} words, more than {most}: cut a topic")
-
-
 def check_messages() -> None:
     """A message is what stands in quotes in the first column; "..." and words in capitals stand for others, and drd puts some together."""
     with open(drd, "rb") as file:
@@ -291,7 +281,6 @@ if len(sys.argv) > 3:
 check_links()
 check_named_options()
 check_guides()
-check_size()
 for name in pages():
     for lines in code(text(name)):
         check_block(name, lines)

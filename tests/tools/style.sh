@@ -1,18 +1,29 @@
 #!/bin/sh
-# Formatter and linter, on all C, Java and JavaScript files but the older ones that .clang-format-ignore lists.
+# Formatters and linters, on all files but the older ones that .clang-format-ignore and style_exempt.txt list.
 #   style.sh format            clang-format-19 with .clang-format; `clang-format-19 -i FILE` mends what it finds
 #   style.sh lint BUILD        clang-tidy-19 with .clang-tidy, on what was compiled in the directory BUILD
-#   style.sh java              javac's warnings, on the Java agent
+#   style.sh java              javac's warnings, on the Java agent and the other Java files
 #   style.sh types             mypy on the Python files in src, with Debian's stubs for gdb
-#   style.sh page              TypeScript's checker on the scripts of drd report; pyflakes and black on their tests
+#   style.sh page              TypeScript's checker on the scripts of drd report, and on the other JavaScript files
+#   style.sh scripts           pyflakes and black on Python; shellcheck on shell scripts
 # Exit code 77: the program is not installed.
 set -eu
 build=${2:+$(cd "$2" && pwd)}
 cd "$(dirname "$0")/../.."
 
-# The files that are judged, one a line.
+# The files with such a name, one per line.
+named() {
+    find docs include src tests traces -type f -name "$1" | sort
+}
+
+# The files for clang's tools.
 judged() {
-    find include src tests traces -name "$1" | sort | grep -vxF -f .clang-format-ignore
+    named "$1" | grep -vxF -f .clang-format-ignore
+}
+
+# The files for the other tools.
+not_exempt() {
+    named "$1" | grep -vxF -f tests/tools/style_exempt.txt
 }
 
 need() {
@@ -22,7 +33,7 @@ need() {
 case ${1-} in
 format)
     need clang-format-19
-    if ! { judged '*.[ch]'; judged '*.java'; find src -name '*.js'; } | xargs -r clang-format-19 --dry-run -Werror; then
+    if ! { judged '*.[ch]'; judged '*.java'; judged '*.js'; } | xargs -r clang-format-19 --dry-run -Werror; then
         echo "Format these files with: clang-format-19 -i FILE"
         exit 1
     fi
@@ -48,6 +59,8 @@ java)
     trap 'rm -rf "$classes"' EXIT
     find src/run/jvm/lines -name '*.java' -exec javac -J-XX:TieredStopAtLevel=1 --release 8 -Xlint:all,-options,-path \
         -Werror -cp /usr/share/java/asm.jar:/usr/share/java/asm-tree.jar -d "$classes" {} +
+    not_exempt '*.java' | grep -v ^src/run/jvm/lines/ |
+        xargs -r javac -J-XX:TieredStopAtLevel=1 -Xlint:all -Werror -d "$classes"
     ;;
 types)
     need /usr/bin/mypy # Debian's, because it finds the stubs of python3-typeshed
@@ -57,15 +70,22 @@ types)
     ;;
 page)
     need /usr/bin/tsc
-    need pyflakes3
-    need /usr/bin/black
     /usr/bin/tsc --allowJs --checkJs --noEmit --skipLibCheck --target es2022 --noUnusedLocals --noUnusedParameters \
         --typeRoots src/show/page/web src/show/page/web/*.js
-    pyflakes3 tests/browser tests/cli/report_fields.py
-    /usr/bin/black --quiet --check --diff --line-length 120 --exclude 'webdriver|screenshot' tests/browser tests/cli/report_fields.py
+    not_exempt '*.js' | grep -v ^src/show/page/web/ |
+        xargs -r /usr/bin/tsc --allowJs --checkJs --noEmit --skipLibCheck --target es2022 --lib es2022 --module commonjs \
+            --moduleDetection force --noUnusedLocals --noUnusedParameters --typeRoots src/show/page/web tests/tools/node.d.ts
+    ;;
+scripts)
+    need pyflakes3
+    need /usr/bin/black
+    need shellcheck
+    named '*.py' | xargs pyflakes3
+    not_exempt '*.py' | xargs /usr/bin/black --quiet --check --diff --line-length 120
+    not_exempt '*.sh' | xargs -r shellcheck --external-sources --source-path=SCRIPTDIR --severity=warning
     ;;
 *)
-    sed -n '2,8s/^# //p' "$0"
+    sed -n '2,9s/^# //p' "$0"
     exit 2
     ;;
 esac
