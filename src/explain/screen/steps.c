@@ -202,7 +202,7 @@ static int exited_node(const struct verdict *v)
         for (int node = 0; (size_t)node < v->model->nodes; node++) {
             const struct node_steps *n = last_steps_of(v->last_steps, node);
             const bool is_over = n && (n->end.process == p->number || n->end.time <= p->end);
-            if (is_over && text_is(v->model->node[node].name, p->node))
+            if (is_over && text_is(raft_node_process_name(v->model, node, UINT64_MAX), p->node))
                 return node;
         }
     }

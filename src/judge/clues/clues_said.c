@@ -30,7 +30,7 @@ static bool works_after(const struct clue_search *s, const char *name, uint64_t 
     for (const struct progress_cluster *c = progress->cluster; c < progress->cluster + progress->clusters; c++) {
         for (const struct progress_member *m = c->member; m < c->member + c->members; m++) {
             const bool commits_later = c->commit_time > time && !m->behind_since && m->held;
-            if (commits_later && !strcmp(s->conclusion->model->node[m->node].name, name))
+            if (commits_later && raft_node_has_name(s->conclusion->model, (size_t)m->node, name))
                 return true;
         }
     }

@@ -266,13 +266,37 @@ static struct diff_node *process_node(const struct diff_run *r, const struct sto
     return node <= r->outside ? &r->node[node] : NULL;
 }
 
+/* The process of the same node that forked this one, or NULL. */
+static const struct store_process *forked_by(const struct diff_run *r, const struct store_process *p)
+{
+    const bool has_parent = p->forked && p->parent < p->number;
+    const struct store_process *parent = has_parent ? store_process_find(r->process, r->processes, p->parent) : NULL;
+    return parent && process_node(r, parent) == process_node(r, p) ? parent : NULL;
+}
+
+static bool takes_over(const struct store_process *parent, const struct store_process *child)
+{
+    return parent->status == 0 && (!child->end || child->end > parent->end);
+}
+
+/* A server that detaches lives on in its child. */
+static bool ends_life(const struct diff_run *r, const struct store_process *p)
+{
+    for (const struct store_process *child = r->process; child < r->process + r->processes; child++) {
+        if (child->parent == p->number && forked_by(r, child) && takes_over(p, child))
+            return false;
+    }
+    const struct store_process *parent = forked_by(r, p);
+    return !p->forked || (parent && takes_over(parent, p));
+}
+
 static void exits_emit(struct diff_run *r, uint64_t until)
 {
     for (; r->ended < r->processes && r->by_end[r->ended].end <= until; r->ended++) {
         const struct store_process *p = &r->by_end[r->ended];
         const struct raft_fact end = {.process = p->number, .sequence = MAX(p->events, 1) - 1, .time = p->end};
-        const struct gather at = {r, p->end && !p->forked ? process_node(r, p) : NULL, .fact = &end};
-        if (at.node)
+        const struct gather at = {r, p->end ? process_node(r, p) : NULL, .fact = &end};
+        if (at.node && ends_life(r, p))
             gather_emit(&at, DIFF_EXIT, 0, (uint64_t)(int64_t)p->status);
     }
 }
@@ -315,7 +339,8 @@ static void incident_see(struct diff_run *r, const struct raft_fact *f)
         at.node = &r->node[r->outside];
         gather_text(&at, gather_emit(&at, DIFF_FAULT, 0, 0), words);
     } else if (is_of_node && f->kind == RAFT_FACT_START) {
-        start_emit(&at);
+        if (*f->self || !forked_by(r, p))
+            start_emit(&at);
     } else if (is_of_node && f->fault != FAULT_REFUSE) {
         fault_emit(&at);
     }

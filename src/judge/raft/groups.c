@@ -69,7 +69,18 @@ static void groups_unite(struct raft_groups *g, uint32_t one, uint32_t other)
     }
 }
 
-static bool cluster_ids_differ(const struct raft_speaker *a, const struct raft_speaker *b)
+void raft_groups_join(struct raft_groups *g, uint32_t process, uint32_t other_process)
+{
+    const uint32_t one = raft_groups_of(g, process, ""), other = raft_groups_of(g, other_process, "");
+    if (one && other)
+        groups_unite(g, one, other);
+    for (size_t i = 0; i < g->speakers; i++) {
+        if (g->speaker[i].process == process || g->speaker[i].process == other_process)
+            g->speaker[i].group = one ?: other;
+    }
+}
+
+bool raft_cluster_ids_differ(const struct raft_speaker *a, const struct raft_speaker *b)
 {
     return *a->cluster_id && *b->cluster_id && strcmp(a->cluster_id, b->cluster_id) != 0;
 }
@@ -86,7 +97,7 @@ bool raft_groups_is_foreign(const struct raft_groups *g, const struct raft_fact 
 static void delivery_see(struct raft_groups *g, struct raft_speaker *from, struct raft_speaker *to,
                          const struct raft_fact *received)
 {
-    if (!cluster_ids_differ(from, to)) {
+    if (!raft_cluster_ids_differ(from, to)) {
         from->has_peer = to->has_peer = true;
         groups_unite(g, from->group, to->group);
     } else if (g->strangers < SPEAKERS_MOST && !raft_groups_is_foreign(g, received)) {
@@ -183,7 +194,7 @@ static bool groups_clash(const struct raft_groups *g, uint32_t one, uint32_t oth
 {
     for (const struct raft_speaker *b = g->speaker; b < g->speaker + g->speakers; b++) {
         for (const struct raft_speaker *a = g->speaker; b->group == other && a < g->speaker + g->speakers; a++) {
-            if (a->group == one && (cluster_ids_differ(a, b) || are_rivals(a, b)))
+            if (a->group == one && (raft_cluster_ids_differ(a, b) || are_rivals(a, b)))
                 return true;
         }
     }
@@ -259,9 +270,10 @@ static void speakers_place(struct raft_groups *g, const struct raft_model *m)
 static void processes_join(struct raft_groups *g, const struct raft_shared *shared)
 {
     for (size_t i = 0; i < g->speakers; i++) {
-        const struct raft_speaker *s = &g->speaker[i];
+        struct raft_speaker *s = &g->speaker[i];
         const struct raft_speaker *last = speaker_find(g, s->process, NULL);
-        if (!raft_shared_is(shared, s->process))
+        s->is_shared = raft_shared_is(shared, s->process);
+        if (!s->is_shared)
             groups_unite(g, s->group, last->group);
     }
 }
@@ -337,14 +349,23 @@ void raft_groups_copy(struct raft_groups *to, const struct raft_groups *from)
     }
     for (size_t i = 0; i < from->strangers; i++)
         *ARRAY_ADD(to->stranger, to->strangers) = from->stranger[i];
+    for (size_t i = 0; i < from->lives; i++)
+        *ARRAY_ADD(to->life, to->lives) = from->life[i];
 }
 
-void raft_groups_fini(struct raft_groups *g)
+void raft_groups_keep_only_lives(struct raft_groups *g)
 {
     for (size_t i = 0; i < g->speakers; i++)
         free(g->speaker[i].members);
     free(g->speaker);
     free(g->sender);
     free(g->stranger);
+    *g = (struct raft_groups){.life = g->life, .lives = g->lives};
+}
+
+void raft_groups_fini(struct raft_groups *g)
+{
+    raft_groups_keep_only_lives(g);
+    free(g->life);
     *g = (struct raft_groups){0};
 }

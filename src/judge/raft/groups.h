@@ -25,6 +25,13 @@ struct raft_speaker {
     uint64_t first_term;             /* the first term that it showed; 0 if none */
     bool has_peer;                   /* it exchanged a message with another recorded speaker */
     bool has_files;                  /* an adapter read facts from its files */
+    bool is_shared;                  /* its process holds several nodes */
+};
+
+/* A process without DRD_NODE that continues another one (raft/lives.h). */
+struct raft_life {
+    uint32_t process, previous;
+    bool is_restart; /* Otherwise the server has only detached. */
 };
 
 struct raft_groups {
@@ -39,6 +46,8 @@ struct raft_groups {
         char id[RAFT_NODE_NAME];
     } *stranger; /* nodes that sent messages to a process with another cluster id */
     size_t strangers;
+    struct raft_life *life;
+    size_t lives;
 };
 
 struct raft_model;
@@ -52,6 +61,9 @@ uint32_t raft_groups_of(const struct raft_groups *g, uint32_t process, const cha
 bool raft_groups_has(const struct raft_groups *g, uint32_t process); /* whether it showed anything of Raft */
 /* Whether the fact is the arrival of a message from another cluster, which the receiver's transport rejects. */
 bool raft_groups_is_foreign(const struct raft_groups *g, const struct raft_fact *fact);
+bool raft_cluster_ids_differ(const struct raft_speaker *a, const struct raft_speaker *b);
+void raft_groups_join(struct raft_groups *g, uint32_t process, uint32_t other_process);
+void raft_groups_keep_only_lives(struct raft_groups *g);
 void raft_groups_copy(struct raft_groups *to, const struct raft_groups *from); /* for another pass */
 void raft_groups_fini(struct raft_groups *g);
 

@@ -160,6 +160,32 @@ static int node_restarted(const struct raft_model *m, const struct raft_process 
     return -1;
 }
 
+static const struct raft_life *life_find(const struct raft_groups *g, uint32_t process)
+{
+    for (size_t i = 0; i < g->lives; i++) {
+        if (g->life[i].process == process)
+            return &g->life[i];
+    }
+    return NULL;
+}
+
+/* Gives the process the node of its earlier lives. Some of those may have shown nothing of its Raft group. */
+static void life_continue(const struct raft_model *m, struct raft_process *p)
+{
+    uint32_t restarts = 0;
+    for (const struct raft_life *l = life_find(&m->groups, p->number); l; l = life_find(&m->groups, l->previous)) {
+        restarts += l->is_restart;
+        for (const struct raft_process *earlier = m->process; earlier < m->process + m->processes; earlier++) {
+            const bool is_previous = earlier->number == l->previous && earlier->named_group == p->named_group;
+            if (is_previous && earlier->node >= 0) {
+                p->node = earlier->node;
+                p->incarnation = earlier->incarnation + restarts;
+                return;
+            }
+        }
+    }
+}
+
 static int node_find(struct raft_model *m, const struct raft_process *p, const char *protocol)
 {
     int node = node_named(m, p);
@@ -190,14 +216,37 @@ struct raft_process *raft_identity_find(struct raft_model *m, struct raft_proces
     if (!p || p->node >= 0)
         return p;
 
-    if (node_named(m, p) < 0)
+    life_continue(m, p);
+    if (p->node < 0 && node_named(m, p) < 0)
         p->node = node_restarted(m, p, fact);
     if (p->node < 0)
         p->node = fact_is_incident(fact) || is_clients(fact) ? node_named(m, p) : node_find(m, p, protocol_of(fact));
     if (p->node < 0)
         return NULL;
     m->node[p->node].complete &= p->complete;
-    return p;
+
+    /* A later start of a node counts as its restart, but a server that forks has not restarted. */
+    const bool is_fork = fact->kind == RAFT_FACT_START && is_of_process && p->forked_from;
+    return is_fork && p->incarnation == 1 ? NULL : p;
+}
+
+const char *raft_node_process_name(const struct raft_model *m, int node, uint64_t time)
+{
+    const char *name = m->node[node].name;
+    for (const struct raft_process *p = m->process; m->groups.lives && p < m->process + m->processes; p++) {
+        if (p->node == node && p->start <= time)
+            name = p->name;
+    }
+    return name;
+}
+
+bool raft_node_has_name(const struct raft_model *m, size_t node, const char *name)
+{
+    for (const struct raft_process *p = m->process; m->groups.lives && p < m->process + m->processes; p++) {
+        if (p->node == (int)node && text_is(p->name, name))
+            return true;
+    }
+    return text_is(m->node[node].name, name);
 }
 
 /* ---- members that leave and return ---- */

@@ -3,7 +3,8 @@
  * The fault `renew` says so for certain. The new member takes over the node, with the same id or another.
  *
  * raft/groups.h and raft/shared.h find the groups and the processes that hold several nodes, before the last reading of
- * the run. Adapters and probes give a member that moves the id that it had first. raft/short_names.h names the members.
+ * the run. raft/lives.h then finds the restarts of servers without DRD_NODE.
+ * Adapters and probes give a member that moves the id that it had first. raft/short_names.h names the members.
  */
 #ifndef DRD_RAFT_IDENTITY_H
 #define DRD_RAFT_IDENTITY_H

@@ -262,6 +262,9 @@ void raft_model_finish(struct raft_model *m);
 void raft_model_pardon(struct raft_model *m);
 /* The node that a fact is of, as the model told them apart; -1: none. */
 int raft_model_node(const struct raft_model *m, const struct raft_fact *fact);
+/* A server without DRD_NODE has another process name in each life, and its node has the first of them. */
+const char *raft_node_process_name(const struct raft_model *m, int node, uint64_t time);
+bool raft_node_has_name(const struct raft_model *m, size_t node, const char *name);
 
 /* What another walk should keep, to tell in full what this one found at indexes that were settled: how many. */
 size_t raft_model_revisit(const struct raft_model *m, struct raft_keep keep[RAFT_KEEPS]);

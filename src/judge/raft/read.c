@@ -5,6 +5,7 @@
 
 #include "protocol/probed.h"
 #include "protocol/walk.h"
+#include "raft/lives.h"
 #include "raft/outage.h"
 #include "trace/slow.h"
 
@@ -107,20 +108,23 @@ static struct raft_model *pass_again(const struct raft_reading *r, struct raft_m
     return pass_run(r, known, NULL, e);
 }
 
-/* Completes the groups after the first pass. They stay empty if the model had the clusters right. */
+/* Completes the groups after the first pass. They have no speakers if the model had the clusters right. */
 static bool groups_decide(const struct raft_reading *r, struct layout *layout, const struct raft_model *m,
                           struct drd_error *e)
 {
     bool is_apart = raft_groups_apart(&layout->groups, &layout->shared, m);
-    if (raft_outage_any(&layout->groups)) {
-        struct storage_links links;
-        if (!storage_links_read(&links, r->store, e))
-            return false;
+    const bool has_outage = raft_outage_any(&layout->groups);
+    const bool needs_files = has_outage || raft_lives_need_files(&layout->groups, m);
+    struct storage_links links = {0};
+    if (needs_files && !storage_links_read(&links, r->store, e))
+        return false;
+
+    if (has_outage)
         is_apart |= raft_outage_split(&layout->groups, m, &links);
-        storage_links_fini(&links);
-    }
+    raft_lives_find(&layout->groups, m, &links);
+    storage_links_fini(&links);
     if (!is_apart)
-        raft_groups_fini(&layout->groups);
+        raft_groups_keep_only_lives(&layout->groups);
     return true;
 }
 
@@ -160,7 +164,7 @@ static struct raft_model *read_with_layout(const struct raft_reading *r, struct 
         raft_model_destroy(m);
         return NULL;
     }
-    if (layout->groups.speakers || !is_final)
+    if (layout->groups.speakers || layout->groups.lives || !is_final)
         m = pass_again(r, m, layout, e);
 
     /* The model keeps only a digest of old entries. A finding at such an index needs the details. */

@@ -219,7 +219,7 @@ static bool is_last_loss(const struct conclusion *c, const struct stall_period *
 /* The cluster works as a whole, so only trouble with this member counts. */
 static enum link_kind link_of_member(struct conclusion *c, const struct conclusion_run *run, const struct stall *s)
 {
-    const char *node = s->period.member >= 0 ? c->model->node[s->period.member].name : NULL;
+    const char *node = s->period.member >= 0 ? raft_node_process_name(c->model, s->period.member, s->period.to) : NULL;
     return link_of_requests(c, run, node, s->period.from);
 }
 

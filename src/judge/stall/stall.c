@@ -54,7 +54,8 @@ static bool is_change(const struct stall_inquiry *q, const struct incident *i)
 
     for (int n = 0; (size_t)n < q->model->nodes; n++) {
         const bool matters = p->kind != STALL_MEMBER || n == p->member || n == p->reign.leader;
-        if (matters && q->model->node[n].cluster == p->cluster && incident_is_of(i, q->model->node[n].name))
+        if (matters && q->model->node[n].cluster == p->cluster &&
+            incident_is_of(i, raft_node_process_name(q->model, (int)n, i->at.time)))
             return true;
     }
     return false;
@@ -719,7 +720,8 @@ static bool is_part_of_restart(const struct search *s, const struct stall_period
     const struct incidents *all = conclusion_incidents(c, s->run);
     for (const struct incident *i = all->item; i < all->item + all->count; i++) {
         const bool is_stop = i->kind == INCIDENT_END && (i->was_told_to_stop || i->signal);
-        const bool is_leader = p->reign.leader >= 0 && incident_is_of(i, c->model->node[p->reign.leader].name);
+        const bool is_leader =
+            p->reign.leader >= 0 && incident_is_of(i, raft_node_process_name(c->model, p->reign.leader, i->at.time));
         const uint64_t latest = w.from + (is_stop && is_leader ? RESTART_LONGEST : 0);
         if ((is_stop || i->kind == INCIDENT_START) && i->at.time + RESTART_SLACK >= w.from && i->at.time <= latest)
             return true;

@@ -397,7 +397,7 @@ static struct stall_window end_of_leader(const struct stall_inquiry *q, const st
 {
     for (size_t n = 0; n < q->incidents->count; n++) {
         const struct incident *i = &q->incidents->item[n];
-        if (incident_is_down(i) && incident_is_of(i, q->model->node[l->leader].name) &&
+        if (incident_is_down(i) && incident_is_of(i, raft_node_process_name(q->model, l->leader, i->at.time)) &&
             i->at.time > l->period->reign.begin.time)
             return (struct stall_window){i->at.time, i->at.time};
     }

@@ -16,6 +16,11 @@ static bool is_running(const struct stall_inquiry *q, size_t node)
     return stall_node_process(q->model, (int)node, stall_window_middle(stall_evidence_window(q))) != NULL;
 }
 
+const char *stall_process_name(const struct stall_inquiry *q, int node)
+{
+    return raft_node_process_name(q->model, node, stall_window_middle(stall_evidence_window(q)));
+}
+
 static bool had_other_id(const struct stall_inquiry *q, size_t node, const char *id)
 {
     const struct raft_cluster *c = &q->model->cluster[q->evidence->cluster];
@@ -47,7 +52,7 @@ static int node_named(const struct stall_inquiry *q, const char *name)
 {
     int found = -1;
     for (size_t i = 0; i < q->model->nodes; i++) {
-        if (strcmp(q->model->node[i].name, name) != 0)
+        if (!raft_node_has_name(q->model, i, name))
             continue;
         if (is_in_cluster(q, i) && (found < 0 || !is_running(q, (size_t)found)))
             found = (int)i;
@@ -152,7 +157,7 @@ static struct stall_member member_make(const char *id, const char *name, int nod
 
 struct stall_member stall_member_of_node(const struct stall_inquiry *q, int node)
 {
-    return member_make(stall_evidence_node(q->evidence, node)->id, q->model->node[node].name, node, IDENTITY_NODE);
+    return member_make(stall_evidence_node(q->evidence, node)->id, stall_process_name(q, node), node, IDENTITY_NODE);
 }
 
 struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char *id)
@@ -164,14 +169,14 @@ struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char
 
     const int foreign = foreign_node(q, id, node);
     const bool replaces_it =
-        foreign >= 0 && (node < 0 || !strcmp(q->model->node[node].name, q->model->node[foreign].name));
+        foreign >= 0 && (node < 0 || !strcmp(stall_process_name(q, node), q->model->node[foreign].name));
     if (replaces_it && has_other_cluster_id(q, foreign))
         return member_make(id, q->model->node[foreign].name, foreign, IDENTITY_FOREIGN);
     if (node >= 0)
         return stall_member_of_node(q, node);
     if (peer && peer->node >= 0 && q->model->node[peer->node].speaks) {
         const bool has_new_id = *stall_evidence_node(q->evidence, peer->node)->id; /* else it starts later */
-        return member_make(id, q->model->node[peer->node].name, peer->node,
+        return member_make(id, stall_process_name(q, peer->node), peer->node,
                            has_new_id ? IDENTITY_FORMER : IDENTITY_NODE);
     }
 

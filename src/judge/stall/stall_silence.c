@@ -100,7 +100,7 @@ static void add_http(const struct stall_inquiry *q, const struct incident *i)
 static bool is_member(const struct stall_inquiry *q, const char *name)
 {
     for (size_t i = 0; i < q->model->nodes; i++) {
-        if (q->model->node[i].speaks && !strcmp(q->model->node[i].name, name))
+        if (q->model->node[i].speaks && raft_node_has_name(q->model, i, name))
             return true;
     }
     return false;
@@ -121,7 +121,7 @@ static void add_absent_servers(const struct stall_inquiry *q, int viewer)
 
 void stall_add_dead_address(const struct stall_inquiry *q, int viewer)
 {
-    const char *name = q->model->node[viewer].name;
+    const char *name = stall_process_name(q, viewer);
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, name));) {
         const bool is_dead = i->call == SYS_connect && strchr(i->text, ':') && i->until > q->evidence->to &&
                              (!i->other || !is_member(q, i->other->node));

@@ -24,5 +24,5 @@ const struct store_process *stuck_process(const struct verdict *v)
     const int node = stuck_node(v);
     const struct node_steps *n = last_steps_of(v->last_steps, node);
     const struct store_process *p = n ? store_process_find(v->process, v->processes, n->end.process) : NULL;
-    return p && text_is(v->model->node[node].name, p->node) ? p : NULL;
+    return p && raft_node_has_name(v->model, (size_t)node, p->node) ? p : NULL;
 }

@@ -40,7 +40,7 @@ static bool has_name(const struct store_process *p)
 static bool is_member(const struct verdict *v, const struct store_process *p)
 {
     for (size_t i = 0; i < v->model->nodes; i++) {
-        if (v->model->node[i].speaks && !strcmp(v->model->node[i].name, p->node))
+        if (v->model->node[i].speaks && raft_node_has_name(v->model, i, p->node))
             return true;
     }
     return false;

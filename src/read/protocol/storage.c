@@ -46,13 +46,20 @@ static void file_own(struct storage_pass *pass, const char *path, uint32_t proce
     file->writer[0] = process;
 }
 
+static bool may_be_one_node(const struct store_process *writer, const struct store_process *reader)
+{
+    if (!store_process_is_helper(writer) || !store_process_is_helper(reader))
+        return !strcmp(writer->node, reader->node);
+    return writer->end && writer->end <= reader->start;
+}
+
 static void link_add(struct storage_pass *pass, uint32_t writer, uint32_t reader)
 {
     struct storage_links *links = pass->links;
     const struct store_process *from = store_process_find(pass->process, pass->processes, writer);
     const struct store_process *to = store_process_find(pass->process, pass->processes, reader);
     bool are_named = from && to && from->node && to->node;
-    if (!are_named || strcmp(from->node, to->node) != 0)
+    if (!are_named || !may_be_one_node(from, to))
         return;
 
     for (size_t i = links->count; i-- > 0;) {

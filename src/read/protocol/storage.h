@@ -1,5 +1,6 @@
 /* Which process of a node read the files that an earlier process of the same node left behind. This tells a restart
- * from a new node that only has the same name. It works for any file format. */
+ * from a new node that only has the same name. It works for any file format. Two processes without DRD_NODE
+ * may be one node if the writer had ended before the reader began. */
 #ifndef DRD_PROTOCOL_STORAGE_H
 #define DRD_PROTOCOL_STORAGE_H
 

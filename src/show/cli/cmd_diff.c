@@ -177,7 +177,8 @@ static const char *node_resolve(const struct side *s, const char *name, struct d
 
     for (const struct diff_node *n = s->run->node; *named.id && n < s->run->node + s->run->nodes; n++) {
         const bool is_same = text_is(n->self, named.id) || text_is(named.node, named.process);
-        if (is_same && diff_node_is(n, named.process))
+        const bool is_life = n->member >= 0 && raft_node_has_name(s->run->model, (size_t)n->member, named.process);
+        if (is_same && (is_life || diff_node_is(n, named.process)))
             return n->name;
     }
     if (!*named.id)

@@ -18,7 +18,7 @@ static void detail_say(struct doc *d, const struct export_run *run, const char *
 static bool is_member(const struct verdict *v, const struct store_process *p)
 {
     for (size_t i = 0; i < v->model->nodes; i++) {
-        if (verdict_member(v, i) && text_is(v->model->node[i].name, p->node))
+        if (verdict_member(v, i) && raft_node_has_name(v->model, i, p->node))
             return true;
     }
     return false;

@@ -14,7 +14,7 @@ int subject_node_find(const struct why *w, const char *name)
     const bool is_of_member = known && text_is(known->name, name);
     int found = -1;
     for (size_t i = 0; i < m->nodes; i++) {
-        if (found < 0 ? text_is(m->node[i].name, known ? known->node : name)
+        if (found < 0 ? raft_node_has_name(m, i, known ? known->node : name)
                       : is_of_member && m->node[i].member == m->node[found].member)
             found = (int)i;
     }
