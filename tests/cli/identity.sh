@@ -35,4 +35,22 @@ has 'is in term 2'
 ! grep 'is in term 1' out || wrong "a process's name selects another life"
 expect 0 "$drd" log --json run.drd --node n2
 has 'member#4@'
+
+# clusters SIZES RUN SCRIPT
+clusters() {
+    expect 0 "$drd" simulate --seed 1 -o "$2" -- sh -c "all() { for i in 1 2 3; do ./server \$i 1 & done; wait; sleep 1; }; $3"
+    "$drd" explain --json "$2" >out || true
+    jq -e "[.clusters[].nodes | length] == $1" out >/dev/null || wrong "$2 has the clusters $(jq -c .clusters out)"
+}
+cc -g -I"$root/include" -o server "$root/tests/cli/identity/server.c"
+clusters '[3]' one.drd './server 1 4 & ./server 2 4 & ./server 3 1; rm 3; ./server 3 1; wait'
+clusters '[3]' outage.drd 'all; rm 3; all'
+clusters '[3, 3]' next.drd 'all; rm 1 2 3; all'
+clusters '[2]' daemon.drd './server 1 1 detach; DRD_NODE=n2 ./server 2 1 detach; sleep 2'
+expect 1 "$drd" diff outage.drd:n1 outage.drd:n3
+clusters '[2]' plain.drd './server 1 1 & DRD_NODE=n2 ./server 2 1; sleep 1'
+"$drd" diff -U 100 plain.drd daemon.drd >out || true
+! grep restarts out || wrong "a server that detached has restarted"
+"$drd" diff -U 100 plain.drd outage.drd >out || true
+has restarts
 leave

@@ -50,6 +50,8 @@ static void search_add(struct diagnostic *d, const struct verdict *v, const char
     const struct verdict *violation = verdict_violation(v);
     char passing[PATH_MAX];
     const bool has_state_lead = v->states && v->states->count && !v->states->is_verdict;
+    const bool was_searched = a->diagnosis && a->diagnosis->is_complete;
+    const bool needs_search = a->failed && !was_searched && !unseen_logs_need_state(d, v);
     if (v->promise && replays && !v->promise->is_reduced)
         command_add(d, "find the needed faults", "drd shrink %s", run);
     else if (v->promise)
@@ -61,7 +63,7 @@ static void search_add(struct diagnostic *d, const struct verdict *v, const char
     else if (a->passing.is_before && *a->passing.text)
         command_add(d, "compare with a pass", "drd diff %s %s",
                     text_shell_word(a->passing.run, passing, sizeof passing), run);
-    else if (replays && a->failed && !(a->diagnosis && a->diagnosis->is_complete))
+    else if (replays && needs_search)
         command_add(d, "search for the cause", "drd shrink %s", run);
     else
         command_add(d, "see the whole run", "drd report %s", run);
@@ -280,6 +282,7 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
 
     if (v->checked)
         operation_rows_add(d, v);
+    diagnostic_add_unseen_logs(d, v);
     diagnostic_add_actions(d, v);
     asides_describe(d, v);
     refusals_describe(d, v);

@@ -201,7 +201,8 @@ void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x)
     const struct verdict *v = x->verdict;
     const struct account *a = x->account;
     const bool has_title = *d->title;
-    const bool is_about_raft = verdict_violation(v) || v->inside;
+    const bool has_lasting_break = d->class && v->cause.rule_break && v->cause.rule_break->is_lasting;
+    const bool is_about_raft = verdict_violation(v) || v->inside || has_lasting_break;
     if (!a->failed || (is_about_raft && has_title && !failure_has_message(v)))
         return;
 

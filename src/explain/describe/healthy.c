@@ -7,6 +7,7 @@
 #include "sections/raft.h"
 #include "stall/stall.h"
 #include "util/text.h"
+#include "verdict/checked.h"
 
 static const char *verdict_text(const struct verdict *v)
 {
@@ -14,6 +15,10 @@ static const char *verdict_text(const struct verdict *v)
         return "unknown: the run was not judged";
     if (v->status == VERDICT_UNKNOWN && !v->model->nodes && v->states && v->states->report->indexes)
         return "unknown: no difference was found in the data, and Raft itself was not checked";
+    if (v->status == VERDICT_NONE && checked_saw_no_log(v))
+        return "none found: no property of Raft was violated in what was checked, but DRD saw no node's log";
+    if (v->status == VERDICT_NONE && checked_logs(v, LOG_INFERRED))
+        return "none found: no property of Raft was violated in what was checked, but some logs were only inferred";
     if (v->status == VERDICT_NONE)
         return "none found: no property of Raft was violated in what was checked";
     if (v->is_unread)
@@ -76,6 +81,8 @@ static void healthy_title(const struct verdict *v, char out[DIAGNOSTIC_TEXT])
     if (verdict_passed_without_raft(v))
         snprintf(out, DIAGNOSTIC_TEXT, "Passed, and nothing was checked: no Raft %s",
                  v->has_library ? "node could be read" : "in this run");
+    else if (v->status == VERDICT_NONE && checked_saw_no_log(v))
+        text_copy("No violation was found, but DRD saw no node's log", out, DIAGNOSTIC_TEXT);
     else if (v->status == VERDICT_NONE)
         text_copy("No property of Raft was violated", out, DIAGNOSTIC_TEXT);
     else

@@ -1,4 +1,5 @@
 /* A rule of Raft that a node broke, in a run without a violation. */
+#include "account/account.h"
 #include "cause/library.h"
 #include "describe/beside.h"
 #include "describe/describe.h"
@@ -12,6 +13,8 @@ static void rule_screen(struct diagnostic *d, const struct explanation *x, const
     const struct verdict *v = x->verdict;
     if (v->cause.explains_crash) {
         break_describe(d, v, v->cause.evidence);
+    } else if (v->cause.rule_break->is_lasting && x->account->failed) {
+        break_describe(d, v, CLAIM_SEEN);
     } else {
         d->is_warning = !verdict_rule_fails(v);
         break_describe(d, v, CLAIM_SEEN);

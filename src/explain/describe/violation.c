@@ -35,6 +35,8 @@ static void log_add(struct diagnostic_logs *logs, const struct verdict *v, size_
     for (size_t row = 0; row < RAFT_GRID_ROWS; row++) {
         const struct raft_cell *cell = cell_at(v->finding, node, row);
         log->term[row] = cell->variant ? cell->variant->term : 0;
+        log->is_inferred[row] = cell->is_inferred;
+        logs->has_inferred |= cell->is_inferred;
         if (cell->variant && (cell->committed || cell->applied))
             log->committed = logs->first + row;
         if (cell->variant && row >= logs->indexes)

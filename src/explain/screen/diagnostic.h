@@ -55,6 +55,7 @@ struct diagnostic_place {
 /* Notes are drawn in this order. A screen that is too full loses notes of the later kinds first. */
 enum diagnostic_note_kind {
     NOTE_HARM,     /* what followed from the cause, and how the test failed; it has no prefix */
+    NOTE_UNSEEN,   /* DRD saw no log; it has no prefix, and always stays */
     NOTE_PROOF,    /* "proved:" what reruns showed about a failure that is the title */
     NOTE_EVIDENCE, /* how DRD knows the cause; its prefix is "proved:" or "seen:" */
     NOTE_RULE,     /* "rule:" what Raft requires */
@@ -62,6 +63,7 @@ enum diagnostic_note_kind {
     NOTE_HELP,     /* "help:" what makes the test pass */
     NOTE_ASIDE,    /* "also:" another defect of the run, which has no link to the subject */
     NOTE_DETAIL,   /* "note:" */
+    NOTE_NEXT,     /* "next:" a next step that is no command; it always stays */
     NOTE_KINDS
 };
 
@@ -74,10 +76,12 @@ struct diagnostic_note {
 struct diagnostic_logs {
     uint64_t first, marked; /* indexes */
     size_t indexes, nodes;
+    bool has_inferred;
     struct diagnostic_log {
         char node[RAFT_NODE_NAME];
         uint64_t term[RAFT_GRID_ROWS]; /* 0: no entry is known */
-        uint64_t committed;            /* the last of these indexes that it had committed; 0: none */
+        bool is_inferred[RAFT_GRID_ROWS];
+        uint64_t committed; /* the last of these indexes that it had committed; 0: none */
     } log[DIAGNOSTIC_LOGS];
 };
 
@@ -142,9 +146,10 @@ struct diagnostic {
     char stop_event[96];    /* where that replay stops */
     struct diagnostic_command command[DIAGNOSTIC_COMMANDS];
     size_t commands;
-    bool offers_step; /* The last command shows one of the steps. */
-    bool names_nodes; /* It uses the short names of nodes. */
-    bool is_tight;    /* Places are drawn without blank rows between them. */
+    bool offers_step;      /* The last command shows one of the steps. */
+    bool names_nodes;      /* It uses the short names of nodes. */
+    bool has_inferred_end; /* of a log, in the table of nodes */
+    bool is_tight;         /* Places are drawn without blank rows between them. */
 };
 
 /* diagnostic_text.c and diagnostic_fit.c */

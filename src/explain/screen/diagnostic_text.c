@@ -32,8 +32,9 @@ const char *diagnostic_level(const struct diagnostic *d)
 const char *diagnostic_prefix(const struct diagnostic *d, enum diagnostic_note_kind kind)
 {
     static const char *const prefixes[NOTE_KINDS] = {
-        [NOTE_HARM] = "",     [NOTE_PROOF] = "proved", [NOTE_RULE] = "rule",  [NOTE_POSSIBLE] = "possible",
-        [NOTE_HELP] = "help", [NOTE_ASIDE] = "also",   [NOTE_DETAIL] = "note"};
+        [NOTE_HARM] = "",      [NOTE_UNSEEN] = "",           [NOTE_PROOF] = "proved",
+        [NOTE_RULE] = "rule",  [NOTE_POSSIBLE] = "possible", [NOTE_HELP] = "help",
+        [NOTE_ASIDE] = "also", [NOTE_DETAIL] = "note",       [NOTE_NEXT] = "next"};
     if (kind != NOTE_EVIDENCE)
         return prefixes[kind];
     return claim_evidence_id(d->evidence == CLAIM_PROVED ? CLAIM_PROVED : CLAIM_SEEN);
@@ -142,7 +143,8 @@ static void logs_print(const struct canvas *c)
     fprintf(c->out, "    %-*s", name_width, "index");
     for (size_t i = 0; i < logs->indexes; i++)
         fprintf(c->out, "  %*" PRIu64, cell, logs->first + i);
-    fprintf(c->out, "   %s(terms of the entries)%s\n", c->style.faint, c->style.plain);
+    fprintf(c->out, "   %s(terms of the entries%s)%s\n", c->style.faint, logs->has_inferred ? "; ~ inferred" : "",
+            c->style.plain);
     for (const struct diagnostic_log *log = logs->log; log < logs->log + logs->nodes; log++) {
         fputs("    ", c->out);
         text_plain(log->node, c->out);
@@ -151,8 +153,8 @@ static void logs_print(const struct canvas *c)
             char term[TEXT_MAX] = ".";
             const bool is_marked = logs->first + i == logs->marked;
             if (log->term[i])
-                text_number(log->term[i], term, sizeof term);
-            fprintf(c->out, "  %s%*s%s", is_marked ? c->style.bad : "", cell, term, is_marked ? c->style.plain : "");
+                snprintf(term, sizeof term, "%s%" PRIu64, log->is_inferred[i] ? "~" : "", log->term[i]);
+            fprintf(c->out, " %s%*s%s", is_marked ? c->style.bad : "", cell + 1, term, is_marked ? c->style.plain : "");
         }
         if (log->committed)
             fprintf(c->out, "   committed up to %" PRIu64, log->committed);
@@ -175,6 +177,8 @@ char *diagnostic_facts_heading(const struct diagnostic *d)
     fputs("Last seen", out);
     if (*d->group)
         fprintf(out, " in group %s", d->group);
+    if (d->has_inferred_end && d->fact->kind == FACT_STATE)
+        fputs(" (~ inferred)", out);
     if (nodes)
         fprintf(out, ", without %zu node%s", nodes, nodes == 1 ? "" : "s");
     if (pairs)

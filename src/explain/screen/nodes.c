@@ -94,10 +94,9 @@ static void cells_fill(const struct table *t, const struct member *m, char cell[
         text_number(s->term, cell[COLUMN_TERM], DIAGNOSTIC_CELL);
     if (*s->vote)
         text_copy(step_id_name(&t->names, m->node, s->vote), cell[COLUMN_VOTE], DIAGNOSTIC_CELL);
-    if (s->last && s->last_term)
-        snprintf(cell[COLUMN_LOG], DIAGNOSTIC_CELL, "%" PRIu64 " (term %" PRIu64 ")", s->last, s->last_term);
-    else if (s->last)
-        text_number(s->last, cell[COLUMN_LOG], DIAGNOSTIC_CELL);
+    if (s->last)
+        step_log_end_text(s, cell[COLUMN_LOG], DIAGNOSTIC_CELL);
+    t->out->has_inferred_end |= s->last && s->is_log_inferred;
     if (s->commit)
         text_number(s->commit, cell[COLUMN_COMMIT], DIAGNOSTIC_CELL);
     if (!m->steps->members)

@@ -56,4 +56,9 @@ struct why_row;
 void why_row_describe(struct diagnostic *d, const struct why_row *row, const char *label, bool is_context);
 bool first_answer_is_offered(const struct diagnostic *d, const struct verdict *v);
 
+/* unseen_logs.c */
+void diagnostic_add_unseen_logs(struct diagnostic *d, const struct verdict *v);
+/* Whether the next step is to print the nodes' state, in place of a search. */
+bool unseen_logs_need_state(const struct diagnostic *d, const struct verdict *v);
+
 #endif

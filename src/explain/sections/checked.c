@@ -55,8 +55,11 @@ static void compared_say(struct doc *d, const struct verdict *v)
 {
     char compared[TEXT_MAX];
     char parts[TEXT_MAX * 2];
-    raft_parts_words(PARTS_COMPARED & ~checked_parts_unread(v), "and", parts, sizeof parts);
+    const unsigned unread = checked_parts_unread(v) | (checked_has_entries(v) ? 0 : PART_LOGS);
+    raft_parts_words(PARTS_COMPARED & ~unread, "and", parts, sizeof parts);
     doc_line(d, "Compared: %s", parts);
+    if (!(unread & PART_LOGS) && checked_logs(v, LOG_INFERRED))
+        doc_append(d, checked_logs(v, LOG_SEEN) ? " (partly inferred)" : " (inferred)");
     count_append(d, *parts ? "; " : "", v->model->committed, "commit");
     if (v->model->compared)
         doc_append(d, " (%s against another node's)", text_count(v->model->compared, compared, sizeof compared));
@@ -155,6 +158,16 @@ static void json_cluster(const struct verdict *v, size_t cluster, struct json_wr
     free(name);
 }
 
+static void json_logs(const struct verdict *v, const char *key, enum log_sight sight, struct json_writer *j)
+{
+    jw_put_array(j, key);
+    for (size_t i = 0; i < v->model->nodes; i++) {
+        if (verdict_member(v, i) && checked_log_sight(v, i) == sight)
+            jw_string(j, v->model->node[i].name);
+    }
+    jw_end(j);
+}
+
 void verdict_checked_json(const struct verdict *v, struct json_writer *j)
 {
     const struct raft_model *m = v->model;
@@ -178,6 +191,10 @@ void verdict_checked_json(const struct verdict *v, struct json_writer *j)
     jw_put_uint(j, "keys", v->history.keys);
     jw_put_uint(j, "unknown_keys", v->history.unknown_keys);
     jw_put_uint(j, "disk_records", v->evidence.writes);
+    jw_end(j);
+    jw_put_object(j, "logs");
+    json_logs(v, "seen", LOG_SEEN, j);
+    json_logs(v, "inferred", LOG_INFERRED, j);
     jw_end(j);
     if (*v->raft_seen.guessed)
         jw_put_string(j, "guessed", v->raft_seen.guessed);

@@ -91,7 +91,10 @@ static void cell_text(const struct raft_cell *cell, char *out, size_t size)
         text_quote(e->text, strnlen(e->text, 9), text, sizeof text);
     else
         snprintf(text, sizeof text, "%s", e->type == 'n' ? "no-op" : e->type == 'm' ? "members" : "");
-    snprintf(out, size, "%" PRIu64 " %.11s%s", e->term, text, cell->applied ? " a" : cell->committed ? " c" : "");
+    snprintf(out, size, "%s%" PRIu64 " %.11s%s", cell->is_inferred ? "~" : "", e->term, text,
+             cell->applied     ? " a"
+             : cell->committed ? " c"
+                               : "");
 }
 
 static bool grid_has_row(const struct raft_finding *f, size_t row)
@@ -139,6 +142,7 @@ static void logs_section(struct doc *d, const struct verdict *v)
         return;
 
     char text[64];
+    bool has_inferred = false;
     doc_section(d, SECTION_LOGS);
     doc_say(d, DOC_GRID, NULL, "   index  ");
     for (size_t i = 0; i < columns; i++) {
@@ -152,11 +156,14 @@ static void logs_section(struct doc *d, const struct verdict *v)
             continue;
         doc_say(d, is_marked ? DOC_GRID_MARKED : DOC_GRID, NULL, "%c %6" PRIu64 "  ", is_marked ? '>' : ' ', index);
         for (size_t i = 0; i < columns; i++) {
-            cell_text(&f->grid[order[i] * RAFT_GRID_ROWS + row], text, sizeof text);
+            const struct raft_cell *cell = &f->grid[order[i] * RAFT_GRID_ROWS + row];
+            has_inferred |= cell->is_inferred;
+            cell_text(cell, text, sizeof text);
             doc_append(d, "%-*s", i + 1 < columns ? CELL : 0, text);
         }
     }
-    doc_say(d, DOC_FAINT, NULL, "term and entry; c committed, a applied, . absent or unknown");
+    doc_say(d, DOC_FAINT, NULL, "term and entry; c committed, a applied, . absent or unknown%s",
+            has_inferred ? ", ~ inferred" : "");
 }
 
 /* ---- all ---- */

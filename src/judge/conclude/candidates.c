@@ -141,7 +141,8 @@ bool outage_claim(const struct verdict *v, struct claim *out)
     return has_survived && stall_claim(v, out) && v->stalls->has_no_test;
 }
 
-/* A rule that a failed test does not depend on is no subject, unless DRD injected faults. */
+/* A rule that a failed test does not depend on is no subject, unless DRD injected faults, or the rule kept
+ * a node from following its leader. */
 bool rule_claim(const struct verdict *v, struct claim *out)
 {
     if (v->finding || !v->cause.rule_break)
@@ -151,6 +152,8 @@ bool rule_claim(const struct verdict *v, struct claim *out)
     if (v->cause.explains_crash || verdict_is_rule_under_faults(v))
         return true;
     const bool has_failed = verdict_has_failed(v) || hangs_event(v->hangs);
+    if (has_failed && v->cause.rule_break->is_lasting && !v->is_after_failure)
+        return true;
     const bool is_reported = v->cause.certainty != CERTAINTY_LIKELY || *v->raft_seen.guessed;
     return !has_failed && is_reported;
 }

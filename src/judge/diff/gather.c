@@ -150,6 +150,7 @@ static void entry_see(const struct gather *at, uint64_t index)
         event = gather_emit(at, DIFF_APPEND, v->term, index);
         event->flags = (uint8_t)flags;
         event->is_inferred = at->fact->message != NULL;
+        event->is_unseen = !raft_witness_seen(&slot->witness);
         *gather_entry(at, index) = (struct diff_entry){(uint32_t)at->run->events, (uint32_t)v->digest};
     }
     if (event->type != 'm')
@@ -169,7 +170,7 @@ static void truncate_see(const struct gather *at, uint64_t last, uint8_t flags)
     struct diff_event *event = gather_emit(at, DIFF_TRUNCATE, 0, last);
     event->last = n->last;
     event->flags = flags;
-    event->is_inferred = at->fact->message != NULL;
+    event->is_inferred = event->is_unseen = at->fact->message != NULL;
     n->last = last;
 }
 
@@ -322,7 +323,9 @@ static void log_infer(const struct gather *at)
     const struct raft_slot *base = raft_node_slot(at->member, at->after.snapshot);
     if (base && at->after.snapshot != at->before.snapshot)
         snapshot_see(at, at->after.snapshot, base->variant->term);
-    if (at->after.last < at->before.last)
+    if (at->member->answers.denied_at == at->run->facts) /* Nothing was deleted: the inference was wrong. */
+        at->node->last = MIN(at->node->last, at->member->last);
+    else if (at->after.last < at->before.last)
         truncate_see(at, at->after.last, 0);
     for (uint64_t index = MAX(at->before.last, at->member->base); index < at->after.last;)
         entry_see(at, ++index);

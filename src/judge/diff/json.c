@@ -24,6 +24,8 @@ static void put_event(const struct diff *d, const char *key, int side, const str
     jw_put_string(j, "kind", diff_kind_names[event->kind]);
     jw_put_uint(j, "time_ns", (uint64_t)event->time * 100000);
     jw_put_string(j, "text", words);
+    if (event->kind == DIFF_APPEND || event->kind == DIFF_TRUNCATE)
+        jw_put_bool(j, "seen", !event->is_unseen);
     if (event->trigger != UINT64_MAX) {
         diff_run_event_name(r, event, event->trigger, name, sizeof name);
         jw_put_string(j, "received", name);

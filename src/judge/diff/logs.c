@@ -58,8 +58,9 @@ static void cell_words(const struct diff_column *c, uint64_t index, char *out, s
     char mark[4] = "";
     if (n->applied >= index || n->commit >= index)
         snprintf(mark, sizeof mark, " %c", n->applied >= index ? 'a' : 'c');
-    const int room = (int)(size - GAP - strlen(mark)) - snprintf(NULL, 0, "%" PRIu64 " ", event->term);
-    snprintf(out, size - GAP + 1, "%" PRIu64 " %.*s%s", event->term, room > 0 ? room : 0, what, mark);
+    const char *sign = diff_run_infers_entry(c->run, c->node, index) ? "~" : "";
+    const int room = (int)(size - GAP - strlen(mark)) - snprintf(NULL, 0, "%s%" PRIu64 " ", sign, event->term);
+    snprintf(out, size - GAP + 1, "%s%" PRIu64 " %.*s%s", sign, event->term, room > 0 ? room : 0, what, mark);
 }
 
 static size_t column_width(size_t columns)
@@ -149,10 +150,13 @@ uint64_t diff_logs(const struct diff_column *column, size_t columns, size_t rows
         shown++;
         until = index + context;
     }
+    bool has_inferred = false;
+    for (size_t i = 0; i < columns; i++)
+        has_inferred |= diff_run_infers_log(column[i].run, column[i].node);
     if (titled)
         fprintf(out, "  %" PRIu64 " of %" PRIu64 " indexes differ. Cells show term and entry.\n"
-                     "  a: applied, c: committed, .: missing or not seen\n",
-                differ, last);
+                     "  a: applied, c: committed, .: missing or not seen%s\n",
+                differ, last, has_inferred ? ", ~: inferred" : "");
     return differ;
 }
 
@@ -168,6 +172,8 @@ static bool logs_are_equal(const struct diff_column *a, const struct diff_column
 {
     const struct diff_node *x = &a->run->node[a->node], *y = &b->run->node[b->node];
     const bool has_same_marks = x->commit == y->commit && x->applied == y->applied && x->base == y->base;
+    if (diff_run_infers_entry(a->run, a->node, x->last) != diff_run_infers_entry(b->run, b->node, y->last))
+        return false;
     return has_same_marks && x->last == y->last && !diff_logs((struct diff_column[]){*a, *b}, 2, 0, 0, NULL, NULL);
 }
 
@@ -209,6 +215,17 @@ static size_t columns_make(const struct diff *d, int side, struct diff_column *o
     return columns;
 }
 
+bool diff_has_unseen_log(const struct diff *d)
+{
+    for (int side = 0; side < 2; side++) {
+        for (size_t i = 0; i < d->run[side]->nodes; i++) {
+            if (d->run[side]->node[i].last && diff_run_infers_log(d->run[side], i))
+                return true;
+        }
+    }
+    return false;
+}
+
 void diff_all_logs(const struct diff *d, size_t rows, const struct diff_style *style, FILE *out)
 {
     struct diff_column column[COLUMNS_MOST];
@@ -219,7 +236,7 @@ void diff_all_logs(const struct diff *d, size_t rows, const struct diff_style *s
         return;
 
     if (shared)
-        fputs("  +N: N more nodes have the same log\n", out);
+        fprintf(out, "  +N: N more nodes have the same log%s\n", diff_has_unseen_log(d) ? " (inferred)" : "");
     if (omitted)
         fprintf(out, "  %zu more log%s not shown: compare RUN:NODE RUN:NODE\n", omitted, omitted == 1 ? " is" : "s are");
 }

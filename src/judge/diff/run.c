@@ -8,6 +8,7 @@
 #include "protocol/mark.h"
 #include "protocol/probed.h"
 #include "store/own_probes.h"
+#include "raft/lives.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -239,6 +240,19 @@ const struct diff_event *diff_run_entry(struct diff_run *r, size_t node, uint64_
     return event ? &r->event[event - 1] : NULL;
 }
 
+bool diff_run_infers_log(const struct diff_run *r, size_t node)
+{
+    return node < r->outside && !r->model->node[node].own_log;
+}
+
+bool diff_run_infers_entry(const struct diff_run *r, size_t node, uint64_t index)
+{
+    if (!diff_run_infers_log(r, node))
+        return false;
+    const struct raft_slot *slot = raft_node_slot(&r->model->node[node], index);
+    return !slot || !raft_slot_is_seen(&r->model->node[node], slot);
+}
+
 void diff_run_drop(const struct diff_run *r)
 {
     spill_drop(&r->all);
@@ -274,20 +288,15 @@ static const struct store_process *forked_by(const struct diff_run *r, const str
     return parent && process_node(r, parent) == process_node(r, p) ? parent : NULL;
 }
 
-static bool takes_over(const struct store_process *parent, const struct store_process *child)
-{
-    return parent->status == 0 && (!child->end || child->end > parent->end);
-}
-
 /* A server that detaches lives on in its child. */
 static bool ends_life(const struct diff_run *r, const struct store_process *p)
 {
     for (const struct store_process *child = r->process; child < r->process + r->processes; child++) {
-        if (child->parent == p->number && forked_by(r, child) && takes_over(p, child))
+        if (raft_life_detaches(p, child) && forked_by(r, child))
             return false;
     }
     const struct store_process *parent = forked_by(r, p);
-    return !p->forked || (parent && takes_over(parent, p));
+    return !p->forked || (parent && raft_life_detaches(parent, p));
 }
 
 static void exits_emit(struct diff_run *r, uint64_t until)

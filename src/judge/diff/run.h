@@ -68,6 +68,7 @@ struct diff_event {
     uint16_t node, peer, trigger_peer; /* in diff_run.node */
     uint8_t kind, type, flags, trigger_type;
     bool is_inferred; /* Only a later message or sample showed it, so a run may lack it by chance. */
+    bool is_unseen;   /* append, truncate: the messages only imply it */
 };
 
 /* What the model does not keep of a node's present life. */
@@ -149,6 +150,9 @@ void diff_run_event_name(const struct diff_run *r, const struct diff_event *of, 
                          size_t size);
 /* The event that appended what the node's log holds at an index. NULL: nothing, or it was not seen. */
 const struct diff_event *diff_run_entry(struct diff_run *r, size_t node, uint64_t index);
+/* Whether DRD only inferred the node's log, or this entry of it, at the end of the run. */
+bool diff_run_infers_log(const struct diff_run *r, size_t node);
+bool diff_run_infers_entry(const struct diff_run *r, size_t node, uint64_t index);
 /* Lets the pages that were read leave memory. A loop over the events calls this now and then. */
 void diff_run_drop(const struct diff_run *r);
 

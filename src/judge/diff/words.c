@@ -191,6 +191,8 @@ void diff_words(const struct diff_run *r, const struct diff_event *event, uint32
     case DIFF_MESSAGE: message_words(r, event, out, size); break;
     default: raft_words(r, event, where, out, size);
     }
+    if (event->is_unseen)
+        snprintf(out + strlen(out), size - strlen(out), " (inferred)");
 }
 
 /* What tells two events apart whose words are equal. */

@@ -19,6 +19,7 @@ struct blame_seat {
     uint32_t incarnation;
     bool unsure; /* it was started again: what is not seen yet may be there */
     bool committed, applied;
+    bool is_seen;
     bool is_refused; /* by its store, which has not accepted it since: the node can have it only in memory */
     struct raft_witness refusal;
     uint64_t refusal_time;
@@ -215,6 +216,7 @@ static void seat_hold(struct blame *b, struct step *s, struct blame_seat *seat, 
         seat->committed = seat->applied = false;
     }
     seat->unsure = false;
+    seat->is_seen = raft_slot_is_seen(s->node, slot);
     if (!seat->committed && slot->committed.how != RAFT_HOW_NONE)
         seat_commit(b, s, seat, slot);
     if (!seat->applied && slot->committed.how == RAFT_HOW_APPLIED) {
@@ -244,9 +246,15 @@ static void seat_refusal_follow(const struct blame *b, const struct step *s, str
 static void seat_empty(struct blame *b, struct step *s, struct blame_seat *seat)
 {
     const bool is_cut = !seat->unsure && b->index > s->node->base && b->index > s->node->last;
-    if (!seat->held || !(is_cut || fact_covers(s->fact, RAFT_FACT_MISSING, b->index)))
+    const uint64_t denied = raft_node_denied(b->model, s->node);
+    const bool is_denied = denied && denied <= b->index;
+    if (!seat->held || !(is_cut || is_denied || fact_covers(s->fact, RAFT_FACT_MISSING, b->index)))
         return;
-    event_add(b, s, BLAME_LOST, seat->held, NULL);
+    struct blame_event *lost = event_add(b, s, BLAME_LOST, seat->held, NULL);
+    if (lost) {
+        lost->at.inferred = s->fact->message != NULL;
+        lost->is_denied = is_denied;
+    }
     *seat = (struct blame_seat){.incarnation = seat->incarnation};
 }
 
@@ -514,6 +522,11 @@ bool blame_run(struct blame *b, struct store *s, const struct store_process *pro
 const struct raft_variant *blame_holds(const struct blame *b, size_t node)
 {
     return node < b->seats && !b->seat[node].unsure && !b->seat[node].is_refused ? b->seat[node].held : NULL;
+}
+
+bool blame_holds_seen(const struct blame *b, size_t node)
+{
+    return node < b->seats && b->seat[node].is_seen;
 }
 
 const char *blame_name(const struct blame *b, size_t cluster, const char *id)

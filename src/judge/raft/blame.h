@@ -32,6 +32,7 @@ struct blame_event {
     bool is_uncounted;             /* The run shows no messages, so acknowledgements could not be seen. */
     bool is_by_logs;               /* Too few acknowledgements were seen, so the logs that held the entry are counted. */
     enum raft_fact_kind shown_by;  /* the kind of the fact */
+    bool is_denied;                /* LOST: a refusal showed that the inferred entry was not there */
     bool alone;                    /* no entry of the leader's own term could be committed with it (section 5.4.2) */
 };
 
@@ -75,6 +76,7 @@ struct blame_origin blame_origin(const struct blame *b, const struct raft_varian
 const struct blame_request *blame_request(const struct blame *b, const struct raft_variant *v);
 /* What the node's log holds there at the end, as far as it is known; NULL: nothing or not known. */
 const struct raft_variant *blame_holds(const struct blame *b, size_t node);
+bool blame_holds_seen(const struct blame *b, size_t node); /* Otherwise that is inferred. */
 /* The node with this id in the protocol, else the id. */
 const char *blame_name(const struct blame *b, size_t cluster, const char *id);
 

@@ -146,3 +146,11 @@ void raft_lives_find(struct raft_groups *groups, const struct raft_model *first,
         predecessor_find(&all, groups, i);
     free(all.item);
 }
+
+/* A worker may also outlive its server, but only for a small part of its life. */
+bool raft_life_detaches(const struct store_process *parent, const struct store_process *child)
+{
+    const bool is_fork = child->forked && child->parent == parent->number;
+    const bool lives_on = !child->end || child->start / 2 + child->end / 2 > parent->end;
+    return is_fork && parent->status == 0 && lives_on;
+}

@@ -14,4 +14,7 @@ bool raft_lives_need_files(const struct raft_groups *groups, const struct raft_m
 /* Fills groups->life. Call after raft_groups_apart. */
 void raft_lives_find(struct raft_groups *groups, const struct raft_model *first, const struct storage_links *links);
 
+/* Whether a server, with or without a name, has put itself into the background as this child. */
+bool raft_life_detaches(const struct store_process *parent, const struct store_process *child);
+
 #endif

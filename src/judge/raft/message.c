@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "protocol/probed.h"
 #include "util/alloc.h"
@@ -31,6 +32,7 @@ void pending_drop(struct raft_node *n)
     pending_remove(n, 0, n->pending_count);
     free(n->pending);
     n->pending = NULL;
+    n->answers = (struct raft_answers){0};
 }
 
 /* Whether the node can have the entry before the new ones only from a message that was decoded. */
@@ -64,9 +66,27 @@ static bool leaves_gap(struct step *s, const struct raft_message *m)
     return false;
 }
 
+/* Whether the node holds this entry, or held it before its restart and has shown nothing since. */
+static bool is_expected(struct raft_node *n, uint64_t index, uint64_t term)
+{
+    const struct raft_slot *slot = raft_node_slot(n, index);
+    if (slot)
+        return !slot->earlier && slot->variant->term == term;
+    return term && n->last == n->base && node_former_term(n, index) == term;
+}
+
+/* A node may refuse a request that begins before the end of its log: it may be late, or lie in a snapshot. */
+static void request_count(struct raft_node *n, const struct raft_message *m)
+{
+    const bool is_current = m->type == RAFT_APPEND_ENTRIES && m->term >= n->heard && m->prev_index >= n->last;
+    n->answers.owed++;
+    n->answers.excused += n->own_log || !is_current || !is_expected(n, m->prev_index, m->prev_term);
+}
+
 static void pending_add(struct step *s, const struct raft_message *m, bool snapshot)
 {
     struct raft_node *n = s->node;
+    request_count(n, m);
     if (!n->pending)
         n->pending = xmalloc(PENDING_MAX * sizeof *n->pending);
     struct raft_variant **entry = m->entries ? xcalloc(m->entries, sizeof *entry) : NULL;
@@ -170,12 +190,46 @@ static void sent_success(struct step *s, const struct raft_message *m)
     n->pending_count = kept;
 }
 
+/* The node refuses a request that continues its inferred log, so that log's last entry is no longer known. If the node was
+ * only busy, its next acknowledgement brings the entry back. */
+static void inference_correct(struct step *s, const struct raft_message *m)
+{
+    struct raft_node *n = s->node;
+    for (size_t i = n->pending_count; i-- > 0;) {
+        const struct raft_pending *p = &n->pending[i];
+        const struct raft_slot *slot = raft_node_slot(n, p->previous);
+        const bool is_at_end = p->previous >= n->last && p->previous > n->base;
+        const bool is_inferred = is_expected(n, p->previous, p->previous_term) && !(slot && raft_slot_is_seen(n, slot));
+        const bool may_be_refused = !p->snapshot && p->term == m->term;
+        if (may_be_refused && is_at_end && is_inferred) {
+            n->answers.denied = p->previous;
+            n->answers.denied_at = s->model->facts;
+            log_cut(n, p->previous - 1);
+            return;
+        }
+    }
+}
+
+static void sent_refusal(struct step *s, const struct raft_message *m)
+{
+    struct raft_node *n = s->node;
+    if (n->answers.excused)
+        n->answers.excused--;
+    else if (!n->own_log && m->type == RAFT_APPEND_ENTRIES_RESULT)
+        inference_correct(s, m);
+    /* which of them it refuses, protocols do not say; what was refused must not count later */
+    pending_remove(n, 0, n->pending_count);
+}
+
 static void sent_result(struct step *s, const struct raft_message *m)
 {
+    struct raft_answers *answers = &s->node->answers;
     if (m->success)
         sent_success(s, m);
-    else /* which of them it refuses, protocols do not say; what was refused must not count later */
-        pending_remove(s->node, 0, s->node->pending_count);
+    else
+        sent_refusal(s, m);
+    answers->owed -= answers->owed > 0;
+    answers->excused = MIN(answers->excused, answers->owed);
 }
 
 /* What a leader sends, it holds. A message that waited in a queue while the node learnt of a later term shows what its

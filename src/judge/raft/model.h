@@ -70,6 +70,13 @@ struct raft_pending {
     struct raft_variant **entry;
 };
 
+/* A refusal does not say which request it answers, so requests and answers are counted. */
+struct raft_answers {
+    uint64_t owed;
+    uint64_t excused;           /* of those, the most that may be refusals if the inferred log is right */
+    uint64_t denied, denied_at; /* for raft_node_denied: the index, and the order of the refusal */
+};
+
 struct raft_node {
     char name[RAFT_NODE_NAME]; /* of DRD (store_process.node) */
     char id[RAFT_NODE_NAME];   /* in the protocol; "" unknown */
@@ -109,6 +116,7 @@ struct raft_node {
     struct pages former;       /* of uint64_t: the terms of the entries that only marks showed before a restart */
     struct raft_pending *pending;
     size_t pending_count;
+    struct raft_answers answers;
     struct raft_book book;
     struct raft_letter shown_request; /* with unchecked messages: its latest RequestVote that arrived */
     bool is_request_paired;           /* both ends of that request were seen */
@@ -271,6 +279,10 @@ size_t raft_model_revisit(const struct raft_model *m, struct raft_keep keep[RAFT
 
 /* The entry a node holds at an index; NULL if that is not known. */
 struct raft_slot *raft_node_slot(struct raft_node *n, uint64_t index);
+/* Whether the node was seen to hold the entry now. Otherwise that is inferred. */
+bool raft_slot_is_seen(const struct raft_node *n, const struct raft_slot *slot);
+/* The index of an inferred entry that the node lacks, if the latest fact is a refusal that shows this. Otherwise 0. */
+uint64_t raft_node_denied(const struct raft_model *m, const struct raft_node *n);
 /* First of the entries seen at an index, NULL if none. It stays until the end of the step. */
 struct raft_variant *raft_cluster_entries(struct raft_cluster *c, uint64_t index);
 struct raft_term *raft_cluster_term(struct raft_cluster *c, uint64_t term); /* NULL: nothing known of it */

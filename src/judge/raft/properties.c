@@ -131,6 +131,7 @@ static void grid_column(struct raft_model *m, struct raft_finding *f, size_t nod
             .committed = slot && slot->committed.how != RAFT_HOW_NONE,
             .applied = slot && slot->committed.how == RAFT_HOW_APPLIED,
             .compacted = index <= n->snapshot,
+            .is_inferred = slot && !raft_slot_is_seen(n, slot),
         };
     }
 }
@@ -196,7 +197,8 @@ static void grid_restore(struct raft_model *m, struct raft_finding *f, const str
         if (has_column && grid_cell(other, node)->variant == lost)
             memcpy(column, &other->grid[node * RAFT_GRID_ROWS], RAFT_GRID_ROWS * sizeof *column);
     }
-    *grid_cell(f, node) = (struct raft_cell){lost, true, .applied = lost->committed.how == RAFT_HOW_APPLIED};
+    *grid_cell(f, node) = (struct raft_cell){lost, true, .applied = lost->committed.how == RAFT_HOW_APPLIED,
+                                             .is_inferred = lost->committed.inferred};
 }
 
 /* ---- State Machine Safety ---- */

@@ -48,6 +48,7 @@ struct raft_side {
 struct raft_cell {
     const struct raft_variant *variant; /* NULL: nothing, or not known */
     bool committed, applied, compacted;
+    bool is_inferred;
 };
 
 struct raft_finding {

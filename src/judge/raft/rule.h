@@ -72,6 +72,7 @@ struct raft_break {
     uint64_t horizon;           /* the highest term in the cluster when the node last did it */
     bool assumes_voters;        /* the configuration was not known, so all servers were counted */
     bool is_latent;             /* its harm would show as a violation, so it is no part of another failure's name */
+    bool is_lasting;            /* because of it, the node still refused its leader at the end of the run */
     uint64_t last;              /* it spoils no index after this one; 0: there is no such bound */
     bool harmless;              /* by itself it takes back nothing that others rely on: told where a violation rests on it */
     const char *shape;          /* which of the decisions of its class: an id, never shown, so that words may be mended */

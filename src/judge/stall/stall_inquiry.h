@@ -84,7 +84,7 @@ struct stall_roster {
 };
 
 struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char *id);
-/* The name under which the incidents know a node during the stall. */
+/* The name under which the incidents know a node during the stall, or at the end if no stall is chosen yet. */
 const char *stall_process_name(const struct stall_inquiry *q, int node);
 struct stall_member stall_member_of_node(const struct stall_inquiry *q, int node);
 void stall_roster_read(const struct stall_inquiry *q, int node, struct stall_roster *out);

@@ -18,7 +18,8 @@ static bool is_running(const struct stall_inquiry *q, size_t node)
 
 const char *stall_process_name(const struct stall_inquiry *q, int node)
 {
-    return raft_node_process_name(q->model, node, stall_window_middle(stall_evidence_window(q)));
+    const uint64_t time = q->evidence ? stall_window_middle(stall_evidence_window(q)) : UINT64_MAX;
+    return raft_node_process_name(q->model, node, time);
 }
 
 static bool had_other_id(const struct stall_inquiry *q, size_t node, const char *id)

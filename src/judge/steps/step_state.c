@@ -75,7 +75,10 @@ static unsigned log_update(struct step_state *s, struct raft_node *n, const stru
 
     const uint64_t last_term = slot ? slot->variant->term : 0;
     const bool has_other_term = last_term && s->last_term && last_term != s->last_term;
-    const bool is_cut = n->last < s->last || (n->last == s->last && has_other_term);
+    const bool is_refusal =
+        f->kind == RAFT_FACT_SENT && f->message->type == RAFT_APPEND_ENTRIES_RESULT && !f->message->success;
+    /* A refusal deletes nothing. It shows that an inferred entry was not there. */
+    const bool is_cut = !is_refusal && (n->last < s->last || (n->last == s->last && has_other_term));
     const bool may_append = f->kind == RAFT_FACT_APPEND || f->kind == RAFT_FACT_SENT;
     unsigned changes = is_cut ? STEP_CHANGE(RAFT_VIEW_TRUNCATE) : 0;
     if (may_append && (is_cut || n->last > s->last))
@@ -89,6 +92,7 @@ static unsigned log_update(struct step_state *s, struct raft_node *n, const stru
 
     s->last = n->last;
     s->last_term = last_term;
+    s->is_log_inferred = slot ? !raft_slot_is_seen(n, slot) : !n->own_log;
     s->commit = n->commit;
     s->applied = n->applied;
     s->snapshot = n->snapshot;

@@ -239,6 +239,8 @@ static void changes_add(char *out, const struct step_names *n, const struct raft
             add(out, " %s at", entry_words(e->type, e->text, e->digest, words, sizeof words));
         range_add(out, step->first_appended, step->last_appended);
     }
+    if ((HAS(step, TRUNCATE) || HAS(step, APPEND)) && step->after.is_log_inferred)
+        add(out, " (inferred)");
     if (HAS(step, MEMBERS) && *step->members)
         add(out, "; has members %s", step_members_text(n, step->node, step->members, members));
     if (HAS(step, MEMBERS) && step->before.is_non_voter != step->after.is_non_voter)
@@ -274,6 +276,15 @@ const char *step_text(const struct step_names *n, const struct raft_step *step, 
     return out;
 }
 
+void step_log_end_text(const struct step_state *state, char *out, size_t size)
+{
+    const char *sign = state->is_log_inferred ? "~" : "";
+    if (state->last_term)
+        snprintf(out, size, "%s%" PRIu64 " (term %" PRIu64 ")", sign, state->last, state->last_term);
+    else
+        snprintf(out, size, "%s%" PRIu64, sign, state->last);
+}
+
 const char *step_state_text(const struct step_state *state, char out[STEP_TEXT_SIZE])
 {
     *out = '\0';
@@ -284,7 +295,9 @@ const char *step_state_text(const struct step_state *state, char out[STEP_TEXT_S
     if (state->last)
         add(out, ", log ends at %" PRIu64, state->last);
     if (state->last && state->last_term)
-        add(out, " (term %" PRIu64 ")", state->last_term);
+        add(out, " (term %" PRIu64 "%s)", state->last_term, state->is_log_inferred ? ", inferred" : "");
+    else if (state->last && state->is_log_inferred)
+        add(out, " (inferred)");
     if (state->commit)
         add(out, ", commit %" PRIu64, state->commit);
     if (state->snapshot)

@@ -34,6 +34,8 @@ const char *step_changes_text(const struct step_names *n, const struct raft_step
 /* "n1 n2 n3*": a configuration of the cluster of `node`, with names in place of its ids. */
 const char *step_members_text(const struct step_names *n, int node, const char *members, char out[STEP_TEXT_SIZE]);
 /* "follower, term 2, log ends at 14 (term 2), commit 12" */
+/* For a table: "7 (term 2)", or "~7 (term 2)" if that is inferred. */
+void step_log_end_text(const struct step_state *state, char *out, size_t size);
 const char *step_state_text(const struct step_state *state, char out[STEP_TEXT_SIZE]);
 
 #endif

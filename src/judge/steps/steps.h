@@ -32,9 +32,10 @@ struct step_message {
 };
 
 struct step_state {
-    bool is_known;     /* The node has shown something of Raft. */
-    bool is_stopped;   /* inside its process; raft_process says when a process ended */
-    bool is_non_voter; /* in its own view */
+    bool is_known;        /* The node has shown something of Raft. */
+    bool is_stopped;      /* inside its process; raft_process says when a process ended */
+    bool is_non_voter;    /* in its own view */
+    bool is_log_inferred; /* The end of its log was not seen. */
     enum raft_view_role role;
     uint64_t term;
     char vote[RAFT_NODE_NAME]; /* in this term; "" if none was seen */

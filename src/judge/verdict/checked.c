@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "protocol/generic.h"
 #include "protocol/probed.h"
 #include "raft/marked.h"
 #include "util/alloc.h"
@@ -61,6 +62,49 @@ size_t *checked_clusters_sorted(const struct verdict *v, size_t *count)
     return order;
 }
 
+enum log_sight checked_log_sight(const struct verdict *v, size_t node)
+{
+    const struct raft_node *n = &v->model->node[node];
+    const struct raft_cluster *c = &v->model->cluster[n->cluster];
+    if (n->own_log)
+        return LOG_SEEN;
+
+    /* A node that has only joined an election shows no log, also if its files or its state are read. */
+    const bool has_had_entries = n->last || n->incarnation > 1 || n->book.offered;
+    return has_had_entries && v->model->messages && (c->live || c->committed) ? LOG_INFERRED : LOG_UNKNOWN;
+}
+
+size_t checked_logs(const struct verdict *v, enum log_sight sight)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < v->model->nodes; i++)
+        count += checked_log_sight(v, i) == sight && verdict_member(v, i);
+    return count;
+}
+
+bool checked_has_entries(const struct verdict *v)
+{
+    return v->evidence.entries || checked_logs(v, LOG_INFERRED);
+}
+
+bool checked_saw_no_log(const struct verdict *v)
+{
+    bool has_cluster = v->has_unread_peers;
+    for (size_t i = 0; i < v->model->clusters; i++)
+        has_cluster |= checked_cluster_members(v, i) > 1;
+    return has_cluster && !checked_logs(v, LOG_SEEN);
+}
+
+bool checked_may_be_own_raft(const struct verdict *v)
+{
+    for (size_t i = 0; i < v->model->clusters; i++) {
+        const char *protocol = v->model->cluster[i].protocol;
+        if (protocol && !protocol_is_generic(protocol))
+            return false;
+    }
+    return !v->has_library;
+}
+
 /* Probes see only the requests that reach the library. */
 static bool has_probed_cluster(const struct raft_model *m)
 {
@@ -115,6 +159,12 @@ void verdict_evidence(struct verdict *v, const struct evidence *evidence)
     if (checked_parts_unread(v))
         verdict_gap_add(v, false, "no %s were seen, so the rules about them were not checked",
                         raft_parts_words(checked_parts_unread(v), "or", words, sizeof words));
+
+    const size_t inferred = checked_logs(v, LOG_INFERRED);
+    if (inferred)
+        verdict_gap_add(v, false, "the log%s of %zu node%s only inferred from messages, so the real logs may differ%s",
+                        inferred == 1 ? "" : "s", inferred, inferred == 1 ? " was" : "s were",
+                        checked_may_be_own_raft(v) ? " (docs/own-raft.md)" : "");
 
     const size_t first = v->gaps;
     if (!evidence->applies)

@@ -9,22 +9,24 @@
 #include "util/text.h"
 #include "verdict/verdict.h"
 
+#define CLUSTER_LEAST 3 /* Two servers that speak ordinary HTTP are more often a service and its backend. */
+#define PRINT_STATE "let the nodes print their state: docs/own-raft.md"
 #define NAMES_MOST 5 /* nodes that are told by name */
 
 static const struct {
     const char *words; /* what the first bytes look like */
     const char *help;
 } looks[UNREAD_LOOKS] = {
-    [UNREAD_LOOKS_UNKNOWN] = {NULL, "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
-    [UNREAD_LOOKS_TLS] = {"TLS", "record the test without TLS, or instrument the nodes with marks: docs/marks.md"},
+    [UNREAD_LOOKS_UNKNOWN] = {NULL, PRINT_STATE},
+    [UNREAD_LOOKS_TLS] = {"TLS", "record the test without TLS, or " PRINT_STATE},
     [UNREAD_LOOKS_FERNET] = {"Fernet, as PySyncObj encrypts with a password",
-                             "record the test without it, or instrument the nodes with marks: docs/marks.md"},
-    [UNREAD_LOOKS_HTTP2] = {"HTTP/2", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
-    [UNREAD_LOOKS_HTTP] = {"HTTP", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
-    [UNREAD_LOOKS_WEB] = {"HTTP", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
-    [UNREAD_LOOKS_MSGPACK] = {"msgpack", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
-    [UNREAD_LOOKS_JSON] = {"JSON", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
-    [UNREAD_LOOKS_TEXT] = {"text", "instrument the nodes with marks: drd/drd.h, docs/marks.md"},
+                             "record the test without it, or " PRINT_STATE},
+    [UNREAD_LOOKS_HTTP2] = {"HTTP/2", PRINT_STATE},
+    [UNREAD_LOOKS_HTTP] = {"HTTP", PRINT_STATE},
+    [UNREAD_LOOKS_WEB] = {"HTTP", PRINT_STATE},
+    [UNREAD_LOOKS_MSGPACK] = {"msgpack", PRINT_STATE},
+    [UNREAD_LOOKS_JSON] = {"JSON", PRINT_STATE},
+    [UNREAD_LOOKS_TEXT] = {"text", PRINT_STATE},
 };
 
 static const struct store_process *process_of(const struct verdict *v, uint32_t number)
@@ -57,6 +59,7 @@ struct unread_sum {
     uint64_t most; /* messages of the pair that `look` is of */
     enum unread_look look;
     bool may_be_raft; /* not all of it is ordinary HTTP */
+    bool has_peers;   /* two of the servers run one program */
     const char *name[NAMES_MOST];
     size_t names, more;
 };
@@ -89,6 +92,8 @@ static struct unread_sum sum_of(const struct verdict *v, const struct protocol_u
             continue;
         sum.messages += pair->messages;
         sum.may_be_raft |= pair->look != UNREAD_LOOKS_WEB;
+        const bool are_servers = unread_is_server(u, pair->from) && unread_is_server(u, pair->to);
+        sum.has_peers |= are_servers && from->exe && to->exe && text_is(from->exe, to->exe);
         sum_name(&sum, from->node);
         sum_name(&sum, to->node);
         if (pair->messages > sum.most && pair->look != UNREAD_LOOKS_UNKNOWN) {
@@ -172,6 +177,7 @@ void verdict_unread(struct verdict *v, const struct protocol_unread *u)
     struct unread_sum sum = u->understood || is_probed ? (struct unread_sum){0} : sum_of(v, u);
     char count[TEXT_MAX];
     rest_told(v, u);
+    v->has_unread_peers = sum.has_peers && (sum.may_be_raft || sum.names >= CLUSTER_LEAST);
     if (!sum.messages || (!sum.may_be_raft && !v->model->nodes))
         return;
 

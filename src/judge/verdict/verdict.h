@@ -116,6 +116,7 @@ struct verdict {
     struct inside_run *inside; /* owned (conclusion_read); NULL: the run has none, or they were not read */
     struct autopsy_report *autopsy; /* owned; if the run was made from data directories, this is its verdict */
     bool is_unread; /* nothing is known because the nodes' messages could not be read */
+    bool has_unread_peers; /* servers of one program exchanged messages that could not be read */
     bool has_library; /* no node was seen, but a program links a Raft library */
 };
 

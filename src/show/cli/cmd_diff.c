@@ -288,6 +288,29 @@ static bool has_inner_nodes(const struct side *s)
     return false;
 }
 
+/* No output would mean that the logs are equal. */
+static void unseen_print(const struct diff_column column[2])
+{
+    const char *unseen[2];
+    size_t count = 0;
+    bool has_entries = false;
+    for (const struct diff_column *c = column; c < column + 2; c++) {
+        if (diff_run_infers_log(c->run, c->node))
+            unseen[count++] = diff_run_name(c->run, c->node);
+        has_entries |= c->run->node[c->node].last != 0;
+    }
+    if (!count)
+        return;
+
+    if (count == 1)
+        printf("DRD did not see the log of %s, so the logs may differ.\n", unseen[0]);
+    else
+        printf("DRD did not see the logs of %s and %s, so they may differ.\n", unseen[0], unseen[1]);
+    if (has_entries)
+        puts("It found no difference in what it inferred from messages.");
+    puts("A node can print its log: see \"Check your own Raft\" in docs/own-raft.md.");
+}
+
 /* RUN:n1 RUN:n2: two logs side by side. */
 static int compare_logs(struct cmd_context *c, struct side side[2])
 {
@@ -311,6 +334,8 @@ static int compare_logs(struct cmd_context *c, struct side side[2])
     }
     uint64_t differ = diff_logs(column, 2, options.context < 0 ? SCREEN - 2 : SIZE_MAX,
                                 options.context < 0 ? 3 : (size_t)options.context, &style, stdout);
+    if (!differ)
+        unseen_print(column);
     return differ ? DRD_EXIT_DIFFERS : DRD_EXIT_OK;
 }
 

@@ -112,6 +112,7 @@ static void put_state(const struct scene *s, const struct scene_state *at, struc
     jw_put_uint(j, "term", state->term);
     data_put_text(j, "vote", *state->vote ? step_id_name(&s->names, s->lane[at->lane].node, state->vote) : "");
     jw_put_uint(j, "last", state->last);
+    put_flag(j, "inferred", state->last && state->is_log_inferred);
     jw_put_uint(j, "commit", state->commit);
     jw_put_uint(j, "applied", state->applied);
     jw_put_uint(j, "snapshot", state->snapshot);
@@ -134,6 +135,7 @@ static void put_change(const struct scene_log *log, const struct scene_change *c
     }
     put_flag(j, "committed", c->cell.is_committed);
     put_flag(j, "applied", c->cell.is_applied);
+    put_flag(j, "inferred", c->cell.is_inferred);
     jw_end(j);
 }
 

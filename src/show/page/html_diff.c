@@ -70,4 +70,5 @@ void report_differences(const struct report *r, FILE *out)
     put_sentence(comparison_raft_text(c), out);
     put_sentence(comparison_timing_text(c), out);
     put_sentence(comparison_unread_text(c), out);
+    put_sentence(comparison_inferred_text(c), out);
 }

@@ -33,7 +33,7 @@ static void cell_words(const struct scene *s, const struct scene_change *c, FILE
     if (!c->order || c->cell.entry == SCENE_NO_ENTRY)
         return;
     const struct raft_entry *e = &s->log.entry[c->cell.entry];
-    html_printf(out, "%" PRIu64 " %s", e->term, *scene_entry_text(e) ? scene_entry_text(e) : "entry");
+    html_printf(out, "%s%" PRIu64 " %s", c->cell.is_inferred ? "~" : "", e->term, *scene_entry_text(e) ? scene_entry_text(e) : "entry");
     if (c->cell.is_applied || c->cell.is_committed)
         fputs(c->cell.is_applied ? " (applied)" : " (committed)", out);
 }
@@ -67,7 +67,7 @@ void report_logs(const struct report *r, size_t run, FILE *out)
     t->rows = s->log.last - t->first + 1 < ROWS_SHOWN ? s->log.last - t->first + 1 : ROWS_SHOWN;
     table_fill(t, f ? f->order : UINT64_MAX);
     fputs("<div class=\"wide\" tabindex=\"0\" role=\"group\" aria-label=\"Logs\">", out);
-    fprintf(out, "<table class=\"logs\"><caption>Term and entry at each index, %s</caption>\n"
+    fprintf(out, "<table class=\"logs\"><caption>Term and entry at each index, %s (~ inferred)</caption>\n"
             "<thead><tr><th scope=\"col\">index</th>", f ? "at the time of the violation" : "at the end of the run");
     for (size_t i = 0; i < s->lanes; i++) {
         if (s->lane[i].node < 0)

@@ -23,7 +23,8 @@ static bool states_agree(const struct step_state *a, const struct step_state *b)
     const bool has_same_vote = a->term == b->term && text_is(a->vote, b->vote);
     const bool has_same_log = a->last == b->last && a->last_term == b->last_term && a->snapshot == b->snapshot;
     const bool has_same_progress = a->commit == b->commit && a->applied == b->applied;
-    return has_same_role && has_same_life && has_same_vote && has_same_log && has_same_progress;
+    return a->is_log_inferred == b->is_log_inferred && has_same_role && has_same_life && has_same_vote &&
+           has_same_log && has_same_progress;
 }
 
 static void state_add(struct scene *s, const struct scene_row *row, int lane, const struct step_state *state)

@@ -40,6 +40,7 @@ struct scene_lane {
     uint64_t log_base, log_last, log_commit, log_applied; /* as the cells have them */
     bool sends_bytes;                                     /* DRD read its latest message from a socket. */
     uint32_t log_incarnation;
+    bool log_leads;   /* A leader's messages show its entries. */
     bool log_pending; /* It has received entries of these indexes, and has not answered yet. */
 };
 
@@ -84,7 +85,7 @@ struct scene_state {
 
 struct scene_cell {
     int entry; /* in scene_log.entry */
-    bool is_committed, is_applied;
+    bool is_committed, is_applied, is_inferred;
 };
 
 /* A node's log at one index, from the step with this order on. */

@@ -6,6 +6,7 @@
 #include "page/scene.h"
 #include "promise/lost_entry.h"
 #include "promise/promise.h"
+#include "raft/parts.h"
 #include "util/alloc.h"
 
 #define ROWS_BEFORE 100
@@ -102,7 +103,8 @@ static struct scene_cell cell_read(struct scene_log *log, struct raft_node *n, u
         return (struct scene_cell){.entry = SCENE_NO_ENTRY};
     return (struct scene_cell){entry_keep(log, slot->variant),
                                .is_committed = slot->committed.how != RAFT_HOW_NONE || index <= n->commit,
-                               .is_applied = index <= n->applied || slot->committed.how == RAFT_HOW_APPLIED};
+                               .is_applied = index <= n->applied || slot->committed.how == RAFT_HOW_APPLIED,
+                               .is_inferred = !raft_slot_is_seen(n, slot)};
 }
 
 static void changes_add(struct scene_log *log, int lane, struct raft_node *n, uint64_t step)
@@ -110,7 +112,8 @@ static void changes_add(struct scene_log *log, int lane, struct raft_node *n, ui
     for (uint64_t i = 0; i <= log->last - log->first && log->changes < SCENE_CHANGES; i++) {
         const struct scene_cell now = cell_read(log, n, log->first + i);
         struct scene_cell *old = &log->cell[lane][i];
-        if (now.entry == old->entry && now.is_committed == old->is_committed && now.is_applied == old->is_applied)
+        const bool has_same_marks = now.is_committed == old->is_committed && now.is_applied == old->is_applied;
+        if (now.entry == old->entry && has_same_marks && now.is_inferred == old->is_inferred)
             continue;
         *old = now;
         *ARRAY_ADD(log->change, log->changes) = (struct scene_change){step, log->first + i, lane, now};
@@ -148,7 +151,8 @@ static bool touches(const struct scene_log *log, struct scene_lane *lane, const 
 {
     bool changed = moved(log, lane->log_base, n->base) || moved(log, lane->log_last, n->last) ||
                    moved(log, lane->log_commit, n->commit) || moved(log, lane->log_applied, n->applied) ||
-                   lane->log_incarnation != n->incarnation;
+                   lane->log_incarnation != n->incarnation || lane->log_leads != node_leads(n);
+    lane->log_leads = node_leads(n);
     lane->log_base = n->base;
     lane->log_last = n->last;
     lane->log_commit = n->commit;

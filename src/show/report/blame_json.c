@@ -122,6 +122,12 @@ static void put_holders(const struct blame_report *r, struct json_writer *j, con
             jw_string(j, r->blame->model->node[i].name);
     }
     jw_end(j);
+    jw_put_array(j, "at_the_end_inferred");
+    for (size_t i = 0; i < r->blame->model->nodes; i++) {
+        if (blame_holds(r->blame, i) == v && !blame_holds_seen(r->blame, i))
+            jw_string(j, r->blame->model->node[i].name);
+    }
+    jw_end(j);
 }
 
 static void put_entry(const struct blame_report *r, struct json_writer *j, const struct raft_variant *v, size_t cluster)

@@ -131,6 +131,8 @@ static void say_lost(const struct blame_report *r, const struct blame_line *l, F
     verdict_entry(l->event->by, entry, sizeof entry);
     if (l->event->by)
         fprintf(out, "%s: replaced by %s", l->node, entry);
+    else if (l->event->is_denied)
+        fprintf(out, "%s: it refused AppendEntries that needed it", l->node);
     else if (l->event->shown_by == RAFT_FACT_REFUSED)
         fprintf(out, "%s: its store refused it", l->node);
     else if (l->event->shown_by == RAFT_FACT_MISSING)
@@ -159,6 +161,8 @@ static void print_kind(const struct blame_report *r, const struct raft_variant *
         fputs(bad ? style->warn : "", out);
         print_start(r, first ? labels[kind] : "", *line.name ? line.name : line.got, *line.name ? e->time : e->got_time, out);
         say[kind](r, &line, out);
+        if (kind != BLAME_ACKNOWLEDGED && !raft_witness_seen(&e->at))
+            fputs(" (inferred)", out);
         fprintf(out, "%s\n", bad ? style->plain : "");
         first = false;
     }
@@ -213,7 +217,7 @@ static void print_holders(const struct blame_report *r, const struct raft_varian
     for (size_t i = 0; i < r->blame->model->nodes; i++) {
         if (r->blame->model->node[i].cluster != cluster || blame_holds(r->blame, i) != v)
             continue;
-        fprintf(out, "%s%s", comma, node_name(r, i));
+        fprintf(out, "%s%s%s", comma, node_name(r, i), blame_holds_seen(r->blame, i) ? "" : " (inferred)");
         comma = ", ";
     }
     fprintf(out, "%s\n", *comma ? "" : "in no known log");
@@ -225,6 +229,9 @@ static void print_title(const struct blame_report *r, size_t cluster, size_t cou
     const struct raft_model *m = r->blame->model;
     const char *comma = " of ";
     size_t shown = 0;
+    bool has_inferred = false;
+    for (size_t i = 0; i < m->nodes; i++)
+        has_inferred |= m->node[i].cluster == cluster && blame_holds(r->blame, i) && !blame_holds_seen(r->blame, i);
     for (size_t i = 0; i < m->clusters; i++)
         shown += blame_has(r, i);
     fprintf(out, "%sindex %" PRIu64 "%s", style->strong, r->blame->index, style->plain);
@@ -237,7 +244,7 @@ static void print_title(const struct blame_report *r, size_t cluster, size_t cou
     if (count > 1)
         fprintf(out, ": %s%zu different entries%s\n", style->bad, count, style->plain);
     else
-        fprintf(out, ": one entry\n");
+        fprintf(out, ": one entry%s\n", has_inferred ? " (inferred)" : "");
 }
 
 static void print_cluster(const struct blame_report *r, size_t cluster, const struct verdict_style *style, FILE *out)

@@ -259,3 +259,10 @@ char *comparison_unread_text(const struct comparison *c)
                ? xstrdup("DRD saw no applies, so they may differ earlier.")
                : NULL;
 }
+
+char *comparison_inferred_text(const struct comparison *c)
+{
+    if (c->problem || !c->has_raft || !diff_has_unseen_log(&c->diff))
+        return NULL;
+    return xstrdup("DRD inferred logs from messages, so it may have missed differences in them.");
+}

@@ -1,7 +1,7 @@
 #include "report/state.h"
 
 
-static void put_entry(struct json_writer *j, const struct raft_slot *slot)
+static void put_entry(struct json_writer *j, const struct raft_node *n, const struct raft_slot *slot)
 {
     const struct raft_variant *v = slot->variant;
     jw_object(j);
@@ -11,7 +11,7 @@ static void put_entry(struct json_writer *j, const struct raft_slot *slot)
     jw_put_digest(j, "digest", v->digest);
     jw_put_bool(j, "committed", slot->committed.how != RAFT_HOW_NONE);
     jw_put_bool(j, "durable", slot->durable);
-    jw_put_bool(j, "seen", raft_witness_seen(&slot->witness));
+    jw_put_bool(j, "seen", raft_slot_is_seen(n, slot));
     jw_end(j);
 }
 
@@ -22,7 +22,7 @@ static void put_log(struct json_writer *j, struct raft_node *n)
     for (uint64_t i = from; i <= n->last && i >= from; i++) {
         const struct raft_slot *slot = raft_node_slot(n, i);
         if (slot)
-            put_entry(j, slot);
+            put_entry(j, n, slot);
     }
     jw_end(j);
 }
@@ -50,6 +50,7 @@ static void put_node(struct json_writer *j, struct raft_node *n)
     jw_put_uint(j, "applied", n->applied);
     jw_put_uint(j, "snapshot", n->snapshot);
     jw_put_uint(j, "last", n->last);
+    jw_put_bool(j, "log_seen", n->own_log);
     put_log(j, n);
     jw_end(j);
 }

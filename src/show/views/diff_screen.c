@@ -252,6 +252,7 @@ static void foot_print(const struct diff_screen *s, FILE *out)
     struct bisection b = diff_screen_bisection(s);
     sentence_print(s, "", comparison_timing_text(c), out);
     sentence_print(s, "", comparison_unread_text(c), out);
+    sentence_print(s, "", comparison_inferred_text(c), out);
     bounds_print(s, out);
     if (comparison_has_step(c))
         rules_print(s, out);

@@ -42,7 +42,8 @@ struct term_table {
     } row[1 + TERM_TABLE_ROWS];
     size_t rows; /* 0: no log was seen */
     size_t omitted_nodes, name_columns;
-    bool has_unknown; /* A cell is "?". */
+    bool has_inferred; /* A cell begins with "~". */
+    bool has_unknown;  /* A cell is "?". */
 };
 
 /* `is_shown` selects each run's nodes. `index` is the one to show, or 0 for the first at which the logs differ. Each

@@ -153,7 +153,8 @@ static void incident_add(struct story *s, const struct diff_event *event)
         chapter_add(s, CHAPTER_INCIDENT, event->time, xasprintf("%s restarts", node));
     } else if (event->kind == DIFF_TRUNCATE && !event->flags) {
         chapter_add(s, CHAPTER_INCIDENT, event->time,
-                    xasprintf("%s deletes its log after %" PRIu64, node, event->index));
+                    xasprintf("%s deletes its log after %" PRIu64 "%s", node, event->index,
+                              event->is_unseen ? " (inferred)" : ""));
     } else if (event->kind == DIFF_WRITE_FAILED || (event->kind == DIFF_FAULT && event->node == r->outside)) {
         diff_words(r, event, 0, 0, words, sizeof words);
         chapter_add(s, CHAPTER_INCIDENT, event->time,
@@ -328,6 +329,8 @@ static void head_print(const struct diff_view *view, FILE *out)
 static void logs_print(const struct term_table *t, FILE *out)
 {
     fprintf(out, "\nTerms in the logs at the end%s", t->has_unknown ? " (?: not seen)" : "");
+    if (t->has_inferred)
+        fputs(" (~: inferred)", out);
     if (t->omitted_nodes)
         fprintf(out, ", without %zu more node%s", t->omitted_nodes, t->omitted_nodes == 1 ? "" : "s");
     fputs(":\n", out);

@@ -30,7 +30,7 @@ struct logs {
     struct pair pair[NODES_MOST];
     size_t pairs, omitted;
     uint64_t last[2];
-    bool has_unknown;
+    bool has_unknown, has_inferred;
 };
 
 static uint64_t log_end(const struct logs *l, int side, size_t node)
@@ -135,12 +135,12 @@ static uint64_t window_begin(const struct logs *l, uint64_t focus)
 
 /* ---- text ---- */
 
-static void cell_text(uint64_t term, char out[TEXT_MAX])
+static void cell_text(uint64_t term, bool is_inferred, char out[TEXT_MAX])
 {
     if (term == CELL_END || term == CELL_UNKNOWN)
         text_copy(term == CELL_END ? "." : "?", out, TEXT_MAX);
     else
-        text_number(term, out, TEXT_MAX);
+        snprintf(out, TEXT_MAX, "%s%" PRIu64, is_inferred ? "~" : "", term);
 }
 
 static void text_add(char line[TERM_TABLE_TEXT], size_t column, const char *text)
@@ -159,7 +159,8 @@ static bool range_add(struct logs *l, int side, const uint64_t range[2], char *h
         snprintf(title, sizeof title, "%" PRIu64 "-%" PRIu64, range[0], range[1]);
     size_t width = strlen(title);
     for (size_t i = 0; i < l->pairs; i++) {
-        cell_text(cell(l, side, &l->pair[i], range[0]), text[i]);
+        const bool is_inferred = diff_run_infers_entry(l->d->run[side], l->pair[i].node[side], range[0]);
+        cell_text(cell(l, side, &l->pair[i], range[0]), is_inferred, text[i]);
         width = MAX(width, strlen(text[i]));
     }
     if (*column + width > limit)
@@ -169,6 +170,7 @@ static bool range_add(struct logs *l, int side, const uint64_t range[2], char *h
     for (size_t i = 0; i < l->pairs; i++) {
         text_add(l->pair[i].terms[side], *column, text[i]);
         l->has_unknown |= *text[i] == '?';
+        l->has_inferred |= *text[i] == '~';
     }
     *column += width + DIFF_SCREEN_GAP;
     return true;
@@ -237,6 +239,7 @@ void term_table_make(struct term_table *t, const struct diff *d, bool *const is_
     t->rows = 1;
     t->omitted_nodes = l.omitted;
     t->has_unknown = l.has_unknown;
+    t->has_inferred = l.has_inferred;
     for (const struct pair *p = l.pair; p < l.pair + l.pairs; p++)
         row_add(t, p);
 }

@@ -6,6 +6,7 @@
 #include "protocol/fact_words.h"
 #include "protocol/probed.h"
 #include "trace/schedule.h"
+#include "raft/lives.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "views/event_text.h"
@@ -262,12 +263,23 @@ static void nodes_find(struct teller *t)
         qsort(t->ending, t->endings, sizeof *t->ending, end_order);
 }
 
+static bool detaches(const struct teller *t, const struct store_process *p)
+{
+    for (const struct store_process *child = p + 1; child < t->run->process + t->run->count; child++) {
+        if (raft_life_detaches(p, child) && t->is_node[child - t->run->process] && !show_successor(t->run, child))
+            return true;
+    }
+    return false;
+}
+
 /* A killed process has no event for its end, so the row has the name of its last event. */
 static void end_add(struct teller *t, const struct store_process *p)
 {
     char text[SHOW_STATUS] = "ends after this event";
     struct log_item item = {LOG_ITEM_EXIT, .text = text};
-    if (p->status >= 0)
+    if (detaches(t, p))
+        text_copy("detaches, and runs on in the background", text, sizeof text);
+    else if (p->status >= 0)
         text_end(p->status, text, sizeof text);
     else if (show_is_killed(t->run, p))
         text_copy("is killed by DRD after this event", text, sizeof text);

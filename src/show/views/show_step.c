@@ -151,10 +151,8 @@ static void node_put(struct text_table *t, const struct step_names *n, int node,
     text_put(t, now->is_down ? "down" : role);
     number_put(t, s->term);
     text_put(t, step_id_name(n, node, s->vote));
-    if (s->last_term)
-        snprintf(text, sizeof text, "%" PRIu64 " (term %" PRIu64 ")", s->last, s->last_term);
-    else if (s->last)
-        text_number(s->last, text, sizeof text);
+    if (s->last)
+        step_log_end_text(s, text, sizeof text);
     text_put(t, text);
     number_put(t, s->commit);
     number_put(t, s->applied);
@@ -176,9 +174,14 @@ void show_cluster_print(const struct step_moment *m, const struct step_view *v, 
     text_table_fit(t, verdict_width());
     for (size_t i = 0; i < columns; i++)
         text_put(t, headings[i]);
-    for (; node >= 0; node = node_next(m, &v->names, node))
+    bool has_inferred = false;
+    for (; node >= 0; node = node_next(m, &v->names, node)) {
         node_put(t, &v->names, node, &m->state[node]);
+        has_inferred |= m->state[node].state.last && m->state[node].state.is_log_inferred;
+    }
     text_table_finish(t);
+    if (has_inferred)
+        puts("~ inferred");
 }
 
 void show_moment_json(const struct step_moment *m, const struct step_view *v, struct json_writer *j)

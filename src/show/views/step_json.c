@@ -25,6 +25,7 @@ void step_state_json(const struct step_view *v, int node, const struct step_stat
     jw_put_text(j, "vote", step_id_name(&v->names, node, s->vote));
     jw_put_known(j, "last_index", s->last);
     jw_put_known(j, "last_term", s->last_term);
+    jw_put_bool(j, "log_seen", s->is_known && !s->is_log_inferred);
     jw_put_known(j, "commit", s->commit);
     jw_put_known(j, "applied", s->applied);
     jw_put_known(j, "snapshot", s->snapshot);

@@ -369,7 +369,7 @@ static void unread_messages_beside_marks(void **state)
     agree(f);
     struct verdict v = unread(f, pair, 1, false);
     assert_int_equal(v.status, VERDICT_NONE);
-    assert_non_null(strstr(v.gap[0].text, "1 message between n1 and n2 in a protocol that DRD cannot read; instrument the nodes"));
+    assert_non_null(strstr(v.gap[0].text, "1 message between n1 and n2 in a protocol that DRD cannot read; let the nodes print"));
     size_t gaps = v.gaps;
     v = unread(f, pair, 1, true); /* Raft was read: what else they speak about does not matter */
     assert_int_equal(v.gaps, gaps - 1);

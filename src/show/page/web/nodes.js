@@ -69,6 +69,10 @@ class Nodes {
         const before = this.run.stateAt(lane, row.serial - 1)?.[field] || "–";
         const cell = element("td", field === "role" || state?.role === "down" ? state?.role : "", now);
         cell.title = now;
+        if (field === "last" && state?.inferred) {
+            cell.prepend("~");
+            cell.title += " (inferred)";
+        }
         cell.classList.toggle("changed", now !== before);
         if (now !== before && before !== "–")
             cell.append(" ", element("span", "was", `(was ${before})`));
@@ -97,6 +101,8 @@ class Nodes {
                                ...cells));
         }
         this.log.replaceChildren(this.makeTable("", "index", lines));
+        if (filled.some((cell) => cell.inferred))
+            this.log.append(element("p", "hint", "~ inferred from messages; the node may hold another entry."));
         if (first > 1 || end > last || !isKnown) {
             const limit = isKnown ? `has only indexes ${first} to ${last}` : "lacks the logs of this moment";
             this.log.append(element("p", "hint", `This file ${limit}. drd blame shows any index.`));
@@ -112,8 +118,9 @@ class Nodes {
         const cell = element("td");
         if (entryText(now)) {
             cell.className = `t${now.term % TERM_COLORS}`;
-            cell.title = `term ${now.term}: ${now.text}`;
-            cell.append(element("span", "sign", entrySign(now)), element("strong", "", now.term), ` ${now.text}`);
+            cell.title = `term ${now.term}: ${now.text}${now.inferred ? " (inferred)" : ""}`;
+            const term = element("strong", "", `${now.inferred ? "~" : ""}${now.term}`);
+            cell.append(element("span", "sign", entrySign(now)), term, ` ${now.text}`);
         } else if (index <= state?.snapshot) {
             cell.append("snapshot");
         } else if (index <= state?.last) {

@@ -1,0 +1,28 @@
+/* server ID SECONDS [detach]: one life of a node. It adds an entry to those that its file counts. */
+#include <drd/drd.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
+
+int main(int count, char **word)
+{
+    FILE *file = count >= 3 ? fopen(word[1], "a+") : NULL;
+    if (!file)
+        return 2;
+
+    const uint64_t id = strtoul(word[1], NULL, 10);
+    drd_node(id);
+    if (count > 3 && daemon(1, 1) != 0)
+        return 1;
+
+    drd_node(id);
+    drd_term(1);
+    fputc('x', file);
+    rewind(file);
+    for (uint64_t index = 1; fgetc(file) != EOF; index++)
+        drd_append_entry(index, 1, "x", 1);
+    fclose(file);
+    sleep((unsigned)strtoul(word[2], NULL, 10));
+    return clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0}); /* It gives the simulated exit its time. */
+}
