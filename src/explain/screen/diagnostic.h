@@ -55,7 +55,7 @@ struct diagnostic_place {
 /* Notes are drawn in this order. A screen that is too full loses notes of the later kinds first. */
 enum diagnostic_note_kind {
     NOTE_HARM,     /* what followed from the cause, and how the test failed; it has no prefix */
-    NOTE_UNSEEN,   /* DRD saw no log; it has no prefix, and always stays */
+    NOTE_UNSEEN,   /* DRD saw no log; it has no prefix, and stays longest */
     NOTE_PROOF,    /* "proved:" what reruns showed about a failure that is the title */
     NOTE_EVIDENCE, /* how DRD knows the cause; its prefix is "proved:" or "seen:" */
     NOTE_RULE,     /* "rule:" what Raft requires */
@@ -63,7 +63,7 @@ enum diagnostic_note_kind {
     NOTE_HELP,     /* "help:" what makes the test pass */
     NOTE_ASIDE,    /* "also:" another defect of the run, which has no link to the subject */
     NOTE_DETAIL,   /* "note:" */
-    NOTE_NEXT,     /* "next:" a next step that is no command; it always stays */
+    NOTE_NEXT,     /* "next:" a next step that is no command; it stays almost as long */
     NOTE_KINDS
 };
 

@@ -174,7 +174,7 @@ static bool least_drop(struct diagnostic *d)
            note_drop(d, NOTE_EVIDENCE, 1) || last_place_drop(d, 3) || context_line_drop(d) ||
            note_drop(d, NOTE_RULE, 0) || note_drop(d, NOTE_POSSIBLE, 0) || last_place_drop(d, 1) ||
            note_drop(d, NOTE_HELP, 0) || note_drop(d, NOTE_PROOF, 2) || note_drop(d, NOTE_ASIDE, 1) ||
-           note_drop(d, NOTE_HARM, 1);
+           note_drop(d, NOTE_HARM, 1) || note_drop(d, NOTE_NEXT, 0) || note_drop(d, NOTE_UNSEEN, 0);
 }
 
 void diagnostic_fit(struct diagnostic *d)

@@ -200,7 +200,8 @@ static void inference_correct(struct step *s, const struct raft_message *m)
         const struct raft_slot *slot = raft_node_slot(n, p->previous);
         const bool is_at_end = p->previous >= n->last && p->previous > n->base;
         const bool is_inferred = is_expected(n, p->previous, p->previous_term) && !(slot && raft_slot_is_seen(n, slot));
-        const bool may_be_refused = !p->snapshot && p->term == m->term;
+        const bool fails_to_store = p->count && m->match == p->previous; /* The hint confirms the entry. */
+        const bool may_be_refused = !p->snapshot && p->term == m->term && !fails_to_store;
         if (may_be_refused && is_at_end && is_inferred) {
             n->answers.denied = p->previous;
             n->answers.denied_at = s->model->facts;

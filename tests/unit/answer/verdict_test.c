@@ -156,7 +156,7 @@ static void node_of_two_lives_on_one_side(void **state)
 static void nothing_broke(void **state)
 {
     agree(*state);
-    assert_says(*state, "complete", VERDICT_NONE, "VERDICT    none found: no property of Raft was violated in what was checked\n"
+    assert_says(*state, "complete", VERDICT_NONE, "VERDICT    none found: no property of Raft was violated in what was checked, but DRD saw no node's log\n"
                                                   "CHECKED    3 nodes (s0, s1, s2), 1 term, 8 Raft messages\n");
 }
 

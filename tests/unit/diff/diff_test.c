@@ -514,7 +514,7 @@ static void logs_that_only_messages_show(void **unused)
     assert_null(diff_run_entry(d.run[1], 1, 1));
     diff_fini(&d);
     diff_init(&d, &run[0].run, &run[1].run, &twins);
-    assert_first(&d, "appends \"x=A\" at index 1 (term 2)", NULL);
+    assert_first(&d, "appends \"x=A\" at index 1 (term 2) (inferred)", NULL);
     end(&d, &run[0], &run[1]);
 }
 

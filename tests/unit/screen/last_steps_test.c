@@ -119,7 +119,7 @@ static void refusals_fold_and_outlast_heartbeats(void **state)
     }
     draw();
     assert_shows("refuses (hint 1) (40 times)");
-    assert_shows("s2 follower 1 - 1 (term 1)");
+    assert_shows("s2 follower 1 - ~1 (term 1)");
     assert_shows("s0 leader 1 s0 2 (term 1)");
     assert_shows(
         "s0 last sent s2 AppendEntries 2 after 1 (term 1) (try 40), then heartbeats; last got refusal (hint 1)");
@@ -146,7 +146,7 @@ static void a_silent_follower_is_shown(void **state)
     for (int i = 0; i < LAST_STEPS_CHANCES; i++)
         facts_sent(&f, 0, 1, 1, 1, 1, ENTRIES({1, "b"}), 1);
     draw();
-    assert_shows("s1 follower 1 s0 1 (term 1)");
+    assert_shows("s1 follower 1 s0 ~1 (term 1)");
     assert_shows("s0 last sent s1 AppendEntries 2 ");
 }
 
