@@ -116,7 +116,8 @@ static size_t grid_order(const struct verdict *v, size_t order[GRID_NODES])
         if (node[i].cluster != v->finding->cluster || !verdict_member(v, i))
             continue;
         size_t place = count++;
-        for (; place && strcmp(node[order[place - 1]].name, node[i].name) > 0; place--)
+        const char *name = verdict_short_name(v, node[i].name);
+        for (; place && strcmp(verdict_short_name(v, node[order[place - 1]].name), name) > 0; place--)
             order[place] = order[place - 1];
         order[place] = i;
     }

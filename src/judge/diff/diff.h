@@ -168,6 +168,7 @@ uint64_t diff_logs(const struct diff_column *column, size_t columns, size_t rows
                    const struct diff_style *style, FILE *out);
 /* The same for all nodes of both runs. Nodes of a run share a column if their logs are equal. */
 void diff_all_logs(const struct diff *d, size_t rows, const struct diff_style *style, FILE *out);
+uint64_t diff_logs_unseen(const struct diff_column pair[2]); /* counts the indexes that neither log showed */
 bool diff_has_unseen_log(const struct diff *d); /* of a node that has entries */
 
 #endif

@@ -160,6 +160,22 @@ uint64_t diff_logs(const struct diff_column *column, size_t columns, size_t rows
     return differ;
 }
 
+uint64_t diff_logs_unseen(const struct diff_column pair[2])
+{
+    const uint64_t last = highest(pair, 2);
+    uint64_t count = 0;
+    for (uint64_t index = 1; index <= last; index++) {
+        bool is_known = false;
+        for (const struct diff_column *c = pair; c < pair + 2; c++) {
+            if (index % DIFF_ITEMS == 0)
+                diff_run_drop(c->run);
+            is_known |= index <= c->run->node[c->node].base || cell(c, index);
+        }
+        count += !is_known;
+    }
+    return count;
+}
+
 /* ---- the logs of all nodes ---- */
 
 static int by_name(const void *a, const void *b)

@@ -299,8 +299,12 @@ static void unseen_print(const struct diff_column column[2])
             unseen[count++] = diff_run_name(c->run, c->node);
         has_entries |= c->run->node[c->node].last != 0;
     }
-    if (!count)
+    if (!count) {
+        const uint64_t indexes = diff_logs_unseen(column);
+        if (indexes)
+            printf("DRD found no difference, but did not see %" PRIu64 " of the entries.\n", indexes);
         return;
+    }
 
     if (count == 1)
         printf("DRD did not see the log of %s, so the logs may differ.\n", unseen[0]);

@@ -5,6 +5,7 @@
 
 #include "raft/marked.h"
 #include "util/text.h"
+#include "verdict/checked.h"
 #include "verdict/names.h"
 
 /* JSON keeps the long names. */
@@ -231,7 +232,7 @@ static void print_title(const struct blame_report *r, size_t cluster, size_t cou
     size_t shown = 0;
     bool has_inferred = false;
     for (size_t i = 0; i < m->nodes; i++)
-        has_inferred |= m->node[i].cluster == cluster && blame_holds(r->blame, i) && !blame_holds_seen(r->blame, i);
+        has_inferred |= m->node[i].cluster == cluster && checked_log_sight(&r->names, i) == LOG_INFERRED;
     for (size_t i = 0; i < m->clusters; i++)
         shown += blame_has(r, i);
     fprintf(out, "%sindex %" PRIu64 "%s", style->strong, r->blame->index, style->plain);

@@ -5,6 +5,7 @@
 
 #include "cause/decision.h"
 #include "protocol/fact_words.h"
+#include "protocol/generic.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
 #include "why/anchors.h"
@@ -67,8 +68,9 @@ static void fact_take(struct search *s, const struct raft_observation *seen)
 static bool is_named(const struct search *s, const struct raft_fact *f)
 {
     const uint32_t part = s->moment->at.part;
+    const bool is_introduction = !f->message && protocol_is_generic(f->protocol); /* at the node's first message */
     if (!part)
-        return !f->part && steps_owner(s->steps);
+        return !f->part && !is_introduction && steps_owner(s->steps);
     return f->part == part || (part == 1 && !f->part && f->message);
 }
 

@@ -224,7 +224,7 @@ static void follower_check(unsigned node, const struct follower *follower)
     static const char *const signs[CONDUCTS] = {
         [REFUSES] = "); last got refusal", [IS_DEAF] = "; no reply seen to ", [IS_IGNORED] = " s ago"};
     char text[100];
-    snprintf(text, sizeof text, "\n s%u follower 1 %s %u (term 1) ", node, node == 1 ? "s0" : "-", follower->last);
+    snprintf(text, sizeof text, "\n s%u follower 1 %s ~%u (term 1) ", node, node == 1 ? "s0" : "-", follower->last);
     assert_shows(text);
 
     snprintf(text, sizeof text, "s0 last sent s%u ", node);
