@@ -34,6 +34,7 @@
 #define SPOOL_BLOCKS 8      /* of a page */
 #define SPOOL_PAGES 65536   /* of memory that processes share, as far as somebody has written it */
 #define SPOOL_GROUP 64      /* pages */
+#define SPOOL_INBOXES 4096
 #define SPOOL_HANDED 1024
 
 /* [SPOOL_REPEATED, back, inputs, head, tail_at, tail, data: bin, result...]: another record began `back` bytes before this one, in
@@ -170,7 +171,7 @@ struct spool_run {
     uint32_t node_lock;        /* spin lock (0/1), held for a few instructions */
     uint32_t connecting;       /* calls of connect under way: whose port it was is known at their end. One killed in it stays */
     char node[SPOOL_NODES][SPOOL_NAME];         /* node[0] = "": unnamed */
-    uint64_t cut[SPOOL_NODES][SPOOL_NODES / 64]; /* bit b of row a: nothing passes between a and b; symmetric */
+    uint64_t cut[SPOOL_NODES][SPOOL_NODES / 64]; /* bit b of row a: nothing passes from a to b */
     uint16_t port_owner[65536]; /* TCP port on loopback -> node that bound it or connected from it */
     struct spool_process process[SPOOL_PROCESSES];
     uint32_t loader_was_used;  /* set by what it started; the run then carries it */
@@ -212,6 +213,12 @@ struct spool_run {
     uint32_t has_schedule; /* threads are held: trace/schedule.h */
     struct cpuid_table cpuid;
     uint32_t slow; /* enum slow_path of trace/slow.h */
+    uint32_t has_inboxes; /* `inboxes` has memory: shim/room.c */
+    struct spool_inboxes { /* the node that receives the datagrams for an address: shim/datagrams.c */
+        uint16_t by_port[65536];
+        uint64_t key[SPOOL_INBOXES]; /* 0: free */
+        uint16_t by_key[SPOOL_INBOXES];
+    } inboxes;
 };
 
 #define SPOOL_SPIN 0x44524436 /* sigval of the SIGURG by which the simulator asks whether a thread waits in a loop */

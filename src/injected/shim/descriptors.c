@@ -71,10 +71,33 @@ static uint16_t port_of(const void *address)
     return (uint16_t)(in->sin_port >> 8 | in->sin_port << 8);
 }
 
+static bool is_blocked(uint32_t from, uint32_t to)
+{
+    return from && to && from < SPOOL_NODES && to < SPOOL_NODES && stream.run->cut[from][to / 64] >> (to % 64) & 1;
+}
+
+bool faults_separate(uint32_t peer)
+{
+    return is_blocked(stream.slot->node, peer);
+}
+
+/* A connection needs both directions. */
+static bool is_cut_from(uint32_t peer)
+{
+    return faults_separate(peer) || is_blocked(peer, stream.slot->node);
+}
+
 static bool is_cut(uint16_t port)
 {
-    uint32_t me = stream.slot->node, peer = stream.run->port_owner[port];
-    return me && peer && me != peer && peer < SPOOL_NODES && stream.run->cut[me][peer / 64] >> (peer % 64) & 1;
+    return is_cut_from(stream.run->port_owner[port]);
+}
+
+static bool has_any_cut(void)
+{
+    for (uint32_t peer = 1; faults_seen && peer < SPOOL_NODES; peer++)
+        if (is_cut_from(peer))
+            return true;
+    return false;
 }
 
 /* The kernel lets a peer accept before our connect returns, that is before port_owner says whose port it is: it still names who
@@ -113,6 +136,10 @@ void faults_apply(void)
 {
     __atomic_fetch_and(&self.pending, ~PENDING_KICK, __ATOMIC_SEQ_CST);
     faults_seen = __atomic_load_n(&stream.run->cut_generation, __ATOMIC_SEQ_CST);
+    if (has_any_cut())
+        long_way_set(LONG_WAY_CUT);
+    else
+        long_way_clear(LONG_WAY_CUT);
     for (int fd = 0; fd <= highest; fd++)
         if (descriptors[fd].connected && is_cut(descriptors[fd].peer_port))
             cut(fd);
@@ -127,6 +154,8 @@ HOT long faults_refuse(const struct call *call)
     if (call->nr != SYS_connect || !faults_seen || length > sizeof address || length < sizeof(struct sockaddr_in))
         return 0;
     if (shim_copy(address, (void *)call->arg[1], length) || !port_of(address) || !is_cut(port_of(address)))
+        return 0;
+    if (socket_is_datagram((int)call->arg[0]))
         return 0;
     fault_note("refuse", (int)call->arg[0], port_of(address));
     return -ECONNREFUSED;
@@ -207,7 +236,19 @@ static void connecting_note(const struct call *call)
     if (is_unspecified(peer) && !program_call(SYS_getpeername, fd, (long)peer, (long)&known, 0))
         length = known;
     connection_event(fd, 0, peer, length);
-    connected_note(fd, port_of(peer));
+    if (socket_is_datagram(fd))
+        datagrams_own(fd);
+    else
+        connected_note(fd, port_of(peer));
+}
+
+/* A datagram socket that was not bound has got a port by now. */
+static void sent_note(int fd)
+{
+    if (fd < 0 || fd >= DESCRIPTORS || descriptors[fd].has_sent)
+        return;
+    descriptors[fd].has_sent = true;
+    datagrams_own(fd);
 }
 
 static void copied_note(long from, long to)
@@ -259,7 +300,15 @@ HOT void descriptors_note(const struct call *call, long result)
     case SYS_accept: case SYS_accept4:
         accepted_note((int)result);
         return;
+    case SYS_bind:
+        datagrams_own((int)a[0]);
+        return;
+    case SYS_sendto:
+        if (a[4])
+            sent_note((int)a[0]);
+        return;
     case SYS_sendmsg: case SYS_sendmmsg:
+        sent_note((int)a[0]);
         if (message_has_control(call))
             descriptors_shared();
         return;

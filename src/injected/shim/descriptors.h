@@ -14,6 +14,7 @@ struct descriptor {
     uint16_t own;   /* == `sharings`: this process alone has the open file, and by this number alone */
     uint32_t modes; /* of the run, when `waits` was found out */
     uint8_t connected;
+    bool has_sent;      /* with a call that can name a destination */
     uint16_t peer_port; /* of a TCP connection, host byte order */
     uint32_t unmapped;  /* mapped.c */
     uint32_t apart;     /* common.c */

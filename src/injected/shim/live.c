@@ -190,6 +190,8 @@ static long raw_wait(struct call *call)
         return simulator_ask(call);
     if ((loader_answers(call, &answer)) || signals_answer(call, &answer))
         return answer;
+    if (RARELY(long_way & LONG_WAY_CUT) && datagrams_drop(call, &answer))
+        return answer;
     const bool releases = baton_threads > 1 && !call->is_file_call;
     if (common_any)
         common_leave_to(call);
@@ -438,6 +440,8 @@ HOT long live_raw(struct call *call)
     if (simulated)
         return simulator_ask(call);
     if ((loader_answers(call, &answer)) || sandbox_answers(call, &answer) || signals_answer(call, &answer))
+        return answer;
+    if (RARELY(long_way & LONG_WAY_CUT) && datagrams_drop(call, &answer))
         return answer;
     if (user_of(call))
         return user_change(call);

@@ -343,6 +343,7 @@ enum long_way_reason {
     LONG_WAY_COMPANION = 1 << 5,  /* loader/companion.c */
     LONG_WAY_TRACEE = 1 << 6,     /* tracee_asks or tracee_is_wanted was set */
     LONG_WAY_TURN_ENDS = 1 << 7,  /* another thread has asked for the baton */
+    LONG_WAY_CUT = 1 << 8,        /* datagrams.c */
     LONG_WAY_HOLDS = 1 << 15,     /* hold_choice.c */
     /* of a thread */
     LONG_WAY_VFORK = 1 << 16,     /* it is a process that runs in its parent's memory until it executes a program */
@@ -718,6 +719,12 @@ void descriptors_note(const struct call *call, long result);
 void descriptors_connecting(const struct call *call, int change); /* around a connect */
 long faults_refuse(const struct call *call); /* 0, or -errno of a call that a cut forbids */
 void faults_apply(void);                     /* break what has been cut since the last look */
+bool faults_separate(uint32_t peer);         /* nothing passes from this node to that one */
+
+/* datagrams.c */
+bool socket_is_datagram(int fd);
+void datagrams_own(int fd); /* The socket has got its address. */
+bool datagrams_drop(const struct call *call, long *result); /* false: the call is still to be made */
 
 /* vdso.c */
 uintptr_t vdso_copy(uintptr_t real, void *to); /* 0: none */

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "record/identity.h"
+#include "store/fault.h"
 #include "trace/msgpack.h"
 #include "util/monotonic.h"
 
@@ -201,10 +202,13 @@ static void edit_cuts(struct spool_run *run, const uint32_t *node, int count, bo
             set_pair(run, node[i], node[j], on);
 }
 
-static void change_cuts(struct faults *f, const uint32_t *node, int count, bool on, struct fault_wait *wait)
+static void change_cuts(struct faults *f, const uint32_t *node, int count, enum fault_kind kind, struct fault_wait *wait)
 {
     struct spool_run *run = f->lanes->spool->run;
-    edit_cuts(run, node, count, on);
+    if (kind == FAULT_CUT_ONE_WAY)
+        set_bit(run->cut[node[0]], node[1], node[0] != node[1]);
+    else
+        edit_cuts(run, node, count, kind == FAULT_CUT);
     wait->generation = __atomic_add_fetch(&run->cut_generation, 1, __ATOMIC_RELEASE);
     memset(wait->affected, count > 1 ? 0 : 0xff, sizeof wait->affected);
     for (int i = 0; i < count; i++)
@@ -265,10 +269,13 @@ bool faults_execute(struct faults *f, int count, char **word, struct fault_wait 
 {
     uint32_t node[SPOOL_NODES];
     int names = count - 1, signo = count ? signal_of(word[0]) : 0;
-    bool cut = count && !strcmp(word[0], "cut"), heal = count && !strcmp(word[0], "heal");
+    const enum fault_kind kind = count ? fault_kind_of(word[0], strlen(word[0])) : FAULT_KINDS;
+    const bool cut = kind == FAULT_CUT || kind == FAULT_CUT_ONE_WAY, heal = kind == FAULT_HEAL;
     memset(wait, 0, sizeof *wait);
     if (!cut && !heal && !signo)
-        return error_set(e, DRD_EXIT_USAGE, "%s: not a fault; expected cut, heal, kill, pause or resume", count ? word[0] : "nothing");
+        return error_set(e, DRD_EXIT_USAGE, "%s: not a fault; expected cut, cut-one-way, heal, kill, pause or resume", count ? word[0] : "nothing");
+    if (kind == FAULT_CUT_ONE_WAY && names != 2)
+        return error_set(e, DRD_EXIT_USAGE, "%s takes two node names", word[0]);
     if (names >= SPOOL_NODES || (!heal && !names))
         return error_set(e, DRD_EXIT_USAGE, "%s takes a node name", word[0]);
     for (int i = 0; i < names; i++)
@@ -279,6 +286,6 @@ bool faults_execute(struct faults *f, int count, char **word, struct fault_wait 
     if (signo)
         signal_nodes(f, node, names, signo, wait);
     else
-        change_cuts(f, node, names, cut, wait);
+        change_cuts(f, node, names, kind, wait);
     return true;
 }

@@ -21,14 +21,15 @@ const struct drd_command cmd_fault = {
     .help = "Injects a fault. Call it from the command that runs under drd record or drd\n"
             "simulate. It needs no root, and each fault becomes an event of the node \"drd\".\n"
             "\n"
-            "  cut A B...    break the connections between these nodes and refuse new ones\n"
+            "  cut A B...    stop the connections and datagrams between these nodes\n"
             "  cut A         partition A from all other nodes; clients still reach it\n"
+            "  cut-one-way A B  block the messages from A to B\n"
             "  heal [A...]   undo all cuts, those between these nodes, or those of one node\n"
             "  kill A...     send SIGKILL to the nodes' processes and wait until they exit\n"
             "  pause A...    send SIGSTOP\n"
             "  resume A...   send SIGCONT\n"
             "\n"
-            "Only under drd simulate: cut-one-way, reset, crash, restart, skew, jump, disk,\n"
+            "Only under drd simulate: reset, crash, restart, skew, jump, disk,\n"
             "damage, lose, duplicate, delay and late. See docs/faults.md.\n",
     .run = run,
 };
