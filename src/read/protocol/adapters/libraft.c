@@ -290,6 +290,23 @@ static void ballot_follow(struct map *all, uint32_t process, const char *peer, b
         m->pre_vote = latest->is_pre_vote || (m->success && m->term < latest->term);
 }
 
+/* A result refuses by naming prevLogIndex, so the refusal of a request after index 0 looks like a success. Only a stale
+ * term can be its reason (src/recv_append_entries.c). `all` keeps the term of such a request until its sender has a later one. */
+static void refusal_follow(struct map *all, uint32_t process, const char *peer, bool is_sent, struct raft_message *m)
+{
+    const bool is_request = m->type != RAFT_APPEND_ENTRIES_RESULT;
+    const uint64_t part[] = {process, is_request == is_sent, map_text_key(peer), RAFT_APPEND_ENTRIES};
+    const uint64_t key = map_key(part, sizeof part);
+    uint64_t *term = map_get(all, key);
+    if (!is_request) {
+        m->success &= !term || m->term <= *term;
+    } else if (!term || m->term > *term) {
+        free(map_remove(all, key));
+        if (!m->prev_index)
+            map_put(all, key, xmemdup(&m->term, sizeof m->term));
+    }
+}
+
 /* go-dqlite speaks TLS with other nodes. What its own one says to them, and they to it, passes inside of the process: by a socketpair, and
  * to where the own one listens, "@dqlite-ID". Its id; "": it is no such connection. */
 static void relayed_for(const struct way *way, char id[RAFT_NODE_NAME])
@@ -351,6 +368,10 @@ static bool message(void *state, struct walk *w, struct way *way, const uint8_t 
     const bool lacks_flags = type == REQUEST_VOTE_RESULT && size < 24;
     if (good && !way->kept[PASSES_ON] && (type == REQUEST_VOTE || lacks_flags))
         ballot_follow(libraft_ballots(state), at->process, walk_peer(w, way), way->direction == FLOW_SENT, &m);
+    const bool is_about_log = type == APPEND_ENTRIES || type == APPEND_ENTRIES_RESULT || type == INSTALL_SNAPSHOT;
+    const bool may_hide_refusal = libraft_ballots(state)->count || (type == APPEND_ENTRIES && !m.prev_index);
+    if (good && !way->kept[PASSES_ON] && is_about_log && may_hide_refusal)
+        refusal_follow(libraft_ballots(state), at->process, walk_peer(w, way), way->direction == FLOW_SENT, &m);
     if (good && !way->kept[PASSES_ON])
         walk_message(w, way, at, &m, whole);
     message_entries_free(&m);
