@@ -1,5 +1,6 @@
 #include "store/causal.h"
 
+#include <errno.h>
 #include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,7 +8,9 @@
 #include <sys/stat.h>
 
 #include "store/connection.h"
+#include "store/datagrams.h"
 #include "store/descriptors.h"
+#include "store/payloads.h"
 #include "store/writes.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
@@ -20,10 +23,9 @@
 enum way_kind {
     WAY_TCP,
     WAY_LOCAL, /* a pipe, a FIFO or a unix socket: each write is read once, and there may be several writers */
-    WAY_UDP,   /* A datagram may arrive twice or never, so its content is kept when it is read. */
 };
 
-/* One direction of a connection, or all that is sent to one address. */
+/* One direction of a connection, or a pipe. */
 struct way {
     struct way *next;
     uint64_t key; /* of the connection; the lowest bit differs between its two ways */
@@ -48,6 +50,8 @@ struct end {
     bool unclear; /* counted in out->unclear */
     struct write_part part;
     uint64_t listener, number; /* of an accepted unix socket, until its first bytes; else 0 */
+    uint64_t inbox, aim;       /* of a datagram socket: the keys of its own address and its peer's; 0: unknown */
+    uint64_t matched, strange; /* its receives with and without a recorded send */
 };
 
 /* The clients of a unix socket have no addresses, but they are accepted in the order in which they connect. */
@@ -64,6 +68,8 @@ struct causal {
     struct way *left[LEFT_MOST];
     size_t lefts;
     bool has_faults; /* They may duplicate datagrams. */
+    struct datagrams datagrams;
+    struct map inboxes;   /* the keys that datagram sockets were bound to */
     struct map listeners; /* by connection_key */
     struct map fifos;     /* the keys of those that the run has made */
 };
@@ -129,7 +135,6 @@ static void way_leave(struct causal *c, struct way *way)
 static void way_forget_writes(struct way *way)
 {
     way->is_only_counted = true;
-    way->unseen |= way->kind == WAY_UDP;
     writes_fini(&way->writes);
 }
 
@@ -203,31 +208,62 @@ void causal_destroy(struct causal *c)
             way_free(c, c->left[i]);
     map_free(&c->listeners);
     map_fini(&c->fifos);
+    map_fini(&c->inboxes);
+    datagrams_fini(&c->datagrams);
     free(c);
 }
 
-/* ---- how ends find each other ---- */
+/* ---- datagrams ---- */
 
-static enum way_kind datagram_kind(const struct end *end)
+/* A socket pair has ways, like a pipe. */
+static bool has_datagrams(const struct end *end)
 {
-    return end->file.family == AF_UNIX ? WAY_LOCAL : WAY_UDP;
+    return end && end->file.is_datagram && !end->in && end->file.family != AF_NETLINK;
 }
 
 static void datagram_bind(struct causal *c, struct end *end, struct trace_bytes address)
 {
-    const uint64_t key = end && end->file.is_datagram && !end->in ? connection_inbox_key(address) : 0;
-    if (key)
-        end->in = way_use(c, key, datagram_kind(end), false);
+    if (!has_datagrams(end))
+        return;
+    end->inbox = connection_inbox_key(address);
+    map_put(&c->inboxes, end->inbox, c);
 }
 
-static void datagram_aim(struct causal *c, struct end *end, struct trace_bytes address)
+/* An address that nobody has bound may be another spelling of a path. */
+static void datagram_send(struct causal *c, const struct end *end, const struct trace_event *event)
 {
-    const uint64_t key = connection_inbox_key(address);
-    if (!key)
-        return;
-    end_close_out(c, end);
-    end->out = way_use(c, key, datagram_kind(end), true);
+    for (struct payload p = {0}; payload_next(event, &p);) {
+        const uint64_t inbox = p.peer.length ? connection_inbox_key(p.peer) : end->aim;
+        datagrams_send(&c->datagrams, map_get(&c->inboxes, inbox) ? inbox : 0, p.data);
+    }
 }
+
+static enum causal_answer datagram_ask(const struct causal *c, const struct end *end, const struct trace_event *event)
+{
+    if (!c->inboxes.count || end->strange > end->matched) /* Its senders are not recorded. */
+        return CAUSAL_READY;
+    for (struct payload p = {0}; payload_next(event, &p);) {
+        const enum datagram_state state = datagrams_state(&c->datagrams, end->inbox, p.data);
+        if (state == DATAGRAM_UNSENT)
+            return end->matched && !end->strange ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
+        if (state == DATAGRAM_RECEIVED && !c->has_faults) /* A datagram may equal an earlier one. */
+            return CAUSAL_UNKNOWN;
+    }
+    return CAUSAL_READY;
+}
+
+static void datagram_receive(struct causal *c, struct end *end, const struct trace_event *event)
+{
+    for (struct payload p = {0}; payload_next(event, &p);) {
+        if (datagrams_state(&c->datagrams, end->inbox, p.data) == DATAGRAM_UNSENT)
+            end->strange++;
+        else
+            end->matched++;
+        datagrams_receive(&c->datagrams, end->inbox, p.data);
+    }
+}
+
+/* ---- how ends find each other ---- */
 
 static void apply_unix_connection(struct causal *c, struct end *end, uint64_t key, int64_t role)
 {
@@ -274,7 +310,7 @@ static void apply_connection(struct causal *c, const struct trace_event *event)
 
     if (end->file.is_datagram) {
         datagram_bind(c, end, event->field_bytes[CONNECTION_LOCAL]);
-        datagram_aim(c, end, event->field_bytes[CONNECTION_PEER]);
+        end->aim = connection_inbox_key(event->field_bytes[CONNECTION_PEER]);
     } else if (!connection_address(event->field_bytes[CONNECTION_LOCAL], address)) {
         apply_unix_connection(c, end, key, role);
     } else if (role != CONNECTION_LISTENING && end->file.connected_at == event->sequence) { /* not a repeated connect */
@@ -407,13 +443,19 @@ static enum causal_answer ask_by_content(const struct causal *c, const struct en
     if (rival_find(c, end, data)) /* The expected client may yet send the same. */
         return in->sent ? CAUSAL_READY : CAUSAL_UNKNOWN;
 
-    if (in->kind == WAY_LOCAL && in->received + bytes_moved(event) > in->sent)
+    if (in->received + bytes_moved(event) > in->sent)
         return in->senders || in->sent ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
-    if (in->is_only_counted || !data.data)
+    if (in->is_only_counted || !data.data || writes_hold(&in->writes, &end->part, data))
         return CAUSAL_READY;
-    if (writes_hold(&in->writes, &end->part, data)) /* A datagram may equal an earlier one. */
-        return in->received + data.length <= in->sent || c->has_faults ? CAUSAL_READY : CAUSAL_UNKNOWN;
     return in->sent ? CAUSAL_EXPECTED : CAUSAL_UNKNOWN;
+}
+
+/* The bytes of a send that has not returned may arrive. But a pipe may have other writers too. */
+static enum causal_answer ask_during_send(const struct end *end, const struct trace_event *event)
+{
+    const struct trace_bytes data = bytes_received(event);
+    const bool can_tell = !end->in->is_only_counted && !end->listener && data.data;
+    return can_tell && !writes_hold(&end->in->writes, &end->part, data) ? CAUSAL_UNKNOWN : CAUSAL_READY;
 }
 
 enum causal_answer causal_ask(const struct causal *c, const struct trace_event *event)
@@ -423,8 +465,12 @@ enum causal_answer causal_ask(const struct causal *c, const struct trace_event *
     if (source < 0)
         return CAUSAL_READY;
     const struct end *end = end_find(c, event, source);
-    if (!end || !end->in || (end->in->unclear && !end->in->offered) || end->in->unseen)
+    if (has_datagrams(end))
+        return datagram_ask(c, end, event);
+    if (!end || !end->in || end->in->unseen)
         return CAUSAL_READY;
+    if (end->in->unclear && !end->in->offered)
+        return ask_during_send(end, event);
     if (end->in->kind != WAY_TCP)
         return ask_by_content(c, end, event);
     if (end->in->received + moved <= end->in->sent + end->in->offered)
@@ -441,24 +487,24 @@ static void write_keep(struct end *end, const struct trace_event *event)
     struct way *out = end->out;
     const struct trace_bytes given = event->input[1];
     const size_t length = event->complete ? bytes_moved(event) : given.length;
-    if (out->is_only_counted || !length || (end->unclear && !given.data))
+    const bool is_plain = event->call != SYS_sendmmsg && source_of(event) < 0;
+    if (out->is_only_counted || !length || ((end->unclear || is_plain) && !given.data))
         return;
 
-    const bool is_plain = event->call != SYS_sendmmsg && source_of(event) < 0;
-    if (!is_plain || !given.data || given.length < length) {
+    if (!is_plain || given.length < length) {
         way_forget_writes(out);
         return;
     }
     const bool has_all = writes_add(&out->writes, (struct trace_bytes){given.data, length});
-    if (!has_all && out->kind != WAY_UDP)
+    if (!has_all)
         way_forget_writes(out);
 }
 
 static void apply_send(struct causal *c, const struct trace_event *event, int64_t target)
 {
     struct end *end = end_find(c, event, target);
-    if (end && end->file.is_datagram && event->call == SYS_sendto)
-        datagram_aim(c, end, event->input[4]);
+    if (has_datagrams(end))
+        datagram_send(c, end, event);
     if (!end || !end->out)
         return;
     end->listener = 0;
@@ -480,8 +526,7 @@ static void write_take(struct end *end, struct trace_bytes data)
     struct way *in = end->in;
     if (in->is_only_counted)
         return;
-    const bool is_found = in->kind == WAY_UDP ? writes_hold(&in->writes, &end->part, data)
-                                              : writes_take(&in->writes, &end->part, data);
+    const bool is_found = writes_take(&in->writes, &end->part, data);
     if (end->file.is_datagram)
         end->part.length = 0;
     if (!is_found || !data.data)
@@ -491,6 +536,8 @@ static void write_take(struct end *end, struct trace_bytes data)
 static void apply_receive(struct causal *c, const struct trace_event *event, int64_t source)
 {
     struct end *end = end_find(c, event, source);
+    if (has_datagrams(end))
+        datagram_receive(c, end, event);
     if (!end || !end->in)
         return;
     const struct trace_bytes data = bytes_received(event);
@@ -507,8 +554,7 @@ static void apply_receive(struct causal *c, const struct trace_event *event, int
     if (in->sent + in->offered >= in->received || (in->kind != WAY_TCP && in->unclear))
         return;
     in->sent = in->received; /* sent by somebody unseen; what comes next is counted from here */
-    if (in->kind != WAY_UDP)
-        in->unseen = !in->senders || in->kind == WAY_LOCAL;
+    in->unseen = !in->senders || in->kind == WAY_LOCAL;
 }
 
 void causal_apply(struct causal *c, const struct trace_event *event)
@@ -519,7 +565,8 @@ void causal_apply(struct causal *c, const struct trace_event *event)
         apply_connection(c, event);
     if (event->call < 0)
         return;
-    if (event->complete && event->result >= 0)
+    const bool finds_fifo = event->result == -EEXIST && (event->code == SYS_mknod || event->code == SYS_mknodat);
+    if (event->complete && (event->result >= 0 || finds_fifo))
         apply_opening(c, event);
 
     const int64_t target = target_of(event), source = event->complete && event->result > 0 ? source_of(event) : -1;
