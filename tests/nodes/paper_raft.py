@@ -47,8 +47,11 @@ class Node:
         for line in [] if os.environ.get("BUG") == "forgets" else self.journal:
             if line.endswith("]]\n"):
                 self.term, self.vote, self.log = json.loads(line)
-        self.listener = socket.create_server((b"127.0.0.1", PORT + name))
+        self.listener = self.listen()
         self.wait()
+
+    def listen(self):
+        return socket.create_server((b"127.0.0.1", PORT + self.name))
 
     def wait(self):
         self.deadline = time.monotonic() + random.uniform(0.3, 0.6)
@@ -75,13 +78,16 @@ class Node:
             if HAS_CALLS:
                 self.receive(connection)
 
+    def handle(self, message):
+        with self.lock:
+            if message["body"]["term"] > self.term:
+                self.term, self.vote, self.role = message["body"]["term"], None, "follower"
+            return getattr(self, message["kind"])(message["from"], **message["body"])
+
     def receive(self, connection):
         with connection:
             message = read(connection)
-            with self.lock:
-                if message["body"]["term"] > self.term:
-                    self.term, self.vote, self.role = message["body"]["term"], None, "follower"
-                reply = getattr(self, message["kind"])(message["from"], **message["body"])
+            reply = self.handle(message)
             if reply and HAS_CALLS:
                 write(connection, reply)
             elif reply:
@@ -144,7 +150,8 @@ class Node:
                 self.tick()
 
 
-for node in [Node(int(name)) for name in sys.argv[3:]]:
-    spawn(node.run)
-time.sleep(float(sys.argv[2]))
-os._exit(0)
+if __name__ == "__main__":
+    for node in [Node(int(name)) for name in sys.argv[3:]]:
+        spawn(node.run)
+    time.sleep(float(sys.argv[2]))
+    os._exit(0)

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "protocol/probed.h"
+#include "raft/opaque.h"
 #include "raft/parts.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -412,6 +413,8 @@ void book_step(struct step *s)
     default:
         break;
     }
+    if (f->message)
+        opaque_step(s);
     b->follows_snapshot = f->kind == RAFT_FACT_SNAPSHOT;
 }
 

@@ -94,6 +94,10 @@ struct raft_book {
     uint64_t transferred;        /* the term for which a TimeoutNow asked it to stand; 0: none did */
     bool follows_snapshot;       /* its latest fact was a snapshot */
     uint64_t fell;               /* order of the fact at which its term last went back; 0: never */
+    struct raft_opaque {         /* raft/opaque.h */
+        uint64_t end, term;      /* Unread messages may have let it commit the entries up to this index and term. */
+        bool may_change_log;     /* It may still be handling an unread request. */
+    } opaque;
 };
 
 struct raft_node;

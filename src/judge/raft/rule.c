@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "raft/opaque.h"
 #include "raft/parts.h"
 #include "util/alloc.h"
 
@@ -221,6 +222,8 @@ static struct raft_break *break_room(struct step *s)
 struct raft_break *break_add(struct step *s, enum raft_class class, enum raft_spoils spoils, uint64_t term, uint64_t index,
                              const char *peer)
 {
+    if (opaque_excuses(s->node, class, spoils, index))
+        return NULL;
     struct raft_break *b = break_same(s, class, spoils, term, peer);
     if (b && !b->repair.order && (spoils != RAFT_SPOILS_COMMIT || b->index >= index)) {
         repair_begin(s, b);

@@ -156,6 +156,8 @@ void flow_event(struct flow *f, const struct trace_event *event)
     p->user.thread = event->thread;
     f->at = flow_at(event);
     descriptors_see(f->descriptors, event);
+    if (event->call >= 0 && event->input[1].data)
+        flow_parcels_tell(f, p, event, FLOW_SENT);
     if (event->code >= 0)
         on_call(f, p, event, &f->at);
     else
@@ -169,6 +171,7 @@ static void on_released(void *context, struct open_file *file)
     if (d->end)
         flow_end_close(f, d->end, &f->at);
     flow_file_unref(f, d->file);
+    free(d->addresses);
 }
 
 struct flow *flow_create(const struct flow_handler *handler)
@@ -192,5 +195,6 @@ void flow_destroy(struct flow *f)
     map_fini(&f->processes);
     flow_connections_fini(f);
     map_fini(&f->files);
+    map_fini(&f->fifos);
     free(f);
 }

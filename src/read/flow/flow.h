@@ -60,6 +60,21 @@ struct flow_connection {
     void *user;              /* the handler's */
 };
 
+struct flow_addresses {
+    struct flow_address local, peer;
+};
+
+/* A datagram, or the bytes of one call on a pipe, a FIFO or a socket pair. Any process may be at the other end. */
+struct flow_parcel {
+    enum flow_way way;
+    struct flow_at at;
+    struct trace_bytes data;
+    uint64_t file, offset;           /* the id of the open file, and its earlier bytes in this way */
+    uint64_t channel;                /* the same for those who write and those who read; 0: it is a datagram */
+    struct flow_addresses addresses; /* of a datagram */
+    bool is_error_output;
+};
+
 struct flow_file {
     char *path;              /* absolute, in a merged run "HOST:/path"; the newest name after a rename */
     bool nameless;           /* O_TMPFILE: the path is its directory's with a number, until it is linked */
@@ -126,6 +141,7 @@ struct flow_handler {
     void (*unsent)(void *context, struct flow_end *end, size_t length);
     void (*closed)(void *context, struct flow_end *end, const struct flow_at *at);
     void (*freed)(void *context, struct flow_connection *c); /* both ends gone: let go of c->user */
+    void (*parcel)(void *context, const struct flow_parcel *parcel);
     void (*written)(void *context, const struct flow_write *w);
     void (*copied)(void *context, const struct flow_copy *copy);
     void (*synced)(void *context, struct flow_file *file, uint64_t number, const struct flow_at *at);

@@ -8,6 +8,7 @@
 #include <sys/file.h>
 #include <sys/socket.h>
 
+#include "store/payloads.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
@@ -96,12 +97,18 @@ static void on_sendmmsg(struct call *c)
     }
 }
 
+static void parcels_receive(struct call *c)
+{
+    flow_parcels_tell(c->flow, c->process, c->event, FLOW_RECEIVED);
+}
+
 static void on_read(struct call *c)
 {
     struct description *d = call_description(c, 0);
     struct trace_bytes data = c->output[1];
     if (!d || c->result <= 0)
         return;
+    parcels_receive(c);
     data.length = call_moved(c, data.length);
     if (d->end)
         end_bytes(c->flow, d->end, FLOW_RECEIVED, data.data, (size_t)c->result, &c->at);
@@ -120,24 +127,15 @@ static void on_recvfrom(struct call *c)
         on_read(c);
 }
 
-/* The data of a recvmsg stand after the name and the control messages (SPECIAL_MSG_OUT). */
-static struct trace_bytes message_data(struct trace_bytes out)
-{
-    if (!out.data || out.length < 12)
-        return (struct trace_bytes){NULL, 0};
-    uint64_t skip = 12ull + le32(out.data) + le32(out.data + 4);
-    if (skip > out.length)
-        return (struct trace_bytes){NULL, 0};
-    return (struct trace_bytes){out.data + skip, out.length - skip};
-}
-
 static void on_recvmsg(struct call *c)
 {
     struct description *d = call_description(c, 0);
-    struct trace_bytes data = message_data(c->output[1]);
-    if (d && d->end && c->result > 0 && !(c->argument[2] & MSG_PEEK))
-        end_bytes(c->flow, d->end, FLOW_RECEIVED, data.length >= (size_t)c->result ? data.data : NULL, (size_t)c->result,
-                  &c->at);
+    struct payload message = {0};
+    parcels_receive(c);
+    if (!d || !d->end || c->result <= 0 || c->argument[2] & MSG_PEEK)
+        return;
+    const bool is_whole = payload_next(c->event, &message) && message.data.length == (size_t)c->result;
+    end_bytes(c->flow, d->end, FLOW_RECEIVED, is_whole ? message.data.data : NULL, (size_t)c->result, &c->at);
 }
 
 /* --- open files --- */
@@ -151,6 +149,8 @@ static void on_socketpair(struct call *c)
     for (size_t i = 0; i < 2; i++)
         end[i] = flow_description(c->process, (int32_t)le32(out.data + 4 * i));
     const bool is_pair = end[0] && end[1] && end[0] != end[1];
+    for (size_t i = 0; is_pair && i < 2; i++)
+        end[i]->channel[FLOW_SENT] = end[!i]->channel[FLOW_RECEIVED] = map_pair_key(end[0]->open.id, i);
     if (is_pair && !end[0]->open.is_datagram)
         flow_pair_create(c->flow, end, &c->at);
 }
@@ -210,6 +210,8 @@ static void on_open(struct call *c)
 
     d->file = flow_file_open(c->flow, name);
     d->file->nameless = is_nameless;
+    if (c->flow->fifos.count && map_get(&c->flow->fifos, map_text_key(name)))
+        d->channel[FLOW_SENT] = d->channel[FLOW_RECEIVED] = map_text_key(name);
     d->append = d->open.flags & O_APPEND;
     d->dsync = d->open.flags & O_DSYNC; /* a bit of O_SYNC, too */
     free(name);
@@ -309,7 +311,8 @@ static const flow_call_fn handlers[CALL_MAX] = {
     [SYS_read] = on_read, [SYS_readv] = on_read, [SYS_recvfrom] = on_recvfrom, [SYS_recvmsg] = on_recvmsg,
     [SYS_write] = on_write, [SYS_writev] = on_write, [SYS_sendto] = on_sendto, [SYS_sendmsg] = on_sendto,
     [SYS_sendmmsg] = on_sendmmsg, [SYS_sendfile] = on_sendfile, [SYS_splice] = on_sendfile,
-    [SYS_copy_file_range] = flow_on_copy,
+    [SYS_copy_file_range] = flow_on_copy, [SYS_recvmmsg] = parcels_receive,
+    [SYS_bind] = flow_on_bind, [SYS_getsockname] = flow_on_bind, [SYS_mknod] = flow_on_mknod, [SYS_mknodat] = flow_on_mknod,
     [SYS_pwrite64] = flow_on_pwrite, [SYS_pwritev] = flow_on_pwrite, [SYS_pwritev2] = flow_on_pwrite,
     [SYS_pread64] = flow_on_pread, [SYS_preadv] = flow_on_pread, [SYS_preadv2] = flow_on_pread, [SYS_mmap] = flow_on_mmap,
     [SYS_socketpair] = on_socketpair, [SYS_flock] = on_flock, [SYS_fcntl] = on_fcntl,

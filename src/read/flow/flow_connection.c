@@ -10,7 +10,7 @@
 #include "store/connection.h"
 #include "util/alloc.h"
 
-static void address_set(struct flow_address *a, struct trace_bytes bytes)
+void flow_address_set(struct flow_address *a, struct trace_bytes bytes)
 {
     *a = (struct flow_address){0};
     if (!bytes.data || bytes.length > FLOW_ADDRESS_MAX)
@@ -168,8 +168,8 @@ static struct flow_end *end_create(struct flow *f, const struct trace_event *eve
     e->key = connection_key(event);
     /* Protocols name a node by the address that its peers dial. */
     const bool is_translated = event->field_bytes[CONNECTION_DIALED].data != NULL;
-    address_set(&e->local, event->field_bytes[is_translated ? CONNECTION_DIALED : CONNECTION_LOCAL]);
-    address_set(&e->peer, event->field_bytes[CONNECTION_PEER]);
+    flow_address_set(&e->local, event->field_bytes[is_translated ? CONNECTION_DIALED : CONNECTION_LOCAL]);
+    flow_address_set(&e->peer, event->field_bytes[CONNECTION_PEER]);
     if (e->side == FLOW_CONNECTED || address_family(&e->local) != AF_UNIX)
         end_attach(f, e, NULL, 0);
     return e;
@@ -190,6 +190,7 @@ void flow_end_settle(struct flow *f, struct flow_end *e, enum flow_way way, cons
 void flow_connection_event(struct flow *f, struct process *p, const struct trace_event *event)
 {
     struct description *d = flow_description(p, event->field[CONNECTION_FD]);
+    flow_datagram_addresses(d, event->field_bytes[CONNECTION_LOCAL], event->field_bytes[CONNECTION_PEER]);
     const bool is_new_stream = d && !d->open.is_datagram && !d->end;
     if (is_new_stream && event->field[CONNECTION_ROLE] != CONNECTION_LISTENING)
         d->end = end_create(f, event);

@@ -21,6 +21,9 @@ struct description {
     uint64_t tag;           /* flow_tag */
     struct flow_end *end;   /* of a connected socket */
     struct flow_file *file;
+    struct flow_addresses *addresses; /* of a datagram socket; may be NULL */
+    uint64_t channel[2];    /* of a FIFO or a socket pair, by enum flow_way */
+    uint64_t parcelled[2];  /* bytes */
 };
 
 static inline bool description_is_writable(const struct description *d)
@@ -78,6 +81,7 @@ struct flow {
     struct flow_at at;       /* the current event */
     struct map processes;    /* by number */
     struct map files;        /* by key of the path */
+    struct map fifos;        /* the keys of the paths that the run has given to mkfifo */
     struct map unpaired;     /* lists of connections waiting for their other end, by key of addresses and side */
     uint64_t connections;    /* ids given */
     uint64_t writes;         /* to all files: their numbers */
@@ -116,7 +120,14 @@ static inline struct description *flow_description(const struct process *p, int6
     return file && file->kind != OPEN_UNSEEN ? (struct description *)file : NULL;
 }
 
+/* flow_parcel.c */
+void flow_datagram_addresses(struct description *d, struct trace_bytes local, struct trace_bytes peer);
+void flow_on_bind(struct call *c); /* also for getsockname */
+void flow_on_mknod(struct call *c);
+void flow_parcels_tell(struct flow *f, const struct process *p, const struct trace_event *event, enum flow_way way);
+
 /* flow_connection.c */
+void flow_address_set(struct flow_address *a, struct trace_bytes bytes);
 void flow_connection_event(struct flow *f, struct process *p, const struct trace_event *event);
 /* Bytes are about to pass: who is at the other end must be settled now. */
 void flow_end_settle(struct flow *f, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length);

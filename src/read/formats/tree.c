@@ -149,6 +149,9 @@ static void values_find(const struct finder *f, const uint8_t *data, size_t leng
         size_t used = gob_read(&gob, data + at, length - at, &tree);
         used = used ?: json_read(data + at, length - at, &tree);
         used = used ?: msgpack_read(data + at, length - at, &tree);
+        m.is_damaged = used > 1 && !tree && data[at] == '{' && data[at + 1] == '"';
+        if (m.is_damaged)
+            tree = json_null();
         word = !used && (isalpha(data[at]) || data[at] == '_') ? word + 1 : 0;
         at += used ?: 1;
         if (word >= WORD_LEAST && word < sizeof m.label && !m.call)

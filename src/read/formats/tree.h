@@ -18,6 +18,7 @@ struct tree_message {
     char label[64]; /* the path or method of its call, or the word before it */
     uint64_t call;  /* the same in a request and its answer on one connection; 0: the transport has no calls */
     bool is_answer;
+    bool is_damaged; /* It begins as JSON does, but is invalid. The tree is null. */
 };
 
 typedef void (*tree_fn)(void *context, const struct tree_message *m);

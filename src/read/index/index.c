@@ -588,6 +588,7 @@ bool index_event(struct index *x, const struct trace_event *event, struct drd_er
     struct flow_at at = flow_at(event);
     if (walk_wants(event->code))
         walk_event(x->walk, event);
+    x->saids = 0; /* A message in a datagram or a pipe has no connection, and so no row. */
     index_named(x, event, &at);
     index_syncs(x, event, &at);
     return !x->failed || index_error(x, e);

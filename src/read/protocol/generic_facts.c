@@ -6,7 +6,7 @@
 #include <sys/param.h>
 
 #include "protocol/facts.h"
-#include "protocol/generic.h"
+#include "protocol/generic_opaque.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -85,13 +85,17 @@ static void entries_fill(struct writer *w, const struct sighting *s, struct raft
 static void request_fill(struct writer *w, const struct sighting *s, struct raft_message *out)
 {
     const struct generic_message *m = s->message;
-    const bool has_log = !(w->g->doubts & DOUBTS_OF_LOGS) && !m->is_bare;
+    const bool has_log = !(w->g->doubts & DOUBTS_OF_LOGS) && !m->is_bare && !m->opaque_end;
     /* Only the reply shows that a node did not disregard a vote request. */
-    const bool is_heard = m->pair ? m->pair->type != RAFT_OTHER : m->type != RAFT_REQUEST_VOTE;
-    if ((s->passage == &m->received && !is_heard) || (m->type == RAFT_INSTALL_SNAPSHOT && !has_log))
+    const bool is_heard = m->pair && !m->pair->is_damaged ? m->pair->type != RAFT_OTHER : m->type != RAFT_REQUEST_VOTE;
+    const bool is_received = s->passage == &m->received;
+    out->may_disregard = is_received && m->type == RAFT_REQUEST_VOTE && m->pair && m->pair->is_disregard;
+    if ((is_received && !is_heard && !out->may_disregard) || (m->type == RAFT_INSTALL_SNAPSHOT && !has_log))
         out->type = RAFT_OTHER;
     out->queued = out->type == RAFT_APPEND_ENTRIES; /* Concurrent calls leave a node in any order. */
     out->commit_only = out->queued && !has_log;
+    if (out->commit_only && is_received && !m->opaque_end) /* The follower may act on it. */
+        out->commit = (uint64_t)m->commit;
     if (!has_log)
         return;
     out->prev_index = (uint64_t)m->index;
@@ -102,16 +106,19 @@ static void request_fill(struct writer *w, const struct sighting *s, struct raft
     }
 }
 
-static void reply_fill(const struct generic *g, const struct generic_message *m, struct raft_message *out)
+static void reply_fill(const struct generic *g, const struct generic_message *m, bool is_sent, struct raft_message *out)
 {
     const struct generic_message *request = m->pair;
     const bool is_snapshot = request->type == RAFT_INSTALL_SNAPSHOT;
     const bool is_part = is_snapshot && request->has & ~request->is_set & BIT(DONE);
     out->success = m->is_success;
     out->asked = (uint64_t)request->term;
+    /* The rules would take a follower's lower term for a mistake, but it may only have been filled in early. */
+    if (m->is_disregard && (request->type == RAFT_REQUEST_VOTE || !is_sent))
+        out->type = request->type + 1;
     if (request->type == RAFT_REQUEST_VOTE)
         return;
-    if (g->doubts & DOUBTS_OF_LOGS || request->is_bare || is_part)
+    if (g->doubts & DOUBTS_OF_LOGS || request->is_bare || is_part || m->opaque_end)
         out->type = RAFT_OTHER;
     else if (m->is_success)
         out->match = (uint64_t)request->index + (is_snapshot ? 0 : request->entries);
@@ -119,8 +126,14 @@ static void reply_fill(const struct generic *g, const struct generic_message *m,
 
 static void sighting_add(struct writer *w, const struct sighting *s)
 {
-    const struct generic_message *m = s->message;
-    struct raft_message out = {m->type, 1 + (uint64_t)(m - w->g->message), .term = (uint64_t)MAX(0, m->term),
+    const struct generic_message *original = s->message;
+    while (original->is_copy)
+        original--;
+    /* Each copy of a request has its own reply, but a reply has only one request. */
+    const struct generic_message *m = original->is_reply ? original : s->message;
+    if (!m->type)
+        return;
+    struct raft_message out = {m->type, 1 + (uint64_t)(original - w->g->message), .term = (uint64_t)MAX(0, m->term),
                                .pre_vote = m->is_pre_vote};
     const char *name = raft_type_name(m->is_reply && m->pair ? m->pair->type + 1 : m->type);
     text_copy(*name ? name : "message", out.name, sizeof out.name);
@@ -130,7 +143,11 @@ static void sighting_add(struct writer *w, const struct sighting *s)
     if (generic_is_request(m))
         request_fill(w, s, &out);
     else if (m->pair)
-        reply_fill(w->g, m, &out);
+        reply_fill(w->g, m, s->passage == &m->sent, &out);
+    if (m->opaque_end) {
+        out.match = (uint64_t)m->opaque_end;
+        out.asked = m->is_reply && !m->pair ? out.term : out.asked;
+    }
     fact_add(w, s,
              &(struct raft_fact){.kind = s->passage == &m->sent ? RAFT_FACT_SENT : RAFT_FACT_RECEIVED,
                                  .term = out.term,
@@ -147,6 +164,11 @@ static int by_event(const void *one, const void *other)
         return x->process < y->process ? -1 : 1;
     if (x->sequence != y->sequence)
         return x->sequence < y->sequence ? -1 : 1;
+    if (a->passage->order != b->passage->order)
+        return a->passage->order < b->passage->order ? -1 : 1;
+    if (a->message->parcel && b->message->parcel && a->passage == &a->message->received)
+        return (a->message->parcel->end > b->message->parcel->end) -
+               (a->message->parcel->end < b->message->parcel->end);
     return (a->message > b->message) - (a->message < b->message);
 }
 
@@ -162,7 +184,8 @@ struct derived_record *generic_records(struct generic *g, size_t *records)
         if (m->opened.order && !map_get(&claimed, m->connection))
             all[count++] = (struct sighting){m, &m->opened};
         map_put(&claimed, m->connection, m);
-        all[count++] = (struct sighting){m, &m->sent};
+        if (!m->is_copy)
+            all[count++] = (struct sighting){m, &m->sent};
         if (m->received.order)
             all[count++] = (struct sighting){m, &m->received};
     }

@@ -38,6 +38,7 @@ static const char *const spellings[MEANINGS] = {
     [MEANS_CANDIDATE] = WHOLE("candidate" ID),
     [MEANS_LEADER] = WHOLE("leader" ID),
     [MEANS_SENDER] = WHOLE("(sender|source|src|from)" ID),
+    [MEANS_RECEIVER] = WHOLE("(receiver|target|destination|dest|dst|to)" ID),
     [MEANS_CALL] = WHOLE("(request|req|rpc|msg|message|correlation)?id|seq"),
     [MEANS_GROUP] = WHOLE("(raft)?(group|shard|partition|region)(id|name)?"),
     [MEANS_TAG] = WHOLE("(msg|message|rpc|request)?(type|kind|method|name)|rpc|action|event|cmd|op"),
@@ -115,7 +116,7 @@ static bool value_read(enum meaning meaning, json_t *value, int64_t *out)
     tree_flatten(value, &flat);
     *out = flat.length ? (int64_t)map_key(flat.data, flat.length) : 0;
     free(flat.data);
-    return meaning != MEANS_TAG || !json_is_object(value);
+    return (meaning != MEANS_TAG && meaning != MEANS_RECEIVER) || !json_is_object(value);
 }
 
 /* An entry that cannot be read has term 0. */
@@ -192,6 +193,7 @@ static bool field_add(struct generic *g, struct generic_message *m, const char *
         m->has |= UINT32_C(1) << i;
         return true;
     }
+    m->is_damaged |= means & (BIT(PREV_INDEX) | BIT(PREV_TERM) | BIT(SUCCESS)) && json_string_length(value);
     m->flags += json_is_true(value) ? map_text_key(name) : 0;
     return false;
 }
@@ -234,12 +236,16 @@ static void fields_gather(struct generic *g, struct generic_message *m, const ch
 
 struct generic_message *generic_add(struct generic *g, const struct tree_message *t)
 {
-    struct generic_message m = {.end = t->end, .call = t->call, .is_answer = t->is_answer};
+    struct generic_message m = {.end = t->end, .call = t->call, .is_answer = t->is_answer, .is_damaged = t->is_damaged};
+    if (g->messages == GENERIC_MESSAGES_MOST) {
+        g->doubts |= DOUBT_BYTES;
+        return NULL;
+    }
     fields_gather(g, &m, t->label, t->tree, 0);
     if (t->is_answer && !(m.has & VERDICTS))
         tuple_read(&m, json_object_get(t->tree, "result") ?: t->tree);
     m.term = m.value[MEANS_TERM];
-    if (m.has & (BIT(TERM) | VERDICTS))
+    if (m.has & (BIT(TERM) | VERDICTS) || t->is_damaged)
         return memcpy(ARRAY_ADD(g->message, g->messages), &m, sizeof m);
     free(m.entry);
     return NULL;
@@ -281,6 +287,8 @@ static void kind_set(struct generic_message *m, uint32_t has)
 {
     m->is_reply = m->is_answer || has & (VERDICTS | BIT(WORD_REPLY));
     m->type = m->is_reply ? reply_kind(has) : m->term > 0 ? request_kind(has) : RAFT_NONE;
+    if (m->is_damaged && !m->has)
+        m->type = RAFT_OTHER;
     m->is_pre_vote = m->value[MEANS_PRE_VOTE] || has & BIT(WORD_PRE_VOTE);
 }
 

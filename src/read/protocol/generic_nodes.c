@@ -30,15 +30,38 @@ static struct generic_node *node_named(struct generic *g, const char *id)
     return n;
 }
 
+bool generic_has_bound(struct generic *g, uint32_t number, const char *address)
+{
+    const struct generic_process *p = generic_process(g, number);
+    for (size_t i = 0; i < p->bounds; i++) {
+        if (p->bound[i] == address)
+            return true;
+    }
+    return false;
+}
+
+/* NULL: it has none. */
+static const char *lowest_address(const struct generic_process *p)
+{
+    const char *lowest = NULL;
+    for (size_t i = 0; i < p->bounds; i++) {
+        if (!lowest || strcmp(p->bound[i], lowest) < 0)
+            lowest = p->bound[i];
+    }
+    return lowest;
+}
+
 /* NULL: it is a client. */
 static struct generic_node *node_of_process(struct generic *g, uint32_t number)
 {
     char text[TEXT_MAX];
     const struct generic_process *p = generic_process(g, number);
-    snprintf(text, sizeof text, "process%u", number);
+    const uint32_t first = p->first_life ?: number;
+    const char *id = p->name ?: lowest_address(generic_process(g, first));
+    snprintf(text, sizeof text, "process%u", first);
     /* A restarted node may speak before it listens, and be killed in between. */
-    const bool has_served = p->name && map_get(&g->nodes, map_text_key(p->name));
-    return p->is_server || has_served ? node_named(g, p->name ?: p->address ?: text) : NULL;
+    const bool has_served = map_get(&g->nodes, map_text_key(id ?: text));
+    return p->is_server || has_served ? node_named(g, id ?: text) : NULL;
 }
 
 static struct generic_node *cluster_of(struct generic_node *n)
@@ -78,7 +101,7 @@ static void shared_find(struct generic *g)
     struct map reached = {0};
     EACH_MESSAGE (m, g) {
         const uint32_t from = m->sent.at.process, to = m->received.at.process;
-        if (!generic_is_request(m) || m->is_from_server || !to)
+        if (!generic_is_request(m) || m->is_from_server || !to || (m->parcel && !m->received.order))
             continue;
         const struct generic_message *first = first_put(&reached, KEY(from, to, m->type), m);
         const bool is_elsewhere = !text_is(first->server, m->server);
@@ -87,6 +110,45 @@ static void shared_find(struct generic *g)
             g->doubts |= DOUBT_GROUPS;
     }
     map_fini(&reached);
+}
+
+/* `sign` is something that stays the same when the server restarts. */
+static void life_join(struct generic *g, struct map *firsts, uint64_t sign, uint32_t number)
+{
+    struct generic_process *p = generic_process(g, number);
+    if (!number || p->name || p->is_shared)
+        return;
+    const struct generic_process *first = first_put(firsts, sign, p);
+    if (!p->first_life)
+        p->first_life = first->first_life ?: number;
+}
+
+/* A server without a name is known by the address at which its peers call it; its other ports may change. With pipes it
+ * is known by its inbox, or by the id under which a router knows it. */
+static void lives_join(struct generic *g)
+{
+    struct map firsts = {0};
+    EACH_MESSAGE (m, g) {
+        const uint32_t router = generic_process(g, m->sent.at.process)->router;
+        const bool has_id = generic_is_request(m) || (m->type && m->is_reply);
+        if (router && has_id && m->has & BIT(SENDER))
+            life_join(g, &firsts, KEY(router, m->value[MEANS_SENDER]), m->sent.at.process);
+    }
+    EACH_MESSAGE (m, g) {
+        if (m->type && m->parcel && m->parcel->channel && m->received.order)
+            life_join(g, &firsts, m->parcel->channel, m->received.at.process);
+        else if (generic_is_request(m) && *m->server)
+            life_join(g, &firsts, map_text_key(m->server), server_of(m)->at.process);
+    }
+    /* Nobody calls a server that leads for all of a life. */
+    for (size_t i = 0; i < g->processes.capacity; i++) {
+        const struct generic_process *p = g->processes.slot[i].value;
+        for (size_t k = 0; p && k < p->bounds; k++) {
+            if (map_get(&firsts, map_text_key(p->bound[k])))
+                life_join(g, &firsts, map_text_key(p->bound[k]), (uint32_t)g->processes.slot[i].key);
+        }
+    }
+    map_fini(&firsts);
 }
 
 /* A shared process that listens again has restarted a node, or has begun its next test. */
@@ -111,7 +173,7 @@ static void restarts_cut(struct generic *g)
 static bool names_caller(struct generic *g, const struct generic_message *m)
 {
     const bool has_id = generic_is_request(m) || (m->type && m->has & BIT(SENDER));
-    return has_id && !m->is_from_server && generic_process(g, m->sent.at.process)->is_shared;
+    return has_id && !m->is_from_server && !m->client && generic_process(g, m->sent.at.process)->is_shared;
 }
 
 /* In a shared process, a caller is the only node that it never calls. NULL: several are left. */
@@ -172,13 +234,13 @@ static void servers_find(struct generic *g)
     EACH_MESSAGE (m, g) {
         struct passage *p = server_of(m);
         const bool is_shared = generic_process(g, p->at.process)->is_shared;
-        if (m->type && p->at.process)
+        if (m->type && p->at.process && (*m->server || !is_shared))
             p->node = is_shared ? node_named(g, m->server) : node_of_process(g, p->at.process);
         if (p->node)
             map_put(&owners, map_text_key(m->server), p->node);
     }
     EACH_MESSAGE (m, g) {
-        if (!server_of(m)->at.process) /* The connection was never accepted. */
+        if (!server_of(m)->at.process && !m->parcel) /* The connection was never accepted. */
             server_of(m)->node = map_get(&owners, map_text_key(m->server));
     }
     map_fini(&owners);
@@ -209,6 +271,8 @@ void generic_nodes_find(struct generic *g)
 {
     struct map callers = {0};
     shared_find(g);
+    lives_join(g);
+    g->nobody.is_member = true;
     restarts_cut(g);
     servers_find(g);
     callers_find(g, &callers);
@@ -216,15 +280,19 @@ void generic_nodes_find(struct generic *g)
         struct passage *client = client_of(m);
         if (!generic_process(g, client->at.process)->is_shared)
             client->node = node_of_process(g, client->at.process);
+        else if (m->client)
+            client->node = node_named(g, m->client);
         else if (!client->node)
             client->node = map_get(&callers, KEY(m->connection, m->call));
+        if (m->parcel && !m->received.at.process && m->sent.node)
+            m->received.node = &g->nobody;
 
         const bool is_raft = m->type != RAFT_NONE && m->type != RAFT_OTHER;
         if (is_raft && (!m->sent.order || (!m->sent.node && m->received.node)))
             g->doubts |= DOUBT_NODES;
         if (!m->sent.order || !m->sent.node || !m->received.node || m->sent.node == m->received.node)
             m->type = RAFT_NONE;
-        else if (generic_is_request(m))
+        else if (generic_is_request(m) && m->received.node != &g->nobody)
             clusters_join(m->sent.node, m->received.node);
     }
     EACH_MESSAGE (m, g) {

@@ -5,15 +5,13 @@
 #include <sys/param.h>
 
 #include "formats/schema.h"
+#include "protocol/generic_parcels.h"
 #include "protocol/http2.h"
 #include "protocol/walk.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/search.h"
 #include "util/text.h"
-
-#define HELD_MOST (256u << 20)   /* bytes of open connections */
-#define MESSAGES_MOST (1u << 19) /* Each takes about 1 KiB until its facts are stored. */
 
 struct piece {
     uint64_t end;
@@ -37,6 +35,7 @@ struct pass {
     struct map schemas;     /* by the path of a program or a directory */
     struct map directories; /* by process */
     struct speech *speech;  /* at hand */
+    struct generic_parcels parcels;
     uint64_t order;
     size_t held;
 };
@@ -53,6 +52,8 @@ static void on_content(void *context, struct flow_end *end, enum flow_way way, u
                        size_t length, const struct flow_at *at)
 {
     struct pass *p = context;
+    if (end->connection->nameless) /* These bytes come as parcels too. */
+        return;
     struct speech *s = speech_of(end, way);
     /* The rest of a write that failed may be written again. */
     for (size_t i = s->pieces[way]; i-- > 0 && s->piece[way][i].end > offset;)
@@ -66,6 +67,12 @@ static void on_content(void *context, struct flow_end *end, enum flow_way way, u
     p->held += length - known;
 }
 
+static void on_parcel(void *context, const struct flow_parcel *parcel)
+{
+    struct pass *p = context;
+    generic_parcel_keep(p->g, &p->parcels, parcel, ++p->order);
+}
+
 static void on_frame(void *context, struct flow_end *end, enum flow_way way, const struct http2_frame *frame,
                      const struct flow_at *at)
 {
@@ -76,7 +83,7 @@ static void on_frame(void *context, struct flow_end *end, enum flow_way way, con
 static void on_tree(void *context, const struct tree_message *t)
 {
     struct pass *p = context;
-    if (p->g->messages < MESSAGES_MOST && generic_add(p->g, t))
+    if (generic_add(p->g, t))
         *ARRAY_ADD(p->speech->message, p->speech->messages) = p->g->messages - 1;
 }
 
@@ -126,15 +133,18 @@ static void on_call(void *context, const struct way *way, const struct http2_cal
 }
 
 /* One port of this host has several addresses. */
-static const char *address_keep(struct generic *g, const struct flow_address *a)
+const char *generic_address(struct generic *g, const struct flow_address *a)
 {
     static const char *const local[] = {"127.0.0.1:", "0.0.0.0:", "[::1]:", "[::]:", NULL};
     char text[FLOW_ADDRESS_MAX + 16];
     flow_address_text(a, text, sizeof text);
-    if (!map_get(&g->addresses, map_text_key(text)))
-        map_put(&g->addresses, map_text_key(text),
-                xstrdup(text_starts_any(text, local) ? strrchr(text, ':') + 1 : text));
-    return map_get(&g->addresses, map_text_key(text));
+    const char *port = strrchr(text, ':');
+    const char *name = port && text_starts_any(text, local) ? port + 1 : text;
+    if (port && text_is(port, ":0"))
+        name = "";
+    if (!map_get(&g->addresses, map_text_key(name)))
+        map_put(&g->addresses, map_text_key(name), xstrdup(name));
+    return map_get(&g->addresses, map_text_key(name));
 }
 
 static struct passage passage_of(const struct speech *s, enum flow_way way, uint64_t offset, const struct flow_end *end)
@@ -162,8 +172,8 @@ static void on_freed(void *context, struct flow_connection *c, void *both)
             m->opened = greeted.order && greeted.order < asked.order ? greeted : asked;
             m->connection = c->id;
             m->is_from_server = side == FLOW_ACCEPTED;
-            m->server = address_keep(p->g, c->end[FLOW_CONNECTED] ? &c->end[FLOW_CONNECTED]->peer
-                                                                  : &c->end[FLOW_ACCEPTED]->local);
+            m->server = generic_address(p->g, c->end[FLOW_CONNECTED] ? &c->end[FLOW_CONNECTED]->peer
+                                                                     : &c->end[FLOW_ACCEPTED]->local);
         }
         p->held -= s->bytes.length;
         free(s->bytes.data);
@@ -179,10 +189,10 @@ static void bind_see(struct generic *g, const struct trace_event *event)
     struct generic_process *process = generic_process(g, event->process);
     struct flow_address bound = {.length = (uint8_t)MIN(event->input[1].length, FLOW_ADDRESS_MAX)};
     memcpy(bound.bytes, event->input[1].data, bound.length);
-    const char *address = address_keep(g, &bound);
-    /* The lowest one is the same in each life. Port 0 lets the kernel choose. */
-    if (*address && !text_is(address, "0") && (!process->address || strcmp(address, process->address) < 0))
-        process->address = address;
+    const char *address = generic_address(g, &bound);
+    process->has_bound = true;
+    if (*address)
+        *ARRAY_ADD(process->bound, process->bounds) = address;
 }
 
 static bool on_event(void *context, const struct trace_event *event)
@@ -200,22 +210,28 @@ static bool on_event(void *context, const struct trace_event *event)
         free(map_get(&p->directories, event->process));
         map_put(&p->directories, event->process, xstrndup((const char *)cwd.data, cwd.length));
     }
-    p->g->doubts |= p->held > HELD_MOST ? DOUBT_BYTES : 0;
-    return p->held <= HELD_MOST;
+    p->g->doubts |= p->held > GENERIC_HELD_MOST ? DOUBT_BYTES : 0;
+    return p->held <= GENERIC_HELD_MOST;
 }
 
 bool generic_collect(struct generic *g, struct store *s, const struct store_process *process, size_t processes)
 {
     struct pass p = {g, process, .processes = processes};
-    const struct walk_listener listener = {
-        .context = &p, .content = on_content, .frame = on_frame, .call = on_call, .freed = on_freed, .event = on_event};
+    const struct walk_listener listener = {.context = &p,
+                                           .content = on_content,
+                                           .frame = on_frame,
+                                           .call = on_call,
+                                           .freed = on_freed,
+                                           .event = on_event,
+                                           .parcel = on_parcel};
     map_put(&p.directories, 0, store_fact_text(s, "directory"));
     for (size_t i = 0; i < processes; i++) {
+        generic_process(g, process[i].number)->parent = process[i].parent;
         if (!store_process_is_helper(&process[i]))
             generic_process(g, process[i].number)->name = process[i].node;
     }
     const bool is_read = protocol_walk_all(s, &listener, NULL);
-    g->doubts |= g->messages == MESSAGES_MOST ? DOUBT_BYTES : 0;
+    generic_parcels_decode(g, &p.parcels);
     for (size_t i = 0; i < p.schemas.capacity; i++)
         json_decref(p.schemas.slot[i].value);
     map_fini(&p.schemas);

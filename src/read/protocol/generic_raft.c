@@ -1,10 +1,10 @@
-/* Names are only hints. These steps pair replies with requests, learn how the program counts, and check that the
- * reading holds together. What fails a check is not given to the rules. */
+/* Tells requests from other messages, pairs replies with them, and runs all steps of the interpretation. */
 #include "protocol/generic_parts.h"
 
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "protocol/generic_opaque.h"
 #include "util/alloc.h"
 #include "util/search.h"
 
@@ -93,7 +93,15 @@ static int64_t verdict_of(const struct generic_message *reply, enum raft_type as
 
 static int64_t end_of(const struct generic_message *m)
 {
+    if (m->type == RAFT_INSTALL_SNAPSHOT)
+        return m->value[MEANS_SNAPSHOT_INDEX];
     return m->value[MEANS_PREV_INDEX] + (int64_t)m->entries;
+}
+
+/* It may acknowledge entries up to this index of the program, which may count from 0. */
+static void reply_doubt(struct generic_message *reply, int64_t end)
+{
+    reply->opaque_end = MAX(reply->opaque_end, MAX(0, end) + 1);
 }
 
 /* Evidence that a reply answers a request, from the weakest to the strongest. */
@@ -103,9 +111,9 @@ static unsigned fit_of(const struct generic_message *request, const struct gener
 {
     if (request->pair || reply->is_answer)
         return request->pair ? 0 : FITS | FITS_COUNT;
-    const bool is_on_connection = request->connection == reply->connection;
+    const bool is_on_connection = request->connection == reply->connection || (request->parcel && reply->parcel);
     const bool is_vote = request->type == RAFT_REQUEST_VOTE;
-    if (reply->type != RAFT_OTHER ? reply->type != request->type + 1 : is_vote && !is_on_connection)
+    if (reply->type != RAFT_OTHER ? reply->type != request->reply_type : is_vote && !is_on_connection)
         return 0;
     if (reply->is_from_server && !request->is_from_server && !is_on_connection && reply->type == RAFT_OTHER)
         return 0;
@@ -114,13 +122,15 @@ static unsigned fit_of(const struct generic_message *request, const struct gener
     const bool has_term = is_yes ? reply->term == request->term : reply->term >= request->term;
     const bool has_match = is_yes && reply->has & BIT(MATCH) && reply->value[MEANS_MATCH] == end_of(request);
     return FITS | (request->seems_answered ? FITS_COUNT : 0) | (has_match ? FITS_MATCH : 0) |
-           (has_term ? FITS_TERM : 0) | (has_id ? FITS_ID : 0) | (is_on_connection ? FITS_CONNECTION : 0);
+           (has_term ? FITS_TERM : 0) | (has_id ? FITS_ID : 0) |
+           (request->connection == reply->connection ? FITS_CONNECTION : 0);
 }
 
 /* The latest requests that were read before the reply was sent. */
 static struct lane open_requests(const struct map *lanes, const struct generic_message *reply)
 {
-    const struct lane *l = reply->is_reply && reply->type ? map_get(lanes, lane_key(reply, reply->is_answer)) : NULL;
+    const struct lane *l =
+        reply->is_reply && reply->type && !reply->is_copy ? map_get(lanes, lane_key(reply, reply->is_answer)) : NULL;
     if (!l)
         return (struct lane){0};
     const size_t read = COUNT_BEFORE(i, l->count, l->request[i]->received.order < reply->sent.order);
@@ -140,7 +150,7 @@ static void answered_mark(struct lane open, const struct generic_message *reply)
 }
 
 /* The others are answered in order. */
-static void reply_pair(struct generic *g, struct lane open, struct generic_message *reply)
+static void reply_pair(struct lane open, struct generic_message *reply)
 {
     struct generic_message *best = NULL;
     for (size_t i = 0; i < open.count; i++) {
@@ -155,8 +165,10 @@ static void reply_pair(struct generic *g, struct lane open, struct generic_messa
         const bool is_rival =
             (fit_of(skipped, reply) | FITS_COUNT) == fit_of(best, reply) && end_of(skipped) != end_of(best);
         if (is_rival && skipped->received.at.time + BURST_NS > best->received.at.time)
-            g->doubts |= DOUBT_REPLIES;
+            reply_doubt(reply, MAX(end_of(skipped), end_of(best)));
     }
+    if (reply->is_damaged && best->type != RAFT_REQUEST_VOTE)
+        reply_doubt(reply, end_of(best));
     best->pair = reply;
     reply->pair = best;
 }
@@ -172,14 +184,44 @@ static void receipts_drop(struct generic *g)
         have_terms |= m->type == RAFT_APPEND_ENTRIES_RESULT;
     }
     EACH_MESSAGE (m, g) {
-        if (!m->term && (m->is_answer ? are_calls : have_terms && m->type == RAFT_OTHER))
+        if (!m->term && !m->is_damaged && (m->is_answer ? are_calls : have_terms && m->type == RAFT_OTHER))
             m->type = RAFT_NONE;
+    }
+}
+
+/* Some programs answer a snapshot as they answer AppendEntries. */
+static void reply_types_find(struct generic *g)
+{
+    enum raft_type of_snapshots = RAFT_APPEND_ENTRIES_RESULT;
+    EACH_MESSAGE (m, g) {
+        if (m->type == RAFT_INSTALL_SNAPSHOT_RESULT)
+            of_snapshots = m->type;
+    }
+    EACH_MESSAGE (m, g)
+        m->reply_type = m->type == RAFT_INSTALL_SNAPSHOT ? of_snapshots : m->type + 1;
+}
+
+/* A message that was not understood may be the missing reply to the latest requests. */
+static void stranger_check(const struct map *lanes, struct generic_message *m)
+{
+    struct generic_message as_reply = *m;
+    as_reply.is_reply = true;
+    const struct lane open = open_requests(lanes, &as_reply);
+    for (size_t i = 0; i < open.count; i++) {
+        const struct generic_message *request = open.request[i];
+        const bool is_near = request->received.at.time + BURST_NS > open.request[open.count - 1]->received.at.time;
+        if (!is_near || request->pair || request->type == RAFT_REQUEST_VOTE)
+            continue;
+        reply_doubt(m, end_of(request));
+        m->is_reply = true;
+        m->term = m->term ?: request->term;
     }
 }
 
 static void replies_pair(struct generic *g)
 {
     struct map lanes = {0};
+    reply_types_find(g);
     EACH_MESSAGE (m, g) {
         if (!generic_is_request(m) || !m->received.order)
             continue;
@@ -190,7 +232,11 @@ static void replies_pair(struct generic *g)
     EACH_MESSAGE (m, g)
         answered_mark(open_requests(&lanes, m), m);
     EACH_MESSAGE (m, g)
-        reply_pair(g, open_requests(&lanes, m), m);
+        reply_pair(open_requests(&lanes, m), m);
+    EACH_MESSAGE (m, g) {
+        if (m->type == RAFT_OTHER && !m->is_reply)
+            stranger_check(&lanes, m);
+    }
     for (size_t i = 0; i < lanes.capacity; i++) {
         if (lanes.slot[i].value)
             free(((struct lane *)lanes.slot[i].value)->request);
@@ -240,28 +286,46 @@ static void reply_finish(struct generic_message *m)
         m->is_success = m->term == request->term;
     m->is_pre_vote = request->is_pre_vote;
     m->type = m->is_success || m->is_pre_vote || m->term >= request->term ? request->type + 1 : RAFT_OTHER;
+    m->is_disregard = m->type == RAFT_OTHER && verdict_of(m, request->type) == 0;
     if (m->is_success && !m->is_pre_vote)
         m->term = MAX(m->term, request->term);
 }
 
+/* Its request was not decoded. A reply without a kind counts if it looks like an acknowledgement that was paired. */
+static void unpaired_finish(struct generic *g, const struct map *acknowledgements, struct generic_message *m)
+{
+    const bool is_vote = m->type == RAFT_REQUEST_VOTE_RESULT;
+    const bool has_kind = m->type != RAFT_OTHER || map_get(acknowledgements, KEY(m->form, m->has));
+    const int64_t verdict = verdict_of(m, is_vote ? RAFT_REQUEST_VOTE : RAFT_APPEND_ENTRIES);
+    const bool is_yes = m->type == RAFT_INSTALL_SNAPSHOT_RESULT ? verdict != 0 : verdict > 0;
+    m->type = m->term > 0 ? RAFT_OTHER : RAFT_NONE;
+    if (!m->type || !has_kind || !is_yes || m->received.node == &g->nobody)
+        return;
+    if (is_vote)
+        g->doubts |= DOUBT_MEMBERS;
+    else if (m->has & BIT(MATCH))
+        reply_doubt(m, m->value[MEANS_MATCH]);
+    else
+        m->opaque_end = OPAQUE_ANY_INDEX;
+}
+
 static void replies_check(struct generic *g)
 {
+    struct map acknowledgements = {0};
     bool has_verdict[RAFT_OTHER] = {false};
     bool has_appends = false;
     EACH_MESSAGE (m, g) {
         has_appends |= m->type == RAFT_APPEND_ENTRIES && m->entries;
-        if (!m->is_reply || !m->type)
+        if (!m->is_reply || !m->pair)
             continue;
-        if (m->pair) {
-            has_verdict[m->pair->type] |= verdict_of(m, m->pair->type) >= 0;
-            reply_finish(m);
-            continue;
-        }
-        if (m->type != RAFT_OTHER && m->term > 0 && verdict_of(m, m->type - 1) > 0)
-            g->doubts |= m->type == RAFT_REQUEST_VOTE_RESULT ? DOUBT_MEMBERS : DOUBT_REPLIES;
-        m->type = m->term > 0 ? RAFT_OTHER : RAFT_NONE;
+        has_verdict[m->pair->type] |= verdict_of(m, m->pair->type) >= 0;
+        reply_finish(m);
+        if (m->pair->type != RAFT_REQUEST_VOTE)
+            map_put(&acknowledgements, KEY(m->form, m->has), m);
     }
     EACH_MESSAGE (m, g) {
+        if (m->is_reply && m->type && !m->pair && !m->is_copy)
+            unpaired_finish(g, &acknowledgements, m);
         if (!has_verdict[RAFT_REQUEST_VOTE] && m->type == RAFT_REQUEST_VOTE_RESULT)
             m->type = RAFT_OTHER;
     }
@@ -269,169 +333,59 @@ static void replies_check(struct generic *g)
         g->doubts |= has_verdict[RAFT_APPEND_ENTRIES] ? DOUBT_MEMBERS : DOUBT_EMPTY;
     if (has_appends && !has_verdict[RAFT_APPEND_ENTRIES])
         g->doubts |= DOUBT_REPLIES;
+    map_fini(&acknowledgements);
 }
 
-/* ---- indexes ---- */
-
-/* How one field counts. */
-struct scale {
-    int64_t least;
-    bool reaches_end; /* It has been the number of entries that were sent until then. */
-};
-
-static void scale_see(struct scale *s, int64_t value, int64_t end)
-{
-    s->least = MIN(s->least, value);
-    s->reaches_end |= end && value >= end;
-}
-
-/* If the first entry has index 0, a field that begins at 0 may be a count, or an index with a careless start. */
-static int64_t scale_apply(const struct scale *s, int64_t value, bool is_from_zero)
-{
-    const bool is_index = is_from_zero && (s->least < 0 || !s->reaches_end);
-    return MAX(0, value + is_index);
-}
-
-static void position_read(struct generic_message *m)
-{
-    enum meaning index = m->type == RAFT_INSTALL_SNAPSHOT ? MEANS_SNAPSHOT_INDEX : MEANS_PREV_INDEX;
-    if (m->type == RAFT_REQUEST_VOTE && m->has & BIT(LAST_INDEX))
-        index = MEANS_LAST_INDEX;
-    m->index = m->value[index];
-    m->log_term = MAX(0, m->value[index + 1]);
-}
-
-static void indexes_count(struct generic *g)
-{
-    struct scale last = {0}, commit = {0};
-    bool is_from_zero = false;
-    int64_t end = 0;
-    EACH_MESSAGE (m, g) {
-        position_read(m);
-        if (m->type == RAFT_APPEND_ENTRIES) {
-            is_from_zero |= m->index < 0 && m->entries;
-            end = MAX(end, m->entries ? end_of(m) + is_from_zero : 0);
-            scale_see(&commit, m->value[MEANS_COMMIT], end);
-        } else if (m->type == RAFT_REQUEST_VOTE) {
-            scale_see(&last, m->index, end);
-        }
-    }
-    g->doubts |= is_from_zero ? DOUBT_FROM_ZERO : 0;
-    EACH_MESSAGE (m, g) {
-        if (m->type == RAFT_REQUEST_VOTE)
-            m->index = m->log_term ? scale_apply(&last, m->index, is_from_zero || last.least < 0) : 0;
-        else
-            m->index = MAX(0, m->index + is_from_zero);
-        if (m->is_set & BIT(COMMIT) || commit.least < 0)
-            m->commit = scale_apply(&commit, m->value[MEANS_COMMIT], is_from_zero);
-        m->log_term = m->index ? m->log_term : 0;
-        /* The fields of such a heartbeat were not filled in. */
-        m->is_bare |= m->type == RAFT_APPEND_ENTRIES && !m->entries && !m->log_term && (m->index || m->commit);
-    }
-}
-
-/* ---- logs ---- */
-
-struct logs {
-    struct map led;      /* by the life of a leader, its term and an index: the entry */
-    struct map offered;  /* by a node, an index and its term */
-    struct map contents; /* by an entry's term and digest */
-    struct map placed;   /* by an index and its term */
-    uint32_t has[RAFT_OTHER];
-    int64_t offset; /* from the index that an entry names to its place */
-    bool has_offset;
-};
-
-static uint64_t led_key(const struct generic_message *m, int64_t index)
-{
-    return KEY((uintptr_t)m->sent.node, m->sent.at.process, m->term, index);
-}
-
-/* A leader's log only grows. If its messages say otherwise, they may not mean what Figure 2 means. */
-static unsigned entry_check(struct logs *l, struct generic_message *m, const struct generic_entry *e, int64_t index)
-{
-    const struct generic_entry *before = map_get(&l->led, led_key(m, index)) ?: e;
-    const bool is_misplaced = e->index && l->has_offset && l->offset != index - e->index;
-    const bool is_copy = e->term < m->term && map_get(&l->placed, KEY(index, e->term));
-    if (e->term <= 0 || (is_copy && !map_get(&l->contents, KEY(e->term, e->digest))))
-        return DOUBT_ENTRIES;
-    if (before != e || is_misplaced)
-        return DOUBT_CONTRADICTION;
-    if (e->index) {
-        l->has_offset = true;
-        l->offset = index - e->index;
-    }
-    map_put(&l->led, led_key(m, index), (void *)e);
-    map_put(&l->contents, KEY(e->term, e->digest), m);
-    map_put(&l->placed, KEY(index, e->term), m);
-    return 0;
-}
-
-static void offer_check(struct generic *g, struct logs *l, struct generic_message *m)
-{
-    const bool is_append = m->type == RAFT_APPEND_ENTRIES;
-    const struct generic_entry *previous = map_get(&l->led, led_key(m, m->index));
-    if (previous && previous->term != m->log_term)
-        g->doubts |= DOUBT_CONTRADICTION;
-
-    /* Many followers say yes to any heartbeat, and their leaders make nothing of that. */
-    const bool was_offered = !m->index || map_get(&l->offered, KEY((uintptr_t)m->received.node, m->index, m->log_term));
-    if (is_append && !m->entries && !was_offered && m->pair && m->pair->is_success) {
-        m->is_bare = true;
-        g->doubts |= DOUBT_HEARTBEATS;
-    }
-    for (size_t i = 0; i <= (is_append ? m->entries : 0); i++) {
-        const int64_t index = m->index + (int64_t)i;
-        const int64_t term = i ? m->entry[i - 1]->term : m->log_term;
-        g->doubts |= i ? entry_check(l, m, m->entry[i - 1], index) : 0;
-        map_put(&l->offered, KEY((uintptr_t)m->sent.node, index, term), m);
-        if ((i || !is_append) && m->received.order && (!m->pair || m->pair->is_success))
-            map_put(&l->offered, KEY((uintptr_t)m->received.node, index, term), m);
-    }
-}
-
-static void logs_check(struct generic *g)
-{
-    struct logs l = {0};
-    EACH_MESSAGE (m, g) {
-        if (generic_is_request(m) && m->type != RAFT_REQUEST_VOTE && !m->is_bare)
-            offer_check(g, &l, m);
-    }
-    /* A vote is judged by the end of the candidate's log, so that must be readable too. */
-    EACH_MESSAGE (m, g) {
-        if (generic_is_request(m))
-            l.has[m->type] |= m->has;
-    }
-    const uint32_t previous = BIT(PREV_INDEX) | BIT(PREV_TERM), last = BIT(LAST_INDEX) | BIT(LAST_TERM);
-    const uint32_t votes = l.has[RAFT_REQUEST_VOTE], appends = l.has[RAFT_APPEND_ENTRIES];
-    const bool are_votes_whole = !votes || (votes & last) == last || (votes & previous) == previous;
-    if (appends && (!are_votes_whole || (appends & previous) != previous))
-        g->doubts |= DOUBT_ENTRIES;
-    if (!l.placed.count && g->doubts & DOUBT_HEARTBEATS)
-        g->doubts |= DOUBT_ENTRIES;
-    if (g->doubts & DOUBT_ENTRIES) /* The contradiction is then DRD's own. */
-        g->doubts &= ~(unsigned)DOUBT_CONTRADICTION;
-    if (g->doubts & DOUBTS_OF_LOGS)
-        g->doubts &= ~(unsigned)(DOUBT_HEARTBEATS | DOUBT_FROM_ZERO);
-    map_fini(&l.led);
-    map_fini(&l.offered);
-    map_fini(&l.contents);
-    map_fini(&l.placed);
-}
+/* ---- all steps ---- */
 
 static int by_sending(const void *one, const void *other)
 {
     const struct generic_message *a = one, *b = other;
-    if (a->sent.order != b->sent.order)
-        return a->sent.order < b->sent.order ? -1 : 1;
-    return (a->end > b->end) - (a->end < b->end);
+    const uint64_t x = a->sent.order ?: a->received.order, y = b->sent.order ?: b->received.order;
+    if (x != y)
+        return x < y ? -1 : 1;
+    if (a->end != b->end)
+        return a->end < b->end ? -1 : 1;
+    if (a->received.at.process != b->received.at.process)
+        return a->received.at.process < b->received.at.process ? -1 : 1;
+    return (a->received.order > b->received.order) - (a->received.order < b->received.order);
+}
+
+static void messages_sort(struct generic *g)
+{
+    if (g->messages)
+        qsort(g->message, g->messages, sizeof *g->message, by_sending);
+}
+
+/* Removes the ends that generic_routes_find has left over, and marks duplicates. */
+static void ends_remove(struct generic *g)
+{
+    size_t kept = 0;
+    EACH_MESSAGE (m, g) {
+        if (m->type || !m->parcel) {
+            g->message[kept++] = *m;
+        } else {
+            free(m->entry);
+            free(m->parcel);
+        }
+    }
+    if (kept == g->messages)
+        return;
+    g->messages = kept;
+    messages_sort(g);
+    for (size_t i = 1; i < kept; i++) {
+        struct generic_message *m = &g->message[i];
+        const bool is_same_send = m->parcel && m->sent.order == m[-1].sent.order && m->end == m[-1].end;
+        m->is_copy = is_same_send && m->received.at.process == m[-1].received.at.process;
+    }
 }
 
 void generic_interpret(struct generic *g)
 {
-    if (g->messages)
-        qsort(g->message, g->messages, sizeof *g->message, by_sending);
+    messages_sort(g);
     generic_kinds_find(g);
+    generic_routes_find(g);
+    ends_remove(g);
     generic_nodes_find(g);
     heartbeats_check(g);
     pre_votes_find(g);
@@ -439,8 +393,7 @@ void generic_interpret(struct generic *g)
     replies_pair(g);
     grants_learn(g);
     replies_check(g);
-    indexes_count(g);
-    logs_check(g);
+    generic_logs_check(g);
     generic_members_find(g);
     if (g->doubts & DOUBTS_OF_ALL)
         g->doubts &= DOUBTS_OF_ALL;
@@ -448,11 +401,16 @@ void generic_interpret(struct generic *g)
 
 void generic_fini(struct generic *g)
 {
-    EACH_MESSAGE (m, g)
+    EACH_MESSAGE (m, g) {
         free(m->entry);
+        free(m->parcel);
+    }
     for (size_t i = 0; i < g->processes.capacity; i++) {
-        if (g->processes.slot[i].value)
-            free(((struct generic_process *)g->processes.slot[i].value)->listened);
+        struct generic_process *p = g->processes.slot[i].value;
+        if (p) {
+            free(p->listened);
+            free(p->bound);
+        }
     }
     free(g->message);
     map_free(&g->processes);

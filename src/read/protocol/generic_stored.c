@@ -8,7 +8,8 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-#define VERSION "6." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
+#define VERSION "7." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
+#define FORMER_VERSION "6.3 "          /* Its records serve until then, and for ever in a run without bytes. */
 #define SCHEMA_FACT "generic_schema"
 
 bool generic_fact_store(struct store *s, const char *key, const char *value)
@@ -21,7 +22,7 @@ static bool facts_store(struct generic *g, struct store *s)
     size_t records = 0;
     char state[TEXT_MAX];
     struct derived_record *record = g->doubts & DOUBTS_OF_ALL ? NULL : generic_records(g, &records);
-    snprintf(state, sizeof state, VERSION "%u", g->doubts);
+    snprintf(state, sizeof state, VERSION "%u %zu", g->doubts, g->opaques);
     char *schema = records && json_object_size(g->used_schema) ? json_dumps(g->used_schema, JSON_COMPACT) : NULL;
     const bool is_stored = (!schema || generic_fact_store(s, SCHEMA_FACT, schema)) &&
                            (!records || generic_fact_store(s, "index_version", "")) &&
@@ -31,22 +32,40 @@ static bool facts_store(struct generic *g, struct store *s)
     return is_stored;
 }
 
+struct reading {
+    bool is_usable, is_current;
+    unsigned doubts;
+    size_t opaques;
+};
+
+static struct reading reading_load(struct store *s)
+{
+    char state[TEXT_MAX] = "", *rest;
+    if (!derived_is_hidden(s))
+        store_fact(s, GENERIC_FACT, state, sizeof state);
+    struct reading r = {.is_current = text_starts(state, VERSION), .doubts = DOUBT_EMPTY};
+    r.is_usable = r.is_current || text_starts(state, FORMER_VERSION);
+    if (r.is_usable) {
+        r.doubts = (unsigned)strtoul(strchrnul(state, ' '), &rest, 10);
+        r.opaques = strtoul(rest, NULL, 10);
+    }
+    return r;
+}
+
 bool generic_doubts(struct store *s, unsigned *doubts)
 {
-    char state[TEXT_MAX] = "";
-    const bool is_read =
-        !derived_is_hidden(s) && store_fact(s, GENERIC_FACT, state, sizeof state) && text_starts(state, VERSION);
-    *doubts = is_read ? (unsigned)strtoul(state + strlen(VERSION), NULL, 10) : DOUBT_EMPTY;
-    return is_read;
+    const struct reading r = reading_load(s);
+    *doubts = r.doubts;
+    return r.is_usable;
 }
 
 bool generic_read(struct store *s)
 {
     struct store_process *process;
     size_t processes;
-    unsigned before;
+    const struct reading before = reading_load(s);
     /* The user may have added the missing .proto file. */
-    if ((generic_doubts(s, &before) && !(before & DOUBT_SCHEMA)) || !store_processes(s, &process, &processes, NULL))
+    if ((before.is_current && !(before.doubts & DOUBT_SCHEMA)) || !store_processes(s, &process, &processes, NULL))
         return false;
 
     char *schema = store_fact_text(s, SCHEMA_FACT);
@@ -54,7 +73,7 @@ bool generic_read(struct store *s)
     const bool is_collected = generic_collect(&g, s, process, processes);
     generic_interpret(&g);
     const bool is_new =
-        is_collected && !(before & g.doubts & DOUBT_SCHEMA) && facts_store(&g, s) && g.doubts != DOUBT_EMPTY;
+        is_collected && !(before.doubts & g.doubts & DOUBT_SCHEMA) && facts_store(&g, s) && g.doubts != DOUBT_EMPTY;
     generic_fini(&g);
     free(schema);
     store_processes_free(process, processes);
@@ -83,8 +102,8 @@ char *generic_notes(struct store *s, bool has_state)
          "index 0: the program counts its entries from 0, so each index here is 1 higher than its own"},
         {DOUBT_RESTART, "later messages: the nodes' process opened another port, as for a restart or the next test"},
     };
-    unsigned doubts;
-    generic_doubts(s, &doubts);
+    const struct reading r = reading_load(s);
+    const unsigned doubts = r.doubts;
     char *notes;
     size_t size;
     FILE *out = xopen_memstream(&notes, &size);
@@ -92,6 +111,11 @@ char *generic_notes(struct store *s, bool has_state)
         if (doubts & words[i].doubt)
             fprintf(out, "%s\n", words[i].text);
     }
+    if (r.opaques && !(doubts & (DOUBTS_OF_ALL | DOUBTS_OF_LOGS)))
+        fprintf(out,
+                "%zu message%s about logs: unreadable, contradictory or without a request; only the checks that depend "
+                "on %s were skipped\n",
+                r.opaques, r.opaques == 1 ? "" : "s", r.opaques == 1 ? "it" : "them");
     if (!has_state && !(doubts & DOUBTS_OF_ALL))
         fputs("the nodes' own state: DRD read only their messages, by the field names of the Raft paper\n", out);
     fclose(out);

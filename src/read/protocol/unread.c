@@ -3,16 +3,19 @@
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "protocol/latency.h"
 #include "protocol/plain_text.h"
 #include "protocol/walk.h"
 #include "trace/msgpack.h"
 #include "util/alloc.h"
+#include "util/map.h"
 #include "util/text.h"
 
 #define PAIRS_MOST 4096 /* connections among more processes are not told apart */
 #define SERVERS_MOST 4096
+#define SENDERS_KEPT 1024 /* of the latest datagrams */
 
 /* --- what bytes look like --- */
 
@@ -123,7 +126,12 @@ struct listener {
     struct latencies *latencies; /* may be NULL */
     raft_fact_fn fact;
     void *context;
-    size_t last; /* the pair that was looked for before */
+    size_t last;                      /* the pair that was looked for before */
+    struct protocol_unread datagrams; /* They count only if no Raft is read: many servers gossip beside their Raft. */
+    struct sender {
+        uint64_t content;
+        uint32_t process;
+    } sender[SENDERS_KEPT];
 };
 
 static void on_fact(void *context, const struct raft_fact *fact)
@@ -146,21 +154,25 @@ static struct talk *talk_of(struct flow_connection *c)
     return user ? *user : NULL;
 }
 
+static void server_add(struct protocol_unread *u, uint32_t process)
+{
+    if (u->servers < SERVERS_MOST && !unread_is_server(u, process))
+        *ARRAY_ADD(u->server, u->servers) = process;
+}
+
 static void on_opened(void *context, struct flow_connection *c, struct flow_end *end)
 {
     struct listener *l = context;
-    struct protocol_unread *u = l->unread;
     (void)c;
     if (l->latencies)
         latencies_see_open(l->latencies, end);
-    if (end->side != FLOW_ACCEPTED || u->servers == SERVERS_MOST || unread_is_server(u, end->opened.process))
-        return;
-    *ARRAY_ADD(u->server, u->servers) = end->opened.process;
+    if (end->side == FLOW_ACCEPTED)
+        server_add(l->unread, end->opened.process);
 }
 
-static struct unread_pair *pair_of(struct listener *l, uint32_t from, uint32_t to, enum unread_look look)
+static struct unread_pair *pair_of(struct listener *l, struct protocol_unread *u, uint32_t from, uint32_t to,
+                                   enum unread_look look)
 {
-    struct protocol_unread *u = l->unread;
     const struct unread_pair *last = l->last < u->pairs ? &u->pair[l->last] : NULL;
     if (last && last->from == from && last->to == to && last->look == look)
         return &u->pair[l->last];
@@ -192,7 +204,7 @@ static void direction_settle(struct listener *l, struct direction *d)
 {
     struct unread_pair *pair = NULL;
     if (d->messages && !d->understood)
-        pair = pair_of(l, d->speaker, d->hearer, unread_look(d->first, d->length));
+        pair = pair_of(l, l->unread, d->speaker, d->hearer, unread_look(d->first, d->length));
     if (pair)
         pair->messages += d->messages;
     d->messages = 0;
@@ -219,6 +231,40 @@ static void on_content(void *context, struct flow_end *end, enum flow_way way, u
     if (way == FLOW_SENT || !d->speaker || d->speaker == d->hearer)
         return;
     d->messages++;
+}
+
+static void on_parcel(void *context, const struct flow_parcel *p)
+{
+    struct listener *l = context;
+    if (p->channel || l->unread->understood)
+        return;
+    const size_t length = MIN(p->data.length, UNREAD_FIRST);
+    const uint64_t content = map_key(p->data.data, length);
+    struct sender *sender = &l->sender[content % SENDERS_KEPT];
+    if (p->way == FLOW_SENT)
+        *sender = (struct sender){content, p->at.process};
+    if (sender->content != content || sender->process == p->at.process)
+        return;
+
+    struct unread_pair *pair =
+        pair_of(l, &l->datagrams, sender->process, p->at.process, unread_look(p->data.data, length));
+    if (pair)
+        pair->messages++;
+    if (p->addresses.local.length)
+        server_add(&l->datagrams, p->at.process);
+}
+
+static void datagrams_settle(struct listener *l)
+{
+    for (size_t i = 0; !l->unread->understood && i < l->datagrams.pairs; i++) {
+        const struct unread_pair *d = &l->datagrams.pair[i];
+        struct unread_pair *pair = pair_of(l, l->unread, d->from, d->to, d->look);
+        if (pair)
+            pair->messages += d->messages;
+        if (unread_is_server(&l->datagrams, d->to))
+            server_add(l->unread, d->to);
+    }
+    unread_fini(&l->datagrams);
 }
 
 static void rest_add(struct protocol_unread *u, const struct unread_rest *rest)
@@ -320,9 +366,11 @@ bool protocol_walk_unread(struct store *s, raft_fact_fn fn, void *context, struc
                                            .frame = latencies ? on_frame : NULL,
                                            .closed = latencies ? on_closed : NULL,
                                            .freed = on_freed,
+                                           .parcel = on_parcel,
                                            .hint = &u->hint};
     *u = (struct protocol_unread){0};
     bool good = protocol_walk_all(s, &listener, e);
+    datagrams_settle(&l);
     if (!good)
         unread_fini(u);
     return good;

@@ -7,6 +7,7 @@
 #include "protocol/fact_parts.h"
 #include "protocol/facts.h"
 #include "protocol/generic.h"
+#include "protocol/generic_parcels.h"
 #include "protocol/http2.h"
 #include "util/map.h"
 #include "protocol/mark.h"
@@ -680,7 +681,7 @@ static bool record_find(struct walk *w, struct derived *records, const struct fl
 
 struct generic_place {
     struct walk *walk;
-    const struct way *way;
+    const struct way *way; /* NULL: a parcel */
     const struct flow_at *at;
     struct derived_record record;
 };
@@ -688,12 +689,12 @@ struct generic_place {
 static void generic_fact_tell(void *context, const struct raft_fact *stored)
 {
     const struct generic_place *p = context;
-    struct flow_end *end = p->way->end;
-    struct connection_state *cs = end->connection->user;
     struct raft_fact fact = *stored;
     walk_fact(p->walk, &generic, p->at, &fact);
-    if (!fact.message || !p->walk->on.message)
+    if (!fact.message || !p->walk->on.message || !p->way)
         return;
+    struct flow_end *end = p->way->end;
+    struct connection_state *cs = end->connection->user;
     uint64_t *told = &cs->told[end->side][p->way->direction];
     const uint64_t length = p->record.position > *told ? p->record.position - *told : 1;
     *told += length;
@@ -704,13 +705,24 @@ static void generic_tell(struct walk *w, const struct way *way, const struct flo
 {
     struct generic_place p = {w, way, .at = at};
     while (record_find(w, w->generic, at, &p.record)) {
-        if (p.record.channel == GENERIC_CLAIM)
+        if (p.record.channel == GENERIC_CLAIM && way)
             ((struct connection_state *)way->end->connection->user)->is_generic = true;
         else if (p.record.channel == GENERIC_CONTENT) /* for those who search entries: protocol/entry_names.h */
             entry_content(&(struct raft_entry){0}, 'c', p.record.data, p.record.length);
         else if (!facts_decode(p.record.data, p.record.length, *FACTS_VERSION - '0', generic_fact_tell, &p))
             w->is_damaged = true;
     }
+}
+
+static void on_parcel(void *context, const struct flow_parcel *parcel)
+{
+    struct walk *w = context;
+    if (w->on.parcel)
+        w->on.parcel(w->on.context, parcel);
+    if (w->on.hint)
+        generic_hint_parcel(w->on.hint, parcel);
+    if (w->generic)
+        generic_tell(w, NULL, &parcel->at);
 }
 
 static void content_pass(struct walk *w, struct way *way, const uint8_t *data, size_t length, const struct flow_at *at)
@@ -887,7 +899,7 @@ struct walk *walk_create(const struct walk_listener *listener)
         .context = w, .speaks = on_speaks, .opened = on_opened, .bytes = on_bytes, .unsent = on_unsent, .closed = on_closed, .freed = on_freed,
         .written = on_written, .synced = on_synced, .resized = on_resized, .renamed = on_renamed, .removed = on_removed, .listed = on_listed,
         .file_freed = on_file_freed, .file_read = on_file_read,
-        .read = on_read, .failed = on_failed,
+        .read = on_read, .failed = on_failed, .parcel = on_parcel,
     };
     w->on = *listener;
     w->flow = flow_create(&handler);

@@ -37,6 +37,7 @@ struct walk_listener {
     bool (*event)(void *context, const struct trace_event *event);
     /* A message of gRPC, before the adapters get it. */
     void (*call)(void *context, const struct way *way, const struct http2_call *call, const uint8_t *data, size_t length, const struct flow_at *at);
+    void (*parcel)(void *context, const struct flow_parcel *parcel);
     struct generic_hint *hint; /* is filled in */
 };
 

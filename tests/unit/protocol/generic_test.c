@@ -120,7 +120,8 @@ static void replies_skip_unanswered_requests(void **state)
     assert_int_equal(g.message[4].pair->entries, 1);
     assert_int_equal(TALK(ELECTION, one, "21{'success':true}", "21{'term':1,'success':false}"), 0);
     assert_false(g.message[2].pair->is_success);
-    assert_int_equal(BURST(ELECTION, one, two, "21" YES), DOUBT_REPLIES);
+    assert_int_equal(BURST(ELECTION, one, two, "21" YES), 0);
+    assert_true(g.message[4].opaque_end >= 2);
     assert_int_equal(TALK(ELECTION, one, "21{'term':1,'fine':true}"), DOUBT_REPLIES);
 }
 
@@ -147,6 +148,51 @@ static void doubtful_logs_are_not_checked(void **state)
     assert_true(g.message[4].is_bare);
 }
 
+#define FIRST "12" APPEND(0, 0, ENTRY(a)), "21" YES
+
+static void an_unread_message_is_left_out_alone(void **state)
+{
+    (void)state;
+    assert_int_equal(TALK(ELECTION, FIRST, "12" APPEND(1, 1, "'1:b'"), "21" YES, "12" APPEND(2, 1, ENTRY(c))), 0);
+    assert_int_equal(g.opaques, 2);
+    assert_int_equal(g.message[5].opaque_end, 2);
+    assert_int_equal(TALK(ELECTION, FIRST, "21" YES), 0);
+    assert_int_equal(g.opaques, 1);
+    assert_int_equal(TALK(ELECTION, FIRST, "12" APPEND(1, 1, ENTRY(b)), "21{'term':1,'fine':true}"), 0);
+    assert_int_equal(g.opaques, 1);
+    assert_int_equal(TALK(ELECTION, FIRST, "12" APPEND(1, 1, ENTRY(b)), "13" APPEND(1, 1, ENTRY(c))), 0);
+    assert_int_equal(g.opaques, 2);
+    assert_int_equal(TALK(ELECTION, FIRST, "21{'term':1,'fine':true}"), 0);
+    assert_int_equal(g.opaques, 0);
+}
+
+static void a_snapshot_may_get_the_reply_of_entries(void **state)
+{
+    (void)state;
+    TALK(ELECTION, FIRST, "13{'term':1,'lastIncludedIndex':1,'lastIncludedTerm':1}",
+         "31{'type':'appendReply','term':1,'success':true}");
+    assert_int_equal(g.message[5].type, RAFT_INSTALL_SNAPSHOT_RESULT);
+    assert_int_equal(g.opaques, 0);
+}
+
+static void index_zero_counts_if_heartbeats_are_filled_in(void **state)
+{
+    (void)state;
+    const char *after_zero = "13{'term':1,'prevLogIndex':0,'prevLogTerm':0,'leaderCommit':1}";
+    TALK(ELECTION, FIRST, after_zero);
+    assert_true(g.message[4].is_bare);
+    TALK(ELECTION, FIRST, after_zero, "12" APPEND(1, 1, ""));
+    assert_false(g.message[4].is_bare);
+}
+
+static void a_refusal_may_keep_its_term(void **state)
+{
+    (void)state;
+    TALK(ELECTION, "32{'term':2,'candidateId':3}", "23{'term':1,'voteGranted':false}");
+    assert_false(g.message[1].is_disregard);
+    assert_true(g.message[3].is_disregard);
+}
+
 static void doubtful_nodes_are_not_judged(void **state)
 {
     (void)state;
@@ -161,11 +207,19 @@ static void doubtful_nodes_are_not_judged(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(fields_are_found_in_envelopes), cmocka_unit_test(a_tuple_has_one_outcome),
-        cmocka_unit_test(other_messages_make_no_leader), cmocka_unit_test(a_pre_vote_needs_no_known_name),
-        cmocka_unit_test(a_grant_needs_no_known_name),   cmocka_unit_test(replies_skip_unanswered_requests),
-        cmocka_unit_test(indexes_may_begin_at_zero),     cmocka_unit_test(doubtful_logs_are_not_checked),
+        cmocka_unit_test(fields_are_found_in_envelopes),
+        cmocka_unit_test(a_tuple_has_one_outcome),
+        cmocka_unit_test(other_messages_make_no_leader),
+        cmocka_unit_test(a_pre_vote_needs_no_known_name),
+        cmocka_unit_test(a_grant_needs_no_known_name),
+        cmocka_unit_test(replies_skip_unanswered_requests),
+        cmocka_unit_test(indexes_may_begin_at_zero),
+        cmocka_unit_test(doubtful_logs_are_not_checked),
         cmocka_unit_test(doubtful_nodes_are_not_judged),
+        cmocka_unit_test(an_unread_message_is_left_out_alone),
+        cmocka_unit_test(a_snapshot_may_get_the_reply_of_entries),
+        cmocka_unit_test(index_zero_counts_if_heartbeats_are_filled_in),
+        cmocka_unit_test(a_refusal_may_keep_its_term),
     };
     return cmocka_run_group_tests(tests, NULL, forget);
 }
