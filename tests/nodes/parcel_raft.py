@@ -2,6 +2,7 @@
 
 After half of the time, all nodes are killed, and two are restarted. GARBLE=entry|position|request|verdict|reply makes
 that part of some messages unreadable for DRD. STATE=1 makes the nodes print their state.
+BUG=shortens loads only the first entry at a restart.
 """
 
 import json
@@ -20,7 +21,7 @@ FAMILY = {"unix": socket.AF_UNIX, "sendmsg": socket.AF_INET6}.get(TRANSPORT, soc
 GARBLED = {
     "entry": (b'[{"term"', b'[{"epoch"'),
     "position": (b'"prevTerm": ', b'"prevTerm": "?", "hidden": '),
-    "request": (b'"store"', b"'store'"),
+    "request": (b'"prevIndex"', b"'prevIndex'"),
     "verdict": (b'"ok": true', b'"ok": "yes"'),
     "reply": (b'"ok": true', b'"ok": True'),
 }.get(os.environ.get("GARBLE"), (b"", b""))
@@ -123,7 +124,10 @@ def start(name):
         os.dup2(inboxes[name][0], 0)
         os.dup2(outbox[1], 1)
     kind = {"router": Routed, "calls": Calls}.get(TRANSPORT, Datagrams if addresses else Pipes)
-    kind(name).run()
+    node = kind(name)
+    if os.environ.get("BUG") == "shortens":
+        del node.log[1:]
+    node.run()
 
 
 def route(seconds):

@@ -141,6 +141,11 @@ static void lives_join(struct generic *g)
             life_join(g, &firsts, map_text_key(m->server), server_of(m)->at.process);
     }
     /* Nobody calls a server that leads for all of a life. */
+    EACH_MESSAGE (m, g) {
+        const char *inbox = m->parcel && m->received.order ? m->parcel->inbox : "";
+        if (*inbox && map_get(&firsts, map_text_key(inbox)))
+            life_join(g, &firsts, map_text_key(inbox), m->received.at.process);
+    }
     for (size_t i = 0; i < g->processes.capacity; i++) {
         const struct generic_process *p = g->processes.slot[i].value;
         for (size_t k = 0; p && k < p->bounds; k++) {
@@ -149,6 +154,29 @@ static void lives_join(struct generic *g)
         }
     }
     map_fini(&firsts);
+}
+
+/* A server may inherit its socket, and never use it in one life. Its id tells then, unless two servers have that id. */
+static void uncalled_join(struct generic *g)
+{
+    struct map owners = {0}, disputed = {0};
+    EACH_MESSAGE (m, g) {
+        const struct generic_process *p = generic_process(g, m->sent.at.process);
+        if (!p->first_life || !(generic_is_request(m) || m->has & BIT(SENDER)))
+            continue;
+        const struct generic_process *owner = first_put(&owners, sender_id(m), p);
+        if (owner->first_life != p->first_life)
+            map_put(&disputed, sender_id(m), m);
+    }
+    EACH_MESSAGE (m, g) {
+        struct generic_process *p = generic_process(g, m->sent.at.process);
+        const struct generic_process *owner = map_get(&disputed, sender_id(m)) ? NULL : map_get(&owners, sender_id(m));
+        const bool is_unknown = p->is_server && !p->first_life && !p->bounds;
+        if (owner && is_unknown && m->parcel && sender_id(m) && generic_is_request(m))
+            p->first_life = owner->first_life;
+    }
+    map_fini(&owners);
+    map_fini(&disputed);
 }
 
 /* A shared process that listens again has restarted a node, or has begun its next test. */
@@ -272,6 +300,7 @@ void generic_nodes_find(struct generic *g)
     struct map callers = {0};
     shared_find(g);
     lives_join(g);
+    uncalled_join(g);
     g->nobody.is_member = true;
     restarts_cut(g);
     servers_find(g);

@@ -86,8 +86,13 @@ static void on_tree(void *context, const struct tree_message *t)
 
     char *text = json_dumps(t->tree, JSON_COMPACT | JSON_SORT_KEYS | JSON_ENCODE_ANY);
     m->parcel = xmalloc(sizeof *m->parcel);
-    *m->parcel = (struct generic_parcel){
-        p->passage.at.process, s->channel, s->file, p->local, p->peer, m->end, .digest = text ? map_text_key(text) : 0};
+    *m->parcel = (struct generic_parcel){p->passage.at.process,
+                                         s->channel,
+                                         s->file,
+                                         p->local,
+                                         p->peer,
+                                         .end = m->end,
+                                         .digest = text ? map_text_key(text) : 0};
     free(text);
 }
 

@@ -90,6 +90,7 @@ struct generic_parcel {
     uint32_t process;
     uint64_t channel, file;   /* as in struct flow_parcel */
     const char *local, *peer; /* from generic_address */
+    const char *inbox;        /* of a joined message: the receiver's address; `local` is then the sender's */
     uint64_t end;             /* among the bytes at this end: one read may bring the messages of several senders */
     uint64_t digest;          /* of the whole tree */
     struct generic_message *previous,

@@ -237,10 +237,10 @@ static void servers_mark(struct generic *g, const struct generic_message *m)
 {
     struct generic_process *sender = generic_process(g, m->sent.at.process);
     generic_process(g, m->received.at.process)->is_server |= m->received.at.process && generic_is_request(m);
-    if (m->parcel->channel)
-        sender->is_server |= sender->is_author && !is_ancestor(g, m->sent.at.process, m->received.at.process);
-    else
-        sender->is_server |= sender->is_author && sender->has_bound;
+    const bool may_inherit = m->parcel->channel || generic_process(g, sender->parent)->has_bound;
+    const bool is_sibling =
+        may_inherit && m->received.at.process && !is_ancestor(g, m->sent.at.process, m->received.at.process);
+    sender->is_server |= sender->is_author && (sender->has_bound || is_sibling);
 }
 
 /* Gives the message the fields that a connection would give it. `inbox` is the receiver's address. */
@@ -259,12 +259,12 @@ static void addresses_fill(struct generic *g, struct generic_message *m, const c
 static void message_join(struct generic *g, struct routes *r, struct generic_message *m, struct generic_message *send)
 {
     const struct generic_message *hop = m->parcel->origin;
-    const char *inbox = m->parcel->local;
+    m->parcel->inbox = m->parcel->local;
     assert(hop && is_send(send) && !is_send(m));
     m->sent = send->sent;
     m->end = send->end;
     m->parcel->local = *send->parcel->local || hop != send ? send->parcel->local : m->parcel->peer;
-    addresses_fill(g, m, inbox);
+    addresses_fill(g, m, m->parcel->inbox);
 
     if (hop != send)
         generic_process(g, m->received.at.process)->router = hop->sent.at.process;
