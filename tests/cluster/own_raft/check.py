@@ -90,7 +90,7 @@ class Run:
         return [state for state in self.states if state.node == node]
 
     def logs_seen(self):
-        return {self.node_of(name) for name in self.explanation["checked"].get("logs_seen", [])}
+        return {self.node_of(name) for name in self.explanation["logs"]["seen"]}
 
     def claims_all_logs(self):
         return len(self.logs_seen()) == int(self.settings["nodes"])
