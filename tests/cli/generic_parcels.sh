@@ -30,4 +30,27 @@ for part in entry position request verdict reply; do
     judged udp 0 "$healthy and $counted" GARBLE=$part
 done
 judged pipe 1 ".verdict.status == \"violated\" and .cause.class == \"T14\" and $counted" GARBLE=request BUG=shortens
+
+# Messages that a process only logs, or finds in a file, make no Raft.
+echo '{"term": 1, "candidateId": 1, "lastLogIndex": 0, "lastLogTerm": 0} {"term": 1, "voteGranted": true}' >logged
+expect 0 "$drd" record -o logged.drd -- sh -c 'sed p logged | sed p | sort'
+"$drd" explain --json logged.drd | jq -e '.checked.nodes == 0' >/dev/null || wrong "a pipeline has nodes"
+
+# The simulator has no FIFOs.
+cat >fifo.py <<'END'
+import os
+os.mkfifo("a"), os.mkfifo("b")
+a, b = os.open("a", os.O_RDWR), os.open("b", os.O_RDWR)
+if not os.fork():
+    os.write(b, b'{"term": 1, "candidateId": 1, "lastLogIndex": 0, "lastLogTerm": 0}')
+    os.read(a, 100)
+elif not os.fork():
+    os.read(b, 100)
+    os.write(a, b'{"term": 1, "voteGranted": true}')
+else:
+    os.wait(), os.wait()
+END
+expect 0 "$drd" record -o fifo.drd -- "$python" -S fifo.py
+expect 0 "$drd" log fifo.drd
+grep -q 'gets vote from' out || wrong "the log shows no vote through a FIFO"
 leave

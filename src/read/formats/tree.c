@@ -149,7 +149,8 @@ static void values_find(const struct finder *f, const uint8_t *data, size_t leng
         size_t used = gob_read(&gob, data + at, length - at, &tree);
         used = used ?: json_read(data + at, length - at, &tree);
         used = used ?: msgpack_read(data + at, length - at, &tree);
-        m.is_damaged = used > 1 && !tree && data[at] == '{' && data[at + 1] == '"';
+        const bool is_json = used > 1 && !memcmp(data + at, "{\"", 2);
+        m.is_damaged = is_json && !tree && at + used < length;
         if (m.is_damaged)
             tree = json_null();
         word = !used && (isalpha(data[at]) || data[at] == '_') ? word + 1 : 0;

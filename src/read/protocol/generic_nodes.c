@@ -2,7 +2,9 @@
  * have no fixed relation to addresses, so they only serve as a check. */
 #include "protocol/generic_parts.h"
 
+#include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "util/alloc.h"
 #include "util/text.h"
@@ -51,12 +53,19 @@ static const char *lowest_address(const struct generic_process *p)
     return lowest;
 }
 
+static uint32_t first_life_of(struct generic *g, uint32_t number)
+{
+    for (uint32_t earlier; (earlier = generic_process(g, number)->life) && earlier != number; number = earlier)
+        assert(earlier < number);
+    return number;
+}
+
 /* NULL: it is a client. */
 static struct generic_node *node_of_process(struct generic *g, uint32_t number)
 {
     char text[TEXT_MAX];
     const struct generic_process *p = generic_process(g, number);
-    const uint32_t first = p->first_life ?: number;
+    const uint32_t first = first_life_of(g, number);
     const char *id = p->name ?: lowest_address(generic_process(g, first));
     snprintf(text, sizeof text, "process%u", first);
     /* A restarted node may speak before it listens, and be killed in between. */
@@ -112,6 +121,13 @@ static void shared_find(struct generic *g)
     map_fini(&reached);
 }
 
+static void lives_unite(struct generic *g, uint32_t one, uint32_t other)
+{
+    const uint32_t a = first_life_of(g, one), b = first_life_of(g, other);
+    generic_process(g, a)->life = MIN(a, b);
+    generic_process(g, b)->life = MIN(a, b);
+}
+
 /* `sign` is something that stays the same when the server restarts. */
 static void life_join(struct generic *g, struct map *firsts, uint64_t sign, uint32_t number)
 {
@@ -119,8 +135,7 @@ static void life_join(struct generic *g, struct map *firsts, uint64_t sign, uint
     if (!number || p->name || p->is_shared)
         return;
     const struct generic_process *first = first_put(firsts, sign, p);
-    if (!p->first_life)
-        p->first_life = first->first_life ?: number;
+    lives_unite(g, number, first->life ?: number);
 }
 
 /* A server without a name is known by the address at which its peers call it; its other ports may change. With pipes it
@@ -162,18 +177,18 @@ static void uncalled_join(struct generic *g)
     struct map owners = {0}, disputed = {0};
     EACH_MESSAGE (m, g) {
         const struct generic_process *p = generic_process(g, m->sent.at.process);
-        if (!p->first_life || !(generic_is_request(m) || m->has & BIT(SENDER)))
+        if (!p->life || !(generic_is_request(m) || m->has & BIT(SENDER)))
             continue;
         const struct generic_process *owner = first_put(&owners, sender_id(m), p);
-        if (owner->first_life != p->first_life)
+        if (first_life_of(g, owner->life) != first_life_of(g, p->life))
             map_put(&disputed, sender_id(m), m);
     }
     EACH_MESSAGE (m, g) {
         struct generic_process *p = generic_process(g, m->sent.at.process);
         const struct generic_process *owner = map_get(&disputed, sender_id(m)) ? NULL : map_get(&owners, sender_id(m));
-        const bool is_unknown = p->is_server && !p->first_life && !p->bounds;
+        const bool is_unknown = p->is_server && !p->life && !p->bounds;
         if (owner && is_unknown && m->parcel && sender_id(m) && generic_is_request(m))
-            p->first_life = owner->first_life;
+            lives_unite(g, m->sent.at.process, owner->life);
     }
     map_fini(&owners);
     map_fini(&disputed);

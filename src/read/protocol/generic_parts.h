@@ -94,8 +94,9 @@ struct generic_parcel {
     uint64_t end;             /* among the bytes at this end: one read may bring the messages of several senders */
     uint64_t digest;          /* of the whole tree */
     struct generic_message *previous,
-        *origin;   /* only in generic_routes.c: an equal end, and the one that it came from */
-    bool is_taken; /* It is an origin. */
+        *origin;        /* only in generic_routes.c: an equal end, and the one that it came from */
+    bool is_peer_known; /* A recorded socket has that address. */
+    bool is_taken;      /* It is an origin. */
 };
 
 struct generic_message {
@@ -132,8 +133,8 @@ struct generic_process {
     const char **bound; /* its fixed addresses */
     size_t bounds;
     uint32_t parent;
-    uint32_t router;     /* that passes messages to it; 0: none */
-    uint32_t first_life; /* the first process of the same server; 0: unknown */
+    uint32_t router; /* that passes messages to it; 0: none */
+    uint32_t life;   /* an earlier process of the same server, or its own number; 0: nothing identifies it */
     bool has_bound, is_server, is_shared;
     bool is_author, is_router; /* In datagrams or pipes, it sends its own messages, or only those of others. */
     uint64_t *listened;        /* the orders of its calls of listen */

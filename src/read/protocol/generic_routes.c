@@ -36,25 +36,29 @@ static bool is_raft(const struct generic_message *m)
 
 /* ---- addresses ---- */
 
-/* An address counts only if a recorded socket has it, since a host or a path has many spellings. */
+/* An address counts only if a recorded socket has it, since a host or a path has many spellings. NULL: none has. */
 static const char *address_resolve(const struct map *owned, const char *address)
 {
     const char *port = strrchr(address, ':');
     const char *found = map_get(owned, map_text_key(address));
     if (!found && port)
         found = map_get(owned, map_text_key(port + 1));
-    return found ?: address;
+    return found;
 }
 
-static void addresses_resolve(struct generic *g, struct map *owned)
+static void addresses_resolve(struct generic *g)
 {
-    EACH_END(m, g)
-    {
+    struct map owned = {0};
+    EACH_END (m, g) {
         if (*m->parcel->local)
-            map_put(owned, map_text_key(m->parcel->local), (void *)m->parcel->local);
+            map_put(&owned, map_text_key(m->parcel->local), (void *)m->parcel->local);
     }
-    EACH_END(m, g)
-    m->parcel->peer = address_resolve(owned, m->parcel->peer);
+    EACH_END (m, g) {
+        const char *known = address_resolve(&owned, m->parcel->peer);
+        m->parcel->is_peer_known = known != NULL;
+        m->parcel->peer = known ?: m->parcel->peer;
+    }
+    map_fini(&owned);
 }
 
 /* ---- origins ---- */
@@ -71,9 +75,9 @@ static uint64_t meaning_of(const struct generic_message *m)
 /* Evidence that an end is the origin of another, from the weakest to the strongest. */
 enum { MAY_BE = 1, IS_UNTAKEN = 2, SAME_DESTINATION = 4, SAME_SOURCE = 8, SAME_CONTENT = 16 };
 
-static unsigned hop_fit(const struct map *owned, const struct generic_parcel *send, const struct generic_parcel *got)
+static unsigned hop_fit(const struct generic_parcel *send, const struct generic_parcel *got)
 {
-    const bool is_for_other = send->peer != got->local && map_get(owned, map_text_key(send->peer));
+    const bool is_for_other = send->peer != got->local && send->is_peer_known;
     if (is_for_other)
         return 0;
     return MAY_BE | (*send->peer && send->peer == got->local ? SAME_DESTINATION : 0) |
@@ -87,21 +91,21 @@ static unsigned relay_fit(const struct generic_message *got, const struct generi
            (got->value[MEANS_RECEIVER] == send->value[MEANS_RECEIVER] ? SAME_DESTINATION : 0);
 }
 
-static unsigned fit_of(const struct map *owned, const struct generic_message *origin, const struct generic_message *m)
+static unsigned fit_of(const struct generic_message *origin, const struct generic_message *m)
 {
     if (is_send(origin) == is_send(m))
         return 0;
-    return is_send(m) ? relay_fit(origin, m) : hop_fit(owned, origin->parcel, m->parcel);
+    return is_send(m) ? relay_fit(origin, m) : hop_fit(origin->parcel, m->parcel);
 }
 
 /* Takes the latest end that fits best. The oldest would be wrong for ever after one loss. */
-static void origin_find(const struct map *owned, struct generic_message *m)
+static void origin_find(struct generic_message *m)
 {
     struct generic_parcel *p = m->parcel;
     unsigned best = 0;
     struct generic_message *equal = p->previous;
     for (size_t i = 0; equal && i < EQUALS_MOST; equal = equal->parcel->previous, i++) {
-        unsigned fit = fit_of(owned, equal, m);
+        unsigned fit = fit_of(equal, m);
         fit |= fit && !equal->parcel->is_taken ? IS_UNTAKEN : 0;
         if (fit > best) {
             best = fit;
@@ -113,15 +117,14 @@ static void origin_find(const struct map *owned, struct generic_message *m)
 }
 
 /* Equal messages that waited together are taken in the order in which they came. */
-static void origins_sort(const struct map *owned, struct generic_message *m)
+static void origins_sort(struct generic_message *m)
 {
     struct generic_message *other = m->parcel->previous;
     for (size_t i = 0; other && is_send(other) == is_send(m) && i < EQUALS_MOST; other = other->parcel->previous, i++) {
         struct generic_message *ours = m->parcel->origin, *theirs = other->parcel->origin;
         if (!ours || !theirs || theirs < ours)
             continue;
-        const bool are_alike = fit_of(owned, ours, m) == fit_of(owned, theirs, m) &&
-                               fit_of(owned, ours, other) == fit_of(owned, theirs, other);
+        const bool are_alike = fit_of(ours, m) == fit_of(theirs, m) && fit_of(ours, other) == fit_of(theirs, other);
         if (!are_alike)
             continue;
         m->parcel->origin = theirs;
@@ -137,31 +140,30 @@ static void equals_link(struct map *latest, uint64_t key, struct generic_message
 }
 
 /* The timeline waits only a bounded time for a send. */
-static void early_receive_adopt(const struct map *owned, struct generic_message *send)
+static void early_receive_adopt(struct generic_message *send)
 {
     struct generic_message *got = send->parcel->previous;
-    if (got && !is_send(got) && !got->parcel->origin && fit_of(owned, send, got)) {
+    if (got && !is_send(got) && !got->parcel->origin && fit_of(send, got)) {
         got->parcel->origin = send;
         send->parcel->is_taken = true;
     }
 }
 
 /* Only the receiver of a datagram sees the port that the kernel chose for its sender. */
-static void hops_find(struct generic *g, const struct map *owned)
+static void hops_find(struct generic *g)
 {
     struct map latest = {0}, chosen = {0};
-    EACH_END(m, g)
-    {
+    EACH_END (m, g) {
         struct generic_parcel *p = m->parcel;
         if (!*p->local)
             p->local = map_get(&chosen, p->file) ?: p->local;
         equals_link(&latest, KEY(p->channel, p->digest, meaning_of(m)), m);
         if (is_send(m)) {
-            early_receive_adopt(owned, m);
+            early_receive_adopt(m);
             continue;
         }
-        origin_find(owned, m);
-        origins_sort(owned, m);
+        origin_find(m);
+        origins_sort(m);
         if (p->origin && !*p->origin->parcel->local)
             map_put(&chosen, p->origin->parcel->file, (void *)p->peer);
     }
@@ -173,16 +175,15 @@ static void hops_find(struct generic *g, const struct map *owned)
 static void relays_find(struct generic *g)
 {
     struct map latest = {0};
-    EACH_END(m, g)
-    {
+    EACH_END (m, g) {
         struct generic_process *process = generic_process(g, m->parcel->process);
         if (process->is_author)
             continue;
         equals_link(&latest, KEY(m->parcel->process, meaning_of(m)), m);
         if (!is_send(m))
             continue;
-        origin_find(NULL, m);
-        origins_sort(NULL, m);
+        origin_find(m);
+        origins_sort(m);
         process->is_author = is_raft(m) && !m->parcel->origin;
         process->is_router = !process->is_author && (process->is_router || is_raft(m));
     }
@@ -322,28 +323,23 @@ static void lost_finish(struct generic *g, const struct routes *r, struct generi
 
 void generic_routes_find(struct generic *g)
 {
-    struct map owned = {0};
     struct routes r = {0};
-    addresses_resolve(g, &owned);
-    hops_find(g, &owned);
+    addresses_resolve(g);
+    hops_find(g);
     relays_find(g);
-    EACH_END(m, g)
-    {
+    EACH_END (m, g) {
         const bool shows_inbox = m->parcel->channel ? !is_send(m) : *m->parcel->local != '\0';
         if (shows_inbox && generic_process(g, m->parcel->process)->is_author)
             map_put(&r.inboxes, inbox_key(m->parcel, m->parcel->local), m);
     }
-    EACH_END(m, g)
-    {
+    EACH_END (m, g) {
         if (!is_send(m))
             receive_finish(g, &r, m);
     }
-    EACH_END(m, g)
-    {
+    EACH_END (m, g) {
         if (m->type && !m->received.order)
             lost_finish(g, &r, m);
     }
-    map_fini(&owned);
     map_fini(&r.inboxes);
     map_fini(&r.outlets);
     map_fini(&r.askers);

@@ -123,6 +123,41 @@ static void libraft_pre_vote_without_flag(void **state)
     walk_destroy(w);
 }
 
+static void success_note(void *is_success, const struct raft_fact *fact)
+{
+    if (fact->message && fact->message->type == RAFT_APPEND_ENTRIES_RESULT)
+        *(int *)is_success = fact->message->success;
+}
+
+/* None of these replies names a rejected index. */
+static void libraft_refusal_after_index_zero(void **state)
+{
+    static const struct {
+        uint64_t term, previous, reply_term;
+        int is_success;
+    } rows[] = {{2, 0, 2, true}, {2, 0, 5, false}, {3, 4, 5, true}, {5, 0, 5, true}};
+    int is_success;
+    struct walk *w = walk_create(&(struct walk_listener){.context = &is_success, .fact = success_note});
+    struct way *in = walk_test_way(w, FLOW_RECEIVED), *out = walk_test_way(w, FLOW_SENT);
+    const struct flow_at at = {.process = 1};
+    const uint64_t hello[] = {1, 7, 8, 'a'};
+    (void)state;
+    walk_way_bytes(w, in, (const uint8_t *)hello, sizeof hello, &at);
+    walk_way_bytes(w, out, (const uint8_t *)hello, sizeof hello, &at);
+    *in->sender = 0;
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        const uint64_t request[] = {1, 40, rows[i].term, rows[i].previous, 0, 0, 0};
+        const uint64_t reply[] = {2, 24, rows[i].reply_term, 0, 4};
+        is_success = -1;
+        walk_way_bytes(w, in, (const uint8_t *)request, sizeof request, &at);
+        walk_way_bytes(w, out, (const uint8_t *)reply, sizeof reply, &at);
+        assert_int_equal(is_success, rows[i].is_success);
+    }
+    walk_test_way_free(in);
+    walk_test_way_free(out);
+    walk_destroy(w);
+}
+
 static void libraft_snapshot(void **state)
 {
     (void)state;
@@ -487,6 +522,7 @@ int main(void)
         cmocka_unit_test(ovsdb_wire), cmocka_unit_test(ovsdb_election), cmocka_unit_test(ovsdb_log),
         cmocka_unit_test(ovsdb_pieces), cmocka_unit_test(libraft_wire),
         cmocka_unit_test(libraft_pre_vote_without_flag), cmocka_unit_test(libraft_snapshot),
+        cmocka_unit_test(libraft_refusal_after_index_zero),
         cmocka_unit_test(libraft_segment), cmocka_unit_test(libraft_metadata),
         cmocka_unit_test(libraft_loaded), cmocka_unit_test(libraft_truncated_at_once), cmocka_unit_test(libraft_loaded_in_part),
         cmocka_unit_test(libraft_numbers_by_the_new_name), cmocka_unit_test(ovsdb_loaded), cmocka_unit_test(libraft_pieces),
