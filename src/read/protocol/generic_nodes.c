@@ -69,7 +69,7 @@ static struct generic_node *node_of_process(struct generic *g, uint32_t number)
     const char *id = p->name ?: lowest_address(generic_process(g, first));
     snprintf(text, sizeof text, "process%u", first);
     /* A restarted node may speak before it listens, and be killed in between. */
-    const bool has_served = map_get(&g->nodes, map_text_key(id ?: text));
+    const bool has_served = (p->name || p->life) && map_get(&g->nodes, map_text_key(id ?: text));
     return p->is_server || has_served ? node_named(g, id ?: text) : NULL;
 }
 
@@ -161,11 +161,12 @@ static void lives_join(struct generic *g)
         if (*inbox && map_get(&firsts, map_text_key(inbox)))
             life_join(g, &firsts, map_text_key(inbox), m->received.at.process);
     }
-    for (size_t i = 0; i < g->processes.capacity; i++) {
-        const struct generic_process *p = g->processes.slot[i].value;
-        for (size_t k = 0; p && k < p->bounds; k++) {
-            if (map_get(&firsts, map_text_key(p->bound[k])))
-                life_join(g, &firsts, map_text_key(p->bound[k]), (uint32_t)g->processes.slot[i].key);
+    /* A test may bind the addresses of all its servers, to find free ports or to hand the sockets down. */
+    EACH_MESSAGE (m, g) {
+        const struct generic_process *p = generic_process(g, m->sent.at.process);
+        for (size_t i = 0; generic_is_request(m) && p->is_server && !p->life && i < p->bounds; i++) {
+            if (map_get(&firsts, map_text_key(p->bound[i])))
+                life_join(g, &firsts, map_text_key(p->bound[i]), m->sent.at.process);
         }
     }
     map_fini(&firsts);
