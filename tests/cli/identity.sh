@@ -46,6 +46,9 @@ cc -g -I"$root/include" -o server "$root/tests/cli/identity/server.c"
 clusters '[3]' one.drd './server 1 4 & ./server 2 4 & ./server 3 1; rm 3; ./server 3 1; wait'
 clusters '[3]' outage.drd 'all; rm 3; all'
 clusters '[3, 3]' next.drd 'all; rm 1 2 3; all'
+# Node 1 writes on after its directory was renamed. The next cluster creates a file with the same first path.
+moved='mkdir new; (cd new; exec ../server 1 2) & ./server 2 5 & sleep 1; mv new old; sleep 2; (cd old; exec ../server 1 1); wait'
+clusters '[2, 2]' moved.drd "$moved; rm -r old 2; sleep 1; $moved"
 clusters '[2]' daemon.drd './server 1 1 detach; DRD_NODE=n2 ./server 2 1 detach; sleep 2'
 expect 1 "$drd" diff outage.drd:n1 outage.drd:n3
 clusters '[2]' plain.drd './server 1 1 & DRD_NODE=n2 ./server 2 1; sleep 1'

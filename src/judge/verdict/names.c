@@ -124,7 +124,8 @@ bool verdict_names_legend(const struct verdict *v, char *out, size_t size)
     size_t length = 0;
     FILE *line = xopen_memstream(&text, &length);
     for (const struct short_name *n = names->item; n < names->item + names->count;) {
-        if (!*n->name) {
+        const bool is_later_life = n->event_base && !strchr(n->node, '/');
+        if (!*n->name || is_later_life) {
             n++;
             continue;
         }

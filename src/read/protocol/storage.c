@@ -69,10 +69,20 @@ static void link_add(struct storage_pass *pass, uint32_t writer, uint32_t reader
     *ARRAY_ADD(links->link, links->count) = (struct storage_link){writer, reader};
 }
 
+/* An open file keeps its old path if its directory is renamed, as etcd's wal.tmp is. So only the first write counts.
+ * Otherwise the next file with that path would inherit the writer. */
+static void open_file_own(struct storage_pass *pass, struct flow_file *file, uint32_t process)
+{
+    if ((uintptr_t)file->user == process)
+        return;
+    file->user = (void *)(uintptr_t)process;
+    file_own(pass, file->path, process);
+}
+
 static void on_written(void *context, const struct flow_write *write)
 {
     if (write->file->named)
-        file_own(context, write->file->path, write->done.process);
+        open_file_own(context, write->file, write->done.process);
 }
 
 static void on_read(void *context, const struct flow_read *read)
@@ -87,7 +97,7 @@ static void on_read(void *context, const struct flow_read *read)
             link_add(pass, file->writer[i], read->at.process);
     }
     if (!read->read_only) /* Writes through a shared mapping show in no system call. */
-        file_own(pass, read->file->path, read->at.process);
+        open_file_own(pass, read->file, read->at.process);
 }
 
 static void on_removed(void *context, const char *path, const struct flow_at *at)
@@ -99,8 +109,10 @@ static void on_removed(void *context, const char *path, const struct flow_at *at
 
 static void on_resized(void *context, struct flow_file *file, uint64_t size, const struct flow_at *at)
 {
-    if (!size && file->named)
-        on_removed(context, file->path, at);
+    if (size || !file->named)
+        return;
+    file->user = NULL;
+    on_removed(context, file->path, at);
 }
 
 static void file_move(struct storage_pass *pass, struct stored_file *file, size_t old_prefix, const char *new_prefix)

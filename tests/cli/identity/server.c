@@ -1,4 +1,4 @@
-/* server ID SECONDS [detach]: one life of a node. It adds an entry to those that its file counts. */
+/* server ID SECONDS [detach]: one life of a node. Its file has a byte for each entry. */
 #include <drd/drd.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,8 @@ int main(int count, char **word)
     rewind(file);
     for (uint64_t index = 1; fgetc(file) != EOF; index++)
         drd_append_entry(index, 1, "x", 1);
-    fclose(file);
     sleep((unsigned)strtoul(word[2], NULL, 10));
+    fputc('x', file);
+    fclose(file);
     return clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0}); /* It gives the simulated exit its time. */
 }
