@@ -26,8 +26,8 @@ struct delivery {
 
 static struct known_entry entry_held(const struct life *l, uint64_t index)
 {
-    const size_t at = life_log_place(l, index);
-    return at < l->entries && l->log[at].index == index ? l->log[at] : (struct known_entry){0};
+    const size_t at = sample_log_place(&l->log, index);
+    return at < l->log.entries && l->log.entry[at].index == index ? l->log.entry[at] : (struct known_entry){0};
 }
 
 /* An entry without a term stands for all entries up to its index. */
@@ -46,11 +46,11 @@ static void apply_report(struct action *a, struct raft_entry e)
 static uint64_t resumed_snapshot(const struct action *a, uint64_t index)
 {
     const struct life *l = a->life;
-    const uint64_t compacted = MAX(l->snapshot, l->raw_first ? l->raw_first - 1 : 0);
+    const uint64_t compacted = MAX(l->log.snapshot, l->raw_first ? l->raw_first - 1 : 0);
     const uint64_t before = index - 1;
     if (!l->applied || before == l->applied)
         return 0;
-    if (before == l->offered || (before == l->snapshot && !probe_file_has(a->file, WORD_restores)))
+    if (before == l->offered || (before == l->log.snapshot && !probe_file_has(a->file, WORD_restores)))
         return before;
     return MIN(before, compacted) > l->applied ? MIN(before, compacted) : 0;
 }
@@ -59,7 +59,7 @@ static uint64_t resumed_snapshot(const struct action *a, uint64_t index)
 static bool is_snapshot(const struct action *a, const struct delivery *d)
 {
     const bool is_of_log = d->entry.digest == entry_held(a->life, d->entry.index).digest;
-    const bool may_be_snapshot = a->file->is_guessed && d->entry.index == a->life->snapshot && !is_of_log;
+    const bool may_be_snapshot = a->file->is_guessed && d->entry.index == a->life->log.snapshot && !is_of_log;
     return d->statement->word == WORD_restores || !d->entry.term || may_be_snapshot;
 }
 
@@ -68,12 +68,12 @@ static void fact_report(struct action *a, struct delivery *d)
     struct life *l = a->life;
     const uint64_t index = d->entry.index;
     d->entry.term = entry_held(l, index).term;
-    if (!d->entry.term && index <= l->snapshot)
+    if (!d->entry.term && index <= l->log.snapshot)
         d->entry.term = log_committed_term(a, index);
 
     if (is_snapshot(a, d)) {
         l->offered = index;
-        if (index != l->snapshot || index <= l->applied) /* The state machine may refuse it, or ignore it. */
+        if (index != l->log.snapshot || index <= l->applied) /* The state machine may refuse it, or ignore it. */
             return;
         d->entry = (struct raft_entry){index, .type = '?'};
     } else {
@@ -117,7 +117,7 @@ bool delivery_see(struct action *a, const struct statement *s)
     if (!a->hit->reader->read || !d.entry.index)
         return true;
 
-    const uint64_t sampled = s->word == WORD_restores ? l->snapshot : l->commit;
+    const uint64_t sampled = s->word == WORD_restores ? l->log.snapshot : l->commit;
     d.is_waiting = !l->is_announced || l->waiting || d.entry.index > sampled;
     if (!d.is_waiting)
         delivery_report(a, &d);

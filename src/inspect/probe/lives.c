@@ -163,7 +163,7 @@ bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_s
 void life_fini(struct life *l)
 {
     free(l->members);
-    free(l->log);
+    free(l->log.entry);
     free(l->raw_log.data);
     free(l->peer);
 }

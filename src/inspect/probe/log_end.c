@@ -2,16 +2,7 @@
  * from the other nodes of the process: by Log Matching, two logs with the same entry are equal up to that entry. */
 #include "probe/log_end.h"
 
-#include "util/search.h"
-
 #define JUMP_MOST (1u << 20) /* entries. A field may hold anything. */
-
-/* 0 if the entry is not known. */
-static uint64_t term_at(const struct life *l, uint64_t index)
-{
-    const size_t at = COUNT_BEFORE(i, l->entries, l->log[i].index < index);
-    return at < l->entries && l->log[at].index == index ? l->log[at].term : 0;
-}
 
 static bool is_in_cluster(const struct life *l, const struct life *other)
 {
@@ -22,7 +13,8 @@ uint64_t log_committed_term(const struct action *a, uint64_t index)
 {
     for (size_t i = a->nodes->lives; i-- > 0;) {
         const struct life *other = a->nodes->life[i];
-        const uint64_t term = other->commit >= index && is_in_cluster(a->life, other) ? term_at(other, index) : 0;
+        const uint64_t term =
+            other->commit >= index && is_in_cluster(a->life, other) ? sample_log_term(&other->log, index) : 0;
         if (term)
             return term;
     }
@@ -33,7 +25,7 @@ static const struct life *holder_find(const struct action *a, uint64_t index, ui
 {
     for (size_t i = a->nodes->lives; i-- > 0;) {
         const struct life *other = a->nodes->life[i];
-        if (is_in_cluster(a->life, other) && term_at(other, index) == term)
+        if (is_in_cluster(a->life, other) && sample_log_term(&other->log, index) == term)
             return other;
     }
     return NULL;
@@ -42,10 +34,11 @@ static const struct life *holder_find(const struct action *a, uint64_t index, ui
 static void entries_copy(struct action *a, const struct life *holder, uint64_t last)
 {
     uint64_t same = last;
-    while (same > a->life->snapshot && term_at(holder, same) && term_at(holder, same) != term_at(a->life, same))
+    while (same > a->life->log.snapshot && sample_log_term(&holder->log, same) &&
+           sample_log_term(&holder->log, same) != sample_log_term(&a->life->log, same))
         same--;
     for (uint64_t index = same + 1; index <= last; index++)
-        action_holds(a, index, term_at(holder, index));
+        action_holds(a, index, sample_log_term(&holder->log, index));
 }
 
 /* A program sets the index and the term one after the other, and a sample may come in between. So a pair that no node
@@ -75,12 +68,12 @@ bool log_end_report(struct action *a, uint64_t last, uint64_t term)
         return true;
     term = term ? term : log_committed_term(a, last);
     if (!term) { /* The first configuration may be of no term. */
-        l->log_end = l->entries ? l->log_end : last;
-        return !l->entries;
+        l->log_end = l->log.entries ? l->log_end : last;
+        return !l->log.entries;
     }
 
-    const struct life *holder = term_at(l, last) == term ? l : holder_find(a, last, term);
-    const bool is_torn = holder && holder != l && l->led == l->term && term < l->term && l->entries;
+    const struct life *holder = sample_log_term(&l->log, last) == term ? l : holder_find(a, last, term);
+    const bool is_torn = holder && holder != l && l->led == l->term && term < l->term && l->log.entries;
     if (is_torn || (!holder && !new_entries_report(a, last, term)))
         return false;
     if (holder)

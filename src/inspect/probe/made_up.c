@@ -60,8 +60,8 @@ static struct peers peers_look(const struct action *a)
 static bool has_foreign_entry(const struct action *a, bool is_first)
 {
     const struct life *l = a->life;
-    for (size_t i = is_first || !l->entries ? 0 : l->entries - 1; i < l->entries; i++) {
-        if (!has_campaign(a, l->log[i].term))
+    for (size_t i = is_first || !l->log.entries ? 0 : l->log.entries - 1; i < l->log.entries; i++) {
+        if (!has_campaign(a, l->log.entry[i].term))
             return true;
     }
     return false;
@@ -85,7 +85,7 @@ static bool is_made_up(struct action *a, bool is_first, bool has_begun_to_lead)
     const bool stands = l->role != FOLLOWER || l->had_candidate_value || l->stood == l->term || may_stand;
     const bool was_elected = has_campaign(a, l->term);
     const struct peers p = has_new_term || has_begun_to_lead ? peers_look(a) : (struct peers){0};
-    const bool founds = is_first && !p.have_spoken && l->entries <= 1; /* A cluster may begin in any term. */
+    const bool founds = is_first && !p.have_spoken && l->log.entries <= 1; /* A cluster may begin in any term. */
     if ((has_new_term && founds) || stands)
         map_put(&a->nodes->now->campaigns, campaign_key(l, l->term), l);
 
@@ -144,8 +144,9 @@ void made_up_check(struct action *a, size_t first_fact, bool is_first, bool has_
         l->led_before = led_before(a);
     if (can_tell && has_begun_to_lead && is_elected_by_newcomers(a))
         action_abandon(a, first_fact, REPLACED);
-    l->has_started_bare |= is_first && a->file->is_guessed && l->term <= BOOTSTRAP_TERM && !l->entries && !l->commit;
-    l->has_had_entries |= l->entries || l->commit;
+    l->has_started_bare |=
+        is_first && a->file->is_guessed && l->term <= BOOTSTRAP_TERM && !l->log.entries && !l->commit;
+    l->has_had_entries |= l->log.entries || l->commit;
     l->highest_term = l->term > l->highest_term ? l->term : l->highest_term;
 }
 

@@ -5,10 +5,7 @@
 #include "probe/file.h"
 #include "probe/session.h"
 #include "probe/tests.h"
-
-struct known_entry {
-    uint64_t index, term, digest;
-};
+#include "protocol/sample_log.h"
 
 /* One life of a node: a struct of the program, from `born` to `gone`. */
 struct life {
@@ -37,7 +34,7 @@ struct life {
     size_t abandoned; /* 1 + the number of the first fact that is dropped; else 0 */
 
     /* What was reported last. */
-    uint64_t term, commit, snapshot, applied, vote_term, stood, led;
+    uint64_t term, commit, applied, vote_term, stood, led;
     uint64_t highest_term;
     uint64_t led_before; /* of a node with a new id: the highest term that had a leader before it came */
     uint64_t sent_term;  /* the highest in a message */
@@ -46,8 +43,7 @@ struct life {
     int role;
     bool had_leader_value, had_candidate_value;
     char *members;
-    struct known_entry *log; /* ascending */
-    size_t entries, room;
+    struct sample_log log;
     struct buffer raw_log; /* the bytes of `log` at the last sample */
     uint64_t raw_first, raw_count;
     uint64_t raw_led;         /* the term that it led then; else 0 */

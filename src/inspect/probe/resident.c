@@ -53,8 +53,8 @@ static struct life *life_copy(struct tracer *t, const struct life *address, cons
     l->process = p;
     l->type = NULL;
     l->members = NULL;
-    l->log = NULL;
-    l->entries = l->room = l->group = 0;
+    l->log.entry = NULL;
+    l->log.entries = l->log.room = l->group = 0;
     l->raw_log = (struct buffer){0};
     TERMINATE(l->id);
     TERMINATE(l->group_name);

@@ -248,7 +248,7 @@ static bool is_restarted(const struct action *a)
 {
     for (size_t i = 0; i < a->nodes->lives && a->nodes->life[i] != a->life; i++) {
         const struct life *earlier = a->nodes->life[i];
-        if (earlier->entries && text_is(earlier->id, a->life->id) && lives_are_related(earlier, a->life))
+        if (earlier->log.entries && text_is(earlier->id, a->life->id) && lives_are_related(earlier, a->life))
             return true;
     }
     return false;
@@ -282,7 +282,7 @@ static bool is_misnumbered(const struct action *a, const struct raw_list *list, 
     const bool is_prefix = list->first == l->raw_first && list->count && !memcmp(old, list->bytes, list->count * size);
     const bool keeps_last = list->count && !is_prefix && !memcmp(old + (had - 1) * size, last, size);
     const bool stays_leader = l->role == LEADER && l->raw_led == l->term;
-    if (stays_leader && list->first != l->raw_first && l->snapshot > commit)
+    if (stays_leader && list->first != l->raw_first && l->log.snapshot > commit)
         return true;
     if (list->first + list->count == l->raw_first + had)
         return commit < l->commit && l->commit - commit == list->first - l->raw_first;
@@ -306,12 +306,12 @@ static void log_abandon(struct action *a, const struct sample *now)
 static void unseen_snapshot_report(struct action *a, const struct sample *now, uint64_t index)
 {
     const struct life *l = a->life;
-    if (!a->file->is_guessed || !a->hit->reader->read || l->is_gone || index <= l->snapshot || index > INT64_MAX)
+    if (!a->file->is_guessed || !a->hit->reader->read || l->is_gone || index <= l->log.snapshot || index > INT64_MAX)
         return;
 
     const uint64_t term = log_committed_term(a, index);
-    const size_t uncommitted = life_log_place(l, MAX(l->commit, l->snapshot) + 1);
-    const bool may_have_replaced = uncommitted < l->entries && l->log[uncommitted].index <= index;
+    const size_t uncommitted = sample_log_place(&l->log, MAX(l->commit, l->log.snapshot) + 1);
+    const bool may_have_replaced = uncommitted < l->log.entries && l->log.entry[uncommitted].index <= index;
     if (term)
         action_snapshot(a, index, term);
     else if (may_have_replaced && l->role != LEADER)
@@ -334,8 +334,8 @@ static bool is_long_and_idle(struct action *a, const struct sample *now, uint64_
 
 static bool holds_index(const struct life *l, uint64_t index)
 {
-    const size_t at = life_log_place(l, index);
-    return index > l->snapshot && at < l->entries && l->log[at].index == index;
+    const size_t at = sample_log_place(&l->log, index);
+    return index > l->log.snapshot && at < l->log.entries && l->log.entry[at].index == index;
 }
 
 /* How many elements at the start of a long list are not read again. Reading all at each change is quadratic. Only a bug
@@ -403,7 +403,7 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
         else
             action_append(a, &entry);
     }
-    if (first + count > l->snapshot)
+    if (first + count > l->log.snapshot)
         action_truncate(a, first + count - 1);
     l->raw_first = first;
     l->raw_count = count;
@@ -450,7 +450,7 @@ static bool is_commit_early(const struct action *a, const struct sample *now)
     const struct life *l = a->life;
     if (!(a->file->dialect >> PROBED_FLAG_shows_late & 1) || l->role == LEADER || !now->has_list)
         return false;
-    return !holds_index(l, now->commit) || l->log[life_log_place(l, now->commit)].term != now->term;
+    return !holds_index(l, now->commit) || l->log.entry[sample_log_place(&l->log, now->commit)].term != now->term;
 }
 
 /* In the order in which the changes can have happened. */

@@ -13,7 +13,6 @@
 #include "protocol/facts.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
-#include "util/search.h"
 #include "util/text.h"
 #include "values/rust_value.h"
 
@@ -299,33 +298,19 @@ static bool grant_report(struct action *a, const struct statement *s)
     return true;
 }
 
-size_t life_log_place(const struct life *l, uint64_t index)
+static void log_fact_add(void *action, const struct raft_fact *f)
 {
-    return COUNT_BEFORE(i, l->entries, l->log[i].index < index);
+    action_fact(action, *f);
 }
 
 void action_truncate(struct action *a, uint64_t last)
 {
-    struct life *l = a->life;
-    const size_t kept = life_log_place(l, last + 1);
-    if (kept < l->entries)
-        action_fact(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = last});
-    l->entries = kept;
+    sample_log_truncate(&a->life->log, last, (struct fact_sink){log_fact_add, a});
 }
 
 void action_snapshot(struct action *a, uint64_t index, uint64_t term)
 {
-    struct life *l = a->life;
-    const size_t at = life_log_place(l, index);
-    if (index <= l->snapshot || !term)
-        return;
-    l->snapshot = index;
-    if (at == l->entries || l->log[at].index != index || l->log[at].term != term)
-        l->entries = 0;
-    action_fact(a, (struct raft_fact){.kind = RAFT_FACT_SNAPSHOT,
-                                      .index = index,
-                                      .term = term,
-                                      .entry = {.index = index, .term = term, .type = '?'}});
+    sample_log_snapshot(&a->life->log, index, term, (struct fact_sink){log_fact_add, a});
 }
 
 /* A struct in an interface arrives as a map if it was sent as JSON, and would differ from the leader's. */
@@ -382,16 +367,7 @@ bool action_entry_read(struct action *a, struct value element, uint64_t index, s
 
 void action_append(struct action *a, const struct raft_entry *e)
 {
-    struct life *l = a->life;
-    const size_t at = life_log_place(l, e->index);
-    const bool is_held = at < l->entries && l->log[at].index == e->index;
-    if (!e->term || e->index <= l->snapshot ||
-        (is_held && l->log[at].term == e->term && (l->log[at].digest == e->digest || e->type == '?')))
-        return;
-    action_truncate(a, e->index - 1);
-    ARRAY_GROW(l->log, l->entries + 1, l->room);
-    l->log[l->entries++] = (struct known_entry){e->index, e->term, e->digest};
-    action_fact(a, (struct raft_fact){.kind = RAFT_FACT_APPEND, .index = e->index, .term = e->term, .entry = *e});
+    sample_log_append(&a->life->log, e, (struct fact_sink){log_fact_add, a});
 }
 
 void action_holds(struct action *a, uint64_t index, uint64_t term)
@@ -413,7 +389,7 @@ static bool holds_report(struct action *a, const struct statement *s)
 
 static uint64_t last_known(const struct life *l)
 {
-    return l->entries ? l->log[l->entries - 1].index : l->snapshot;
+    return l->log.entries ? l->log.entry[l->log.entries - 1].index : l->log.snapshot;
 }
 
 static void range_report(struct action *a, enum raft_fact_kind kind, uint64_t first, uint64_t last)
@@ -426,7 +402,7 @@ static void range_report(struct action *a, enum raft_fact_kind kind, uint64_t fi
 static void end_report(struct action *a, uint64_t last)
 {
     struct life *l = a->life;
-    range_report(a, RAFT_FACT_MISSING, last + 1, MAX(l->entries ? last_known(l) : 0, l->expected));
+    range_report(a, RAFT_FACT_MISSING, last + 1, MAX(l->log.entries ? last_known(l) : 0, l->expected));
     l->expected = 0;
     action_truncate(a, last);
 }
@@ -639,7 +615,7 @@ bool action_report(struct action *a, const struct statement *s, void *context)
         range_report(a, RAFT_FACT_MISSING, first, first);
     if (s->word == WORD_ends)
         end_report(a, first);
-    if (s->word == WORD_snapshot && first > a->life->snapshot)
+    if (s->word == WORD_snapshot && first > a->life->log.snapshot)
         action_snapshot(a, first, s->value[1] ? second : log_committed_term(a, first));
     if (s->word == WORD_apply) {
         action_fact(a, (struct raft_fact){.kind = RAFT_FACT_APPLY,

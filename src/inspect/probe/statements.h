@@ -17,7 +17,6 @@ void action_delete(struct action *a);
 void action_vote_clear(struct action *a, uint64_t term);
 void life_peer_add(struct life *l, const char *id);
 void action_vote(struct action *a, const char *candidate, uint64_t term);
-size_t life_log_place(const struct life *l, uint64_t index);
 void action_truncate(struct action *a, uint64_t last);
 void action_snapshot(struct action *a, uint64_t index, uint64_t term);
 /* Fills in the type, digest and text of an entry. They stay as they are if its content differs between nodes. */
