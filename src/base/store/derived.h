@@ -11,6 +11,8 @@ enum derived_kind {
     DERIVED_FACT = 1,       /* a probed fact: protocol/probed.h */
     DERIVED_PLAIN_TEXT = 2, /* bytes of a connection before encryption; `position` is their offset */
     DERIVED_GENERIC = 3,    /* messages that were read by their field names: protocol/generic.h */
+    DERIVED_STATE = 4,      /* a fact of a printed line: protocol/state.h */
+    DERIVED_JOIN = 5,       /* the ids that two sources give a node: protocol/source_join.h */
 };
 
 struct derived_record {

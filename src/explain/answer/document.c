@@ -88,6 +88,10 @@ static void note_sections(struct doc *d, const struct verdict *v)
         doc_section(d, SECTION_NOTE);
         doc_line(d, "The source lines are from this checkout. The run may be of another version.");
     }
+    if (v->line_warnings)
+        doc_section(d, SECTION_NOTE);
+    for (size_t i = 0; v->line_warnings && v->line_warnings[i]; i++)
+        doc_line(d, "warning: %s.", v->line_warnings[i]);
     if (*v->cut_short) {
         doc_section(d, SECTION_NOTE);
         doc_line(d, "%s.", v->cut_short);

@@ -269,6 +269,8 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
     char lowered[LOWERED_TEXT];
     if (v->lowered.result == LOWERING_DONE) /* A full screen keeps its first note longest. */
         diagnostic_note(d, NOTE_DETAIL, "%s", lowered_text(&v->lowered, lowered));
+    if (v->line_warnings)
+        diagnostic_note(d, NOTE_DETAIL, "DRD could not use all of the printed state: see NOTE below");
     if (*v->cut_short)
         diagnostic_note(d, NOTE_DETAIL, "%s", v->cut_short);
     if (*v->raft_seen.guessed && (v->finding || v->cause.rule_break))

@@ -303,6 +303,8 @@ static void json_gaps(struct json_writer *j, const struct verdict *v)
     jw_put_array(j, "not_seen");
     for (size_t i = 0; i < v->gaps; i++)
         jw_string(j, v->gap[i].text);
+    for (size_t i = 0; v->line_warnings && v->line_warnings[i]; i++)
+        jw_string(j, v->line_warnings[i]);
     if (*v->cut_short)
         jw_string(j, v->cut_short);
     jw_end(j);

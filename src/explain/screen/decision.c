@@ -52,7 +52,10 @@ void decision_describe(struct diagnostic *d, const struct verdict *v)
     }
     const struct replay_frame *place = &v->frame[first];
     const struct excerpt *caller = v->excerpt ? v->excerpt->called_by : NULL;
-    if (verdict_site_words(v))
+    if (v->is_print_stack)
+        diagnostic_place(d, place, v->excerpt, "the state was printed here; the bug is elsewhere%s%s",
+                         *callers ? ", perhaps in a caller: " : "", callers);
+    else if (verdict_site_words(v))
         diagnostic_place(d, place, v->excerpt, "the %s that shows it; the bug may be %s%s", verdict_site_words(v),
                          *callers ? "in a caller: " : "elsewhere", callers);
     else if (decision_place_words(v->place))

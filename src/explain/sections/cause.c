@@ -120,7 +120,9 @@ void decision_source_section(struct doc *d, const struct verdict *v)
         stack_say(d, v, first);
     if (v->frames && decision_place_words(v->place))
         doc_say(d, DOC_FAINT, NULL, "%s", decision_place_words(v->place));
-    if (verdict_site_words(v))
+    if (v->frames && v->is_print_stack)
+        doc_say(d, DOC_FAINT, NULL, "The state was printed here. The node made its decision earlier.");
+    else if (verdict_site_words(v))
         doc_say(d, DOC_FAINT, NULL, "This is the stack of the %s. The bug may be elsewhere.", verdict_site_words(v));
 
     const bool has_line = v->frames && v->frame[first].line;

@@ -328,14 +328,14 @@ static bool facts_store(const struct probe_request *r, struct nodes *n, bool has
         f.life = fact->life;
         f.is_whole = n->mode[p - r->process] == PROBE_ALL;
         if (f.is_whole && (!i || n->fact[i - 1].life->process != p))
-            record[count++] = (struct derived_record){p->number, .channel = PROBED_REPLACES};
+            record[count++] = (struct derived_record){p->number, .channel = PROBED_WHOLE};
         facts_decode(n->encoded.data + fact->at, fact->length, version, fact_finish, &f);
         record[count++] =
             (struct derived_record){p->number, fact->event, PROBED_STATED, (uint64_t)version, NULL, f.out.length - at};
     }
     for (size_t i = 0; i < r->processes; i++) {
         if (n->mode[i] == PROBE_ALL && has_ended_early(n, &r->process[i]))
-            record[count++] = (struct derived_record){r->process[i].number, .channel = PROBED_REPLACES};
+            record[count++] = (struct derived_record){r->process[i].number, .channel = PROBED_WHOLE};
     }
     for (size_t i = 0, at = 0; i < count; at += record[i++].length)
         record[i].data = f.out.data + at;

@@ -12,6 +12,7 @@
 #include "protocol/client.h"
 #include "protocol/facts.h"
 #include "protocol/probed.h"
+#include "protocol/sources.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "values/rust_value.h"
@@ -189,11 +190,9 @@ static void encode(struct action *a, struct raft_fact f)
 void action_fact(struct action *a, struct raft_fact f)
 {
     struct life *l = a->life;
-    const bool is_jump = f.kind == RAFT_FACT_SNAPSHOT && f.index > l->applied;
-    const bool is_of_client = f.message && f.message->type >= RAFT_CLIENT_REQUEST;
     if (!a->hit->reader->read)
         return;
-    if (a->mode == PROBE_APPLIES && f.kind != RAFT_FACT_APPLY && !is_jump && !is_of_client)
+    if (a->mode == PROBE_APPLIES && !sources_adapter_lacks(&f, l->applied))
         return;
     if (!l->is_announced && a->mode == PROBE_ALL) {
         l->born = a->nodes->facts;

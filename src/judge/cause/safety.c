@@ -7,6 +7,7 @@
 #include "cause/decision.h"
 #include "cause/mark_stack.h"
 #include "protocol/probed.h"
+#include "protocol/state.h"
 #include "util/alloc.h"
 #include "util/installed.h"
 
@@ -14,9 +15,10 @@
 
 static bool has_marks(const struct raft_shared *shared, uint32_t process)
 {
+    static const char *const stating[] = {"mark", PROBED_PROTOCOL, STATE_PROTOCOL, NULL};
     for (size_t i = 0; i < shared->members; i++) {
         const char *protocol = shared->member[i].protocol;
-        if (shared->member[i].process == process && (!strcmp(protocol, "mark") || !strcmp(protocol, PROBED_PROTOCOL)))
+        if (shared->member[i].process == process && text_is_any(protocol, stating))
             return true;
     }
     return false;
@@ -398,13 +400,17 @@ static bool java_source(struct verdict *v, struct store *s, const struct raft_wi
 bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct drd_error *e)
 {
     const struct raft_break *b = v->cause.rule_break;
-    if ((b && (b->unrecorded || java_source(v, s, &b->at))) || decision_source(v, s, w) || !b)
+    if (b && (b->unrecorded || java_source(v, s, &b->at)))
+        return true;
+    const bool is_printed = b && !decision_is_probed(v) && state_is_printed_at(s, b->at.process, b->at.sequence);
+    if ((!is_printed && decision_source(v, s, w)) || !b)
         return true;
     if (!replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) ||
         !replay_site_of(s, b->at.process, v->acting, &v->site, e) ||
         !replay_frames(s, v->process, v->processes, b->at.process, v->acting, v->frame, FRAMES_MAX, &v->frames,
                        v->frames_note, e))
         return false;
+    v->is_print_stack = is_printed || state_is_printed_at(s, b->at.process, v->acting);
 
     /* The stack of a JVM's mark shows DRD's own agent, and no Java method. */
     if (v->frames && !strcmp(v->frame[0].object, INSTALLED_JVM_AGENT)) {

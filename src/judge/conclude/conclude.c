@@ -544,6 +544,8 @@ void verdict_fini(struct verdict *v)
     v->checked = NULL;
     promise_free(v->promise);
     v->promise = NULL;
+    words_free(v->line_warnings);
+    v->line_warnings = NULL;
     free(v->unchecked);
     v->unchecked = NULL;
     free(v->refusals);

@@ -6,6 +6,7 @@
 #include "guess/guess.h"
 #include "guess/series.h"
 #include "protocol/probed.h"
+#include "protocol/sources.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "util/alloc.h"
@@ -142,7 +143,7 @@ bool guessing_hide(struct conclusion *c, struct store *s, struct guessing *state
 {
     if (state->has_hidden)
         unread_note(&c->verdict, REFUSAL);
-    if (!has_guessed_facts(s) || !is_refused(s) || generic_is_used(s))
+    if (!has_guessed_facts(s) || !is_refused(s) || !sources_use_probes(s))
         return false;
     derived_hide(s, true);
     state->has_hidden = true;

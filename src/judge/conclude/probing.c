@@ -8,6 +8,8 @@
 #include "probe/probe.h"
 #include "protocol/plain_text.h"
 #include "protocol/probed.h"
+#include "protocol/sources.h"
+#include "protocol/state.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "store/redact.h"
@@ -148,7 +150,7 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
     const struct raft_model *m = c->model;
     const bool is_probed = store_fact(r.store, PROBED_FACT, NULL, 0);
     const bool is_unseen = !m->messages && !has_led(m);
-    const bool is_generic = generic_is_used(r.store); /* Probes see more. */
+    const bool is_generic = sources_lack_state(r.store); /* Probes see more. */
     const bool is_blind =
         is_generic || (v->status == VERDICT_UNKNOWN && !v->finding && (is_unseen || m->shared.processes));
     const bool is_unexplained = conclusion_is_red(c) && (!v->cause.rule_break || v->cause.rule_break->is_latent);
@@ -199,23 +201,26 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
 {
     const struct probe_request r = request_for(c, run, wanted);
     /* An adapter may take a project's own protobuf messages for those of a library. */
-    const bool is_needed = !c->model->nodes || has_test_program(c->model) || generic_is_used(run->store);
+    const bool is_needed = !c->model->nodes || has_test_program(c->model) || sources_lack_state(run->store);
     const bool is_applied = guessing_extend(c, &r, is_needed, guessing);
     progress_finish(&bar);
     return is_applied;
 }
 
-/* Messages are read by their field names if no probes apply, if those found no node, or if a guess found no leader. */
-static bool generic_extend(struct conclusion *c, struct store *s)
+/* Probes give way to the other sources if they found no node, or if a guess found no leader. */
+static bool sources_extend(struct conclusion *c, struct store *s)
 {
-    if (!store_fact(s, PROBED_FACT, NULL, 0))
-        return generic_derive(s, &c->hint);
+    if (!sources_use_probes(s))
+        return sources_derive(s, &c->hint);
     const bool lacks_leader = c->model->has_wrong_roles || !(c->verdict.raft_seen.parts & PART_LEADERS);
     const bool is_poor = !c->model->nodes || (*c->verdict.raft_seen.guessed && lacks_leader && !c->verdict.finding);
-    if (!is_poor || generic_is_used(s))
+    if (is_poor)
+        c->hint.has_probed_state = c->hint.has_probed_messages = false;
+    else if (c->model->shared.processes && !c->hint.has_lines) /* No join could match these nodes. */
         return false;
-    generic_derive(s, &c->hint);
-    if (!generic_prefer(s))
+
+    const bool has_new_facts = sources_derive(s, &c->hint);
+    if (!has_new_facts && !(is_poor && sources_drop_probes(s)))
         return false;
     former_names_keep(c, s);
     return true;
@@ -271,11 +276,13 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsi
         fingerprint_aliases_add(c, former);
     if (guessing_hide(c, run->store, guessing))
         return true;
+    if (c->hint.has_lines && sources_derive(run->store, &c->hint)) /* Printed lines cost no replay. */
+        return true;
     const bool is_unchecked = c->verdict.is_service && !c->model->nodes;
     if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY && !is_unchecked)
         return false;
     if (can_replay(run->store) && (tls_extend(c, run, wanted) || files_extend(c, run, wanted) ||
-                                   guess_extend(c, run, wanted, guessing) || generic_extend(c, run->store)))
+                                   guess_extend(c, run, wanted, guessing) || sources_extend(c, run->store)))
         return true;
     if (!c->model->nodes && !c->verdict.is_unread && !c->model->shared.nobodys && store_has(run->store, STORE_STREAMS))
         library_report(&c->verdict, run);
@@ -311,13 +318,21 @@ static void notes_add(struct verdict *v, char *notes)
     free(notes);
 }
 
+static void lines_note(struct verdict *v, struct store *s)
+{
+    v->line_warnings = sources_warnings(s);
+    if (!state_summary_load(s).has_gaps || !v->model->nodes)
+        return;
+    verdict_gap_add(v, true, "what the nodes did while their state lines were unreadable");
+    if (v->status == VERDICT_NONE)
+        v->status = VERDICT_UNKNOWN;
+}
+
 void probing_note(struct conclusion *c, struct store *s)
 {
-    if (generic_is_used(s)) {
-        notes_add(&c->verdict, generic_notes(s, false));
-        return;
-    }
-    if (derived_is_hidden(s) || !store_fact(s, PROBED_FACT, NULL, 0))
+    notes_add(&c->verdict, sources_notes(s));
+    lines_note(&c->verdict, s);
+    if (!sources_use_probes(s))
         return;
     notes_add(&c->verdict, probe_notes(s));
     store_fact(s, PROBE_LEGEND_FACT, c->verdict.numbers_legend, sizeof c->verdict.numbers_legend);

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "protocol/probed.h"
+#include "protocol/source_join.h"
 #include "util/text.h"
 
 /* ---- the node of a fact ---- */
@@ -91,7 +92,7 @@ static bool cluster_ended(struct raft_model *m, size_t cluster, const struct raf
 /* The protocol that a fact is of; NULL: it may be any. */
 static const char *protocol_of(const struct raft_fact *fact)
 {
-    bool is_any = !fact->protocol || !strcmp(fact->protocol, "mark") || !strcmp(fact->protocol, "process");
+    bool is_any = !fact->protocol || (source_of(fact) != SOURCE_WIRE && !fact_is_probed(fact));
     return is_any ? NULL : fact->protocol;
 }
 

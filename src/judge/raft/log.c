@@ -4,8 +4,6 @@
 
 #include "util/alloc.h"
 
-/* A log that goes on this far behind its end was cut by something unseen (a snapshot): what is between is unknown. */
-#define LOG_JUMP 65536
 /* Different entries at one index that are told apart. More are an attack or a damaged file. */
 #define ENTRY_VARIANTS 64
 
@@ -77,6 +75,14 @@ static void entry_describe(struct raft_variant *v, const struct raft_entry *e, c
         v->type = e->type;
 }
 
+/* Two leaders of a term create different entries. One that only the other source has shown would fit any content. */
+static struct raft_variant *entry_of_digest(struct raft_variant *v, const struct raft_entry *e, const char *protocol)
+{
+    while (v && (v->term != e->term || !raft_variant_shows(v, e->digest, protocol)))
+        v = v->next;
+    return v;
+}
+
 struct raft_variant *entry_find(struct step *s, uint64_t index, const struct raft_entry *entry)
 {
     if (!index || !entry->term)
@@ -85,7 +91,12 @@ struct raft_variant *entry_find(struct step *s, uint64_t index, const struct raf
     if (!*place)
         entry_revive(s->cluster, index);
     size_t count = 0;
+    struct raft_variant *same = s->node->is_sampled ? entry_of_digest(*place, entry, s->fact->protocol) : NULL;
     const struct raft_slot *own = raft_node_slot(s->node, index);
+    if (same) {
+        entry_describe(same, entry, s->fact->protocol);
+        return same;
+    }
     if (own && own->variant->term == entry->term && raft_variant_is(own->variant, entry, s->fact->protocol)) {
         entry_describe(own->variant, entry, s->fact->protocol); /* what the node holds there, told once more */
         return own->variant;

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
 #include "protocol/mark.h"
 #include "protocol/probed.h"
@@ -244,6 +245,7 @@ static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *f
     }
     n->incarnation = p->incarnation;
     n->process = p->number;
+    n->is_sampled |= fact->is_sampled && fact->kind != RAFT_FACT_COMMITTED;
     n->speaks |=
         !on_disk(fact) && !fact_is_incident(fact) && fact->kind != RAFT_FACT_TRUNCATE && fact->kind != RAFT_FACT_SNAPSHOT;
     return n;
@@ -352,6 +354,35 @@ static void fact_missing(struct step *s)
         log_cut(s->node, s->fact->index - 1);
     else if (slot)
         *slot = (struct raft_slot){0};
+}
+
+/* A message may have shown some of these entries since. No leader replaces an entry of the node's own term. */
+static void fact_unprinted(struct step *s)
+{
+    struct raft_node *n = s->node;
+    const uint64_t last = s->fact->entry.index;
+    if (last > n->last + LOG_JUMP)
+        log_restart(n, last);
+    for (uint64_t index = MAX(s->fact->index, n->base); index <= MIN(last, n->last); index++) {
+        struct raft_slot *slot = raft_node_slot(n, index);
+        if (slot && slot->variant->term != n->term && !slot->durable)
+            *slot = (struct raft_slot){0};
+    }
+    n->last = MAX(n->last, last);
+}
+
+/* The node's log may have changed since, so the entry is in it only while a violation takes its picture. */
+static void fact_committed(struct step *s)
+{
+    struct raft_slot seen = {entry_find(s, s->fact->index, &s->fact->entry), .witness = step_witness(s, RAFT_HOW_STATED, true)};
+    if (!seen.variant)
+        return;
+    struct raft_slot *slot = raft_node_slot(s->node, s->fact->index) ?: &seen;
+    const struct raft_slot inferred = *slot;
+    entry_shown(s, seen.variant, &seen.witness);
+    *slot = seen;
+    log_commit_slot(s, slot, RAFT_HOW_COMMITTED, UINT64_MAX);
+    *slot = inferred;
 }
 
 /* What the new file lacks is on stable storage no more. What the node has in memory is another matter. */
@@ -474,6 +505,8 @@ static void (*const fact_handlers[])(struct step *s) = {
     [RAFT_FACT_STOP] = fact_incident,
     [RAFT_FACT_REFUSED] = NULL,
     [RAFT_FACT_MISSING] = fact_missing,
+    [RAFT_FACT_UNPRINTED] = fact_unprinted,
+    [RAFT_FACT_COMMITTED] = fact_committed,
 };
 
 /* What was told when it was written is on stable storage now. An entry that was replaced meanwhile is of no interest. */
@@ -481,7 +514,8 @@ static void step_again(struct step *s)
 {
     const struct raft_entry *e = &s->fact->entry;
     struct raft_slot *slot = s->fact->kind == RAFT_FACT_APPEND ? raft_node_slot(s->node, e->index) : NULL;
-    if (slot && slot->variant->term == e->term)
+    s->node->disk |= s->node->is_sampled && s->fact->kind == RAFT_FACT_APPEND; /* protocol/source_blend.c */
+    if (slot && slot->variant->term == e->term && !(s->fact->written && !s->fact->durable))
         slot_synced(s, slot);
 }
 

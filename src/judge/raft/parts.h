@@ -22,6 +22,9 @@ void *model_element_add(struct raft_model *m, void **array, size_t *count, size_
 
 /* log.c: entries, logs, commit. `how` and `exact` as in struct raft_witness. */
 
+/* A log that goes on this far behind its end was cut by something unseen (a snapshot): what is between is unknown. */
+#define LOG_JUMP 65536
+
 /* The entry at an index as the registry of the cluster knows it, made if it is new. NULL: nonsense. */
 struct raft_variant *entry_find(struct step *s, uint64_t index, const struct raft_entry *entry);
 /* The same where only the term is known. */

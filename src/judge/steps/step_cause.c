@@ -146,7 +146,10 @@ static bool may_cause_change(const struct raft_step *step, const struct raft_fac
         if (in->type == RAFT_APPEND_ENTRIES)
             return in->commit >= now->commit;
         return installs || (is_acknowledgement(in) && in->match >= now->commit);
-    default: return may_cause_election_change(step, changes, now);
+    default:
+        if (f->is_sampled && HAS(changes, LEADER) && !in->type) /* Unread votes have arrived since the last sample. */
+            return f->sequence == step->end.sequence;
+        return may_cause_election_change(step, changes, now);
     }
 }
 

@@ -90,6 +90,8 @@ struct verdict {
     bool has_short_names; /* for verdict_node and verdict_event; verdict/names.c sets it in a copy */
     struct verdict_gap gap[VERDICT_GAPS];
     size_t gaps;
+    char **line_warnings;           /* about the printed state, up to a NULL; NULL: there are none */
+    bool is_print_stack;            /* `frame` is where the node printed its state */
     char cut_short[ALLOWANCE_TEXT]; /* what the limit of replays has left out; "" if nothing */
     struct evidence evidence;
     struct raft_seen raft_seen;

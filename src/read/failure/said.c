@@ -8,6 +8,7 @@
 #include "failure/go_signal.h"
 #include "log/line.h"
 #include "results/prefix.h"
+#include "util/state_marker.h"
 #include "util/text.h"
 
 #define BLOCK_LINES 300 /* a block that nothing has ended by then is over */
@@ -643,7 +644,7 @@ static void take_line(void *context, const struct lines *lines, const char *line
     struct said *w = context;
     char name[sizeof w->voice->name], output[LINES_LONGEST];
     line = java_summary_apply(w, line);
-    if (!line)
+    if (!line || line_is_state(line))
         return;
 
     w->from.event = lines->event;

@@ -11,6 +11,7 @@
 #include "results/lines.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/state_marker.h"
 #include "util/text.h"
 
 #define LINE_SHORT 200 /* bytes of a line that is kept as it is */
@@ -148,6 +149,8 @@ static void see_line(void *context, const struct lines *lines, const char *line)
     const struct line_source *from = context;
     struct collector *c = from->collector;
     struct problem problem;
+    if (line_is_state(line))
+        return;
     problem_read(line, &problem);
     see_last_line(from, lines, line, &problem);
     if (!c->is_past_end)

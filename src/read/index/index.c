@@ -7,6 +7,7 @@
 #include "protocol/generic.h"
 #include "protocol/mark.h"
 #include "protocol/plain_text.h"
+#include "protocol/sources.h"
 #include "store/hosts.h"
 #include "store/redact.h"
 #include "trace/numbers.h"
@@ -665,7 +666,7 @@ bool protocol_index(struct store *s, void (*progress)(void *context, uint64_t do
     const struct generic_hint hint = x ? x->hint : (struct generic_hint){0};
     index_destroy(x);
     if (good && store_fact_set(s, "index_version", INDEX_VERSION, e))
-        return store_commit(s, e) && (!generic_derive(s, &hint) || protocol_index(s, progress, context, e));
+        return store_commit(s, e) && (!sources_derive(s, &hint) || protocol_index(s, progress, context, e));
     sqlite3_exec(store_database(s), "ROLLBACK", NULL, NULL, NULL);
     return false;
 }

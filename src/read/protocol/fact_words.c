@@ -270,6 +270,12 @@ static void say_state(const struct raft_fact *f, const char *peer, enum fact_len
                      term);
         break;
     case RAFT_FACT_CONFIGURATION: say_members(f, length, out); break;
+    case RAFT_FACT_UNPRINTED:
+        sentence_say(out, "does not print its log up to index {}", say_index(f->entry.index));
+        return;
+    case RAFT_FACT_COMMITTED:
+        sentence_say(out, "has committed index {} of term {}", index, say_term(f->entry.term));
+        return;
     case RAFT_FACT_REFUSED:
     case RAFT_FACT_MISSING:
         sentence_say(out, f->kind == RAFT_FACT_REFUSED ? "fails to store index {}" : "lacks index {}", index);

@@ -139,7 +139,7 @@ void facts_encode(const struct raft_fact *f, struct buffer *w)
         f->kind, f->process, f->sequence, f->thread, f->time,
         (uint64_t)f->written | (uint64_t)f->durable << 1 | (uint64_t)f->again << 2 | (uint64_t)f->loaded << 3 |
             (uint64_t)f->cast << 4 | (uint64_t)f->from_database << 5 | (uint64_t)f->deferred << 6 |
-            (uint64_t)f->inside << 7, f->term, f->index,
+            (uint64_t)f->inside << 7 | (uint64_t)f->is_sampled << 8 | (uint64_t)f->is_unordered << 9, f->term, f->index,
         (uint64_t)(int64_t)f->role, f->message != NULL,
     };
     for (size_t i = 0; i < sizeof number / sizeof *number; i++)
@@ -306,7 +306,7 @@ static bool take_message(struct cursor *c, struct raft_message *m)
 static bool take_fact(struct cursor *c, struct raft_fact *f, struct raft_message *m)
 {
     uint64_t kind = take(c), flags;
-    *f = (struct raft_fact){ .kind = kind <= RAFT_FACT_MISSING ? (enum raft_fact_kind)kind : RAFT_FACT_TEXT };
+    *f = (struct raft_fact){ .kind = kind <= RAFT_FACT_COMMITTED ? (enum raft_fact_kind)kind : RAFT_FACT_TEXT };
     f->process = (uint32_t)take(c);
     f->sequence = take(c);
     f->thread = (uint32_t)take(c);
@@ -320,6 +320,8 @@ static bool take_fact(struct cursor *c, struct raft_fact *f, struct raft_message
     f->from_database = flags >> 5 & 1;
     f->deferred = flags >> 6 & 1;
     f->inside = flags >> 7 & 1;
+    f->is_sampled = flags >> 8 & 1;
+    f->is_unordered = flags >> 9 & 1;
     f->term = take(c);
     f->index = take(c);
     f->role = (int)(int64_t)take(c);

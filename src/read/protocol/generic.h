@@ -23,18 +23,14 @@ enum generic_channel {
 struct generic_hint {
     bool has_words;     /* A connection mentions terms or votes. */
     bool has_vote_call; /* No adapter knew a gRPC method for votes. */
-    bool has_other;     /* Another adapter, or marks, show Raft. */
+    bool has_other;     /* An adapter shows Raft, or marks name groups. */
+    bool has_wire;      /* An adapter shows messages between processes. */
+    bool has_lines, has_marks, has_probed_state, has_probed_messages;
 };
 
 void generic_hint_bytes(struct generic_hint *h, uint64_t offset, const uint8_t *data, size_t length);
 void generic_hint_call(struct generic_hint *h, const char *path);
-void generic_hint_fact(struct generic_hint *h, const struct raft_fact *f);
 
-/* Makes the pass if the hint calls for it, and the run has not had it. True: the run must be read again. */
-bool generic_derive(struct store *s, const struct generic_hint *h);
-/* Probed facts take the place of these messages, unless generic_prefer was called since they were stored. */
-bool generic_is_used(struct store *s);
-bool generic_prefer(struct store *s); /* false: the run has no such messages */
 /* What was left unchecked and why, one line each; to be freed. `has_state`: another source shows the nodes' state. */
 char *generic_notes(struct store *s, bool has_state);
 

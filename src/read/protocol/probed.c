@@ -4,9 +4,9 @@
 
 #include "protocol/fact_parts.h"
 #include "protocol/facts.h"
-#include "protocol/generic.h"
 #include "util/map.h"
 #include "protocol/pairing.h"
+#include "protocol/sources.h"
 #include "store/derived.h"
 #include "util/alloc.h"
 
@@ -14,7 +14,7 @@
 
 struct probed {
     struct derived *records;
-    struct map replaced; /* by process */
+    struct map whole; /* by process */
     struct pairing pairing;
     struct fact_parts parts;
     const struct trace_event *event;
@@ -24,7 +24,7 @@ struct probed {
 
 static struct derived *records_open(struct store *s)
 {
-    return generic_is_used(s) ? NULL : derived_open(s, DERIVED_FACT);
+    return sources_use_probes(s) ? derived_open(s, DERIVED_FACT) : NULL;
 }
 
 struct probed *probed_open(struct store *s)
@@ -38,7 +38,7 @@ void probed_close(struct probed *p)
     if (!p)
         return;
     derived_close(p->records);
-    map_fini(&p->replaced);
+    map_fini(&p->whole);
     pairing_fini(&p->pairing);
     free(p);
 }
@@ -69,8 +69,8 @@ bool probed_tell(struct probed *p, const struct trace_event *event, raft_fact_fn
     p->fn = fn;
     p->context = context;
     while ((found = derived_next(p->records, event->process, event->sequence, &r)) > 0) {
-        if (r.channel == PROBED_REPLACES)
-            map_put(&p->replaced, event->process, p);
+        if (r.channel == PROBED_WHOLE)
+            map_put(&p->whole, event->process, p);
         else if (!facts_decode(r.data, r.length, (int)r.position, fact_place, p))
             return false;
     }
@@ -106,7 +106,7 @@ bool probed_has_nodes(struct store *s, const struct store_process *process, size
     return has_nodes;
 }
 
-bool probed_replaces(const struct probed *p, uint32_t process)
+bool probed_is_whole(const struct probed *p, uint32_t process)
 {
-    return map_get(&p->replaced, process) != NULL;
+    return map_get(&p->whole, process) != NULL;
 }

@@ -1,8 +1,7 @@
 /* Facts that probes read in a replay, as a walk gets them from the run's derived records.
  *
- * Where an adapter reads a node's messages, probes only add what no message shows, under the name "mark". Otherwise
- * they replace all that adapters see of the process, under the name "probe". So the two never disagree about an entry
- * or about the identity of a node. */
+ * A probe file reads a node's whole state under the name "probe". Beside an adapter, a shipped file only adds what that
+ * lacks, under the name "mark". protocol/sources.h chooses which facts are used. */
 #ifndef DRD_PROTOCOL_PROBED_H
 #define DRD_PROTOCOL_PROBED_H
 
@@ -36,7 +35,7 @@ enum probed_flag { PROBED_DIALECT_FLAGS(PROBED_FLAG_NUMBER) };
 /* The channel of a record. A fact's `position` is the version of its encoding. */
 enum probed_channel {
     PROBED_STATED,
-    PROBED_REPLACES, /* has no data: adapters are ignored for this process */
+    PROBED_WHOLE, /* has no data: the probes read the whole state of this process */
 };
 
 static inline bool fact_is_probed(const struct raft_fact *f)
@@ -69,7 +68,7 @@ void probed_nodes_tell(struct store *s, const struct store_process *process, siz
                        void *context);
 /* Whether probes have read a node in one of these processes. */
 bool probed_has_nodes(struct store *s, const struct store_process *process, size_t processes);
-bool probed_replaces(const struct probed *p, uint32_t process);
+bool probed_is_whole(const struct probed *p, uint32_t process);
 
 /* RAFT_FACT_START and RAFT_FACT_NODE have the `name` of the probe file in entry.text. */
 

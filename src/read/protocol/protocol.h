@@ -63,6 +63,8 @@ enum raft_fact_kind {
     RAFT_FACT_STOP,         /* the node was shut down inside its process; it is down until its next START */
     RAFT_FACT_REFUSED,      /* its store returned an error when it was given the entries from `index` to entry.index */
     RAFT_FACT_MISSING,      /* it looked for the entries from `index` to entry.index in its log, and did not get them */
+    RAFT_FACT_UNPRINTED,    /* its log has entries from `index` to entry.index, which may be others than it showed there */
+    RAFT_FACT_COMMITTED,    /* it has committed `entry`, at an earlier time that is not known */
 };
 
 /* Values are digests. Two digests are reserved. */
@@ -161,6 +163,7 @@ struct raft_fact {
     char self[RAFT_NODE_NAME]; /* the id of the node that shows it, where several may share the process; "" unknown */
     bool inside;          /* SENT, RECEIVED: the node at the other end is in the same process */
     bool is_unordered;    /* only clocks tell whether it came before what other nodes did */
+    bool is_sampled;      /* the change happened at any time since the node last showed its state, perhaps before a send */
     uint64_t term, index;
     int role;             /* 0 follower, 1 candidate, 2 leader, 3 learner */
     enum fault_kind fault;

@@ -4,14 +4,15 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "protocol/fact_parts.h"
 #include "protocol/facts.h"
 #include "protocol/generic.h"
 #include "protocol/generic_parcels.h"
 #include "protocol/http2.h"
 #include "util/map.h"
-#include "protocol/mark.h"
 #include "protocol/probed.h"
+#include "protocol/sources.h"
+#include "protocol/state.h"
+#include "protocol/state_output.h"
 #include "protocol/stored.h"
 #include "protocol/way.h"
 #include "store/derived.h"
@@ -70,9 +71,7 @@ struct file_state {
 struct walk {
     struct walk_listener on;
     struct flow *flow;
-    struct fact_parts parts;
-    bool hides_marked_messages; /* with the facts of other probe files */
-    struct probed *probed; /* NULL: the run has no probed facts */
+    struct sources *sources;
     struct derived *plain_text; /* protocol/plain_text.h; may be NULL */
     struct derived *generic;    /* protocol/generic.h; may be NULL */
     bool is_damaged;            /* one of these two is */
@@ -111,16 +110,7 @@ void walk_fact(struct walk *w, const struct protocol_adapter *a, const struct fl
     fact->sequence = at->sequence;
     fact->time = at->time;
     fact->protocol = a->name;
-    if (w->on.hint)
-        generic_hint_fact(w->on.hint, fact);
-    if (w->generic && a == &adapter_etcd) /* See generic_hint_fact. */
-        return;
-    bool is_replaced = w->probed && fact->kind != RAFT_FACT_START && fact->kind != RAFT_FACT_FAULT &&
-                       probed_replaces(w->probed, at->process);
-    fact_part_set(&w->parts, fact);
-    const bool is_hidden = w->hides_marked_messages && fact_is_marked_message(fact);
-    if (w->on.fact && !is_replaced && !is_hidden)
-        w->on.fact(w->on.context, fact);
+    sources_see_fact(w->sources, fact);
 }
 
 static void name_put(struct map *m, uint64_t key, const char *text)
@@ -866,26 +856,31 @@ void walk_event(struct walk *w, const struct trace_event *event)
         on_start(w, event, &at);
     else if (event->code == TRACE_FAULT)
         on_fault(w, event, &at);
+    if (w->on.hint && !w->on.hint->has_lines)
+        w->on.hint->has_lines = state_output_is_in(event);
     flow_event(w->flow, event);
+}
+
+static void attach(struct walk *w, struct store *s, enum sources_scope scope)
+{
+    host_table_read(&w->hosts, s);
+    w->plain_text = derived_open(s, DERIVED_PLAIN_TEXT);
+    w->generic = sources_attach(w->sources, s, scope) ? derived_open(s, DERIVED_GENERIC) : NULL;
 }
 
 void walk_attach_traffic(struct walk *w, struct store *s)
 {
-    host_table_read(&w->hosts, s);
-    w->plain_text = derived_open(s, DERIVED_PLAIN_TEXT);
-    w->generic = generic_is_used(s) ? derived_open(s, DERIVED_GENERIC) : NULL;
+    attach(w, s, SOURCES_TRAFFIC);
 }
 
 void walk_attach(struct walk *w, struct store *s)
 {
-    walk_attach_traffic(w, s);
-    w->probed = probed_open(s);
-    w->hides_marked_messages = derived_is_hidden(s);
+    attach(w, s, w->on.wants_all_sources ? SOURCES_ALL : SOURCES_CHOSEN);
 }
 
 bool walk_step(struct walk *w, const struct trace_event *event)
 {
-    if (w->probed && !probed_tell(w->probed, event, w->on.fact, w->on.context))
+    if (!sources_see_event(w->sources, event))
         return false;
     if (walk_wants(event->code))
         walk_event(w, event);
@@ -902,6 +897,7 @@ struct walk *walk_create(const struct walk_listener *listener)
         .read = on_read, .failed = on_failed, .parcel = on_parcel,
     };
     w->on = *listener;
+    w->sources = sources_create((struct fact_sink){listener->fact, listener->context}, listener->hint);
     w->flow = flow_create(&handler);
     for (size_t i = 0; i < ADAPTERS; i++)
         if (protocol_adapters[i]->create)
@@ -914,7 +910,7 @@ void walk_destroy(struct walk *w)
     if (!w)
         return;
     flow_destroy(w->flow);
-    probed_close(w->probed);
+    sources_destroy(w->sources);
     derived_close(w->plain_text);
     derived_close(w->generic);
     for (size_t i = 0; i < ADAPTERS; i++)
@@ -936,6 +932,8 @@ const char *protocol_name(const char *name)
             return protocol_adapters[i]->name;
     if (!strcmp(name, PROBED_PROTOCOL))
         return PROBED_PROTOCOL;
+    if (!strcmp(name, STATE_PROTOCOL))
+        return STATE_PROTOCOL;
     if (protocol_is_generic(name))
         return generic.name;
     return strcmp(process.name, name) ? "" : process.name;

@@ -39,6 +39,7 @@ struct walk_listener {
     void (*call)(void *context, const struct way *way, const struct http2_call *call, const uint8_t *data, size_t length, const struct flow_at *at);
     void (*parcel)(void *context, const struct flow_parcel *parcel);
     struct generic_hint *hint; /* is filled in */
+    bool wants_all_sources;    /* before protocol/sources.h chooses among them */
 };
 
 struct walk *walk_create(const struct walk_listener *listener);

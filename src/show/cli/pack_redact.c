@@ -10,6 +10,8 @@
 #include "failure/failure.h"
 #include "index/redact.h"
 #include "protocol/generic.h"
+#include "protocol/source_join.h"
+#include "protocol/state.h"
 #include "replay/frames.h"
 #include "stall/link.h"
 #include "store/hosts.h"
@@ -24,7 +26,7 @@
 static const char *const bare[] = {
     "started", "ended", "host", "kernel", "drd_version", "exit_status", "unrecorded", "incomplete", "addresses", "spool", "state",
     FAILURE_STOP_FACT, LIVE_COPY_FACT, "cut_short", "world_end", "world_end_ns",
-    "recover_within", "probes", GENERIC_FACT, MOMENT_FACT, LINKS_FACT, HOST_COMMAND_FACT, PASSED_WITH_FAILED_TEST,
+    "recover_within", "probes", GENERIC_FACT, STATE_FACT, JOIN_FACT, MOMENT_FACT, LINKS_FACT, HOST_COMMAND_FACT, PASSED_WITH_FAILED_TEST,
 };
 
 static bool copy_facts(struct store *run, struct store *out, const struct redact_key *key, struct drd_error *e)

@@ -8,6 +8,7 @@
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
+#include "util/state_marker.h"
 
 #define LINE_MAX_BYTES 65536 /* A longer line goes on in another row. */
 #define FIRST_LINE_BYTES 512
@@ -45,7 +46,7 @@ static void line_report(const struct log_lines *l, struct begun_line *line)
             *to++ = (char)(*at && *at != '\t' ? *at : ' ');
     }
     *to = '\0';
-    if (*text)
+    if (*text && !line_is_state(text))
         l->fn(l->context, &line->at, text);
     line->text.length = 0;
 }

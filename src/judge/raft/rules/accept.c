@@ -309,6 +309,11 @@ static void conflict_written_late(struct step *s, struct conflict *c)
     c->at.how = RAFT_HOW_NONE;
     if (!b)
         return;
+    if (s->fact->is_sampled) { /* Only the sample came after the answer. */
+        const struct raft_witness received = b->at;
+        break_retract(s, RAFT_T10, &received);
+        return;
+    }
 
     *b = (struct raft_break){.class = RAFT_T05,
                              .at = c->acked,

@@ -4,6 +4,7 @@
 
 #include "protocol/generic.h"
 #include "protocol/probed.h"
+#include "protocol/state.h"
 #include "raft/rules/disk.h"
 
 static void before_crash(struct raft_break *b, const struct disk *d)
@@ -334,8 +335,8 @@ void restart_votes(struct step *s, struct disk *d)
     }
     if (d->cut.at.how == RAFT_HOW_NONE || s->node->last >= stated_end(d))
         return;
-    if (fact_is_probed(s->fact) && s->node->last >= d->relied_on)
-        return; /* Probes see entries in memory, which the node may never have acknowledged. */
+    if ((fact_is_probed(s->fact) || fact_is_printed(s->fact)) && s->node->last >= d->relied_on)
+        return; /* Samples show entries in memory, which the node may never have acknowledged. */
     const bool had_committed = s->node->last < d->committed;
     const uint64_t had = had_committed ? d->committed : d->ended;
     struct raft_break *b = break_add(s, RAFT_T14, RAFT_SPOILS_LOG, 0, d->cut.index + 1, "");

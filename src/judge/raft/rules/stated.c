@@ -27,9 +27,10 @@ struct holders {
 static bool node_holds(struct holders *h, struct raft_node *n)
 {
     const struct raft_slot *slot = raft_node_slot(n, h->index);
+    const bool is_unprinted = n->is_sampled && !slot && h->index > n->base && h->index <= n->last;
     if (!n->own_log && !n->last && h->index == 1 && h->step->node->own_log)
         h->is_empty = true;
-    else if (!n->own_log || n->disk)
+    else if (!n->own_log || n->disk || is_unprinted)
         h->unknown = true;
     if (h->index <= n->base || node_former_term(n, h->index) == h->entry->term) /* It need not state its log again. */
         return true;
@@ -86,7 +87,7 @@ static bool all_hold(struct holders *h)
 }
 
 /* An entry of the leader's own term on a majority protects all before it (section 5.4.2). */
-static bool is_protected(struct step *s, uint64_t index)
+bool stated_is_protected(struct step *s, uint64_t index)
 {
     for (uint64_t i = index; i <= s->node->last && i - index < LOOKED_AHEAD; i++) {
         const struct raft_slot *slot = raft_node_slot(s->node, i);
@@ -128,7 +129,7 @@ void stated_leader(struct step *s, uint64_t index)
     if (!slot || s->fact->is_unordered || s->fact->written || s->fact->durable)
         return;
     early_commits_repair(s, slot->variant);
-    if (s->cluster->stated_dialect.shows_late || is_protected(s, index))
+    if (s->cluster->stated_dialect.shows_late || stated_is_protected(s, index))
         return;
     struct holders h = {.step = s, .index = index, .entry = slot->variant};
     bool majority = majority_holds(&h);
@@ -154,8 +155,9 @@ void stated_leader(struct step *s, uint64_t index)
     break_reason(b, &slot->variant->shown, "has index {} of term {} in its log", say_index(index),
                  say_term(slot->variant->term));
     break_likely(b, settle);
-    b->harmless = h.is_empty || has_unknown_voters(s);
     b->assumes_voters = !members_at(&n->book, n->last);
+    const bool may_have_silent_voters = n->is_sampled && b->assumes_voters;
+    b->harmless = h.is_empty || has_unknown_voters(s) || may_have_silent_voters;
 }
 
 /* The latest entry that a node appended while it still took itself for the leader, of a later term than it led. */
@@ -363,6 +365,8 @@ void stated_follower(struct step *s, uint64_t index)
                    "{} committed index {} with an entry of term {}; {}, leader of term {}, has one of term {} there",
                    say_subject(n->name), say_index(index), say_term(slot->variant->term), say_node(leader->name),
                    say_term(n->term), say_term(other->variant->term));
+        if (n->is_sampled)
+            break_or(b, RAFT_T10, "it may have been sent the leader's entry, and kept its own");
         if (b)
             break_reason(b, &other->witness, "has index {} of term {} in its log", say_index(index),
                          say_term(other->variant->term));

@@ -103,6 +103,8 @@ static void reason_cast(struct raft_break *b, const struct step *s, const struct
 static bool leads_already(const struct step *s, const char *candidate, uint64_t term)
 {
     const struct raft_exchange *x = book_find(&s->node->book, candidate);
+    if (s->fact->is_sampled && !x && !s->fact->is_unordered)
+        return term_led_by(s, term, candidate);
     return x && x->append_got.at.how != RAFT_HOW_NONE && x->append_got.term == term;
 }
 
@@ -263,7 +265,7 @@ static bool check_up_to_date(struct step *s, struct votes *votes, struct voter *
     voted_behind(s, asked, term, candidate, &its);
     struct raft_break *b = asked || is_shown_request(of.node, term, &its) ? NULL : break_open(s, RAFT_T04, RAFT_SPOILS_ELECTION, candidate);
     if (b && b->at.order == s->model->facts)
-        break_likely(b, "the candidate's request was not seen: its log was taken from the candidate's own marks, "
+        break_likely(b, "the candidate's request was not seen: its log was taken from what the candidate reported, "
                         "because DRD cannot read its messages");
     return true;
 }

@@ -1,0 +1,274 @@
+#include "protocol/state.h"
+
+#include <assert.h>
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "protocol/facts.h"
+#include "protocol/state_node.h"
+#include "protocol/state_output.h"
+#include "store/redact.h"
+#include "util/alloc.h"
+
+#define VERSION "1." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
+#define WARNINGS_FACT "state_warnings"
+#define GAP_LINES 3 /* Two threads that print at once spoil two lines, and the next line makes up for those. */
+
+enum summary_flag { HAS_FACTS = 1, IS_BUFFERED = 2, COUNTS_FROM_ZERO = 4, HAS_GAPS = 8 };
+
+struct warning {
+    const struct store_process *process;
+    uint64_t sequence, count;
+    bool is_skipped;
+    char problem[STATE_PROBLEM_SIZE];
+};
+
+struct pass {
+    const struct store_process *process;
+    size_t processes;
+    struct state_survey survey;
+    struct state_nodes nodes; /* It gets its survey for the second reading. */
+    struct state_line line;
+    struct warning *warning;
+    size_t warnings;
+    struct map senders; /* processes */
+    struct map skipped; /* by process: how many bad lines have followed its latest good line */
+    bool has_gaps;
+
+    /* Each reading starts these again. */
+    struct map readers; /* by process, and by process and id: it has read such a line */
+    struct map outputs; /* by process and text: the output that had the line first */
+};
+
+/* ---- copies ---- */
+
+/* A test may pass its nodes' output on, or print their logs at its end. A shell does that in a forked child. */
+static bool has_read(const struct pass *p, uint32_t number, const char *id)
+{
+    const struct store_process *own = store_process_find(p->process, p->processes, number);
+    const bool is_subshell = own && own->forked && !map_get(&p->senders, number);
+    return map_get(&p->readers, map_pair_key(number, map_text_key(id))) ||
+           (is_subshell && map_get(&p->readers, map_pair_key(own->parent, map_text_key(id))));
+}
+
+/* A logger may write each line to the terminal and, through a buffer, to a file. */
+static bool repeats_other_output(struct pass *p, const struct output_line *out)
+{
+    const char *start = state_line_find(out->text, out->length);
+    const uint64_t key = map_pair_key(out->at.process, map_key(start, out->length - (size_t)(start - out->text)));
+    const uint64_t *first = map_get(&p->outputs, key);
+    if (!first)
+        map_put(&p->outputs, key, xmemdup(&out->output, sizeof out->output));
+    return first && *first != out->output;
+}
+
+/* ---- warnings ---- */
+
+/* Other processes may write the program's source, or a trace of a script. */
+static bool may_be_node(const struct pass *p, const struct store_process *process)
+{
+    if (map_get(&p->survey.processes, process->number))
+        return true;
+    const bool is_server = !store_process_is_helper(process) || map_get(&p->senders, process->number);
+    return is_server && !map_get(&p->readers, process->number);
+}
+
+static void warning_add(struct pass *p, const struct flow_at *at, const char *problem, bool is_skipped)
+{
+    const struct store_process *process = store_process_find(p->process, p->processes, at->process);
+    if (!process || !process->node || !may_be_node(p, process))
+        return;
+    size_t i = 0;
+    while (i < p->warnings && !text_is(p->warning[i].process->node, process->node))
+        i++;
+    if (i == p->warnings)
+        *ARRAY_ADD(p->warning, p->warnings) = (struct warning){0};
+
+    struct warning *w = &p->warning[i];
+    if (!w->count || is_skipped > w->is_skipped) {
+        *w = (struct warning){process, at->sequence, .is_skipped = is_skipped};
+        text_copy(problem, w->problem, sizeof w->problem);
+    }
+    w->count += is_skipped == w->is_skipped;
+}
+
+static char *warnings_text(const struct pass *p)
+{
+    char *text;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    for (size_t i = 0; i < p->warnings; i++) {
+        const struct warning *w = &p->warning[i];
+        fprintf(out, "DRD skipped %s%" PRIu64 " state line%s of %s, first at %s@%" PRIu64 ": %s\n",
+                w->is_skipped ? "" : "a part of ", w->count, w->count == 1 ? "" : "s", w->process->node,
+                w->process->node, w->process->event_base + w->sequence, w->problem);
+    }
+    fclose(out);
+    return text;
+}
+
+static const char *problem_of(const struct pass *p, const struct output_line *out)
+{
+    if (out->is_cut && out->length > STATE_LINE_MOST)
+        return "it is longer than 16 MiB; print only the end of the log, with first=";
+    if (out->is_cut)
+        return "it does not end; print a newline after it";
+    if (!*p->line.problem && p->line.members && !state_survey_has_member(&p->survey, &p->line))
+        return "members= has no node's id; print the same words as in id=";
+    return p->line.problem;
+}
+
+static void gap_follow(struct pass *p, uint32_t process, bool is_usable)
+{
+    const uintptr_t skipped = (uintptr_t)map_remove(&p->skipped, process) + 1;
+    if (is_usable || !map_get(&p->survey.processes, process))
+        return;
+    map_put(&p->skipped, process, (void *)skipped);
+    p->has_gaps |= skipped >= GAP_LINES;
+}
+
+/* ---- the run ---- */
+
+static void line_see(void *context, const struct output_line *out)
+{
+    struct pass *p = context;
+    const uint32_t process = out->at.process;
+    const bool is_usable = !out->is_cut && state_line_read(&p->line, out->text, out->length);
+    if (out->is_read) {
+        map_put(&p->readers, process, p);
+        if (is_usable)
+            map_put(&p->readers, map_pair_key(process, map_text_key(p->line.id)), p);
+        return;
+    }
+    if ((is_usable && has_read(p, process, p->line.id)) || repeats_other_output(p, out))
+        return;
+
+    const bool is_surveying = !p->nodes.survey;
+    if (!is_surveying && *problem_of(p, out))
+        warning_add(p, &out->at, problem_of(p, out), !is_usable);
+    if (is_surveying)
+        gap_follow(p, process, is_usable);
+    if (!is_usable)
+        return;
+    if (is_surveying) {
+        state_survey_see(&p->survey, process, &p->line);
+        p->survey.is_buffered |= out->is_buffered;
+    } else {
+        state_survey_renumber(&p->survey, &p->line);
+        state_nodes_see(&p->nodes, &out->at, &p->line);
+    }
+}
+
+static void send_see(void *context, uint32_t process)
+{
+    struct pass *p = context;
+    map_put(&p->senders, process, p);
+    state_nodes_see_send(&p->nodes, process);
+}
+
+static bool lines_read(struct pass *p, struct store *s)
+{
+    const bool is_read = state_output_read(s, &(struct output_listener){p, line_see, send_see});
+    map_fini(&p->readers);
+    map_free(&p->outputs);
+    p->readers = p->outputs = (struct map){0};
+    return is_read;
+}
+
+static int by_process(const void *one, const void *other)
+{
+    const struct derived_record *a = one, *b = other;
+    if (a->process != b->process)
+        return a->process < b->process ? -1 : 1;
+    return (a->position > b->position) - (a->position < b->position);
+}
+
+static bool results_store(const struct pass *p, struct store *s)
+{
+    struct derived_record *record = xcalloc(p->nodes.records + 1, sizeof *record);
+    size_t count = 0;
+    for (size_t i = 0; i < p->nodes.records; i++) {
+        if (!p->nodes.record[i].length)
+            continue;
+        record[count] = p->nodes.record[i];
+        record[count++].position = i;
+    }
+    qsort(record, count, sizeof *record, by_process);
+
+    unsigned flags = count ? HAS_FACTS : 0;
+    flags |= p->survey.is_buffered ? IS_BUFFERED : 0;
+    flags |= state_survey_counts_from_zero(&p->survey) ? COUNTS_FROM_ZERO : 0;
+    flags |= p->has_gaps ? HAS_GAPS : 0;
+    char *summary = xasprintf(VERSION "%u", flags);
+    char *warnings = warnings_text(p);
+    const bool is_stored = derived_replace(s, DERIVED_NONE, NULL, 0, WARNINGS_FACT, warnings, NULL) &&
+                           derived_replace(s, DERIVED_STATE, record, count, STATE_FACT, summary, NULL);
+    free(warnings);
+    free(summary);
+    free(record);
+    return is_stored;
+}
+
+/* False: this version of the reader has not read the run. */
+static bool flags_load(struct store *s, unsigned long *flags)
+{
+    char text[TEXT_MAX] = "";
+    store_fact(s, STATE_FACT, text, sizeof text);
+    const bool is_read = !derived_is_hidden(s) && text_starts(text, VERSION);
+    *flags = is_read ? strtoul(text + strlen(VERSION), NULL, 10) : 0;
+    return is_read;
+}
+
+bool state_derive(struct store *s)
+{
+    unsigned long flags;
+    struct store_process *process;
+    struct pass p = {0};
+    assert(!derived_is_hidden(s));
+    if (flags_load(s, &flags) || !store_processes(s, &process, &p.processes, NULL))
+        return false;
+
+    p.process = process;
+    const bool is_surveyed = lines_read(&p, s);
+    p.nodes.survey = &p.survey;
+    const bool is_stored = is_surveyed && lines_read(&p, s) && results_store(&p, s);
+
+    state_nodes_fini(&p.nodes);
+    state_survey_fini(&p.survey);
+    state_line_fini(&p.line);
+    map_fini(&p.senders);
+    map_fini(&p.skipped);
+    free(p.warning);
+    store_processes_free(process, p.processes);
+    return is_stored;
+}
+
+struct state_summary state_summary_load(struct store *s)
+{
+    unsigned long flags;
+    flags_load(s, &flags);
+    return (struct state_summary){flags & HAS_FACTS, flags & IS_BUFFERED, flags & COUNTS_FROM_ZERO, flags & HAS_GAPS};
+}
+
+char *state_warnings_load(struct store *s)
+{
+    return store_fact_text(s, WARNINGS_FACT);
+}
+
+bool state_is_printed_at(struct store *s, uint32_t process, uint64_t sequence)
+{
+    if (!state_summary_load(s).has_facts || !store_has(s, STORE_STREAMS))
+        return false;
+    struct trace_event event;
+    struct stream *stream = stream_open(s, process, NULL);
+    const bool is_read = stream && stream_seek(stream, sequence, NULL) > 0 && stream_next(stream, &event, NULL) > 0;
+    bool is_printed = is_read && state_output_is_in(&event);
+    stream_close(stream);
+
+    struct derived_record r;
+    struct derived *facts = derived_open(s, DERIVED_STATE);
+    while (facts && derived_next(facts, process, sequence, &r) > 0)
+        is_printed |= r.sequence == sequence;
+    derived_close(facts);
+    return is_printed;
+}

@@ -1,0 +1,34 @@
+/* The state that nodes print (docs/own-raft.md). A printed line is a probe's sample that needs no replay.
+ *
+ * state_output.h finds the lines, and state_line.h parses them. The run is read twice: for state_survey.h, and for the
+ * facts of state_node.h. Those stay in the run as derived records, and later walks report them. */
+#ifndef DRD_PROTOCOL_STATE_H
+#define DRD_PROTOCOL_STATE_H
+
+#include "protocol/protocol.h"
+#include "util/text.h"
+
+#define STATE_PROTOCOL "printed"
+#define STATE_FACT "state_lines" /* of the run: the reader's version, and the state_summary */
+
+/* Reads the lines unless the run has their facts already. True: the run has changed. */
+bool state_derive(struct store *s);
+
+struct state_summary {
+    bool has_facts;
+    bool is_buffered;
+    bool counts_from_zero;
+    bool has_gaps; /* A node has good lines, and several bad ones in a row. */
+};
+
+struct state_summary state_summary_load(struct store *s);
+char *state_warnings_load(struct store *s); /* one line for each node with bad lines; to be freed */
+/* Whether this event writes a state line, or its end. */
+bool state_is_printed_at(struct store *s, uint32_t process, uint64_t sequence);
+
+static inline bool fact_is_printed(const struct raft_fact *f)
+{
+    return f->protocol && text_is(f->protocol, STATE_PROTOCOL);
+}
+
+#endif

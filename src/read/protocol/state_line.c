@@ -1,0 +1,339 @@
+#include "protocol/state_line.h"
+
+#include <assert.h>
+#include <ctype.h>
+#include <stdlib.h>
+
+#include "drd/drd.h"
+#include "protocol/adapter.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define BLANKS " \t\r"
+#define DIGITS "0123456789"
+#define DIGITS_MOST 18 /* An index plus the length of a log must not overflow. */
+#define MEMBERS_MOST 256
+#define QUOTED_SIZE 40 /* of a user's word in a problem */
+
+static const char *const keys[STATE_KEYS] = {"id",    "term",     "vote",    "role", "commit",
+                                             "first", "snapshot", "members", "log"};
+
+static bool problem_set(struct state_line *line, const char *what, const char *word, const char *reason)
+{
+    char quoted[QUOTED_SIZE];
+    text_quote(word, strcspn(word, BLANKS), quoted, sizeof quoted);
+    snprintf(line->problem, sizeof line->problem, "%s %s %s", what, quoted, reason);
+    return false;
+}
+
+/* ---- words ---- */
+
+static bool is_quote(char c)
+{
+    return c == '"' || c == '\'';
+}
+
+/* Removes the quotes in place. Escapes other than of quotes and backslashes stay, since texts are only compared and
+ * shown. Returns what follows the closing quote, or NULL if there is none. */
+static char *unquote(char *text)
+{
+    assert(is_quote(*text));
+    const char quote = *text;
+    char *from = text + 1;
+    while (*from && *from != quote) {
+        if (*from == '\\' && (is_quote(from[1]) || from[1] == '\\'))
+            from++;
+        *text++ = *from++;
+    }
+    *text = '\0';
+    return *from ? from + 1 : NULL;
+}
+
+/* Ends the word in place, without a comma at its end. Returns what follows, or NULL if a quote is not closed. */
+static char *word_cut(char *word)
+{
+    if (is_quote(*word))
+        return unquote(word);
+    char *end = word + strcspn(word, BLANKS);
+    char *rest = *end ? end + 1 : end;
+    if (end > word && end[-1] == ',')
+        end--;
+    *end = '\0';
+    return rest;
+}
+
+/* Lists and enums are printed with blanks between their brackets: "[1, 2]" and "<Role.LEADER: 3>". */
+static char *value_cut(char *value)
+{
+    if (is_quote(*value))
+        return unquote(value);
+    char *at = value;
+    for (int depth = 0; *at && (depth > 0 || !strchr(BLANKS, *at)); at++)
+        depth += (strchr("([{<", *at) != NULL) - (strchr(")]}>", *at) != NULL);
+    const bool ends_with_comma = at > value && at[-1] == ',';
+    return word_cut(ends_with_comma ? at - 1 : at);
+}
+
+/* An optional value is printed as "Some(2)" or "Optional[2]". */
+static char *unwrap(char *value)
+{
+    char *end = value + strlen(value);
+    for (;;) {
+        char *open = value;
+        while (isalpha((unsigned char)*open))
+            open++;
+        const bool is_wrapped = (*open == '(' && end[-1] == ')') || (*open == '[' && end[-1] == ']');
+        if (!is_wrapped)
+            break;
+        *--end = '\0';
+        value = open + 1;
+    }
+    if (is_quote(*value))
+        unquote(value);
+    return value;
+}
+
+static bool is_nothing(const char *word)
+{
+    return !*word || !strcasecmp(word, "none") || !strcasecmp(word, "null");
+}
+
+/* Reads -1 or a natural number. Returns what follows, or NULL. */
+static char *number_read(char *text, int64_t *out)
+{
+    const size_t digits = strspn(text + (*text == '-'), DIGITS);
+    if (!digits || digits > DIGITS_MOST)
+        return NULL;
+    *out = strtoll(text, &text, 10);
+    return *out >= -1 ? text : NULL;
+}
+
+static uint64_t term_of(int64_t number)
+{
+    return number < 0 ? 0 : (uint64_t)number;
+}
+
+static void id_copy(const char *word, char out[RAFT_NODE_NAME])
+{
+    const size_t length = strlen(word);
+    if (length < RAFT_NODE_NAME)
+        text_copy(word, out, RAFT_NODE_NAME);
+    else
+        address_name(out, (const uint8_t *)word, length);
+    for (char *at = out; *at; at++) {
+        if (iscntrl((unsigned char)*at) || strchr(" |*=", *at)) /* These separate the members of a configuration. */
+            *at = '_';
+    }
+}
+
+/* ---- values ---- */
+
+static bool integer_read(struct state_line *line, enum state_key key, char *value, int64_t *out)
+{
+    if (is_nothing(value)) {
+        line->has[key] = false;
+        return true;
+    }
+    const char *end = number_read(value, out);
+    if (!end || *end)
+        return problem_set(line, keys[key], value, "is not a number from -1 up, with at most 18 digits");
+    return true;
+}
+
+static bool snapshot_read(struct state_line *line, char *value)
+{
+    int64_t term = 0;
+    char *index = strsep(&value, ":");
+    if (value && !integer_read(line, STATE_SNAPSHOT, value, &term))
+        return false;
+    line->snapshot_term = term_of(term);
+    return integer_read(line, STATE_SNAPSHOT, index, &line->snapshot);
+}
+
+/* The name may have its type in front, as in "Role.LEADER" and "StateLeader". */
+static void role_read(struct state_line *line, const char *value)
+{
+    static const char *const names[] = {
+        [DRD_FOLLOWER] = "follower", [DRD_CANDIDATE] = "candidate", [DRD_LEADER] = "leader", [DRD_LEARNER] = "learner"};
+    for (size_t role = 0; *value && role < sizeof names / sizeof *names; role++) {
+        if (strcasestr(value, names[role]) || !strncasecmp(value, names[role], strlen(value))) {
+            line->role = (int)role;
+            return;
+        }
+    }
+    line->has[STATE_ROLE] = false;
+    problem_set(line, "role", value, "is not follower, candidate, leader or learner");
+}
+
+static bool members_read(struct state_line *line, char *value)
+{
+    line->members = 0;
+    for (const char *word; (word = strsep(&value, BLANKS ",'\"{}"));) {
+        if (*word && line->members == MEMBERS_MOST)
+            return problem_set(line, "member", word, "exceeds the limit of 256 members");
+        if (*word)
+            id_copy(word, *ARRAY_ADD(line->member, line->members));
+    }
+    return true;
+}
+
+static bool value_read(struct state_line *line, enum state_key key, char *value)
+{
+    int64_t term = 0;
+    assert(key < STATE_LOG);
+    line->has[key] = true;
+    switch (key) {
+    case STATE_ID: id_copy(unwrap(value), line->id); return true;
+    case STATE_VOTE: id_copy(unwrap(value), line->vote); return true;
+    case STATE_ROLE: role_read(line, value); return true;
+    case STATE_COMMIT: return integer_read(line, key, unwrap(value), &line->commit);
+    case STATE_FIRST: return integer_read(line, key, unwrap(value), &line->first);
+    case STATE_SNAPSHOT: return snapshot_read(line, value);
+    case STATE_MEMBERS:
+        if (text_starts(value, "[") && text_ends(value, "]")) {
+            value[strlen(value) - 1] = '\0';
+            value++;
+        }
+        return members_read(line, value);
+    default:
+        if (!integer_read(line, key, unwrap(value), &term))
+            return false;
+        line->term = term_of(term);
+        return true;
+    }
+}
+
+/* "1:a,2:b" would be one entry that changes with each append. */
+static bool hides_entry(const char *text)
+{
+    while ((text = strpbrk(text, ",;|"))) {
+        const size_t digits = strspn(++text, DIGITS);
+        if (digits && text[digits] == ':')
+            return true;
+    }
+    return false;
+}
+
+static bool log_read(struct state_line *line, char *at)
+{
+    static const char advice[] = "is not TERM:TEXT; print log= last, with blanks between entries, and quote each TEXT";
+    line->has[STATE_LOG] = true;
+    while (*(at += strspn(at, BLANKS ","))) {
+        int64_t term;
+        const char *entry = at;
+        char *colon = number_read(at, &term);
+        if (!colon || *colon != ':')
+            return problem_set(line, "entry", entry, advice);
+
+        char *text = colon + 1;
+        const bool is_quoted = is_quote(*text);
+        at = word_cut(text);
+        if (!at)
+            return problem_set(line, "entry", entry, "has no closing quote");
+        if (!is_quoted && hides_entry(text))
+            return problem_set(line, "entry", entry, advice);
+        const size_t length = strlen(text);
+        *ARRAY_ADD(line->entry, line->entries) = (struct state_entry){term_of(term), line->texts.length, length};
+        buffer_add(&line->texts, text, length + 1);
+    }
+    return true;
+}
+
+static enum state_key key_find(const char *name)
+{
+    enum state_key key = 0;
+    while (key < STATE_KEYS && strcasecmp(name, keys[key]) != 0)
+        key++;
+    return key;
+}
+
+static bool pairs_read(struct state_line *line, char *at)
+{
+    while (*(at += strspn(at, BLANKS ","))) {
+        const char *name = at;
+        char *value = at + strcspn(at, BLANKS "=");
+        if (*value != '=')
+            return problem_set(line, "the word", name, "is not KEY=VALUE; quote a value that has blanks");
+        *value++ = '\0';
+
+        const enum state_key key = key_find(name);
+        if (key == STATE_LOG)
+            return log_read(line, value);
+        at = value_cut(value);
+        if (!at)
+            return problem_set(line, "the value of", name, "has no closing quote");
+        if (key == STATE_KEYS)
+            problem_set(line, "the key", name, "is not id, term, vote, role, commit, first, snapshot, members or log");
+        else if (!value_read(line, key, value))
+            return false;
+    }
+    return true;
+}
+
+/* ---- the line ---- */
+
+const char *state_line_find(const char *text, size_t length)
+{
+    const char *marker = memmem(text, length, STATE_MARKER, STATE_MARKER_LENGTH);
+    if (!marker)
+        return NULL;
+    const char *after = marker + STATE_MARKER_LENGTH;
+    const size_t rest = length - (size_t)(after - text);
+    if (memchr(after, '\0', rest)) /* A compiler writes the format string. */
+        return NULL;
+    return !rest || strchr(BLANKS ":{", *after) ? marker : NULL;
+}
+
+static void colors_remove(char *text)
+{
+    char *to = strchr(text, '\033');
+    if (!to)
+        return;
+    for (const char *at = to; *at; at++) {
+        const char *end = text_starts(at, "\033[") ? at + 2 + strspn(at + 2, DIGITS ";") : NULL;
+        if (end && *end == 'm')
+            at = end;
+        else
+            *to++ = *at;
+    }
+    *to = '\0';
+}
+
+static bool body_read(struct state_line *line, char *body)
+{
+    body += strspn(body, BLANKS ":");
+    if (*body != '{')
+        return pairs_read(line, body);
+    struct buffer pairs = {0};
+    const bool is_read = state_json_flatten(body, &pairs, line->problem) && pairs_read(line, (char *)pairs.data);
+    free(pairs.data);
+    return is_read;
+}
+
+bool state_line_read(struct state_line *line, const char *text, size_t length)
+{
+    const char *start = state_line_find(text, length);
+    assert(start);
+    state_line_fini(line);
+
+    const bool is_in_field = start > text && start[-1] == '"'; /* of a logger that writes JSON or logfmt */
+    if (is_in_field)
+        start--;
+    char *copy = xstrndup(start, length - (size_t)(start - text));
+    colors_remove(copy);
+    if (is_in_field)
+        unquote(copy);
+    const bool is_read = body_read(line, copy + STATE_MARKER_LENGTH);
+    free(copy);
+    if (is_read && !*line->id)
+        text_copy("it has no id; add id=ID", line->problem, sizeof line->problem);
+    return is_read && *line->id;
+}
+
+void state_line_fini(struct state_line *line)
+{
+    free(line->member);
+    free(line->entry);
+    free(line->texts.data);
+    *line = (struct state_line){0};
+}

@@ -1,0 +1,57 @@
+/* The syntax of a line in which a node prints its state (docs/own-raft.md):
+ *
+ *     DRD state id=2 term=3 vote=1 role=follower commit=2 log=1:a 2:b */
+#ifndef DRD_PROTOCOL_STATE_LINE_H
+#define DRD_PROTOCOL_STATE_LINE_H
+
+#include "protocol/protocol.h"
+#include "util/buffer.h"
+#include "util/state_marker.h"
+
+#define STATE_PROBLEM_SIZE 160
+
+enum state_key {
+    STATE_ID,
+    STATE_TERM,
+    STATE_VOTE,
+    STATE_ROLE,
+    STATE_COMMIT,
+    STATE_FIRST,
+    STATE_SNAPSHOT,
+    STATE_MEMBERS,
+    STATE_LOG,
+    STATE_KEYS
+};
+
+struct state_entry {
+    uint64_t term;
+    size_t offset, length; /* of its text in state_line.texts */
+};
+
+/* Indexes are as the program counts them, and may be -1. All zeros is ready for the first line. */
+struct state_line {
+    bool has[STATE_KEYS];
+    char id[RAFT_NODE_NAME];
+    char vote[RAFT_NODE_NAME]; /* Only the ids of the whole run show whether "0" or "None" is a node. */
+    int role;                  /* as in raft_fact */
+    uint64_t term, snapshot_term;
+    int64_t commit, first, snapshot;
+    char (*member)[RAFT_NODE_NAME];
+    size_t members;
+    struct state_entry *entry;
+    size_t entries;
+    struct buffer texts;
+    char problem[STATE_PROBLEM_SIZE]; /* "": there is none */
+};
+
+/* Returns the marker in a line of output, or NULL if the line is about something else. */
+const char *state_line_find(const char *text, size_t length);
+/* Reads a line that has the marker, without its newline. Returns false if none of the line can be used. A line with an
+ * unknown key or role is used without that, and has a problem too. */
+bool state_line_read(struct state_line *line, const char *text, size_t length);
+void state_line_fini(struct state_line *line);
+
+/* state_json.c: writes the object at the start of `text` as KEY=VALUE pairs, so that both forms have one reader. */
+bool state_json_flatten(const char *text, struct buffer *pairs, char problem[STATE_PROBLEM_SIZE]);
+
+#endif

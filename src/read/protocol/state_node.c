@@ -1,0 +1,409 @@
+#include "protocol/state_node.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <sys/param.h>
+
+#include "drd/drd.h"
+#include "protocol/adapter.h"
+#include "protocol/facts.h"
+#include "protocol/sample_log.h"
+#include "protocol/state.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+/* What a node has printed since its start. */
+struct printed_life {
+    uint32_t process;
+    bool has_line, has_log;
+    uint64_t term, commit, last;
+    struct sample_log log;
+    char *members;
+
+    int role, role_field; /* as reported, and as printed */
+    uint64_t led;
+    char vote[RAFT_NODE_NAME], vote_field[RAFT_NODE_NAME];
+    uint64_t vote_term;
+    size_t carried_vote; /* 1 + the record of a vote whose field has not changed since an earlier term; 0: none */
+};
+
+struct comparison {
+    struct state_nodes *all;
+    struct printed_life *life;
+    const struct state_line *line;
+    const struct flow_at *at;
+    bool has_new_term;
+    size_t entries; /* of the line, that are compared already */
+};
+
+static void fact_add(void *comparison, const struct raft_fact *shown)
+{
+    const struct comparison *c = comparison;
+    struct raft_fact fact = *shown;
+    struct buffer bytes = {0};
+    fact.protocol = STATE_PROTOCOL;
+    text_copy(c->line->id, fact.self, sizeof fact.self);
+    facts_encode(&fact, &bytes);
+    *ARRAY_ADD(c->all->record, c->all->records) =
+        (struct derived_record){c->at->process, c->at->sequence, fact.kind, .data = bytes.data, .length = bytes.length};
+}
+
+/* The records from this one on were made after the process last sent anything. */
+static size_t first_unsent(const struct state_nodes *all, uint32_t process)
+{
+    return (uintptr_t)map_get(&all->sent, process);
+}
+
+void state_nodes_see_send(struct state_nodes *all, uint32_t process)
+{
+    if (all->records)
+        map_put(&all->sent, process, (void *)(uintptr_t)all->records);
+}
+
+/* ---- the log ---- */
+
+static struct fact_sink sink_of(struct comparison *c)
+{
+    return (struct fact_sink){fact_add, c};
+}
+
+static uint64_t last_index(const struct state_line *line)
+{
+    return (uint64_t)MAX(line->snapshot, line->first + (int64_t)line->entries - 1);
+}
+
+/* 0 if the line does not show that entry. */
+static uint64_t printed_term(const struct state_line *line, uint64_t index)
+{
+    const uint64_t first = (uint64_t)line->first;
+    return index >= first && index - first < line->entries ? line->entry[index - first].term : 0;
+}
+
+static void commit_report(struct comparison *c, uint64_t index)
+{
+    if (!c->line->has[STATE_COMMIT] || index == c->life->commit)
+        return;
+    c->life->commit = index;
+    fact_add(c, &(struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = index});
+}
+
+static void snapshot_report(struct comparison *c)
+{
+    struct printed_life *l = c->life;
+    const uint64_t index = (uint64_t)c->line->snapshot;
+    const uint64_t held = sample_log_term(&l->log, index);
+    const bool is_own = index <= l->commit || held == l->term; /* else a leader's snapshot may replace the entry */
+    const uint64_t term = !c->line->snapshot_term && is_own ? held : c->line->snapshot_term;
+    if (!term || index <= l->log.snapshot)
+        return;
+
+    const uint64_t committed = MIN(index, (uint64_t)c->line->commit);
+    if (term == held && committed > l->commit) /* These entries are compared before they are gone. */
+        commit_report(c, committed);
+    sample_log_snapshot(&l->log, index, term, sink_of(c));
+    if (term != held)
+        l->last = index;
+}
+
+/* The last index before `first` that cannot have changed unseen. No leader replaces an entry of the node's own term,
+ * or of the term that follows it in the log. */
+static uint64_t last_unchanged(const struct comparison *c, uint64_t first)
+{
+    const struct printed_life *l = c->life;
+    const uint64_t before = MIN(l->last, first - 1);
+    const uint64_t term = sample_log_term(&l->log, before), next = printed_term(c->line, first);
+    const bool overlaps = next && next == sample_log_term(&l->log, first);
+    const bool is_current = term && (term == l->term || term == next);
+    const bool stays_leader = l->role == DRD_LEADER && l->led == l->term;
+    const bool is_idle = !c->line->entries && !c->line->snapshot && first == l->last + 1 && !term;
+    if (overlaps || is_current || stays_leader || is_idle)
+        return before;
+    const bool replaces_committed = next && first <= l->commit && sample_log_term(&l->log, first);
+    return replaces_committed ? l->log.snapshot : MAX(MIN(before, l->commit), l->log.snapshot);
+}
+
+/* The node may have appended or replaced entries before the first that it prints. */
+static void unprinted_report(struct comparison *c)
+{
+    struct printed_life *l = c->life;
+    const uint64_t first = (uint64_t)c->line->first;
+    if (first <= l->log.snapshot + 1)
+        return;
+    const uint64_t known = last_unchanged(c, first);
+    if (known + 1 >= first)
+        return;
+    l->log.entries = sample_log_place(&l->log, known + 1);
+    l->last = first - 1;
+    fact_add(c, &(struct raft_fact){.kind = RAFT_FACT_UNPRINTED, .index = known + 1, .entry = {.index = first - 1}});
+}
+
+/* Compares the next entries, as long as their terms are below `end`. */
+static void entries_report(struct comparison *c, uint64_t end)
+{
+    const struct state_line *line = c->line;
+    for (; c->entries < line->entries && line->entry[c->entries].term < end; c->entries++) {
+        const struct state_entry *printed = &line->entry[c->entries];
+        struct raft_entry entry = {.index = (uint64_t)line->first + c->entries, .term = printed->term};
+        entry_content(&entry, 'c', line->texts.data + printed->offset, printed->length);
+        sample_log_append(&c->life->log, &entry, sink_of(c));
+    }
+}
+
+/* Reports the log up to the first entry of term `end`. */
+static void log_begin(struct comparison *c, uint64_t end)
+{
+    const bool has_log = c->line->has[STATE_LOG];
+    if (has_log && !c->life->has_log) /* The rules compare this end with that of the previous life. */
+        fact_add(c, &(struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = last_index(c->line)});
+    c->life->has_log |= has_log;
+    snapshot_report(c);
+    if (!has_log)
+        return;
+    unprinted_report(c);
+    entries_report(c, end);
+}
+
+static void log_end(struct comparison *c)
+{
+    struct printed_life *l = c->life;
+    if (!c->line->has[STATE_LOG])
+        return;
+    entries_report(c, UINT64_MAX);
+    l->last = MAX(last_index(c->line), l->log.snapshot);
+    sample_log_truncate(&l->log, l->last, sink_of(c));
+}
+
+/* ---- elections ---- */
+
+static uint64_t reign_key(const char *id, uint64_t term)
+{
+    return map_pair_key(map_text_key(id), term);
+}
+
+/* The node had adopted the term, and had not reset its vote yet. */
+static void carried_vote_check(struct comparison *c)
+{
+    struct printed_life *l = c->life;
+    if (c->has_new_term)
+        l->carried_vote = 0;
+    if (!l->carried_vote || text_is(c->line->vote, l->vote_field))
+        return;
+    assert(l->carried_vote <= c->all->records);
+    if (l->carried_vote > first_unsent(c->all, l->process)) {
+        c->all->record[l->carried_vote - 1].length = 0;
+        l->vote_term = 0;
+    }
+    l->carried_vote = 0;
+}
+
+/* The field may still hold the vote of an earlier term, and some programs set it to the leader. */
+static bool is_vote(const struct comparison *c, bool is_unchanged)
+{
+    const struct printed_life *l = c->life;
+    const struct state_line *line = c->line;
+    const struct state_survey *survey = c->all->survey;
+    const bool has_voted = l->vote_term == l->term;
+    if (!l->term || !state_survey_has_id(survey, line->vote))
+        return false;
+    if (has_voted && text_is(l->vote, line->vote))
+        return false;
+    if (text_is(line->vote, line->id)) {
+        const bool has_won = line->role == DRD_LEADER && l->role_field != DRD_LEADER;
+        return line->has[STATE_ROLE] ? line->role == DRD_CANDIDATE || has_won : !is_unchanged;
+    }
+
+    const bool will_lead = state_survey_leads(survey, line->vote, l->term);
+    const bool leads = map_get(&c->all->reigns, reign_key(line->vote, l->term)) || (survey->is_buffered && will_lead);
+    if (has_voted && leads)
+        return false;
+    return !is_unchanged || (c->has_new_term && will_lead);
+}
+
+static void vote_report(struct comparison *c)
+{
+    struct printed_life *l = c->life;
+    if (!c->line->has[STATE_VOTE])
+        return;
+    carried_vote_check(c);
+    const bool is_unchanged = text_is(c->line->vote, l->vote_field);
+    text_copy(c->line->vote, l->vote_field, sizeof l->vote_field);
+    if (!is_vote(c, is_unchanged))
+        return;
+
+    struct raft_fact vote = {.kind = RAFT_FACT_VOTE, .term = l->term};
+    text_copy(c->line->vote, vote.peer, sizeof vote.peer);
+    fact_add(c, &vote);
+    text_copy(c->line->vote, l->vote, sizeof l->vote);
+    l->vote_term = l->term;
+    l->carried_vote = is_unchanged && c->has_new_term ? c->all->records : 0;
+}
+
+/* A leader may adopt a higher term before it steps down. It leads that term only if it also creates an entry in it. */
+static int role_in_effect(const struct comparison *c)
+{
+    const struct printed_life *l = c->life;
+    const struct state_line *line = c->line;
+    const bool is_left_over = line->role == DRD_LEADER && l->role_field == DRD_LEADER && l->led != l->term;
+    const bool has_own_entry = printed_term(line, last_index(line)) == l->term && !map_get(&c->all->reigns, l->term);
+    return is_left_over && !has_own_entry ? DRD_FOLLOWER : line->role;
+}
+
+static void role_report(struct comparison *c)
+{
+    struct printed_life *l = c->life;
+    if (!c->line->has[STATE_ROLE])
+        return;
+    const int role = role_in_effect(c);
+    l->role_field = c->line->role;
+    if (!l->term || (role == l->role && !c->has_new_term))
+        return;
+    l->role = role;
+    if (role == DRD_LEADER) {
+        l->led = l->term;
+        map_put(&c->all->reigns, reign_key(c->line->id, l->term), l);
+        map_put(&c->all->reigns, l->term, l);
+    }
+    fact_add(c, &(struct raft_fact){.kind = RAFT_FACT_ROLE, .term = l->term, .role = role});
+}
+
+static char *members_text(const struct comparison *c)
+{
+    const struct state_line *line = c->line;
+    const char **id = xcalloc(line->members + 1, sizeof *id);
+    size_t count = 0;
+    for (; count < line->members; count++)
+        id[count] = line->member[count];
+    if (!c->all->survey->lists_self)
+        id[count++] = line->id;
+    qsort(id, count, sizeof *id, text_order);
+
+    struct buffer text = {0};
+    for (size_t i = 0; i < count; i++) {
+        buffer_add(&text, id[i], strlen(id[i]));
+        buffer_add(&text, i + 1 < count ? " " : "", 1);
+    }
+    free(id);
+    return (char *)text.data;
+}
+
+static void members_report(struct comparison *c)
+{
+    struct printed_life *l = c->life;
+    if (!state_survey_has_member(c->all->survey, c->line))
+        return;
+    char *text = members_text(c);
+    if (!l->members || !text_is(l->members, text))
+        fact_add(c, &(struct raft_fact){
+                        .kind = RAFT_FACT_CONFIGURATION, .index = l->commit, .text = text, .deferred = true});
+    free(l->members);
+    l->members = text;
+}
+
+/* ---- lives ---- */
+
+static void life_fini(struct printed_life *l)
+{
+    free(l->log.entry);
+    free(l->members);
+    *l = (struct printed_life){.process = l->process};
+}
+
+/* A node may print a term or a vote, and be killed before it has saved or sent that. It has broken no promise. */
+static void unsent_withdraw(struct state_nodes *all, const struct printed_life *old)
+{
+    const size_t first = first_unsent(all, old->process);
+    for (size_t i = first; first && i < all->records; i++) {
+        struct derived_record *r = &all->record[i];
+        const bool is_of_election = r->channel >= RAFT_FACT_TERM && r->channel <= RAFT_FACT_ROLE;
+        if (r->process == old->process && is_of_election)
+            r->length = 0;
+    }
+}
+
+static void life_begin(struct comparison *c)
+{
+    const struct state_line *line = c->line;
+    struct printed_life *l = c->life;
+    const struct printed_life *old = map_get(&c->all->latest, map_text_key(line->id));
+    const bool is_as_left = old && old->term == line->term && text_is(old->vote_field, line->vote);
+    if (is_as_left) {
+        memcpy(l->vote, old->vote, sizeof l->vote);
+        memcpy(l->vote_field, old->vote_field, sizeof l->vote_field);
+        l->vote_term = old->vote_term;
+    } else if (old && old->term >= line->term && !map_get(&c->all->survey->shared, old->process)) {
+        unsent_withdraw(c->all, old);
+    }
+    map_put(&c->all->latest, map_text_key(line->id), l);
+
+    struct raft_fact node = {.kind = RAFT_FACT_NODE};
+    text_copy(line->id, node.peer, sizeof node.peer);
+    fact_add(c, &node);
+}
+
+/* A test that runs several nodes in one process restarts them there. */
+static bool is_restart_inside(const struct comparison *c)
+{
+    const struct state_line *line = c->line;
+    const bool has_lost_commit = line->has[STATE_COMMIT] && (uint64_t)line->commit < c->life->commit;
+    const bool has_lost_term = line->has[STATE_TERM] && line->term < c->life->term;
+    return (has_lost_commit || has_lost_term) && map_get(&c->all->survey->shared, c->at->process);
+}
+
+static void term_report(struct comparison *c)
+{
+    c->has_new_term = c->line->has[STATE_TERM] && (c->line->term != c->life->term || !c->life->has_line);
+    if (!c->has_new_term)
+        return;
+    c->life->term = c->line->term;
+    fact_add(c, &(struct raft_fact){.kind = RAFT_FACT_TERM, .term = c->line->term});
+}
+
+/* A follower votes and steps down before a leader changes its log. A node loads its log before it does anything, and a
+ * candidate has the entries of earlier terms before it stands. */
+static void changes_report(struct comparison *c)
+{
+    const bool stands = c->line->role == DRD_CANDIDATE || c->line->role == DRD_LEADER;
+    const bool is_log_first = stands || !c->life->has_line;
+    term_report(c);
+    members_report(c);
+    if (is_log_first)
+        log_begin(c, c->life->term);
+    vote_report(c);
+    role_report(c);
+    if (!is_log_first)
+        log_begin(c, UINT64_MAX);
+    log_end(c);
+    commit_report(c, (uint64_t)c->line->commit);
+}
+
+void state_nodes_see(struct state_nodes *all, const struct flow_at *at, const struct state_line *line)
+{
+    assert(line->first >= 0 && line->commit >= 0 && line->snapshot >= 0);
+    const uint64_t key = map_pair_key(at->process, map_text_key(line->id));
+    struct comparison c = {all, map_get(&all->lives, key), line, .at = at};
+    if (!c.life) {
+        c.life = xmemdup(&(struct printed_life){.process = at->process}, sizeof *c.life);
+        map_put(&all->lives, key, c.life);
+        life_begin(&c);
+    } else if (is_restart_inside(&c)) {
+        life_fini(c.life);
+        fact_add(&c, &(struct raft_fact){.kind = RAFT_FACT_START, .text = ""});
+    }
+    changes_report(&c);
+    c.life->has_line = true;
+}
+
+void state_nodes_fini(struct state_nodes *all)
+{
+    for (size_t i = 0; i < all->lives.capacity; i++) {
+        if (all->lives.slot[i].value)
+            life_fini(all->lives.slot[i].value);
+    }
+    for (size_t i = 0; i < all->records; i++)
+        free((void *)all->record[i].data);
+    free(all->record);
+    map_free(&all->lives);
+    map_fini(&all->latest);
+    map_fini(&all->reigns);
+    map_fini(&all->sent);
+}

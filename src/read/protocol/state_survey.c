@@ -1,0 +1,95 @@
+#include "protocol/state_survey.h"
+
+#include <sys/param.h>
+
+#include "drd/drd.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+static void numbers_see(struct state_survey *s, const struct state_line *line)
+{
+    const bool is_from_zero = line->has[STATE_FIRST] && line->first == 0;
+    s->has_first |= line->has[STATE_FIRST];
+    s->has_first_zero |= is_from_zero;
+    s->has_entry_zero |= is_from_zero && line->entries && line->entry[0].term;
+    s->has_commit_negative |= line->commit < 0;
+    s->has_snapshot_negative |= line->snapshot < 0;
+
+    const bool is_whole = is_from_zero || (!line->has[STATE_FIRST] && line->snapshot <= 0 && !line->snapshot_term);
+    if (is_whole && line->entries && line->role == DRD_LEADER)
+        s->commits_length |= line->commit == (int64_t)line->entries;
+}
+
+void state_survey_see(struct state_survey *s, uint32_t process, const struct state_line *line)
+{
+    const uint64_t id = map_text_key(line->id);
+    const uint64_t *first_id = map_get(&s->processes, process);
+    if (!first_id)
+        map_put(&s->processes, process, xmemdup(&id, sizeof id));
+    else if (*first_id != id)
+        map_put(&s->shared, process, s);
+    map_put(&s->ids, id, s);
+    if (line->role == DRD_LEADER)
+        map_put(&s->reigns, map_pair_key(id, line->term), s);
+    for (size_t i = 0; i < line->members; i++)
+        s->lists_self |= text_is(line->member[i], line->id);
+    s->has_placeholder |= line->entries && !line->entry[0].term;
+    numbers_see(s, line);
+}
+
+void state_survey_fini(struct state_survey *s)
+{
+    map_fini(&s->ids);
+    map_fini(&s->reigns);
+    map_free(&s->processes);
+    map_fini(&s->shared);
+}
+
+bool state_survey_has_id(const struct state_survey *s, const char *id)
+{
+    return map_get(&s->ids, map_text_key(id)) != NULL;
+}
+
+bool state_survey_has_member(const struct state_survey *s, const struct state_line *line)
+{
+    for (size_t i = 0; i < line->members; i++) {
+        if (state_survey_has_id(s, line->member[i]))
+            return true;
+    }
+    return false;
+}
+
+bool state_survey_leads(const struct state_survey *s, const char *id, uint64_t term)
+{
+    return map_get(&s->reigns, map_pair_key(map_text_key(id), term)) != NULL;
+}
+
+/* A commit index that is read too high invents violations, so any sign of another way to count decides. */
+static bool commits_from_zero(const struct state_survey *s)
+{
+    const bool has_log_from_one = s->has_placeholder || (s->has_first && !s->has_first_zero);
+    return s->has_commit_negative && !s->commits_length && !has_log_from_one;
+}
+
+bool state_survey_counts_from_zero(const struct state_survey *s)
+{
+    return s->has_entry_zero || commits_from_zero(s);
+}
+
+static int64_t first_index(const struct state_survey *s, const struct state_line *line)
+{
+    if (line->has[STATE_FIRST])
+        return MAX(0, line->first + state_survey_counts_from_zero(s));
+    const bool is_placeholder = line->entries && !line->entry[0].term && !s->commits_length;
+    return is_placeholder ? line->snapshot : line->snapshot + 1;
+}
+
+void state_survey_renumber(const struct state_survey *s, struct state_line *line)
+{
+    const bool has_dropped_zero = line->snapshot_term || (line->snapshot == 0 && s->has_snapshot_negative);
+    const bool has_snapshot = line->has[STATE_SNAPSHOT] && (line->snapshot > 0 || has_dropped_zero);
+    line->snapshot = has_snapshot ? MAX(0, line->snapshot + state_survey_counts_from_zero(s)) : 0;
+    line->first = first_index(s, line);
+
+    line->commit = MAX(0, line->commit + commits_from_zero(s));
+}
