@@ -13,7 +13,7 @@ static const struct incident *blocked_call(const struct stall_inquiry *q, const 
 {
     const struct incident *best = NULL;
     for (const struct incident *i = NULL;
-         (i = incidents_next(q->incidents, i, INCIDENT_BLOCKED, stall_process_name(q, r->leader)));) {
+         (i = incidents_next(q->incidents, i, INCIDENT_BLOCKED, stall_name(q, r->leader)));) {
         const bool lasts = i->at.time + STALL_SHORTEST <= end && i->until >= end;
         if (lasts && i->target == INCIDENT_ON_FILE && i->syncs >= STORE_SYNCS && (!best || i->syncs > best->syncs))
             best = i;

@@ -63,7 +63,7 @@ static void examine_all(const struct stall_inquiry *q, struct stall_window w, st
     for (size_t n = 0; n < q->model->nodes; n++) {
         const bool is_ours = q->model->node[n].cluster == q->stall->period.cluster;
         if (is_ours && stall_node_process(q->model, (int)n, stall_window_middle(w)))
-            examine(q, stall_process_name(q, (int)n), w, 0, out);
+            examine(q, stall_name(q, (int)n), w, 0, out);
     }
 }
 
@@ -101,7 +101,7 @@ static const struct incident *stillness_find(const struct stall_inquiry *q, int 
 {
     const struct raft_process *own = node >= 0 ? stall_node_process(q->model, node, stall_window_middle(w)) : NULL;
     const struct store_process *p = own ? store_process_find(q->process, q->processes, own->number) : NULL;
-    if (!p || !strcmp(p->node, stall_process_name(q, node)))
+    if (!p || !strcmp(p->node, stall_name(q, node)))
         return NULL;
 
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_STILL, p->node));) {

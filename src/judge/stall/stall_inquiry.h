@@ -85,7 +85,7 @@ struct stall_roster {
 
 struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char *id);
 /* The name under which the incidents know a node during the stall, or at the end if no stall is chosen yet. */
-const char *stall_process_name(const struct stall_inquiry *q, int node);
+const char *stall_name(const struct stall_inquiry *q, int node);
 struct stall_member stall_member_of_node(const struct stall_inquiry *q, int node);
 void stall_roster_read(const struct stall_inquiry *q, int node, struct stall_roster *out);
 bool stall_member_is(const struct stall_member *m, int node);
@@ -190,11 +190,6 @@ bool stall_add_unasked(const struct stall_inquiry *q, int leader, const struct s
 void stall_add_dead_address(const struct stall_inquiry *q, int viewer);
 /* Adds stall_reconnects, and the error that is logged with them. False if there are none. */
 bool stall_add_reconnects(const struct stall_inquiry *q, int node, int other);
-
-static inline const char *stall_name(const struct stall_inquiry *q, int node)
-{
-    return node >= 0 ? q->model->node[node].name : "(unrecorded node)";
-}
 
 static inline struct stall_window stall_evidence_window(const struct stall_inquiry *q)
 {

@@ -84,7 +84,7 @@ static bool find_partition(const struct stall_inquiry *q, struct stall_obstacle 
 {
     uint64_t until;
     const struct incident *cut =
-        incidents_cut(q->incidents, stall_process_name(q, o->viewer), o->member.name, stall_window_middle(w), &until);
+        incidents_cut(q->incidents, stall_name(q, o->viewer), o->member.name, stall_window_middle(w), &until);
     if (!cut)
         return false;
     found(o, OBSTACLE_PARTITION, cut);
@@ -150,7 +150,7 @@ static const struct incident *refused_for_all(const struct stall_inquiry *q, con
 /* A server has several ports. Raft's is the one in the member's id, or else the one that was tried most often. */
 static bool find_connect(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)
 {
-    const char *viewer = stall_process_name(q, o->viewer);
+    const char *viewer = stall_name(q, o->viewer);
     const struct incident *best = NULL;
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, viewer));) {
         if (i->call != SYS_connect || !touches(i, w) || i->until <= stall_window_middle(w))
@@ -180,7 +180,7 @@ static bool find_connect(const struct stall_inquiry *q, struct stall_obstacle *o
 static const struct incident *http_error(const struct stall_inquiry *q, const struct stall_obstacle *o,
                                          struct stall_window w)
 {
-    const char *viewer = stall_process_name(q, o->viewer);
+    const char *viewer = stall_name(q, o->viewer);
     const struct incident *most = NULL;
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_HTTP_ERROR, NULL));) {
         const char *client = i->other ? i->other->node : "";
@@ -206,8 +206,8 @@ const struct incident *stall_reconnects(const struct stall_inquiry *q, int node,
 {
     if (node < 0 || other < 0 || node == other)
         return NULL;
-    const struct incident *i = reconnects_to(q, stall_process_name(q, node), stall_process_name(q, other));
-    return i ? i : reconnects_to(q, stall_process_name(q, other), stall_process_name(q, node));
+    const struct incident *i = reconnects_to(q, stall_name(q, node), stall_name(q, other));
+    return i ? i : reconnects_to(q, stall_name(q, other), stall_name(q, node));
 }
 
 static bool find_identity(const struct stall_inquiry *q, struct stall_obstacle *o, struct stall_window w)

@@ -16,8 +16,10 @@ static bool is_running(const struct stall_inquiry *q, size_t node)
     return stall_node_process(q->model, (int)node, stall_window_middle(stall_evidence_window(q))) != NULL;
 }
 
-const char *stall_process_name(const struct stall_inquiry *q, int node)
+const char *stall_name(const struct stall_inquiry *q, int node)
 {
+    if (node < 0)
+        return "(unrecorded node)";
     const uint64_t time = q->evidence ? stall_window_middle(stall_evidence_window(q)) : UINT64_MAX;
     return raft_node_process_name(q->model, node, time);
 }
@@ -158,7 +160,7 @@ static struct stall_member member_make(const char *id, const char *name, int nod
 
 struct stall_member stall_member_of_node(const struct stall_inquiry *q, int node)
 {
-    return member_make(stall_evidence_node(q->evidence, node)->id, stall_process_name(q, node), node, IDENTITY_NODE);
+    return member_make(stall_evidence_node(q->evidence, node)->id, stall_name(q, node), node, IDENTITY_NODE);
 }
 
 struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char *id)
@@ -169,16 +171,14 @@ struct stall_member stall_member_of_id(const struct stall_inquiry *q, const char
         return stall_member_of_node(q, node);
 
     const int foreign = foreign_node(q, id, node);
-    const bool replaces_it =
-        foreign >= 0 && (node < 0 || !strcmp(stall_process_name(q, node), q->model->node[foreign].name));
+    const bool replaces_it = foreign >= 0 && (node < 0 || !strcmp(stall_name(q, node), q->model->node[foreign].name));
     if (replaces_it && has_other_cluster_id(q, foreign))
         return member_make(id, q->model->node[foreign].name, foreign, IDENTITY_FOREIGN);
     if (node >= 0)
         return stall_member_of_node(q, node);
     if (peer && peer->node >= 0 && q->model->node[peer->node].speaks) {
         const bool has_new_id = *stall_evidence_node(q->evidence, peer->node)->id; /* else it starts later */
-        return member_make(id, stall_process_name(q, peer->node), peer->node,
-                           has_new_id ? IDENTITY_FORMER : IDENTITY_NODE);
+        return member_make(id, stall_name(q, peer->node), peer->node, has_new_id ? IDENTITY_FORMER : IDENTITY_NODE);
     }
 
     const char *server = server_in_other_group(q, id);

@@ -121,7 +121,7 @@ static void add_absent_servers(const struct stall_inquiry *q, int viewer)
 
 void stall_add_dead_address(const struct stall_inquiry *q, int viewer)
 {
-    const char *name = stall_process_name(q, viewer);
+    const char *name = stall_name(q, viewer);
     for (const struct incident *i = NULL; (i = incidents_next(q->incidents, i, INCIDENT_CALL_FAILED, name));) {
         const bool is_dead = i->call == SYS_connect && strchr(i->text, ':') && i->until > q->evidence->to &&
                              (!i->other || !is_member(q, i->other->node));

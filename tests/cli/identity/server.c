@@ -23,7 +23,7 @@ int main(int count, char **word)
     for (uint64_t index = 1; fgetc(file) != EOF; index++)
         drd_append_entry(index, 1, "x", 1);
     sleep((unsigned)strtoul(word[2], NULL, 10));
+    clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0}); /* It gives the next simulated calls their time. */
     fputc('x', file);
-    fclose(file);
-    return clock_gettime(CLOCK_MONOTONIC, &(struct timespec){0}); /* It gives the simulated exit its time. */
+    return fclose(file);
 }
