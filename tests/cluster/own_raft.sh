@@ -1,0 +1,12 @@
+#!/bin/sh
+# DRD's answers about a small Raft match the logs that its nodes really held. tests/bench/own_raft.sh runs more seeds.
+#   own_raft.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/../cli/lib.sh"
+
+expect 0 python3 -B "$here/own_raft/check.py" "$1" 1-16 --keep runs
+cat out
+# The comparison means nothing unless bugs make logs diverge, and DRD shows entries.
+grep -q "^with every node's state: [1-9]" out || wrong "no logs diverged"
+grep -q '^[1-9][0-9]* seen entries' out || wrong "no entry was compared"
+leave
