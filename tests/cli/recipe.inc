@@ -1,0 +1,25 @@
+# shellcheck shell=sh disable=SC2154
+# For the tests of docs/own-raft.md. They set `here`, and source this after lib.sh.
+recipes=$here/../../docs/examples/state
+
+# is_shown FILE: the page's block of code is part of that file, except for its indentation.
+is_shown() {
+    shown=$(sed -n "\\|^<!-- examples/state/$1 -->|,/^\`\`\`\$/p" "$recipes/../../own-raft.md" | sed '1,2d; $d; s/^ *//')
+    case $(sed 's/^ *//' "$recipes/$1") in
+    *"${shown:?the page does not show $1}"*) ;;
+    *) wrong "the page differs from $1" ;;
+    esac
+}
+
+# record_pair TEXT COMMAND...: node 1 commits "set x", and node 2 commits TEXT in a later term.
+record_pair() {
+    expect 0 "$drd" record -o pair.drd -- sh -c '"$@" 1 1 "set x" & "$@" 2 2 "$0" && wait $!' "$@"
+}
+
+# has_diverged TEXT: DRD saw both entries of that run.
+has_diverged() {
+    expect 1 "$drd" explain --json --no-source pair.drd
+    jq -e --arg text "$1" '.verdict | .property == "State Machine Safety" and .index == 1 and .seen and
+        ([.entries[] | [.term, .text]] | sort) == [[1, "set x"], [2, $text]]' out >/dev/null ||
+        wrong "wanted a divergence with $1: $(jq -c .verdict out)"
+}

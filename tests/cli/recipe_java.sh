@@ -1,0 +1,12 @@
+#!/bin/sh
+# The recipe for Java in docs/own-raft.md.
+#   recipe_java.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+. "$here/recipe.inc"
+command -v javac >/dev/null || { echo "no javac: see tests/lib/packages.sh"; exit 77; }
+
+javac -J-XX:TieredStopAtLevel=1 -d . "$recipes/Node.java"
+record_pair 'set "y"' java -Xint -XX:-UsePerfData -cp . Node
+has_diverged 'set "y"'
+leave

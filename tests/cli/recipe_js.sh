@@ -1,0 +1,11 @@
+#!/bin/sh
+# The recipe for JavaScript in docs/own-raft.md.
+#   recipe_js.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+. "$here/recipe.inc"
+command -v node >/dev/null || { echo "no node: see tests/lib/packages.sh"; exit 77; }
+
+record_pair 'set "y"' node "$recipes/node.js"
+has_diverged 'set "y"'
+leave
