@@ -11,9 +11,10 @@ is_shown() {
     esac
 }
 
-# record_pair TEXT COMMAND...: node 1 commits "set x", and node 2 commits TEXT in a later term.
-record_pair() {
-    expect 0 "$drd" record -o pair.drd -- sh -c '"$@" 1 1 "set x" & "$@" 2 2 "$0" && wait $!' "$@"
+# simulate_pair TEXT COMMAND...: node 1 commits "set x", and node 2 commits TEXT in a later term.
+# In the simulator, their lives overlap however busy the machine is.
+simulate_pair() {
+    expect 0 "$drd" simulate --seed 1 -o pair.drd -- sh -c '"$@" 1 1 "set x" & "$@" 2 2 "$0" && wait $!' "$@"
 }
 
 # has_diverged TEXT: DRD saw both entries of that run.

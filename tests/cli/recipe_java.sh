@@ -7,6 +7,6 @@ here=$(cd "$(dirname "$0")" && pwd)
 command -v javac >/dev/null || { echo "no javac: see tests/lib/packages.sh"; exit 77; }
 
 javac -J-XX:TieredStopAtLevel=1 -d . "$recipes/Node.java"
-record_pair 'set "y"' java -Xint -XX:-UsePerfData -cp . Node
+simulate_pair 'set "y"' java -Xint -XX:-UsePerfData -cp . Node
 has_diverged 'set "y"'
 leave

@@ -6,6 +6,6 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/recipe.inc"
 command -v node >/dev/null || { echo "no node: see tests/lib/packages.sh"; exit 77; }
 
-record_pair 'set "y"' node "$recipes/node.js"
+simulate_pair 'set "y"' node "$recipes/node.js"
 has_diverged 'set "y"'
 leave

@@ -13,17 +13,17 @@ for file in node.py node.js Node.java node.c node.probes; do
     is_shown $file
 done
 
-record_pair 'set "y"' /usr/bin/python3 "$recipes/node.py"
+simulate_pair 'set "y"' /usr/bin/python3 "$recipes/node.py"
 has_diverged 'set "y"'
 
 cc -Wall -Wextra -Werror -o node "$recipes/node.c"
-record_pair 'set y' ./node
+simulate_pair 'set y' ./node
 has_diverged 'set y'
 
 # The probe file alone finds the same.
 sed 's/DRD state//' "$recipes/node.c" >silent.c
 cc -g -o silent silent.c
 cp "$recipes/node.probes" drd.probes
-record_pair 'set z' ./silent
+simulate_pair 'set z' ./silent
 has_diverged 'set z'
 leave

@@ -26,7 +26,7 @@ public class Node {
         System.out.println(line);
     }
 
-    public static void main(String[] args) {
+    public static void main(String[] args) throws InterruptedException {
         Node node = new Node();
         node.id = args[0];
         node.printState();
@@ -35,6 +35,7 @@ public class Node {
         entry.command = args[2];
         node.log.add(entry);
         node.printState();
+        Thread.sleep(1000); // Meanwhile, the other node starts.
         node.commitIndex = 1;
         node.printState();
     }

@@ -2,6 +2,8 @@
  *   cc -o node node.c && ./node ID TERM COMMAND */
 #include <stdio.h>
 #include <stdlib.h>
+#include <time.h>
+#include <unistd.h>
 
 struct entry {
     int term;
@@ -33,6 +35,12 @@ int main(int argc, char **argv)
     node.term = atoi(argv[2]);
     node.log[node.log_length++] = (struct entry){node.term, argv[3]};
     print_state(&node);
+
+    /* Meanwhile, the other node starts. A simulated run dates events by the node's last clock read. */
+    struct timespec now;
+    sleep(1);
+    clock_gettime(CLOCK_MONOTONIC, &now);
+
     node.commit_index = 1;
     print_state(&node);
     return 0;

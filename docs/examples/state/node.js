@@ -20,5 +20,7 @@ printState(node);
 node.term = Number(term);
 node.log.push({term: node.term, command});
 printState(node);
-node.commitIndex = 1;
-printState(node);
+setTimeout(() => { // Meanwhile, the other node starts.
+    node.commitIndex = 1;
+    printState(node);
+}, 1000);

@@ -5,6 +5,7 @@ python3 node.py ID TERM COMMAND
 
 import json
 import sys
+import time
 from types import SimpleNamespace
 
 
@@ -19,5 +20,6 @@ print_state(node)
 node.term = int(sys.argv[2])
 node.log.append(SimpleNamespace(term=node.term, command=sys.argv[3]))
 print_state(node)
+time.sleep(1)  # Meanwhile, the other node starts.
 node.commit_index = 1
 print_state(node)
