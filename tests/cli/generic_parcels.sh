@@ -29,6 +29,7 @@ grep -q 'gets .* from .*acks' out || wrong "the log shows no routed message"
 for part in entry position request verdict reply; do
     judged udp 0 "$healthy and $counted" GARBLE=$part
 done
+judged udp 0 "$healthy and $counted" GARBLE=request STATE=1
 judged pipe 1 ".verdict.status == \"violated\" and .cause.class == \"T14\" and $counted" GARBLE=request BUG=shortens
 
 # Messages that a process only logs, or finds in a file, make no Raft.

@@ -195,6 +195,17 @@ static void uncalled_join(struct generic *g)
     map_fini(&disputed);
 }
 
+/* A supervisor may hand the same socket to each life. */
+static void heirs_join(struct generic *g)
+{
+    struct map firsts = {0};
+    EACH_MESSAGE (m, g) {
+        if (m->type && m->parcel && m->received.order)
+            life_join(g, &firsts, m->parcel->file, m->received.at.process);
+    }
+    map_fini(&firsts);
+}
+
 /* A shared process that listens again has restarted a node, or has begun its next test. */
 static void restarts_cut(struct generic *g)
 {
@@ -317,6 +328,7 @@ void generic_nodes_find(struct generic *g)
     shared_find(g);
     lives_join(g);
     uncalled_join(g);
+    heirs_join(g);
     g->nobody.is_member = true;
     restarts_cut(g);
     servers_find(g);
