@@ -248,10 +248,13 @@ static void servers_mark(struct generic *g, const struct generic_message *m)
 static void addresses_fill(struct generic *g, struct generic_message *m, const char *inbox)
 {
     const char *source = m->parcel->local;
-    const char *client = m->is_reply ? inbox : source;
-    m->is_from_server = m->is_reply;
-    m->server = m->is_reply ? source : inbox;
-    m->client = generic_has_bound(g, m->is_reply ? m->received.at.process : m->sent.at.process, client) ? client : NULL;
+    const bool is_from_bound = generic_has_bound(g, m->sent.at.process, source);
+    const bool is_to_bound = generic_has_bound(g, m->received.at.process, inbox);
+    /* A reply from a throwaway socket is like one on a connection of its own. */
+    m->is_from_server = m->is_reply && (is_from_bound || !is_to_bound);
+    const char *client = m->is_from_server ? inbox : source;
+    m->server = m->is_from_server ? source : inbox;
+    m->client = is_from_bound && is_to_bound ? client : NULL;
     m->connection = KEY(map_text_key(client), map_text_key(m->server));
     servers_mark(g, m);
 }
