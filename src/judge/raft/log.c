@@ -75,12 +75,31 @@ static void entry_describe(struct raft_variant *v, const struct raft_entry *e, c
         v->type = e->type;
 }
 
-/* Two leaders of a term create different entries. One that only the other source has shown would fit any content. */
-static struct raft_variant *entry_of_digest(struct raft_variant *v, const struct raft_entry *e, const char *protocol)
+static bool is_pending(const struct raft_node *n, const struct raft_variant *v)
 {
-    while (v && (v->term != e->term || !raft_variant_shows(v, e->digest, protocol)))
-        v = v->next;
-    return v;
+    for (size_t i = 0; i < n->pending_count; i++) {
+        const struct raft_pending *p = &n->pending[i];
+        if (v->index > p->previous && v->index - p->previous <= p->count && p->entry[v->index - p->previous - 1] == v)
+            return true;
+    }
+    return false;
+}
+
+/* Index and term identify an entry across sources, unless the term has two leaders. An entry that only another source
+ * has shown must then be one that this node holds, or has just been sent. */
+static bool entry_fits(struct step *s, const struct raft_variant *v, const struct raft_entry *e)
+{
+    const char *protocol = s->fact->protocol;
+    if (v->term != e->term || !raft_variant_is(v, e, protocol))
+        return false;
+    if (!e->digest || !v->digest || raft_variant_shows(v, e->digest, protocol))
+        return true;
+    const struct raft_term *t = raft_cluster_term(s->cluster, e->term);
+    const bool is_sampled = s->node->is_sampled || s->model->node[v->shown.node].is_sampled;
+    if (!t || t->leaders < 2 || !is_sampled)
+        return true;
+    const struct raft_slot *own = raft_node_slot(s->node, v->index);
+    return s->fact->kind != RAFT_FACT_RECEIVED && ((own && own->variant == v) || is_pending(s->node, v));
 }
 
 struct raft_variant *entry_find(struct step *s, uint64_t index, const struct raft_entry *entry)
@@ -91,17 +110,12 @@ struct raft_variant *entry_find(struct step *s, uint64_t index, const struct raf
     if (!*place)
         entry_revive(s->cluster, index);
     size_t count = 0;
-    struct raft_variant *same = s->node->is_sampled ? entry_of_digest(*place, entry, s->fact->protocol) : NULL;
     const struct raft_slot *own = raft_node_slot(s->node, index);
-    if (same) {
-        entry_describe(same, entry, s->fact->protocol);
-        return same;
-    }
-    if (own && own->variant->term == entry->term && raft_variant_is(own->variant, entry, s->fact->protocol)) {
+    if (own && entry_fits(s, own->variant, entry)) {
         entry_describe(own->variant, entry, s->fact->protocol); /* what the node holds there, told once more */
         return own->variant;
     }
-    while (*place && ((*place)->term != entry->term || !raft_variant_is(*place, entry, s->fact->protocol))) {
+    while (*place && !entry_fits(s, *place, entry)) {
         place = &(*place)->next;
         if (++count == ENTRY_VARIANTS)
             return NULL;

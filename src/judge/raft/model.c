@@ -193,6 +193,8 @@ static void node_restart(struct raft_node *n)
     memset(n->stated_commit, 0, sizeof n->stated_commit);
     memset(n->stated_term, 0, sizeof n->stated_term);
     n->fell_from = 0;
+    if (n->is_sampled) /* Its first sample shows the snapshot that it still has. */
+        n->snapshot = 0;
     pending_drop(n);
     book_restart(&n->book);
 }

@@ -348,7 +348,7 @@ static bool append_only_broken(const struct raft_node *n, const struct raft_chan
         return false;
     if (!change->variant)
         return change->witness.how == RAFT_HOW_STATED;
-    return change->variant->term == n->leading;
+    return change->variant->term == n->leading && change->witness.how != RAFT_HOW_ACKNOWLEDGED;
 }
 
 static void check_leader_append_only(struct raft_model *m, const struct raft_change *change)

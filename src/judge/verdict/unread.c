@@ -158,6 +158,15 @@ static void rest_told(struct verdict *v, const struct protocol_unread *u)
     }
 }
 
+static bool has_samples(const struct raft_model *m)
+{
+    for (size_t i = 0; i < m->nodes; i++) {
+        if (m->node[i].is_sampled)
+            return true;
+    }
+    return false;
+}
+
 /* Who leads is told by messages and marks. What is on disk has terms and votes, and perhaps what was applied. */
 static bool leader_is_known(const struct raft_model *m)
 {
@@ -198,7 +207,8 @@ void verdict_unread(struct verdict *v, const struct protocol_unread *u)
     fputs(" in a protocol that DRD cannot read", out);
     if (looks[sum.look].words)
         fprintf(out, ": the first bytes look like %s", looks[sum.look].words);
-    fprintf(out, "; %s", looks[sum.look].help);
+    if (!has_samples(v->model))
+        fprintf(out, "; %s", looks[sum.look].help);
     fclose(out);
     v->gap[0].text[sizeof v->gap[0].text - 1] = '\0';
 }

@@ -107,6 +107,8 @@ static void announce(const struct blend *b, struct blended *p, const struct raft
     }
     text_copy(p->row.wire_id, node.self, sizeof node.self);
     text_copy(p->row.wire_id, node.peer, sizeof node.peer);
+    if (protocol_is_generic(p->row.wire_protocol)) /* That reader makes its ids up, so the state's id is the name. */
+        text_copy(p->row.state_id, node.entry.text, sizeof node.entry.text);
     p->is_announced = true;
     pass(b, &node);
 }

@@ -383,7 +383,9 @@ static bool check_committed_before(struct step *s, const struct raft_pending *p,
     uint64_t wrong = is_inconsistent(n, p) ? p->previous : first_conflict(n, p);
     const struct raft_letter *l =
         wrong && wrong <= commit && p->previous < commit ? overreach_before(n, p, commit) : NULL;
-    if (!l)
+    const struct raft_slot *slot = n->is_sampled ? own_slot(n, wrong) : NULL;
+    const bool is_committed_since = slot && slot->committed.order > p->at.order;
+    if (!l || is_committed_since)
         return false;
 
     struct raft_break *b = break_add(s, RAFT_T08, RAFT_SPOILS_COMMIT, l->term, commit, "");

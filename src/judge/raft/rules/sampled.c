@@ -1,5 +1,5 @@
-/* T10 and T17 where samples show the logs, and no message can be read. The same samples may clear a leader of T07 and
- * T09 (rules/stated.c), because they do not show who acknowledged what, or when. */
+/* T10 and T17 where samples show the logs, and no message shows the mistake. The same samples may clear a leader of T07
+ * and T09 (rules/stated.c), because they do not show who acknowledged what, or when. */
 #include <string.h>
 
 #include "raft/rules/families.h"
@@ -56,6 +56,35 @@ static void check_kept(struct step *s, const struct raft_entry *e)
         conflict_report(s, leader, index + 1);
 }
 
+static bool has_log_break(const struct step *s)
+{
+    for (size_t i = 0; i < s->model->breaks; i++) {
+        const struct raft_break *b = &s->model->rule_break[i];
+        const bool is_of_log = b->spoils == RAFT_SPOILS_LOG || b->spoils == RAFT_SPOILS_COMMIT;
+        if (is_of_log && &s->model->node[b->at.node] == s->node && !b->repair.order)
+            return true;
+    }
+    return false;
+}
+
+/* The messages give a heartbeat's commit index the benefit of the doubt. The follower's log shows that it was wrong. */
+static void check_heartbeat(struct step *s, uint64_t commit)
+{
+    struct raft_node *n = s->node;
+    struct raft_node *leader = leader_of(s);
+    if (!leader || !logs_conflict(n, leader, commit) || has_log_break(s))
+        return;
+    uint64_t index = commit;
+    while (logs_conflict(n, leader, index - 1))
+        index--;
+    struct raft_break *b = break_add(s, RAFT_T17, RAFT_SPOILS_LOG, n->term, index, "kept");
+    break_text(b, "accepted", "{} accepted a heartbeat from {} and committed index {} of term {}; {} has term {} there",
+               say_subject(n->name), say_node(leader->name), say_index(index), say_term(term_at(n, index)),
+               say_node(leader->name), say_term(term_at(leader, index)));
+    break_reason(b, &n->book.heard.at, "gets a heartbeat with leaderCommit {}", say_index(n->book.heard.commit));
+    break_or(b, RAFT_T08, "its heartbeats may not be meant to verify the log");
+}
+
 static bool is_unseen_count(const struct raft_model *m, const struct raft_break *b)
 {
     const struct raft_node *leader = &m->node[b->at.node];
@@ -83,10 +112,14 @@ static void after(struct step *s, void *state)
 {
     (void)state;
     const struct raft_fact *f = s->fact;
-    if (!f->is_sampled || f->kind != RAFT_FACT_APPEND || f->is_unordered || s->node->book.exchanges)
+    if (!f->is_sampled || f->is_unordered)
         return;
-    check_kept(s, &f->entry);
-    counts_heal(s, &f->entry);
+    if (f->kind == RAFT_FACT_COMMIT && s->node->book.heard.commit_only)
+        check_heartbeat(s, f->index);
+    if (f->kind == RAFT_FACT_APPEND && !s->node->book.exchanges) {
+        check_kept(s, &f->entry);
+        counts_heal(s, &f->entry);
+    }
 }
 
 /* A follower that went on with a conflicting entry has acknowledged what it lacks, and its leader counted correctly. */
