@@ -1,0 +1,246 @@
+/* State lines: their syntax, and the facts that a series of them gives. */
+#include <inttypes.h>
+#include <stdlib.h>
+
+#include "lib/check.h"
+#include "protocol/facts.h"
+#include "protocol/state_node.h"
+#include "raft/model.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define SEND "send" /* in place of a line: the process of the previous line sends something */
+#define LINES(...) ((const char *const[]){__VA_ARGS__, NULL})
+
+static void fact_print(void *out, const struct raft_fact *f)
+{
+    switch (f->kind) {
+    case RAFT_FACT_NODE: fprintf(out, "[%s] ", f->peer); break;
+    case RAFT_FACT_START: fputs("restart ", out); break;
+    case RAFT_FACT_TERM: fprintf(out, "term=%" PRIu64 " ", f->term); break;
+    case RAFT_FACT_VOTE: fprintf(out, "vote=%s ", f->peer); break;
+    case RAFT_FACT_ROLE: fprintf(out, "%c ", "FCL*"[f->role]); break;
+    case RAFT_FACT_APPEND: fprintf(out, "%" PRIu64 "=%" PRIu64 ":%s ", f->index, f->term, f->entry.text); break;
+    case RAFT_FACT_TRUNCATE: fprintf(out, "end=%" PRIu64 " ", f->index); break;
+    case RAFT_FACT_COMMIT: fprintf(out, "commit=%" PRIu64 " ", f->index); break;
+    case RAFT_FACT_SNAPSHOT: fprintf(out, "snapshot=%" PRIu64 ":%" PRIu64 " ", f->index, f->term); break;
+    case RAFT_FACT_UNPRINTED: fprintf(out, "unprinted=%" PRIu64 "-%" PRIu64 " ", f->index, f->entry.index); break;
+    case RAFT_FACT_CONFIGURATION: fprintf(out, "members=(%s) ", f->text); break;
+    default: fail();
+    }
+}
+
+/* A text may begin with the number of its process. */
+static bool text_read(struct state_line *line, const char *text, struct flow_at *at)
+{
+    char *rest;
+    at->process = (uint32_t)strtoul(text, &rest, 10) ?: 1;
+    char *whole = xasprintf("%s%s", strstr(rest, STATE_MARKER) ? "" : STATE_MARKER " ", rest);
+    const bool is_read = state_line_find(whole, strlen(whole)) && state_line_read(line, whole, strlen(whole));
+    free(whole);
+    return is_read;
+}
+
+static void lines_read(const char *const *text, raft_fact_fn fn, void *context)
+{
+    struct state_line line = {0};
+    struct state_survey survey = {0};
+    struct state_nodes nodes = {.survey = &survey};
+    struct flow_at at = {0};
+    for (size_t i = 0; text[i]; i++) {
+        if (text_read(&line, text[i], &at))
+            state_survey_see(&survey, at.process, &line);
+    }
+    for (size_t i = 0; text[i]; i++) {
+        if (text_is(text[i], SEND)) {
+            state_nodes_see_send(&nodes, at.process);
+        } else if (text_read(&line, text[i], &at)) {
+            state_survey_renumber(&survey, &line);
+            state_nodes_see(&nodes, &at, &line);
+        }
+    }
+    for (size_t i = 0; i < nodes.records; i++) {
+        const struct derived_record *r = &nodes.record[i];
+        assert_true(!r->length || facts_decode(r->data, r->length, *FACTS_VERSION - '0', fn, context));
+    }
+    state_nodes_fini(&nodes);
+    state_survey_fini(&survey);
+    state_line_fini(&line);
+}
+
+static void gives(const char *const *text, const char *facts)
+{
+    char *printed;
+    size_t size;
+    FILE *out = xopen_memstream(&printed, &size);
+    lines_read(text, fact_print, out);
+    fclose(out);
+    if (size)
+        printed[size - 1] = '\0';
+    assert_string_equal(printed, facts);
+    free(printed);
+}
+
+static void spellings(void **state)
+{
+    (void)state;
+    const char *const *same = LINES(
+        "id=2 term=3 vote=2 role=candidate commit=1 log=1:a 2:\"b c\"",
+        "ID=2, Term=3, vote=Some(2), role=C, commit=1, log=1:a, 2:'b c'\r",
+        "INFO raft: \033[32mDRD state id='2' term=3 vote=Optional[2] role=<Role.CANDIDATE: 2> commit=1 log=1:a "
+        "2:'b c'\033[0m",
+        "{\"msg\":\"DRD state id=2 term=3 vote=2 role=c commit=1 log=1:a 2:\\\"b c\\\"\",\"time\":7}",
+        "{\"log\":[\"1:a\",[2,\"b c\"]],\"id\":2,\"term\":3,\"vote\":\"2\",\"role\":\"Candidate\",\"commit\":1}",
+        "{\"id\":2,\"term\":3,\"vote\":2,\"role\":\"C\",\"commit\":1,\"log\":[{\"Term\":1,\"cmd\":\"a\"},\"2:b c\"]}");
+    for (size_t i = 0; same[i]; i++)
+        gives(LINES(same[i]), "[2] term=3 end=2 1=1:a 2=2:b c vote=2 C commit=1");
+    gives(LINES("id=[::1]:80"), "[[::1]:80]");
+    gives(LINES("id=a members=['b', 'a']"), "[a] members=(a b)");
+    gives(LINES("id=a members=b,c", "2 id=b"), "[a] members=(a b c) [b]");
+    gives(LINES("{\"id\":1,\"log\":[[1,{\"k\":1,\"v\":2}]]}", "{\"id\":1,\"log\":[[1,{\"v\":2,\"k\":1}]]}"),
+          "[1] end=1 1=1:{\"k\":1,\"v\":2}");
+}
+
+static void bad_lines(void **state)
+{
+    (void)state;
+    static const struct {
+        const char *text, *problem;
+        bool is_usable;
+    } rows[] = {
+        {"term=1", "no id", false},
+        {"id=1 term=x", "term \"x\" is not a number", false},
+        {"id=1 first=99999999999999999999", "at most 18 digits", false},
+        {"id=1 log=1:set x", "entry \"x\" is not TERM:TEXT", false},
+        {"id=1 log=1:a,2:b", "blanks between entries", false},
+        {"id=1 log=1:a commit=1", "print log= last", false},
+        {"id=1 log=1:\"a", "no closing quote", false},
+        {"{'id': 1}", "JSON is invalid", false},
+        {"{\"id\": 1, \"log\": [\"a\"]}", "its log is not a list", false},
+        {"id=1 comit=1", "the key \"comit\"", true},
+        {"id=1 role=2", "role \"2\"", true},
+    };
+    struct state_line line = {0};
+    for (size_t i = 0; i < sizeof rows / sizeof *rows; i++) {
+        assert_int_equal(text_read(&line, rows[i].text, &(struct flow_at){0}), rows[i].is_usable);
+        if (!strstr(line.problem, rows[i].problem))
+            fail_msg("%s: %s", rows[i].text, line.problem);
+    }
+    state_line_fini(&line);
+}
+
+static void votes(void **state)
+{
+    (void)state;
+    gives(LINES("id=1 term=1 vote=0", "id=1 vote=None", "id=1 vote=-1", "id=1 vote=null"), "[1] term=1");
+    gives(LINES("id=1 term=1 vote=0", "2 id=0"), "[1] term=1 vote=0 [0]");
+    /* The field holds the leader. */
+    gives(LINES("id=1 term=1 vote=1", "2 id=2 term=1 role=L", "id=1 vote=2"), "[1] term=1 vote=1 [2] term=1 L");
+    gives(LINES("id=1 term=1 vote=1", "id=1 vote=2", "2 id=2 term=1 role=L"), "[1] term=1 vote=1 vote=2 [2] term=1 L");
+}
+
+static void half_done_steps(void **state)
+{
+    (void)state;
+    gives(LINES("id=1 term=1 vote=1 role=L", "id=1 term=2 vote=1 role=L", "id=1 term=2 vote=0 role=F"),
+          "[1] term=1 vote=1 L term=2 F");
+    gives(LINES("2 id=2", "id=1 term=1 vote=1 role=C", SEND, "id=1 term=2 vote=1 role=C", "id=1 vote=2 role=F"),
+          "[2] [1] term=1 vote=1 C term=2 C vote=2 F");
+    gives(LINES("2 id=2", "id=1 term=1 vote=1 role=C", "id=1 term=2 vote=1 role=C", SEND, "id=1 vote=2 role=F"),
+          "[2] [1] term=1 vote=1 C term=2 vote=1 C vote=2 F");
+}
+
+static void restarts(void **state)
+{
+    (void)state;
+    gives(LINES("id=1 term=1", SEND, "id=1 term=2", "2 id=1 term=1"), "[1] term=1 [1] term=1");
+    gives(LINES("id=1 term=1", "id=1 term=2", SEND, "2 id=1 term=1"), "[1] term=1 term=2 [1] term=1");
+    gives(LINES("id=2", "id=1 commit=2", "id=1 commit=0"), "[2] [1] commit=2 restart");
+    gives(LINES("id=1 commit=2", "id=1 commit=0"), "[1] commit=2 commit=0");
+}
+
+static void indexes(void **state)
+{
+    (void)state;
+    gives(LINES("id=1 commit=1 first=0 log=0: 1:a"), "[1] end=1 1=1:a commit=1");
+    gives(LINES("id=1 commit=1 log=0:None 1:a"), "[1] end=1 1=1:a commit=1");
+    gives(LINES("id=1 commit=-1 first=0 log=", "id=1 commit=0 first=0 log=1:a"), "[1] end=0 1=1:a commit=1");
+    gives(LINES("id=1 commit=-1 log=", "id=1 commit=0 log=1:a"), "[1] end=0 1=1:a commit=1");
+    gives(LINES("id=1 commit=-1 log=", "id=1 role=L commit=1 log=1:a"), "[1] end=0 1=1:a commit=1");
+    gives(LINES("id=1 log=1:a 1:b", "id=1 commit=2 snapshot=2:1 log=2:c"),
+          "[1] end=2 1=1:a 2=1:b commit=2 snapshot=2:1 3=2:c");
+    gives(LINES("id=1 log=1:a", "id=1 snapshot=5 log="), "[1] end=1 1=1:a unprinted=1-5");
+}
+
+static void ends_of_logs(void **state)
+{
+    (void)state;
+    gives(LINES("id=1 log=1:a 1:b", "id=1 first=2 log=1:b 2:c"), "[1] end=2 1=1:a 2=1:b 3=2:c");
+    gives(LINES("id=1 log=1:a", "id=1 first=4 log=1:d"), "[1] end=1 1=1:a unprinted=2-3 4=1:d");
+    /* A leader of term 2 may have replaced "b". */
+    gives(LINES("id=1 commit=1 log=1:a 1:b", "id=1 first=3 log=2:d"),
+          "[1] end=2 1=1:a 2=1:b commit=1 unprinted=2-2 3=2:d");
+    gives(LINES("id=1 log=1:a 1:b", "id=1", "id=1 log=1:a"), "[1] end=2 1=1:a 2=1:b end=1");
+}
+
+static void model_step(void *model, const struct raft_fact *stored)
+{
+    struct raft_fact fact = *stored;
+    fact.process = 1 + (unsigned char)*fact.self % 3;
+    fact.is_sampled = true;
+    assert_true(*fact.self);
+    assert_true(fact.kind != RAFT_FACT_APPEND || (fact.index && fact.term));
+    raft_model_step(model, &fact);
+}
+
+static char *random_line(unsigned *seed)
+{
+    static const char *const numbers[] = {"-1", "0", "1", "2", "3", "4", "70000", "999999999999999999"};
+    static const char *const forms[] = {
+        "# id=# term=# vote=# role=L commit=# first=# log=#:a #:'b'",
+        "# id=# term=# vote=Some(#) role=F commit=# snapshot=#:# members=[#, #] log=#:#",
+        "# id=# role=C snapshot=# first=# log=",
+        "# {\"id\":#,\"term\":#,\"members\":[#],\"log\":[[#,#],{\"term\":#},\"#:c\"]}",
+    };
+    static const char noise[] = "\"'\\ =:,()[]{}\033\xff";
+    char *text;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    for (const char *at = forms[rand_r(seed) % 4]; *at && rand_r(seed) % 300; at++) {
+        if (rand_r(seed) % 80 == 0)
+            fputc(noise[rand_r(seed) % (sizeof noise - 1)], out);
+        else if (*at == '#')
+            fputs(numbers[rand_r(seed) % 8], out);
+        else
+            fputc(*at, out);
+    }
+    fclose(out);
+    return text;
+}
+
+static void random_lines(void **state)
+{
+    (void)state;
+    enum { ROUNDS = 300, COUNT = 40 };
+    for (unsigned round = 0; round < ROUNDS; round++) {
+        unsigned seed = round;
+        char **text = xcalloc(COUNT + 1, sizeof *text);
+        for (size_t i = 0; i < COUNT; i++)
+            text[i] = random_line(&seed);
+        struct raft_model *model = raft_model_create();
+        lines_read((const char *const *)text, model_step, model);
+        raft_model_finish(model);
+        raft_model_destroy(model);
+        words_free(text);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(spellings),       cmocka_unit_test(bad_lines),    cmocka_unit_test(votes),
+        cmocka_unit_test(half_done_steps), cmocka_unit_test(restarts),     cmocka_unit_test(indexes),
+        cmocka_unit_test(ends_of_logs),    cmocka_unit_test(random_lines),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
