@@ -216,7 +216,7 @@ void causal_destroy(struct causal *c)
 /* ---- datagrams ---- */
 
 /* A socket pair has ways, like a pipe. */
-static bool has_datagrams(const struct end *end)
+static inline bool has_datagrams(const struct end *end)
 {
     return end && end->file.is_datagram && !end->in && end->file.family != AF_NETLINK;
 }

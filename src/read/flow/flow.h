@@ -141,7 +141,8 @@ struct flow_handler {
     void (*unsent)(void *context, struct flow_end *end, size_t length);
     void (*closed)(void *context, struct flow_end *end, const struct flow_at *at);
     void (*freed)(void *context, struct flow_connection *c); /* both ends gone: let go of c->user */
-    void (*parcel)(void *context, const struct flow_parcel *parcel);
+    /* False: further parcels of this open file and way are not needed. Most pipes carry only output. */
+    bool (*parcel)(void *context, const struct flow_parcel *parcel);
     void (*written)(void *context, const struct flow_write *w);
     void (*copied)(void *context, const struct flow_copy *copy);
     void (*synced)(void *context, struct flow_file *file, uint64_t number, const struct flow_at *at);

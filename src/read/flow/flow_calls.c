@@ -108,7 +108,8 @@ static void on_read(struct call *c)
     struct trace_bytes data = c->output[1];
     if (!d || c->result <= 0)
         return;
-    parcels_receive(c);
+    if (!d->is_muted[FLOW_RECEIVED])
+        parcels_receive(c);
     data.length = call_moved(c, data.length);
     if (d->end)
         end_bytes(c->flow, d->end, FLOW_RECEIVED, data.data, (size_t)c->result, &c->at);

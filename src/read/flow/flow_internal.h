@@ -24,6 +24,7 @@ struct description {
     struct flow_addresses *addresses; /* of a datagram socket; may be NULL */
     uint64_t channel[2];    /* of a FIFO or a socket pair, by enum flow_way */
     uint64_t parcelled[2];  /* bytes */
+    bool is_muted[2];       /* It has no parcels, or the handler wants no more. */
 };
 
 static inline bool description_is_writable(const struct description *d)

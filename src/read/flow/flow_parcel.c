@@ -50,7 +50,10 @@ static uint64_t channel_of(const struct description *d, enum flow_way way)
 void flow_parcels_tell(struct flow *f, const struct process *p, const struct trace_event *event, enum flow_way way)
 {
     struct description *d = f->on.parcel ? flow_description(p, event->argument[0]) : NULL;
-    if (!d || !(channel_of(d, way) || d->open.is_datagram) || d->open.family == AF_NETLINK)
+    if (!d || d->is_muted[way])
+        return;
+    d->is_muted[way] = !(channel_of(d, way) || d->open.is_datagram) || d->open.family == AF_NETLINK;
+    if (d->is_muted[way])
         return;
     if (way == FLOW_RECEIVED && call_gets_from(event->call, event->argument) < 0) /* MSG_PEEK */
         return;
@@ -71,6 +74,6 @@ void flow_parcels_tell(struct flow *f, const struct process *p, const struct tra
             flow_address_set(&parcel.addresses.peer, each.peer);
         d->parcelled[way] += each.data.length;
         if (each.data.length)
-            f->on.parcel(f->on.context, &parcel);
+            d->is_muted[way] = !f->on.parcel(f->on.context, &parcel);
     }
 }

@@ -22,11 +22,12 @@ static bool may_be_encoded(struct trace_bytes bytes)
     return false;
 }
 
-void generic_hint_parcel(struct generic_hint *h, const struct flow_parcel *parcel)
+bool generic_hint_parcel(struct generic_hint *h, const struct flow_parcel *parcel)
 {
     const bool is_early = parcel->way == FLOW_RECEIVED && parcel->offset < HINT_BYTES;
     if (is_early && !h->has_words && (!parcel->channel || may_be_encoded(parcel->data)))
         generic_hint_bytes(h, 0, parcel->data.data, parcel->data.length);
+    return is_early && !h->has_words;
 }
 
 struct kept_parcel {

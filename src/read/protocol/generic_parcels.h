@@ -16,7 +16,8 @@ struct generic_parcels {
     size_t held[2]; /* bytes of datagrams, and of pipes */
 };
 
-void generic_hint_parcel(struct generic_hint *h, const struct flow_parcel *parcel);
+/* False: later parcels of that open file and way cannot add to the hint. */
+bool generic_hint_parcel(struct generic_hint *h, const struct flow_parcel *parcel);
 
 void generic_parcel_keep(struct generic *g, struct generic_parcels *all, const struct flow_parcel *parcel,
                          uint64_t order);

@@ -67,10 +67,11 @@ static void on_content(void *context, struct flow_end *end, enum flow_way way, u
     p->held += length - known;
 }
 
-static void on_parcel(void *context, const struct flow_parcel *parcel)
+static bool on_parcel(void *context, const struct flow_parcel *parcel)
 {
     struct pass *p = context;
     generic_parcel_keep(p->g, &p->parcels, parcel, ++p->order);
+    return true;
 }
 
 static void on_frame(void *context, struct flow_end *end, enum flow_way way, const struct http2_frame *frame,

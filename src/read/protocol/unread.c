@@ -233,18 +233,18 @@ static void on_content(void *context, struct flow_end *end, enum flow_way way, u
     d->messages++;
 }
 
-static void on_parcel(void *context, const struct flow_parcel *p)
+static bool on_parcel(void *context, const struct flow_parcel *p)
 {
     struct listener *l = context;
     if (p->channel || l->unread->understood)
-        return;
+        return false;
     const size_t length = MIN(p->data.length, UNREAD_FIRST);
     const uint64_t content = map_key(p->data.data, length);
     struct sender *sender = &l->sender[content % SENDERS_KEPT];
     if (p->way == FLOW_SENT)
         *sender = (struct sender){content, p->at.process};
     if (sender->content != content || sender->process == p->at.process)
-        return;
+        return true;
 
     struct unread_pair *pair =
         pair_of(l, &l->datagrams, sender->process, p->at.process, unread_look(p->data.data, length));
@@ -252,6 +252,7 @@ static void on_parcel(void *context, const struct flow_parcel *p)
         pair->messages++;
     if (p->addresses.local.length)
         server_add(&l->datagrams, p->at.process);
+    return true;
 }
 
 static void datagrams_settle(struct listener *l)

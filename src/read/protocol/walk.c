@@ -704,15 +704,15 @@ static void generic_tell(struct walk *w, const struct way *way, const struct flo
     }
 }
 
-static void on_parcel(void *context, const struct flow_parcel *parcel)
+static bool on_parcel(void *context, const struct flow_parcel *parcel)
 {
     struct walk *w = context;
-    if (w->on.parcel)
-        w->on.parcel(w->on.context, parcel);
+    bool is_wanted = w->on.parcel && w->on.parcel(w->on.context, parcel);
     if (w->on.hint)
-        generic_hint_parcel(w->on.hint, parcel);
+        is_wanted |= generic_hint_parcel(w->on.hint, parcel);
     if (w->generic)
         generic_tell(w, NULL, &parcel->at);
+    return is_wanted || w->generic;
 }
 
 static void content_pass(struct walk *w, struct way *way, const uint8_t *data, size_t length, const struct flow_at *at)

@@ -37,7 +37,8 @@ struct walk_listener {
     bool (*event)(void *context, const struct trace_event *event);
     /* A message of gRPC, before the adapters get it. */
     void (*call)(void *context, const struct way *way, const struct http2_call *call, const uint8_t *data, size_t length, const struct flow_at *at);
-    void (*parcel)(void *context, const struct flow_parcel *parcel);
+    /* False: further parcels of this open file and way are not needed. Most pipes carry only output. */
+    bool (*parcel)(void *context, const struct flow_parcel *parcel);
     struct generic_hint *hint; /* is filled in */
     bool wants_all_sources;    /* before protocol/sources.h chooses among them */
 };
