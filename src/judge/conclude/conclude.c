@@ -427,7 +427,8 @@ bool conclusion_read_unprobed(struct conclusion *unprobed, struct conclusion *c,
 {
     const struct conclusion_run unobserved = {run->store, run->process, run->processes, NULL};
     const bool has_marked_messages = c->model && c->model->messages && !raft_model_uses_messages(c->model);
-    if (!(derived_any(run->store) || has_marked_messages) || c->verdict.promise)
+    const bool has_joined_lives = c->model && c->model->groups.lives;
+    if (!(derived_any(run->store) || has_marked_messages || has_joined_lives) || c->verdict.promise)
         return false;
 
     derived_hide(run->store, true);

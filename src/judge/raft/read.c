@@ -7,6 +7,7 @@
 #include "protocol/walk.h"
 #include "raft/lives.h"
 #include "raft/outage.h"
+#include "store/derived.h"
 #include "trace/slow.h"
 
 /* What a pass must know before its first fact. */
@@ -121,7 +122,8 @@ static bool groups_decide(const struct raft_reading *r, struct layout *layout, c
 
     if (has_outage)
         is_apart |= raft_outage_split(&layout->groups, m, &links);
-    raft_lives_find(&layout->groups, m, &links);
+    if (!derived_is_hidden(r->store)) /* Earlier releases joined no lives, and their fingerprints stay aliases. */
+        raft_lives_find(&layout->groups, m, &links);
     storage_links_fini(&links);
     if (!is_apart)
         raft_groups_keep_only_lives(&layout->groups);

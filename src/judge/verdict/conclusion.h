@@ -61,7 +61,7 @@ struct conclusion {
     char state[64];  /* of the run: "complete", "recording", ...; "" if it is not known */
     int exit_status; /* of the command; -1: not recorded */
     uint64_t end;    /* ns: when the last process or fact was */
-    struct generic_hint hint;
+    struct source_hint hint;
     bool has_tls;                 /* that was not decrypted */
     struct drd_error probe_error; /* why a replay with probes failed */
 

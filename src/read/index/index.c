@@ -49,7 +49,7 @@ struct index {
     size_t saids;
     int64_t synced;                     /* path that the event at hand made durable; -1: none, or many */
     size_t synceds;
-    struct generic_hint hint;
+    struct source_hint hint;
     bool has_tls;
     bool failed;
 };
@@ -663,7 +663,7 @@ bool protocol_index(struct store *s, void (*progress)(void *context, uint64_t do
     struct index *x = index_create(store_database(s), INDEX_IN_RUN, e);
     bool good = x && index_run(s, x, progress, context, e) &&
                 store_fact_set(s, PLAIN_TEXT_SEEN_FACT, x->has_tls ? "1" : "0", e);
-    const struct generic_hint hint = x ? x->hint : (struct generic_hint){0};
+    const struct source_hint hint = x ? x->hint : (struct source_hint){0};
     index_destroy(x);
     if (good && store_fact_set(s, "index_version", INDEX_VERSION, e))
         return store_commit(s, e) && (!sources_derive(s, &hint) || protocol_index(s, progress, context, e));

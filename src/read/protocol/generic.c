@@ -6,7 +6,7 @@
 
 #define HINT_BYTES 2048 /* of a direction: room for a greeting and the headers of HTTP */
 
-void generic_hint_bytes(struct generic_hint *h, uint64_t offset, const uint8_t *data, size_t length)
+void generic_hint_bytes(struct source_hint *h, uint64_t offset, const uint8_t *data, size_t length)
 {
     static const char *const beside_term[] = {"vote", "candidate", "prev", "entries", NULL};
     if (h->has_other || h->has_words || !data || offset >= HINT_BYTES)
@@ -20,7 +20,7 @@ void generic_hint_bytes(struct generic_hint *h, uint64_t offset, const uint8_t *
     h->has_words = has_json_in_base64 || (strcasestr(text, "term") && text_mentions_any(text, beside_term));
 }
 
-void generic_hint_call(struct generic_hint *h, const char *path)
+void generic_hint_call(struct source_hint *h, const char *path)
 {
     if (h->has_other || h->has_vote_call)
         return;

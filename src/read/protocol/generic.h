@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "protocol/protocol.h"
+#include "protocol/source_hint.h"
 
 #define GENERIC_PROTOCOL "generic"
 #define GENERIC_FACT "generic" /* of the run: the reader's version, and a bit for each of its doubts */
@@ -19,17 +20,8 @@ enum generic_channel {
     GENERIC_CLAIM,   /* These are the first bytes of a connection that will carry such messages. */
 };
 
-/* What an ordinary walk notes, so that other runs do not pay for the pass. */
-struct generic_hint {
-    bool has_words;     /* A connection mentions terms or votes. */
-    bool has_vote_call; /* No adapter knew a gRPC method for votes. */
-    bool has_other;     /* An adapter shows Raft, or marks name groups. */
-    bool has_wire;      /* An adapter shows messages between processes. */
-    bool has_lines, has_marks, has_probed_state, has_probed_messages;
-};
-
-void generic_hint_bytes(struct generic_hint *h, uint64_t offset, const uint8_t *data, size_t length);
-void generic_hint_call(struct generic_hint *h, const char *path);
+void generic_hint_bytes(struct source_hint *h, uint64_t offset, const uint8_t *data, size_t length);
+void generic_hint_call(struct source_hint *h, const char *path);
 
 /* What was left unchecked and why, one line each; to be freed. `has_state`: another source shows the nodes' state. */
 char *generic_notes(struct store *s, bool has_state);

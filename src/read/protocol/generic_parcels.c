@@ -22,7 +22,7 @@ static bool may_be_encoded(struct trace_bytes bytes)
     return false;
 }
 
-bool generic_hint_parcel(struct generic_hint *h, const struct flow_parcel *parcel)
+bool generic_hint_parcel(struct source_hint *h, const struct flow_parcel *parcel)
 {
     const bool is_early = parcel->way == FLOW_RECEIVED && parcel->offset < HINT_BYTES;
     if (is_early && !h->has_words && (!parcel->channel || may_be_encoded(parcel->data)))

@@ -9,7 +9,7 @@
 #include "util/map.h"
 
 struct generic;
-struct generic_hint;
+struct source_hint;
 
 struct generic_parcels {
     struct map spouts;
@@ -17,7 +17,7 @@ struct generic_parcels {
 };
 
 /* False: later parcels of that open file and way cannot add to the hint. */
-bool generic_hint_parcel(struct generic_hint *h, const struct flow_parcel *parcel);
+bool generic_hint_parcel(struct source_hint *h, const struct flow_parcel *parcel);
 
 void generic_parcel_keep(struct generic *g, struct generic_parcels *all, const struct flow_parcel *parcel,
                          uint64_t order);

@@ -21,7 +21,7 @@ struct choice {
 
 struct sources {
     struct fact_sink to;
-    struct generic_hint *hint;
+    struct source_hint *hint;
     struct fact_parts parts;
     enum sources_scope scope;
     bool has_generic;
@@ -80,7 +80,7 @@ static struct choice chosen(struct store *s)
 }
 
 /* A probe that reports messages has them in the order of its samples, which the wire cannot improve on. */
-static bool needs_join(const struct choice *c, const struct generic_hint *hint)
+static bool needs_join(const struct choice *c, const struct source_hint *hint)
 {
     const bool has_bare_probe = hint->has_probed_state && !hint->has_probed_messages;
     if (c->has_generic)
@@ -88,7 +88,7 @@ static bool needs_join(const struct choice *c, const struct generic_hint *hint)
     return c->has_lines || (has_bare_probe && hint->has_wire);
 }
 
-bool sources_derive(struct store *s, const struct generic_hint *hint)
+bool sources_derive(struct store *s, const struct source_hint *hint)
 {
     if (derived_is_hidden(s) || store_is_unfinished(s))
         return false;
@@ -173,7 +173,7 @@ char **sources_warnings(struct store *s)
 
 /* ---- one walk ---- */
 
-struct sources *sources_create(struct fact_sink to, struct generic_hint *hint)
+struct sources *sources_create(struct fact_sink to, struct source_hint *hint)
 {
     return xmemdup(&(struct sources){.to = to, .hint = hint}, sizeof(struct sources));
 }
@@ -257,7 +257,7 @@ static bool may_be_misread(const struct raft_fact *f)
     return text_is(f->protocol, "etcd");
 }
 
-static void hint_see(struct generic_hint *h, const struct raft_fact *f)
+static void hint_see(struct source_hint *h, const struct raft_fact *f)
 {
     const bool is_raft = f->message ? f->message->type < RAFT_OTHER : f->kind < RAFT_FACT_START;
     if (!is_raft || (h->has_other && h->has_wire) || protocol_is_generic(f->protocol))

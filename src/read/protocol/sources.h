@@ -10,14 +10,14 @@
 #ifndef DRD_PROTOCOL_SOURCES_H
 #define DRD_PROTOCOL_SOURCES_H
 
-#include "protocol/generic.h"
+#include "protocol/source_hint.h"
 #include "protocol/sample_log.h"
 #include "trace/reader.h"
 
 /* ---- the run ---- */
 
 /* Makes the passes that the hint calls for, and that the run has not had. True: the run must be read again. */
-bool sources_derive(struct store *s, const struct generic_hint *hint);
+bool sources_derive(struct store *s, const struct source_hint *hint);
 /* Sets the probed facts aside until the probe file changes. False: they are already, or no other source has nodes. */
 bool sources_drop_probes(struct store *s);
 bool sources_use_probes(struct store *s);
@@ -46,7 +46,7 @@ enum sources_scope {
 };
 
 struct sources;
-struct sources *sources_create(struct fact_sink to, struct generic_hint *hint); /* `hint` is filled in; may be NULL */
+struct sources *sources_create(struct fact_sink to, struct source_hint *hint); /* `hint` is filled in; may be NULL */
 void sources_destroy(struct sources *all);
 /* Adds the run's derived facts. Returns whether the walk is to report the generic reader's messages. */
 bool sources_attach(struct sources *all, struct store *s, enum sources_scope scope);

@@ -87,6 +87,12 @@ static void commit_report(struct comparison *c, uint64_t index)
     fact_add(c, &(struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = index});
 }
 
+static void unprinted_add(struct comparison *c, uint64_t first, uint64_t last)
+{
+    assert(first && first <= last);
+    fact_add(c, &(struct raft_fact){.kind = RAFT_FACT_UNPRINTED, .index = first, .entry = {.index = last}});
+}
+
 static void snapshot_report(struct comparison *c)
 {
     struct printed_life *l = c->life;
@@ -94,8 +100,14 @@ static void snapshot_report(struct comparison *c)
     const uint64_t held = sample_log_term(&l->log, index);
     const bool is_own = index <= l->commit || held == l->term; /* else a leader's snapshot may replace the entry */
     const uint64_t term = !c->line->snapshot_term && is_own ? held : c->line->snapshot_term;
-    if (!term || index <= l->log.snapshot)
+    if (index <= l->log.snapshot)
         return;
+    if (!term) {
+        unprinted_add(c, l->log.snapshot + 1, index);
+        l->log.snapshot = index;
+        l->last = MAX(l->last, index);
+        return;
+    }
 
     const uint64_t committed = MIN(index, (uint64_t)c->line->commit);
     if (term == held && committed > l->commit) /* These entries are compared before they are gone. */
@@ -115,7 +127,7 @@ static uint64_t last_unchanged(const struct comparison *c, uint64_t first)
     const bool overlaps = next && next == sample_log_term(&l->log, first);
     const bool is_current = term && (term == l->term || term == next);
     const bool stays_leader = l->role == DRD_LEADER && l->led == l->term;
-    const bool is_idle = !c->line->entries && !c->line->snapshot && first == l->last + 1 && !term;
+    const bool is_idle = !c->line->entries && first == l->last + 1 && !term;
     if (overlaps || is_current || stays_leader || is_idle)
         return before;
     const bool replaces_committed = next && first <= l->commit && sample_log_term(&l->log, first);
@@ -134,7 +146,7 @@ static void unprinted_report(struct comparison *c)
         return;
     l->log.entries = sample_log_place(&l->log, known + 1);
     l->last = first - 1;
-    fact_add(c, &(struct raft_fact){.kind = RAFT_FACT_UNPRINTED, .index = known + 1, .entry = {.index = first - 1}});
+    unprinted_add(c, known + 1, first - 1);
 }
 
 /* Compares the next entries, as long as their terms are below `end`. */

@@ -49,7 +49,7 @@ struct protocol_unread {
     bool has_tls;             /* plain_text_is_hello held for bytes that are not decrypted */
     struct unread_rest *rest; /* the first from one process to another */
     size_t rests;
-    struct generic_hint hint;
+    struct source_hint hint;
 };
 
 enum unread_look unread_look(const uint8_t *bytes, size_t length);

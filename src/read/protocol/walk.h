@@ -4,7 +4,7 @@
 
 #include "protocol/adapter.h"
 
-struct generic_hint;
+struct source_hint;
 struct http2_frame;
 
 /* What the walk tells. All may be NULL. */
@@ -39,7 +39,7 @@ struct walk_listener {
     void (*call)(void *context, const struct way *way, const struct http2_call *call, const uint8_t *data, size_t length, const struct flow_at *at);
     /* False: further parcels of this open file and way are not needed. Most pipes carry only output. */
     bool (*parcel)(void *context, const struct flow_parcel *parcel);
-    struct generic_hint *hint; /* is filled in */
+    struct source_hint *hint; /* is filled in */
     bool wants_all_sources;    /* before protocol/sources.h chooses among them */
 };
 

@@ -65,7 +65,9 @@ static bool map_run(struct spool *s, int flags, struct drd_error *e)
         return error_set(e, DRD_EXIT_CANNOT, "this run is still being recorded");
     if ((flags & O_CREAT) && ftruncate(s->lock, sizeof *s->run) < 0)
         return error_set_errno(e, DRD_EXIT_CANNOT, "%s", path);
-    if (fstat(s->lock, &st) < 0 || st.st_size != (off_t)sizeof *s->run)
+    /* The previous release had no inboxes. A repair of its spool does not touch them. */
+    const off_t least = offsetof(struct spool_run, has_inboxes);
+    if (fstat(s->lock, &st) < 0 || st.st_size < least || st.st_size > (off_t)sizeof *s->run)
         return error_set(e, DRD_EXIT_CANNOT, "%s: this unfinished recording is from another version of DRD", path);
     void *at = mmap(NULL, sizeof *s->run, PROT_READ | PROT_WRITE, MAP_SHARED, s->lock, 0);
     if (at == MAP_FAILED)

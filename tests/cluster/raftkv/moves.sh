@@ -7,6 +7,7 @@
 #   BUG=ID       another mistake in the same scene; BUG=none: the same moves with a correct server
 #   WITHIN=MS    the deadline of every wait; an election gets a tenth of it
 #   MARKS=no     the nodes state nothing about themselves
+#   RAFTKV_BUILD=raftkv_printing   they print their state
 #   HEARTBEAT=MS  how often a leader speaks (25)
 #   TURN=N       other servers play the parts: the story's n1 is the server n(1+N), and so on, around; for runs that differ in who
 #                leads. Moves take the numbers of the story; what is printed and recorded has those of the servers
@@ -16,7 +17,7 @@
 # step waits for what it needs. Index 1 is the first configuration, of term 1; every leader begins with a no-op.
 set -eu
 . "$(dirname "$0")/../lib.sh"
-server=$nodes/raftkv client=$nodes/kv_client
+server=$nodes/${RAFTKV_BUILD:-raftkv} client=$nodes/kv_client
 [ -x "$server" ] || fail "no raftkv in $nodes"
 
 BUG=${BUG:-$(basename "$0" .sh)} MARKS=${MARKS:-yes} TURN=${TURN:-0}
