@@ -4,6 +4,7 @@
 
 #include "protocol/fact_parts.h"
 #include "protocol/facts.h"
+#include "protocol/generic.h"
 #include "protocol/generic_parts.h"
 #include "protocol/mark.h"
 #include "protocol/source_blend.h"
