@@ -4,7 +4,7 @@ recipes=$here/../../docs/examples/state
 
 # is_shown FILE: the page's block of code is part of that file, except for its indentation.
 is_shown() {
-    shown=$(sed -n "\\|^<!-- examples/state/$1 -->|,/^\`\`\`\$/p" "$recipes/../../own-raft.md" | sed '1,2d; $d; s/^ *//')
+    shown=$(sed -n "\\|^<!-- docs/examples/state/$1 -->|,/^\`\`\`\$/p" "$recipes/../../own-raft.md" | sed '1,2d; $d; s/^ *//')
     case $(sed 's/^ *//' "$recipes/$1") in
     *"${shown:?the page does not show $1}"*) ;;
     *) wrong "the page differs from $1" ;;

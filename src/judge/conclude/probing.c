@@ -321,7 +321,12 @@ static void notes_add(struct verdict *v, char *notes)
 static void lines_note(struct verdict *v, struct store *s)
 {
     v->line_warnings = sources_warnings(s);
-    if (!state_summary_load(s).has_gaps || !v->model->nodes)
+    const struct state_summary lines = state_summary_load(s);
+    if (lines.counts_from_zero || lines.has_term_zero)
+        snprintf(v->numbers_legend, sizeof v->numbers_legend,
+                 "the program counts its %s%s%s from 0; each is 1 higher here", lines.counts_from_zero ? "indexes" : "",
+                 lines.counts_from_zero && lines.has_term_zero ? " and " : "", lines.has_term_zero ? "terms" : "");
+    if (!lines.has_gaps || !v->model->nodes)
         return;
     verdict_gap_add(v, true, "what the nodes did while their state lines were unreadable");
     if (v->status == VERDICT_NONE)

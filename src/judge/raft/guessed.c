@@ -34,6 +34,10 @@ void guessed_message_see(struct step *s)
 
     const struct raft_message *m = s->fact->message;
     const bool is_received = s->fact->kind == RAFT_FACT_RECEIVED;
+    if (s->node->is_sampled && !is_received && m->type == RAFT_APPEND_ENTRIES) { /* It is from the wire. */
+        term_led(s, m->term, RAFT_HOW_SENT);
+        return;
+    }
     struct step sender = *s;
     if (is_received)
         sender.node = step_node(s, m->from);

@@ -2,6 +2,7 @@
 
 #include <assert.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "protocol/facts.h"
 #include "protocol/generic.h"
@@ -18,8 +19,10 @@
 struct blended {
     struct join_row row;
     uint64_t cluster;
-    bool is_announced;
+    bool is_announced, has_sample;
     bool has_log, has_members;      /* in its state */
+    struct sample_log held;         /* the entries in its state */
+    uint64_t highest;               /* index that its state has had */
     struct sample_log durable;      /* the entries in its files */
     struct raft_entry *uncommitted; /* JOIN_LATE: the end of its log, from `committed` on */
     size_t entries, committed, room;
@@ -71,6 +74,7 @@ void blend_close(struct blend *b)
     for (size_t i = 0; i < b->processes.capacity; i++) {
         const struct blended *p = b->processes.slot[i].value;
         if (p) {
+            free(p->held.entry);
             free(p->durable.entry);
             free(p->uncommitted);
         }
@@ -156,20 +160,27 @@ static void ignore(void *context, const struct raft_fact *fact)
     (void)context, (void)fact;
 }
 
-/* A file lags behind the log in memory, or is ahead of the next sample. So a write only says what is durable. */
+static const struct fact_sink nowhere = {.fn = ignore};
+
+/* A file lags behind the log in memory, or is ahead of the next sample. So a write that differs from the state does not
+ * change the log. With `again`, it only says what is durable. */
 static void file_log_pass(const struct blend *b, struct blended *p, struct raft_fact *f)
 {
-    const struct fact_sink nowhere = {.fn = ignore};
     if (f->kind == RAFT_FACT_TRUNCATE && !f->again)
         sample_log_truncate(&p->durable, f->index, nowhere);
     else if (f->kind == RAFT_FACT_APPEND && (f->durable || f->loaded))
         sample_log_append(&p->durable, &f->entry, nowhere);
-    f->again = !f->loaded;
+    const bool is_new = f->entry.index > p->highest;
+    const bool agrees =
+        f->kind == RAFT_FACT_APPEND && (is_new || sample_log_term(&p->held, f->entry.index) == f->entry.term);
+    f->again |= p->has_sample && !f->loaded && !agrees;
     pass(b, f);
 }
 
-static void append_pass(const struct blend *b, const struct blended *p, struct raft_fact *f)
+static void append_pass(const struct blend *b, struct blended *p, struct raft_fact *f)
 {
+    sample_log_append(&p->held, &f->entry, nowhere);
+    p->highest = MAX(p->highest, f->entry.index);
     pass(b, f);
     if (!f->entry.term || sample_log_term(&p->durable, f->entry.index) != f->entry.term)
         return;
@@ -219,6 +230,7 @@ static void late_state_see(const struct blend *b, struct blended *p, struct raft
 static void state_see(const struct blend *b, struct blended *p, struct raft_fact *f)
 {
     f->is_sampled = true; /* Nothing says on which side of a send a mark was put either. */
+    p->has_sample = true;
     switch (f->kind) {
     case RAFT_FACT_START: break; /* The node began with its process, perhaps several messages ago. */
     case RAFT_FACT_NODE:
@@ -229,6 +241,10 @@ static void state_see(const struct blend *b, struct blended *p, struct raft_fact
     case RAFT_FACT_VOTE: vote_pass(b, p, f); break;
     case RAFT_FACT_CONFIGURATION: members_pass(b, p, f); break;
     case RAFT_FACT_APPEND: append_pass(b, p, f); break;
+    case RAFT_FACT_TRUNCATE:
+        sample_log_truncate(&p->held, f->index, nowhere);
+        pass(b, f);
+        break;
     default: pass(b, f); break;
     }
 }

@@ -38,7 +38,7 @@ struct joined_process {
 struct source_survey {
     bool has_nodes, has_log, has_commits, has_messages;
     bool is_shared; /* A process has several nodes, groups or lives. */
-    bool is_late;
+    bool is_late, has_other_terms;
     struct map term_starts; /* the lowest index of each term's entries */
 };
 
@@ -237,7 +237,8 @@ static struct join_result result_of(struct survey *s)
     const enum source from = state_choose(s);
     const struct source_survey *state = &s->of[from];
     const bool needs_none = from == SOURCE_MARKS && !protocol_is_generic(s->wire_protocol);
-    if (from == SOURCE_WIRE || !s->wire_protocol || needs_none || state->has_messages)
+    const bool stands_alone = needs_none || state->has_messages || state->has_other_terms;
+    if (from == SOURCE_WIRE || !s->wire_protocol || stands_alone)
         return (struct join_result){JOIN_APART, from};
 
     const bool has_same_nodes = nodes_match(s, from);
@@ -278,7 +279,7 @@ static void result_store(struct survey *s, struct store *run, uint64_t digest)
 
 void join_derive(struct store *run, uint64_t digest)
 {
-    struct survey s = {0};
+    struct survey s = {.of[SOURCE_LINES].has_other_terms = state_summary_load(run).has_term_zero};
     if (protocol_walk_all(run, &(struct walk_listener){&s, fact_see, .wants_all_sources = true}, NULL))
         result_store(&s, run, digest);
     for (size_t i = 0; i < SOURCE_COUNT; i++)

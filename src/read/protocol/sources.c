@@ -150,6 +150,8 @@ char *sources_notes(struct store *s)
     }
     if (c.has_lines && lines.counts_from_zero && !(doubts & DOUBT_FROM_ZERO))
         fputs("index 0: the program counts its entries from 0, so each index here is 1 higher than its own\n", out);
+    if (c.has_lines && lines.has_term_zero)
+        fputs("term 0: the program has a leader in term 0, so each term here is 1 higher than its own\n", out);
     fclose(out);
     return notes;
 }

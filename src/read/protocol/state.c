@@ -14,7 +14,7 @@
 #define WARNINGS_FACT "state_warnings"
 #define GAP_LINES 3 /* Two threads that print at once spoil two lines, and the next line makes up for those. */
 
-enum summary_flag { HAS_FACTS = 1, IS_BUFFERED = 2, COUNTS_FROM_ZERO = 4, HAS_GAPS = 8 };
+enum summary_flag { HAS_FACTS = 1, IS_BUFFERED = 2, COUNTS_FROM_ZERO = 4, HAS_GAPS = 8, HAS_TERM_ZERO = 16 };
 
 struct warning {
     const struct store_process *process;
@@ -199,6 +199,7 @@ static bool results_store(const struct pass *p, struct store *s)
     flags |= p->survey.is_buffered ? IS_BUFFERED : 0;
     flags |= state_survey_counts_from_zero(&p->survey) ? COUNTS_FROM_ZERO : 0;
     flags |= p->has_gaps ? HAS_GAPS : 0;
+    flags |= p->survey.leads_term_zero ? HAS_TERM_ZERO : 0;
     char *summary = xasprintf(VERSION "%u", flags);
     char *warnings = warnings_text(p);
     const bool is_stored = derived_replace(s, DERIVED_NONE, NULL, 0, WARNINGS_FACT, warnings, NULL) &&
@@ -247,7 +248,8 @@ struct state_summary state_summary_load(struct store *s)
 {
     unsigned long flags;
     flags_load(s, &flags);
-    return (struct state_summary){flags & HAS_FACTS, flags & IS_BUFFERED, flags & COUNTS_FROM_ZERO, flags & HAS_GAPS};
+    return (struct state_summary){flags & HAS_FACTS, flags & IS_BUFFERED, flags & COUNTS_FROM_ZERO,
+                                  flags & HAS_TERM_ZERO, flags & HAS_GAPS};
 }
 
 char *state_warnings_load(struct store *s)

@@ -18,7 +18,8 @@ struct state_summary {
     bool has_facts;
     bool is_buffered;
     bool counts_from_zero;
-    bool has_gaps; /* A node has good lines, and several bad ones in a row. */
+    bool has_term_zero; /* Its facts have each term 1 higher. */
+    bool has_gaps;      /* A node has good lines, and several bad ones in a row. */
 };
 
 struct state_summary state_summary_load(struct store *s);

@@ -33,6 +33,8 @@ void state_survey_see(struct state_survey *s, uint32_t process, const struct sta
         map_put(&s->reigns, map_pair_key(id, line->term), s);
     for (size_t i = 0; i < line->members; i++)
         s->lists_self |= text_is(line->member[i], line->id);
+    const bool may_lead = line->role == DRD_LEADER || (!line->has[STATE_ROLE] && line->entries > 1);
+    s->leads_term_zero |= may_lead && !line->term && line->entries && !line->entry[line->entries - 1].term;
     s->has_placeholder |= line->entries && !line->entry[0].term;
     numbers_see(s, line);
 }
@@ -61,13 +63,13 @@ bool state_survey_has_member(const struct state_survey *s, const struct state_li
 
 bool state_survey_leads(const struct state_survey *s, const char *id, uint64_t term)
 {
-    return map_get(&s->reigns, map_pair_key(map_text_key(id), term)) != NULL;
+    return map_get(&s->reigns, map_pair_key(map_text_key(id), term - s->leads_term_zero)) != NULL;
 }
 
 /* A commit index that is read too high invents violations, so any sign of another way to count decides. */
 static bool commits_from_zero(const struct state_survey *s)
 {
-    const bool has_log_from_one = s->has_placeholder || (s->has_first && !s->has_first_zero);
+    const bool has_log_from_one = (s->has_placeholder && !s->leads_term_zero) || (s->has_first && !s->has_first_zero);
     return s->has_commit_negative && !s->commits_length && !has_log_from_one;
 }
 
@@ -84,11 +86,22 @@ static int64_t first_index(const struct state_survey *s, const struct state_line
     return is_placeholder ? line->snapshot : line->snapshot + 1;
 }
 
+/* A snapshot of term 0 cannot be told from one without a term, and stays without. */
+static void terms_raise(struct state_line *line)
+{
+    line->term++;
+    line->snapshot_term += line->snapshot_term != 0;
+    for (size_t i = 0; i < line->entries; i++)
+        line->entry[i].term++;
+}
+
 void state_survey_renumber(const struct state_survey *s, struct state_line *line)
 {
     const bool has_dropped_zero = line->snapshot_term || (line->snapshot == 0 && s->has_snapshot_negative);
     const bool has_snapshot = line->has[STATE_SNAPSHOT] && (line->snapshot > 0 || has_dropped_zero);
     line->snapshot = has_snapshot ? MAX(0, line->snapshot + state_survey_counts_from_zero(s)) : 0;
+    if (s->leads_term_zero)
+        terms_raise(line);
     line->first = first_index(s, line);
 
     line->commit = MAX(0, line->commit + commits_from_zero(s));

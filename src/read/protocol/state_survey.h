@@ -14,6 +14,7 @@ struct state_survey {
     bool is_buffered;
     bool lists_self; /* A node is among its own members, so that list is not just its peers. */
 
+    bool leads_term_zero; /* A leader has created entries in term 0, which the model takes for no term. */
     bool has_first, has_first_zero;
     bool has_entry_zero;                             /* An entry with a term has index 0. */
     bool has_placeholder;                            /* A log begins with an entry of term 0. */
@@ -26,9 +27,10 @@ void state_survey_fini(struct state_survey *s);
 
 bool state_survey_has_id(const struct state_survey *s, const char *id);
 bool state_survey_has_member(const struct state_survey *s, const struct state_line *line); /* that is an id */
-bool state_survey_leads(const struct state_survey *s, const char *id, uint64_t term);
+bool state_survey_leads(const struct state_survey *s, const char *id, uint64_t term);      /* a renumbered term */
 bool state_survey_counts_from_zero(const struct state_survey *s);
-/* Changes `first`, `commit` and `snapshot` to the indexes of the Raft paper, which begin at 1. None stays negative. */
+/* Changes the terms, `first`, `commit` and `snapshot` to the numbers of the Raft paper, which begin at 1. None stays
+ * negative. */
 void state_survey_renumber(const struct state_survey *s, struct state_line *line);
 
 #endif

@@ -159,7 +159,8 @@ void restart_forgets(struct step *s, const struct disk *d)
 {
     const struct raft_fact *f = s->fact;
     const struct place *last = &d->last_loaded;
-    if (f->kind != RAFT_FACT_TRUNCATE || !on_file(f) || f->again || d->rewritten || !d->read_log ||
+    const bool is_shown = on_file(f) || f->is_sampled;
+    if (f->kind != RAFT_FACT_TRUNCATE || !is_shown || f->again || d->rewritten || !d->read_log ||
         last->index <= f->index || last->index <= d->snapshot ||
         last->index <= d->snapshot_loaded || s->node->book.heard.at.how != RAFT_HOW_NONE || s->node->leading)
         return;
