@@ -22,5 +22,7 @@ done
 "$drd" log --all "$dir/T05a-T05a.drd" >"$dir/said"
 grep -q 'DRD state id=s1' "$dir/said" || fail "the servers printed no state"
 ! grep -q 'printed state\|state line' "$dir/json" || fail "DRD did not use the lines"
-found=$(classes T16b none)
-[ "$found" = none ] || fail "a correct server: $found"
+for scene in T16b T11c; do
+    found=$(classes $scene none)
+    [ "$found" = none ] || fail "a correct server in $scene: $found"
+done

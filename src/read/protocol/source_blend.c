@@ -23,6 +23,7 @@ struct blended {
     bool has_log, has_members;      /* in its state */
     struct sample_log held;         /* the entries in its state */
     uint64_t highest;               /* index that its state has had */
+    bool have_files_diverged;       /* from its state, so that a new entry does not continue that log */
     struct sample_log durable;      /* the entries in its files */
     struct raft_entry *uncommitted; /* JOIN_LATE: the end of its log, from `committed` on */
     size_t entries, committed, room;
@@ -170,10 +171,11 @@ static void file_log_pass(const struct blend *b, struct blended *p, struct raft_
         sample_log_truncate(&p->durable, f->index, nowhere);
     else if (f->kind == RAFT_FACT_APPEND && (f->durable || f->loaded))
         sample_log_append(&p->durable, &f->entry, nowhere);
-    const bool is_new = f->entry.index > p->highest;
+    const bool is_new = f->entry.index > p->highest && !p->have_files_diverged;
     const bool agrees =
         f->kind == RAFT_FACT_APPEND && (is_new || sample_log_term(&p->held, f->entry.index) == f->entry.term);
-    f->again |= p->has_sample && !f->loaded && !agrees;
+    if (!f->again && p->has_sample && !f->loaded)
+        f->again = p->have_files_diverged = !agrees;
     pass(b, f);
 }
 
@@ -181,6 +183,7 @@ static void append_pass(const struct blend *b, struct blended *p, struct raft_fa
 {
     sample_log_append(&p->held, &f->entry, nowhere);
     p->highest = MAX(p->highest, f->entry.index);
+    p->have_files_diverged = false;
     pass(b, f);
     if (!f->entry.term || sample_log_term(&p->durable, f->entry.index) != f->entry.term)
         return;
