@@ -4,7 +4,8 @@
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../cli/lib.sh"
 
-expect 0 python3 -B "$here/own_raft/check.py" "$1" 1-16 --keep runs
+# In seed 259407, a term has two leaders, so a message that gives only the term of an entry does not show its content.
+expect 0 python3 -B "$here/own_raft/check.py" "$1" 1-16 259407 --keep runs
 cat out
 # The comparison means nothing unless bugs make logs diverge, and DRD shows entries.
 grep -q "^with every node's state: [1-9]" out || wrong "no logs diverged"

@@ -102,6 +102,14 @@ static bool entry_fits(struct step *s, const struct raft_variant *v, const struc
     return s->fact->kind != RAFT_FACT_RECEIVED && ((own && own->variant == v) || is_pending(s->node, v));
 }
 
+static void twins_mark(struct raft_cluster *c, struct raft_variant *added)
+{
+    for (struct raft_variant *v = raft_cluster_entries(c, added->index); v != added; v = v->next) {
+        if (v->term == added->term)
+            v->has_twin = added->has_twin = true;
+    }
+}
+
 struct raft_variant *entry_find(struct step *s, uint64_t index, const struct raft_entry *entry)
 {
     if (!index || !entry->term)
@@ -126,6 +134,7 @@ struct raft_variant *entry_find(struct step *s, uint64_t index, const struct raf
         (*place)->term = entry->term;
         (*place)->committed_term = UINT64_MAX;
         s->cluster->live++;
+        twins_mark(s->cluster, *place);
     }
     entry_describe(*place, entry, s->fact->protocol);
     return *place;

@@ -33,6 +33,7 @@ struct raft_variant {
     const char *second_protocol;
     bool offered;           /* a message that a leader sent or a follower received carries it */
     bool is_withdrawn;      /* a sole voter restarted before it synced or sent the entry, and no log has shown it since */
+    bool has_twin; /* Another entry has the same index and term. */
     bool revived;           /* it was settled, and came up again: words and some of the events are lost */
     char type, text[48];
     struct raft_witness shown;     /* first log seen to hold it */

@@ -5,6 +5,8 @@ bool raft_slot_is_seen(const struct raft_node *n, const struct raft_slot *slot)
 {
     if (slot->earlier || !raft_witness_seen(&slot->witness))
         return false;
+    if (!slot->witness.exact && slot->variant->has_twin) /* The term alone does not say which one it holds. */
+        return false;
     if (n->own_log || slot->witness.how != RAFT_HOW_SENT)
         return true;
 

@@ -89,4 +89,10 @@ def indexes_without_log_matching(states):
         for earlier_index, earlier in log
         if earlier_index <= index
     )
-    return {index for index, _, _ in keys_with_two_values(pairs)}
+    previous_terms = (
+        ((index, entry.term), previous.term)
+        for state in states
+        for index, entry in state.log.items()
+        for previous in state.held_at(index - 1)  # Unlike the log, this includes the end of a snapshot.
+    )
+    return {key[0] for key in keys_with_two_values(pairs) + keys_with_two_values(previous_terms)}
