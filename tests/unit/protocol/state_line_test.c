@@ -87,8 +87,8 @@ static void spellings(void **state)
     const char *const *same = LINES(
         "id=2 term=3 vote=2 role=candidate commit=1 log=1:a 2:\"b c\"",
         "ID=2, Term=3, vote=Some(2), role=C, commit=1, log=1:a, 2:'b c'\r",
-        "INFO raft: \033[32mDRD state id='2' term=3 vote=Optional[2] role=<Role.CANDIDATE: 2> commit=1 log=1:a "
-        "2:'b c'\033[0m",
+        ("INFO raft: \033[32mDRD state id='2' term=3 vote=Optional[2] role=<Role.CANDIDATE: 2> commit=1 log=1:a "
+         "2:'b c'\033[0m"),
         "{\"msg\":\"DRD state id=2 term=3 vote=2 role=c commit=1 log=1:a 2:\\\"b c\\\"\",\"time\":7}",
         "{\"log\":[\"1:a\",[2,\"b c\"]],\"id\":2,\"term\":3,\"vote\":\"2\",\"role\":\"Candidate\",\"commit\":1}",
         "{\"id\":2,\"term\":3,\"vote\":2,\"role\":\"C\",\"commit\":1,\"log\":[{\"Term\":1,\"cmd\":\"a\"},\"2:b c\"]}");
