@@ -5,7 +5,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../cli/lib.sh"
 
 # In seed 259407, a term has two leaders, so a message that gives only the term of an entry does not show its content.
-expect 0 python3 -B "$here/own_raft/check.py" "$1" 1-16 259407 --keep runs
+# In seed 806735, a snapshot without a term follows one whose term DRD knew.
+expect 0 python3 -B "$here/own_raft/check.py" "$1" 1-16 259407 806735 --keep runs
 cat out
 # The comparison means nothing unless bugs make logs diverge, and DRD shows entries.
 grep -q "^with every node's state: [1-9]" out || wrong "no logs diverged"

@@ -103,7 +103,7 @@ static void snapshot_report(struct comparison *c)
     if (index <= l->log.snapshot)
         return;
     if (!term) {
-        unprinted_add(c, l->log.snapshot + 1, index);
+        unprinted_add(c, MAX(l->log.snapshot, 1), index); /* The end of the previous snapshot is gone too. */
         l->log.snapshot = index;
         l->last = MAX(l->last, index);
         return;
