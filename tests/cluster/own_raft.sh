@@ -6,7 +6,8 @@ here=$(cd "$(dirname "$0")" && pwd)
 
 # In seed 259407, a term has two leaders, so a message that gives only the term of an entry does not show its content.
 # In seed 806735, a snapshot without a term follows one whose term DRD knew.
-expect 0 python3 -B "$here/own_raft/check.py" "$1" 1-16 259407 806735 --keep runs
+# In seed 6245123, nodes replace a committed entry, and their commit index stays the same.
+expect 0 python3 -B "$here/own_raft/check.py" "$1" 1-16 259407 806735 6245123 --keep runs
 cat out
 # The comparison means nothing unless bugs make logs diverge, and DRD shows entries.
 grep -q "^with every node's state: [1-9]" out || wrong "no logs diverged"

@@ -32,7 +32,7 @@ struct comparison {
     struct printed_life *life;
     const struct state_line *line;
     const struct flow_at *at;
-    bool has_new_term;
+    bool has_new_term, has_replaced_committed;
     size_t entries; /* of the line, that are compared already */
 };
 
@@ -81,7 +81,8 @@ static uint64_t printed_term(const struct state_line *line, uint64_t index)
 
 static void commit_report(struct comparison *c, uint64_t index)
 {
-    if (!c->line->has[STATE_COMMIT] || index == c->life->commit)
+    const bool covers_other_entries = index != c->life->commit || c->has_replaced_committed;
+    if (!c->line->has[STATE_COMMIT] || !covers_other_entries)
         return;
     c->life->commit = index;
     fact_add(c, &(struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = index});
@@ -157,7 +158,10 @@ static void entries_report(struct comparison *c, uint64_t end)
         const struct state_entry *printed = &line->entry[c->entries];
         struct raft_entry entry = {.index = (uint64_t)line->first + c->entries, .term = printed->term};
         entry_content(&entry, 'c', line->texts.data + printed->offset, printed->length);
+        const size_t records = c->all->records;
         sample_log_append(&c->life->log, &entry, sink_of(c));
+        const bool is_new = c->all->records > records;
+        c->has_replaced_committed |= is_new && entry.index <= c->life->commit;
     }
 }
 
