@@ -6,6 +6,7 @@ Prints one line for each wrong seed, and totals. Exits with status 1 if a seed i
 import argparse
 import json
 import os
+import re
 import subprocess
 import sys
 import tempfile
@@ -13,8 +14,9 @@ from collections import Counter
 from pathlib import Path
 
 import claims
+import shapes
 import truth
-from settings import BUGS, CLUSTER, LINE, choose, reporting_nodes
+from settings import BUGS, FAULTY_FUNCTIONS, TABLES, all_nodes_report, choose, choose_shape
 
 HERE = Path(__file__).resolve().parent
 # Each state that drd bisect visits on its way to the first violation goes to standard error. The run's end is first.
@@ -28,9 +30,9 @@ class Failed(Exception):
 class Run:
     """One simulated run: its true states, and DRD's answers."""
 
-    def __init__(self, options, seed, settings, directory):
+    def __init__(self, options, seed, settings, server, directory):
         self.options, self.settings, self.directory = options, settings, directory
-        self.simulate(seed)
+        self.simulate(seed, server)
         self.diverging = truth.diverging_indexes(self.states)
         if settings["bug"] == "none" and (self.diverging or truth.terms_with_two_leaders(self.states)):
             raise Failed("the control itself has a bug")
@@ -68,8 +70,8 @@ class Run:
             raise Failed(f"drd {command}: {done.stderr.strip()}")
         return json.loads(done.stdout)
 
-    def simulate(self, seed):
-        programs = [self.options.build / "tests/nodes" / name for name in ("own_raft_cluster", "own_raft")]
+    def simulate(self, seed, server):
+        programs = [self.options.build / "tests/nodes/own_raft_cluster", server]
         # A model would name the servers by their addresses, and so spare DRD the restarts without names.
         model = ["--model", HERE / "network.model"] if self.settings["named"] == "yes" else []
         done = self.drd("simulate", "-o", "run.drd", "--seed", str(seed), *model, "--", *programs)
@@ -103,6 +105,12 @@ class Run:
     def claimed_class(self):
         return self.explanation["cause"]["class"]
 
+    def shows_faulty_function(self):
+        """The first screen ends at the first heading."""
+        screen = re.split(r"^[A-Z]{4,}\b", self.drd("explain", "run.drd").stdout, flags=re.MULTILINE)[0]
+        (self.directory / "screen").write_text(screen)
+        return FAULTY_FUNCTIONS[self.settings["bug"]] in re.findall(r"\w+", screen)
+
 
 def count(run, totals):
     totals["seen entries"] += sum(
@@ -112,24 +120,47 @@ def count(run, totals):
     totals["bugs"] += run.settings["bug"] != "none"
     if not run.diverging:
         return
-    has_state = len(reporting_nodes(run.settings)) == int(run.settings["nodes"])
+    has_state = all_nodes_report(run.settings)
     totals["diverged", has_state] += 1
     totals["index", has_state] += run.claimed_index() == run.diverging[0]
     totals["rule", has_state] += run.claimed_class() == BUGS[run.settings["bug"]]
     totals["other rule", has_state] += run.claimed_class() not in (None, BUGS[run.settings["bug"]])
+    if run.options.shapes:
+        totals["screens", run.settings["bug"]] += 1
+        totals["function", run.settings["bug"]] += run.shows_faulty_function()
+
+
+def choose_server(options, seed):
+    """Returns the seed's settings, and the program that its nodes run."""
+    fixed, programs = dict(options.set), options.build / "tests/nodes"
+    if options.shapes:
+        shape = choose_shape(seed, fixed)
+        return choose(seed, fixed | {"state": "guessed"}) | shape, shapes.build(shape, programs)
+    settings = choose(seed, fixed)
+    # With debug information, DRD would guess the state that this seed hides.
+    return settings, programs / ("own_raft" if all_nodes_report(settings) else "no_debug/own_raft")
+
+
+def find_problems(run, totals):
+    problems = []
+    for kind, checks in claims.CHECKS.items():
+        found = list(filter(None, (next(check(run), None) for check in checks)))
+        totals[kind] += bool(found)
+        problems += found
+    return "; ".join(problems)
 
 
 def check_seed(options, seed, directory, totals):
-    settings = choose(seed, dict(options.set))
+    settings, server = choose_server(options, seed)
     directory.mkdir(parents=True, exist_ok=True)
     try:
-        run = Run(options, seed, settings, directory)
-        first_problems = (next(check(run), None) for check in claims.CHECKS)
-        problems = "; ".join(filter(None, first_problems))
+        run = Run(options, seed, settings, server, directory)
+        problems = find_problems(run, totals)
         summary = f"diverged at {run.diverging[:1]}, DRD says {run.claimed_index()} and {run.claimed_class()}"
         count(run, totals)
     except Failed as failure:
         problems = str(failure)
+        totals["miss"] += 1
 
     totals["runs"] += 1
     totals["wrong"] += bool(problems)
@@ -140,10 +171,17 @@ def check_seed(options, seed, directory, totals):
 
 def print_totals(totals):
     print(f"{totals['runs']} runs, {totals['bugs']} with a bug: {totals['wrong']} wrong")
+    print(", ".join(f"{totals[kind]} with a {kind}" for kind in claims.CHECKS))
     for has_state, label in ((True, "with every node's state"), (False, "without")):
         diverged, index, rule, other = (totals[key, has_state] for key in ("diverged", "index", "rule", "other rule"))
         print(f"{label}: {diverged} diverged, {index} right indexes, {rule} right rules, {other} other rules")
     print(f"{totals['seen entries']} seen entries compared; {totals['false inferences']} runs with a false inference")
+    bugs = [bug for bug in BUGS if totals["screens", bug]]
+    if bugs:
+        shown, screens = (sum(totals[key, bug] for bug in bugs) for key in ("function", "screens"))
+        print(f"{shown} of {screens} first screens have the faulty function")
+    for bug in bugs:
+        print(f"  {bug}: {totals['function', bug]} of {totals['screens', bug]}")
 
 
 def seed_range(text):
@@ -153,7 +191,7 @@ def seed_range(text):
 
 def setting(text):
     name, value = text.split("=")
-    if value not in (CLUSTER | LINE).get(name, []):
+    if not any(value in table.get(name, []) for table in TABLES):
         raise ValueError(text)
     return name, value
 
@@ -166,6 +204,7 @@ def main():
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("build", type=absolute, help="the build directory; the variable DRD may name another drd")
     parser.add_argument("seeds", type=seed_range, nargs="+", help="N or FIRST-LAST")
+    parser.add_argument("--shapes", action="store_true", help="vary the node's C or C++ shape, and report no state")
     parser.add_argument("--set", type=setting, nargs="+", default=[], metavar="NAME=VALUE", help="fix these settings")
     parser.add_argument("--keep", type=absolute, metavar="DIR", help="keep each run and its output in DIR/SEED")
     parser.add_argument("-v", "--verbose", action="store_true", help="print the right seeds too")

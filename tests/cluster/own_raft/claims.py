@@ -13,7 +13,13 @@ def is_entry(claimed, entry):
     """DRD may know only an entry's term, and may show the command within a longer text."""
     if claimed["term"] != entry.term:
         return False
-    return not claimed["text"] or re.findall(r"x=\d+", claimed["text"]) == [entry.command]
+    if not claimed["text"]:
+        return True
+    commands = re.findall(r"x=\d+", claimed["text"])
+    if commands:
+        return commands == [entry.command]
+    # Some shapes store the command as a number, or as a key and a number.
+    return entry.command.removeprefix("x=") in re.findall(r"\d+", claimed["text"])
 
 
 def was_held(states, index, claimed):
@@ -57,6 +63,11 @@ def check_logs_seen(run):
         yield f"DRD saw the logs of nodes {sorted(claimed)}, but nodes {sorted(reporting)} reported theirs"
 
 
+def check_verdict_known(run):
+    if run.settings["state"] == "guessed" and run.explanation["verdict"]["status"] == "unknown":
+        yield "not checked"
+
+
 def check_index(run):
     """If only some nodes report their state, DRD must find at least the first divergence among those nodes."""
     reporting = reporting_nodes(run.settings)
@@ -93,4 +104,9 @@ def check_blame(run):
                 yield f"blame: {life['node']} never held {entry['term']}:{entry['text']} at index {index}"
 
 
-CHECKS = [check_findings, check_logs_seen, check_index, check_logs, check_blame]
+# The checks for each way of being wrong.
+CHECKS = {
+    "false finding": [check_findings],
+    "false log": [check_logs, check_blame],
+    "miss": [check_logs_seen, check_verdict_known, check_index],
+}

@@ -19,6 +19,8 @@
 #define PIPE_TO(peer) (5 + 2 * (peer))
 
 enum role { FOLLOWER, CANDIDATE, LEADER };
+enum occasion { AT_START, AT_SAVE, AT_SEND, AT_COMMIT };
+enum order_kind { ORDER_PROPOSE, ORDER_CAMPAIGN, ORDER_REACH };
 
 struct entry {
     int term;
@@ -26,7 +28,7 @@ struct entry {
 };
 
 struct order {
-    enum { ORDER_PROPOSE, ORDER_CAMPAIGN, ORDER_REACH } kind;
+    enum order_kind kind;
     unsigned value; /* the number of a command, or a bit for each node that messages can reach */
 };
 
@@ -36,6 +38,11 @@ struct truth {
     int snapshot_term, first, count;
     struct entry entries[LOG_MOST];
 };
+
+void truth_begin(int node, int term, int role, int commit, int snapshot_index, int snapshot_term);
+void truth_add(struct entry entry);
+/* Sends the state to the test, if it has changed. */
+void truth_tell(void);
 
 /* Ends the process if a call failed that cannot fail in the simulator. */
 void must(bool succeeded, const char *what);

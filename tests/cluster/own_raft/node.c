@@ -1,74 +1,32 @@
 #include "node.h"
 
-#include <assert.h>
 #include <fcntl.h>
 #include <stdio.h>
-#include <string.h>
 #include <unistd.h>
 
 struct saved {
     int term, vote;
-    struct log log;
+    int base, base_term, count;
+    struct entry entries[LOG_MOST];
 };
 
 static int state_file;
 
-int log_base(const struct log *log)
-{
-    return log->snapshot_index;
-}
-
-int log_last(const struct log *log)
-{
-    return log->snapshot_index + log->count;
-}
-
-int log_term(const struct log *log, int index)
-{
-    return index == log_base(log) ? log->snapshot_term : log_entry(log, index).term;
-}
-
-struct entry log_entry(const struct log *log, int index)
-{
-    assert(index > log_base(log) && index <= log_last(log));
-    return log->entries[index - log_base(log) - 1];
-}
-
-void log_append(struct log *log, struct entry entry)
-{
-    assert(log->count < LOG_MOST);
-    log->entries[log->count++] = entry;
-}
-
-void log_truncate(struct log *log, int last_kept)
-{
-    assert(last_kept >= log_base(log) && last_kept <= log_last(log));
-    log->count = last_kept - log_base(log);
-}
-
-void log_compact(struct log *log, int index, int term)
-{
-    assert(index > log_base(log));
-    const bool matches = index <= log_last(log) && log_term(log, index) == term;
-    const int kept = matches ? log_last(log) - index : 0;
-    memmove(log->entries, log->entries + log->count - kept, kept * sizeof *log->entries);
-    log->count = kept;
-    log->snapshot_index = index;
-    log->snapshot_term = term;
-}
-
 /* One write is atomic here, because the test kills processes but never cuts the power. */
 void node_save(const struct node *n)
 {
-    const struct saved saved = {n->current_term, n->voted_for, n->log};
+    struct saved saved = {.term = n->current_term, .vote = n->voted_for, .base = log_base(&n->log)};
+    saved.base_term = log_term(&n->log, saved.base);
+    for (int i = saved.base + 1; i <= log_last(&n->log); i++)
+        saved.entries[saved.count++] = log_entry(&n->log, i);
     must(pwrite(state_file, &saved, sizeof saved, 0) == sizeof saved, "pwrite");
     must(!fsync(state_file), "fsync");
 }
 
-void node_load(struct node *n, int self)
+void node_load(struct node *n, int number)
 {
     char path[32];
-    snprintf(path, sizeof path, "node%d.data", self);
+    snprintf(path, sizeof path, "node%d.data", number);
     state_file = open(path, O_RDWR | O_CREAT, 0600);
     must(state_file >= 0, path);
 
@@ -77,7 +35,23 @@ void node_load(struct node *n, int self)
     if (setting_is("bug", "forgotten-vote"))
         saved.vote = NOBODY;
     if (setting_is("bug", "lost-log"))
-        saved.log.count = 0;
-    *n = (struct node){.self = self, .current_term = saved.term, .voted_for = saved.vote, .log = saved.log};
-    n->commit_index = log_base(&n->log);
+        saved.count = 0;
+
+    n->self = number;
+    n->current_term = saved.term;
+    n->voted_for = saved.vote;
+    if (saved.base)
+        log_compact(&n->log, saved.base, saved.base_term);
+    for (int i = 0; i < saved.count; i++)
+        log_append(&n->log, saved.entries[i]);
+    n->commit_index = saved.base;
+}
+
+void node_tell_truth(const struct node *n)
+{
+    const int base = log_base(&n->log);
+    truth_begin(n->self, n->current_term, n->role, n->commit_index, base, log_term(&n->log, base));
+    for (int i = base + 1; i <= log_last(&n->log); i++)
+        truth_add(log_entry(&n->log, i));
+    truth_tell();
 }

@@ -1,4 +1,4 @@
-/* A node and its log. Only node.c and node.probes know how the log is laid out. */
+/* A node and its log. Only log.c and node.probes know how the log is laid out. */
 #ifndef OWN_RAFT_NODE_H
 #define OWN_RAFT_NODE_H
 
@@ -39,6 +39,13 @@ void log_truncate(struct log *log, int last_kept);
 void log_compact(struct log *log, int index, int term);
 
 void node_save(const struct node *n);
-void node_load(struct node *n, int self);
+void node_load(struct node *n, int number);
+void node_tell_truth(const struct node *n);
+
+void raft_start(struct node *n, int number);
+/* Handles expired timers. Returns the milliseconds until the next timer expires. */
+int raft_tick(struct node *n);
+/* Handles the input that wire_wait found. */
+void raft_receive(struct node *n);
 
 #endif

@@ -1,8 +1,7 @@
-/* A server that follows Figures 2 and 13 of the Raft paper, unless the setting `bug` names a bug.
+/* A server that follows Figures 2 and 13 of the Raft paper, unless the setting `bug` names a bug. It has no state
+ * machine, so a snapshot is only an index and a term.
  *
- *     own_raft NODE
- *
- * It has no state machine, so a snapshot is only an index and a term. */
+ * shapes.py rewrites this file and node.c. So both are also valid C++, and the node is always a first parameter `n`. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -12,8 +11,6 @@
 #include "wire.h"
 
 #define SNAPSHOT_EVERY 5
-
-static struct node server;
 
 static bool has_bug(const char *name)
 {
@@ -244,9 +241,8 @@ static void on_snapshot(struct node *n, const struct message *m)
 
 /* ---- the loop ---- */
 
-static void on_message(const struct message *m)
+static void on_message(struct node *n, const struct message *m)
 {
-    struct node *n = &server;
     if (m->term > n->current_term) {
         n->current_term = m->term;
         n->voted_for = NOBODY;
@@ -274,14 +270,16 @@ static void obey_order(struct node *n)
     }
 }
 
-int main(int argc, char **argv)
+void raft_start(struct node *n, int number)
 {
-    struct node *n = &server;
-    must(argc == 2, "usage: own_raft NODE");
-    node_load(n, atoi(argv[1]));
+    node_load(n, number);
     report_state(n, AT_START);
     wire_open(n->self);
     reset_election_timer(n);
+}
+
+int raft_tick(struct node *n)
+{
     for (;;) {
         const long now = now_ms();
         const long due = n->role == FOLLOWER ? n->election_due : MIN(n->election_due, n->heartbeat_due);
@@ -289,7 +287,15 @@ int main(int argc, char **argv)
             campaign(n);
         else if (now >= due)
             broadcast(n);
-        else if (wire_poll(due - now, on_message))
-            obey_order(n);
+        else
+            return due - now;
     }
+}
+
+void raft_receive(struct node *n)
+{
+    for (struct message m; wire_next(&m);)
+        on_message(n, &m);
+    if (wire_has_order())
+        obey_order(n);
 }

@@ -2,21 +2,6 @@
 
 #include <drd/drd.h>
 #include <string.h>
-#include <unistd.h>
-
-static void tell_truth(const struct node *n)
-{
-    static struct truth told;
-    struct truth now = {.node = n->self, .term = n->current_term, .role = n->role, .commit = n->commit_index};
-    now.pid = told.pid ?: getpid();
-    now.snapshot_term = log_term(&n->log, log_base(&n->log));
-    now.first = log_base(&n->log) + 1;
-    for (int i = now.first; i <= log_last(&n->log); i++)
-        now.entries[now.count++] = log_entry(&n->log, i);
-    if (memcmp(&now, &told, sizeof now))
-        must(write(TRUTH_FD, &now, sizeof now) == sizeof now, "write");
-    told = now;
-}
 
 /* Marks the changes that turn `marked` into `log`, and makes them. */
 static void mark_log(struct log *marked, const struct log *log)
@@ -63,7 +48,7 @@ static void mark_state(const struct node *n, enum occasion occasion)
 
 void report_state(const struct node *n, enum occasion occasion)
 {
-    tell_truth(n);
+    node_tell_truth(n);
     if (setting_is("state", "marks"))
         mark_state(n, occasion);
     const bool is_even = n->self % 2 == 0;

@@ -4,8 +4,6 @@
 
 #include "node.h"
 
-enum occasion { AT_START, AT_SAVE, AT_SEND, AT_COMMIT };
-
 void report_state(const struct node *n, enum occasion occasion);
 /* Prints the line `DRD state`. */
 void print_state(const struct node *n, enum occasion occasion);

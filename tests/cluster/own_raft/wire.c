@@ -28,6 +28,9 @@ static int own_socket = -1;
 static int dialed[NODES_MOST], asked_on[NODES_MOST]; /* connections by peer, or 0 */
 static unsigned reachable;
 
+static struct pollfd polled[DESCRIPTORS_MOST] = {{.fd = STDIN_FILENO, .events = POLLIN}};
+static int polled_count, polled_next;
+
 static struct sockaddr_in address_of(int node)
 {
     return (struct sockaddr_in){AF_INET, htons(port_of(node)), {htonl(INADDR_LOOPBACK)}, {0}};
@@ -82,7 +85,7 @@ void wire_reach(unsigned nodes)
     reachable = nodes;
 }
 
-/* A connection that fails is closed when wire_poll reads its error. */
+/* A connection that fails is closed when wire_next reads its error. */
 static int dial(int peer)
 {
     if (!dialed[peer]) {
@@ -122,7 +125,7 @@ void wire_send(int to, const struct message *m)
         queue[queue_length++] = (struct queued){to, *m};
 }
 
-static void input_read(int fd, void (*deliver)(const struct message *))
+static void input_read(int fd)
 {
     struct input *in = &inputs[fd];
     if (fd == own_socket && setting_is("transport", "tcp")) {
@@ -140,33 +143,53 @@ static void input_read(int fd, void (*deliver)(const struct message *))
         return;
     }
     in->size += got;
-
-    struct message m;
-    for (size_t used; (used = message_decode(&m, in->bytes, in->size));) {
-        in->size -= used;
-        memmove(in->bytes, in->bytes + used, in->size);
-        if (!is_reply(&m))
-            asked_on[m.from] = fd;
-        deliver(&m);
-    }
 }
 
-bool wire_poll(int timeout_ms, void (*deliver)(const struct message *))
+static bool input_take(int fd, struct message *m)
+{
+    struct input *in = &inputs[fd];
+    const size_t used = in->is_open ? message_decode(m, in->bytes, in->size) : 0;
+    if (!used)
+        return false;
+    in->size -= used;
+    memmove(in->bytes, in->bytes + used, in->size);
+    if (!is_reply(m))
+        asked_on[m->from] = fd;
+    return true;
+}
+
+void wire_flush(void)
 {
     for (int i = 0; i < queue_length; i++)
         transmit(queue[i].to, &queue[i].message);
     queue_length = 0;
 
-    struct pollfd polled[DESCRIPTORS_MOST] = {{.fd = STDIN_FILENO, .events = POLLIN}};
-    int count = 1;
+    polled_count = polled_next = 1;
     for (int fd = 1; fd < DESCRIPTORS_MOST; fd++) {
         if (inputs[fd].is_open)
-            polled[count++] = (struct pollfd){.fd = fd, .events = POLLIN};
+            polled[polled_count++] = (struct pollfd){.fd = fd, .events = POLLIN};
     }
-    poll(polled, count, timeout_ms);
-    for (int i = 1; i < count; i++) {
-        if (polled[i].revents)
-            input_read(polled[i].fd, deliver);
+}
+
+void wire_wait(int timeout_ms)
+{
+    poll(polled, polled_count, timeout_ms);
+}
+
+bool wire_next(struct message *m)
+{
+    for (; polled_next < polled_count; polled_next++) {
+        struct pollfd *p = &polled[polled_next];
+        if (p->revents)
+            input_read(p->fd);
+        p->revents = 0;
+        if (input_take(p->fd, m))
+            return true;
     }
+    return false;
+}
+
+bool wire_has_order(void)
+{
     return polled[0].revents;
 }

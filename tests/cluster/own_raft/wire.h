@@ -28,7 +28,13 @@ void wire_open(int self);
 /* Messages to other nodes than these are dropped. This partitions pipes and unnamed servers too. */
 void wire_reach(unsigned nodes);
 void wire_send(int to, const struct message *m);
-/* Sends queued messages, waits, and delivers what arrived. Returns whether standard input is readable. */
-bool wire_poll(int timeout_ms, void (*deliver)(const struct message *));
+/* Sends queued messages, and chooses the descriptors to wait for. */
+void wire_flush(void);
+/* Another thread may call wire_send during the wait. */
+void wire_wait(int timeout_ms);
+/* Returns false after the last message that the wait found. */
+bool wire_next(struct message *m);
+/* Whether the wait found standard input readable. */
+bool wire_has_order(void);
 
 #endif
