@@ -14,12 +14,15 @@ debug_information='
     dwarf_getsrcfiles dwarf_getsrclines dwarf_hasattr dwarf_haspc dwarf_lineaddr dwarf_linebeginstatement dwarf_lineno
     dwarf_lineprologueend dwarf_linesrc dwarf_onesrcline dwarf_peel_type dwarf_ranges dwarf_siblingof dwarf_srclang
     dwarf_tag elf_begin elf_end elf_getdata elf_nextscn elf_strptr elf_version gelf_getshdr gelf_getsym scopes_body
+    dwarf_getalt elf_getscn
     dwarf_decl_file dwarf_dieoffset dwarf_getlocations dwarf_lowpc instruction_read scopes_directory scopes_find unit_owner'
 # Errors and rare paths use these, and are left to drd. Some compiler flags bring __assert_fail and fopen64.
 c_library='
     __assert_fail exit fclose ferror fnmatch fopen fopen64 fprintf fread munmap stderr stdin strerror strverscmp'
 # Only drd itself reads runs, traces processes, masks secrets and converts files.
 drd_only='
+    descriptors_create descriptors_destroy descriptors_get descriptors_output descriptors_see descriptors_wants
+    stream_next_wanted
     mask_bytes mask_truncated stream_close stream_next stream_open tracer_read utf16_text'
 
 symbols=$(nm -P "$1/drd_hook")

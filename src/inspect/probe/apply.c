@@ -4,16 +4,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #include "probe/moves.h"
+#include "probe/process_files.h"
 #include "protocol/facts.h"
 #include "protocol/probed.h"
-#include "replay/recorded_file.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
-#include "store/pack.h"
 #include "util/alloc.h"
 #include "util/memo.h"
 #include "util/text.h"
@@ -22,6 +19,7 @@
 #define NOTES_FACT "probes_notes"
 #define VENDOR "/vendor/"
 #define DIGEST_SIZE 32
+#define START_UP_EVENTS 10000 /* Unasked, DRD looks for a module only this far. Redis has loaded its own by 1,000. */
 #define FILE_QUESTION 0x70726f626500 /* for memo_key */
 #define ENGINE_VERSION 5             /* Raise it when the same file gives other facts. */
 
@@ -61,54 +59,30 @@ void probe_files_free(struct probe_file *file[FILES_MOST])
 
 /* ---- programs, without a replay ---- */
 
-static int packed_open(struct store *s, const char *path, const struct build_id *id)
-{
-    char hex[2 * BUILD_ID_MAX + 1] = "";
-    const int fd = memfd_create("drd-program", MFD_CLOEXEC);
-    if (id->length)
-        build_id_text(id, hex, sizeof hex);
-    if (fd >= 0 && pack_extract_path(s, path, hex, fd, NULL) > 0)
-        return fd;
-    if (fd >= 0)
-        close(fd);
-    return -1;
-}
-
-/* Returns -1 if the program is gone, or if the process is a forked one. */
-static int program_file_open(struct store *s, const struct store_process *p, uint64_t *base)
-{
-    struct stream *stream = p->forked ? NULL : stream_open(s, p->number, NULL);
-    struct trace_event start;
-    struct manifest m;
-    int fd = -1;
-    if (stream && stream_next(stream, &start, NULL) > 0 && manifest_parse(&m, start.raw.data, start.raw.length, NULL)) {
-        if (m.objects) {
-            *base = (uint64_t)m.object[0].base;
-            fd = recorded_file_open(s, m.program, &m.object[0].id);
-            fd = fd >= 0 ? fd : packed_open(s, m.program, &m.object[0].id);
-        }
-        manifest_fini(&m);
-    }
-    stream_close(stream);
-    return fd;
-}
-
 static bool program_accepts(const struct probe_request *r, const struct store_process *p,
                             bool (*fn)(void *, struct program *), void *context)
 {
-    char path[64];
-    struct tracer_object file = {.path = p->exe, .file = path};
-    const int fd = program_file_open(r->store, p, &file.base);
-    if (fd < 0)
+    struct process_files files;
+    struct program *program = process_files_open(&files, r->store, p, r->text ? UINT64_MAX : START_UP_EVENTS);
+    if (!program)
         return false;
-    snprintf(path, sizeof path, "/proc/self/fd/%d", fd);
-    struct program *program = program_open(&file, 1);
     const bool is_recent = r->accepts_old_go || (program->go && program->go->table.version >= PCLNTAB_1_18);
     const bool is_probeable = !program->go || (program->types.go.program && is_recent);
     const bool accepts = is_probeable && fn(context, program);
     program_close(program);
-    close(fd);
+    process_files_close(&files);
     return accepts;
+}
+
+/* A short process, such as `server --version`, may not load the program's modules. */
+static const struct store_process *longest_process(const struct probe_request *r, const struct store_process *first)
+{
+    const struct store_process *longest = first;
+    for (const struct store_process *p = first; p < r->process + r->processes; p++) {
+        if (!p->forked && p->events > longest->events && text_is(p->exe, first->exe))
+            longest = p;
+    }
+    return longest;
 }
 
 /* Every run of a search has the same programs, and reading them takes longer than a small test. So the answer to a
@@ -122,7 +96,7 @@ static bool program_answer(const struct probe_request *r, const struct store_pro
     if (memo_get(key, &accepts, sizeof accepts))
         return accepts;
 
-    accepts = program_accepts(r, p, fn, context);
+    accepts = program_accepts(r, longest_process(r, p), fn, context);
     memo_put(key, &accepts, sizeof accepts);
     return accepts;
 }
@@ -198,7 +172,7 @@ bool probe_has_file(const struct probe_request *r, enum probe_need need, char na
 
     struct probe_file *own = probe_file_parse(r->name, r->text, NULL);
     const bool has =
-        own && own->places &&
+        own && own->node_name &&
         (!own->packages || probe_programs_each(r, has_file, &(struct choice){own, need, .name = name}, NULL));
     probe_file_free(own);
     return has;
@@ -418,7 +392,7 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
 
     bool is_done = n.files && nodes_find(r, &n, wanted, e);
     summary->has_failed_replay = n.files && !is_done;
-    if (is_done && !n.lives && n.misfit.exit_code)
+    if (is_done && !n.facts && n.misfit.exit_code)
         is_done = error_set(e, n.misfit.exit_code, "%s", n.misfit.message);
     if (is_done && !n.applied)
         is_done = error_set(e, DRD_EXIT_CANNOT, "%s fits no program of this run, or the program is missing",

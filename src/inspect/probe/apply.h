@@ -5,7 +5,7 @@
 #include "probe/nodes.h"
 #include "probe/probe.h"
 
-#define FILES_MOST 8
+#define FILES_MOST 16
 
 /* Returns how many files there are; 0 after an error. */
 size_t probe_files_load(const struct probe_request *r, struct probe_file *file[FILES_MOST], struct drd_error *e);

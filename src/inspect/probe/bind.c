@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "probe/borrows.h"
+#include "probe/call_samples.h"
 #include "probe/senders.h"
 #include "probe/sends.h"
 #include "util/alloc.h"
@@ -45,7 +46,7 @@ const char *probe_file_package(const struct probe_file *f, struct program *p, bo
 {
     for (size_t i = 0; i < f->packages; i++) {
         const char *package = f->package[i];
-        if (!p->go && !strchr(package, '/') && symbols_have_path(p, package))
+        if (!p->go && !strchr(package, '/') && symbols_file_of(p, package))
             return package;
         if (p->types.go.program && program_has_package(p->go, package) &&
             (!needs_nodes || can_have_nodes(f, p, package)))
@@ -292,12 +293,17 @@ static unsigned site_check(struct nodes *n, struct program *program, const struc
     struct reader *r = xcalloc(1, sizeof *r);
     struct life life = {.type = n->now->native_type};
     struct hit h = {.reader = r, .program = program, .site = site, .is_after = p->block->is_after};
+    struct site nowhere = {0};
     struct action a;
     r->types = &program->types;
     action_init(&a, n, &h);
     a.life = &life;
 
-    const bool fits = place_execute(&a, p) && (n->now->has_births || life_begin(&a, 0, life.type, true));
+    bool fits = place_execute(&a, p) && (n->now->has_births || life_begin(&a, 0, life.type, true));
+    if (fits && n->now->calls && (!n->now->has_births || block_find(p->block, WORD_born))) {
+        h.site = &nowhere; /* A sample has none of the place's variables. */
+        fits = life_identify(&a) && action_sample(&a);
+    }
     if (!fits)
         action_failed(&a, p->block->line, p->is_inlined ? "does not fit the inlined function" : "does not fit", e);
     life_fini(&life);
@@ -337,6 +343,34 @@ static bool places_check(struct nodes *n, struct program *program, struct drd_er
     return true;
 }
 
+static bool global_check(struct nodes *n, struct program *program, struct drd_error *e)
+{
+    const struct probe_block no_lines = {.line = n->now->file->node.line};
+    struct bound_place nowhere = {.block = &no_lines};
+    site_add(&nowhere.sites, 0);
+    const bool fits = place_check(n, program, &nowhere, e);
+    sites_fini(&nowhere.sites);
+    return fits;
+}
+
+/* A file with neither a package nor a place is for the programs that have its global. */
+static bool global_bind(struct nodes *n, struct program *program, struct drd_error *e)
+{
+    struct binding *b = n->now;
+    const struct probe_file *f = b->file;
+    struct value node;
+    if (b->calls && dwarf_static_find(program, f->node_name, f->node_name, &node))
+        return global_check(n, program, e);
+    if (!b->package) {
+        b->file = NULL;
+        return true;
+    }
+    if (program->go)
+        return error_set(e, DRD_EXIT_CANNOT, "%s: a probe file for Go needs a place", f->name);
+    return error_set(e, DRD_EXIT_CANNOT, "%s:%u does not fit: the program has no global %.80s%s", f->name, f->node.line,
+                     f->node_name, program->objects ? "" : ", or lacks debug information");
+}
+
 bool binding_make(struct nodes *n, struct program *program, struct drd_error *e)
 {
     struct binding *b = n->now;
@@ -344,6 +378,11 @@ bool binding_make(struct nodes *n, struct program *program, struct drd_error *e)
         return true;
     if (program->go && b->package && b->file->node_type && !go_type_find(b, program, e))
         return false;
+
+    if (!program->go && probe_file_samples_at_calls(b->file))
+        b->calls = call_samples_create();
+    if (b->file->node_name && !b->file->places)
+        return global_bind(n, program, e);
 
     b->place = xcalloc(b->file->places, sizeof *b->place);
     for (size_t i = 0; i < b->file->places; i++) {
@@ -385,6 +424,7 @@ void binding_free(struct binding *b)
     tests_destroy(b->tests);
     borrows_destroy(b->borrows);
     senders_destroy(b->senders);
+    call_samples_destroy(b->calls);
     free(b->delivery);
     free(b->abandoned);
     free(b->place);

@@ -321,7 +321,8 @@ static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
     }
     const bool has_term = block_find(&f->node, WORD_term) || block_find(&f->node, WORD_highest_term);
     const bool needs_no_node = (f->states || f->settings || f->known_breaks) && !f->node_name && !f->places;
-    return needs_no_node || (block_find(&f->node, WORD_id) && has_term && f->places) ||
+    const bool finds_node = f->places || !f->node_type;
+    return needs_no_node || (block_find(&f->node, WORD_id) && has_term && finds_node) ||
            error_set(e, DRD_EXIT_USAGE, "%s: a probe file needs a `node` with `id` and `term`, and a place", f->name);
 }
 
@@ -361,6 +362,21 @@ bool probe_file_has(const struct probe_file *f, enum probe_word word)
 bool probe_file_checks_messages(const struct probe_file *f)
 {
     return !(f->dialect >> PROBED_FLAG_unchecked_messages & 1);
+}
+
+bool probe_file_samples_at_calls(const struct probe_file *f)
+{
+    static const enum probe_word of_state[] = {WORD_sample, WORD_vote,     WORD_grants, WORD_append,
+                                               WORD_holds,  WORD_truncate, WORD_send,   WORD_receive};
+    for (size_t i = 0; i < f->places; i++) {
+        if (!f->place[i].statements) /* `at unlock`, `after change` */
+            return false;
+    }
+    for (size_t i = 0; i < COUNT(of_state); i++) {
+        if (probe_file_has(f, of_state[i]))
+            return false;
+    }
+    return f->node_name != NULL;
 }
 
 static void block_fini(struct probe_block *b)

@@ -160,6 +160,8 @@ const struct statement *block_find(const struct probe_block *b, enum probe_word 
 
 bool probe_file_has(const struct probe_file *f, enum probe_word word); /* under any place */
 bool probe_file_checks_messages(const struct probe_file *f);
+/* No place reads the state of its nodes. Outside Go, probe/call_samples.h then does. */
+bool probe_file_samples_at_calls(const struct probe_file *f);
 
 /* shipped.c: the files that come with DRD. NULL after the last. */
 struct probe_file *probe_file_shipped(size_t i);

@@ -155,6 +155,8 @@ bool life_begin(struct action *a, uint64_t address, struct type *type, bool is_s
     a->life->is_constructed = a->hit->is_after;
     a->life->made = a->nodes->facts + 1;
     a->life->maker = a->hit->task;
+    if (b->calls) /* The node may not have its id yet. */
+        return true;
     if (!node_each(a, WORD_lock, birth_fill, NULL))
         return false;
     return is_set_up ? life_identify(a) : !a->life->is_constructed || batch_find(a);

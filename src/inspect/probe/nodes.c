@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "probe/borrows.h"
+#include "probe/call_samples.h"
 #include "probe/deliveries.h"
 #include "probe/resident.h"
 #include "probe/senders.h"
@@ -78,7 +79,9 @@ static bool name_find(void *context, struct reader *r, const char *name, struct 
     const struct kept_value *k = map_get(&a->nodes->now->lets, let_key(a, name));
     if (k)
         *out = (struct value){k->type, .bytes = k->bytes};
-    return r->problem == PROBLEM_NAME && k;
+    if (r->problem != PROBLEM_NAME)
+        return false;
+    return k || (a->nodes->now->calls && dwarf_static_find(a->hit->program, name, a->file->node_name, out));
 }
 
 static bool identity(struct action *a, const struct expr *x, uint64_t *address)
@@ -96,6 +99,8 @@ static bool born_execute(struct action *a, const struct statement *s)
     if (!expr_eval(s->value[0], a->hit->reader, &a->scope, &v) || !value_identity(a->hit->reader, v, &address))
         return false;
     struct type *type = v.type && v.type->kind == TYPE_POINTER ? type_defined(v.type->element) : v.type;
+    if (a->nodes->now->calls && a->hit->reader->read)
+        return call_samples_birth(a, address, type);
     return life_begin(a, address, a->hit->program->go ? NULL : type, true);
 }
 
@@ -242,7 +247,9 @@ bool place_execute(struct action *a, const struct bound_place *p)
         return false;
     if (p->kind == PLACE_NEW)
         return !is_dry || life_begin(a, 0, NULL, true);
-    if (a->life && a->life->creator && !block_delivers(p->block)) {
+    if (a->nodes->now->calls && a->life && !is_dry)
+        call_samples_at_place(a);
+    if (a->life && a->life->creator && !a->nodes->now->calls && !block_delivers(p->block)) {
         if (!is_handler(a, p) && is_being_set_up(a))
             return true;
         if (!life_identify(a))
@@ -335,6 +342,10 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
     struct nodes *n = context;
     const struct bound_place *p = cookie;
     struct action a;
+    if (cookie == n->now->calls) {
+        call_samples_hit(n, h);
+        return SESSION_GO_ON;
+    }
     if (tests_hit(n->now->tests, cookie, h) || ((p->caller || p->callers.count) && !is_called_from(n->now, p, h)))
         return SESSION_GO_ON;
 
@@ -411,6 +422,8 @@ static bool begin(void *context, struct session *s, struct program *program, con
         session_until(s, n->origins->wanted.until);
     if (program->go && probe_file_has(b->file, WORD_delivers))
         b->senders = senders_create(program);
+    if (b->calls)
+        call_samples_begin(n, s, program, process);
     b->tests = tests_create(s, program, n->run->store, process);
     n->applied = b->file;
     return true;
@@ -419,6 +432,8 @@ static bool begin(void *context, struct session *s, struct program *program, con
 static void end(void *context)
 {
     struct nodes *n = context;
+    if (n->now->calls)
+        call_samples_end(n);
     binding_free(n->now);
     n->now = NULL;
 }

@@ -51,7 +51,9 @@ struct life {
     uint64_t lowest_received; /* the lowest index that a recent AppendEntries could write; 0: none */
     uint64_t expected;        /* the commit index in its latest message, if that is a heartbeat; else 0 */
     bool has_log_sample;
-    uint64_t log_end; /* the index of `last` */
+    bool has_sent;              /* Its process has sent something, as call_samples.h sees it. */
+    struct sample_draft *draft; /* see call_samples.h; may be NULL */
+    uint64_t log_end;           /* the index of `last` */
     uint64_t offered; /* the index of the latest snapshot that it delivered, which its state machine may refuse */
     size_t waiting;   /* deliveries that the next sample reports */
     size_t campaign;  /* the number of the fact from which it has only stood for elections; 0: it has done more */
@@ -151,6 +153,7 @@ struct action {
     enum probe_mode mode;
     struct hit *hit;
     struct life *life;
+    bool is_at_call;       /* of call_samples.h: the node may be in the middle of a change */
     bool is_aside;         /* The node is sampled at another node's hit. */
     struct life *replaced; /* The hit belongs to this life, which was taken to have ended. */
     struct local {

@@ -6,6 +6,7 @@
 
 #include "probe/borrows.h"
 #include "probe/deliveries.h"
+#include "probe/log_by_index.h"
 #include "probe/log_end.h"
 #include "probe/statements.h"
 #include "protocol/probed.h"
@@ -355,18 +356,22 @@ static size_t settled_count(struct action *a, const struct sample *now, const st
     return 0;
 }
 
+static void log_bounds_report(struct action *a, const struct sample *now, uint64_t first, uint64_t count)
+{
+    if (!a->life->has_log_sample && is_restarted(a)) /* The rules compare this end with that of the previous life. */
+        action_fact(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = MAX(first + count, 1) - 1});
+    a->life->has_log_sample = true;
+    unseen_snapshot_report(a, now, first - 1);
+}
+
 /* Reads the list in one piece, and looks only at the elements from the first one whose bytes differ. */
-static bool log_sample(struct action *a, const struct statement *s, void *context)
+static bool list_sample(struct action *a, const struct sample *now, struct value list, uint64_t first, uint64_t count)
 {
     struct life *l = a->life;
     struct reader *r = a->hit->reader;
-    struct value list, element = {0};
+    struct value element = {0};
     struct raft_entry entry;
-    uint64_t first, count;
-    struct sample *now = context;
-    now->has_list = true;
-    if (!expr_eval(s->value[0], r, &a->scope, &list) || !value_length(r, list, &count) ||
-        !action_index(a, s->value[1], &first) || ((count || !r->read) && !value_element(r, list, 0, &element)))
+    if ((count || !r->read) && !value_element(r, list, 0, &element))
         return false;
     if (!r->read)
         return action_entry_read(a, element, 0, &entry);
@@ -382,10 +387,7 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
         return true;
     }
 
-    if (!l->has_log_sample && is_restarted(a)) /* The rules compare this end with that of the previous life. */
-        action_fact(a, (struct raft_fact){.kind = RAFT_FACT_TRUNCATE, .index = MAX(first + count, 1) - 1});
-    l->has_log_sample = true;
-    unseen_snapshot_report(a, now, first - 1);
+    log_bounds_report(a, now, first, count);
 
     size_t same = skipped;
     while (first == l->raw_first && same < count && (same + 1) * size <= l->raw_log.length &&
@@ -414,6 +416,31 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
     return true;
 }
 
+static bool log_sample(struct action *a, const struct statement *s, void *context)
+{
+    struct reader *r = a->hit->reader;
+    struct sample *now = context;
+    struct indexed_log log = {.commit = now->commit <= INT64_MAX ? now->commit : 0};
+    struct value v;
+    bool is_signed;
+    now->has_list = true;
+    if (!expr_eval(s->value[0], r, &a->scope, &v) || !value_settle(r, v, &v) ||
+        !action_index(a, s->value[1], &log.first))
+        return false;
+
+    const struct type *t = v.type ? value_unwrapped(v).type : &type_opaque;
+    const bool is_count = t->kind == TYPE_INT || t->kind == TYPE_UINT;
+    if (is_count ? !value_integer(r, v, &log.count, &is_signed) : !value_length(r, v, &log.count))
+        return false;
+    if (!is_count && !type_is_deque(t) && !a->is_at_call)
+        return list_sample(a, now, v, log.first, log.count);
+
+    if (!is_count)
+        log.list = v;
+    log_bounds_report(a, now, log.first, log.count);
+    return log_by_index_report(a, &log);
+}
+
 /* A node that has ended unseen may have been collected. Its memory then holds something else. */
 static bool is_freed(struct action *a)
 {
@@ -429,7 +456,7 @@ static bool is_freed(struct action *a)
 static bool followers_sample(struct action *a)
 {
     const struct life *leader = a->life;
-    for (size_t i = 0; a->hit->reader->read && i < a->nodes->lives; i++) {
+    for (size_t i = 0; a->hit->reader->read && !a->is_at_call && i < a->nodes->lives; i++) {
         struct action other = *a;
         other.life = a->nodes->life[i];
         other.scope.context = &other;
@@ -502,7 +529,7 @@ static bool changes_report(struct action *a, struct sample *now)
         made_up_check(a, now->first_fact, is_first, l->led != led);
     if (l->waiting)
         deliveries_flush(a);
-    if (a->nodes->sampled && a->hit->reader->read)
+    if (a->nodes->sampled && a->hit->reader->read && !a->is_at_call)
         a->nodes->sampled(a->nodes->context, a);
     return true;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "probe/draft.h"
 #include "probe/log_end.h"
 #include "probe/origins.h"
 #include "probe/statements.h"
@@ -194,6 +195,8 @@ void action_fact(struct action *a, struct raft_fact f)
         return;
     if (a->mode == PROBE_APPLIES && !sources_adapter_lacks(&f, l->applied))
         return;
+    if (a->is_at_call)
+        draft_see(l, &f);
     if (!l->is_announced && a->mode == PROBE_ALL) {
         l->born = a->nodes->facts;
         encode(a, (struct raft_fact){.kind = RAFT_FACT_START, .text = ""});

@@ -25,6 +25,7 @@ enum op {
     OP_LEN,
     OP_TYPE,
     OP_LOCKED,
+    OP_AS,
     OP_CHOOSE,
     OP_EITHER,
     OP_OR,
@@ -76,7 +77,8 @@ struct parser {
     unsigned nodes;
 };
 
-static const char no_call[] = "an expression cannot call the program; its functions are len, min, max, type and locked";
+static const char no_call[] =
+    "an expression cannot call the program; its functions are as, len, min, max, type and locked";
 
 static struct expr *parse_whole(struct parser *p);
 
@@ -147,8 +149,8 @@ static struct expr *parse_string(struct parser *p)
 
 static struct expr *parse_call(struct parser *p, char *name)
 {
-    static const struct binary functions[] = {
-        {"len", OP_LEN, 0}, {"min", OP_MIN, 0}, {"max", OP_MAX, 0}, {"type", OP_TYPE, 0}, {"locked", OP_LOCKED, 0}};
+    static const struct binary functions[] = {{"as", OP_AS, 0},   {"len", OP_LEN, 0},   {"min", OP_MIN, 0},
+                                              {"max", OP_MAX, 0}, {"type", OP_TYPE, 0}, {"locked", OP_LOCKED, 0}};
     const struct binary *f = functions, *end = functions + sizeof functions / sizeof *functions;
     while (f < end && strcmp(name, f->text) != 0)
         f++;
@@ -160,6 +162,10 @@ static struct expr *parse_call(struct parser *p, char *name)
     if (f->op == OP_MIN || f->op == OP_MAX) {
         expect(p, ",");
         x->operand[1] = parse_whole(p);
+    }
+    if (f->op == OP_AS) {
+        expect(p, ",");
+        x->operand[1] = *p->at == '"' ? parse_string(p) : fail(p, "the name of a type in quotes");
     }
     expect(p, ")");
     return x;
@@ -434,6 +440,8 @@ static bool eval_index(struct reader *r, struct value of, struct value key, stru
     if (!of.type || of.type->kind != TYPE_MAP || of.type->layout == MAP_RING)
         return value_integer(r, key, &index, &is_signed) && value_element(r, of, (int64_t)index, out);
     *out = value_at(of.type->element, 0);
+    if (r->read && !r->is_uncached && value_collection_find(r, of, key, out))
+        return true;
     if (!value_map_read(r, of, &pair, &count))
         return false;
     for (size_t i = 0; i < count; i++) {
@@ -474,7 +482,10 @@ static bool eval_slice(const struct expr *x, struct reader *r, const struct expr
         *out = value_string(r, text + bound[0], count);
         return true;
     }
-    if ((count || !r->read) && !value_element(r, of, (int64_t)bound[0], &first))
+    if (of.type && type_is_deque(of.type)) /* Its elements are not adjacent. */
+        return reader_fails(r, PROBLEM_TYPE, of.type);
+    const bool has_first = count || !r->read || length == UINT64_MAX;
+    if (has_first && !value_element(r, of, (int64_t)bound[0], &first))
         return false;
     struct type *slice = reader_allocate(r, sizeof *slice);
     *slice = (struct type){TYPE_SEQUENCE, "slice", 16, first.type, .length_at = 8};
@@ -614,9 +625,26 @@ bool expr_equals(struct value left, const struct expr *x, struct reader *r, cons
     return true;
 }
 
+static bool eval_cast(struct reader *r, struct value v, const char *name, struct value *out)
+{
+    struct type *pointer = type_pointer_named(r->types, name);
+    uint64_t address = v.address;
+    bool is_signed;
+    if (!pointer) {
+        r->problem_name = name;
+        return reader_fails(r, PROBLEM_TYPE_NAME, NULL);
+    }
+    const bool is_array = v.type && v.type->kind == TYPE_ARRAY && !v.bytes;
+    if (!is_array && !value_integer(r, v, &address, &is_signed))
+        return false;
+    *out = value_number(r, pointer, address);
+    return true;
+}
+
 static bool is_missing(enum problem problem)
 {
-    return problem == PROBLEM_NAME || problem == PROBLEM_FIELD || problem == PROBLEM_RANGE;
+    return problem == PROBLEM_NAME || problem == PROBLEM_TYPE_NAME || problem == PROBLEM_FIELD ||
+           problem == PROBLEM_RANGE;
 }
 
 bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out)
@@ -640,6 +668,8 @@ bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *
     }
     if (!expr_eval(x->operand[0], r, scope, &a))
         return false;
+    if (x->op == OP_AS)
+        return eval_cast(r, a, x->operand[1]->text, out);
     if (x->op == OP_SLICE)
         return eval_slice(x, r, scope, a, out);
     if (!x->operand[1])
@@ -661,6 +691,7 @@ bool expr_origin(const struct expr *x, struct reader *r, const struct expr_scope
     case OP_AND:
     case OP_EQUAL:
     case OP_UNEQUAL:
+    case OP_REMAINDER:
     case OP_ADD:
     case OP_SUBTRACT: return expr_origin(x->operand[0], r, scope, out);
     default: return expr_eval(x, r, scope, out) && value_followed(r, *out, out);

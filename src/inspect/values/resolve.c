@@ -15,6 +15,7 @@ struct program *program_open(const struct tracer_object *files, size_t count)
     struct program *p = xcalloc(1, sizeof *p);
     p->file = files;
     p->files = count;
+    p->types.program = p;
     p->go = count ? go_open(files[0].file, files[0].base) : NULL;
     if (p->go && !go_types_init(&p->types.go, p->go))
         p->types.go.program = NULL;
@@ -36,6 +37,7 @@ void program_close(struct program *p)
     }
     free(p->object);
     free(p->function);
+    map_free(&p->statics);
     free(p->go_name);
     symbols_free(p->symbols);
     go_close(p->go);
@@ -59,10 +61,11 @@ static bool object_add(struct program *p, const char *path, const struct tracer_
 }
 
 /* The debug files of these take seconds to read, and their names hide the program's own. */
-static bool is_system(const char *path)
+bool program_file_is_system(const struct tracer_object *file)
 {
+    const char *path = file->path;
     return strstr(path, "/libc.so") || strstr(path, "/ld-linux") || strstr(path, "/libm.so") ||
-           strstr(path, "drd_loader");
+           strstr(path, "/libpthread.so") || strstr(path, "/ld-musl") || strstr(path, "drd_loader");
 }
 
 void program_read_dwarf(struct program *p)
@@ -70,7 +73,7 @@ void program_read_dwarf(struct program *p)
     char path[4096];
     for (size_t i = 0; !p->has_read_dwarf && i < p->files; i++) {
         const struct tracer_object *o = &p->file[i];
-        if (!is_system(o->path) && !object_add(p, o->file, o) &&
+        if (!program_file_is_system(o) && !object_add(p, o->file, o) &&
             build_id_debug_file_of(o->path, o->file, &o->id, path, sizeof path))
             object_add(p, path, o);
     }

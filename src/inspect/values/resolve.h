@@ -32,6 +32,7 @@ struct program {
     bool has_read_dwarf;
     struct dwarf_function *function; /* with code, also the inlined copies; listed at the first search by name */
     size_t functions;
+    struct map statics;               /* the answers of dwarf_static_find */
     struct symbols *symbols;          /* read at their first use */
     const struct tracer_object *file; /* borrowed from the tracer of the current process */
     size_t files;
@@ -82,6 +83,7 @@ struct sites {
 struct program *program_open(const struct tracer_object *files, size_t count);
 void program_close(struct program *p); /* accepts NULL */
 void program_read_dwarf(struct program *p);
+bool program_file_is_system(const struct tracer_object *file); /* libc, or a loader */
 bool program_has_package(const struct go_program *go, const char *package);
 
 /* `place` is FILE:LINE, FUNCTION, or for Go FUNCTION(ARGUMENTS) (RESULTS). A function may have wildcards, and may be
@@ -144,6 +146,9 @@ bool dwarf_is_in_frame(Dwarf_Die *parameter);
 /* Adds the parameters and results of the Go function at this entry, without their locations. */
 bool dwarf_go_signature(struct program *p, uint64_t entry, struct site *site);
 bool dwarf_global_find(struct program *p, struct site *site, const char *name); /* adds it to the site */
+/* A global of C or C++ in any unit or library. If several files have a static of this name, that in the unit of the
+ * global `beside` wins. */
+bool dwarf_static_find(struct program *p, const char *name, const char *beside, struct value *out);
 void dwarf_function_names(struct program *p, const char ***names, size_t *count);
 
 /* Gives the parameters of an inlined Go function the names that they have in `signature`. */
@@ -152,11 +157,14 @@ void dwarf_parameters_rename(struct site *site, const char *signature);
 bool dwarf_sites_cover(const struct sites *s, uint64_t address);
 bool dwarf_site_is_rust(const struct site *site);
 
-/* ---- symbols.c: the functions of the program's own symbol table ---- */
+/* ---- symbols.c: symbol tables; only the program's own, unless stated ---- */
 
 /* Whether a mangled name of Rust or C++ has the parts of "a::b::c" in this order. Type arguments are ignored. */
 bool symbol_has_path(const char *mangled, const char *path, size_t length);
-bool symbols_have_path(struct program *p, const char *path);
+/* The program or library that defines a function or a variable with this name or path; NULL if there is none. */
+const struct tracer_object *symbols_file_of(struct program *p, const char *path);
+/* Adds a site without variables for each version of this function of the C library. */
+void symbols_resolve_libc(struct program *p, const char *name, struct sites *out);
 /* Adds a site without variables for each function whose mangled name contains `part`. */
 void symbols_resolve(struct program *p, const char *part, struct sites *out);
 /* The same for each function of Rust with one of these names, unless its mangled name mentions one of `skipped`.

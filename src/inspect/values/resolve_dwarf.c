@@ -198,6 +198,11 @@ void resolve_dwarf_near(struct program *p, const struct site *near, uint64_t add
 
 /* ---- functions and globals ---- */
 
+struct static_variable {
+    struct value value; /* without a type if there is none */
+    const Dwarf_CU *unit;
+};
+
 struct search {
     struct program *program;
     const struct debug_object *object;
@@ -207,6 +212,7 @@ struct search {
     bool enters_functions; /* to see the calls that were inlined there */
     struct sites *out;
     struct site *site;
+    struct static_variable *variable; /* Its unit is the preferred one. */
     const char ***names;
     size_t *count;
 };
@@ -450,6 +456,43 @@ void resolve_dwarf_globals(struct program *p, struct sites *out)
         site_add(out, p->object[i].base)->object = &p->object[i];
     if (p->objects)
         search_all(&(struct search){.program = p, .see = see_static, .site = out->site + out->count - p->objects});
+}
+
+static void see_named_static(struct search *s, Dwarf_Die *die, const char *name)
+{
+    struct static_variable *found = s->variable;
+    if (dwarf_tag(die) != DW_TAG_variable || !text_is(name, s->wanted) || !is_static(die))
+        return;
+    if (found->value.type && die->cu != found->unit)
+        return;
+
+    const struct site site = {s->object->base, .object = s->object};
+    const struct variable v = {.type = type_defined(type_of_dwarf(&s->program->types, die)), BY_DWARF, .die = *die};
+    struct variable_home home[VARIABLE_PIECES];
+    if (variable_homes(&site, &v, home) != 1)
+        return;
+    found->value = value_at(v.type, (uint64_t)home->offset);
+    found->unit = found->unit ?: die->cu;
+}
+
+static const struct static_variable *static_find(struct program *p, const char *name, const Dwarf_CU *unit)
+{
+    const uint64_t key = map_pair_key((uintptr_t)unit, map_text_key(name));
+    struct static_variable *v = map_get(&p->statics, key);
+    if (v)
+        return v;
+
+    v = xmemdup(&(struct static_variable){.unit = unit}, sizeof *v);
+    map_put(&p->statics, key, v);
+    program_read_dwarf(p);
+    search_all(&(struct search){.program = p, .wanted = name, .see = see_named_static, .variable = v});
+    return v;
+}
+
+bool dwarf_static_find(struct program *p, const char *name, const char *beside, struct value *out)
+{
+    *out = static_find(p, name, static_find(p, beside, NULL)->unit)->value;
+    return out->type != NULL;
 }
 
 static void see_name(struct search *s, Dwarf_Die *die, const char *name)

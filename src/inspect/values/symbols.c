@@ -10,41 +10,85 @@
 #include "util/text.h"
 #include "values/resolve.h"
 
-struct symbols {
+/* The full table of a file, or else the dynamic one. */
+struct symbol_table {
+    bool is_open;
     int fd;
     Elf *elf;
+    Elf_Data *symbols, *names; /* NULL: the file has neither */
+};
+
+struct symbols {
+    struct symbol_table *table; /* for each file */
+    size_t tables;
+    bool is_listed;
     struct symbol {
         const char *name;
         uint64_t address;
-    } *symbol;
+    } *symbol; /* the functions of the program itself */
     size_t count;
 };
 
-static void table_read(struct symbols *s, Elf_Scn *section, const GElf_Shdr *header, uint64_t base)
+static void table_open(struct symbol_table *t, const char *path)
 {
-    Elf_Data *data = elf_getdata(section, NULL);
-    GElf_Sym symbol;
-    for (int i = 0; data && gelf_getsym(data, i, &symbol); i++) {
-        const char *name = elf_strptr(s->elf, header->sh_link, symbol.st_name);
-        if (name && symbol.st_value && GELF_ST_TYPE(symbol.st_info) == STT_FUNC)
-            *ARRAY_ADD(s->symbol, s->count) = (struct symbol){name, base + symbol.st_value};
+    GElf_Shdr header;
+    elf_version(EV_CURRENT);
+    t->is_open = true;
+    t->fd = open(path, O_RDONLY | O_CLOEXEC);
+    t->elf = t->fd >= 0 ? elf_begin(t->fd, ELF_C_READ_MMAP, NULL) : NULL;
+    for (Elf_Scn *section = NULL; t->elf && (section = elf_nextscn(t->elf, section)) != NULL;) {
+        if (!gelf_getshdr(section, &header))
+            continue;
+        const bool is_better = header.sh_type == SHT_SYMTAB || (header.sh_type == SHT_DYNSYM && !t->symbols);
+        Elf_Data *names = is_better ? elf_getdata(elf_getscn(t->elf, header.sh_link), NULL) : NULL;
+        const bool has_names = names && names->d_buf && names->d_size;
+        if (has_names && !((const char *)names->d_buf)[names->d_size - 1]) {
+            t->symbols = elf_getdata(section, NULL);
+            t->names = names;
+        }
     }
+}
+
+static const struct symbol_table *table_of(struct program *p, size_t file)
+{
+    if (!p->symbols) {
+        p->symbols = xcalloc(1, sizeof *p->symbols);
+        p->symbols->table = xcalloc(p->files + 1, sizeof *p->symbols->table);
+        p->symbols->tables = p->files;
+    }
+    struct symbol_table *t = &p->symbols->table[file];
+    if (file < p->files && !t->is_open)
+        table_open(t, p->file[file].file);
+    return t;
+}
+
+/* Returns the name of the next symbol that the file defines; NULL after the last. */
+static const char *symbol_next(const struct symbol_table *t, int *index, GElf_Sym *symbol)
+{
+    while (t->symbols && gelf_getsym(t->symbols, (*index)++, symbol)) {
+        if (symbol->st_value && symbol->st_shndx != SHN_UNDEF && symbol->st_name < t->names->d_size)
+            return (const char *)t->names->d_buf + symbol->st_name;
+    }
+    return NULL;
+}
+
+/* Most files lack a name, and one search of their strings shows that. */
+static bool table_mentions(const struct symbol_table *t, const char *name, size_t length)
+{
+    return t->names && memmem(t->names->d_buf, t->names->d_size, name, length);
 }
 
 static const struct symbols *symbols_of(struct program *p)
 {
-    if (p->symbols)
-        return p->symbols;
-
-    struct symbols *s = p->symbols = xcalloc(1, sizeof *s);
-    GElf_Shdr header;
-    elf_version(EV_CURRENT);
-    s->fd = p->files ? open(p->file->file, O_RDONLY | O_CLOEXEC) : -1;
-    s->elf = s->fd >= 0 ? elf_begin(s->fd, ELF_C_READ_MMAP, NULL) : NULL;
-    for (Elf_Scn *section = NULL; s->elf && (section = elf_nextscn(s->elf, section)) != NULL;) {
-        if (gelf_getshdr(section, &header) && header.sh_type == SHT_SYMTAB)
-            table_read(s, section, &header, p->file->base);
+    const struct symbol_table *t = table_of(p, 0);
+    struct symbols *s = p->symbols;
+    const char *name;
+    GElf_Sym symbol;
+    for (int i = 0; !s->is_listed && (name = symbol_next(t, &i, &symbol)) != NULL;) {
+        if (GELF_ST_TYPE(symbol.st_info) == STT_FUNC)
+            *ARRAY_ADD(s->symbol, s->count) = (struct symbol){name, p->file->base + symbol.st_value};
     }
+    s->is_listed = true;
     return s;
 }
 
@@ -52,9 +96,12 @@ void symbols_free(struct symbols *s)
 {
     if (!s)
         return;
-    elf_end(s->elf);
-    if (s->fd >= 0)
-        close(s->fd);
+    for (struct symbol_table *t = s->table; t < s->table + s->tables; t++) {
+        elf_end(t->elf);
+        if (t->is_open && t->fd >= 0)
+            close(t->fd);
+    }
+    free(s->table);
     free(s->symbol);
     free(s);
 }
@@ -92,14 +139,53 @@ bool symbol_has_path(const char *mangled, const char *path, size_t length)
     return true;
 }
 
-bool symbols_have_path(struct program *p, const char *path)
+static bool table_has_path(const struct symbol_table *t, const char *path)
 {
-    const struct symbols *s = symbols_of(p);
-    for (size_t i = 0; i < s->count; i++) {
-        if (!strcmp(s->symbol[i].name, path) || symbol_has_path(s->symbol[i].name, path, strlen(path)))
+    const char *name;
+    GElf_Sym symbol;
+    if (!table_mentions(t, path, strcspn(path, ":<")))
+        return false;
+    for (int i = 0; (name = symbol_next(t, &i, &symbol)) != NULL;) {
+        if (!strcmp(name, path) || symbol_has_path(name, path, strlen(path)))
             return true;
     }
     return false;
+}
+
+const struct tracer_object *symbols_file_of(struct program *p, const char *path)
+{
+    for (size_t i = 0; i < p->files; i++) {
+        if (!program_file_is_system(&p->file[i]) && table_has_path(table_of(p, i), path))
+            return &p->file[i];
+    }
+    return NULL;
+}
+
+static void function_sites_add(struct program *p, size_t file, const char *wanted, struct sites *out)
+{
+    const struct symbol_table *t = table_of(p, file);
+    const size_t length = strlen(wanted);
+    const char *name;
+    GElf_Sym symbol;
+    for (int i = 0; (name = symbol_next(t, &i, &symbol)) != NULL;) {
+        const uint64_t address = p->file[file].base + symbol.st_value;
+        const bool is_named = !strncmp(name, wanted, length) && (!name[length] || name[length] == '@');
+        if (is_named && GELF_ST_TYPE(symbol.st_info) == STT_FUNC && !sites_have(out, address))
+            site_add(out, address)->is_opaque = true;
+    }
+}
+
+void symbols_resolve_libc(struct program *p, const char *name, struct sites *out)
+{
+    bool is_static = true;
+    for (size_t i = 1; i < p->files; i++) {
+        if (!program_file_is_system(&p->file[i]) || strstr(p->file[i].path, "drd_loader"))
+            continue;
+        is_static = false;
+        function_sites_add(p, i, name, out);
+    }
+    if (is_static)
+        function_sites_add(p, 0, name, out);
 }
 
 void symbols_resolve(struct program *p, const char *part, struct sites *out)

@@ -30,7 +30,8 @@ struct type_field {
     uint64_t offset;   /* of a variant: its discriminant; of an enumerator: its value */
     struct type *type; /* NULL for an enumerator */
     unsigned bit, bits;
-    bool is_embedded; /* Its fields are the outer type's too. Of a variant: it has all other discriminants. */
+    unsigned virtual_at; /* of a virtual base class: its offset is this many bytes before the vtable; else 0 */
+    bool is_embedded;    /* Its fields are the outer type's too. Of a variant: it has all other discriminants. */
 };
 
 struct type {
@@ -67,7 +68,8 @@ struct types {
     struct type **all;
     size_t count;
     struct map known;
-    struct go_types go; /* go.program is NULL in other languages */
+    struct program *program; /* whose libraries may define a type; may be NULL */
+    struct go_types go;      /* go.program is NULL in other languages */
     bool has_swiss_maps;
     struct go_struct *go_struct; /* by address; listed at the first search by name */
     size_t go_structs;
@@ -118,6 +120,8 @@ bool type_go_map_group(struct type *map, struct go_map_group *out);
 /* The type that the DW_AT_type of `die` names. */
 struct type *type_of_dwarf(struct types *all, Dwarf_Die *die);
 struct type *type_of_die(struct types *all, Dwarf_Die die); /* that is itself a type, and no typedef */
+/* type_named.c: a pointer to the struct, class, typedef or base type of this name. NULL if the program lacks it. */
+struct type *type_pointer_named(struct types *all, const char *name);
 /* type_collection.c: makes a map of a struct that is a collection of Rust or libstdc++. */
 void type_collection_recognize(struct type *t);
 struct type *type_first_parameter(struct type *t); /* of a generic struct from DWARF */

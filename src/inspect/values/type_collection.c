@@ -72,6 +72,9 @@ void type_collection_recognize(struct type *t)
         map_make(t, MAP_RED_BLACK, "_M_parent", "_M_node_count", begins(t, "set<"));
     } else if (begins(t, "unordered_map<") || begins(t, "unordered_set<")) {
         map_make(t, MAP_LINKED, "_M_before_begin", "_M_element_count", begins(t, "unordered_set<"));
+    } else if (begins(t, "deque<")) {
+        map_make(t, MAP_RING, "_M_start", "_M_finish", true);
+        t->key = t->kind == TYPE_MAP ? &type_uint : NULL;
     } else if (begins(t, "VecDeque<")) {
         map_make(t, MAP_RING, "buf", "len", true);
         t->key = t->kind == TYPE_MAP ? &type_uint : NULL;

@@ -5,7 +5,7 @@
 
 #include "util/alloc.h"
 #include "util/text.h"
-#include "values/type.h"
+#include "values/resolve.h"
 
 #define DEPTH_MOST 32
 
@@ -30,12 +30,27 @@ static bool flag(Dwarf_Die *die, unsigned code)
     return is_set;
 }
 
+/* The location of a virtual base class is: dup, deref, a constant, minus, deref, plus. */
+static unsigned virtual_offset(Dwarf_Die *member)
+{
+    Dwarf_Attribute attribute;
+    Dwarf_Op *op;
+    size_t count;
+    if (dwarf_tag(member) != DW_TAG_inheritance || !dwarf_attr(member, DW_AT_data_member_location, &attribute))
+        return 0;
+    if (dwarf_getlocation(&attribute, &op, &count) || count != 6 || op[3].atom != DW_OP_minus)
+        return 0;
+    const bool is_literal = op[2].atom >= DW_OP_lit0 && op[2].atom <= DW_OP_lit31;
+    return is_literal ? (unsigned)(op[2].atom - DW_OP_lit0) : (unsigned)op[2].number;
+}
+
 static struct type_field field_of(struct types *all, Dwarf_Die *member)
 {
     const char *name = dwarf_diename(member);
     struct type_field f = {xstrdup(name ? name : ""), number(member, DW_AT_data_member_location),
                            .type = type_of_dwarf(all, member), .bits = (unsigned)number(member, DW_AT_bit_size)};
-    f.is_embedded = !name || flag(member, AT_GO_EMBEDDED);
+    f.virtual_at = virtual_offset(member);
+    f.is_embedded = (!name && !f.virtual_at) || flag(member, AT_GO_EMBEDDED);
     uint64_t bit = number(member, DW_AT_data_bit_offset);
     if (dwarf_hasattr(member, DW_AT_bit_offset)) /* before DWARF 5, counted from the highest bit */
         bit = 8 * number(member, DW_AT_byte_size) - number(member, DW_AT_bit_offset) - f.bits;
@@ -373,15 +388,25 @@ static void scope_search(struct definition_search *s, Dwarf_Die *scope, size_t d
     }
 }
 
+static void units_search(struct definition_search *s, Dwarf *dwarf)
+{
+    Dwarf_Die unit;
+    for (Dwarf_CU *cu = NULL; s->names && !dwarf_get_units(dwarf, cu, &cu, NULL, NULL, &unit, NULL);)
+        scope_search(s, &unit, 0);
+}
+
 /* Files of C may define different structs of one name. Then it is not known which one is meant. */
 static bool definition_find(struct type *t, Dwarf_Die *found)
 {
     struct definition_search s = {0};
     Dwarf *dwarf = dwarf_cu_getdwarf(t->die.cu);
-    Dwarf_Die unit;
+    const struct program *p = t->owner->program;
     scope_names_read(&t->die, &s);
-    for (Dwarf_CU *cu = NULL; s.names && !dwarf_get_units(dwarf, cu, &cu, NULL, NULL, &unit, NULL);)
-        scope_search(&s, &unit, 0);
+    units_search(&s, dwarf);
+    for (size_t i = 0; p && !s.is_found && i < p->objects; i++) {
+        if (p->object[i].dwarf != dwarf)
+            units_search(&s, p->object[i].dwarf);
+    }
     *found = s.found;
     return s.is_found && !s.is_ambiguous;
 }

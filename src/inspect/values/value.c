@@ -158,6 +158,16 @@ static bool bits_read(struct reader *r, struct value v, const struct type_field 
     return true;
 }
 
+/* Source: the Itanium C++ ABI, 2.5. */
+static bool virtual_base_find(struct reader *r, struct value v, const struct type_field *base, struct value *out)
+{
+    uint64_t vtable, offset;
+    if (!value_copy(r, v, 0, &vtable, sizeof vtable) || !reader_word(r, vtable - base->virtual_at, &offset))
+        return false;
+    *out = value_part(v, base->type, offset);
+    return true;
+}
+
 static bool field_read(struct reader *r, struct value v, const char *name, struct value *out, int depth)
 {
     uint64_t offset;
@@ -179,9 +189,17 @@ static bool field_read(struct reader *r, struct value v, const char *name, struc
         f = &v.type->field[i];
         const enum type_kind kind = f->is_embedded ? type_ready(f->type)->kind : TYPE_OPAQUE;
         const bool is_indirect = kind == TYPE_POINTER || (kind == TYPE_INTERFACE && r->read);
-        if (is_indirect && field_read(r, value_part(v, f->type, f->offset), name, out, depth + 1))
+        const bool is_base = !*f->name;
+        if (!is_indirect && !is_base)
+            continue;
+        struct value part = value_part(v, f->type, f->offset);
+        if (f->virtual_at && !virtual_base_find(r, v, f, &part))
+            return false;
+        if (field_read(r, part, name, out, depth + 1))
             return true;
     }
+    if (!depth && text_starts(v.type->name, "atomic<"))
+        return field_read(r, value_unwrapped(v), name, out, depth + 1);
     r->problem_name = name;
     return reader_fails(r, PROBLEM_FIELD, v.type);
 }
@@ -273,6 +291,8 @@ bool value_length(struct reader *r, struct value v, uint64_t *length)
         *length = v.type->count;
         return true;
     }
+    if (type_is_deque(v.type))
+        return value_deque_length(r, v, length);
     if (v.type->kind == TYPE_MAP && v.type->layout != MAP_OF_GO)
         return value_copy(r, v, v.type->length_at, length, 8);
     if (v.type->kind == TYPE_MAP) /* Both kinds of map begin with their count. */
@@ -283,7 +303,7 @@ bool value_length(struct reader *r, struct value v, uint64_t *length)
         return false;
     if (!v.type->has_end)
         return true;
-    const uint64_t size = type_ready(v.type->element)->size;
+    const uint64_t size = type_defined(v.type->element)->size;
     if (!value_copy(r, v, v.type->data_at, &start, 8))
         return false;
     *length = size ? (*length - start) / size : 0;
@@ -308,15 +328,17 @@ bool value_element(struct reader *r, struct value v, int64_t index, struct value
         *out = v;
         return true;
     }
-    if (v.type->kind == TYPE_MAP && v.type->layout == MAP_RING)
+    if (v.type->kind == TYPE_MAP && v.type->layout == MAP_RING && v.type->is_rust)
         return rust_ring_element(r, v, index, out);
-    if (v.type->kind == TYPE_MAP || v.is_local)
+    if ((v.type->kind == TYPE_MAP && !type_is_deque(v.type)) || v.is_local)
         return reader_fails(r, PROBLEM_TYPE, v.type);
     uint64_t at = (uint64_t)index + (index < 0 && length != UINT64_MAX ? length : 0);
     if (!r->read)
         at = 0;
     else if (at >= length && length != UINT64_MAX)
         return reader_fails(r, PROBLEM_RANGE, NULL);
+    if (type_is_deque(v.type))
+        return value_deque_element(r, v, at, out);
 
     struct type *element = type_defined(v.type->element);
     if (v.type->kind == TYPE_ARRAY)
@@ -340,6 +362,47 @@ static bool function_name(struct reader *r, struct value v, const char **name)
     return true;
 }
 
+static bool c_string_read(struct reader *r, uint64_t start, char *text, size_t *length)
+{
+    for (*length = 0; *length < C_STRING_MOST; ++*length) {
+        if (!reader_read(r, start + *length, &text[*length], 1))
+            return false;
+        if (!text[*length])
+            break;
+    }
+    return true;
+}
+
+static bool has_vtable(struct type *t)
+{
+    for (int depth = 0; depth < CHAIN_MOST && t->kind == TYPE_STRUCT && t->fields; depth++) {
+        if (*t->field->name)
+            return text_starts(t->field->name, "_vptr");
+        t = type_defined(t->field->type);
+    }
+    return false;
+}
+
+/* The word before a vtable points to the type_info, which has a name such as "N2kv5StoreE". False without RTTI. */
+static bool class_name(struct reader *r, struct value object, struct value *out)
+{
+    uint64_t vtable, info, name;
+    char mangled[C_STRING_MOST + 1] = "";
+    size_t length, own_length = 0;
+    if (!value_copy(r, object, 0, &vtable, sizeof vtable) || !reader_word(r, vtable - 8, &info) ||
+        !reader_word(r, info + 8, &name) || !c_string_read(r, name, mangled, &length))
+        return false;
+
+    char *own = mangled + strspn(mangled, "*NSt");
+    while (own[own_length] >= '1' && own[own_length] <= '9') {
+        own_length = strtoull(own + own_length, &own, 10);
+        if (own_length > strlen(own))
+            return false;
+    }
+    *out = value_string(r, memcpy(reader_allocate(r, own_length), own, own_length), own_length);
+    return own_length != 0;
+}
+
 bool value_type_name(struct reader *r, struct value v, struct value *out)
 {
     if (v.type && v.type->is_rust)
@@ -352,6 +415,8 @@ bool value_type_name(struct reader *r, struct value v, struct value *out)
         const bool is_open = value_deref(r, v, &v);
         if (!is_open && r->problem != PROBLEM_NIL)
             return false;
+        if (is_open && v.type && has_vtable(v.type) && class_name(r, v, out))
+            return true;
         name = is_open && v.type ? v.type->name : "";
     }
 
@@ -384,17 +449,6 @@ bool value_is_text(struct value v)
     if (v.type->kind == TYPE_POINTER || v.type->kind == TYPE_ARRAY)
         return element->is_char;
     return v.type->kind == TYPE_SEQUENCE;
-}
-
-static bool c_string_read(struct reader *r, uint64_t start, char *text, size_t *length)
-{
-    for (*length = 0; *length < C_STRING_MOST; ++*length) {
-        if (!reader_read(r, start + *length, &text[*length], 1))
-            return false;
-        if (!text[*length])
-            break;
-    }
-    return true;
 }
 
 bool value_bytes(struct reader *r, struct value v, const char **text, size_t *length)

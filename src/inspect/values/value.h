@@ -11,9 +11,10 @@ struct store;
 
 enum problem {
     PROBLEM_NONE,
-    PROBLEM_NAME,  /* no such variable */
-    PROBLEM_FIELD, /* no such field in `problem_type` */
-    PROBLEM_TYPE,  /* the operation does not fit `problem_type` */
+    PROBLEM_NAME,      /* no such variable */
+    PROBLEM_FIELD,     /* no such field in `problem_type` */
+    PROBLEM_TYPE,      /* the operation does not fit `problem_type` */
+    PROBLEM_TYPE_NAME, /* no such type */
     PROBLEM_OPTIMIZED,
     PROBLEM_NIL,
     PROBLEM_UNREADABLE,
@@ -142,7 +143,7 @@ bool value_identity(struct reader *r, struct value v, uint64_t *address);
 bool value_length(struct reader *r, struct value v, uint64_t *length);
 bool value_element(struct reader *r, struct value v, int64_t index, struct value *out); /* -1 is the last */
 /* The name, without its package, of the type that an interface holds, of a variant, or of the function that a Go func
- * value calls. It is "" for nil. */
+ * value calls, or of the class that a pointer of C++ points to. It is "" for nil. */
 bool value_type_name(struct reader *r, struct value v, struct value *out);
 bool value_is_locked(struct reader *r, struct value mutex, struct value *out); /* of Go; readers do not count */
 bool value_is_text(struct value v);
@@ -157,6 +158,17 @@ bool value_map_read(struct reader *r, struct value map, struct value_pair **pair
 
 /* value_collection.c: the same for Rust and C++. */
 bool value_collection_read(struct reader *r, struct value map, struct value_pair **pairs, size_t *count);
+
+/* Finds an integer key of a std::map or std::unordered_map without reading the other entries. False: the map lacks the
+ * key, or has its own order or hash function. */
+bool value_collection_find(struct reader *r, struct value map, struct value key, struct value *element);
+
+static inline bool type_is_deque(const struct type *t)
+{
+    return t->kind == TYPE_MAP && t->layout == MAP_RING && !t->is_rust;
+}
+bool value_deque_length(struct reader *r, struct value deque, uint64_t *length);
+bool value_deque_element(struct reader *r, struct value deque, uint64_t position, struct value *out);
 
 /* value_text.c: a UUID of Go as its usual text, which is empty if all bytes are 0. Other values stay as they are. */
 struct value value_uuid_as_text(struct reader *r, struct value v);

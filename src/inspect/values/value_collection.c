@@ -1,5 +1,6 @@
 /* The entries of the collections of Rust and libstdc++. Sources: hashbrown's src/raw/mod.rs, Rust's
- * alloc/src/collections/btree/node.rs and vec_deque/mod.rs, and libstdc++'s bits/stl_tree.h and hashtable_policy.h. */
+ * alloc/src/collections/btree/node.rs and vec_deque/mod.rs, and libstdc++'s bits/stl_tree.h, stl_deque.h and
+ * hashtable_policy.h. */
 #include "values/value.h"
 
 #define ENTRIES_MOST (1u << 20) /* The memory may hold anything. */
@@ -124,6 +125,53 @@ static bool ring_read(struct scan *s, struct value buffer)
     return true;
 }
 
+/* A std::deque is a table of equal blocks, with such an iterator for each end. */
+struct deque_end {
+    uint64_t element, block, block_end, table_slot;
+};
+
+bool value_deque_length(struct reader *r, struct value deque, uint64_t *length)
+{
+    struct deque_end start, finish;
+    const uint64_t size = type_defined(deque.type->element)->size;
+    if (!value_copy(r, deque, deque.type->data_at, &start, sizeof start) ||
+        !value_copy(r, deque, deque.type->length_at, &finish, sizeof finish))
+        return false;
+
+    const uint64_t blocks = (finish.table_slot - start.table_slot) / sizeof(uint64_t);
+    const uint64_t end = blocks * (start.block_end - start.block) + finish.element - finish.block;
+    *length = size ? (end - (start.element - start.block)) / size : 0;
+    return true;
+}
+
+bool value_deque_element(struct reader *r, struct value deque, uint64_t position, struct value *out)
+{
+    struct deque_end start;
+    uint64_t block;
+    *out = value_at(type_defined(deque.type->element), 0);
+    if (!value_copy(r, deque, deque.type->data_at, &start, sizeof start))
+        return false;
+
+    const uint64_t block_size = start.block_end - start.block;
+    const uint64_t offset = start.element - start.block + position * out->type->size;
+    if (!block_size)
+        return !r->read || reader_fails(r, PROBLEM_UNREADABLE, NULL);
+    if (!reader_word(r, start.table_slot + offset / block_size * sizeof block, &block))
+        return false;
+    out->address = block + offset % block_size;
+    return true;
+}
+
+static bool deque_read(struct scan *s)
+{
+    for (; s->count < s->room; s->count++) {
+        s->pair[s->count].key = value_number(s->reader, &type_uint, s->count);
+        if (!value_deque_element(s->reader, s->map, s->count, &s->pair[s->count].element))
+            return false;
+    }
+    return true;
+}
+
 static bool entries_read(struct scan *s)
 {
     const struct type *t = s->map.type;
@@ -132,7 +180,7 @@ static bool entries_read(struct scan *s)
     switch (t->layout) {
     case MAP_HASHBROWN: return hashbrown_read(s, storage);
     case MAP_BTREE: return btree_read(s, storage);
-    case MAP_RING: return ring_read(s, storage);
+    case MAP_RING: return type_is_deque(t) ? deque_read(s) : ring_read(s, storage);
     case MAP_RED_BLACK: return value_copy(s->reader, storage, 0, &first, 8) && red_black_read(s, first, 0);
     default: return value_copy(s->reader, storage, 0, &first, 8) && linked_read(s, first);
     }
@@ -153,4 +201,64 @@ bool value_collection_read(struct reader *r, struct value map, struct value_pair
     const bool is_read = !length || (entries_read(&s) && s.count == length);
     *count = s.count;
     return is_read || reader_fails(r, PROBLEM_UNREADABLE, NULL);
+}
+
+/* ---- one key ---- */
+
+static bool red_black_find(struct scan *s, uint64_t wanted)
+{
+    uint64_t node, key;
+    bool is_signed;
+    if (!value_copy(s->reader, s->map, s->map.type->data_at, &node, sizeof node))
+        return false;
+    for (int depth = 0; node && depth < DEPTH_MOST; depth++) {
+        struct {
+            uint64_t left, right;
+        } child;
+        if (!value_integer(s->reader, value_at(s->key, node + RED_BLACK_VALUE), &key, &is_signed))
+            return false;
+        if (key == wanted)
+            return std_pair_add(s, node + RED_BLACK_VALUE);
+        if (!reader_read(s->reader, node + RED_BLACK_LINKS, &child, sizeof child))
+            return false;
+        const bool is_left = is_signed ? (int64_t)wanted < (int64_t)key : wanted < key;
+        node = is_left ? child.left : child.right;
+    }
+    return false;
+}
+
+/* An integer is its own hash. A bucket points to the node before its first one. */
+static bool linked_find(struct scan *s, uint64_t wanted)
+{
+    struct {
+        uint64_t address, count;
+    } buckets;
+    uint64_t node, key;
+    bool is_signed;
+    if (!value_copy(s->reader, s->map, s->map.type->data_at - sizeof buckets, &buckets, sizeof buckets))
+        return false;
+    if (!buckets.count || !reader_word(s->reader, buckets.address + wanted % buckets.count * sizeof node, &node))
+        return false;
+    for (int i = 0; i < DEPTH_MOST && reader_word(s->reader, node, &node); i++) {
+        if (value_integer(s->reader, value_at(s->key, node + sizeof node), &key, &is_signed) && key == wanted)
+            return std_pair_add(s, node + sizeof node);
+    }
+    return false;
+}
+
+bool value_collection_find(struct reader *r, struct value map, struct value key, struct value *element)
+{
+    struct value_pair pair;
+    struct scan s = {r, map, type_ready(map.type->key), type_ready(map.type->element), &pair, .room = 1};
+    const bool is_of_std = map.type->layout == MAP_RED_BLACK || map.type->layout == MAP_LINKED;
+    const bool has_integers = s.key->kind == TYPE_INT || s.key->kind == TYPE_UINT;
+    uint64_t wanted;
+    bool is_signed;
+    if (!is_of_std || !has_integers || !value_integer(r, key, &wanted, &is_signed))
+        return false;
+
+    const bool is_found = map.type->layout == MAP_LINKED ? linked_find(&s, wanted) : red_black_find(&s, wanted);
+    if (is_found)
+        *element = pair.element;
+    return is_found;
 }

@@ -375,6 +375,8 @@ void problem_text(const struct reader *r, char *out, size_t size)
     size_t count = 0;
     if (r->problem == PROBLEM_NAME) {
         snprintf(out, size, "no variable %s", r->problem_name);
+    } else if (r->problem == PROBLEM_TYPE_NAME) {
+        snprintf(out, size, "the debug information has no type %s", r->problem_name);
     } else if (r->problem == PROBLEM_NEVER) {
         snprintf(out, size, "the comparison is never true: %s has no such value", type);
         for (size_t i = 0; r->problem_type && i < r->problem_type->fields; i++)

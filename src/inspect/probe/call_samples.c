@@ -1,0 +1,274 @@
+#include "probe/call_samples.h"
+
+#include <stdlib.h>
+
+#include "probe/draft.h"
+#include "probe/libc_calls.h"
+#include "probe/origins.h"
+#include "probe/statements.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+struct call_samples {
+    struct libc_calls libc;
+    size_t first_life; /* of this process */
+    struct life *global;
+    bool has_exited; /* Destructors and crash handlers run from here on. */
+};
+
+struct call_samples *call_samples_create(void)
+{
+    return xmemdup(&(struct call_samples){.first_life = SIZE_MAX}, sizeof(struct call_samples));
+}
+
+void call_samples_destroy(struct call_samples *c)
+{
+    if (c)
+        libc_calls_fini(&c->libc);
+    free(c);
+}
+
+/* A child that writes a snapshot has a copy of its parent's node. */
+static bool is_child_of_node(const struct nodes *n, const struct store_process *p)
+{
+    for (size_t i = 0; p->forked && i < n->lives; i++) {
+        if (n->life[i]->process->number == p->parent && n->life[i]->has_sent)
+            return true;
+    }
+    return false;
+}
+
+void call_samples_begin(struct nodes *n, struct session *s, struct program *p, const struct store_process *process)
+{
+    struct call_samples *c = n->now->calls;
+    c->first_life = n->lives;
+    c->has_exited = is_child_of_node(n, process);
+    libc_calls_init(&c->libc, p, n->run->store, process->number);
+    for (size_t i = 0; i < c->libc.sites.count; i++)
+        session_add(s, &c->libc.sites.site[i], false, c);
+}
+
+/* ---- nodes ---- */
+
+bool call_samples_birth(struct action *a, uint64_t address, struct type *type)
+{
+    a->life = life_owning(a->nodes->now, address);
+    return a->life || !address || life_begin(a, address, type, true);
+}
+
+/* A global pointer may be set late, and may get another node. */
+static void global_find(struct action *a)
+{
+    struct call_samples *c = a->nodes->now->calls;
+    struct value v;
+    uint64_t address;
+    if (a->file->node_type || a->nodes->now->has_births)
+        return;
+    if (!dwarf_static_find(a->hit->program, a->file->node_name, a->file->node_name, &v))
+        return;
+    if (!value_identity(a->hit->reader, v, &address) || (c->global && c->global->address == address))
+        return;
+
+    if (c->global)
+        c->global->is_gone = true;
+    call_samples_birth(a, address, v.type->kind == TYPE_POINTER ? type_defined(v.type->element) : v.type);
+    c->global = a->life;
+}
+
+static bool id_read(struct action *a, const struct statement *s, void *id)
+{
+    return action_name(a, s->value[0], id);
+}
+
+/* ---- one sample ---- */
+
+/* Memory with another id has been freed. */
+static bool node_read(struct action *a)
+{
+    struct life *l = a->life;
+    char id[RAFT_NODE_NAME] = "";
+    if (!node_each(a, WORD_id, id_read, id))
+        return false;
+    if (!*id || (l->is_announced && !text_is(id, l->id)))
+        return true;
+    text_copy(id, l->id, sizeof l->id);
+    return action_sample(a);
+}
+
+/* Reports all of a sample, or nothing. */
+static bool sample_take(struct action *a)
+{
+    struct sample_draft *d = a->life->draft;
+    a->failed = NULL;
+    if (a->nodes->origins)
+        a->nodes->origins->entry_bytes = 0;
+    draft_sample_begin(a);
+    if (node_read(a))
+        return true;
+    draft_withdraw(a->nodes, a->life, &d->latest);
+    return false;
+}
+
+static bool has_writer_run(const struct sample_draft *d, const struct map *ran)
+{
+    for (size_t i = 0; i < ran->capacity; i++) {
+        if (ran->slot[i].value && map_get(&d->writers, ran->slot[i].key))
+            return true;
+    }
+    return false;
+}
+
+/* If another thread has changed the node, the earlier writers have released its lock. */
+static void change_see(struct action *a)
+{
+    const struct map *ran = &a->nodes->now->calls->libc.ran;
+    struct sample_draft *d = a->life->draft;
+    if (!d->settled.is_set || !has_writer_run(d, ran)) {
+        draft_settle(d);
+    } else if (d->settled.is_contradicted || d->latest.is_contradicted) {
+        draft_withdraw(a->nodes, a->life, &d->settled);
+        if (!sample_take(a))
+            return;
+    }
+    draft_sample_keep(a->life);
+    map_fini(&d->writers);
+    for (size_t i = 0; i < ran->capacity; i++) {
+        if (ran->slot[i].value)
+            map_put(&d->writers, ran->slot[i].key, d);
+    }
+}
+
+/* A node in term 0 may be new, may have lost its state, or may not have loaded its state and its id yet. */
+static void blank_check(struct action *a, enum libc_call call)
+{
+    struct life *l = a->life;
+    struct sample_draft *d = l->draft;
+    char id[RAFT_NODE_NAME] = "";
+    if (l->term || !d->settled.is_set || d->settled.life.is_announced)
+        return;
+    if (call == LIBC_LOADS || !node_each(a, WORD_id, id_read, id) || !text_is(id, l->id))
+        draft_withdraw(a->nodes, l, &d->settled);
+}
+
+static void failure_count(struct action *a)
+{
+    struct sample_draft *d = a->life->draft;
+    if (d->failures++)
+        return;
+    d->failure = (struct drd_error){0};
+    action_failed(a, a->file->node.line, "could not be read", &d->failure);
+}
+
+/* A thread may sleep with the node's lock. If it sleeps again and has changed nothing, it is idle. */
+static void writers_release(struct action *a, enum libc_call call, bool has_changed)
+{
+    const struct map *ended = &a->nodes->now->calls->libc.ended;
+    struct sample_draft *d = a->life->draft;
+    if (call >= LIBC_SENDS || (call == LIBC_SLEEPS && !has_changed))
+        map_remove(&d->writers, a->hit->thread);
+    for (size_t i = 0; i < ended->capacity; i++) {
+        if (ended->slot[i].value)
+            map_remove(&d->writers, ended->slot[i].key);
+    }
+}
+
+static void life_sample(struct action *a, enum libc_call call)
+{
+    struct nodes *n = a->nodes;
+    struct life *l = a->life;
+    struct sample_draft *d = l->draft = l->draft ?: xcalloc(1, sizeof *d);
+    const size_t facts = n->facts;
+    a->is_at_call = true;
+    blank_check(a, call);
+    if (!sample_take(a)) {
+        if (call == LIBC_SENDS)
+            failure_count(a);
+        return;
+    }
+
+    d->failures = 0;
+    if (n->facts > facts)
+        change_see(a);
+    writers_release(a, call, n->facts > facts);
+    d->was_sent |= call == LIBC_SENDS;
+    l->has_sent |= call == LIBC_SENDS;
+    if (d->writers.count || !l->is_announced || l->is_gone)
+        return;
+    if (l->term) {
+        d->is_identified = d->is_identified || life_identify(a);
+        draft_settle(d);
+    }
+    if (n->sampled)
+        n->sampled(n->context, a);
+}
+
+/* Leaders come last, because a commit rests on the followers' logs, and an election on their votes. */
+static void lives_sample(struct nodes *n, struct hit *h, enum libc_call call)
+{
+    const size_t first = n->now->calls->first_life;
+    bool *is_sampled = reader_allocate(h->reader, n->lives - first);
+    for (int pass = 0; pass < 2; pass++) {
+        for (size_t i = first; i < n->lives; i++) {
+            struct action a;
+            const bool is_due = pass || n->life[i]->role == FOLLOWER;
+            if (n->life[i]->is_gone || is_sampled[i - first] || !is_due)
+                continue;
+            is_sampled[i - first] = true;
+            action_init(&a, n, h);
+            a.life = n->life[i];
+            life_sample(&a, call);
+        }
+    }
+}
+
+void call_samples_hit(struct nodes *n, struct hit *h)
+{
+    struct call_samples *c = n->now->calls;
+    struct action a;
+    if (c->has_exited)
+        return;
+    libc_calls_advance(&c->libc, h);
+    const enum libc_call call = libc_call_at(&c->libc, h);
+    action_init(&a, n, h);
+    global_find(&a);
+    lives_sample(n, h, call);
+    c->has_exited = call == LIBC_EXITS;
+}
+
+void call_samples_at_place(struct action *a)
+{
+    struct call_samples *c = a->nodes->now->calls;
+    struct site nowhere = {0};
+    struct hit h = *a->hit;
+    if (c->has_exited)
+        return;
+    h.site = &nowhere;
+    libc_calls_advance(&c->libc, &h);
+    c->libc.previous_event = 0; /* The thread is in no call. */
+    lives_sample(a->nodes, &h, LIBC_WAITS);
+    if (a->life->draft)
+        draft_settle(a->life->draft);
+}
+
+/* A process that is killed in the middle of a change has promised nothing. */
+static void life_end(struct nodes *n, struct life *l)
+{
+    struct sample_draft *d = l->draft;
+    const bool is_unfinished = d->settled.is_set && d->writers.count;
+    if (is_unfinished && (d->settled.is_contradicted || !d->was_sent))
+        draft_withdraw(n, l, &d->settled);
+    if (d->failures > 1) {
+        nodes_note(n, "%s%.80s: %s", l->is_announced ? "the rest of " : "", l->process->node, d->failure.message);
+        n->misfit = n->misfit.exit_code ? n->misfit : d->failure;
+    }
+    draft_destroy(d);
+    l->draft = NULL;
+}
+
+void call_samples_end(struct nodes *n)
+{
+    for (size_t i = n->now->calls->first_life; i < n->lives; i++) {
+        if (n->life[i]->draft)
+            life_end(n, n->life[i]);
+    }
+}

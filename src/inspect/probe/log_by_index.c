@@ -1,0 +1,89 @@
+#include "probe/log_by_index.h"
+
+#include <assert.h>
+#include <sys/param.h>
+
+#include "probe/origins.h"
+#include "probe/statements.h"
+
+#define SHORT_LOG 64 /* entries: each sample reads all of them */
+#define TAIL_MOST 16 /* uncommitted entries that each sample of a longer log reads again */
+
+static bool entry_read(struct action *a, const struct indexed_log *log, uint64_t index, struct raft_entry *e)
+{
+    struct value element = value_number(a->hit->reader, &type_int, index - log->first);
+    if (a->nodes->origins) /* Its room is for the entries of one message. */
+        a->nodes->origins->entry_bytes = 0;
+    if (log->list.type && !value_element(a->hit->reader, log->list, (int64_t)(index - log->first), &element))
+        return false;
+    return action_entry_read(a, element, index, e);
+}
+
+static bool is_known(const struct life *l, const struct raft_entry *e)
+{
+    const size_t at = sample_log_place(&l->log, e->index);
+    if (at == l->log.entries)
+        return false;
+    const struct known_entry *held = &l->log.entry[at];
+    return held->index == e->index && held->term == e->term && held->digest == e->digest;
+}
+
+/* A correct node changes only the end of its log. A bug may rewrite any entry, which shows at the latest when that
+ * entry is committed, or at the next whole reading. */
+static uint64_t first_doubtful(struct action *a, const struct indexed_log *log)
+{
+    struct life *l = a->life;
+    const uint64_t known_end = MIN(l->raw_first + l->raw_count, log->first + log->count);
+    const bool is_due = ++l->partial_samples > log->count || log->first < l->raw_first;
+    if (is_due || known_end <= log->first + SHORT_LOG || a->hit->reader->is_uncached) {
+        l->partial_samples = 0;
+        return log->first;
+    }
+    return MIN(known_end - 1, MAX(l->commit + 1, known_end - TAIL_MOST));
+}
+
+/* Lowers `from` to a newly committed entry that has changed, and then to the start of the changed entries. */
+static bool change_find(struct action *a, const struct indexed_log *log, uint64_t *from, struct raft_entry *e)
+{
+    const struct life *l = a->life;
+    for (uint64_t i = MAX(l->commit + 1, log->first); i <= log->commit && i < *from; i++) {
+        if (!entry_read(a, log, i, e))
+            return false;
+        if (!is_known(l, e))
+            *from = i;
+    }
+    for (; entry_read(a, log, *from, e); --*from) {
+        if (*from <= MAX(log->first, MAX(l->log.snapshot, 1)) || is_known(l, e))
+            return true;
+    }
+    return false;
+}
+
+bool log_by_index_report(struct action *a, const struct indexed_log *log)
+{
+    struct life *l = a->life;
+    const uint64_t end = log->first + log->count;
+    struct raft_entry e;
+    if (!a->hit->reader->read)
+        return entry_read(a, log, log->first, &e);
+    if (log->count > l->raw_count + LIST_MOST)
+        return reader_fails(a->hit->reader, PROBLEM_UNREADABLE, NULL);
+
+    uint64_t from = MAX(first_doubtful(a, log), 1); /* Index 0 is a placeholder, and may be a null pointer. */
+    if (from < end && !change_find(a, log, &from, &e))
+        return false;
+    assert(from >= log->first);
+    for (uint64_t i = from; i < end; i++) {
+        if (i > from && !entry_read(a, log, i, &e))
+            return false;
+        /* After a snapshot, element 0 may only stand for the snapshot's last entry, and have lost its content. */
+        if (i == log->first && i > 1 && a->file->is_guessed)
+            e = (struct raft_entry){e.index, e.term, .type = '?'};
+        action_append(a, &e);
+    }
+    if (end > l->log.snapshot)
+        action_truncate(a, end - 1);
+    l->raw_first = log->first;
+    l->raw_count = log->count;
+    return true;
+}

@@ -1,0 +1,17 @@
+/* Samples a log entry by entry. The bytes of a list do not show a change behind a pointer, and a ring or a map has no
+ * such bytes. */
+#ifndef DRD_PROBE_LOG_BY_INDEX_H
+#define DRD_PROBE_LOG_BY_INDEX_H
+
+#include "probe/nodes.h"
+
+struct indexed_log {
+    struct value list; /* without a type if the file gives a count */
+    uint64_t first, count;
+    uint64_t commit;
+};
+
+/* Reports how the log differs from the life's. On average, that reads a constant number of old entries. */
+bool log_by_index_report(struct action *a, const struct indexed_log *log);
+
+#endif

@@ -1,0 +1,81 @@
+#include "probe/process_files.h"
+
+#include <stdlib.h>
+#include <sys/mman.h>
+#include <unistd.h>
+
+#include "replay/mapped.h"
+#include "replay/recorded_file.h"
+#include "store/pack.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+static int packed_open(struct store *s, const char *path, const struct build_id *id)
+{
+    char hex[2 * BUILD_ID_MAX + 1] = "";
+    const int fd = memfd_create("drd-program", MFD_CLOEXEC);
+    if (id->length)
+        build_id_text(id, hex, sizeof hex);
+    if (fd >= 0 && pack_extract_path(s, path, hex, fd, NULL) > 0)
+        return fd;
+    if (fd >= 0)
+        close(fd);
+    return -1;
+}
+
+static void file_add(struct process_files *f, const char *path, uint64_t base, const struct build_id *id)
+{
+    int fd = recorded_file_open(f->store, path, id);
+    fd = fd >= 0 ? fd : packed_open(f->store, path, id);
+    if (fd < 0)
+        return;
+    *ARRAY_ADD(f->fd, f->fds) = fd;
+    *ARRAY_ADD(f->file, f->files) = (struct tracer_object){xstrdup(path), xasprintf("/proc/self/fd/%d", fd), base, *id};
+}
+
+static void library_add(void *files, const char *path, uint64_t base, const struct build_id *id)
+{
+    struct process_files *f = files;
+    for (size_t i = 0; i < f->files; i++) {
+        if (text_is(f->file[i].path, path))
+            return;
+    }
+    if (base && !program_file_is_system(&(struct tracer_object){.path = path}))
+        file_add(f, path, base, id);
+}
+
+struct program *process_files_open(struct process_files *f, struct store *s, const struct store_process *p,
+                                   uint64_t until)
+{
+    struct stream *stream = p->forked ? NULL : stream_open(s, p->number, NULL);
+    struct trace_event event;
+    struct manifest m;
+    *f = (struct process_files){.store = s};
+    if (stream && stream_next(stream, &event, NULL) > 0 && manifest_parse(&m, event.raw.data, event.raw.length, NULL)) {
+        if (m.objects)
+            file_add(f, m.program, (uint64_t)m.object[0].base, &m.object[0].id);
+        manifest_fini(&m);
+    }
+
+    struct program *program = f->files ? program_open(f->file, 1) : NULL;
+    if (program && !program->go) {
+        program_close(program);
+        mapped_at_start(&event, library_add, f);
+        while (stream_next(stream, &event, NULL) > 0 && event.sequence < until)
+            mapped_later(&event, library_add, f);
+        program = program_open(f->file, f->files);
+    }
+    stream_close(stream);
+    return program;
+}
+
+void process_files_close(struct process_files *f)
+{
+    for (size_t i = 0; i < f->files; i++) {
+        close(f->fd[i]);
+        free((char *)f->file[i].path);
+        free((char *)f->file[i].file);
+    }
+    free(f->file);
+    free(f->fd);
+}
