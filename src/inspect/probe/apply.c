@@ -127,6 +127,19 @@ bool probe_programs_each(const struct probe_request *r, bool (*fn)(void *context
     return programs_ask(r, 0, fn, context, wanted);
 }
 
+void probe_forks_want(const struct probe_request *r, bool *wanted)
+{
+    struct map programs = {0};
+    for (size_t i = 0; i < r->processes; i++) {
+        const struct store_process *p = &r->process[i];
+        if (wanted[i])
+            map_put(&programs, map_text_key(p->exe), &programs);
+        else if (map_get(&programs, map_text_key(p->exe)))
+            wanted[i] = process_is_forked_server(r->store, p, START_UP_EVENTS);
+    }
+    map_fini(&programs);
+}
+
 struct choice {
     const struct probe_file *own; /* NULL: the shipped files */
     enum probe_need need;
@@ -355,6 +368,8 @@ static void processes_choose(const struct probe_request *r, struct nodes *n, siz
         has_shipped_file(r, PROBE_NEEDS_NODES, first, wanted);
     else if (n->file[0]->packages)
         probe_programs_each(r, has_file, &(struct choice){n->file[0], .need = PROBE_NEEDS_NODES}, wanted);
+    if (!r->text || probe_file_samples_at_calls(n->file[0]))
+        probe_forks_want(r, wanted);
 
     size_t count = 0;
     for (size_t i = 0; i < r->processes; i++)

@@ -13,6 +13,8 @@ void probe_files_free(struct probe_file *file[FILES_MOST]);
 /* Calls `fn` once for each program of the run, and sets `wanted` for the processes of those that it accepts. */
 bool probe_programs_each(const struct probe_request *r, bool (*fn)(void *context, struct program *p), void *context,
                          bool *wanted);
+/* Also sets `wanted` for the servers that a wanted process forks. */
+void probe_forks_want(const struct probe_request *r, bool *wanted);
 /* The file's package as the program names it, also in a vendor folder; to be freed. NULL: the program lacks it. */
 char *probe_package_linked(const struct probe_file *f, struct program *p);
 /* The file's package if one of the programs links it, or "". */

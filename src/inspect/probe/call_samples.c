@@ -75,9 +75,17 @@ static void global_find(struct action *a)
     c->global = a->life;
 }
 
-static bool id_read(struct action *a, const struct statement *s, void *id)
+static bool id_fill(struct action *a, const struct statement *s, void *id)
 {
     return action_name(a, s->value[0], id);
+}
+
+/* A guess may have found no id. The process then names the node. */
+static bool id_read(struct action *a, char id[RAFT_NODE_NAME])
+{
+    const char *name = block_find(&a->file->node, WORD_id) ? "" : a->hit->process->node;
+    probe_id_name(name, strlen(name), id);
+    return node_each(a, WORD_id, id_fill, id);
 }
 
 /* ---- one sample ---- */
@@ -87,7 +95,7 @@ static bool node_read(struct action *a)
 {
     struct life *l = a->life;
     char id[RAFT_NODE_NAME] = "";
-    if (!node_each(a, WORD_id, id_read, id))
+    if (!id_read(a, id))
         return false;
     if (!*id || (l->is_announced && !text_is(id, l->id)))
         return true;
@@ -146,7 +154,7 @@ static void blank_check(struct action *a, enum libc_call call)
     char id[RAFT_NODE_NAME] = "";
     if (l->term || !d->settled.is_set || d->settled.life.is_announced)
         return;
-    if (call == LIBC_LOADS || !node_each(a, WORD_id, id_read, id) || !text_is(id, l->id))
+    if (call == LIBC_LOADS || !id_read(a, id) || !text_is(id, l->id))
         draft_withdraw(a->nodes, l, &d->settled);
 }
 
@@ -180,6 +188,8 @@ static void life_sample(struct action *a, enum libc_call call)
     const size_t facts = n->facts;
     a->is_at_call = true;
     blank_check(a, call);
+    if (!l->is_announced && call < LIBC_SLEEPS) /* It is still starting. */
+        return;
     if (!sample_take(a)) {
         if (call == LIBC_SENDS)
             failure_count(a);

@@ -322,7 +322,8 @@ static bool lines_parse(struct probe_file *f, char *text, struct drd_error *e)
     const bool has_term = block_find(&f->node, WORD_term) || block_find(&f->node, WORD_highest_term);
     const bool needs_no_node = (f->states || f->settings || f->known_breaks) && !f->node_name && !f->places;
     const bool finds_node = f->places || !f->node_type;
-    return needs_no_node || (block_find(&f->node, WORD_id) && has_term && finds_node) ||
+    const bool has_id = block_find(&f->node, WORD_id) || (f->is_guessed && probe_file_samples_at_calls(f));
+    return needs_no_node || (has_id && has_term && finds_node) ||
            error_set(e, DRD_EXIT_USAGE, "%s: a probe file needs a `node` with `id` and `term`, and a place", f->name);
 }
 

@@ -306,6 +306,8 @@ static bool place_hit(struct action *a, const struct bound_place *p, struct drd_
         /* A guess follows pointers that a node may set late, and interfaces that another test fills differently. */
         if (a->file->is_guessed && a->hit->reader->problem == PROBLEM_NIL)
             return true;
+        if (a->nodes->now->calls && block_find(p->block, WORD_born)) /* Another call or copy may show the node. */
+            return true;
         action_failed(a, p->block->line,
                       p->is_inlined ? "could not be read in the inlined function" : "could not be read", &why);
     } else if (has_twin(a, p)) {

@@ -7,6 +7,7 @@
 #include "replay/mapped.h"
 #include "replay/recorded_file.h"
 #include "store/pack.h"
+#include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -78,4 +79,35 @@ void process_files_close(struct process_files *f)
     }
     free(f->file);
     free(f->fd);
+}
+
+static bool is_serving(const void *context, int32_t call)
+{
+    (void)context;
+    switch (call) {
+    case SYS_bind:
+    case SYS_accept:
+    case SYS_accept4:
+    case SYS_recvfrom:
+    case SYS_recvmsg:
+    case SYS_epoll_wait:
+    case SYS_epoll_pwait:
+    case SYS_poll:
+    case SYS_ppoll:
+    case SYS_select:
+    case SYS_pselect6: return true;
+    default: return false;
+    }
+}
+
+bool process_is_forked_server(struct store *s, const struct store_process *p, uint64_t until)
+{
+    struct stream *stream = p->forked ? stream_open(s, p->number, NULL) : NULL;
+    struct trace_event event;
+    bool serves = false;
+    while (stream && !serves && stream_next_wanted(stream, &event, is_serving, NULL, NULL) > 0 &&
+           event.sequence < until)
+        serves = is_serving(NULL, event.call);
+    stream_close(stream);
+    return serves;
 }

@@ -17,4 +17,8 @@ struct program *process_files_open(struct process_files *f, struct store *s, con
                                    uint64_t until);
 void process_files_close(struct process_files *f);
 
+/* Whether a forked process soon listens or waits for sockets, as a daemon does. A child that saves a snapshot does not.
+ */
+bool process_is_forked_server(struct store *s, const struct store_process *p, uint64_t until);
+
 #endif

@@ -26,6 +26,7 @@ enum op {
     OP_TYPE,
     OP_LOCKED,
     OP_AS,
+    OP_JOIN,
     OP_CHOOSE,
     OP_EITHER,
     OP_OR,
@@ -78,7 +79,7 @@ struct parser {
 };
 
 static const char no_call[] =
-    "an expression cannot call the program; its functions are as, len, min, max, type and locked";
+    "an expression cannot call the program; its functions are as, join, len, min, max, type and locked";
 
 static struct expr *parse_whole(struct parser *p);
 
@@ -149,8 +150,9 @@ static struct expr *parse_string(struct parser *p)
 
 static struct expr *parse_call(struct parser *p, char *name)
 {
-    static const struct binary functions[] = {{"as", OP_AS, 0},   {"len", OP_LEN, 0},   {"min", OP_MIN, 0},
-                                              {"max", OP_MAX, 0}, {"type", OP_TYPE, 0}, {"locked", OP_LOCKED, 0}};
+    static const struct binary functions[] = {{"as", OP_AS, 0},        {"join", OP_JOIN, 0}, {"len", OP_LEN, 0},
+                                              {"min", OP_MIN, 0},      {"max", OP_MAX, 0},   {"type", OP_TYPE, 0},
+                                              {"locked", OP_LOCKED, 0}};
     const struct binary *f = functions, *end = functions + sizeof functions / sizeof *functions;
     while (f < end && strcmp(name, f->text) != 0)
         f++;
@@ -159,7 +161,7 @@ static struct expr *parse_call(struct parser *p, char *name)
         return fail(p, no_call);
     struct expr *x = node(p, f->op, NULL);
     x->operand[0] = parse_whole(p);
-    if (f->op == OP_MIN || f->op == OP_MAX) {
+    if (f->op == OP_MIN || f->op == OP_MAX || f->op == OP_JOIN) {
         expect(p, ",");
         x->operand[1] = parse_whole(p);
     }
@@ -641,6 +643,31 @@ static bool eval_cast(struct reader *r, struct value v, const char *name, struct
     return true;
 }
 
+/* The texts of both operands, with a blank between them if neither is empty. */
+static bool eval_join(const struct expr *x, struct reader *r, const struct expr_scope *scope, struct value *out)
+{
+    struct buffer joined = {0};
+    bool is_read = true;
+    for (int i = 0; is_read && i < 2; i++) {
+        struct value v;
+        const char *text = NULL;
+        size_t length = 0;
+        is_read = expr_eval(x->operand[i], r, scope, &v) && (!value_is_text(v) || value_bytes(r, v, &text, &length));
+        if (!is_read || (text && !length))
+            continue;
+        if (joined.length)
+            buffer_add(&joined, " ", 1);
+        if (text)
+            buffer_add(&joined, text, length);
+        else
+            value_text(r, v, SIZE_MAX, &joined);
+    }
+    char *copy = reader_allocate(r, joined.length);
+    *out = value_string(r, joined.length ? memcpy(copy, joined.data, joined.length) : copy, joined.length);
+    free(joined.data);
+    return is_read;
+}
+
 static bool is_missing(enum problem problem)
 {
     return problem == PROBLEM_NAME || problem == PROBLEM_TYPE_NAME || problem == PROBLEM_FIELD ||
@@ -660,6 +687,7 @@ bool expr_eval(const struct expr *x, struct reader *r, const struct expr_scope *
     case OP_AND:
     case OP_OR:
     case OP_CHOOSE: return eval_condition(x, r, scope, out);
+    case OP_JOIN: return eval_join(x, r, scope, out);
     case OP_EITHER:
         if (expr_eval(x->operand[0], r, scope, out))
             return true;
@@ -691,7 +719,7 @@ bool expr_origin(const struct expr *x, struct reader *r, const struct expr_scope
     case OP_AND:
     case OP_EQUAL:
     case OP_UNEQUAL:
-    case OP_REMAINDER:
+    case OP_JOIN:
     case OP_ADD:
     case OP_SUBTRACT: return expr_origin(x->operand[0], r, scope, out);
     default: return expr_eval(x, r, scope, out) && value_followed(r, *out, out);
