@@ -105,6 +105,74 @@ static const struct layout_field *commit_find(const struct samples *s)
     return best;
 }
 
+bool field_changes(const struct samples *s, const struct layout_field *f)
+{
+    EACH_SAMPLE (s, x) {
+        if (rise_of(s, x, f))
+            return true;
+    }
+    return false;
+}
+
+/* A candidate may forget to vote for itself, so the vote of any node counts. */
+bool vote_names_candidates(const struct samples *s, const struct layout_field *vote, const struct layout_field *id)
+{
+    const struct layout_field *term = layout_find(s->layout, MEANS_TERM);
+    struct map highest = {0}, candidates = {0};
+    size_t elections = 0, named = 0;
+    if (vote->kind != id->kind || field_changes(s, id) || !field_changes(s, vote))
+        return false;
+    EACH_SAMPLE (s, x) {
+        if (record_set(&highest, x, of(s, x, term))) {
+            elections += x->previous != NULL;
+            map_put(&candidates, x->cluster, (void *)x);
+        }
+        const struct sample *candidate = map_get(&candidates, x->cluster);
+        if (candidate && of(s, x, vote) != MISSING && of(s, x, vote) == of(s, candidate, id)) {
+            named++;
+            map_remove(&candidates, x->cluster);
+        }
+    }
+    map_fini(&highest);
+    map_fini(&candidates);
+    return named && 2 * named >= elections;
+}
+
+static bool behaves_like_vote(const struct samples *s, const struct layout_field *vote)
+{
+    EACH_FIELD (s, id) {
+        if (vote_names_candidates(s, vote, id))
+            return true;
+    }
+    return false;
+}
+
+/* A part that only a leader has, or another class of an interface. */
+static bool is_often_missing(const struct samples *s, const struct layout_field *f)
+{
+    size_t all = 0, missing = 0;
+    EACH_SAMPLE (s, x) {
+        all++;
+        missing += of(s, x, f) == MISSING;
+    }
+    return f->kind == FIELD_TEXT ? missing == all : 4 * missing > all;
+}
+
+void behaviour_refute(const struct samples *s, struct layout *l)
+{
+    bool has_commits = false;
+    EACH_FIELD (s, f)
+        has_commits |= f->cost[MEANS_COMMIT] && field_changes(s, f) && !is_often_missing(s, f);
+    for (struct layout_field *f = l->field; f < l->field + l->fields; f++) {
+        if (f != layout_find(l, MEANS_TERM) && is_often_missing(s, f))
+            memset(f->cost, 0, sizeof f->cost);
+        if (f->cost[MEANS_COMMIT] && has_commits && !field_changes(s, f))
+            f->cost[MEANS_COMMIT] = 0;
+        if (f->cost[MEANS_VOTE] && !behaves_like_vote(s, f))
+            f->cost[MEANS_VOTE] = 0;
+    }
+}
+
 void behaviour_learn(const struct samples *s, struct layout *l)
 {
     const struct layout_field *vote = layout_find(l, MEANS_VOTE) ? NULL : vote_find(s);

@@ -38,6 +38,16 @@ struct rust_draft {
     size_t owners;
 };
 
+/* What native.c knows besides the layout. The texts may be NULL. */
+struct native_draft {
+    bool is_native;
+    bool is_global;       /* `type` is the name of a variable. */
+    char *list, *content; /* expressions */
+    bool is_map;
+    int64_t key_shift; /* from an index to its key */
+    char *places;
+};
+
 struct guess {
     struct layout layout; /* Its types are gone when the program is closed. */
     char type[GO_NAME], package[GO_NAME];
@@ -51,6 +61,7 @@ struct guess {
     struct outlets *outlets; /* through which entries may leave the node; may be NULL */
     struct guessed_applies applies;
     struct rust_draft rust;
+    struct native_draft native;
 };
 
 /* survey.c. Sets only `package` and `type`, without a replay. False if no Go struct looks like a node. */
@@ -74,6 +85,14 @@ bool guess_rust_learn(struct guess **g, const struct probe_request *r, guess_lea
                       struct drd_error *e);
 void guess_rust_places_write(const struct guess *g, FILE *out);
 
+/* native.c. Both return false if nothing in C or C++ looks like a node. The first does not replay. The second sets
+ * either the file, to be freed, or the error. */
+bool guess_native_name(const struct probe_request *r, char *out, size_t size);
+bool guess_native(const struct probe_request *run, size_t runs, char **text, struct drd_error *e);
+/* native_learn.c. False if the objects did not behave like the nodes of one cluster. */
+struct watched;
+bool guess_native_learn(struct guess *g, struct watched *w);
+
 /* places.c */
 void guess_places_write(const struct guess *g, const struct sampling *s, FILE *out);
 /* A file that only finds the nodes and samples them; to be freed. Each node has its address as its id. */
@@ -88,6 +107,7 @@ void guess_applies_learn(struct guess *g, const struct probe_request *run, size_
 void guess_applies_fini(struct guess *g);
 
 /* log_lines.c */
+const char *guess_list(const struct guess *g); /* the expression; NULL if there is no list */
 void guess_log_write(const struct guess *g, FILE *out);
 void guess_notes_write(const struct guess *g, FILE *out);
 

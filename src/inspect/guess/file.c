@@ -46,7 +46,7 @@ static void vote_write(const struct guess *g, FILE *out)
 static void commit_write(const struct guess *g, FILE *out)
 {
     const struct learned *l = &g->learned;
-    const struct layout_field *log = layout_find(&g->layout, MEANS_LOG);
+    const char *log = guess_list(g);
     if (l->doubts_commit)
         fprintf(out, "    # %s does not behave like a commit index, so commits are not checked. Add `commit`.\n",
                 layout_find(&g->layout, MEANS_COMMIT)->path);
@@ -59,10 +59,10 @@ static void commit_write(const struct guess *g, FILE *out)
     if (l->is_commit_relative && l->base)
         fprintf(out, " + %s", l->base->path);
     else if (l->is_commit_relative)
-        fprintf(out, " + %s[-1].%s - len(%s)", log->path, l->index, log->path);
+        fprintf(out, " + %s[-1].%s - len(%s)", log, l->index, log);
     guess_shift_write(l->commit_shift + l->relative_shift, out);
     if (l->is_commit_relative && !l->base)
-        fprintf(out, "  if len(%s) > 0", log->path);
+        fprintf(out, "  if len(%s) > 0", log);
     fputc('\n', out);
 }
 
@@ -104,7 +104,7 @@ char *guess_file_write(const struct guess *g)
             g->package);
     guess_notes_write(g, out);
     dialect_write(g, out);
-    fprintf(out, "\nnode n *%s\n", g->type);
+    fprintf(out, "\nnode %s%s\n", g->native.is_global ? "" : LAYOUT_NODE " *", g->type);
     guess_field_write("id", l->id, out);
     guess_field_write("group", l->group, out);
     if (!l->group && (l->has_twins || g->calls.has_crashes))

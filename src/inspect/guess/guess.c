@@ -1,10 +1,11 @@
-/* Guesses a probe file for a Raft in Go. Names choose the struct, and a replay shows what its fields mean. */
+/* Guesses a probe file for a project's own Raft. Names suggest the node, and a replay shows what its fields mean. */
 #include "guess/guess.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 #include "guess/draft.h"
+#include "guess/samples.h"
 #include "guess/signature.h"
 #include "probe/apply.h"
 #include "util/alloc.h"
@@ -48,6 +49,14 @@ void guess_layout_keep(struct guess *g, const struct layout *l)
     g->is_vote_signed = vote && vote->type->kind == TYPE_INT;
 }
 
+bool probe_guess_is_native(const struct probe_request *r)
+{
+    struct guess *g = xcalloc(1, sizeof *g);
+    const bool is_other = guess_struct_name(g, r) || guess_rust_find(g, r);
+    free(g);
+    return !is_other;
+}
+
 bool probe_guess_struct(const struct probe_request *r, char *out, size_t size)
 {
     struct guess *g = xcalloc(1, sizeof *g);
@@ -57,9 +66,10 @@ bool probe_guess_struct(const struct probe_request *r, char *out, size_t size)
     else if (is_found)
         snprintf(out, size, "%s.%s", text_base_name(g->package), g->type);
     free(g);
-    return is_found;
+    return is_found || guess_native_name(r, out, size);
 }
 
+/* Fails without an error if no struct of Go or Rust looks like a node. */
 static bool node_find(struct guess *g, const struct lessons *from, struct drd_error *e)
 {
     struct drd_error why = {0};
@@ -67,11 +77,7 @@ static bool node_find(struct guess *g, const struct lessons *from, struct drd_er
         return true;
     if (*why.message)
         return error_set(e, DRD_EXIT_CANNOT, "%s", why.message);
-    if (*g->type)
-        return error_set(e, DRD_EXIT_NOTHING, "%.100s looks like a Raft node, but none ran", g->type);
-    return error_set(e, DRD_EXIT_NOTHING,
-                     "no program of this run has a struct that looks like a Raft node; write the probe file by hand "
-                     "(docs/probe-files.md)");
+    return *g->type && error_set(e, DRD_EXIT_NOTHING, "%.100s looks like a Raft node, but none ran", g->type);
 }
 
 static bool program_is_for(void *file, struct program *p)
@@ -154,7 +160,11 @@ bool probe_guess(const struct probe_request *r, size_t runs, char **text, struct
         *text = guess_file_write(g);
         guess_applies_fini(g);
         guess_calls_fini(g);
+    } else if (!*g->type && !guess_native(r, runs, text, e)) {
+        error_set(e, DRD_EXIT_NOTHING,
+                  "no program of this run has a struct that looks like a Raft node; build C and C++ with -g, or write "
+                  "the probe file by hand (docs/probe-files.md)");
     }
     free(g);
-    return is_usable;
+    return *text != NULL;
 }

@@ -4,9 +4,11 @@
 
 #include "probe/probe.h"
 
-/* The name of a struct in one of the run's Go programs that looks like the state of a Raft node. This does not
+/* The name of a struct or variable in one of the run's programs that looks like the state of a Raft node. This does not
  * replay. */
 bool probe_guess_struct(const struct probe_request *r, char *out, size_t size);
+/* Whether only a program in C or C++ can have that struct. */
+bool probe_guess_is_native(const struct probe_request *r);
 /* Writes a probe file for that struct, to be freed. There may be one even if this fails: the user must complete it.
  * `r` has `runs` requests. The first one gives the struct, and all give samples. */
 bool probe_guess(const struct probe_request *r, size_t runs, char **text, struct drd_error *e);

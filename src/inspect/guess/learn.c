@@ -64,6 +64,8 @@ static void id_learn(const struct learning *l)
     EACH_FIELD (s, f) {
         if (f->kind == FIELD_BOOL || !is_constant(s, f) || (!f->cost[MEANS_ID] && is_same_everywhere(s, f)))
             continue;
+        if (f->kind == FIELD_ENTRIES || (s->is_merged && vote && !vote_names_candidates(s, vote, f)))
+            continue;
         /* An `id` that all nodes have is their group's. */
         const unsigned cost =
             f->cost[MEANS_ID] ? f->cost[MEANS_ID] + SHARED_COST * is_same_everywhere(s, f) : UINT32_MAX;
@@ -133,13 +135,13 @@ static const struct layout_field *end_flag_find(const struct samples *s, enum me
     return f;
 }
 
-void learn(const struct samples *s, struct learned *out)
+struct learning learn(const struct samples *s, struct learned *out)
 {
     struct learning l = {s, out, layout_find(s->layout, MEANS_TERM), layout_find(s->layout, MEANS_COMMIT),
                          .origin = NULL};
     *out = (struct learned){.evidence = s->first ? SAW_NODES : SAW_NOTHING};
     if (!s->first)
-        return;
+        return l;
     l.origin = origin_find(s, l.term);
     EACH_SAMPLE (s, x) {
         if (rise_of(s, x, l.term))
@@ -154,4 +156,5 @@ void learn(const struct samples *s, struct learned *out)
     out->running = end_flag_find(s, MEANS_RUNNING);
     log_learn(&l);
     commit_learn(&l);
+    return l;
 }

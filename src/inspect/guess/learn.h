@@ -54,6 +54,5 @@ struct learned {
 };
 /* Gives the fields of the samples' layout the meanings that no name has suggested. */
 void behaviour_learn(const struct samples *s, struct layout *l);
-void learn(const struct samples *s, struct learned *out);
 
 #endif

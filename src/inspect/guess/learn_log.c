@@ -65,6 +65,21 @@ static const struct layout_field *base_by_name(const struct samples *s)
     return NULL;
 }
 
+/* In a short run, any small number may rise just when a follower cuts its log. A base does not move at other times. */
+static bool may_be_base(const struct learning *l, const struct layout_field *f)
+{
+    const struct samples *s = l->s;
+    if (f->kind != FIELD_NUMBER || f == l->commit)
+        return false;
+    for (const struct sample *x = s->first; x && s->is_merged && !f->cost[MEANS_BASE]; x = x->next) {
+        const bool is_log_same = !rise_of_log(s, x, LENGTH) && !rise_of(s, x, l->commit);
+        const bool is_beyond_commit = l->commit && rise_of(s, x, f) > 0 && of(s, x, f) - 1 > of(s, x, l->commit);
+        if (!field_is_unnamed(f) || rise_of(s, x, f) < 0 || (rise_of(s, x, f) && is_log_same) || is_beyond_commit)
+            return false;
+    }
+    return true;
+}
+
 static void base_learn(const struct learning *l)
 {
     const struct samples *s = l->s;
@@ -72,7 +87,7 @@ static void base_learn(const struct learning *l)
     int64_t slip = 0, own_slip;
     long best = 0;
     EACH_FIELD (s, f) {
-        const long score = f->kind == FIELD_NUMBER && f != l->commit ? base_score(l, f, &own_slip) : 0;
+        const long score = may_be_base(l, f) ? base_score(l, f, &own_slip) : 0;
         if (score > best) {
             best = score;
             slip = own_slip;
@@ -206,14 +221,14 @@ bool has_nodes_in_one_process(const struct learning *l)
     struct map ids = {0};
     bool has = false, is_alone = true;
     EACH_SAMPLE (l->s, x) {
-        const struct sample *other = x->previous ? NULL : map_get(&ids, x->cluster);
+        const struct sample *other = x->previous ? NULL : map_get(&ids, x->process);
         is_alone &= of(l->s, x, l->out->id) == of(l->s, l->s->first, l->out->id);
         has |= other && of(l->s, other, l->out->id) != of(l->s, x, l->out->id);
         if (!x->previous)
-            map_put(&ids, x->cluster, (void *)x);
+            map_put(&ids, x->process, (void *)x);
     }
     map_fini(&ids);
-    return has || (is_alone && l->out->role);
+    return has || (is_alone && l->out->role && !l->s->is_merged);
 }
 
 /* A leader raises the last index with entries of its own term. Some programs set such fields only for an election, or

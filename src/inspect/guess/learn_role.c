@@ -49,6 +49,12 @@ static struct deeds deeds_of(const struct learning *l, const struct sample *x, s
     return d;
 }
 
+/* Whether the samples show which node had a number first. */
+static bool sees_cluster(const struct learning *l)
+{
+    return l->s->is_merged || l->out->shares_process;
+}
+
 /* Followers adopt terms and commits that another node had first. Most nodes also start so. */
 static int64_t follower_find(const struct learning *l, const struct layout_field *f, size_t *values)
 {
@@ -57,7 +63,7 @@ static int64_t follower_find(const struct learning *l, const struct layout_field
     EACH_SAMPLE (l->s, x) {
         const struct deeds d = deeds_of(l, x, &r);
         const bool adopts = d.has_new_term && !d.is_first_in_term && !d.has_own_vote;
-        const bool learns = (d.has_new_commit && !d.has_decided_commit) && l->out->shares_process;
+        const bool learns = (d.has_new_commit && !d.has_decided_commit) && sees_cluster(l);
         const bool receives = d.has_new_entry && !d.has_created_entry && x->previous && rise_of(l->s, x, l->term);
         tally_add(&followers, of(l->s, x, f), d.is_new + 2 * (adopts + learns + receives));
     }
@@ -173,7 +179,8 @@ static bool names_leader(const struct learning *l, const struct layout_field *f)
     const struct samples *s = l->s;
     bool has_led = false;
     bool has_followed = false;
-    if (!l->out->id || f == l->out->id || f->kind != l->out->id->kind || !strcasestr(strrchr(f->path, '.'), "leader"))
+    const char *name = strrchr(f->path, '.') ?: f->path;
+    if (!l->out->id || f == l->out->id || f->kind != l->out->id->kind || !strcasestr(name, "leader"))
         return false;
     EACH_SAMPLE (s, x) {
         const bool leads = of(s, x, f) == of(s, x, l->out->id);
@@ -194,7 +201,7 @@ void role_learn(struct learning *l)
             return;
     }
     EACH_FIELD (s, f) {
-        if (field_is_unnamed(f) && l->out->shares_process && values_learn(l, f))
+        if (field_is_unnamed(f) && sees_cluster(l) && values_learn(l, f))
             return;
     }
     l->leader = 0;

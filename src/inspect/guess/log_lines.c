@@ -1,8 +1,19 @@
 /* The lines of a guessed probe file that read the log, and the notes on what the file cannot read. */
+#include <ctype.h>
 #include <inttypes.h>
 
 #include "guess/draft.h"
 #include "util/text.h"
+
+#define MAP_ENTRY "item" /* If `log` gives a count, `e` is no entry. */
+
+const char *guess_list(const struct guess *g)
+{
+    const struct layout_field *log = layout_find(&g->layout, MEANS_LOG);
+    if (g->native.is_native)
+        return g->native.list;
+    return log ? log->path : NULL;
+}
 
 /* An entry's own index is right even in the middle of a snapshot, and even if the runs had none. */
 static bool counts_by_index(const struct guess *g)
@@ -34,6 +45,9 @@ static void base_snapshot_write(const struct guess *g, const char *log, FILE *ou
     guess_shift_write(l->first_shift - !l->has_dummy, out);
     if (l->base_term)
         fprintf(out, ", %s", l->base_term->path);
+    else if (l->has_dummy && g->native.is_map)
+        fprintf(out, ", %s[%s + %" PRId64 "].%s", log, l->base->path, l->first_shift + g->native.key_shift,
+                g->entry_term);
     else if (l->has_dummy)
         fprintf(out, ", %s[0].%s  if len(%s) > 0", log, g->entry_term, log);
     fputc('\n', out);
@@ -64,6 +78,50 @@ static void index_snapshot_write(const struct guess *g, const char *log, FILE *o
     }
 }
 
+/* Writes the line `entry`, with another name for `e`. */
+static void native_entry_write(const struct guess *g, const char *name, FILE *out)
+{
+    const char *content = g->native.content ?: "\"\"";
+    fprintf(out, "    entry      i, %s.%s, ", name, g->entry_term);
+    for (const char *at = content; *at; at++) {
+        const bool begins_path = at == content || (!isalnum((unsigned char)at[-1]) && !strchr("._", at[-1]));
+        if (begins_path && text_starts(at, "e."))
+            fputs(name, out);
+        else
+            fputc(*at, out);
+    }
+    fputc('\n', out);
+}
+
+static void entry_write(const struct guess *g, const char *log, FILE *out)
+{
+    if (g->native.is_map) {
+        fprintf(out, "    let " MAP_ENTRY " = %s[i", log);
+        guess_shift_write(g->native.key_shift, out);
+        fputs("]\n", out);
+    }
+    if (g->native.is_native)
+        native_entry_write(g, g->native.is_map ? MAP_ENTRY : "e", out);
+    else
+        fprintf(out, "    entry      i, e.%s, %s%s\n", g->entry_term, *g->entry_content ? "e." : "\"\"",
+                g->entry_content);
+}
+
+static void missing_log_write(const struct guess *g, FILE *out)
+{
+    if (!g->native.list) {
+        fputs("    # No type leads to the entries. Give the index and the term of the last entry.\n"
+              "    # WRITE THIS LINE: last INDEX, TERM\n",
+              out);
+        return;
+    }
+    fprintf(out,
+            "    # The run did not show how to read %s. Give the entries, and the index of the first.\n"
+            "    # WRITE THIS LINE: log LIST, FIRST\n",
+            g->native.list);
+    native_entry_write(g, "e", out);
+}
+
 static void list_write(const struct guess *g, const char *log, FILE *out)
 {
     const struct learned *l = &g->learned;
@@ -72,7 +130,10 @@ static void list_write(const struct guess *g, const char *log, FILE *out)
     else if (l->base && (l->base_term || l->has_dummy || l->shares_process))
         base_snapshot_write(g, log, out);
 
-    fprintf(out, "    # The list, and the index of its element 0. Raft counts from 1.\n    log        %s, ", log);
+    if (g->native.is_map)
+        fprintf(out, "    # The number of entries, and the index of the first.\n    log        len(%s), ", log);
+    else
+        fprintf(out, "    # The list, and the index of its element 0. Raft counts from 1.\n    log        %s, ", log);
     if (counts_by_index(g)) {
         first_by_index_write(l, log, 0, out);
     } else if (l->base) {
@@ -84,8 +145,8 @@ static void list_write(const struct guess *g, const char *log, FILE *out)
     } else {
         fprintf(out, "%" PRId64 "\n", l->first_shift);
     }
-    fprintf(out, "    entry      i, e.%s, %s%s\n", g->entry_term, *g->entry_content ? "e." : "\"\"", g->entry_content);
-    if (l->initial_entries)
+    entry_write(g, log, out);
+    if (l->initial_entries && !g->native.is_map)
         fprintf(out,
                 "    # Each node makes the first configuration itself, so the bytes may differ.\n"
                 "    entry      i, e.%s  if i <= %" PRId64 " && e.%s == 1\n",
@@ -123,7 +184,7 @@ void guess_log_write(const struct guess *g, FILE *out)
     const struct learned *l = &g->learned;
     const struct layout_field *log = layout_find(&g->layout, MEANS_LOG);
     if (l->has_log)
-        list_write(g, log->path, out);
+        list_write(g, guess_list(g), out);
     else if (l->tail_offset)
         fprintf(out,
                 "    # The list has only the entries that are not stored yet. Term 0 means \"not known\".\n"
@@ -131,6 +192,8 @@ void guess_log_write(const struct guess *g, FILE *out)
                 l->tail_offset->path, log->path, g->entry_index[0], log->path, g->entry_term, log->path);
     else if (l->last || l->log_map)
         log_end_write(g, out);
+    else if (g->native.is_native)
+        missing_log_write(g, out);
     else
         fprintf(out, "    # %s, so entries are not checked. Add `log` and `entry`, or `last`.\n",
                 log ? "The indices of the log could not be followed" : "No list of entries was found");
@@ -145,11 +208,11 @@ void guess_notes_write(const struct guess *g, FILE *out)
         fputs("note votes: the guess found no field that holds them\n", out);
     if (l->last || l->log_map || l->tail_offset)
         fputs("note the content of entries: the guess reads only the end of each log\n", out);
-    else if (!l->has_log && layout_find(&g->layout, MEANS_LOG))
+    else if (!l->has_log && guess_list(g))
         fputs("note entries: the guess is unsure how they are numbered\n", out);
     else if (!l->has_log)
         fputs("note entries: the guess found no log\n", out);
-    else if (!*g->entry_content)
+    else if (!*g->entry_content && !g->native.content)
         fputs("note the content of entries: the guess found no field that is the same on all nodes\n", out);
     if (l->doubts_commit)
         fputs("note commits: the guess is unsure how they are numbered\n", out);

@@ -29,6 +29,10 @@ void guess_places_write(const struct guess *g, const struct sampling *s, FILE *o
 {
     if (g->rust.is_rust)
         return guess_rust_places_write(g, out);
+    if (g->native.is_native) {
+        fputs(g->native.places, out);
+        return;
+    }
 
     const char *t = g->type;
     /* A new struct has no lock yet if it only points to one. Its first method then shows the lock. */

@@ -54,12 +54,12 @@ void samples_columns_write(const struct layout *l, FILE *out)
         entry_column_write(log, i < LAYOUT_INDEXES ? 0 : -1, l->entry_index[i % LAYOUT_INDEXES], out);
 }
 
-static const struct sample *sample_add(struct samples *s, const int64_t *value, const struct life *l,
-                                       const struct sample *previous)
+const struct sample *sample_add(struct samples *s, const int64_t *value, const struct sample *previous,
+                                uint64_t cluster, uint64_t process)
 {
     struct sample *x = xmalloc(sizeof *x);
-    *x = (struct sample){xmemdup(value, s->columns * sizeof *value), previous, previous ? previous->first : x, NULL,
-                         map_text_key(life_cluster_name(l)) + l->process->number + ((uint64_t)s->runs << 32)};
+    *x = (struct sample){
+        xmemdup(value, s->columns * sizeof *value), previous, previous ? previous->first : x, NULL, cluster, process};
     *s->end = x;
     s->end = &x->next;
     s->values += s->columns;
@@ -79,8 +79,11 @@ void samples_add(struct samples *s, const struct table *t, const struct nodes *n
     s->runs++;
     for (size_t i = 0; i < rows && s->values <= VALUES_MOST; i++) {
         const int64_t *row = (const int64_t *)(const void *)t->rows.data + i * (s->columns + 1);
-        if ((uint64_t)row[0] < n->lives)
-            latest[row[0]] = sample_add(s, row + 1, n->life[row[0]], latest[row[0]]);
+        if ((uint64_t)row[0] >= n->lives)
+            continue;
+        const struct life *l = n->life[row[0]];
+        const uint64_t cluster = map_text_key(life_cluster_name(l)) + l->process->number + ((uint64_t)s->runs << 32);
+        latest[row[0]] = sample_add(s, row + 1, latest[row[0]], cluster, cluster);
     }
     free(latest);
 }

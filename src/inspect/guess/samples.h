@@ -24,12 +24,14 @@ struct sample {
     const struct sample *first;
     struct sample *next; /* of any life */
     uint64_t cluster;    /* stands for the run, the process and the test */
+    uint64_t process;    /* the same, unless the samples are merged */
 };
 
 struct samples {
     const struct layout *layout;
     size_t columns, values, runs;
     struct sample *first, **end;
+    bool is_merged;   /* The samples of all processes are in the order of time, and a run is one cluster. */
     struct map texts; /* A string is kept as its hash. */
 };
 
@@ -67,6 +69,9 @@ static inline int64_t rise_of_log(const struct samples *s, const struct sample *
     return rise(x, s->layout->fields + (size_t)column);
 }
 
+const struct sample *sample_add(struct samples *s, const int64_t *value, const struct sample *previous,
+                                uint64_t cluster, uint64_t process);
+
 /* As a probe file writes it; "" if it cannot. */
 void learned_value_write(const struct samples *s, int64_t value, char out[LEARNED_VALUE]);
 
@@ -89,9 +94,17 @@ struct learning {
     int index; /* which of the layout's fields holds the index of an entry */
 };
 
+/* learn.c. The result serves further questions, while the samples last. */
+struct learning learn(const struct samples *s, struct learned *out);
+
 /* behaviour.c. Whether the value is higher than any that the sample's cluster had; it is then kept. */
 bool record_set(struct map *highest, const struct sample *x, int64_t value);
 bool field_is_unnamed(const struct layout_field *f);
+/* Takes their meanings from the fields whose values contradict their names. */
+void behaviour_refute(const struct samples *s, struct layout *l);
+bool field_changes(const struct samples *s, const struct layout_field *f);
+/* Whether `id` is constant, and a vote in most terms is the id of the term's first node. Needs merged samples. */
+bool vote_names_candidates(const struct samples *s, const struct layout_field *vote, const struct layout_field *id);
 
 /* learn_role.c */
 void role_learn(struct learning *l);

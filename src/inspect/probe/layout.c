@@ -212,6 +212,23 @@ static const size_t *holders_list(struct layout_names *names, struct type *inter
 
 /* ---- entries ---- */
 
+static const char *const rare_terms[] = {"ballot", "view", "round", "generation", "era", NULL};
+static const char *const content_words[] = {"command", "cmd", "data", "payload", "content", "value", "op", "msg", NULL};
+
+enum entry_meaning layout_entry_meaning(const char *name)
+{
+    char simple[LAYOUT_NAME];
+    name_simplify(name, simple);
+    if (strstr(simple, "snap") || strstr(simple, "prev"))
+        return ENTRY_OTHER;
+    if (strstr(simple, "term") || strstr(simple, "epoch") || text_is_any(simple, rare_terms))
+        return ENTRY_TERM;
+    if (strstr(simple, "index") || strstr(simple, "idx"))
+        return ENTRY_INDEX;
+    const bool is_command = text_starts_any(simple, content_words) || text_ends_any(simple, content_words);
+    return is_command || text_is(simple, "key") || text_is(simple, "val") ? ENTRY_COMMAND : ENTRY_OTHER;
+}
+
 /* Protocol buffers keep a number behind a pointer. */
 static const char *entry_number(struct type *entry, const char *word, const char *other_word, size_t skipped)
 {
@@ -227,13 +244,12 @@ static const char *entry_number(struct type *entry, const char *word, const char
 
 static const char *entry_term(const char *own_term, struct type *entry)
 {
-    static const char *const rare[] = {"ballot", "view", "round", "generation", "era"};
     const char *name = entry_number(entry, "term", "epoch", 0);
     for (size_t i = 0; !name && entry->kind == TYPE_STRUCT && i < entry->fields; i++) {
         const struct type_field *f = &entry->field[i];
         bool is_named = own_term && !strcasecmp(f->name, own_term);
-        for (size_t k = 0; k < sizeof rare / sizeof *rare; k++)
-            is_named |= !strcasecmp(f->name, rare[k]);
+        for (size_t k = 0; rare_terms[k]; k++)
+            is_named |= !strcasecmp(f->name, rare_terms[k]);
         name = is_named && is_number(f->type) ? f->name : NULL;
     }
     return name;
@@ -296,16 +312,15 @@ static struct type *entry_of(struct layout_names *names, struct type *collection
 
 static const char *entry_content(struct type *entry)
 {
-    static const char *const words[] = {"command", "cmd", "data", "payload", "content", "value", "op", "msg"};
-    for (size_t k = 0; k < sizeof words / sizeof *words; k++) {
+    for (size_t k = 0; content_words[k]; k++) {
         for (size_t i = 0; i < entry->fields; i++) {
-            if (!strcasecmp(entry->field[i].name, words[k]))
+            if (!strcasecmp(entry->field[i].name, content_words[k]))
                 return entry->field[i].name;
         }
         for (size_t i = 0; i < entry->fields; i++) {
             const struct type_field *f = &entry->field[i];
             const bool is_plain = is_number(f->type) || type_ready(f->type)->kind == TYPE_BOOL;
-            if (!is_plain && strcasestr(f->name, words[k]) == f->name)
+            if (!is_plain && strcasestr(f->name, content_words[k]) == f->name)
                 return f->name;
         }
     }

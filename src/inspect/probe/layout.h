@@ -85,6 +85,10 @@ void layout_names_fini(struct layout_names *names);
 
 bool layout_name_is_usual(struct layout_names *names, const char *name, enum meaning m);
 bool layout_name_suggests(struct layout_names *names, const char *name, enum meaning m);
+
+enum entry_meaning { ENTRY_OTHER, ENTRY_TERM, ENTRY_INDEX, ENTRY_COMMAND };
+enum entry_meaning layout_entry_meaning(const char *name); /* of a member of an entry */
+
 /* Messages and errors of all kinds implement it, so it says nothing about a node. */
 bool layout_interface_is_general(const struct type *interface);
 /* Such a name for `term`; NULL if there is none. */

@@ -132,6 +132,9 @@ bool guessing_extend(struct conclusion *c, const struct probe_request *r, bool i
     state->has_tried = true;
     if (is_first && guess_try(r, state))
         return true;
+    /* Many programs in C have such names, and a guess that fails must not change their answer. */
+    if (state->why.exit_code && probe_guess_is_native(r))
+        return false;
     if (state->why.exit_code == DRD_EXIT_CANNOT)
         c->probe_error = state->why;
     if (*state->why.message)

@@ -1,0 +1,192 @@
+#include "guess/native_catalog.h"
+
+#include <dwarf.h>
+#include <stdlib.h>
+
+#include "program/owner.h"
+#include "program/scopes.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define SCOPES_MOST 8 /* namespaces and classes around a declaration */
+#define BASES_MOST 8
+
+bool catalog_is_own(struct catalog *c, Dwarf_Die *die)
+{
+    static char yes, no;
+    Dwarf_Die unit;
+    const char *file = dwarf_decl_file(die);
+    if (!file || !dwarf_diecu(die, &unit, NULL, NULL))
+        return dwarf_hasattr_integrate(die, DW_AT_decl_file); /* Older libdw lacks file 0, the unit's own. */
+    if (!map_get(&c->owners, (uintptr_t)file)) {
+        const bool is_own = !owner_is_library(unit_owner(scopes_directory(&unit), file, NULL));
+        map_put(&c->owners, (uintptr_t)file, is_own ? &yes : &no);
+    }
+    return map_get(&c->owners, (uintptr_t)file) == &yes;
+}
+
+uint64_t catalog_key(struct type *t)
+{
+    int line = 0;
+    dwarf_decl_line(&t->die, &line);
+    return map_pair_key(map_text_key(t->name), map_pair_key(t->size, (uint64_t)line));
+}
+
+struct type *catalog_struct(struct catalog *c, struct type *t)
+{
+    t = type_ready(t);
+    if (t->kind != TYPE_STRUCT || !t->die.addr)
+        return NULL;
+    if (dwarf_tag(&t->die) == DW_TAG_union_type && t->fields > 1) /* It does not say which member is valid. */
+        return NULL;
+    if (!t->is_declared)
+        return catalog_is_own(c, &t->die) ? t : NULL;
+
+    struct type *definition = map_get(&c->definitions, map_text_key(t->name));
+    return definition ? type_ready(definition) : NULL;
+}
+
+struct type *catalog_target(struct catalog *c, struct type *t)
+{
+    t = type_ready(t);
+    return catalog_struct(c, t->kind == TYPE_POINTER ? t->element : t);
+}
+
+bool catalog_is_handle(struct catalog *c, struct type *t)
+{
+    if (type_ready(t)->kind != TYPE_POINTER)
+        return false;
+
+    struct type *target = type_ready(t->element);
+    if (target->kind == TYPE_POINTER) /* After `typedef void *raft_t`, functions may take a `raft_t *`. */
+        return type_ready(target->element) == &type_opaque;
+    return target == &type_opaque || (target->is_declared && !catalog_struct(c, target));
+}
+
+static bool derives(struct catalog *c, struct type *derived, const struct type *base, int depth)
+{
+    /* A cast keeps the address, so only the first base class counts. */
+    const struct type_field *first = type_ready(derived)->fields ? derived->field : NULL;
+    struct type *parent = first && !*first->name && !first->offset ? catalog_struct(c, first->type) : NULL;
+    if (!parent || depth == BASES_MOST)
+        return false;
+    return text_is(parent->name, base->name) || derives(c, parent, base, depth + 1);
+}
+
+bool catalog_derives(struct catalog *c, struct type *derived, const struct type *base)
+{
+    return *base->name && derives(c, derived, base, 0);
+}
+
+static void struct_add(struct catalog *c, const char *name, struct type *t)
+{
+    if (map_get(&c->seen, catalog_key(t)))
+        return;
+    map_put(&c->seen, catalog_key(t), t);
+    map_put(&c->definitions, map_text_key(name), t);
+    *ARRAY_ADD(c->structure, c->structures) = (struct catalog_item){name, t, t->die.cu};
+}
+
+static void global_add(struct catalog *c, const char *name, Dwarf_Die *die)
+{
+    if (!dwarf_hasattr(die, DW_AT_location) || map_get(&c->seen, map_text_key(name)))
+        return;
+    map_put(&c->seen, map_text_key(name), c);
+    *ARRAY_ADD(c->global, c->globals) = (struct catalog_item){name, type_of_dwarf(&c->program->types, die), die->cu};
+}
+
+static void scope_read(struct catalog *c, Dwarf_Die *scope, int depth);
+
+static void declaration_read(struct catalog *c, Dwarf_Die *die, int depth)
+{
+    const int tag = dwarf_tag(die);
+    const bool is_struct = tag == DW_TAG_structure_type || tag == DW_TAG_class_type;
+    if (tag == DW_TAG_namespace && !text_is(dwarf_diename(die) ?: "", "std"))
+        scope_read(c, die, depth + 1);
+    if (!is_struct && tag != DW_TAG_typedef && tag != DW_TAG_variable)
+        return;
+    const char *name = dwarf_diename(die);
+    if (!name || dwarf_hasattr(die, DW_AT_declaration) || !catalog_is_own(c, die))
+        return;
+
+    if (is_struct) {
+        struct_add(c, name, type_of_die(&c->program->types, *die));
+        scope_read(c, die, depth + 1);
+    } else if (tag == DW_TAG_variable) {
+        global_add(c, name, die);
+    } else {
+        struct type *named = type_of_dwarf(&c->program->types, die);
+        if (named->kind == TYPE_STRUCT && !*named->name)
+            struct_add(c, name, named);
+    }
+}
+
+static void scope_read(struct catalog *c, Dwarf_Die *scope, int depth)
+{
+    Dwarf_Die child;
+    for (int end = dwarf_child(scope, &child); !end && depth < SCOPES_MOST; end = dwarf_siblingof(&child, &child))
+        declaration_read(c, &child, depth);
+}
+
+/* Most programs end here, after one look at the table of their names. */
+static bool has_raft_words(Dwarf *dwarf)
+{
+    static const char *const terms[] = {"term", "epoch", "ballot", NULL};
+    static const char *const elections[] = {"vot", "leader", NULL};
+    bool has_term = false;
+    bool has_election = false;
+    const char *name;
+    for (size_t at = 0, length; (name = dwarf_getstring(dwarf, at, &length)) != NULL; at += length + 1) {
+        if (text_starts(name, "_Z")) /* Mangled names are most of the table, and repeat the others. */
+            continue;
+        has_term = has_term || text_mentions_any(name, terms);
+        has_election = has_election || text_mentions_any(name, elections);
+        if (has_term && has_election)
+            return true;
+    }
+    return false;
+}
+
+static void object_read(struct catalog *c, Dwarf *dwarf)
+{
+    Dwarf_Die unit;
+    bool has_words = false;
+    for (Dwarf_CU *cu = NULL; !dwarf_get_units(dwarf, cu, &cu, NULL, NULL, &unit, NULL);) {
+        if (!unit.addr || dwarf_srclang(&unit) == DW_LANG_Rust)
+            continue;
+        if (owner_is_library(unit_owner(scopes_directory(&unit), dwarf_diename(&unit), NULL)))
+            continue;
+        has_words = has_words || has_raft_words(dwarf);
+        if (!has_words)
+            return;
+        scope_read(c, &unit, 0);
+    }
+}
+
+bool catalog_read(struct catalog *c, struct program *p)
+{
+    *c = (struct catalog){.program = p};
+    if (p->go)
+        return false;
+
+    program_read_dwarf(p);
+    for (size_t i = 0; i < p->objects; i++)
+        object_read(c, p->object[i].dwarf);
+    if (!c->structures && !c->globals) {
+        map_fini(&c->owners);
+        return false;
+    }
+    layout_names_init(&c->names);
+    return true;
+}
+
+void catalog_fini(struct catalog *c)
+{
+    layout_names_fini(&c->names);
+    map_fini(&c->seen);
+    map_fini(&c->definitions);
+    map_fini(&c->owners);
+    map_fini(&c->reaches);
+    free(c->structure);
+    free(c->global);
+}

@@ -1,0 +1,158 @@
+/* The members of a log entry in C or C++. A command is read member by member, so that padding, addresses and unused
+ * bytes are never compared. */
+#include <stdlib.h>
+
+#include "guess/native_shape.h"
+#include "util/alloc.h"
+#include "util/text.h"
+
+#define DEPTH_MOST 4
+
+struct type *native_number(struct catalog *c, struct type *t)
+{
+    t = type_ready(t);
+    if (t->kind == TYPE_STRUCT && !catalog_struct(c, t) && strstr(t->name, "atomic"))
+        t = value_unwrapped(value_at(t, 0)).type;
+    const bool is_number = t->kind == TYPE_INT || t->kind == TYPE_UINT || t->kind == TYPE_BOOL;
+    return is_number && t->size <= sizeof(uint64_t) ? t : NULL;
+}
+
+char *native_text(struct type *t, const char *path)
+{
+    t = type_ready(t);
+    if (text_is(t->name, "ArenaStringPtr")) /* Protobuf keeps flags in the two lowest bits. */
+        return xasprintf("*as(%s & -4, \"std::string\")", path);
+    if (!value_is_text(value_at(t, 0)))
+        return NULL;
+    return t->kind == TYPE_POINTER ? xasprintf("(%s ? %s : \"\")", path, path) : xstrdup(path);
+}
+
+/* The entry, or a struct inside it. */
+struct part {
+    struct type *type;
+    const char *path;
+    bool is_named;
+    int depth;
+};
+
+static bool is_length(struct catalog *c, const struct type_field *f)
+{
+    static const char *const words[] = {"len", "size", "sz", "bytes", NULL};
+    return native_number(c, f->type) && text_mentions_any(f->name, words);
+}
+
+/* `key_len` belongs to `key`. A length without such a name belongs to its neighbour. */
+static const struct type_field *length_find(struct catalog *c, const struct type *in, const struct type_field *bytes)
+{
+    const struct type_field *neighbour = NULL;
+    size_t lengths = 0;
+    for (const struct type_field *f = in->field; f < in->field + in->fields; f++) {
+        if (!is_length(c, f))
+            continue;
+        if (strcasestr(f->name, bytes->name))
+            return f;
+        lengths++;
+        if (f == bytes + 1 || f + 1 == bytes)
+            neighbour = f;
+    }
+    return lengths == 1 ? neighbour : NULL;
+}
+
+/* The expression for a member that holds bytes or numbers, to be freed; otherwise NULL. */
+static char *bytes_expression(struct catalog *c, const struct part *in, const struct type_field *f, const char *path)
+{
+    struct type *t = type_ready(f->type);
+    struct type *element = type_ready(t->element);
+    if (t->kind == TYPE_SEQUENCE)
+        return native_number(c, element) || value_is_text(value_at(element, 0)) ? xstrdup(path) : NULL;
+    const bool is_byte = element == &type_opaque || (element->size == 1 && native_number(c, element));
+    if (!is_byte || (t->kind != TYPE_POINTER && t->kind != TYPE_ARRAY))
+        return native_text(t, path);
+
+    const struct type_field *length = length_find(c, in->type, f);
+    if (length && t->kind == TYPE_POINTER)
+        return xasprintf("(%s ? as(%s, \"unsigned char\")[:%s.%s] : \"\")", path, path, in->path, length->name);
+    if (length)
+        return xasprintf("as(&%s, \"unsigned char\")[:%s.%s]", path, in->path, length->name);
+    if (t->kind == TYPE_ARRAY && t->count && !element->is_char) /* The bytes after a zero may be unused. */
+        return xasprintf("as(&%s, \"char\")[:%zu]", path, (size_t)t->count);
+    return native_text(t, path);
+}
+
+static void member_add(struct entry_shape *out, const char *text, bool is_named, bool is_bytes)
+{
+    if (out->members == ENTRY_MEMBERS || strlen(text) >= sizeof out->member->text)
+        return;
+    struct entry_member *m = &out->member[out->members++];
+    *m = (struct entry_member){.is_named = is_named, .is_bytes = is_bytes};
+    text_copy(text, m->text, sizeof m->text);
+}
+
+static bool is_pair(const struct type *t)
+{
+    return t->kind == TYPE_STRUCT && text_starts(t->name, "pair<");
+}
+
+static void number_read(struct entry_shape *out, const struct part *in, const struct type_field *f, const char *path)
+{
+    const char *inside = path + strlen(ENTRY_NAME ".");
+    const enum entry_meaning meaning = is_pair(in->type) ? ENTRY_TERM : layout_entry_meaning(f->name);
+    if (meaning == ENTRY_TERM && !*out->term)
+        text_copy(inside, out->term, sizeof out->term);
+    else if (meaning == ENTRY_INDEX && !*out->index && !in->is_named)
+        text_copy(inside, out->index, sizeof out->index);
+    else
+        member_add(out, path, in->is_named || meaning == ENTRY_COMMAND, false);
+}
+
+static void values_read(struct entry_shape *out, struct catalog *c, const struct part *in)
+{
+    for (const struct type_field *f = in->type->field; f < in->type->field + in->type->fields; f++) {
+        if (!*f->name || f->name[expr_name_length(f->name)] || is_length(c, f))
+            continue;
+        char *path = xasprintf("%s.%s", in->path, f->name);
+        char *bytes = bytes_expression(c, in, f, path);
+        if (bytes)
+            member_add(out, bytes, in->is_named || layout_entry_meaning(f->name) == ENTRY_COMMAND, true);
+        else if (native_number(c, f->type))
+            number_read(out, in, f, path);
+        free(bytes);
+        free(path);
+    }
+}
+
+static void part_read(struct entry_shape *out, struct catalog *c, const struct part *in)
+{
+    if (in->depth == DEPTH_MOST)
+        return;
+    values_read(out, c, in);
+    for (const struct type_field *f = in->type->field; f < in->type->field + in->type->fields; f++) {
+        const bool is_command = layout_entry_meaning(f->name) == ENTRY_COMMAND || is_pair(in->type);
+        /* Other pointers lead to clients and neighbours. */
+        const bool may_follow = is_command || (!*out->term && strcasestr(f->name, "entry"));
+        struct type *inner = may_follow ? catalog_target(c, f->type) : catalog_struct(c, f->type);
+        if (!inner)
+            continue;
+        char *path = xasprintf("%s%s%s", in->path, *f->name ? "." : "", f->name);
+        const size_t first = out->members;
+        part_read(out, c, &(struct part){inner, path, in->is_named || is_command, in->depth + 1});
+        const bool may_be_nil = is_command && type_ready(f->type)->kind == TYPE_POINTER; /* in a leader's empty entry */
+        for (size_t i = first; may_be_nil && i < out->members; i++) {
+            char *guarded = xasprintf("(%s ? %s : \"\")", path, out->member[i].text);
+            text_copy(guarded, out->member[i].text, sizeof out->member[i].text);
+            free(guarded);
+        }
+        free(path);
+    }
+}
+
+bool entry_shape_read(struct entry_shape *out, struct catalog *c, struct type *element)
+{
+    element = type_ready(element);
+    struct type *entry = is_pair(element) ? element : catalog_target(c, element);
+    if (!entry)
+        return false;
+    *out = (struct entry_shape){0};
+    part_read(out, c, &(struct part){entry, .path = ENTRY_NAME});
+    return *out->term != 0;
+}

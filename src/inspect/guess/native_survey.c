@@ -1,0 +1,277 @@
+/* Replays the start of a few processes, and reads each shape whenever a thread sends or waits. One process is followed
+ * to its end with few readings, because only a snapshot shows how the entries are numbered after it. */
+#include "guess/native_survey.h"
+
+#include <stdlib.h>
+
+#include "probe/libc_calls.h"
+#include "util/alloc.h"
+
+#define CHANGES_ENOUGH 120 /* of commit indexes and lists: 60 entries or more */
+#define SNAPSHOTS_ENOUGH 3
+#define READINGS_MOST 4000 /* in a row without such a change */
+#define ROWS_MOST 12000
+#define STRIDE 97      /* calls between two sparse readings; a prime, so that they meet each part of a loop */
+#define NODES_ENOUGH 8 /* processes with a term: five nodes, and some restarts */
+#define PROCESSES_MOST 64
+#define OBJECTS_MOST 24  /* of one shape in one process */
+#define CALLS_ENOUGH 200 /* of an entrance, since it last showed something new */
+
+struct point {
+    struct watched *watched;
+    size_t entrance;
+    struct expr *node;
+    struct sites sites;
+    size_t idle_calls;
+};
+
+struct survey {
+    struct watched *watched;
+    size_t count, run;
+    size_t processes, rows;
+    struct map nodes; /* the processes that had a term */
+    bool has_commits, has_followed_one;
+    struct point *point;
+    size_t points;
+    struct store *store;
+
+    struct surveyed_process {
+        const struct store_process *process;
+        struct libc_calls libc;
+        struct stream *stream;
+        struct trace_event event;
+        size_t first_object[SHAPES_MOST], first_row;
+        size_t calls, changes, idle_readings, snapshots;
+        bool has_term, is_followed;
+    } now;
+};
+
+/* ---- entrances ---- */
+
+static void point_mute(const struct point *p, struct tracer *t, bool is_muted)
+{
+    for (size_t i = 0; i < p->sites.count; i++)
+        tracer_mute(t, p->sites.site[i].address, is_muted);
+}
+
+static struct object *object_get(struct survey *s, struct watched *w, const struct hit *h, struct value node)
+{
+    const size_t first = s->now.first_object[w - s->watched];
+    for (size_t i = first; i < w->objects; i++) {
+        if (w->object[i]->address == node.address && !w->object[i]->is_destroyed)
+            return w->object[i];
+    }
+    if (w->objects - first == OBJECTS_MOST)
+        return NULL;
+
+    for (struct point *p = s->point; p < s->point + s->points; p++) {
+        if (p->watched == w && p->idle_calls >= CALLS_ENOUGH) {
+            p->idle_calls = 0;
+            point_mute(p, h->machine.tracer, false);
+        }
+    }
+    return object_add(w, (struct object){s->run, h->process->number, node.address, .type = node.type});
+}
+
+static void entrance_hit(struct survey *s, struct point *p, struct hit *h)
+{
+    struct value node;
+    if (++p->idle_calls == CALLS_ENOUGH)
+        point_mute(p, h->machine.tracer, true);
+    if (!expr_eval(p->node, h->reader, &(struct expr_scope){hit_find, h}, &node) ||
+        !value_deref(h->reader, node, &node))
+        return;
+    struct object *o = object_get(s, p->watched, h, node);
+    if (!o)
+        return;
+
+    struct entrance_use *use = &o->use[p->entrance];
+    if (!use->calls)
+        *use = (struct entrance_use){0, o->rows, o->uses++};
+    use->calls++;
+    o->is_destroyed = strchr(p->watched->shape->entrance[p->entrance].function, '~') != NULL;
+}
+
+/* A probe file needs the node in each function of that name. */
+static bool point_fits(const struct point *p, struct program *program, bool is_after)
+{
+    struct reader *r = xcalloc(1, sizeof *r);
+    bool fits = p->node != NULL;
+    uint64_t size = 0;
+    r->types = &program->types;
+    for (size_t i = 0; fits && i < p->sites.count; i++) {
+        struct hit h = {.reader = r, .program = program, .site = &p->sites.site[i], .is_after = is_after};
+        struct value v;
+        fits = expr_eval(p->node, r, &(struct expr_scope){hit_find, &h}, &v) && value_deref(r, v, &v) && v.type;
+        fits = fits && (!i || v.type->size == size) && (!is_after || h.site->can_return);
+        size = fits ? v.type->size : 0;
+    }
+    reader_reset(r);
+    free(r);
+    return fits;
+}
+
+/* The session keeps a program open while its processes have the same files, and so the sites stay valid. */
+static void points_resolve(struct survey *s, struct program *program)
+{
+    if (map_get(&program->types.known, (uintptr_t)s))
+        return;
+    map_put(&program->types.known, (uintptr_t)s, &type_opaque);
+    for (struct point *p = s->point; p < s->point + s->points; p++) {
+        const struct entrance *entrance = &p->watched->shape->entrance[p->entrance];
+        sites_fini(&p->sites);
+        resolve_place(program, entrance->function, NULL, NULL, &p->sites);
+        if (!point_fits(p, program, entrance->is_after))
+            sites_fini(&p->sites);
+    }
+}
+
+/* ---- readings ---- */
+
+static bool has_risen(const struct watched *w, const struct object *o, enum meaning m)
+{
+    for (const struct layout_field *f = NULL; o->rows > 1 && (f = layout_next(&w->shape->layout, m, f));) {
+        const int64_t before = row_value(w, o->row[o->rows - 2], f);
+        const int64_t now = row_value(w, o->row[o->rows - 1], f);
+        if (before >= -1 && now > before && now > 0 && now < TERM_MOST)
+            return true;
+    }
+    return false;
+}
+
+/* Whether a list has lost entries from its start. */
+static bool is_compacted(const struct watched *w, const struct object *o)
+{
+    for (size_t i = 0; o->rows > 1 && i < w->extents; i++) {
+        const struct extent *x = &w->extent[i];
+        const struct view *before = row_view(w, o->row[o->rows - 2], x);
+        const struct view *now = row_view(w, o->row[o->rows - 1], x);
+        if (x->fits > 2 * x->misses && now->length < before->length && now->front != before->front)
+            return true;
+    }
+    return false;
+}
+
+/* The time of the latest event. The next event may be the end of a long wait. */
+static uint64_t time_at(struct surveyed_process *p, uint64_t event)
+{
+    struct trace_event next;
+    while (p->stream && p->event.sequence + 1 < event && stream_next(p->stream, &next, NULL) > 0)
+        p->event = next;
+    return p->event.time;
+}
+
+static void objects_read(struct survey *s, const struct hit *h)
+{
+    bool has_new_term = false;
+    bool has_new_commit = false;
+    bool has_new_entry = false;
+    bool has_snapshot = false;
+    for (struct watched *w = s->watched; w < s->watched + s->count; w++) {
+        for (size_t i = s->now.first_object[w - s->watched]; i < w->objects; i++) {
+            struct object *o = w->object[i];
+            struct row *row = o->is_destroyed ? NULL : row_read(w, o, h);
+            if (!row)
+                continue;
+            row->time = time_at(&s->now, h->event);
+            row->order = s->rows++;
+            has_new_term |= has_risen(w, o, MEANS_TERM);
+            has_new_commit |= has_risen(w, o, MEANS_COMMIT);
+            has_new_entry |= has_risen(w, o, MEANS_LOG) || has_risen(w, o, MEANS_LAST);
+            has_snapshot |= is_compacted(w, o);
+        }
+    }
+    s->has_commits |= has_new_commit;
+    s->now.has_term |= has_new_term || has_new_commit;
+    s->now.changes += has_new_commit || has_new_entry;
+    s->now.snapshots += has_snapshot;
+    s->now.idle_readings = has_new_term || has_new_commit || has_new_entry ? 0 : s->now.idle_readings + 1;
+}
+
+static enum session_next hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
+{
+    struct survey *s = context;
+    struct surveyed_process *p = &s->now;
+    (void)e;
+    if (p->process->forked && map_get(&s->nodes, p->process->parent)) /* It has only a copy of a node. */
+        return SESSION_LEAVE;
+    if (cookie != s) {
+        entrance_hit(s, cookie, h);
+        return SESSION_GO_ON;
+    }
+
+    libc_calls_advance(&p->libc, h);
+    const enum libc_call call = libc_call_at(&p->libc, h);
+    const bool has_enough = p->changes >= CHANGES_ENOUGH;
+    if (has_enough && !s->has_followed_one)
+        s->has_followed_one = p->is_followed = true;
+    const bool awaits_snapshot = p->is_followed && p->snapshots < SNAPSHOTS_ENOUGH;
+    if (call == LIBC_EXITS || (has_enough && !awaits_snapshot) || s->rows - p->first_row > ROWS_MOST)
+        return SESSION_LEAVE;
+
+    const bool is_sparse = (has_enough && !p->snapshots) || p->idle_readings > READINGS_MOST;
+    if (call >= LIBC_SLEEPS && (!is_sparse || ++p->calls % STRIDE == 0))
+        objects_read(s, h);
+    return SESSION_GO_ON;
+}
+
+/* ---- processes ---- */
+
+static bool begin(void *context, struct session *session, struct program *program, const struct store_process *process,
+                  struct drd_error *e)
+{
+    struct survey *s = context;
+    (void)e;
+    s->now = (struct surveyed_process){process, .first_row = s->rows};
+    if ((s->nodes.count >= NODES_ENOUGH && s->has_commits) || ++s->processes > PROCESSES_MOST)
+        return true;
+
+    program_read_dwarf(program);
+    for (size_t i = 0; i < s->count; i++) {
+        s->now.first_object[i] = s->watched[i].objects;
+        if (s->watched[i].shape->is_global)
+            object_add(&s->watched[i], (struct object){s->run, .process = process->number});
+    }
+    points_resolve(s, program);
+    for (struct point *p = s->point; p < s->point + s->points; p++) {
+        p->idle_calls = 0;
+        for (size_t i = 0; i < p->sites.count; i++)
+            session_add(session, &p->sites.site[i], p->watched->shape->entrance[p->entrance].is_after, p);
+    }
+    s->now.stream = stream_open(s->store, process->number, NULL);
+    libc_calls_init(&s->now.libc, program, s->store, process->number);
+    for (size_t i = 0; i < s->now.libc.sites.count; i++)
+        session_add(session, &s->now.libc.sites.site[i], false, s);
+    return true;
+}
+
+static void end(void *context)
+{
+    struct survey *s = context;
+    if (s->now.has_term)
+        map_put(&s->nodes, s->now.process->number, s);
+    stream_close(s->now.stream);
+    libc_calls_fini(&s->now.libc);
+}
+
+bool native_survey(struct watched *watched, size_t count, const struct probe_request *r, size_t run, const bool *wanted,
+                   struct drd_error *e)
+{
+    struct survey s = {watched, count, run, .store = r->store};
+    for (struct watched *w = watched; w < watched + count; w++) {
+        for (size_t i = 0; i < w->shape->entrances; i++) {
+            struct expr *node = expr_parse(&(const char *){w->shape->entrance[i].node}, NULL);
+            *ARRAY_ADD(s.point, s.points) = (struct point){w, i, .node = node};
+        }
+    }
+
+    const struct probe_run replay = {r->store, r->process, r->processes, .is_implicit = r->is_implicit};
+    const bool has_run = session_run(&replay, wanted, &(struct session_client){&s, begin, hit, .end = end}, e);
+    for (size_t i = 0; i < s.points; i++) {
+        expr_free(s.point[i].node);
+        sites_fini(&s.point[i].sites);
+    }
+    free(s.point);
+    map_fini(&s.nodes);
+    return has_run;
+}
