@@ -151,6 +151,9 @@ static bool file_fits(const struct choice *c, const struct probe_file *f, struct
 {
     if (c->need == PROBE_NEEDS_APPLIES && !probe_file_has(f, WORD_apply))
         return false;
+    const bool is_of_c = f->is_shipped && probe_file_samples_at_calls(f);
+    if (c->need == (is_of_c ? PROBE_NEEDS_LINK : PROBE_NEEDS_C_LIBRARY))
+        return false;
     const char *package = probe_file_package(f, p, c->need != PROBE_NEEDS_LINK && f->versions);
     if (package && c->name)
         text_copy(package, c->name, RAFT_NODE_NAME);
@@ -189,6 +192,49 @@ bool probe_has_file(const struct probe_request *r, enum probe_need need, char na
         (!own->packages || probe_programs_each(r, has_file, &(struct choice){own, need, .name = name}, NULL));
     probe_file_free(own);
     return has;
+}
+
+static bool has_debug_information(struct program *p, const struct tracer_object *file)
+{
+    program_read_dwarf(p);
+    for (size_t i = 0; i < p->objects; i++) {
+        if (p->object[i].base == file->base)
+            return true;
+    }
+    return false;
+}
+
+static bool lacks_debug_information(void *error, struct program *p)
+{
+    struct drd_error *e = error;
+    const struct probe_file *f;
+    for (size_t i = 0; !p->go && !e->exit_code && (f = probe_file_shipped(i)) != NULL; i++) {
+        const struct tracer_object *file = probe_file_samples_at_calls(f) ? symbols_file_of(p, f->package[0]) : NULL;
+        if (!file || has_debug_information(p, file))
+            continue;
+        const bool is_packaged = text_starts(file->path, "/usr/lib") || text_starts(file->path, "/lib");
+        error_set(e, DRD_EXIT_CANNOT, "%.80s has no debug information; %s", text_base_name(file->path),
+                  is_packaged ? "install its -dbgsym or -debuginfo package" : "rebuild it with -g, and record again");
+    }
+    return e->exit_code != 0;
+}
+
+bool probe_debug_information_check(const struct probe_request *r, struct drd_error *e)
+{
+    return !probe_programs_each(r, lacks_debug_information, e, NULL);
+}
+
+bool probe_has_read_c_library(struct store *s)
+{
+    const struct probe_file *f;
+    char applied[TEXT_MAX] = "", own[TEXT_MAX] = "";
+    store_fact(s, PROBED_FACT, applied, sizeof applied);
+    store_fact(s, OWN_PROBES_NAME_FACT, own, sizeof own);
+    for (size_t i = 0; !*own && (f = probe_file_shipped(i)) != NULL; i++) {
+        if (text_is(f->name, applied))
+            return probe_file_samples_at_calls(f);
+    }
+    return false;
 }
 
 /* A build without modules puts the folder in front of the import path. */
@@ -412,6 +458,8 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
     if (is_done && !n.applied)
         is_done = error_set(e, DRD_EXIT_CANNOT, "%s fits no program of this run, or the program is missing",
                             r->text ? r->name : "no shipped probe file");
+    if (is_done && !n.facts && n.applied->is_shipped && probe_file_samples_at_calls(n.applied))
+        is_done = error_set(e, DRD_EXIT_CANNOT, "%s found no node whose log it can read", n.applied->name);
     if (is_done) {
         if (n.applied->note && n.lives)
             nodes_note(&n, "%s", n.applied->note);

@@ -141,7 +141,8 @@ static bool checks_disable(struct nodes *n, unsigned checks, const struct drd_er
     char list[160] = "";
     const unsigned extras = CHECK_MESSAGES | CHECK_MEMBERS | CHECK_APPLIES | CHECK_SOURCE;
     const bool is_extra = b->file->is_guessed && !(checks & ~extras);
-    if (!is_extra && (!b->file->versions || (checks & CHECK_ALL)))
+    const bool is_essential = checks & CHECK_ALL || (b->calls && checks & CHECK_LOG); /* Messages would show more. */
+    if (!is_extra && (!b->file->versions || is_essential))
         return false;
 
     if (checks & CHECK_ROLES) /* A leader's commit would look like a follower's. */
@@ -215,6 +216,16 @@ static bool is_change(const struct binding *b, const struct probe_block *block)
     return b->file->node_type && block->is_after && !block->statements && !strcmp(block->form[0], "change");
 }
 
+/* A stripped library exports its functions, and the application's debug information has the types of its header. */
+static void symbol_bind(struct program *program, struct bound_place *p, const char *form)
+{
+    const size_t length = place_name_length(form);
+    char *name = xstrndup(form, length);
+    if (form[length] == '(')
+        symbols_resolve_function(program, name, form + length, &p->sites);
+    free(name);
+}
+
 static bool place_bind(struct nodes *n, struct program *program, struct bound_place *p, struct drd_error *e)
 {
     struct binding *b = n->now;
@@ -226,6 +237,8 @@ static bool place_bind(struct nodes *n, struct program *program, struct bound_pl
         else if (!is_change(b, block))
             resolve_place(program, block->form[i], NULL, NULL, &p->sites);
     }
+    for (size_t i = 0; b->calls && i < block->forms && !p->sites.count; i++)
+        symbol_bind(program, p, block->form[i]);
     if (!program->go && !b->borrows && is_change(b, block))
         borrows_bind(n, program, p);
     for (size_t i = 0; program->go && i < block->forms && !p->sites.count && !problem; i++)

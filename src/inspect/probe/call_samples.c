@@ -32,7 +32,7 @@ void call_samples_destroy(struct call_samples *c)
 static bool is_child_of_node(const struct nodes *n, const struct store_process *p)
 {
     for (size_t i = 0; p->forked && i < n->lives; i++) {
-        if (n->life[i]->process->number == p->parent && n->life[i]->has_sent)
+        if (n->life[i]->process->number == p->parent && n->life[i]->sent_facts)
             return true;
     }
     return false;
@@ -201,7 +201,8 @@ static void life_sample(struct action *a, enum libc_call call)
         change_see(a);
     writers_release(a, call, n->facts > facts);
     d->was_sent |= call == LIBC_SENDS;
-    l->has_sent |= call == LIBC_SENDS;
+    if (call == LIBC_SENDS)
+        l->sent_facts = n->facts;
     if (d->writers.count || !l->is_announced || l->is_gone)
         return;
     if (l->term) {
@@ -231,18 +232,25 @@ static void lives_sample(struct nodes *n, struct hit *h, enum libc_call call)
     }
 }
 
-void call_samples_hit(struct nodes *n, struct hit *h)
+/* A library's tests set its fields, and step many nodes between two calls. The samples would accuse those nodes. */
+static bool is_test_of_library(const struct nodes *n)
+{
+    return n->now->file->is_shipped && n->lives > n->now->calls->first_life + 1;
+}
+
+enum session_next call_samples_hit(struct nodes *n, struct hit *h)
 {
     struct call_samples *c = n->now->calls;
     struct action a;
-    if (c->has_exited)
-        return;
+    if (c->has_exited || is_test_of_library(n))
+        return SESSION_LEAVE;
     libc_calls_advance(&c->libc, h);
     const enum libc_call call = libc_call_at(&c->libc, h);
     action_init(&a, n, h);
     global_find(&a);
     lives_sample(n, h, call);
     c->has_exited = call == LIBC_EXITS;
+    return SESSION_GO_ON;
 }
 
 void call_samples_at_place(struct action *a)
@@ -280,5 +288,9 @@ void call_samples_end(struct nodes *n)
     for (size_t i = n->now->calls->first_life; i < n->lives; i++) {
         if (n->life[i]->draft)
             life_end(n, n->life[i]);
+        if (is_test_of_library(n))
+            n->life[i]->abandoned = 1;
     }
+    if (n->now->calls->libc.functions && is_test_of_library(n) && !n->misfit.exit_code)
+        error_set(&n->misfit, DRD_EXIT_CANNOT, "%s reads only one node in each process", n->now->file->name);
 }

@@ -10,12 +10,15 @@ void call_samples_destroy(struct call_samples *c); /* accepts NULL */
 
 /* Adds the sites, with n->now->calls as their cookie. */
 void call_samples_begin(struct nodes *n, struct session *s, struct program *p, const struct store_process *process);
-void call_samples_hit(struct nodes *n, struct hit *h);
+enum session_next call_samples_hit(struct nodes *n, struct hit *h);
 void call_samples_end(struct nodes *n);
 
 /* Sets a->life to the node at this address, which is new unless one lives there. */
 bool call_samples_birth(struct action *a, uint64_t address, struct type *type);
 /* A place is about to report a fact of a->life, which must follow the node's state. */
 void call_samples_at_place(struct action *a);
+
+/* call_votes.c: after the last process. Drops the votes and terms that only seem to be promises. */
+void call_votes_review(struct nodes *n);
 
 #endif

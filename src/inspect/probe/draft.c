@@ -3,6 +3,7 @@
 #include <assert.h>
 #include <stdlib.h>
 
+#include "probe/statements.h"
 #include "util/alloc.h"
 
 static void mark_clear(struct life_mark *m)
@@ -37,6 +38,7 @@ static bool is_contradiction(const struct life *before, const struct life *l, co
     switch (f->kind) {
     case RAFT_FACT_TERM: return f->term < before->term;
     case RAFT_FACT_VOTE: return f->term <= before->vote_term;
+    case RAFT_FACT_ROLE: return f->role == FOLLOWER && f->term == before->stood;
     case RAFT_FACT_APPEND: return f->term > l->term;
     case RAFT_FACT_COMMIT:
         return f->index < before->commit || (l->has_log_sample && !sample_log_term(&l->log, f->index));

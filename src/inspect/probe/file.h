@@ -27,7 +27,7 @@
     WORD(commit, 1, 1, true, false)                                                                                    \
     WORD(snapshot, 1, 2, true, true)                                                                                   \
     WORD(members, 1, 3, true, false)                                                                                   \
-    WORD(since, 1, 1, true, false)                                                                                     \
+    WORD(since, 0, 1, true, false)                                                                                     \
     WORD(log, 2, 2, true, false)                                                                                       \
     WORD(last, 2, 2, true, false)                                                                                      \
     WORD(entry, 2, 4, true, false)                                                                                     \

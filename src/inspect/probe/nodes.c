@@ -344,10 +344,8 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
     struct nodes *n = context;
     const struct bound_place *p = cookie;
     struct action a;
-    if (cookie == n->now->calls) {
-        call_samples_hit(n, h);
-        return SESSION_GO_ON;
-    }
+    if (cookie == n->now->calls)
+        return call_samples_hit(n, h);
     if (tests_hit(n->now->tests, cookie, h) || ((p->caller || p->callers.count) && !is_called_from(n->now, p, h)))
         return SESSION_GO_ON;
 
@@ -471,6 +469,8 @@ bool nodes_read(struct nodes *n, const bool *wanted, struct drd_error *e)
     client.offer = n->may_be_resident ? resident_offer : NULL;
     const bool is_read = session_run(n->run, wanted, &client, e);
     made_up_finish(n);
+    if (n->applied && probe_file_samples_at_calls(n->applied))
+        call_votes_review(n);
     facts_prune(n);
     return is_read;
 }

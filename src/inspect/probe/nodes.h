@@ -51,7 +51,8 @@ struct life {
     uint64_t lowest_received; /* the lowest index that a recent AppendEntries could write; 0: none */
     uint64_t expected;        /* the commit index in its latest message, if that is a heartbeat; else 0 */
     bool has_log_sample;
-    bool has_sent;              /* Its process has sent something, as call_samples.h sees it. */
+    uint64_t configuration;     /* the index of the latest entry that changes the members */
+    size_t sent_facts;          /* how many facts there were at its latest sample before a send */
     struct sample_draft *draft; /* see call_samples.h; may be NULL */
     uint64_t log_end;           /* the index of `last` */
     uint64_t offered; /* the index of the latest snapshot that it delivered, which its state machine may refuse */

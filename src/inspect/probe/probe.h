@@ -28,14 +28,19 @@ struct probe_summary {
 };
 
 enum probe_need {
-    PROBE_NEEDS_LINK,    /* The program links the file's library. */
-    PROBE_NEEDS_NODES,   /* It can also make nodes. */
-    PROBE_NEEDS_APPLIES, /* The file also reads applies. */
+    PROBE_NEEDS_LINK,      /* The program links the file's library. */
+    PROBE_NEEDS_NODES,     /* It can also make nodes. */
+    PROBE_NEEDS_C_LIBRARY, /* The file is a shipped one for C or C++. Such a file never counts as a mere link. */
+    PROBE_NEEDS_APPLIES,   /* The file also reads applies. */
 };
 
 /* Whether the request's file, or else a shipped one, is for one of the run's programs. A file without a package may be
  * for any. `name`, which may be NULL, gets the file's package. This does not replay. */
 bool probe_has_file(const struct probe_request *r, enum probe_need need, char name[RAFT_NODE_NAME]);
+/* False if a program has a library in C or C++ with a shipped file, and lacks the debug information for that file. The
+ * error says what to install or rebuild. This does not replay. */
+bool probe_debug_information_check(const struct probe_request *r, struct drd_error *e);
+bool probe_has_read_c_library(struct store *s); /* The run's probed facts are from such a file. */
 /* Whether the text is a probe file. */
 bool probe_text_check(const char *name, const char *text, struct drd_error *e);
 /* The type of the nodes in that file, for a message: "raft.Raft". */

@@ -134,11 +134,21 @@ static bool may_be_adopting(const struct action *a, const struct sample *now)
     return l->had_leader_value;
 }
 
+/* A leader may adopt a higher term a moment before it steps down. It does not lead that term. */
+static bool is_left_over_leader(const struct life *l, const struct sample *now)
+{
+    return now->role == LEADER && l->had_leader_value && l->led != now->term;
+}
+
 /* A field without a term of its own may still hold the vote of an earlier term, or may be set to the leader. */
 static bool is_vote(const struct action *a, const struct sample *now)
 {
     const struct life *l = a->life, *candidate = neighbour(a, now->vote);
     const bool is_unchanged = text_is(l->vote, now->vote) || text_is(l->vote_field, now->vote);
+    if (a->is_at_call && candidate != l) /* call_votes.c decides. */
+        return true;
+    if (a->is_at_call && is_left_over_leader(l, now))
+        return false;
     if (candidate == l && may_be_adopting(a, now))
         return false;
     if (a->nodes->has_vote_replies && candidate != l) /* The field may be set although the reply refuses. */
@@ -171,16 +181,18 @@ static bool field_names_nobody(struct action *a)
 static void no_vote_report(struct action *a, const struct sample *now)
 {
     struct life *l = a->life;
-    if (*l->vote && l->vote_term == now->term && !a->file->is_guessed && field_names_nobody(a))
+    if (*l->vote && l->vote_term == now->term && (!a->file->is_guessed || a->is_at_call) && field_names_nobody(a))
         action_vote_clear(a, now->term);
     *l->vote = 0;
 }
 
-/* A leader may adopt a higher term a moment before it steps down. It does not lead that term. */
 static void role_report(struct action *a, const struct sample *now, bool has_new_term)
 {
     struct life *l = a->life;
-    const bool is_stale_leader = now->role == LEADER && l->had_leader_value && l->led != now->term;
+    const bool is_founder = !a->hit->program->go && now->term == 1; /* It was appointed in term 0. */
+    const bool is_stale_leader = is_left_over_leader(l, now) && !is_founder;
+    if (is_stale_leader && a->is_at_call) /* It has not stepped down either, and may still act as a leader. */
+        return;
     const bool is_stale = is_stale_leader || now->role == CANDIDATE;
     const int role = is_stale && l->stood != now->term ? FOLLOWER : now->role;
     l->had_leader_value = now->role == LEADER;
@@ -201,8 +213,12 @@ static void members_report(struct action *a, struct sample *now)
 {
     struct life *l = a->life;
     char *text = xmalloc(now->members * (sizeof *now->member + 1)), *end = text;
-    const bool is_applied = !block_find(&a->file->node, WORD_since); /* It holds from when it is applied. */
-    now->since = is_applied ? now->commit : now->since;
+    const struct statement *since = block_find(&a->file->node, WORD_since);
+    const bool is_applied = !since; /* It holds from when it is applied. */
+    if (is_applied)
+        now->since = now->commit;
+    else if (!since->values)
+        now->since = MAX(l->configuration, l->log.snapshot);
     qsort(now->member, now->members, sizeof *now->member, by_name);
     for (size_t i = 0; i < now->members; i++) {
         if (i && text_is(now->member[i], now->member[i - 1]))

@@ -8,7 +8,11 @@
     FILE(dragonboat, "dragonboat")                                                                                     \
     FILE(raft_rs, "raft-rs")                                                                                           \
     FILE(openraft_0_10, "openraft-0.10")                                                                               \
-    FILE(openraft, "openraft")
+    FILE(openraft, "openraft")                                                                                         \
+    FILE(libraft, "libraft")                                                                                           \
+    FILE(redis_raft, "redis-raft")                                                                                     \
+    FILE(willemt, "willemt")                                                                                           \
+    FILE(nuraft, "nuraft")
 
 #define INCLUDED(symbol, name)                                                                                         \
     __asm__(".pushsection .rodata\nshipped_" #symbol ": .incbin \"probe/shipped/" name ".probes\"\n"                   \

@@ -197,6 +197,11 @@ void action_fact(struct action *a, struct raft_fact f)
         return;
     if (a->is_at_call)
         draft_see(l, &f);
+    f.is_sampled = a->is_at_call;
+    if (f.kind == RAFT_FACT_APPEND && f.entry.type == 'm')
+        l->configuration = f.entry.index;
+    if (f.kind == RAFT_FACT_TRUNCATE && f.index < l->configuration)
+        l->configuration = MIN(f.index, l->commit);
     if (!l->is_announced && a->mode == PROBE_ALL) {
         l->born = a->nodes->facts;
         encode(a, (struct raft_fact){.kind = RAFT_FACT_START, .text = ""});

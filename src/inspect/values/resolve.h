@@ -146,8 +146,8 @@ bool dwarf_is_in_frame(Dwarf_Die *parameter);
 /* Adds the parameters and results of the Go function at this entry, without their locations. */
 bool dwarf_go_signature(struct program *p, uint64_t entry, struct site *site);
 bool dwarf_global_find(struct program *p, struct site *site, const char *name); /* adds it to the site */
-/* A global of C or C++ in any unit or library. If several files have a static of this name, that in the unit of the
- * global `beside` wins. */
+/* A global or an enumerator of C or C++, in any unit or library. If several files have a static of this name, that in
+ * the unit of the global `beside` wins. */
 bool dwarf_static_find(struct program *p, const char *name, const char *beside, struct value *out);
 void dwarf_function_names(struct program *p, const char ***names, size_t *count);
 
@@ -163,6 +163,9 @@ bool dwarf_site_is_rust(const struct site *site);
 bool symbol_has_path(const char *mangled, const char *path, size_t length);
 /* The program or library that defines a function or a variable with this name or path; NULL if there is none. */
 const struct tracer_object *symbols_file_of(struct program *p, const char *path);
+/* The same as resolve_place, for a function of C without debug information. The names in `signature` stand for the
+ * registers of the first four arguments, as untyped pointers. */
+void symbols_resolve_function(struct program *p, const char *name, const char *signature, struct sites *out);
 /* Adds a site without variables for each version of this function of the C library. */
 void symbols_resolve_libc(struct program *p, const char *name, struct sites *out);
 /* Adds a site without variables for each function whose mangled name contains `part`. */

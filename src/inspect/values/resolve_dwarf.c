@@ -201,6 +201,7 @@ void resolve_dwarf_near(struct program *p, const struct site *near, uint64_t add
 struct static_variable {
     struct value value; /* without a type if there is none */
     const Dwarf_CU *unit;
+    Dwarf_Word constant; /* of an enumerator */
 };
 
 struct search {
@@ -217,6 +218,18 @@ struct search {
     size_t *count;
 };
 
+static void enumerator_find(Dwarf_Die *type, const char *name, struct static_variable *found)
+{
+    Dwarf_Die child;
+    Dwarf_Attribute attribute;
+    for (int end = dwarf_child(type, &child); !end && !found->value.type; end = dwarf_siblingof(&child, &child)) {
+        if (!text_is(dwarf_diename(&child) ?: "", name))
+            continue;
+        if (!dwarf_formudata(dwarf_attr(&child, DW_AT_const_value, &attribute), &found->constant))
+            found->value = (struct value){&type_int, .bytes = (const uint8_t *)&found->constant};
+    }
+}
+
 static void search_below(struct search *s, Dwarf_Die *parent, int depth)
 {
     Dwarf_Die child;
@@ -227,6 +240,8 @@ static void search_below(struct search *s, Dwarf_Die *parent, int depth)
             tag == DW_TAG_subprogram || tag == DW_TAG_variable || is_inlined ? dwarf_diename(&child) : NULL;
         if (name)
             s->see(s, &child, name);
+        if (tag == DW_TAG_enumeration_type && s->variable)
+            enumerator_find(&child, s->wanted, s->variable);
         const bool has_code = tag == DW_TAG_subprogram || tag == DW_TAG_lexical_block || is_inlined;
         if (tag == DW_TAG_namespace || (has_code && s->enters_functions))
             search_below(s, &child, depth + 1);
@@ -463,7 +478,7 @@ static void see_named_static(struct search *s, Dwarf_Die *die, const char *name)
     struct static_variable *found = s->variable;
     if (dwarf_tag(die) != DW_TAG_variable || !text_is(name, s->wanted) || !is_static(die))
         return;
-    if (found->value.type && die->cu != found->unit)
+    if (found->value.address && die->cu != found->unit)
         return;
 
     const struct site site = {s->object->base, .object = s->object};

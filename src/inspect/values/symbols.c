@@ -8,6 +8,7 @@
 
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/expr.h"
 #include "values/resolve.h"
 
 /* The full table of a file, or else the dynamic one. */
@@ -173,6 +174,31 @@ static void function_sites_add(struct program *p, size_t file, const char *wante
         if (is_named && GELF_ST_TYPE(symbol.st_info) == STT_FUNC && !sites_have(out, address))
             site_add(out, address)->is_opaque = true;
     }
+}
+
+/* Source: the System V ABI for x86-64, 3.2.3. */
+static void arguments_add(struct program *p, struct site *site, const char *signature)
+{
+    static const uint8_t registers[] = {RDI, RSI, RDX, RCX};
+    site->is_opaque = false;
+    site->can_return = true;
+    site->base_offset = sizeof(uint64_t);
+    for (size_t i = 0; i < sizeof registers && signature; i++, signature = strchr(signature, ',')) {
+        signature += 1 + strspn(signature + 1, " ");
+        struct type *pointer = type_pointer_to(&p->types, &type_opaque);
+        struct variable *v = site_variable_add(site, signature, expr_name_length(signature), pointer);
+        v->piece[v->pieces++] = (struct variable_piece){registers[i], sizeof(uint64_t), 0};
+    }
+}
+
+void symbols_resolve_function(struct program *p, const char *name, const char *signature, struct sites *out)
+{
+    const struct tracer_object *file = symbols_file_of(p, name);
+    const size_t before = out->count;
+    if (file)
+        function_sites_add(p, (size_t)(file - p->file), name, out);
+    for (size_t i = before; i < out->count; i++)
+        arguments_add(p, &out->site[i], signature);
 }
 
 void symbols_resolve_libc(struct program *p, const char *name, struct sites *out)

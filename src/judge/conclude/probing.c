@@ -18,6 +18,7 @@
 #include "util/text.h"
 
 #define FORMER_NAMES "probes_aliases" /* of the run: its fingerprints with probed facts that were replaced */
+#define UNFIT_FACT "probes_unfit_1"   /* of the run: why no file for C applied. Raise the number with those files. */
 
 static struct progress bar = {.what = "probing"};
 
@@ -144,6 +145,36 @@ static bool verifies_leader(const struct raft_model *m)
     return false;
 }
 
+/* Marks and printed lines show the state without a replay. A search has many passing runs, which an adapter checks. */
+static bool wants_c_library(const struct conclusion *c, struct store *s, unsigned wanted)
+{
+    if (c->hint.has_marks || state_summary_load(s).has_facts || c->model->shared.processes)
+        return false;
+    return !c->hint.has_wire || conclusion_is_red(c) || !(wanted & CONCLUSION_QUIET);
+}
+
+/* If the file cannot be applied, the run keeps its answer. Debug information may be installed later, and the run may
+ * replay on another machine, so only other failures are stored. */
+static bool c_library_extend(struct conclusion *c, const struct probe_request *r)
+{
+    struct probe_summary summary = {0};
+    struct drd_error why = {0}, lack = {0};
+    const bool is_unfit = store_fact(r->store, UNFIT_FACT, why.message, sizeof why.message);
+    const bool is_applied = !is_unfit && probe_apply(r, &summary, &why);
+    progress_finish(&bar);
+    if (is_applied) {
+        former_names_keep(c, r->store);
+        return true;
+    }
+
+    if (!probe_debug_information_check(r, &lack) && !summary.has_failed_replay)
+        why = lack;
+    else if (!is_unfit && !summary.has_failed_replay)
+        derived_replace(r->store, DERIVED_NONE, NULL, 0, UNFIT_FACT, why.message, NULL);
+    verdict_gap_add(&c->verdict, false, "the logs in the nodes' memory: %.260s", why.message);
+    return false;
+}
+
 static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigned wanted)
 {
     struct verdict *v = &c->verdict;
@@ -158,7 +189,13 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
     const bool lacks_reads = wants_more && !conclusion_is_red(c);
     const bool lacks_applies = (is_unexplained || lacks_reads) && !v->finding && !v->evidence.applies;
     const bool has_tests = has_test_program(m);
-    if (is_probed ? !probe_is_stale(&r) : !is_blind && !has_tests && !lacks_applies)
+    if (is_probed && !probe_is_stale(&r))
+        return false;
+    const bool wants_files = is_probed || is_blind || has_tests || lacks_applies;
+    const bool wants_c = wants_c_library(c, r.store, wanted);
+    if ((wants_files || wants_c) && probe_has_file(&r, PROBE_NEEDS_C_LIBRARY, NULL))
+        return wants_c && c_library_extend(c, &r);
+    if (!wants_files)
         return false;
     if (!probe_has_file(&r, is_probed || is_blind || has_tests ? PROBE_NEEDS_NODES : PROBE_NEEDS_APPLIES, NULL))
         return false;
@@ -212,6 +249,8 @@ static bool sources_extend(struct conclusion *c, struct store *s)
 {
     if (!sources_use_probes(s))
         return sources_derive(s, &c->hint);
+    if (c->hint.has_wire && probe_has_read_c_library(s)) /* An adapter's messages and files must stay. */
+        return sources_derive(s, &c->hint) || sources_drop_unjoined_probes(s);
     const bool lacks_leader = c->model->has_wrong_roles || !(c->verdict.raft_seen.parts & PART_LEADERS);
     const bool is_poor = !c->model->nodes || (*c->verdict.raft_seen.guessed && lacks_leader && !c->verdict.finding);
     if (is_poor)

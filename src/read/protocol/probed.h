@@ -27,7 +27,8 @@
     FLAG(unchecked_messages)                                                                                           \
     FLAG(reports_loaded_log)                                                                                           \
     FLAG(resumes_leading)                                                                                              \
-    FLAG(leases_leader)
+    FLAG(leases_leader)                                                                                                \
+    FLAG(stores_vote_with_term)
 #define PROBED_FLAG_NUMBER(name) PROBED_FLAG_##name,
 enum probed_flag { PROBED_DIALECT_FLAGS(PROBED_FLAG_NUMBER) };
 #define PROBED_DIALECT_STATED (1u << 31)

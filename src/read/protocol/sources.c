@@ -64,7 +64,7 @@ static struct choice available(struct store *s)
     struct choice c = {.has_lines = state_summary_load(s).has_facts};
     c.has_generic = generic_doubts(s, &doubts) && doubts != DOUBT_EMPTY;
     c.has_probes = !derived_is_hidden(s) && store_fact(s, PROBED_FACT, NULL, 0);
-    if ((c.has_generic || c.has_lines) && store_fact(s, DROPPED_FACT, dropped, sizeof dropped))
+    if (c.has_probes && store_fact(s, DROPPED_FACT, dropped, sizeof dropped))
         c.has_probes &= strtoull(dropped, NULL, 10) != fact_digest(s, OWN_PROBES_FACT);
     return c;
 }
@@ -106,16 +106,25 @@ bool sources_derive(struct store *s, const struct source_hint *hint)
     return (has_new_messages && now.has_generic) || has_new_lines || has_new_join;
 }
 
+static bool probes_drop(struct store *s)
+{
+    char digest[TEXT_MAX];
+    text_number(fact_digest(s, OWN_PROBES_FACT), digest, sizeof digest);
+    return derived_replace(s, DERIVED_NONE, NULL, 0, DROPPED_FACT, digest, NULL);
+}
+
+bool sources_drop_unjoined_probes(struct store *s)
+{
+    const struct choice c = chosen(s);
+    return c.has_probes && c.join.mode != JOIN_FULL && probes_drop(s);
+}
+
 bool sources_drop_probes(struct store *s)
 {
     unsigned doubts;
-    char digest[TEXT_MAX];
     const struct choice c = available(s);
     const bool has_messages = generic_doubts(s, &doubts) && !(doubts & DOUBTS_OF_ALL);
-    if (!c.has_probes || !(has_messages || c.has_lines))
-        return false;
-    text_number(fact_digest(s, OWN_PROBES_FACT), digest, sizeof digest);
-    return derived_replace(s, DERIVED_NONE, NULL, 0, DROPPED_FACT, digest, NULL);
+    return c.has_probes && (has_messages || c.has_lines) && probes_drop(s);
 }
 
 bool sources_use_probes(struct store *s)

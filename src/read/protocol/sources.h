@@ -20,6 +20,8 @@
 bool sources_derive(struct store *s, const struct source_hint *hint);
 /* Sets the probed facts aside until the probe file changes. False: they are already, or no other source has nodes. */
 bool sources_drop_probes(struct store *s);
+/* The same if they would replace the wire, and not join it. */
+bool sources_drop_unjoined_probes(struct store *s);
 bool sources_use_probes(struct store *s);
 /* Whether the run has messages that were read by their field names, and no state. */
 bool sources_lack_state(struct store *s);

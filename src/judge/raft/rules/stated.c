@@ -259,9 +259,12 @@ static void check_append(struct step *s, struct each *all)
             check_own_entries(s, all, slot);
         return;
     }
-    if (!is_stated_append(s->fact) || s->node->book.exchanges)
+    const bool is_own = s->fact->is_sampled && is_made_by_holder(slot->variant);
+    if (!is_stated_append(s->fact) || (s->node->book.exchanges && !is_own))
         return;
     const struct late *late = remember_late(s, all);
+    if (s->node->book.exchanges && !late)
+        return;
     for (size_t i = s->cluster->first_node; i < s->cluster->end_node; i++) {
         struct raft_node *leader = &m->node[i];
         bool led = leader != s->node && leader->cluster == s->node->cluster && leader->leading == e->term && e->term;
