@@ -25,6 +25,8 @@
 #define HOOK_PAGE 4096
 #define HOOK_SITES 4096
 #define HOOK_SLOTS (2 * HOOK_SITES)
+#define HOOK_WORDS 4096
+#define HOOK_QUEUE 256
 #define HOOK_STUB_BYTES 128
 #define HOOK_STUBS_BYTES (HOOK_SITES * HOOK_STUB_BYTES)
 #define HOOK_STUB_SITE (HOOK_STUB_BYTES - 8)    /* A stub ends with the address of its site. */
@@ -55,8 +57,18 @@ struct hook_frame {
 struct hook_slot {
     uint64_t site; /* 0: the slot is free */
     uint64_t stub;
-    bool is_muted; /* Its hits are only counted. */
-    bool is_spare; /* No point is there yet, so it has no hits. */
+    bool is_muted;  /* Its hits are only counted. */
+    bool may_queue; /* while the watched words keep their values */
+    bool is_spare;  /* No point is there yet, so it has no hits. */
+};
+
+/* Some bytes of an aligned word, and their value. */
+struct hook_word {
+    uint64_t address, mask, value;
+};
+
+struct hook_queued_hit {
+    uint64_t site, event, rdi;
 };
 
 enum hook_turn { HOOK_PROCESS_RUNS, HOOK_DRD_READS };
@@ -90,6 +102,11 @@ struct hook_mailbox {
     uint64_t call;      /* enum hook_call */
     uint64_t argument[2];
     struct hook_slot slot[HOOK_SLOTS];
+
+    uint64_t events; /* the address of the shim's count; 0: no hit is queued */
+    uint64_t words, queued;
+    struct hook_word word[HOOK_WORDS];
+    struct hook_queued_hit queue[HOOK_QUEUE]; /* They count as muted too. */
 };
 
 _Static_assert(HOOK_MAILBOX + sizeof(struct hook_mailbox) <= HOOK_LIBRARY_STUBS, "the mailbox fits");

@@ -146,6 +146,27 @@ static void engine_run(const struct hook_frame *frame)
     __asm__ volatile("fxrstor64 %0" : : "m"(floats) : "memory");
 }
 
+/* A pointer precedes the words that it leads to, so freed memory is seldom read. If it faults, ptrace takes over. */
+static bool words_are_unchanged(void)
+{
+    const struct hook_word *w = MAILBOX->word, *end = w + MAILBOX->words;
+    *(volatile bool *)&MAILBOX->is_evaluating = true;
+    while (w < end && (*(const volatile uint64_t *)w->address & w->mask) == w->value)
+        w++;
+    *(volatile bool *)&MAILBOX->is_evaluating = false;
+    return w == end;
+}
+
+static bool hit_queue(const struct hook_slot *slot, const struct hook_frame *frame)
+{
+    const bool has_room = MAILBOX->events && MAILBOX->queued < HOOK_QUEUE;
+    if (!slot->may_queue || !has_room || !words_are_unchanged())
+        return false;
+    MAILBOX->queue[MAILBOX->queued++] =
+        (struct hook_queued_hit){slot->site, *(const uint64_t *)MAILBOX->events, frame->rdi};
+    return true;
+}
+
 /* The first call is no hit: drd sends the process through a stub when it detaches. */
 void hook_hit(const struct hook_frame *frame)
 {
@@ -161,7 +182,8 @@ void hook_hit(const struct hook_frame *frame)
         return;
 
     MAILBOX->site = site_of(frame->stub);
-    if (hook_slot_find(MAILBOX, MAILBOX->site)->is_muted) {
+    const struct hook_slot *slot = hook_slot_find(MAILBOX, MAILBOX->site);
+    if (slot->is_muted || hit_queue(slot, frame)) {
         MAILBOX->muted_hits++;
         return;
     }

@@ -6,19 +6,27 @@
 #include "probe/libc_calls.h"
 #include "probe/origins.h"
 #include "probe/statements.h"
+#include "tracer/queue.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/read_words.h"
+
+#define IDLE_SLEEPS 8
 
 struct call_samples {
     struct libc_calls libc;
     size_t first_life; /* of this process */
     struct life *global;
+    struct read_words words; /* of the latest samples */
+    bool has_hit;
     bool has_exited; /* Destructors and crash handlers run from here on. */
 };
 
 struct call_samples *call_samples_create(void)
 {
-    return xmemdup(&(struct call_samples){.first_life = SIZE_MAX}, sizeof(struct call_samples));
+    struct call_samples *c = xcalloc(1, sizeof *c);
+    c->first_life = SIZE_MAX;
+    return c;
 }
 
 void call_samples_destroy(struct call_samples *c)
@@ -111,7 +119,8 @@ static bool sample_take(struct action *a)
     if (a->nodes->origins)
         a->nodes->origins->entry_bytes = 0;
     draft_sample_begin(a);
-    if (node_read(a))
+    d->is_readable = node_read(a);
+    if (d->is_readable)
         return true;
     draft_withdraw(a->nodes, a->life, &d->latest);
     return false;
@@ -167,12 +176,13 @@ static void failure_count(struct action *a)
     action_failed(a, a->file->node.line, "could not be read", &d->failure);
 }
 
-/* A thread may sleep with the node's lock. If it sleeps again and has changed nothing, it is idle. */
-static void writers_release(struct action *a, enum libc_call call, bool has_changed)
+/* A thread may sleep with the node's lock. If it keeps sleeping and changes nothing, it is a timer. */
+static void writers_release(struct action *a, enum libc_call call)
 {
     const struct map *ended = &a->nodes->now->calls->libc.ended;
     struct sample_draft *d = a->life->draft;
-    if (call >= LIBC_SENDS || (call == LIBC_SLEEPS && !has_changed))
+    d->sleeps += call == LIBC_SLEEPS && map_get(&d->writers, a->hit->thread);
+    if (call >= LIBC_SENDS || (call == LIBC_SLEEPS && d->sleeps > IDLE_SLEEPS))
         map_remove(&d->writers, a->hit->thread);
     for (size_t i = 0; i < ended->capacity; i++) {
         if (ended->slot[i].value)
@@ -190,7 +200,7 @@ static void life_sample(struct action *a, enum libc_call call)
     blank_check(a, call);
     if (!l->is_announced && call < LIBC_SLEEPS) /* It is still starting. */
         return;
-    if (!sample_take(a)) {
+    if (!tracer_hit_was_queued(a->hit->machine.tracer) && !sample_take(a)) {
         if (call == LIBC_SENDS)
             failure_count(a);
         return;
@@ -199,7 +209,7 @@ static void life_sample(struct action *a, enum libc_call call)
     d->failures = 0;
     if (n->facts > facts)
         change_see(a);
-    writers_release(a, call, n->facts > facts);
+    writers_release(a, call);
     d->was_sent |= call == LIBC_SENDS;
     if (call == LIBC_SENDS)
         l->sent_facts = n->facts;
@@ -238,17 +248,47 @@ static bool is_test_of_library(const struct nodes *n)
     return n->now->file->is_shipped && n->lives > n->now->calls->first_life + 1;
 }
 
-enum session_next call_samples_hit(struct nodes *n, struct hit *h)
+/* Whether a further hit needs the memory only to see if it has changed. */
+static bool may_queue(const struct nodes *n)
+{
+    for (size_t i = n->now->calls->first_life; i < n->lives; i++) {
+        const struct life *l = n->life[i];
+        const bool is_running = l->term && l->draft->is_identified && l->draft->is_readable;
+        if (!l->is_gone && !is_running)
+            return false;
+    }
+    return !n->sampled && !n->now->calls->words.is_incomplete;
+}
+
+static void stop_sample(struct nodes *n, struct hit *h, enum libc_call call)
 {
     struct call_samples *c = n->now->calls;
     struct action a;
+    for (size_t i = 0; !c->has_hit && i < c->libc.sites.count; i++)
+        tracer_queue_allow(h->machine.tracer, c->libc.sites.site[i].address);
+    c->has_hit = true;
+    c->words.count = 0;
+    c->words.is_incomplete = false;
+
+    h->reader->words = &c->words;
+    action_init(&a, n, h);
+    global_find(&a);
+    lives_sample(n, h, call);
+    h->reader->words = NULL;
+    tracer_queue_while(h->machine.tracer, may_queue(n) ? c->words.word : NULL, c->words.count);
+}
+
+enum session_next call_samples_hit(struct nodes *n, struct hit *h)
+{
+    struct call_samples *c = n->now->calls;
     if (c->has_exited || is_test_of_library(n))
         return SESSION_LEAVE;
     libc_calls_advance(&c->libc, h);
     const enum libc_call call = libc_call_at(&c->libc, h);
-    action_init(&a, n, h);
-    global_find(&a);
-    lives_sample(n, h, call);
+    if (tracer_hit_was_queued(h->machine.tracer))
+        lives_sample(n, h, call);
+    else
+        stop_sample(n, h, call);
     c->has_exited = call == LIBC_EXITS;
     return SESSION_GO_ON;
 }
@@ -273,7 +313,10 @@ static void life_end(struct nodes *n, struct life *l)
 {
     struct sample_draft *d = l->draft;
     const bool is_unfinished = d->settled.is_set && d->writers.count;
-    if (is_unfinished && (d->settled.is_contradicted || !d->was_sent))
+    const bool is_doubtful = is_unfinished && (d->settled.is_contradicted || !d->was_sent);
+    /* A client may be the same program, with the same global. */
+    const bool is_unused = d->settled.is_set && !d->is_identified && !l->term;
+    if (is_doubtful || is_unused)
         draft_withdraw(n, l, &d->settled);
     if (d->failures > 1) {
         nodes_note(n, "%s%.80s: %s", l->is_announced ? "the rest of " : "", l->process->node, d->failure.message);

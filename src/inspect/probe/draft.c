@@ -64,6 +64,7 @@ void draft_sample_keep(struct life *l)
 {
     struct sample_draft *d = l->draft;
     d->was_sent = false;
+    d->sleeps = 0;
     if (d->settled.is_set) {
         d->settled.is_contradicted |= d->latest.is_contradicted;
         return;

@@ -22,8 +22,10 @@ struct sample_draft {
     struct life_mark latest;  /* before the sample at hand */
     struct map writers;       /* the threads that may be making that change */
     bool was_sent;            /* The process has sent something since the latest change. */
+    unsigned sleeps;          /* of the writers since then */
     bool is_identified;
-    size_t failures; /* unreadable samples in a row, at sends */
+    bool is_readable; /* at its latest sample */
+    size_t failures;  /* unreadable samples in a row, at sends */
     struct drd_error failure;
 };
 

@@ -14,7 +14,8 @@ static const struct libc_function {
     bool has_descriptor; /* Its first argument may be a file. */
     const char *name[NAMES_MOST];
 } functions[] = {
-    {LIBC_SENDS, true, {"write", "writev", "send", "sendto", "sendmsg", "sendmmsg"}},
+    {LIBC_STORES, true, {"write", "writev"}},
+    {LIBC_SENDS, true, {"send", "sendto", "sendmsg", "sendmmsg"}},
     {LIBC_WAITS, true, {"read", "readv"}},
     {LIBC_WAITS,
      false,
@@ -69,12 +70,15 @@ static void switch_see(struct libc_calls *c, const struct trace_event *e)
     if (!is_in_call)
         map_put(&c->ran, c->previous_thread, c);
     c->previous_thread = (uint32_t)e->field[0];
+    c->has_threads = true;
 }
 
 void libc_calls_advance(struct libc_calls *c, const struct hit *h)
 {
-    map_fini(&c->ran);
-    map_fini(&c->ended);
+    if (c->has_threads) {
+        map_fini(&c->ran);
+        map_fini(&c->ended);
+    }
     for (; c->has_next && c->next.sequence < h->event; event_take(c)) {
         const struct trace_event *e = &c->next;
         descriptors_see(c->descriptors, e);
@@ -94,6 +98,8 @@ enum libc_call libc_call_at(const struct libc_calls *c, const struct hit *h)
 {
     assert(h->site >= c->sites.site && h->site < c->sites.site + c->functions);
     const struct libc_function *f = c->function[h->site - c->sites.site];
+    if (f->call == LIBC_SLEEPS && !c->has_threads)
+        return LIBC_WAITS;
     if (!f->has_descriptor)
         return f->call;
 
@@ -102,7 +108,9 @@ enum libc_call libc_call_at(const struct libc_calls *c, const struct hit *h)
     const struct open_file *file = descriptors_get(c->descriptors, user, fd);
     if (f->call == LIBC_WAITS)
         return file && file->kind == OPEN_FILE ? LIBC_LOADS : LIBC_WAITS;
-    if (!file || file->kind != OPEN_SOCKET)
+    if (!file || file->kind == OPEN_UNSEEN)
+        return f->call;
+    if (file->kind != OPEN_SOCKET)
         return LIBC_STORES;
     const bool may_be_syslog = file->family == AF_UNIX && file->is_datagram;
     return may_be_syslog ? LIBC_STORES : LIBC_SENDS;

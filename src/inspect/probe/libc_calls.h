@@ -8,7 +8,7 @@ enum libc_call {
     /* These may come in the middle of a change. */
     LIBC_LOADS,
     LIBC_STORES, /* to a file or to standard output */
-    LIBC_SLEEPS,
+    LIBC_SLEEPS, /* in a process with threads; otherwise a sleep is a wait */
     /* The thread has finished its change. */
     LIBC_SENDS,
     LIBC_WAITS, /* or receives */
@@ -30,6 +30,7 @@ struct libc_calls {
     struct map ended; /* the threads that have exited */
     uint32_t previous_thread;
     uint64_t previous_event;
+    bool has_threads;
 };
 
 void libc_calls_init(struct libc_calls *c, struct program *p, struct store *s, uint32_t process);

@@ -12,6 +12,7 @@
 #include "probe/sends.h"
 #include "probe/statements.h"
 #include "probe/table.h"
+#include "tracer/queue.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -350,6 +351,8 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
         return SESSION_GO_ON;
 
     action_init(&a, n, h);
+    if (n->now->calls) /* The place may change which nodes there are. */
+        tracer_queue_while(h->machine.tracer, NULL, 0);
     if (idle_hit_count(n)) {
         nodes_note(n, "the rest of %.80s: no node started or committed an entry in %d calls and returns",
                    h->process->node, IDLE_HITS);
@@ -402,6 +405,8 @@ static bool begin(void *context, struct session *s, struct program *program, con
     if (!b->file)
         return true;
 
+    if (b->calls)
+        session_await_libraries(s);
     b->reuse.kind = PLACE_REUSE;
     if (b->node_type)
         resolve_go_allocations(program, b->package, b->node_type->element, "", &b->reuse.sites);

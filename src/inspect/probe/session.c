@@ -39,6 +39,9 @@ struct session {
     struct tracer_point *place; /* of each point */
     size_t points, places;
     bool has_changed;
+    struct point *unloaded; /* Their code is not mapped yet. */
+    size_t unloaded_points;
+    uint64_t loaded; /* ld.so calls this address after it has mapped a library; 0: no point waits */
     uint64_t until;
     struct map returns; /* addresses that have a point: 1 + the number of calls that will return there */
     struct map added;   /* 1 + the event before which a call added such a point */
@@ -65,9 +68,35 @@ static void point_add(struct session *s, struct point point, struct tracer_point
     s->has_changed = true;
 }
 
+void session_await_libraries(struct session *s)
+{
+    struct sites found = {0};
+    symbols_resolve_libc(s->program, "_dl_debug_state", &found);
+    s->loaded = found.count ? found.site->address : 0;
+    if (s->loaded)
+        point_add(s, (struct point){0}, (struct tracer_point){.address = s->loaded});
+    sites_fini(&found);
+}
+
 void session_add(struct session *s, struct site *site, bool is_after, void *cookie)
 {
+    uint8_t byte;
+    if (s->loaded && !tracer_read(s->tracer, site->address, &byte, 1)) {
+        *ARRAY_ADD(s->unloaded, s->unloaded_points) = (struct point){site, is_after, cookie};
+        return;
+    }
     point_add(s, (struct point){site, is_after, .cookie = cookie}, (struct tracer_point){.address = site->address});
+}
+
+static void unloaded_retry(struct session *s)
+{
+    struct point *point = s->unloaded;
+    const size_t count = s->unloaded_points;
+    s->unloaded = NULL;
+    s->unloaded_points = 0;
+    for (size_t i = 0; i < count; i++)
+        session_add(s, point[i].site, point[i].is_after, point[i].cookie);
+    free(point);
 }
 
 void session_until(struct session *s, uint64_t event)
@@ -247,6 +276,8 @@ static enum session_next stop_handle(struct session *s, const struct store_proce
                     s->program,
                     .machine = {s->tracer, stop, 0}};
     reader_reset(&s->reader);
+    if (registers[RIP] == s->loaded)
+        unloaded_retry(s);
     if (s->client->counts_visits)
         h.visit = visit_count(&s->visits, (struct tracer_point){.address = registers[RIP]}, stop);
     enum session_next next = map_get(&s->returns, registers[RIP]) ? call_end(s, &h, e) : SESSION_GO_ON;
@@ -334,7 +365,9 @@ static void process_forget(struct session *s)
     free(s->place);
     s->point = NULL;
     s->place = NULL;
-    s->points = s->places = 0;
+    free(s->unloaded);
+    s->unloaded = NULL;
+    s->points = s->places = s->unloaded_points = s->loaded = 0;
 }
 
 static bool process_begin(struct session *s, const struct store_process *p, struct drd_error *e)

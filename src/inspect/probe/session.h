@@ -77,6 +77,9 @@ void session_add(struct session *s, struct site *site, bool is_after, void *cook
 /* Other paths may have led to a return address before the first call did. So its visits up to the next event have the
  * number 0, unless this has added it at the beginning. */
 void session_add_return(struct session *s, uint64_t address);
+/* Call this before session_add. A site in a library that dlopen(3) loads is then set after the loading, so that it can
+ * be a hook. It is lost if the program unloads that library. */
+void session_await_libraries(struct session *s);
 /* Leaves the process at this event. */
 void session_until(struct session *s, uint64_t event);
 

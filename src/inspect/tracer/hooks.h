@@ -24,7 +24,7 @@ struct hooks {
     size_t stubs;             /* A stub has its number in either area. */
     struct hooked_site *site; /* by address */
     size_t sites, site_room;
-    struct code_range *code; /* of the files that were mapped at the beginning, which stay mapped */
+    struct code_range *code; /* of the files that were mapped at the beginning, or when a site needed them */
     size_t codes;
     uint64_t begin; /* the pc at which the tracer detached */
 
@@ -33,6 +33,10 @@ struct hooks {
     uint64_t hits;           /* so far, with the muted ones */
     uint64_t *added_at;      /* for each point: how many hits came before it was set */
     size_t points, point_room;
+
+    uint64_t events;      /* the address of the shim's count, once it is known */
+    size_t queued, taken; /* hits that precede the stop at which the process waits */
+    bool has_ended;       /* That stop is the end, or the event `until`. */
 
     int heap; /* of the resident engine, or -1 */
 };
@@ -47,6 +51,9 @@ void stubs_plant_spares(struct tracer *t, const struct tracer_point *all, size_t
 void stubs_hide(const struct hooks *h, uint64_t address, uint8_t *bytes, size_t size);
 bool stubs_area_map(struct tracer *t, uint64_t from, uint64_t to); /* before the process continues */
 bool stubs_are_built(void);                                        /* Some builds of drd lack the code. */
+
+/* tracer_resident.c: where the process counts its events; 0 if that is not found. */
+uint64_t hooks_events_address(const struct tracer *t);
 
 /* ---- tracer_hooks.c ---- */
 

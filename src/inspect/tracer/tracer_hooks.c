@@ -3,21 +3,25 @@
  * memory.
  *
  * Whatever goes wrong, ptrace takes over at the latest hit. So ptrace alone reports divergences. */
+#include <assert.h>
 #include <fcntl.h>
 #include <linux/futex.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/ptrace.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
 #include "tracer/hooks.h"
+#include "tracer/queue.h"
 #include "trace/slow.h"
 #include "util/alloc.h"
 
 #define FLAG_TRAP UINT64_C(0x100)
+#define FIRST_ARGUMENT 5     /* rdi, as DWARF numbers it */
 #define LOOK_FOR_END 5000000 /* ns; the end of the process wakes no futex */
 
 /* A place that is found by processor time would move with the cost of the hooks. */
@@ -150,17 +154,53 @@ void hooks_mute(struct tracer *t, uint64_t address, bool is_muted)
     hook_slot_find(t->hooks->mailbox, address)->is_muted = sharers == 1;
 }
 
+void tracer_queue_allow(struct tracer *t, uint64_t address)
+{
+    struct hooks *h = t->hooks;
+    if (!h || slow_is_chosen(getenv(SLOW_VARIABLE), "reads"))
+        return;
+    h->events = h->events ?: hooks_events_address(t);
+    hook_slot_find(h->mailbox, address)->may_queue = true;
+}
+
+void tracer_queue_while(struct tracer *t, const struct hook_word *words, size_t count)
+{
+    struct hooks *h = t->hooks;
+    if (!h)
+        return;
+    assert(count <= HOOK_WORDS && !h->taken);
+    h->mailbox->events = words ? h->events : 0;
+    h->mailbox->words = count;
+    if (words)
+        memcpy(h->mailbox->word, words, count * sizeof *words);
+}
+
+bool tracer_hit_was_queued(const struct tracer *t)
+{
+    return t->hooks && t->hooks->taken;
+}
+
 /* ---- stops ---- */
 
-static void stop_begin(struct tracer *t, enum tracer_reason reason)
+static void stop_begin(struct tracer *t, enum tracer_reason reason, uint64_t event)
 {
-    const uint64_t event = tracee_events(t);
     const uint32_t thread = stream_index_turn(&t->index, event);
     t->reason = reason;
     t->stop = (struct tracer_stop){.reason = reason, .event = event, .thread = thread, .hit = t->hit, .what = ""};
     for (size_t i = t->index.threads; i-- > 0 && !t->stop.tid;) {
         if (t->index.thread[i].number == thread && t->index.thread[i].started <= event)
             t->stop.tid = t->index.thread[i].tid;
+    }
+}
+
+static void hit_begin(struct tracer *t, uint64_t pc, uint64_t event)
+{
+    ARRAY_GROW(t->hit, t->points, t->hit_room);
+    stop_begin(t, TRACER_HIT, event);
+    t->stop.registers.value[TRACER_PC] = pc;
+    for (size_t i = 0; i < t->points; i++) {
+        if (t->point[i].address == pc)
+            t->hit[t->stop.hits++] = i;
     }
 }
 
@@ -173,15 +213,10 @@ static void hit_take(struct tracer *t)
     h->hits += 1 + h->mailbox->muted_hits;
     h->mailbox->muted_hits = 0;
 
-    ARRAY_GROW(t->hit, t->points, t->hit_room);
-    stop_begin(t, TRACER_HIT);
+    hit_begin(t, h->pc, tracee_events(t));
     h->event = t->stop.event;
     hook_registers_export(f, h->pc, t->stop.registers.value);
     t->stop.registers.flags = f->flags & ~FLAG_TRAP;
-    for (size_t i = 0; i < t->points; i++) {
-        if (t->point[i].address == h->pc)
-            t->hit[t->stop.hits++] = i;
-    }
 }
 
 static enum hooks_outcome end_take(struct tracer *t, uint64_t until)
@@ -191,7 +226,7 @@ static enum hooks_outcome end_take(struct tracer *t, uint64_t until)
     const bool is_at_event = tracee_events(t) > until || state == REPLAY_STOPPED;
     if (!is_at_event && !is_complete && state != REPLAY_FINISHED)
         return HOOKS_GAVE_UP;
-    stop_begin(t, is_at_event ? TRACER_AT_EVENT : TRACER_END);
+    stop_begin(t, is_at_event ? TRACER_AT_EVENT : TRACER_END, tracee_events(t));
     t->is_over = true;
     return HOOKS_STOPPED;
 }
@@ -269,9 +304,25 @@ enum hooks_outcome hooks_await(struct tracer *t, uint64_t until, struct drd_erro
 
 enum hooks_outcome hooks_continue(struct tracer *t, uint64_t until, struct drd_error *e)
 {
-    const enum hooks_outcome outcome = hooks_await(t, until, e);
-    if (outcome != HOOKS_CALLED)
-        return outcome;
+    struct hooks *h = t->hooks;
+    if (!h->taken) {
+        const enum hooks_outcome outcome = hooks_await(t, until, e);
+        const uint64_t queued = __atomic_exchange_n(&h->mailbox->queued, 0, __ATOMIC_RELAXED);
+        h->queued = MIN(queued, HOOK_QUEUE);
+        h->has_ended = outcome == HOOKS_STOPPED;
+        if (outcome != HOOKS_CALLED && !(h->has_ended && h->queued))
+            return outcome;
+    }
+    if (h->taken < h->queued && h->mailbox->queue[h->taken].event <= until) {
+        const struct hook_queued_hit hit = h->mailbox->queue[h->taken++];
+        hit_begin(t, hit.site, hit.event);
+        t->stop.registers.value[FIRST_ARGUMENT] = hit.rdi;
+        return HOOKS_STOPPED;
+    }
+
+    h->taken = 0;
+    if (h->has_ended)
+        return end_take(t, until);
     hit_take(t);
     return HOOKS_STOPPED;
 }

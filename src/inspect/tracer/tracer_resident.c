@@ -39,17 +39,23 @@ static uint64_t header_find(const struct tracer *t)
     return address;
 }
 
+uint64_t hooks_events_address(const struct tracer *t)
+{
+    const uint64_t header = header_find(t);
+    return header ? header + offsetof(struct replay_file, events) : 0;
+}
+
 static bool start_write(struct tracer *t, const void *request, size_t request_size)
 {
     const struct stream_index *x = &t->index;
     const struct tracer_object *object;
-    const uint64_t header = header_find(t);
-    if (!header || !tracer_objects(t, &object))
+    const uint64_t events = hooks_events_address(t);
+    if (!events || !tracer_objects(t, &object))
         return false;
 
     const size_t size = sizeof(struct resident_start) + (1 + x->switches) * sizeof(struct resident_switch);
     struct resident_start *start = xcalloc(1, size);
-    start->events = header + offsetof(struct replay_file, events);
+    start->events = events;
     start->base = object->base;
     text_copy(object->file, start->program, sizeof start->program);
     start->switched[start->switches++].thread = x->thread[0].number;

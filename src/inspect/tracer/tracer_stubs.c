@@ -166,6 +166,25 @@ void stubs_hide(const struct hooks *h, uint64_t address, uint8_t *bytes, size_t 
     }
 }
 
+static void code_list(struct tracer *t)
+{
+    char line[PATH_MAX + 128];
+    snprintf(line, sizeof line, "/proc/%d/maps", (int)t->pid);
+    free(t->hooks->code);
+    t->hooks->code = NULL;
+    t->hooks->codes = 0;
+    FILE *maps = fopen(line, "re");
+    while (maps && fgets(line, sizeof line, maps)) {
+        char *rest;
+        const uint64_t from = strtoull(line, &rest, 16);
+        const uint64_t to = strtoull(rest + 1, &rest, 16);
+        if (!strncmp(rest, " r-xp", 5) && strchr(rest, '/'))
+            *ARRAY_ADD(t->hooks->code, t->hooks->codes) = (struct code_range){from, to};
+    }
+    if (maps)
+        fclose(maps);
+}
+
 /* Other code may be unmapped or rewritten, and a hook would get lost with it. */
 static bool is_lasting_code(const struct tracer *t, uint64_t address)
 {
@@ -213,6 +232,8 @@ bool stubs_plant(struct tracer *t, uint64_t address, const struct tracer_point *
         return true;
     if (at && address < h->site[at - 1].address + h->site[at - 1].length) /* It is under the jump of a prologue. */
         return false;
+    if (!is_lasting_code(t, address)) /* dlopen(3) may have loaded it since. */
+        code_list(t);
 
     uint8_t code[2 * INSTRUCTION_MOST] = {0};
     const bool is_possible = h->stubs < HOOK_SITES && address != h->begin && is_lasting_code(t, address) &&
@@ -277,22 +298,6 @@ void stubs_plant_spares(struct tracer *t, const struct tracer_point *all, size_t
 }
 
 /* ---- installing ---- */
-
-static void code_list(struct tracer *t)
-{
-    char line[PATH_MAX + 128];
-    snprintf(line, sizeof line, "/proc/%d/maps", (int)t->pid);
-    FILE *maps = fopen(line, "re");
-    while (maps && fgets(line, sizeof line, maps)) {
-        char *rest;
-        const uint64_t from = strtoull(line, &rest, 16);
-        const uint64_t to = strtoull(rest + 1, &rest, 16);
-        if (!strncmp(rest, " r-xp", 5) && strchr(rest, '/'))
-            *ARRAY_ADD(t->hooks->code, t->hooks->codes) = (struct code_range){from, to};
-    }
-    if (maps)
-        fclose(maps);
-}
 
 bool stubs_area_map(struct tracer *t, uint64_t from, uint64_t to)
 {

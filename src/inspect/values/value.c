@@ -6,6 +6,7 @@
 #include "store/mask.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "values/read_words.h"
 #include "values/rust_value.h"
 
 #define TEXT_MOST (16u << 20)
@@ -39,7 +40,7 @@ bool reader_fails(struct reader *r, enum problem problem, struct type *type)
     return false;
 }
 
-bool reader_fetch(struct reader *r, uint64_t address, void *to, size_t size)
+static bool lines_fetch(struct reader *r, uint64_t address, void *to, size_t size)
 {
     const uint64_t start = address - address % READER_LINE;
     /* Go's allocator puts objects at equal offsets in its spans, so the lowest bits alone would often collide. */
@@ -57,6 +58,14 @@ bool reader_fetch(struct reader *r, uint64_t address, void *to, size_t size)
         r->line_at[i] = r->read(r->context, start, r->line[i], READER_LINE) == READER_LINE ? start : 0;
     memcpy(to, r->line[i] + (address - start), size);
     return r->line_at[i] || reader_fails(r, PROBLEM_UNREADABLE, NULL);
+}
+
+bool reader_fetch(struct reader *r, uint64_t address, void *to, size_t size)
+{
+    const bool is_read = lines_fetch(r, address, to, size);
+    if (is_read && r->words)
+        read_words_add(r->words, address, to, size);
+    return is_read;
 }
 
 bool reader_word(struct reader *r, uint64_t address, uint64_t *word)

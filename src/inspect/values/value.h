@@ -38,6 +38,8 @@ struct reader {
     bool is_in_process;  /* The resident engine reads its own memory, and needs no copies of it. */
     bool is_uncached;    /* for tests: every read goes to the process, and every field is searched */
 
+    struct read_words *words; /* gets each read; may be NULL */
+
     enum problem problem;
     const char *problem_name;
     struct type *problem_type;

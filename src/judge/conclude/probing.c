@@ -145,12 +145,10 @@ static bool verifies_leader(const struct raft_model *m)
     return false;
 }
 
-/* Marks and printed lines show the state without a replay. A search has many passing runs, which an adapter checks. */
-static bool wants_c_library(const struct conclusion *c, struct store *s, unsigned wanted)
+/* Marks and printed lines show the state without a replay. */
+static bool wants_c_library(const struct conclusion *c, struct store *s)
 {
-    if (c->hint.has_marks || state_summary_load(s).has_facts || c->model->shared.processes)
-        return false;
-    return !c->hint.has_wire || conclusion_is_red(c) || !(wanted & CONCLUSION_QUIET);
+    return !c->hint.has_marks && !state_summary_load(s).has_facts && !c->model->shared.processes;
 }
 
 /* If the file cannot be applied, the run keeps its answer. Debug information may be installed later, and the run may
@@ -192,7 +190,7 @@ static bool shipped_extend(struct conclusion *c, struct probe_request r, unsigne
     if (is_probed && !probe_is_stale(&r))
         return false;
     const bool wants_files = is_probed || is_blind || has_tests || lacks_applies;
-    const bool wants_c = wants_c_library(c, r.store, wanted);
+    const bool wants_c = wants_c_library(c, r.store);
     if ((wants_files || wants_c) && probe_has_file(&r, PROBE_NEEDS_C_LIBRARY, NULL))
         return wants_c && c_library_extend(c, &r);
     if (!wants_files)

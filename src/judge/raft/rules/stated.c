@@ -331,12 +331,25 @@ static bool is_explained_better(const struct raft_model *m, const struct raft_br
     return false;
 }
 
+/* rules/log.c takes a former leader's own entry for one that it received, and stored wrongly. */
+static bool is_late_entry(const struct raft_model *m, const struct raft_break *other)
+{
+    if (other->class != RAFT_T11 || !m->node[other->at.node].is_sampled)
+        return false;
+    for (const struct raft_break *b = m->rule_break; b < m->rule_break + m->breaks; b++) {
+        if (b->class == RAFT_T18 && b->at.order == other->at.order)
+            return true;
+    }
+    return false;
+}
+
 static void finish(struct raft_model *m, void *state)
 {
     (void)state;
     for (size_t i = m->breaks; i-- > 0;) {
         struct raft_break *b = &m->rule_break[i];
-        if (strcmp(b->peer, OWN_ENTRY_KEY) == 0 && is_explained_better(m, b))
+        const bool is_superseded = strcmp(b->peer, OWN_ENTRY_KEY) == 0 && is_explained_better(m, b);
+        if (is_superseded || is_late_entry(m, b))
             memmove(b, b + 1, (--m->breaks - i) * sizeof *b);
     }
 }
