@@ -8,8 +8,10 @@
 #include "account/exit_groups.h"
 #include "cause/safety.h"
 #include "promise/promise.h"
+#include "question/odd_answer.h"
 #include "util/text.h"
 #include "why/anchors.h"
+#include "why/own_lines.h"
 
 #define MESSAGE_MOST 110 /* The title has two lines. */
 
@@ -142,6 +144,34 @@ static bool first_question_check(struct why *w, const struct conclusion *c, stru
     return p && c->failure.crash.process && end_answer(w, p, end->status, a, e);
 }
 
+static bool first_question_answers(struct why *w, const struct conclusion *c, struct why_answer *a)
+{
+    const struct failure_item *item = c->item ?: c->failure.item;
+    const struct odd_search search = {w->store, w->names.process, w->names.processes, c->moment.at.time,
+                                      item ? item->message : ""};
+    struct odd_answer odd;
+    if (!c->failure.failed || !odd_answer_find(&search, &odd))
+        return false;
+
+    w->is_wide = true; /* A test compares the nodes long after they have stored the value. */
+    struct why_graph *g = why_graph_at(w, odd.byte.process, odd.byte.event, &(struct drd_error){0});
+    if (!g)
+        return false;
+
+    char *text = text_visible(odd.text, strlen(odd.text), ODD_TEXT);
+    char *other = text_visible(odd.other_text, strlen(odd.other_text), ODD_TEXT);
+    snprintf(a->title, sizeof a->title, "%s answered \"%s\", but %s answered \"%s\"", odd.node, text, odd.other_node,
+             other);
+    free(text);
+    free(other);
+
+    const uint32_t label = links_written_label(g->graph, &odd.byte);
+    const uint32_t writer = LABEL_OP(label) ?: own_writer_line(g, &odd.byte).op;
+    if (writer)
+        why_trail(&(struct why_start){g, {label}, 1, writer, why_line_of(g, writer), .is_asked = true}, a);
+    return a->rows > 0;
+}
+
 void first_question_prepare(struct why *w, const struct conclusion *c)
 {
     const bool has_event = c->moment.source == MOMENT_CALL || c->moment.source == MOMENT_MESSAGE;
@@ -174,6 +204,7 @@ bool first_question_ask(struct why *w, const struct conclusion *c, enum question
     case OF_OPEN_STALL: return first_question_open_stall(w, c, a, e);
     case OF_OPERATION: return first_question_operation(w, &c->verdict, a, e);
     case OF_PROMISE: return first_question_promise(w, &c->verdict, a, e);
+    case OF_ANSWERS: return first_question_answers(w, c, a);
     case OF_NOTHING: break;
     }
     return false;
@@ -186,8 +217,8 @@ const enum question *questions_of_failure(const struct verdict *v)
 {
     static const enum question of_progress[] = {OF_EXIT, OF_STALL, OF_NOTHING};
     static const enum question of_promise[] = {OF_PROMISE, OF_NOTHING};
-    static const enum question of_command[] = {OF_CRASH, OF_EXIT,       OF_STALL,  OF_TICKS,
-                                               OF_CHECK, OF_OPEN_STALL, OF_NOTHING};
+    static const enum question of_command[] = {OF_CRASH, OF_EXIT,    OF_STALL,      OF_TICKS,
+                                               OF_CHECK, OF_ANSWERS, OF_OPEN_STALL, OF_NOTHING};
     static const enum question of_history[] = {OF_OPERATION, OF_CHECK, OF_NOTHING};
     if (v->checked)
         return of_history;

@@ -20,6 +20,7 @@ enum question {
     OF_OPEN_STALL, /* that lasted until the failure, without a link to it */
     OF_OPERATION,  /* the first that no order explains, in a history that the test checked */
     OF_PROMISE,    /* the write or the read of a broken promise */
+    OF_ANSWERS,    /* the node that answered a client differently from the other nodes */
 };
 
 /* The questions to try in turn, up to OF_NOTHING. The lists differ if the command's failure is below a violation. */
