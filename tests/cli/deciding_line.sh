@@ -47,7 +47,8 @@ on_the_wire() {
     jq -e ".diagnostic | (.commands[0].command | startswith(\"drd why\")) and any(.places[]; $3)" out >/dev/null ||
         wrong "$1: no place with $3, or no drd why"
 }
-on_the_wire T07a 'raft.commit = ' '.label | test("depended on this line, at n[0-9]@")'
+on_the_wire T07a 'commit_raise(' '.function == "commit_advance" and (.label | startswith("calls commit_raise"))'
+on_the_wire T13a . '.label | test("depended on this line, at n[0-9]@")'
 on_the_wire T06a . '.function == "term_follow" and (.label | test("turned away at"))'
 on_the_wire T17a prev_log_term '.function == "term_before"'
 

@@ -22,7 +22,7 @@ static void label_print(const char *name, uint32_t label)
 static void op_print(const struct graph *g, uint32_t number)
 {
     static const char *const kinds[] = {"constant", "move",  "compute", "select", "compare", "branch",
-                                        "call",     "enter", "return",  "copy",   "input"};
+                                        "call",     "enter", "return",  "copy",   "input",   "touch"};
     static const char *const flags[] = {"loads",   "stores",  "stack", "check", "doomed",
                                         "resumed", "DIFFERS", "cut",   "bytes"};
     const struct op *op = &g->op[number];

@@ -76,7 +76,7 @@ static const struct arrow {
     {"graph", "values code source probe tracer replay program store trace"},
     {"why", "steps fields values graph code source probe tracer replay program raft protocol flow store trace"},
     {"verdict", "steps diff history raft source probe waits incident failure protocol flow replay store trace"},
-    {"cause", "verdict why raft probe failure protocol replay program store trace"},
+    {"cause", "verdict why source raft probe failure protocol replay program store trace"},
     {"stall", "cause verdict raft incident protocol simulate store trace"},
     {"fingerprint", "stall cause verdict raft failure simulate store trace"},
     {"hang", "fingerprint stall cause verdict source waits incident replay store trace"},

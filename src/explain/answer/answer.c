@@ -43,6 +43,8 @@ static struct excerpt *cause_want(struct excerpts *all, struct verdict *v)
     const struct excerpt_visit visit = v->visit.process ? v->visit : at_event;
     struct excerpt *x = excerpts_want(all, EXCERPT_CAUSE, &v->frame[verdict_frame_first(v)], &visit);
     v->excerpt = x;
+    if (decision_second_place(v))
+        v->detail.excerpt = excerpts_want(all, EXCERPT_CALLER, decision_second_place(v), NULL);
     return x;
 }
 

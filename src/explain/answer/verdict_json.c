@@ -206,12 +206,12 @@ static void json_chain(struct json_writer *j, const struct verdict *v)
     jw_end(j);
 }
 
-static void json_frames(struct json_writer *j, const struct verdict *v)
+static void json_stack(struct json_writer *j, const char *key, const struct replay_frame *frame, size_t frames)
 {
     char offset[32];
-    jw_put_array(j, "frames");
-    for (size_t i = 0; i < v->frames; i++) {
-        const struct replay_frame *f = &v->frame[i];
+    jw_put_array(j, key);
+    for (size_t i = 0; i < frames; i++) {
+        const struct replay_frame *f = &frame[i];
         snprintf(offset, sizeof offset, "0x%lx", (unsigned long)f->offset);
         jw_object(j);
         jw_put_string(j, "function", f->function);
@@ -222,6 +222,13 @@ static void json_frames(struct json_writer *j, const struct verdict *v)
         jw_end(j);
     }
     jw_end(j);
+}
+
+static void json_frames(struct json_writer *j, const struct verdict *v)
+{
+    json_stack(j, "frames", v->frame, v->frames);
+    if (v->frames && v->detail.callees)
+        json_stack(j, "callees", v->detail.callee, v->detail.callees);
     jw_put_text(j, "frames_note", v->frames_note);
     jw_put_string(j, "frames_site", verdict_site_id(v));
 }

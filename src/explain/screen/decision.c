@@ -6,6 +6,7 @@
 #include "cause/safety.h"
 #include "proof/proof.h"
 #include "screen/parts.h"
+#include "util/text.h"
 #include "verdict/names.h"
 
 #define CALLERS_NAMED 2
@@ -34,11 +35,29 @@ static bool has_only_runtime_frames(const struct verdict *v)
     return true;
 }
 
+static void detail_describe(struct diagnostic *d, const struct verdict *v, const char *callers)
+{
+    const struct decision_detail *detail = &v->detail;
+    char callees[DIAGNOSTIC_TEXT] = "";
+    for (size_t i = 0; i < detail->callees; i++) {
+        const size_t used = strlen(callees);
+        snprintf(callees + used, sizeof callees - used, "%s%s", i ? " -> " : "", detail->callee[i].function);
+    }
+    if (detail->callees) {
+        const struct replay_frame *last = &detail->callee[detail->callees - 1];
+        diagnostic_place(d, v->frame, v->excerpt, "calls %s (%s:%u)", callees, text_base_name(last->file), last->line);
+    }
+    if (*callers && (detail->callees || v->place == PLACE_OF_TEST))
+        diagnostic_place(d, v->frame, v->excerpt, "called by %s", callers);
+    if (detail->relation)
+        diagnostic_place(d, &detail->related, detail->excerpt, "%s", decision_second_words(v));
+}
+
 /* A stack at a system call shows where the decision took effect, and not where it was made. */
 void decision_describe(struct diagnostic *d, const struct verdict *v)
 {
     const size_t first = verdict_frame_first(v);
-    if (!v->frames || (verdict_site_words(v) && has_only_runtime_frames(v)))
+    if (!verdict_has_place(v) || (verdict_site_words(v) && has_only_runtime_frames(v)))
         return;
 
     char callers[DIAGNOSTIC_TEXT] = "";
@@ -62,7 +81,7 @@ void decision_describe(struct diagnostic *d, const struct verdict *v)
         diagnostic_place(d, place, v->excerpt, "%s", decision_place_words(v->place));
     else if (!v->cause.rule_break)
         diagnostic_place(d, place, v->excerpt, "this write completed the violation; the bug may be earlier");
-    else if (caller)
+    else if (caller || v->detail.callees)
         diagnostic_place(d, place, v->excerpt, "%s", "");
     else if (!v->visit.process && v->acting != v->cause.rule_break->at.sequence)
         diagnostic_place(d, place, v->excerpt, "the node acted on its decision here; the bug may be elsewhere");
@@ -70,6 +89,7 @@ void decision_describe(struct diagnostic *d, const struct verdict *v)
         callers_describe(diagnostic_place(d, place, v->excerpt, "%s", ""), callers);
     if (caller)
         diagnostic_place(d, &caller->place, caller, "called from here");
+    detail_describe(d, v, callers);
 }
 
 static void evidence_describe(struct diagnostic *d, const struct verdict *v)

@@ -1,4 +1,5 @@
 /* What the first screen shows of the first answer of `drd why`. */
+#include "cause/decision.h"
 #include "question/first_answer.h"
 #include "screen/parts.h"
 #include "util/text.h"
@@ -39,7 +40,10 @@ void first_answer_describe(struct diagnostic *d, const struct verdict *v)
     const struct why_answer *a = &v->first_answer->answer;
     const struct verdict *safety = verdict_violation(v) ?: v;
     const bool is_rule_shown = safety->cause.rule_break && d->class == safety->cause.rule_break->class;
-    const bool has_start = question == OF_CRASH || (question == OF_RULE && is_rule_shown && safety->visit.process);
+    /* With the state of a node in C or C++, the decision has chosen its own second line. */
+    const bool is_complete = safety->detail.is_native && (safety->detail.relation || decision_is_probed(safety));
+    const bool wants_row = is_rule_shown && safety->visit.process && !is_complete;
+    const bool has_start = question == OF_CRASH || (question == OF_RULE && wants_row);
     const struct why_row *row = a->row;
     if (question == OF_LOSS && is_rule_shown && a->notes) {
         diagnostic_note(d, NOTE_HARM, "%s", a->note[0]);

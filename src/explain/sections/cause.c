@@ -112,6 +112,20 @@ static void stack_say(struct doc *d, const struct verdict *v, size_t first)
     }
 }
 
+static void detail_say(struct doc *d, const struct verdict *v)
+{
+    const struct replay_frame *second = decision_second_place(v);
+    for (size_t i = 0; i < v->detail.callees && &v->detail.callee[i] != second; i++) {
+        doc_line(d, "calls ");
+        frame_append(d, &v->detail.callee[i], true);
+    }
+    if (!second)
+        return;
+    doc_line(d, "%s: ", decision_second_words(v));
+    frame_append(d, second, true);
+    doc_excerpt(d, v->detail.excerpt);
+}
+
 void decision_source_section(struct doc *d, const struct verdict *v)
 {
     const size_t first = verdict_frame_first(v);
@@ -120,6 +134,8 @@ void decision_source_section(struct doc *d, const struct verdict *v)
         stack_say(d, v, first);
     if (v->frames && decision_place_words(v->place))
         doc_say(d, DOC_FAINT, NULL, "%s", decision_place_words(v->place));
+    if (v->frames)
+        detail_say(d, v);
     if (v->frames && v->is_print_stack)
         doc_say(d, DOC_FAINT, NULL, "The state was printed here. The node made its decision earlier.");
     else if (verdict_site_words(v))

@@ -282,7 +282,7 @@ static void locate(struct judged *j)
         stop_take(out, &located);
     }
     const struct replay_frame *f = &j->conclusion->verdict.frame[verdict_frame_first(&j->conclusion->verdict)];
-    if (!*f->function)
+    if (!*f->function || !verdict_has_place(&j->conclusion->verdict))
         return;
     if (f->line)
         snprintf(out->location, sizeof out->location, "%s  %.100s:%u", f->function, text_base_name(f->file), f->line);

@@ -13,6 +13,10 @@
 #define LABEL_CHOSEN 0x40000000u  /* A library chose this constant in a branch on that value. */
 #define LABEL_OP(label) ((label) & 0x3fffffffu)
 
+/* A tap with this register has no moment. It watches the aligned word at its address: see OP_TOUCH. */
+#define WATCH_REGISTER 0xfe
+#define WATCH_SIZE 8
+
 enum op_kind {
     OP_CONSTANT, /* an immediate, or the address of a global or a local */
     OP_MOVE,     /* from input[0]. A copy of several fields has one operation per field. */
@@ -36,6 +40,9 @@ enum op_kind {
     OP_COPY,
     /* A byte that a system call read, at offset `other` of its data. `event` is that call's. It has no instruction. */
     OP_INPUT,
+    /* A library accessed a watched word at `address`, which held `other` and now holds `value`. `control` is the
+     * OP_CALL. It has no instruction, and is no label. */
+    OP_TOUCH,
     OP_KINDS
 };
 

@@ -239,7 +239,10 @@ static __attribute__((noinline)) void loop(void)
         if (d->pc == stop && ++arrivals == w->stretch.arrivals)
             execute_stop(END_INTERRUPTED);
         arrive(d);
+        const bool is_watched = machine.has_watches && !d->number && d->memory_size && watch_begin(d);
         d = execute(d);
+        if (is_watched)
+            watch_end(machine.now);
     }
     stopped_by = END_PAUSE;
 }
@@ -293,8 +296,12 @@ static void finish(enum wire_end end)
 static void stretch_begin(void)
 {
     struct wire *w = machine.wire;
-    for (size_t i = 0; !machine.now && i < w->taps; i++)
-        text_at(w->tap[i].pc)->is_tapped = true;
+    for (size_t i = 0; !machine.now && i < w->taps; i++) {
+        if (w->tap[i].reg == WATCH_REGISTER)
+            watch_add(w->tap[i].address);
+        else
+            text_at(w->tap[i].pc)->is_tapped = true;
+    }
     if (machine.event != w->stretch.event)
         arrivals = 0;
     machine.is_go = w->is_go;

@@ -194,7 +194,7 @@ struct machine {
     struct decoded *now;
     uint64_t address; /* of its operand in memory */
     bool records;     /* It makes operations. */
-    bool is_go;
+    bool is_go, has_watches;
     uint32_t event, next_op;
     uint32_t made; /* the label of what is made from nothing, while no operations are made */
 };
@@ -247,6 +247,12 @@ unsigned field_size(const uint32_t *label, unsigned most); /* How many of these 
 void ops_move(struct cell *value, unsigned size, enum op_flag how, uint64_t address);
 void ops_copy(struct cell *value, unsigned size, uint64_t address, uint32_t pointer); /* A library stores it. */
 void ops_input(const struct wire_change *change);
+
+/* ---- watch.c ---- */
+
+void watch_add(uint64_t address);
+bool watch_begin(const struct decoded *d); /* before an instruction of a library; true: watch_end must follow it */
+void watch_end(const struct decoded *d);
 
 /* ---- control.c ---- */
 

@@ -1,9 +1,14 @@
 #include "probe/origins.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "probe/nodes.h"
 #include "util/alloc.h"
+
+#define NOTED_BYTES 128 /* of one read; a deque has 80 */
+#define ENTRY_WORDS                                                                                                    \
+    6 /* The last reads lead from the container to the term. Earlier ones are the same for all entries. */
 
 /* ---- fields ---- */
 
@@ -59,6 +64,116 @@ uint64_t origin_key(const struct raft_fact *f, uint64_t value[ANCHOR_FIELDS])
     const uint64_t part[] = {f->kind, m && m->pre_vote, map_text_key(origin_peer(f)),
                              map_key(value, ANCHOR_FIELDS * sizeof *value)};
     return map_key(part, sizeof part);
+}
+
+/* ---- words ---- */
+
+struct noting {
+    struct origins *origins;
+    struct reader *plain;
+    enum anchor_field field;
+    size_t first; /* of this field's words */
+};
+
+static bool has_words(const struct action *a)
+{
+    return !a->hit->program->go && !dwarf_site_is_rust(a->hit->site);
+}
+
+static void word_add(const struct noting *n, uint64_t address, uint64_t size)
+{
+    struct origins *o = n->origins;
+    for (size_t i = n->first; i < o->bytes; i++) {
+        if (o->byte[i].address == address && o->byte[i].size >= size)
+            return;
+    }
+    *ARRAY_ADD(o->byte, o->bytes) = (struct origin_byte){n->field, ORIGIN_IN_MEMORY, address, .size = size};
+}
+
+static size_t noting_read(void *context, uint64_t address, void *to, size_t size)
+{
+    const struct noting *n = context;
+    for (uint64_t at = address, end = address + MIN(size, NOTED_BYTES), part; at < end; at += part) {
+        part = MIN(end - at, ORIGIN_WORD - at % ORIGIN_WORD);
+        word_add(n, at, part);
+    }
+    return reader_read(n->plain, address, to, size) ? size : 0;
+}
+
+/* Reads a number, a name, or the length of a list. */
+static void value_touch(struct action *a, const struct expr *x)
+{
+    struct reader *r = a->hit->reader;
+    struct value v;
+    char name[RAFT_NODE_NAME];
+    uint64_t length;
+    if (!x || !expr_eval(x, r, &a->scope, &v))
+        return;
+    if (value_is_text(v) || !value_length(r, v, &length))
+        action_name(a, x, name);
+}
+
+static bool statement_touch(struct action *a, const struct statement *s, void *context)
+{
+    (void)context;
+    value_touch(a, s->value[0]);
+    value_touch(a, s->value[1]);
+    return true;
+}
+
+/* Reads a field again, with a reader that notes each address. */
+static void words_add(struct origins *o, const struct action *a, enum anchor_field field, enum probe_word word)
+{
+    struct noting noting = {o, a->hit->reader, field, o->bytes};
+    struct reader *r = xcalloc(1, sizeof *r);
+    r->types = noting.plain->types;
+    r->read = noting_read;
+    r->context = &noting;
+    r->is_uncached = true;
+
+    struct action again = *a;
+    again.scope.context = &again;
+    a->hit->reader = r;
+    if (word == WORD_entry)
+        value_touch(&again, a->statement->value[1]);
+    else
+        node_each(&again, word, statement_touch, NULL);
+    a->hit->reader = noting.plain;
+    reader_reset(r);
+    free(r);
+}
+
+static void node_words_add(struct origins *all, const struct action *a, struct origin *o)
+{
+    o->first_word = all->bytes;
+    words_add(all, a, ANCHOR_TERM, WORD_term);
+    words_add(all, a, ANCHOR_TERM, WORD_highest_term);
+    words_add(all, a, ANCHOR_VOTE, WORD_vote);
+    words_add(all, a, ANCHOR_ROLE, WORD_role);
+    words_add(all, a, ANCHOR_COMMIT, WORD_commit);
+    words_add(all, a, ANCHOR_SNAPSHOT, WORD_snapshot);
+    words_add(all, a, ANCHOR_LOG, WORD_log);
+    words_add(all, a, ANCHOR_LOG, WORD_last);
+    words_add(all, a, ANCHOR_MEMBERS, WORD_members);
+    o->words = all->bytes - o->first_word;
+
+    const struct origin *previous = all->count ? &all->item[all->count - 1] : NULL;
+    const bool may_share = previous && o->words && previous->words == o->words;
+    if (may_share &&
+        !memcmp(all->byte + previous->first_word, all->byte + o->first_word, o->words * sizeof *all->byte)) {
+        all->bytes = o->first_word;
+        o->first_word = previous->first_word;
+    }
+}
+
+static void entry_words_add(struct origins *o, const struct action *a)
+{
+    const size_t first = o->bytes;
+    words_add(o, a, ANCHOR_ENTRY_TERM, WORD_entry);
+    if (o->bytes - first > ENTRY_WORDS) {
+        memmove(o->byte + first, o->byte + o->bytes - ENTRY_WORDS, ENTRY_WORDS * sizeof *o->byte);
+        o->bytes = first + ENTRY_WORDS;
+    }
 }
 
 /* ---- bytes ---- */
@@ -122,6 +237,10 @@ void origins_entry_add(struct origins *o, struct action *a, const struct raft_en
         if (value_element(r, v, i, &element))
             memory_add(o, ANCHOR_DATA, element.address);
     }
+    if (has_words(a))
+        entry_words_add(o, a);
+    if (has_words(a) && o->entry_bytes + o->bytes - first > ORIGIN_ENTRY_BYTES) /* New entries are read last. */
+        o->entry_bytes = 0;
     for (size_t i = first; i < o->bytes && o->entry_bytes < ORIGIN_ENTRY_BYTES; i++) {
         o->byte[i].entry = e->index;
         o->entry_byte[o->entry_bytes++] = o->byte[i];
@@ -207,5 +326,7 @@ void origins_fact_add(struct origins *out, struct action *a, const struct raft_f
             *ARRAY_ADD(out->byte, out->bytes) = out->entry_byte[i];
     }
     o.bytes = out->bytes - o.first_byte;
+    if (has_words(a))
+        node_words_add(out, a, &o);
     *ARRAY_ADD(out->item, out->count) = o;
 }

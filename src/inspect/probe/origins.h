@@ -5,6 +5,7 @@
 #include "probe/probe.h"
 
 #define ORIGIN_IN_MEMORY UINT32_MAX
+#define ORIGIN_WORD 8
 #define ORIGIN_RETURNS 256
 #define ORIGIN_ENTRY_BYTES 1024 /* of one hit; a batch of 64 entries has 256 */
 
@@ -19,6 +20,7 @@ enum anchor_field {
     ANCHOR_APPLIED,
     ANCHOR_SNAPSHOT,
     ANCHOR_LOG,
+    ANCHOR_MEMBERS,
     /* of a message */
     ANCHOR_TYPE,
     ANCHOR_PEER,
@@ -38,6 +40,7 @@ struct origin_byte {
     uint32_t reg; /* as DWARF numbers it, or ORIGIN_IN_MEMORY */
     uint64_t address;
     uint64_t entry; /* the index of the entry that has the field; else 0 */
+    uint64_t size;  /* Not 0: this is a word that the probe read, of up to ORIGIN_WORD bytes (why/state_words.h). */
 };
 
 struct origin {
@@ -55,6 +58,7 @@ struct origin {
     bool is_entry, is_return; /* of a function */
     bool is_sampled;          /* The node may have made the change long before the visit. */
     size_t first_byte, bytes;
+    size_t first_word, words; /* of all fields of a node in C or C++; they are among the bytes too */
 };
 
 struct origins {

@@ -24,7 +24,9 @@ static void replay(struct nodes n, const bool *wanted)
     for (size_t i = 0; i < all->count; i++) {
         struct origin o = all->item[i];
         const bool has_bytes = o.first_byte <= all->bytes && o.bytes <= all->bytes - o.first_byte;
-        if (!has_bytes || o.type > RAFT_CLIENT_RESULT || o.self >= n.facts || !nodes_fact_is_kept(&n, o.self))
+        const bool has_words = o.first_word <= all->bytes && o.words <= all->bytes - o.first_word;
+        if (!has_bytes || !has_words || o.type > RAFT_CLIENT_RESULT || o.self >= n.facts ||
+            !nodes_fact_is_kept(&n, o.self))
             continue;
         const struct life *life = n.fact[o.self].life;
         o.self = map_text_key((life->moved_from ?: life)->id);

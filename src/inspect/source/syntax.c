@@ -418,3 +418,10 @@ void syntax_lines_choose(struct excerpt *x, const char *text)
         text_copy(l->text, out->text + blanks, sizeof out->text - blanks);
     }
 }
+
+bool syntax_is_c_file(const char *path)
+{
+    static const char *const endings[] = {".c",   ".cc",  ".cpp", ".cxx", ".C",   ".h",   ".hh",
+                                          ".hpp", ".hxx", ".inl", ".ipp", ".tcc", ".tpp", NULL};
+    return text_ends_any(path, endings);
+}

@@ -35,5 +35,6 @@ bool syntax_is_iteration(const char *line); /* a loop with a counter, or over a 
 
 /* Chooses the lines of a file's text that explain the excerpt's place, and fills in `line` and `lines`. */
 void syntax_lines_choose(struct excerpt *x, const char *text);
+bool syntax_is_c_file(const char *path); /* or C++ */
 
 #endif

@@ -1,7 +1,9 @@
 #include "cause/decision.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "cause/rule_question.h"
 #include "probe/probe.h"
@@ -18,6 +20,7 @@
 #define BRIEF_EVENTS 2000 /* The first rows are close to the fact, and each event costs up to 0.3 ms. */
 #define OLD_KINDS 6       /* of decisions, in the keys of earlier releases */
 #define OLD_LOSSES 4
+#define OLD_PLACES 3
 
 static bool is_probed_cluster(const struct verdict *v, size_t cluster)
 {
@@ -77,10 +80,15 @@ struct why decision_why(const struct verdict *v, struct store *s)
         s, {v->model, v->process, v->processes}, .events = BRIEF_EVENTS, .is_implicit = true, .is_brief = true};
 }
 
+static struct tracer_visit visit_of(const struct why_graph *g, uint32_t op)
+{
+    const struct why_point p = why_point_of(g->graph, op);
+    return (struct tracer_visit){{.address = p.pc}, p.pc, p.event, p.visit};
+}
+
 size_t decision_frames(const struct why_graph *g, uint32_t op, struct replay_frame *out, struct tracer_visit *visit)
 {
     const struct program *program = code_program(g->graph->code);
-    const struct why_point p = why_point_of(g->graph, op);
     const size_t frames = why_frames(g, op, out, FRAMES_MAX);
     struct calls calls;
     calls_at(g->graph, op, &calls);
@@ -92,7 +100,7 @@ size_t decision_frames(const struct why_graph *g, uint32_t op, struct replay_fra
         text_copy(text_base_name(file->path), out[i].object, sizeof out[i].object);
         out[i].offset = pc - file->base;
     }
-    *visit = (struct tracer_visit){{.address = p.pc}, p.pc, p.event, p.visit};
+    *visit = visit_of(g, op);
     return frames;
 }
 
@@ -128,7 +136,31 @@ static void visit_set(struct verdict *v, uint32_t process, struct tracer_visit a
     v->visit = (struct excerpt_visit){process, .event = at.event, {.address = at.pc}, at.number, at.pc};
 }
 
-/* A statement that only shows the result says less than the stack of the system call, if the fact has one. */
+static struct rule_place lost_change_place(struct why_start *start, const struct fact_anchor *lost)
+{
+    const bool is_native = lost->origin && lost->origin->words && lost->origin->is_sampled;
+    bool is_made = false;
+    struct rule_place place = {.op = anchors_start(start, lost, origin_field(lost->kind), 0, &is_made)};
+    if (is_native && is_made)
+        place = native_write_place(start, lost, origin_field(lost->kind), place.op, RAFT_T00);
+    return (struct rule_place){place.op, place.callees, is_made ? PLACE_OF_LOST_CHANGE : PLACE_NEAR_DECISION,
+                               .is_native = is_native};
+}
+
+/* Moves the innermost frames out of the stack. If there are too many, those just above the write are left out. */
+static void callees_split(struct verdict *v, size_t callees)
+{
+    struct decision_detail *d = &v->detail;
+    assert(callees < v->frames);
+    d->callees = MIN(callees, DECISION_CALLEES);
+    for (size_t i = 0; i < d->callees; i++)
+        d->callee[i] = v->frame[i + 1 < d->callees ? callees - 1 - i : 0];
+    v->frames -= callees;
+    memmove(v->frame, v->frame + callees, v->frames * sizeof *v->frame);
+}
+
+/* A statement that only shows the result says less than the stack of the system call, if the fact has one. In C and C++
+ * it is an encoder or the point of a sample. */
 static bool statement_find(struct verdict *v, struct why *w)
 {
     const struct raft_break *b = v->cause.rule_break;
@@ -136,15 +168,25 @@ static bool statement_find(struct verdict *v, struct why *w)
     struct drd_error ignored = {0};
     struct why_start start = {0};
     struct tracer_visit visit;
-    bool is_made = false;
     lost = lost ? anchors_find(w, &lost->at, &start.graph, &ignored) : NULL;
-    const uint32_t op = lost ? anchors_start(&start, lost, origin_field(lost->kind), 0, &is_made)
-                             : first_question_rule_start(w, v, &start, &is_made, &ignored);
-    if (!op || (!is_made && !decision_is_probed(v)) ||
-        !(v->frames = decision_frames(start.graph, op, v->frame, &visit)))
+    const struct rule_place place =
+        lost ? lost_change_place(&start, lost) : first_question_rule_start(w, v, &start, &ignored);
+    const bool accepts_near = decision_is_probed(v) && !place.is_native;
+    v->detail = (struct decision_detail){.is_native = place.is_native};
+    if (!place.op || (place.kind == PLACE_NEAR_DECISION && !accepts_near))
         return false;
-    v->place = !is_made ? PLACE_NEAR_DECISION : lost ? PLACE_OF_LOST_CHANGE : PLACE_OF_DECISION;
-    visit_set(v, start.graph->graph->process, visit);
+    const size_t frames = decision_frames(start.graph, place.op, v->frame, &visit);
+    if (frames <= place.callees)
+        return false;
+
+    v->frames = frames;
+    v->place = place.kind;
+    callees_split(v, place.callees);
+    v->detail.relation = place.relation;
+    if (place.relation)
+        v->detail.related =
+            replay_frame_at(place.related.line->function, place.related.line->file, place.related.line->line);
+    visit_set(v, start.graph->graph->process, place.callees ? visit_of(start.graph, start.statement) : visit);
     return true;
 }
 
@@ -155,12 +197,19 @@ static uint64_t stack_key(const uint64_t *part, size_t size)
     return map_key(part, size) | UINT64_C(1) << 63;
 }
 
+/* The callees and the related line follow the stack. */
 static void stack_store(const struct verdict *v, struct stack *s)
 {
-    for (s->frames = 0; s->frames < v->frames; s->frames++)
+    const struct decision_detail *d = &v->detail;
+    const size_t room = FRAMES_MAX - d->callees - (d->relation != RELATED_NOTHING);
+    for (s->frames = 0; s->frames < MIN(v->frames, room); s->frames++)
         s->frame[s->frames].frame = v->frame[s->frames];
-    snprintf(s->note, sizeof s->note, "%x %x %" PRIx64 " %" PRIx64 " %zx", v->place, v->visit.process,
-             v->visit.anchor_pc, v->visit.event, v->visit.anchor_number);
+    for (size_t i = 0; i < d->callees; i++)
+        s->frame[s->frames++].frame = d->callee[i];
+    if (d->relation)
+        s->frame[s->frames++].frame = d->related;
+    snprintf(s->note, sizeof s->note, "%x %x %" PRIx64 " %" PRIx64 " %zx %x %zx %x", v->place, v->visit.process,
+             v->visit.anchor_pc, v->visit.event, v->visit.anchor_number, d->is_native, d->callees, d->relation);
     kept_write(s);
 }
 
@@ -173,13 +222,22 @@ static bool stack_load(struct verdict *v, struct stack *s, uint64_t key)
     return v->frames > 0;
 }
 
-static void visit_parse(struct verdict *v, char *note)
+static void note_parse(struct verdict *v, char *note)
 {
-    uint64_t n[5];
+    uint64_t n[8];
     for (size_t i = 0; i < sizeof n / sizeof *n; i++)
         n[i] = strtoull(note, &note, 16);
     v->place = (enum decision_place)(n[0] % DECISION_PLACES);
     visit_set(v, (uint32_t)n[1], (struct tracer_visit){.pc = n[2], n[3], n[4]});
+
+    struct decision_detail *d = &v->detail;
+    *d = (struct decision_detail){n[5] != 0, .callees = n[6], (enum decision_relation)(n[7] % DECISION_RELATIONS)};
+    if (d->callees > DECISION_CALLEES || d->callees + (d->relation != RELATED_NOTHING) >= v->frames)
+        *d = (struct decision_detail){0};
+    if (d->relation)
+        d->related = v->frame[--v->frames];
+    v->frames -= d->callees;
+    memcpy(d->callee, v->frame + v->frames, d->callees * sizeof *d->callee);
 }
 
 /* Earlier releases had other keys, and the program of such a run may be gone. */
@@ -189,7 +247,7 @@ static void old_stack_load(struct verdict *v, struct stack *s, const struct raft
     const uint64_t value = !b ? 0 : b->spoils == RAFT_SPOILS_ELECTION ? b->term : b->index;
     const uint64_t id = decision_is_probed(v) ? map_text_key(v->model->node[at->node].id) : 0;
     for (unsigned kind = 0; kind < OLD_KINDS && !v->frames; kind++) {
-        for (unsigned i = 0; id && i < OLD_LOSSES * DECISION_PLACES && !v->frames; i++) {
+        for (unsigned i = 0; id && i < OLD_LOSSES * OLD_PLACES && !v->frames; i++) {
             const uint64_t part[] = {at->sequence, at->order, kind, i % OLD_LOSSES, value, id, i / OLD_LOSSES};
             if (stack_load(v, s, stack_key(part, sizeof part)))
                 v->place = i / OLD_LOSSES;
@@ -223,7 +281,7 @@ bool decision_source(struct verdict *v, struct store *s, struct why *w)
     const bool is_final = decision_is_probed(v) || is_send_of_library(v, s, at);
     const bool may_ask = store_has(s, STORE_STREAMS) && (is_final || !has_stack_at_event(stack, at->sequence));
     if (stack_load(v, stack, stack_key(part, sizeof part)))
-        visit_parse(v, stack->note);
+        note_parse(v, stack->note);
     else if (may_ask && statement_find(v, w ?: &own))
         stack_store(v, stack);
     else
@@ -238,7 +296,7 @@ bool decision_source(struct verdict *v, struct store *s, struct why *w)
 const struct replay_frame *decision_caller(const struct verdict *v)
 {
     const size_t next = verdict_frame_first(v) + 1;
-    if (!decision_is_probed(v) || v->place == PLACE_NEAR_DECISION || next >= v->frames)
+    if (!decision_is_probed(v) || v->detail.is_native || v->place == PLACE_NEAR_DECISION || next >= v->frames)
         return NULL;
     const struct replay_frame *f = &v->frame[next];
     const enum code_owner owner = program_owner(NULL, f->file, f->function);
@@ -246,11 +304,33 @@ const struct replay_frame *decision_caller(const struct verdict *v)
     return (owner == CODE_PROJECT || owner == CODE_DEPENDENCY) && !is_recursion ? f : NULL;
 }
 
+const struct replay_frame *decision_second_place(const struct verdict *v)
+{
+    const struct decision_detail *d = &v->detail;
+    if (d->relation)
+        return &d->related;
+    return d->callees ? &d->callee[d->callees - 1] : NULL;
+}
+
+const char *decision_second_words(const struct verdict *v)
+{
+    static const char *const words[DECISION_RELATIONS] = {
+        [RELATED_HELPER] = "the decision used the result of this function",
+        [RELATED_VOTE] = "the node had already voted in this term, and changed its vote here",
+        [RELATED_THREAD] = "another thread had changed the term here, but not yet the role",
+    };
+    static const char *const of_callee[DECISION_PLACES] = {
+        [PLACE_OF_TEST] = "the test", [PLACE_OF_MESSAGE] = "the value"};
+    return words[v->detail.relation] ?: of_callee[v->place] ?: "the write";
+}
+
 const char *decision_place_words(enum decision_place place)
 {
     static const char *const words[DECISION_PLACES] = {
         [PLACE_OF_LOST_CHANGE] = "the node lost this change at its restart",
         [PLACE_NEAR_DECISION] = "DRD saw the decision here; the bug may be in another line",
+        [PLACE_OF_TEST] = "the node tested the message here; the test may be wrong or incomplete",
+        [PLACE_OF_MESSAGE] = "the message got its value here",
     };
     return words[place];
 }

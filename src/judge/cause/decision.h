@@ -21,6 +21,9 @@ char *decision_sentence(const struct verdict *v);
 bool decision_is_probed(const struct verdict *v);
 /* The frame that called the function of such a decision. NULL if that is the language's library. */
 const struct replay_frame *decision_caller(const struct verdict *v);
+/* In C and C++: the related line, or else the write that a callee made. May be NULL. */
+const struct replay_frame *decision_second_place(const struct verdict *v);
+const char *decision_second_words(const struct verdict *v);
 /* What a reader must know about the place. NULL if it is the decision itself. */
 const char *decision_place_words(enum decision_place place);
 

@@ -5,6 +5,7 @@
 #include "cause/decision.h"
 #include "cause/rule_question.h"
 #include "probe/layout.h"
+#include "source/syntax.h"
 #include "util/text.h"
 #include "why/not.h"
 
@@ -54,10 +55,10 @@ static struct wrong_field wrong_field_of(const struct raft_break *b)
     }
     const bool has_won = b->class == RAFT_T02 || b->class == RAFT_T16 || b->class == RAFT_T19;
     switch (b->spoils) {
-    case RAFT_SPOILS_ELECTION: return (struct wrong_field){.field = has_won ? ANCHOR_ROLE : ANCHOR_VOTE};
-    case RAFT_SPOILS_COMMIT: return (struct wrong_field){.field = ANCHOR_COMMIT};
-    case RAFT_SPOILS_LOG: return (struct wrong_field){.field = ANCHOR_LOG};
-    default: return (struct wrong_field){.field = NO_FIELD};
+    case RAFT_SPOILS_ELECTION: return (struct wrong_field){b->class, .field = has_won ? ANCHOR_ROLE : ANCHOR_VOTE};
+    case RAFT_SPOILS_COMMIT: return (struct wrong_field){b->class, .field = ANCHOR_COMMIT};
+    case RAFT_SPOILS_LOG: return (struct wrong_field){b->class, .field = ANCHOR_LOG};
+    default: return (struct wrong_field){b->class, .field = NO_FIELD};
     }
 }
 
@@ -176,20 +177,59 @@ static uint32_t named_write_find(struct why_graph *g, const struct fact_anchor *
 
 /* ---- the question ---- */
 
-uint32_t first_question_rule_start(struct why *w, const struct verdict *v, struct why_start *out, bool *is_made,
-                                   struct drd_error *e)
+/* A mark, or a probe's place that reports a fact itself, is where its author saw the decision. */
+static bool is_native(const struct why_graph *g, const struct fact_anchor *f)
+{
+    if (f->source == ANCHOR_OF_MARK || (f->origin && !f->origin->is_sampled))
+        return false;
+    if (f->origin)
+        return f->origin->words > 0;
+    const struct code_line *line = why_line_of(g, op_last_before(g->graph, f->at.sequence));
+    return state_origin(g, f) || (line && syntax_is_c_file(line->file));
+}
+
+/* The store in memory that a sample or a file shows; or 0. */
+static uint32_t native_change(struct why_graph *g, const struct fact_anchor *f)
+{
+    bool is_made = false;
+    if (f->origin)
+        return state_change(g, f);
+    if (f->source != ANCHOR_OF_WRITE)
+        return 0;
+    const uint32_t op = anchors_start(&(struct why_start){.graph = g}, f, origin_field(f->kind), 0, &is_made);
+    return is_made ? op : 0;
+}
+
+static struct rule_place native_place(struct why_start *out, const struct fact_anchor *f, struct wrong_field wrong,
+                                      uint64_t index)
+{
+    const enum anchor_field shown = state_field(f->kind);
+    const uint32_t change = native_change(out->graph, f);
+    const bool is_wrong_change = change && f->origin && (shown == wrong.field || shown == ANCHOR_MEMBERS);
+    if (!wrong.is_sent && (!is_wrong_change || wrong.class == RAFT_T17)) {
+        const struct rule_place in_step = native_step_place(out, f, wrong.field, wrong.class);
+        if (in_step.op)
+            return in_step;
+    }
+    if (change)
+        return native_write_place(out, f, shown, change, wrong.class);
+    return native_message_place(out, f, field_in(f, wrong), index);
+}
+
+struct rule_place first_question_rule_start(struct why *w, const struct verdict *v, struct why_start *out,
+                                            struct drd_error *e)
 {
     const struct raft_break *b = v->cause.rule_break;
     const struct raft_witness *at = decision_witness(v);
     *out = (struct why_start){0};
     if (!at || (b && b->unrecorded))
-        return 0;
+        return (struct rule_place){0};
 
     const struct step_at place = {at->process, .sequence = at->sequence, .order = at->order};
     const struct wrong_field wrong = b ? wrong_field_of(b) : (struct wrong_field){.field = NO_FIELD};
     const struct fact_anchor *f = anchors_find(w, &place, &out->graph, e);
     if (!f)
-        return 0;
+        return (struct rule_place){0};
 
     const struct fact_anchor *seen = f;
     f = b ? fact_choose(out->graph, f, b, wrong) : f;
@@ -198,12 +238,25 @@ uint32_t first_question_rule_start(struct why *w, const struct verdict *v, struc
         write = named_write_find(out->graph, f->type ? seen : f, b, wrong.field);
     else if (f->kind == RAFT_FACT_SENT && f->moment.next && wrong.field == ANCHOR_ROLE)
         write = anchors_last_write(out->graph, f->node, ANCHOR_ROLE, f->moment.next - 1);
-    *is_made = write != 0;
+
+    const uint64_t index = b ? b->index : 0;
+    const bool is_c = is_native(out->graph, f);
+    struct rule_place found = {0};
+    if (is_c)
+        found =
+            write ? native_write_place(out, f, wrong.field, write, wrong.class) : native_place(out, f, wrong, index);
+    found.is_native = is_c;
+    if (found.op)
+        return found;
+
+    /* A trail may begin at a line that is no place for the first screen. */
+    bool is_made = write != 0;
     if (write)
-        return anchors_write_start(out, write, wrong.field);
-    if (f->kind == RAFT_FACT_RECEIVED && !f->origin)
-        return 0;
-    return anchors_start(out, f, field_in(f, wrong), b ? b->index : 0, is_made);
+        found.op = anchors_write_start(out, write, wrong.field);
+    else if (f->kind != RAFT_FACT_RECEIVED || f->origin)
+        found.op = anchors_start(out, f, field_in(f, wrong), index, &is_made);
+    found.kind = is_made && !is_c ? PLACE_OF_DECISION : PLACE_NEAR_DECISION;
+    return found;
 }
 
 /* A leader that ignores a higher term has made nothing. */
@@ -220,11 +273,10 @@ static bool omission_answer(struct why *w, const struct raft_break *b, struct wh
 bool first_question_rule(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e)
 {
     struct why_start start;
-    bool is_made;
     if (v->cause.rule_break && text_is(v->cause.rule_break->shape, "led-on") &&
         omission_answer(w, v->cause.rule_break, a))
         return true;
-    if (!first_question_rule_start(w, v, &start, &is_made, e))
+    if (!first_question_rule_start(w, v, &start, e).op)
         return false;
 
     char *says = decision_sentence(v);

@@ -2,13 +2,14 @@
 #ifndef DRD_CAUSE_RULE_QUESTION_H
 #define DRD_CAUSE_RULE_QUESTION_H
 
+#include "cause/native_place.h"
 #include "verdict/conclusion.h"
 #include "why/why.h"
 
 /* Sets the title. False without an error: the run has no broken rule. */
 bool first_question_rule(struct why *w, const struct verdict *v, struct why_answer *a, struct drd_error *e);
-/* The start of first_question_rule. Returns what anchors_start does. */
-uint32_t first_question_rule_start(struct why *w, const struct verdict *v, struct why_start *out, bool *is_made,
-                                   struct drd_error *e);
+/* The start of first_question_rule. */
+struct rule_place first_question_rule_start(struct why *w, const struct verdict *v, struct why_start *out,
+                                            struct drd_error *e);
 
 #endif

@@ -1,6 +1,7 @@
 /* SOURCE: which frames of the stack at the cause are shown, and what that stack can prove. */
 #include <string.h>
 
+#include "source/syntax.h"
 #include "util/text.h"
 #include "verdict/verdict.h"
 
@@ -86,6 +87,13 @@ static enum relevance relevance(const struct replay_frame *f)
     if (strcasestr(name, "raft")) /* such as its storage or transport */
         return NAMED_AFTER_RAFT;
     return strstr(name, "Connection") || strstr(name, "Transport") ? OF_TRANSPORT : OF_PROGRAM;
+}
+
+/* In C and C++, a transport or an interpreter makes the system call, and its line would look like the faulty one. */
+bool verdict_has_place(const struct verdict *v)
+{
+    const bool is_at_call = v->site != SITE_OTHER || v->is_print_stack || v->detail.is_native;
+    return v->frames && (v->visit.process || !is_at_call || !syntax_is_c_file(v->frame[verdict_frame_first(v)].file));
 }
 
 size_t verdict_frame_first(const struct verdict *v)

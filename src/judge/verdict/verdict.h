@@ -45,7 +45,29 @@ enum decision_place {
     PLACE_OF_DECISION,
     PLACE_OF_LOST_CHANGE, /* The node made a change there, and had lost it after a restart. */
     PLACE_NEAR_DECISION,  /* The result showed there. */
+    PLACE_OF_TEST,   /* The node compared a message with its state there, and omitted a change or a test. */
+    PLACE_OF_MESSAGE,     /* A field of the message got its value there. */
     DECISION_PLACES
+};
+
+/* What a second line has to do with a decision in C or C++. Runs store these numbers. */
+enum decision_relation {
+    RELATED_NOTHING,
+    RELATED_HELPER, /* It made the condition or the value. */
+    RELATED_VOTE,   /* It changed the node's earlier vote in the same term. */
+    RELATED_THREAD, /* It had changed the term in another thread, whose function had not returned. */
+    DECISION_RELATIONS
+};
+
+#define DECISION_CALLEES 8
+
+struct decision_detail {
+    bool is_native;                               /* The first frame was chosen by cause/native_place.h. */
+    struct replay_frame callee[DECISION_CALLEES]; /* from that frame's callee down to the write */
+    size_t callees;
+    enum decision_relation relation;
+    struct replay_frame related;
+    const struct excerpt *excerpt; /* of decision_second_place; may be NULL */
 };
 
 #define FINGERPRINT_ALIASES 320 /* bytes for a list such as "4:b40729-CHECK 4:d4fbce-CHECK" */
@@ -78,6 +100,7 @@ struct verdict {
     const struct excerpt *excerpt;            /* of the first frame that is shown; may be NULL */
     struct excerpt_visit visit;               /* to that frame's line, if a graph gave the stack */
     enum decision_place place;                /* what that line has to do with the decision */
+    struct decision_detail detail;
     struct first_answer *first_answer;        /* owned (conclusion_read); NULL: drd why has none, or was not asked */
     struct checked *checked;                  /* owned (conclusion_read): a history that failed the test; may be NULL */
     struct excerpts excerpts;                 /* owned (conclusion_read): source lines and values of all places */
@@ -157,6 +180,7 @@ void verdict_entry(const struct raft_variant *entry, char *out, size_t size); /*
 void verdict_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size); /* s0@1873 */
 const char *verdict_node(const struct verdict *v, const struct raft_side *side, const struct raft_witness *w);
 const char *verdict_how(const struct raft_witness *w); /* "its commit index reached this index" */
+bool verdict_has_place(const struct verdict *v);     /* whether that stack may be shown as the place of the cause */
 size_t verdict_frame_first(const struct verdict *v); /* the first frame to show: the Raft library's, at a socket or disk call */
 struct function_name {
     char text[128];

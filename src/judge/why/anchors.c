@@ -47,7 +47,7 @@ static void fact_see(void *context, const struct raft_observation *seen)
         a.source = ANCHOR_OF_MARK;
     if (fact_is_probed(f)) {
         a.source = ANCHOR_OF_PROBE;
-        a.key = map_pair_key(a.key, map_text_key(f->self));
+        a.self = map_text_key(f->self);
     }
     *ARRAY_ADD(r->facts->item, r->facts->count) = a;
 }
@@ -138,6 +138,14 @@ static bool may_pair(const struct fact_anchor *f, const struct origin *o)
     return f->kind == RAFT_FACT_RECEIVED ? f->at.sequence < o->event : f->at.sequence >= o->event || !f->type;
 }
 
+/* The only node of a process may have been joined with its messages. Its facts then have the ids of the wire. */
+static uint64_t probed_key(const struct anchors *a, enum raft_fact_kind kind, uint64_t key, uint64_t self)
+{
+    if (a->only_node < 0)
+        return map_pair_key(key, self);
+    return map_pair_key(kind == RAFT_FACT_VOTE ? 0 : key, kind);
+}
+
 /* Goes backwards, so that a message which was dropped on its way to the socket shifts no later pair. */
 static void origins_pair(struct anchors *a)
 {
@@ -145,14 +153,16 @@ static void origins_pair(struct anchors *a)
     size_t *previous = xcalloc(a->count + 1, sizeof *previous);
     bool is_probed = false;
     for (size_t i = 0; i < a->count; i++) {
-        is_probed |= a->item[i].source == ANCHOR_OF_PROBE;
-        previous[i] = (uintptr_t)map_get(&latest, a->item[i].key);
-        if (a->item[i].source != ANCHOR_OF_OTHER)
-            map_put(&latest, a->item[i].key, (void *)(i + 1));
+        const struct fact_anchor *f = &a->item[i];
+        const uint64_t key = f->source == ANCHOR_OF_PROBE ? probed_key(a, f->kind, f->key, f->self) : f->key;
+        is_probed |= f->source == ANCHOR_OF_PROBE;
+        previous[i] = (uintptr_t)map_get(&latest, key);
+        if (f->source != ANCHOR_OF_OTHER)
+            map_put(&latest, key, (void *)(i + 1));
     }
     for (size_t i = a->origins.count; i-- > 0 && (is_probed || a->only_node >= 0);) {
         const struct origin *o = &a->origins.item[i];
-        const uint64_t key = is_probed ? map_pair_key(o->key, o->self) : o->key;
+        const uint64_t key = is_probed ? probed_key(a, o->kind, o->key, o->self) : o->key;
         size_t k = (uintptr_t)map_remove(&latest, key);
         while (k && !may_pair(&a->item[k - 1], o) && a->item[k - 1].at.sequence >= o->event)
             k = previous[k - 1];
@@ -186,6 +196,11 @@ static void taps_set(struct anchors *a, struct graph_request *r)
             tap.address = all->byte[k].address;
             a->tap[k] = tap;
         }
+    }
+    _Static_assert(ORIGIN_WORD == WATCH_SIZE, "one watch covers a word");
+    for (size_t k = 0; k < all->bytes; k++) {
+        if (all->byte[k].size)
+            a->tap[k] = (struct graph_tap){.reg = WATCH_REGISTER, .address = all->byte[k].address};
     }
 }
 

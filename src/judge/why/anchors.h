@@ -18,7 +18,7 @@ struct fact_anchor {
     uint32_t label[ANCHOR_FIELDS]; /* of the bytes from which each field was read; 0: not known */
     uint64_t value[ANCHOR_FIELDS];
     enum anchor_source source;
-    uint64_t key;
+    uint64_t key, self;          /* as in struct origin */
     const struct origin *origin; /* may be NULL */
 };
 

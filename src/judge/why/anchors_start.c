@@ -3,6 +3,7 @@
 #include <strings.h>
 
 #include "why/not.h"
+#include "why/state_words.h"
 
 #define STEP_EVENTS 1000   /* A step that waits for its disk lasts many events. */
 #define MARK_DISTANCE 2000 /* operations; a mark follows its change closely */
@@ -112,12 +113,13 @@ static uint32_t vote_write(const struct graph *g, const struct fact_anchor *f, u
     return 0;
 }
 
-static uint32_t change_write(const struct graph *g, const struct fact_anchor *f, uint32_t statement)
+static uint32_t change_write(const struct why_graph *wg, const struct fact_anchor *f, uint32_t statement)
 {
+    const struct graph *g = wg->graph;
     if (!f->origin)
         return marked_write(g, anchors_change(g, f), statement);
     if (f->origin->is_sampled)
-        return anchors_change(g, f);
+        return f->origin->words ? state_change(wg, f) : anchors_change(g, f);
     return f->kind == RAFT_FACT_VOTE ? vote_write(g, f, statement) : 0;
 }
 
@@ -130,7 +132,8 @@ static void value_add(struct why_start *start, uint32_t label)
 /* The history of a vote, a role or the length of a log says little. Their guards matter. */
 static bool has_history(enum anchor_field field)
 {
-    return field != ANCHOR_VOTE && field != ANCHOR_ROLE && field != ANCHOR_LOG && field != ANCHOR_SNAPSHOT;
+    return field != ANCHOR_VOTE && field != ANCHOR_ROLE && field != ANCHOR_LOG && field != ANCHOR_SNAPSHOT &&
+           field != ANCHOR_MEMBERS;
 }
 
 uint32_t anchors_write_start(struct why_start *start, uint32_t write, enum anchor_field field)
@@ -149,7 +152,7 @@ uint32_t anchors_start(struct why_start *start, const struct fact_anchor *f, enu
     struct why_graph *g = start->graph;
     const bool is_change = field < ANCHOR_FIELDS && field == origin_field(f->kind);
     const uint32_t shown = statement_of(g->graph, f);
-    const uint32_t write = is_change ? change_write(g->graph, f, shown) : 0;
+    const uint32_t write = is_change ? change_write(g, f, shown) : 0;
     *is_made = true;
     if (write)
         return anchors_write_start(start, write, field);

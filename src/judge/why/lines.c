@@ -172,6 +172,11 @@ bool op_decides(const struct why_graph *g, uint32_t op)
     return o->kind == OP_BRANCH && !has_passed && !namer_is_bookkeeping(g->namer, op);
 }
 
+bool op_tests_flag(const struct op *o)
+{
+    return o->kind == OP_COMPARE && o->value <= 1 && !o->other && (!o->input[1] || o->input[1] == o->input[0]);
+}
+
 bool op_is_loop_condition(const struct graph *g, uint32_t op)
 {
     const struct code_line *line;
@@ -184,7 +189,7 @@ bool op_is_loop_condition(const struct graph *g, uint32_t op)
 uint32_t op_last_before(const struct graph *g, uint64_t event)
 {
     uint32_t op = g->ops ? (uint32_t)g->ops - 1 : 0;
-    while (op && (g->op[op].event > event || g->op[op].kind == OP_INPUT))
+    while (op && (g->op[op].event > event || g->op[op].kind == OP_INPUT || g->op[op].kind == OP_TOUCH))
         op--;
     return op;
 }

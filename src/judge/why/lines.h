@@ -42,6 +42,7 @@ bool op_is_other_round(const struct graph *g, const struct op *o, const uint32_t
 bool op_changes_state(const struct graph *g, uint32_t op);
 /* Whether the branch is the author's, and not a check that passed. */
 bool op_decides(const struct why_graph *g, uint32_t op);
+bool op_tests_flag(const struct op *o); /* It compares 0 or 1 with the constant 0. */
 bool op_is_loop_condition(const struct graph *g, uint32_t op);
 uint32_t op_last_before(const struct graph *g, uint64_t event); /* 0: there is none */
 

@@ -1,0 +1,29 @@
+/* The place of a decision in C and C++. Such a node is sampled at its system calls, and its containers and encoders are
+ * the project's own code, so neither the sample nor the last write of a value is the place. */
+#ifndef DRD_CAUSE_NATIVE_PLACE_H
+#define DRD_CAUSE_NATIVE_PLACE_H
+
+#include "verdict/verdict.h"
+#include "why/decider.h"
+
+struct rule_place {
+    uint32_t op;    /* the statement; 0: there is none */
+    size_t callees; /* so many of its innermost frames only carried the decision out */
+    enum decision_place kind;
+    bool is_native;
+    enum decision_relation relation;
+    struct call_level related;
+};
+
+/* These fill in `start`, which has its graph. `f` is the fact that shows the decision. */
+
+struct rule_place native_write_place(struct why_start *start, const struct fact_anchor *f, enum anchor_field field,
+                                     uint32_t write, enum raft_class broken);
+/* No fact shows a change of the field. The place is where the fact's step changed or tested it. */
+struct rule_place native_step_place(struct why_start *start, const struct fact_anchor *f, enum anchor_field field,
+                                    enum raft_class broken);
+/* Where a field of a sent message got its value. */
+struct rule_place native_message_place(struct why_start *start, const struct fact_anchor *f, enum anchor_field field,
+                                       uint64_t entry);
+
+#endif
