@@ -2,6 +2,7 @@
 
 #include <dwarf.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "util/alloc.h"
 #include "util/text.h"
@@ -222,6 +223,47 @@ static bool global_find(struct homes *out, const struct field_scope *scope, cons
     if (best_rank)
         *ARRAY_ADD(out->home, out->count) = best;
     return best_rank > 0;
+}
+
+static uint64_t global_address(const struct site *site, const struct variable *v)
+{
+    struct variable_home place[VARIABLE_PIECES];
+    return variable_homes(site, v, place) ? (uint64_t)place->offset : 0;
+}
+
+static void unit_gather(struct home *home, struct code *code, const struct site *site, const struct variable *one)
+{
+    struct type *all = type_make(&code_program(code)->types, TYPE_STRUCT, "globals", 0);
+    for (struct variable *v = site->variable; v < site->variable + site->variables; v++) {
+        const uint64_t address = v->die.cu == one->die.cu ? global_address(site, v) : 0;
+        if (!address || !is_followed_variable(code, v))
+            continue;
+        *ARRAY_ADD(all->field, all->fields) = (struct type_field){xstrdup(v->name), address, .type = v->type};
+        home->address = MIN(home->address, address);
+    }
+    for (size_t i = 0; i < all->fields; i++) {
+        all->field[i].offset -= home->address;
+        all->size = MAX(all->size, all->field[i].offset + type_ready(all->field[i].type)->size);
+    }
+    home->type = all;
+    home->is_global = true;
+}
+
+void home_globals_gather(struct home *home, const struct field_scope *scope)
+{
+    struct sites all = {0};
+    const enum type_kind kind = value_content(value_at(home->type, 0)).type->kind;
+    if (kind != TYPE_INT && kind != TYPE_UINT)
+        return;
+
+    resolve_dwarf_globals(code_program(scope->code), &all);
+    for (const struct site *site = all.site; site && site < all.site + all.count; site++) {
+        for (size_t i = 0; i < site->variables && !home->is_global; i++) {
+            if (global_address(site, &site->variable[i]) == home->address)
+                unit_gather(home, scope->code, site, &site->variable[i]);
+        }
+    }
+    sites_fini(&all);
 }
 
 /* ---- the first argument of functions ---- */

@@ -59,6 +59,9 @@ bool homes_at_place(struct homes *out, const struct field_scope *scope, const st
  * argument. A type with more than `most` objects does not count. False without an error: there is none. */
 bool homes_with_field(struct homes *out, const struct field_scope *scope, const struct field_path *path, size_t most,
                       struct drd_error *e);
+/* A node whose home is a global number consists of the variables of that source file. Makes the home a struct of them.
+ */
+void home_globals_gather(struct home *home, const struct field_scope *scope);
 /* Sets the path, which may begin with any name for the struct itself. False: the type has no such field. */
 bool homes_path_set(struct homes *h, struct type *type, const struct field_path *path);
 char *homes_field_name(const struct homes *h); /* the variable or type with the path; to be freed */

@@ -114,7 +114,8 @@ bool field_changes(const struct samples *s, const struct layout_field *f)
     return false;
 }
 
-/* A candidate may forget to vote for itself, so the vote of any node counts. */
+/* A candidate may forget to vote for itself, so the vote of any node counts. The samples may lack the later candidates,
+ * so one term confirms a field with the name of an id. */
 bool vote_names_candidates(const struct samples *s, const struct layout_field *vote, const struct layout_field *id)
 {
     const struct layout_field *term = layout_find(s->layout, MEANS_TERM);
@@ -135,7 +136,7 @@ bool vote_names_candidates(const struct samples *s, const struct layout_field *v
     }
     map_fini(&highest);
     map_fini(&candidates);
-    return named && 2 * named >= elections;
+    return named && (id->cost[MEANS_ID] || 2 * named >= elections);
 }
 
 static bool behaves_like_vote(const struct samples *s, const struct layout_field *vote)

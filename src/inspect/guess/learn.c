@@ -64,7 +64,8 @@ static void id_learn(const struct learning *l)
     EACH_FIELD (s, f) {
         if (f->kind == FIELD_BOOL || !is_constant(s, f) || (!f->cost[MEANS_ID] && is_same_everywhere(s, f)))
             continue;
-        if (f->kind == FIELD_ENTRIES || (s->is_merged && vote && !vote_names_candidates(s, vote, f)))
+        const bool needs_votes = s->is_merged && vote && !f->cost[MEANS_ID];
+        if (f->kind == FIELD_ENTRIES || (needs_votes && !vote_names_candidates(s, vote, f)))
             continue;
         /* An `id` that all nodes have is their group's. */
         const unsigned cost =

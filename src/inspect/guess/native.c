@@ -8,9 +8,18 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
+/* A number stands for loose variables. A struct among them would pass for the whole node. */
 static const char *shape_name(const struct shape *s)
 {
-    return *s->name ? s->name : layout_find(&s->layout, MEANS_TERM)->path;
+    static const enum meaning wanted[] = {MEANS_TERM, MEANS_COMMIT, MEANS_ROLE, MEANS_ID};
+    if (*s->name)
+        return s->name;
+    for (size_t i = 0; i < sizeof wanted / sizeof *wanted; i++) {
+        const struct layout_field *f = layout_find(&s->layout, wanted[i]);
+        if (f && f->kind == FIELD_NUMBER && !f->path[expr_name_length(f->path)])
+            return f->path;
+    }
+    return layout_find(&s->layout, MEANS_TERM)->path;
 }
 
 bool guess_native_name(const struct probe_request *r, char *out, size_t size)

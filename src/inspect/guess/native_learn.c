@@ -23,8 +23,6 @@ static int by_time(const void *a, const void *b)
     const struct row *one = *(struct row *const *)a, *other = *(struct row *const *)b;
     if (one->object->run != other->object->run)
         return one->object->run < other->object->run ? -1 : 1;
-    if (one->time != other->time)
-        return one->time < other->time ? -1 : 1;
     return one->order < other->order ? -1 : 1;
 }
 
@@ -159,10 +157,24 @@ static void all_learn(struct lesson *l, const struct extent *x)
     l->learning = learn(l->samples, &g->learned);
 }
 
+/* A bug may give an entry a wrong index. So the position counts, unless the list has lost its first entries. */
+static bool needs_indexes(const struct lesson *l)
+{
+    const struct learned *out = &l->guess->learned;
+    EACH_SAMPLE (l->samples, x) {
+        const bool is_entry = of_log(l->samples, x, FIRST_TERM) > 0;
+        if (is_entry && of_log(l->samples, x, FIRST_INDEX) != out->first_shift - out->index_shift)
+            return !out->base;
+    }
+    return false;
+}
+
 static bool log_try(struct lesson *l, const struct extent *x)
 {
     struct native_draft *d = &l->guess->native;
     all_learn(l, x);
+    if (!needs_indexes(l) && !l->guess->learned.is_commit_relative)
+        l->guess->learned.index = NULL;
     d->is_map = x->list->leaf->list == LIST_MAP;
     if (!l->guess->learned.has_log || !is_log_confirmed(l, x) || (d->is_map && !key_shift_learn(l, x))) {
         samples_destroy(l->samples);

@@ -24,7 +24,7 @@ static bool behaves_like_term(const struct watched *w, const struct layout_field
             if (!may_be_term(before) || !may_be_term(now))
                 continue;
             rises += now > before;
-            falls += now < before;
+            falls += now < before && k + FREED_ROWS < o->rows;
         }
     }
     return 2 * rises > 3 * falls;
@@ -47,7 +47,8 @@ static void life_bound(const struct watched *w, struct object *o)
     for (size_t k = 0; k < o->rows; k++) {
         const int64_t term = best_value(w, o, k, MEANS_TERM);
         const bool has_new_id = k > o->from && !keeps_id(w, o, k);
-        if (has_term && (!may_be_term(term) || (has_new_id && k + FREED_ROWS >= o->rows)))
+        const bool is_freed = (has_new_id || term <= 0) && k + FREED_ROWS >= o->rows;
+        if (has_term && (!may_be_term(term) || is_freed))
             break;
         if (!may_be_term(term))
             o->from = k + 1;

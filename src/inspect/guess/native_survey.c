@@ -28,7 +28,9 @@ struct point {
 struct survey {
     struct watched *watched;
     size_t count, run;
-    size_t processes, rows;
+    size_t processes;
+    struct row **row; /* of all shapes, process by process */
+    size_t rows;
     struct map nodes; /* the processes that had a term */
     bool has_commits, has_followed_one;
     struct point *point;
@@ -38,8 +40,6 @@ struct survey {
     struct surveyed_process {
         const struct store_process *process;
         struct libc_calls libc;
-        struct stream *stream;
-        struct trace_event event;
         size_t first_object[SHAPES_MOST], first_row;
         size_t calls, changes, idle_readings, snapshots;
         bool has_term, is_followed;
@@ -152,15 +152,6 @@ static bool is_compacted(const struct watched *w, const struct object *o)
     return false;
 }
 
-/* The time of the latest event. The next event may be the end of a long wait. */
-static uint64_t time_at(struct surveyed_process *p, uint64_t event)
-{
-    struct trace_event next;
-    while (p->stream && p->event.sequence + 1 < event && stream_next(p->stream, &next, NULL) > 0)
-        p->event = next;
-    return p->event.time;
-}
-
 static void objects_read(struct survey *s, const struct hit *h)
 {
     bool has_new_term = false;
@@ -173,8 +164,8 @@ static void objects_read(struct survey *s, const struct hit *h)
             struct row *row = o->is_destroyed ? NULL : row_read(w, o, h);
             if (!row)
                 continue;
-            row->time = time_at(&s->now, h->event);
-            row->order = s->rows++;
+            row->event = h->event;
+            *ARRAY_ADD(s->row, s->rows) = row;
             has_new_term |= has_risen(w, o, MEANS_TERM);
             has_new_commit |= has_risen(w, o, MEANS_COMMIT);
             has_new_entry |= has_risen(w, o, MEANS_LOG) || has_risen(w, o, MEANS_LAST);
@@ -238,7 +229,6 @@ static bool begin(void *context, struct session *session, struct program *progra
         for (size_t i = 0; i < p->sites.count; i++)
             session_add(session, &p->sites.site[i], p->watched->shape->entrance[p->entrance].is_after, p);
     }
-    s->now.stream = stream_open(s->store, process->number, NULL);
     libc_calls_init(&s->now.libc, program, s->store, process->number);
     for (size_t i = 0; i < s->now.libc.sites.count; i++)
         session_add(session, &s->now.libc.sites.site[i], false, s);
@@ -250,8 +240,31 @@ static void end(void *context)
     struct survey *s = context;
     if (s->now.has_term)
         map_put(&s->nodes, s->now.process->number, s);
-    stream_close(s->now.stream);
     libc_calls_fini(&s->now.libc);
+}
+
+/* Time stamps lag, so only the timeline shows which node had a term first. It is read until one process is left. */
+static void rows_order(const struct survey *s)
+{
+    struct map pending = {0}; /* by process: its next place in s->row */
+    for (size_t i = s->rows; i-- > 0;) {
+        s->row[i]->order = s->rows + i;
+        map_put(&pending, s->row[i]->object->process, &s->row[i]);
+    }
+
+    struct timeline *t = timeline_open(s->store, NULL);
+    struct trace_event event;
+    for (size_t order = 0; t && pending.count > 1 && timeline_next(t, &event, NULL) > 0;) {
+        for (struct row **at; (at = map_get(&pending, event.process)) && (*at)->event <= event.sequence + 1;) {
+            (*at++)->order = order++;
+            if (at < s->row + s->rows && (*at)->object->process == event.process)
+                map_put(&pending, event.process, at);
+            else
+                map_remove(&pending, event.process);
+        }
+    }
+    timeline_close(t);
+    map_fini(&pending);
 }
 
 bool native_survey(struct watched *watched, size_t count, const struct probe_request *r, size_t run, const bool *wanted,
@@ -271,6 +284,8 @@ bool native_survey(struct watched *watched, size_t count, const struct probe_req
         expr_free(s.point[i].node);
         sites_fini(&s.point[i].sites);
     }
+    rows_order(&s);
+    free(s.row);
     free(s.point);
     map_fini(&s.nodes);
     return has_run;

@@ -5,6 +5,7 @@
 
 #include "guess/guess.h"
 #include "guess/series.h"
+#include "probe/file.h"
 #include "protocol/probed.h"
 #include "protocol/sources.h"
 #include "store/derived.h"
@@ -74,6 +75,14 @@ static bool guess_review(const struct probe_request *r, unsigned accusation, str
     return is_applied;
 }
 
+static bool is_for_native(const char *text)
+{
+    struct probe_file *file = probe_file_parse(OWN_PROBES_GUESS, text, NULL);
+    const bool is_native = file && probe_file_samples_at_calls(file);
+    probe_file_free(file);
+    return is_native;
+}
+
 static bool guess_try(const struct probe_request *r, struct guessing *state)
 {
     if (problem_load(r->store, &state->why))
@@ -81,6 +90,7 @@ static bool guess_try(const struct probe_request *r, struct guessing *state)
 
     struct series_guess g = guess_series_get(r, &state->why);
     const bool is_applied = guess_apply(*r, &g, &state->why);
+    state->is_first_native = is_applied && is_for_native(g.text);
     if (!g.text)
         problem_store(r->store, &state->why);
     free(g.text);
@@ -115,15 +125,14 @@ static void unread_note(struct verdict *v, const char *why)
 bool guessing_extend(struct conclusion *c, const struct probe_request *r, bool is_needed, struct guessing *state)
 {
     if (state->is_borrowed) {
-        state->is_borrowed = false;
+        state->is_borrowed = state->is_first_native = false;
         return accusation_of(&c->verdict) && guess_review(r, accusation_of(&c->verdict), NULL);
     }
     if (!is_needed || store_fact(r->store, PROBED_FACT, NULL, 0))
         return false;
 
-    char name[RAFT_NODE_NAME];
     if (is_refused(r->store)) {
-        if (probe_guess_struct(r, name, sizeof name))
+        if (!probe_guess_is_native(r))
             unread_note(&c->verdict, REFUSAL);
         return false;
     }
@@ -191,8 +200,12 @@ void guessing_note(struct conclusion *c, struct store *s)
     if (!has_guessed_facts(s))
         return;
     char *text = store_fact_text(s, OWN_PROBES_FACT);
-    probe_text_node_type(text, v->raft_seen.guessed, sizeof v->raft_seen.guessed);
+    const bool is_in_vain = !c->model->nodes && is_for_native(text);
+    if (!is_in_vain)
+        probe_text_node_type(text, v->raft_seen.guessed, sizeof v->raft_seen.guessed);
     free(text);
+    if (is_in_vain)
+        return;
     if (!c->model->nodes)
         nodeless_note(v, s);
     if (!v->finding && conclusion_is_red(c))

@@ -9,7 +9,8 @@ struct conclusion;
 /* What has been done for one run. It outlasts the conclusions that are made while the run gets its facts. */
 struct guessing {
     bool has_tried, has_hidden;
-    bool is_borrowed; /* The facts come from a guess for other runs. */
+    bool is_borrowed;     /* The facts come from a guess for other runs. */
+    bool is_first_native; /* The latest facts are the first from C or C++, which earlier releases did not guess. */
     struct drd_error why;
 };
 

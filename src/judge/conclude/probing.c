@@ -239,6 +239,8 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
     const bool is_needed = !c->model->nodes || has_test_program(c->model) || sources_lack_state(run->store);
     const bool is_applied = guessing_extend(c, &r, is_needed, guessing);
     progress_finish(&bar);
+    if (is_applied && guessing->is_first_native)
+        former_names_keep(c, run->store);
     return is_applied;
 }
 

@@ -111,8 +111,10 @@ static void probed_homes_add(struct node_homes *out, struct why *w, const struct
                             o->event,
                             .until = out->scope.until,
                             .node = node_of_life(a, o->life)};
-        if (home.type && home.node >= 0 && (wanted < 0 || are_one_member(w, wanted, home.node)))
-            home_add(out, w, home, known != 0);
+        if (!home.type || home.node < 0 || (wanted >= 0 && !are_one_member(w, wanted, home.node)))
+            continue;
+        home_globals_gather(&home, &out->scope);
+        home_add(out, w, home, known != 0);
     }
     map_fini(&addresses);
     for (size_t i = 0; i < out->homes.count; i++)
@@ -189,11 +191,14 @@ bool node_homes_find(struct node_homes *out, struct why *w, const struct why_sub
 
     struct homes probed = out->homes;
     const bool shares_process = subject->node >= 0 && only_node < 0;
+    /* A node in C or C++ may keep a part of its state in other variables. */
+    const bool has_other_homes =
+        !probed.count || (only_node >= 0 && !code_program(out->scope.code)->go && !probed.home->type->is_rust);
     bool is_found = false;
     out->homes = (struct homes){0};
     if (choice->probe.place)
         is_found = homes_at_place(&out->homes, &out->scope, &choice->probe, e);
-    else if (!probed.count && !shares_process)
+    else if (has_other_homes && !shares_process)
         is_found = homes_with_field(&out->homes, &out->scope, &choice->path, only_node < 0 ? HOMES_MOST : 1, e);
 
     size_t kept = 0;

@@ -1,0 +1,109 @@
+// A node whose state is spread over a base class, smart pointers and interfaces.
+#include <atomic>
+#include <deque>
+#include <memory>
+#include <optional>
+#include <string>
+
+namespace kv
+{
+
+struct Entry {
+    unsigned long term;
+    std::string key;
+    int value;
+    std::string origin; // Each node writes its own name.
+};
+
+struct Store {
+    virtual ~Store() = default;
+    virtual void add(Entry entry) = 0;
+};
+
+struct MemoryStore : Store {
+    std::deque<std::shared_ptr<Entry>> entries_{nullptr};
+
+    void add(Entry entry) override
+    {
+        entries_.push_back(std::make_shared<Entry>(entry));
+    }
+};
+
+struct Behaviour {
+    virtual ~Behaviour() = default;
+};
+struct Follower : Behaviour {
+};
+struct Candidate : Behaviour {
+};
+struct Leader : Behaviour {
+};
+
+struct Ballot {
+    unsigned long CurrentTerm = 0;
+    std::optional<std::string> VotedFor;
+};
+
+struct Options {
+    std::string name;
+};
+
+struct Member {
+    Options options;
+    std::atomic<unsigned long> mCommitIndex{0};
+};
+
+template <typename Log> struct Node : Member {
+    std::shared_ptr<const Ballot> saved = std::make_shared<Ballot>();
+    std::unique_ptr<Behaviour> now = std::make_unique<Follower>();
+    std::unique_ptr<Store> store = std::make_unique<Log>();
+
+    explicit Node(int id)
+    {
+        options.name = "s" + std::to_string(id);
+    }
+
+    void vote(unsigned long term, const std::string &candidate)
+    {
+        saved = std::make_shared<Ballot>(Ballot{term, candidate});
+        if (candidate == options.name)
+            now = std::make_unique<Candidate>();
+    }
+};
+
+} // namespace kv
+
+using Server = kv::Node<kv::MemoryStore>;
+
+static void *node_create(int id)
+{
+    return new Server(id);
+}
+
+static void node_vote(void *node, int term, int candidate)
+{
+    static_cast<Server *>(node)->vote(term, "s" + std::to_string(candidate));
+}
+
+static void node_win(void *node)
+{
+    static_cast<Server *>(node)->now = std::make_unique<kv::Leader>();
+}
+
+static void node_append(void *node, int value)
+{
+    Server &s = *static_cast<Server *>(node);
+    s.store->add({s.saved->CurrentTerm, "x", value, s.options.name});
+}
+
+static void node_commit(void *node, int index)
+{
+    static_cast<Server *>(node)->mCommitIndex = index;
+}
+
+static void node_free(void *node)
+{
+    delete static_cast<Server *>(node);
+}
+
+#include "cluster.h"
