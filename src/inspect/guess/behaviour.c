@@ -129,7 +129,10 @@ bool vote_names_candidates(const struct samples *s, const struct layout_field *v
             map_put(&candidates, x->cluster, (void *)x);
         }
         const struct sample *candidate = map_get(&candidates, x->cluster);
-        if (candidate && of(s, x, vote) != MISSING && of(s, x, vote) == of(s, candidate, id)) {
+        if (!candidate || of(s, x, vote) == MISSING)
+            continue;
+        const bool is_for_itself = rise_of(s, x, vote) && of(s, x, vote) == of(s, x, id);
+        if (is_for_itself || of(s, x, vote) == of(s, candidate, id)) {
             named++;
             map_remove(&candidates, x->cluster);
         }

@@ -109,16 +109,12 @@ static void entry_write(const struct guess *g, const char *log, FILE *out)
 
 static void missing_log_write(const struct guess *g, FILE *out)
 {
-    if (!g->native.list) {
-        fputs("    # No type leads to the entries. Give the index and the term of the last entry.\n"
-              "    # WRITE THIS LINE: last INDEX, TERM\n",
-              out);
-        return;
-    }
-    fprintf(out,
-            "    # The run did not show how to read %s. Give the entries, and the index of the first.\n"
-            "    # WRITE THIS LINE: log LIST, FIRST\n",
-            g->native.list);
+    if (g->native.list)
+        fprintf(out, "    # The run did not show how to read %s.\n", g->native.list);
+    fputs("    # Give the entries, as in p[:count], and the index of the first.\n"
+          "    # For a ring, give their number instead, and replace `e` below by the entry of index `i`.\n"
+          "    # WRITE THIS LINE: log LIST, FIRST\n",
+          out);
     native_entry_write(g, "e", out);
 }
 

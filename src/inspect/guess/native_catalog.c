@@ -52,6 +52,22 @@ struct type *catalog_target(struct catalog *c, struct type *t)
     return catalog_struct(c, t->kind == TYPE_POINTER ? t->element : t);
 }
 
+const struct type_field *smart_pointer_member(struct type *t)
+{
+    const struct type_field *found = NULL;
+    t = type_ready(t);
+    if (t->kind != TYPE_STRUCT || !strchr(t->name, '<') || t->size > 2 * sizeof(uint64_t))
+        return NULL;
+    for (size_t i = 0; i < t->fields; i++) {
+        struct type *member = type_ready(t->field[i].type);
+        if (member->kind == TYPE_INT || member->kind == TYPE_UINT) /* With a count, it is a list. */
+            return NULL;
+        if (!found && member->kind == TYPE_POINTER && member->element == type_first_parameter(t))
+            found = &t->field[i];
+    }
+    return found;
+}
+
 bool catalog_is_handle(struct catalog *c, struct type *t)
 {
     if (type_ready(t)->kind != TYPE_POINTER)

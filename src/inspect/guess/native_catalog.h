@@ -31,6 +31,9 @@ bool catalog_is_own(struct catalog *c, Dwarf_Die *die);
 struct type *catalog_struct(struct catalog *c, struct type *t);
 /* The same for a struct, or a pointer to one. */
 struct type *catalog_target(struct catalog *c, struct type *t);
+/* The pointer in a smart pointer that is not the standard library's: a template's pointer to its argument. NULL
+ * for any other type. */
+const struct type_field *smart_pointer_member(struct type *t);
 /* A pointer to void, or to a struct that is defined nowhere. */
 bool catalog_is_handle(struct catalog *c, struct type *t);
 bool catalog_derives(struct catalog *c, struct type *derived, const struct type *base);

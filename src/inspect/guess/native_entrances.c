@@ -30,8 +30,11 @@ static bool points_to_node(const struct search *s, struct type *t)
 static bool node_expression_find(const struct search *s, Dwarf_Die *function, struct entrance *out)
 {
     const char *handle = NULL;
-    Dwarf_Die child;
-    for (int end = dwarf_child(function, &child); !end; end = dwarf_siblingof(&child, &child)) {
+    Dwarf_Attribute attribute;
+    Dwarf_Die child, origin;
+    if (!dwarf_formref_die(dwarf_attr(function, DW_AT_abstract_origin, &attribute), &origin))
+        origin = *function; /* An optimized copy may lack variables that its origin has. */
+    for (int end = dwarf_child(&origin, &child); !end; end = dwarf_siblingof(&child, &child)) {
         const bool is_parameter = dwarf_tag(&child) == DW_TAG_formal_parameter;
         const char *name = is_parameter || dwarf_tag(&child) == DW_TAG_variable ? dwarf_diename(&child) : NULL;
         if (!name)

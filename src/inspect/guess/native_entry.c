@@ -107,7 +107,8 @@ static void number_read(struct entry_shape *out, const struct part *in, const st
 
 static void values_read(struct entry_shape *out, struct catalog *c, const struct part *in)
 {
-    for (const struct type_field *f = in->type->field; f < in->type->field + in->type->fields; f++) {
+    for (size_t k = 0; k < in->type->fields; k++) {
+        const struct type_field *f = &in->type->field[k];
         if (!*f->name || f->name[expr_name_length(f->name)] || is_length(c, f))
             continue;
         char *path = xasprintf("%s.%s", in->path, f->name);
@@ -126,16 +127,19 @@ static void part_read(struct entry_shape *out, struct catalog *c, const struct p
     if (in->depth == DEPTH_MOST)
         return;
     values_read(out, c, in);
-    for (const struct type_field *f = in->type->field; f < in->type->field + in->type->fields; f++) {
+    for (size_t k = 0; k < in->type->fields; k++) {
+        const struct type_field *f = &in->type->field[k];
         const bool is_command = layout_entry_meaning(f->name) == ENTRY_COMMAND || is_pair(in->type);
+        const bool is_holder = !*out->term && (strcasestr(f->name, "entry") || f == smart_pointer_member(in->type));
         /* Other pointers lead to clients and neighbours. */
-        const bool may_follow = is_command || (!*out->term && strcasestr(f->name, "entry"));
+        const bool may_follow = is_command || is_holder;
         struct type *inner = may_follow ? catalog_target(c, f->type) : catalog_struct(c, f->type);
         if (!inner)
             continue;
         char *path = xasprintf("%s%s%s", in->path, *f->name ? "." : "", f->name);
         const size_t first = out->members;
-        part_read(out, c, &(struct part){inner, path, in->is_named || is_command, in->depth + 1});
+        const bool is_named = in->is_named || (is_command && *out->term); /* A part with the term is the entry. */
+        part_read(out, c, &(struct part){inner, path, is_named, in->depth + 1});
         const bool may_be_nil = is_command && type_ready(f->type)->kind == TYPE_POINTER; /* in a leader's empty entry */
         for (size_t i = first; may_be_nil && i < out->members; i++) {
             char *guarded = xasprintf("(%s ? %s : \"\")", path, out->member[i].text);
@@ -149,7 +153,7 @@ static void part_read(struct entry_shape *out, struct catalog *c, const struct p
 bool entry_shape_read(struct entry_shape *out, struct catalog *c, struct type *element)
 {
     element = type_ready(element);
-    struct type *entry = is_pair(element) ? element : catalog_target(c, element);
+    struct type *entry = is_pair(element) || smart_pointer_member(element) ? element : catalog_target(c, element);
     if (!entry)
         return false;
     *out = (struct entry_shape){0};

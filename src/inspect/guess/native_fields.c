@@ -120,7 +120,8 @@ static unsigned meanings_reached(struct catalog *c, struct type *t, int depth)
 
     map_put(&c->reaches, key, (void *)(uintptr_t)is_known);
     for (size_t i = 0; i < type_ready(t)->fields; i++) {
-        const struct type_field *f = &t->field[i];
+        const struct type_field *pointer = smart_pointer_member(t->field[i].type);
+        const struct type_field *f = &(struct type_field){t->field[i].name, .type = (pointer ?: &t->field[i])->type};
         struct entry_shape entry;
         struct type *inner = catalog_target(c, f->type);
         found |= name_meanings(c, without_prefix(f->name));
@@ -205,7 +206,8 @@ static void scalar_add(const struct level *in, const char *name, struct type *t,
 static void vote_members_add(const struct level *in, const char *name, struct type *t, const char *path,
                              const char *is_unset)
 {
-    for (const struct type_field *f = t->field; f < t->field + t->fields; f++) {
+    for (size_t i = 0; i < t->fields; i++) {
+        const struct type_field *f = &t->field[i];
         char *member = xasprintf("%s.%s", path, f->name);
         if (name_meanings(in->catalog, without_prefix(f->name)) & BIT(ID))
             scalar_add(in, name, f->type, member, is_unset);
@@ -314,13 +316,9 @@ static void casts_add(const struct level *in, const char *name, const struct typ
     }
 }
 
-static void field_add(const struct level *in, const struct type_field *f)
+static void member_add(const struct level *in, const struct type_field *f, const char *path)
 {
-    if (f->name[expr_name_length(f->name)])
-        return;
-
     const char *name = text_is(f->name, "_impl_") ? "" : without_prefix(f->name); /* It has protobuf's fields. */
-    char *path = xasprintf("%s%s%s", in->path, *in->path && *f->name ? "." : "", f->name);
     struct level next = *in;
     next.real = catalog_target(in->catalog, f->type);
     next.path = path;
@@ -331,6 +329,17 @@ static void field_add(const struct level *in, const struct type_field *f)
     if (next.real)
         part_add(in, name, next);
     casts_add(in, name, f, path);
+}
+
+static void field_add(const struct level *in, const struct type_field *f)
+{
+    if (f->name[expr_name_length(f->name)])
+        return;
+
+    const struct type_field *pointer = *f->name ? smart_pointer_member(f->type) : NULL;
+    char *path = xasprintf("%s%s%s%s%s", in->path, *in->path && *f->name ? "." : "", f->name, pointer ? "." : "",
+                           pointer ? pointer->name : "");
+    member_add(in, &(struct type_field){f->name, .type = (pointer ?: f)->type}, path);
     free(path);
 }
 

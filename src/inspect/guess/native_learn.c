@@ -185,17 +185,15 @@ static bool log_try(struct lesson *l, const struct extent *x)
     return true;
 }
 
-/* The user then writes `log`. The line `entry` follows from the type of the best list. */
+/* The user then writes `log`. The line `entry` follows from the types. */
 static void entry_suggest(const struct lesson *l)
 {
     const struct shape *shape = l->watched->shape;
     const struct layout_field *list = layout_find(&shape->layout, MEANS_LOG);
-    if (!list)
-        return;
-    const struct entry_shape *entry = shape_leaf(shape, list)->entry;
+    const struct entry_shape *entry = list ? shape_leaf(shape, list)->entry : &shape->likely_entry;
     struct native_draft *d = &l->guess->native;
-    d->list = xstrdup(list->path);
-    text_copy(entry->term, l->guess->entry_term, sizeof l->guess->entry_term);
+    d->list = list ? xstrdup(list->path) : NULL;
+    text_copy(*entry->term ? entry->term : "term", l->guess->entry_term, sizeof l->guess->entry_term);
     for (size_t i = 0; !d->content && i < entry->members; i++)
         d->content = entry->member[i].is_named ? xstrdup(entry->member[i].text) : NULL;
 }

@@ -56,8 +56,9 @@ struct shape {
     bool is_global;
     unsigned score;
     struct layout layout;
-    struct types plain; /* The layout has these types, one for each leaf. */
-    struct map leaves;  /* by plain type */
+    struct types plain;              /* The layout has these types, one for each leaf. */
+    struct map leaves;               /* by plain type */
+    struct entry_shape likely_entry; /* for a log that no type leads to; may be all zeros */
     struct entrance *entrance;
     size_t entrances;
 };

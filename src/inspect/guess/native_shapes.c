@@ -33,7 +33,8 @@ static void shape_free(struct shape *s)
 static const struct catalog_item *global_of(const struct catalog *c, const struct layout_field *f)
 {
     const size_t length = expr_name_length(f->path);
-    for (const struct catalog_item *g = c->global; g < c->global + c->globals; g++) {
+    for (size_t i = 0; i < c->globals; i++) {
+        const struct catalog_item *g = &c->global[i];
         if (strlen(g->name) == length && !strncmp(g->name, f->path, length))
             return g;
     }
@@ -80,6 +81,21 @@ static size_t rank_of(const struct shapes *best, const struct shape *s)
     return rank;
 }
 
+/* Messages that carry entries have longer names than the entry itself. */
+static void likely_entry_find(struct shape *s, struct catalog *c)
+{
+    size_t shortest = SIZE_MAX;
+    for (size_t i = 0; i < c->structures; i++) {
+        const struct catalog_item *item = &c->structure[i];
+        struct entry_shape entry;
+        if (strcasestr(item->name, "entry") && strlen(item->name) < shortest &&
+            entry_shape_read(&entry, c, item->type)) {
+            shortest = strlen(item->name);
+            s->likely_entry = entry;
+        }
+    }
+}
+
 static void shape_offer(struct shapes *best, struct catalog *c, const struct found *f)
 {
     const size_t rank = rank_of(best, f->shape);
@@ -89,6 +105,7 @@ static void shape_offer(struct shapes *best, struct catalog *c, const struct fou
         shape_free(f->shape);
         return;
     }
+    likely_entry_find(f->shape, c);
     if (best->count == SHAPES_MOST)
         shape_free(best->one[--best->count]);
     memmove(&best->one[rank + 1], &best->one[rank], (best->count++ - rank) * sizeof *best->one);

@@ -42,6 +42,7 @@ struct survey {
         struct libc_calls libc;
         size_t first_object[SHAPES_MOST], first_row;
         size_t calls, changes, idle_readings, snapshots;
+        uint64_t first_write; /* its event, since the last wait; 0: none. It may send the change through a pipe. */
         bool has_term, is_followed;
     } now;
 };
@@ -164,7 +165,7 @@ static void objects_read(struct survey *s, const struct hit *h)
             struct row *row = o->is_destroyed ? NULL : row_read(w, o, h);
             if (!row)
                 continue;
-            row->event = h->event;
+            row->event = s->now.first_write ?: h->event;
             *ARRAY_ADD(s->row, s->rows) = row;
             has_new_term |= has_risen(w, o, MEANS_TERM);
             has_new_commit |= has_risen(w, o, MEANS_COMMIT);
@@ -201,8 +202,13 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
         return SESSION_LEAVE;
 
     const bool is_sparse = (has_enough && !p->snapshots) || p->idle_readings > READINGS_MOST;
-    if (call >= LIBC_SLEEPS && (!is_sparse || ++p->calls % STRIDE == 0))
+    if (call < LIBC_SLEEPS) {
+        p->first_write = p->first_write ?: h->event;
+        return SESSION_GO_ON;
+    }
+    if (!is_sparse || ++p->calls % STRIDE == 0)
         objects_read(s, h);
+    p->first_write = 0;
     return SESSION_GO_ON;
 }
 

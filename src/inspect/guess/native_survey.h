@@ -48,7 +48,7 @@ struct extent_state {
 /* The values of an object, each time that one of them had changed. */
 struct row {
     struct object *object;
-    uint64_t event;              /* the next one of its process */
+    uint64_t event;              /* before which the change may have been made */
     size_t order;                /* among the rows of its run: a send comes before its receive */
     int64_t *value;              /* of each field */
     uint32_t *view;              /* of each extent */

@@ -53,10 +53,19 @@ struct Member {
     std::atomic<unsigned long> mCommitIndex{0};
 };
 
+template <typename T> struct Owner {
+    T *raw;
+
+    ~Owner()
+    {
+        delete raw;
+    }
+};
+
 template <typename Log> struct Node : Member {
     std::shared_ptr<const Ballot> saved = std::make_shared<Ballot>();
     std::unique_ptr<Behaviour> now = std::make_unique<Follower>();
-    std::unique_ptr<Store> store = std::make_unique<Log>();
+    Owner<Store> store{new Log};
 
     explicit Node(int id)
     {
@@ -93,7 +102,7 @@ static void node_win(void *node)
 static void node_append(void *node, int value)
 {
     Server &s = *static_cast<Server *>(node);
-    s.store->add({s.saved->CurrentTerm, "x", value, s.options.name});
+    s.store.raw->add({s.saved->CurrentTerm, "x", value, s.options.name});
 }
 
 static void node_commit(void *node, int index)

@@ -1,14 +1,13 @@
-/* A node in global variables, whose log is a linked list. With IDLE, no variable ever changes. */
+/* A node in global variables, to whose entries no type leads. With IDLE, it exits before any election. */
 #include <stdlib.h>
 
 struct entry {
     int term, value;
-    struct entry *previous;
 };
 
 static int g_id, g_term, g_voted_for, g_commit, g_length;
 static enum { FOLLOWER, CANDIDATE, LEADER } g_duty;
-static void *g_newest;
+static void *g_bytes;
 
 static void *node_create(int id)
 {
@@ -32,10 +31,8 @@ static void node_win(void *unused)
 
 static void node_append(void *unused, int value)
 {
-    struct entry *e = malloc(sizeof *e);
-    *e = (struct entry){g_term, value, g_newest};
-    g_newest = e;
-    g_length++;
+    struct entry *all = g_bytes = realloc(g_bytes, (g_length + 1) * sizeof *all);
+    all[g_length++] = (struct entry){g_term, value};
 }
 
 static void node_commit(void *unused, int index)
