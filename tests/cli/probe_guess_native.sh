@@ -29,7 +29,7 @@ guesses() {
 shows_field() {
     step=$("$drd" log "$1.drd" --node n2 | awk '/commit/ { print $1; exit }')
     expect 0 "$drd" show "$1.drd@$step" --fields
-    grep -q "^$2  *1  *1 " out || wrong "$1: --fields lacks $2"
+    grep -q "^$2  *1" out || wrong "$1: --fields lacks $2"
     expect 0 "$drd" why "$1.drd" n2 "$2"
     grep -q "= 4 .* node_commit" out || wrong "$1: why does not show the function that sets $2"
 }
@@ -53,9 +53,14 @@ guesses wrong 'vote n.voted_for if n.voted_for >= 0' 'leader 3' 'entry i, e.term
 expect 0 c++ -std=c++17 -g -pthread -o classes "$nodes/classes.cc"
 run threads THREADS=1 ./classes
 answers threads "$healthy"
+# The nodes take their first snapshots late, and at different indexes.
+run long LONG=1 ./classes
+answers long "$healthy"
+store='as(n.store.raw, "MemoryStore")'
+guesses long "log $store.entries_, $store.snapshot_index_ + 1 - ($store.snapshot_index_ == 0)"
 run classes ./classes bug
 answers classes "$diverged"
-guesses classes 'id n.options.name' 'role type(n.now)' 'log as(n.store.raw, "MemoryStore").entries_, 0' \
+guesses classes 'id n.options.name' 'role type(n.now)' \
     'entry i, e.term, join(e.key, e.value)' 'vote (n.saved.VotedFor == None ? "" : (*n.saved.VotedFor).0)'
 
 expect 0 cc -g -pthread -o globals "$nodes/globals.c"

@@ -73,11 +73,11 @@ static void function_see(struct search *s, const char *name, Dwarf_Die *die)
     *ARRAY_ADD(s->shape->entrance, s->shape->entrances) = e;
 }
 
-/* Any function of the node's code tells its programs from the others. */
+/* Any function of the node's code tells its programs from the others. Another program may share a short name. */
 static void package_offer(const struct search *s, const char *function)
 {
     const bool is_plain = !strpbrk(function, "~<( ") && *function != '_' && !text_is(function, "main");
-    if (!*s->shape->package && is_plain && symbols_file_of(s->catalog->program, function))
+    if (strlen(function) > strlen(s->shape->package) && is_plain && symbols_file_of(s->catalog->program, function))
         text_copy(function, s->shape->package, sizeof s->shape->package);
 }
 

@@ -93,6 +93,8 @@ bool lives_find(struct watched *w)
 
     bool has_node = false;
     for (size_t i = 0; i < w->objects; i++) {
+        if (w->object[i]->is_read_again)
+            continue;
         life_bound(w, w->object[i]);
         if (shares_term(w, w->object[i]))
             return false;
@@ -144,7 +146,7 @@ static bool flaws_count(const struct watched *w, size_t entrance, const bool *is
         const struct object *o = w->object[i];
         const struct entrance_use *use = &o->use[entrance];
         if (!is_node(o)) {
-            flaw[process_has_node(w, o) ? FLAW_OTHER_OBJECTS : FLAW_CLIENTS] += use->calls != 0;
+            flaw[process_has_node(w, o) ? FLAW_OTHER_OBJECTS : FLAW_CLIENTS] += use->calls && !o->is_read_again;
         } else if (!is_found[i]) {
             is_of_use |= use->calls != 0;
             flaw[FLAW_MISSED_NODES] += !use->calls + !finds_in_time(w, o, entrance);

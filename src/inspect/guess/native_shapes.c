@@ -115,7 +115,9 @@ static void shape_offer(struct shapes *best, struct catalog *c, const struct fou
 static bool program_see(void *shapes, struct program *p)
 {
     struct search s = {0};
-    if (!catalog_read(&s.catalog, p))
+    /* A test runs `drd fault`, and DRD's own model of a node has all the names. */
+    const char *name = text_base_name(p->file->path);
+    if (text_is(name, "drd") || text_starts(name, "drd_") || !catalog_read(&s.catalog, p))
         return false;
 
     /* A global variable comes before its type, because a probe file needs no place to find it. */

@@ -1,17 +1,19 @@
 /* Replays the start of a few processes, and reads each shape whenever a thread sends or waits. One process is followed
- * to its end with few readings, because only a snapshot shows how the entries are numbered after it. */
+ * to its end in leaps, because only the first snapshot shows how the entries are numbered after it. If a leap has
+ * passed that snapshot, the process is replayed again. */
 #include "guess/native_survey.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "probe/libc_calls.h"
 #include "util/alloc.h"
 
 #define CHANGES_ENOUGH 120 /* of commit indexes and lists: 60 entries or more */
-#define SNAPSHOTS_ENOUGH 3
+#define CHANGES_AFTER_SNAPSHOT 30
 #define READINGS_MOST 4000 /* in a row without such a change */
 #define ROWS_MOST 12000
-#define STRIDE 97      /* calls between two sparse readings; a prime, so that they meet each part of a loop */
+#define LEAPS 32       /* through the rest of a long process */
 #define NODES_ENOUGH 8 /* processes with a term: five nodes, and some restarts */
 #define PROCESSES_MOST 64
 #define OBJECTS_MOST 24  /* of one shape in one process */
@@ -32,7 +34,10 @@ struct survey {
     struct row **row; /* of all shapes, process by process */
     size_t rows;
     struct map nodes; /* the processes that had a term */
-    bool has_commits, has_followed_one;
+    bool has_commits, has_snapshot;
+    const struct store_process *followed;
+    const struct store_process *missed_in; /* A leap from the event `missed_after` has passed its first snapshot. */
+    uint64_t missed_after;
     struct point *point;
     size_t points;
     struct store *store;
@@ -41,9 +46,10 @@ struct survey {
         const struct store_process *process;
         struct libc_calls libc;
         size_t first_object[SHAPES_MOST], first_row;
-        size_t calls, changes, idle_readings, snapshots;
+        size_t changes, idle_readings;
+        uint64_t leap_start, leap_end; /* events */
         uint64_t first_write; /* its event, since the last wait; 0: none. It may send the change through a pipe. */
-        bool has_term, is_followed;
+        bool has_term;
     } now;
 };
 
@@ -147,13 +153,14 @@ static bool is_compacted(const struct watched *w, const struct object *o)
         const struct extent *x = &w->extent[i];
         const struct view *before = row_view(w, o->row[o->rows - 2], x);
         const struct view *now = row_view(w, o->row[o->rows - 1], x);
-        if (x->fits > 2 * x->misses && now->length < before->length && now->front != before->front)
+        if (x->fits > 2 * x->misses && before->length > 2 && now->front != before->front)
             return true;
     }
     return false;
 }
 
-static void objects_read(struct survey *s, const struct hit *h)
+/* Returns whether a node has taken a snapshot. */
+static bool objects_read(struct survey *s, const struct hit *h)
 {
     bool has_new_term = false;
     bool has_new_commit = false;
@@ -176,8 +183,45 @@ static void objects_read(struct survey *s, const struct hit *h)
     s->has_commits |= has_new_commit;
     s->now.has_term |= has_new_term || has_new_commit;
     s->now.changes += has_new_commit || has_new_entry;
-    s->now.snapshots += has_snapshot;
     s->now.idle_readings = has_new_term || has_new_commit || has_new_entry ? 0 : s->now.idle_readings + 1;
+    return has_snapshot;
+}
+
+static enum session_next leap(struct survey *s, const struct hit *h, uint64_t event)
+{
+    s->now.leap_start = h->event;
+    s->now.leap_end = event;
+    session_mute_until(h->session, s, event);
+    return event < h->process->events ? SESSION_GO_ON : SESSION_LEAVE;
+}
+
+/* Decides after a reading whether to read on, to leap, or to leave the process. */
+static enum session_next course_choose(struct survey *s, const struct hit *h, bool has_snapshot)
+{
+    struct surveyed_process *p = &s->now;
+    const uint64_t stride = MIN(h->process->events / LEAPS, (h->process->events - h->event) / 2);
+    const bool has_leapt = p->leap_end != 0;
+    p->leap_end = 0;
+    if (has_snapshot && !s->has_snapshot && has_leapt && !s->missed_in) {
+        s->missed_in = h->process;
+        s->missed_after = p->leap_start;
+        return SESSION_LEAVE;
+    }
+    if (has_snapshot && !s->has_snapshot) {
+        s->has_snapshot = true;
+        p->changes = MIN(p->changes, CHANGES_ENOUGH - CHANGES_AFTER_SNAPSHOT);
+    }
+
+    const bool has_enough = p->changes >= CHANGES_ENOUGH;
+    if (!has_enough && p->idle_readings < READINGS_MOST)
+        return SESSION_GO_ON;
+    if (s->missed_in == h->process && !s->has_snapshot)
+        return h->event < s->missed_after ? leap(s, h, s->missed_after) : SESSION_GO_ON;
+    if (has_enough && !s->followed)
+        s->followed = h->process;
+    if (has_enough && (s->has_snapshot || s->followed != h->process))
+        return SESSION_LEAVE;
+    return leap(s, h, h->event + stride + 1);
 }
 
 static enum session_next hit(void *context, void *cookie, struct hit *h, struct drd_error *e)
@@ -192,24 +236,20 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
         return SESSION_GO_ON;
     }
 
+    if (h->event < p->leap_end)
+        return SESSION_GO_ON;
+
     libc_calls_advance(&p->libc, h);
     const enum libc_call call = libc_call_at(&p->libc, h);
-    const bool has_enough = p->changes >= CHANGES_ENOUGH;
-    if (has_enough && !s->has_followed_one)
-        s->has_followed_one = p->is_followed = true;
-    const bool awaits_snapshot = p->is_followed && p->snapshots < SNAPSHOTS_ENOUGH;
-    if (call == LIBC_EXITS || (has_enough && !awaits_snapshot) || s->rows - p->first_row > ROWS_MOST)
+    if (call == LIBC_EXITS || s->rows - p->first_row > ROWS_MOST)
         return SESSION_LEAVE;
-
-    const bool is_sparse = (has_enough && !p->snapshots) || p->idle_readings > READINGS_MOST;
     if (call < LIBC_SLEEPS) {
         p->first_write = p->first_write ?: h->event;
         return SESSION_GO_ON;
     }
-    if (!is_sparse || ++p->calls % STRIDE == 0)
-        objects_read(s, h);
+    const bool has_snapshot = objects_read(s, h);
     p->first_write = 0;
-    return SESSION_GO_ON;
+    return course_choose(s, h, has_snapshot);
 }
 
 /* ---- processes ---- */
@@ -220,7 +260,9 @@ static bool begin(void *context, struct session *session, struct program *progra
     struct survey *s = context;
     (void)e;
     s->now = (struct surveyed_process){process, .first_row = s->rows};
-    if ((s->nodes.count >= NODES_ENOUGH && s->has_commits) || ++s->processes > PROCESSES_MOST)
+    s->processes++;
+    const bool has_enough = (s->nodes.count >= NODES_ENOUGH && s->has_commits) || s->processes > PROCESSES_MOST;
+    if (has_enough && process != s->missed_in)
         return true;
 
     program_read_dwarf(program);
@@ -230,6 +272,7 @@ static bool begin(void *context, struct session *session, struct program *progra
             object_add(&s->watched[i], (struct object){s->run, .process = process->number});
     }
     points_resolve(s, program);
+    session_await_libraries(session);
     for (struct point *p = s->point; p < s->point + s->points; p++) {
         p->idle_calls = 0;
         for (size_t i = 0; i < p->sites.count; i++)
@@ -247,6 +290,26 @@ static void end(void *context)
     if (s->now.has_term)
         map_put(&s->nodes, s->now.process->number, s);
     libc_calls_fini(&s->now.libc);
+}
+
+static bool process_repeat(struct survey *s, const struct probe_run *run, const struct session_client *client,
+                           struct drd_error *e)
+{
+    size_t kept = 0;
+    for (size_t i = 0; i < s->rows; i++) {
+        struct object *o = s->row[i]->object;
+        o->is_read_again = o->process == s->missed_in->number;
+        if (!o->is_read_again)
+            s->row[kept++] = s->row[i];
+    }
+    s->rows = kept;
+    s->has_snapshot = false;
+
+    bool *wanted = xcalloc(run->processes, sizeof *wanted);
+    wanted[s->missed_in - run->process] = true;
+    const bool has_run = session_run(run, wanted, client, e);
+    free(wanted);
+    return has_run;
 }
 
 /* Time stamps lag, so only the timeline shows which node had a term first. It is read until one process is left. */
@@ -285,7 +348,9 @@ bool native_survey(struct watched *watched, size_t count, const struct probe_req
     }
 
     const struct probe_run replay = {r->store, r->process, r->processes, .is_implicit = r->is_implicit};
-    const bool has_run = session_run(&replay, wanted, &(struct session_client){&s, begin, hit, .end = end}, e);
+    const struct session_client client = {&s, begin, hit, .end = end};
+    const bool has_run =
+        session_run(&replay, wanted, &client, e) && (!s.missed_in || process_repeat(&s, &replay, &client, e));
     for (size_t i = 0; i < s.points; i++) {
         expr_free(s.point[i].node);
         sites_fini(&s.point[i].sites);

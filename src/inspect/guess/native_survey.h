@@ -68,6 +68,7 @@ struct object {
     struct type *type;     /* while the process is replayed */
     uint64_t term_address; /* 0: not known */
     bool is_destroyed;
+    bool is_read_again; /* A second replay of its process has made another object of it. */
     struct row **row;
     size_t rows;
     size_t from, until; /* the rows in which it is a node */

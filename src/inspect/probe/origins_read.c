@@ -82,7 +82,7 @@ void origins_read(struct origins *out, const struct probe_request *r, uint32_t p
             n.files = 1;
         }
     }
-    if (n.files && probe_has_file(&own, PROBE_NEEDS_NODES, NULL))
+    if (n.files && ((p->forked && *applied) || probe_has_file(&own, PROBE_NEEDS_NODES, NULL)))
         process_read(n, (size_t)(p - r->process));
     probe_files_free(file);
     free(text);

@@ -80,6 +80,8 @@ void session_add_return(struct session *s, uint64_t address);
 /* Call this before session_add. A site in a library that dlopen(3) loads is then set after the loading, so that it can
  * be a hook. It is lost if the program unloads that library. */
 void session_await_libraries(struct session *s);
+/* A hint that the client wants no hits with this cookie before the event. The process then runs at full speed. */
+void session_mute_until(struct session *s, void *cookie, uint64_t event);
 /* Leaves the process at this event. */
 void session_until(struct session *s, uint64_t event);
 

@@ -83,6 +83,21 @@ static bool is_for_native(const char *text)
     return is_native;
 }
 
+bool guessing_lacks_native_state(const struct probe_request *r)
+{
+    return sources_lack_state(r->store) && probe_guess_is_native(r);
+}
+
+bool guessing_lacks_native_log(struct store *s)
+{
+    char *text = store_fact_text(s, OWN_PROBES_FACT);
+    struct probe_file *file = probe_file_parse(OWN_PROBES_GUESS, text, NULL);
+    const bool lacks_log = file && probe_file_samples_at_calls(file) && !block_find(&file->node, WORD_log);
+    probe_file_free(file);
+    free(text);
+    return lacks_log;
+}
+
 static bool guess_try(const struct probe_request *r, struct guessing *state)
 {
     if (problem_load(r->store, &state->why))

@@ -244,7 +244,7 @@ static bool guess_extend(struct conclusion *c, const struct conclusion_run *run,
     return is_applied;
 }
 
-/* Probes give way to the other sources if they found no node, or if a guess found no leader. */
+/* Probes give way to the other sources if they found no node, or if a guess found no leader or no log. */
 static bool sources_extend(struct conclusion *c, struct store *s)
 {
     if (!sources_use_probes(s))
@@ -252,7 +252,8 @@ static bool sources_extend(struct conclusion *c, struct store *s)
     if (c->hint.has_wire && probe_has_read_c_library(s)) /* An adapter's messages and files must stay. */
         return sources_derive(s, &c->hint) || sources_drop_unjoined_probes(s);
     const bool lacks_leader = c->model->has_wrong_roles || !(c->verdict.raft_seen.parts & PART_LEADERS);
-    const bool is_poor = !c->model->nodes || (*c->verdict.raft_seen.guessed && lacks_leader && !c->verdict.finding);
+    const bool is_idle_guess = *c->verdict.raft_seen.guessed && !c->verdict.finding;
+    const bool is_poor = !c->model->nodes || (is_idle_guess && (lacks_leader || guessing_lacks_native_log(s)));
     if (is_poor)
         c->hint.has_probed_state = c->hint.has_probed_messages = false;
     else if (c->model->shared.processes && !c->hint.has_lines) /* No join could match these nodes. */

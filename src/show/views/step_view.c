@@ -4,24 +4,16 @@
 
 #include "conclude/conclude.h"
 #include "conclude/probing.h"
-#include "guess/guess.h"
 #include "protocol/probed.h"
-#include "protocol/sources.h"
 #include "util/alloc.h"
 #include "util/text.h"
-
-/* Messages with named fields show neither a follower's log, nor which struct of C is the node. */
-static bool lacks_native_state(const struct conclusion_run *run)
-{
-    const struct probe_request r = {run->store, run->process, run->processes, .is_implicit = true};
-    return sources_lack_state(run->store) && probe_guess_is_native(&r);
-}
 
 /* Probing replays the run. If adapters read the messages of separate processes, it would add only applies. */
 static bool needs_probes(const struct raft_model *m, const struct conclusion_run *run)
 {
     const bool is_read = m->messages && !m->shared.processes && !store_fact(run->store, PROBED_FACT, NULL, 0);
-    return (!is_read || lacks_native_state(run)) && probing_may_extend(run);
+    const struct probe_request r = {run->store, run->process, run->processes, .is_implicit = true};
+    return (!is_read || guessing_lacks_native_state(&r)) && probing_may_extend(run);
 }
 
 static void cause_read(struct step_view *v, const struct conclusion_run *run)

@@ -18,14 +18,23 @@ struct Entry {
 struct Store {
     virtual ~Store() = default;
     virtual void add(Entry entry) = 0;
+    virtual void compact(unsigned long last) = 0;
 };
 
 struct MemoryStore : Store {
-    std::deque<std::shared_ptr<Entry>> entries_{nullptr};
+    std::deque<std::shared_ptr<Entry>> entries_{nullptr}; // A snapshot drops this placeholder too.
+    unsigned long snapshot_index_ = 0, snapshot_term_ = 0;
 
     void add(Entry entry) override
     {
         entries_.push_back(std::make_shared<Entry>(entry));
+    }
+
+    void compact(unsigned long last) override
+    {
+        snapshot_index_ = last;
+        snapshot_term_ = entries_.back()->term;
+        entries_.clear();
     }
 };
 
@@ -107,7 +116,10 @@ static void node_append(void *node, int value)
 
 static void node_commit(void *node, int index)
 {
-    static_cast<Server *>(node)->mCommitIndex = index;
+    Server &s = *static_cast<Server *>(node);
+    s.mCommitIndex = index;
+    if (index == 300 + s.options.name.back())
+        s.store.raw->compact(index);
 }
 
 static void node_free(void *node)

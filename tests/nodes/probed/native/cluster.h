@@ -1,4 +1,4 @@
-/* One election and four commits, for the nodes of cli/probe_guess_native.sh. The file that includes this one defines
+/* One election and some commits, for the nodes of cli/probe_guess_native.sh. The file that includes this one defines
  * how a node keeps its state. With any argument, node 3 stores a wrong command at index 2. */
 #include <pthread.h>
 #include <stdio.h>
@@ -7,10 +7,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-enum { NODES = 3, ENTRIES = 4 };
+enum { NODES = 3 };
 
 static int wire[NODES + 1][2]; /* from node 1 to each other node */
-static int has_bug;
+static int has_bug, entries;
 void *newest_node; /* Without it, the optimizer keeps a node in registers. */
 
 static void send_number(int fd, int number)
@@ -40,7 +40,7 @@ static void lead(void *node)
     node_vote(node, 1, 1);
     ask_followers(1);
     node_win(node);
-    for (int index = 1; index <= ENTRIES; index++) {
+    for (int index = 1; index <= entries; index++) {
         node_append(node, 10 * index);
         ask_followers(10 * index);
         node_commit(node, index);
@@ -53,7 +53,7 @@ static void follow(void *node, int number)
     const int fd = wire[number][1];
     node_vote(node, receive_number(fd), 1);
     send_number(fd, 1);
-    for (int index = 1; index <= ENTRIES; index++) {
+    for (int index = 1; index <= entries; index++) {
         node_append(node, receive_number(fd) + (has_bug && number == 3 && index == 2));
         send_number(fd, 1);
         node_commit(node, receive_number(fd));
@@ -77,6 +77,7 @@ static void *serve(void *argument)
 
 int main(int argc, char **argv)
 {
+    entries = getenv("LONG") ? 400 : 4;
     has_bug = argc > 1 && *argv[1];
     for (int to = 2; to <= NODES; to++)
         socketpair(AF_UNIX, SOCK_STREAM, 0, wire[to]);
