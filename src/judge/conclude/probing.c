@@ -157,15 +157,23 @@ static bool c_library_extend(struct conclusion *c, const struct probe_request *r
 {
     struct probe_summary summary = {0};
     struct drd_error why = {0}, lack = {0};
+    const bool is_stripped = !probe_debug_information_check(r, &lack);
+    /* The types of a header may suffice. An adapter checks a passing run, so that attempt is for failures. */
+    if (is_stripped && c->hint.has_wire && !conclusion_is_red(c))
+        return false;
+    if (conclusion_is_red(c) && sources_derive(r->store, &c->hint)) /* The messages give the former fingerprint. */
+        return true;
+
     const bool is_unfit = store_fact(r->store, UNFIT_FACT, why.message, sizeof why.message);
     const bool is_applied = !is_unfit && probe_apply(r, &summary, &why);
     progress_finish(&bar);
     if (is_applied) {
+        if (c->kind != CONCLUSION_HEALTHY)
         former_names_keep(c, r->store);
         return true;
     }
 
-    if (!probe_debug_information_check(r, &lack) && !summary.has_failed_replay)
+    if (is_stripped && !summary.has_failed_replay)
         why = lack;
     else if (!is_unfit && !summary.has_failed_replay)
         derived_replace(r->store, DERIVED_NONE, NULL, 0, UNFIT_FACT, why.message, NULL);
@@ -329,6 +337,14 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsi
     return false;
 }
 
+static bool shipped_may_extend(const struct probe_request *r)
+{
+    struct drd_error lack = {0};
+    if (store_fact(r->store, UNFIT_FACT, NULL, 0))
+        return false;
+    return probe_has_file(r, PROBE_NEEDS_NODES, NULL) && probe_debug_information_check(r, &lack);
+}
+
 bool probing_may_extend(const struct conclusion_run *run)
 {
     struct probe_request r = {.store = run->store, .process = run->process, .processes = run->processes};
@@ -338,7 +354,7 @@ bool probing_may_extend(const struct conclusion_run *run)
     own_file_set(&r, &own);
     const bool is_unprobed = !store_fact(run->store, PROBED_FACT, NULL, 0);
     const bool may_probe = is_unprobed
-                               ? r.text || probe_has_file(&r, PROBE_NEEDS_NODES, NULL) || guessing_may_extend(&r)
+                               ? r.text || shipped_may_extend(&r) || guessing_may_extend(&r)
                                : probe_is_stale(&r);
     free(own.text);
     return may_probe || needs_decryption(run->store);
