@@ -19,6 +19,15 @@ prints members.drd 'Node::tick voters, match[98], next, learners' 'voters=[1 2 3
 expect 1 "$drd" explain --no-source members.drd
 grep -q 'Election Safety' out || wrong "two leaders in C++"
 
+c++ -std=c++17 -O2 -g -o stores "$sources/stores.cc"
+expect 0 "$drd" record -o stores.drd -- ./stores
+m='as(store, "MemoryStore")'
+expect 0 "$drd" probe stores.drd "filled type(store), as(store, \"kv::MemoryStore\").count, len($m.queue), \
+    $m.queue[0].term, $m.queue[40].term, $m.queue[-1].command, $m.tree[-7].term, $m.tree[100] | 0, $m.reversed[9], \
+    $m.hashed[1070], join($m.latest.command, $m.latest.term)"
+[ "$(grep -oE '=("[^"]*"|[-0-9]+)' out | tr -d '\n')" = '="MemoryStore"=7=97=3=43="99"=-7=0=18=10="99 99"' ] ||
+    wrong "casts and containers of C++"
+
 if [ "$(rustc --version | cut -d . -f 2)" -lt 85 ]; then
     echo "the rest needs Rust 1.85 or later"
     [ $failed -ne 0 ] || exit 77

@@ -11,7 +11,7 @@
  *   hooks     each hit of a probe stops the replay for ptrace (tracer/hooks.h)
  *   resident  drd evaluates the probes at each hit, and not the replayed process (probe/resident.h)
  *   reads     probes that drd evaluates keep no copies of memory, search each field again (values/value.h), and read
- *             all of a long log at each change (probe/sample.c)
+ *             all of a long log at each change (probe/sample.c); hooks queue no hits (tracer/queue.h)
  *   answer    drd explain does not use or store a cached answer (cli/explain_answer.h), nor drd why a graph
  *   layout    the model reads a run twice if its probed nodes share a process (raft/read.c)
  *   names     each Go function's name is matched in full against a probe's place (values/resolve_go.c)

@@ -9,6 +9,8 @@ bool unseen_logs_need_state(const struct diagnostic *d, const struct verdict *v)
 
 void diagnostic_add_unseen_logs(struct diagnostic *d, const struct verdict *v)
 {
+    if (*v->debug_advice && !d->is_warning && d->evidence == CLAIM_POSSIBLE)
+        diagnostic_note(d, NOTE_NEXT, "%s", v->debug_advice);
     if (d->is_warning || !checked_saw_no_log(v))
         return;
 
@@ -18,7 +20,7 @@ void diagnostic_add_unseen_logs(struct diagnostic *d, const struct verdict *v)
         diagnostic_note(d, NOTE_UNSEEN, "DRD saw no node's log, so it compared no logs.");
 
     /* The advice fills its row, so that the example has a row of its own. */
-    if (unseen_logs_need_state(d, v))
+    if (!*v->debug_advice && unseen_logs_need_state(d, v))
         diagnostic_note(d, NOTE_NEXT,
                         "let each node print this line (\"Check your own Raft\" in docs/own-raft.md): "
                         "DRD state id=2 term=3 vote=1 role=follower commit=2 log=1:a 2:b");

@@ -238,6 +238,16 @@ bool probe_has_read_c_library(struct store *s)
     return false;
 }
 
+bool probe_has_sampled_at_calls(struct store *s)
+{
+    char *text = store_fact_text(s, OWN_PROBES_FACT);
+    struct probe_file *own = probe_file_parse(OWN_PROBES_NAME, text, NULL);
+    const bool has = own ? probe_file_samples_at_calls(own) : probe_has_read_c_library(s);
+    probe_file_free(own);
+    free(text);
+    return has;
+}
+
 /* A build without modules puts the folder in front of the import path. */
 char *probe_package_linked(const struct probe_file *f, struct program *p)
 {
@@ -415,7 +425,7 @@ static void processes_choose(const struct probe_request *r, struct nodes *n, siz
         has_shipped_file(r, PROBE_NEEDS_NODES, first, wanted);
     else if (n->file[0]->packages)
         probe_programs_each(r, has_file, &(struct choice){n->file[0], .need = PROBE_NEEDS_NODES}, wanted);
-    if (!r->text || probe_file_samples_at_calls(n->file[0]))
+    if (r->text ? probe_file_samples_at_calls(n->file[0]) : has_shipped_file(r, PROBE_NEEDS_C_LIBRARY, 0, NULL))
         probe_forks_want(r, wanted);
 
     size_t count = 0;
@@ -454,12 +464,14 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
 
     bool is_done = n.files && nodes_find(r, &n, wanted, e);
     summary->has_failed_replay = n.files && !is_done;
-    if (is_done && !n.facts && n.misfit.exit_code)
+    const bool samples_at_calls = n.applied && probe_file_samples_at_calls(n.applied);
+    const bool has_nodes = samples_at_calls ? n.facts : n.lives;
+    if (is_done && !has_nodes && n.misfit.exit_code)
         is_done = error_set(e, n.misfit.exit_code, "%s", n.misfit.message);
     if (is_done && !n.applied)
         is_done = error_set(e, DRD_EXIT_CANNOT, "%s fits no program of this run, or the program is missing",
                             r->text ? r->name : "no shipped probe file");
-    if (is_done && !n.facts && n.applied->is_shipped && probe_file_samples_at_calls(n.applied))
+    if (is_done && !has_nodes && samples_at_calls && n.applied->is_shipped)
         is_done = error_set(e, DRD_EXIT_CANNOT, "%s found no node whose log it can read", n.applied->name);
     if (is_done) {
         if (n.applied->note && n.lives)

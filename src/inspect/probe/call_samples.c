@@ -197,6 +197,7 @@ static void life_sample(struct action *a, enum libc_call call)
     struct sample_draft *d = l->draft = l->draft ?: xcalloc(1, sizeof *d);
     const size_t facts = n->facts;
     a->is_at_call = true;
+    a->may_be_halfway = call < LIBC_SENDS;
     blank_check(a, call);
     if (!l->is_announced && call < LIBC_SLEEPS) /* It is still starting. */
         return;
@@ -207,7 +208,9 @@ static void life_sample(struct action *a, enum libc_call call)
     }
 
     d->failures = 0;
-    if (n->facts > facts)
+    if (l->is_gone)
+        draft_settle(d);
+    else if (n->facts > facts)
         change_see(a);
     writers_release(a, call);
     d->was_sent |= call == LIBC_SENDS;
@@ -284,12 +287,15 @@ enum session_next call_samples_hit(struct nodes *n, struct hit *h)
     if (c->has_exited || is_test_of_library(n))
         return SESSION_LEAVE;
     libc_calls_advance(&c->libc, h);
-    const enum libc_call call = libc_call_at(&c->libc, h);
+    enum libc_call call = libc_call_at(&c->libc, h);
+    c->has_exited = call == LIBC_EXITS;
+    if (c->has_exited &&
+        libc_call_is_exit(&c->libc, h)) /* main() may have freed the node, so the sample stays a draft. */
+        call = LIBC_STORES;
     if (tracer_hit_was_queued(h->machine.tracer))
         lives_sample(n, h, call);
     else
         stop_sample(n, h, call);
-    c->has_exited = call == LIBC_EXITS;
     return SESSION_GO_ON;
 }
 
@@ -304,7 +310,7 @@ void call_samples_at_place(struct action *a)
     libc_calls_advance(&c->libc, &h);
     c->libc.previous_event = 0; /* The thread is in no call. */
     lives_sample(a->nodes, &h, LIBC_WAITS);
-    if (a->life->draft)
+    if (a->life->draft && a->life->term)
         draft_settle(a->life->draft);
 }
 
@@ -313,7 +319,8 @@ static void life_end(struct nodes *n, struct life *l)
 {
     struct sample_draft *d = l->draft;
     const bool is_unfinished = d->settled.is_set && d->writers.count;
-    const bool is_doubtful = is_unfinished && (d->settled.is_contradicted || !d->was_sent);
+    const bool is_unsent = !d->was_sent && !n->now->calls->has_exited;
+    const bool is_doubtful = is_unfinished && (d->settled.is_contradicted || is_unsent);
     /* A client may be the same program, with the same global. */
     const bool is_unused = d->settled.is_set && !d->is_identified && !l->term;
     if (is_doubtful || is_unused)

@@ -6,6 +6,7 @@
 
 #include "store/descriptors.h"
 #include "util/alloc.h"
+#include "util/text.h"
 
 #define NAMES_MOST 20
 
@@ -24,7 +25,8 @@ static const struct libc_function {
     {LIBC_LOADS, false, {"pread"}},
     {LIBC_STORES, false, {"pwrite", "pwritev", "fsync", "fdatasync", "msync"}},
     {LIBC_SLEEPS, false, {"clock_nanosleep"}},
-    {LIBC_EXITS, false, {"exit", "abort", "__assert_fail"}},
+    {LIBC_EXITS, false, {"exit"}},
+    {LIBC_EXITS, false, {"abort", "__assert_fail"}},
 };
 
 static bool changes_descriptors(const void *context, int32_t call)
@@ -114,4 +116,9 @@ enum libc_call libc_call_at(const struct libc_calls *c, const struct hit *h)
         return LIBC_STORES;
     const bool may_be_syslog = file->family == AF_UNIX && file->is_datagram;
     return may_be_syslog ? LIBC_STORES : LIBC_SENDS;
+}
+
+bool libc_call_is_exit(const struct libc_calls *c, const struct hit *h)
+{
+    return text_is(c->function[h->site - c->sites.site]->name[0], "exit");
 }

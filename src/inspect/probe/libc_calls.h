@@ -38,5 +38,6 @@ void libc_calls_fini(struct libc_calls *c); /* accepts all zeros */
 /* Reads the stream up to a hit, which may be at any site. */
 void libc_calls_advance(struct libc_calls *c, const struct hit *h);
 enum libc_call libc_call_at(const struct libc_calls *c, const struct hit *h); /* at one of c->sites */
+bool libc_call_is_exit(const struct libc_calls *c, const struct hit *h);      /* exit(3) itself, and no crash */
 
 #endif

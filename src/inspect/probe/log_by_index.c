@@ -89,3 +89,19 @@ bool log_by_index_report(struct action *a, const struct indexed_log *log)
     l->raw_count = log->count;
     return true;
 }
+
+bool log_by_index_is_shifted(struct action *a, const struct indexed_log *log)
+{
+    const struct life *l = a->life;
+    const uint64_t end = log->first + log->count;
+    struct raft_entry last;
+    if (log->first != l->raw_first || log->count >= l->raw_count || !l->log.entries)
+        return false;
+    if (end <= 1)
+        return log->commit > 0;
+
+    const struct known_entry *old = &l->log.entry[l->log.entries - 1];
+    if (!entry_read(a, log, end - 1, &last) || is_known(l, &last))
+        return false;
+    return last.term == old->term && last.digest == old->digest;
+}

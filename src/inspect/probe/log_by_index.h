@@ -13,5 +13,7 @@ struct indexed_log {
 
 /* Reports how the log differs from the life's. On average, that reads a constant number of old entries. */
 bool log_by_index_report(struct action *a, const struct indexed_log *log);
+/* Whether the list has lost its start and kept its first index. A guess has then missed the field of the snapshot. */
+bool log_by_index_is_shifted(struct action *a, const struct indexed_log *log);
 
 #endif

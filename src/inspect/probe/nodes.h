@@ -154,7 +154,8 @@ struct action {
     enum probe_mode mode;
     struct hit *hit;
     struct life *life;
-    bool is_at_call;       /* of call_samples.h: the node may be in the middle of a change */
+    bool is_at_call;       /* of call_samples.h */
+    bool may_be_halfway;   /* That call is neither a send nor a wait. */
     bool is_aside;         /* The node is sampled at another node's hit. */
     struct life *replaced; /* The hit belongs to this life, which was taken to have ended. */
     struct local {

@@ -40,7 +40,8 @@ bool probe_has_file(const struct probe_request *r, enum probe_need need, char na
 /* False if a program has a library in C or C++ with a shipped file, and lacks the debug information for that file. The
  * error says what to install or rebuild. This does not replay. */
 bool probe_debug_information_check(const struct probe_request *r, struct drd_error *e);
-bool probe_has_read_c_library(struct store *s); /* The run's probed facts are from such a file. */
+bool probe_has_read_c_library(struct store *s);   /* The run's probed facts are from such a file. */
+bool probe_has_sampled_at_calls(struct store *s); /* They are from any file without a place that samples. */
 /* Whether the text is a probe file. */
 bool probe_text_check(const char *name, const char *text, struct drd_error *e);
 /* The type of the nodes in that file, for a message: "raft.Raft". */

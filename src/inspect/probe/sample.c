@@ -453,6 +453,13 @@ static bool log_sample(struct action *a, const struct statement *s, void *contex
 
     if (!is_count)
         log.list = v;
+    const bool may_miss_snapshot = a->file->is_guessed && log.first <= 1 && !block_find(&a->file->node, WORD_snapshot);
+    if (may_miss_snapshot && log_by_index_is_shifted(a, &log)) {
+        if (a->may_be_halfway) /* The node may be about to refill its log, or may be freeing it. */
+            return reader_fails(r, PROBLEM_RANGE, NULL);
+        log_abandon(a, now);
+        return true;
+    }
     log_bounds_report(a, now, log.first, log.count);
     return log_by_index_report(a, &log);
 }

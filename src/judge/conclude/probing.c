@@ -169,14 +169,16 @@ static bool c_library_extend(struct conclusion *c, const struct probe_request *r
     progress_finish(&bar);
     if (is_applied) {
         if (c->kind != CONCLUSION_HEALTHY)
-        former_names_keep(c, r->store);
+            former_names_keep(c, r->store);
         return true;
     }
 
-    if (is_stripped && !summary.has_failed_replay)
+    if (is_stripped && !summary.has_failed_replay) {
         why = lack;
-    else if (!is_unfit && !summary.has_failed_replay)
+        text_copy(why.message, c->verdict.debug_advice, sizeof c->verdict.debug_advice);
+    } else if (!is_unfit && !summary.has_failed_replay) {
         derived_replace(r->store, DERIVED_NONE, NULL, 0, UNFIT_FACT, why.message, NULL);
+    }
     verdict_gap_add(&c->verdict, false, "the logs in the nodes' memory: %.260s", why.message);
     return false;
 }
@@ -317,6 +319,19 @@ bool probing_decrypt(const struct conclusion_run *run, struct drd_error *e)
     return !can_replay(run->store) || !needs_decryption(run->store) || decrypt(run, 0, e);
 }
 
+/* Samples at calls have no messages, so the join need not wait until another pass has shown that. */
+static bool probes_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+                          struct guessing *guessing)
+{
+    if (!files_extend(c, run, wanted) && !guess_extend(c, run, wanted, guessing))
+        return false;
+    struct source_hint hint = c->hint;
+    hint.has_probed_state = true;
+    if (probe_has_sampled_at_calls(run->store))
+        sources_derive(run->store, &hint);
+    return true;
+}
+
 bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct guessing *guessing)
 {
     char former[FINGERPRINT_ALIASES];
@@ -329,8 +344,8 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsi
     const bool is_unchecked = c->verdict.is_service && !c->model->nodes;
     if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY && !is_unchecked)
         return false;
-    if (can_replay(run->store) && (tls_extend(c, run, wanted) || files_extend(c, run, wanted) ||
-                                   guess_extend(c, run, wanted, guessing) || sources_extend(c, run->store)))
+    if (can_replay(run->store) &&
+        (tls_extend(c, run, wanted) || probes_extend(c, run, wanted, guessing) || sources_extend(c, run->store)))
         return true;
     if (!c->model->nodes && !c->verdict.is_unread && !c->model->shared.nobodys && store_has(run->store, STORE_STREAMS))
         library_report(&c->verdict, run);
@@ -353,9 +368,8 @@ bool probing_may_extend(const struct conclusion_run *run)
         return false;
     own_file_set(&r, &own);
     const bool is_unprobed = !store_fact(run->store, PROBED_FACT, NULL, 0);
-    const bool may_probe = is_unprobed
-                               ? r.text || shipped_may_extend(&r) || guessing_may_extend(&r)
-                               : probe_is_stale(&r);
+    const bool may_probe =
+        is_unprobed ? r.text || shipped_may_extend(&r) || guessing_may_extend(&r) : probe_is_stale(&r);
     free(own.text);
     return may_probe || needs_decryption(run->store);
 }

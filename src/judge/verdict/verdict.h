@@ -142,6 +142,7 @@ struct verdict {
     struct autopsy_report *autopsy; /* owned; if the run was made from data directories, this is its verdict */
     bool is_unread; /* nothing is known because the nodes' messages could not be read */
     bool has_unread_peers; /* servers of one program exchanged messages that could not be read */
+    char debug_advice[160]; /* how to get the debug information that a shipped probe file needs; else "" */
     bool has_library; /* no node was seen, but a program links a Raft library */
 };
 

@@ -6,7 +6,7 @@
  *     threads    sleeps in each pause with its lock, while other threads wait and send
  *     unstable   A leader falls silent after a few entries, so that another node replaces them.
  *     json       sends messages that DRD can read
- *     stray      the bug: node 3 changes the command of the last entry
+ *     stray      the bug: followers change the command of the last entry
  *
  * The leader proposes one command at a time. A node exits a moment after it has committed COMMITS entries. */
 #include <arpa/inet.h>
@@ -156,7 +156,7 @@ static void log_put(long index, struct entry e)
     halfway();
     node.log[index - 1].term = e.term;
     halfway();
-    node.log[index - 1].command = has_bug && node.id == 3 && index == wanted ? 0 : e.command;
+    node.log[index - 1].command = has_bug && node.role != LEADER && index == wanted ? 0 : e.command;
     if (pwrite(disk, &e, sizeof e, index % 256 * sizeof e) < 0 || fdatasync(disk))
         abort();
 }
@@ -269,7 +269,7 @@ static void tick(void)
         stand();
     if (!finished_at && node.commit_index >= wanted)
         finished_at = now_ms();
-    if (finished_at && now_ms() > finished_at + 6 * ELECTION_MS)
+    if (finished_at && now_ms() > finished_at + (is_unstable ? 6 : 1) * ELECTION_MS)
         exit(0);
     pthread_mutex_unlock(&lock);
 }
@@ -287,7 +287,7 @@ static void *bystander(void *unused)
     const struct sockaddr_in nobody = address_of(0);
     const int fd = socket(AF_INET, SOCK_DGRAM, 0);
     while (!finished_at) {
-        poll(NULL, 0, 1);
+        poll(NULL, 0, 2);
         sendto(fd, "alive", 5, 0, (const struct sockaddr *)&nobody, sizeof nobody);
     }
     return unused;
