@@ -229,7 +229,7 @@ struct raft_process *raft_identity_find(struct raft_model *m, struct raft_proces
     /* A later start of a node counts as its restart, but a server that forks has not restarted. */
     const bool is_fork = fact->kind == RAFT_FACT_START && is_of_process && p->forked_from;
     const struct raft_node *n = &m->node[p->node];
-    const bool is_same_life = p->incarnation == 1 || (n->process == p->forked_from && n->incarnation == p->incarnation);
+    const bool is_same_life = p->incarnation == 1 || (n->process == p->forked_from && n->incarnation > p->incarnation);
     return is_fork && is_same_life ? NULL : p;
 }
 
