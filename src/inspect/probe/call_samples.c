@@ -18,7 +18,7 @@ struct call_samples {
     size_t first_life; /* of this process */
     struct life *global;
     struct read_words words; /* of the latest samples */
-    bool has_hit;
+    bool has_hit, has_received;
     bool has_exited; /* Destructors and crash handlers run from here on. */
 };
 
@@ -212,6 +212,8 @@ static void life_sample(struct action *a, enum libc_call call)
         draft_settle(d);
     else if (n->facts > facts)
         change_see(a);
+    if (l->term && l->role == FOLLOWER && !n->now->calls->has_received) /* No message gave it that term. */
+        l->has_started_bare = false;
     writers_release(a, call);
     d->was_sent |= call == LIBC_SENDS;
     if (call == LIBC_SENDS)
@@ -296,6 +298,7 @@ enum session_next call_samples_hit(struct nodes *n, struct hit *h)
         lives_sample(n, h, call);
     else
         stop_sample(n, h, call);
+    c->has_received = c->has_received || libc_call_is_receive(&c->libc, h);
     return SESSION_GO_ON;
 }
 

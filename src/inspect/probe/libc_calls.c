@@ -17,11 +17,11 @@ static const struct libc_function {
 } functions[] = {
     {LIBC_STORES, true, {"write", "writev"}},
     {LIBC_SENDS, true, {"send", "sendto", "sendmsg", "sendmmsg"}},
-    {LIBC_WAITS, true, {"read", "readv"}},
+    {LIBC_WAITS, true, {"read", "readv", "recv", "recvfrom", "recvmsg", "recvmmsg"}},
     {LIBC_WAITS,
      false,
-     {"recv", "recvfrom", "recvmsg", "recvmmsg", "accept", "accept4", "epoll_wait", "epoll_pwait", "epoll_pwait2",
-      "poll", "ppoll", "select", "pselect", "pthread_cond_wait", "pthread_cond_timedwait", "pthread_cond_clockwait"}},
+     {"accept", "accept4", "epoll_wait", "epoll_pwait", "epoll_pwait2", "poll", "ppoll", "select", "pselect",
+      "pthread_cond_wait", "pthread_cond_timedwait", "pthread_cond_clockwait"}},
     {LIBC_LOADS, false, {"pread"}},
     {LIBC_STORES, false, {"pwrite", "pwritev", "fsync", "fdatasync", "msync"}},
     {LIBC_SLEEPS, false, {"clock_nanosleep"}},
@@ -121,4 +121,9 @@ enum libc_call libc_call_at(const struct libc_calls *c, const struct hit *h)
 bool libc_call_is_exit(const struct libc_calls *c, const struct hit *h)
 {
     return text_is(c->function[h->site - c->sites.site]->name[0], "exit");
+}
+
+bool libc_call_is_receive(const struct libc_calls *c, const struct hit *h)
+{
+    return libc_call_at(c, h) == LIBC_WAITS && c->function[h->site - c->sites.site]->has_descriptor;
 }

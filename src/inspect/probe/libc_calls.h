@@ -39,5 +39,6 @@ void libc_calls_fini(struct libc_calls *c); /* accepts all zeros */
 void libc_calls_advance(struct libc_calls *c, const struct hit *h);
 enum libc_call libc_call_at(const struct libc_calls *c, const struct hit *h); /* at one of c->sites */
 bool libc_call_is_exit(const struct libc_calls *c, const struct hit *h);      /* exit(3) itself, and no crash */
+bool libc_call_is_receive(const struct libc_calls *c, const struct hit *h);
 
 #endif

@@ -61,6 +61,14 @@ static bool change_find(struct action *a, const struct indexed_log *log, uint64_
     return false;
 }
 
+/* After a snapshot, element 0 may only stand for the snapshot's last entry, and have lost its content. That entry is
+ * committed, but a restarted node may not know that yet. */
+static bool may_have_placeholder(const struct action *a, const struct indexed_log *log)
+{
+    const bool lacks_snapshot = a->file->is_guessed && !block_find(&a->file->node, WORD_snapshot);
+    return lacks_snapshot && log->first > 1 && log->commit + 1 != log->first;
+}
+
 bool log_by_index_report(struct action *a, const struct indexed_log *log)
 {
     struct life *l = a->life;
@@ -78,8 +86,7 @@ bool log_by_index_report(struct action *a, const struct indexed_log *log)
     for (uint64_t i = from; i < end; i++) {
         if (i > from && !entry_read(a, log, i, &e))
             return false;
-        /* After a snapshot, element 0 may only stand for the snapshot's last entry, and have lost its content. */
-        if (i == log->first && i > 1 && a->file->is_guessed)
+        if (i == log->first && may_have_placeholder(a, log))
             e = (struct raft_entry){e.index, e.term, .type = '?'};
         action_append(a, &e);
     }
