@@ -351,10 +351,10 @@ static void function_add(struct search *s, Dwarf_Die *die)
     if (!is_inlined && (s->program->go || needs_prologue(die, pc)))
         pc = prologue_end(&s->unit, die, pc);
 
-    size_t scopes = scopes_find(&s->unit, pc, scope, SCOPES_MOST), own = 0;
+    size_t scopes = is_inlined ? scopes_find(&s->unit, pc, scope, SCOPES_MOST) : 0, own = 0;
     while (own < scopes && scope[own].addr != die->addr)
         own++;
-    if (own == scopes) { /* The entry of an inlined copy may lie outside its ranges. */
+    if (own == scopes) { /* It has its own frame, or the entry of its copy lies outside its ranges. */
         own = 0;
         scope[1] = scope[scopes ? scopes - 1 : 0];
         scope[0] = *die;
