@@ -3,7 +3,7 @@
 # long: it shrinks and repeats several runs
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"
-newest='simulator 2'
+newest='simulator 3'
 fails='echo "error: no luck" >&2; exit 1'
 
 # has_version RUN LINE
@@ -43,8 +43,13 @@ for run in "$DRD_STORE"/runs/*.drd; do
     has_version "$run" "$newest"
 done
 
+# Before version 3, io_destroy woke no thread.
+echo 'simulator 2' >second.plan
+"$drd" simulate --plan second.plan -o second.drd -- "$1/tests/calls/thread_woken" >out 2>err || :
+! grep -q io_getevents out && [ -f second.drd ] || wrong "an old plan gives another run"
+
 rm new.drd
-for bad in 3 -1 new ''; do
+for bad in 4 -1 new ''; do
     echo "simulator $bad" >bad.plan
     refuse 129 '*not a version of this simulator*' "$drd" simulate --plan bad.plan -o new.drd -- true
 done

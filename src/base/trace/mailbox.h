@@ -156,6 +156,7 @@ struct mailbox {
     uint32_t polls_gap;           /* ns that a polling loop may pause and still be remembered */
     uint32_t notes_java_locks; /* from `simulator 2` on: see JAVA_THROW_CALL */
     uint32_t paces_work;       /* from `simulator 2` on: shim/spin.c */
+    uint32_t keeps_faults;     /* from `simulator 3` on: handler_reset in shim/signals.c */
 };
 _Static_assert(LEASE_WORDS >= MAILBOX_THREADS, "every thread may wait");
 

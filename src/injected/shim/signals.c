@@ -57,10 +57,23 @@ static void no_stack(int signo, ucontext_t *frame)
         loader_no_stack();
 }
 
+/* The shim needs SIGSEGV even if the program has no handler, since it answers cpuid and rdtsc there. A crash handler that
+ * calls backtrace(3) loads libgcc, which executes cpuid. */
+static void handler_reset(int signo)
+{
+    const struct kernel_sigaction standard = {SIG_DFL, SA_RESTORER, shim_restorer, 0};
+    const bool is_ours = signo == SIGSYS || signo == SIGSEGV || signo == SIGBUS || signo == SIGTRAP;
+    const bool is_kept = is_ours && (!simulated || simulated->keeps_faults);
+    signal_actions[signo].handler = SIG_DFL;
+    simulated_dispositions();
+    if (shim_world != WORLD_TRACE && !is_kept)
+        RAW(SYS_rt_sigaction, signo, &standard, 0, 8);
+}
+
 /* Run the program's handler as the kernel would: its mask while it runs, once only with SA_RESETHAND. */
 static void handler_run(int signo, siginfo_t *info, ucontext_t *frame)
 {
-    struct kernel_sigaction *slot = &signal_actions[signo], a = *slot;
+    const struct kernel_sigaction a = signal_actions[signo];
     if (a.handler == SIG_IGN)
         return;
     if (a.handler == SIG_DFL) { /* reset since the signal arrived: let the kernel do what it does */
@@ -68,13 +81,8 @@ static void handler_run(int signo, siginfo_t *info, ucontext_t *frame)
             thread_kill(signo);
         return;
     }
-    if (a.flags & SA_RESETHAND) {
-        slot->handler = SIG_DFL;
-        simulated_dispositions();
-        struct kernel_sigaction standard = {SIG_DFL, SA_RESTORER, shim_restorer, 0};
-        if (shim_world != WORLD_TRACE)
-            RAW(SYS_rt_sigaction, signo, &standard, 0, 8);
-    }
+    if (a.flags & SA_RESETHAND)
+        handler_reset(signo);
     if (signo == SIGSYS && info->si_code > 0) /* it finds the number of the call where its result will be: seccomp(2) */
         frame_set_result(frame, info->si_syscall);
     uint64_t outer = *frame_mask(frame);

@@ -18,6 +18,7 @@
 #include "store/fault_stall.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
+#include "util/map.h"
 
 #define SYNC_LEAST (500 * 1000ull)
 #define SYNC_SPREAD (2 * MILLISECOND)
@@ -112,6 +113,7 @@ struct operation {
 
 static struct operation *operations; /* under way or done and not fetched; in the order in which they are done */
 static uint64_t contexts;
+static struct map destroyed; /* contexts, by context_key */
 
 /* A context's number is the address of its ring, see shim/rings.c: nothing else lies there. */
 #define RINGS_PLACE 0x7eba00000000ull
@@ -264,8 +266,22 @@ static long fetch(struct machine *m, struct task *t)
     return user_put(m, t, t->arg[3], event, (size_t)found * sizeof *event) ? found : -EFAULT;
 }
 
+/* In a resumed recording, two processes may have contexts with one number. */
+static uint64_t context_key(const struct task *t)
+{
+    return map_pair_key((uint64_t)t->process->real, (uint64_t)t->arg[0]);
+}
+
+/* A thread that waits in io_getevents asks again, and gets EINVAL too. */
+static bool is_destroyed(const struct task *t)
+{
+    return map_get(&destroyed, context_key(t)) != NULL;
+}
+
 static long context_end(struct machine *m, struct task *t)
 {
+    if (m->version >= SIMULATOR_ENDINGS)
+        map_put(&destroyed, context_key(t), &destroyed);
     for (struct operation **at = &operations; *at;) {
         struct operation *o = *at;
         if (o->context != (uint64_t)t->arg[0]) {
@@ -274,6 +290,8 @@ static long context_end(struct machine *m, struct task *t)
         }
         *at = o->next;
         machine_forget(m, o);
+        if (m->version >= SIMULATOR_ENDINGS) /* Linux cannot cancel a file's operation, and waits for it. */
+            operation_done(m, o);
         if (o->sync)
             tree_let_go(m, o->sync);
         if (o->tells)
@@ -293,9 +311,9 @@ long disk_answer(struct machine *m, struct task *t, bool *mine)
     case SYS_io_setup:
         context = RINGS_PLACE + 4096 * contexts++;
         return user_put(m, t, t->arg[1], &context, 8) ? 0 : -EFAULT;
-    case SYS_io_destroy: return context_end(m, t);
-    case SYS_io_submit: return submit(m, t);
-    case SYS_io_getevents: case SYS_io_pgetevents: return fetch(m, t);
+    case SYS_io_destroy: return is_destroyed(t) ? -EINVAL : context_end(m, t);
+    case SYS_io_submit: return is_destroyed(t) ? -EINVAL : submit(m, t);
+    case SYS_io_getevents: case SYS_io_pgetevents: return is_destroyed(t) ? -EINVAL : fetch(m, t);
     case SYS_io_cancel: return -EINVAL;
     case SYS_perf_event_open: return -ENOENT; /* no counters here */
     }
