@@ -83,16 +83,22 @@ static void hide_guesses(struct reasons *cause)
     }
 }
 
+/* A node that has worked was not stopped by a program that ran before its start. */
 static void add_suspects(const struct stall_inquiry *q, const struct examined *idle, struct stall_window w)
 {
     uint64_t onset = INCIDENT_NEVER;
+    uint64_t started = INCIDENT_NEVER;
     for (size_t i = 0; i < idle->count; i++) {
         const uint64_t contact = last_contact(q, idle->name[i]);
         if (contact)
             onset = MIN(onset, MIN(contact, w.from));
+        const struct incident *start = incidents_next(q->incidents, NULL, INCIDENT_START, idle->name[i]);
+        started = MIN(started, start ? start->at.time : 0);
     }
-    if (onset != INCIDENT_NEVER)
-        activity_add_suspects(&q->stall->cause, q->incidents, onset - MIN(onset, BEFORE_ONSET), onset + AFTER_ONSET);
+    if (onset == INCIDENT_NEVER)
+        return;
+    const uint64_t from = MAX(started, onset - MIN(onset, BEFORE_ONSET));
+    activity_add_suspects(&q->stall->cause, q->incidents, from, onset + AFTER_ONSET);
 }
 
 /* The time without events that takes up most of the window or leads into it, in the process of a node that shares one.

@@ -195,7 +195,7 @@ static void add_heartbeats(const struct stall_inquiry *q, const struct loss *l)
         return;
     }
     stall_add(q, REASON_HEARTBEATS_UNSENT, .at = sent->last, .node = leader, .peer = m.name);
-    if (!had_majority(l))
+    if (!had_majority(l) && l->ending != ENDING_TRANSFER)
         stall_add_more(q, REASON_LEADER_BUSY, .node = leader);
     if (l->challenge.leader.at.time < middle && l->challenge.leader.is_client_request)
         stall_add(q, REASON_LAST_REQUEST, .at = l->challenge.leader.at, .node = leader,
@@ -295,12 +295,27 @@ static struct stall_outcome explain_unforced(const struct stall_inquiry *q, cons
     return (struct stall_outcome){.is_stall = true, .class = RAFT_L10, .shape = SHAPE_UNSEEN};
 }
 
+/* Whether a majority had answered the leader's last heartbeats, and no node had challenged it. The usual gap says
+ * nothing about a young leader, whose only messages came in a burst. */
+static bool was_undisputed(const struct stall_inquiry *q, const struct loss *l, uint64_t time)
+{
+    size_t answering = 0;
+    for (size_t i = 0; i < l->roster.voters; i++) {
+        const struct stall_member *voter = &l->roster.voter[i];
+        const struct stall_tally *sent = &link_to(q, l, voter->id)->sent[TRAFFIC_HEARTBEAT];
+        answering += stall_member_is(voter, l->leader) || (sent->count && answered(q, l, voter) >= sent->last.time);
+    }
+    const bool was_challenged = l->challenger >= 0 && l->challenge.at.time < time;
+    return answering >= l->roster.majority && !was_challenged;
+}
+
 /* Some leaders also resign with a TimeoutNow when no majority answers. */
 static bool gave_up_freely(const struct stall_inquiry *q, const struct loss *l)
 {
     const uint64_t time = stall_ending_of(&q->evidence->endings, &l->period->reign)->transfer.at.time;
-    return l->ending == ENDING_REMOVAL ||
-           (l->ending == ENDING_TRANSFER && time <= l->contact + USUAL_GAPS * usual_answer_gap(q, l));
+    if (l->ending != ENDING_TRANSFER)
+        return l->ending == ENDING_REMOVAL;
+    return time <= l->contact + USUAL_GAPS * usual_answer_gap(q, l) || was_undisputed(q, l, time);
 }
 
 /* The elections that deposed the leader had begun before its own. */

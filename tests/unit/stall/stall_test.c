@@ -465,6 +465,15 @@ static void leaders_transfer_for_snapshots(struct stage *s)
     }
 }
 
+/* Its heartbeats are much further apart than its first messages were. */
+static void idle_leader_transfers(struct stage *s)
+{
+    healthy_start(s);
+    s->now += 900;
+    transfer(s, 0, 1, 1);
+    beat(s, 1, 2, 05, END);
+}
+
 /* The transfer was given up long before the leader fell silent. */
 static void transfer_fails(struct stage *s)
 {
@@ -1047,6 +1056,7 @@ static const struct {
      "",
      {"s2 transferred its leadership to s0", "s2 took a snapshot 5 ms later",
       "3 of 3 changes of leader were transfers"}},
+    {idle_leader_transfers, STALL_LEADER_LOST, RAFT_T00, "", {"s0 transferred its leadership to s1"}},
     {transfer_fails, STALL_LEADER_LOST, RAFT_L09, "not sent", {"s1 became a candidate at 9.5 s"}},
     {transfer_to_stopped_node, STALL_NO_LEADER, RAFT_L01, "down", {"s0 transferred its leadership to s1 at 1.0 s"}},
     {lease_expires, STALL_LEADER_LOST, RAFT_L09, "unanswered", {"for 1.1 s, and it had received no higher term"}},
