@@ -7,6 +7,20 @@ command -v cc >/dev/null && [ -x /usr/bin/python3 ] || exit 77
 
 says() { grep -qE "$1" out || wrong "no '$1'"; }
 
+# A client that has finished is not where the command hangs.
+for status in 0 3; do
+    "$drd" simulate --limit 7 -o "client$status.drd" -- \
+        sh -c "awk 'BEGIN { print 2 + 3, \"rows\"; exit $status }'; sleep 100; true" >out 2>err || true
+    expect 2 "$drd" explain "client$status.drd"
+    ! grep -q 'awk#\|5 rows' out || wrong "the hang is placed in the client"
+done
+
+# Exits at one time are no period.
+expect 1 "$drd" simulate -o together.drd -- sh -c 'for n in a b; do
+    DRD_NODE=$n sh -c "sleep 2; echo fatal: no disk >&2; exit 1" & done; wait; sleep 1; exit 1'
+expect 2 "$drd" explain together.drd
+says 'a and b exited with status 1 at 2.0 s'
+
 # The command waits from 2 s on, so its last event is long before the limit.
 "$drd" simulate --limit 7 -o limit.drd -- sh -c 'sleep 2; sleep 100; true' >out 2>err || true
 "$drd" explain limit.drd >out 2>err || true
@@ -36,7 +50,9 @@ echo 'int main(void) { return *(volatile int *)0; }' >crash.c
 cc -o crash crash.c
 expect 1 "$drd" simulate -o crash.drd -- sh -c 'DRD_NODE=n1 ./crash & wait; echo "FAIL: no answer"; exit 1'
 expect 1 "$drd" triage crash.drd
-says '5b0b00-SIGSEGV'
+says '0438bc-SIGSEGV'
+echo '4:5b0b00-SIGSEGV' >known.txt # An earlier release did not see its function.
+expect 0 "$drd" triage --known known.txt crash.drd
 echo '4:964447-CHECK' >known.txt # An earlier release did not see the crash.
 expect 0 "$drd" triage --known known.txt crash.drd
 

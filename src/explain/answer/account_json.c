@@ -59,6 +59,22 @@ static void put_end(struct json_writer *j, const struct failure *f)
     jw_put_uint(j, "duration_ns", f->duration);
 }
 
+static void put_crash(struct json_writer *j, const struct account *a)
+{
+    char place[300] = "";
+    const struct replay_frame *f = a->is_at_site ? a->frame : &a->site->place;
+    if (f->line)
+        snprintf(place, sizeof place, "%s:%u", f->file, f->line);
+    jw_put_object(j, "crash");
+    jw_put_string(j, "node", store_process_find(a->verdict->process, a->verdict->processes, a->site->process)->node);
+    jw_put_text(j, "function", f->function);
+    jw_put_text(j, "place", place);
+    jw_put_string(j, "object", f->object);
+    jw_put_uint(j, "offset", f->offset);
+    jw_put_text(j, "message", a->site->message);
+    jw_end(j);
+}
+
 static void put_answers(struct json_writer *j, const struct account *a)
 {
     jw_put_array(j, "asked");
@@ -105,6 +121,8 @@ void account_json(const struct explanation *x, struct json_writer *j)
     jw_put_text(j, "event", a->event);
     jw_put_text(j, "command", a->command);
     put_end(j, a->failure);
+    if (a->site)
+        put_crash(j, a);
     moment_json(&a->verdict->moment, a->verdict->process, a->verdict->processes, j);
     jw_put_array(j, "others");
     for (size_t i = 0; i < a->failure->items; i++) {

@@ -90,4 +90,7 @@ void violation_aside(struct diagnostic *d, const struct verdict *v); /* its one 
 void diagnostic_add_doubt(struct diagnostic *d, const struct verdict *v);
 void violation_summarize(struct summary *out, const struct verdict *v);
 
+/* crash.c */
+void crash_site_summarize(struct summary *out, const struct conclusion *c, const struct conclusion_run *run);
+
 #endif

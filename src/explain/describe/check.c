@@ -1,8 +1,10 @@
 /* A command that failed: its check or its crash, and its error message. */
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include "account/account.h"
+#include "account/exit_groups.h"
 #include "account/java_pause.h"
 #include "conclude/failed_tests.h"
 #include "conclude/reproduce.h"
@@ -100,9 +102,12 @@ static void test_line_describe(struct diagnostic *d, const struct verdict *v)
         diagnostic_note(d, NOTE_DETAIL, "the test was at %s:%u", text_base_name(test.file), test.line);
 }
 
-/* The process that died of a signal without an error message of its own. NULL: there is none. */
-static const struct store_process *silent_crash(const struct account *a)
+/* The process that crashed, if its stack says more than its output. NULL: there is none. */
+static const struct store_process *placed_crash(const struct account *a)
 {
+    if (a->is_at_site)
+        return store_process_find(a->verdict->process, a->verdict->processes, a->site->process);
+
     const struct failure_ending *crash = &a->failure->crash;
     if (!crash->process || !a->frames || a->visit.process != crash->process)
         return NULL;
@@ -135,15 +140,59 @@ static bool is_panic(const struct account *a)
     return a->item && a->item->kind == FAILURE_PANIC && a->failure->command.end != FAILURE_END_TIMEOUT;
 }
 
+static void crash_words(const struct account *a, const struct store_process *p, char *out, size_t size)
+{
+    char how[TEXT_MAX + 16], signal[TEXT_MAX], place[300];
+    const int status = a->failure->endings.status[p - a->verdict->process];
+    if (WIFSIGNALED(status))
+        snprintf(how, sizeof how, "crashed with %s", text_signal(WTERMSIG(status), signal, sizeof signal));
+    else
+        snprintf(how, sizeof how, "%s", a->has_faulted ? "crashed" : "failed");
+    account_frame_text(a->frame, place, sizeof place);
+
+    const char *message = a->is_at_site ? a->site->message : "";
+    if (account_is_telling(a) && a->item->process == p->number && !*a->item->test)
+        message = a->item->message;
+    snprintf(out, size, "%s %s in %s%s%s", p->node, how, place, *message ? ": " : "", message);
+}
+
+/* The first frame with a line may be far from the crash, such as main. So the screen shows no source. */
+static void missing_lines_describe(struct diagnostic *d, const struct account *a)
+{
+    const struct replay_frame *caller = a->frame;
+    while (caller + 1 < a->frame + a->frames && text_is(caller->object, a->frame->object))
+        caller++;
+    diagnostic_note(d, NOTE_DETAIL, "%s has no debug information; install it, or rebuild with -g", a->frame->object);
+    if (caller->line)
+        diagnostic_note(d, NOTE_DETAIL, "%s called into %s at %s:%u", caller->function, a->frame->object,
+                        text_base_name(caller->file), caller->line);
+}
+
+static void crash_notes_describe(struct diagnostic *d, const struct account *a)
+{
+    const struct failure_item *item = a->item;
+    const bool is_by_other = account_is_telling(a) && *item->message && item->process != placed_crash(a)->number;
+    if (item && *item->test)
+        diagnostic_note(d, NOTE_HARM, "%s failed%s%s", item->test, is_by_other ? ": " : "",
+                        is_by_other ? item->message : "");
+    else if (is_by_other)
+        diagnostic_note(d, NOTE_HARM, "the command failed: %s", item->message);
+    if (a->is_at_site && !a->frame->line)
+        missing_lines_describe(d, a);
+}
+
+/* The last lines of such a crash are not about its reason. */
+static bool ends_with_report(const struct account *a)
+{
+    return a->site && (*a->site->message || (a->is_at_site && a->skips));
+}
+
 static void failure_words(const struct explanation *x, bool has_place, char *out, size_t size)
 {
     const struct account *a = x->account;
     const struct failure_item *item = a->item;
-    char signal[TEXT_MAX];
-    if (silent_crash(a)) {
-        snprintf(out, size, "%s crashed with %s%s%s", silent_crash(a)->node,
-                 text_signal(a->failure->crash.status, signal, sizeof signal), *a->frame->function ? " in " : "",
-                 verdict_function_name(a->frame).text);
+    if (placed_crash(a)) {
+        crash_words(a, placed_crash(a), out, size);
         return;
     }
     if (!item || !*item->message || (a->is_stuck && !account_is_telling(a))) {
@@ -207,7 +256,7 @@ void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x)
         return;
 
     char words[2 * DIAGNOSTIC_TEXT];
-    const bool has_place = !wordless_node(a) || silent_crash(a);
+    const bool has_place = !wordless_node(a) || placed_crash(a);
     const bool wants_place = !has_title || !(is_about_raft || failure_race(a->failure, a->item) || v->checked);
     failure_words(x, has_place && wants_place && place_describe(d, v, has_title), words, sizeof words);
     if (has_title && (is_about_raft || states_are_verdict(v))) /* No events link a violation to a test's check. */
@@ -217,11 +266,11 @@ void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x)
     else
         diagnostic_title(d, CLAIM_POSSIBLE, "%s", words);
     test_line_describe(d, v);
-    if (!silent_crash(a))
+    if (!placed_crash(a) || (a->exits && a->exits->exits > 1))
         diagnostic_add_endings(d, x);
-    else if (a->item && *a->item->test)
-        diagnostic_note(d, NOTE_HARM, "%s failed: %s", a->item->test, a->item->message);
-    if (!is_about_raft)
+    if (placed_crash(a))
+        crash_notes_describe(d, a);
+    if (!is_about_raft && !ends_with_report(a))
         diagnostic_add_last_lines(d, x);
     if (v->moment.source == MOMENT_UNKNOWN)
         diagnostic_note(d, NOTE_DETAIL,
@@ -231,7 +280,7 @@ void diagnostic_add_failure(struct diagnostic *d, const struct explanation *x)
 
 bool diagnostic_is_crash(const struct verdict *v)
 {
-    return v->account->failed && (silent_crash(v->account) || is_panic(v->account));
+    return v->account->failed && (placed_crash(v->account) || is_panic(v->account));
 }
 
 /* ---- the sections ---- */
@@ -336,7 +385,11 @@ void check_summarize(struct summary *out, const struct conclusion *c, const stru
 static void check_summary(struct summary *out, const struct conclusion *c, const struct conclusion_run *run)
 {
     out->word = "failed";
-    check_summarize(out, c, run, c->item, false);
+    const bool is_of_test = c->item && *c->item->test;
+    if (c->crash_site.process && !is_of_test)
+        crash_site_summarize(out, c, run);
+    else
+        check_summarize(out, c, run, conclusion_is_bystander(c, run, c->item) ? NULL : c->item, false);
 }
 
 const struct describer check_describer = {

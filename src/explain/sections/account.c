@@ -1,5 +1,6 @@
 #include "sections/account.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "account/helpers.h"
@@ -23,6 +24,8 @@ static void stack_say(struct doc *d, const struct account *a)
                    *f->function ? verdict_function_name(f).text : text_base_name(f->object));
         if (f->line && !i)
             doc_append(d, "  %s:%u ", text_base_name(f->file), f->line);
+        else if (!i && !*f->function)
+            doc_append(d, "+0x%" PRIx64, f->offset);
     }
 }
 

@@ -110,6 +110,19 @@ static bool is_repeated(const struct account *a, const struct account_ending *en
     return is_own_message && !has_root && strstr(reason, message);
 }
 
+/* Only the first node of a group was replayed. */
+static void site_say(struct doc *d, const struct account *a, const struct account_ending *end)
+{
+    char place[300];
+    const struct replay_frame *frame = a->is_at_site ? a->frame : &end->site->place;
+    account_frame_text(frame, place, sizeof place);
+    if (end->group && end->group->count > 1)
+        doc_append(d, ", first %s", end->process->node);
+    doc_append(d, " in %s", place);
+    if (frame->line)
+        doc_append(d, " (%s:%u)", text_base_name(frame->file), frame->line);
+}
+
 static void ending_say(struct doc *d, const struct account *a, const struct conclusion_run *run,
                        const struct account_ending *end)
 {
@@ -120,7 +133,10 @@ static void ending_say(struct doc *d, const struct account *a, const struct conc
     const size_t lines = is_read_to_end ? incidents_last_lines(a->incidents, p, p->end, most, &last) : 0;
 
     char reason[REASON_LONGEST] = "";
-    if (end->is_quoted && end->group)
+    const bool has_site_message = end->site && *end->site->message;
+    if (has_site_message)
+        text_copy(end->site->message, reason, sizeof reason);
+    else if (end->is_quoted && end->group)
         exit_message_text(end->group->first, reason, sizeof reason);
     else if (end->is_quoted)
         text_copy(end->error->text, reason, sizeof reason);
@@ -128,8 +144,11 @@ static void ending_say(struct doc *d, const struct account *a, const struct conc
         last_line_quote(last, reason, INCIDENT_TEXT);
 
     how_say(d, a, end);
+    if (end->site)
+        site_say(d, a, end);
+    const bool is_last_line = end->is_sudden && !end->is_quoted && !has_site_message;
     if (*reason && !is_repeated(a, end, reason))
-        doc_append(d, "%s%s", end->is_sudden && !end->is_quoted ? "; its last line was: " : ": ", reason);
+        doc_append(d, "%s%s", is_last_line ? "; its last line was: " : ": ", reason);
     if (lines < 2 || account_is_failed_test(a, p))
         return;
 

@@ -135,8 +135,12 @@ bool triage_known(struct triage *t, const char *file, struct drd_error *e)
     t->baseline = file;
     for (size_t i = 0; i < k.words; i++)
         word_check(t, k.word[i], k.line[i]);
-    for (size_t i = 0; i < t->groups; i++)
-        t->group[i].known |= is_known(&t->group[i], &k);
+    for (size_t i = 0; i < t->groups; i++) {
+        struct triage_group *g = &t->group[i];
+        g->known |= is_known(g, &k);
+        if (g->known)
+            g->warning = known_warning(&k, &g->least->result);
+    }
     known_fini(&k);
     if (t->groups)
         qsort(t->group, t->groups, sizeof *t->group, triage_by_importance);

@@ -155,6 +155,7 @@ static void terminate(struct triage_result *r)
     END(rule_event);
     END(before);
     END(aliases);
+    END(weak_aliases);
     END(test);
     END(place);
     END(also);

@@ -134,6 +134,10 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
     escape_annotation(line, out);
     fputs("%0AFingerprint ", out);
     escape_annotation(r->fingerprint, out);
+    if (g->warning) {
+        fputs("%0A", out);
+        escape_annotation(g->warning, out);
+    }
     fputc('\n', out);
 }
 

@@ -62,6 +62,8 @@ static void json_group(struct json_writer *j, const struct triage *t, const stru
     jw_put_string(j, "kind", triage_kinds[r->kind].id);
     jw_put_string(j, "state", triage_state(t, g));
     jw_put_bool(j, "flaky", g->flaky);
+    if (g->warning)
+        jw_put_string(j, "warning", g->warning);
     jw_put_string(j, "title", r->title);
     jw_put_array(j, "tests");
     for (size_t i = 0; i < g->runs; i++) {

@@ -112,6 +112,7 @@ static void fingerprint_tell(struct judged *j, const struct conclusion_run *run)
     snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", f->algorithm, f->value);
     snprintf(out->fingerprint_text, sizeof out->fingerprint_text, "%s", f->text);
     snprintf(out->aliases, sizeof out->aliases, "%s", j->conclusion->aliases);
+    text_copy(j->conclusion->weak_aliases, out->weak_aliases, sizeof out->weak_aliases);
     if (!is_difference && !out->is_promise && !j->conclusion->verdict.exhaustion && triage_before(is_probed ? &unprobed : j->conclusion, run, &before))
         snprintf(out->before, sizeof out->before, "%d:%s", before.algorithm, before.value);
     if (is_probed)

@@ -6,7 +6,9 @@
 #include <string.h>
 #include <strings.h>
 
+#include "triage/triage.h"
 #include "util/alloc.h"
+#include "util/text.h"
 #include "util/textfile.h"
 
 #define HASH_DIGITS 6
@@ -38,7 +40,7 @@ static char *find_fingerprint(char *line)
 
 bool known_read(struct known *k, const char *file, struct drd_error *e)
 {
-    *k = (struct known){.text = textfile_read(file, DRD_EXIT_FATAL, e)};
+    *k = (struct known){.file = file, .text = textfile_read(file, DRD_EXIT_FATAL, e)};
     char *rest = k->text, *line;
     for (unsigned number = 1; k->text && (line = strsep(&rest, "\n")); number++) {
         line += strspn(line, " \t\r");
@@ -102,4 +104,28 @@ static bool known_has_alias(const struct known *k, const char *aliases)
 bool known_covers(const struct known *k, const char *fingerprint, const char *aliases)
 {
     return k && (known_has(k, fingerprint) || known_has_alias(k, aliases));
+}
+
+char *known_warning(const struct known *k, const struct triage_result *r)
+{
+    if (!k || !k->file || known_has(k, r->fingerprint))
+        return NULL;
+    for (size_t i = 0; i < k->words; i++) {
+        if (known_is_alias(k->word[i], r->weak_aliases))
+            return xasprintf("%s:%u has an old fingerprint that can hide other failures. If it means this failure, "
+                             "replace it with: %s  %s",
+                             k->file, k->line[i], r->fingerprint, r->title);
+    }
+    return NULL;
+}
+
+void known_warn(const struct known *k, const struct triage_result *r)
+{
+    char *warning = known_warning(k, r);
+    if (!warning)
+        return;
+    fputs("drd: warning: ", stderr);
+    text_plain(warning, stderr);
+    fputc('\n', stderr);
+    free(warning);
 }

@@ -8,8 +8,11 @@
 
 #include "util/error.h"
 
+struct triage_result;
+
 struct known {
-    char *text; /* of the file; the words below stand in it */
+    const char *file; /* borrowed; NULL if the words are not of a file */
+    char *text;       /* of the file; the words below stand in it */
     char **word;
     unsigned *line; /* of each word, if they are of a file */
     size_t words;
@@ -26,5 +29,10 @@ bool known_has(const struct known *k, const char *fingerprint);
 bool known_is_alias(const char *word, const char *aliases);
 /* Whether a failure is known, by any of its names. A run is known only if all its failures are. `k` may be NULL. */
 bool known_covers(const struct known *k, const char *fingerprint, const char *aliases);
+/* A warning with the better line for the file, if only a weak alias makes the failure known; otherwise NULL. The caller
+ * frees it. It has text from the recorded program. */
+char *known_warning(const struct known *k, const struct triage_result *r);
+/* Prints that warning on stderr, for a search. */
+void known_warn(const struct known *k, const struct triage_result *r);
 
 #endif

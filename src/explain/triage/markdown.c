@@ -104,6 +104,8 @@ static void put_group(const struct triage *t, const struct triage_group *g, FILE
     triage_reproduce(g->least, text, sizeof text);
     item("Reproduce", text, true, out);
     item("Fingerprint", r->fingerprint, true, out);
+    if (g->warning)
+        item("Warning", g->warning, false, out);
     fputc('\n', out);
 }
 

@@ -142,6 +142,7 @@ void triage_fini(struct triage *t)
     for (size_t i = 0; i < t->groups; i++) {
         free(t->group[i].run);
         free(t->group[i].screen);
+        free(t->group[i].warning);
     }
     for (size_t i = 0; i < t->runs; i++)
         free(t->run[i].other);

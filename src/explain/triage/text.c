@@ -149,6 +149,17 @@ static void print_broken(const struct triage *t, const struct verdict_style *sty
         fputc('\n', out);
 }
 
+static void print_warnings(const struct triage *t, const struct verdict_style *style, FILE *out)
+{
+    for (size_t i = 0; i < t->groups; i++) {
+        if (!t->group[i].warning)
+            continue;
+        fprintf(out, "%swarning:%s ", style->warn, style->plain);
+        escape_terminal(t->group[i].warning, out);
+        fputs("\n\n", out);
+    }
+}
+
 static void print_unused(const struct triage *t, const struct verdict_style *style, FILE *out)
 {
     for (size_t i = 0; i < t->unuseds; i++) {
@@ -213,6 +224,7 @@ void triage_text(const struct triage *t, const struct verdict_style *style, FILE
         fclose(rows);
     }
     print_broken(t, style, out);
+    print_warnings(t, style, out);
     print_unused(t, style, out);
     print_sum(t, style, out);
 }

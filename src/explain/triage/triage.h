@@ -51,6 +51,7 @@ struct triage_result {
     char fingerprint_text[256];           /* what it is made of */
     char before[TRIAGE_FINGERPRINT];      /* by the algorithm before, as old lists of known failures have it; "" none */
     char aliases[TRIAGE_ALIASES];         /* values that an earlier DRD gave the run, with blanks between */
+    char weak_aliases[TRIAGE_ALIASES];    /* the aliases that a different failure may have too */
     char title[256];                      /* what went wrong, the same for all runs of a group */
     char story[520];                      /* the same of this run, with its nodes and indices */
     char cause[400];                      /* the broken rule or the stall behind it, "" if none is known */
@@ -109,6 +110,7 @@ struct triage_group {
     size_t runs;
     struct triage_run *least; /* the smallest run, of the worst kind in the group */
     bool known, flaky;
+    char *warning; /* owned: only a weak alias makes it known; NULL otherwise */
     char *screen; /* owned: the first screen of `least` (triage_screens_read); NULL: none */
 };
 

@@ -96,6 +96,11 @@ static void ending_add(struct account *a, const struct conclusion_run *run, cons
     struct flow_at at = {.process = p->number, .sequence = p->events ? p->events - 1 : 0};
     if (end->is_quoted)
         at = x ? x->said : end->error->last;
+    if (a->site && a->site->process == p->number) {
+        end->site = a->site;
+        if (*a->site->message)
+            at = (struct flow_at){.process = p->number, .sequence = a->site->message_event};
+    }
     conclusion_name_event(run, at.process, at.sequence, end->event, sizeof end->event);
 }
 
@@ -158,6 +163,17 @@ static void choose_item(struct account *a, const struct conclusion *c)
     const struct failure_item *first = c->failure.items ? &c->failure.item[0] : NULL;
     const bool is_named = c->item && c->item->test[0];
     a->item = first && !is_named && (first->test[0] || !c->item) ? first : c->item;
+
+    /* A crash report follows the message of the failed assertion. */
+    const struct crash_site *site = a->site;
+    if (!site || !*site->message)
+        return;
+    const bool is_of_report = a->item && a->item->process == site->process && !*a->item->test;
+    if (!is_of_report || (account_is_telling(a) && !site->is_assertion))
+        return;
+    a->reason = (struct failure_item){.kind = FAILURE_ABORT, .process = site->process, .event = site->message_event};
+    text_copy(site->message, a->reason.message, sizeof a->reason.message);
+    a->item = &a->reason;
 }
 
 /* A program may print its usage text or "exiting" after the error. The fingerprint stays that of the conclusion's item.
@@ -274,11 +290,14 @@ struct account *account_make(struct conclusion *c, const struct conclusion_run *
     a->excerpts = &c->verdict.excerpts;
     a->failed = c->failure.failed || c->crashed;
     a->is_stuck = *c->world_end;
+    a->site = c->crash_site.process ? &c->crash_site : NULL;
     a->actions = past_actions_read(c, run);
     if (!a->failed)
         return a;
     store_fact(run->store, "command", a->command, sizeof a->command);
     choose_item(a, c);
+    if (conclusion_is_bystander(c, run, a->item))
+        a->item = NULL;
     const struct failure_ending *end = &c->failure.command;
     if (a->item)
         conclusion_name_event(run, a->item->process, a->item->event, a->event, sizeof a->event);

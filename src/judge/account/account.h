@@ -8,6 +8,7 @@
 #include "account/holds.h"
 #include "account/key_events.h"
 #include "account/needed.h"
+#include "crash/crash_site.h"
 #include "failure/failure.h"
 #include "replay/frames.h"
 #include "source/excerpt.h"
@@ -49,6 +50,7 @@ struct account_ending {
     int status;                     /* as waitpid(2) gives it */
     const struct exit_group *group; /* may be NULL */
     const struct incident *error;   /* the last error that it logged; may be NULL */
+    const struct crash_site *site;  /* of this process; may be NULL */
     bool is_sudden;                 /* A signal other than SIGABRT ended it. */
     bool is_quoted;                 /* The message of the group, or else that error, is its reason. */
     char event[96];
@@ -90,6 +92,8 @@ struct account {
     struct replay_frame skipped[ACCOUNT_FRAMES]; /* helpers and signal handlers above frame[0], outermost first */
     size_t skips;                                /* how many there were; may exceed ACCOUNT_FRAMES */
     bool has_faulted;                            /* The processor stopped the program in frame[0]. */
+    const struct crash_site *site;               /* of the conclusion; NULL: there is none */
+    bool is_at_site;                             /* `frame` is the stack of that crash. */
     struct flow_at crash;       /* a panic or a fatal signal outside the tests' own code; `process` 0: there is none */
     struct excerpt_visit visit; /* to the line of the failure */
     struct excerpts *excerpts;  /* of the verdict */
@@ -128,6 +132,8 @@ void account_find_source(struct account *a, const struct conclusion *c, const st
                          bool may_replay);
 /* The first frame, or else the place that the error message names. Its line is 0 if neither is known. */
 struct replay_frame account_place(const struct account *a);
+/* "apply", or "libraft.so.2+0x1a2b" without symbols */
+void account_frame_text(const struct replay_frame *f, char *out, size_t size);
 bool account_is_by_shell(const struct conclusion_run *run, uint32_t process);
 /* `passed`: the incidents of a passing run; NULL: there is none. */
 void account_add_timeline(struct account *a, const struct conclusion_run *run, const struct incidents *passed);

@@ -1,4 +1,5 @@
 /* Where in the program a command failed. */
+#include <inttypes.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/wait.h>
@@ -156,6 +157,42 @@ static void add_fault(struct account *a, const struct conclusion *c, const struc
         a->visit = (struct excerpt_visit){p->number, .event = event};
 }
 
+/* Symbols may have been installed since the site was stored. */
+static bool is_site(const struct replay_frame *f, const struct replay_frame *site)
+{
+    const bool is_same_call = f->offset == site->offset && text_is(f->object, site->object);
+    return is_same_call && (!site->line || f->line == site->line);
+}
+
+/* A test's own check keeps its line. */
+static void add_site(struct account *a, const struct conclusion_run *run)
+{
+    const struct crash_site *site = a->site;
+    const bool is_other_check = a->item && a->item->line && a->item->process != site->process;
+    if (is_other_check && !account_is_by_shell(run, a->item->process))
+        return;
+
+    struct replay_frame frame[FRAMES_MAX];
+    struct drd_error e = {0};
+    char note[256];
+    size_t found = 0;
+    size_t first = 0;
+    replay_frames(run->store, run->process, run->processes, site->process, site->event, frame, FRAMES_MAX, &found, note,
+                  &e);
+    while (first < found && !is_site(&frame[first], &site->place))
+        first++;
+
+    a->is_at_site = true;
+    a->has_faulted = site->is_fault;
+    a->visit = (struct excerpt_visit){site->process, .event = site->event};
+    if (first == found) {
+        helpers_take(a, &site->place, 1);
+        return;
+    }
+    helpers_skip(a, frame, first);
+    take_frames(a, frame, first, found);
+}
+
 /* A test also panics or aborts when one of its own checks fails. */
 static bool is_raised_by_test(const struct account *a, struct store *s, uint32_t process)
 {
@@ -196,12 +233,24 @@ void account_find_source(struct account *a, const struct conclusion *c, const st
         a->visit = (struct excerpt_visit){a->item->process, .event = a->item->event, .report = a->item};
         add_subtest(a);
     }
-    if (may_replay)
+    if (a->site)
+        add_site(a, run);
+    else if (may_replay)
         add_fault(a, c, run);
     if (!panics_choose(a, run, may_replay) && a->item && may_replay)
         add_source(a, run);
     helpers_conclude(a);
     crash_find(a, run);
+}
+
+void account_frame_text(const struct replay_frame *f, char *out, size_t size)
+{
+    if (f->line)
+        text_copy(verdict_function_name(f).text, out, size);
+    else if (*f->function)
+        snprintf(out, size, "%s of %s", f->function, f->object);
+    else
+        snprintf(out, size, "%s+0x%" PRIx64, f->object, f->offset);
 }
 
 struct replay_frame account_place(const struct account *a)

@@ -72,10 +72,11 @@ void exit_group_text(const struct exit_groups *all, const struct exit_group *g, 
         snprintf(how, sizeof how, "by %s", text_signal(WTERMSIG(status), word, sizeof word));
 
     moment_text(all, g->first->process->end, from);
+    moment_text(all, g->last->process->end, to);
     if (g->count > g->nodes)
         snprintf(times, sizeof times, " %s times", text_count(g->count, word, sizeof word));
-    if (g->count > 1)
-        snprintf(when, sizeof when, ", from %s to %s", from, moment_text(all, g->last->process->end, to));
+    if (!text_is(from, to))
+        snprintf(when, sizeof when, ", from %s to %s", from, to);
     else if (all->exits > 1)
         snprintf(when, sizeof when, " at %s", from);
     snprintf(out, size, "%s %s%s %s%s", who, verb, times, how, when);

@@ -2,7 +2,6 @@
 
 #include <string.h>
 #include <sys/param.h>
-#include <sys/wait.h>
 
 #include "program/helper.h"
 #include "util/text.h"
@@ -16,42 +15,31 @@ static void skipped_add(struct account *a, const struct replay_frame *frame)
     a->skips++;
 }
 
-/* ---- signal handlers ---- */
-
-/* The last signal that the process got before the event; 0 if there is none. A fault is no event. */
-static int last_signal(struct store *s, uint32_t process, uint64_t before)
+static bool is_project(const struct replay_frame *f)
 {
-    struct trace_event event;
-    struct stream *st = stream_open(s, process, NULL);
-    int signal = 0;
-    while (st && stream_next(st, &event, NULL) == 1 && event.sequence < before)
-        if (event.code == TRACE_SIGNAL)
-            signal = (int)event.field[0];
-    stream_close(st);
-    return signal;
+    return f->line && !replay_frame_is_library(f);
 }
+
+void helpers_skip(struct account *a, const struct replay_frame *frame, size_t frames)
+{
+    for (size_t i = 0; i < frames; i++)
+        if (is_project(&frame[i]) && !text_starts(frame[i].object, "libc.so"))
+            skipped_add(a, &frame[i]);
+}
+
+/* ---- signal handlers ---- */
 
 size_t helpers_skip_handler(struct account *a, struct store *s, uint32_t process, uint64_t event,
                             struct replay_frame *frame, size_t frames)
 {
-    size_t interrupted = frames;
-    while (interrupted && strcmp(frame[interrupted - 1].function, FRAME_SIGNAL_RETURN) != 0)
-        interrupted--;
-    if (!interrupted || interrupted == frames)
+    const struct crash_handler handler = crash_handler_find(s, process, event, frame, frames);
+    if (!handler.frames)
         return frames;
 
-    /* Other signals arrive at system calls. A handler of those that fails has a bug of its own. */
-    const int signal = last_signal(s, process, event);
-    const bool is_in_libc = !strcmp(frame[interrupted].object, frame[interrupted - 1].object);
-    if (is_in_libc && signal && !trace_is_crash(W_EXITCODE(0, signal)))
-        return frames;
-
-    for (size_t i = 0; i + 1 < interrupted; i++)
-        if (frame[i].line && !replay_frame_is_library(&frame[i]))
-            skipped_add(a, &frame[i]);
-    a->has_faulted = !is_in_libc;
-    memmove(frame, frame + interrupted, (frames - interrupted) * sizeof *frame);
-    return frames - interrupted;
+    helpers_skip(a, frame, handler.frames);
+    a->has_faulted = !handler.is_in_libc;
+    memmove(frame, frame + handler.frames, (frames - handler.frames) * sizeof *frame);
+    return frames - handler.frames;
 }
 
 /* ---- helpers, by their names ---- */
@@ -75,11 +63,6 @@ bool helpers_is_accident(const struct account *a)
     if (!a->item || a->has_faulted)
         return a->has_faulted;
     return a->item->kind == FAILURE_SANITIZER || text_mentions_any(a->item->message, words);
-}
-
-static bool is_project(const struct replay_frame *f)
-{
-    return f->line && !replay_frame_is_library(f);
 }
 
 /* Whatever Panicf calls in its own file is a part of the logger. */
@@ -150,9 +133,7 @@ static void item_move(struct account *a)
 void helpers_take(struct account *a, const struct replay_frame *frame, size_t frames)
 {
     const size_t caller = !frames || !is_project(frame) || helpers_is_accident(a) ? 0 : caller_find(frame, frames);
-    for (size_t i = 0; i < caller; i++)
-        if (is_project(&frame[i]))
-            skipped_add(a, &frame[i]);
+    helpers_skip(a, frame, caller);
     a->frames = MIN(frames - caller, ACCOUNT_FRAMES);
     memcpy(a->frame, frame + caller, a->frames * sizeof *frame);
 }

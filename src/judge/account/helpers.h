@@ -8,6 +8,8 @@
 /* Whether the message names a line in a helper, and only a replay can tell what that reports on. A logger may have
  * printed its own stack from a signal handler. */
 bool helpers_need_stack(const struct failure_item *item);
+/* Notes frames that only report the failure, innermost first. */
+void helpers_skip(struct account *a, const struct replay_frame *frame, size_t frames);
 /* Removes the frames of a handler for a crash from the stack at this event. Returns how many frames are left. */
 size_t helpers_skip_handler(struct account *a, struct store *s, uint32_t process, uint64_t event,
                             struct replay_frame *frame, size_t frames);

@@ -16,6 +16,7 @@
 #include "clues/stale_lead.h"
 #include "conclude/choice.h"
 #include "conclude/client_gap.h"
+#include "conclude/crash.h"
 #include "conclude/failed_tests.h"
 #include "conclude/probing.h"
 #include "conclude/states.h"
@@ -371,7 +372,9 @@ static bool read_probed(struct conclusion *c, const struct conclusion_run *run, 
     while (read_held(c, run, wanted, e)) {
         if (is_settled(c, wanted) || c->verdict.exhaustion) /* A replay would need that memory again. */
             return true;
-        const bool has_facts = !(wanted & CONCLUSION_UNPROBED) && probing_extend(c, run, wanted, &guessing);
+        bool has_facts = !(wanted & CONCLUSION_UNPROBED) && probing_extend(c, run, wanted, &guessing);
+        if (!has_facts) /* Without its site, a new crash may seem familiar. */
+            has_facts = crash_extend(c, run, wanted);
         c->is_familiar = shortcut && !has_facts && shortcut->is_familiar(shortcut->context, c);
         const bool may_replay = !shortcut || (!has_facts && !c->is_familiar);
         const bool has_moment = may_replay && moment_extend(c, run, wanted);

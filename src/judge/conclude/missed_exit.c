@@ -159,7 +159,8 @@ bool exit_claim(const struct verdict *v, struct claim *out)
         event_name(g->reader->process, g->reader->file.read.sequence, out->stop, sizeof out->stop);
         return true;
     }
-    /* A node's own message has a title with its source line. */
-    const bool has_other_message = !account_is_by_node(a) && *g->last->message;
+    /* A node's own message, and a crash with a site, have a title with their source line. */
+    const bool is_placed = a->site && a->site->process == g->first->process->number;
+    const bool has_other_message = !account_is_by_node(a) && *g->last->message && !is_placed;
     return has_other_message || (v->promise && a->endings);
 }

@@ -6,6 +6,7 @@
 #include "cause/inside.h"
 #include "conclude/choice.h"
 #include "conclude/conclude.h"
+#include "conclude/crash.h"
 #include "conclude/subject.h"
 #include "fingerprint/fingerprint.h"
 #include "promise/exhaustion.h"
@@ -244,5 +245,6 @@ void conclusion_judge(struct conclusion *c, const struct conclusion_run *run, un
     former_names_keep(c, run);
     name_give(c, run);
     link_crash(c);
+    crash_conclude(c, run);
     fingerprint_restore(c, run->store);
 }

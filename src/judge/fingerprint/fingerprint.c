@@ -12,6 +12,7 @@
  * have without the stall is kept as an alias, because lists of known failures hold it. */
 #include "fingerprint/fingerprint.h"
 
+#include <assert.h>
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -477,6 +478,59 @@ void fingerprint_violation(struct conclusion *c, const struct conclusion_run *ru
 void fingerprint_crash(struct conclusion *c, const struct conclusion_run *run)
 {
     name_failure(name_crash, c, run, NULL);
+}
+
+void fingerprint_refine(struct conclusion *c, const struct verdict_fingerprint *better)
+{
+    fingerprint_alias_add(c, &c->verdict.fingerprint);
+    text_copy(c->aliases, c->weak_aliases, sizeof c->weak_aliases);
+    c->verdict.fingerprint = *better;
+}
+
+static void crash_rename(struct conclusion *c, const struct conclusion_run *run, uint32_t process, const char *where,
+                         const char *words)
+{
+    struct parts parts = {0};
+    const struct store_process *p = store_process_find(run->process, run->processes, process);
+    const char *suffix = strchr(c->verdict.fingerprint.value, '-');
+    assert(p && suffix);
+    ends_status(c->failure.endings.status[p - run->process], parts.how, sizeof parts.how);
+    fingerprint_program(p->exe ? p->exe : "", parts.who, sizeof parts.who);
+
+    struct verdict_fingerprint better;
+    char *text = xasprintf("crash; %s; %s; %s%s%s", parts.how, parts.who, where, *words ? "; " : "", words);
+    fingerprint_make_long(text, suffix + 1, &better);
+    free(text);
+    fingerprint_refine(c, &better);
+}
+
+/* A script's failure counts too, because the script may have expected the crash. */
+void fingerprint_crash_site(struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct crash_site *site = &c->crash_site;
+    const bool is_own = c->item && c->item->process == site->process;
+    const bool is_exception = is_own && c->item->kind == FAILURE_EXCEPTION && !site->is_fault && !site->is_assertion;
+    const bool is_of_script = c->item && !is_own && !c->crashed && site->process != c->failure.command.process;
+    char words[PHRASE_MAX] = "";
+    if (is_exception || is_of_script)
+        node_list_phrase(run->process, run->processes, c->item->message, words);
+
+    /* The constants beside a throw depend on what the compiler has inlined. */
+    const bool is_by_function = is_exception && site->place.line;
+    crash_rename(c, run, site->process, is_by_function ? site->place.function : site->identity, words);
+}
+
+/* The usual name has no numbers, and only the first word of a function. In C++, that word is the result's type. */
+void fingerprint_libc_assertion(struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct failure_item *item = c->item;
+    if (!item || !item->line || !text_starts(item->message, "Assertion `"))
+        return;
+
+    char *function = xstrndup(item->function, strcspn(item->function, "("));
+    if (strchr(function, ' ') || strpbrk(item->message, "123456789"))
+        crash_rename(c, run, item->process, function, item->message);
+    free(function);
 }
 
 void fingerprint_check(struct conclusion *c, const struct conclusion_run *run)

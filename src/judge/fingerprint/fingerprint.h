@@ -13,6 +13,13 @@ void fingerprint_violation(struct conclusion *c, const struct conclusion_run *ru
 void fingerprint_crash(struct conclusion *c, const struct conclusion_run *run);
 void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run);
 void fingerprint_check(struct conclusion *c, const struct conclusion_run *run);
+/* Renames a crash or a failed check after c->crash_site. */
+void fingerprint_crash_site(struct conclusion *c, const struct conclusion_run *run);
+/* Renames it after glibc's message, if the name could be that of another assertion. */
+void fingerprint_libc_assertion(struct conclusion *c, const struct conclusion_run *run);
+/* Replaces a fingerprint that different failures may share. It and its aliases become weak aliases: they still make the
+ * failure known, but with a warning. */
+void fingerprint_refine(struct conclusion *c, const struct verdict_fingerprint *better);
 /* Calls `name`, and adds the aliases from releases that had fewer checks. */
 void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name);
 /* The fingerprint of another test that failed in the run: the value that it has when it fails alone. */

@@ -331,6 +331,8 @@ static void triggers_read(struct search *s)
     s->stall = is_unexplained && (first->is_failure || first->period.is_open) ? first : NULL;
 
     s->item = conclusion_is_red(c) && c->failure.items ? &c->failure.item[0] : NULL;
+    if (conclusion_is_bystander(c, s->run, s->item))
+        s->item = NULL;
     s->leak = leak_find(c, s->run);
     if (s->leak && (!s->item || !*s->item->test))
         s->item = &s->leak->item;

@@ -1,6 +1,7 @@
 #include "verdict/conclusion.h"
 
 #include <string.h>
+#include <sys/wait.h>
 
 #include "history/http_reads.h"
 #include "util/alloc.h"
@@ -65,6 +66,27 @@ bool conclusion_is_red(const struct conclusion *c)
     if (workload_is_unchecked(&c->failure.workload) || c->failure.stop == STOP_SERVERS)
         return false;
     return c->exit_status > 0 || c->failure.failed; /* A test may have failed, and passed on a retry. */
+}
+
+bool conclusion_is_bystander(const struct conclusion *c, const struct conclusion_run *run,
+                             const struct failure_item *item)
+{
+    const enum failure_end end = c->failure.command.end;
+    const bool has_hung = *c->world_end || end == FAILURE_END_TIMEOUT || end == FAILURE_END_SIGNAL;
+    const struct store_process *p = item ? store_process_find(run->process, run->processes, item->process) : NULL;
+    if (!has_hung || !p || *item->test || p->number == c->failure.command.process)
+        return false;
+
+    const struct failure_endings *endings = &c->failure.endings;
+    const size_t i = (size_t)(p - run->process);
+    if (!WIFEXITED(endings->status[i]) || endings->conduct[i].stopped)
+        return false;
+    if (!endings->status[i])
+        return true;
+
+    /* A client's error matters if the script kept retrying it. */
+    const uint64_t middle = store_processes_begin(run->process, run->processes) + c->failure.duration / 2;
+    return store_process_is_helper(p) && item->kind == FAILURE_LAST_LINE && p->end < middle;
 }
 
 bool conclusion_is_live(const struct conclusion *c)

@@ -2,6 +2,7 @@
 #ifndef DRD_VERDICT_CONCLUSION_H
 #define DRD_VERDICT_CONCLUSION_H
 
+#include "crash/crash_site.h"
 #include "failure/failure.h"
 #include "raft/progress.h"
 #include "verdict/moment.h"
@@ -72,6 +73,8 @@ struct conclusion {
     char said[PHRASE_MAX];               /* by whoever crashed, or by the command where nothing names the failure */
     char world_end[400];               /* why a simulation could not go on: all processes wait, or one spins; else "" */
     char aliases[FINGERPRINT_ALIASES]; /* fingerprint_alias_add */
+    char weak_aliases[FINGERPRINT_ALIASES]; /* the aliases that a different failure may have too */
+    struct crash_site crash_site;           /* of the first process that crashed, which need not be a node */
     struct raft_progress progress;
     struct roles roles;           /* for the account */
     struct latencies *latencies;  /* NULL without CONCLUSION_ACCOUNT */
@@ -97,6 +100,10 @@ const struct observed *conclusion_requests(struct conclusion *c, const struct co
 
 /* Whether the recorded command failed. */
 bool conclusion_is_red(const struct conclusion *c);
+/* Whether the command hung or was killed, and the item is only the output of a program that had finished. Accepts NULL.
+ */
+bool conclusion_is_bystander(const struct conclusion *c, const struct conclusion_run *run,
+                             const struct failure_item *item);
 /* "complete", or not known to be otherwise: what is missing at the end may be what the run lacks. */
 bool conclusion_is_complete(const struct conclusion *c);
 /* The run is still being recorded, and all members of its clusters are known up to one moment. */

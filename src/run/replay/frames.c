@@ -36,6 +36,8 @@ static void on_event(void *context, const struct replay_file *file)
     if (s->replay)
         session_manifest(s->replay, s->replay->plan.group[0].member[0], &s->started, &ignored);
     stack_unwind(s, &p);
+    if (s->visit && s->frames)
+        s->visit(s->context, s);
     manifest_fini(&s->started);
     close(p.memory);
     if (!s->frames)
@@ -154,6 +156,18 @@ bool replay_frames(struct store *s, const struct store_process *processes, size_
     stack_destroy(kept);
     stack_destroy(fresh);
     return ok;
+}
+
+bool replay_frames_visit(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
+                         uint64_t sequence, stack_visitor *visit, void *context)
+{
+    struct drd_error ignored = { 0 };
+    struct stack *stack = stack_create(s, processes, count, process, sequence);
+    stack->visit = visit;
+    stack->context = context;
+    const bool is_found = read_stack(stack, &ignored) && stack->frames;
+    stack_destroy(stack);
+    return is_found;
 }
 
 struct replay_frame replay_frame_at(const char *function, const char *file, unsigned line)

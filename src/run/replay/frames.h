@@ -42,6 +42,12 @@ static inline bool replay_frame_is_library(const struct replay_frame *f)
 bool replay_frames(struct store *s, const struct store_process *processes, size_t count, uint32_t process, uint64_t sequence,
                    struct replay_frame *out, size_t max, size_t *found, char note[256], struct drd_error *e);
 
+/* The same, but it always replays, and calls `visit` while the files of the stack exist. False: there is no stack. */
+struct stack;
+typedef void stack_visitor(void *context, const struct stack *stack);
+bool replay_frames_visit(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
+                         uint64_t sequence, stack_visitor *visit, void *context);
+
 /* The stack of a process that waits inside the shim now, whatever its program is: of the files that /proc says are mapped. Call it
  * from replay_options.at_event. */
 struct replay_file;

@@ -40,6 +40,8 @@ struct stack {
     struct stack_frame frame[FRAMES_MAX];
     size_t frames;
     char note[STACK_NOTE];
+    stack_visitor *visit; /* may be NULL */
+    void *context;
     bool live;       /* its files are those that are mapped now, not the recorded ones */
     bool improvable; /* kept without lines, and meanwhile the symbols are there */
 };

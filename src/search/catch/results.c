@@ -332,6 +332,7 @@ static bool failure_add(struct catch *c, const struct job *job, const struct job
                                                                               !result->red && !catch_has_faults(c)),
                                 .is_known = is_known(c, result)};
     failure_advance(c, f, CATCH_CONFIRM);
+    known_warn(c->options.search.known, result);
 
     char found[PATH_MAX];
     job_found_path(c, job, found);

@@ -367,6 +367,8 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
 {
     case_make(c, s, o);
     s->judged = &o->result;
+    if (!group_find(s, c->fingerprint))
+        known_warn(s->options.known, &o->result);
     if (c->trials)
         return go_batch_review(s, c, o, path, e) && case_commit(s, c, e);
     raft_seen_add(&s->raft_seen, &o->result.raft_seen);
