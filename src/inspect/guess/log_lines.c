@@ -81,8 +81,8 @@ static void index_snapshot_write(const struct guess *g, const char *log, FILE *o
 /* Writes the line `entry`, with another name for `e`. */
 static void native_entry_write(const struct guess *g, const char *name, FILE *out)
 {
-    const char *content = g->native.content ?: "\"\"";
-    fprintf(out, "    entry      i, %s.%s, ", name, g->entry_term);
+    const char *content = g->native.content ?: ""; /* An empty text would be a no-op. */
+    fprintf(out, "    entry      i, %s.%s%s", name, g->entry_term, *content ? ", " : "");
     for (const char *at = content; *at; at++) {
         const bool begins_path = at == content || (!isalnum((unsigned char)at[-1]) && !strchr("._", at[-1]));
         if (begins_path && text_starts(at, "e."))

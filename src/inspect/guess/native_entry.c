@@ -63,6 +63,8 @@ static char *bytes_expression(struct catalog *c, const struct part *in, const st
 {
     struct type *t = type_ready(f->type);
     struct type *element = type_ready(t->element);
+    if (text_starts(t->name, "optional<") && value_is_text(value_at(type_first_parameter(t), 0)))
+        return xasprintf("(%s != None ? (*%s).0 : \"\")", path, path);
     if (t->kind == TYPE_SEQUENCE)
         return native_number(c, element) || value_is_text(value_at(element, 0)) ? xstrdup(path) : NULL;
     const bool is_byte = element == &type_opaque || (element->size == 1 && native_number(c, element));
@@ -122,6 +124,40 @@ static void values_read(struct entry_shape *out, struct catalog *c, const struct
     }
 }
 
+static void part_read(struct entry_shape *out, struct catalog *c, const struct part *in);
+
+/* Reads a part that a leader's empty entry lacks. `is_there` follows `path` in the condition. */
+static void optional_part_read(struct entry_shape *out, struct catalog *c, const struct part *part, const char *path,
+                               const char *is_there)
+{
+    const size_t first = out->members;
+    part_read(out, c, part);
+    for (size_t i = first; i < out->members; i++) {
+        char *guarded = xasprintf("(%s%s ? %s : \"\")", path, is_there, out->member[i].text);
+        text_copy(guarded, out->member[i].text, sizeof out->member[i].text);
+        free(guarded);
+    }
+}
+
+/* Only the first element of an array is certainly in use. */
+static void command_read(struct entry_shape *out, struct catalog *c, struct part command)
+{
+    const char *path = command.path;
+    struct type *t = command.type;
+    const bool is_optional = text_starts(t->name, "optional<");
+    const bool is_list = t->kind == TYPE_ARRAY || t->kind == TYPE_SEQUENCE;
+    char *inside = is_optional ? xasprintf("(*%s).0", path) : xasprintf("%s%s", path, is_list ? "[0]" : "");
+    char *length = xasprintf("len(%s)", path);
+    command.path = inside;
+    command.type = catalog_struct(c, is_optional ? type_first_parameter(t) : t->element ?: t);
+    if (command.type && (t->kind == TYPE_STRUCT || t->kind == TYPE_ARRAY))
+        part_read(out, c, &command);
+    else if (command.type && t->kind != TYPE_MAP)
+        optional_part_read(out, c, &command, is_list ? length : path, is_optional ? " != None" : "");
+    free(length);
+    free(inside);
+}
+
 static void part_read(struct entry_shape *out, struct catalog *c, const struct part *in)
 {
     if (in->depth == DEPTH_MOST)
@@ -130,22 +166,14 @@ static void part_read(struct entry_shape *out, struct catalog *c, const struct p
     for (size_t k = 0; k < in->type->fields; k++) {
         const struct type_field *f = &in->type->field[k];
         const bool is_command = layout_entry_meaning(f->name) == ENTRY_COMMAND || is_pair(in->type);
-        const bool is_holder = !*out->term && (strcasestr(f->name, "entry") || f == smart_pointer_member(in->type));
+        const bool may_be_entry = is_command || strcasestr(f->name, "entry") || f == smart_pointer_member(in->type);
         /* Other pointers lead to clients and neighbours. */
-        const bool may_follow = is_command || is_holder;
-        struct type *inner = may_follow ? catalog_target(c, f->type) : catalog_struct(c, f->type);
-        if (!inner)
-            continue;
+        struct type *inner = may_be_entry && !*out->term ? catalog_target(c, f->type) : catalog_struct(c, f->type);
         char *path = xasprintf("%s%s%s", in->path, *f->name ? "." : "", f->name);
-        const size_t first = out->members;
-        const bool is_named = in->is_named || (is_command && *out->term); /* A part with the term is the entry. */
-        part_read(out, c, &(struct part){inner, path, is_named, in->depth + 1});
-        const bool may_be_nil = is_command && type_ready(f->type)->kind == TYPE_POINTER; /* in a leader's empty entry */
-        for (size_t i = first; may_be_nil && i < out->members; i++) {
-            char *guarded = xasprintf("(%s ? %s : \"\")", path, out->member[i].text);
-            text_copy(guarded, out->member[i].text, sizeof out->member[i].text);
-            free(guarded);
-        }
+        if (is_command && *out->term)
+            command_read(out, c, (struct part){type_ready(f->type), path, true, in->depth + 1});
+        else if (inner)
+            part_read(out, c, &(struct part){inner, path, in->is_named, in->depth + 1});
         free(path);
     }
 }
