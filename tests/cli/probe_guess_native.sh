@@ -61,7 +61,8 @@ guesses long "log $store.entries_, $store.snapshot_index_ + 1 - ($store.snapshot
 run classes ./classes bug
 answers classes "$diverged"
 guesses classes 'id n.options.name' 'role type(n.now)' \
-    'entry i, e.term, join(e.key, e.value)' 'vote (n.saved.VotedFor == None ? "" : (*n.saved.VotedFor).0)'
+    'entry i, e.term, join((e.op != None ? (*e.op).0.key : ""), (e.op != None ? (*e.op).0.value : ""))' \
+    'vote (n.saved.VotedFor == None ? "" : (*n.saved.VotedFor).0)'
 
 expect 0 cc -g -pthread -o globals "$nodes/globals.c"
 run idle IDLE=1 ./globals

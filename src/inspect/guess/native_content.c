@@ -89,7 +89,8 @@ char *content_choose(const struct extent *x, const struct learning *l)
     char *text = NULL;
     for (size_t i = 0; best < ENTRY_MEMBERS && i < entry->members; i++) {
         const struct agreement a = agreement_count(&entries, i, best);
-        const bool is_confirmed = a.same && !a.different && (a.varies || entry->member[i].is_bytes);
+        const bool is_telling = a.varies || entry->member[i].is_bytes || entry->member[i].has_own_name;
+        const bool is_confirmed = a.same && !a.different && is_telling;
         if (i != best && !(is_confirmed && may_be_command(entry, i, a)))
             continue;
         char *longer = text ? xasprintf("join(%s, %s)", text, entry->member[i].text) : xstrdup(entry->member[i].text);

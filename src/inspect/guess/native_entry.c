@@ -81,12 +81,14 @@ static char *bytes_expression(struct catalog *c, const struct part *in, const st
     return native_text(t, path);
 }
 
-static void member_add(struct entry_shape *out, const char *text, bool is_named, bool is_bytes)
+static void member_add(struct entry_shape *out, const struct part *in, const char *name, const char *text,
+                       bool is_bytes)
 {
     if (out->members == ENTRY_MEMBERS || strlen(text) >= sizeof out->member->text)
         return;
     struct entry_member *m = &out->member[out->members++];
-    *m = (struct entry_member){.is_named = is_named, .is_bytes = is_bytes};
+    *m = (struct entry_member){.is_bytes = is_bytes, .has_own_name = layout_entry_meaning(name) == ENTRY_COMMAND};
+    m->is_named = m->has_own_name || in->is_named;
     text_copy(text, m->text, sizeof m->text);
 }
 
@@ -104,7 +106,7 @@ static void number_read(struct entry_shape *out, const struct part *in, const st
     else if (meaning == ENTRY_INDEX && !*out->index && !in->is_named)
         text_copy(inside, out->index, sizeof out->index);
     else
-        member_add(out, path, in->is_named || meaning == ENTRY_COMMAND, false);
+        member_add(out, in, f->name, path, false);
 }
 
 static void values_read(struct entry_shape *out, struct catalog *c, const struct part *in)
@@ -116,7 +118,7 @@ static void values_read(struct entry_shape *out, struct catalog *c, const struct
         char *path = xasprintf("%s.%s", in->path, f->name);
         char *bytes = bytes_expression(c, in, f, path);
         if (bytes)
-            member_add(out, bytes, in->is_named || layout_entry_meaning(f->name) == ENTRY_COMMAND, true);
+            member_add(out, in, f->name, bytes, true);
         else if (native_number(c, f->type))
             number_read(out, in, f, path);
         free(bytes);

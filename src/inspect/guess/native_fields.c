@@ -10,9 +10,8 @@
 #include "util/text.h"
 
 #define DEPTH_MOST 4
-#define LEVELS_MOST 12      /* the same with base classes */
-#define LEAVES_MOST 600     /* A server may reach its whole program. */
-#define UNNAMED_LOG_COST 25 /* more than any name costs */
+#define LEVELS_MOST 12  /* the same with base classes */
+#define LEAVES_MOST 600 /* A server may reach its whole program. */
 #define BIT(meaning) (1u << MEANS_##meaning)
 
 /* ---- names ---- */
@@ -150,6 +149,7 @@ struct level {
     struct type *real, *plain;
     const char *path;              /* "" among the global variables */
     const char *interface, *class; /* as in a leaf */
+    bool is_outside;
     int depth, levels;
 };
 
@@ -170,6 +170,8 @@ static struct leaf *leaf_add(const struct level *in, const char *name, const cha
     struct leaf *leaf = xcalloc(1, sizeof *leaf);
     struct type *plain = plain_add(in, name, kind);
     plain->element = element;
+    leaf->is_outside = in->is_outside;
+    leaf->depth = in->depth;
     text_copy(path, leaf->path, sizeof leaf->path);
     text_copy(in->interface ?: "", leaf->interface, sizeof leaf->interface);
     text_copy(in->class ?: "", leaf->class, sizeof leaf->class);
@@ -361,6 +363,7 @@ static void globals_add(struct level in, bool only_ids)
 {
     static const char *const hidden[] = {ENTRY_NAME, "i", LAYOUT_NODE, NULL}; /* by the names of a probe file */
     in.path = "";
+    in.is_outside = only_ids;
     if (only_ids)
         in.plain = plain_add(&in, "globals", TYPE_STRUCT);
     for (size_t i = 0; i < in.catalog->globals; i++) {
@@ -377,6 +380,20 @@ const struct leaf *shape_leaf(const struct shape *s, const struct layout_field *
     return leaf;
 }
 
+static void field_restore(const struct shape *s, struct layout_field *f)
+{
+    const struct leaf *leaf = shape_leaf(s, f);
+    text_copy(leaf->path, f->path, sizeof f->path);
+    if (f->kind == FIELD_ENTRIES && !f->cost[MEANS_LOG] && !s->layout.has_only_tail)
+        f->cost[MEANS_LOG] = UNNAMED_LOG_COST;
+    if (leaf->depth) /* A timer or an event loop stops without its node. */
+        f->cost[MEANS_STOPPED] = f->cost[MEANS_RUNNING] = 0;
+    for (int m = 0; leaf->is_outside && m < MEANINGS; m++) {
+        if (m != MEANS_ID)
+            f->cost[m] = 0;
+    }
+}
+
 void shape_fields_read(struct shape *s, struct catalog *c, struct type *root)
 {
     struct type *plain = type_make(&s->plain, TYPE_STRUCT, s->name, 0);
@@ -386,10 +403,7 @@ void shape_fields_read(struct shape *s, struct catalog *c, struct type *root)
     globals_add(top, root != NULL);
 
     layout_read(&s->layout, &c->names, plain);
-    for (struct layout_field *f = s->layout.field; f < s->layout.field + s->layout.fields; f++) {
-        text_copy(shape_leaf(s, f)->path, f->path, sizeof f->path);
-        if (f->kind == FIELD_ENTRIES && !f->cost[MEANS_LOG] && !s->layout.has_only_tail)
-            f->cost[MEANS_LOG] = UNNAMED_LOG_COST;
-    }
+    for (size_t i = 0; i < s->layout.fields; i++)
+        field_restore(s, &s->layout.field[i]);
     s->score = layout_settle(&s->layout);
 }

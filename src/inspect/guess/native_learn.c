@@ -190,6 +190,8 @@ static void entry_suggest(const struct lesson *l)
 {
     const struct shape *shape = l->watched->shape;
     const struct layout_field *list = layout_find(&shape->layout, MEANS_LOG);
+    if (list && list->cost[MEANS_LOG] == UNNAMED_LOG_COST)
+        list = NULL;
     const struct entry_shape *entry = list ? shape_leaf(shape, list)->entry : &shape->likely_entry;
     struct native_draft *d = &l->guess->native;
     d->list = list ? xstrdup(list->path) : NULL;

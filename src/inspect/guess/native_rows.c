@@ -5,6 +5,8 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
+#define IDLE_CHANGES_MOST 4 /* A field that changes more often in an idle node is a timer, a counter or a buffer. */
+
 struct reading {
     struct watched *watched;
     const struct object *object;
@@ -96,7 +98,7 @@ static int64_t text_read(struct watched *w, struct reader *r, struct value v)
     return (int64_t)hash;
 }
 
-/* The value of a list is its length. Clocks and buffers would make a new row at each call, and so are missing. */
+/* The value of a list is its length. A large buffer is no id, and is not read. */
 static int64_t value_read(struct watched *w, struct reader *r, const struct layout_field *f, struct value v)
 {
     uint64_t number;
@@ -105,19 +107,23 @@ static int64_t value_read(struct watched *w, struct reader *r, const struct layo
         return v.type->kind != TYPE_POINTER && value_length(r, v, &number) ? (int64_t)number : 0;
     if (f->kind == FIELD_TEXT)
         return field_is_unnamed(f) && v.type->size > LAYOUT_PATH ? MISSING : text_read(w, r, v);
-    if (!value_integer(r, v, &number, &is_signed))
-        return MISSING;
-    return field_is_unnamed(f) && (int64_t)number > UINT32_MAX ? MISSING : (int64_t)number;
+    return value_integer(r, v, &number, &is_signed) ? (int64_t)number : MISSING;
 }
 
-struct row *row_read(struct watched *w, struct object *o, const struct hit *h)
+struct row *row_read(struct watched *w, struct object *o, const struct hit *h, struct read_words *words)
 {
     const struct layout *l = &w->shape->layout;
     struct reading in = {w, o, h->program};
     struct value v[LAYOUT_FIELDS];
     int64_t value[LAYOUT_FIELDS];
-    for (size_t i = 0; i < l->fields; i++)
+    for (size_t i = 0; i < l->fields; i++) {
+        const bool is_restless = o->idle_changes[i] == IDLE_CHANGES_MOST && !l->field[i].cost[MEANS_TERM];
+        h->reader->words = is_restless ? NULL : words;
         value[i] = field_read(&in, h->reader, i, &v[i]) ? value_read(w, h->reader, &l->field[i], v[i]) : MISSING;
+        if (o->rows && value[i] != o->row[o->rows - 1]->value[i] && o->idle_changes[i] < IDLE_CHANGES_MOST)
+            o->idle_changes[i]++;
+    }
+    h->reader->words = NULL;
     if (o->rows && !memcmp(value, o->row[o->rows - 1]->value, l->fields * sizeof *value))
         return NULL;
 

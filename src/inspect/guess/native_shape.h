@@ -9,6 +9,7 @@
 
 #define SHAPES_MOST 5
 #define ENTRY_MEMBERS 12
+#define UNNAMED_LOG_COST 25 /* more than any name costs */
 #define ENTRY_NAME "e"
 
 /* A member of an entry that may be a part of its command. */
@@ -16,6 +17,7 @@ struct entry_member {
     char text[2 * LAYOUT_PATH]; /* an expression */
     bool is_named;              /* Its name, or the name of its struct, suggests a command. */
     bool is_bytes;
+    bool has_own_name; /* The first of those names does. */
 };
 
 struct entry_shape {
@@ -37,6 +39,8 @@ struct leaf {
     char path[LAYOUT_PATH];
     char interface[LAYOUT_PATH], class[LAYOUT_PATH]; /* The path is valid if that pointer has this class; may be "". */
     char leader[LEARNED_VALUE], candidate[LEARNED_VALUE]; /* names in an enum; may be "" */
+    bool is_outside;                                      /* It is in a global variable beside the node's struct. */
+    int depth;                                            /* of its struct in the node */
     enum list_kind list;
     uint64_t capacity;         /* of an array; 0: not known */
     struct entry_shape *entry; /* of a list */

@@ -7,6 +7,7 @@
 #include <sys/param.h>
 
 #include "probe/libc_calls.h"
+#include "tracer/queue.h"
 #include "util/alloc.h"
 
 #define CHANGES_ENOUGH 120 /* of commit indexes and lists: 60 entries or more */
@@ -41,6 +42,7 @@ struct survey {
     struct point *point;
     size_t points;
     struct store *store;
+    struct read_words words;
 
     struct surveyed_process {
         const struct store_process *process;
@@ -49,7 +51,7 @@ struct survey {
         size_t changes, idle_readings;
         uint64_t leap_start, leap_end; /* events */
         uint64_t first_write; /* its event, since the last wait; 0: none. It may send the change through a pipe. */
-        bool has_term;
+        bool has_term, has_queue;
     } now;
 };
 
@@ -77,6 +79,7 @@ static struct object *object_get(struct survey *s, struct watched *w, const stru
             point_mute(p, h->machine.tracer, false);
         }
     }
+    tracer_queue_while(h->machine.tracer, NULL, 0);
     return object_add(w, (struct object){s->run, h->process->number, node.address, .type = node.type});
 }
 
@@ -166,10 +169,12 @@ static bool objects_read(struct survey *s, const struct hit *h)
     bool has_new_commit = false;
     bool has_new_entry = false;
     bool has_snapshot = false;
+    s->words.count = 0;
+    s->words.is_incomplete = false;
     for (struct watched *w = s->watched; w < s->watched + s->count; w++) {
         for (size_t i = s->now.first_object[w - s->watched]; i < w->objects; i++) {
             struct object *o = w->object[i];
-            struct row *row = o->is_destroyed ? NULL : row_read(w, o, h);
+            struct row *row = o->is_destroyed ? NULL : row_read(w, o, h, &s->words);
             if (!row)
                 continue;
             row->event = s->now.first_write ?: h->event;
@@ -178,6 +183,8 @@ static bool objects_read(struct survey *s, const struct hit *h)
             has_new_commit |= has_risen(w, o, MEANS_COMMIT);
             has_new_entry |= has_risen(w, o, MEANS_LOG) || has_risen(w, o, MEANS_LAST);
             has_snapshot |= is_compacted(w, o);
+            if (has_new_term || has_new_commit || has_new_entry)
+                memset(o->idle_changes, 0, sizeof o->idle_changes);
         }
     }
     s->has_commits |= has_new_commit;
@@ -187,10 +194,21 @@ static bool objects_read(struct survey *s, const struct hit *h)
     return has_snapshot;
 }
 
+/* An idle node makes most of the calls, and need not stop at them. */
+static void queue_set(struct survey *s, struct tracer *t)
+{
+    for (size_t i = 0; !s->now.has_queue && i < s->now.libc.sites.count; i++)
+        tracer_queue_allow(t, s->now.libc.sites.site[i].address);
+    s->now.has_queue = true;
+    const bool may_queue = s->now.idle_readings && !s->words.is_incomplete;
+    tracer_queue_while(t, may_queue ? s->words.word : NULL, s->words.count);
+}
+
 static enum session_next leap(struct survey *s, const struct hit *h, uint64_t event)
 {
     s->now.leap_start = h->event;
     s->now.leap_end = event;
+    tracer_queue_while(h->machine.tracer, NULL, 0);
     session_mute_until(h->session, s, event);
     return event < h->process->events ? SESSION_GO_ON : SESSION_LEAVE;
 }
@@ -236,7 +254,7 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
         return SESSION_GO_ON;
     }
 
-    if (h->event < p->leap_end)
+    if (h->event < p->leap_end || tracer_hit_was_queued(h->machine.tracer))
         return SESSION_GO_ON;
 
     libc_calls_advance(&p->libc, h);
@@ -249,6 +267,7 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
     }
     const bool has_snapshot = objects_read(s, h);
     p->first_write = 0;
+    queue_set(s, h->machine.tracer);
     return course_choose(s, h, has_snapshot);
 }
 

@@ -4,6 +4,7 @@
 
 #include "guess/native_shape.h"
 #include "guess/samples.h"
+#include "values/read_words.h"
 
 #define TERM_MOST (1 << 22) /* A higher number is a time, an address, or memory that was not initialized. */
 
@@ -71,7 +72,8 @@ struct object {
     bool is_read_again; /* A second replay of its process has made another object of it. */
     struct row **row;
     size_t rows;
-    size_t from, until; /* the rows in which it is a node */
+    size_t from, until;                  /* the rows in which it is a node */
+    uint8_t idle_changes[LAYOUT_FIELDS]; /* of each field, since the last new term, entry or commit */
     struct extent_state *state;
     struct entrance_use *use;
     size_t uses;
@@ -110,8 +112,9 @@ bool native_survey(struct watched *w, size_t count, const struct probe_request *
 void watched_init(struct watched *w, struct shape *s);
 void watched_fini(struct watched *w);
 struct object *object_add(struct watched *w, struct object o);
-/* Returns the object's new row; NULL if nothing has changed. */
-struct row *row_read(struct watched *w, struct object *o, const struct hit *h);
+/* Returns the object's new row; NULL if nothing has changed. `words` gets the memory whose change is worth a new row.
+ */
+struct row *row_read(struct watched *w, struct object *o, const struct hit *h, struct read_words *words);
 
 /* native_extents.c */
 void extents_init(struct watched *w);

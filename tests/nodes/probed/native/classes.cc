@@ -8,10 +8,14 @@
 namespace kv
 {
 
-struct Entry {
-    unsigned long term;
+struct Put {
     std::string key;
     int value;
+};
+
+struct Entry {
+    unsigned long term;
+    std::optional<Put> op;
     std::string origin; // Each node writes its own name.
 };
 
@@ -111,7 +115,7 @@ static void node_win(void *node)
 static void node_append(void *node, int value)
 {
     Server &s = *static_cast<Server *>(node);
-    s.store.raw->add({s.saved->CurrentTerm, "x", value, s.options.name});
+    s.store.raw->add({s.saved->CurrentTerm, kv::Put{"x", value}, s.options.name});
 }
 
 static void node_commit(void *node, int index)
