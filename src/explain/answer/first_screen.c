@@ -21,6 +21,7 @@
 #include "verdict/member_ids.h"
 #include "verdict/names.h"
 #include "verdict/verdict.h"
+#include "verdict/checked.h"
 
 __attribute__((format(printf, 3, 4))) static void command_add(struct diagnostic *d, const char *label,
                                                               const char *format, ...)
@@ -273,7 +274,8 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
         diagnostic_note(d, NOTE_DETAIL, "DRD could not use all of the printed state: see NOTE below");
     if (*v->cut_short)
         diagnostic_note(d, NOTE_DETAIL, "%s", v->cut_short);
-    if (*v->raft_seen.guessed && (v->finding || v->cause.rule_break))
+    const bool guess_matters = v->finding || v->cause.rule_break || checked_saw_no_log(v);
+    if (*v->raft_seen.guessed && guess_matters)
         guess_describe(d, v, x->run);
     if (*v->numbers_legend)
         diagnostic_note(d, NOTE_DETAIL, "%s", v->numbers_legend);

@@ -277,7 +277,7 @@ static void extent_see(struct watched *w, struct scan *s, struct extent *x, stru
 void extents_see(struct watched *w, const struct watched_list *list, struct row *row, struct reader *r, struct value v)
 {
     struct scan s = {list, r, v, .first_key = MISSING};
-    for (struct extent *x = w->extent; x < w->extent + w->extents; x++) {
+    for (struct extent *x = w->extent; x && x < w->extent + w->extents; x++) {
         if (x->list == list && x->misses <= x->fits + MISSES_FORGIVEN)
             extent_see(w, &s, x, row);
     }

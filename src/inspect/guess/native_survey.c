@@ -17,8 +17,8 @@
 #define LEAPS 32       /* through the rest of a long process */
 #define NODES_ENOUGH 8 /* processes with a term: five nodes, and some restarts */
 #define PROCESSES_MOST 64
-#define OBJECTS_MOST 24  /* of one shape in one process */
-#define CALLS_ENOUGH 200 /* of an entrance, since it last showed something new */
+#define OBJECTS_MOST 24 /* of one shape in one process */
+#define CALLS_ENOUGH 50 /* of an entrance, since the last new object */
 
 struct point {
     struct watched *watched;
@@ -26,6 +26,7 @@ struct point {
     struct expr *node;
     struct sites sites;
     size_t idle_calls;
+    bool is_retired;
 };
 
 struct survey {
@@ -73,11 +74,12 @@ static struct object *object_get(struct survey *s, struct watched *w, const stru
     if (w->objects - first == OBJECTS_MOST)
         return NULL;
 
-    for (struct point *p = s->point; p < s->point + s->points; p++) {
-        if (p->watched == w && p->idle_calls >= CALLS_ENOUGH) {
-            p->idle_calls = 0;
+    for (struct point *p = s->point; p && p < s->point + s->points; p++) {
+        if (p->watched != w)
+            continue;
+        if (p->idle_calls >= CALLS_ENOUGH)
             point_mute(p, h->machine.tracer, false);
-        }
+        p->idle_calls = 0;
     }
     tracer_queue_while(h->machine.tracer, NULL, 0);
     return object_add(w, (struct object){s->run, h->process->number, node.address, .type = node.type});
@@ -127,7 +129,7 @@ static void points_resolve(struct survey *s, struct program *program)
     if (map_get(&program->types.known, (uintptr_t)s))
         return;
     map_put(&program->types.known, (uintptr_t)s, &type_opaque);
-    for (struct point *p = s->point; p < s->point + s->points; p++) {
+    for (struct point *p = s->point; p && p < s->point + s->points; p++) {
         const struct entrance *entrance = &p->watched->shape->entrance[p->entrance];
         sites_fini(&p->sites);
         resolve_place(program, entrance->function, NULL, NULL, &p->sites);
@@ -292,9 +294,9 @@ static bool begin(void *context, struct session *session, struct program *progra
     }
     points_resolve(s, program);
     session_await_libraries(session);
-    for (struct point *p = s->point; p < s->point + s->points; p++) {
+    for (struct point *p = s->point; p && p < s->point + s->points; p++) {
         p->idle_calls = 0;
-        for (size_t i = 0; i < p->sites.count; i++)
+        for (size_t i = 0; !p->is_retired && i < p->sites.count; i++)
             session_add(session, &p->sites.site[i], p->watched->shape->entrance[p->entrance].is_after, p);
     }
     libc_calls_init(&s->now.libc, program, s->store, process->number);
@@ -303,11 +305,25 @@ static bool begin(void *context, struct session *session, struct program *progra
     return true;
 }
 
+/* Whether the latest object passed an entrance only once, and at its start. */
+static bool has_rare_entrance(const struct watched *w)
+{
+    const struct object *o = w->objects ? w->object[w->objects - 1] : NULL;
+    for (size_t i = 0; o && o->rows > 1 && i < w->shape->entrances; i++) {
+        if (o->use[i].calls == 1 && !o->use[i].rows)
+            return true;
+    }
+    return false;
+}
+
+/* Even a muted site may cost a trap at each call. So later processes go without the frequent entrances. */
 static void end(void *context)
 {
     struct survey *s = context;
     if (s->now.has_term)
         map_put(&s->nodes, s->now.process->number, s);
+    for (size_t i = 0; s->now.has_term && i < s->points; i++)
+        s->point[i].is_retired |= s->point[i].idle_calls >= CALLS_ENOUGH && has_rare_entrance(s->point[i].watched);
     libc_calls_fini(&s->now.libc);
 }
 
