@@ -1,6 +1,6 @@
 #!/bin/sh
 # The guess for C and C++, on the shapes that tests/cluster/own_raft does not have.
-# long: it builds three programs, and replays each several times
+# long: it builds four programs, and replays each several times
 nodes=$(cd "$(dirname "$0")/../nodes/probed/native" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"
@@ -49,6 +49,14 @@ rm drd.probes
 answers wrong "$diverged"
 expect 0 "$drd" triage --known known.txt wrong.drd
 guesses wrong 'vote n.voted_for if n.voted_for >= 0' 'leader 3' 'entry i, e.term, as(&e.command.text, "char")[:8]'
+
+expect 0 cc -g -pthread -o stepped "$nodes/handle.c"
+run steps STEPS_IN_TERM=1 ./stepped
+answers steps "$healthy"
+run misstep STEPS_IN_TERM=1 ./stepped bug
+answers misstep '.verdict.text | test("violated at index 2")'
+run unit STEPS_IN_TERM=5 ./stepped bug
+answers unit '.verdict.status == "unknown"'
 
 expect 0 c++ -std=c++17 -g -pthread -o classes "$nodes/classes.cc"
 run threads THREADS=1 ./classes

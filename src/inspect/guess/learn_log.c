@@ -73,7 +73,7 @@ static bool may_be_base(const struct learning *l, const struct layout_field *f)
         return false;
     for (const struct sample *x = s->first; x && s->is_merged && !f->cost[MEANS_BASE]; x = x->next) {
         const bool is_log_same = !rise_of_log(s, x, LENGTH) && !rise_of(s, x, l->commit);
-        const bool is_beyond_commit = l->commit && rise_of(s, x, f) > 0 && of(s, x, f) - 1 > of(s, x, l->commit);
+        const bool is_beyond_commit = l->commit && rise_of(s, x, f) > 0 && of(s, x, f) > of(s, x, l->commit) + 1;
         if (!field_is_unnamed(f) || rise_of(s, x, f) < 0 || (rise_of(s, x, f) && is_log_same) || is_beyond_commit)
             return false;
     }

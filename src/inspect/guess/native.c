@@ -79,6 +79,15 @@ static bool runs_survey(struct watched *w, size_t count, const struct probe_requ
     return has_run;
 }
 
+static bool steps_survey(struct watched *w, const struct probe_request *run, size_t runs, const bool *wanted)
+{
+    struct shape *shape = w->shape;
+    watched_fini(w);
+    watched_init(w, shape);
+    w->is_stepped = true;
+    return runs_survey(w, 1, run, runs, wanted, &(struct drd_error){0});
+}
+
 static char *best_file_make(const struct shapes *shapes, const struct probe_request *run, size_t runs,
                             const bool *wanted, struct drd_error *e)
 {
@@ -91,7 +100,8 @@ static char *best_file_make(const struct shapes *shapes, const struct probe_requ
         watched_init(&w[i], shapes->one[i]);
     const bool has_run = runs_survey(w, shapes->count, run, runs, wanted, e);
     for (size_t i = 0; i < shapes->count; i++) {
-        char *text = has_run ? file_make(&w[i], &parts) : NULL;
+        const bool is_seen = has_run && (!w[i].needs_steps || (!best && steps_survey(&w[i], run, runs, wanted)));
+        char *text = is_seen ? file_make(&w[i], &parts) : NULL;
         if (text) {
             free(best);
             best = text;

@@ -107,7 +107,7 @@ static bool is_log_confirmed(const struct lesson *l, const struct extent *x)
             if (!now || !before)
                 continue;
             if (rise_of(s, now, learning->commit) > 0)
-                covers += of(s, now, learning->commit) - 1 <= last_index_of(learning, now) ? 1 : -1;
+                covers += of(s, now, learning->commit) <= last_index_of(learning, now) + 1 ? 1 : -1;
             if (x->count && front && first_index_of(learning, now) != first_index_of(learning, before))
                 shifts += front != row_view(l->watched, o->row[k - 1], x)->front ? 1 : -1;
         }

@@ -100,7 +100,7 @@ bool lives_find(struct watched *w)
             return false;
         has_node |= is_node(w->object[i]);
     }
-    return has_node;
+    return has_node && (!w->is_stepped || steps_show_one_cluster(w));
 }
 
 /* ---- places ---- */
@@ -197,6 +197,16 @@ static bool ends_nodes(const struct watched *w, size_t entrance)
     return has_ended;
 }
 
+static void steps_write(const struct watched *w, FILE *out)
+{
+    fputs("# The nodes share a thread, so they are also read whenever one of them begins a step.\n", out);
+    for (size_t i = 0; i < w->shape->entrances; i++) {
+        const struct entrance *e = &w->shape->entrance[i];
+        if (entrance_is_step(w, i))
+            fprintf(out, "at %s\n    of %s\n    born %s\n", e->function, e->node, e->node);
+    }
+}
+
 char *lives_places_write(const struct watched *w)
 {
     char *text = NULL;
@@ -204,7 +214,9 @@ char *lives_places_write(const struct watched *w)
     FILE *out = xopen_memstream(&text, &size);
     bool *is_found = xcalloc(w->objects, sizeof *is_found);
     fputs("\n# The state is read at each send, write, sync and wait.\n", out);
-    for (const struct entrance *e; (e = birth_choose(w, is_found)) != NULL;) {
+    if (w->is_stepped)
+        steps_write(w, out);
+    for (const struct entrance *e; !w->is_stepped && (e = birth_choose(w, is_found)) != NULL;) {
         fprintf(out, "%s %s\n    born %s\n", e->is_after ? "after" : "at", e->function, e->node);
         for (size_t i = 0; i < w->objects; i++)
             is_found[i] |= w->object[i]->use[e - w->shape->entrance].calls != 0;

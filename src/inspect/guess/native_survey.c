@@ -20,6 +20,9 @@
 #define OBJECTS_MOST 24 /* of one shape in one process */
 #define CALLS_ENOUGH 50 /* of an entrance, since the last new object */
 
+#define CLUSTER_LEAST 3
+#define STEP_HITS_MOST 100000 /* about 4 s */
+
 struct point {
     struct watched *watched;
     size_t entrance;
@@ -52,7 +55,8 @@ struct survey {
         size_t changes, idle_readings;
         uint64_t leap_start, leap_end; /* events */
         uint64_t first_write; /* its event, since the last wait; 0: none. It may send the change through a pipe. */
-        bool has_term, has_queue;
+        bool has_term, has_queue, has_sent;
+        size_t step_hits;
     } now;
 };
 
@@ -71,8 +75,10 @@ static struct object *object_get(struct survey *s, struct watched *w, const stru
         if (w->object[i]->address == node.address && !w->object[i]->is_destroyed)
             return w->object[i];
     }
-    if (w->objects - first == OBJECTS_MOST)
+    if (w->objects - first == OBJECTS_MOST) {
+        w->is_made_up = true;
         return NULL;
+    }
 
     for (struct point *p = s->point; p && p < s->point + s->points; p++) {
         if (p->watched != w)
@@ -88,7 +94,7 @@ static struct object *object_get(struct survey *s, struct watched *w, const stru
 static void entrance_hit(struct survey *s, struct point *p, struct hit *h)
 {
     struct value node;
-    if (++p->idle_calls == CALLS_ENOUGH)
+    if (!p->watched->is_stepped && ++p->idle_calls == CALLS_ENOUGH)
         point_mute(p, h->machine.tracer, true);
     if (!expr_eval(p->node, h->reader, &(struct expr_scope){hit_find, h}, &node) ||
         !value_deref(h->reader, node, &node))
@@ -98,10 +104,15 @@ static void entrance_hit(struct survey *s, struct point *p, struct hit *h)
         return;
 
     struct entrance_use *use = &o->use[p->entrance];
+    const struct entrance *entrance = &p->watched->shape->entrance[p->entrance];
     if (!use->calls)
-        *use = (struct entrance_use){0, o->rows, o->uses++};
+        *use = (struct entrance_use){.rows = o->rows, .order = o->uses++};
     use->calls++;
-    o->is_destroyed = strchr(p->watched->shape->entrance[p->entrance].function, '~') != NULL;
+    o->is_destroyed = strchr(entrance->function, '~') != NULL;
+    if (p->watched->is_stepped && !entrance->is_end && h->site->can_return)
+        step_see(p->watched, o, p->entrance, h);
+    else
+        use->was_nested = true; /* An inlined copy may be anywhere. */
 }
 
 /* A probe file needs the node in each function of that name. */
@@ -253,7 +264,7 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
         return SESSION_LEAVE;
     if (cookie != s) {
         entrance_hit(s, cookie, h);
-        return SESSION_GO_ON;
+        return s->watched->is_stepped && ++p->step_hits > STEP_HITS_MOST ? SESSION_LEAVE : SESSION_GO_ON;
     }
 
     if (h->event < p->leap_end || tracer_hit_was_queued(h->machine.tracer))
@@ -261,6 +272,7 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
 
     libc_calls_advance(&p->libc, h);
     const enum libc_call call = libc_call_at(&p->libc, h);
+    p->has_sent |= call == LIBC_SENDS;
     if (call == LIBC_EXITS || s->rows - p->first_row > ROWS_MOST)
         return SESSION_LEAVE;
     if (call < LIBC_SLEEPS) {
@@ -274,6 +286,19 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
 }
 
 /* ---- processes ---- */
+
+static void steps_add(const struct survey *s, struct session *session)
+{
+    s->watched->highest_term = 0;
+    for (struct point *p = s->point; p && p < s->point + s->points; p++) {
+        const struct entrance *entrance = &p->watched->shape->entrance[p->entrance];
+        for (size_t i = 0; !entrance->is_after && i < p->sites.count; i++) {
+            session_add(session, &p->sites.site[i], false, p);
+            if (p->sites.site[i].can_return && !entrance->is_end)
+                session_add(session, &p->sites.site[i], true, p);
+        }
+    }
+}
 
 static bool begin(void *context, struct session *session, struct program *program, const struct store_process *process,
                   struct drd_error *e)
@@ -294,6 +319,10 @@ static bool begin(void *context, struct session *session, struct program *progra
     }
     points_resolve(s, program);
     session_await_libraries(session);
+    if (s->watched->is_stepped) {
+        steps_add(s, session);
+        return true;
+    }
     for (struct point *p = s->point; p && p < s->point + s->points; p++) {
         p->idle_calls = 0;
         for (size_t i = 0; !p->is_retired && i < p->sites.count; i++)
@@ -324,6 +353,9 @@ static void end(void *context)
         map_put(&s->nodes, s->now.process->number, s);
     for (size_t i = 0; s->now.has_term && i < s->points; i++)
         s->point[i].is_retired |= s->point[i].idle_calls >= CALLS_ENOUGH && has_rare_entrance(s->point[i].watched);
+    const bool is_closed = s->now.libc.sites.count && !s->now.has_sent && !s->now.libc.has_threads;
+    for (size_t i = 0; is_closed && i < s->count; i++)
+        s->watched[i].needs_steps |= s->watched[i].objects - s->now.first_object[i] >= CLUSTER_LEAST;
     libc_calls_fini(&s->now.libc);
 }
 

@@ -59,6 +59,7 @@ struct row {
 struct entrance_use {
     size_t calls;
     size_t rows, order; /* the object's rows, and its other entrances, before the first call */
+    bool has_stepped, was_nested;
 };
 
 /* A struct at one address of one process, or that process's global variables. */
@@ -77,6 +78,10 @@ struct object {
     struct extent_state *state;
     struct entrance_use *use;
     size_t uses;
+
+    /* For native_steps.c. */
+    size_t depth, outermost; /* of the entrances that are running */
+    bool is_late;            /* It began after the first election. */
 };
 
 struct watched {
@@ -92,6 +97,12 @@ struct watched {
     struct object **object;
     size_t objects;
     struct map texts; /* as in struct samples */
+    bool needs_steps; /* One thread ran a cluster of this shape, and sent nothing. */
+
+    /* For native_steps.c. */
+    bool is_stepped, is_made_up;
+    int64_t highest_term;
+    size_t steps;
 };
 
 static inline int64_t row_value(const struct watched *w, const struct row *row, const struct layout_field *f)
@@ -123,6 +134,11 @@ void extents_fini(struct watched *w);
 void extents_see(struct watched *w, const struct watched_list *list, struct row *row, struct reader *r, struct value v);
 /* The extent of a list that fits best; NULL if none does. */
 const struct extent *extent_choose(const struct watched *w, const struct layout_field *list);
+
+/* native_steps.c. The first gets each call and each return of an entrance. */
+void step_see(struct watched *w, struct object *o, size_t entrance, const struct hit *h);
+bool entrance_is_step(const struct watched *w, size_t entrance);
+bool steps_show_one_cluster(const struct watched *w);
 
 /* native_lives.c */
 /* Finds the term, and the rows in which each object is a node. False: there are none. */

@@ -75,10 +75,31 @@ static void *serve(void *argument)
     return NULL;
 }
 
+/* The same without a system call. A unit test begins in a term that no election has led to. */
+static int step_all(int term)
+{
+    void *node[NODES + 1];
+    for (int number = 1; number <= NODES; number++)
+        node[number] = node_create(number);
+    for (int number = 1; number <= NODES; number++)
+        node_vote(node[number], term, 1);
+    node_win(node[1]);
+    for (int index = 1; index <= entries; index++) {
+        for (int number = 1; number <= NODES; number++)
+            node_append(node[number], 10 * index + (has_bug && number == 3 && index == 2));
+        for (int number = 1; number <= NODES; number++)
+            node_commit(node[number], index);
+    }
+    return has_bug;
+}
+
 int main(int argc, char **argv)
 {
     entries = getenv("LONG") ? 400 : 4;
     has_bug = argc > 1 && *argv[1];
+    if (getenv("STEPS_IN_TERM"))
+        return step_all(atoi(getenv("STEPS_IN_TERM")));
+
     for (int to = 2; to <= NODES; to++)
         socketpair(AF_UNIX, SOCK_STREAM, 0, wire[to]);
 
