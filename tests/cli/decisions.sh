@@ -1,7 +1,7 @@
 #!/bin/sh
 # In C and C++, the place of a broken rule is the function that decided: no setter, container or encoder.
 # LEVELS='-O0 -O2' tries each container at each of these levels.
-# long: builds four programs, and explains ten bugs
+# long: builds four programs, and explains eleven bugs
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] && command -v g++ >/dev/null || exit 77
@@ -36,10 +36,17 @@ END
     fi
 }
 
+# n2 restarts at a comma among the steps.
+scene='export "$1=1"
+for i in 1 3; do DRD_NODE=n$i ./node $i $2 & done
+DRD_NODE=n2 ./node 2 ${2%,*}
+case $2 in *,*) DRD_NODE=n2 ./node 2 ${2#*,} ;; esac
+wait'
+
 # shows BUG STEPS WANTED: the class, and then the functions of the first screen's places, fit the pattern WANTED.
 shows() {
-    rm -f "$1.drd"
-    "$drd" simulate --seed 1 -o "$1.drd" -- sh -c "for i in 1 2 3; do DRD_NODE=n\$i $1=1 ./node \$i $2 & done; wait" >out 2>err || true
+    rm -f "$1.drd" 1 2 3
+    "$drd" simulate --seed 1 -o "$1.drd" -- sh -c "$scene" sh "$1" "$2" >out 2>err || true
     "$drd" explain --json --no-passing "$1.drd" >out 2>err || true
     got=$(jq -r '[.cause.class, .diagnostic.places[].function] | join(" ")' out)
     echo "$got" | grep -Eqx "$3" || wrong "$built, $1: $got; wanted $3"
@@ -86,6 +93,7 @@ grep -q 'calls set_vote (store.cc:[0-9]*); called by decode' out || wrong "no wa
 expect 0 "$drd" why any_log.drd
 grep -q "^ 1 node.cc:$line, in on_vote" out || wrong "why starts elsewhere"
 
+shows forgets '3i 1e , 1i 3e' 'T15 restore'
 shows races '1e 1p 1i 2e 2p 0i 2h' 'T[0-9]+ client_run follow'
 
 # Messages alone lead only to the encoder.

@@ -136,15 +136,13 @@ static void visit_set(struct verdict *v, uint32_t process, struct tracer_visit a
     v->visit = (struct excerpt_visit){process, .event = at.event, {.address = at.pc}, at.number, at.pc};
 }
 
-static struct rule_place lost_change_place(struct why_start *start, const struct fact_anchor *lost)
+static struct rule_place lost_change_place(struct why_start *start, const struct fact_anchor *lost, uint32_t restarted)
 {
-    const bool is_native = lost->origin && lost->origin->words && lost->origin->is_sampled;
+    if (lost->origin && lost->origin->words && lost->origin->is_sampled)
+        return native_loss_place(start, lost, restarted);
     bool is_made = false;
-    struct rule_place place = {.op = anchors_start(start, lost, origin_field(lost->kind), 0, &is_made)};
-    if (is_native && is_made)
-        place = native_write_place(start, lost, origin_field(lost->kind), place.op, RAFT_T00);
-    return (struct rule_place){place.op, place.callees, is_made ? PLACE_OF_LOST_CHANGE : PLACE_NEAR_DECISION,
-                               .is_native = is_native};
+    const uint32_t op = anchors_start(start, lost, origin_field(lost->kind), 0, &is_made);
+    return (struct rule_place){op, .kind = is_made ? PLACE_OF_LOST_CHANGE : PLACE_NEAR_DECISION};
 }
 
 /* Moves the innermost frames out of the stack. If there are too many, those just above the write are left out. */
@@ -170,7 +168,7 @@ static bool statement_find(struct verdict *v, struct why *w)
     struct tracer_visit visit;
     lost = lost ? anchors_find(w, &lost->at, &start.graph, &ignored) : NULL;
     const struct rule_place place =
-        lost ? lost_change_place(&start, lost) : first_question_rule_start(w, v, &start, &ignored);
+        lost ? lost_change_place(&start, lost, b->at.process) : first_question_rule_start(w, v, &start, &ignored);
     const bool accepts_near = decision_is_probed(v) && !place.is_native;
     v->detail = (struct decision_detail){.is_native = place.is_native};
     if (!place.op || (place.kind == PLACE_NEAR_DECISION && !accepts_near))
@@ -317,6 +315,7 @@ const char *decision_second_words(const struct verdict *v)
     static const char *const words[DECISION_RELATIONS] = {
         [RELATED_HELPER] = "the decision used the result of this function",
         [RELATED_VOTE] = "the node had already voted in this term, and changed its vote here",
+        [RELATED_RESTART] = "after the restart, the node set that field here",
         [RELATED_THREAD] = "another thread had changed the term here, but not yet the role",
     };
     static const char *const of_callee[DECISION_PLACES] = {
@@ -330,6 +329,7 @@ const char *decision_place_words(enum decision_place place)
         [PLACE_OF_LOST_CHANGE] = "the node lost this change at its restart",
         [PLACE_NEAR_DECISION] = "DRD saw the decision here; the bug may be in another line",
         [PLACE_OF_TEST] = "the node tested the message here; the test may be wrong or incomplete",
+        [PLACE_OF_RESET] = "after the restart, this line overwrote what the node had loaded",
         [PLACE_OF_MESSAGE] = "the message got its value here",
     };
     return words[place];

@@ -8,6 +8,7 @@
 #include "why/messages.h"
 #include "why/not.h"
 
+#define START_EVENTS 15000 /* as far as drd why looks back */
 #define OF_INPUT FIELD_BIT(ANCHOR_FIELDS)
 #define OF_ENTRY FIELD_BIT(ANCHOR_ENTRY_TERM)
 
@@ -86,6 +87,60 @@ struct rule_place native_write_place(struct why_start *start, const struct fact_
         place.relation = field == ANCHOR_VOTE ? RELATED_VOTE : RELATED_THREAD;
         place.related = earlier;
     }
+    return place;
+}
+
+/* ---- a restart ---- */
+
+/* A start-up may have many more events than a step, so its graph is wide. May return NULL. */
+static const struct fact_anchor *first_sample(struct why *w, uint32_t process, struct why_graph **g)
+{
+    const struct fact_anchor *all;
+    const size_t count = anchors_facts(w, process, &all);
+    size_t i = 0;
+    while (i < count && (all[i].source != ANCHOR_OF_PROBE || origin_field(all[i].kind) == ANCHOR_FIELDS))
+        i++;
+    if (i == count)
+        return NULL;
+
+    const uint64_t events = w->events;
+    w->events = START_EVENTS;
+    const struct fact_anchor *first = anchors_find(w, &all[i].at, g, &(struct drd_error){0});
+    w->events = events;
+    return first;
+}
+
+/* A large read gives no labels, so a term or a count that goes down is evidence too. */
+static bool discards_loaded(const struct graph *g, uint32_t write, enum anchor_field field)
+{
+    const struct op *o = &g->op[write];
+    if (!(o->flags & OP_STORES) || g->op[value_source(g, write, false)].kind != OP_CONSTANT)
+        return false;
+    const bool goes_down = field != ANCHOR_VOTE && o->value < o->other && o->other <= INT32_MAX;
+    return goes_down || g->op[value_source(g, o->input[1], false)].kind == OP_INPUT;
+}
+
+/* Either the node did not save the change, or it did not restore it. Mostly both lines are candidates. */
+struct rule_place native_loss_place(struct why_start *start, const struct fact_anchor *lost, uint32_t restarted)
+{
+    const enum anchor_field field = origin_field(lost->kind);
+    struct why_graph *later = NULL;
+    const struct fact_anchor *first =
+        restarted != lost->at.process ? first_sample(start->graph->why, restarted, &later) : NULL;
+    const uint32_t reset = first ? state_last_change(later, first->origin, field, first->moment.next) : 0;
+    if (reset && discards_loaded(later->graph, reset, field)) {
+        start->graph = later;
+        return (struct rule_place){reset, .kind = PLACE_OF_RESET, .is_native = true};
+    }
+
+    const uint32_t write = state_change(start->graph, lost);
+    const struct decider d = decider_find(start->graph, lost->origin, field, write, field);
+    struct rule_place place = place_at(start, write, &d);
+    place.kind = PLACE_OF_LOST_CHANGE;
+    place.is_native = true;
+    const uint32_t load = first ? state_last_store(later, first->origin, field, first->moment.next) : 0;
+    place.related = load ? decider_user(later, first->origin, field, load) : (struct call_level){0};
+    place.relation = place.related.op ? RELATED_RESTART : RELATED_NOTHING;
     return place;
 }
 

@@ -22,6 +22,8 @@ struct rule_place native_write_place(struct why_start *start, const struct fact_
 /* No fact shows a change of the field. The place is where the fact's step changed or tested it. */
 struct rule_place native_step_place(struct why_start *start, const struct fact_anchor *f, enum anchor_field field,
                                     enum raft_class broken);
+/* The process `restarted` lacks a sampled change. `start` may move to its graph. */
+struct rule_place native_loss_place(struct why_start *start, const struct fact_anchor *lost, uint32_t restarted);
 /* Where a field of a sent message got its value. */
 struct rule_place native_message_place(struct why_start *start, const struct fact_anchor *f, enum anchor_field field,
                                        uint64_t entry);

@@ -47,6 +47,7 @@ enum decision_place {
     PLACE_NEAR_DECISION,  /* The result showed there. */
     PLACE_OF_TEST,   /* The node compared a message with its state there, and omitted a change or a test. */
     PLACE_OF_MESSAGE,     /* A field of the message got its value there. */
+    PLACE_OF_RESET,       /* After a restart, the node overwrote there what it had loaded. */
     DECISION_PLACES
 };
 
@@ -56,6 +57,7 @@ enum decision_relation {
     RELATED_HELPER, /* It made the condition or the value. */
     RELATED_VOTE,   /* It changed the node's earlier vote in the same term. */
     RELATED_THREAD, /* It had changed the term in another thread, whose function had not returned. */
+    RELATED_RESTART, /* It set the field in the process that has lost the change. */
     DECISION_RELATIONS
 };
 

@@ -10,6 +10,7 @@
 struct words {
     const struct origin_byte *item;
     size_t count;
+    bool counts_any_store; /* also one that leaves the value as it is */
 };
 
 static struct words node_words(const struct why_graph *g, const struct origin *node)
@@ -17,7 +18,7 @@ static struct words node_words(const struct why_graph *g, const struct origin *n
     if (!node || !node->words)
         return (struct words){0};
     assert(node->first_word + node->words <= g->anchors->origins.bytes);
-    return (struct words){g->anchors->origins.byte + node->first_word, node->words};
+    return (struct words){g->anchors->origins.byte + node->first_word, .count = node->words};
 }
 
 const struct origin *state_origin(const struct why_graph *g, const struct fact_anchor *f)
@@ -75,12 +76,11 @@ unsigned state_read_by_library(const struct why_graph *g, const struct origin *n
     return fields;
 }
 
-/* A new entry may have the same term as the entry that it replaces. */
 static bool changes(const struct op *o, struct words words, enum anchor_field field)
 {
     if (!(o->flags & OP_STORES) && o->kind != OP_TOUCH)
         return false;
-    const uint64_t changed = field == ANCHOR_ENTRY_TERM && o->kind != OP_TOUCH ? UINT64_MAX : o->value ^ o->other;
+    const uint64_t changed = words.counts_any_store && o->kind != OP_TOUCH ? UINT64_MAX : o->value ^ o->other;
     for (size_t i = 0; changed && i < words.count; i++) {
         if (words.item[i].field == field && changed & shared_bits(o, &words.item[i]))
             return true;
@@ -118,6 +118,14 @@ uint32_t state_last_change(const struct why_graph *g, const struct origin *node,
     return writer_of(g->graph, change_before(g->graph, node_words(g, node), field, 0, before));
 }
 
+uint32_t state_last_store(const struct why_graph *g, const struct origin *node, enum anchor_field field,
+                          uint32_t before)
+{
+    struct words words = node_words(g, node);
+    words.counts_any_store = true;
+    return writer_of(g->graph, change_before(g->graph, words, field, 0, before));
+}
+
 /* The moment of the previous sample that showed a change of the same field; or 0. */
 static uint32_t previous_sample(const struct why_graph *g, const struct fact_anchor *f)
 {
@@ -146,7 +154,8 @@ uint32_t state_change(const struct why_graph *g, const struct fact_anchor *f)
 {
     assert(f->origin && f->origin->words);
     const struct words node = node_words(g, f->origin);
-    const struct words entry = {g->anchors->origins.byte + f->origin->first_byte, f->origin->bytes};
+    /* A new entry may have the same term as the entry that it replaces. */
+    const struct words entry = {g->anchors->origins.byte + f->origin->first_byte, f->origin->bytes, true};
     const uint32_t since = previous_sample(g, f);
     uint32_t op = 0;
     if (f->kind == RAFT_FACT_APPEND)

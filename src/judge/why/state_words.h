@@ -19,6 +19,8 @@ unsigned state_read_by_library(const struct why_graph *g, const struct origin *n
 /* These return a store, or the call of the library that stored; or 0. */
 uint32_t state_last_change(const struct why_graph *g, const struct origin *node, enum anchor_field field,
                            uint32_t before);
+uint32_t state_last_store(const struct why_graph *g, const struct origin *node, enum anchor_field field,
+                          uint32_t before);                                    /* also of the same value */
 uint32_t state_change(const struct why_graph *g, const struct fact_anchor *f); /* that a sampled fact shows */
 
 #endif

@@ -3,6 +3,7 @@
 // [e]lection, [p]roposes, [r]emoves a member, sends a [h]eartbeat, or becomes the only [i]solated node. Variables of
 // the environment switch the bugs on.
 #include <arpa/inet.h>
+#include <fcntl.h>
 #include <poll.h>
 #include <pthread.h>
 #include <unistd.h>
@@ -35,7 +36,7 @@ struct Message {
 Store store;
 long id;
 static long isolated, match[4], next[4];
-static int fd;
+static int fd, file;
 static const bool any_log = getenv("any_log"), second_vote = getenv("second_vote"), clears_vote = getenv("clears_vote");
 static const bool keeps = getenv("keeps"), unchecked = getenv("unchecked"), cuts = getenv("cuts");
 static const bool minority = getenv("minority"), beyond = getenv("beyond"), races = getenv("races");
@@ -47,6 +48,9 @@ static sockaddr_in address(long node)
 
 template <class... Numbers> static void encode(long to, const char *format, Numbers... numbers)
 {
+    const long saved[] = {store.term, store.vote};
+    if (pwrite(file, saved, sizeof saved, 0) < 0)
+        abort();
     char text[256];
     const sockaddr_in peer = address(to);
     const int length = snprintf(text, sizeof text, format, id, store.term, static_cast<long>(numbers)...);
@@ -204,6 +208,17 @@ static void step_take(char letter, long number)
     }
 }
 
+static void restore()
+{
+    long saved[2];
+    if (read(file, saved, sizeof saved) != sizeof saved)
+        return;
+    store.term = saved[0];
+    store.vote = saved[1];
+    if (getenv("forgets"))
+        store.vote = 0;
+}
+
 static long milliseconds()
 {
     timespec now;
@@ -218,6 +233,8 @@ int main(int argc, char **argv)
     fd = socket(AF_INET, SOCK_DGRAM, 0);
     if (bind(fd, reinterpret_cast<const sockaddr *>(&own), sizeof own))
         return 1;
+    file = open(argv[1], O_RDWR | O_CREAT | O_SYNC, 0600);
+    restore();
     const long start = milliseconds();
     for (int i = 2; i <= argc; i++) {
         for (pollfd p = {fd, POLLIN, 0}; poll(&p, 1, std::max(0L, start + 100L * i - milliseconds())) > 0;)
