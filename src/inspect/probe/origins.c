@@ -77,7 +77,9 @@ struct noting {
 
 static bool has_words(const struct action *a)
 {
-    return !a->hit->program->go && !dwarf_site_is_rust(a->hit->site);
+    const struct type *node = a->node_type ? type_ready(a->node_type->element) : a->life->type;
+    const bool is_rust = (node && node->is_rust) || dwarf_site_is_rust(a->hit->site);
+    return !a->hit->program->go && !is_rust;
 }
 
 static void word_add(const struct noting *n, uint64_t address, uint64_t size)
