@@ -1,6 +1,6 @@
 #!/bin/sh
 # Probe files for C: samples at calls, half-made states, modules, and shipped files that do not apply.
-# long: it explains seven clusters
+# long: it explains eight clusters
 sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"
@@ -36,6 +36,13 @@ expect 0 env DRD_SLOW=reads "$drd" probe --file drd.probes run.drd
 # Withdrawn samples hide no bug, also at the end of a long log.
 cluster 1 ./halfway '100 threads logs stray'
 explains 1 '.verdict.index == 100 and .cause.class == "T11"'
+
+# The replay that finds the statement skips the start of a long run.
+cp run.drd short.drd
+cluster 1 ./halfway '2500 stray'
+expect 1 "$drd" explain run.drd
+grep -q -e '--> halfway.c:[0-9]*, in \(on_append\|log_put\)' out || wrong "no place in a long run"
+mv short.drd run.drd
 
 # The node is a static variable, and the file has no place.
 sed '/^package/d; /^at /,$d; s/^node .*/node node\n    let n = node/' drd.probes >global.probes

@@ -57,9 +57,10 @@ struct hook_frame {
 struct hook_slot {
     uint64_t site; /* 0: the slot is free */
     uint64_t stub;
-    bool is_muted;  /* Its hits are only counted. */
-    bool may_queue; /* while the watched words keep their values */
-    bool is_spare;  /* No point is there yet, so it has no hits. */
+    uint64_t muted_until; /* an event; 0: none */
+    bool is_muted;        /* Its hits are only counted. */
+    bool may_queue;       /* while the watched words keep their values */
+    bool is_spare;        /* No point is there yet, so it has no hits. */
 };
 
 /* Some bytes of an aligned word, and their value. */
@@ -103,7 +104,8 @@ struct hook_mailbox {
     uint64_t argument[2];
     struct hook_slot slot[HOOK_SLOTS];
 
-    uint64_t events; /* the address of the shim's count; 0: no hit is queued */
+    uint64_t events; /* the address of the shim's count, if a slot needs it */
+    bool has_words;
     uint64_t words, queued;
     struct hook_word word[HOOK_WORDS];
     struct hook_queued_hit queue[HOOK_QUEUE]; /* They count as muted too. */

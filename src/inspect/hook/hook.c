@@ -159,7 +159,7 @@ static bool words_are_unchanged(void)
 
 static bool hit_queue(const struct hook_slot *slot, const struct hook_frame *frame)
 {
-    const bool has_room = MAILBOX->events && MAILBOX->queued < HOOK_QUEUE;
+    const bool has_room = MAILBOX->has_words && MAILBOX->queued < HOOK_QUEUE;
     if (!slot->may_queue || !has_room || !words_are_unchanged())
         return false;
     MAILBOX->queue[MAILBOX->queued++] =
@@ -183,7 +183,8 @@ void hook_hit(const struct hook_frame *frame)
 
     MAILBOX->site = site_of(frame->stub);
     const struct hook_slot *slot = hook_slot_find(MAILBOX, MAILBOX->site);
-    if (slot->is_muted || hit_queue(slot, frame)) {
+    const bool is_early = slot->muted_until && *(const uint64_t *)MAILBOX->events < slot->muted_until;
+    if (slot->is_muted || is_early || hit_queue(slot, frame)) {
         MAILBOX->muted_hits++;
         return;
     }

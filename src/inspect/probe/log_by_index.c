@@ -7,7 +7,6 @@
 #include "probe/statements.h"
 
 #define SHORT_LOG 64 /* entries: each sample reads all of them */
-#define WHOLE_COST 2 /* entries per change, on average, for reading all of a longer log now and then */
 #define TAIL_MOST 16 /* uncommitted entries that each sample of a longer log reads again */
 
 static bool entry_read(struct action *a, const struct indexed_log *log, uint64_t index, struct raft_entry *e)
@@ -36,7 +35,7 @@ static uint64_t first_doubtful(struct action *a, const struct indexed_log *log)
     struct life *l = a->life;
     const uint64_t known_end = MIN(l->raw_first + l->raw_count, log->first + log->count);
     l->partial_samples += log->count != l->raw_count || log->commit != l->commit;
-    const bool is_due = l->partial_samples * WHOLE_COST > log->count || log->first < l->raw_first;
+    const bool is_due = l->partial_samples > log->count / 2 || log->first < l->raw_first;
     if (is_due || known_end <= log->first + SHORT_LOG || a->hit->reader->is_uncached) {
         l->partial_samples = 0;
         return log->first;

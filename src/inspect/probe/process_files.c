@@ -62,7 +62,7 @@ struct program *process_files_open(struct process_files *f, struct store *s, con
     if (program && !program->go) {
         program_close(program);
         mapped_at_start(&event, library_add, f);
-        while (stream_next(stream, &event, NULL) > 0 && event.sequence < until)
+        while (stream_next_wanted(stream, &event, NULL, NULL, NULL) > 0 && event.sequence < until)
             mapped_later(&event, library_add, f);
         program = program_open(f->file, f->files);
     }

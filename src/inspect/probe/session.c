@@ -5,6 +5,7 @@
 
 #include "replay/recorded_by.h"
 #include "trace/slow.h"
+#include "tracer/queue.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -43,8 +44,6 @@ struct session {
     size_t unloaded_points;
     uint64_t loaded; /* ld.so calls this address after it has mapped a library; 0: no point waits */
     uint64_t until;
-    void *muted; /* a cookie, or NULL */
-    uint64_t muted_until;
     struct map returns; /* addresses that have a point: 1 + the number of calls that will return there */
     struct map added;   /* 1 + the event before which a call added such a point */
     struct map calls;   /* by task */
@@ -106,19 +105,12 @@ void session_until(struct session *s, uint64_t event)
     s->until = event;
 }
 
-static void cookie_mute(struct session *s, void *cookie, bool is_muted)
+void session_mute_until(struct session *s, void *cookie, uint64_t event)
 {
     for (size_t i = 0; i < s->points; i++) {
         if (s->point[i].cookie == cookie)
-            tracer_mute(s->tracer, s->place[i].address, is_muted);
+            tracer_mute_until(s->tracer, s->place[i].address, event);
     }
-    s->muted = is_muted ? cookie : NULL;
-}
-
-void session_mute_until(struct session *s, void *cookie, uint64_t event)
-{
-    s->muted_until = event;
-    cookie_mute(s, cookie, event < s->until);
 }
 
 /* ---- variables ---- */
@@ -327,16 +319,12 @@ static bool trace(struct session *s, const struct store_process *p, struct drd_e
     for (enum session_next next = SESSION_GO_ON;;) {
         if (!points_update(s, e))
             return false;
-        const struct tracer_stop *stop = tracer_continue(s->tracer, s->muted ? s->muted_until : s->until, e);
+        const struct tracer_stop *stop = tracer_continue(s->tracer, s->until, e);
         if (!stop)
             return false;
         if (stop->reason == TRACER_DIVERGED)
             return error_set(e, DRD_EXIT_CANNOT, "the replay diverged at event %llu: %s",
                              (unsigned long long)(p->event_base + stop->event), stop->what);
-        if (stop->reason == TRACER_AT_EVENT && s->muted) {
-            cookie_mute(s, s->muted, false);
-            continue;
-        }
         if (stop->reason != TRACER_HIT)
             return true;
         next = stop_handle(s, p, stop, e);
@@ -396,7 +384,6 @@ static bool process_begin(struct session *s, const struct store_process *p, stru
     program_choose(s);
     s->reader = (struct reader){&s->program->types, tracer_reader, s->tracer, .store = s->run->store};
     s->until = TRACER_NO_EVENT;
-    s->muted = NULL;
     return s->client->begin(s->client->context, s, s->program, p, e);
 }
 

@@ -8,6 +8,9 @@
 #include "trace/hooks.h"
 #include "tracer/tracer.h"
 
+/* Like tracer_mute, but only before this event. */
+void tracer_mute_until(struct tracer *t, uint64_t address, uint64_t event);
+
 void tracer_queue_allow(struct tracer *t, uint64_t address); /* of a breakpoint that is set */
 /* Queues the hits of those breakpoints while these words keep their values. With NULL, every hit stops. */
 void tracer_queue_while(struct tracer *t, const struct hook_word *words, size_t count);

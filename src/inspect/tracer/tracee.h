@@ -48,7 +48,8 @@ struct stream_index {
     struct interruption *interruption;
     size_t interruptions, exact_interruptions;
     uint64_t records;
-    uint64_t end; /* The replay goes no further than to this event. */
+    bool has_images; /* The process maps a library after its start. */
+    uint64_t end;    /* The replay goes no further than to this event. */
 };
 
 bool stream_index_read(struct stream_index *x, const char *staged_file, uint64_t bytes, struct drd_error *e);

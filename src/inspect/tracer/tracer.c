@@ -132,7 +132,7 @@ size_t tracer_objects(struct tracer *t, const struct tracer_object **objects)
         s->number = t->process->number;
         s->sequence = UINT64_MAX;
         s->started = t->manifest; /* borrowed */
-        stack_objects(s, true);
+        stack_objects(s, t->index.has_images || t->process->forked);
         t->object = xcalloc(s->objects + 1, sizeof *t->object);
         for (size_t i = 0; i < s->objects; i++) {
             const struct stack_object *o = &s->object[i];

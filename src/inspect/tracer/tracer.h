@@ -162,7 +162,7 @@ size_t tracer_threads(struct tracer *t, const struct tracer_thread **threads);
 /* The floating-point registers of a thread. x86-64: as fxsave writes them, with xmm0 at byte 160. */
 #define TRACER_FLOAT_BYTES 528
 bool tracer_float_registers(struct tracer *t, uint32_t tid, uint8_t out[TRACER_FLOAT_BYTES]);
-/* The program comes first. The first call reads the whole stream. */
+/* The program comes first. The first call may read the whole stream. */
 size_t tracer_objects(struct tracer *t, const struct tracer_object **objects);
 
 /* ---- The resident engine (src/inspect/resident), which handles all hits inside the process ---- */

@@ -146,21 +146,40 @@ bool hooks_set_points(struct tracer *t, const struct tracer_point *points, size_
     return true;
 }
 
-void hooks_mute(struct tracer *t, uint64_t address, bool is_muted)
+static size_t sharers_count(const struct tracer *t, uint64_t address)
 {
     size_t sharers = 0;
-    for (size_t i = 0; is_muted && i < t->points; i++)
+    for (size_t i = 0; i < t->points; i++)
         sharers += t->point[i].address == address;
-    hook_slot_find(t->hooks->mailbox, address)->is_muted = sharers == 1;
+    return sharers;
+}
+
+void hooks_mute(struct tracer *t, uint64_t address, bool is_muted)
+{
+    hook_slot_find(t->hooks->mailbox, address)->is_muted = is_muted && sharers_count(t, address) == 1;
+}
+
+/* False: the hooks cannot read the number of the current event. */
+static bool events_share(struct tracer *t)
+{
+    struct hooks *h = t->hooks;
+    if (!h)
+        return false;
+    h->mailbox->events = h->events = h->events ?: hooks_events_address(t);
+    return h->events != 0;
+}
+
+void tracer_mute_until(struct tracer *t, uint64_t address, uint64_t event)
+{
+    if (events_share(t) && sharers_count(t, address) == 1)
+        hook_slot_find(t->hooks->mailbox, address)->muted_until = event;
 }
 
 void tracer_queue_allow(struct tracer *t, uint64_t address)
 {
-    struct hooks *h = t->hooks;
-    if (!h || slow_is_chosen(getenv(SLOW_VARIABLE), "reads"))
-        return;
-    h->events = h->events ?: hooks_events_address(t);
-    hook_slot_find(h->mailbox, address)->may_queue = true;
+    const bool is_slow = slow_is_chosen(getenv(SLOW_VARIABLE), "reads");
+    if (!is_slow && events_share(t) && sharers_count(t, address) == 1)
+        hook_slot_find(t->hooks->mailbox, address)->may_queue = true;
 }
 
 void tracer_queue_while(struct tracer *t, const struct hook_word *words, size_t count)
@@ -169,7 +188,7 @@ void tracer_queue_while(struct tracer *t, const struct hook_word *words, size_t 
     if (!h)
         return;
     assert(count <= HOOK_WORDS && !h->taken);
-    h->mailbox->events = words ? h->events : 0;
+    h->mailbox->has_words = words != NULL;
     h->mailbox->words = count;
     if (words)
         memcpy(h->mailbox->word, words, count * sizeof *words);

@@ -66,6 +66,7 @@ static void note(struct stream_index *x, const struct trace_event *event)
     case TRACE_THREAD_START: note_thread_start(x, event); break;
     case TRACE_THREAD_EXIT: note_thread_exit(x, event); break;
     case TRACE_INTERRUPTED: note_interruption(x, event); break;
+    case TRACE_IMAGE: x->has_images = true; break;
     case TRACE_SWITCH:
         *ARRAY_ADD(x->switched, x->switches) = (struct indexed_switch){event->sequence, (uint32_t)event->field[0]};
         break;
