@@ -334,11 +334,11 @@ static bool begin(void *context, struct session *session, struct program *progra
     return true;
 }
 
-/* Whether the latest object passed an entrance only once, and at its start. */
+/* Whether the latest object had a term, and passed an entrance only once, and at its start. */
 static bool has_rare_entrance(const struct watched *w)
 {
     const struct object *o = w->objects ? w->object[w->objects - 1] : NULL;
-    for (size_t i = 0; o && o->rows > 1 && i < w->shape->entrances; i++) {
+    for (size_t i = 0; o && o->term_address && i < w->shape->entrances; i++) {
         if (o->use[i].calls == 1 && !o->use[i].rows)
             return true;
     }
@@ -351,8 +351,11 @@ static void end(void *context)
     struct survey *s = context;
     if (s->now.has_term)
         map_put(&s->nodes, s->now.process->number, s);
-    for (size_t i = 0; s->now.has_term && i < s->points; i++)
-        s->point[i].is_retired |= s->point[i].idle_calls >= CALLS_ENOUGH && has_rare_entrance(s->point[i].watched);
+    bool is_node_found = false; /* by the point's shape, or by a better one */
+    for (size_t i = 0; s->now.has_term && i < s->points; i++) {
+        is_node_found = is_node_found || has_rare_entrance(s->point[i].watched);
+        s->point[i].is_retired |= is_node_found && s->point[i].idle_calls >= CALLS_ENOUGH;
+    }
     const bool is_closed = s->now.libc.sites.count && !s->now.has_sent && !s->now.libc.has_threads;
     for (size_t i = 0; is_closed && i < s->count; i++)
         s->watched[i].needs_steps |= s->watched[i].objects - s->now.first_object[i] >= CLUSTER_LEAST;
