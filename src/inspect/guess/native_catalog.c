@@ -148,7 +148,7 @@ static void scope_read(struct catalog *c, Dwarf_Die *scope, int depth)
 static bool has_raft_words(Dwarf *dwarf)
 {
     static const char *const terms[] = {"term", "epoch", "ballot", NULL};
-    static const char *const elections[] = {"vot", "leader", NULL};
+    static const char *const elections[] = {"vote", "voting", "follower", NULL};
     bool has_term = false;
     bool has_election = false;
     const char *name;
@@ -179,15 +179,34 @@ static void object_read(struct catalog *c, Dwarf *dwarf)
     }
 }
 
+/* The distribution may have installed debug information, which takes a second to read for Python. */
+static bool is_of_distribution(const struct tracer_object *file)
+{
+    static const char *const folders[] = {"/usr/bin/", "/usr/sbin/", "/usr/lib", "/bin/", "/sbin/", "/lib/", NULL};
+    return text_starts_any(file->path, folders) || program_file_is_system(file);
+}
+
+/* Without an object, any file counts. */
+static bool has_own_file(const struct program *p, const struct debug_object *o)
+{
+    for (size_t i = 0; i < p->files; i++) {
+        if ((!o || p->file[i].base == o->base) && !is_of_distribution(&p->file[i]))
+            return true;
+    }
+    return false;
+}
+
 bool catalog_read(struct catalog *c, struct program *p)
 {
     *c = (struct catalog){.program = p};
-    if (p->go)
+    if (p->go || !has_own_file(p, NULL))
         return false;
 
     program_read_dwarf(p);
-    for (size_t i = 0; i < p->objects; i++)
-        object_read(c, p->object[i].dwarf);
+    for (size_t i = 0; i < p->objects; i++) {
+        if (has_own_file(p, &p->object[i]))
+            object_read(c, p->object[i].dwarf);
+    }
     if (!c->structures && !c->globals) {
         map_fini(&c->owners);
         return false;
