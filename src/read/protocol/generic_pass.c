@@ -55,7 +55,9 @@ static void on_content(void *context, struct flow_end *end, enum flow_way way, u
     if (end->connection->nameless) /* These bytes come as parcels too. */
         return;
     struct speech *s = speech_of(end, way);
-    /* The rest of a write that failed may be written again. */
+    /* The rest of a write that failed may be written again, or another message may take its place. */
+    if (way == FLOW_SENT && data && offset < s->bytes.length)
+        memcpy(s->bytes.data + offset, data, MIN(length, s->bytes.length - offset));
     for (size_t i = s->pieces[way]; i-- > 0 && s->piece[way][i].end > offset;)
         s->piece[way][i].end = offset;
     *ARRAY_ADD(s->piece[way], s->pieces[way]) = (struct piece){offset + length, {*at, .order = ++p->order}};
