@@ -217,7 +217,8 @@ static struct stall_inquiry inquiry_of(const struct search *s, struct stall *sta
                                   &s->conclusion->progress,
                                   s->conclusion->incidents,
                                   evidence,
-                                  stall};
+                                  stall,
+                                  s->conclusion->is_of_old_release};
 }
 
 static bool is_outage(const struct stall_period *p)
@@ -261,6 +262,7 @@ static void suspects_examine(struct search *s)
     for (size_t i = 0; again && i < s->suspects; i++) {
         const struct stall_inquiry q = inquiry_of(s, &s->suspect[i].stall, &s->suspect[i].evidence);
         s->suspect[i].is_confirmed = stall_explain(&q);
+        s->conclusion->has_unlinked_stall |= q.stall->is_idle_transfer;
     }
     raft_model_destroy(again);
 }

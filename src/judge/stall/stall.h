@@ -23,6 +23,7 @@ struct stall {
     enum reason_shape shape;      /* which variant of its class */
     bool is_injected;             /* a fault that was in force is enough to explain it */
     bool is_failure;              /* it is why the run counts as a hang */
+    bool is_idle_transfer;        /* Earlier releases blamed the leader's silence. */
     enum link_kind link;          /* to the failure */
     enum claim_evidence evidence; /* that it caused the failure; `cause` is a cause only if it is seen or proved */
     struct reasons headline;      /* one line */

@@ -17,7 +17,8 @@ struct stall_inquiry {
     const struct raft_progress *progress;
     const struct incidents *incidents;
     const struct stall_evidence *evidence;
-    struct stall *stall; /* has its period; the inquiry fills in the rest */
+    struct stall *stall;    /* has its period; the inquiry fills in the rest */
+    bool is_of_old_release; /* for an alias: an idle leader's transfer counts as its silence */
 };
 
 struct stall_window {

@@ -309,13 +309,19 @@ static bool was_undisputed(const struct stall_inquiry *q, const struct loss *l, 
     return answering >= l->roster.majority && !was_challenged;
 }
 
+static bool is_prompt_transfer(const struct stall_inquiry *q, const struct loss *l)
+{
+    const uint64_t time = stall_ending_of(&q->evidence->endings, &l->period->reign)->transfer.at.time;
+    return time <= l->contact + USUAL_GAPS * usual_answer_gap(q, l);
+}
+
 /* Some leaders also resign with a TimeoutNow when no majority answers. */
 static bool gave_up_freely(const struct stall_inquiry *q, const struct loss *l)
 {
     const uint64_t time = stall_ending_of(&q->evidence->endings, &l->period->reign)->transfer.at.time;
     if (l->ending != ENDING_TRANSFER)
         return l->ending == ENDING_REMOVAL;
-    return time <= l->contact + USUAL_GAPS * usual_answer_gap(q, l) || was_undisputed(q, l, time);
+    return is_prompt_transfer(q, l) || (!q->is_of_old_release && was_undisputed(q, l, time));
 }
 
 /* The elections that deposed the leader had begun before its own. */
@@ -456,6 +462,7 @@ struct stall_outcome stall_explain_loss(const struct stall_inquiry *q, struct st
         l.period->reign.spoke ? l.deposal->at.time && had_majority(&l) : only_challenger_was_blocked(q, &l);
     const bool is_handover = l.period->kind == STALL_LEADER_LOST && !l.period->leader_is_down && gave_up_freely(q, &l);
     const bool is_outsider = is_deposed_by_outsider(q, &l);
+    q->stall->is_idle_transfer = is_handover && l.ending == ENDING_TRANSFER && !is_prompt_transfer(q, &l);
     if (is_handover ? is_inside_test(q, &l) : l.roster.voters == 1 || was_removed(q, &l))
         return (struct stall_outcome){.is_stall = false};
 

@@ -158,7 +158,7 @@ static void healthy_start(struct stage *s)
 /* ---- checks ---- */
 
 struct finding {
-    bool is_stall;
+    bool is_stall, is_idle_transfer;
     enum raft_class class;
     const char *shape;
     char text[4096];
@@ -176,7 +176,7 @@ static void finding_write(struct finding *f, const struct stall *stall)
 }
 
 /* The last period of this kind that its explanation confirms. */
-static void find(struct finding *f, void (*scene)(struct stage *), enum stall_kind kind)
+static void find_as(struct finding *f, void (*scene)(struct stage *), enum stall_kind kind, bool is_of_old_release)
 {
     struct raft_progress progress = {.until = END * MS};
     struct stall_periods periods;
@@ -192,14 +192,15 @@ static void find(struct finding *f, void (*scene)(struct stage *), enum stall_ki
     for (size_t i = 0; i < periods.count; i++) {
         struct stall stall = {.period = periods.period[i]};
         struct stall_evidence evidence;
-        const struct stall_inquiry q = {first.facts.model, first.process, NODES, &progress,
-                                        &first.incidents,  &evidence,     &stall};
+        const struct stall_inquiry q = {first.facts.model, first.process, NODES,  &progress,
+                                        &first.incidents,  &evidence,     &stall, is_of_old_release};
         if (stall.period.kind != kind)
             continue;
         stall_evidence_prepare(&q, &evidence);
         play(&second, scene, stall_evidence_observer(&evidence));
         if (stall_explain(&q))
             finding_write(f, &stall);
+        f->is_idle_transfer |= stall.is_idle_transfer;
         stall_fini(&stall);
         stall_evidence_fini(&evidence);
         facts_fini(&second.facts);
@@ -207,6 +208,11 @@ static void find(struct finding *f, void (*scene)(struct stage *), enum stall_ki
     free(periods.period);
     raft_progress_fini(&progress);
     facts_fini(&first.facts);
+}
+
+static void find(struct finding *f, void (*scene)(struct stage *), enum stall_kind kind)
+{
+    find_as(f, scene, kind, false);
 }
 
 /* ---- no leader ---- */
@@ -1304,7 +1310,7 @@ static void find_split(struct finding *f, void (*scene)(struct stage *))
     play(&s, scene, raft_progress_observer(&progress));
     is_s2_apart = false;
 
-    const struct stall_inquiry q = {s.facts.model, s.process, NODES, &progress, &s.incidents, NULL, &stall};
+    const struct stall_inquiry q = {s.facts.model, s.process, NODES, &progress, &s.incidents, .stall = &stall};
     *f = (struct finding){0};
     if (stall_explain_split(&q, END * MS))
         finding_write(f, &stall);
@@ -1566,6 +1572,18 @@ static void the_phrases_in_old_fingerprints_stay(void **state)
     phrase_is(idle, "");
 }
 
+static void an_idle_transfer_keeps_its_old_class_for_an_alias(void **state)
+{
+    struct finding f;
+    (void)state;
+    find(&f, leaders_transfer_for_snapshots, STALL_LEADER_LOST);
+    assert_false(f.is_idle_transfer);
+    find(&f, idle_leader_transfers, STALL_LEADER_LOST);
+    assert_true(f.is_idle_transfer);
+    find_as(&f, idle_leader_transfers, STALL_LEADER_LOST, true);
+    assert_int_equal(f.class, RAFT_L09);
+}
+
 static void one_new_term_without_messages_shows_no_outage(void **state)
 {
     struct raft_model unread = {0}, read = {.messages = 1};
@@ -1594,6 +1612,7 @@ int main(void)
         cmocka_unit_test(the_time_between_heartbeats_is_no_lost_contact),
         cmocka_unit_test(a_candidate_that_hears_nobody_may_be_partitioned),
         cmocka_unit_test(the_phrases_in_old_fingerprints_stay),
+        cmocka_unit_test(an_idle_transfer_keeps_its_old_class_for_an_alias),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
