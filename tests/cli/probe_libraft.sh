@@ -22,8 +22,9 @@ exit 1
 END
 
 expect 1 drd simulate --seed 1 -o bug.drd -- sh scene.sh fail ENOSPC
-expect 1 drd explain --json --no-source bug.drd
+expect 1 drd explain --json --no-passing bug.drd
 jq -e '.verdict.index == 3 and .cause.class == "T20"' out >/dev/null || wrong "the leader's log in memory"
+jq -e 'all(.diagnostic.places[]; .function != "main")' out >/dev/null || wrong "the caller of the event loop is the place"
 
 expect 1 drd simulate --seed 1 -o slow.drd -- sh scene.sh slow 20
 expect 0 drd explain -v --no-source slow.drd

@@ -69,11 +69,29 @@ static struct call_level vote_reset(struct why_graph *g, const struct fact_ancho
     return (struct call_level){0};
 }
 
+/* A container uses only its own field. A call that uses both the term and the role is the Raft itself, without debug
+ * information. Its caller has decided nothing, and is often main. */
+static bool is_inside_raft_library(const struct why_graph *g, const struct origin *node, uint32_t write)
+{
+    const struct op *all = g->graph->op;
+    const uint32_t call = all[write].kind == OP_COPY ? all[write].control : write;
+    const unsigned wanted = FIELD_BIT(ANCHOR_TERM) | FIELD_BIT(ANCHOR_ROLE);
+    unsigned used = 0;
+    for (uint32_t op = call; op < g->graph->ops && (used & wanted) != wanted; op++) {
+        if (all[op].kind == OP_TOUCH && all[op].control == call)
+            used |= state_accessed(g, node, op);
+    }
+    return (used & wanted) == wanted;
+}
+
 struct rule_place native_write_place(struct why_start *start, const struct fact_anchor *f, enum anchor_field field,
                                      uint32_t write, enum raft_class broken)
 {
     struct why_graph *g = start->graph;
     const struct origin *node = state_origin(g, f);
+    if (is_inside_raft_library(g, node, write))
+        return (struct rule_place){0};
+
     const struct decider d = decider_find(g, node, field, write, premise_of(broken, field));
     if (f->source == ANCHOR_OF_WRITE && field == ANCHOR_LOG &&
         !d.has_decided) /* The write may only fill a file's buffer. */
