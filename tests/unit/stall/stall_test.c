@@ -158,15 +158,16 @@ static void healthy_start(struct stage *s)
 /* ---- checks ---- */
 
 struct finding {
-    bool is_stall, is_idle_transfer;
+    bool is_stall;
     enum raft_class class;
     const char *shape;
     char text[4096];
+    bool is_idle_transfer;
 };
 
 static void finding_write(struct finding *f, const struct stall *stall)
 {
-    *f = (struct finding){true, stall->class, reason_shape_ids[stall->shape], ""};
+    *f = (struct finding){true, stall->class, reason_shape_ids[stall->shape], "", stall->is_idle_transfer};
     FILE *out = fmemopen(f->text, sizeof f->text, "w");
     char headline[REASON_TEXT];
     fputs(reasons_first_line(&stall->headline, headline, sizeof headline), out);
@@ -200,7 +201,6 @@ static void find_as(struct finding *f, void (*scene)(struct stage *), enum stall
         play(&second, scene, stall_evidence_observer(&evidence));
         if (stall_explain(&q))
             finding_write(f, &stall);
-        f->is_idle_transfer |= stall.is_idle_transfer;
         stall_fini(&stall);
         stall_evidence_fini(&evidence);
         facts_fini(&second.facts);
