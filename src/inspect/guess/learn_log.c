@@ -80,6 +80,31 @@ static bool may_be_base(const struct learning *l, const struct layout_field *f)
     return true;
 }
 
+/* How far the commit index is ahead of the log's end, apart from a constant. */
+static int64_t commit_lead(const struct learning *l, const struct sample *x)
+{
+    const uint64_t end = (uint64_t)since_origin(l, x, l->out->base) + (uint64_t)of_log(l->s, x, LENGTH);
+    return (int64_t)((uint64_t)of(l->s, x, l->commit) - end);
+}
+
+/* A sample at a call may show an append together with the first snapshot, and the slip then seems lower. But a leader
+ * does not begin to commit beyond its log after that snapshot. */
+static int64_t slip_raise(const struct learning *l, int64_t slip)
+{
+    int64_t before = commit_lead(l, l->origin);
+    int64_t after = INT64_MIN;
+    EACH_SAMPLE (l->s, x) {
+        if (!is_leading(l, x) || of_log(l->s, x, LENGTH) == MISSING)
+            continue;
+        if (since_origin(l, x, l->out->base))
+            after = MAX(after, commit_lead(l, x));
+        else
+            before = MAX(before, commit_lead(l, x));
+    }
+    const bool is_one_short = (uint64_t)after - (uint64_t)before == (uint64_t)slip + 1;
+    return slip < 1 && is_one_short ? slip + 1 : slip;
+}
+
 static void base_learn(const struct learning *l)
 {
     const struct samples *s = l->s;
@@ -102,6 +127,8 @@ static void base_learn(const struct learning *l)
     if (!out->base)
         return;
 
+    if (s->is_merged && l->commit)
+        slip = slip_raise(l, slip);
     out->first_shift += slip - first_base;
     out->first_base = first_base;
     out->slip = slip;
