@@ -504,6 +504,23 @@ static bool is_commit_early(const struct action *a, const struct sample *now)
 }
 
 /* In the order in which the changes can have happened. */
+/* A node may commit entries and discard them between two calls. They are compared before they are gone. */
+static bool discarded_commit_report(struct action *a, const struct statement *s, void *context)
+{
+    const struct sample *now = context;
+    struct life *l = a->life;
+    uint64_t index, term;
+    if (!action_index(a, s->value[0], &index) || !action_index(a, s->value[1], &term))
+        return false;
+    const bool was_held = term && sample_log_term(&l->log, index) == term;
+    const bool is_new = index > MAX(l->log.snapshot, l->commit);
+    if (was_held && is_new && index <= now->commit) {
+        action_fact(a, (struct raft_fact){.kind = RAFT_FACT_COMMIT, .index = index});
+        l->commit = index;
+    }
+    return true;
+}
+
 static bool changes_report(struct action *a, struct sample *now)
 {
     struct life *l = a->life;
@@ -530,6 +547,9 @@ static bool changes_report(struct action *a, struct sample *now)
     if (is_elected && a->file->is_guessed && !a->is_aside && !followers_sample(a)) /* for their votes */
         return false;
     role_report(a, now, has_new_term);
+    const bool has_committed = now->commit > l->commit && now->commit <= INT64_MAX;
+    if (a->is_at_call && has_committed && !node_each(a, WORD_snapshot, discarded_commit_report, now))
+        return false;
     if (!node_each(a, WORD_snapshot, action_report, NULL) || !node_each(a, WORD_log, log_sample, now))
         return false;
     if (!now->has_list && block_find(&a->file->node, WORD_log)) /* The list is empty, so it shows no index. */
