@@ -503,13 +503,14 @@ static bool is_commit_early(const struct action *a, const struct sample *now)
     return !holds_index(l, now->commit) || l->log.entry[sample_log_place(&l->log, now->commit)].term != now->term;
 }
 
-/* In the order in which the changes can have happened. */
 /* A node may commit entries and discard them between two calls. They are compared before they are gone. */
 static bool discarded_commit_report(struct action *a, const struct statement *s, void *context)
 {
     const struct sample *now = context;
     struct life *l = a->life;
     uint64_t index, term;
+    if (!s->value[1]) /* Without its term, the snapshot may be a leader's, which replaces the entries. */
+        return true;
     if (!action_index(a, s->value[0], &index) || !action_index(a, s->value[1], &term))
         return false;
     const bool was_held = term && sample_log_term(&l->log, index) == term;
@@ -521,6 +522,7 @@ static bool discarded_commit_report(struct action *a, const struct statement *s,
     return true;
 }
 
+/* In the order in which the changes can have happened. */
 static bool changes_report(struct action *a, struct sample *now)
 {
     struct life *l = a->life;
