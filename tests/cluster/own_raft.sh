@@ -15,7 +15,7 @@ grep -q '^[1-9][0-9]* seen entries' out || wrong "no entry was compared"
 
 # DRD guesses the state of these shapes.
 if [ "$(uname -m)" = x86_64 ]; then
-    expect 0 python3 -B "$here/own_raft/check.py" "$1" 8 16 20 44 38289 38405 --shapes --keep shaped
+    expect 0 python3 -B "$here/own_raft/check.py" "$1" 8 16 20 44 38289 38405 167618 167631 --shapes --keep shaped
     cat out
     grep -q "^with every node's state: [1-9]" out || wrong "no shaped logs diverged"
 fi

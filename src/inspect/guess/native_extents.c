@@ -99,6 +99,7 @@ struct scan {
     struct reader *reader;
     struct value value;
     int64_t first_key;
+    int64_t node_term; /* the highest value among the fields that may be the term */
     struct slot slot[SLOTS];
 };
 
@@ -222,14 +223,15 @@ static int64_t length_of(const struct watched *w, const struct extent *x, const 
     return count - base + x->shift;
 }
 
-/* After a cut, the unused elements hold old entries, which a new entry may equal. */
+/* After a cut, the unused elements hold old entries, which a new entry may equal. After a full array comes other
+ * memory, whose changes seldom look like a term that the node knows. */
 static void count_test(struct scan *s, struct extent *x, struct extent_state *state, int64_t before, int64_t length)
 {
     const struct slot next = slot_read(s, before);
     const bool is_written = next.digest != state->beyond && is_term(next.term);
     state->has_shrunk |= length < before;
     if (length <= before)
-        x->misses += length == before && is_written;
+        x->misses += length == before && is_written && next.term <= s->node_term;
     else if (!is_term(slot_read(s, length - 1).term))
         x->misses += length > 1;
     else if (is_written)
@@ -277,6 +279,8 @@ static void extent_see(struct watched *w, struct scan *s, struct extent *x, stru
 void extents_see(struct watched *w, const struct watched_list *list, struct row *row, struct reader *r, struct value v)
 {
     struct scan s = {list, r, v, .first_key = MISSING};
+    for (const struct layout_field *f = NULL; (f = layout_next(&w->shape->layout, MEANS_TERM, f));)
+        s.node_term = MAX(s.node_term, row_value(w, row, f));
     for (struct extent *x = w->extent; x && x < w->extent + w->extents; x++) {
         if (x->list == list && x->misses <= x->fits + MISSES_FORGIVEN)
             extent_see(w, &s, x, row);

@@ -240,11 +240,27 @@ static void value_add(const struct level *in, const char *name, struct type *t, 
     free(held);
 }
 
-/* A pointer to a struct with a term is more often a part of the node than an array of entries. */
-static bool may_point_to_entries(struct catalog *c, struct type *pointer)
+static bool holds_entries(struct catalog *c, struct type *t)
+{
+    for (size_t i = 0; i < t->fields; i++) {
+        struct entry_shape entry;
+        const enum list_kind kind = list_read(c, type_ready(t->field[i].type), &entry);
+        if (kind != LIST_NONE && kind != LIST_OTHER)
+            return true;
+    }
+    return false;
+}
+
+/* A pointer to a struct with a term is more often a part of the node than an array of entries. Such a part has the
+ * vote, or has the log beside its snapshot's term. */
+static bool may_point_to_entries(struct catalog *c, struct type *pointer, const struct entry_shape *entry)
 {
     struct type *target = catalog_struct(c, pointer->element);
-    return !target || !(meanings_reached(c, target, 0) & BIT(VOTE));
+    if (!target)
+        return true;
+    const bool has_own_term = !strchr(entry->term, '.');
+    const bool is_store = has_own_term && holds_entries(c, target);
+    return !is_store && !(meanings_reached(c, target, 0) & BIT(VOTE));
 }
 
 static void list_add(const struct level *in, const char *name, struct type *t, const char *path)
@@ -258,7 +274,7 @@ static void list_add(const struct level *in, const char *name, struct type *t, c
         return;
     }
     const enum list_kind kind = list_read(in->catalog, t, &entry);
-    if (!kind || (t->kind == TYPE_POINTER && !may_point_to_entries(in->catalog, t)))
+    if (!kind || (t->kind == TYPE_POINTER && !may_point_to_entries(in->catalog, t, &entry)))
         return;
 
     struct type *element = type_make(&in->shape->plain, TYPE_STRUCT, "", sizeof(uint64_t));

@@ -1,6 +1,7 @@
 /* Turns the rows of a shape into samples, and learns from them as for Go and Rust. A program in C or C++ offers more
  * wrong fields, such as those of buffers and of other classes, so the results are checked once more. */
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "guess/draft.h"
 #include "guess/native_survey.h"
@@ -115,6 +116,28 @@ static bool is_log_confirmed(const struct lesson *l, const struct extent *x)
     return covers >= 0 && shifts >= 0;
 }
 
+/* A leader's queue of messages loses all that it gains, again and again. A bug cuts a leader's log only now and then.
+ */
+static bool is_drained(const struct lesson *l)
+{
+    const struct learning *learning = &l->learning;
+    int64_t gained = 0;
+    int64_t lost = 0;
+    size_t cuts = 0;
+    EACH_SAMPLE (l->samples, x) {
+        if (!x->previous || !is_leading(learning, x) || of_log(l->samples, x, LENGTH) == MISSING)
+            continue;
+        const bool has_same_start = first_index_of(learning, x) == first_index_of(learning, x->previous);
+        if (!has_same_start || of_log(l->samples, x->previous, LENGTH) == MISSING)
+            continue;
+        const int64_t growth = rise_of_log(l->samples, x, LENGTH);
+        gained += MAX(growth, 0);
+        lost += MAX(-growth, 0);
+        cuts += growth < 0;
+    }
+    return cuts > 1 && 2 * lost > gained;
+}
+
 /* The keys of a map must follow the learned numbering, and have no gaps. */
 static bool key_shift_learn(const struct lesson *l, const struct extent *x)
 {
@@ -176,7 +199,8 @@ static bool log_try(struct lesson *l, const struct extent *x)
     if (!needs_indexes(l) && !l->guess->learned.is_commit_relative)
         l->guess->learned.index = NULL;
     d->is_map = x->list->leaf->list == LIST_MAP;
-    if (!l->guess->learned.has_log || !is_log_confirmed(l, x) || (d->is_map && !key_shift_learn(l, x))) {
+    const bool is_log = l->guess->learned.has_log && is_log_confirmed(l, x) && !is_drained(l);
+    if (!is_log || (d->is_map && !key_shift_learn(l, x))) {
         samples_destroy(l->samples);
         return false;
     }
