@@ -92,7 +92,7 @@ static enum relevance relevance(const struct replay_frame *f)
 /* In C and C++, a transport or an interpreter makes the system call, and its line would look like the faulty one. */
 bool verdict_has_place(const struct verdict *v)
 {
-    const bool is_at_call = v->site != SITE_OTHER || v->is_print_stack || v->detail.is_native;
+    const bool is_at_call = v->site != SITE_OTHER || v->is_print_stack;
     return v->frames && (v->visit.process || !is_at_call || !syntax_is_c_file(v->frame[verdict_frame_first(v)].file));
 }
 
