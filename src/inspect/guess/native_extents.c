@@ -287,11 +287,21 @@ void extents_see(struct watched *w, const struct watched_list *list, struct row 
     }
 }
 
-/* A run without a snapshot does not show whether the base counts. It does if the field is called the last index. */
+static bool is_count_beside_list(const struct extent *x)
+{
+    const char *list = x->list->field->path;
+    const char *dot = strrchr(list, '.');
+    return x->count && dot && !strncmp(list, x->count->path, (size_t)(dot + 1 - list));
+}
+
+/* A count of saved records equals the log's length until the first cut, so the list's own struct comes first.
+ * A run without a snapshot does not show whether the base counts. It does if the field is called the last index. */
 static bool is_better(const struct extent *x, const struct extent *other)
 {
     if (x->fits - x->misses != other->fits - other->misses)
         return x->fits - x->misses > other->fits - other->misses;
+    if (is_count_beside_list(x) != is_count_beside_list(other))
+        return is_count_beside_list(x);
     return x->count == other->count && x->base && !other->base && x->count->cost[MEANS_LAST];
 }
 
