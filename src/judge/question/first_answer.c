@@ -84,7 +84,7 @@ static bool answer_find(struct first_answer *a, struct why *w, const struct conc
 static void check_offer(struct conclusion *c, const struct conclusion_run *run)
 {
     struct verdict *v = &c->verdict;
-    const struct failure_item *item = c->item ?: c->failure.item;
+    const struct failure_item *item = first_question_item(c);
     const struct exit_groups *exits = v->account->exits;
     if (!is_asked(v, OF_CHECK) || !c->failure.failed || (item && failure_is_go_timeout(item)))
         return;

@@ -125,11 +125,18 @@ static bool first_question_exit(struct why *w, const struct conclusion *c, struc
     return end_answer(w, first->process, first->status, a, e);
 }
 
+const struct failure_item *first_question_item(const struct conclusion *c)
+{
+    if (c->item)
+        return c->item;
+    return c->failure.items ? c->failure.item : NULL;
+}
+
 static bool first_question_check(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
     const struct failure_ending *end = c->failure.crash.process ? &c->failure.crash : &c->failure.command;
     const struct store_process *p = store_process_find(w->names.process, w->names.processes, end->process);
-    const struct failure_item *item = c->item ?: c->failure.item;
+    const struct failure_item *item = first_question_item(c);
     if (!c->failure.failed || (item && failure_is_go_timeout(item)))
         return false;
     if (item && item->line)
@@ -146,7 +153,7 @@ static bool first_question_check(struct why *w, const struct conclusion *c, stru
 
 static bool first_question_answers(struct why *w, const struct conclusion *c, struct why_answer *a)
 {
-    const struct failure_item *item = c->item ?: c->failure.item;
+    const struct failure_item *item = first_question_item(c);
     const struct odd_search search = {w->store, w->names.process, w->names.processes, c->moment.at.time,
                                       item ? item->message : ""};
     struct odd_answer odd;

@@ -412,7 +412,7 @@ static void failure_mention(const struct conclusion *c, struct why_answer *a)
 
 bool first_question_ticks(struct why *w, const struct conclusion *c, struct why_answer *a, struct drd_error *e)
 {
-    const struct failure_item *item = c->item ?: c->failure.item;
+    const struct failure_item *item = first_question_item(c);
     if (!c->failure.failed || !item || w->is_brief || c->progress.clusters != 1)
         return false;
 
