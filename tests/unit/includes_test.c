@@ -100,8 +100,9 @@ static const struct arrow {
                  "autopsy raft states failure program"},
     {"answer", "describe screen sections doc conclude proof clues promise account hang stall cause verdict autopsy "
                "history source failure simulate store"},
-    {"triage", "answer describe screen sections doc conclude proof promise account hang fingerprint cause verdict "
-               "simulate source guess autopsy incident failure diff history raft protocol flow store trace"},
+    {"triage",
+     "answer describe screen sections doc conclude proof promise account hang fingerprint cause verdict "
+     "simulate source guess waits autopsy incident failure diff history raft protocol flow runner store trace"},
     {"report", "answer doc verdict diff raft protocol store"},
     {"explore", "doc promise account fingerprint cause verdict waits guess probe diff triage simulate tracer replay "
                 "program incident failure history raft protocol flow runner store trace"},

@@ -49,9 +49,25 @@ void summary_stop_at(struct summary *out, const struct verdict *v, const struct 
     verdict_event(v, w, out->event, sizeof out->event);
 }
 
+/* The title of T15 speaks of a restart, but a running node can break that rule too. */
+static const char *break_title(const struct raft_break *b)
+{
+    static const struct {
+        const char *shape, *title;
+    } running[] = {{"back", "a node's term went back"},
+                   {"written", "a node's stored term went back"},
+                   {"volatile", "a term used without being stored"},
+                   {"carried", "a vote carried into another term"}};
+    for (size_t i = 0; b->class == RAFT_T15 && i < sizeof running / sizeof *running; i++) {
+        if (text_is(b->shape, running[i].shape))
+            return running[i].title;
+    }
+    return raft_classes[b->class].title;
+}
+
 void break_summarize(struct summary *out, const struct verdict *v, const struct raft_break *b)
 {
-    text_copy(raft_classes[b->class].title, out->title, sizeof out->title);
+    text_copy(break_title(b), out->title, sizeof out->title);
     sentence_text(&b->says, out->cause, sizeof out->cause);
     snprintf(out->reference, sizeof out->reference, "%s, %s", raft_classes[b->class].id,
              raft_classes[b->class].reference);

@@ -89,7 +89,7 @@ static int by_test(const void *a, const void *b)
 
 static bool is_green(const struct triage_result *r)
 {
-    return !r->red && (r->kind == TRIAGE_HEALTHY || r->kind == TRIAGE_RULE);
+    return !r->red && run_outcome_of(r->kind) == RUN_PASSED;
 }
 
 static void mark_group(struct triage *t, const struct triage_run *run)
@@ -146,11 +146,14 @@ int triage_exit(const struct triage *t)
 {
     if (triage_new(t))
         return DRD_EXIT_DIFFERS;
+    size_t left_out = 0; /* The test's own runner accepts these too. */
     for (size_t i = 0; i < t->runs; i++) {
-        if (t->run[i].result.has_error)
+        const struct triage_result *r = &t->run[i].result;
+        if (r->has_error)
             return DRD_EXIT_CANNOT;
+        left_out += r->completion == COMPLETION_SKIPPED || r->completion == COMPLETION_NOT_RUN;
     }
-    return t->count[TRIAGE_BROKEN] == t->runs ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
+    return run_outcome_count(t->count, RUN_UNCHECKED) == t->runs && !left_out ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }
 
 /* --- words that all outputs share --- */

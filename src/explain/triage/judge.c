@@ -18,6 +18,7 @@
 #include "simulate/simulate.h"
 #include "store/store.h"
 #include "triage/before.h"
+#include "triage/completion.h"
 #include "triage/known.h"
 #include "triage/triage.h"
 #include "util/io_error.h"
@@ -35,6 +36,21 @@ const struct triage_kind_row triage_kinds[TRIAGE_KINDS] = {
     [TRIAGE_BROKEN] = {"broken", "not judged", false},
     [TRIAGE_HEALTHY] = {"healthy", "healthy", false},
 };
+
+enum run_outcome run_outcome_of(enum triage_kind kind)
+{
+    if (triage_kinds[kind].failure)
+        return RUN_FAILED;
+    return kind == TRIAGE_HEALTHY || kind == TRIAGE_RULE ? RUN_PASSED : RUN_UNCHECKED;
+}
+
+size_t run_outcome_count(const size_t count[TRIAGE_KINDS], enum run_outcome outcome)
+{
+    size_t sum = 0;
+    for (enum triage_kind kind = 0; kind < TRIAGE_KINDS; kind++)
+        sum += run_outcome_of(kind) == outcome ? count[kind] : 0;
+    return sum;
+}
 
 #define ALSO_MORE 32 /* room for "and 120 more" */
 
@@ -210,7 +226,6 @@ static bool is_cut_short(struct judged *j)
         return false;
     if (j->conclusion->verdict.unchecked) {
         j->out->has_error = c->probe_error.exit_code != 0;
-        j->out->is_unchecked = !j->out->has_error;
         broken(j->out, j->conclusion->verdict.unchecked);
         return true;
     }
@@ -231,6 +246,26 @@ static bool is_cut_short(struct judged *j)
     snprintf(text, sizeof text, "incomplete: %s", *why ? why : "recording stopped while processes were still running");
     broken(j->out, text);
     return true;
+}
+
+static enum completion completion_of(const struct judged *j, const struct conclusion_run *run)
+{
+    struct completion_query q = {"", j->watcher ? j->watcher->skips : SKIPS_EARLY};
+    if (j->watcher && j->watcher->question.test)
+        q = (struct completion_query){j->watcher->question.test, SKIPS_ALL};
+    return completion_read(j->conclusion, run, &q);
+}
+
+/* Under faults inside its process, a test may fail in a run that passes. */
+static bool lacks_completion(struct judged *j, const struct conclusion_run *run)
+{
+    if (run_outcome_of(j->out->kind) != RUN_PASSED || j->conclusion->exit_status)
+        return false;
+    j->out->completion = completion_of(j, run);
+    const char *doubt = completion_doubt(j->out->completion);
+    if (doubt)
+        broken(j->out, doubt);
+    return doubt != NULL;
 }
 
 static void note_gap(struct judged *j)
@@ -346,6 +381,8 @@ static void judge(struct judged *j, const struct conclusion_run *run, bool where
     out->kind = kinds[c->kind];
     if (out->kind == TRIAGE_RULE && verdict_rule_fails(&c->verdict))
         out->kind = TRIAGE_FAULT_RULE;
+    if (lacks_completion(j, run))
+        return;
     if (c->item)
         snprintf(out->test, sizeof out->test, "%.159s", c->item->test);
     if (out->red)
@@ -387,6 +424,12 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
 
     struct summary summary = {.word = "failed"};
     text_copy(test->fingerprint.text, summary.title, sizeof summary.title);
+    if (*test->crash) {
+        out->kind = TRIAGE_CRASH;
+        out->red = first->red;
+        summary.word = "crashed";
+        text_copy(test->crash, summary.story, sizeof summary.story);
+    }
     if (test->difference) {
         difference_summarize(&summary, test->difference);
         out->kind = TRIAGE_VIOLATION;
@@ -438,6 +481,84 @@ static void known_skip(struct judged *j, const struct known *k)
         other_tell(j, &first, &v->other[i]);
     if (known_covers(k, j->out->fingerprint, j->out->aliases))
         *j->out = first;
+}
+
+/* The result that the run would have if this were its only broken rule. False: the break is not certain. */
+static bool break_tell(struct judged *j, const struct triage_result *first, const struct raft_break *b)
+{
+    struct verdict v = j->conclusion->verdict;
+    struct failed_test test = {0};
+    struct summary summary = {.word = "rule"};
+    v.cause.rule_break = b;
+    if (b->likely || b->is_latent || !fingerprint_raft(&v, &test.fingerprint))
+        return false;
+    other_tell(j, first, &test);
+    break_summarize(&summary, &v, b);
+    text_copy(summary.cause, summary.story, sizeof summary.story);
+    summary_take(j->out, &summary);
+    tell_shown(j);
+    j->out->kind = TRIAGE_RULE;
+    j->out->red = first->red;
+    return true;
+}
+
+/* Lists the failure in j->out, and copies it to `chosen` if it is the one in question. */
+static void answer_add(const struct judged *j, struct triage_result *chosen)
+{
+    const struct triage_result *r = j->out;
+    struct triage_answer *a = j->watcher->answer;
+    for (size_t i = 0; i < a->failures; i++) {
+        if (text_is(a->failure[i].fingerprint, r->fingerprint))
+            return;
+    }
+    if (text_is(r->fingerprint, j->watcher->question.fingerprint))
+        *chosen = *r;
+    if (a->failures == TRIAGE_BESIDE)
+        return;
+    struct triage_name *name = &a->failure[a->failures++];
+    name->kind = r->kind;
+    text_copy(r->fingerprint, name->fingerprint, sizeof name->fingerprint);
+    text_copy(r->title, name->title, sizeof name->title);
+}
+
+static bool has_test_passed(const struct judged *j, const struct conclusion_run *run)
+{
+    const struct conclusion *c = j->conclusion;
+    const char *test = j->watcher->question.test;
+    if (!test || c->verdict.unchecked || c->failure.more)
+        return false;
+    if (!conclusion_is_red(c))
+        return !c->exit_status && !completion_doubt(completion_of(j, run));
+    for (size_t i = 0; i < c->failure.items; i++) {
+        const char *failed = c->failure.item[i].test;
+        if (text_is(failed, test) || text_is_below(failed, test))
+            return false;
+    }
+    return *test && completion_of(j, run) == COMPLETION_SEEN;
+}
+
+/* j->out is the result so far, which known_skip may have changed from `first`. */
+static void question_answer(struct judged *j, const struct conclusion_run *run, const struct triage_result *first)
+{
+    const struct verdict *v = &j->conclusion->verdict;
+    struct triage_result chosen = *j->out;
+    *j->watcher->answer = (struct triage_answer){0};
+    if (!*first->fingerprint)
+        return;
+
+    *j->out = *first;
+    answer_add(j, &chosen);
+    for (size_t i = 0; i < v->others; i++) {
+        other_tell(j, first, &v->other[i]);
+        answer_add(j, &chosen);
+    }
+    for (size_t i = 0; i < v->model->breaks; i++) {
+        if (break_tell(j, first, &v->model->rule_break[i]))
+            answer_add(j, &chosen);
+    }
+    *j->out = chosen;
+    if (run_outcome_of(chosen.kind) == RUN_FAILED && !text_is(chosen.fingerprint, j->watcher->question.fingerprint))
+        j->watcher->answer->has_test_passed = has_test_passed(j, run);
 }
 
 static void watcher_reset(void *context, struct raft_model *model)
@@ -505,8 +626,11 @@ static size_t judge_store(const char *path, struct store *store, bool where, con
         judge(&j, &run, where);
         if (each)
             count = triage_judge_others(&run, &conclusion, out);
+        const struct triage_result first = *out;
         if (watcher && watcher->known)
             known_skip(&j, watcher->known);
+        if (watcher && watcher->question.fingerprint)
+            question_answer(&j, &run, &first);
         conclusion_fini(&conclusion);
     }
     if (!good || io_error_is_pending()) {

@@ -197,6 +197,8 @@ static void print_sum(const struct triage *t, const struct verdict_style *style,
         failures += triage_is_failure(t, &t->group[i]);
     fprintf(out, "%s%zu run%s, %zu failure%s, %zu new%s", fresh ? style->bad : style->good, t->runs, t->runs == 1 ? "" : "s",
             failures, failures == 1 ? "" : "s", fresh, style->plain);
+    if (run_outcome_count(t->count, RUN_UNCHECKED))
+        fprintf(out, ", %zu unchecked", run_outcome_count(t->count, RUN_UNCHECKED));
     for (size_t k = 0, shown = 0; k < TRIAGE_KINDS; k++)
         if (t->count[k])
             fprintf(out, "%s%s %zu", shown++ ? ", " : "  (", triage_kinds[k].id, t->count[k]);

@@ -22,7 +22,7 @@ enum triage_kind {
     TRIAGE_CHECK,     /* the test failed, and Raft looks well */
     TRIAGE_FAULT_RULE, /* under faults inside a process, a node did what Raft forbids */
     TRIAGE_RULE,      /* the test passed, and a node did what Raft forbids */
-    TRIAGE_BROKEN,    /* DRD or the machine failed: damaged, incomplete, not judged */
+    TRIAGE_BROKEN,    /* unchecked: the run is damaged or incomplete, or lacks the evidence for a pass */
     TRIAGE_HEALTHY,
     TRIAGE_KINDS
 };
@@ -33,6 +33,25 @@ struct triage_kind_row {
     bool failure;      /* counts as one */
 };
 extern const struct triage_kind_row triage_kinds[TRIAGE_KINDS];
+
+/* What a gate makes of a run. A run without a failure has passed only if its test ran to its end, its nodes ended as
+ * planned, and its workload made its checks. judge.c gives any other such run TRIAGE_BROKEN, with the reason as its note. */
+enum run_outcome { RUN_PASSED, RUN_FAILED, RUN_UNCHECKED };
+enum run_outcome run_outcome_of(enum triage_kind kind);
+size_t run_outcome_count(const size_t count[TRIAGE_KINDS], enum run_outcome outcome);
+
+/* Whether the test ran to its end (completion.h). */
+enum completion {
+    COMPLETION_ASSUMED, /* Only the exit status and the output say so. */
+    COMPLETION_SEEN,    /* in a replay */
+    COMPLETION_SKIPPED,
+    COMPLETION_NOT_RUN,
+    COMPLETION_CUT_OFF,
+    COMPLETIONS
+};
+
+/* Which skips are found. Go prints none without -test.v, so they cost a replay. */
+enum skip_search { SKIPS_PRINTED, SKIPS_EARLY, SKIPS_ALL };
 
 #define TRIAGE_FINGERPRINT 40
 #define TRIAGE_ALIASES 320
@@ -80,7 +99,7 @@ struct triage_result {
     bool is_loss;                      /* That promise names a lost value. */
     bool is_named_by_cause;               /* of that promise, which may need probes */
     bool is_documented;                   /* a setting of the server documents that loss */
-    bool is_unchecked;                    /* its workload checked nothing; the kind is TRIAGE_BROKEN */
+    enum completion completion;
     bool has_error;                       /* DRD or its machine failed, not the run; the kind is TRIAGE_BROKEN */
     bool is_data_race;                    /* the race detector reported the failure */
     bool is_cut_off;                      /* the test did not end; not known if `is_familiar` */
@@ -161,6 +180,25 @@ struct store_process;
 struct known;
 struct raft_fact;
 struct raft_model;
+
+/* One failure that drd verify looks for, in runs that may have several. */
+struct triage_question {
+    const char *fingerprint; /* The result is this failure if the run has it, even if another one came first. */
+    const char *test;        /* It must have run for a pass. "": any test; NULL: passes are not examined. */
+};
+
+#define TRIAGE_BESIDE 8
+
+struct triage_answer {
+    struct triage_name {
+        enum triage_kind kind;
+        char fingerprint[TRIAGE_FINGERPRINT];
+        char title[256];
+    } failure[TRIAGE_BESIDE]; /* the run's failures, and the rules that were broken for certain */
+    size_t failures;
+    bool has_test_passed; /* although something else has failed */
+};
+
 struct triage_watch { /* functions that are NULL are not called */
     void *context;
     void (*begin)(void *context, const struct store_process *process, size_t count); /* before every pass */
@@ -171,6 +209,9 @@ struct triage_watch { /* functions that are NULL are not called */
     unsigned checks;           /* further parts of the conclusion (enum conclusion_part) */
     bool (*is_familiar)(void *context, const char *fingerprint); /* as in struct conclusion_shortcut */
     void (*step)(void *context, const struct raft_fact *fact, const struct raft_model *model); /* the model has taken it in */
+    enum skip_search skips;
+    struct triage_question question; /* without a fingerprint: there is none */
+    struct triage_answer *answer;
 };
 void triage_judge_watch(const char *path, const struct triage_watch *watch, struct triage_result *out);
 void triage_judge_store(struct store *store, const struct triage_watch *watch, struct triage_result *out); /* of an open run */

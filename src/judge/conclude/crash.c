@@ -1,22 +1,74 @@
 #include "conclude/crash.h"
 
 #include <signal.h>
+#include <stdlib.h>
+#include <string.h>
 #include <sys/param.h>
 #include <sys/wait.h>
 
 #include "account/account.h"
+#include "conclude/failed_tests.h"
 #include "fingerprint/fingerprint.h"
 #include "program/go.h"
+#include "promise/promise.h"
 #include "store/redact.h"
+#include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
 #include "verdict/ends.h"
 
+#define ALIKE_MOST 3
 #define STAMP_LAG (SECOND / 500) /* A script that waited for the node may have the earlier time: store/causal.h */
 
 static int status_of(const struct conclusion *c, const struct conclusion_run *run, const struct store_process *p)
 {
     return c->failure.endings.status[p - run->process];
+}
+
+/* Words that name the failure by themselves: not only the last that was said. */
+static bool is_telling(const struct failure_item *item)
+{
+    return item->kind != FAILURE_NONE && item->kind != FAILURE_LAST_LINE && item->kind != FAILURE_LOG;
+}
+
+static const struct failure_item *item_of(const struct conclusion *c, const struct conclusion_run *run,
+                                          const struct store_process *process)
+{
+    for (size_t i = 0; i < c->failure.items; i++) {
+        const struct failure_item *item = &c->failure.item[i];
+        for (size_t p = 0; p < run->processes && is_telling(item); p++) { /* a node may be a script and what it runs */
+            const struct store_process *q = &run->process[p];
+            if (q->number == item->process && !strcmp(q->node, process->node) && q->incarnation == process->incarnation)
+                return item;
+        }
+    }
+    return NULL;
+}
+
+/* A node that crashes in the test's cleanup did not fail the test. A node may be slow to exit after its last words. */
+bool crash_is_after_moment(const struct conclusion *c, const struct conclusion_run *run, const struct store_process *p)
+{
+    const struct failure_item *words = item_of(c, run, p);
+    const struct failure_endings *endings = &c->failure.endings;
+    const uint64_t stopped = endings->excuses_any_signal ? 0 : endings->conduct[p - run->process].stopped;
+    if (c->moment.source == MOMENT_MESSAGE && stopped >= c->moment.at.time && !words)
+        return true;
+    if (c->moment.source != MOMENT_CALL || p->number == c->moment.at.process || !p->events)
+        return false;
+    return words ? moment_precedes(&c->moment, run->store, words->process, words->event)
+                 : moment_precedes(&c->moment, run->store, p->number, p->events - 1);
+}
+
+void crash_take(struct conclusion *c, const struct conclusion_run *run, const struct store_process *p)
+{
+    c->crashed = p;
+    c->crash_status = status_of(c, run, p);
+    c->item = NULL;
+    *c->said = '\0';
+    if (c->failure.endings.conduct && c->failure.endings.conduct[p - run->process].death.is_unplanned)
+        return; /* Its last words are any line of its log, and must not get into the fingerprint. */
+    c->item = item_of(c, run, p);
+    ends_words(run->store, p, c->said, sizeof c->said);
 }
 
 /* A node that exits in the test's cleanup did not fail the test. */
@@ -100,7 +152,7 @@ static bool is_c_or_cxx(const struct conclusion_run *run, const struct store_pro
     return !is_go;
 }
 
-bool crash_extend(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+static bool site_extend(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     struct crash_site stored;
     const bool is_needed = may_rename(c) || (wanted & CONCLUSION_SOURCE);
@@ -108,4 +160,101 @@ bool crash_extend(const struct conclusion *c, const struct conclusion_run *run, 
     if (!p || !store_has(run->store, STORE_STREAMS) || crash_site_load(&stored, run->store, p->number))
         return false;
     return is_c_or_cxx(run, p) && crash_site_seek(run->store, run->process, run->processes, p, status_of(c, run, p));
+}
+
+/* ---- crashes beside the failure ---- */
+
+/* A node aborts or panics on purpose if it notices broken data, and then it may never recover. Those are signs of the
+ * run's failure, which known fingerprints stand for. */
+static bool is_part_of_failure(const struct conclusion *c, const struct conclusion_run *run,
+                               const struct store_process *p)
+{
+    const struct verdict *v = &c->verdict;
+    const int status = status_of(c, run, p);
+    if (p == c->crashed || (c->crashed && c->failure.endings.conduct[c->crashed - run->process].death.reaper == p))
+        return true;
+    if (WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT)
+        return false;
+    return v->finding || (v->promise && (!v->is_service || v->promise->is_about_progress));
+}
+
+/* A node may crash at each of its starts, and each site costs a replay. */
+static bool is_repetition(const struct conclusion *c, const struct conclusion_run *run, const struct crashes *all,
+                          const struct store_process *p)
+{
+    size_t alike = 0;
+    for (size_t i = 0; i < all->count; i++)
+        alike += status_of(c, run, all->process[i]) == status_of(c, run, p);
+    return alike >= ALIKE_MOST;
+}
+
+struct crashes crash_others(const struct conclusion *c, const struct conclusion_run *run)
+{
+    struct crashes all = {0};
+    if (c->kind >= CONCLUSION_RULE || c->verdict.has_inside_faults || c->verdict.exhaustion)
+        return all;
+
+    const enum ends_exits exits = c->verdict.is_service ? EXITS_OF_PANICS : EXITS_NONE;
+    bool *member = conclusion_members(c, run->process, run->processes);
+    for (size_t i = 0; i < run->processes && all.count < CRASHES_MOST; i++) {
+        const struct store_process *p = &run->process[i];
+        if (!ends_is_crash(&c->failure.endings, run->process, run->processes, member, i, exits))
+            continue;
+        if (!is_part_of_failure(c, run, p) && !is_repetition(c, run, &all, p) && !crash_is_after_moment(c, run, p))
+            all.process[all.count++] = p;
+    }
+    free(member);
+    return all;
+}
+
+/* The conclusion as if this crash were the run's only failure. It borrows from `c`, and is to be freed with free(). */
+static struct conclusion *alone_make(const struct conclusion *c, const struct conclusion_run *run,
+                                     const struct store_process *p)
+{
+    struct conclusion *alone = xmemdup(c, sizeof *c);
+    alone->kind = CONCLUSION_CRASH;
+    alone->verdict.claims.failure = CLAIM_CRASH;
+    alone->verdict.fingerprint = (struct verdict_fingerprint){0};
+    alone->crash_site = (struct crash_site){0};
+    *alone->aliases = *alone->weak_aliases = '\0';
+    crash_take(alone, run, p);
+    if (!alone->item && c->failure.outranked && c->failure.outranked->process == p->number)
+        alone->item = c->failure.outranked;
+    return alone;
+}
+
+/* Without a site, last words are all that tells two crashes apart, and they differ between repetitions of one crash. */
+static bool is_like_first(const struct conclusion *c, const struct conclusion *alone)
+{
+    const bool has_place = alone->crash_site.process || alone->item;
+    return c->crashed && c->crash_status == alone->crash_status && !has_place;
+}
+
+bool crash_name(const struct conclusion *c, const struct conclusion_run *run, const struct store_process *p,
+                struct failed_test *out)
+{
+    char how[TEXT_MAX];
+    struct conclusion *alone = alone_make(c, run, p);
+    fingerprint_conclude(alone, run, fingerprint_crash);
+    crash_conclude(alone, run);
+    *out = (struct failed_test){.fingerprint = alone->verdict.fingerprint};
+    text_copy(alone->aliases, out->aliases, sizeof out->aliases);
+    ends_status(alone->crash_status, how, sizeof how);
+    snprintf(out->crash, sizeof out->crash, "%.60s crashed (%.30s)", p->node, how);
+    conclusion_name_event(run, p->number, p->events ? p->events - 1 : 0, out->event, sizeof out->event);
+    const bool is_new = !is_like_first(c, alone);
+    free(alone);
+    return is_new;
+}
+
+bool crash_extend(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    const bool has_site = site_extend(c, run, wanted);
+    const struct crashes others = crash_others(c, run);
+    for (size_t i = 0; i < others.count; i++) {
+        struct conclusion *alone = alone_make(c, run, others.process[i]);
+        site_extend(alone, run, wanted);
+        free(alone);
+    }
+    return has_site;
 }

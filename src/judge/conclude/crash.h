@@ -9,4 +9,21 @@ void crash_conclude(struct conclusion *c, const struct conclusion_run *run);
 /* Replays the process if the run lacks its site. Returns whether the conclusion must be read again. */
 bool crash_extend(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
 
+/* Makes the end of this process the conclusion's crash. */
+void crash_take(struct conclusion *c, const struct conclusion_run *run, const struct store_process *p);
+bool crash_is_after_moment(const struct conclusion *c, const struct conclusion_run *run, const struct store_process *p);
+
+#define CRASHES_MOST 16
+
+struct crashes {
+    const struct store_process *process[CRASHES_MOST];
+    size_t count;
+};
+
+/* The crashes that the run's failure does not stand for. A known failure must not hide them. */
+struct crashes crash_others(const struct conclusion *c, const struct conclusion_run *run);
+/* Gives one of them the fingerprint that it would have alone. False: it may only repeat the run's first crash. */
+bool crash_name(const struct conclusion *c, const struct conclusion_run *run, const struct store_process *p,
+                struct failed_test *out);
+
 #endif

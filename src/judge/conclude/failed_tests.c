@@ -7,6 +7,7 @@
 
 #include "account/account.h"
 #include "cause/safety.h"
+#include "conclude/crash.h"
 #include "conclude/subject.h"
 #include "hang/leak.h"
 #include "promise/promise.h"
@@ -343,6 +344,16 @@ static void promise_separate(struct conclusion *c, const struct conclusion_run *
     free(violation);
 }
 
+static void crashes_add(struct conclusion *c, const struct conclusion_run *run)
+{
+    struct failed_test other;
+    const struct crashes all = crash_others(c, run);
+    for (size_t i = 0; i < all.count; i++) {
+        if (crash_name(c, run, all.process[i], &other))
+            other_add(&c->verdict, &other);
+    }
+}
+
 /* Whether a step is in the list already, as a test program that panicked or leaked. */
 static bool is_listed(const struct conclusion *c, const struct failure_item *step)
 {
@@ -437,6 +448,7 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
     uint64_t explained = item_bit(c, test);
     violations_add(c, run, &explained);
     promise_separate(c, run);
+    crashes_add(c, run);
     if (!do_tests_count)
         return;
 
@@ -495,7 +507,7 @@ char *failed_test_text(const struct failed_test *t)
     if (t->violation)
         return verdict_headline_text(t->violation, t->violation->finding);
     if (!t->item)
-        return xstrdup(t->fingerprint.text);
+        return xstrdup(*t->crash ? t->crash : t->fingerprint.text);
 
     account_item(t->item, text, sizeof text);
     if (!t->step)

@@ -15,7 +15,8 @@ struct failed_test {
     const struct failure_step *step; /* not NULL: `item` is of this step, and of no test */
     struct verdict_fingerprint fingerprint;
     char aliases[FINGERPRINT_ALIASES];
-    char event[96]; /* at which its message was written; or "" */
+    char event[96];  /* at which its message was written; or "" */
+    char crash[104]; /* not "": it is no test, but a node's crash, in these words */
 };
 
 /* Fills in c->verdict.other and other_violation, once the kind of the conclusion is final. No two failures have the

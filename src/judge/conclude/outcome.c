@@ -2,6 +2,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/wait.h>
 
 #include "cause/inside.h"
 #include "conclude/choice.h"
@@ -20,26 +21,6 @@
 
 /* --- crash --- */
 
-/* Words that name the failure by themselves: not only the last that was said. */
-static bool is_telling(const struct failure_item *item)
-{
-    return item->kind != FAILURE_NONE && item->kind != FAILURE_LAST_LINE && item->kind != FAILURE_LOG;
-}
-
-static const struct failure_item *item_of(const struct conclusion *c, const struct conclusion_run *run,
-                                          const struct store_process *process)
-{
-    for (size_t i = 0; i < c->failure.items; i++) {
-        const struct failure_item *item = &c->failure.item[i];
-        for (size_t p = 0; p < run->processes && is_telling(item); p++) { /* a node may be a script and what it runs */
-            const struct store_process *q = &run->process[p];
-            if (q->number == item->process && !strcmp(q->node, process->node) && q->incarnation == process->incarnation)
-                return item;
-        }
-    }
-    return NULL;
-}
-
 /* A test program that holds nodes exits with an error if a check fails, or if a test hangs. */
 static bool reports_failed_check(const struct conclusion *c, const struct store_process *p)
 {
@@ -52,20 +33,6 @@ static bool reports_failed_check(const struct conclusion *c, const struct store_
     return false;
 }
 
-/* A node that crashes in the test's cleanup did not fail the test. A node may be slow to exit after its last words. */
-static bool is_after_moment(const struct conclusion *c, const struct conclusion_run *run, const struct store_process *p)
-{
-    const struct failure_item *words = item_of(c, run, p);
-    const struct failure_endings *endings = &c->failure.endings;
-    const uint64_t stopped = endings->excuses_any_signal ? 0 : endings->conduct[p - run->process].stopped;
-    if (c->moment.source == MOMENT_MESSAGE && stopped >= c->moment.at.time && !words)
-        return true;
-    if (c->moment.source != MOMENT_CALL || p->number == c->moment.at.process || !p->events)
-        return false;
-    return words ? moment_precedes(&c->moment, run->store, words->process, words->event)
-                 : moment_precedes(&c->moment, run->store, p->number, p->events - 1);
-}
-
 static bool crash_find_among(struct conclusion *c, const struct conclusion_run *run, const bool *member)
 {
     const struct failure_endings *endings = &c->failure.endings;
@@ -75,16 +42,12 @@ static bool crash_find_among(struct conclusion *c, const struct conclusion_run *
     if (which < 0)
         which =
             ends_crash(endings, run->process, run->processes, member, conclusion_is_red(c) || conclusion_is_live(c));
-    if (which >= 0 && is_after_moment(c, run, &run->process[which])) {
+    if (which >= 0 && crash_is_after_moment(c, run, &run->process[which])) {
         c->has_late_crash = true;
         return false;
     }
-    if (which >= 0) {
-        c->crashed = &run->process[which];
-        c->crash_status = endings->status[which];
-        c->item = item_of(c, run, c->crashed);
-        ends_words(run->store, c->crashed, c->said, sizeof c->said);
-    }
+    if (which >= 0)
+        crash_take(c, run, &run->process[which]);
     return which >= 0;
 }
 
@@ -192,6 +155,11 @@ static void former_name_keep(struct conclusion *c, const struct conclusion_run *
     free(member);
 }
 
+static bool is_noted_death(const struct conclusion *c, const struct store_process *p)
+{
+    return p->status != -1 && WIFSIGNALED(p->status) && p->number != c->failure.command.process;
+}
+
 /* Earlier releases did not see the signals that simulated processes sent or died of. Lists of known failures may hold
  * the fingerprint that they gave. */
 static void former_simulated_name_keep(struct conclusion *c, const struct conclusion_run *run)
@@ -199,7 +167,7 @@ static void former_simulated_name_keep(struct conclusion *c, const struct conclu
     struct failure_endings unseen = {xcalloc(run->processes + 1, sizeof *unseen.status),
                                      xcalloc(run->processes + 1, sizeof *unseen.sent), NULL, true};
     for (size_t i = 0; i < run->processes; i++) {
-        unseen.status[i] = run->process[i].status;
+        unseen.status[i] = is_noted_death(c, &run->process[i]) ? -1 : run->process[i].status;
         unseen.sent[i] = c->failure.endings.sent[i] & (UINT64_C(1) << (SIGKILL - 1)); /* Faults were seen. */
     }
 

@@ -69,36 +69,6 @@ bool ends_obeys_operator(const struct failure_endings *n, size_t which)
     return is_excused(n, which) && n->conduct[which].excuse == EXCUSE_OPERATED;
 }
 
-long ends_panic(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member)
-{
-    long first = ends_crash(n, process, count, member, false);
-    for (size_t i = 0; n->conduct && i < count; i++) {
-        if (!n->conduct[i].has_panicked || !counts(&process[i], member[i]) || is_excused(n, i))
-            continue;
-        if (first < 0 || process[i].end < process[first].end)
-            first = (long)i;
-    }
-    return first;
-}
-
-long ends_crash(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member,
-                bool red)
-{
-    long first = -1;
-    for (size_t i = 0; i < count; i++) {
-        const int status = n->status[i];
-        if (!counts(&process[i], member[i]) || !died(status, red && member[i]) || asked(n, i))
-            continue;
-        if (is_excused(n, i))
-            continue;
-        if (first < 0 || process[i].end < process[first].end)
-            first = (long)i;
-    }
-    return first;
-}
-
-/* --- nodes that left --- */
-
 static bool same_node(const struct store_process *a, const struct store_process *b)
 {
     return a->incarnation == b->incarnation && !strcmp(a->node, b->node);
@@ -115,6 +85,58 @@ static bool is_node(const struct store_process *process, size_t count, const str
     }
     return true;
 }
+
+/* The tools in a node's start script die of SIGPIPE and the like all the time. A server listens, or else its shell
+ * passes its death on. */
+static bool has_died_unplanned(const struct failure_endings *n, const struct store_process *process, size_t count,
+                               bool is_member, size_t which)
+{
+    const struct death *d = n->conduct && !n->excuses_any_signal ? &n->conduct[which].death : NULL;
+    if (!d || !d->is_unplanned)
+        return false;
+    if (is_member || d->listens || is_node(process, count, &process[which]))
+        return true;
+    const int passed_on = W_EXITCODE(SHELL_SIGNALLED + WTERMSIG(n->status[which]), 0);
+    const size_t shell = d->reaper ? (size_t)(d->reaper - process) : which;
+    return is_node(process, count, &process[shell]) &&
+           (n->status[shell] == passed_on || n->status[shell] == n->status[which]);
+}
+
+bool ends_is_crash(const struct failure_endings *n, const struct store_process *process, size_t count,
+                   const bool *member, size_t which, enum ends_exits exits)
+{
+    if (!counts(&process[which], member[which]) || is_excused(n, which))
+        return false;
+    if (exits == EXITS_OF_PANICS && n->conduct && n->conduct[which].has_panicked)
+        return true;
+    if (has_died_unplanned(n, process, count, member[which], which))
+        return true;
+    return died(n->status[which], exits == EXITS_OF_MEMBERS && member[which]) && !asked(n, which);
+}
+
+static long first_crash(const struct failure_endings *n, const struct store_process *process, size_t count,
+                        const bool *member, enum ends_exits exits)
+{
+    long first = -1;
+    for (size_t i = 0; i < count; i++) {
+        if (ends_is_crash(n, process, count, member, i, exits) && (first < 0 || process[i].end < process[first].end))
+            first = (long)i;
+    }
+    return first;
+}
+
+long ends_panic(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member)
+{
+    return first_crash(n, process, count, member, EXITS_OF_PANICS);
+}
+
+long ends_crash(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member,
+                bool red)
+{
+    return first_crash(n, process, count, member, red ? EXITS_OF_MEMBERS : EXITS_NONE);
+}
+
+/* --- nodes that left --- */
 
 long ends_left(const struct failure_endings *n, const struct store_process *process, size_t count, uint64_t until)
 {

@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 
 #include "failure/command.h"
+#include "store/connection.h"
 #include "store/passed.h"
 
 #define TIMED_OUT 124 /* of drd record --timeout, and of timeout(1) */
@@ -41,6 +42,8 @@ static void see_wait(struct endings *n, size_t parent, const struct trace_event 
     }
     if (last && *last == -1)
         *last = status;
+    if (last)
+        deaths_see_wait(n, parent, (size_t)(last - n->status), event);
 }
 
 static uint64_t bit(int64_t signal)
@@ -50,15 +53,18 @@ static uint64_t bit(int64_t signal)
 
 /* To a process, which may have become another program since; with 0 and below to a group, whose members are not known:
  * it may have gone to any. Times are no help: a sender that never waits has old ones. */
-static void see_signal(struct endings *n, size_t sender, int64_t pid, int64_t signal)
+static void see_signal(struct endings *n, size_t sender, int64_t pid, int64_t signal, const struct trace_event *event)
 {
     const bool may_abort = trace_is_crash((int)signal); /* which is a process's own doing, and no kill */
     for (size_t i = 0; i < n->count; i++) {
         if (n->process[i].host != n->process[sender].host)
             continue;
         bool is_itself = n->process[i].pid == n->process[sender].pid;
-        if ((pid <= 0 || n->process[i].pid == pid) && !(is_itself && may_abort))
+        if ((pid <= 0 || n->process[i].pid == pid) && !(is_itself && may_abort)) {
             n->sent[i] |= bit(signal);
+            if (pid > 0 || !is_itself)
+                deaths_see_signal(n, sender, i, bit(signal), event);
+        }
     }
 }
 
@@ -87,8 +93,10 @@ static void see_fault(struct endings *n, const struct trace_event *event)
             latest = p->incarnation;
     for (size_t i = 0; i < n->count; i++) {
         const struct store_process *p = &n->process[i];
-        if (has_name(p, node) && (lived(p, event->time) || p->incarnation == latest))
+        if (has_name(p, node) && (lived(p, event->time) || p->incarnation == latest)) {
             n->sent[i] |= bit(SIGKILL);
+            n->conduct[i].death.requested |= bit(SIGKILL);
+        }
     }
 }
 
@@ -98,7 +106,9 @@ void endings_see(struct endings *n, size_t which, const struct trace_event *even
     if (event->code == TRACE_FAULT)
         see_fault(n, event);
     else if (trace_signals(event, &pid, &signal))
-        see_signal(n, which, pid, signal);
+        see_signal(n, which, pid, signal, event);
+    else if (event->code == TRACE_CONNECTION)
+        n->conduct[which].death.listens |= event->field[CONNECTION_ROLE] == CONNECTION_LISTENING;
     else
         see_wait(n, which, event);
 }
@@ -182,6 +192,7 @@ void endings_tell(const struct endings *n, struct store *s, struct failure *f)
     tell_command(n, s, f);
     tell_duration(s, f);
     tell_crash(n, f);
+    deaths_classify(n, s, &f->command);
 }
 
 bool endings_are_calm(const struct endings *n, struct store *s)
@@ -189,7 +200,7 @@ bool endings_are_calm(const struct endings *n, struct store *s)
     struct failure f = {0};
     bool is_calm = true;
     for (size_t i = 0; i < n->count; i++)
-        is_calm = is_calm && (!n->process[i].number || (n->status[i] != -1 && !trace_is_crash(n->status[i])));
+        is_calm = is_calm && (!n->process[i].number || (n->status[i] != -1 && WIFEXITED(n->status[i])));
     tell_command(n, s, &f);
     return is_calm && f.command.end == FAILURE_END_EXIT && !f.failed;
 }

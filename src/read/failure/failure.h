@@ -9,6 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "failure/deaths.h"
 #include "failure/phrase.h"
 #include "failure/workload.h"
 #include "store/store.h"
@@ -125,6 +126,7 @@ struct failure_conduct {
     enum failure_excuse excuse;
     bool has_panicked; /* It printed a panic or an uncaught exception, and exited as its runtime then does. */
     uint64_t stopped;  /* ns: when it first handled SIGTERM or SIGINT; 0: never */
+    struct death death;
 };
 
 /* How the processes ended, each at its place in the list that was given. */

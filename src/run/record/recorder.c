@@ -447,12 +447,20 @@ static void world_name(void *context, uint32_t process, const char *node)
     lanes_leave(r);
 }
 
-/* The real process still lives, so lane_finish will find this status. */
+/* lane_finish finds this status, unless the processor has killed the process and its lane is finished already. */
 static void world_crash(void *context, uint32_t process, int status)
 {
     struct recorder *r = context;
-    if (process && process < spool_count(&r->spool))
-        __atomic_store_n(&spool_slot(&r->spool, process)->status, status, __ATOMIC_RELEASE);
+    if (!process || process >= spool_count(&r->spool))
+        return;
+    lanes_take(r);
+    __atomic_store_n(&spool_slot(&r->spool, process)->status, status, __ATOMIC_RELEASE);
+    struct lane *lane = process < r->lanes.count ? &r->lanes.lane[process] : NULL;
+    if (lane && lane->phase == LANE_DONE && lane->row.status == -1) {
+        lane->row.status = status;
+        lane->changed = true;
+    }
+    lanes_leave(r);
 }
 
 static bool world_begin(struct recorder *r, struct drd_error *e)

@@ -27,6 +27,9 @@ enum {
     SHOWS_CTEST = 1 << 12,     /* ctest skipped a test, and prints no reason. */
     SHOWS_WRONG_ID = 1 << 13,  /* pytest has no test with the id that it was given. */
     SHOWS_NO_MATCH = 1 << 14,  /* The next verdict is of a Go program in which no test matches. */
+    SHOWS_OPENING = 1 << 15,   /* The process will print a line with SHOWS_CLOSING, unless a test makes it exit. */
+    SHOWS_CLOSING = 1 << 16,
+    SHOWS_ABANDONED = 1 << 17, /* A test has ended the session of pytest. */
     SHOWS_LEFT_OUT = SHOWS_SKIPPED | SHOWS_NO_TESTS | SHOWS_SUMMARY,
 };
 

@@ -15,7 +15,6 @@
 
 #define GRACE_SECONDS 0.5
 #define QUICK_SECONDS 0.5 /* A run this short is cheap to repeat. */
-#define SHORT_EVENTS 4000 /* A Go test program that skips its test makes a few hundred. */
 #define REPEAT_SECONDS 3
 #define PYTEST_USAGE 4
 #define PYTEST_NO_TESTS 5
@@ -241,7 +240,7 @@ bool runner_test_was_left_out(const struct runner_test *t, const char *run, stru
     if (!run_ending_read(t, run, &output, out))
         return false;
     const bool may_hide_skip =
-        out->ending == TEST_SKIPPED || (out->ending == TEST_PASSED && output.events <= SHORT_EVENTS);
+        out->ending == TEST_SKIPPED || (out->ending == TEST_PASSED && output.events <= OUTPUT_SKIP_EVENTS);
     if (!may_hide_skip || !hides_skips(t))
         return is_left_out(out);
 

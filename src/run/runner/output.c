@@ -2,6 +2,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "results/lines.h"
 #include "runner/gradle_whole.h"
@@ -13,6 +14,8 @@
 #include "util/text.h"
 
 #define TEXT_MOST (4u << 20)
+#define ENDS_TESTS (SHOWS_CLOSING | SHOWS_COMPLETE | SHOWS_TROUBLE)
+#define RUNNER_WORDS 5 /* "uv run python -m pytest" */
 #define PYTEST_NO_TESTS "5"
 
 struct reading {
@@ -22,6 +25,10 @@ struct reading {
     bool has_printed;       /* the current process, since it last waited for a child */
     bool has_other_ending;  /* the youngest process that printed did not end with a runner's line */
     bool has_parent_ending; /* a process printed something else after its last child had ended */
+    bool skips_nodes;
+    bool is_open;    /* The current process has begun its tests, and has not reported their end. */
+    bool is_filter;  /* It read its standard input before it printed, so it may pass on a part of a runner's lines. */
+    bool is_cut_off; /* A process exited with 0 while it was open. */
 };
 
 static void line_see(void *context, const struct lines *lines, const char *line)
@@ -31,6 +38,7 @@ static void line_see(void *context, const struct lines *lines, const char *line)
     if (*line) {
         results_tally_line(&r->tally, line);
         r->has_printed = true;
+        r->is_open = (r->is_open || r->tally.last & SHOWS_OPENING) && !(r->tally.last & ENDS_TESTS);
     }
 }
 
@@ -69,7 +77,9 @@ static bool is_wait(int32_t call)
 
 static bool is_of_interest(const void *context, int32_t call)
 {
-    (void)context;
+    const struct reading *r = context;
+    if (call == SYS_read)
+        return r->skips_nodes && !r->has_printed && !r->is_filter;
     return is_write(call) || is_wait(call) || descriptors_wants(call);
 }
 
@@ -78,9 +88,10 @@ static void process_read(struct reading *r, struct store *run, struct descriptor
     struct lines lines[2] = {0};
     struct trace_event event;
     bool has_waited = false;
-    r->has_printed = false;
+    r->has_printed = r->is_open = r->is_filter = false;
     struct stream *st = stream_open(run, process, NULL);
-    while (st && stream_next_wanted(st, &event, is_of_interest, NULL, NULL) == 1) {
+    while (st && stream_next_wanted(st, &event, is_of_interest, r, NULL) == 1) {
+        r->is_filter |= event.code == SYS_read && event.argument[0] == STDIN_FILENO && event.result > 0;
         descriptors_see(descriptors, &event);
         struct trace_bytes printed = {0};
         const int output = output_of(descriptors, &event, &printed);
@@ -109,9 +120,8 @@ static bool is_copy_of_parent(const struct store_process *all, size_t count, con
     return parent && p->exe && parent->exe && !strcmp(p->exe, parent->exe) && !text_ends(p->exe, "sh");
 }
 
-static struct reading run_read(struct store *run, struct buffer *text)
+static struct reading run_read(struct store *run, struct reading r)
 {
-    struct reading r = {.text = text};
     struct store_process *process = NULL;
     size_t count = 0;
     if (!store_processes(run, &process, &count, NULL))
@@ -122,8 +132,11 @@ static struct reading run_read(struct store *run, struct buffer *text)
     struct reading ignored = {0};
     struct descriptors *descriptors = descriptors_create(NULL);
     for (size_t i = 0; i < count; i++) {
-        const bool is_copy = !text && is_copy_of_parent(process, count, &process[i]);
+        if (r.skips_nodes && !store_process_is_helper(&process[i]))
+            continue;
+        const bool is_copy = !r.text && is_copy_of_parent(process, count, &process[i]);
         process_read(is_copy ? &ignored : &r, run, descriptors, process[i].number);
+        r.is_cut_off |= !is_copy && r.is_open && !r.is_filter && process[i].status == 0;
         r.events += process[i].events;
     }
     descriptors_destroy(descriptors);
@@ -133,7 +146,38 @@ static struct reading run_read(struct store *run, struct buffer *text)
 
 bool output_note_failed_test(struct store *run)
 {
-    return run_read(run, NULL).tally.shows & SHOWS_FAILED && store_fact_set(run, PASSED_WITH_FAILED_TEST, "1", NULL);
+    return run_read(run, (struct reading){0}).tally.shows & SHOWS_FAILED &&
+           store_fact_set(run, PASSED_WITH_FAILED_TEST, "1", NULL);
+}
+
+/* With -q, pytest prints nothing before its first test has ended. */
+static bool is_silent_pytest(struct store *run, const struct reading *r)
+{
+    char *command = store_fact_text(run, "command");
+    char *word[RUNNER_WORDS + 1] = {0};
+    char *rest = command;
+    const bool is_quiet = strstr(command, " -q") && !strstr(command, " -qq") && !strstr(command, " -q -q");
+    for (size_t i = 0; i < RUNNER_WORDS; i++)
+        word[i] = strsep(&rest, " ");
+    const bool is_pytest = is_quiet && runner_of(word) == &runner_pytest;
+    free(command);
+    return is_pytest && !(r->tally.shows & ENDS_TESTS);
+}
+
+struct output_tests output_tests_read(struct store *run)
+{
+    const struct reading r = run_read(run, (struct reading){.skips_nodes = true});
+    const unsigned shows = r.tally.shows;
+    struct output_tests out = {TEST_PASSED, r.tally.verdicts, !r.has_other_ending && !r.has_parent_ending};
+    if (r.is_cut_off || shows & SHOWS_ABANDONED || is_silent_pytest(run, &r))
+        out.ending = TEST_STOPPED;
+    else if (!out.has_last_word || shows & (SHOWS_RAN | SHOWS_FAILED))
+        return out;
+    else if (shows & SHOWS_SKIPPED && r.tally.verdicts <= r.tally.empty_programs + 1)
+        out.ending = TEST_SKIPPED;
+    else if (shows & SHOWS_NO_TESTS && !(shows & SHOWS_BEGAN) && r.tally.verdicts <= r.tally.empty_programs)
+        out.ending = TEST_NOT_FOUND;
+    return out;
 }
 
 bool output_read(const char *run, struct run_output *out)
@@ -145,7 +189,7 @@ bool output_read(const char *run, struct run_output *out)
     const bool has_ended = s && store_fact(s, "exit_status", status, sizeof status);
     *out = (struct run_output){.status = (int)strtol(status, NULL, 10)};
     if (has_ended) {
-        out->events = run_read(s, &text).events;
+        out->events = run_read(s, (struct reading){.text = &text}).events;
         out->is_simulated = store_fact(s, "seed", seed, sizeof seed);
         buffer_add(&text, "", 1);
         out->text = (char *)text.data;
@@ -166,7 +210,8 @@ const char *output_gradle_warning(const char *run, char *const *command)
 {
     struct store *s = store_open(run, STORE_READ, NULL);
     const enum gradle_tests tests = s ? gradle_tests_of(s) : GRADLE_NOT_ASKED;
-    const bool has_skipped = tests == GRADLE_RAN_SOME && run_read(s, NULL).tally.shows & SHOWS_UP_TO_DATE;
+    const bool has_skipped =
+        tests == GRADLE_RAN_SOME && run_read(s, (struct reading){0}).tally.shows & SHOWS_UP_TO_DATE;
     store_close(s);
     if (has_skipped)
         return "Gradle skipped test tasks that were up to date; pass the gradle command directly to drd, or add "
@@ -183,7 +228,7 @@ bool output_check_tests_ran(const char *run, char *const *command, struct drd_er
     const bool has_passed = s && store_fact(s, "exit_status", status, sizeof status) && !strcmp(status, "0");
     const bool is_idle_gradle = has_passed && gradle_tests_of(s) == GRADLE_RAN_NONE;
     if (has_passed)
-        r = run_read(s, NULL);
+        r = run_read(s, (struct reading){0});
     store_close(s);
 
     /* A script may go on with tests of its own, so for other commands the runner must have had the last word. */

@@ -2,6 +2,7 @@
 #ifndef DRD_RUNNER_OUTPUT_H
 #define DRD_RUNNER_OUTPUT_H
 
+#include "results/results.h"
 #include "store/passed.h"
 #include "store/store.h"
 
@@ -11,6 +12,18 @@ bool output_note_failed_test(struct store *run);
 bool output_check_tests_ran(const char *run, char *const *command, struct drd_error *e);
 /* A warning if Gradle left tests out of this run, which has passed; otherwise NULL. */
 const char *output_gradle_warning(const char *run, char *const *command);
+
+#define OUTPUT_SKIP_EVENTS 4000 /* A Go test program that skips its test makes a few hundred. */
+
+struct output_tests {
+    enum test_ending
+        ending;         /* TEST_STOPPED: a program exited with 0 in mid-test. TEST_PASSED: no line says otherwise. */
+    size_t go_verdicts; /* final lines of Go's test programs */
+    bool has_last_word; /* No script printed anything after the runner, so none went on with checks of its own. */
+};
+
+/* It skips the output of nodes. */
+struct output_tests output_tests_read(struct store *run);
 
 struct run_output {
     char *text; /* standard output and standard error, process after process; to be freed */

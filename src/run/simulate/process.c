@@ -155,6 +155,26 @@ static void refused_end(struct machine *m, const struct process *p)
               "be simulated", who, signo ? "signal" : "status", signo ? signo : WEXITSTATUS(p->status));
 }
 
+static bool kills_itself(const struct machine *m, const struct process *p)
+{
+    const struct task *t = m->running;
+    if (!t || t->process != p)
+        return false;
+    if (t->nr == SYS_tgkill || t->nr == SYS_rt_tgsigqueueinfo)
+        return t->arg[2] == SIGKILL;
+    return (t->nr == SYS_kill || t->nr == SYS_tkill || t->nr == SYS_rt_sigqueueinfo) && t->arg[1] == SIGKILL;
+}
+
+/* No record shows a fatal signal, and nobody may wait for a node. failure/deaths.c relies on what is left out here. */
+static bool is_death_noted(const struct machine *m, const struct process *p, int status)
+{
+    if (!p->node || !WIFSIGNALED(status))
+        return false;
+    if (m->ending_at) /* Without DRD, nobody would stop the nodes that a script leaves behind. */
+        return trace_is_crash(status) && workload_output_applies(&m->workload);
+    return WTERMSIG(status) != SIGKILL || p->died || kills_itself(m, p);
+}
+
 /* `status` as waitpid(2) gives it. The real process is killed where it still runs. */
 void process_end(struct machine *m, struct process *p, int status)
 {
@@ -165,10 +185,7 @@ void process_end(struct machine *m, struct process *p, int status)
     operator_note_end(m, p);
     p->state = PROCESS_ZOMBIE;
     p->status = m->node[p->node].status = status;
-    /* No record shows an abort. A workload's promise keeps its fingerprint with this status; a script's failure would not. */
-    const bool is_of_workload = p->node && workload_output_applies(&m->workload);
-    const bool crashes_unseen = first && !parent && !p->died && trace_is_crash(status);
-    if (crashes_unseen && is_of_workload && m->options.note_crash)
+    if (first && !parent && m->options.note_crash && is_death_noted(m, p, status))
         m->options.note_crash(m->options.note_context, task_mail(m, first)->stream, status);
     if (parent) { /* the child of a vfork lives on its parent's thread: that goes on now */
         p->real = p->real ? p->real : (pid_t)task_mail(m, first)->child;
@@ -210,7 +227,7 @@ void process_real_gone(struct machine *m, struct process *p)
     snprintf(text, sizeof text, "process %u (%s) ended unexpectedly at %.3f s of simulated time", p->pid, p->name,
              (double)(m->box->now - m->beginning) / (double)SECOND);
     waitid(P_PID, (id_t)p->real, &info, WEXITED | WNOHANG | WNOWAIT | __WALL);
-    bool fault = info.si_pid && info.si_code != CLD_EXITED && info.si_status != SIGKILL; /* of its own: the run tells of it */
+    bool fault = info.si_pid && info.si_code != CLD_EXITED && info.si_status != SIGKILL; /* process_end notes it. */
     if (m->options.warn && !fault)
         m->options.warn(text);
     p->died = true;

@@ -181,10 +181,11 @@ struct catch
     struct catch_failure *failure;
     size_t failures;
     char scratch[PATH_MAX];
-    uint64_t began; /* ns since 1970 */
-    double seconds; /* since the search began */
-    int stopped_by; /* the signal; 0: none */
-    bool is_ending; /* No rank changes any more. */
+    uint64_t began;      /* ns since 1970 */
+    double seconds;      /* since the search began */
+    int stopped_by;      /* the signal; 0: none */
+    bool lacks_overload; /* The machine forbids it, and some test could have used it. */
+    bool is_ending;      /* No rank changes any more. */
 };
 
 static inline bool catch_has_faults(const struct catch *c)
@@ -289,10 +290,11 @@ enum catch_outcome {
 extern const char *const catch_outcome_ids[CATCH_OUTCOMES];
 
 enum catch_outcome catch_outcome(const struct catch *c, size_t test);
-uint64_t catch_runs(const struct catch_test *t);   /* simulated and recorded */
-uint64_t catch_passes(const struct catch_test *t); /* of those */
-size_t catch_failed(const struct catch *c);        /* tests */
-size_t catch_new(const struct catch *c);           /* findings that are done and set the exit status */
+uint64_t catch_runs(const struct catch_test *t);      /* simulated and recorded */
+uint64_t catch_passes(const struct catch_test *t);    /* of those */
+uint64_t catch_unchecked(const struct catch_test *t); /* further runs */
+size_t catch_failed(const struct catch *c);           /* tests */
+size_t catch_new(const struct catch *c);              /* findings that are done and set the exit status */
 int catch_exit(const struct catch *c);
 
 /* ---- text.c, table.c, formats.c: these only write to `out` ---- */

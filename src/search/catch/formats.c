@@ -1,6 +1,7 @@
 /* What drd catch writes for programs and for CI systems. */
 #include "catch/catch.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 
 #include "catch/target.h"
@@ -92,6 +93,7 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     json_tally(j, "recorded", &t->recorded);
     json_tally(j, "overloaded", &t->overloaded);
     json_tally(j, "native", &t->native);
+    jw_put_uint(j, "unchecked", catch_unchecked(t));
     json_native_failures(j, &t->natives);
     json_seen(j, c, index);
     target_json(c, index, j);
@@ -204,6 +206,7 @@ void catch_json(const struct catch *c, FILE *out)
     jw_put_string(&j, "runner", c->runner);
     jw_put_bool(&j, "stopped", c->stopped_by);
     jw_put_uint(&j, "real_ns", (uint64_t)(c->seconds * 1e9));
+    jw_put_bool(&j, "overload_forbidden", c->lacks_overload);
     json_findings(&j, c);
     json_failures(&j, c, false);
     json_failures(&j, c, true);
@@ -270,6 +273,12 @@ static void junit_case(const struct catch *c, size_t test, FILE *out)
     }
     if (skip_reason(c, test))
         junit_element("skipped", NULL, skip_reason(c, test), NULL, out);
+    if (catch_unchecked(t) && !t->is_skipped) {
+        char *text = xasprintf("%" PRIu64 " of %" PRIu64 " runs could not be checked: %s", catch_unchecked(t),
+                               catch_unchecked(t) + catch_runs(t), t->note ?: "no reason is known");
+        junit_element("system-out", NULL, NULL, text, out);
+        free(text);
+    }
     fputs(JUNIT_CASE_END, out);
 }
 

@@ -66,18 +66,19 @@ struct slice {
     const struct job *job;
     struct job_result *out;
     struct search search;
-    size_t passes; /* of the search, before the run in which the test was left out */
+    size_t passes, unchecked; /* of the search, before the run in which the test was left out */
 };
 
 static size_t passes_of(const struct search *s)
 {
-    return s->count[TRIAGE_HEALTHY] + s->count[TRIAGE_RULE];
+    return run_outcome_count(s->count, RUN_PASSED);
 }
 
 static bool slice_note(void *context, const char *run, struct drd_error *e)
 {
     struct slice *s = context;
     s->passes = passes_of(&s->search);
+    s->unchecked = s->search.count[TRIAGE_BROKEN];
     s->out->is_left_out = runner_test_was_left_out(s->catch->test[s->job->test].runner, run, &s->out->end);
     return s->search.done || s->out->is_left_out || job_has_run_tests(s->catch, run, e);
 }
@@ -160,7 +161,8 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     s.search.deeds = (struct deeds){0};
     const bool is_good = is_open && search_run(&s.search, &e);
     const uint64_t done = s.search.done - s.search.resumed;
-    out->unchecked = MIN(done, s.search.count[TRIAGE_BROKEN] - unchecked_before + out->is_left_out);
+    const size_t hidden_skips = out->is_left_out && s.search.count[TRIAGE_BROKEN] == s.unchecked;
+    out->unchecked = MIN(done, s.search.count[TRIAGE_BROKEN] - unchecked_before + hidden_skips);
     out->tally.runs = done - out->unchecked;
     out->tally.passes = (out->is_left_out ? s.passes : passes_of(&s.search)) - passes_before;
     out->world = s.search.world - world_before;

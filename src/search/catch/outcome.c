@@ -23,6 +23,11 @@ uint64_t catch_passes(const struct catch_test *t)
     return t->simulated.passes + t->recorded.passes;
 }
 
+uint64_t catch_unchecked(const struct catch_test *t)
+{
+    return t->searched + t->recordings - catch_runs(t);
+}
+
 static enum catch_outcome failure_outcome(const struct catch *c, const struct catch_failure *f)
 {
     if (f->is_known)

@@ -79,11 +79,11 @@ void recording_run(const struct catch *c, const struct job *job, struct job_resu
     }
 
     job_judge(c, path, &out->result);
-    const enum triage_kind kind = out->result.kind;
-    out->unchecked = kind == TRIAGE_BROKEN;
+    const enum run_outcome outcome = run_outcome_of(out->result.kind);
+    out->unchecked = outcome == RUN_UNCHECKED;
     out->has_error = out->result.has_error;
     out->tally.runs = !out->unchecked;
-    out->tally.passes = out->tally.runs && !triage_kinds[kind].failure;
+    out->tally.passes = outcome == RUN_PASSED;
     out->has_failure = novelty_read(c, job->test, path, &out->result, out);
     out->raft_seen = out->result.raft_seen;
     if (out->unchecked)

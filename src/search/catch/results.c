@@ -6,6 +6,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "catch/overload.h"
 #include "catch/target.h"
 #include "explore/passing.h"
 #include "store/passed.h"
@@ -307,6 +308,15 @@ static enum catch_way way_of(const struct job *job)
     return job->kind == JOB_RECORD ? WAY_RECORDED : WAY_SIMULATED;
 }
 
+static bool is_first_with_fingerprint(const struct catch *c, const struct catch_failure *f)
+{
+    for (const struct catch_failure *earlier = c->failure; earlier < f; earlier++) {
+        if (text_is(earlier->result.fingerprint, f->result.fingerprint))
+            return false;
+    }
+    return true;
+}
+
 static bool failure_add(struct catch *c, const struct job *job, const struct job_result *r, struct drd_error *e)
 {
     const struct triage_result *result = &r->result;
@@ -332,7 +342,8 @@ static bool failure_add(struct catch *c, const struct job *job, const struct job
                                                                               !result->red && !catch_has_faults(c)),
                                 .is_known = is_known(c, result)};
     failure_advance(c, f, CATCH_CONFIRM);
-    known_warn(c->options.search.known, result);
+    if (is_first_with_fingerprint(c, f))
+        known_warn(c->options.search.known, result);
 
     char found[PATH_MAX];
     job_found_path(c, job, found);
@@ -593,9 +604,21 @@ static void native_findings_add(struct catch *c, size_t test)
         native_add(c, test, &other->symptom, other->match);
 }
 
+static bool has_missed_overload(const struct catch *c)
+{
+    bool is_wanted = false;
+    for (const struct catch_test *t = c->test; t < c->test + c->tests; t++) {
+        if (t->overloaded.runs)
+            return false;
+        is_wanted |= t->overload.is_over || (c->options.seconds && catch_passes(t) && !t->runner->is_jvm);
+    }
+    return is_wanted && !catch_has_faults(c);
+}
+
 void results_close(struct catch *c)
 {
     c->is_ending = true;
+    c->lacks_overload = has_missed_overload(c) && overload_is_forbidden();
     /* Notes of one check come first, so that no note gives way to one that goes itself. */
     for (struct catch_failure *f = c->failure; f < c->failure + c->failures; f++) {
         if (adds_nothing(c, f, false))

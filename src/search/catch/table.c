@@ -68,7 +68,9 @@ static void reason_print(const struct catch *c, const struct catch_failure *f, F
     } else if (f->result.is_promise && *f->diagnostic->title && !has_title) {
         text_plain(f->diagnostic->title, out);
     } else if (reason == REASON_VIOLATION || reason == REASON_RULE || reason == REASON_FAULTS) {
-        text_plain(has_title ? raft_classes[f->diagnostic->class].title : f->result.title, out);
+        const bool is_named_by_rule =
+            *f->result.reference && (reason != REASON_FAULTS || f->result.kind == TRIAGE_FAULT_RULE);
+        text_plain(has_title && !is_named_by_rule ? raft_classes[f->diagnostic->class].title : f->result.title, out);
         fputs(reason == REASON_RULE ? ", without harm" : "", out);
     } else if (reason == REASON_ORDER) {
         target_order_print(&c->test[f->test], out);

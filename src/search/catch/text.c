@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "catch/overload.h"
 #include "catch/target.h"
 #include "doc/draw.h"
 #include "doc/fold.h"
@@ -237,7 +238,7 @@ static void unrepeated_print(const struct catch_test *t, FILE *out)
 
 static void unchecked_print(const struct catch_test *t, FILE *out)
 {
-    const uint64_t count = t->searched + t->recordings - catch_runs(t);
+    const uint64_t count = catch_unchecked(t);
     if (!count || !t->note || !*t->note)
         return;
     fprintf(out, "; %" PRIu64 " run%s could not be checked: ", count, plural(count));
@@ -457,11 +458,23 @@ static void service_print(const struct catch *c, FILE *out)
     if (catch_outcome(c, 0) == CATCH_NOT_CHECKED || !catch_runs(t))
         return;
     deeds_print(&t->deeds, 0, out);
-    if (unchecked && t->note && !catch_new(c)) {
+    if (unchecked && t->note) {
         fprintf(out, "%" PRIu64 " more run%s could not be checked: ", unchecked, plural(unchecked));
         text_plain(t->note, out);
         fputc('\n', out);
     }
+}
+
+/* The other tests have a line of the summary already. */
+static void unchecked_sum_print(const struct catch *c, FILE *out)
+{
+    uint64_t runs = 0;
+    for (size_t i = 0; i < c->tests; i++) {
+        const enum catch_outcome outcome = catch_outcome(c, i);
+        runs += outcome == CATCH_SKIPPED || outcome == CATCH_NOT_CHECKED ? 0 : catch_unchecked(&c->test[i]);
+    }
+    if (runs && !catch_is_of_service(c))
+        fprintf(out, "%" PRIu64 " more run%s could not be checked.\n", runs, plural(runs));
 }
 
 static void summary_print(const struct catch *c, const size_t count[CATCH_OUTCOMES], FILE *out)
@@ -472,11 +485,14 @@ static void summary_print(const struct catch *c, const size_t count[CATCH_OUTCOM
         service_print(c, out);
     else
         passed_print(c, count[CATCH_PASSED] < c->tests, out);
+    unchecked_sum_print(c, out);
     count_print(count[CATCH_SKIPPED], "was skipped.", "were skipped.", out);
     count_print(count[CATCH_NOT_CHECKED], "could not be checked.", "could not be checked.", out);
     count_print(count[CATCH_NOT_RUN], unreached, unreached, out);
     raft_print(c, out);
     clusterless_print(c, out);
+    if (c->lacks_overload)
+        fputs("DRD made no runs under overload: " OVERLOAD_FORBIDDEN ". Run drd doctor.\n", out);
     if (c->stopped_by)
         fputs("The search was interrupted.\n", out);
     else if (!count[CATCH_NOT_RUN] && count[CATCH_PASSED] && catch_exit(c) == DRD_EXIT_OK && !catch_failed(c))

@@ -121,7 +121,7 @@ static enum again_next trial_ended(void *context, size_t job, const struct explo
                                    struct drd_error *e)
 {
     struct trials *t = context;
-    if (!outcome->done || outcome->stopped || outcome->result.kind == TRIAGE_BROKEN)
+    if (explore_run_outcome(outcome) == RUN_UNCHECKED)
         return AGAIN_GO_ON;
     t->judged++;
     if (!recurrence_is(t->from, &outcome->result))

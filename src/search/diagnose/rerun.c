@@ -56,7 +56,7 @@ struct rerun rerun_of_base(const struct session *s)
 
 static enum rerun_result result_of(const struct session *s, const struct explore_outcome *outcome)
 {
-    if (!outcome->done || outcome->stopped || outcome->result.kind == TRIAGE_BROKEN)
+    if (explore_run_outcome(outcome) == RUN_UNCHECKED)
         return RERUN_UNKNOWN;
     if (recurrence_is(&s->origin, &outcome->result) || (s->has_hung && outcome->is_overdue))
         return RERUN_SAME_FAILURE;

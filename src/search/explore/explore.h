@@ -56,6 +56,7 @@ struct explore_setting {
     const char *follow;      /* recording that the runs go on from, in place of a command; NULL: none */
     const char *environment; /* run whose command had the environment that this one gets, NULL: the caller's own */
     const struct known *known; /* In a run with several failed tests, a new failure counts first. May be NULL. */
+    struct triage_question question; /* all zeros: there is none */
     const char *overlay;     /* as simulate_options.overlay */
     bool omits_loader;       /* Most runs are deleted. explore_run_keep gives the loader to the others. */
     bool is_confined;        /* a run from elsewhere has chosen the command */
@@ -77,6 +78,7 @@ struct explore_try {
     uint64_t harm_rule;      /* at which it is aimed (harm.h); 0: none */
     uint64_t census_length;  /* ns around a change of leader in which its calls are listed; 0: none */
     unsigned checks;         /* CONCLUSION_READS and CONCLUSION_WAITS, in addition to those of the setting */
+    enum skip_search skips;
     bool may_ease_loops;     /* its plan may get sleeps for busy loops (busy_loop.h) */
     bool may_shorten_polls;  /* its plan may get `polls brief` */
     bool seeks_workload;     /* Its plan lacks `workload`. If the command says ready, the run is not judged. */
@@ -101,6 +103,7 @@ struct explore_outcome {
     int status;              /* of drd simulate, where it left no run: 125 to 129 */
     char why[400];           /* one line of drd simulate about that */
     struct triage_result result;
+    struct triage_answer answer; /* to the setting's question */
     uint64_t world;          /* ns that passed in the world */
     uint64_t elapsed;        /* the same up to the end of the simulation, and not up to its last event */
     bool missed;             /* a change of its plan came to nothing (docs/drd-simulate.md) */
@@ -135,6 +138,11 @@ struct explore_outcome {
     size_t features;
     uint64_t feature[EXPLORE_FEATURES]; /* hashes of the cluster states that it reached */
 };
+
+static inline enum run_outcome explore_run_outcome(const struct explore_outcome *o)
+{
+    return o->done && !o->stopped ? run_outcome_of(o->result.kind) : RUN_UNCHECKED;
+}
 
 /* The number of a broken rule and of the node that broke it. */
 struct raft_break;

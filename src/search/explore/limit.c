@@ -15,7 +15,7 @@
 
 static bool has_passed(const struct search *s)
 {
-    return s->count[TRIAGE_HEALTHY] || s->count[TRIAGE_RULE];
+    return run_outcome_count(s->count, RUN_PASSED) > 0;
 }
 
 static uint64_t limit_for_hang(const struct search *s)

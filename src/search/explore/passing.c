@@ -30,7 +30,7 @@ static void path_make(const char *directory, const struct plan *plan, char out[P
 
 static bool has_passed(const struct explore_outcome *o)
 {
-    return o->done && !o->stopped && !o->status && (o->result.kind == TRIAGE_HEALTHY || o->result.kind == TRIAGE_RULE);
+    return !o->status && explore_run_outcome(o) == RUN_PASSED;
 }
 
 void passing_offer(const char *directory, const char *plan, const struct explore_outcome *o, const char *path)

@@ -214,6 +214,8 @@ void search_checks_choose(const struct search *s, struct explore_try *t)
         t->checks |= CONCLUSION_PROBED_IF_FAILED;
     if (failed < INSPECTED_FAILURES || failed < s->done / INSPECTED_FAILURES)
         t->checks |= CONCLUSION_WAITS;
+    if (!s->options.share && !run_outcome_count(s->count, RUN_PASSED)) /* drd catch asks the test's runner. */
+        t->skips = SKIPS_EARLY;
 }
 
 /* A search that must give the same result in any order of runs cannot wait for a run that happens to say ready. */

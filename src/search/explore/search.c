@@ -179,7 +179,7 @@ void search_take(struct search *s, struct search_case *c)
     s->done += runs;
     s->count[c->kind] += runs;
     s->world += c->world;
-    if (c->kind == TRIAGE_HEALTHY || c->kind == TRIAGE_RULE)
+    if (run_outcome_of(c->kind) == RUN_PASSED)
         s->longest_pass = MAX(s->longest_pass, MAX(c->world, c->elapsed) / runs);
     search_case_fini(c);
 }
@@ -367,7 +367,7 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
 {
     case_make(c, s, o);
     s->judged = &o->result;
-    if (!group_find(s, c->fingerprint))
+    if (!s->options.share && !group_find(s, c->fingerprint)) /* drd catch warns when it takes the failure. */
         known_warn(s->options.known, &o->result);
     if (c->trials)
         return go_batch_review(s, c, o, path, e) && case_commit(s, c, e);
@@ -648,5 +648,5 @@ int search_exit(const struct search *s)
         return DRD_EXIT_CANNOT;
     if (search_struck_nothing(s) && s->unstruck > s->calm)
         return DRD_EXIT_CANNOT;
-    return !s->done || 2 * s->count[TRIAGE_BROKEN] > s->done ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
+    return !s->done || 2 * run_outcome_count(s->count, RUN_UNCHECKED) > s->done ? DRD_EXIT_CANNOT : DRD_EXIT_OK;
 }

@@ -105,8 +105,7 @@ static bool trial_make(void *context, size_t which, struct again_job *job)
 static void run_note(struct shrinker *s, const struct explore_outcome *out, const char *path)
 {
     s->tries += !out->stopped;
-    s->passed +=
-        out->done && !out->stopped && out->result.kind != TRIAGE_BROKEN && !triage_kinds[out->result.kind].failure;
+    s->passed += explore_run_outcome(out) == RUN_PASSED;
     s->last = out;
     s->last_path = path;
 }

@@ -154,7 +154,7 @@ static bool has_turn(const struct search *s)
 {
     if (is_exclusive(s))
         return true;
-    const bool has_passed = s->count[TRIAGE_HEALTHY] || s->count[TRIAGE_RULE];
+    const bool has_passed = run_outcome_count(s->count, RUN_PASSED) > 0;
     const uint64_t random_first = s->options.check ? RANDOM_FIRST_AIMED : RANDOM_FIRST;
     if (!has_passed || (s->started <= random_first && !s->options.sweeps_at_once))
         return false;

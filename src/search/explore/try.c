@@ -450,7 +450,7 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
     const bool takes_shortcut = s->is_familiar && !slow_is_chosen(getenv(SLOW_VARIABLE), "familiar");
     const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known, s->checks | t->checks,
                                        takes_shortcut ? look_is_familiar : NULL,
-                                       out->is_ready && s->faults ? look_step : NULL};
+                                       out->is_ready && s->faults ? look_step : NULL, t->skips, s->question, &out->answer};
     triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);
     coverage_destroy(l.coverage);
     out->reached = l.reach.goals;

@@ -21,6 +21,7 @@
 
 #include <linux/seccomp.h>
 
+#include "catch/overload.h"
 #include "record/launch.h"
 #include "record/plain.h"
 #include "replay/confine.h"
@@ -345,6 +346,18 @@ static void check_ptrace(struct doctor_finding *f)
         doctor_report(f, DOCTOR_OK, "allowed, for probes, hang reports and debuggers");
 }
 
+static void check_overload(struct doctor_finding *f)
+{
+    if (overload_is_forbidden())
+        doctor_report(
+            f, DOCTOR_WARN,
+            OVERLOAD_FORBIDDEN
+            ", so drd catch makes no runs under overload. It needs user "
+            "namespaces and Linux 5.12. On Ubuntu, run: sysctl kernel.apparmor_restrict_unprivileged_userns=0");
+    else
+        doctor_report(f, DOCTOR_OK, "namespaces isolate the copies of a test for drd catch");
+}
+
 static bool is_on_path(const char *program)
 {
     const char *rest = getenv("PATH") ?: "/usr/bin:/bin";
@@ -411,6 +424,7 @@ static const struct check {
     {"Java agent", check_java, false},
     {"sandbox", check_sandbox, false},
     {"ptrace", check_ptrace, false},
+    {"overload", check_overload, false},
     {"debugger", check_debugger, false},
     {"recording", doctor_try_recording, true},
     {"simulator", doctor_try_simulator, true},
