@@ -12,6 +12,9 @@
 #define PAIRS_PER_FAILURE 4
 #define LAG_MOST 2
 
+#define BOUND_ERROR 0.05
+#define BOUND_PRECISION 1e-6
+
 static long double choose(unsigned all, unsigned some)
 {
     long double ways = 1;
@@ -38,4 +41,33 @@ enum rates_result rates_compare(struct rates r)
     const unsigned pairs = MIN(r.with.runs, r.without.runs);
     const bool lags = r.with.failed + LAG_MOST <= r.without.failed + pairs / PAIRS_PER_FAILURE;
     return lags || pairs >= RATES_RUNS_MOST ? RATES_UNPROVED : RATES_OPEN;
+}
+
+/* The probability of at most `r.failed` failures, if each run fails with the probability `p`. */
+static long double at_most(struct rate r, long double p)
+{
+    long double exactly = 1;
+    long double sum = 0;
+    for (unsigned i = 0; i < r.runs; i++)
+        exactly *= 1 - p;
+    for (unsigned failed = 0; failed <= r.failed; failed++) {
+        sum += exactly;
+        exactly *= p / (1 - p) * (r.runs - failed) / (failed + 1);
+    }
+    return sum;
+}
+
+double rate_upper_bound(struct rate r)
+{
+    assert(r.failed <= r.runs);
+    double low = r.runs ? (double)r.failed / r.runs : 1;
+    double high = 1;
+    while (high - low > BOUND_PRECISION) {
+        const double middle = (low + high) / 2;
+        if (at_most(r, middle) > BOUND_ERROR)
+            low = middle;
+        else
+            high = middle;
+    }
+    return high;
 }

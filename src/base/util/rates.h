@@ -28,4 +28,7 @@ double rates_p_value(struct rates r);
  * is RATES_PROVED is below 0.001. */
 enum rates_result rates_compare(struct rates r);
 
+/* The highest probability of failure that these runs leave possible, with 95% confidence (Clopper-Pearson). */
+double rate_upper_bound(struct rate r);
+
 #endif

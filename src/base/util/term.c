@@ -132,7 +132,11 @@ static void progress_draw(struct progress *p, uint64_t done, uint64_t total)
     memset(bar, '.', WIDTH);
     memset(bar, '#', (size_t)(part * WIDTH));
     bar[WIDTH] = '\0';
-    fprintf(stderr, "\r%s [%s] %3d %%", p->what, bar, (int)(part * 100));
+    const int room = term_width() - (int)sizeof " 100 %"; /* A line that wraps cannot be drawn again in place. */
+    if (room > 0 && (int)strlen(p->what) + WIDTH + (int)strlen(" []") > room)
+        fprintf(stderr, "\r%.*s %3d %%\033[K", room, p->what, (int)(part * 100));
+    else
+        fprintf(stderr, "\r%s [%s] %3d %%\033[K", p->what, bar, (int)(part * 100));
     p->visible = true;
 }
 

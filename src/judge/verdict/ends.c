@@ -156,10 +156,10 @@ long ends_left(const struct failure_endings *n, const struct store_process *proc
 
 void ends_status(int status, char *out, size_t size)
 {
-    if (WIFSIGNALED(status))
-        text_signal(WTERMSIG(status), out, size);
-    else
+    if (!WIFSIGNALED(status))
         snprintf(out, size, "exit %d", WEXITSTATUS(status));
+    else if (strchr(text_signal(WTERMSIG(status), out, size), ' ')) /* The name ends a fingerprint, which is one word. */
+        snprintf(out, size, "SIG%d", WTERMSIG(status));
 }
 
 /* --- last words --- */

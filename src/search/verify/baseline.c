@@ -76,7 +76,7 @@ bool verify_baseline(struct verify_result *r, const char *run, const struct veri
     struct baseline *b = r->baseline = xcalloc(1, sizeof *b);
     const struct shrink_origin *origin = &b->build.origin;
     if (!old_build_open(&b->build, run, o, e)) {
-        if (e->exit_code == DRD_EXIT_NOTHING && origin->result.kind == TRIAGE_HEALTHY)
+        if (e->exit_code == DRD_EXIT_NOTHING && run_outcome_of(origin->result.kind) == RUN_PASSED)
             error_set(e, DRD_EXIT_NOTHING, "%.300s did not fail; give the run that failed before the change", r->name);
         return false;
     }
@@ -183,6 +183,24 @@ static enum old_outcome outcome_of(const struct baseline *b, const struct case_f
     return is_at_check ? OLD_FAILED : OLD_ALIKE;
 }
 
+static void other_add(struct verify_case *c, const struct case_failure *f)
+{
+    if (*f->fingerprint && !case_is_same(c, f) && !case_is_other(c, f) && c->others < OTHERS_MOST)
+        *ARRAY_ADD(c->other, c->others) = *f;
+}
+
+/* A bug that the case's failure hides in the old build comes first in the new one. */
+static void others_note(struct verify_case *c, const struct rerun *run)
+{
+    const struct triage_answer *all = &run->outcome->answer;
+    other_add(c, &run->failure);
+    for (const struct triage_name *name = all->failure; name < all->failure + all->failures; name++) {
+        const struct case_failure f = case_failure_make(name->kind, name->fingerprint, name->title);
+        if (*run->failure.fingerprint)
+            other_add(c, &f);
+    }
+}
+
 static bool outcome_note(void *context, const struct rerun *run, struct drd_error *e)
 {
     struct baseline *b = context;
@@ -193,8 +211,8 @@ static bool outcome_note(void *context, const struct rerun *run, struct drd_erro
     series->outcome[run->variant->number] = (char)outcome;
     if (outcome == OLD_FAILED && (!series->failed_ns || run->outcome->world < series->failed_ns))
         series->failed_ns = run->outcome->world;
-    if (outcome == OLD_OTHER && !case_is_other(c, &run->failure) && c->others < OTHERS_MOST)
-        *ARRAY_ADD(c->other, c->others) = run->failure;
+    others_note(c, run);
+    figures_set(b, CASE_RUNS_MOST);
     return true;
 }
 
@@ -303,7 +321,7 @@ static bool failures_count(struct baseline *b, unsigned variants, bool *is_given
 static bool is_enough_to_save(const struct baseline *b)
 {
     struct stopping s = baseline_stopping(b, true);
-    s.passes = s.old.runs;
+    s.passes = MAX(s.old.runs, STOPPING_PASSES_LEAST);
     return case_is_reliable(&b->build.subject) && stopping_shows_cure(&s);
 }
 

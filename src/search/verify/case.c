@@ -50,10 +50,15 @@ struct case_failure case_failure_make(enum triage_kind kind, const char *fingerp
     return f;
 }
 
+bool case_failure_is_of_rule(const struct case_failure *f)
+{
+    return strstr(f->fingerprint, "-T") && !strstr(f->fingerprint, "-T00");
+}
+
 bool case_failure_is_of_raft(const struct case_failure *f)
 {
-    const bool is_named_by_rule = strstr(f->fingerprint, "-T") && !strstr(f->fingerprint, "-T00");
-    return is_named_by_rule || f->kind == TRIAGE_VIOLATION || f->kind == TRIAGE_FAULT_RULE || f->kind == TRIAGE_RULE;
+    return case_failure_is_of_rule(f) || f->kind == TRIAGE_VIOLATION || f->kind == TRIAGE_FAULT_RULE ||
+           f->kind == TRIAGE_RULE;
 }
 
 /* A fingerprint may contain a line number, so an equal title counts too. */

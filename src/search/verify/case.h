@@ -55,6 +55,7 @@ void case_conditions_set(struct verify_case *to, const struct verify_case *from)
 void case_others_set(struct verify_case *to, const struct verify_case *from);
 
 struct case_failure case_failure_make(enum triage_kind kind, const char *fingerprint, const char *title);
+bool case_failure_is_of_rule(const struct case_failure *f); /* A broken rule of Raft names it. */
 /* Raft names the failure, whichever check notices it. */
 bool case_failure_is_of_raft(const struct case_failure *f);
 bool case_is_same(const struct verify_case *c, const struct case_failure *f);

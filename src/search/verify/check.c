@@ -39,6 +39,18 @@ static unsigned search_runs(const struct check *k)
 
 /* ---- nearby plans, and a fresh search ---- */
 
+/* One failure of these runs would refute a cure, and so must many that are unchecked. */
+static void nearby_count(struct verify_result *r, const struct tally *t)
+{
+    r->nearby += t->runs;
+    if (!t->unjudged)
+        return;
+    r->unchecked += t->unjudged;
+    text_copy(t->why, r->why_unchecked, sizeof r->why_unchecked);
+    if (!r->doubt && !stopping_has_enough_passes(r->passes + r->nearby, r->unchecked))
+        r->doubt = DOUBT_UNCHECKED;
+}
+
 static bool nearby_run(struct check *k, enum verify_stage stage, const struct variant *v, size_t count,
                        struct drd_error *e)
 {
@@ -48,7 +60,7 @@ static bool nearby_run(struct check *k, enum verify_stage stage, const struct va
     k->reruns.see = example_see;
     k->reruns.context = k;
     const bool is_good = reruns_run(&k->reruns, v, count, RERUN_UNTIL_SAME, &t, e);
-    k->result->nearby += t.runs;
+    nearby_count(k->result, &t);
     return is_good;
 }
 
@@ -99,7 +111,7 @@ static bool seeds_try(struct check *k, struct drd_error *e)
     c->variation = VARY_SEED;
     const bool is_good = reruns_range(&k->reruns, 1, 1 + count, 0, RERUN_UNTIL_SAME, &t, e);
     c->variation = VARY_SCHEDULE;
-    k->result->nearby += t.runs;
+    nearby_count(k->result, &t);
     return is_good;
 }
 
@@ -115,7 +127,7 @@ static bool search_keep(void *context, const char *run, struct search_case *c, s
 {
     struct check *k = context;
     const struct case_failure f = case_failure_make(c->kind, c->fingerprint, c->title);
-    const bool is_failure = triage_kinds[c->kind].failure || case_is_same(&k->subject, &f);
+    const bool is_failure = run_outcome_of(c->kind) == RUN_FAILED || case_is_same(&k->subject, &f);
     const bool is_needless = !case_is_same(&k->subject, &f) && *k->result->other.failure.fingerprint;
     if (!is_failure || is_needless || check_has_failed(k))
         return true;
@@ -161,7 +173,7 @@ static bool search_afresh(struct check *k, struct drd_error *e)
     k->search = &s;
     k->stage = STAGE_SEARCH;
     const bool is_good = search_open(&s, &o, e) && search_run(&s, e);
-    k->result->searched = (unsigned)s.done;
+    k->result->searched = (unsigned)(s.done - run_outcome_count(s.count, RUN_UNCHECKED));
     search_close(&s);
     k->search = NULL;
     return is_good && (!*k->options->stop || error_set(e, DRD_EXIT_CANNOT, "interrupted"));
@@ -171,6 +183,8 @@ static bool search_afresh(struct check *k, struct drd_error *e)
 static bool wants_search(const struct check *k)
 {
     const struct verify_case *c = &k->subject;
+    if (k->result->doubt == DOUBT_UNCHECKED) /* The failure would hide from a search in the same way. */
+        return false;
     return k->result->doubt || (c->variation == VARY_SCHEDULE && !plan_delays(&c->plan));
 }
 
@@ -264,7 +278,7 @@ static bool survival_measure(struct check *k, struct drd_error *e)
     k->reruns.see = NULL;
     if (!reruns_range(&k->reruns, 0, variants, first, RERUN_UNTIL_FAILURE, &t, e))
         return false;
-    const bool has_survived = t.runs > t.other && !tally_failed(&t);
+    const bool has_survived = t.runs > t.other && !tally_failed(&t) && !t.unjudged;
     if (!has_survived && !is_cured)
         return true;
 
@@ -307,6 +321,7 @@ static enum verify_verdict own_verdict(const struct check *k)
     const struct stopping saved = {.attempt.series = SERIES_SEED, .old = {c->runs - 1, c->failed - 1}};
     struct stopping s = r->baseline ? baseline_stopping(r->baseline, false) : saved;
     s.passes = r->passes;
+    s.unchecked = r->unchecked;
     return stopping_shows_cure(&s) ? VERIFY_CURED : VERIFY_UNKNOWN;
 }
 
@@ -356,10 +371,11 @@ bool verify_check(struct verify_result *r, const struct verify_options *o, struc
 {
     struct check k = {.result = r, .subject = {.failure = r->subject.failure}, .options = o};
     text_copy(r->subject.test, k.subject.test, sizeof k.subject.test);
+    text_copy(r->subject.select, k.subject.select, sizeof k.subject.select);
     bool is_good = target_build(&k, e);
     if (is_good) {
         const struct shrink_origin *origin = r->baseline ? baseline_origin(r->baseline) : NULL;
-        k.reruns = (struct reruns){.subject = &k.subject, .origin = origin, .options = o};
+        k.reruns = (struct reruns){.subject = &k.subject, .origin = origin, .test = k.target.test, .options = o};
         k.reruns.setting = (struct explore_setting){.command = k.target.test->command.word,
                                                     .directory = k.target.test->directory,
                                                     .known = &k.others,

@@ -31,6 +31,7 @@ struct comparison {
 
     struct tally tally; /* of this attempt */
     unsigned next;      /* variant */
+    unsigned hidden;    /* runs of this attempt in which another failure may have come in place of the case's */
     struct stranger *stranger;
     size_t strangers;
     unsigned earlier_runs, earlier_failed; /* of earlier attempts, if they had the result's failure */
@@ -110,7 +111,7 @@ static bool undelayed_run(struct comparison *c, struct drd_error *e)
     reruns->context = c;
     if (!reruns_run(reruns, &(struct variant){.is_undelayed = true}, 1, RERUN_ALL, &t, e))
         return false;
-    return t.runs || error_set(e, DRD_EXIT_CANNOT, "the command cannot be simulated: %s", t.why);
+    return t.runs || error_set(e, DRD_EXIT_CANNOT, "the new build cannot be checked: %s", t.why);
 }
 
 static bool has_gone_line(const struct verify_result *r)
@@ -154,7 +155,7 @@ static bool attempt_begin(struct comparison *c, struct drd_error *e)
         c->earlier_failed = r->failed;
     }
     c->tally = (struct tally){0};
-    c->next = r->passes = 0;
+    c->next = c->hidden = r->passes = 0;
     r->doubt = DOUBT_NONE;
     if (c->old)
         case_conditions_set(&r->subject, baseline_case(c->old));
@@ -177,6 +178,23 @@ static bool has_failed_later(const struct comparison *c, const struct rerun *run
         !anchor_place_split(site.place, file, &line))
         return false;
     return text_is(file, own_file) && line > own_line && run->outcome->world >= baseline_failed_ns(c->old);
+}
+
+/* Whether a run with another failure would have shown the case's failure too. DRD checks Raft's rules for as long as a
+ * run lasts. A test's own check needs a test that passed, unless the verdict is FAILS anyway. */
+static bool is_past_failure(const struct comparison *c, const struct rerun *run)
+{
+    const struct check *k = c->check;
+    if (check_has_failed(k) && has_failed_later(c, run))
+        return true;
+    if (case_is_same(&k->subject, &run->failure))
+        return false;
+    if (run->outcome->answer.has_test_passed)
+        return true;
+
+    const bool is_as_long = c->old && run->outcome->world >= baseline_failed_ns(c->old);
+    const bool is_rule = case_failure_is_of_rule(&k->subject.failure);
+    return is_rule && is_as_long && case_failure_is_of_rule(&run->failure);
 }
 
 /* With --runs or --save, the old build has had all its runs already. */
@@ -208,9 +226,9 @@ static bool run_see(void *context, const struct rerun *run, struct drd_error *e)
     if (!example_see(k, run, e))
         return false;
 
-    /* A test is cured only by runs that pass. Once it has failed, the question is only about the old failure. */
-    const bool has_passed = !*f->fingerprint || (check_has_failed(k) && has_failed_later(c, run));
+    const bool has_passed = !*f->fingerprint || is_past_failure(c, run);
     c->result->passes += run->variant->number && has_passed;
+    c->hidden += !has_passed && case_is_other(&k->subject, f);
     return true;
 }
 
@@ -230,6 +248,7 @@ static bool strangers_classify(struct comparison *c, struct tally *t, struct drd
         if (case_is_other(&k->subject, f)) {
             t->unknown--;
             t->other++;
+            c->hidden++;
         }
     }
     c->strangers = 0;
@@ -249,13 +268,25 @@ static void tally_add(struct tally *sum, const struct tally *t)
         text_copy(t->why, sum->why, sizeof sum->why);
 }
 
+/* `batch` has the runs that are not in the attempt's tally yet. */
+static void counts_update(void *context, const struct tally *batch)
+{
+    const struct comparison *c = context;
+    struct verify_result *r = c->result;
+    struct tally sum = c->tally;
+    tally_add(&sum, batch);
+    r->runs = c->earlier_runs + sum.runs;
+    r->failed = c->earlier_failed + tally_failed(&sum);
+    r->others = sum.other;
+    r->reached = sum.reached;
+    r->unchecked = sum.unjudged;
+    text_copy(sum.why, r->why_unchecked, sizeof r->why_unchecked);
+}
+
 static void counts_set(struct comparison *c)
 {
     struct verify_result *r = c->result;
-    r->runs = c->earlier_runs + c->tally.runs;
-    r->failed = c->earlier_failed + tally_failed(&c->tally);
-    r->others = c->tally.other;
-    r->reached = c->tally.reached;
+    counts_update(c, &(struct tally){0});
     if (has_gone_line(r) || c->tally.unplaced)
         r->doubt = DOUBT_GONE;
 }
@@ -272,7 +303,10 @@ static bool new_build_run(struct comparison *c, unsigned last, struct drd_error 
     k->reruns.stage = "running the new build";
     k->reruns.see = run_see;
     k->reruns.context = c;
-    if (!reruns_range(&k->reruns, first, last, 0, k->options->runs ? RERUN_ALL : end, &t, e))
+    k->reruns.count = counts_update;
+    const bool is_good = reruns_range(&k->reruns, first, last, 0, k->options->runs ? RERUN_ALL : end, &t, e);
+    k->reruns.count = NULL;
+    if (!is_good)
         return false;
     c->next = MAX(c->next, first + tally_ended(&t));
     if (!strangers_classify(c, &t, e))
@@ -320,11 +354,32 @@ static bool is_reached(const struct comparison *c)
     return old->runs ? 2ull * t->reached * old->runs >= (uint64_t)old->failed * t->runs : t->reached > 0;
 }
 
+static bool outweighs_unchecked(const struct comparison *c)
+{
+    const struct verify_case *old = &c->check->subject;
+    return stopping_shows_cure(&(struct stopping){.attempt.series = SERIES_SEED,
+                                                  .old = {old->runs, old->failed},
+                                                  .passes = c->result->passes,
+                                                  .unchecked = c->tally.unjudged});
+}
+
+/* A user who gives --runs accepts weaker evidence. Without a count of the old build, no number of passes shows a cure.
+ */
+static unsigned passes_missing(const struct comparison *c)
+{
+    const unsigned passes = c->result->passes;
+    if (c->check->options->runs || !c->check->subject.runs || c->result->doubt)
+        return 0;
+    return passes < STOPPING_PASSES_LEAST ? STOPPING_PASSES_LEAST - passes : 0;
+}
+
 static enum verify_doubt fixed_doubt(const struct comparison *c)
 {
     const struct verify_case *old = &c->check->subject;
     const struct tally *t = &c->tally;
-    if (2 * t->other >= t->runs)
+    if (t->unjudged && !outweighs_unchecked(c))
+        return DOUBT_UNCHECKED;
+    if (2 * c->hidden >= t->runs || (!check_has_failed(c->check) && passes_missing(c)))
         return DOUBT_OTHER;
     if (!is_reached(c))
         return DOUBT_UNREACHED;
@@ -353,6 +408,9 @@ static bool fixed_run(struct comparison *c, struct drd_error *e)
     while (c->next < wanted && !k->has_recurred && !(k->is_settled && is_futile(c)))
         if (!new_build_run(c, wanted, e))
             return false;
+    while (passes_missing(c) && !check_has_failed(k) && !is_futile(c))
+        if (!new_build_run(c, c->next + passes_missing(c), e))
+            return false;
 
     const bool is_cut_short = k->has_recurred && !k->options->runs;
     if (!c->result->doubt && !is_cut_short)
@@ -367,6 +425,7 @@ static bool sequence_run(struct comparison *c, struct drd_error *e)
     while (!k->has_recurred && !r->doubt) {
         struct stopping s = baseline_stopping(c->old, !check_has_failed(k));
         s.passes = r->passes;
+        s.unchecked = r->unchecked;
         const struct stopping_step step = stopping_next(&s);
         if (step.action == STOPPING_CURED) {
             r->doubt = is_reached(c) ? DOUBT_NONE : DOUBT_UNREACHED;
@@ -376,6 +435,8 @@ static bool sequence_run(struct comparison *c, struct drd_error *e)
         bool is_good = true;
         if (step.action == STOPPING_GIVE_UP)
             r->doubt = DOUBT_RARE;
+        else if (step.action == STOPPING_UNCHECKED)
+            r->doubt = DOUBT_UNCHECKED;
         else if (step.action == STOPPING_RUN_OLD)
             is_good = old_turn_end(k, baseline_run(old_turn_begin(k), step.runs, e));
         else if (is_futile(c))
@@ -397,7 +458,7 @@ static bool has_better_attempt(const struct comparison *c)
 
     /* The shrunk plan may lack the faults that were not reached, or that caused other failures. */
     const bool is_plain = baseline_stopping(c->old, true).attempt.series == SERIES_PLAIN;
-    return doubt == DOUBT_RARE || (doubt && is_plain);
+    return doubt == DOUBT_RARE || (doubt && doubt != DOUBT_UNCHECKED && is_plain);
 }
 
 /* `is_final`: no further attempt can remove the doubt. */

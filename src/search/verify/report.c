@@ -7,6 +7,7 @@
 #include "doc/fold.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "verify/baseline.h"
 
 #define SHOWN_MOST 3
 
@@ -64,15 +65,49 @@ static const struct place_move *move_find(const struct verify_result *r, const s
     return NULL;
 }
 
-static void counts_print(const struct verify_result *r, FILE *out)
+static void counts_write(const struct verify_result *r, const struct verify_case *old, char out[VERIFY_COUNTS])
 {
-    const struct verify_case *c = &r->subject;
-    char before[TEXT_MAX] = "not measured", counts[3 * TEXT_MAX];
-    if (c->runs)
-        snprintf(before, sizeof before, "failed %u of %u", c->failed, c->runs);
-    snprintf(counts, sizeof counts, "   before: %s   now: failed %u of %u", before, r->failed, r->runs);
-    const bool fits = !verdict_width() || text_columns(verify_title(r)) + strlen(counts) <= verdict_width();
-    fprintf(out, "%s%s\n", fits ? "" : "\n", counts);
+    char before[40] = "not measured";
+    char unchecked[40] = "";
+    if (old->runs)
+        snprintf(before, sizeof before, "failed %u of %u", old->failed, old->runs);
+    if (r->unchecked)
+        snprintf(unchecked, sizeof unchecked, ", and %u unchecked", r->unchecked);
+    snprintf(out, VERIFY_COUNTS, "before: %s   now: failed %u of %u%s", before, r->failed, r->runs, unchecked);
+}
+
+/* The result gets the old build's figures only after a batch. */
+void verify_counts(const struct verify_result *r, char out[VERIFY_COUNTS])
+{
+    counts_write(r, r->baseline ? baseline_case(r->baseline) : &r->subject, out);
+}
+
+static void counts_print(const struct verify_result *r, const char *counts, FILE *out)
+{
+    const bool fits =
+        !verdict_width() || text_columns(verify_title(r)) + strlen("   ") + strlen(counts) <= verdict_width();
+    fprintf(out, "%s   %s\n", fits ? "" : "\n", counts);
+}
+
+void verify_print_interrupted(const struct verify_result *r, FILE *out)
+{
+    char counts[VERIFY_COUNTS];
+    verify_counts(r, counts);
+    text_plain(verify_title(r), out);
+    counts_print(r, counts, out);
+}
+
+unsigned verify_remaining_percent(const struct verify_result *r)
+{
+    const double percent = 100 * rate_upper_bound((struct rate){r->passes + r->unchecked, r->unchecked});
+    const unsigned whole = (unsigned)percent;
+    return whole + (whole < percent);
+}
+
+static void remaining_rate_print(const struct verify_result *r, FILE *out)
+{
+    fprintf(out, "           A failure rate of up to %u%% may remain (95%% confidence).\n",
+            verify_remaining_percent(r));
 }
 
 static void survival_print(const struct verify_result *r, FILE *out)
@@ -292,9 +327,15 @@ static void verdict_print(const struct verify_result *r, bool color, FILE *out)
         if (r->nearby)
             fprintf(out, ", nor in %u with nearby plans", r->nearby);
         fputs(".\n", out);
+        remaining_rate_print(r, out);
         break;
     case VERIFY_FAILS: failure_print(r, out); break;
-    case VERIFY_UNKNOWN: fprintf(out, "A fresh search did not find the failure in %u runs.\n", r->searched); break;
+    case VERIFY_UNKNOWN:
+        if (r->doubt == DOUBT_UNCHECKED)
+            fputs("The unchecked runs may be those that would have failed.\n", out);
+        else
+            fprintf(out, "A fresh search did not find the failure in %u runs.\n", r->searched);
+        break;
     default:
         text_plain(r->error.message, out);
         fputc('\n', out);
@@ -313,10 +354,17 @@ void verify_print(const struct verify_result *r, bool color, FILE *out)
         return;
     }
 
-    counts_print(r, out);
+    char counts[VERIFY_COUNTS];
+    counts_write(r, &r->subject, counts);
+    counts_print(r, counts, out);
     conditions_print(r, out);
+    if (r->unchecked) {
+        fprintf(out, "UNCHECKED  %u run%s: ", r->unchecked, r->unchecked == 1 ? "" : "s");
+        text_plain(r->why_unchecked, out);
+        fputc('\n', out);
+    }
     const bool is_doubt_relevant = r->doubt == DOUBT_GONE || (r->doubt && !r->failed);
-    if (is_doubt_relevant)
+    if (is_doubt_relevant && r->doubt != DOUBT_UNCHECKED)
         doubt_print(r, out);
     if (r->verdict != VERIFY_FAILS && r->environment.count)
         environment_print(&r->environment, out);
@@ -338,6 +386,8 @@ static void own_print(const struct verify_result *r, FILE *out)
     else
         fprintf(out, "The old failure did not recur, but a cure is not shown: %u run%s got past its check.\n",
                 r->passes, r->passes == 1 ? "" : "s");
+    if (r->own == VERIFY_CURED)
+        remaining_rate_print(r, out);
 }
 
 void verify_print_rest(const struct verify_result *r, FILE *out)
@@ -357,5 +407,10 @@ void verify_print_sum(const struct verify_result *r, size_t count, FILE *out)
             verify_count(r, count, VERIFY_CURED), failing, verify_count(r, count, VERIFY_UNKNOWN));
     if (errors)
         fprintf(out, ", %zu could not be run", errors);
+    unsigned unchecked = 0;
+    for (size_t i = 0; i < count; i++)
+        unchecked += r[i].unchecked;
+    if (unchecked)
+        fprintf(out, "; %u unchecked run%s", unchecked, unchecked == 1 ? "" : "s");
     fputc('\n', out);
 }

@@ -75,9 +75,13 @@ static void json_places(struct json_writer *j, const struct verify_result *r)
 
 static void json_result(struct json_writer *j, const struct verify_result *r)
 {
-    static const char *const doubts[DOUBTS] = {
-        [DOUBT_NONE] = "",     [DOUBT_GONE] = "gone",   [DOUBT_UNREACHED] = "unreached",
-        [DOUBT_RARE] = "rare", [DOUBT_OTHER] = "other", [DOUBT_NO_OLD_BUILD] = "no_old_build"};
+    static const char *const doubts[DOUBTS] = {[DOUBT_NONE] = "",
+                                               [DOUBT_GONE] = "gone",
+                                               [DOUBT_UNREACHED] = "unreached",
+                                               [DOUBT_RARE] = "rare",
+                                               [DOUBT_OTHER] = "other",
+                                               [DOUBT_NO_OLD_BUILD] = "no_old_build",
+                                               [DOUBT_UNCHECKED] = "unchecked"};
     static const char *const stages[STAGES] = {[STAGE_REPEAT] = "repeat",
                                                [STAGE_VISIT] = "visit",
                                                [STAGE_CLOCK] = "clock",
@@ -100,6 +104,11 @@ static void json_result(struct json_writer *j, const struct verify_result *r)
 
     json_count(j, "before", c->runs, c->failed, c->survived);
     json_count(j, "now", r->runs, r->failed, r->survives);
+    jw_put_uint(j, "passes", r->passes);
+    jw_put_uint(j, "unchecked", r->unchecked);
+    jw_put_text(j, "unchecked_reason", r->why_unchecked);
+    const bool is_cured = r->verdict != VERIFY_ERROR && r->own == VERIFY_CURED;
+    jw_put_known(j, "remaining_percent", is_cured ? verify_remaining_percent(r) : 0);
     jw_put_uint(j, "reached", r->reached);
     jw_put_uint(j, "nearby", r->nearby);
     jw_put_uint(j, "searched", r->searched);

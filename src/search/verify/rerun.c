@@ -8,6 +8,7 @@
 #include "explore/again.h"
 #include "explore/recurrence.h"
 #include "explore/search_plan.h"
+#include "runner/ending.h"
 #include "triage/known.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -38,6 +39,9 @@ static bool pool_open(struct reruns *r, struct drd_error *e)
     if (r->pool)
         return true;
     r->pooled = r->setting;
+    r->pooled.question.fingerprint = r->subject->failure.fingerprint;
+    if (r->test)
+        r->pooled.question.test = *r->subject->test ? r->subject->test : r->subject->select;
     if (r->origin) {
         const bool needs_probes = r->origin->result.needs_probes || case_failure_is_of_raft(&r->subject->failure);
         r->pooled.checks = needs_probes ? 0 : CONCLUSION_PROBED_IF_FAILED;
@@ -139,7 +143,7 @@ struct case_failure rerun_failure(const struct verify_case *c, const struct tria
     if (renamed)
         return *renamed;
 
-    const bool is_failure = triage_kinds[f.kind].failure || case_is_same(c, &f);
+    const bool is_failure = run_outcome_of(f.kind) == RUN_FAILED || case_is_same(c, &f);
     return is_failure ? f : (struct case_failure){.kind = TRIAGE_HEALTHY};
 }
 
@@ -170,6 +174,26 @@ static bool faults_came(const struct plan *p, uint64_t length)
     return true;
 }
 
+/* Only the test's runner knows the skips that ctest finds by a pattern, and those of Go if no replay is possible. It
+ * may repeat the command, which needs a sandbox if a run from elsewhere has chosen it. */
+static bool is_left_out(const struct reruns *r, const struct explore_outcome *o, const char *path)
+{
+    const bool is_assumed = o->result.completion == COMPLETION_ASSUMED && !o->result.exit_status && !o->is_ready;
+    if (!r->test || !is_assumed || r->setting.is_confined)
+        return false;
+    return runner_test_was_left_out(r->test, path, &(struct test_end){0});
+}
+
+/* NULL: the run has passed or failed. */
+static const char *why_unchecked(const struct reruns *r, const struct explore_outcome *o, const char *path)
+{
+    switch (explore_run_outcome(o)) {
+    case RUN_PASSED: return is_left_out(r, o, path) ? "the test was skipped or not found" : NULL;
+    case RUN_FAILED: return NULL;
+    default: return o->done && *o->result.note ? o->result.note : o->why;
+    }
+}
+
 static bool outcome_count(struct reruns *r, const struct variant *v, const struct explore_outcome *o, const char *path,
                           struct tally *t, struct drd_error *e)
 {
@@ -178,9 +202,10 @@ static bool outcome_count(struct reruns *r, const struct variant *v, const struc
         t->unplaced++;
         return true;
     }
-    if (!o->done || o->stopped || o->result.kind == TRIAGE_BROKEN) {
+    const char *why = why_unchecked(r, o, path);
+    if (why) {
         t->unjudged++;
-        text_copy(o->done ? o->result.note : o->why, t->why, sizeof t->why);
+        text_copy(why, t->why, sizeof t->why);
         const bool is_hopeless = !r->is_old && !r->has_judged && t->unjudged >= HOPELESS;
         return !is_hopeless || error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", t->why);
     }
@@ -222,8 +247,13 @@ static enum again_next variant_ended(void *context, size_t job, const struct exp
                                      struct drd_error *e)
 {
     struct batch *b = context;
+    if (*b->reruns->options->stop) /* Ctrl-C reaches the runs too. */
+        return AGAIN_ENOUGH;
     b->ended++;
-    if (!outcome_count(b->reruns, &b->variant[job], o, path, b->tally, e))
+    const bool is_good = outcome_count(b->reruns, &b->variant[job], o, path, b->tally, e);
+    if (b->reruns->count)
+        b->reruns->count(b->reruns->context, b->tally);
+    if (!is_good)
         return AGAIN_ERROR;
     if (b->end == RERUN_UNTIL_SAME && b->tally->same)
         return AGAIN_FOUND;

@@ -21,15 +21,20 @@ struct rerun {
     const char *path;
 };
 
+struct runner_test;
+struct tally;
+
 struct reruns {
     const struct verify_case *subject;
     const struct shrink_origin *origin; /* the failed run; NULL for a saved case */
     bool is_old;                        /* It is no error if no run can be judged. */
+    const struct runner_test *test;     /* of the new build; NULL for the old one */
     const struct verify_options *options;
     struct explore_setting setting;
     const char *stage; /* for the progress bar */
     /* Sees each judged run while its file exists. May be NULL. */
     bool (*see)(void *context, const struct rerun *run, struct drd_error *e);
+    void (*count)(void *context, const struct tally *t); /* is called after each run; may be NULL */
     void *context;
 
     unsigned made; /* runs so far */

@@ -8,6 +8,9 @@
 #define RUNS_PER_FAILURE_MOST 8
 #define FAILURES_BEHIND_MOST 1
 
+/* Further passes can outweigh an unchecked run, but each such extension is another chance to be wrong. */
+#define UNCHECKED_MOST 3
+
 static const double level[SERIES_KINDS] = {[SERIES_PLAIN] = 0.005, [SERIES_SEED] = 0.0025, [SERIES_SCHEDULE] = 0.0025};
 
 /* New seeds are the better test, since they do not depend on the random numbers that the build draws. But a delay or a
@@ -38,18 +41,30 @@ unsigned stopping_old_runs(const struct stopping *s)
     return MIN(MAX(STOPPING_FAILURES - s->old.failed, s->old.runs / 4), most - s->old.runs);
 }
 
+bool stopping_has_enough_passes(unsigned passes, unsigned unchecked)
+{
+    if (!unchecked)
+        return passes >= STOPPING_PASSES_LEAST;
+    const double accepted = rate_upper_bound((struct rate){STOPPING_PASSES_LEAST, 0});
+    return rate_upper_bound((struct rate){passes + unchecked, unchecked}) <= accepted;
+}
+
 static bool is_significant(const struct stopping *s, unsigned passes)
 {
-    return rates_p_value((struct rates){s->old, {passes, 0}}) <= level[s->attempt.series];
+    const struct rates rates = {s->old, {passes + s->unchecked, s->unchecked}};
+    return rates_p_value(rates) <= level[s->attempt.series] && stopping_has_enough_passes(passes, s->unchecked);
 }
 
 bool stopping_shows_cure(const struct stopping *s)
 {
-    return s->old.failed >= STOPPING_FAILURES && s->passes >= STOPPING_PASSES_LEAST && is_significant(s, s->passes);
+    return s->old.failed >= STOPPING_FAILURES && is_significant(s, s->passes);
 }
 
 struct stopping_step stopping_next(const struct stopping *s)
 {
+    if (s->unchecked > UNCHECKED_MOST && !stopping_shows_cure(s))
+        return (struct stopping_step){STOPPING_UNCHECKED, 0};
+
     /* The new build stays ahead, since one failure of it makes the old build's runs needless. */
     const unsigned old_runs = stopping_old_runs(s);
     if (old_runs && s->passes < s->old.runs + old_runs)

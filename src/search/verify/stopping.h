@@ -5,6 +5,8 @@
  * are made. If the old build fails too seldom, another series of runs begins under other conditions. Each series is
  * another chance to be wrong, so the levels of their tests add up to 1%.
  *
+ * The unchecked runs of the new build may be exactly those that would fail, so the test counts them as failures.
+ *
  * All counts here leave out the failure's own seed, which was chosen because it failed. */
 #ifndef DRD_VERIFY_STOPPING_H
 #define DRD_VERIFY_STOPPING_H
@@ -14,7 +16,8 @@
 #include "util/rates.h"
 
 #define STOPPING_FAILURES 5
-#define STOPPING_PASSES_LEAST 5
+#define STOPPING_PASSES_LEAST 21 /* A test that still fails one run in five passes so many in less than 1% of cases.   \
+                                  */
 
 enum series {
     SERIES_PLAIN,    /* the run's plan without delays, with new seeds and times of day */
@@ -37,10 +40,11 @@ struct stopping {
     struct attempt attempt;
     unsigned old_most; /* runs of a patient attempt */
     struct rate old;
-    unsigned passes; /* of the new build, which has not failed */
+    unsigned passes;    /* of the new build, which has not failed */
+    unsigned unchecked; /* of the new build */
 };
 
-enum stopping_action { STOPPING_RUN_NEW, STOPPING_RUN_OLD, STOPPING_CURED, STOPPING_GIVE_UP };
+enum stopping_action { STOPPING_RUN_NEW, STOPPING_RUN_OLD, STOPPING_CURED, STOPPING_GIVE_UP, STOPPING_UNCHECKED };
 
 struct stopping_step {
     enum stopping_action action;
@@ -52,5 +56,7 @@ struct stopping_step stopping_next(const struct stopping *s);
 unsigned stopping_old_runs(const struct stopping *s);
 /* Whether the passes show a cure, however the runs were stopped. */
 bool stopping_shows_cure(const struct stopping *s);
+/* Whether the passes say as much, in spite of the unchecked runs, as STOPPING_PASSES_LEAST say alone. */
+bool stopping_has_enough_passes(unsigned passes, unsigned unchecked);
 
 #endif

@@ -40,6 +40,7 @@ enum verify_doubt {
     DOUBT_RARE,         /* the old build failed too seldom */
     DOUBT_NO_OLD_BUILD, /* the old build could not be run again */
     DOUBT_OTHER,        /* most runs ended in another failure first */
+    DOUBT_UNCHECKED,    /* the unchecked runs may hide the failure */
     DOUBTS
 };
 
@@ -81,10 +82,12 @@ struct verify_result {
     enum verify_doubt doubt;
     enum verify_stage stage;
     unsigned runs, failed;
-    unsigned passes;  /* runs with new seeds that got past the failure's check */
-    unsigned reached; /* runs in which all delays, faults and overrides happened */
-    unsigned others;  /* runs with a failure that the old build had too; they are not in `failed` */
-    unsigned nearby;  /* further runs with the delay at other visits, other times of day, or new seeds */
+    unsigned passes;         /* runs with new seeds that got past the failure's check */
+    unsigned unchecked;      /* further runs of the new build, which neither passed nor failed */
+    char why_unchecked[400]; /* the last of them */
+    unsigned reached;        /* runs in which all delays, faults and overrides happened */
+    unsigned others;         /* runs with a failure that the old build had too; they are not in `failed` */
+    unsigned nearby;         /* further runs with the delay at other visits, other times of day, or new seeds */
     unsigned searched;
     struct place_move *move; /* of each delayed line */
     size_t moves;
@@ -110,6 +113,11 @@ extern const char *const verify_verdict_ids[VERIFY_VERDICTS];
 size_t verify_count(const struct verify_result *r, size_t count, enum verify_verdict verdict);
 int verify_exit(const struct verify_result *r, size_t count);
 const char *verify_title(const struct verify_result *r);
+/* The highest failure rate that may remain after a cure, rounded up. */
+unsigned verify_remaining_percent(const struct verify_result *r);
+#define VERIFY_COUNTS 128
+void verify_counts(const struct verify_result *r, char out[VERIFY_COUNTS]); /* of both builds, so far */
+void verify_print_interrupted(const struct verify_result *r, FILE *out);
 void verify_print(const struct verify_result *r, bool color, FILE *out); /* up to the verdict */
 void verify_print_rest(const struct verify_result *r, FILE *out);
 void verify_print_sum(const struct verify_result *r, size_t count, FILE *out);

@@ -39,8 +39,9 @@ struct session {
     struct cmd_context *context;
     struct verify_options options;
     struct progress bar;
-    char *const *command; /* NULL: that of each case */
-    struct words input;   /* a run, or saved cases */
+    char status[2 * VERIFY_COUNTS]; /* the bar's text */
+    char *const *command;           /* NULL: that of each case */
+    struct words input;             /* a run, or saved cases */
     bool is_run, is_many;
     struct verify_result *result;
     size_t results;
@@ -50,7 +51,11 @@ struct session {
 static void progress_show(void *context, const char *stage, uint64_t done, uint64_t total)
 {
     struct session *s = context;
-    s->bar.what = stage;
+    const struct verify_result *r = &s->result[s->results - 1];
+    char counts[VERIFY_COUNTS];
+    verify_counts(r, counts);
+    snprintf(s->status, sizeof s->status, "%s (%s)", stage, counts);
+    s->bar.what = s->status;
     s->bar.has_lines = true;
     progress_step(&s->bar, done, total);
 }
@@ -273,6 +278,8 @@ static bool cases_run(struct session *s, struct drd_error *e)
         progress_finish(&s->bar);
         if (!is_made)
             r->verdict = VERIFY_ERROR;
+        if (!is_made && *s->options.stop)
+            verify_print_interrupted(r, s->context->json ? stderr : stdout);
         if (!is_made && (!s->is_many || *s->options.stop)) {
             *e = r->error;
             return false;

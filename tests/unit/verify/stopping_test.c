@@ -40,7 +40,7 @@ static struct answer verify(struct failure *f, bool is_cure, uint64_t *random)
     const struct attempt *attempt;
     unsigned passes[SERIES_KINDS] = {0}; /* An attempt that continues a series repeats its seeds. */
     for (unsigned index = 0; (attempt = stopping_attempt(index, f->is_provoked)) != NULL; index++) {
-        struct stopping s = {*attempt, OLD_MOST, f->stored[attempt->series], passes[attempt->series]};
+        struct stopping s = {*attempt, OLD_MOST, f->stored[attempt->series], passes[attempt->series], 0};
         for (struct stopping_step step; (step = stopping_next(&s)).action != STOPPING_GIVE_UP;) {
             assert_int_equal(step.action == STOPPING_CURED, stopping_shows_cure(&s));
             a.is_cured = step.action == STOPPING_CURED;
@@ -129,9 +129,9 @@ static void cures_check(unsigned percent, unsigned percent_least, unsigned runs_
 static void a_cure_is_accepted_within_few_runs(void **state)
 {
     (void)state;
-    cures_check(100, 100, 10);
-    cures_check(50, 100, 27);
-    cures_check(30, 100, 50);
+    cures_check(100, 100, 26);
+    cures_check(50, 100, 34);
+    cures_check(30, 100, 53);
     cures_check(10, 100, 200);
     cures_check(3, 95, 580);
 }
@@ -148,6 +148,30 @@ static void a_change_that_cures_nothing_seldom_needs_the_old_build(void **state)
     assert_in_range(needed, 0, 50);
 }
 
+static void a_test_that_always_failed_needs_21_passes(void **state)
+{
+    struct stopping s = {.old_most = OLD_MOST, .old = {5, 5}, .passes = 20};
+    (void)state;
+    assert_false(stopping_shows_cure(&s));
+    s.passes++;
+    assert_true(stopping_shows_cure(&s));
+    assert_int_equal((int)(1000 * rate_upper_bound((struct rate){21, 0})), 132); /* 1 - 0.05^(1/21) */
+    assert_int_equal((int)(1000 * rate_upper_bound((struct rate){0, 0})), 1000);
+}
+
+static void unchecked_runs_count_against_a_cure(void **state)
+{
+    struct stopping s = {.old_most = OLD_MOST, .old = {5, 5}, .passes = 21, .unchecked = 1};
+    (void)state;
+    assert_int_equal(stopping_next(&s).action, STOPPING_RUN_NEW);
+    s.passes += stopping_next(&s).runs;
+    assert_int_equal(s.passes, 33);
+    assert_int_equal(stopping_next(&s).action, STOPPING_CURED);
+
+    s = (struct stopping){.old_most = OLD_MOST, .old = {100, 5}, .passes = 190, .unchecked = 10};
+    assert_int_equal(stopping_next(&s).action, STOPPING_UNCHECKED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -155,6 +179,8 @@ int main(void)
         cmocka_unit_test(that_holds_if_the_rates_of_the_series_differ),
         cmocka_unit_test(a_cure_is_accepted_within_few_runs),
         cmocka_unit_test(a_change_that_cures_nothing_seldom_needs_the_old_build),
+        cmocka_unit_test(a_test_that_always_failed_needs_21_passes),
+        cmocka_unit_test(unchecked_runs_count_against_a_cure),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
