@@ -102,6 +102,18 @@ static bool entry_fits(struct step *s, const struct raft_variant *v, const struc
     return s->fact->kind != RAFT_FACT_RECEIVED && ((own && own->variant == v) || is_pending(s->node, v));
 }
 
+/* A received entry is the one that its sender showed with these bytes, whatever the receiver holds at that index. */
+static struct raft_variant *entry_as_sent(struct step *s, struct raft_variant *first, const struct raft_entry *e)
+{
+    if (s->fact->kind != RAFT_FACT_RECEIVED || !s->node->is_sampled || !e->digest)
+        return NULL;
+    for (struct raft_variant *v = first; v; v = v->next) {
+        if (v->term == e->term && raft_variant_shows(v, e->digest, s->fact->protocol))
+            return v;
+    }
+    return NULL;
+}
+
 static void twins_mark(struct raft_cluster *c, struct raft_variant *added)
 {
     for (struct raft_variant *v = raft_cluster_entries(c, added->index); v != added; v = v->next) {
@@ -117,6 +129,9 @@ struct raft_variant *entry_find(struct step *s, uint64_t index, const struct raf
     struct raft_variant **place = pages_make(&s->cluster->entries, index);
     if (!*place)
         entry_revive(s->cluster, index);
+    struct raft_variant *sent = entry_as_sent(s, *place, entry);
+    if (sent)
+        return sent;
     size_t count = 0;
     const struct raft_slot *own = raft_node_slot(s->node, index);
     if (own && entry_fits(s, own->variant, entry)) {
@@ -280,6 +295,7 @@ void log_put(struct step *s, struct raft_variant *v, enum raft_how how, bool exa
     if (slot->earlier || witness_as_good(&w, &slot->witness))
         slot->witness = w;
     slot->earlier = false;
+    slot->is_sampled |= s->fact->is_sampled && exact;
     if (s->fact->durable || s->fact->loaded)
         slot_synced(s, slot);
     if (v->index > n->last)

@@ -546,6 +546,7 @@ int raft_model_step(struct raft_model *m, const struct raft_fact *fact)
         guessed_message_see(&s);
         return (int)(n - m->node);
     }
+    entry_rematch(&s);
     rules_before(&s);
     if (fact->again)
         step_again(&s);

@@ -57,6 +57,7 @@ struct raft_slot {
     struct raft_witness committed; /* of this node; how is RAFT_HOW_NONE while it is not */
     struct raft_witness synced;    /* that it reached stable storage; how is RAFT_HOW_NONE while that is not seen */
     bool durable;
+    bool is_sampled;               /* The node's state has shown the entry's content. */
     bool earlier;                  /* from an earlier incarnation, not confirmed since */
 };
 
@@ -283,6 +284,8 @@ size_t raft_model_revisit(const struct raft_model *m, struct raft_keep keep[RAFT
 struct raft_slot *raft_node_slot(struct raft_node *n, uint64_t index);
 /* Whether the node was seen to hold the entry now. Otherwise that is inferred. */
 bool raft_slot_is_seen(const struct raft_node *n, const struct raft_slot *slot);
+/* Whether the entry's leader has sent it, but has not yet shown it in its state. */
+bool raft_entry_awaits_sample(const struct raft_model *m, const struct raft_variant *v);
 /* The index of an inferred entry that the node lacks, if the latest fact is a refusal that shows this. Otherwise 0. */
 uint64_t raft_node_denied(const struct raft_model *m, const struct raft_node *n);
 /* First of the entries seen at an index, NULL if none. It stays until the end of the step. */

@@ -46,6 +46,9 @@ void log_snapshot(struct step *s, uint64_t index, uint64_t term, enum raft_how h
 void log_commit(struct step *s, uint64_t commit, enum raft_how how, uint64_t term);
 void log_commit_slot(struct step *s, struct raft_slot *slot, enum raft_how how, uint64_t term);
 
+/* rematch.c: runs before the rules see a sampled entry. */
+void entry_rematch(struct step *s);
+
 /* settle.c: what nobody is about to speak of any more. */
 
 /* Settle what is old, if much has come since that was done last. Between steps: variants are freed. */

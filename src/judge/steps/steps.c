@@ -53,6 +53,7 @@ struct arrival {
     struct step_state before;
     unsigned changes;
     bool reads_messages;
+    const struct raft_model *model;
 };
 
 static struct open_step *open_find(const struct steps *s, uint64_t number)
@@ -279,7 +280,11 @@ static void entry_update(struct raft_step *step, const struct arrival *a)
     if (!v || (step->entry.index == v->index && (*step->entry.text || step->entry.term != v->term)))
         return;
     step->entry = (struct raft_entry){v->index, v->term, v->digest, .type = v->type};
-    memcpy(step->entry.text, v->text, sizeof step->entry.text);
+    const bool may_be_foreign = !slot->is_sampled && v->shown.node != v->led.node;
+    if (!may_be_foreign || !raft_entry_awaits_sample(a->model, v))
+        memcpy(step->entry.text, v->text, sizeof step->entry.text);
+    else
+        step->entry.digest = 0;
 }
 
 static void changes_add(struct raft_step *step, const struct arrival *a)
@@ -387,7 +392,13 @@ static void fact_see(void *context, const struct raft_observation *seen)
         *n = (struct stepper){.incarnation = model_node->incarnation};
 
     const struct step_at at = {f->process, f->part, f->thread, f->sequence, f->time, seen->model->facts};
-    struct arrival a = {f, seen->node, model_node, at, n->life.state, .reads_messages = seen->model->messages != 0};
+    struct arrival a = {f,
+                        seen->node,
+                        model_node,
+                        at,
+                        n->life.state,
+                        .reads_messages = seen->model->messages != 0,
+                        .model = seen->model};
     uint64_t number = f->kind == RAFT_FACT_SENT ? answer_pair(s, &a) : 0;
     a.changes = step_life_update(&n->life, model_node, f);
     if (!number)

@@ -284,7 +284,8 @@ static void check_append(struct step *s, const struct journal *j)
     for (; v; v = v->next) {
         if (same_entry(v, e, s->fact->protocol) && v->offered)
             return;
-        if (v->offered && v->term == e->term)
+        const bool is_content_open = s->fact->is_sampled && raft_entry_awaits_sample(s->model, v);
+        if (v->offered && v->term == e->term && !is_content_open)
             other = v;
     }
     uint64_t belongs = belongs_to(s, e, false);

@@ -197,8 +197,10 @@ static struct raft_break *late_broken(struct step *of, const struct late *late, 
 static void own_entry_broken(struct step *of, const struct raft_variant *own, const struct step *leader)
 {
     struct raft_break *b = break_add(of, RAFT_T11, RAFT_SPOILS_LOG, own->term, own->index, OWN_ENTRY_KEY);
-    break_text(b, "other", "{} appended an entry of its own at index {} in term {}, which {} leads",
-               say_subject(of->node->name), say_index(own->index), say_term(own->term), say_node(leader->node->name));
+    const bool may_be_received = raft_node_slot(leader->node, own->index)->variant->led.order < own->shown.order;
+    break_text(b, "other", "{} appended {} at index {} in term {}, which {} leads", say_subject(of->node->name),
+               say_text(may_be_received ? "a different entry" : "an entry of its own"), say_index(own->index),
+               say_term(own->term), say_node(leader->node->name));
     if (!b)
         return;
     const struct raft_witness leaders = step_witness(leader, RAFT_HOW_STATED, true);
@@ -263,8 +265,6 @@ static void check_append(struct step *s, struct each *all)
     if (!is_stated_append(s->fact) || (s->node->book.exchanges && !is_own))
         return;
     const struct late *late = remember_late(s, all);
-    if (s->node->book.exchanges && !late)
-        return;
     for (size_t i = s->cluster->first_node; i < s->cluster->end_node; i++) {
         struct raft_node *leader = &m->node[i];
         bool led = leader != s->node && leader->cluster == s->node->cluster && leader->leading == e->term && e->term;
@@ -276,6 +276,8 @@ static void check_append(struct step *s, struct each *all)
             late_broken(s, late, leader->name);
             return;
         }
+        if (s->node->book.exchanges && other->variant->offered) /* rules/log.c compares it with that message. */
+            return;
         struct raft_break *b = break_add(s, RAFT_T11, RAFT_SPOILS_LOG, e->term, e->index, "");
         break_text(b, "other", "{} appended a different entry at index {} than {}, leader of term {}, has there",
                    say_subject(s->node->name), say_index(e->index), say_node(leader->name), say_term(e->term));
