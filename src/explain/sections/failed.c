@@ -123,10 +123,17 @@ static void site_say(struct doc *d, const struct account *a, const struct accoun
         doc_append(d, " (%s:%u)", text_base_name(frame->file), frame->line);
 }
 
+/* A restart loop keeps only the lines of its latest starts. */
+static const struct store_process *quoted_process(const struct account *a, const struct account_ending *end)
+{
+    const struct incident *ended = incidents_end_of(a->incidents, end->process);
+    return end->group && ended && ended->is_supervised ? end->group->last->process : end->process;
+}
+
 static void ending_say(struct doc *d, const struct account *a, const struct conclusion_run *run,
                        const struct account_ending *end)
 {
-    const struct store_process *p = end->process;
+    const struct store_process *p = quoted_process(a, end);
     const struct last_line *last = NULL;
     const bool is_read_to_end = end->group || p->end <= a->incidents->end;
     const size_t most = end->group && end->group != a->exits->item ? LAST_LINES / 2 : LAST_LINES;

@@ -24,6 +24,7 @@
 #include "cause/cause.h"
 #include "failure/node_list.h"
 #include "fingerprint/waited.h"
+#include "incident/incident.h"
 #include "simulate/simulate.h"
 #include "stall/stall.h"
 #include "util/alloc.h"
@@ -444,6 +445,29 @@ static bool all_processes_wait(struct store *s)
     return !strcmp(end, simulate_end_names[SIMULATE_WAITS]);
 }
 
+/* Earlier releases took a node in a restart loop for a running one, and so gave the stall another class. */
+static void running_loop_alias_add(struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct incidents *all = conclusion_incidents(c, run);
+    struct incidents seen = *all;
+    seen.item = xcalloc(all->count + 1, sizeof *seen.item);
+    seen.count = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        if (!all->item[i].is_supervised)
+            seen.item[seen.count++] = all->item[i];
+    }
+
+    struct conclusion former = *c;
+    former.incidents = &seen;
+    struct stalls *stalls = seen.count < all->count ? stalls_find(&former, run, false) : NULL;
+    if (stalls_failure(stalls)) {
+        name_stall(&former, run, stalls_failure(stalls));
+        fingerprint_alias_add(c, &former.verdict.fingerprint);
+    }
+    stalls_free(stalls);
+    free(seen.item);
+}
+
 void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run)
 {
     char phrase[PHRASE_MAX];
@@ -453,6 +477,7 @@ void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run)
         fingerprint_raft(&c->verdict, &c->verdict.fingerprint);
     fingerprint_alias_add(c, &c->verdict.fingerprint);
     if (!*c->world_end) {
+        running_loop_alias_add(c, run);
         name_stall(c, run, stalls_failure(c->verdict.stalls));
         return;
     }

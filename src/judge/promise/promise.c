@@ -94,11 +94,13 @@ void promise_fingerprint(const struct promise *p, struct verdict_fingerprint *ou
 #define RECOVERS "recovers" /* a promise of a service */
 
 /* The last error with which a node ended by itself. NULL: there is none. */
-static const struct incident *fatal_error_find(const struct incidents *all)
+static const struct incident *fatal_error_find(const struct incidents *all, bool is_supervised)
 {
     const struct incident *found = NULL;
     for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_END, NULL));) {
         const bool has_failed = i->status > 0 && (WIFEXITED(i->status) || trace_is_crash(i->status));
+        if (i->is_supervised != is_supervised)
+            continue;
         if (has_failed && !i->signal && !store_process_is_helper(i->process))
             found = incidents_last_error(all, i->process) ?: found;
     }
@@ -107,14 +109,21 @@ static const struct incident *fatal_error_find(const struct incidents *all)
 
 static void outage_rename(struct conclusion *c, const struct conclusion_run *run)
 {
-    const struct incident *error = fatal_error_find(conclusion_incidents(c, run));
+    const struct incidents *all = conclusion_incidents(c, run);
+    const struct incident *of_node = fatal_error_find(all, false);
+    const struct incident *error = of_node ?: fatal_error_find(all, true);
     if (!error)
         return;
     char phrase[PHRASE_MAX];
     char text[sizeof c->verdict.fingerprint.text];
     phrase_make(run->process, run->processes, error->text, phrase, sizeof phrase);
     snprintf(text, sizeof text, "promise; exit; %s", phrase);
-    fingerprint_make(text, PROMISE_CLASS, &c->verdict.fingerprint);
+    struct verdict_fingerprint named;
+    fingerprint_make(text, PROMISE_CLASS, &named);
+    if (of_node)
+        c->verdict.fingerprint = named;
+    else /* Earlier releases missed the exits in a restart loop. */
+        fingerprint_refine(c, &named);
 }
 
 void promise_rename(struct conclusion *c, const struct conclusion_run *run)

@@ -18,8 +18,11 @@ struct reach {
 static bool is_running(const struct stall_inquiry *q, size_t node)
 {
     const uint64_t middle = stall_window_middle(stall_evidence_window(q));
-    return q->model->node[node].cluster == q->evidence->cluster &&
-           stall_evidence_node(q->evidence, (int)node)->is_seen && stall_node_process(q->model, (int)node, middle);
+    if (q->model->node[node].cluster != q->evidence->cluster || !stall_evidence_node(q->evidence, (int)node)->is_seen)
+        return false;
+    const struct raft_process *p = stall_node_process(q->model, (int)node, middle);
+    const struct incident *trouble = p ? incidents_trouble(q->incidents, p->name, middle) : NULL;
+    return p && !(trouble && trouble->is_supervised);
 }
 
 /* False if the messages are encrypted, or if the nodes only have marks. */

@@ -287,6 +287,45 @@ static void exit_add(const struct collector *c, struct incidents *all, const str
     x->stop_signal = fails_in_shutdown(state) ? state->stop.number : 0;
 }
 
+/* Whether another process of the node served at the end of `p`, which may have been a worker or a client. */
+static bool leaves_server(const struct collector *c, const struct store_process *p)
+{
+    for (const struct store_process *q = c->process; q < c->process + c->processes; q++) {
+        const struct process_state *other = collector_state(c, q);
+        if (q == p || other->life != collector_state(c, p)->life || !other->listens)
+            continue;
+        if (q->start <= p->end && (other->status == -1 || q->end > p->end))
+            return true;
+    }
+    return false;
+}
+
+static uint64_t next_server_start(const struct collector *c, const struct store_process *p)
+{
+    for (const struct store_process *q = p + 1; q < c->process + c->processes; q++) {
+        const bool is_server = collector_state(c, q)->listens || program_key(q) == program_key(p);
+        if (is_server && q->start >= p->end && text_is(q->node, p->node))
+            return q->start;
+    }
+    return INCIDENT_NEVER;
+}
+
+/* A node in a restart loop is down until its server starts again, although the loop's shell runs. */
+static void supervised_end_add(struct collector *c, const struct store_process *p)
+{
+    const struct store_process *script = collector_state(c, p)->life->main;
+    const bool ends_script = collector_state(c, script)->has_exited && script->end < p->end + WRAPPER_DELAY;
+    if (ends_script || leaves_server(c, p))
+        return;
+
+    const struct flow_at last = {.process = p->number, .sequence = p->events - 1, .time = p->end};
+    struct incident *i = records_add(c, INCIDENT_END, p, &last);
+    i->is_supervised = true;
+    i->status = collector_state(c, p)->status;
+    i->shape = (uint64_t)i->status;
+    i->until = next_server_start(c, p);
+}
+
 static int by_end(const void *left, const void *right)
 {
     const struct store_process *a = ((const struct node_exit *)left)->process;
@@ -307,8 +346,11 @@ void exits_finish(struct collector *c, struct incidents *all)
         map_put(&listeners, map_text_key(p->node), state);
     }
     for (const struct store_process *p = c->process; p < c->process + c->processes; p++) {
-        if (has_failed(c, p, all->end) && collector_state(c, p)->life->main != p && is_supervised(c, &listeners, p))
-            exit_add(c, all, p, true);
+        if (!has_failed(c, p, all->end) || collector_state(c, p)->life->main == p || !is_supervised(c, &listeners, p))
+            continue;
+        exit_add(c, all, p, true);
+        if (map_get(&listeners, program_key(p)))
+            supervised_end_add(c, p);
     }
     for (const struct life *life = c->life; life < c->life + c->lives; life++) {
         const struct store_process *p = life->main;

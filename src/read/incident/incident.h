@@ -112,6 +112,7 @@ struct incident {
     enum incident_target target;
     int status; /* INCIDENT_END: as waitpid(2) gives it, -1 if unknown */
     int signal;
+    bool is_supervised;    /* INCIDENT_END: only the server has ended, and the script that started it goes on */
     bool was_told_to_stop; /* INCIDENT_END: it received SIGTERM, SIGINT or SIGQUIT, perhaps from an unrecorded sender */
     int call, error;
     enum fault_kind fault;

@@ -160,10 +160,11 @@ static bool is_same_life(const struct store_process *a, const struct store_proce
 
 const struct incident *incidents_end_of(const struct incidents *all, const struct store_process *p)
 {
-    const struct incident *i = NULL;
-    while ((i = incidents_next(all, i, INCIDENT_END, NULL)) && !is_same_life(i->process, p))
-        continue;
-    return i;
+    for (const struct incident *i = NULL; (i = incidents_next(all, i, INCIDENT_END, NULL));) {
+        if (i->is_supervised ? i->process == p : is_same_life(i->process, p))
+            return i;
+    }
+    return NULL;
 }
 
 /* A fatal line is the reason, and later fatal lines are its consequences. Among other lines the last one counts,

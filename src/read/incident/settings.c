@@ -245,7 +245,17 @@ static void keys_number(struct process_settings *all)
     map_fini(&seen);
 }
 
-/* The process that has the server's settings: the one that listens, or the one that it was forked from. */
+static bool runs_program_that_listened(const struct collector *c, const struct store_process *p)
+{
+    for (const struct store_process *q = c->process; p->exe && q < c->process + c->processes; q++) {
+        if (collector_state(c, q)->listens && q->exe && text_is(q->exe, p->exe))
+            return true;
+    }
+    return false;
+}
+
+/* The process that has the server's settings: the one that listens, or the one that it was forked from. A script's
+ * server may exit before it listens. */
 static const struct store_process *configured_process(const struct collector *c, const struct life *life)
 {
     const struct store_process *p = life->main;
@@ -253,6 +263,12 @@ static const struct store_process *configured_process(const struct collector *c,
         const struct process_state *state = collector_state(c, q);
         if (state->life == life && state->listens && (!collector_state(c, p)->listens || q->events > p->events))
             p = q;
+    }
+    for (const struct store_process *q = life->main; !life->listens && q < c->process + c->processes; q++) {
+        if (collector_state(c, q)->life == life && runs_program_that_listened(c, q)) {
+            p = q;
+            break;
+        }
     }
     while (p && p->forked)
         p = collector_process(c, p->parent);

@@ -37,7 +37,8 @@ static void last_fold(struct last_lines *all)
     struct last_line *last = &all->line[all->count - 1];
     if (all->count < 2 || last[-1].shape != last->shape)
         return;
-    last->omitted += last[-1].omitted + 1;
+    if (last[-1].at.process == last->at.process) /* Each start in a restart loop has its own lines. */
+        last->omitted += last[-1].omitted + 1;
     free(last[-1].raw);
     last[-1] = *last;
     all->count--;
