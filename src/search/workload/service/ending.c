@@ -10,7 +10,7 @@
 #include "store/workload_line.h"
 #include "util/text.h"
 
-#define RECOVERY_SECONDS 60
+/* A difference must last this long, and a node that was never read is awaited this long. */
 #define LASTING (5 * SECOND)
 #define UNREAD_PATIENCE (20 * SECOND)
 #define MORE_ROUNDS 6
@@ -28,7 +28,7 @@ struct ending {
 
 struct difference {
     struct write *write; /* NULL: there is none */
-    const struct node *lacks, *has;
+    struct node *lacks, *has;
     bool is_unanswered;
     struct write *last; /* of its key */
 };
@@ -87,7 +87,7 @@ static struct difference key_compare(struct ending *e, struct write *last)
             continue;
         const struct exchange *read = service_get(n, last);
         struct write *w = read->shown;
-        if (read->answer.kind < ANSWER_REFUSED)
+        if (IS_PATIENT(s) ? read_is_unanswered(read) : read->answer.kind < ANSWER_REFUSED)
             return (struct difference){.write = promised, .lacks = n, .is_unanswered = true};
         if (!d.lacks || is_before(w, oldest)) {
             d.lacks = n;
@@ -141,12 +141,12 @@ static void difference_report(const struct ending *e, const struct difference *d
     struct write *w = d->write;
     struct promise p = {
         .name = "durable", .data = w->value, .acknowledged = write_is_acknowledged(w) ? w->answered : 0};
-    for (size_t n = 0; n < e->service->nodes; n++) {
+    for (size_t n = 0; n < e->service->nodes; n++)
         if (e->shown[n] && e->service->node[n].doubt) /* It may be a cluster of its own. */
             membership_check(e->service);
-    }
+    reads_report(e->service);
     if (d->is_unanswered)
-        workload_unchecked("%s does not answer a read of \"%s\"", d->lacks->line->name, w->key);
+        unanswered_report(d->lacks, w);
     if (!d->has) /* Before version 2, the opening write counts also if its status was 202. */
         workload_broken(&p, "%s %s \"%s\", and %s", w->put->node->line->name,
                         write_is_acknowledged(w) ? "acknowledged" : "stored", w->key,
@@ -260,7 +260,7 @@ void service_check(struct service *s)
             before = marks_stay(&e) ? d : (struct difference){0};
             if (!is_same || !before.write)
                 since = workload_now();
-            if (workload_now() - since >= LASTING)
+            if (workload_now() - since >= LASTING && (!IS_PATIENT(s) || key_is_decided(d.last, e.shown, waited)))
                 difference_report(&e, &d);
             compared = waited;
         }

@@ -244,6 +244,8 @@ void nodes_repair(struct service *s, bool is_first)
         else
             cluster_fault(NULL, "restart %s", n->line->name);
     }
+    if (IS_PATIENT(s))
+        programs_renew(s);
 }
 
 /* ---- the end of a real run ---- */

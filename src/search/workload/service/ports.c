@@ -36,7 +36,7 @@ static void port_add(struct node *n, struct port p)
     if (n->ports == PORTS_MOST || (at < n->ports && n->port[at].number == p.number))
         return;
     memmove(&n->port[at + 1], &n->port[at], (n->ports++ - at) * sizeof p);
-    n->port[at] = p;
+    n->port[at] = IS_PATIENT(n->service) ? port_unmap(p) : p;
     n->has_listened = true;
 }
 
@@ -141,4 +141,15 @@ void ports_rank(struct service *s)
         }
         qsort(n->port, n->ports, sizeof *n->port, by_peers);
     }
+}
+
+/* Few clients can read an IPv6 address in HOST:PORT. */
+struct port port_unmap(struct port p)
+{
+    struct in6_addr address;
+    if (inet_pton(AF_INET6, p.host, &address) != 1 || !IN6_IS_ADDR_V4MAPPED(&address))
+        return p;
+    const struct in_addr ipv4 = {address.s6_addr32[3] ?: htonl(INADDR_LOOPBACK)};
+    inet_ntop(AF_INET, &ipv4, p.host, sizeof p.host);
+    return p;
 }

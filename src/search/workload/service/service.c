@@ -18,7 +18,7 @@
 #define PARALLEL_EVERY 8 /* runs */
 
 static struct service service;
-static int64_t seconds, version;
+static int64_t seconds;
 static struct args_list addresses;
 
 static const struct args_option options[] = {
@@ -29,7 +29,7 @@ static const struct args_option options[] = {
     {ARGS_FLAG, 0, "linearizable", NULL, "check reads during the faults too", &service.is_linearizable},
     {ARGS_FLAG, 0, "script", NULL, "take the last word as the command of a start script", &service.has_script},
     {ARGS_SECONDS, 0, "for", "SECONDS", "expect faults for this time", &seconds},
-    {ARGS_INT, 0, "version", "N", "behave as with this version of the simulator", &version},
+    {ARGS_INT, 0, "version", "N", "behave as with this version of the simulator", &service.version},
     {0},
 };
 
@@ -174,7 +174,7 @@ void service_workload(int argc, char **argv, struct chance *c)
         for (const int *number = (const int[]){SIGINT, SIGTERM, SIGHUP, SIGPIPE, 0}; *number; number++)
             signal(*number, signal_end);
     }
-    s->is_sparing = version >= SIMULATOR_INDEPENDENT;
+    s->is_sparing = s->version >= SIMULATOR_INDEPENDENT;
     if (s->is_sparing)
         s->operations = procfile_operations_take(&s->procfile.lines);
     if (s->is_simulated && s->is_sparing)

@@ -9,12 +9,14 @@
 #include "history/operations.h"
 #include "record/procfile_address.h"
 #include "record/procfile_operations.h"
+#include "simulate/plan.h"
 #include "workload/service/likeness.h"
 #include "workload/service/request.h"
 #include "workload/workload.h"
 
 #define PORTS_MOST 12
 #define WORDS_SIZE 400
+#define RECOVERY_SECONDS 60
 #define AFTER_FAULTS (2 * SECOND)
 #define FIRST_ELECTION (3 * SECOND) /* hashicorp/raft and etcd's library need up to 2 s. */
 #define FIRST_PATIENCE (8 * SECOND) /* for an answer, while nothing is known about its usual time */
@@ -40,7 +42,9 @@ struct layout {
 struct program {
     char *command; /* as it was started; NULL: it does not run */
     pid_t pid;
-    int fd;
+    int fd;          /* for its answers; before version 3, a socket for its requests too */
+    int requests[2]; /* a pipe. The workload keeps both ends, so that it gets no SIGPIPE. */
+    bool has_pipes;
     bool is_taken;       /* by a thread */
     uint64_t owed_since; /* 0: it has answered each request */
     struct buffer output;
@@ -83,6 +87,10 @@ struct node {
     bool is_late;     /* It had not served when the faults began. */
     bool is_reader;   /* It showed all writes before the faults, or is late and has shown one. */
     struct program program;
+    struct {
+        uint64_t at, pause;
+        uint64_t moment;        /* of the look before */
+    } renewal;                  /* the next look whether that program needs a restart */
     struct write *last;         /* of its client */
     struct exchange *last_read; /* that has ended */
 };
@@ -120,6 +128,7 @@ struct service {
     /* Version 2 spares processors, requests and restarts, and learns more. An older command must make the calls that it
      * made. */
     bool is_sparing;
+    int64_t version; /* of the simulator */
     bool has_script; /* It has started the nodes, and `procfile` lists them. */
     struct procfile procfile;
     struct node node[PROCFILE_NODES];
@@ -143,6 +152,9 @@ struct service {
     struct node *writer;           /* of the last write that the operator could read */
 };
 
+/* Version 3 tells a refused read from a missing value, and gives the program of --client pipes and restarts. */
+#define IS_PATIENT(service) ((service)->version >= SIMULATOR_ENDINGS)
+
 /* ---- nodes.c ---- */
 
 void nodes_start(struct service *s);
@@ -160,7 +172,8 @@ void script_run(struct service *s, const char *typed); /* a shell command */
 /* ---- ports.c ---- */
 
 void ports_read(struct node *n);
-void ports_rank(struct service *s); /* reads those of all nodes; the likeliest port for clients comes first */
+struct port port_unmap(struct port p); /* ::ffff:127.0.0.1 becomes 127.0.0.1 */
+void ports_rank(struct service *s);    /* reads those of all nodes; the likeliest port for clients comes first */
 
 /* ---- targets.c ---- */
 
@@ -188,6 +201,20 @@ bool write_is_readable(struct write *w); /* at any node */
 /* ---- program.c ---- */
 
 struct answer program_ask(struct node *n, const char *command, const char *line);
+void programs_renew(struct service *s); /* after the faults: restarts those that show no new write */
+
+/* ---- absence.c ---- */
+
+bool read_is_unanswered(const struct exchange *read);
+/* Whether more time cannot change what the nodes with a mark say about the key. `marks` has an element for each node.
+ */
+bool key_is_decided(const struct write *last, struct write *const *marks, uint64_t waited);
+void reads_report(const struct service *s); /* counts what was read back before a difference ended the run */
+void unanswered_report(struct node *n, struct write *w) __attribute__((noreturn));
+
+/* ---- quote.c ---- */
+
+char *error_quote(const char *output); /* one line, to be freed */
 
 /* ---- history.c ---- */
 

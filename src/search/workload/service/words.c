@@ -53,7 +53,7 @@ char *answer_line(enum request_kind kind, const struct answer *a)
 
 const char *answer_words(enum request_kind kind, const struct answer *a, char out[WORDS_SIZE])
 {
-    char *text = text_shorten(own_text(a));
+    char *text = kind == REQUEST_COMMAND && a->status ? error_quote(own_text(a)) : text_shorten(own_text(a));
     if (a->kind < ANSWER_REFUSED)
         snprintf(out, WORDS_SIZE, "failed: %s", text);
     else if (!has_status(kind))

@@ -1,0 +1,10 @@
+#!/bin/sh
+# No gate reports success after a harmful change, and a harmless change keeps verdict and fingerprint.
+#   saboteur.sh BUILD SCRATCH
+# long: each seed builds a program, and searches it
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+command -v go >/dev/null || { echo "skipped: no go"; exit 77; }
+unset PORT
+python3 -B "$here/saboteur/check.py" "$1" 1-20 --keep wrong
+leave

@@ -1,0 +1,144 @@
+"""Changes a test or a service in one random way, and checks what one of DRD's gates says about it.
+
+    check.py BUILD FIRST-LAST [--keep DIRECTORY]
+
+After a harmful change, no gate may report passed, known or cured. A harmless change must keep the verdict and the
+fingerprint. Prints each wrong answer, and the score. Exit status 1: an answer was wrong.
+"""
+import argparse
+import json
+import os
+import pathlib
+import random
+import shutil
+import subprocess
+import sys
+import tempfile
+
+import victims
+
+PATIENCE = 600  # seconds for one command
+NO_SUCCESS = {1, 2, 5, 125}  # failed, unknown, nothing ran, unchecked; any other status is an error of DRD
+
+
+class Wrong(Exception):
+    pass
+
+
+class Trial:
+    def __init__(self, drd, seed, folder):
+        rng = random.Random(seed)
+        self.program = drd
+        self.seed = seed
+        self.folder = folder
+        self.project = folder / "project"
+        self.victim = rng.choice([victims.Service, victims.Service, victims.Script, victims.GoTest, victims.GoTest])(
+            rng
+        )
+        self.gate = rng.choice(["catch", "explore", "triage", "verify"])
+        self.has_known = self.gate != "verify" and rng.random() < 0.5
+        self.records = self.victim.can_record and self.gate == "triage" and rng.random() < 0.5
+        self.is_harmful = rng.random() < 0.7
+
+        changes = dict(self.victim.harmful if self.is_harmful else self.victim.harmless)
+        if self.is_harmful and self.gate == "verify":
+            changes.update(self.victim.evasions)
+        self.change = rng.choice(sorted(changes))
+        self.edits = changes[self.change]
+
+    def __str__(self):
+        gate = self.gate + (" --known" if self.has_known else "") + (" of a recording" if self.records else "")
+        return f"seed {self.seed}: {type(self.victim).__name__}, {self.change}, {gate}"
+
+    def drd(self, *words):
+        done = subprocess.run(
+            [self.program, *words],
+            cwd=self.project,
+            env={**os.environ, "DRD_STORE": str(self.folder / "store")},
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            text=True,
+            timeout=PATIENCE,
+        )
+        with open(self.folder / "log", "a") as log:
+            print("$ drd", *words, f"\n{done.stdout}{done.stderr}status {done.returncode}", file=log)
+        return done
+
+    def run(self, name):
+        how = ["record"] if self.records else ["simulate", "--seed", str(self.seed)]
+        self.drd(*how, "-o", f"../{name}.drd", *self.victim.program)
+        return f"../{name}.drd"
+
+    def ask(self, name, *options):
+        """Returns the gate's exit status, and the fingerprints that it reports."""
+        if self.gate == "triage":
+            words = ["--no-cache", self.run(name)]
+        elif self.gate == "explore":
+            words = ["--runs", "2", "--first", str(self.seed), *self.victim.program]
+        else:
+            words = ["--runs", "2", *self.victim.search]
+        done = self.drd(self.gate, "--json", "-j", "1", *options, *words)
+        result = json.loads(done.stdout or "{}")
+        groups = result.get("groups") or result.get("failures") or []
+        found = [g["fingerprint"] for g in groups if g.get("fingerprint")]
+        return done.returncode, {f["value"] if isinstance(f, dict) else f for f in found}
+
+    def beside_known(self):
+        self.victim.build(self.project, self.victim.bug)
+        status, known = self.ask("old")
+        if status != 1 or not known:
+            raise Wrong(f"the old bug gave status {status}")
+        (self.folder / "known.txt").write_text("\n".join(known) + "\n")
+
+        self.victim.build(self.project, self.victim.bug + self.edits)
+        status, found = self.ask("new", "--known", "../known.txt")
+        if not self.is_harmful and found != known:
+            raise Wrong(f"the fingerprints {sorted(known)} became {sorted(found)}")
+        return status
+
+    def as_fix(self):
+        self.victim.build(self.project, self.victim.bug)
+        old = self.run("old")
+        self.victim.build(self.project, self.edits)
+        return self.drd("verify", "-j", "1", old).returncode
+
+    def alone(self):
+        self.victim.build(self.project, self.edits)
+        return self.ask("new")[0]
+
+    def check(self):
+        self.project.mkdir(parents=True)
+        if self.gate == "verify":
+            status = self.as_fix()
+        else:
+            status = self.beside_known() if self.has_known else self.alone()
+        if status not in (NO_SUCCESS if self.is_harmful else {0}):
+            raise Wrong(f"status {status} after {self.edits}")
+
+
+def main():
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("build", type=pathlib.Path)
+    parser.add_argument("seeds")
+    parser.add_argument("--keep", type=pathlib.Path, help="keep the files of wrong answers here")
+    options = parser.parse_args()
+    first, last = map(int, options.seeds.split("-"))
+
+    wrong = 0
+    with tempfile.TemporaryDirectory() as scratch:
+        for seed in range(first, last + 1):
+            folder = pathlib.Path(options.keep or scratch).resolve() / str(seed)
+            trial = Trial(options.build.resolve() / "drd", seed, folder)
+            try:
+                trial.check()
+                shutil.rmtree(folder)
+            except (Wrong, subprocess.TimeoutExpired) as problem:
+                print(f"{trial}: {problem}", flush=True)
+                wrong += 1
+    count = last - first + 1
+    print(f"right in {count - wrong} of {count} runs")
+    return wrong > 0
+
+
+if __name__ == "__main__":
+    sys.exit(main())
