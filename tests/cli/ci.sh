@@ -99,6 +99,11 @@ export report command
 passes '' 'A=1 go test -run "X|Y" $UNSET 2>&1 | tee log' '<--><env><A=1><go><test><-run><X|Y>'
 passes report.json "$(printf 'go test \\\n  $(echo a | tr a b) >report.json\n ')" '<--failed><report.json><--><go><test><b>'
 passes '' "$(printf '# the suite\ngo test 2>/dev/null ./a >>log "#b" # all\n\n# done')" '<--><go><test><./a><#b>'
+passes '' 'go test -json ./... | tee log | tparse' '<--><go><test><-json><./...>'
+passes '' './check.sh |& tee log' '<--><./check.sh>'
+for pipeline in 'go list ./... | xargs go test' 'go test -list . | xargs -n 1 ./one.sh' 'echo y | make test | tee log' 'cat list | sh'; do
+    passes '' "$pipeline" "<--><bash><-o><pipefail><-ec><$pipeline>"
+done
 passes '' 'cd c && make test' '<--><bash><-ec><cd c && make test>'
 passes "$(printf '*/target/reports\nreport.json')" '' '<--failed><a b/target/reports><--failed><report.json>'
 passes 'c/**/reports' '' '<--failed><./c/d/target/reports>'

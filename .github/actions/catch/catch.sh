@@ -67,6 +67,8 @@ if command=$(printf '%s\n' "$INPUT_COMMAND" | awk -f "$GITHUB_ACTION_PATH/comman
     eval "set -- $command"
     set -u
     case ${1-} in *=*) set -- env "$@" ;; esac
+elif [ $? = 3 ] && command -v bash >/dev/null; then
+    set -- bash -o pipefail -ec "$INPUT_COMMAND" # The last command must not hide a failed test.
 else
     set -- "$(command -v bash >/dev/null && echo bash || echo sh)" -ec "$INPUT_COMMAND"
 fi

@@ -1,6 +1,19 @@
 # Reads the text of a `run` step, and prints its one command without comments, redirections and the pipe that follows.
 # Exit status 1: the text needs a shell, because it has several commands or reads a file.
+# Exit status 3: the text is a pipeline whose tests may run after its first command, as in `go list | xargs go test`.
 { text = text $0 "\n" }
+
+# These are the runners of docs/drd-catch.md. DRD runs any other command whole, so a shell around it loses nothing.
+function names_runner(words) {
+    return (" " words " ") ~ /[ \/](go( -C [^ ]+)? test|cargo( [-+][^ ]+)* (test|nextest)|gotestsum|ctest|pytest|mvnw?|gradlew?|make)[ @]/
+}
+
+# Whether the rest of the pipeline only stores or formats the output of the tests.
+function is_filtered() {
+    if (!has_filter)
+        return 1
+    return names_runner(command) && !names_runner(rest) && (rest " ") !~ /[ \/]xargs /
+}
 
 function word_end() {
     if (word == "")
@@ -9,6 +22,10 @@ function word_end() {
         exit 1
     if (!is_target && !is_piped)
         command = command (command == "" ? "" : " ") word
+    if (!is_target && is_piped)
+        rest = rest " " word
+    if (awaits_filter && word != "tee")
+        has_filter = 1
     word = ""
     is_target = awaits_filter = 0
 }
@@ -56,5 +73,7 @@ END {
         }
     }
     word_end()
+    if (!is_filtered())
+        exit 3
     print command
 }
