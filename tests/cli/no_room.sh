@@ -36,4 +36,18 @@ done
 expect 1 "$drd" simulate -o failed.drd -- sh -c 'echo error: wrong; exit 1'
 expect 125 env DRD_STORE="$scratch/small" "$drd" shrink failed.drd
 grep -q '^drd: cannot repeat the run: .*no space left' err || wrong "shrink does not name the disk"
+
+# drd explain keeps stacks in the run if it can. With these sizes, SQLite's journal fits, but perhaps not the new pages.
+printf '%s\n' '#include <stdio.h>' 'int main(void) { return fputs("error: wrong\n", stderr) >= 0; }' >fails.c
+cc -g -o fails fails.c
+expect 1 "$drd" simulate -o fails.drd -- ./fails
+mkdir tight
+for free in 0 8 12 16 20; do
+    mount -t tmpfs -o size=$(($(wc -c <fails.drd) / 1024 + free))k none tight
+    cp fails.drd tight
+    expect 1 "$drd" explain --exit-code tight/fails.drd
+    grep -q 'fails.c:2' out || wrong "with $free KiB free, explain has no place"
+    expect 0 "$drd" fsck tight/fails.drd
+    umount tight
+done
 exit $failed

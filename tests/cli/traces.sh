@@ -37,6 +37,7 @@ while read -r name _; do
         }
         [ ! -s err ] || wrong "explain $option $name says something on stderr"
     done
+    cmp -s "$root/traces/$name.drd" "traces/$name.drd" || wrong "explain has changed $name.drd, which git would show"
     grep -q "\"class\":\"$name\"" "$root/traces/$name.json" || wrong "$name is explained without its class"
     expect 0 "$drd" fsck "traces/$name.drd"
 done <"$root/tests/tools/traces.list"

@@ -393,8 +393,14 @@ bool store_begin(struct store *s, struct drd_error *e)
 
 bool store_commit(struct store *s, struct drd_error *e)
 {
+    if (!s->held_since)
+        return store_execute(s, "COMMIT", e);
+
+    /* A reader has written only what it can find out again, so it does not fail for lack of room. */
     s->held_since = 0;
-    return store_execute(s, "COMMIT", e);
+    if (!store_execute(s, "COMMIT", NULL))
+        store_execute(s, "ROLLBACK", NULL);
+    return true;
 }
 
 bool store_hold(struct store *s)

@@ -112,7 +112,8 @@ void first_answer_conclude(struct conclusion *c, const struct conclusion_run *ru
                           at ? at->order : 0, c->kind);
     const bool has_subject = c->model->nodes || v->checked || v->promise;
     const bool may_ask = has_subject && store_has(run->store, STORE_STREAMS);
-    if (!answer_load(a, v, run->store, key) && may_ask && answer_find(a, w, c))
+    const bool is_new = !answer_load(a, v, run->store, key) && may_ask && answer_find(a, w, c);
+    if (is_new && (w->graphs || a->answer.rows)) /* A note that needed no replay is no reason to change the run. */
         answer_store(a, run->store, key);
     free(key);
     if (a->answer.rows || a->answer.notes) {
