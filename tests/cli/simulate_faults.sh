@@ -84,6 +84,22 @@ expect 0 "$drd" log new.drd --kind enter
 grep -q -E 'enter (write|fdatasync)' out || wrong "the stalled call has no enter"
 expect 0 "$drd" replay new.drd
 
+# A slow call that meets several stalls waits for all of them, and writes its bytes once.
+{
+    printf 'simulator 2\nat 0.05 disk a slow 200\nend 2\n'
+    printf 'at %s disk a stall\nat %s disk a slow 200\n' 0.15 0.3 0.4 0.6 0.7 1
+} >plan
+for way in conv=fsync conv=fdatasync 'oflag=dsync,append conv=notrunc'; do
+    world 1 "export DRD_NODE=a; sleep 0.1; dd if=/dev/zero of=f count=1 $way status=none && [ \$(wc -c <f) = 512 ] && $struck clock"
+    holds "$way after three stalls" 'NR == 1 { ok = $1 >= 1200 }'
+    expect 0 "$drd" replay new.drd
+done
+
+# A program starts on a stalled disk as on any other. The loader adds a library to it, from a file in memory.
+printf 'simulator 3\nat 0.05 disk a stall\nend 1\n' >plan
+world 1 "export DRD_NODE=a; sleep 0.1; LD_DEBUG=files jq -n 1"
+grep -q 'file=drd/functions.*generating' err || wrong "a stall has dropped a write of the loader"
+
 # With `syncs all`, a slow disk delays writes that sync. An older plan keeps its run.
 for setting in 'syncs all' ''; do
     printf 'at 0.05 disk a slow 100\nend 1\n%s\n' "$setting" >plan

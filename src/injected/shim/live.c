@@ -175,7 +175,8 @@ static HOT long simulator_ask(struct call *call)
         stream_stamp(0);
         live_enter(call);
     }
-    result = simulated_call(call);
+    while (result == MAIL_STALLED) /* The disk may stall again before a sync is done. */
+        result = simulated_call(call);
     stream_stamp(0);
     return result;
 }

@@ -56,6 +56,12 @@ static bool needs_disk(struct machine *m, struct task *t)
     } /* clang-format on */
 }
 
+/* During dynamic linking, the loader writes files in memory for ld.so (loader/functions.c). It does not ask twice. */
+static bool is_of_loader(struct machine *m, const struct task *t)
+{
+    return m->version >= SIMULATOR_ENDINGS && t->nr == SYS_pwrite64 && !task_mail(m, t)->stream;
+}
+
 /* The calls that sync without being an fsync(2). */
 static bool syncs_too(struct task *t)
 {
@@ -102,7 +108,7 @@ long disk_wait(struct machine *m, struct task *t)
 {
     if (m->follow || m->settled || t->nr < 0)
         return 0;
-    if (m->node[t->process->node].disk.stalls && needs_disk(m, t))
+    if (m->node[t->process->node].disk.stalls && needs_disk(m, t) && !is_of_loader(m, t))
         return stall_answer(m, t);
 
     if (t->is_stalled) {
