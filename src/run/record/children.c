@@ -79,10 +79,11 @@ bool child_start(struct child *c, const struct child_setting *setting, unsigned 
     if (!environment)
         return error_set(e, DRD_EXIT_CANNOT, "out of memory");
     bool ok = !c->name || make_outputs(c, setting, index, descriptor, e);
+    const bool is_supervisor = !c->name && setting->is_supervisor;
     const struct launch launch = {
         .path = c->path, .argv = c->argv, .environment = environment, .mask = setting->mask, .output = descriptor[0],
-        .loader_beside = reason ? NULL : setting->shim, .error = descriptor[1], .own_group = c->name != NULL, .directory = setting->directory,
-        .spool = spool, .ignored = setting->ignored,
+        .loader_beside = reason ? NULL : setting->shim, .error = descriptor[1], .directory = setting->directory,
+        .spool = spool, .ignored = setting->ignored, .own_group = c->name || is_supervisor, .ends_with_caller = is_supervisor,
     };
     c->pid = ok ? launch_start(&launch, e) : -1;
     for (int i = 0; i < 2; i++)

@@ -41,6 +41,7 @@ struct child_setting {
     char *const *environment; /* of what is started, NULL: the recorder's own */
     const uint64_t *ignored;  /* as in struct launch */
     size_t name_width; /* of the longest node name */
+    bool is_supervisor; /* as in struct recorder_options */
 };
 
 bool child_start(struct child *c, const struct child_setting *setting, unsigned index, struct drd_error *e);

@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/prctl.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
@@ -104,12 +105,6 @@ static long ask(long nr, long a, long b, long c, long d)
 enum spool_reason launch_refuses(const char *path)
 {
     return program_refuses(ask, AT_FDCWD, path);
-}
-
-const char *launch_unrecordable(const char *path)
-{
-    enum spool_reason reason = launch_refuses(path);
-    return reason ? missing_why(reason) : NULL;
 }
 
 /* ---- the environment ---- */
@@ -284,6 +279,11 @@ __attribute__((noinline, noreturn)) static void child_run(const struct launch *l
         setpgid(0, 0);
         dup2(l->directory, MAILBOX_SPOOL_FD);
     }
+
+    /* The signal stays set across execve, and the program's children do not inherit it. */
+    if (l->ends_with_caller)
+        prctl(PR_SET_PDEATHSIG, SIGTERM);
+
     redirect(l->output, 1);
     redirect(l->error, 2);
     sigprocmask(SIG_SETMASK, &l->mask, NULL);
@@ -368,4 +368,10 @@ char **launch_words(const char *command)
     free(copy);
     free(out);
     return NULL;
+}
+
+const char *launch_unrecordable(const char *path)
+{
+    enum spool_reason reason = launch_refuses(path);
+    return reason ? missing_why(reason) : NULL;
 }

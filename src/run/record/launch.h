@@ -34,6 +34,7 @@ struct launch {
     const char *spool;       /* for the loader */
     int directory;           /* to be inherited as MAILBOX_SPOOL_FD, -1: none */
     bool own_group;          /* a process group of its own, and no standard input: a node */
+    bool ends_with_caller;   /* It gets SIGTERM when the calling thread ends. */
 };
 
 /* Returns the pid, -1 on failure (126). */

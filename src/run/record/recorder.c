@@ -768,8 +768,8 @@ static void on_signal(uv_poll_t *handle, int status, int events)
             kill_all(r);
         return;
     }
-    bool terminal = info.ssi_code == SI_KERNEL; /* then the command has had it too */
-    if (r->command && !terminal)
+    bool terminal = info.ssi_code == SI_KERNEL; /* then all of our process group has had it too */
+    if (r->command && (!terminal || r->options->is_supervisor))
         child_signal(r->command, r->signal);
     signal_nodes(r, SIGTERM);
 }
@@ -883,7 +883,7 @@ static bool check_recordable(struct recorder *r, struct drd_error *e)
 static bool start_children(struct recorder *r, struct drd_error *e)
 {
     struct child_setting setting = {&r->loop,     r->shim, &r->spool, r->control_path, r->old_mask, r->directory, r->options->environment,
-                                    r->options->ignored, 0};
+                                    r->options->ignored, 0, r->options->is_supervisor};
     for (size_t i = 0; i < r->options->nodes.count; i++)
         if (strlen(r->options->nodes.item[i].name) > setting.name_width)
             setting.name_width = strlen(r->options->nodes.item[i].name);

@@ -44,6 +44,9 @@ struct recorder_options {
     uint64_t timeout;          /* ms; 0: none */
     const struct recorder_world *world; /* NULL: this machine */
     char *const *command;      /* NULL: only the nodes */
+    /* The command runs until a signal tells it to stop its nodes. It gets that signal even if the recorder, or the recorder's
+     * process group, is killed. */
+    bool is_supervisor;
     const char *program;       /* the file to start for that command; NULL: its first word */
     char *const *environment;  /* of what is started; NULL: the caller's own */
     const uint64_t *ignored;   /* as in struct launch */

@@ -86,7 +86,7 @@ static bool read_options(struct cmd_context *c, struct recorder_options *o, stru
         .carries = true,
         .only = wanted, .keep_failures_only = !strcmp(keep, "failure"), .max_size = max_size, .strict = strict,
         .masked = masked.item, .maskeds = masked.count, .keeps_secrets = no_mask,
-        .command = c->argc ? c->argv : NULL, .warn = cmd_warn_text,
+        .command = c->argc ? c->argv : NULL, .is_supervisor = service_command() != NULL, .warn = cmd_warn_text,
     };
     if (timeout < 0 || timeout / 1000 > INT_MAX)
         return error_set(&c->error, DRD_EXIT_USAGE, "--timeout expects a number of seconds");
