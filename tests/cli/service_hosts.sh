@@ -1,10 +1,11 @@
 #!/bin/sh
-# Each node of a Procfile is a host.
+# Each node of a Procfile is a host, unless the Procfile works only on one machine.
 #   service_hosts.sh BUILD SCRATCH
+# long: it simulates twenty services
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/.drd"
-unset PORT HOSTNAME
+unset PORT HOSTNAME DRD_HOSTS
 cc -o host "$here/service/host.c"
 cc -I"$here/../../include" -o store "$here/service/store.c"
 put='PUT /KEY/VALUE' get='GET /KEY'
@@ -62,6 +63,50 @@ ask <<'END'
 127.0.0.2 7002 b 127.0.0.1
 b 7001 none
 END
+
+# A host has only its own address. Version 2 let it bind any.
+printf '%s\n' 'a: ./host serve a 7000' 'b: ./host bind a 7001; ./host bind b 7001; ./host serve b 7000' >Procfile
+expect 0 "$drd" simulate Procfile
+has '^a: Cannot assign requested address'
+has '^b: bound'
+printf 'simulator 2\nend 9\n' >plan
+expect 124 "$drd" simulate --plan plan Procfile
+has '^a: bound'
+
+# These Procfiles work only if their nodes share one host. join.sh fails unless the node at that port answers.
+cat >join.sh <<'END'
+sleep 0.1
+for kind in tcp udp; do
+    [ "$(./host $kind "${2:-$(uname -n)}" "$1")" != none ] || exit 1
+done
+echo joined
+END
+joins_on_one_host() {
+    printf '%s\n' "$@" >Procfile
+    expect 0 "$drd" simulate Procfile
+    has '^joined'
+    has '^drd: the nodes share one host'
+}
+joins_on_one_host 'a: ./host serve :: 6060 & ./host serve :: 7001' 'b: ./host serve :: 6060 & sh join.sh 7001 & ./host serve :: 7002'
+joins_on_one_host 'a: ./host serve 127.0.0.1 7001' 'b: sh join.sh 7001 $HOSTNAME & ./host serve 127.0.0.1 7002'
+joins_on_one_host '1: ./host serve $(uname -n) 7001' '2: sh join.sh 7001 & ./host serve $(uname -n) 7002'
+first_free='./host serve 127.0.0.1 7001 || ./host serve 127.0.0.1 7002'
+joins_on_one_host "a: $first_free" "b: sh join.sh 7002 127.0.0.1 & $first_free"
+joins_on_one_host 'a: ./host serve 0.0.0.0 7001' 'b: sh join.sh 7001 && ./host serve 0.0.0.0 7002'
+
+# The run keeps that choice, and the user may make it. A plan of version 2 has separate hosts.
+expect 0 "$drd" simulate --again @
+has '^joined'
+expect 0 env DRD_HOSTS=shared "$drd" simulate Procfile
+expect 125 env DRD_HOSTS=separate "$drd" simulate Procfile
+refuse 129 '*DRD_HOSTS: expected separate or shared*' env DRD_HOSTS=one "$drd" simulate Procfile
+echo 'simulator 2' >plan
+expect 125 env DRD_HOSTS=shared "$drd" simulate --plan plan Procfile
+
+# A node that asks for itself too early does not get the node that has the same port.
+printf '%s: ./host tcp $HOSTNAME 7000; ./host serve 0.0.0.0 7000\n' a b >Procfile
+expect 0 "$drd" simulate Procfile
+! grep 'share one host\|^a 1' out err || wrong "two nodes with one port share a host"
 
 # A client gets an IPv4 address for a listener on all addresses.
 echo 'a: ./host serve :: 7003' >Procfile

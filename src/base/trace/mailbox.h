@@ -38,7 +38,8 @@ enum mail_state {
     MAIL_ASKS = 3,     /* the simulator is to answer */
 };
 
-/* An answer that no call gives: the call is about to wait for a stalled disk. The thread records that, and asks again. */
+/* An answer that no call gives: the call is about to wait for a stalled disk. The thread records that, and asks again.
+ * One call may meet several stalls. */
 #define MAIL_STALLED (-4095)
 
 /* Beside system calls (numbers from 0 up) a thread asks: */
@@ -157,6 +158,7 @@ struct mailbox {
     uint32_t notes_java_locks; /* from `simulator 2` on: see JAVA_THROW_CALL */
     uint32_t paces_work;       /* from `simulator 2` on: shim/spin.c */
     uint32_t keeps_faults;     /* from `simulator 3` on: handler_reset in shim/signals.c */
+    uint32_t spares_workload;  /* from `simulator 3` on: holds_begin in shim/hold_choice.c */
 };
 _Static_assert(LEASE_WORDS >= MAILBOX_THREADS, "every thread may wait");
 

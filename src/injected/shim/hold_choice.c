@@ -81,6 +81,11 @@ static struct counter *counter_raise(struct counter *table, uint64_t key, uint64
 
 void holds_begin(void)
 {
+    /* A seed selects places by their lines or addresses, and all processes share one budget. So delays in DRD's own
+     * client would give another run with each build of DRD. */
+    if (simulated && simulated->spares_workload && text_equal(text_base_name(loader_program_path()), "drd_workload"))
+        return;
+
     char path[600];
     char *end = path + sizeof path;
     text_append(text_append(path, end, environment_kept(SPOOL_ENV_DIR)), end, SCHEDULE_FILE);

@@ -36,7 +36,8 @@ bool procfile_open(struct procfile *p, const char *path, void (*warn)(const char
 long procfile_port(const struct procfile *p, const struct recorder_node *line); /* its $PORT */
 /* Whether the text begins with a build tool that runs a program, or with `any` also with one that only compiles. */
 bool command_builds(const char *command, bool any);
-/* Sets the variables of the directory's .env. The last value of a name counts, also over that of the environment. */
-bool dotenv_export(const char *directory, struct drd_error *e);
+/* Sets the variables of the directory's .env. The last value of a name counts, also over that of the environment.
+ * `warn` hears of the variables that had another value. */
+bool dotenv_export(const char *directory, void (*warn)(const char *text), struct drd_error *e);
 
 #endif

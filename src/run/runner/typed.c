@@ -109,13 +109,13 @@ bool typed_is_service(char *const *command)
     return is_workload && command[1] && text_is(command[1], "service") && command[2];
 }
 
-bool typed_service_has_version(char *const *command)
+long typed_service_version(char *const *command)
 {
     for (; *command; command++) {
         if (text_starts(*command, TYPED_SERVICE_VERSION))
-            return true;
+            return strtol(*command + strlen(TYPED_SERVICE_VERSION), NULL, 10);
     }
-    return false;
+    return 0;
 }
 
 char *typed_service_text(char *const *command)

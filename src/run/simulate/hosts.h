@@ -1,12 +1,18 @@
 /* Each node of a Procfile is a host, with its own name, address and ports. A Procfile may also be written for one
  * machine, and nothing tells which kind it is. So the hosts share their loopback, except for each port that they could
- * not have shared on one machine. socket_route.c applies that. */
+ * not have shared on one machine. socket_route.c applies that. If that is not enough (host_trial.h), no node is a host.
+ */
 #ifndef DRD_SIMULATE_HOSTS_H
 #define DRD_SIMULATE_HOSTS_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+
+/* This variable of the command's environment counts from `simulator 3` on. */
+#define HOSTS_VARIABLE "DRD_HOSTS"
+#define HOSTS_SHARED "shared"
+#define HOSTS_SEPARATE "separate"
 
 struct machine;
 

@@ -154,6 +154,8 @@ struct machine_options {
     uint64_t time_limit; /* virtual ns, 0: none */
     bool ends_if_crawling;
     bool names_servers;  /* even without a model: servers.h */
+    bool shares_host;    /* HOSTS_SHARED */
+    struct host_trial *host_trial; /* as in struct simulate_options */
     uint64_t patience;   /* processor time, ns, that a thread may take without a system call; 0: SPIN_PATIENCE */
     const struct model *model; /* that faults are drawn from, NULL: none are */
     struct follow *follow; /* a recording to go on from, NULL: the world begins anew */

@@ -234,6 +234,13 @@ static int status(void *context)
     return s->machine && s->machine->root ? s->machine->root->status : 0;
 }
 
+static bool shares_host(const struct recorder_options *options, const struct plan *plan)
+{
+    char *const *environment = options->environment ? options->environment : environ;
+    return plan_version(plan) >= SIMULATOR_ENDINGS &&
+           text_is_any(HOSTS_VARIABLE "=" HOSTS_SHARED, (const char *const *)environment);
+}
+
 bool simulate_run(struct recorder_options *options, const struct simulate_options *simulate, struct recorder_result *result,
                   struct drd_error *e)
 {
@@ -241,6 +248,7 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
                            .options = {.seed = simulate->seed, .plan = simulate->plan, .model = simulate->model, .overlay = simulate->overlay,
                                        .time_limit = simulate->time_limit, .newest_file = simulate->newest_file,
                                        .patience = simulate->patience, .ends_if_crawling = simulate->ends_if_crawling, .follow = simulate->follow,
+                                       .shares_host = shares_host(options, simulate->plan), .host_trial = simulate->host_trial,
                                        .names_servers = simulate->names_servers, .ignored = options->ignored, .warn = options->warn}};
     const struct recorder_world world = {.context = &s, .begin = begin, .start = start, .run = run, .stop = stop, .starts = simulate->follow != NULL, .status = status};
     if (simulate->model && simulate->model->is_from_ready) /* The stored plan must repeat the run without the model. */
@@ -258,6 +266,9 @@ bool simulate_run(struct recorder_options *options, const struct simulate_option
     options->program = access(first, F_OK) ? NULL : first;
     options->world = &world;
     plan_holds_init(&options->holds, simulate->follow ? NULL : simulate->plan);
+    /* The workload's lines have moved since version 1. An installed workload had none, so its runs can be repeated. */
+    if (plan_version(simulate->plan) < SIMULATOR_INDEPENDENT)
+        options->holds.unlisted = simulate->own_workload;
     options->holds.find_sites = simulate->find_sites;
     if (plan_find(simulate->plan, PLAN_SETTINGS))
         options->holds.find_settings = simulate->find_settings;

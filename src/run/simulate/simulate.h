@@ -54,6 +54,8 @@ struct simulate_options {
     const char *overlay;       /* absolute; a regular file OVERLAY/PATH takes the place of PATH. NULL: none */
     uint64_t newest_file;      /* ns since 1970; real files that were made later do not exist. 0: all do */
     const char *visit_log;     /* as in struct schedule_options. The plan must have a step such as `loops timed`. */
+    struct host_trial *host_trial; /* NULL, or it is filled, and the run ends as soon as its workload is ready */
+    const char *own_workload;  /* the path of this installation's drd_workload; may be NULL */
     bool (*find_sites)(const char *program, struct inside_sites *out); /* for faults inside a process; may be NULL */
     bool (*find_settings)(const char *program, struct lowering *out); /* for `settings low`; may be NULL */
 };

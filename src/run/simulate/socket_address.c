@@ -78,7 +78,7 @@ long address_put(struct machine *m, struct task *t, int64_t to, int64_t length, 
 
 static long bind_ip(struct machine *m, const struct task *t, struct socket *s, struct sockaddr_storage *a)
 {
-    const long error = route_check_bind(s, a);
+    const long error = route_check_bind(m, s, a);
     if (error)
         return error;
     if (s->bound || s->state != SOCKET_NEW)

@@ -151,7 +151,7 @@ bool route_is_taken(const struct machine *m, const struct socket *s, const struc
 bool route_takes_all_ipv4(const struct socket *s);
 void route_note_listener(struct machine *m, const struct socket *s);
 bool route_needs_host(const struct machine *m, const struct socket *listener); /* Its address fits other hosts too. */
-long route_check_bind(const struct socket *s, const struct sockaddr_storage *a);
+long route_check_bind(const struct machine *m, const struct socket *s, const struct sockaddr_storage *a);
 /* Replaces a wildcard in `to`, and chooses the source address. */
 long route_choose(const struct machine *m, const struct socket *s, struct sockaddr_storage *from, struct sockaddr_storage *to);
 struct socket *route_find(const struct machine *m, const struct socket *sender, const struct sockaddr_storage *from, const struct sockaddr_storage *to);

@@ -6,6 +6,7 @@
 #include <netinet/in.h>
 #include <string.h>
 
+#include "simulate/host_trial.h"
 #include "simulate/interfaces.h"
 #include "util/alloc.h"
 
@@ -124,7 +125,12 @@ static bool are_on_two_hosts(const struct machine *m, const struct socket *a, co
 void route_note_listener(struct machine *m, const struct socket *s)
 {
     const uint16_t port = route_port(&s->requested);
-    if (!socket_is_ip(s) || !port || !hosts_have(m, s->node))
+    if (!socket_is_ip(s) || !port || !s->node)
+        return;
+    struct host_trial *trial = m->options.host_trial;
+    if (trial)
+        host_trial_note_port(trial, port);
+    if (!hosts_have(m, s->node))
         return;
     m->hosts.servers |= 1ULL << s->node;
     for (const struct socket *o = m->sockets; o; o = o->next) {
@@ -136,6 +142,8 @@ void route_note_listener(struct machine *m, const struct socket *s)
         if (overlap && !hosts_private_port(m, port))
             *ARRAY_ADD(m->hosts.port, m->hosts.ports) = (struct private_port){port, o->node};
     }
+    if (trial)
+        trial->has_equal_ports = m->hosts.have_equal_ports;
 }
 
 bool route_needs_host(const struct machine *m, const struct socket *listener)
@@ -220,12 +228,43 @@ static bool is_peer(const struct machine *m, const struct socket *s, const struc
     return is_stand_in ? route_port(&s->remote) == route_port(from) : route_equal(&s->remote, from);
 }
 
+static bool has_port_for(const struct socket *s, const struct socket *sender, const struct sockaddr_storage *to)
+{
+    return receives(s) && s->type == sender->type && route_port(&s->local) == route_port(to);
+}
+
+_Static_assert(HOST_TRIAL_NODES == MACHINE_NODES, "a trial has a place for each node");
+
+/* `found` gets what a node sends to `to`, and may be NULL. */
+static void trial_note(const struct machine *m, const struct socket *sender, const struct sockaddr_storage *to,
+                       const struct socket *found)
+{
+    struct host_trial *trial = m->options.host_trial;
+    const uint32_t addressed = node_at(m, host_of(to));
+    const bool names_peer = addressed && addressed != sender->node;
+    if (found && found->node) {
+        host_trial_note_message(trial, sender->node, found->node);
+        trial->has_named_peer |= names_peer;
+        trial->has_guess |= !is_reached(m, sender->node, found, to);
+    }
+    if (found || names_peer)
+        return;
+
+    for (const struct socket *s = m->sockets; s; s = s->next) {
+        if (!has_port_for(s, sender, to) || s->node == sender->node)
+            continue;
+        /* A client tries both addresses of localhost, and one refusal is normal. */
+        const bool has_same_family = is_ipv4(host_of(&s->local)) == is_ipv4(host_of(to));
+        trial->has_miss |= has_same_family || covers(s, &s->local, to);
+    }
+}
+
 struct socket *route_find(const struct machine *m, const struct socket *sender, const struct sockaddr_storage *from,
                           const struct sockaddr_storage *to)
 {
     struct socket *best = NULL;
     for (struct socket *s = m->sockets; s; s = s->next) {
-        if (!receives(s) || s->type != sender->type || route_port(&s->local) != route_port(to))
+        if (!has_port_for(s, sender, to))
             continue;
         if (!is_reached(m, sender->node, s, to) && !is_reached_on_one_machine(m, sender->node, s, to))
             continue;
@@ -234,15 +273,27 @@ struct socket *route_find(const struct machine *m, const struct socket *sender, 
         if (!best || precedence(s) > precedence(best))
             best = s;
     }
+    if (m->options.host_trial && sender->node)
+        trial_note(m, sender, to, best);
     return best;
 }
 
-long route_check_bind(const struct socket *s, const struct sockaddr_storage *a)
+static bool is_of_other_host(const struct machine *m, const struct socket *s, const struct sockaddr_storage *a)
+{
+    const uint32_t owner = node_at(m, host_of(a));
+    return owner && owner != s->node;
+}
+
+long route_check_bind(const struct machine *m, const struct socket *s, const struct sockaddr_storage *a)
 {
     const bool is_zeroed = s->family == AF_INET && a->ss_family == AF_UNSPEC; /* Linux accepts this old mistake. */
     if (a->ss_family != s->family && !is_zeroed)
         return s->family == AF_INET6 && a->ss_family == AF_INET ? -EINVAL : -EAFNOSUPPORT;
-    return is_ipv6_only(s) && is_ipv4(host_of(a)) ? -EINVAL : 0;
+    if (is_ipv6_only(s) && is_ipv4(host_of(a)))
+        return -EINVAL;
+
+    const bool binds_freely = option_value(s, IPPROTO_IP, IP_FREEBIND) || option_value(s, IPPROTO_IPV6, IPV6_FREEBIND);
+    return m->version >= SIMULATOR_ENDINGS && !binds_freely && is_of_other_host(m, s, a) ? -EADDRNOTAVAIL : 0;
 }
 
 long route_choose(const struct machine *m, const struct socket *s, struct sockaddr_storage *from,

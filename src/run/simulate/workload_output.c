@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "simulate/host_trial.h"
 #include "simulate/machine.h"
 #include "simulate/model_draw.h"
 #include "simulate/pipe.h"
@@ -88,6 +89,10 @@ static void line_apply(struct machine *m, struct task *t, const struct workload_
         w->ready_at = machine_now(m);
         if (!m->follow)
             model_ready(m);
+        if (m->options.host_trial) {
+            m->options.host_trial->is_ready = true;
+            m->cut_short = true;
+        }
     }
     if (m->follow || w->is_broken)
         return;

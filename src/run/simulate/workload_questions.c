@@ -1,6 +1,6 @@
 /* The questions that drd_workload asks at the socket of `drd fault`.
  *
- *   host NODE        makes the node a host; "ok ADDRESS"
+ *   host NODE        makes the node a host; "ok ADDRESS", or "no" if the nodes share one host
  *   listeners NODE   "ok", or "ok refused" if a connection of the node was refused, and then ",HOST PORT PEERS" for
  *                    each listener
  *   status NODE      "ok STATUS" with the wait status of its last process, or "no" while it runs
@@ -59,6 +59,14 @@ static void listeners_answer(const struct machine *m, uint32_t node, char *answe
     snprintf(answer + used, size - used, "\n");
 }
 
+static void host_answer(struct machine *m, const char *name, char *answer, size_t size)
+{
+    if (m->options.shares_host)
+        text_copy("no\n", answer, size);
+    else
+        snprintf(answer, size, "ok %s\n", hosts_address(m, hosts_add(m, name)));
+}
+
 static void status_answer(const struct machine *m, uint32_t node, char *answer, size_t size)
 {
     if (node && !fault_node_runs(m, node))
@@ -85,7 +93,7 @@ bool workload_question_serve(struct machine *m, const char *line, char *answer, 
     if (text_starts(line, LISTENERS))
         listeners_answer(m, fault_node_find(m, line + strlen(LISTENERS)), answer, size);
     else if (text_starts(line, HOST))
-        snprintf(answer, size, "ok %s\n", hosts_address(m, hosts_add(m, line + strlen(HOST))));
+        host_answer(m, line + strlen(HOST), answer, size);
     else if (text_starts(line, STATUS))
         status_answer(m, fault_node_find(m, line + strlen(STATUS)), answer, size);
     else if (text_starts(line, SERVER))

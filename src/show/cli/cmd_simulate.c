@@ -8,6 +8,7 @@
 #include "cli/cmd.h"
 #include "cli/keep_failure.h"
 #include "cli/plan_file.h"
+#include "cli/server_command.h"
 #include "cli/service_command.h"
 #include "cli/test_command.h"
 #include "explore/again.h"
@@ -249,7 +250,9 @@ static int run(struct cmd_context *c)
     o.environment = environment;
     s.newest_file = (uint64_t)newest_file;
     s.visit_log = visit_log;
-    char parent[PATH_MAX], replacements[PATH_MAX];
+    char parent[PATH_MAX], replacements[PATH_MAX], workload[PATH_MAX];
+    if (typed_is_service(c->argv) && server_part_find("drd_workload", workload, &(struct drd_error){0}))
+        s.own_workload = workload;
     if (ok && overlay && !(s.overlay = realpath(overlay, replacements)))
         ok = error_set_errno(&c->error, DRD_EXIT_FATAL, "cannot open %s", overlay);
     if (ok && (follow_run || like)) {

@@ -7,6 +7,7 @@
 #include "cli/plan_file.h"
 #include "cli/server_command.h"
 #include "cli/service_file.h"
+#include "cli/service_hosts.h"
 #include "explore/search.h"
 #include "jvm/option.h"
 #include "record/procfile_address.h"
@@ -182,15 +183,16 @@ static void runtimes_export(bool is_simulated)
 }
 
 /* The workload does not read .env itself, because only secrets of the environment are masked. */
-static bool environment_export(const char *procfile, bool is_simulated, struct drd_error *e)
+static bool environment_export(const char *procfile, bool is_simulated, size_t *lines, struct drd_error *e)
 {
     struct procfile p = {0};
     if (is_simulated && chosen.version >= SIMULATOR_INDEPENDENT)
         host_name_forget();
-    bool is_good = procfile_open(&p, procfile, cmd_warn_text, e) && dotenv_export(p.directory, e) &&
+    bool is_good = procfile_open(&p, procfile, cmd_warn_text, e) && dotenv_export(p.directory, cmd_warn_text, e) &&
                    procfile_addresses_read(&p, &chosen.addresses, (struct procfile_address[PROCFILE_NODES]){0}, e);
     if (is_good && is_simulated)
         is_good = lines_check(&p.lines, e) || error_wrap(e, "%s", procfile);
+    *lines = p.lines.count;
     node_list_fini(&p.lines);
     return is_good;
 }
@@ -198,8 +200,15 @@ static bool environment_export(const char *procfile, bool is_simulated, struct d
 /* A workload with a version chooses the processors of each run itself. */
 static void processors_export(const struct words *command)
 {
-    if (!typed_service_has_version(command->word))
+    if (!typed_service_version(command->word))
         setenv("GOMAXPROCS", "4", 0);
+}
+
+/* This tries the command, so the environment must be complete. A start script has no lines. */
+static bool hosts_export(const struct words *command, const char *directory, size_t lines, struct drd_error *e)
+{
+    const bool has_choice = lines && typed_service_version(command->word) >= SIMULATOR_ENDINGS;
+    return !has_choice || service_hosts_export(command->word, directory, lines, e);
 }
 
 bool service_command_prepare(struct cmd_context *c, const char *model, bool is_simulated)
@@ -209,7 +218,8 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
     char workload[PATH_MAX];
     if (!s->procfile || s->words.count) /* A search runs drd simulate in a fork, with the prepared words. */
         return true;
-    if (!s->is_script && !environment_export(s->procfile, is_simulated, e))
+    size_t lines = 0;
+    if (!s->is_script && !environment_export(s->procfile, is_simulated, &lines, e))
         return false;
     runtimes_export(is_simulated);
     if (!server_part_find("drd_workload", workload, e))
@@ -240,7 +250,7 @@ bool service_command_prepare(struct cmd_context *c, const char *model, bool is_s
     c->argv = s->words.word;
     c->argc = (int)s->words.count;
     secrets_note(c->argv);
-    return true;
+    return !is_simulated || hosts_export(&s->words, "", lines, e);
 }
 
 bool service_command_renew(struct words *command, const char *directory, struct drd_error *e)
@@ -256,10 +266,12 @@ bool service_command_renew(struct words *command, const char *directory, struct 
 
     const char *name = command->word[command->count - 1];
     char *procfile = *name != '/' && *directory ? xasprintf("%s/%s", directory, name) : xstrdup(name);
-    const bool is_good = words_have(command->word, TYPED_SERVICE_SCRIPT) || environment_export(procfile, true, e);
+    size_t lines = 0;
+    const bool is_good =
+        words_have(command->word, TYPED_SERVICE_SCRIPT) || environment_export(procfile, true, &lines, e);
     runtimes_export(true);
     free(procfile);
-    return is_good;
+    return is_good && hosts_export(command, directory, lines, e);
 }
 
 void service_command_aim(struct search_options *o)

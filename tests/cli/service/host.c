@@ -1,7 +1,9 @@
 /* What a host sees of the network.
  *   host serve ADDRESS PORT     answers TCP and UDP with its host's name and the sender's address
  *   host tcp|udp ADDRESS PORT   prints that answer, or "none"
+ *   host bind ADDRESS PORT      prints whether it may listen there
  *   host interfaces             prints its IPv4 addresses */
+#include <errno.h>
 #include <ifaddrs.h>
 #include <netdb.h>
 #include <poll.h>
@@ -33,6 +35,8 @@ static void serve(char **word)
 {
     struct pollfd fd[] = {{socket_at(word, SOCK_STREAM, true), POLLIN, 0},
                           {socket_at(word, SOCK_DGRAM, true), POLLIN, 0}};
+    if (fd->fd < 0)
+        exit(1);
     char name[64];
     gethostname(name, sizeof name);
     listen(fd->fd, 8);
@@ -58,6 +62,8 @@ int main(int argc, char **argv)
         }
     } else if (!strcmp(argv[1], "serve")) {
         serve(argv + 2);
+    } else if (!strcmp(argv[1], "bind")) {
+        printf("%s: %s\n", argv[2], socket_at(argv + 2, SOCK_STREAM, true) < 0 ? strerror(errno) : "bound");
     } else {
         char text[160] = "";
         struct pollfd fd = {socket_at(argv + 2, strcmp(argv[1], "udp") ? SOCK_STREAM : SOCK_DGRAM, false), POLLIN, 0};
