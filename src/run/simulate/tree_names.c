@@ -49,14 +49,27 @@ static long open_check(struct machine *m, const struct inode *i, int64_t flags)
     return flags & O_PATH || is_wrong_kind ? 0 : permissions_check(m, i, (reads ? R_OK : 0) | (writes ? W_OK : 0));
 }
 
-/* The pipe that /dev/fd/N names, as in bash's `> >(tee log)`. NULL: the path names none that is open this way. */
+/* Version 2 opens only a pipe, only as /dev/fd/N, and only in the pipe's own direction, as in bash's `> >(tee log)`. */
 static struct file *named_pipe(const struct machine *m, const struct task *t, const char *path, int64_t flags)
 {
     int fd, length = 0;
-    if (m->version < SIMULATOR_INDEPENDENT || sscanf(path, "/dev/fd/%d%n", &fd, &length) != 1 || path[length])
+    if (m->version != SIMULATOR_INDEPENDENT || sscanf(path, "/dev/fd/%d%n", &fd, &length) != 1 || path[length])
         return NULL;
     struct file *f = file_of(t, fd);
     return f && f->kind == &file_pipe && (f->flags & O_ACCMODE) == (flags & O_ACCMODE) ? f : NULL;
+}
+
+/* A simulated pipe has one file for each end. So the new descriptor shares O_NONBLOCK with the old one, unlike in Linux, and
+ * cannot lead to the other end. Linux refuses sockets with ENXIO. */
+static long stream_reopen(struct machine *m, struct task *t, struct file *f, int64_t flags)
+{
+    const bool has_direction = (flags & O_ACCMODE) == O_RDWR || (flags & O_ACCMODE) == (f->flags & O_ACCMODE);
+    if (flags & O_DIRECTORY && m->version >= SIMULATOR_ENDINGS)
+        return -ENOTDIR;
+    if ((f->kind != &file_pipe && f->kind != &file_console) || !has_direction)
+        return -ENXIO;
+    f->references++;
+    return file_install(m, t->process, f, flags & O_CLOEXEC, 0);
 }
 
 static long open_path(struct machine *m, struct task *t, int64_t at, const char *path, int64_t flags, int64_t mode)
@@ -72,11 +85,9 @@ static long open_path(struct machine *m, struct task *t, int64_t at, const char 
         i->links = 0;
         return inode_open(m, t, i, flags & ~O_TMPFILE);
     }
-    struct file *piped = named_pipe(m, t, path, flags);
-    if (piped) {
-        piped->references++;
-        return file_install(m, t->process, piped, flags & O_CLOEXEC, 0);
-    }
+    struct file *stream = own_stream(m, t->process, path) ?: named_pipe(m, t, path, flags);
+    if (stream)
+        return stream_reopen(m, t, stream, flags);
     struct inode *of_process = process_file(m, t->process, path);
     if (of_process)
         return inode_open(m, t, of_process, O_RDONLY | (flags & O_CLOEXEC));

@@ -102,16 +102,27 @@ const char *own_path(struct machine *m, const struct process *p, const char *pat
     return text;
 }
 
-/* What an open descriptor stands for, though it may have no name: /proc/self/fd/N, proc(5). */
-static struct inode *own_file(const struct process *p, const char *path)
+/* The descriptor that a path such as /proc/self/fd/N names, or -1: proc(5). */
+static int descriptor_named(const struct machine *m, const struct process *p, const char *path)
 {
+    static const char *const standard[] = {"/dev/stdin", "/dev/stdout", "/dev/stderr"};
+    for (size_t i = 0; m->version >= SIMULATOR_ENDINGS && i < sizeof standard / sizeof *standard; i++) {
+        if (!strcmp(path, standard[i]))
+            return (int)i;
+    }
+
     int fd, n = 0;
     unsigned pid = p->pid;
     bool named = (sscanf(path, "/proc/self/fd/%d%n", &fd, &n) == 1 && n) || (sscanf(path, "/dev/fd/%d%n", &fd, &n) == 1 && n) ||
                  (sscanf(path, "/proc/%u/fd/%d%n", &pid, &fd, &n) == 2 && n && pid == p->pid);
-    if (!named || path[n] || fd < 0 || fd >= DESCRIPTORS || !p->descriptors->at[fd].file)
-        return NULL;
-    return p->descriptors->at[fd].file->inode;
+    return named && !path[n] && fd >= 0 && fd < DESCRIPTORS ? fd : -1;
+}
+
+struct file *own_stream(const struct machine *m, const struct process *p, const char *path)
+{
+    const int fd = m->version >= SIMULATOR_ENDINGS ? descriptor_named(m, p, path) : -1;
+    struct file *f = fd < 0 ? NULL : p->descriptors->at[fd].file;
+    return f && !f->inode ? f : NULL;
 }
 
 long walk_from(struct machine *m, const struct process *p, int64_t at, const char *path, bool follow, struct walk *w)
@@ -128,8 +139,14 @@ long walk_from(struct machine *m, const struct process *p, int64_t at, const cha
             return -ENOTDIR;
         from = f->inode;
     }
-    if (p->descriptors && follow && (w->found = own_file(p, path)))
-        return w->directory = w->found, 0;
+    const int fd = p->descriptors && follow ? descriptor_named(m, p, path) : -1;
+    const struct file *opened = fd < 0 ? NULL : p->descriptors->at[fd].file;
+    if (opened && opened->inode) { /* It may have no name. */
+        w->directory = w->found = opened->inode;
+        return 0;
+    }
+    if (fd >= 0 && m->version >= SIMULATOR_ENDINGS) /* O_CREAT must not make a file called /dev/stdout. */
+        return -ENOENT;
     if (p->descriptors && follow && (!strncmp(path, "/proc/", 6) || !strncmp(path, "/dev/fd/", 8)))
         path = own_path(m, p, path);
     return walk_path(m, p, from, path, follow, w);

@@ -51,6 +51,11 @@ long stat_of(struct machine *m, struct task *t, int64_t at, int64_t path, int64_
             return stat_fill(t->process->directory, st), 0;
         return f ? (stat_file(f, st), 0) : -EBADF;
     }
+    struct file *stream = flags & AT_SYMLINK_NOFOLLOW ? NULL : own_stream(m, t->process, text);
+    if (stream) {
+        stat_file(stream, st);
+        return 0;
+    }
     long error = tree_find(m, t->process, at, text, !(flags & AT_SYMLINK_NOFOLLOW), &i);
     if (!error)
         stat_fill(i, st);
