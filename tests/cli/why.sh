@@ -27,7 +27,7 @@ for level in 0 2; do
     has "asked.c:$(line keeper), in state_keep \(saved for 1\)"
     has "^ 3 asked.c:$(line setter), in term_set \(sent to 2\)"
     has "^ 4 asked.c:$(line origin), in campaign .* a@"
-    lacks '/\* (unrelated|skipped)'
+    lacks "asked.c:($(line unrelated)|$(line skipped)),"
     origin=$(row "asked.c:$(line origin)")
     if command -v gdb >/dev/null; then
         expect 0 "$drd" why "$origin" --gdb --gdb-args "-batch -ex 'print state.index'"
@@ -37,7 +37,7 @@ for level in 0 2; do
     expect 0 "$drd" why step "$origin"
     has 'campaign ran:'
     has 'state.index = 21'
-    has 'guard \*/  \[rounds = 3\]'
+    has 'rounds > 2\)  \[rounds = 3\]'
     lacks skipped
     expect 0 "$drd" why a state.term
     has "^ 1 asked.c:$(line setter), in term_set"
@@ -71,7 +71,7 @@ has "^ 2 asked.c:$(line forgotten),"
 expect 12 "$drd" record -- ./asked2 exit
 expect 0 "$drd" why
 has 'exited with status 12'
-has 'status \*/  \[state.term = 7\]'
+has '== 7\) \{  \[state.term = 7\]'
 expect 0 "$drd" record -- ./asked2 pass
 refuse 5 "drd: no test failed in this run*" "$drd" why --failure
 refuse 5 "drd: nothing failed in this run*" "$drd" why

@@ -125,12 +125,14 @@ void account_json(const struct explanation *x, struct json_writer *j)
         put_crash(j, a);
     moment_json(&a->verdict->moment, a->verdict->process, a->verdict->processes, j);
     jw_put_array(j, "others");
-    for (size_t i = 0; i < a->failure->items; i++) {
-        if (&a->failure->item[i] == a->item || (i == 0 && a->item == &a->reason))
+    const struct failure *f = a->failure;
+    for (size_t i = 0; i < f->items + f->furthers; i++) {
+        const struct failure_item *item = i < f->items ? &f->item[i] : &f->further[i - f->items];
+        if (item == a->item || (i == 0 && a->item == &a->reason))
             continue;
         jw_object(j);
-        put_item(j, &a->failure->item[i]);
-        put_own_failure(j, a->verdict, &a->failure->item[i]);
+        put_item(j, item);
+        put_own_failure(j, a->verdict, item);
         jw_end(j);
     }
     jw_end(j);

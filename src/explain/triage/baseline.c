@@ -138,8 +138,8 @@ bool triage_known(struct triage *t, const char *file, struct drd_error *e)
     for (size_t i = 0; i < t->groups; i++) {
         struct triage_group *g = &t->group[i];
         g->known |= is_known(g, &k);
-        if (g->known)
-            g->warning = known_warning(&k, &g->least->result);
+        for (size_t run = 0; g->known && !g->warning && run < g->runs; run++)
+            g->warning = known_warning(&k, &g->run[run]->result);
     }
     known_fini(&k);
     if (t->groups)

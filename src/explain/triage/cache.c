@@ -156,6 +156,7 @@ static void terminate(struct triage_result *r)
     END(before);
     END(aliases);
     END(weak_aliases);
+    END(other_warnings);
     END(test);
     END(place);
     END(also);

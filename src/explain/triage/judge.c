@@ -421,6 +421,7 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
     snprintf(out->fingerprint, sizeof out->fingerprint, "%d:%s", test->fingerprint.algorithm, test->fingerprint.value);
     text_copy(test->fingerprint.text, out->fingerprint_text, sizeof out->fingerprint_text);
     text_copy(test->aliases, out->aliases, sizeof out->aliases);
+    text_copy(test->weak_aliases, out->weak_aliases, sizeof out->weak_aliases);
 
     struct summary summary = {.word = "failed"};
     text_copy(test->fingerprint.text, summary.title, sizeof summary.title);
@@ -472,6 +473,26 @@ size_t triage_judge_others(const struct conclusion_run *run, struct conclusion *
     return 1 + v->others;
 }
 
+/* A search gets one result for a run, so that result carries the warnings about all its failures. */
+static void warnings_collect(struct judged *j, const struct known *k, const struct triage_result *first)
+{
+    const struct verdict *v = &j->conclusion->verdict;
+    struct triage_result shown = *j->out;
+    *j->out = *first;
+    for (size_t i = 0; i <= v->others; i++) {
+        if (i && !*v->other[i - 1].weak_aliases)
+            continue;
+        if (i)
+            other_tell(j, first, &v->other[i - 1]);
+        char *warning = text_is(j->out->fingerprint, shown.fingerprint) ? NULL : known_warning(k, j->out);
+        const size_t used = strlen(shown.other_warnings);
+        if (warning && used + strlen(warning) + 1 < sizeof shown.other_warnings)
+            stpcpy(stpcpy(shown.other_warnings + used, warning), "\n");
+        free(warning);
+    }
+    *j->out = shown;
+}
+
 /* Replaces a known failure by the first other one that is new. */
 static void known_skip(struct judged *j, const struct known *k)
 {
@@ -481,6 +502,7 @@ static void known_skip(struct judged *j, const struct known *k)
         other_tell(j, &first, &v->other[i]);
     if (known_covers(k, j->out->fingerprint, j->out->aliases))
         *j->out = first;
+    warnings_collect(j, k, &first);
 }
 
 /* The result that the run would have if this were its only broken rule. False: the break is not certain. */

@@ -121,11 +121,15 @@ char *known_warning(const struct known *k, const struct triage_result *r)
 
 void known_warn(const struct known *k, const struct triage_result *r)
 {
-    char *warning = known_warning(k, r);
-    if (!warning)
-        return;
-    fputs("drd: warning: ", stderr);
-    text_plain(warning, stderr);
-    fputc('\n', stderr);
-    free(warning);
+    char *own = known_warning(k, r);
+    char *all = xasprintf("%s\n%s", own ?: "", r->other_warnings);
+    for (char *rest = all, *warning; (warning = strsep(&rest, "\n"));) {
+        if (!*warning)
+            continue;
+        fputs("drd: warning: ", stderr);
+        text_plain(warning, stderr);
+        fputc('\n', stderr);
+    }
+    free(all);
+    free(own);
 }

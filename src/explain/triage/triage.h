@@ -71,6 +71,7 @@ struct triage_result {
     char before[TRIAGE_FINGERPRINT];      /* by the algorithm before, as old lists of known failures have it; "" none */
     char aliases[TRIAGE_ALIASES];         /* values that an earlier DRD gave the run, with blanks between */
     char weak_aliases[TRIAGE_ALIASES];    /* the aliases that a different failure may have too */
+    char other_warnings[2048];            /* in a search: known_warning of the run's other failures, a line each */
     char title[256];                      /* what went wrong, the same for all runs of a group */
     char story[520];                      /* the same of this run, with its nodes and indices */
     char cause[400];                      /* the broken rule or the stall behind it, "" if none is known */

@@ -4,16 +4,11 @@
 #include "code/internal.h"
 #include "source/files.h"
 #include "store/mask.h"
+#include "syntax/code_lines.h"
 #include "util/alloc.h"
 #include "util/secret.h"
 #include "util/text.h"
 #include "util/textfile.h"
-
-/* The file's text follows the array. */
-struct source_lines {
-    size_t count;
-    const char *line[];
-};
 
 const char *code_intern(struct code *c, const char *text, size_t length)
 {
@@ -81,7 +76,7 @@ struct program *code_program(struct code *c)
 }
 
 /* A trimmed path of Go may match any file of that name. The functions must begin where the program says. */
-static bool fits_program(const struct code *c, const char *file, const struct source_lines *s)
+static bool fits_program(const struct code *c, const char *file, const struct code_lines *s)
 {
     const struct pclntab *table = c->program->go && *file != '/' ? &c->program->go->table : NULL;
     struct pclntab_function f;
@@ -97,42 +92,57 @@ static bool fits_program(const struct code *c, const char *file, const struct so
     return 3 * fitting >= functions; /* The wrappers of `go` and `defer` begin at other lines. */
 }
 
-static struct source_lines *source_read(struct code *c, const char *file)
+static struct code_lines *source_read(struct code *c, const char *file)
 {
     char path[PATH_MAX];
     const struct replay_frame place = replay_frame_at("", file, 1);
     char *text = source_find(c->store, c->process, &place, path) ? textfile_read(path, DRD_EXIT_CANNOT, NULL) : NULL;
     if (!text)
-        return xcalloc(1, sizeof(struct source_lines));
+        return xcalloc(1, sizeof(struct code_lines));
 
     mask_text(c->store, text);
     secret_hide(text, strlen(text));
-    size_t count = 1;
-    for (const char *at = text; *at; at++)
-        count += *at == '\n';
-
-    struct source_lines *s = xmalloc(sizeof *s + count * sizeof *s->line + strlen(text) + 1);
-    char *rest = strcpy((char *)(s->line + count), text);
-    for (s->count = 0; rest; s->count++) {
-        rest += strspn(rest, " \t");
-        s->line[s->count] = strsep(&rest, "\n");
-    }
+    struct code_lines *s = code_lines_read(syntax_language_of(file), text);
     if (!fits_program(c, file, s))
         s->count = 0;
     free(text);
     return s;
 }
 
+static const struct code_lines *source_of(struct code *c, const char *file)
+{
+    struct code_lines *s = map_get(&c->sources, map_text_key(file));
+    if (!s) {
+        s = source_read(c, file);
+        map_put(&c->sources, map_text_key(file), s);
+    }
+    return s;
+}
+
 const char *code_text(struct code *c, const struct code_line *line)
 {
-    if (!line || !line->line)
-        return "";
+    const struct code_lines *s = line && line->line ? source_of(c, line->file) : NULL;
+    return s && line->line <= s->count ? s->line[line->line - 1] : "";
+}
 
-    const uint64_t key = map_text_key(line->file);
-    struct source_lines *s = map_get(&c->sources, key);
-    if (!s) {
-        s = source_read(c, line->file);
-        map_put(&c->sources, key, s);
-    }
-    return line->line <= s->count ? s->line[line->line - 1] : "";
+bool code_has_source(struct code *c, const struct code_line *line)
+{
+    return line->line <= source_of(c, line->file)->count;
+}
+
+const char *code_text_next(struct code *c, struct code_line *line)
+{
+    const struct code_lines *s = source_of(c, line->file);
+    while (line->line < s->count && !*s->line[line->line])
+        line->line++;
+    line->line++;
+    return code_text(c, line);
+}
+
+unsigned code_distance(struct code *c, const struct code_line *line, unsigned number)
+{
+    unsigned distance = 0;
+    for (struct code_line at = *line; at.line < number; distance++)
+        code_text_next(c, &at);
+    return number < line->line ? UINT_MAX : distance;
 }

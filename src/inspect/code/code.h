@@ -55,7 +55,12 @@ size_t code_lines_at(struct code *c, uint64_t pc, const struct code_line **lines
 bool code_is_inlined_library(struct code *c, uint64_t pc);
 bool code_follows_file(struct code *c, const char *directory, const char *path); /* as DWARF has them */
 bool code_follows_object(struct code *c, const struct debug_object *o);
-/* The line's source without its indentation, with secrets masked. "" if the file is not here, or has changed. */
+/* The line's code: no indentation or comment, and secrets masked. "" if the file is not here, or has changed. */
 const char *code_text(struct code *c, const struct code_line *line);
+bool code_has_source(struct code *c, const struct code_line *line);
+/* Moves to the next line that has code, and returns that; "" if there is none. */
+const char *code_text_next(struct code *c, struct code_line *line);
+/* How far line `number` is below `line`, not counting comments and empty lines. UINT_MAX if it is above. */
+unsigned code_distance(struct code *c, const struct code_line *line, unsigned number);
 
 #endif

@@ -43,11 +43,6 @@ static void dwarf_constants_add(struct program *p, struct type *t)
     }
 }
 
-static bool is_line_end(const char *at)
-{
-    return !*at || text_starts(at + strspn(at, " "), "//");
-}
-
 /* Reads "A T = 3", and a block that begins with "A T = iota". */
 static void file_constants_add(struct code *c, struct code_line line, struct type *t)
 {
@@ -55,18 +50,18 @@ static void file_constants_add(struct code *c, struct code_line line, struct typ
     bool is_in_block = false, is_counting = false;
     for (line.line = 1; line.line < CONSTANT_LINES; line.line++) {
         const char *name = code_text(c, &line), *at = name + expr_name_length(name);
-        if (*name == ')' || text_starts(name, "const (") || text_starts(name, "/*")) {
+        if (*name == ')' || text_starts(name, "const (")) {
             is_in_block = *name == 'c';
             is_counting = false;
             iota = 0;
         } else if (is_in_block && at > name) {
-            const bool is_repeat = is_line_end(at);
+            const bool is_repeat = !*at;
             const bool is_typed = expr_word(&at, strrchr(t->name, '.') + 1) && expr_word(&at, "=");
             char *end;
             const uint64_t value = strtoull(at, &end, 0);
-            if (is_typed && end > at && is_line_end(end))
+            if (is_typed && end > at && !*end)
                 enumerator_add(t, name, value);
-            is_counting = is_repeat ? is_counting : is_typed && expr_word(&at, "iota") && is_line_end(at);
+            is_counting = is_repeat ? is_counting : is_typed && expr_word(&at, "iota") && !*at;
             if (is_counting && *name != '_')
                 enumerator_add(t, name, iota);
             iota++;

@@ -2,6 +2,7 @@
 
 #include <ctype.h>
 
+#include "syntax/scan.h"
 #include "util/text.h"
 #include "values/expr.h"
 
@@ -18,21 +19,12 @@ static bool is_one_of(char c, const char *set)
 /* The copy begins with two blanks, so that a reader can look back. */
 void spelling_prepare(const char *text, char out[LINE_SIZE])
 {
-    char quote = '\0';
     snprintf(out, LINE_SIZE, "  %s", text);
-    for (char *at = out; *at; at++) {
-        const bool is_character = *at == '\'' && at[1] && (at[1] == '\\' || at[2] == '\'');
-        if (quote) {
-            if (*at == '\\' && at[1])
-                *at++ = '"';
-            else if (*at == quote)
-                quote = '\0';
-            *at = '"';
-        } else if (*at == '"' || *at == '`' || is_character) {
-            quote = *at;
-        } else if (*at == '/' && is_one_of(at[1], "/*")) {
-            *at-- = '\0';
-        }
+    for (char *at = out; *at;) {
+        const struct syntax_token t = syntax_token_at(SYNTAX_COMMON, at);
+        if (t.kind == SYNTAX_QUOTED)
+            memset(at, '"', t.length);
+        at += t.length;
     }
 }
 

@@ -8,7 +8,7 @@ struct spelling {
     const char *start, *end; /* in the line; NULL if it has none */
 };
 
-/* Copies a line without its comment, and without the content of its literals. The others take such a copy. */
+/* Copies a line of code without the content of its literals. The others take such a copy. */
 void spelling_prepare(const char *text, char out[LINE_SIZE]);
 bool spelling_copy(struct spelling s, char out[NAME_SIZE]); /* false if it does not fit */
 

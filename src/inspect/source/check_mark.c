@@ -6,13 +6,13 @@
 #include <xxhash.h>
 
 #include "failure/node_list.h"
+#include "failure/test_source.h"
 #include "source/files.h"
 #include "store/derived.h"
+#include "syntax/scan.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/textfile.h"
-
-#define ENTRY_SIZE sizeof "01234567=01234567 "
 
 /* ---- text ---- */
 
@@ -83,7 +83,7 @@ static uint32_t mark_of(const struct code *first, const struct code *end, const 
     return (uint32_t)hash | 1;
 }
 
-uint32_t check_mark(const char *text, unsigned line)
+uint32_t check_mark_former(const char *text, unsigned line)
 {
     struct code *code = NULL;
     size_t count = 0;
@@ -104,6 +104,58 @@ uint32_t check_mark(const char *text, unsigned line)
     return mark;
 }
 
+/* The length of the statement here if it seems only to print: one call, with a sentence or a name that says so; or 0.
+ * A wrong guess only makes a mark cover other lines. */
+static size_t log_length(const char *code, const char *text)
+{
+    static const char *const names[] = {"log", "print", "puts", "cout", "cerr", NULL};
+    size_t head = 0;
+    for (size_t word; (word = syntax_word_length(code + head));)
+        head += word + strspn(code + head + word, ".:->!");
+    size_t length = 0;
+    if (head && code[head] == '(')
+        length = syntax_closing(code, head);
+    else if (head && text_starts(code + head, " << "))
+        length = strcspn(code, ";");
+    const size_t end = length + strcspn(code + length, "\n");
+    if (!length || memchr(code, '{', end))
+        return 0;
+
+    char *name = xstrndup(code, head);
+    bool prints = text_mentions_any(name, names);
+    free(name);
+    for (size_t i = head; i < end && !prints; i++)
+        prints = text[i] == ' ' && text[i - 1] != code[i - 1];
+    return prints ? end : 0;
+}
+
+/* Blanks those statements, except for the check itself and its copies. */
+static void logs_blank(const char *code, char *text, const char *check)
+{
+    check += strspn(check, " \t");
+    size_t own = strcspn(check, "\n");
+    while (own && isspace((unsigned char)check[own - 1]))
+        own--;
+    for (size_t at = 0; code[at += strspn(code + at, " \t\n")]; at += strcspn(code + at, "\n")) {
+        const size_t length = log_length(code + at, text + at);
+        if (memmem(text + at, length, check, own))
+            continue;
+        for (const size_t end = at + length; at < end; at++)
+            text[at] = text[at] == '\n' ? '\n' : ' ';
+    }
+}
+
+uint32_t check_mark(const char *path, const char *text, unsigned line)
+{
+    char *plain = syntax_blank_comments(syntax_language_of(path), xstrdup(text));
+    char *code = syntax_blank_prose(syntax_language_of(path), xstrdup(text));
+    logs_blank(code, plain, source_line(plain, line) ?: "");
+    const uint32_t mark = check_mark_former(plain, line);
+    free(code);
+    free(plain);
+    return mark;
+}
+
 /* ---- runs ---- */
 
 /* Go prints only the file's name, and `go test -c` puts the program beside that file. */
@@ -121,21 +173,17 @@ static bool file_find(struct store *s, const struct store_process *p, const stru
     return source_find(s, item->process, &place, out) == SOURCE_AS_RECORDED;
 }
 
-static uint32_t mark_read(struct store *s, const struct store_process *process, size_t count,
-                          const struct failure_item *item)
+static void mark_read(struct store *s, const struct store_process *process, size_t count, struct failure_item *item)
 {
-    char phrase[PHRASE_MAX];
     char path[PATH_MAX];
-    node_list_phrase(process, count, item->message, phrase);
-    if (!item->line || !phrase_is_common(*item->whole ? item->whole : phrase) || failure_is_go_timeout(item))
-        return 0;
     if (!file_find(s, store_process_find(process, count, item->process), item, path))
-        return 0;
+        return;
 
     char *text = textfile_read(path, DRD_EXIT_CANNOT, NULL);
-    const uint32_t mark = text ? check_mark(text, item->line) : 0;
+    const uint32_t former = text ? check_mark_former(text, item->line) : 0;
+    item->mark = text ? check_mark(path, text, item->line) : 0;
+    item->former_mark = former == item->mark ? 0 : former;
     free(text);
-    return mark;
 }
 
 static uint32_t key_of(const struct failure_item *item)
@@ -144,34 +192,69 @@ static uint32_t key_of(const struct failure_item *item)
     return (uint32_t)XXH3_64bits_withSeed(item->test, strlen(item->test), place);
 }
 
+/* NULL after the last item that can get a fingerprint. */
+static struct failure_item *item_at(const struct failure *f, size_t i)
+{
+    if (i < f->items)
+        return &f->item[i];
+    i -= f->items;
+    if (i < f->furthers)
+        return &f->further[i];
+    i -= f->furthers;
+    return i < f->mistakens ? &f->mistaken[i] : NULL;
+}
+
+static uint32_t stored_mark(const char *stored, const struct failure_item *item, char sign)
+{
+    char key[sizeof "01234567="];
+    snprintf(key, sizeof key, "%08x%c", key_of(item), sign);
+    const char *entry = strstr(stored, key);
+    return entry ? (uint32_t)strtoul(entry + strlen(key), NULL, 16) : 0;
+}
+
+/* A helper may print several messages at one line, and only some of them need its mark. */
+static bool needs_mark(const struct store_process *process, size_t count, const struct failure_item *item)
+{
+    char phrase[PHRASE_MAX];
+    node_list_phrase(process, count, item->message, phrase);
+    return item->line && phrase_is_common(*item->whole ? item->whole : phrase) && !failure_is_go_timeout(item);
+}
+
 bool check_marks_read(struct failure *f, struct store *s, const struct store_process *process, size_t count)
 {
     if (!f->items)
         return false;
 
-    char stored[FAILURE_ITEMS * ENTRY_SIZE] = "";
-    const bool is_final =
-        store_fact(s, FAILURE_MARKS_FACT, stored, sizeof stored) || store_fact(s, FAILURE_GO_CALLS_FACT, NULL, 0);
+    char *stored = store_fact_text(s, FAILURE_MARKS_FACT);
+    const bool is_final = store_fact(s, FAILURE_MARKS_FACT, NULL, 0) || store_fact(s, FAILURE_GO_CALLS_FACT, NULL, 0);
     bool has_marks = false;
-    for (struct failure_item *item = f->item; item < f->item + f->items; item++) {
-        char key[ENTRY_SIZE];
-        snprintf(key, sizeof key, "%08x=", key_of(item));
-        const char *entry = strstr(stored, key);
-        if (entry)
-            item->mark = (uint32_t)strtoul(entry + strlen(key), NULL, 16);
-        else if (!is_final)
-            item->mark = mark_read(s, process, count, item);
+    struct failure_item *item;
+    for (size_t i = 0; (item = item_at(f, i)); i++) {
+        if (!needs_mark(process, count, item))
+            continue;
+        item->mark = stored_mark(stored, item, '=');
+        item->former_mark = stored_mark(stored, item, '~');
+        if (!is_final)
+            mark_read(s, process, count, item);
         has_marks |= item->mark != 0;
     }
+    free(stored);
     return has_marks && !is_final;
 }
 
 void check_marks_store(const struct failure *f, struct store *s)
 {
-    char text[FAILURE_ITEMS * ENTRY_SIZE] = "";
-    for (const struct failure_item *item = f->item; item < f->item + f->items; item++) {
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    const struct failure_item *item;
+    for (size_t i = 0; (item = item_at(f, i)); i++) {
         if (item->mark)
-            snprintf(text + strlen(text), ENTRY_SIZE, "%08x=%08x ", key_of(item), item->mark);
+            fprintf(out, "%08x=%08x ", key_of(item), item->mark);
+        if (item->former_mark)
+            fprintf(out, "%08x~%08x ", key_of(item), item->former_mark);
     }
+    fclose(out);
     derived_replace(s, DERIVED_NONE, NULL, 0, FAILURE_MARKS_FACT, text, NULL);
+    free(text);
 }

@@ -6,7 +6,9 @@
 #include "failure/failure.h"
 
 /* The mark of a line in a file's text; 0 if the line has no code. */
-uint32_t check_mark(const char *text, unsigned line);
+uint32_t check_mark(const char *path, const char *text, unsigned line);
+/* The same as earlier releases made it: some comments counted, and logs did. */
+uint32_t check_mark_former(const char *text, unsigned line);
 
 /* Sets the mark of each item that needs one. The run's stored marks come first, and a finished recording gets no
  * others. True if marks were read from this machine's files, and so should be stored. */

@@ -1,7 +1,10 @@
 #include "source/syntax.h"
 
 #include <ctype.h>
+#include <stdlib.h>
 
+#include "syntax/scan.h"
+#include "util/alloc.h"
 #include "util/text.h"
 #include "values/expr.h"
 
@@ -46,17 +49,6 @@ static bool is_keyword(const char *text)
         "var",   "let",  "mut", "match", "nil",    "NULL", "true",   "false",   "int",      "void",  "const", "struct",
         "break", "as",   "in",  "_",     "sizeof", "chan", "map",    "default", "continue", NULL};
     return begins_with_word(text, words);
-}
-
-/* The end of the literal that begins here. A lifetime of Rust has no closing quote. */
-static const char *literal_end(const char *at)
-{
-    const char quote = *at;
-    if (quote == '\'' && at[1] && at[1] != '\\' && at[2] != '\'')
-        return at + 1;
-    for (at++; *at && *at != quote; at++)
-        at += *at == '\\' && quote != '`' && at[1];
-    return at + (*at != '\0');
 }
 
 /* The length of ".name", "->name" or of an index without calls and ranges; 0 if none of them begins here. */
@@ -133,25 +125,14 @@ static void operand_make(const char *line, const char *at, size_t length, struct
 size_t syntax_operands(const char *line, struct line_operand out[LINE_OPERANDS])
 {
     size_t count = 0;
-    for (const char *at = line;
-         *at && count < LINE_OPERANDS && strncmp(at, "//", 2) != 0 && strncmp(at, "/*", 2) != 0;) {
-        if (strchr("\"'`", *at)) {
-            at = literal_end(at);
-            continue;
-        }
-        if (isdigit((unsigned char)*at)) {
-            while (isalnum((unsigned char)*at) || *at == '_')
-                at++;
-            continue;
-        }
-
+    /* An index has operands of its own, so each token is tried. */
+    for (const char *at = line; *at && count < LINE_OPERANDS; at += syntax_token_at(SYNTAX_COMMON, at).length) {
         const size_t name = expr_name_length(at);
         const size_t length = name && !is_no_variable(line, at) ? operand_length(at) : 0;
         if (length) {
             operand_make(line, at, length, &out[count]);
             count += *out[count].text != '\0';
         }
-        at += name ? name : 1; /* An index has operands of its own. */
     }
     return count;
 }
@@ -285,7 +266,8 @@ bool syntax_shared_variable(const struct line_pair *pair, struct line_operand *o
 struct window_line {
     unsigned number; /* 0: outside the file */
     unsigned indent;
-    char text[EXCERPT_TEXT];
+    char text[EXCERPT_TEXT]; /* its code */
+    const char *shown;       /* in the file, with its comment */
     bool is_chosen;
 };
 
@@ -314,8 +296,7 @@ static void window_line_read(const char *at, unsigned number, struct window_line
 
 static bool is_statement(const struct window_line *l)
 {
-    const bool is_comment = !strncmp(l->text, "//", 2) || !strncmp(l->text, "/*", 2) || *l->text == '#';
-    return l->text[strspn(l->text, "{}()[];,")] && !is_comment;
+    return l->text[strspn(l->text, "{}()[];,")] && *l->text != '#';
 }
 
 /* The head of the branch or loop that contains a line; NULL if it is not near. */
@@ -336,7 +317,7 @@ static struct window_line *guard_find(struct window_line *first, struct window_l
 static struct window_line *previous_find(struct window_line *first, struct window_line *line)
 {
     for (struct window_line *l = line; l-- > first;) {
-        if (*l->text && *l->text != '/' && *l->text != '#')
+        if (*l->text && *l->text != '#')
             return is_statement(l) && l->indent == line->indent && *l->text != '}' ? l : NULL;
     }
     return NULL;
@@ -379,7 +360,7 @@ static void context_choose(enum excerpt_role role, struct window_line *window, s
     if (role == EXCERPT_DELAY &&
         !strcmp(line->text, "}")) { /* Java has code there, but the brace alone says nothing. */
         line[-1].is_chosen = true;
-        line[*line[1].text ? 1 : 2].is_chosen = true;
+        line[1].is_chosen = true;
         return;
     }
 
@@ -388,16 +369,34 @@ static void context_choose(enum excerpt_role role, struct window_line *window, s
         previous->is_chosen = true;
 }
 
+/* Only lines with code enter the window, so that comments do not push a condition out of it. */
+static void window_fill(struct window_line window[WINDOW], const struct replay_frame *place, const char *text)
+{
+    char *code = syntax_blank_comments(syntax_language_of(place->file), xstrdup(text));
+    size_t below = GUARD_REACH + 1;
+    size_t at = 0;
+    for (unsigned number = 1; code[at] && below < WINDOW; number++) {
+        struct window_line l = {.shown = text + at};
+        window_line_read(code + at, number, &l);
+        if (number == place->line) {
+            window[GUARD_REACH] = l;
+        } else if (*l.text && number > place->line) {
+            window[below++] = l;
+        } else if (*l.text) {
+            memmove(window, window + 1, (GUARD_REACH - 1) * sizeof *window);
+            window[GUARD_REACH - 1] = l;
+        }
+        at += strcspn(code + at, "\n");
+        at += code[at] != '\0';
+    }
+    free(code);
+}
+
 void syntax_lines_choose(struct excerpt *x, const char *text)
 {
     struct window_line window[WINDOW] = {0};
     struct window_line *line = &window[GUARD_REACH];
-    for (uint64_t number = 1; *text && number + GUARD_REACH < (uint64_t)x->place.line + WINDOW; number++) {
-        if (number + GUARD_REACH >= x->place.line)
-            window_line_read(text, (unsigned)number, &window[number + GUARD_REACH - x->place.line]);
-        text += strcspn(text, "\n");
-        text += *text != '\0';
-    }
+    window_fill(window, &x->place, text);
     x->lines = 0;
     if (!*line->text)
         return;
@@ -415,13 +414,13 @@ void syntax_lines_choose(struct excerpt *x, const char *text)
         const unsigned blanks = l->indent - indent < 4 ? l->indent - indent : 4;
         *out = (struct excerpt_line){.number = l->number};
         memset(out->text, ' ', blanks);
-        text_copy(l->text, out->text + blanks, sizeof out->text - blanks);
+        struct window_line shown = {0};
+        window_line_read(l->shown, l->number, &shown);
+        text_copy(shown.text, out->text + blanks, sizeof out->text - blanks);
     }
 }
 
 bool syntax_is_c_file(const char *path)
 {
-    static const char *const endings[] = {".c",   ".cc",  ".cpp", ".cxx", ".C",   ".h",   ".hh",
-                                          ".hpp", ".hxx", ".inl", ".ipp", ".tcc", ".tpp", NULL};
-    return text_ends_any(path, endings);
+    return syntax_language_of(path) == SYNTAX_C;
 }

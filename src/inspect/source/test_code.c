@@ -6,7 +6,9 @@
 
 #include "program/test_names.h"
 #include "source/files.h"
+#include "syntax/scan.h"
 #include "util/text.h"
+#include "util/textfile.h"
 
 /* The folders above the working directory say nothing: the whole project may be in one that is called "tests". */
 static const char *path_below(const char *path, const char *directory)
@@ -20,21 +22,22 @@ static const char *path_below(const char *path, const char *directory)
     return rest;
 }
 
+/* To be freed; NULL if the file cannot be read. */
+static char *code_read(const char *path)
+{
+    char *text = textfile_read(path, DRD_EXIT_CANNOT, NULL);
+    return text ? syntax_blank_comments(syntax_language_of(path), text) : NULL;
+}
+
 /* ---- Go ---- */
 
 static bool go_imports_testing(const char *path)
 {
-    FILE *in = fopen(path, "re");
-    char *line = NULL;
-    size_t room = 0;
+    char *code = code_read(path);
     bool imports = false;
-    while (in && !imports && getline(&line, &room, in) > 0 && !text_starts(line, "func ")) {
-        const bool is_comment = text_starts(line + strspn(line, " \t"), "//");
-        imports = !is_comment && (strstr(line, "\"testing\"") || strstr(line, "/go-testing-interface\""));
-    }
-    free(line);
-    if (in)
-        fclose(in);
+    for (char *rest = code, *line; !imports && (line = strsep(&rest, "\n")) && !text_starts(line, "func ");)
+        imports = strstr(line, "\"testing\"") || strstr(line, "/go-testing-interface\"");
+    free(code);
     return imports;
 }
 
@@ -53,16 +56,17 @@ static bool is_test_attribute(const char *text)
  * ends at the first line with its own indentation that closes it. */
 static bool rust_marks(const char *path, unsigned wanted, const char *module)
 {
-    FILE *in = fopen(path, "re");
-    char *line = NULL;
-    size_t room = 0;
+    char *code = code_read(path);
+    char *rest = code;
     size_t indent = 0;
     bool is_inside = false;
     bool is_marked = false;
-    for (unsigned number = 1; in && !is_marked && getline(&line, &room, in) > 0; number++) {
+    for (unsigned number = 1; rest && !is_marked; number++) {
+        char *line = strsep(&rest, "\n");
         const size_t own = strspn(line, " \t");
         const char *text = line + own;
-        line[strcspn(line, "\r\n")] = '\0';
+        for (size_t end = strlen(line); end > own && line[end - 1] == ' ';)
+            line[--end] = '\0';
         if (!is_inside && is_test_attribute(text)) {
             is_inside = true;
             indent = own;
@@ -72,9 +76,7 @@ static bool rust_marks(const char *path, unsigned wanted, const char *module)
         if (own == indent && (text_ends(text, "}") || text_ends(text, ";") || text_ends(text, ",")))
             is_inside = false;
     }
-    free(line);
-    if (in)
-        fclose(in);
+    free(code);
     return is_marked;
 }
 

@@ -340,6 +340,10 @@ static bool read_held(struct conclusion *c, const struct conclusion_run *run, un
         return false;
     if (c->has_new_marks) /* A search keeps runs, and their source may be edited later. */
         check_marks_store(&c->failure, run->store);
+    const char *roles = c->failure.go_roles;
+    const bool has_new_roles = roles && *roles && !c->failure.former;
+    if (has_new_roles && text_is(c->state, "complete"))
+        derived_replace(run->store, DERIVED_NONE, NULL, 0, FAILURE_GO_ROLES_FACT, roles, NULL);
     return true;
 }
 

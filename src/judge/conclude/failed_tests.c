@@ -12,6 +12,7 @@
 #include "hang/leak.h"
 #include "promise/promise.h"
 #include "results/results.h"
+#include "stall/stall.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -253,7 +254,7 @@ static struct failed_test test_make(const struct conclusion *c, const struct con
                                     const struct failure_item *item)
 {
     struct failed_test test = {.item = item};
-    fingerprint_test(c, run, item, &test.fingerprint, test.aliases);
+    fingerprint_test(c, run, item, &test.fingerprint, test.aliases, test.weak_aliases);
     conclusion_name_event(run, item->process, item->event, test.event, sizeof test.event);
     return test;
 }
@@ -436,6 +437,22 @@ static void tests_add(struct conclusion *c, const struct conclusion_run *run, ui
     }
 }
 
+/* A violation, a stall or a node's crash stands for all errors of the test that it has failed. */
+static void further_errors_add(struct conclusion *c, const struct conclusion_run *run, uint64_t explained)
+{
+    const bool has_cause = c->kind == CONCLUSION_VIOLATION || stalls_failure(c->verdict.stalls);
+    const uint64_t covered = has_cause ? explained : explained & ~item_bit(c, c->item);
+    for (size_t i = 0; i < c->failure.furthers; i++) {
+        const struct failure_item *error = &c->failure.further[i];
+        if (covered & item_bit(c, failure_first_of_test(&c->failure, error)))
+            continue;
+        struct failed_test other = test_make(c, run, error);
+        other.is_further = true;
+        if (!strstr(other.aliases, c->verdict.fingerprint.value))
+            other_add(&c->verdict, &other);
+    }
+}
+
 void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *run)
 {
     if (store_fact(run->store, STORED_OTHERS, NULL, 0)) {
@@ -456,6 +473,7 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
     if (c->item && (*c->item->test || is_named_by_cluster))
         c->item = test;
     tests_add(c, run, explained);
+    further_errors_add(c, run, explained);
     if (!workload_is_present(&c->failure.workload))
         steps_add(c, run);
     if (c->failure.items == FAILURE_ITEMS && c->failure.more)
@@ -496,7 +514,7 @@ void failed_tests_alias(struct conclusion *c, const struct conclusion *old)
     fingerprint_aliases_join(&v->fingerprint, c->aliases, &was->fingerprint, old->aliases);
     for (struct failed_test *t = v->other; t < v->other + v->others; t++)
         for (const struct failed_test *o = was->other; o < was->other + was->others; o++)
-            if (is_same_message(t->item, o->item))
+            if (is_same_message(t->item, o->item) && !t->is_further)
                 fingerprint_aliases_join(&t->fingerprint, t->aliases, &o->fingerprint, o->aliases);
     failed_tests_separate(c);
 }

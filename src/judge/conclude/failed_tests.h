@@ -13,10 +13,12 @@ struct failed_test {
     struct verdict *violation;     /* owned; not NULL: it is another cluster's, and `item` is the test that it failed */
     const struct promise *promise; /* not NULL: `item` reports this broken promise */
     const struct failure_step *step; /* not NULL: `item` is of this step, and of no test */
+    bool is_further;                 /* `item` is not the first error of its test */
     struct verdict_fingerprint fingerprint;
     char aliases[FINGERPRINT_ALIASES];
-    char event[96];  /* at which its message was written; or "" */
-    char crash[104]; /* not "": it is no test, but a node's crash, in these words */
+    char event[96];                         /* at which its message was written; or "" */
+    char crash[104];                        /* not "": it is no test, but a node's crash, in these words */
+    char weak_aliases[FINGERPRINT_ALIASES]; /* those that a different failure may have too */
 };
 
 /* Fills in c->verdict.other and other_violation, once the kind of the conclusion is final. No two failures have the

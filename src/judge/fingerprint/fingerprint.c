@@ -204,6 +204,7 @@ struct subject {
     bool has_timed_out;              /* somebody ended the command */
     bool is_first_version;           /* of this algorithm, which used the whole command line and the cut message */
     bool is_earlier_version;         /* the first or second, which used line numbers, and no test for Go's timeout */
+    bool has_former_mark;            /* Comments and logs counted for the mark of a check. */
 };
 
 static struct failure_place place_of(const struct subject *n)
@@ -257,8 +258,9 @@ static void item_parts(struct parts *p, const struct subject *n)
 
     const struct failure_place place = place_of(n);
     where_of(&place, phrase_is_common(p->words), p->where, sizeof p->where);
-    if (n->item->mark && !n->is_earlier_version)
-        snprintf(p->where, sizeof p->where, "%.60s, check %08x", text_base_name(n->item->file), n->item->mark);
+    const uint32_t mark = n->has_former_mark && n->item->former_mark ? n->item->former_mark : n->item->mark;
+    if (mark && !n->is_earlier_version)
+        snprintf(p->where, sizeof p->where, "%.60s, check %08x", text_base_name(n->item->file), mark);
 
     const struct failure_race *race = n->is_first_version ? NULL : failure_race(&n->c->failure, n->item);
     if (race)
@@ -382,6 +384,9 @@ static void name_with_aliases(name_fn name, struct subject n, struct verdict_fin
     const bool has_later_rule = n.rule && (fingerprint_old_rule(m, true) != n.rule(m, true) ||
                                            fingerprint_old_rule(m, false) != n.rule(m, false));
     struct verdict_fingerprint alias;
+    n.has_former_mark = true;
+    name(&n, &alias);
+    fingerprint_aliases_join(out, aliases, &alias, "");
     n.is_earlier_version = true;
     name(&n, &alias);
     fingerprint_aliases_join(out, aliases, &alias, "");
@@ -394,10 +399,28 @@ static void name_with_aliases(name_fn name, struct subject n, struct verdict_fin
     }
 }
 
+/* The name of a logged line stands for any error that follows it. */
+static void name_mistaken(name_fn name, struct subject n, const struct verdict_fingerprint *own, char *aliases, char *weak)
+{
+    const struct failure *f = &n.c->failure;
+    const struct failure_item *item = n.item;
+    for (size_t i = 0; item && i < f->mistakens; i++) {
+        struct verdict_fingerprint old;
+        char older[FINGERPRINT_ALIASES] = "";
+        n.item = &f->mistaken[i];
+        if (failure_first_of_test(f, n.item) != item)
+            continue;
+        name_with_aliases(name, n, &old, older);
+        fingerprint_aliases_join(own, aliases, &old, older);
+        fingerprint_aliases_join(own, weak, &old, older);
+    }
+}
+
 static void name_failure(name_fn name, struct conclusion *c, const struct conclusion_run *run, rule_fn rule)
 {
     struct subject n = {c, run, c->item, rule, .has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT};
     name_with_aliases(name, n, &c->verdict.fingerprint, c->aliases);
+    name_mistaken(name, n, &c->verdict.fingerprint, c->aliases, c->weak_aliases);
     if (!c->failure.kill_notice)
         return;
 
@@ -408,15 +431,17 @@ static void name_failure(name_fn name, struct conclusion *c, const struct conclu
 }
 
 void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
-                      struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES])
+                      struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES], char weak[FINGERPRINT_ALIASES])
 {
     /* A broken rule may belong to any test of the run. So the name with it is only an alias. */
     struct subject n = {.c = c, .run = run, .item = item->kind || *item->test ? item : NULL, .rule = cause_rule};
     n.has_timed_out = c->failure.command.end == FAILURE_END_TIMEOUT && !*item->message;
     struct verdict_fingerprint with_rule;
     name_with_aliases(name_check, n, &with_rule, aliases);
+    name_mistaken(name_check, n, &with_rule, aliases, weak);
     n.rule = NULL;
     name_with_aliases(name_check, n, out, aliases);
+    name_mistaken(name_check, n, out, aliases, weak);
     if (strcmp(with_rule.value, out->value) != 0)
         alias_append(aliases, &with_rule);
 }

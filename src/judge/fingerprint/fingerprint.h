@@ -24,7 +24,8 @@ void fingerprint_refine(struct conclusion *c, const struct verdict_fingerprint *
 void fingerprint_conclude(struct conclusion *c, const struct conclusion_run *run, fingerprint_namer *name);
 /* The fingerprint of another test that failed in the run: the value that it has when it fails alone. */
 void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
-                      struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES]);
+                      struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES],
+                      char weak[FINGERPRINT_ALIASES]);
 /* Reads the first fingerprint of a list such as the aliases, and moves past it. */
 bool fingerprint_take(const char **list, struct verdict_fingerprint *out);
 /* A redacted run lacks the words that a fingerprint may be made of, so it carries the values of the whole run. */

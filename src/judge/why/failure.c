@@ -64,7 +64,7 @@ static uint32_t condition_before(const struct why_graph *wg, const struct call_l
     if (!nearest || is_runtime_check(g, at->op))
         return 0;
     const struct code_line *line = why_line_of(wg, nearest);
-    const bool is_close = at->line->line - line->line <= CONDITION_LINES;
+    const bool is_close = code_distance(g->code, line, at->line->line) <= CONDITION_LINES;
     return is_close && !syntax_is_loop(code_text(g->code, line)) ? nearest : 0;
 }
 

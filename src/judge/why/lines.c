@@ -128,7 +128,7 @@ bool line_is_statement(const struct graph *g, uint32_t op, const struct code_lin
     if (!line || !line->line)
         return false;
     const char *text = code_text(g->code, line);
-    if (text_starts(text, "//") || (*text && !text[strspn(text, "{}(); ,")]))
+    if (!text[strspn(text, "{}(); ,")] && code_has_source(g->code, line))
         return false;
 
     const uint32_t frame = graph_op(g, op)->frame;

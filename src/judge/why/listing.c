@@ -148,10 +148,8 @@ static bool is_skipped_case(const struct listing *l, const struct entry *e)
         return false;
     if (!e->sibling || e->sibling->line->function != line.function)
         return true;
-    do
-        line.line++;
-    while (text_starts(code_text(code, &line), "//"));
-    return e->sibling->line->line != line.line || text_is_case(code_text(code, &line));
+    const char *next = code_text_next(code, &line);
+    return e->sibling->line->line != line.line || text_is_case(next);
 }
 
 static void row_add(const struct listing *l, const struct entry *e, unsigned depth, struct why_answer *a)

@@ -3,6 +3,7 @@
 #include <ctype.h>
 
 #include "source/syntax.h"
+#include "syntax/scan.h"
 #include "util/text.h"
 #include "values/expr.h"
 #include "why/not.h"
@@ -12,14 +13,6 @@
 
 typedef bool line_test(const char *text, const char *name);
 
-static bool is_in_string(const char *text, const char *at)
-{
-    size_t quotes = 0;
-    for (; text < at; text++)
-        quotes += *text == '"';
-    return quotes % 2 != 0;
-}
-
 static bool makes(const char *text, const char *kind)
 {
     static const char *const other_uses[] = {"case ", "func ", "fn ", "pub fn ", "var ", NULL};
@@ -27,7 +20,7 @@ static bool makes(const char *text, const char *kind)
     if (!at || text_starts_any(text, other_uses) || strstr(at, "=>"))
         return false;
     const bool is_test = syntax_is_condition(text) || strstr(text, "==") || strstr(text, "!=");
-    return !is_test && (!is_in_string(text, at) || (at[-1] == '"' && at[strlen(kind)] == '"'));
+    return !is_test && (!syntax_is_quoted(SYNTAX_COMMON, text, at) || (at[-1] == '"' && at[strlen(kind)] == '"'));
 }
 
 static bool goals_add(struct omission *o, line_test *fits, const char *name, unsigned distance)
@@ -150,8 +143,9 @@ bool not_wakers_add(struct omission *o, const struct routine *r, uint64_t site)
 
 bool case_name_find(struct code *code, struct code_line line, char out[FIELD_NAME])
 {
-    for (unsigned i = 0; i < CASE_LINES && line.line; i++, line.line--) {
+    for (unsigned i = 0; i < CASE_LINES && line.line; line.line--) {
         const char *text = code_text(code, &line);
+        i += *text != '\0';
         if (text_is_guarded_case(text) || (!expr_word(&text, "case") && !strstr(text, "=>")))
             continue;
 
@@ -169,7 +163,7 @@ static bool calls(const char *text, const char *function)
     const char *at = word_next(text, text, function);
     if (!at || at == text || isspace((unsigned char)at[-1]))
         return false;
-    return at[strlen(function)] == (is_in_string(text, at) ? '"' : '(');
+    return at[strlen(function)] == (syntax_is_quoted(SYNTAX_COMMON, text, at) ? '"' : '(');
 }
 
 bool not_makers_add(struct omission *o, const char *name)

@@ -277,12 +277,11 @@ void obstacles_of_field(struct obstacles *out, struct why_graph *g, uint32_t loa
 static unsigned guarded_assignment(struct code *code, struct code_line line, const char *use)
 {
     while (text_ends(code_text(code, &line), "&&") || text_ends(code_text(code, &line), "||"))
-        line.line++;
+        code_text_next(code, &line);
     int depth = text_ends(code_text(code, &line), "{");
     for (unsigned i = 0; i < BODY_LINES && (!i || depth > 0); i++) {
         char variable[FIELD_NAME];
-        line.line++;
-        const char *text = code_text(code, &line);
+        const char *text = code_text_next(code, &line);
         snprintf(variable, sizeof variable, "%.*s", (int)expr_name_length(text), text);
         if (*text == '}' && --depth <= 0)
             break;

@@ -1,4 +1,5 @@
 /* From operations to the rows of an answer, and back. */
+#include "syntax/scan.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "why/anchors.h"
@@ -67,9 +68,9 @@ size_t why_frames(const struct why_graph *g, uint32_t op, struct replay_frame *o
 static bool statement_goes_on(const char *text, const char *next)
 {
     int open = 0;
-    if (!*text || !*next || text_ends(text, "{") || text_ends(text, ";") || strstr(text, "//"))
+    if (!*text || !*next || text_ends(text, "{") || text_ends(text, ";"))
         return false;
-    for (const char *c = text; *c; c++)
+    for (const char *c = text; *c; c += syntax_token_at(SYNTAX_COMMON, c).length)
         open += (*c == '(') - (*c == ')');
     return open > 0 || strchr("&|=", text[strlen(text) - 1]) || *next == '.' || text_starts(next, "&&") ||
            text_starts(next, "||");
@@ -80,8 +81,7 @@ static void statement_text(struct code *code, struct code_line line, char out[EX
 {
     text_copy(code_text(code, &line), out, EXCERPT_TEXT);
     for (size_t used; (used = strlen(out)) < JOINED_MOST;) {
-        line.line++;
-        const char *next = code_text(code, &line);
+        const char *next = code_text_next(code, &line);
         if (!statement_goes_on(out, next))
             break;
         const bool is_attached = *next == '.' || *next == ')' || out[used - 1] == '(';

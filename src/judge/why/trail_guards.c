@@ -60,7 +60,7 @@ bool branch_is_outvoted(const struct why_graph *wg, uint32_t earlier, uint32_t l
 
     const struct code_line *own = why_line_of(wg, earlier);
     const struct code_line *next = why_line_of(wg, last);
-    if (!own || !next || own->file != next->file || next->line - own->line > CONDITION_LINES)
+    if (!own || !next || own->file != next->file || code_distance(g->code, own, next->line) > CONDITION_LINES)
         return false;
     if (own->line != next->line && syntax_is_condition(code_text(g->code, next)))
         return false;

@@ -239,6 +239,7 @@ void details_choose(struct failure *f, struct said *w, const struct endings *n)
     panics_list(f, found, count);
     survived_drop_routine(w, found, count, n);
     const int weight = choose_items(f, found, count, n);
+    go_line_list_further(f, w, found, count);
     steps_find(f, found, count, n);
     f->has_changed_choice = w->choice.demoted && (w->choice.demoted >= weight || w->choice.demoted >= WEIGHT_TESTS);
     for (size_t i = 0; i < f->items; i++)

@@ -86,26 +86,30 @@ static bool read_endings(struct store *s, struct endings *n, size_t which, struc
     return st && more == 0;
 }
 
-static void go_calls_load(struct go_source *go, struct store *s)
+/* Sets `*is_stored` if the run has the answers. A finished recording of an earlier release is read as it was then. */
+static struct go_source *go_source_of(struct store *s, struct said *w, bool *is_stored)
 {
-    go_source_set_time(go, store_fact_time(s, "started"));
-    if (!store_fact(s, FAILURE_GO_CALLS_FACT, NULL, 0))
-        return;
-    char *saved = store_fact_text(s, FAILURE_GO_CALLS_FACT);
-    go_source_load(go, saved);
-    free(saved);
+    struct go_source *go = go_source_create(store_fact_time(s, "started"));
+    const bool has_roles = store_fact(s, FAILURE_GO_ROLES_FACT, NULL, 0);
+    *is_stored = has_roles || store_fact(s, FAILURE_GO_CALLS_FACT, NULL, 0);
+    if (*is_stored) {
+        char *saved = store_fact_text(s, has_roles ? FAILURE_GO_ROLES_FACT : FAILURE_GO_CALLS_FACT);
+        go_source_load(go, saved);
+        free(saved);
+        w->go.is_old |= !has_roles;
+    }
+    return go;
 }
 
 static bool read_all(struct failure *f, struct store *s, struct endings *n, struct said *w, struct drd_error *e)
 {
     struct descriptors *descriptors = descriptors_create(NULL);
-    struct go_source *go = go_source_create();
-    bool good = go || error_set(e, DRD_EXIT_FATAL, "out of memory");
-    if (good)
-        go_calls_load(go, s);
+    bool is_stored;
+    struct go_source *go = go_source_of(s, w, &is_stored);
+    bool good = true;
     for (size_t i = 0; good && i < n->count; i++)
         good = n->process[i].number ? read_process(s, n, i, descriptors, w, go, e) : read_endings(s, n, i, e);
-    f->go_calls = good ? go_source_save(go) : NULL;
+    f->go_roles = good && !is_stored ? go_source_save(go) : NULL;
     go_source_destroy(go);
     descriptors_destroy(descriptors);
     if (!good)
@@ -123,6 +127,7 @@ static bool read_items(struct failure *f, struct store *s, struct endings *n, in
         w->owners.is_old = f->former & FAILURE_OLD_OWNERS;
         w->choice.is_old = f->former & FAILURE_OLD_CHOICE;
         w->output.is_old = f->former & FAILURE_OLD_OUTPUT;
+        w->go.is_old = f->former != 0;
     }
     n->signs = xcalloc(n->count + 1, sizeof *n->signs);
     f->item = malloc(FAILURE_ITEMS * sizeof *f->item); /* each is written when it is added */
@@ -131,7 +136,14 @@ static bool read_items(struct failure *f, struct store *s, struct endings *n, in
     f->has_changed_output = good && w->output.has_changed;
     free(n->signs);
     n->signs = NULL;
+    const bool may_have_mistaken = good && w->go.has_changed && w->go.had_choice;
     said_destroy(w);
+    if (may_have_mistaken) {
+        struct failure old = {.former = FAILURE_OLD_GO_LINES};
+        good = read_items(&old, s, n, harmless_signal, e);
+        go_line_list_mistaken(f, &old);
+        failure_fini(&old);
+    }
     return good;
 }
 
@@ -249,7 +261,11 @@ void failure_read_text(struct failure *f, const char *text)
 
 bool failure_pin(const struct failure *f, struct store *s, struct drd_error *e)
 {
-    bool is_stored = !f->go_calls || store_fact_set(s, FAILURE_GO_CALLS_FACT, f->go_calls, e);
+    bool is_stored = true;
+    if (f->go_roles)
+        is_stored = store_fact_set(s, FAILURE_GO_ROLES_FACT, f->go_roles, e);
+    if (is_stored && store_fact(s, FAILURE_GO_ROLES_FACT, NULL, 0))
+        is_stored = store_fact_set(s, FAILURE_GO_CALLS_FACT, "", e);
     char time[TEXT_MAX];
     text_number(f->stopped.time, time, sizeof time);
     if (is_stored && (f->stop == STOP_SERVERS || f->stopped.time))
@@ -270,7 +286,9 @@ bool failure_is_go_test(const struct store_process *p)
 
 void failure_fini(struct failure *f)
 {
-    free(f->go_calls);
+    free(f->go_roles);
+    free(f->further);
+    free(f->mistaken);
     free(f->item);
     free(f->kill_notice);
     free(f->outranked);

@@ -78,6 +78,7 @@ struct failure_item {
     uint64_t event;         /* ... and its event: sequence number in the stream of `process` */
     unsigned race, panic;   /* 1 + its index in failure.race or failure.panic; 0: it is none */
     uint32_t mark;          /* of its line, as source/check_mark.h sets it; 0: none */
+    uint32_t former_mark;   /* as earlier releases made it, if that differs; else 0 */
     struct failure_stack stack;
 };
 
@@ -139,9 +140,10 @@ struct failure_endings {
 
 /* To find the fingerprints that earlier releases gave. */
 enum failure_former {
-    FAILURE_OLD_OWNERS = 1, /* They classified frames differently. */
-    FAILURE_OLD_CHOICE = 2, /* They took an error that a server survived, or the end of a Go dump, for the failure. */
-    FAILURE_OLD_OUTPUT = 4, /* They missed output that the kernel copied, and blamed a Go test for a later panic. */
+    FAILURE_OLD_OWNERS = 1,   /* They classified frames differently. */
+    FAILURE_OLD_CHOICE = 2,   /* They took an error that a server survived, or the end of a Go dump, for the failure. */
+    FAILURE_OLD_OUTPUT = 4,   /* They missed output that the kernel copied, and blamed a Go test for a later panic. */
+    FAILURE_OLD_GO_LINES = 8, /* They did not follow the helpers of Go tests. The other flags imply this one. */
 };
 
 /* What SIGTERM or SIGINT from outside has ended. */
@@ -153,6 +155,7 @@ enum failure_stop {
 };
 #define FAILURE_STOP_FACT "stopped"      /* STOP_SERVERS, for a redacted copy: failure.stopped.time */
 #define FAILURE_GO_CALLS_FACT "go_calls" /* failure_pin always sets it. */
+#define FAILURE_GO_ROLES_FACT "go_roles" /* A run with only the former fact is of an earlier release. */
 #define FAILURE_MARKS_FACT "check_marks"
 
 struct failure_event {
@@ -168,7 +171,11 @@ struct failure {
     uint64_t duration; /* ns from the command's start to its end; 0: not known */
     struct failure_item *item; /* the first is the one to tell; there may be some although the command passed */
     size_t items;
-    uint64_t more; /* failures that are not among them */
+    uint64_t more;                /* failures that are not among them */
+    struct failure_item *further; /* the other errors of Go tests that have an item */
+    size_t furthers;
+    struct failure_item *mistaken; /* logged lines that earlier releases took for the failures of those tests */
+    size_t mistakens;
     /* A shell's notice of an intended kill, if it outweighed all items; or NULL. Known fingerprints may be made of it.
      */
     struct failure_item *kill_notice;
@@ -185,11 +192,11 @@ struct failure {
     enum failure_stop stop;
     struct failure_event stopped; /* STOP_SERVERS, or merged: the signal that began the shutdown; all 0 if unknown */
     struct workload_log workload; /* Its broken promise is item[0]. If it is unchecked, the command has not failed. */
-    char *go_calls;               /* what Go source files said about the lines that printed; may be NULL */
-    unsigned former;              /* enum failure_former: how the run was read */
-    bool has_changed_owners;      /* Earlier releases classified some frame differently. */
-    bool has_changed_choice;      /* They may have chosen other items. */
-    bool has_changed_output;      /* FAILURE_OLD_OUTPUT may give other items. */
+    char *go_roles;          /* what Go source files said about the lines that printed; NULL if the run stores that */
+    unsigned former;         /* enum failure_former: how the run was read */
+    bool has_changed_owners; /* Earlier releases classified some frame differently. */
+    bool has_changed_choice; /* They may have chosen other items. */
+    bool has_changed_output; /* FAILURE_OLD_OUTPUT may give other items. */
 };
 
 /* Find it in what the processes of a run wrote. Reads all their output, in constant memory. `process` is the
@@ -201,6 +208,8 @@ bool failure_read_by(struct failure *f, struct store *s, const struct store_proc
 /* The same for the output of one process that failed. */
 void failure_read_text(struct failure *f, const char *text);
 void failure_fini(struct failure *f);
+/* The item of the test that a further error or a mistaken line belongs to. */
+const struct failure_item *failure_first_of_test(const struct failure *f, const struct failure_item *other);
 /* NULL unless the item is a data race, and both accesses are known. Accepts NULL. */
 const struct failure_race *failure_race(const struct failure *f, const struct failure_item *item);
 /* The Rust panics of the item's test, one after another. NULL for `after` gives the first. */

@@ -374,7 +374,8 @@ void found_failed(struct said *w, struct voice *v, const struct match *m, bool i
         struct said_failure *f = &w->found[i];
         if (!f->weight || f->item.process != w->from.process)
             continue;
-        if (is_of(f->item.test, test, length))
+        const bool may_pass = strlen(f->item.test) > length && go_line_is_doubtful(w, f); /* as a subtest */
+        if (is_of(f->item.test, test, length) && !may_pass)
             return; /* its failure is known */
         bool is_orphan = !f->item.test[0] && f->weight >= 70 && f->item.kind != FAILURE_RUNNER;
         if (is_orphan && is_end)

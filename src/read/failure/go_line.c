@@ -1,128 +1,62 @@
-/* What a Go test wrote: "    kv_test.go:26: n1 has 3 entries". t.Log() and t.Fatal() write alike, and a test logs
- * before it fails, after that, and while it cleans up. Of each test the line that tells most is kept. */
+/* Collects what Go tests print. A test logs before it fails, after that, and while it cleans up. Its best line becomes
+ * its item. t.Error does not end a test, so its further errors are kept beside that item. */
 #include "failure/internal.h"
 
-#include <ctype.h>
 #include <string.h>
 
 #include "failure/go_source.h"
-#include "log/line.h"
-#include "log/words.h"
+#include "util/alloc.h"
 #include "util/text.h"
 
-#define WEIGHT_REASON 88     /* the source says that the test failed there */
-#define WEIGHT_BLOCK 86      /* of an assertion library: it writes nothing but reasons */
-#define WEIGHT_LOG 45        /* the source says that it logs there: t.FailNow() may follow */
-#define WEIGHT_DEFERRED 40   /* logged while a goroutine ended */
-#define WEIGHT_NODE_ERROR 30 /* an error in a log that a test passes on: of a node ... */
-#define WEIGHT_OWN_ERROR 50  /* ... and, it seems, of the test */
+#define FURTHER_MOST FOUND_MOST
 
-/* How much a line sounds like the reason, where nothing but its words tells. */
-#define SOUNDS_WRONG 6
-#define IN_TEST_FILE 1   /* and not in one of its helpers */
-#define OF_PROGRESS (-2) /* "starting", "stopped" */
-#define GONE_BACK (-1)   /* a line above the one before: what was deferred, a helper or a loop */
-#define CLEANED_UP (-8)  /* both */
-#define FIRST_WORDS 3
-
-/* " peer=n2": what servers put behind their words, and tests do not. */
-static bool has_fields(const char *text)
+static bool is_error(const struct said_failure *f)
 {
-    for (const char *p = strchr(text, '='); p; p = strchr(p + 1, '=')) {
-        const char *key = p;
-        while (key > text && (isalnum((unsigned char)key[-1]) || strchr("_-.", key[-1])))
-            key--;
-        if (key < p && key > text && key[-1] == ' ' && p[1] && p[1] != ' ' && p[1] != '=')
+    return f->is_go && f->weight == WEIGHT_GO_FAILURE;
+}
+
+bool go_line_is_doubtful(const struct said *w, const struct said_failure *f)
+{
+    return f->is_go && !is_error(f) && !w->go.is_old;
+}
+
+/* A check in a loop fails many times, with other values. */
+static bool is_same_error(const struct failure_item *a, const struct failure_item *b)
+{
+    char one[PHRASE_MAX], other[PHRASE_MAX];
+    if (a->line != b->line || a->process != b->process || !text_is(a->file, b->file) || !text_is(a->test, b->test))
+        return false;
+    phrase_make(NULL, 0, a->message, one, sizeof one);
+    phrase_make(NULL, 0, b->message, other, sizeof other);
+    return text_is(one, other);
+}
+
+static bool is_among(const struct failure_item *item, const struct failure_item *all, size_t count)
+{
+    for (size_t i = 0; i < count; i++) {
+        if (is_same_error(item, &all[i]))
             return true;
     }
     return false;
 }
 
-/* A test may write the logs of its nodes, and its own errors among them: "cluster: 2026-... [ERROR] too many peers".
- * Returns the weight of the line, 0 for one that is no failure, and the words alone. */
-static int weigh_log(const struct match *m, struct log_line *log)
-{
-    char line[sizeof log->message];
-    found_text(line, sizeof line, m->message.at ? m->message.at : "", m->message.length);
-    enum log_level level = log_read(line, log);
-    const char *rest = strstr(line, ": ");
-    if (level == LOG_NONE && rest)
-        level = log_read(rest + 2, log);
-    switch (level) {
-    case LOG_HARMLESS: return 0;
-    case LOG_ERROR: return has_fields(log->message) ? WEIGHT_NODE_ERROR : WEIGHT_OWN_ERROR;
-    case LOG_FATAL: return WEIGHT_GO_LINE;
-    default: *log = (struct log_line){.level = LOG_NONE}; return WEIGHT_GO_LINE;
-    }
-}
+/* ---- while the output is read ---- */
 
-static bool ends_with(const struct match_text *text, const char *end)
+/* Moves the open failure out of the contest for items. The previous one is complete now, so a repetition can go. */
+static void further_keep(struct said *w, struct voice *v)
 {
-    const size_t length = strlen(end);
-    return text->length >= length && !memcmp(text->at + text->length - length, end, length);
-}
+    struct said_go *go = &w->go;
+    go->further = go->further ?: xmalloc(FURTHER_MOST * sizeof *go->further);
+    bool is_repeated = false;
+    for (size_t i = 0; i + 1 < go->furthers && !is_repeated; i++)
+        is_repeated = is_same_error(&go->further[i].item, &go->further[go->furthers - 1].item);
+    if (is_repeated || go->furthers == FURTHER_MOST)
+        found_forget(w, &go->further[--go->furthers]);
 
-/* gotest.tools, go-cmp and others write their reasons in one piece. */
-static bool is_of_library(const struct match_text *message)
-{
-    static const char *const words[] = {"assertion failed: ", "(-want +got)", "(-want, +got)",
-                                        "(-got +want)",       "(+got -want)", NULL};
-    return text_bytes_have_any(message->at, message->length, words);
-}
-
-static int weigh(const struct said *w, const struct match *m, struct log_line *log)
-{
-    const enum go_call call =
-        w->from.go ? go_source_call(w->from.go, m->file.at, m->file.length, m->line) : GO_CALL_UNKNOWN;
-    const int weight = weigh_log(m, log);
-    if (call == GO_CALL_FAIL)
-        return WEIGHT_REASON;
-    if (weight != WEIGHT_GO_LINE)
-        return weight;
-    if (call == GO_CALL_LOG)
-        return WEIGHT_LOG;
-    if (ends_with(&m->file, "panic.go"))
-        return WEIGHT_DEFERRED;
-    return !m->message.length || is_of_library(&m->message) ? WEIGHT_BLOCK : WEIGHT_GO_LINE;
-}
-
-bool found_is_progress(const char *text)
-{
-    static const char *const stems[] = {"start", "begin", "launch",  "boot",   "stop",   "clos",   "shut",
-                                        "clean", "remov", "tear",    "termin", "exit",   "finish", "release",
-                                        "dump",  "leav",  "delet",   "destro", "kill",   "wait",   "sav",
-                                        "kept",  "keep",  "collect", "log",    "output", "retry",  "retri",
-                                        "done",  "ended", "state",   "listen", "ready",  "running"};
-    for (unsigned word = 0; word < FIRST_WORDS && *text; word++) {
-        for (size_t i = 0; i < sizeof stems / sizeof *stems; i++) {
-            if (!strncasecmp(text, stems[i], strlen(stems[i])))
-                return true;
-        }
-        text += strcspn(text, " ");
-        text += strspn(text, " ");
-    }
-    return false;
-}
-
-static int rate(const struct said_failure *before, const struct said_failure *f)
-{
-    const struct failure_item *item = &f->item;
-    const size_t length = strlen(item->file);
-    const bool is_progress = found_is_progress(item->message);
-    const bool has_gone_back = before && item->line < before->item.line && !strcmp(item->file, before->item.file);
-    const bool is_test_file = length > 8 && !strcmp(item->file + length - 8, "_test.go");
-    int telling = 0;
-    if (log_sounds_wrong(item->message))
-        telling += SOUNDS_WRONG;
-    if (is_test_file)
-        telling += IN_TEST_FILE;
-    if (is_progress && has_gone_back)
-        telling += CLEANED_UP;
-    else if (is_progress)
-        telling += OF_PROGRESS;
-    else if (has_gone_back)
-        telling += GONE_BACK;
-    return telling;
+    struct said_failure *kept = &go->further[go->furthers++];
+    *kept = *v->open;
+    found_forget(w, v->open);
+    v->open = kept;
 }
 
 /* What is known of the test that speaks; NULL: nothing. */
@@ -137,40 +71,113 @@ static struct said_failure *find_before(struct said *w, const struct voice *v)
     return NULL;
 }
 
-/* Of several reasons the first counts. Of lines that may be logs, the first that sounds wrong, else the last. */
-static bool is_better(const struct said_failure *before, const struct said_failure *f)
+static struct go_rating line_rate(const struct go_line *l, const struct said_failure *before, struct log_line *log)
 {
-    if (f->weight != before->weight)
-        return f->weight > before->weight;
-    if (f->weight == WEIGHT_REASON || f->weight == WEIGHT_BLOCK)
-        return false;
-    if (f->telling != before->telling)
-        return f->telling > before->telling;
-    return f->telling < SOUNDS_WRONG + OF_PROGRESS;
+    return go_line_rate(l, before ? &(struct go_line){before->item.file, .line = before->item.line} : NULL, log);
+}
+
+static void line_take(struct said *w, struct voice *v, const struct go_line *l, struct match m)
+{
+    struct log_line log;
+    struct said_failure *before = find_before(w, v);
+    const struct go_rating rating = line_rate(l, before, &log);
+    v->open = NULL; /* What follows continues this line, and not the previous one. */
+    w->go.had_choice |= before != NULL;
+    const bool is_best = !before || go_rating_replaces((struct go_rating){before->weight, before->telling}, rating);
+    const bool is_further = !is_best && l->role == ROLE_FAILURE && !w->go.is_old;
+    if (!rating.weight || !(is_best || is_further))
+        return;
+
+    if (before && is_best)
+        found_forget(w, before);
+    if (log.level != LOG_NONE)
+        m.message = (struct match_text){log.message, strlen(log.message)};
+    if (!found_begin(w, v, FAILURE_ASSERTION, rating.weight, &m))
+        return;
+    v->open->is_go = true;
+    v->open->telling = rating.telling;
+    if (is_further)
+        further_keep(w, v);
 }
 
 void go_line_find(struct said *w, struct voice *v, const struct match *m)
 {
-    struct log_line log;
-    struct match words = *m;
-    struct said_failure f = {.weight = weigh(w, m, &log), .is_go = true};
-    if (log.level != LOG_NONE)
-        words.message = (struct match_text){log.message, strlen(log.message)};
-    v->open = NULL; /* what follows goes on with this line, and not with the one before */
-    if (!f.weight)
+    char text[LINES_LONGEST];
+    found_text(text, sizeof text, m->message.at ?: "", m->message.length);
+    found_text(v->go_heading.file, sizeof v->go_heading.file, m->file.at, m->file.length);
+    v->go_heading.line = m->line;
+
+    struct go_line l = {v->go_heading.file, m->line, text, ROLE_UNKNOWN};
+    enum go_role former = ROLE_UNKNOWN;
+    if (w->from.go) {
+        l.role = go_source_role(w->from.go, &l);
+        former = go_source_former_role(w->from.go, &l);
+    }
+    l.role = w->go.is_old ? former : go_line_role(&l);
+    w->go.has_changed |= l.role != former;
+    line_take(w, v, &l, *m);
+}
+
+void go_line_confirm(struct said *w, struct voice *v)
+{
+    if (w->go.is_old || (v->open && is_error(v->open)))
         return;
-    struct said_failure *before = find_before(w, v);
-    found_place(&f.item, m);
-    if (words.message.at)
-        found_text(f.item.message, sizeof f.item.message, words.message.at, words.message.length);
-    f.telling = rate(before, &f);
-    if (before && !is_better(before, &f))
+    w->go.has_changed = true;
+    if (v->open) {
+        v->open->weight = WEIGHT_GO_FAILURE;
         return;
-    if (before)
-        found_forget(w, before);
-    struct said_failure *kept = found_begin(w, v, FAILURE_ASSERTION, f.weight, &words);
-    if (!kept)
-        return;
-    kept->is_go = true;
-    kept->telling = f.telling;
+    }
+    const struct go_line l = {v->go_heading.file, v->go_heading.line, "", ROLE_FAILURE};
+    line_take(w, v, &l, (struct match){.file = {l.file, strlen(l.file)}, .line = l.line});
+}
+
+/* ---- when the items are chosen ---- */
+
+const struct failure_item *failure_first_of_test(const struct failure *f, const struct failure_item *other)
+{
+    const struct failure_item *related = NULL;
+    for (const struct failure_item *item = f->item; *other->test && item < f->item + f->items; item++) {
+        if (item->process != other->process)
+            continue;
+        if (text_is(item->test, other->test))
+            return item;
+        if (!related && (text_is_below(item->test, other->test) || text_is_below(other->test, item->test)))
+            related = item;
+    }
+    return related;
+}
+
+static bool is_listed(const struct failure *f, const struct failure_item *item)
+{
+    return is_among(item, f->item, f->items) || is_among(item, f->further, f->furthers);
+}
+
+/* A test without an item has passed on a retry, or its output was only passed on by this process. */
+static void further_list(struct failure *f, const struct failure_item *item)
+{
+    if (failure_first_of_test(f, item) && !is_listed(f, item))
+        *ARRAY_ADD(f->further, f->furthers) = *item;
+}
+
+void go_line_list_further(struct failure *f, const struct said *w, const struct said_failure *found, size_t count)
+{
+    for (const struct said_failure *error = found; !w->go.is_old && error < found + count; error++) {
+        if (!is_error(error))
+            continue;
+        further_list(f, &error->item); /* It may have lost to a timeout, a data race or a subtest. */
+        for (const struct said_failure *later = error + 1; later < found + count; later++) {
+            if (later->item.kind == FAILURE_PANIC && text_is(later->item.test, error->item.test))
+                further_list(f, &later->item);
+        }
+    }
+    for (size_t i = 0; i < w->go.furthers; i++)
+        further_list(f, &w->go.further[i].item);
+}
+
+void go_line_list_mistaken(struct failure *f, const struct failure *old)
+{
+    for (const struct failure_item *item = old->item; item < old->item + old->items; item++) {
+        if (failure_first_of_test(f, item) && !is_listed(f, item))
+            *ARRAY_ADD(f->mistaken, f->mistakens) = *item;
+    }
 }

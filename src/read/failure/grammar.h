@@ -100,6 +100,7 @@ enum grammar_action {
     DO_RERUN = 1 << 20,    /* the test failed again in retry number %L */
     DO_FINAL = 1 << 21,    /* the failure stands if the test passes later, as with go test -count */
     DO_ONE_WORD = 1 << 22, /* only if the test's name has no blank: else the program prints a title of its own */
+    DO_GO_ERROR = 1 << 23, /* the last line of a Go test began an error, whatever its source says */
 };
 
 #define WEIGHT_GO_LINE 85

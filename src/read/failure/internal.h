@@ -119,6 +119,8 @@ struct voice {
     struct failure_place check; /* the last place in a test file that a line named ... */
     uint64_t check_at;          /* ... and `lines` then */
 
+    struct failure_place go_heading; /* of the last line that a Go test printed */
+
     struct failure_race *race;        /* whose report is being read; or NULL */
     struct failure_place *race_place; /* that its next frame may give; or NULL */
     struct failure_leak *leak;        /* whose report is being read; or NULL */
@@ -150,6 +152,12 @@ struct said {
     struct {
         bool is_old, has_changed; /* FAILURE_OLD_OUTPUT */
     } output;
+    struct said_go {
+        bool is_old;                  /* Lines have the roles that earlier releases gave them. */
+        bool has_changed, had_choice; /* Some line had another role then; some test has several lines. */
+        struct said_failure *further; /* errors after the first of their test */
+        size_t furthers;
+    } go;
     uint64_t logged;     /* `order` at the last log line */
     bool last_words_end; /* The process has begun a dump, whose lines say nothing. */
     struct retried retried;
@@ -219,6 +227,11 @@ void stack_see_row(struct voice *v, const struct grammar_row *g, const struct ma
 
 /* go_line.c: a line that a Go test wrote. */
 void go_line_find(struct said *w, struct voice *v, const struct match *m);
+void go_line_confirm(struct said *w, struct voice *v);                        /* DO_GO_ERROR */
+bool go_line_is_doubtful(const struct said *w, const struct said_failure *f); /* It may be only a log. */
+/* These fill in f->further and f->mistaken, after choose_items. `old` was read with `go.is_old`. */
+void go_line_list_further(struct failure *f, const struct said *w, const struct said_failure *found, size_t count);
+void go_line_list_mistaken(struct failure *f, const struct failure *old);
 
 /* "starting cluster", "n1 stopped": among the first words is one of what somebody does, and not of what was found. */
 bool found_is_progress(const char *text);

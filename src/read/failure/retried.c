@@ -67,7 +67,10 @@ static void mark_final(struct said *w, const struct match *m)
     for (struct said_failure *f = w->found; f < w->found + w->founds; f++) {
         const char end = f->item.test[m->test.length < sizeof f->item.test ? m->test.length : 0];
         const bool is_of_test = !strncmp(f->item.test, m->test.at, m->test.length) && (!end || end == '/');
-        f->is_final |= is_of_test && f->item.process == w->from.process;
+        const bool may_pass = is_of_test && end && go_line_is_doubtful(w, f); /* A subtest's own result follows. */
+        w->go.has_changed |= may_pass;
+        w->go.had_choice |= may_pass;
+        f->is_final |= !may_pass && is_of_test && f->item.process == w->from.process;
     }
 }
 

@@ -77,6 +77,7 @@ void said_destroy(struct said *w)
         report_destroy(w->report[output]);
     if (w) {
         free(w->found);
+        free(w->go.further);
         free(w->race);
         free(w->leak);
     }
@@ -194,6 +195,8 @@ static void act(struct said *w, struct voice *v, const struct grammar_row *g, co
         go_line_find(w, v, m);
         return;
     }
+    if (g->action & DO_GO_ERROR)
+        go_line_confirm(w, v);
     if (g->action & DO_NEAR)
         stand_near(v, m);
     if (g->action & DO_CHAIN)

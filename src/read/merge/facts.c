@@ -14,7 +14,8 @@
 #include "util/text.h"
 
 /* These come from the recording whose command counts as that of the run. */
-static const char *const of_command[] = {"command", "directory", "kernel", "drd_version", "go_calls", "check_marks"};
+static const char *const of_command[] = {"command",  "directory", "kernel",     "drd_version",
+                                         "go_calls", "go_roles",  "check_marks"};
 #define OF_COMMAND (sizeof of_command / sizeof *of_command)
 
 /* These are the distinct lines of all recordings. */

@@ -120,24 +120,42 @@ void lines_end(struct lines *l, lines_fn each, void *context)
     *l = (struct lines){.length = 0};
 }
 
-struct lines_list lines_split(const char *text, size_t length, bool keeps_empty)
+/* What a program printed in place of a character that a web page, a chat or an editor has put into its log. NULL: the
+ * character is the program's own. */
+static const char *original_of(uint32_t c)
 {
-    struct lines_list l = {.text = xmalloc(length + 1)};
-    char *to = l.text;
-    for (size_t i = 0; i < length; i++) {
-        const bool is_crlf = text[i] == '\r' && i + 1 < length && text[i + 1] == '\n';
-        if (text[i] == '\xef' && length - i >= 3 && !memcmp(text + i, "\ufffd", 3)) {
-            *to++ = '?'; /* JSON and web pages have U+FFFD for a byte that lines_clean replaces. */
-            i += 2;
-        } else if (text[i] == '\xc2' && length - i >= 2 && text[i + 1] == '\xa0') {
-            *to++ = ' '; /* Text from a web page has no-break spaces. */
-            i++;
-        } else if (text[i] && !is_crlf) {
-            *to++ = text[i];
-        }
+    if (c == 0xfffd) /* for a byte that lines_clean replaces */
+        return "?";
+    const bool is_space = c == 0xa0 || (c >= 0x2000 && c <= 0x200a) || c == 0x202f || c == 0x205f || c == 0x3000;
+    if (is_space)
+        return " ";
+    if (c == 0x2028 || c == 0x2029)
+        return "\n";
+    const bool has_no_width = (c >= 0x200b && c <= 0x200f) || c == 0x2060;
+    return has_no_width ? "" : NULL;
+}
+
+char *lines_restore(const char *text, size_t length)
+{
+    char *restored = xmalloc(length + 1);
+    char *to = restored;
+    for (size_t i = 0, width; i < length; i += width ?: 1) {
+        const unsigned char *at = (const unsigned char *)text + i;
+        width = *at & 0x80 ? text_utf8(at, length - i) : 1;
+        const char *original = original_of(width > 1 ? text_code(at, width) : *at); /* A lone byte is of Latin-1. */
+        const bool is_spare_return = *at == '\r' && i + 1 < length && (at[1] == '\n' || at[1] == '\r');
+        if (original)
+            to = stpcpy(to, original);
+        else if (*at && !is_spare_return)
+            to = mempcpy(to, at, width ?: 1);
     }
     *to = '\0';
+    return restored;
+}
 
+struct lines_list lines_split(const char *text, size_t length, bool keeps_empty)
+{
+    struct lines_list l = {.text = lines_restore(text, length)};
     for (char *rest = l.text; rest && *rest;) {
         char *line = strsep(&rest, "\r\n");
         lines_clean(line);

@@ -26,6 +26,9 @@ void lines_end(struct lines *l, lines_fn each, void *context);
 /* In place: no escape sequences and control characters but tabs, only UTF-8, no blanks at the end. */
 void lines_clean(char *text);
 
+/* A copy without the no-break spaces and similar characters that a log gets when it is copied or saved. */
+char *lines_restore(const char *text, size_t length);
+
 /* The clean lines of a whole text, of any length. LF, CR or both end a line, since a saved log may have each. */
 struct lines_list {
     char *text;

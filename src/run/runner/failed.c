@@ -7,6 +7,7 @@
 #include <sys/stat.h>
 
 #include "results/encoding.h"
+#include "results/lines.h"
 #include "runner/words.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
@@ -101,6 +102,19 @@ struct parsing {
     bool is_read;
 };
 
+/* A test's name may have a no-break space of its own, so the text is restored only if the markup has one. */
+static bool xml_parse(const struct parsing *p, const char *text, size_t length)
+{
+    const char *tag = memmem(text, length - 1, "<testcase", strlen("<testcase"));
+    if (!tag || !(tag[strlen("<testcase")] & 0x80))
+        return failed_parse_junit(p->failed, text, length, p->error);
+
+    char *restored = lines_restore(text, length);
+    const bool is_read = failed_parse_junit(p->failed, restored, strlen(restored), p->error);
+    free(restored);
+    return is_read;
+}
+
 static void text_parse(void *context, const char *text, size_t length)
 {
     struct parsing *p = context;
@@ -110,7 +124,7 @@ static void text_parse(void *context, const char *text, size_t length)
     if (start == length)
         error_set(p->error, DRD_EXIT_FATAL, "the report is empty; check that the tests ran");
     else if (text[start] == '<')
-        p->is_read = failed_parse_junit(p->failed, text + start, length - start, p->error);
+        p->is_read = xml_parse(p, text + start, length - start);
     else
         p->is_read = failed_parse_log(p->failed, text, length, p->error);
 }

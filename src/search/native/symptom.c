@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "results/lines.h"
 #include "runner/failed.h"
 #include "runner/output.h"
 #include "util/alloc.h"
@@ -91,7 +92,7 @@ static void reported_sign_prefer(const struct runner_test *t, struct symptom *s)
 void symptom_read(const struct runner_test *t, int status, const char *output, struct symptom *out)
 {
     struct reading r = {.test = t, .sources.directory = t->directory, .out = out};
-    char *text = xstrdup(output);
+    char *text = lines_restore(output, strlen(output));
     secret_hide(text, strlen(text)); /* A secret that is cut would pass the filter of DRD's output. */
     *out = (struct symptom){0};
     if (is_of_go(t, text))
@@ -147,9 +148,13 @@ bool symptom_of_report(const struct runner_test *t, struct symptom *out)
         go_signs_read(&r, t->report, t->reports);
 
     const bool needs_other_reader = !out->signs;
-    for (size_t i = 0; needs_other_reader && i < t->reports && i < REPORTS_MOST; i++)
-        if (t->report[i]->output)
-            other_signs_read(&r, t->report[i]->output);
+    for (size_t i = 0; needs_other_reader && i < t->reports && i < REPORTS_MOST; i++) {
+        const char *output = t->report[i]->output;
+        char *text = output ? lines_restore(output, strlen(output)) : NULL;
+        if (text)
+            other_signs_read(&r, text);
+        free(text);
+    }
     sources_fini(&r.sources);
 
     summarize(out);

@@ -4,6 +4,7 @@
 
 #include <stdint.h>
 
+#include "failure/site.h"
 #include "runner/runner.h"
 
 #define SYMPTOM_SIGNS 6
@@ -28,22 +29,6 @@ struct word_set {
 struct wording {
     struct word_set prose;
     struct word_set data; /* words in values: in quotes, in brackets, and in the lines of a diff */
-};
-
-/* What this checkout has at a line that a report names. The report may be of another commit. */
-enum standing {
-    STANDING_UNKNOWN,
-    STANDING_CURRENT, /* The line can fail in the reported way. */
-    STANDING_MOVED,   /* It cannot, and one other line can. */
-    STANDING_GONE,    /* The file is missing, or the test has moved out of it. */
-};
-
-struct site {
-    char file[128]; /* without folders */
-    char function[128];
-    unsigned line; /* 0: not known */
-    enum standing standing;
-    unsigned now; /* the nearest line of this checkout that can fail in the reported way; 0: not known */
 };
 
 enum sign_kind { SIGN_CHECK, SIGN_CRASH, SIGN_DATA_RACE, SIGN_HANG, SIGN_LEAK };

@@ -3,7 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "log/line.h"
+#include "failure/go_choice.h"
+#include "failure/grammar.h"
 #include "log/words.h"
 #include "native/symptom_internal.h"
 #include "results/lines.h"
@@ -13,19 +14,16 @@
 #define BLANKS " \t"
 #define RECOVERED "test panicked: "           /* by a suite of testify */
 #define TEMPORARY "TempDir RemoveAll cleanup" /* by the package testing */
-#define UNEXPECTED "Unexpected call to "      /* by gomock, at the line of the product that called the mock */
 #define FLAT_MOST 2048
-#define QUERIES_MOST 300 /* Each one reads the test's source. */
+#define QUERIES_MOST 300 /* for the lines of a report, since each one searches the test's source */
 #define SHOWN_LINES 3    /* More lines below a complete sentence are a dump. */
 #define TESTS_MOST 200
 
-/* How likely a message is the failure of its test. */
+/* How far a message can be trusted to be the failure of its test. */
 enum rank {
     RANK_NONE,
     RANK_LOG,
-    RANK_ERROR_LOG,
-    RANK_WRONG_LOG, /* It sounds wrong. */
-    RANK_FOREIGN,   /* From here on the source does not say that it is a log. This one is in no test file. */
+    RANK_FOREIGN, /* From here on the source does not say that it is a log. This one is in no test file. */
     RANK_UNKNOWN,
     RANK_WRONG_FOREIGN,
     RANK_WRONG,
@@ -40,6 +38,7 @@ struct block {
     size_t lines;    /* of `more` */
     bool is_bare;    /* It begins with testify's trace. Old versions erase the line above that, and excerpts omit it. */
     bool may_be_log; /* although its rank is RANK_FAILURE */
+    struct go_rating rating;
     enum rank rank;
 };
 
@@ -201,22 +200,8 @@ static void message_make(const struct block *b, struct message *m)
 
 /* ---- which message is the failure ---- */
 
-/* A logger that writes through t.Log may put its name or a time before the level. */
-static enum log_level level_of(const char *text)
-{
-    static const char *const harmless[] = {"INFO ", "WARNING ", "WARN ", "DEBUG ", NULL};
-    struct log_line log;
-    const char *rest = strstr(text, ": ");
-    const bool is_named = rest && !memchr(text, ' ', (size_t)(rest - text));
-    if (text_starts_any(text, harmless))
-        return LOG_HARMLESS;
-    if (text_starts(text, "ERROR "))
-        return LOG_ERROR;
-    const enum log_level level = log_read(text, &log);
-    return level == LOG_NONE && is_named ? log_read(rest + 2, &log) : level;
-}
-
-static enum go_role role_find(struct reading *r, const char *test, const struct message *m, struct site *at)
+static enum go_role role_find(struct reading *r, const char *test, const struct message *m, struct site *at,
+                              bool may_be_stale)
 {
     struct source_file *f = sources_open(&r->sources, at->file);
     const struct go_message asked = {.test = test,
@@ -224,61 +209,40 @@ static enum go_role role_find(struct reading *r, const char *test, const struct 
                                      .error = m->is_testify ? m->error : NULL,
                                      .remark = m->remark,
                                      .is_direct = site_is(&m->innermost, at),
-                                     .may_be_stale = r->is_report};
+                                     .may_be_stale = may_be_stale};
     if (!f && text_ends(at->file, "_test.go"))
         at->standing = STANDING_GONE;
     return f ? go_message_find(&r->sources, f, &asked, at) : ROLE_UNKNOWN;
 }
 
-/* A line that logged once is a log each time. */
-struct known_logs {
-    struct site site[QUERIES_MOST];
-    size_t count;
-};
-
-static bool is_known_log(const struct known_logs *known, const struct site *at)
+static void block_rate(struct reading *r, const char *test, const struct block *best, struct block *b)
 {
-    for (size_t i = 0; i < known->count; i++)
-        if (site_is(&known->site[i], at))
-            return true;
-    return false;
-}
-
-static enum rank rank_of(struct reading *r, const char *test, struct known_logs *known, struct block *b)
-{
-    if (text_starts_any(b->first, (const char *const[]){RECOVERED, TEMPORARY, UNEXPECTED, NULL}))
-        return RANK_FAILURE;
-    if (text_starts(b->first, "race detected during execution") || text_is(b->at.file, "panic.go"))
-        return RANK_NONE;
-    const enum log_level level = level_of(b->first);
-    const bool is_in_test = text_ends(b->at.file, "_test.go");
-    if (level == LOG_HARMLESS && !is_in_test)
-        return RANK_NONE;
-
     struct message m;
+    struct log_line log;
+    struct go_line l = {b->at.file, b->at.line, b->first, ROLE_UNKNOWN};
+    const bool is_in_test = text_ends(l.file, "_test.go");
+    const bool is_harmless =
+        go_line_role(&l) == ROLE_LOG ? !text_starts(l.text, "ERROR ") : !go_line_rate(&l, NULL, &log).weight;
+    if ((is_harmless && !is_in_test) || text_starts(l.text, "race detected during execution"))
+        return;
+
     message_make(b, &m);
-    enum go_role role = m.is_testify ? ROLE_FAILURE : is_known_log(known, &b->at) ? ROLE_LOG : ROLE_UNKNOWN;
-    if (role == ROLE_UNKNOWN && r->sources.queries < QUERIES_MOST) {
-        role = role_find(r, test, &m, &b->at);
-        /* A helper may log and fail at the same line of its caller. */
-        const struct source_file *f = role == ROLE_LOG ? sources_open(&r->sources, b->at.file) : NULL;
-        const char *line = f ? source_line(f, b->at.line) : NULL;
-        if (line && memmem(line, strcspn(line, "\n"), ".Log", strlen(".Log")) && known->count < QUERIES_MOST)
-            known->site[known->count++] = b->at;
-    }
+    const bool may_search = r->is_report && r->sources.queries < QUERIES_MOST;
+    l.role = m.is_testify ? ROLE_FAILURE : role_find(r, test, &m, &b->at, may_search);
+    l.role = go_line_role(&l);
+    b->rating = go_line_rate(&l, &(struct go_line){best->at.file, .line = best->at.line}, &log);
     const bool is_wrong = log_sounds_wrong(m.flat) || failure_names_leak(m.flat);
     free(m.text);
 
-    b->may_be_log = role == ROLE_FAILURE_OR_STALE && !is_wrong;
-    if (role >= ROLE_FAILURE_OR_STALE || (role == ROLE_MAY_FAIL && is_wrong && level == LOG_NONE))
-        return RANK_FAILURE;
-    if (level == LOG_HARMLESS || level == LOG_ERROR)
-        return level == LOG_ERROR ? RANK_ERROR_LOG : RANK_NONE;
-    if (role == ROLE_LOG)
-        return is_wrong ? RANK_WRONG_LOG : RANK_LOG;
-    if (!is_in_test)
-        return is_wrong ? RANK_WRONG_FOREIGN : RANK_FOREIGN;
-    return is_wrong ? RANK_WRONG : RANK_UNKNOWN;
+    b->may_be_log = l.role == ROLE_FAILURE_OR_STALE && !is_wrong;
+    if (b->rating.weight == WEIGHT_GO_FAILURE)
+        b->rank = RANK_FAILURE;
+    else if (b->rating.weight < WEIGHT_GO_LINE)
+        b->rank = b->rating.weight ? RANK_LOG : RANK_NONE;
+    else if (is_in_test)
+        b->rank = is_wrong ? RANK_WRONG : RANK_UNKNOWN;
+    else
+        b->rank = is_wrong ? RANK_WRONG_FOREIGN : RANK_FOREIGN;
 }
 
 struct choice {
@@ -286,17 +250,16 @@ struct choice {
     struct block rival; /* It may be the failure instead. */
 };
 
-/* The first failure counts. If the source does not tell, it is the first message of a test file that sounds wrong, or
- * else the last of the highest rank. */
 static void choice_update(struct choice *c, const struct block *b)
 {
     const bool is_repeated = site_is(&b->at, &c->best.at);
     if (c->best.rank == RANK_FAILURE) {
         c->best = b->rank == RANK_FAILURE && !b->may_be_log ? *b : c->best;
-    } else if (c->best.rank == RANK_WRONG && b->rank < RANK_FAILURE) {
+    } else if (!go_rating_replaces(c->best.rating, b->rating)) {
         const bool is_in_test = b->rank == RANK_UNKNOWN || b->rank == RANK_WRONG;
-        c->rival = is_in_test && b->rank >= c->rival.rank && !is_repeated ? *b : c->rival;
-    } else if (b->rank && b->rank >= c->best.rank) {
+        const bool is_rival = is_in_test || b->rank == c->best.rank;
+        c->rival = is_rival && b->rank >= RANK_UNKNOWN && b->rank >= c->rival.rank && !is_repeated ? *b : c->rival;
+    } else if (b->rank) {
         const enum rank doubted = b->rank == RANK_WRONG_FOREIGN ? RANK_UNKNOWN : RANK_WRONG;
         if (!is_repeated)
             c->rival = c->best.rank >= doubted ? c->best : (struct block){.rank = RANK_NONE};
@@ -306,14 +269,12 @@ static void choice_update(struct choice *c, const struct block *b)
 
 static struct choice choose(struct reading *r, const char *test, const struct lines_list *l)
 {
-    struct known_logs *known = xcalloc(1, sizeof *known);
     struct choice c = {0};
     struct block b;
     for (size_t at = 0; (c.best.rank != RANK_FAILURE || c.best.may_be_log) && block_next(l, &at, &b);) {
-        b.rank = rank_of(r, test, known, &b);
+        block_rate(r, test, &c.best, &b);
         choice_update(&c, &b);
     }
-    free(known);
     return c;
 }
 
@@ -324,7 +285,7 @@ static void assertion_set(struct reading *r, const char *test, const struct mess
 {
     struct site inner = m->innermost;
     if (r->is_report)
-        role_find(r, test, m, &inner);
+        role_find(r, test, m, &inner, true);
     if (!r->is_report || inner.standing == STANDING_CURRENT)
         sign->caller = inner;
 }
@@ -341,11 +302,11 @@ static void caller_set(struct reading *r, const char *test, struct message *m, s
     const struct source_file *outer = r->is_report ? sources_open(&r->sources, sign->caller.file) : NULL;
     const struct source_file *inner = outer ? sources_open(&r->sources, m->frame[1].file) : NULL;
     const bool is_at_check = m->frame[1].line == sign->at.line && sign->at.now;
-    const char *line = inner ? source_line(inner, is_at_check ? sign->at.now : m->frame[1].line) : NULL;
+    const char *line = inner ? source_line(inner->text, is_at_check ? sign->at.now : m->frame[1].line) : NULL;
     const struct source_function *helper = line ? source_function_at(inner, (size_t)(line - inner->text)) : NULL;
     if (!helper)
         return;
-    char *call = xasprintf("%.*s(", (int)helper->length, helper->name);
+    char *call = xasprintf("%.*s(", (int)helper->is.length, helper->is.name);
     snprintf(sign->caller.function, sizeof sign->caller.function, "%.*s", (int)strcspn(test, "/"), test);
     source_site_find(outer, call, &sign->caller);
     *sign->caller.function = '\0';
@@ -370,7 +331,7 @@ static void sign_add(struct reading *r, const char *test, const struct block *b,
             sign.at = m.innermost;
         const struct source_file *f = sources_open(&r->sources, sign.at.file);
         if (r->is_report)
-            role_find(r, test, &m, &sign.at);
+            role_find(r, test, &m, &sign.at, true);
         caller_set(r, test, &m, &sign);
         if (text_starts(heading, TEMPORARY) || text_ends(b->at.file, ".s")) /* The line depends on Go's version. */
             sign.at = (struct site){0};

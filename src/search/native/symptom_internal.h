@@ -3,8 +3,8 @@
 #define DRD_NATIVE_SYMPTOM_INTERNAL_H
 
 #include "failure/failure.h"
+#include "failure/test_source.h"
 #include "native/symptom.h"
-#include "native/symptom_source.h"
 
 /* One output, or all that the reports have of one test. */
 struct reading {
@@ -39,8 +39,6 @@ enum symptom_match wording_match(const struct wording *reported, const struct wo
 uint32_t wording_hash(const char *message); /* never 0 */
 void word_set_add(struct word_set *set, const char *word, size_t length);
 unsigned word_set_shared(const struct word_set *a, const struct word_set *b);
-/* Whether the text has the word, and not as a part of an identifier. */
-bool text_has_word(const char *text, size_t size, const char *word, size_t length);
 
 /* ---- symptom_match.c ---- */
 

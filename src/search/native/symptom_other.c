@@ -58,7 +58,7 @@ static int line_score(const char *line, const char *message)
 {
     int best = -1;
     for (const char *at = line; *(at += strcspn(at, "\"\n")) == '"'; at++) {
-        const int score = source_literal_score(at, message, false);
+        const int score = source_literal_score(at, message, 0);
         best = score >= LETTERS_SURE && score > best ? score : best;
     }
     return best;
@@ -73,7 +73,7 @@ static void standing_set(const struct source_file *f, const char *output, const 
         return;
 
     /* A check of several lines has its message below the line that is reported. */
-    const char *own = source_line(f, site->line);
+    const char *own = source_line(f->text, site->line);
     struct candidates c = candidates_begin(site);
     unsigned check = 0;
     unsigned number = 1;

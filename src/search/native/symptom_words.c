@@ -7,6 +7,7 @@
 #include <strings.h>
 
 #include "log/line.h"
+#include "syntax/scan.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -23,15 +24,6 @@ static const char verdicts[] = "aborted broken busy canceled cancelled closed co
 static bool is_identifier(char c)
 {
     return isalnum((unsigned char)c) || c == '_';
-}
-
-bool text_has_word(const char *text, size_t size, const char *word, size_t length)
-{
-    const char *end = text + size;
-    for (const char *at = text; length && (at = memmem(at, (size_t)(end - at), word, length)); at++)
-        if ((at == text || !is_identifier(at[-1])) && (at + length == end || !is_identifier(at[length])))
-            return true;
-    return false;
 }
 
 /* ---- sets ---- */
@@ -162,7 +154,7 @@ static void word_take(struct scan *s, const char *word, size_t length, bool is_d
     if (!is_data)
         word_set_add(&s->out->prose, word, length);
     else if (word_hash(word, length) & IS_VERDICT ||
-             (s->source && text_has_word(s->source, s->source_size, word, length)))
+             (s->source && syntax_has_word(s->source, s->source_size, word, length)))
         word_set_add(&s->out->data, word, length);
 }
 

@@ -3,7 +3,7 @@
 #ifndef DRD_PATCH_GO_SITES_H
 #define DRD_PATCH_GO_SITES_H
 
-#include "patch/go_tokens.h"
+#include "syntax/go_tokens.h"
 
 enum go_site_kind {
     SITE_BEFORE,   /* the statement that has the line; for a `case`, its switch or select */

@@ -34,7 +34,7 @@ static const char go_source[] =
     /* 21 */ "\trequire.Equal(t, 3, term, \"term after the restart\")\n"
     /* 22 */ "\trequire.Equal(t, a, b)\n"
     /* 23 */ "\tt.Fatalf(\"got %v, want %v\", got, want)\n"
-    /* 24 */ "\tt.Errorf(\"state differs (-want +got):\\n%s\", diff) // Term, Role\n"
+    /* 24 */ "\tt.Errorf(\"state differs (-want +got):\\n%s\", diff(Term, Role))\n"
     /* 25 */ "\twait.Until(t, func() error {\n"
     /* 26 */ "\t\treturn fmt.Errorf(\"only %d peers joined\", n)\n"
     /* 27 */ "\t})\n"
@@ -302,6 +302,57 @@ static void pairs_match_as_listed(void **state)
     assert_int_equal(wrong, 0);
 }
 
+/* What a browser, a chat, a terminal or an editor makes of a log. */
+static const struct copying {
+    const char *name, *blank, *tab, *newline, *margin;
+} copyings[] = {
+    {"no-break spaces", "\u00a0", "\t", "\n", ""},
+    {"no-break spaces for tabs", " ", "\u00a0 \u00a0 ", "\n", ""},
+    {"only no-break spaces", "\u00a0", "\u00a0", "\n", ""},
+    {"no-break spaces of Latin-1", "\xa0", "\t", "\r\n", ""},
+    {"other spaces", "\u202f", "\u2003", "\u200b\n", ""},
+    {"expanded tabs", " ", "        ", "  \n", ""},
+    {"doubled line ends", " ", "\t", "\r\r\n", ""},
+    {"indented", " ", "\t", "\n", "    "},
+    {"quoted", " ", "\t", "\n", "> "},
+};
+
+static char *copied(const char *log, const struct copying *c)
+{
+    char *copy = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&copy, &size);
+    for (const char *at = log; *at; at++) {
+        fputs(at == log || at[-1] == '\n' ? c->margin : "", out);
+        switch (*at) {
+        case ' ': fputs(c->blank, out); break;
+        case '\t': fputs(c->tab, out); break;
+        case '\n': fputs(c->newline, out); break;
+        default: fputc(*at, out);
+        }
+    }
+    fclose(out);
+    return copy;
+}
+
+static void a_copied_log_matches_as_the_original(void **state)
+{
+    (void)state;
+    unsigned wrong = 0;
+    for (const struct copying *c = copyings; c < copyings + sizeof copyings / sizeof *copyings; c++) {
+        for (const struct pair *p = pairs; p < pairs + sizeof pairs / sizeof *pairs; p++) {
+            struct symptom reported, seen;
+            char *log = *p->report == '<' && *c->margin ? xstrdup(p->report) : copied(p->report, c);
+            if (!pair_read(log, p->seen, &reported, &seen) || symptom_match(&reported, &seen) != p->match) {
+                print_error("%s: pair %td: %s: %s\n", c->name, p - pairs, reported.place, reported.text);
+                wrong++;
+            }
+            free(log);
+        }
+    }
+    assert_int_equal(wrong, 0);
+}
+
 static void the_check_is_a_line_of_this_checkout(void **state)
 {
     (void)state;
@@ -395,6 +446,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_killed_test_is_known_by_the_line_at_which_it_waits),
         cmocka_unit_test(pairs_match_as_listed),
+        cmocka_unit_test(a_copied_log_matches_as_the_original),
         cmocka_unit_test(the_check_is_a_line_of_this_checkout),
         cmocka_unit_test(a_name_alone_is_no_symptom),
         cmocka_unit_test(a_caller_may_declare_a_hang),

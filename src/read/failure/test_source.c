@@ -1,4 +1,4 @@
-#include "native/symptom_source.h"
+#include "failure/test_source.h"
 
 #include <ctype.h>
 #include <dirent.h>
@@ -6,137 +6,59 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "syntax/scan.h"
 #include "util/alloc.h"
+#include "util/modified.h"
 #include "util/text.h"
 
-#define SOURCE_MOST (8 << 20)
 #define PIECE_MOST 256
 #define MESSAGE_CUT 1500 /* A message of this length may lack its end. */
 
 /* ---- Go ---- */
 
-static size_t string_end(const char *text, size_t at)
+/* A call in a closure marks only that closure. */
+static bool calls_helper(const char *code, const struct go_definition *d)
 {
-    const char quote = text[at++];
-    while (text[at] && text[at] != quote && (quote == '`' || text[at] != '\n'))
-        at += quote != '`' && text[at] == '\\' && text[at + 1] ? 2 : 1;
-    return at;
-}
-
-static void blank(char *code, size_t from, size_t to)
-{
-    for (; from < to; from++)
-        code[from] = code[from] == '\n' ? '\n' : ' ';
-}
-
-static void code_make(struct source_file *f)
-{
-    f->code = xstrdup(f->text);
-    for (size_t at = 0, end; (at += strcspn(f->text + at, "\"'`/")) < f->size; at = end + (end < f->size)) {
-        end = at;
-        if (f->text[at] != '/') {
-            end = string_end(f->text, at);
-            blank(f->code, at + 1, end);
-        } else if (f->text[at + 1] == '/' || f->text[at + 1] == '*') {
-            const char *closing = strstr(f->text + at + 2, f->text[at + 1] == '/' ? "\n" : "*/");
-            end = closing ? (size_t)(closing - f->text) + (*closing == '*') : f->size;
-            blank(f->code, at, end + (end < f->size));
-        }
+    static const char call[] = ".Helper()";
+    size_t at = d->start;
+    for (const char *found; at < d->end && (found = memmem(code + at, d->end - at, call, strlen(call)));) {
+        const char *closure = memmem(code + at, (size_t)(found - code) - at, "func(", strlen("func("));
+        if (!closure)
+            return true;
+        at = syntax_closing(code, (size_t)(closure - code) + strlen("func"));
+        at += strcspn(code + at, "{\n");
+        at = code[at] == '{' ? syntax_closing(code, at) : at;
     }
-}
-
-size_t source_closing(const struct source_file *f, size_t opening)
-{
-    size_t depth = 0;
-    size_t at = opening;
-    for (; (at += strcspn(f->code + at, "([{}])")) < f->size; at++) {
-        if (strchr("([{", f->code[at]))
-            depth++;
-        else if (depth-- <= 1)
-            break;
-    }
-    return at;
-}
-
-static size_t identifier_length(const char *text)
-{
-    size_t length = 0;
-    while (isalnum((unsigned char)text[length]) || text[length] == '_')
-        length++;
-    return length;
-}
-
-/* The offset of the brace that follows a signature, or 0. A type such as interface{} has no blank before its brace. */
-static size_t body_find(const struct source_file *f, size_t at)
-{
-    for (; at < f->size && f->code[at] != '\n'; at++) {
-        if (f->code[at] == '{' && f->code[at - 1] == ' ')
-            return at;
-        if (strchr("([{", f->code[at]))
-            at = source_closing(f, at);
-    }
-    return 0;
-}
-
-/* "func name(", "func (r *T) name(" or "name := func(", with `at` at "func". Returns the name, or NULL. */
-static const char *name_find(const struct source_file *f, size_t at, bool is_closure)
-{
-    const char *name = f->code + at + strlen("func ");
-    if (!is_closure && *name == '(')
-        name = f->code + source_closing(f, (size_t)(name - f->code));
-    if (!is_closure)
-        return name + strspn(name, ") ");
-
-    name = f->code + at;
-    if (at < 3 || memcmp(name - 2, "= ", 2) != 0)
-        return NULL;
-    while (name > f->code && strchr(" :=", name[-1]))
-        name--;
-    while (name > f->code && identifier_length(name - 1))
-        name--;
-    return name;
+    return false;
 }
 
 static void functions_list(struct source_file *f)
 {
-    for (const char *word = f->code; (word = strstr(word, "func")); word++) {
-        const size_t at = (size_t)(word - f->code);
-        const bool is_closure = at && word[-1] != '\n';
-        const char *name = word[4] == (is_closure ? '(' : ' ') ? name_find(f, at, is_closure) : NULL;
-        const size_t body = name && identifier_length(name) ? body_find(f, at) : 0;
-        if (!body)
-            continue;
-
-        const size_t end = source_closing(f, body);
-        const char *helper = memmem(f->code + body, end - body, ".Helper()", strlen(".Helper()"));
-        *ARRAY_ADD(f->function, f->functions) = (struct source_function){
-            .name = name,
-            .length = identifier_length(name),
-            .start = body,
-            .end = end,
-            .is_closure = is_closure,
-            .is_helper = helper && !memmem(f->code + body, (size_t)(helper - f->code) - body, "func(", 5)};
-    }
+    f->code = syntax_blank_prose(SYNTAX_GO, xstrdup(f->text));
+    for (struct go_definition d = {0}; go_definition_next(f->code, &d);)
+        *ARRAY_ADD(f->function, f->functions) = (struct source_function){d, .is_helper = calls_helper(f->code, &d)};
 }
 
 struct source_function *source_function_at(const struct source_file *f, size_t offset)
 {
     struct source_function *found = NULL;
-    for (size_t i = 0; i < f->functions && f->function[i].start <= offset; i++)
-        found = offset <= f->function[i].end ? &f->function[i] : found;
+    for (size_t i = 0; i < f->functions && f->function[i].is.start <= offset; i++)
+        found = offset <= f->function[i].is.end ? &f->function[i] : found;
     return found;
 }
 
 /* ---- files ---- */
 
-static char *file_read(const char *directory, const char *name)
+char *sources_text(const struct sources *s, const char *directory, const char *name)
 {
     struct stat st;
     char *path = xasprintf("%s/%s", directory, name);
-    FILE *in = !stat(path, &st) && S_ISREG(st.st_mode) && st.st_size <= SOURCE_MOST ? fopen(path, "re") : NULL;
+    const bool is_file = !stat(path, &st) && S_ISREG(st.st_mode) && st.st_size <= SOURCE_MOST;
+    FILE *in = is_file && !(s->started && modified_after(&st, s->started)) ? fopen(path, "re") : NULL;
+    const struct source_copy *copy = s->copies ? map_get(s->copies, map_text_key(path)) : NULL;
     free(path);
     if (!in)
-        return NULL;
+        return copy ? xstrdup(copy->text) : NULL;
     char *text = xmalloc((size_t)st.st_size + 1);
     text[fread(text, 1, (size_t)st.st_size, in)] = '\0';
     fclose(in);
@@ -149,45 +71,59 @@ static struct source_file *file_add(struct sources *s, const char *name, const c
     *f = (struct source_file){.name = xstrdup(name), .package = package, .text = text, .size = text ? strlen(text) : 0};
     s->file = array_add(s->file, s->files, sizeof(struct source_file *));
     s->file[s->files++] = f;
-    if (text && text_ends(name, ".go")) {
-        code_make(f);
+    const enum syntax_language language = syntax_language_of(name);
+    if (text)
+        syntax_blank_comments(language, text);
+    if (text && language == SYNTAX_GO)
         functions_list(f);
-    }
     return text ? f : NULL;
+}
+
+static struct source_file *file_find(const struct sources *s, const char *name, const char *package)
+{
+    for (size_t i = 0; i < s->files; i++)
+        if (text_is(s->file[i]->name, name) && text_is(s->file[i]->package, package))
+            return s->file[i];
+    return NULL;
 }
 
 struct source_file *sources_open(struct sources *s, const char *path)
 {
-    for (size_t i = 0; i < s->files; i++)
-        if (text_is(s->file[i]->name, path) && !*s->file[i]->package)
-            return s->file[i]->text ? s->file[i] : NULL;
+    struct source_file *known = file_find(s, path, "");
+    if (known)
+        return known->text ? known : NULL;
 
     char *text = NULL;
     for (const char *end = path; s->directory && *end && !text; end += strcspn(end, "/")) {
         end += strspn(end, "/");
-        text = strstr(end, "../") ? NULL : file_read(s->directory, end);
+        text = strstr(end, "../") ? NULL : sources_text(s, s->directory, end);
     }
     return file_add(s, path, "", text);
 }
 
-/* Of the test's own package, only files with "test" in their names have helpers. */
+static void helpers_open(struct sources *s, const char *folder, const char *package, const char *name)
+{
+    if (!text_ends(name, ".go") || (*package && text_ends(name, "_test.go")) || file_find(s, name, package))
+        return;
+    char *text = sources_text(s, folder, name);
+    if (text && (strstr(text, "\"testing\"") || strstr(text, ".Helper()")))
+        file_add(s, name, package, text);
+    else
+        free(text);
+}
+
 static void folder_open(struct sources *s, const char *folder, const char *package)
 {
     DIR *all = opendir(folder);
-    for (const struct dirent *entry; all && (entry = readdir(all));) {
-        const char *name = entry->d_name;
-        if (!text_ends(name, ".go"))
-            continue;
-        if (!*package && strstr(name, "test"))
-            sources_open(s, name);
-        char *text = *package && !text_ends(name, "_test.go") ? file_read(folder, name) : NULL;
-        if (text && strstr(text, "\"testing\""))
-            file_add(s, name, package, text);
-        else
-            free(text);
-    }
+    for (const struct dirent *entry; all && (entry = readdir(all));)
+        helpers_open(s, folder, package, entry->d_name);
     if (all)
         closedir(all);
+    for (size_t i = 0; s->copies && i < s->copies->capacity; i++) {
+        const struct source_copy *copy = s->copies->slot[i].value;
+        if (copy && text_is_below(copy->path, folder))
+            helpers_open(s, folder, package, text_base_name(copy->path));
+    }
 }
 
 void sources_open_go_tests(struct sources *s)
@@ -200,13 +136,13 @@ void sources_open_go_tests(struct sources *s)
 /* The path in `name "path"` or in `"folder/name"`, before the first function. To be freed; NULL: there is none. */
 static char *import_find(const struct source_file *f, const char *name, size_t length)
 {
-    const size_t end = f->functions ? f->function->start : f->size;
+    const size_t end = f->functions ? f->function->is.start : f->size;
     for (size_t at = 0; (at += strcspn(f->code + at, "\"")) < end;) {
-        const size_t closing = string_end(f->text, at);
+        const size_t closing = at + syntax_token_at(SYNTAX_GO, f->text + at).to;
         const bool is_alias = at > length + 1 && !memcmp(f->text + at - length - 1, name, length) &&
                               isspace((unsigned char)f->text[at - length - 2]);
-        const bool is_last_part = closing > at + length + 1 && !memcmp(f->text + closing - length, name, length) &&
-                                  f->text[closing - length - 1] == '/';
+        const bool is_last_part = closing > at + length && !memcmp(f->text + closing - length, name, length) &&
+                                  strchr("/\"", f->text[closing - length - 1]);
         if (is_alias || is_last_part)
             return xstrndup(f->text + at + 1, closing - at - 1);
         at = closing + (closing < f->size);
@@ -218,7 +154,7 @@ static void package_open(struct sources *s, const char *package)
 {
     char *root = xstrdup(s->directory);
     char *manifest = NULL;
-    for (char *slash; !(manifest = file_read(root, "go.mod")) && (slash = strrchr(root, '/'));)
+    for (char *slash; !(manifest = sources_text(s, root, "go.mod")) && (slash = strrchr(root, '/'));)
         *slash = '\0';
 
     const char *line = !manifest || text_starts(manifest, "module ") ? manifest : strstr(manifest, "\nmodule ");
@@ -263,9 +199,9 @@ void sources_fini(struct sources *s)
     *s = (struct sources){0};
 }
 
-const char *source_line(const struct source_file *f, unsigned line)
+const char *source_line(const char *text, unsigned line)
 {
-    const char *at = line ? f->text : NULL;
+    const char *at = line ? text : NULL;
     for (unsigned i = 1; at && i < line; i++)
         if ((at = strchr(at, '\n')))
             at++;
@@ -302,15 +238,21 @@ static const char *piece_read(const char *at, const char *end, bool has_escapes,
     return at < end ? at + placeholder_length(at) : end;
 }
 
-int source_literal_score(const char *quote, const char *message, bool is_at_start)
+int source_literal_score(const char *quote, const char *message, unsigned fit)
 {
-    const char *end = quote + string_end(quote, 0);
+    const char *end = quote + syntax_token_at(SYNTAX_GO, quote).to;
+    const char *newline = *quote == '`' ? "\n" : "\\n";
+    if (fit & FIT_FIRST_LINE)
+        end = memmem(quote, (size_t)(end - quote), newline, strlen(newline)) ?: end;
+    bool is_at_start = fit & FIT_AT_START;
     const char *rest = message;
     int score = 0;
     for (const char *at = quote + 1; at < end; is_at_start = false) {
         char piece[PIECE_MOST];
         at = piece_read(at, end, *quote != '`', piece);
         const char *found = strstr(rest, piece);
+        if (!found && !is_at_start && (fit & FIT_CUT))
+            return score;
         if (!found || (is_at_start && found != rest))
             return score && strlen(message) >= MESSAGE_CUT ? score : -1;
         rest = found + strlen(piece);
@@ -361,7 +303,7 @@ static bool is_in_function(const struct source_file *f, size_t offset, const cha
 {
     for (size_t i = 0; i < f->functions; i++) {
         const struct source_function *g = &f->function[i];
-        if (g->start <= offset && offset <= g->end && words_listed(name, g->name, g->length))
+        if (g->is.start <= offset && offset <= g->is.end && words_listed(name, g->is.name, g->is.length))
             return true;
     }
     return false;
@@ -376,7 +318,7 @@ void source_site_find(const struct source_file *f, const char *needle, struct si
     for (const char *at = text; *needle && (at = strstr(at, needle)); at++) {
         for (; counted < at; counted++)
             line += *counted == '\n';
-        const bool is_part = at > text && identifier_length(at - 1) > 1;
+        const bool is_part = at > text && syntax_word_length(at - 1) > 1;
         if (!is_part && (!f->code || !*site->function || is_in_function(f, (size_t)(at - text), site->function)))
             candidates_add(&c, line, 1);
     }

@@ -1,6 +1,6 @@
 /* The tokens of a Go file, as far as they show where statements and blocks begin and end. */
-#ifndef DRD_PATCH_GO_TOKENS_H
-#define DRD_PATCH_GO_TOKENS_H
+#ifndef DRD_SYNTAX_GO_TOKENS_H
+#define DRD_SYNTAX_GO_TOKENS_H
 
 #include <stdbool.h>
 #include <stddef.h>

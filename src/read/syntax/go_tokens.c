@@ -1,9 +1,9 @@
-#include "patch/go_tokens.h"
+#include "syntax/go_tokens.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 
 #include "runner/words.h"
+#include "syntax/scan.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -15,44 +15,14 @@ bool go_token_is(const struct go_tokens *t, size_t index, const char *list)
     return token && token->length && words_listed(list, t->text + token->at, token->length);
 }
 
-static bool is_in_word(char c)
-{
-    return isalnum((unsigned char)c) || c == '_' || c & 0x80;
-}
-
-static size_t quoted_length(const char *at)
-{
-    size_t length = 1;
-    while (at[length] && at[length] != *at)
-        length += at[length] == '\\' && *at != '`' && at[length + 1] ? 2 : 1;
-    return length + (at[length] != '\0');
-}
-
-/* The length of the blank or comment that begins here, or 0. */
-static size_t gap_length(const char *at)
-{
-    if (text_starts(at, "//"))
-        return strcspn(at, "\n");
-    if (!text_starts(at, "/*"))
-        return isspace((unsigned char)*at) != 0;
-    const char *end = strstr(at + 2, "*/");
-    return end ? (size_t)(end + 2 - at) : strlen(at);
-}
-
-static struct go_token token_read(const char *at)
+static struct go_token token_make(const char *at, struct syntax_token t)
 {
     static const char *const pairs[] = {":=", "++", "--", NULL};
-    if (strchr("\"'`", *at))
-        return (struct go_token){.kind = GO_LITERAL, .length = quoted_length(at)};
+    if (t.kind != SYNTAX_SIGN)
+        return (struct go_token){.kind = t.kind == SYNTAX_WORD ? GO_WORD : GO_LITERAL, .length = t.length};
     if (text_starts(at, "..."))
         return (struct go_token){.kind = GO_SIGN, .length = 3};
-    if (!is_in_word(*at))
-        return (struct go_token){.kind = *at == ';' ? GO_END : GO_SIGN, .length = 1 + text_starts_any(at, pairs)};
-
-    struct go_token token = {.kind = isdigit((unsigned char)*at) ? GO_LITERAL : GO_WORD};
-    while (is_in_word(at[token.length]) || (token.kind == GO_LITERAL && at[token.length] == '.'))
-        token.length++;
-    return token;
+    return (struct go_token){.kind = *at == ';' ? GO_END : GO_SIGN, .length = 1 + text_starts_any(at, pairs)};
 }
 
 /* Go's rule for a newline after the last token. */
@@ -97,9 +67,10 @@ bool go_tokens_read(struct go_tokens *out, const char *text)
     size_t at = text_starts(text, BYTE_ORDER_MARK) ? strlen(BYTE_ORDER_MARK) : 0;
     *out = (struct go_tokens){.text = text};
     while (text[at]) {
-        size_t length = gap_length(text + at);
-        if (!length) {
-            const struct go_token token = token_read(text + at);
+        const struct syntax_token next = syntax_token_at(SYNTAX_GO, text + at);
+        size_t length = next.length;
+        if (next.kind != SYNTAX_BLANK && next.kind != SYNTAX_COMMENT) {
+            const struct go_token token = token_make(text + at, next);
             token_add(out, token, at, line);
             length = token.length;
         } else if (memchr(text + at, '\n', length) && may_end_statement(out)) {

@@ -1,0 +1,111 @@
+/* The test, message and place in short outputs that imitate runtimes, sanitizers, tools and test runners. */
+#include "fuzz/failure_input.h"
+
+#include <stdio.h>
+#include <string.h>
+
+#include "lib/check.h"
+
+#define NOISE "2026-03-04T10:00:00.000Z\tERROR\tpeer b is slow\n"
+
+static const struct output {
+    const char *test, *words, *place, *text;
+} outputs[] = {
+    {"", "heap-use-after-free", "lib/pool.c:31",
+     "==7==ERROR: AddressSanitizer: heap-use-after-free on address 0x60 at pc 0x1 bp 0x2 sp 0x3\n"
+     "READ of size 8 at 0x60 thread T0\n    #0 0x55 in pool_take lib/pool.c:31\n\n"
+     "freed by thread T0 here:\n    #0 0x56 in pool_drop lib/pool.c:20\n"},
+    {"", "ThreadSanitizer: data race", "lib/tick.cc:8",
+     "WARNING: ThreadSanitizer: data race (pid=7)\n  Write of size 4 at 0x60 by thread T1:\n"
+     "    #0 tick() lib/tick.cc:8 (node+0x12)\n"},
+    {"", "shift exponent 70", "lib/mask.c:5",
+     "lib/mask.c:5:14: runtime error: shift exponent 70 is too large for 64-bit type 'long'\n" NOISE},
+    {"", "Invalid write of size 1", "frame.c:17",
+     "==7== Invalid write of size 1\n==7==    at 0x109: frame_end (frame.c:17)\n==7==    by 0x110: main (main.c:4)\n"},
+    {"", "stack smashing detected", "", NOISE "*** stack smashing detected ***: terminated\n"},
+    {"", "Assertion `votes <= peers' failed", "lib/vote.c:12",
+     "node: lib/vote.c:12: tally: Assertion `votes <= peers' failed.\n" NOISE},
+    {"", "the lease has no owner", "",
+     "terminate called after throwing an instance of 'std::logic_error'\n  what():  the lease has no owner\n" NOISE},
+    {"", "std::bad_alloc", "",
+     "terminate called after throwing an instance of 'std::bad_alloc'\n  what():  std::bad_alloc\n"},
+    {"", "Empty reply from server", "", "curl: (52) Empty reply from server\n" NOISE},
+    {"", "ringctl: command not found", "./up.sh:4", "./up.sh: line 4: ringctl: command not found\n" NOISE},
+    {"", "address already in use", "", "2026/03/04 10:00:00 listen udp :9000: bind: address already in use\n"},
+    {"", "the epoch is stale", "ring/join.go:40",
+     "{\"level\":\"fatal\",\"ts\":1.5,\"caller\":\"ring/join.go:40\",\"msg\":\"the epoch is stale\"}\n" NOISE},
+    {"", "the epoch is stale", "join.go:40", "F0304 10:00:00.000000       7 join.go:40] the epoch is stale\n" NOISE},
+    {"", "the epoch is stale", "", "Mar  4 10:00:00 box ringd[7]: fatal: the epoch is stale\n"},
+    {"", "all goroutines are asleep", "/ring/main.go:6",
+     "fatal error: all goroutines are asleep - deadlock!\n\ngoroutine 1 [chan send]:\nmain.main()\n\t/ring/main.go:6 "
+     "+0x1\n"},
+    {"", "undefined: quorum", "ring/a_test.go:3",
+     "# ring [ring.test]\nring/a_test.go:3:9: undefined: quorum\nFAIL\tring [build failed]\n"},
+    {"TestJoin/late", "2 owners, want 1", "a_test.go:9",
+     "=== RUN   TestJoin/early\n=== PAUSE TestJoin/early\n=== RUN   TestJoin/late\n=== PAUSE TestJoin/late\n"
+     "=== CONT  TestJoin/early\n    a_test.go:7: dial failed\n=== CONT  TestJoin/late\n    a_test.go:9: 2 owners, want "
+     "1\n"
+     "--- FAIL: TestJoin (0.00s)\n    --- PASS: TestJoin/early (0.00s)\n    --- FAIL: TestJoin/late (0.00s)\n"},
+    {"TestJoin", "ringd: signal: killed", "a_test.go:9",
+     "--- FAIL: TestJoin (0.00s)\n    a_test.go:9: ringd: signal: killed\n"},
+    {"", "no seed answered", "/ring/join.js:2",
+     "/ring/join.js:2\n  throw new Error(why);\n        ^\n\nError: no seed answered\n    at join "
+     "(/ring/join.js:2:9)\n\n"
+     "Node.js v20.1.0\n"},
+    {"hands over", "1 !== 2", "test/ring.js:5",
+     "  0 passing (3ms)\n  1 failing\n\n  1) ring\n       hands over:\n     AssertionError [ERR_ASSERTION]: 1 !== 2\n"
+     "      at Context.<anonymous> (test/ring.js:5:12)\n"},
+    {"test_join", "KeyError: 'seed'", "test_ring.py:4",
+     "==== ERRORS ====\n____ ERROR at setup of test_join ____\n\n    def ring():\n>       return config['seed']\n"
+     "E       KeyError: 'seed'\n\ntest_ring.py:4: KeyError\n"},
+    {"join_test", "{expected,2}", "ring_tests.erl:6",
+     "ring_tests: join_test...*failed*\nin function ring_tests:join_test/0 (ring_tests.erl, line 6)\n"
+     "**error:{assertEqual,[{module,ring_tests},\n              {line,6},\n              {expected,2},\n"
+     "              {value,1}]}\n"},
+    {"/ring/join", "owners == 1 (2 == 1)", "test/ring.c:7",
+     "/ring/join                           [ ERROR ]\nError: test/ring.c:7: assertion failed: owners == 1 (2 == 1)\n"},
+    {"", "expected 1 owner", "ring_test.c:7",
+     "ring_test.c:7: FAIL: expected 1 owner\nmake: *** [Makefile:3: check] Error 1\n"},
+};
+
+static void each_output_names_its_failure(void **state)
+{
+    (void)state;
+    unsigned wrong = 0;
+    for (const struct output *o = outputs; o < outputs + sizeof outputs / sizeof *outputs; o++) {
+        struct failure f;
+        char place[300] = "";
+        failure_input((const uint8_t *)o->text, strlen(o->text), 1 << 8, &f);
+        if (f.item->line)
+            snprintf(place, sizeof place, "%s:%u", f.item->file, f.item->line);
+        const bool is_of_test = *o->test ? choose_same_test(f.item->test, o->test) : !*f.item->test;
+        if (!is_of_test || !strstr(f.item->message, o->words) || strcmp(place, o->place) != 0) {
+            print_error("expected %s; found %s, %s, %s\n", o->words, f.item->test, f.item->message, place);
+            wrong++;
+        }
+        failure_fini(&f);
+    }
+    assert_int_equal(wrong, 0);
+}
+
+#define TESTIFY(line, error)                                                                                           \
+    "    a_test.go:" #line ": \n        \tError Trace:\t/a_test.go:" #line "\n        \tError:      \t" error "\n"
+
+static void errors_of_testify_need_no_source(void **state)
+{
+    (void)state;
+    struct failure f;
+    failure_read_text(&f, "--- FAIL: TestA (0.00s)\n    a_test.go:3: \n        a dump\n" TESTIFY(4, "1 is odd")
+                              TESTIFY(4, "3 is odd") TESTIFY(5, "no leader") "    a_test.go:6: stop failed\n");
+    assert_string_equal(f.item->message, "1 is odd");
+    assert_int_equal(f.furthers, 1);
+    assert_string_equal(f.further->message, "no leader");
+    failure_fini(&f);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {cmocka_unit_test(each_output_names_its_failure),
+                                       cmocka_unit_test(errors_of_testify_need_no_source)};
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
