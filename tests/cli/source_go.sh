@@ -54,7 +54,7 @@ never "$(line parent) | "
 
 export SERVICE_TOKEN=swordfish-in-the-source
 fails ./t -test.run Secrets
-says 'no. MASK' 'password = (hidden), note = "\\x1b\[2J<b>"'
+says 'no. MASK' 'password = (masked), note = "\\x1b\[2J<b>"'
 ! grep -q -e swordf -e openTest out || wrong "a secret is shown"
 unset SERVICE_TOKEN
 

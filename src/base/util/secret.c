@@ -31,7 +31,8 @@ static bool ends_with_any(const char *word, size_t length, const char *const *li
     return false;
 }
 
-/* Masking can change a replay, so this is stricter than the names whose values `drd diff` declines to quote. */
+/* These names are part of the format of runs: they decide which placeholders a replay restores. secret_value.h decides
+ * what DRD shows, and secret_is_setting accepts all of these. */
 static bool is_secret_name(const char *name, size_t length)
 {
     static const char *const endings[] = {"token", "tokens", "secret",     "secrets",     "password",   "passwd",

@@ -8,6 +8,7 @@
 
 #include "util/alloc.h"
 #include "util/buffer.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define REMEMBERED_MOST 1024
@@ -139,6 +140,50 @@ void secret_hide(void *bytes, size_t length)
     environment_remember();
     for (size_t i = 0; length && i < count; i++)
         secret_replace(bytes, length, remembered[i].value, remembered[i].placeholder, remembered[i].length);
+}
+
+/* Other values share the host of a URL, and the directories of a file. A URL's password is a secret of its own. */
+static size_t public_length(const struct secret *s)
+{
+    const char *scheme_end = memmem(s->value, s->length, "://", strlen("://"));
+    if (scheme_end && !memchr(s->value, '"', s->length)) {
+        const size_t host = (size_t)(scheme_end - s->value) + strlen("://");
+        const char *path = memchr(s->value + host, '/', s->length - host);
+        return path ? (size_t)(path - s->value) : s->length;
+    }
+    const bool is_file = *s->value == '/' && memchr(s->value, '.', s->length); /* Base64 has no dot. */
+    return is_file ? s->length : 0;
+}
+
+static bool parts_hide(const struct secret *s, const char *original, char *text, size_t length)
+{
+    const size_t skipped = public_length(s);
+    size_t end = 0; /* of the latest part */
+    for (size_t at = 0; at + SECRET_LEAST <= length; at++) {
+        if (!memmem(s->value + skipped, s->length - skipped, original + at, SECRET_LEAST))
+            continue;
+        if (at < end)
+            memset(text + end, 'x', at + SECRET_LEAST - end);
+        else
+            memcpy(text + at, s->placeholder, SECRET_LEAST);
+        end = at + SECRET_LEAST;
+    }
+    return end > 0;
+}
+
+bool secret_parts_hide(char *text, size_t length)
+{
+    if (length < SECRET_LEAST || !secret_any_distinctive())
+        return false;
+
+    char *original = xmemdup(text, length); /* Parts overlap. */
+    bool has_part = false;
+    for (const struct secret *s = remembered; s < remembered + count; s++) {
+        if (is_distinctive(s))
+            has_part |= parts_hide(s, original, text, length);
+    }
+    free(original);
+    return has_part;
 }
 
 static bool pass(FILE *out, const void *data, size_t size)

@@ -5,6 +5,7 @@
 
 #include "source/words.h"
 #include "util/alloc.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define STOPS_MOST 200000 /* of one replay, which then has taken about 10 s */
@@ -431,6 +432,17 @@ static void readers_find(struct watch *w)
         field_readers_find(w->out, w->in, w->code, x->sample.word[x->sample.own_word], x->home->until);
 }
 
+static void secrets_hide(struct field_changes *all, const struct homes *homes)
+{
+    char *path = homes_field_path(homes);
+    for (size_t i = 0; i < all->count; i++) {
+        secret_value_hide(path, all->change[i].text, SAMPLE_TEXT);
+        secret_value_hide(path, all->change[i].whole, SAMPLE_TEXT);
+    }
+    secret_value_hide(path, all->value, SAMPLE_TEXT);
+    free(path);
+}
+
 bool field_changes_read(struct field_changes *out, const struct changes_request *r, struct drd_error *e)
 {
     struct watch w = {r, r->scope->code, field_replay_open(r->scope, r->wants_readers, e), .out = out};
@@ -446,6 +458,7 @@ bool field_changes_read(struct field_changes *out, const struct changes_request 
         changes_keep(&w, &w.watcher[i]);
     if (is_read && r->wants_readers)
         readers_find(&w);
+    secrets_hide(out, r->homes);
 
     watchers_reset(&w);
     free(w.watcher);

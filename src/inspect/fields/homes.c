@@ -21,6 +21,12 @@ char *homes_field_name(const struct homes *h)
     return xasprintf("%.*s%s%s", length - start, root + start, dot, field_path_text(&h->path, path));
 }
 
+char *homes_field_path(const struct homes *h)
+{
+    char path[FIELD_PATH_TEXT];
+    return xasprintf("%s%s%s", h->location ?: h->name, h->path.steps ? "." : "", field_path_text(&h->path, path));
+}
+
 void homes_fini(struct homes *h)
 {
     free(h->home);

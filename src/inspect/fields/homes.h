@@ -25,6 +25,8 @@ struct homes {
     size_t count;
     struct field_path path;     /* from each home to the field */
     char name[FIELD_PATH_TEXT]; /* of their variable; "" if only their type is known */
+    const char
+        *location; /* If the home is a lone field, this is the path by which the program reached it. Else NULL. */
 };
 
 /* A limit on replays. It counts events and not time, so a run always gets the same answers. */
@@ -65,6 +67,7 @@ void home_globals_gather(struct home *home, const struct field_scope *scope);
 /* Sets the path, which may begin with any name for the struct itself. False: the type has no such field. */
 bool homes_path_set(struct homes *h, struct type *type, const struct field_path *path);
 char *homes_field_name(const struct homes *h); /* the variable or type with the path; to be freed */
+char *homes_field_path(const struct homes *h); /* all names that lead to the field, without a type; to be freed */
 void homes_fini(struct homes *h);
 
 #endif

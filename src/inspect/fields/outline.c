@@ -7,6 +7,7 @@
 #include "fields/changes.h"
 #include "states/image.h"
 #include "util/alloc.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define POINTERS_MOST 3
@@ -176,6 +177,8 @@ static void collection_list(struct lister *l, const struct item *all)
         table_add(l, r, all);
     if (has_structs || !has_singles || all->count > NUMBERS_SHOWN || !singles_text(l, all, r->value))
         item_text(&(struct item){.shape = ITEM_SEQUENCE, .count = all->count}, NULL, NULL, r->value, sizeof r->value);
+    else if (strstr(r->value, SECRET_MASKED))
+        r->digest = item_digest(all);
 }
 
 /* ---- structs ---- */
@@ -253,6 +256,26 @@ static void item_list(struct lister *l, const struct item *item)
         row_add(l, item);
 }
 
+/* A row's path begins at its outline, so the names before that are added here. Rows that differed still differ. */
+static void secrets_hide(struct field_outline *o, const char *outer)
+{
+    for (size_t i = 0; i < o->rows; i++) {
+        struct outline_row *r = &o->row[i];
+        char *path = xasprintf("%s.%s", outer, r->path);
+        r->digest = map_pair_key(r->digest, map_text_key(r->value));
+        secret_value_hide(path, r->value, sizeof r->value);
+        for (size_t k = 0; k < r->elements; k++) {
+            struct field_outline *element = &r->element[k];
+            char *inner = xasprintf("%s%s", path, element->name);
+            secrets_hide(element, inner);
+            free(inner);
+            if (strlen(element->name) >= SECRET_KEY_LEAST + strlen("[\"\"]"))
+                secret_value_hide(path, element->name, sizeof element->name);
+        }
+        free(path);
+    }
+}
+
 static void home_list(struct lister *l, struct reader *r, const struct home *home)
 {
     struct value v = value_at(home->type, home->address);
@@ -267,6 +290,10 @@ static void home_list(struct lister *l, struct reader *r, const struct home *hom
         text_copy("<too large>", row_add(l, &(struct item){0})->value, SAMPLE_TEXT);
     image_free(image);
     reader_reset(r);
+
+    char *path = homes_field_path(l->homes);
+    secrets_hide(l->out, path);
+    free(path);
 }
 
 bool field_outlines_read(struct field_outline *out, const struct field_scope *scope, const struct homes *homes,

@@ -4,6 +4,7 @@
 
 #include "graph/namer_reading.h"
 #include "util/alloc.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 #include "values/expr.h"
 
@@ -243,6 +244,13 @@ static bool is_telling(const struct reading *r, const struct naming *m)
     return !m->use.value || (o->kind == OP_COMPARE && o->value == m->use.value && !o->other);
 }
 
+/* The line may name only the end of a path, or a copy. */
+static void value_hide(const struct naming *m, char text[VALUE_SIZE])
+{
+    secret_value_hide(m->slot.path, text, VALUE_SIZE);
+    secret_value_hide(m->name, text, VALUE_SIZE);
+}
+
 /* A comparison of strings tests their lengths, and then their bytes. False: the value is neither. */
 static bool string_add(struct reading *r, const struct naming *m)
 {
@@ -256,6 +264,7 @@ static bool string_add(struct reading *r, const struct naming *m)
     if (access_name(r, v.op, true, &whole) && string_words(r->n, v.op, m->use.op, v.text) &&
         r->found.count < NAMED_VALUES) {
         text_copy(whole.name, v.name, sizeof v.name);
+        value_hide(&whole, v.text);
         r->found.value[r->found.count++] = v;
     }
     return true;
@@ -278,6 +287,7 @@ static struct named_value *value_add(struct reading *r, struct naming *m, uint32
         return NULL;
     if (!*naming_words(r, m, v.name) || !value_words(r->n, &m->slot, m->use.value, v.text))
         return NULL;
+    value_hide(m, v.text);
     for (struct named_value *old = r->found.value; old < r->found.value + r->found.count; old++) {
         if (!text_is(old->name, v.name))
             continue;
@@ -436,6 +446,7 @@ static bool destination_describe(struct reading *r)
     v->is_stored = true;
     if (o->flags & OP_STORES && !is_local(&m.slot) && replaces_value(r, &m.slot))
         value_words(r->n, &m.slot, o->other, v->was);
+    value_hide(&m, v->was);
     if (text_is(v->was, v->text))
         *v->was = '\0';
     return true;

@@ -5,6 +5,7 @@
 
 #include "tracer/tracer_stack.h"
 #include "util/alloc.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define ELEMENTS_SHOWN 16
@@ -182,26 +183,29 @@ static void end(void *context)
 
 /* ---- hits ---- */
 
-static struct cell cell_read(const struct expr *x, struct hit *h)
+static struct cell cell_read(const struct print_column *column, struct hit *h)
 {
     struct cell c = {.kind = CELL_COMPOUND};
     struct buffer text = {0};
     struct value v;
     char problem[MESSAGE];
     const char *bytes;
-    if (!expr_eval(x, h->reader, &(struct expr_scope){hit_find, h}, &v)) {
+    if (!expr_eval(column->expr, h->reader, &(struct expr_scope){hit_find, h}, &v)) {
         problem_text(h->reader, problem, sizeof problem);
         return (struct cell){CELL_PROBLEM, .text = xasprintf("<%s>", problem)};
     }
     value_text(h->reader, v, ELEMENTS_SHOWN, &text);
     buffer_add(&text, "", 1);
-    c.text = xstrdup((char *)text.data);
+    c.text = secret_value_shown(column->text, (char *)text.data);
     free(text.data);
     if (*c.text == '<') {
         c.kind = CELL_PROBLEM;
+    } else if (text_starts(c.text, SECRET_MASKED)) {
+        c.kind = CELL_COMPOUND;
     } else if (value_is_text(v) && value_bytes(h->reader, v, &bytes, &c.length)) {
         c.kind = CELL_STRING;
         c.bytes = xmemdup(bytes, c.length + 1);
+        secret_text_hide(c.bytes, c.length);
     } else if (v.type->kind == TYPE_BOOL) {
         c.kind = CELL_BOOL;
     } else if (v.type->kind >= TYPE_INT && v.type->kind <= TYPE_FLOAT &&
@@ -274,7 +278,7 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
 
     row.cell = xcalloc(p->columns + 1, sizeof *row.cell);
     for (size_t i = 0; i < p->columns; i++)
-        row.cell[i] = cell_read(p->column[i].expr, h);
+        row.cell[i] = cell_read(&p->column[i], h);
     if (r->request->callers || print_probe_has_wildcard(p))
         frames_read(r, h, &row);
     *ARRAY_ADD(rows->row, rows->count) = row;

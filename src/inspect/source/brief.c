@@ -3,7 +3,7 @@
 #include <inttypes.h>
 #include <stdlib.h>
 
-#include "util/secret.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 #include "values/value.h"
 
@@ -16,7 +16,7 @@
 #define DEPTH_MOST 6
 #define STRING_WIDTH 48
 
-static bool write_value(struct reader *r, struct value v, const char *name, bool is_field, char out[BRIEF]);
+static bool write_value(struct reader *r, struct value v, bool is_field, char out[BRIEF]);
 
 /* The fields of these types are their library's business. */
 static bool is_private(const struct type *t)
@@ -59,41 +59,28 @@ static size_t leaves_count(struct type *t, int depth)
     return count;
 }
 
-/* A program may read a secret from anywhere, and explanations go to the logs of CI. */
-static bool names_secret(const char *name)
-{
-    static const char *const words[] = {"passw",  "passphrase", "secret",     "token",       "credential",
-                                        "apikey", "api_key",    "privatekey", "private_key", NULL};
-    return text_mentions_any(name, words);
-}
-
 /* As a probe prints it. False if that is wider than `width`, or has a part that could not be read. */
 static bool write_whole(struct reader *r, struct value v, size_t width, char out[BRIEF])
 {
     struct buffer text = {0};
     r->problem = PROBLEM_NONE;
     value_text(r, v, ELEMENTS_MOST, &text);
-    secret_hide(text.data, text.length);
     buffer_add(&text, "", 1);
     const bool is_read = r->problem == PROBLEM_NONE || r->problem == PROBLEM_NIL;
-    const bool is_good = is_read && text.length > 1 && text.length <= width && !names_secret((const char *)text.data);
+    const bool is_good = is_read && text.length > 1 && text.length <= width;
     if (is_good)
         text_copy((const char *)text.data, out, BRIEF);
     free(text.data);
     return is_good;
 }
 
-static bool write_string(struct reader *r, struct value v, const char *name, char out[BRIEF])
+static bool write_string(struct reader *r, struct value v, char out[BRIEF])
 {
     const char *text;
     size_t length;
     if (!value_bytes(r, v, &text, &length))
         return false;
-    if (length && names_secret(name)) {
-        snprintf(out, BRIEF, "(hidden)");
-        return true;
-    }
-    secret_hide((char *)text, length); /* It is the reader's copy. */
+    secret_text_hide((char *)text, length); /* It is the reader's copy. */
     text_quote(text, length, out, STRING_WIDTH);
     return true;
 }
@@ -108,14 +95,14 @@ static bool write_duration(struct reader *r, struct value v, char out[BRIEF])
     return true;
 }
 
-static bool write_collection(struct reader *r, struct value v, const char *name, char out[BRIEF])
+static bool write_collection(struct reader *r, struct value v, char out[BRIEF])
 {
     uint64_t length;
     if (!value_length(r, v, &length) || length > UINT32_MAX)
         return false;
     const bool has_small_key = !v.type->key || leaves_count(v.type->key, 0) <= LEAVES_MOST;
     const bool is_small = length <= ELEMENTS_MOST && has_small_key && leaves_count(v.type->element, 0) <= LEAVES_MOST;
-    if ((length && (!is_small || names_secret(name))) || !write_whole(r, v, COLLECTION_WIDTH, out))
+    if ((length && !is_small) || !write_whole(r, v, COLLECTION_WIDTH, out))
         snprintf(out, BRIEF, "(len %" PRIu64 ")", length);
     return true;
 }
@@ -144,8 +131,7 @@ static bool write_struct(struct reader *r, struct value v, char out[BRIEF])
         const struct type_field *f = &v.type->field[i];
         struct value part;
         char text[BRIEF];
-        const bool is_shown = *f->name && value_field(r, v, f->name, &part) &&
-                              write_value(r, part, f->name, true, text) &&
+        const bool is_shown = *f->name && value_field(r, v, f->name, &part) && write_value(r, part, true, text) &&
                               used + strlen(f->name) + strlen(text) + sizeof " : ...}" < STRUCT_WIDTH;
         if (is_shown)
             used += (size_t)snprintf(out + used, BRIEF - used, "%s%s:%s", used ? " " : "{", f->name, text);
@@ -159,10 +145,10 @@ static bool write_struct(struct reader *r, struct value v, char out[BRIEF])
 static bool write_error(struct reader *r, struct value v, char out[BRIEF])
 {
     const bool is_error = !strcmp(v.type->name, "errors.errorString") || !strcmp(v.type->name, "fmt.wrapError");
-    return is_error && v.type->fields && value_field(r, v, v.type->field->name, &v) && write_string(r, v, "", out);
+    return is_error && v.type->fields && value_field(r, v, v.type->field->name, &v) && write_string(r, v, out);
 }
 
-static bool write_target(struct reader *r, struct value v, const char *name, bool is_field, char out[BRIEF])
+static bool write_target(struct reader *r, struct value v, bool is_field, char out[BRIEF])
 {
     for (int depth = 0; depth < DEPTH_MOST && !value_is_text(v); depth++) {
         if (v.type->kind != TYPE_POINTER && v.type->kind != TYPE_INTERFACE)
@@ -174,17 +160,17 @@ static bool write_target(struct reader *r, struct value v, const char *name, boo
     }
     if (v.type->kind == TYPE_POINTER && !value_is_text(v))
         return false;
-    return v.type->kind != TYPE_INTERFACE && write_value(r, v, name, is_field, out);
+    return v.type->kind != TYPE_INTERFACE && write_value(r, v, is_field, out);
 }
 
-static bool write_value(struct reader *r, struct value v, const char *name, bool is_field, char out[BRIEF])
+static bool write_value(struct reader *r, struct value v, bool is_field, char out[BRIEF])
 {
     const enum type_kind kind = v.type->kind;
     uint64_t address = 1;
     if (is_private(v.type) || kind == TYPE_OPAQUE)
         return false;
     if (value_is_text(v) && (kind != TYPE_POINTER || (value_identity(r, v, &address) && address)))
-        return write_string(r, v, name, out);
+        return write_string(r, v, out);
     if (!address)
         return snprintf(out, BRIEF, "NULL") > 0;
     if (!strcmp(v.type->name, "time.Duration"))
@@ -192,15 +178,13 @@ static bool write_value(struct reader *r, struct value v, const char *name, bool
     if (is_scalar(v) || is_atomic(v.type))
         return write_whole(r, v, BRIEF, out);
     if (kind == TYPE_POINTER || kind == TYPE_INTERFACE)
-        return write_target(r, v, name, is_field, out);
+        return write_target(r, v, is_field, out);
     if (kind == TYPE_ARRAY || kind == TYPE_SEQUENCE || kind == TYPE_MAP)
-        return write_collection(r, v, name, out);
+        return write_collection(r, v, out);
     if (!strncmp(v.type->name, "hchan<", 6))
         return !is_field && write_channel(r, v, out);
     if (write_error(r, v, out))
         return true;
-    if (names_secret(name))
-        return false;
 
     /* Rust's Option, tuples, cells and locks have short forms of their own. */
     const bool is_generic = kind == TYPE_VARIANT || strchr(v.type->name, '<') || *v.type->name == '(';
@@ -211,5 +195,8 @@ static bool write_value(struct reader *r, struct value v, const char *name, bool
 
 bool brief_write(struct reader *r, struct value v, struct excerpt_value *out)
 {
-    return v.type && write_value(r, v, out->name, false, out->text);
+    if (!v.type || !write_value(r, v, false, out->text))
+        return false;
+    secret_value_hide(out->name, out->text, sizeof out->text);
+    return true;
 }

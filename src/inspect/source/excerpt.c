@@ -7,6 +7,7 @@
 #include "replay/stack.h"
 #include "util/alloc.h"
 #include "util/json_read.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define EXCERPTS_MOST 256
@@ -199,6 +200,7 @@ static void line_read(const json_t *object, struct excerpt_line *line)
         struct excerpt_value *v = &line->value[line->values];
         jr_text_copy(json_array_get(values, line->values), "name", v->name, sizeof v->name);
         jr_text_copy(json_array_get(values, line->values), "value", v->text, sizeof v->text);
+        secret_value_hide(v->name, v->text, sizeof v->text); /* An earlier release may have hidden less. */
     }
 }
 

@@ -1,5 +1,4 @@
 /* Paths into an image, and the text of paths and values. */
-#include <ctype.h>
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,14 +7,13 @@
 #include "states/image.h"
 #include "store/mask.h"
 #include "util/alloc.h"
-#include "util/secret.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define POINTERS_MOST 16
 #define DIGEST_DEPTH 8
-#define QUOTED_MOST 64      /* bytes of output for a key */
-#define SECRET_KEY_LEAST 16 /* In a table of tokens, a shorter key is a name. */
-#define MASKED "(masked)"
+#define QUOTED_MOST 64   /* bytes of output for a key */
+#define MASKED_MOST 4096 /* bytes of a text that are searched for secrets; far fewer are shown */
 
 int label_compare(const struct label *a, const struct label *b)
 {
@@ -102,37 +100,18 @@ uint64_t item_digest(const struct item *item)
 
 /* ---- text ---- */
 
-static bool is_secret_name(const struct label *label)
+static bool is_secret_label(const struct label *label)
 {
-    static const char *const words[] = {"secret",        "password",   "passwd", "passphrase", "token",
-                                        "credential",    "privatekey", "apikey", "accesskey",  "signingkey",
-                                        "encryptionkey", "rootkey",    NULL};
-    char name[QUOTED_MOST];
-    size_t length = 0;
-    for (size_t i = 0; label->text && i < label->length && length + 1 < sizeof name; i++) {
-        if (isalpha((unsigned char)label->text[i]))
-            name[length++] = (char)tolower((unsigned char)label->text[i]);
-    }
-    name[length] = 0;
-    return text_has_any(name, words);
+    return label->text && secret_is_name(label->text, label->length);
 }
 
-/* The names after the last field count: `Password`, `secrets["db"]` and `items["password"]`, but not
- * `tokens["a"].Owner`. */
 static bool is_secret_path(const struct path *path)
 {
-    for (size_t i = path ? path->labels : 0; i-- > 0;) {
-        if (is_secret_name(&path->label[i]))
+    for (size_t i = 0; path && i < path->labels; i++) {
+        if (is_secret_label(&path->label[i]))
             return true;
-        if (path->label[i].kind == LABEL_FIELD)
-            break;
     }
     return false;
-}
-
-static void credential_hide(void *text, const struct secret *secret)
-{
-    secret_replace(text, strlen(text), secret->value, secret->placeholder, secret->length);
 }
 
 /* Masks before it cuts, since a part of a secret would not be recognized. To be freed. */
@@ -141,10 +120,7 @@ static char *masked_copy(const char *text, size_t length, struct store *s)
     char *copy = memcpy(xcalloc(length + 1, 1), text, length);
     if (s)
         mask_bytes(s, copy, length);
-    secret_hide(copy, length);
-    char *variable = xasprintf("V=%s", copy);
-    secrets_find(variable, strlen(variable), false, credential_hide, copy);
-    free(variable);
+    secret_text_hide(copy, length < MASKED_MOST ? length : MASKED_MOST);
     return copy;
 }
 
@@ -156,7 +132,7 @@ static void label_print(const struct label *label, bool is_first, bool is_secret
     } else if (label->kind == LABEL_FIELD) {
         fprintf(out, "%s%.*s", is_first ? "" : ".", (int)label->length, label->text);
     } else if (is_secret && label->kind != LABEL_TABLE && label->length >= SECRET_KEY_LEAST) {
-        fputs("[" MASKED "]", out);
+        fputs("[" SECRET_MASKED "]", out);
     } else {
         char *text = masked_copy(label->text, label->length, s);
         fprintf(out, "[%.*s]", QUOTED_MOST,
@@ -173,7 +149,7 @@ void path_text(const struct path *path, struct store *s, char *out, size_t size)
     if (!path->labels || path->label->kind != LABEL_FIELD)
         fputs("state", stream);
     for (size_t i = 0; i < path->labels; i++)
-        label_print(&path->label[i], !i, i && is_secret_name(&path->label[i - 1]), s, stream);
+        label_print(&path->label[i], !i, is_secret_path(&(struct path){path->label, i}), s, stream);
     fclose(stream);
 
     if (length < size) /* A long path keeps both ends. */
@@ -219,11 +195,15 @@ void item_text(const struct item *item, const struct path *path, struct store *s
 {
     item = item_follow(item);
     if (item->shape == ITEM_NUMBER) {
+        char name[MASKED_MOST] = "";
+        if (path)
+            path_text(path, s, name, sizeof name);
         number_text(item, out, size);
+        secret_value_hide(name, out, size);
     } else if (item->shape == ITEM_TIME) {
         time_text((int64_t)item->number, out, size);
     } else if (item->shape == ITEM_TEXT && item->count && is_secret_path(path)) {
-        snprintf(out, size, MASKED);
+        snprintf(out, size, SECRET_MASKED);
     } else if (item->shape == ITEM_TEXT) {
         char *text = masked_copy(item->text, item->count, s);
         text_quote(text, item->count, out, size);

@@ -8,6 +8,7 @@
 #include "util/alloc.h"
 #include "util/json_read.h"
 #include "util/search.h"
+#include "util/secret_value.h"
 
 static const char *const input_names[STATES_INPUT_KINDS] = {"random", "map_order", "local_field", "environment",
                                                             "clock"};
@@ -148,6 +149,7 @@ static void difference_read(const json_t *object, struct states_difference *d)
         s->process = (uint32_t)jr_wide_uint(side, "process");
         TEXT_READ(side, "event", s->event);
         TEXT_READ(side, "value", s->value);
+        secret_value_hide(d->path, s->value, sizeof s->value); /* An earlier release may have hidden less. */
         s->origin = choice_of(side, "after", origin_names, STATES_ORIGINS);
         line_read(side, &s->write);
         s->is_outside = jr_bool(side, "outside_apply");
@@ -161,6 +163,8 @@ static void difference_read(const json_t *object, struct states_difference *d)
         TEXT_READ(stored, "path", input->path);
         TEXT_READ(stored, "first_value", input->value[0]);
         TEXT_READ(stored, "second_value", input->value[1]);
+        secret_value_hide(input->path, input->value[0], sizeof input->value[0]);
+        secret_value_hide(input->path, input->value[1], sizeof input->value[1]);
         input->is_lost_by_restore = jr_bool(stored, "lost_by_restore");
     }
 }

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 
 #include "util/alloc.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define NAMES_SHOWN 4
@@ -39,11 +40,10 @@ static const char *say_names(struct autopsy *a, const struct names *list)
 
 /* ---- contents ---- */
 
+/* A .env file is made for secrets, and NATS calls a private key a seed. Elsewhere, a seed is worth showing. */
 bool autopsy_may_be_secret(const char *text)
 {
-    static const char *const words[] = {"key",  "secret", "token", "passw",  "cookie", "credential", "encrypt", "auth",
-                                        "jaas", ".pem",   ".env",  "pgpass", "seed",   "creds",      NULL};
-    return text_mentions_any(text, words);
+    return secret_is_setting(text, strlen(text)) || strcasestr(text, ".env") || strcasestr(text, "seed");
 }
 
 static const char *say_line(struct autopsy *a, const char *line)

@@ -4,8 +4,8 @@
 
 #include "clues/clue_search.h"
 #include "diff/noise.h"
-#include "diff/secrets.h"
 #include "util/alloc.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define LINES_MOST 4
@@ -32,7 +32,7 @@ static bool is_secret(const struct incident_setting *x)
     const bool looks_random = key >= KEY_SHORTEST && x->value[*x->value == '"'] != '/';
     const bool has_password = strstr(x->value, "://") && strchr(x->value, '@');
     return x->origin == INCIDENT_FROM_CONTENT || looks_random || has_password ||
-           secrets_is_name(x->name, strlen(x->name));
+           secret_is_setting(x->name, strlen(x->name));
 }
 
 /* The caller frees it. NULL for NULL. */

@@ -12,6 +12,7 @@
 #include "diff/setup.h"
 #include "store/redact.h"
 #include "util/alloc.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define BLOCK 4096
@@ -100,7 +101,7 @@ static bool is_named_in_script(const struct input_list *list, const char *variab
 
 static enum inputs_rank variable_rank(const struct inputs *in, const struct input *variable, bool is_in_both)
 {
-    if (is_in_both && secrets_is_name(variable->name, strlen(variable->name)))
+    if (is_in_both && secret_is_setting(variable->name, strlen(variable->name)))
         return is_named_in_script(&in->list[1], variable->name) ? INPUTS_ENVIRONMENT : INPUTS_INDIRECT;
     if (variable->owner)
         return variable->is_of_server ? INPUTS_SETTING : INPUTS_INDIRECT;

@@ -4,6 +4,7 @@
 #include "diff/align.h"
 #include "diff/input_list.h"
 #include "util/alloc.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define QUOTE_WIDTH 80
@@ -177,7 +178,7 @@ void inputs_quote(const struct input *const input[2], const struct noise *noise,
     free(name);
 
     const char *base = text_base_name(in->name);
-    const bool is_secret = secrets_is_name(base, strlen(base));
+    const bool is_secret = secret_is_setting(base, strlen(base));
     if (in->type == INPUT_VARIABLE && is_secret) {
         for (int side = 0; side < 2; side++) {
             if (input[side])

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "util/alloc.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define SECRETS_MOST 256
@@ -16,32 +17,6 @@ void secrets_fini(struct secrets *s)
     for (size_t i = 0; i < s->count; i++)
         free(s->value[i]);
     free(s->value);
-}
-
-bool secrets_is_name(const char *name, size_t length)
-{
-    static const char *const parts[] = {"token",      "secret",  "passw",     "passphrase", "key",
-                                        "credential", "cookie",  "signature", "auth",       "private",
-                                        "encrypt",    "webhook", NULL};
-    static const char *const words[] = {"pass", "pwd",   "pw",   "pat",     "dsn", "jwt",
-                                        "cred", "creds", "salt", "session", NULL};
-    char lower[128];
-    snprintf(lower, sizeof lower, "%.*s", (int)length, name);
-    for (char *c = lower; *c; c++)
-        *c = (char)tolower((unsigned char)*c);
-
-    if (text_has_any(lower, parts))
-        return true;
-    if (!strcmp(lower, "pwd")) /* the working directory */
-        return false;
-    if (!strncmp(lower, "pg", 2) || !strncmp(lower, "ssh", 3)) /* PGPASS, SSHPASS */
-        memset(lower, '_', lower[0] == 'p' ? 2 : 3);
-    char *rest = NULL;
-    for (const char *word = strtok_r(lower, "_-.", &rest); word; word = strtok_r(NULL, "_-.", &rest)) {
-        if (text_is_any(word, words))
-            return true;
-    }
-    return false;
 }
 
 static void add(struct secrets *s, const char *value, size_t length)
@@ -67,7 +42,7 @@ static bool is_plain_setting(const char *variable, const char *value)
 void secrets_see(struct secrets *s, const char *variable)
 {
     const char *at = strchr(variable, '=');
-    if (!at || !secrets_is_name(variable, (size_t)(at - variable)))
+    if (!at || !secret_is_setting(variable, (size_t)(at - variable)))
         return;
     if (is_plain_setting(variable, at + 1))
         return;
@@ -115,7 +90,7 @@ static size_t named_length(const char *text, const char *at)
         name--;
     const bool is_assigned = (memchr(end, '=', gap) || memchr(end, ':', gap)) && !memchr(end, '\n', gap);
     const bool is_argument = *name == '-' && *at != '-';
-    if (!(is_assigned || is_argument) || !secrets_is_name(name, (size_t)(end - name)))
+    if (!(is_assigned || is_argument) || !secret_is_setting(name, (size_t)(end - name)))
         return 0;
     return strcspn(at, at[-1] == '"' ? "\"\n" : "\n");
 }

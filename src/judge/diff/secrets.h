@@ -12,8 +12,6 @@ struct secrets {
 };
 
 void secrets_fini(struct secrets *s);
-/* "CI_JOB_TOKEN", "--db-password", "apiKey" */
-bool secrets_is_name(const char *name, size_t length);
 /* Remembers the value of NAME=VALUE if the name suggests a secret. */
 void secrets_see(struct secrets *s, const char *variable);
 /* A copy of the text, to free(3), with "***" for each known value, for the rest of a line after a secret name and `=`

@@ -5,6 +5,7 @@
 
 #include "util/alloc.h"
 #include "util/json_read.h"
+#include "util/secret_value.h"
 
 static const char *const view_names[WHY_VIEWS] = {"trail", "listing", "not"};
 static const char *const role_names[WHY_ROLES] = {"ran",  "tested", "stored",  "computed",   "passed",
@@ -173,6 +174,8 @@ static void row_parse(struct why_row *r, const json_t *o)
         jr_text_copy(value, "name", v->name, sizeof v->name);
         jr_text_copy(value, "value", v->text, sizeof v->text);
         jr_text_copy(value, "was", v->was, sizeof v->was);
+        secret_value_hide(v->name, v->text, sizeof v->text); /* An earlier release may have hidden less. */
+        secret_value_hide(v->name, v->was, sizeof v->was);
         v->is_stored = jr_bool(value, "stored");
     }
 }

@@ -315,6 +315,7 @@ bool history_of_access(struct why_graph *g, uint32_t op, uint64_t until, struct 
     if (!may_be_inner && shares_process(g->why->names.model, user))
         home.node = -1;
     home.until = n.scope.until;
+    n.homes.location = name;
     snprintf(n.homes.name, sizeof n.homes.name, "%.*s", (int)expr_name_length(field_member(name)), field_member(name));
     if (!process_add(&c, &n, true, e))
         return false;

@@ -1,6 +1,7 @@
 #include "protocol/probed.h"
 
 #include <stdlib.h>
+#include <string.h>
 
 #include "protocol/fact_parts.h"
 #include "protocol/facts.h"
@@ -9,6 +10,7 @@
 #include "protocol/sources.h"
 #include "store/derived.h"
 #include "util/alloc.h"
+#include "util/secret_value.h"
 
 #define FIRST_ID UINT64_C(0x70726f6265000000)
 
@@ -43,15 +45,28 @@ void probed_close(struct probed *p)
     free(p);
 }
 
+/* A probe read the command from memory. Entries are compared by their digests, and not by this text. */
+static void command_hide(struct raft_entry *entry)
+{
+    if (entry->type == 'c')
+        secret_text_hide(entry->text, strlen(entry->text));
+}
+
 static void fact_place(void *context, const struct raft_fact *stored)
 {
     struct probed *p = context;
     struct raft_fact fact = *stored;
     struct raft_message message;
+    struct raft_entry *entries = NULL;
+    command_hide(&fact.entry);
     if (fact.message && fact.message->type < RAFT_CLIENT_REQUEST) {
         message = *fact.message;
         message.id = pairing_add(&p->pairing, &fact, FIRST_ID);
         fact.message = &message;
+        if (message.entry && message.entries)
+            message.entry = entries = xmemdup(message.entry, message.entries * sizeof *entries);
+        for (size_t i = 0; entries && i < message.entries; i++)
+            command_hide(&entries[i]);
     }
     fact.process = p->event->process;
     fact.sequence = p->event->sequence;
@@ -59,6 +74,7 @@ static void fact_place(void *context, const struct raft_fact *stored)
     fact_part_set(&p->parts, &fact);
     if (p->fn)
         p->fn(p->context, &fact);
+    free(entries);
 }
 
 bool probed_tell(struct probed *p, const struct trace_event *event, raft_fact_fn fn, void *context)

@@ -5,6 +5,7 @@
 
 #include "util/alloc.h"
 #include "util/secret.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define SINGLES_MOST 24
@@ -47,7 +48,9 @@ static char *value_masked(const struct inquiry *q, const struct change *c, const
     free(variable);
     char *masked = sandbox_path_shown(&q->sandbox, value ? value : "(unset)");
     secret_hide(masked, strlen(masked));
-    return masked;
+    char *shown = secret_value_shown(c->name, masked);
+    free(masked);
+    return shown;
 }
 
 static void value_set(const char *value, size_t skipped, char *out, size_t size)

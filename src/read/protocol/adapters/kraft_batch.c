@@ -11,6 +11,7 @@
 #include "util/alloc.h"
 #include "util/bytes.h"
 #include "util/checksum.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 /* Offsets in a batch. The checksum covers the attributes and all that follows. */
@@ -158,8 +159,7 @@ static void word_add(struct buffer *text, const char *separator, struct kraft_by
 /* Configuration records hold passwords in plain text. Kafka hides the values of such keys too. */
 static bool is_sensitive(struct kraft_bytes key)
 {
-    static const char *const parts[] = {"password", "secret", "jaas", "keystore", NULL};
-    return key.data && text_bytes_have_any(key.data, key.length, parts);
+    return key.data && secret_is_setting((const char *)key.data, key.length);
 }
 
 /* A metadata record is named by its type, and by the name that most types begin with. */
