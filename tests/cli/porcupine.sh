@@ -58,15 +58,27 @@ faulty_check() {
         wrong "seed $seed ($truth): no line $line in $("$drd" why)"
 }
 
-# The arguments of the search have changed in 1.2. `go test` itself builds without DWARF.
+# The arguments of the search have changed in 1.2. `go test` itself builds without DWARF. With trimmed paths, DRD does
+# not find the source of porcupine either.
 seed=0
-for version in ${VERSIONS:-v1.0.0 v1.3.1,-ldflags=-w}; do
+for version in ${VERSIONS:-v1.0.0 v1.3.1,-ldflags=-w,-gcflags=github.com/...=-trimpath=$(go env GOMODCACHE)}; do
     # shellcheck disable=SC2046 # the version, and perhaps a flag
     build $(echo "$version" | tr , ' ')
     for seed in ${SEEDS:-$(seq $((seed + 1)) $((seed + 5)))}; do
         simulate Faulty "$seed"
         faulty_check
     done
+done
+
+for test in Later Lingering Elsewhere; do
+    simulate "$test" 4
+    case $title in "Test$test failed: "*) wrong "Test$test lacks its operation: $title" ;; esac
+done
+for seed in 1 2; do
+    simulate Zero "$seed"
+    case $title in *"after c0's $verb "*) ;; *) wrong "no $verb: $title" ;; esac
+    expect 0 "$drd" sql "SELECT * FROM operation"
+    ! grep -q made-up out explained || wrong "a password is shown"
 done
 
 for test in Correct Expected; do

@@ -12,10 +12,10 @@
 #include "util/units.h"
 
 #define CHECKED_FACT "checked_history"
-#define CHECKED_VERSION 1
+#define CHECKED_VERSION 2
 
-/* Between the check and its report, a test at most draws the history. That takes well under a millisecond for each
- * operation. A test that goes on for longer has expected the result, or has ignored it. */
+/* These count only if a replay cannot tell the effect of a check, as when the test draws a rejected history before it
+ * fails. Drawing takes well under a millisecond for each operation. */
 #define REPORT_DELAY (100 * MILLISECOND)
 #define REPORT_DELAY_PER_OPERATION MILLISECOND
 
@@ -65,6 +65,7 @@ static void unexplained_write(const struct unexplained *u, struct json_writer *j
     jw_put_uint(j, "task", u->task);
     jw_put_uint(j, "checked", u->checked);
     jw_put_uint(j, "operations", u->operations);
+    jw_put_uint(j, "effect", u->effect);
     jw_put_uint(j, "operation", u->operation);
     jw_put_uint(j, "source", u->source);
     jw_put_uint(j, "missed", u->missed);
@@ -91,10 +92,12 @@ static size_t index_parse(const struct checked *c, const json_t *from, const cha
 
 static void unexplained_parse(struct checked *c, const json_t *from)
 {
+    const uint64_t effect = jr_uint(from, "effect");
     struct unexplained u = {.process = (uint32_t)jr_uint(from, "process"),
                             .task = jr_uint(from, "task"),
                             .checked = jr_wide_uint(from, "checked"),
                             .operations = jr_uint(from, "operations"),
+                            .effect = effect < EFFECTS ? (enum check_effect)effect : EFFECT_UNTRIED,
                             .operation = index_parse(c, from, "operation"),
                             .source = index_parse(c, from, "source"),
                             .missed = index_parse(c, from, "missed"),
@@ -155,7 +158,8 @@ static bool checked_load(struct checked *c, struct store *s)
 bool checked_read(struct checked *out, const struct conclusion_run *run, struct drd_error *e)
 {
     *out = (struct checked){0};
-    if (checked_load(out, run->store) || !store_has(run->store, STORE_STREAMS))
+    out->is_stored = checked_load(out, run->store);
+    if (out->is_stored || !store_has(run->store, STORE_STREAMS))
         return true;
 
     bool has_replayed = false;
@@ -169,7 +173,8 @@ bool checked_read(struct checked *out, const struct conclusion_run *run, struct 
         has_replayed = true;
         is_whole &= p->complete;
     }
-    if (has_replayed && is_whole && !tracer_any_failed())
+    out->is_stored = has_replayed && is_whole && !tracer_any_failed();
+    if (out->is_stored)
         checked_store(out, run->store);
     return true;
 }
@@ -181,12 +186,28 @@ void checked_fini(struct checked *c)
     *c = (struct checked){0};
 }
 
+/* The last rejection before the failure, or NULL. One in the failing goroutine wins, since tests may run in parallel.
+ */
+static struct unexplained *last_rejection(const struct checked *c, const struct moment *m)
+{
+    struct unexplained *last = NULL;
+    for (size_t i = 0; i < c->count; i++) {
+        struct unexplained *u = &c->unexplained[i];
+        /* The time of a failure is that of the last event before it. */
+        const bool is_before = u->process == m->at.process && u->checked <= m->at.time;
+        const bool is_outranked = last && last->task == m->task && u->task != m->task;
+        if (is_before && !is_outranked)
+            last = u;
+    }
+    return last;
+}
+
 static bool has_led_to(const struct unexplained *u, const struct moment *m)
 {
+    if (u->effect == EFFECT_FAILS_TEST || u->effect == EFFECT_NONE)
+        return u->effect == EFFECT_FAILS_TEST;
     const uint64_t delay = REPORT_DELAY + u->operations * REPORT_DELAY_PER_OPERATION;
-    const bool is_same_task = u->process == m->at.process && u->task == m->task;
-    /* The time of a failure is that of the last event before it. */
-    return is_same_task && u->checked <= m->at.time && m->at.time - u->checked <= delay;
+    return u->task == m->task && m->at.time - u->checked <= delay;
 }
 
 void checked_conclude(struct conclusion *c, const struct conclusion_run *run)
@@ -196,10 +217,14 @@ void checked_conclude(struct conclusion *c, const struct conclusion_run *run)
 
     struct checked *all = xmalloc(sizeof *all);
     const bool is_read = checked_read(all, run, &(struct drd_error){0});
-    for (size_t i = 0; is_read && i < all->count; i++) {
-        if (has_led_to(&all->unexplained[i], &c->moment))
-            all->subject = &all->unexplained[i];
+    struct unexplained *u = is_read ? last_rejection(all, &c->moment) : NULL;
+    if (u && u->effect == EFFECT_UNTRIED && store_has(run->store, STORE_STREAMS)) {
+        const struct checked_process test = {run->store, run->process, run->processes, u->process};
+        u->effect = check_effect_try(&test, u, &c->moment);
+        if (u->effect != EFFECT_UNTRIED && all->is_stored)
+            checked_store(all, run->store);
     }
+    all->subject = u && has_led_to(u, &c->moment) ? u : NULL;
     if (all->subject)
         c->verdict.checked = all;
     else

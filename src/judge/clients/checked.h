@@ -10,12 +10,16 @@
 #define UNEXPLAINED_MEMBERS 4
 #define NO_OPERATION SIZE_MAX
 
+/* Whether the test would have failed if porcupine had accepted the history. The run stores these numbers. */
+enum check_effect { EFFECT_UNTRIED, EFFECT_UNKNOWN, EFFECT_FAILS_TEST, EFFECT_NONE, EFFECTS };
+
 struct unexplained {
     /* The check. */
     uint32_t process;
     uint64_t task;
     uint64_t checked;  /* ns: when it ended */
     size_t operations; /* that it had */
+    enum check_effect effect;
 
     /* Indexes into the history. The last two may be NO_OPERATION. */
     size_t operation;
@@ -38,6 +42,7 @@ struct checked {
     struct operations history;
     struct unexplained *unexplained; /* one for each check that failed */
     size_t count;
+    bool is_stored;
     const struct unexplained *subject; /* of checked_conclude: the test failed because of that check */
 };
 
@@ -45,7 +50,7 @@ struct checked {
 bool checked_read(struct checked *out, const struct conclusion_run *run, struct drd_error *e);
 void checked_fini(struct checked *c);
 
-/* Sets verdict.checked if the test failed just after porcupine had rejected a history. */
+/* Sets verdict.checked if the test failed because porcupine had rejected a history. */
 void checked_conclude(struct conclusion *c, const struct conclusion_run *run);
 void checked_free(struct checked *c); /* accepts NULL */
 
@@ -53,5 +58,11 @@ void checked_free(struct checked *c); /* accepts NULL */
 
 struct checked_process;
 bool checked_add(struct checked *out, const struct checked_process *p, struct drd_error *e);
+
+/* ---- effect.c ---- */
+
+/* Replays the test with the opposite result of the check. EFFECT_UNTRIED: the replay failed. */
+enum check_effect check_effect_try(const struct checked_process *p, const struct unexplained *u,
+                                   const struct moment *m);
 
 #endif

@@ -8,6 +8,7 @@
 #include "clients/meaning.h"
 #include "clients/test_clock.h"
 #include "util/alloc.h"
+#include "util/secret_value.h"
 #include "util/text.h"
 
 #define VALUE_MOST 120  /* columns of a value in the history */
@@ -46,6 +47,29 @@ static const struct flow_at *stamp_at(const struct maker *m, int64_t stamp)
     return m->has_clock ? test_clock_at(&m->readings, m->origin, stamp) : NULL;
 }
 
+/* The key and the member under which an operation keeps a value. To be freed. */
+static char *value_path(const struct maker *m, const struct checked_operation *op)
+{
+    const struct member *key = boxed_member(&op->input, m->meaning.key);
+    return xasprintf("%s[\"%s\"]", m->meaning.written ?: "", key ? key->text : "");
+}
+
+/* The text of a register's value without secrets. To be freed. */
+static char *value_shown(const struct maker *m, const struct checked_operation *op, const struct member *value)
+{
+    char *path = value_path(m, op);
+    char *shown;
+    if (value->is_string) {
+        const bool is_secret = secret_is_path(path) || secret_is_path(value->name);
+        shown = xstrdup(is_secret && !value->is_zero ? SECRET_MASKED : value->text);
+        secret_text_hide(shown, strlen(shown));
+    } else {
+        shown = secret_value_shown(path, value->text);
+    }
+    free(path);
+    return shown;
+}
+
 static void operation_add(struct maker *m, const struct checked_operation *from, enum operation_kind kind)
 {
     if (map_get(&m->known, identity_of(from)))
@@ -61,21 +85,34 @@ static void operation_add(struct maker *m, const struct checked_operation *from,
     const struct flow_at *answer = stamp_at(m, from->answer);
 
     char *client = xasprintf("c%" PRId64, from->client);
-    char *shown = value ? text_visible(value->text, strlen(value->text), VALUE_MOST) : NULL;
-    operations_add(&m->out->history, &(struct operation){.source = OPERATION_OF_CHECKER,
-                                                         .kind = kind,
-                                                         .outcome = OPERATION_DONE,
-                                                         .client = client,
-                                                         .key = key ? key->text : NULL,
-                                                         .value = shown,
-                                                         .is_number = value && !value->is_string,
-                                                         .request = from->input.text,
-                                                         .answer = from->output.text,
-                                                         .start = call ? call->time : 0,
-                                                         .end = answer ? answer->time : 0,
-                                                         .ended = answer ? *answer : (struct flow_at){0}});
+    char *key_text = key ? xstrdup(key->text) : NULL;
+    if (key_text)
+        secret_text_hide(key_text, strlen(key_text));
+    char *whole = value ? value_shown(m, from, value) : NULL;
+    char *shown = whole ? text_visible(whole, strlen(whole), VALUE_MOST) : NULL;
+    char *path = value_path(m, from);
+    char *input = secret_value_shown(path, from->input.text);
+    char *output = secret_value_shown(path, from->output.text);
+    operations_add(&m->out->history,
+                   &(struct operation){.source = OPERATION_OF_CHECKER,
+                                       .kind = kind,
+                                       .outcome = OPERATION_DONE,
+                                       .client = client,
+                                       .key = key_text,
+                                       .value = shown,
+                                       .is_number = value && !value->is_string && text_is(whole, value->text),
+                                       .request = input,
+                                       .answer = output,
+                                       .start = call ? call->time : 0,
+                                       .end = answer ? answer->time : 0,
+                                       .ended = answer ? *answer : (struct flow_at){0}});
     map_put(&m->known, identity_of(from), (void *)m->out->history.count);
+    free(output);
+    free(input);
+    free(path);
     free(shown);
+    free(whole);
+    free(key_text);
     free(client);
 }
 
@@ -138,11 +175,11 @@ static void writes_find(const struct maker *m, const struct partition *p, const 
 }
 
 /* Appends make values long, and only their ends differ. */
-static void excerpt_write(const struct member *value, size_t common, char out[UNEXPLAINED_TEXT])
+static void excerpt_write(const char *text, bool is_string, size_t common, char out[UNEXPLAINED_TEXT])
 {
     const size_t skipped = common > 2 * COMMON_SHOWN ? common - COMMON_SHOWN : 0;
-    const char *quote = value->is_string ? "\"" : "";
-    char *rest = text_visible(value->text + skipped, strlen(value->text + skipped), EXCERPT_COLUMNS);
+    const char *quote = is_string ? "\"" : "";
+    char *rest = text_visible(text + skipped, strlen(text + skipped), EXCERPT_COLUMNS);
     snprintf(out, UNEXPLAINED_TEXT, "%s%s%s%s", quote, skipped ? "..." : "", rest, quote);
     free(rest);
 }
@@ -151,12 +188,16 @@ static void read_describe(const struct maker *m, const struct partition *p, stru
 {
     const struct member *got = boxed_member(&p->operation[p->unexplained].output, m->meaning.read);
     const struct member *expected = meaning_held(&m->meaning, p, p->ordered);
+    char *got_text = value_shown(m, &p->operation[p->unexplained], got);
+    char *expected_text = expected ? value_shown(m, &p->operation[p->unexplained], expected) : NULL;
     size_t common = 0;
-    while (expected && got->text[common] && got->text[common] == expected->text[common])
+    while (expected && got_text[common] && got_text[common] == expected_text[common])
         common++;
-    excerpt_write(got, common, u->got);
+    excerpt_write(got_text, got->is_string, common, u->got);
     if (expected)
-        excerpt_write(expected, common, u->expected);
+        excerpt_write(expected_text, expected->is_string, common, u->expected);
+    free(expected_text);
+    free(got_text);
     writes_find(m, p, got, u);
     u->member[0] = got->address;
 }
@@ -183,6 +224,9 @@ static void other_describe(const struct maker *m, const struct partition *p, str
     }
     if (p->ordered)
         text_copy(p->operation[p->order[p->ordered - 1]].state.text, u->expected, sizeof u->expected);
+    char *path = value_path(m, &p->operation[p->unexplained]);
+    secret_value_hide(path, u->expected, sizeof u->expected);
+    free(path);
     for (size_t i = p->ordered; i > 0 && u->source == NO_OPERATION; i--) {
         const struct checked_operation *op = &p->operation[p->order[i - 1]];
         if (i == 1 || states_differ(&op->state, &p->operation[p->order[i - 2]].state))

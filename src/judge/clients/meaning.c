@@ -2,6 +2,7 @@
 
 #include <string.h>
 
+#include "util/secret_value.h"
 #include "util/text.h"
 
 enum change { CHANGE_NONE, CHANGE_PUT, CHANGE_APPEND, CHANGE_DELETE, CHANGE_OTHER, CHANGES };
@@ -149,7 +150,8 @@ static const char *key_learn(const struct meaning *m, const struct check *c)
     const char *key = NULL;
     size_t keys = 0;
     for (const struct member *member = sample->member; member < sample->member + sample->members; member++) {
-        if (!text_is(member->name, m->written) && is_key(c, member->name)) {
+        const bool may_be_key = !text_is(member->name, m->written) && !secret_is_path(member->name);
+        if (may_be_key && is_key(c, member->name)) {
             key = member->name;
             keys++;
         }
@@ -180,6 +182,33 @@ static const struct member *value_read(const struct meaning *m, const struct che
     return value;
 }
 
+/* Whether an operation that cleared the register differs from the puts only in its value. A member that differs
+ * between the puts themselves, such as an id, says nothing. */
+static bool is_put_of_zero(const struct meaning *m, const struct partition *p, size_t place)
+{
+    const struct boxed *input = &ordered(p, place)->input;
+    if (!are_equal(boxed_member(input, m->written), meaning_held(m, p, place + 1)))
+        return false;
+
+    size_t first = 0;
+    while (first < p->ordered && change_at(m, p, first) != CHANGE_PUT)
+        first++;
+    if (first == p->ordered)
+        return false;
+    size_t last = p->ordered - 1;
+    while (last > first && change_at(m, p, last) != CHANGE_PUT)
+        last--;
+
+    for (size_t i = 0; i < input->members; i++) {
+        const struct member *own = &input->member[i];
+        const struct member *usual = boxed_member(&ordered(p, first)->input, own->name);
+        const bool marks_puts = are_equal(usual, boxed_member(&ordered(p, last)->input, own->name));
+        if (marks_puts && !text_is(own->name, m->written) && !are_equal(own, usual))
+            return false;
+    }
+    return true;
+}
+
 enum operation_kind meaning_of_ordered(const struct meaning *m, const struct partition *p, size_t place)
 {
     static const enum operation_kind kinds[CHANGES] = {
@@ -187,7 +216,7 @@ enum operation_kind meaning_of_ordered(const struct meaning *m, const struct par
     const enum change change = change_at(m, p, place);
     if (change == CHANGE_NONE && are_equal(value_read(m, ordered(p, place)), meaning_held(m, p, place + 1)))
         return OPERATION_GET;
-    return kinds[change];
+    return change == CHANGE_DELETE && is_put_of_zero(m, p, place) ? OPERATION_PUT : kinds[change];
 }
 
 bool meaning_is_wrong_read(const struct meaning *m, const struct partition *p)

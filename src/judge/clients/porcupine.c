@@ -1,6 +1,7 @@
 /* The three functions below have kept their names since version 0.1, also in the copy that MIT's course ships. */
 #include "clients/porcupine.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "code/code.h"
@@ -16,8 +17,20 @@ enum stage {
     AT_PARTITION_END = STAGES,
 };
 
-static const char *const stage_function[STAGES] = {"porcupine.checkParallel", "porcupine.checkSingle",
-                                                   "porcupine.cacheContains"};
+static const char *const stage_function[STAGES] = {PORCUPINE_CHECK, "porcupine.checkSingle", "porcupine.cacheContains"};
+
+/* With -trimpath and without DWARF, a program leads to no declaration. The size of a function's arguments chooses among
+ * the signatures of the releases. */
+static const struct {
+    enum stage stage;
+    const char *text;
+} signatures[] = {
+    {AT_CHECK, "(model Model, history [][]entry, computeInfo bool, timeout int64, ...)"},
+    {AT_PARTITION, "(model Model, history []entry, computePartial bool, kill uintptr)"},
+    {AT_PARTITION, "(ctx interface{}, model Model, history []entry, computePartial bool)"},
+    {AT_ORDER, "(model Model, cache uintptr, entry cacheEntry)"},
+    {AT_ORDER, "(model Model, bucket []cacheEntry, linearized []uint64, state interface{})"},
+};
 
 #define OPERATIONS_MOST (1 << 20) /* in one partition */
 #define WORD_BITS 64
@@ -223,8 +236,9 @@ static bool path_extend(struct search *s, const uint64_t *set, struct move move)
         s->on_path[left / WORD_BITS] &= ~bit_of(left);
     }
     size_t word = 0;
-    while (!(set[word] & ~s->on_path[word]))
+    while (word < words && !(set[word] & ~s->on_path[word]))
         word++;
+    assert(word < words); /* The set has one more operation than the path. */
     move.operation = word * WORD_BITS + (size_t)__builtin_ctzll(set[word] & ~s->on_path[word]);
     if (move.operation >= s->partition->operations)
         return false;
@@ -321,8 +335,11 @@ bool porcupine_is_linked(const struct checked_process *p)
 }
 
 /* Without DWARF, the arguments come from the source. The program may lack the type of a result, which does no harm. */
-static bool has_arguments(const struct site *site, enum stage stage)
+static bool has_arguments(const struct sites *all, enum stage stage)
 {
+    const struct site *site = all->site;
+    if (all->count != 1)
+        return false;
     if (stage == AT_ORDER)
         return argument_find(site, "state") || argument_find(site, "entry");
     return argument_find(site, stage == AT_CHECK ? "timeout" : "history");
@@ -331,14 +348,19 @@ static bool has_arguments(const struct site *site, enum stage stage)
 static bool points_set(struct watcher *w, struct drd_error *e)
 {
     for (enum stage stage = 0; stage < STAGES; stage++) {
-        resolve_place(w->program, stage_function[stage], NULL, NULL, &w->sites[stage]);
-        const struct site *site = w->sites[stage].site;
-        if (w->sites[stage].count != 1 || !has_arguments(site, stage))
-            return error_set(
-                e, DRD_EXIT_CANNOT,
-                "cannot read the arguments of %s; DRD knows porcupine 0.1 to 1.3, and needs its source or DWARF",
-                stage_function[stage]);
-        inspector_point(w->in, (struct tracer_point){.address = site->address}, stage);
+        struct sites *sites = &w->sites[stage];
+        resolve_place(w->program, stage_function[stage], NULL, NULL, sites);
+        for (size_t i = 0; i < sizeof signatures / sizeof *signatures; i++) {
+            if (signatures[i].stage != stage || has_arguments(sites, stage))
+                continue;
+            sites_fini(sites);
+            *sites = (struct sites){0};
+            resolve_go_function(w->program, stage_function[stage], signatures[i].text, NULL, NULL, sites);
+        }
+        if (!has_arguments(sites, stage))
+            return error_set(e, DRD_EXIT_CANNOT, "cannot read the arguments of %s; DRD knows porcupine 0.1 to 1.3",
+                             stage_function[stage]);
+        inspector_point(w->in, (struct tracer_point){.address = sites->site->address}, stage);
     }
     return true;
 }

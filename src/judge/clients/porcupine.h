@@ -7,6 +7,8 @@
 
 #include "store/store.h"
 
+#define PORCUPINE_CHECK "porcupine.checkParallel" /* Its first result is "Ok", "Illegal" or "Unknown". */
+
 /* A member of a value, without members of its own. A map or a slice is one member. */
 struct member {
     char *name; /* "Reply.Value"; "" for a value that is no struct */

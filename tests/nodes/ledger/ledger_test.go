@@ -215,10 +215,59 @@ func TestCorrect(t *testing.T) {
 	}
 }
 
-// The test expects porcupine to reject the history, and fails later.
+// The test expects porcupine to reject the history, and then fails for another reason.
 func TestExpected(t *testing.T) {
+	if run(true) {
+		t.Fatal("history is linearizable")
+	}
+	t.Fatal("something else")
+}
+
+func TestLater(t *testing.T) {
+	isGood := run(true)
+	time.Sleep(time.Second)
+	if !isGood {
+		t.Fatal("rejected")
+	}
+}
+
+func TestLingering(t *testing.T) {
 	if !run(true) {
 		time.Sleep(time.Second)
-		t.Fatal("something else")
+		t.Fatal("rejected")
+	}
+}
+
+func TestElsewhere(t *testing.T) {
+	isGood := make(chan bool)
+	go func() { isGood <- run(true) }()
+	if !<-isGood {
+		t.Fatal("rejected")
+	}
+}
+
+// A read misses the operation that cleared a register. That is a put of 0 for an even seed, and else a delete.
+func TestZero(t *testing.T) {
+	type input struct {
+		Verb, Password string
+		Number         int
+	}
+	model := porcupine.Model{
+		Init: func() any { return 0 },
+		Step: func(state, in, out any) (bool, any) {
+			if in.(input).Verb == "get" {
+				return out == state, state
+			}
+			return true, in.(input).Number
+		},
+	}
+	verb := []string{"write", "delete"}[*seed%2]
+	fmt.Printf("truth: verb=%s\n", verb)
+	if !porcupine.CheckOperations(model, []porcupine.Operation{
+		{Input: input{"write", "made-up", 5}, Call: 1, Output: 0, Return: 2},
+		{Input: input{verb, "made-up", 0}, Call: 3, Output: 0, Return: 4},
+		{Input: input{"get", "made-up", 0}, Call: 5, Output: 5, Return: 6},
+	}) {
+		t.Fatal("rejected")
 	}
 }
