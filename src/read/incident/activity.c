@@ -41,8 +41,23 @@ static bool is_pause(const struct incident *i, struct activity_period p)
     return pauses && i->at.time <= middle_of(p) && i->until > middle_of(p);
 }
 
+/* A program that tests for a file, or removes one, expects that it may be absent. One that opens a file needs it. */
+static bool is_expected_absence(const struct incident *i)
+{
+    static const int calls[] = {SYS_access, SYS_faccessat, SYS_faccessat2, SYS_stat,   SYS_lstat,    SYS_newfstatat,
+                                SYS_statx,  SYS_readlink,  SYS_readlinkat, SYS_unlink, SYS_unlinkat, SYS_rmdir};
+    for (size_t k = 0; k < sizeof calls / sizeof *calls; k++) {
+        if (i->call == calls[k])
+            return i->error == ENOENT;
+    }
+    return false;
+}
+
 static bool is_lasting_failure(const struct incident *i, struct activity_period p)
 {
+    if (is_expected_absence(i))
+        return false;
+
     /* Failed connects are about the peer, and binds that were repaired are over. */
     const bool is_own = i->call != SYS_connect && i->call != SYS_bind;
     return is_own && i->count >= REPEATS && covers(i->at.time, i->last.time, p) && is_new(i, p);
