@@ -61,7 +61,12 @@ cp -r "$here/../../docs/examples/raft" raft
 (cd raft && go test -vet=off -c -o ../raft.test)
 "$drd" simulate --seed 1 -- ./raft.test >out 2>err || true
 step=$("$drd" log | awk '/commits/ { name = $1 } END { print name }')
-holds '[.cluster[].term] == [.own_fields.nodes[].fields[] | select(.path == "currentTerm").value | tonumber]' show "$step" --fields
+terms_agree='[.cluster[].term] == [.own_fields.nodes[].fields[] | select(.path == "currentTerm").value | tonumber]'
+holds "$terms_agree" show "$step" --fields
+
+# A candidate reads the clock after it has raised its term, and before a probe sees that.
+sampled=$("$drd" log | awk -F '[@.]' '/is candidate/ { event = $2 } END { print event }')
+holds "$terms_agree" show "raft.test#1@$((sampled - 1))" --fields
 
 # A later test has nodes of the same names, and they are meant.
 half=$(($(echo "${step#*@}" | cut -d . -f 1) / 2))

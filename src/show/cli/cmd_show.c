@@ -158,12 +158,19 @@ static bool show_named(struct cmd_context *c, struct run_view *v)
     around.is_read =
         step_view_open(&around.view, v, c->json ? STEPS_AS_DATA : STEPS_WITH_CAUSE, e) && step_moment_read(&around.moment, &around.view, &at, e);
     bool ok = around.is_read || !needs_cluster;
+    const bool is_probed_step = around.is_read && around.moment.is_probed;
+    if (ok && options.fields && !at.part && around.moment.pending.order) {
+        /* In the middle of a step, the fields are ahead of the cluster's state. They agree at its end. */
+        const struct step_at pending = around.moment.pending;
+        step_moment_fini(&around.moment);
+        ok = step_moment_read(&around.moment, &around.view, &pending, e);
+    }
     if (ok && options.fields) {
         struct why w = {v->store, .names = around.view.names};
         ok = node_fields_read(&around.fields, &w, &around.moment, c->argc > 1 ? c->argv[1] : NULL, e);
         why_fini(&w);
     }
-    if (ok && around.is_read && around.moment.is_probed)
+    if (ok && is_probed_step)
         show_probed_step(c, &around);
     else if (ok)
         ok = show_event(c, v, at.process, at.sequence, &around);

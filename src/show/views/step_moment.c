@@ -8,12 +8,17 @@
 #include "protocol/generic.h"
 #include "protocol/probed.h"
 #include "util/alloc.h"
+#include "util/units.h"
 #include "why/anchors.h"
 
 /* The pass ends this many facts after the moment. The step has ended by then, and most of its messages have arrived. */
 #define FACTS_AFTER 20000
 
 #define CHANGE_EVENTS 2000 /* how long before its sample a write is searched */
+
+/* A timer's step has no fact before its sample. It is short, except that it may sync a file. */
+#define TIMER_STEP_MOST (10 * MILLISECOND)
+#define STEP_MOST SECOND
 
 struct search {
     struct step_moment *moment;
@@ -26,6 +31,7 @@ struct search {
     uint64_t cause_order;     /* likewise, of the step that broke the rule */
     struct step_at *finished; /* by node: its latest finished step */
     uint32_t parts;           /* of the event */
+    bool awaits_sample;       /* The process has probes, and none of their facts has come since the moment. */
 };
 
 static void states_take(struct search *s, uint64_t time)
@@ -74,6 +80,18 @@ static bool is_named(const struct search *s, const struct raft_fact *f)
     return f->part == part || (part == 1 && !f->part && f->message);
 }
 
+static void sample_see(struct search *s, const struct raft_fact *f, const struct step_at *owner)
+{
+    struct step_moment *m = s->moment;
+    const bool is_next = s->is_reached && s->awaits_sample;
+    s->awaits_sample = !s->is_reached;
+    if (!is_next || s->step_order || !owner || f->message)
+        return;
+    const bool has_begun = owner->order <= s->reached;
+    if (has_begun || f->time <= m->time + TIMER_STEP_MOST)
+        m->pending = (struct step_at){f->process, f->part, f->thread, f->sequence, f->time, s->order};
+}
+
 static void fact_see(void *context, const struct raft_observation *seen)
 {
     struct search *s = context;
@@ -88,6 +106,8 @@ static void fact_see(void *context, const struct raft_observation *seen)
         m->messages += f->message && !fact_is_probed(f);
         s->parts = fact_is_probed(f) ? f->part : m->messages;
     }
+    if (f->process == m->at.process && fact_is_probed(f))
+        sample_see(s, f, owner);
     if (s->is_reached)
         return;
 
@@ -104,7 +124,11 @@ static bool event_see(void *context, const struct trace_event *event)
     struct search *s = context;
     if (!s->is_reached && event->process == s->moment->at.process && event->sequence == s->moment->at.sequence)
         states_take(s, event->time);
-    return !s->is_reached || (s->step_order && s->order < s->reached + FACTS_AFTER);
+    if (!s->is_reached)
+        return true;
+    if (s->step_order)
+        return s->order < s->reached + FACTS_AFTER;
+    return s->awaits_sample && event->time <= s->moment->time + STEP_MOST;
 }
 
 static void step_see(void *context, const struct raft_step *step)

@@ -23,6 +23,10 @@ struct step_moment {
     struct raft_entry entry[MOMENT_ENTRIES]; /* the first of the fact's message, without `members` */
     size_t entries;
 
+    /* A probe sees a node's changes only at its next sample. If the event may lie in between, this is a fact of that
+     * sample. Otherwise its order is 0. */
+    struct step_at pending;
+
     bool has_step;
     struct raft_step step;
     struct step_at previous, next; /* steps of its node */
