@@ -11,6 +11,7 @@
 #define STOPS_MOST 200000 /* of one replay, which then has taken about 10 s */
 #define STEPS_MOST 400    /* to the end of an inlined insertion */
 #define STATEMENT_STORES 16
+#define READ_WORDS 2 /* Code may read the pointer of a text without its length. */
 #define NO_WORD SIZE_MAX
 
 /* One home during one replay. */
@@ -19,7 +20,10 @@ struct watcher {
     size_t lane; /* Homes that exist at different times share a lane, and so their watchpoints. */
     enum { WATCH_NOT_YET, WATCH_IDLE, WATCH_RETURNING, WATCH_STEPPING, WATCH_OVER } state;
     struct field_sample sample;
-    size_t freed; /* the first word that lies in released memory, or NO_WORD */
+    size_t freed;               /* the first word that lies in released memory, or NO_WORD */
+    bool has_freed_bytes;       /* The sample has a text whose memory was released since. */
+    bool ends_with_freed_bytes; /* as an earlier replay saw */
+    bool misses_change;
 
     /* A collection is in disorder until the statement that changes it has ended. */
     struct field_access access;
@@ -30,7 +34,7 @@ struct watcher {
     struct field_sample before;
     uint64_t store[STATEMENT_STORES];
     size_t stores;
-    bool is_sampled, has_change;
+    bool is_sampled, has_change, is_in_bytes;
     bool is_new; /* The statement is the allocation of the struct. */
 
     struct field_change *change;
@@ -66,6 +70,16 @@ static bool is_watched(const struct watch *w, const struct watcher *x, size_t wo
     return slot_of(w, x, word) - w->first_slot < TRACER_WATCHPOINTS;
 }
 
+/* Outside Go, the bytes of a text may be released. A later replay would not see that, and take the next owner's writes
+ * for changes. So bytes get only the spare watchpoints of the first replay. */
+static void byte_words_limit(const struct watch *w, const struct watcher *x, struct field_sample *s)
+{
+    while (s->words > s->byte_word && slot_of(w, x, s->words - 1) >= TRACER_WATCHPOINTS) {
+        s->words--;
+        s->omits_bytes = true;
+    }
+}
+
 static void sample_take(struct watch *w, struct watcher *x)
 {
     struct field_sample now;
@@ -79,10 +93,13 @@ static void sample_take(struct watch *w, struct watcher *x)
     } else {
         x->freed = NO_WORD;
     }
+    if (!w->in->go)
+        byte_words_limit(w, x, &now);
     if (now.words)
         w->slots = MAX(w->slots, slot_of(w, x, now.words - 1) + 1);
     if (w->in->stop->event >= x->home->first) {
         w->out->omits_elements |= now.omits_elements;
+        w->out->omits_bytes |= now.omits_bytes;
         w->has_too_many_words |= now.has_too_many_words;
     }
 
@@ -94,22 +111,38 @@ static void sample_take(struct watch *w, struct watcher *x)
     }
     x->sample = now;
     x->is_sampled = true;
+    x->has_freed_bytes = false;
 }
 
 static void change_note(struct watch *w, struct watcher *x)
 {
-    struct field_change change = {x->home, .access = x->access};
+    struct field_change change = {x->home, .access = x->access, .is_in_bytes = x->is_in_bytes};
     sample_take(w, x);
     x->changes -= x->has_change;
     x->has_change = field_samples_differ(&x->before, &x->sample, change.text);
     field_samples_differ(&(struct field_sample){0}, &x->sample, change.whole);
     if (x->has_change)
         *ARRAY_ADD(x->change, x->changes) = change;
+    else /* A jump into a loop also comes to a writer's breakpoint. That is not the first store of a round. */
+        x->stores = 0;
     if (x->is_new) {
         x->changes = 0;
         x->is_new = x->is_sampled = x->has_change = false;
     }
     x->state = WATCH_IDLE;
+}
+
+/* No watchpoint sees the kernel or another process write, and a long text has more words than are watched. */
+static void last_value_check(struct watch *w, struct watcher *x)
+{
+    if (!x->sample.exists || x->has_freed_bytes || x->ends_with_freed_bytes)
+        return;
+
+    struct field_sample now;
+    char change[SAMPLE_TEXT];
+    field_sample_take(&now, w->sampler, value_at(x->home->type, x->home->address), &w->request->homes->path);
+    x->misses_change = field_samples_differ(&x->sample, &now, change);
+    field_sample_fini(&now);
 }
 
 /* ---- writes ---- */
@@ -121,7 +154,7 @@ static bool has_pc(const uint64_t *pc, size_t count, uint64_t wanted)
     return count > 0;
 }
 
-static void statement_enter(struct watch *w, struct watcher *x, const struct field_access *access)
+static void statement_enter(struct watch *w, struct watcher *x, const struct field_access *access, bool is_byte)
 {
     const uint64_t task = inspector_task(w->in);
     const bool is_later = access->visit.event != x->access.visit.event || has_pc(x->store, x->stores, access->next_pc);
@@ -131,9 +164,11 @@ static void statement_enter(struct watch *w, struct watcher *x, const struct fie
         x->stores = 0;
         x->is_sampled = x->has_change = false;
     }
+    x->is_in_bytes = is_byte && (!x->stores || x->is_in_bytes);
+    if (!is_byte || x->is_in_bytes)
+        x->access = *access;
     if (!has_pc(x->store, x->stores, access->next_pc))
         x->store[x->stores++] = access->next_pc;
-    x->access = *access;
     x->task = task;
     x->steps = 0;
 }
@@ -185,13 +220,20 @@ static void write_see(struct watch *w, struct watcher *x, const struct tracer_vi
 {
     struct field_access access = {.visit = *visit};
     const enum access_kind kind = field_access_read(&access, w->in, w->code);
+    const bool is_byte = word != NO_WORD && word >= x->sample.byte_word;
+    if (kind == ACCESS_BY_ALLOCATOR && is_byte) {
+        x->sample.words = x->sample.byte_word;
+        x->has_freed_bytes = true;
+        return;
+    }
+
     const uint64_t writer = access.next_pc ?: visit->pc;
     if (!has_pc(w->writer, w->writers, writer))
         *ARRAY_ADD(w->writer, w->writers) = writer;
     if (word < x->freed)
         x->freed = NO_WORD;
 
-    statement_enter(w, x, &access);
+    statement_enter(w, x, &access, is_byte);
     if (kind == ACCESS_BY_ALLOCATOR && word != NO_WORD)
         release_see(w, x, word);
     if (x->state == WATCH_OVER)
@@ -222,6 +264,7 @@ static uint64_t watchers_switch(struct watch *w, uint64_t event)
         } else if (is_active(x) && x->home->until <= event) {
             if (x->state != WATCH_IDLE)
                 change_note(w, x);
+            last_value_check(w, x);
             x->state = WATCH_OVER;
         }
         if (x->state != WATCH_OVER)
@@ -333,11 +376,25 @@ static void watchers_reset(struct watch *w)
         field_sample_fini(&x->sample);
         field_sample_fini(&x->before);
         free(x->change);
-        *x = (struct watcher){&w->request->homes->home[i], .freed = NO_WORD};
+        const bool is_freed = x->has_freed_bytes || x->ends_with_freed_bytes;
+        *x = (struct watcher){&w->request->homes->home[i], .freed = NO_WORD, .ends_with_freed_bytes = is_freed};
         while (is_lane_taken(w, x))
             x->lane++;
         w->lanes = MAX(w->lanes, x->lane + 1);
     }
+}
+
+/* The watchpoints on bytes move with their text, so they miscount their visits. One more replay finds such changes at
+ * the breakpoints of their writers. */
+static bool has_change_in_bytes(const struct watch *w)
+{
+    for (const struct watcher *x = w->watcher; x < w->watcher + w->watchers; x++) {
+        for (size_t i = 0; i < x->changes; i++) {
+            if (x->change[i].is_in_bytes)
+                return true;
+        }
+    }
+    return false;
 }
 
 static bool replays_watch(struct watch *w, struct drd_error *e)
@@ -350,6 +407,10 @@ static bool replays_watch(struct watch *w, struct drd_error *e)
         w->known_writers = w->writers;
         if (!w->first_slot || inspector_goto(w->in, 0))
             replay_watch(w);
+        for (size_t i = 0; !inspector_is_lost(w->in) && !w->out->cut_at && i < w->watchers; i++) {
+            if (w->watcher[i].state == WATCH_IDLE)
+                last_value_check(w, &w->watcher[i]);
+        }
         w->first_slot += TRACER_WATCHPOINTS;
         if (w->has_too_many_words)
             return error_set(e, DRD_EXIT_CANNOT, "the value has more than %d words; name one of its fields",
@@ -357,7 +418,7 @@ static bool replays_watch(struct watch *w, struct drd_error *e)
         if (inspector_is_lost(w->in))
             return error_set(e, DRD_EXIT_CANNOT, "%s",
                              w->in->has_failed ? w->in->error.message : "the replay diverged");
-    } while (w->first_slot < w->slots);
+    } while (w->first_slot < w->slots || has_change_in_bytes(w));
     return true;
 }
 
@@ -418,7 +479,9 @@ static void changes_keep(struct watch *w, const struct watcher *x)
     first_value_add(w, x, first, end);
     for (size_t i = first; i < end; i++)
         *ARRAY_ADD(w->out->change, w->out->count) = x->change[i];
-    text_copy(end == x->changes && x->sample.exists ? x->sample.text : "", w->out->value, sizeof w->out->value);
+    const bool has_value = end == x->changes && x->sample.exists;
+    w->out->misses_change |= has_value && x->misses_change;
+    text_copy(has_value && !x->misses_change ? x->sample.text : "", w->out->value, sizeof w->out->value);
 }
 
 static void readers_find(struct watch *w)
@@ -427,9 +490,16 @@ static void readers_find(struct watch *w)
     const struct field_change *last = x->changes ? &x->change[x->changes - 1] : NULL;
     if (!*w->out->value || !x->sample.words || w->out->cut_at)
         return;
-    if (last ? tracer_goto_visit(w->in->tracer, &last->access.visit, &w->in->error) != NULL
-             : inspector_goto(w->in, x->home->first))
-        field_readers_find(w->out, w->in, w->code, x->sample.word[x->sample.own_word], x->home->until);
+
+    const size_t end = MIN(x->sample.own_word + READ_WORDS, x->sample.byte_word);
+    for (size_t word = x->sample.own_word; word < end && !w->out->reads; word++) {
+        const bool is_back = last ? tracer_goto_visit(w->in->tracer, &last->access.visit, &w->in->error) != NULL
+                                  : inspector_goto(w->in, x->home->first);
+        if (!is_back)
+            return;
+        field_readers_find(w->out, w->in, w->code, x->sample.word[word], x->home->until);
+    }
+    w->out->is_unread = !w->out->reads && x->sample.is_one_word && !inspector_is_lost(w->in);
 }
 
 static void secrets_hide(struct field_changes *all, const struct homes *homes)

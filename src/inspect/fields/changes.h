@@ -21,14 +21,16 @@ struct field_change {
     struct field_access access; /* If its visit has no number, the struct had this value when it was first seen. */
     char text[SAMPLE_TEXT];     /* as of field_samples_differ */
     char whole[SAMPLE_TEXT];    /* the same, as if the field had not existed before */
+    bool is_in_bytes;           /* Only the watchpoints on the bytes of a text saw it. */
 };
 
 struct field_changes {
     struct field_change *change; /* by home, and then by time */
     size_t count;
     char value[SAMPLE_TEXT]; /* of the last home, at the end; "" if it has none */
-    bool omits_elements;
-    uint64_t cut_at; /* not 0: the field was written so often that the replay ended at this event */
+    bool omits_elements, omits_bytes;
+    bool misses_change; /* At its end, a home had another value than after its last change. */
+    uint64_t cut_at;    /* not 0: the field was written so often that the replay ended at this event */
 
     struct field_reader {
         struct field_access access;
@@ -36,6 +38,7 @@ struct field_changes {
     } *reader; /* in the last home, since its last change */
     size_t readers;
     uint64_t reads, last_read; /* their number, and an event */
+    bool is_unread;            /* There is no reader, and none can have been missed. */
 };
 
 struct changes_request {

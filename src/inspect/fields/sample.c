@@ -1,5 +1,6 @@
 #include "fields/sample.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdlib.h>
 
@@ -11,6 +12,7 @@
 #define WORD sizeof(uint64_t)
 #define KEYS_MOST 256 /* All are read again at each change. */
 #define NESTING_MOST 8
+#define BYTE_WORDS 6 /* With the pointer and the length of their text, they take two replays. */
 
 struct sampler {
     struct code *code;
@@ -19,6 +21,8 @@ struct sampler {
     struct value root;
     struct reader noting, plain; /* The first adds what it reads to the sample's words. */
     uint64_t method_table;       /* of the latest interface; it never changes */
+    uint64_t byte_word[BYTE_WORDS];
+    size_t byte_words;
 };
 
 static void word_add(struct field_sample *s, uint64_t address, uint64_t size)
@@ -111,7 +115,32 @@ static void plain_write(struct sampler *s, struct reader *r, struct value v, cha
     free(text.data);
 }
 
-/* Whoever replaces a text writes its pointer, its length, or the words of its array. */
+static bool byte_word_add(struct sampler *s, uint64_t address)
+{
+    if (s->byte_words == BYTE_WORDS) {
+        s->sample->omits_bytes = true;
+        return false;
+    }
+    s->byte_word[s->byte_words++] = address;
+    return true;
+}
+
+/* Both ends come first. An allocator writes to the first word of released memory, and an append to the last word. */
+static void bytes_note(struct sampler *s, uint64_t start, size_t length)
+{
+    assert(length);
+    const uint64_t first = start / WORD * WORD;
+    const uint64_t last = (start + length - 1) / WORD * WORD;
+    byte_word_add(s, first);
+    if (last > first)
+        byte_word_add(s, last);
+    for (uint64_t at = first + WORD; at < last; at += WORD) {
+        if (!byte_word_add(s, at))
+            return;
+    }
+}
+
+/* A text changes with its pointer or its length, or in place. */
 static void string_write(struct sampler *s, struct value v, char out[SAMPLE_TEXT])
 {
     const char *text;
@@ -121,8 +150,16 @@ static void string_write(struct sampler *s, struct value v, char out[SAMPLE_TEXT
         value_length(&s->noting, v, &(uint64_t){0});
     if (v.type->kind != TYPE_ARRAY)
         value_copy(&s->noting, v, v.type->data_at, &start, WORD);
-    if (value_bytes(&s->plain, v, &text, &length))
+    const bool is_read = value_bytes(&s->plain, v, &text, &length);
+    if (is_read)
         digest_add(s, map_key(text, length));
+
+    const bool is_go_string = code_program(s->code)->go && v.type->size == type_text.size;
+    const bool can_change = start && !is_go_string && !code_is_constant(s->code, start);
+    const size_t with_terminator = length + (v.type->kind == TYPE_POINTER);
+    if (is_read && can_change && with_terminator)
+        bytes_note(s, start, with_terminator);
+    s->sample->omits_bytes |= v.type->kind == TYPE_ARRAY && length > SAMPLE_ELEMENTS * WORD;
     for (size_t at = 0; v.type->kind == TYPE_ARRAY && at <= length && at < SAMPLE_ELEMENTS * WORD; at += WORD)
         word_add(s->sample, v.address + at, WORD);
     if (v.type->kind == TYPE_ARRAY)
@@ -256,11 +293,18 @@ static void value_write(struct sampler *s, struct value v, unsigned depth, char 
     text_append(out, text);
 }
 
+static bool has_elements(struct value v)
+{
+    const enum type_kind kind = v.type->kind;
+    return value_is_text(v) || kind == TYPE_ARRAY || kind == TYPE_SEQUENCE || kind == TYPE_MAP;
+}
+
 void field_sample_take(struct field_sample *out, struct sampler *s, struct value root, const struct field_path *path)
 {
     *out = (struct field_sample){0};
     s->sample = out;
     s->root = root;
+    s->byte_words = 0;
     reader_reset(&s->noting);
     reader_reset(&s->plain);
     out->exists = field_path_follow(path, &s->noting, &s->plain, &root) &&
@@ -270,6 +314,16 @@ void field_sample_take(struct field_sample *out, struct sampler *s, struct value
         value_write(s, root, 0, out->text);
     if (out->own_word == out->words && out->words)
         out->own_word--;
+    if (out->exists && out->words == out->own_word + 1)
+        out->is_one_word = !has_elements(value_unwrapped(value_content(root)));
+
+    out->byte_word = out->words;
+    for (size_t i = 0; i < s->byte_words; i++) {
+        if (out->words < SAMPLE_WORDS)
+            word_add(out, s->byte_word[i], WORD);
+        else
+            out->omits_bytes = true;
+    }
 }
 
 void field_sample_fini(struct field_sample *s)

@@ -12,6 +12,8 @@
 struct field_sample {
     bool exists;
     bool omits_elements, has_too_many_words;
+    bool omits_bytes; /* The words do not cover all bytes of a text that can change in place. */
+    bool is_one_word; /* No code can read the value without reading `own_word`. */
     char text[SAMPLE_TEXT];
     uint64_t digest; /* of all that was read, also of what the text leaves out */
     struct sample_entry {
@@ -20,7 +22,8 @@ struct field_sample {
     size_t entries;
     struct tracer_point word[SAMPLE_WORDS]; /* The address of each depends only on the words before it. */
     size_t words;
-    size_t own_word; /* the first that holds the value, and does not only lead to it */
+    size_t own_word;  /* the first that holds the value, and does not only lead to it */
+    size_t byte_word; /* From here on, the words hold the bytes of texts, and perhaps of their neighbours. */
 };
 
 struct sampler *sampler_create(struct code *code, struct tracer *t, struct store *s);

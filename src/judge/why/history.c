@@ -152,6 +152,10 @@ static void limits_note(const struct chronicle *c, uint32_t process, const struc
     char step[STEP_NAME_SIZE];
     if (all->omits_elements)
         why_note(c->answer, "The history may lack changes inside elements; name one, as in FIELD[2].");
+    if (all->misses_change)
+        why_note(c->answer, "The history lacks a later change, whose write DRD could not watch.");
+    else if (all->omits_bytes)
+        why_note(c->answer, "The history may lack changes inside a text; DRD did not watch all its bytes.");
     if (all->cut_at)
         why_note(c->answer, "The history ends at %s, because the field was written too often.",
                  step_name(&c->why->names, -1, &(struct step_at){process, .sequence = all->cut_at}, step));
@@ -186,7 +190,7 @@ static bool process_add(struct chronicle *c, const struct node_homes *n, bool is
     if (is_last && !c->why->shows_all)
         changes_thin(c->answer);
     text_copy(has_one_value && !all.cut_at ? all.value : "", h->value, sizeof h->value);
-    h->has_readers = request.wants_readers && *h->value;
+    h->has_readers = *h->value && (all.readers || all.is_unread);
     readers_add(c, n, &all);
     field_changes_fini(&all);
     return true;
