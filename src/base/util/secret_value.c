@@ -18,6 +18,7 @@
 enum match {
     ANYWHERE,
     AS_WORD,    /* Other words contain these letters. */
+    AT_END,     /* A session is a secret, but its timeout is not. */
     BEFORE_KEY, /* A key-value store has many keys, so only some kinds of keys are secrets. */
 };
 
@@ -37,7 +38,8 @@ static const struct name_rule {
            "crypto", "root", "master", "shared", "auth", "hmac", "aes", "rsa", "tls", "ssl", "ssh", "gossip", "unseal",
            "deploy", "license")},
     {ANYWHERE, true, WORDS("key", "auth", "private", "encrypt", "signature")},
-    {AS_WORD, true, WORDS("pat", "salt", "session", "pem")},
+    {AS_WORD, true, WORDS("pat", "salt", "pem")},
+    {AT_END, true, WORDS("session", "sessionid")},
 };
 
 /* "APIKey2" has the words API and Key. */
@@ -75,6 +77,11 @@ static bool matches_at(const char *name, size_t length, size_t at, const char *w
     const size_t end = spelling_end(name, length, at, word);
     if (!end)
         return false;
+    const bool joins_parts_of_words = end - at > strlen(word) && !is_word_boundary(name, length, at);
+    if (joins_parts_of_words) /* "bypass_wal" */
+        return false;
+    if (match == AT_END)
+        return end == length;
     if (match == AS_WORD)
         return is_word_boundary(name, length, at) && is_word_boundary(name, length, end);
     return match == ANYWHERE || spelling_end(name, length, end, "key");

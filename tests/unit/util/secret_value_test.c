@@ -14,8 +14,8 @@ static void names_count_in_any_spelling(void **unused)
 {
     static const char *const secret[] = {"signingKey", "ACCESS_KEY", "accesskey", "x-api-key", "APIKey", "tls.key",
                                          "m_passwd",   "dbPass",     "DBPass2",   "pass_word", "JWT",    NULL};
-    static const char *const ordinary[] = {"key",    "Keys",   "lastKey",  "keyStore", "passed",
-                                           "bypass", "author", "sessions", "",         NULL};
+    static const char *const ordinary[] = {"key",        "Keys",   "lastKey",  "keyStore", "passed",
+                                           "bypass_wal", "author", "sessions", "",         NULL};
     (void)unused;
     for (const char *const *name = secret; *name; name++)
         assert_true(secret_is_name(*name, strlen(*name)) && secret_is_setting(*name, strlen(*name)));
@@ -23,6 +23,8 @@ static void names_count_in_any_spelling(void **unused)
         assert_false(secret_is_name(*name, strlen(*name)));
     assert_true(secret_is_setting("key", 3));
     assert_false(secret_is_setting("PWD", 3));
+    assert_true(secret_is_setting("SESSION_ID", 10));
+    assert_false(secret_is_setting("maxSessionTimeout", 17));
 }
 
 static void values_keep_their_structure(void **unused)
