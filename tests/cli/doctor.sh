@@ -18,7 +18,7 @@ finds 0 '^warn  *debugger .*Install the package gdb' env PATH=/nowhere
 finds 125 '^fail  *temporary .*/nowhere.*Set TMPDIR' env TMPDIR=/nowhere
 finds 0 '^warn  *addresses .*ulimit -v unlimited' sh -c 'ulimit -v 60000000 && exec "$@"' sh
 
-cat >no_ptrace.c <<'END'
+cat >deny.c <<'END'
 #include <errno.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>
@@ -29,7 +29,7 @@ int main(int count, char **word)
 {
     struct sock_filter code[] = {
         BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
-        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, SYS_ptrace, 0, 1),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, DENIED, 0, 1),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ERRNO | EPERM),
         BPF_STMT(BPF_RET | BPF_K, SECCOMP_RET_ALLOW),
     };
@@ -39,9 +39,14 @@ int main(int count, char **word)
     return execv(word[1], word + 1);
 }
 END
-cc -o no_ptrace no_ptrace.c
+cc -o no_ptrace -DDENIED=SYS_ptrace deny.c
 finds 0 '^warn  *ptrace .*probes, hang reports and debuggers do not work.*SYS_PTRACE' ./no_ptrace
 grep -q '^ok  *recording ' out || wrong "recording needs ptrace"
+
+cc -o no_namespaces -DDENIED=SYS_unshare deny.c
+finds 0 '^warn  *overload .*forbids the namespaces' ./no_namespaces
+expect 0 ./no_namespaces "$drd" catch -j 1 --for 60 --runs 2 -- true
+grep -q 'no runs under overload' out || wrong "catch does not name the forbidden way"
 
 if unshare -m true 2>/dev/null; then
     finds 0 '^warn  *spool .*--shm-size' unshare -m sh -c 'mount -t tmpfs -o size=8m none /dev/shm && exec "$@"' sh

@@ -50,8 +50,13 @@ service() {
     rm -f run.drd
     "$drd" simulate -o run.drd --plan plan Procfile --put 'PUT /KEY/VALUE' --get 'GET /KEY' >out 2>err || true
 }
-service true
+service 'mkdir once && exit 1'
 expect 0 "$drd" triage run.drd
+service 'mkdir once && exec ./mortal quit'
+expect 125 "$drd" triage run.drd
+grep -q 'n1 exited with status 0 while it was serving' out || wrong "the exit is not named"
+mv run.drd quit.drd
+expect 2 "$drd" explain --exit-code quit.drd
 for signal in fault:SEGV 9:KILL; do
     for when in 'mkdir once' true; do
         service "$when && exec ./mortal ${signal%:*}"

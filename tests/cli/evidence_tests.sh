@@ -25,6 +25,11 @@ ends 0 'healthy 1' printf '=== test session starts ===\n=== 1 passed, 1 skipped 
 ends 0 'healthy 1' sh -c 'printf "running 1 test\ntest result: ok. 1 passed\n" | head -n 1'
 ends 0 'healthy 1' sh -c 'env echo "1 skipped in 0.01s"; echo "the cluster works"'
 
+printf '%s\n' 'echo "FAILED test_log.py::test_append - lost"' 'echo "1 failed, 1 passed in 0.01s"' 'exit 1' >suite.sh
+ends 1 test_append sh suite.sh
+expect 125 "$drd" verify -j 1 run.drd -- echo '1 passed, 1 skipped in 0.01s'
+grep -q 'more tests were skipped' err || wrong "a skip among other tests counts as a pass"
+
 printf 'module ending\ngo 1.19\n' >go.mod
 cp "$here/evidence/ending_test.go" .
 go test -c -vet=off -ldflags='-s -w' -o ending.test
@@ -57,4 +62,10 @@ ENDING=pass
 expect 0 "$drd" verify -j 1 run.drd
 grep -q 'up to 14% may remain' out || wrong "no remaining rate"
 grep -q 'vote was lost' out || wrong "the other failure is not named"
+
+DRD_STORE=$scratch/interrupted "$drd" verify -j 1 --runs 2000 run.drd >out 2>err &
+wait_for test -d interrupted
+kill $!
+wait $! || true
+grep -q 'before: .*now: failed 0 of' out || wrong "an interruption gives no counts"
 leave

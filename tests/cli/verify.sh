@@ -137,7 +137,7 @@ refuse 128 'drd: no such run*' "$drd" verify nowhere.drd
 refuse 128 'drd: cannot write no/such/x.verify*' "$drd" verify failed.drd --save no/such/x.verify
 refuse 129 '*put -- before a command*' "$drd" verify failed.drd ./t
 refuse 129 '*--runs expects*' "$drd" verify failed.drd --runs 0
-refuse 125 'drd: the command cannot be simulated: *missing*' "$drd" verify "$case" -- ./missing
+refuse 125 'drd: the new build cannot be checked: *missing*' "$drd" verify "$case" -- ./missing
 echo mine >notes.txt
 expect 128 "$drd" verify "$case" -n 2 --save notes.txt
 [ "$(cat notes.txt)" = mine ] || wrong "--save replaced another file"

@@ -15,6 +15,6 @@ expect 1 env RAFTKV_BUG=T05b "$drd" explore --model model --jobs 1 --first 2 --r
 expect 1 env RAFTKV_BUG=T05b "$drd" verify @ -n 10 --save sync.verify
 grep -q '^FAULTS ' out || wrong "names no faults"
 grep -q '^step  *at .* crash' sync.verify || wrong "saved no power failure"
-expect 0 "$drd" verify sync.verify
+expect 0 "$drd" verify sync.verify -n 10
 grep -q 'before: failed [1-9][0-9]* of 10   now: failed 0 of 10' out || wrong "other counts"
 leave

@@ -90,7 +90,8 @@ static void how_say(struct doc *d, const struct account *a, const struct account
     const struct failure_ending ending = {.end = is_killed ? FAILURE_END_SIGNAL : FAILURE_END_EXIT,
                                           .status = is_killed ? WTERMSIG(end->status) : WEXITSTATUS(end->status)};
     describe_end(&ending, 0, how, sizeof how);
-    doc_say(d, DOC_PLAIN, end->event, "%.100s %s", end->process->node, how);
+    doc_say(d, DOC_PLAIN, end->event, "%.100s %s%s", end->process->node, how,
+            end->is_unplanned ? ", which neither DRD nor the test sent" : "");
 }
 
 /* Whether the first row has the node's reason already. */

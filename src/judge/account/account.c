@@ -86,6 +86,7 @@ static void ending_add(struct account *a, const struct conclusion_run *run, cons
     struct account_ending *end = ARRAY_ADD(a->ending, a->endings);
     *end = (struct account_ending){p, status, group, .error = incidents_last_error(a->incidents, p)};
     end->is_sudden = WIFSIGNALED(status) && WTERMSIG(status) != SIGABRT;
+    end->is_unplanned = a->failure->endings.conduct[p - run->process].death.is_unplanned;
 
     const bool has_reason = x ? *x->message : end->error != NULL;
     const bool is_fatal = has_reason && (x ? x->severity : end->error->severity) == INCIDENT_FATAL;

@@ -52,6 +52,7 @@ struct account_ending {
     const struct incident *error;   /* the last error that it logged; may be NULL */
     const struct crash_site *site;  /* of this process; may be NULL */
     bool is_sudden;                 /* A signal other than SIGABRT ended it. */
+    bool is_unplanned;              /* as in struct death */
     bool is_quoted;                 /* The message of the group, or else that error, is its reason. */
     char event[96];
 };

@@ -5,6 +5,7 @@
 #include <sys/wait.h>
 
 #include "cause/inside.h"
+#include "cause/library.h"
 #include "conclude/choice.h"
 #include "conclude/conclude.h"
 #include "conclude/crash.h"
@@ -200,6 +201,26 @@ static bool needs_stalls(const struct conclusion *c, unsigned wanted)
     return !has_other_subject && (!v->promise || (wanted & CONCLUSION_ACCOUNT));
 }
 
+/* A server may exit on purpose, so that its supervisor restarts it. That is no crash, but DRD has not planned it. */
+static void quit_conclude(struct conclusion *c, const struct conclusion_run *run)
+{
+    struct verdict *v = &c->verdict;
+    const struct failure *f = &c->failure;
+    const struct store_process *workload = store_process_find(run->process, run->processes, f->command.process);
+    const bool has_failed = c->kind < CONCLUSION_RULE || (c->kind == CONCLUSION_RULE && verdict_rule_fails(v));
+    if (!v->is_service || has_failed || v->unchecked || !f->workload.ready || !workload)
+        return;
+    const long which = ends_quit(&f->endings, run->process, run->processes, f->workload.ready->time, workload->end);
+    if (which < 0)
+        return;
+
+    v->unchecked = xasprintf("%s exited with status %d while it was serving, although nobody had stopped it",
+                             run->process[which].node, WEXITSTATUS(f->endings.status[which]));
+    verdict_gap_add(v, true, "%s", v->unchecked);
+    if (v->status == VERDICT_NONE)
+        v->status = VERDICT_UNKNOWN;
+}
+
 void conclusion_judge(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     c->verdict.promise = promise_read(c, run);
@@ -214,5 +235,6 @@ void conclusion_judge(struct conclusion *c, const struct conclusion_run *run, un
     name_give(c, run);
     link_crash(c);
     crash_conclude(c, run);
+    quit_conclude(c, run);
     fingerprint_restore(c, run->store);
 }

@@ -154,11 +154,29 @@ long ends_left(const struct failure_endings *n, const struct store_process *proc
     return first;
 }
 
+long ends_quit(const struct failure_endings *n, const struct store_process *process, size_t count, uint64_t from,
+               uint64_t until)
+{
+    const uint64_t stops = bit(SIGTERM) | bit(SIGINT);
+    for (size_t i = 0; i < count; i++) {
+        const struct store_process *p = &process[i];
+        const struct failure_conduct *conduct = &n->conduct[i];
+        const bool has_served = counts(p, false) && conduct->death.listens && conduct->death.has_accepted;
+        const bool has_exited = n->status[i] != -1 && WIFEXITED(n->status[i]) && p->end > from && p->end < until;
+        const bool has_excuse =
+            conduct->excuse && !(conduct->death.raised & stops && conduct->excuse == EXCUSE_STOPPED);
+        if (has_served && has_exited && !has_excuse && !(conduct->death.requested & stops))
+            return (long)i;
+    }
+    return -1;
+}
+
 void ends_status(int status, char *out, size_t size)
 {
     if (!WIFSIGNALED(status))
         snprintf(out, size, "exit %d", WEXITSTATUS(status));
-    else if (strchr(text_signal(WTERMSIG(status), out, size), ' ')) /* The name ends a fingerprint, which is one word. */
+    else if (strchr(text_signal(WTERMSIG(status), out, size),
+                    ' ')) /* The name ends a fingerprint, which is one word. */
         snprintf(out, size, "SIG%d", WTERMSIG(status));
 }
 

@@ -22,6 +22,9 @@ long ends_crash(const struct failure_endings *n, const struct store_process *pro
                 bool red);
 /* A node that ended badly before `until`, and nobody had asked it to: the first, as above. */
 long ends_left(const struct failure_endings *n, const struct store_process *process, size_t count, uint64_t until);
+/* A server that had accepted a connection, and exited unasked between these times, with any status; -1: none. */
+long ends_quit(const struct failure_endings *n, const struct store_process *process, size_t count, uint64_t from,
+               uint64_t until);
 /* The first node that panicked, or died of a signal of its own; -1: none. A workload need not notice that. */
 long ends_panic(const struct failure_endings *n, const struct store_process *process, size_t count, const bool *member);
 /* Whether the process exited without a panic, after DRD's operator had stopped it or begun to remove it. */

@@ -5,6 +5,13 @@
 #include <sys/wait.h>
 
 #include "failure/internal.h"
+#include "store/connection.h"
+
+void deaths_see_connection(struct death *d, const struct trace_event *event)
+{
+    d->listens |= event->field[CONNECTION_ROLE] == CONNECTION_LISTENING;
+    d->has_accepted |= event->field[CONNECTION_ROLE] == CONNECTION_ACCEPTED;
+}
 
 void deaths_see_wait(const struct endings *n, size_t parent, size_t child, const struct trace_event *event)
 {

@@ -16,10 +16,11 @@ struct death {
     uint64_t raised;                    /* It sent these to itself, before anybody asked it to stop. */
     const struct store_process *reaper; /* NULL: nobody waited for it before being told to stop. */
     uint64_t reaped_event, reaped_time;
-    bool listens;
+    bool listens, has_accepted;
     bool is_unplanned; /* the result */
 };
 
+void deaths_see_connection(struct death *d, const struct trace_event *event);
 void deaths_see_wait(const struct endings *n, size_t parent, size_t child, const struct trace_event *event);
 /* The event sends the signal, and may have reached `target`. */
 void deaths_see_signal(const struct endings *n, size_t sender, size_t target, uint64_t signal_bit,

@@ -7,7 +7,6 @@
 #include <sys/wait.h>
 
 #include "failure/command.h"
-#include "store/connection.h"
 #include "store/passed.h"
 
 #define TIMED_OUT 124 /* of drd record --timeout, and of timeout(1) */
@@ -108,7 +107,7 @@ void endings_see(struct endings *n, size_t which, const struct trace_event *even
     else if (trace_signals(event, &pid, &signal))
         see_signal(n, which, pid, signal, event);
     else if (event->code == TRACE_CONNECTION)
-        n->conduct[which].death.listens |= event->field[CONNECTION_ROLE] == CONNECTION_LISTENING;
+        deaths_see_connection(&n->conduct[which].death, event);
     else
         see_wait(n, which, event);
 }
@@ -198,7 +197,7 @@ void endings_tell(const struct endings *n, struct store *s, struct failure *f)
 bool endings_are_calm(const struct endings *n, struct store *s)
 {
     struct failure f = {0};
-    bool is_calm = true;
+    bool is_calm = !n->has_workload; /* Its servers must not even exit unasked. */
     for (size_t i = 0; i < n->count; i++)
         is_calm = is_calm && (!n->process[i].number || (n->status[i] != -1 && WIFEXITED(n->status[i])));
     tell_command(n, s, &f);

@@ -251,8 +251,26 @@ static unsigned line_read(struct reader *r, struct row_query *q, size_t line)
     return row->shows;
 }
 
-static void tally_add(struct results_tally *tally, unsigned shows)
+/* 2 for "5 passed, 2 skipped in 1.2s" and " skipped" */
+static size_t count_before(const char *line, const char *word)
 {
+    const char *at = strstr(line, word);
+    while (at && at > line && isdigit((unsigned char)at[-1]))
+        at--;
+    return at ? strtoul(at, NULL, 10) : 0;
+}
+
+static size_t skips_of(const char *line, unsigned shows)
+{
+    size_t count = 0;
+    if (shows & (SHOWS_RAN | SHOWS_SKIPPED))
+        count = count_before(line, " skipped") + count_before(line, " xfailed") + count_before(line, " ignored");
+    return count ?: (shows & SHOWS_SKIPPED) != 0;
+}
+
+static void tally_add(struct results_tally *tally, const char *line, unsigned shows)
+{
+    tally->skips += skips_of(line, shows);
     tally->shows |= shows;
     tally->last = shows;
     tally->verdicts += (shows & SHOWS_VERDICT) != 0;
@@ -266,7 +284,7 @@ void results_tally_line(struct results_tally *tally, const char *line)
     match_pairs_of(line, &q.pairs);
     for (enum results_runner runner = 0; runner < RESULTS_RUNNERS; runner++)
         shows |= rows_find(runner, &q).row->shows;
-    tally_add(tally, shows);
+    tally_add(tally, line, shows);
 }
 
 static void runners_read(struct reader reader[RESULTS_RUNNERS], const char *line, size_t number)
@@ -282,7 +300,7 @@ static void runners_read(struct reader reader[RESULTS_RUNNERS], const char *line
         if (runner == BY_GOTESTSUM && shows & SHOWS_COMPLETE)
             reader[BY_GO].program->is_cut_off = false;
     }
-    tally_add(&all->tally, shows);
+    tally_add(&all->tally, line, shows);
     text_copy(line, all->last_line, sizeof all->last_line);
     if (shows & SHOWS_TROUBLE && !all->trouble && !strstr(line, ".go:"))
         all->trouble = number;

@@ -36,6 +36,7 @@ enum {
 struct results_tally {
     unsigned shows, last;            /* of all lines, and of the last line */
     size_t verdicts, empty_programs; /* lines with SHOWS_VERDICT, and with SHOWS_NO_MATCH */
+    size_t skips;                    /* It grows with the skipped tests, but a runner may report one several times. */
 };
 
 /* One attempt of a test or subtest. */

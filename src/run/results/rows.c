@@ -57,6 +57,8 @@ static const struct results_row rows[RESULTS_RUNNERS][ROWS_MOST] = {
         {PYTEST_ID " FAILED%A", 0, ROW_MENTION, ROW_ORDERED},
         {PYTEST_ID " ERROR%A", 0, ROW_MENTION, ROW_ORDERED},
         {PYTEST_ID " RERUN%A", 0, ROW_MENTION, ROW_ORDERED},
+        {PYTEST_ID " SKIPPED%A", 0, ROW_SKIP, ROW_ORDERED},
+        {PYTEST_ID " XFAIL%A", 0, ROW_SKIP, ROW_ORDERED},
         {PYTEST_ID " %A", 0, ROW_PASS, ROW_ORDERED},
         {"[gw%N] [%A] FAILED " PYTEST_ID "%A", 0, ROW_MENTION, ROW_ANCHOR},
         {"[gw%N] [%A] ERROR " PYTEST_ID "%A", 0, ROW_MENTION, ROW_ANCHOR},

@@ -198,6 +198,26 @@ bool output_read(const char *run, struct run_output *out)
     return has_ended;
 }
 
+/* 0 if the test is known to have passed. */
+static size_t skips_read(const char *run, const char *test)
+{
+    struct run_output output;
+    struct results all;
+    if (!output_read(run, &output))
+        return 0;
+    results_parse(&all, output.text, strlen(output.text));
+    const size_t skips = results_find(&all, test, TEST_PASSED) ? 0 : all.tally.skips;
+    results_fini(&all);
+    free(output.text);
+    return skips;
+}
+
+bool output_may_skip(const char *run, const char *earlier, const char *test)
+{
+    const size_t skips = skips_read(run, test);
+    return skips && skips > skips_read(earlier, test);
+}
+
 static const char *gradle_idle_text(char *const *command)
 {
     if (runner_of(command))

@@ -34,5 +34,8 @@ struct run_output {
 
 /* False: the run cannot be read, or its command did not end. */
 bool output_read(const char *run, struct run_output *out);
+/* Whether `run` may have skipped a test that ran in `earlier`. If the runner names no tests, any further skip counts.
+ */
+bool output_may_skip(const char *run, const char *earlier, const char *test);
 
 #endif

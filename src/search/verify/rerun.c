@@ -9,6 +9,7 @@
 #include "explore/recurrence.h"
 #include "explore/search_plan.h"
 #include "runner/ending.h"
+#include "runner/output.h"
 #include "triage/known.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -176,19 +177,23 @@ static bool faults_came(const struct plan *p, uint64_t length)
 
 /* Only the test's runner knows the skips that ctest finds by a pattern, and those of Go if no replay is possible. It
  * may repeat the command, which needs a sandbox if a run from elsewhere has chosen it. */
-static bool is_left_out(const struct reruns *r, const struct explore_outcome *o, const char *path)
+static const char *why_left_out(const struct reruns *r, const struct explore_outcome *o, const char *path)
 {
     const bool is_assumed = o->result.completion == COMPLETION_ASSUMED && !o->result.exit_status && !o->is_ready;
-    if (!r->test || !is_assumed || r->setting.is_confined)
-        return false;
-    return runner_test_was_left_out(r->test, path, &(struct test_end){0});
+    if (!r->test || !is_assumed)
+        return NULL;
+    if (!r->setting.is_confined && runner_test_was_left_out(r->test, path, &(struct test_end){0}))
+        return "the test was skipped or not found";
+    if (r->origin && *r->subject->test && output_may_skip(path, r->origin->path, r->subject->test))
+        return "more tests were skipped than in the failed run; give a command that selects only the failed test";
+    return NULL;
 }
 
 /* NULL: the run has passed or failed. */
 static const char *why_unchecked(const struct reruns *r, const struct explore_outcome *o, const char *path)
 {
     switch (explore_run_outcome(o)) {
-    case RUN_PASSED: return is_left_out(r, o, path) ? "the test was skipped or not found" : NULL;
+    case RUN_PASSED: return why_left_out(r, o, path);
     case RUN_FAILED: return NULL;
     default: return o->done && *o->result.note ? o->result.note : o->why;
     }
