@@ -79,6 +79,9 @@ sed -n 's/^warning: known.txt:1 .*replace it with: //p' out >better.txt
 grep -q "$name" better.txt || wrong "no better line for known.txt"
 expect 0 "$drd" triage --known better.txt run.drd
 ! grep -q warning out || wrong "a warning about the new fingerprint"
+expect 0 env BUG=first "$drd" catch -j 1 --runs 3 --known known.txt -- \
+    sh -c 'DRD_NODE=n1 plain/server >n1.log & wait; echo "FAIL: no luck" >&2; exit 1'
+[ "$(cat out err | grep -c 'warning: known.txt:1')" = 1 ] || wrong "catch does not warn exactly once"
 crash plain BUG=second
 expect 1 "$drd" triage --known better.txt run.drd
 expect 0 env BUG=second "$drd" explore --jobs 1 --runs 2 --holds none --known known.txt -- \

@@ -43,6 +43,17 @@ jq -r '.groups[].fingerprint.value' out >known.txt
 ends 'SIGSEGV SIGSEGV' 'DRD_NODE=n1 ./mortal fault; DRD_NODE=n2 ./mortal other'
 expect 1 "$drd" triage --known known.txt run.drd
 
+# Nor does a known failure of the test excuse a crash.
+export HOW=0
+script='(DRD_NODE=n1 ./mortal $HOW &); sleep 1; echo "FAIL: the entry was lost"; exit 1'
+ends CHECK "$script"
+jq -r '.groups[].fingerprint.value' out >known.txt
+for signal in fault:SEGV 13:PIPE; do
+    HOW=${signal%:*}
+    ends "SIG${signal#*:}" "$script"
+    expect 1 "$drd" triage --known known.txt run.drd
+done
+
 # service LINE: the node's second start runs LINE first.
 service() {
     echo "n1: if ! mkdir started; then $1; fi; exec ./recovering 1 0" >Procfile

@@ -70,7 +70,7 @@ expect 1 "$drd" simulate --plan late.plan -o fresh.drd -- ./flaky
 expect 1 "$drd" verify fresh.drd -j 1
 says 'before: not measured   now: failed 1 of 1'
 expect 0 "$drd" verify fresh.drd -- ./t
-says 'before: failed 5 of 5   now: failed 0 of 7'
+says 'before: failed 5 of 5   now: failed 0 of 22'
 
 # Another failure decides the result. It hides the old failure only if it comes first.
 build hangs 's|/\* WAIT \*/|await(2, 10000); pause();|' -static # For each hang, DRD would read libc's debug information.
@@ -80,7 +80,7 @@ says '^OLD        .* a cure is not shown: 0 runs'
 
 # A cure has its limits, and a short sleep is no cure.
 build second "s|/\* WAIT \*/|await(2, 1000);|"
-expect 0 "$drd" verify "$case" --json -- ./second
+expect 0 "$drd" verify "$case" -n 8 --json -- ./second
 valid '0.7e9 < cases[0]["now"]["survives_ns"] < 1.2e9 and cases[0]["result"] == "cured"'
 expect 1 "$drd" verify "$case" --delay 2s -- ./second
 build nap "s|/\* WAIT \*/|usleep(20000);|"
@@ -95,7 +95,7 @@ build renamed "$moved; s|apply(|commit(|"
 expect 1 "$drd" verify "$case" -- ./renamed
 says "at replica.c:$((line + 3)), moved from"
 build visits "s|/\* SETUP \*/|propose(3); await(3, 10000);|"
-expect 1 "$drd" verify "$case" -- ./visits
+expect 1 "$drd" verify "$case" -n 8 -- ./visits
 says 'still fails if the delay is at another visit'
 build reworded 's|lacks the entry|is behind|'
 expect 1 "$drd" verify "$case" -j 1 --json -- ./reworded

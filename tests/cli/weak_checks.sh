@@ -28,7 +28,7 @@ says "It fails after a pause of 19 ms at "
 expect 0 "$drd" replay "$(sed -n 's/.*next: drd shrink \([0-9a-f]*\).*/\1/p' out)"
 
 case="a saved case"
-expect 0 env POOL_POLLS=1 "$drd" verify one.verify -j 1
+expect 0 env POOL_POLLS=1 "$drd" verify one.verify -n 4 -j 1
 says "^CURED      TestIdle: the pool has N idle connections"
 says "did not search for other failures"
 

@@ -177,10 +177,25 @@ static void former_simulated_name_keep(struct conclusion *c, const struct conclu
     free(unseen.sent);
 }
 
+/* Earlier releases missed such a crash. Their fingerprint is that of the test's failure, which must not excuse it. */
+static bool has_missed_crash(const struct conclusion *c, const struct conclusion_run *run)
+{
+    bool *member = conclusion_members(c, run->process, run->processes);
+    const long first = ends_crash(&c->failure.endings, run->process, run->processes, member, false);
+    free(member);
+    if (first < 0)
+        return false;
+    const struct death *d = &c->failure.endings.conduct[first].death;
+    const bool is_unwaited = !d->reaper && is_noted_death(c, &run->process[first]);
+    return d->is_unplanned || (is_unwaited && store_fact(run->store, "seed", NULL, 0));
+}
+
 static void former_names_keep(struct conclusion *c, const struct conclusion_run *run)
 {
     const struct failure_endings *endings = &c->failure.endings;
     if (c->verdict.status == VERDICT_VIOLATED || c->verdict.exhaustion || c->verdict.promise)
+        return;
+    if (has_missed_crash(c, run))
         return;
     /* Earlier releases took any signal for a request to end, and so missed the exits of Go programs. */
     former_name_keep(c, run, (struct failure_endings){endings->status, endings->sent, endings->conduct, true});
