@@ -29,6 +29,11 @@ expect 0 "$drd" simulate -o grows.drd -- ./rule_breaker grows
 "$drd" explain --no-source grows.drd >out || true
 grep -q '^CHECKED  *3 nodes' out && ! grep -q T02 out || wrong "a sole voter was not elected"
 
+# drd verify counts its rule, although another one was broken first.
+expect 0 "$drd" simulate -o adds.drd -- ./rule_breaker adds
+expect 1 "$drd" verify -j 1 adds.drd -- ./rule_breaker both
+expect 0 "$drd" verify -j 1 --runs 3 adds.drd -- ./rule_breaker twice
+
 # These are the fingerprints of release 0.1.0.
 printf '4:ed3f82-T02\n4:8361c4-T01\n' >known.txt
 for scene in rival both; do

@@ -26,7 +26,7 @@ cd "$scratch"
 
 # The guide has the same search, so it gets the README's run and output.
 search=$(sed -n 's/^    \$ \(drd catch Procfile.*\)/\1/p' "$root/README.md")
-follow 'docs/service.md#' "$search=>cat '$scratch/caught'"
+follow 'docs/service.md#' "$search=>cat '$scratch/caught'" 'drd verify @=>drd verify @ --runs 6'
 expect 0 "$drd" why "$(cd "$DRD_STORE/tags" && echo catch-*-PROMISE)"
 grep -q 'main.go:[0-9]*, in (\*machine).Restore' out && grep -q 'main.go:[0-9]*, in (\*machine).Snapshot' out ||
     wrong "drd why does not lead through the restore to the snapshot"

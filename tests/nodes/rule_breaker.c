@@ -2,6 +2,7 @@
  *
  *   twice   node 3 votes twice in a term
  *   both    and node 1 later adds two voters at once
+ *   adds    only the latter
  *   grows   node 1 elects itself alone, and adds the others before it shows that it leads
  *   rival   and node 2 leads the same term
  *
@@ -41,11 +42,11 @@ static void grow(int has_rival)
     campaign(3, 3);
 }
 
-static void vote(int adds_voters)
+static void vote(int votes_twice, int adds_voters)
 {
     for (uint64_t node = 1; node <= 3; node++)
         members_append(node, 1, 1, "1 2 3");
-    for (uint64_t node = 1; node <= 2; node++) {
+    for (uint64_t node = 1; votes_twice && node <= 2; node++) {
         campaign(node, 2);
         mark(3, DRD_MARK_VOTE, 2, node);
     }
@@ -65,6 +66,6 @@ int main(int argc, char **argv)
     if (!strcmp(argv[1], "grows") || !strcmp(argv[1], "rival"))
         grow(!strcmp(argv[1], "rival"));
     else
-        vote(!strcmp(argv[1], "both"));
+        vote(strcmp(argv[1], "adds") != 0, strcmp(argv[1], "twice") != 0);
     return argc > 2 ? pause() : 0;
 }
