@@ -525,7 +525,7 @@ static bool break_tell(struct judged *j, const struct triage_result *first, cons
 }
 
 /* Lists the failure in j->out, and copies it to `chosen` if it is the one in question. */
-static void answer_add(const struct judged *j, struct triage_result *chosen)
+static void answer_add(const struct judged *j, const struct triage_result *first, struct triage_result *chosen)
 {
     const struct triage_result *r = j->out;
     struct triage_answer *a = j->watcher->answer;
@@ -535,7 +535,11 @@ static void answer_add(const struct judged *j, struct triage_result *chosen)
     }
     if (text_is(r->fingerprint, j->watcher->question.fingerprint))
         *chosen = *r;
-    if (a->failures == TRIAGE_BESIDE)
+
+    /* A crash, or a further error of the same test, may be a part of the same bug. */
+    const bool is_of_same_test = r->kind == TRIAGE_CHECK && text_is(r->test, first->test);
+    const bool may_be_same_bug = r->is_other && (r->kind == TRIAGE_CRASH || is_of_same_test);
+    if (may_be_same_bug || a->failures == TRIAGE_BESIDE)
         return;
     struct triage_name *name = &a->failure[a->failures++];
     name->kind = r->kind;
@@ -547,7 +551,7 @@ static bool has_test_passed(const struct judged *j, const struct conclusion_run 
 {
     const struct conclusion *c = j->conclusion;
     const char *test = j->watcher->question.test;
-    if (!test || c->verdict.unchecked || c->failure.more)
+    if (!test || c->crashed || c->verdict.unchecked || c->failure.more)
         return false;
     if (!conclusion_is_red(c))
         return !c->exit_status && !completion_doubt(completion_of(j, run));
@@ -569,14 +573,14 @@ static void question_answer(struct judged *j, const struct conclusion_run *run, 
         return;
 
     *j->out = *first;
-    answer_add(j, &chosen);
+    answer_add(j, first, &chosen);
     for (size_t i = 0; i < v->others; i++) {
         other_tell(j, first, &v->other[i]);
-        answer_add(j, &chosen);
+        answer_add(j, first, &chosen);
     }
     for (size_t i = 0; i < v->model->breaks; i++) {
         if (break_tell(j, first, &v->model->rule_break[i]))
-            answer_add(j, &chosen);
+            answer_add(j, first, &chosen);
     }
     *j->out = chosen;
     if (run_outcome_of(chosen.kind) == RUN_FAILED && !text_is(chosen.fingerprint, j->watcher->question.fingerprint))

@@ -239,6 +239,7 @@ bool crash_name(const struct conclusion *c, const struct conclusion_run *run, co
     crash_conclude(alone, run);
     *out = (struct failed_test){.fingerprint = alone->verdict.fingerprint};
     text_copy(alone->aliases, out->aliases, sizeof out->aliases);
+    text_copy(alone->weak_aliases, out->weak_aliases, sizeof out->weak_aliases);
     ends_status(alone->crash_status, how, sizeof how);
     snprintf(out->crash, sizeof out->crash, "%.60s crashed (%.30s)", p->node, how);
     conclusion_name_event(run, p->number, p->events ? p->events - 1 : 0, out->event, sizeof out->event);

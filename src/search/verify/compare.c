@@ -187,13 +187,19 @@ static bool is_past_failure(const struct comparison *c, const struct rerun *run)
     const struct check *k = c->check;
     if (check_has_failed(k) && has_failed_later(c, run))
         return true;
+    const struct triage_answer *all = &run->outcome->answer;
+    for (const struct triage_name *name = all->failure; name < all->failure + all->failures; name++) {
+        if (text_is(name->title, k->subject.failure.title))
+            return false;
+    }
     if (case_is_same(&k->subject, &run->failure))
         return false;
-    if (run->outcome->answer.has_test_passed)
-        return true;
 
-    const bool is_as_long = c->old && run->outcome->world >= baseline_failed_ns(c->old);
+    /* Only a cluster's first violation is named, so one without a known cause may hide behind another. */
     const bool is_rule = case_failure_is_of_rule(&k->subject.failure);
+    if (all->has_test_passed)
+        return is_rule || !case_failure_is_of_raft(&k->subject.failure);
+    const bool is_as_long = c->old && run->outcome->world >= baseline_failed_ns(c->old);
     return is_rule && is_as_long && case_failure_is_of_rule(&run->failure);
 }
 

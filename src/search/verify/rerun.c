@@ -184,7 +184,7 @@ static const char *why_left_out(const struct reruns *r, const struct explore_out
         return NULL;
     if (!r->setting.is_confined && runner_test_was_left_out(r->test, path, &(struct test_end){0}))
         return "the test was skipped or not found";
-    if (r->origin && *r->subject->test && output_may_skip(path, r->origin->path, r->subject->test))
+    if (r->origin && output_may_skip(path, r->origin->path, r->subject->test))
         return "more tests were skipped than in the failed run; give a command that selects only the failed test";
     return NULL;
 }
