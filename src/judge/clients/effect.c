@@ -8,7 +8,7 @@
 #define REJECTED "Illegal"
 #define ACCEPTED "Ok"
 
-enum place { AT_FAILURE, AT_TEST_END, AT_CHECK, AT_RESULT };
+enum place { AT_FAILURE, AT_TEST_END, AT_CHECK, AT_RESULT, AT_WRITE };
 
 /* With -v, a message is written before Fail is called, and the replay may diverge there. */
 static const char *const failing_functions[] = {"testing.(*common).Fail",   "testing.(*common).Error",
@@ -41,7 +41,16 @@ static void result_accept(struct inspector *in)
     inspector_result_set(in, 0, 1, strlen(ACCEPTED));
 }
 
-static enum check_effect effect_watch(struct inspector *in, const struct unexplained *u, const struct moment *m)
+/* Returns from the entry of File.Write with the length of its argument, and no error. */
+static void write_skip(struct inspector *in)
+{
+    const uint64_t results[] = {inspector_argument(in, 2), 0, 0};
+    const uint64_t stack = inspector_register(in, RSP) + sizeof(uint64_t);
+    inspector_jump(in, inspector_return_address(in), stack, 0, results, sizeof results / sizeof *results);
+}
+
+static enum check_effect effect_watch(struct inspector *in, const struct unexplained *u, const struct moment *m,
+                                      bool skips_writes)
 {
     bool is_accepted = false;
     while (inspector_next_hit(in, m->at.sequence)) {
@@ -54,18 +63,23 @@ static enum check_effect effect_watch(struct inspector *in, const struct unexpla
             if (is_due && inspector_result(in, 0, 1) == strlen(REJECTED)) {
                 result_accept(in);
                 is_accepted = true;
+                if (skips_writes)
+                    place_add(in, inspector_go_entry(in, "os.(*File).Write"), AT_WRITE);
             }
+        } else if (place == AT_WRITE) {
+            write_skip(in);
         } else if (is_accepted && task == m->task) {
             return place == AT_FAILURE ? EFFECT_NONE : EFFECT_FAILS_TEST;
         }
     }
     if (!is_accepted)
         return inspector_is_lost(in) ? EFFECT_UNTRIED : EFFECT_UNKNOWN;
-    const bool has_passed_failure = !in->has_failed && in->stop->event >= m->at.sequence;
+    const bool has_passed_failure = !skips_writes && !in->has_failed && in->stop->event >= m->at.sequence;
     return has_passed_failure ? EFFECT_FAILS_TEST : EFFECT_UNKNOWN;
 }
 
-enum check_effect check_effect_try(const struct checked_process *p, const struct unexplained *u, const struct moment *m)
+static enum check_effect replay_try(const struct checked_process *p, const struct unexplained *u,
+                                    const struct moment *m, bool skips_writes)
 {
     const struct tracer_options options = {
         .process = p->number,
@@ -79,8 +93,15 @@ enum check_effect check_effect_try(const struct checked_process *p, const struct
     if (in->go && in->has_registers) {
         inspector_read_times(in);
         places_add(in);
-        effect = effect_watch(in, u, m);
+        effect = effect_watch(in, u, m, skips_writes);
     }
     inspector_close(in);
     return effect;
+}
+
+/* A test that prints the result diverges at once. Without its output, it may get far enough. */
+enum check_effect check_effect_try(const struct checked_process *p, const struct unexplained *u, const struct moment *m)
+{
+    const enum check_effect effect = replay_try(p, u, m, false);
+    return effect == EFFECT_UNKNOWN ? replay_try(p, u, m, true) : effect;
 }

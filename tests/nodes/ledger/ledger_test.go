@@ -217,7 +217,9 @@ func TestCorrect(t *testing.T) {
 
 // The test expects porcupine to reject the history, and then fails for another reason.
 func TestExpected(t *testing.T) {
-	if run(true) {
+	isGood := run(true)
+	fmt.Println("linearizable:", isGood)
+	if isGood {
 		t.Fatal("history is linearizable")
 	}
 	t.Fatal("something else")
