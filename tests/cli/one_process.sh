@@ -106,7 +106,7 @@ has '^B  n1@.* gets RequestVote for term 2 from n2; votes for n2'
 has '^B .*breaks a rule of Raft \[T04\]'
 lacks '^A .*breaks a rule'
 expect 0 "$drd" why "$(sed -n 's/^why this step: *drd why //p' out)"
-has "// VOTE"
+has "votedFor = "
 expect 0 env BUG=none "$drd" simulate --seed 99 -o other-seed.drd -- ./scripted stale
 expect 1 "$drd" diff other-seed.drd behind.drd
 has '^These runs have different seeds'

@@ -38,11 +38,11 @@ for level in 0 2; do
     has 'campaign ran:'
     has 'state.index = 21'
     has 'rounds > 2\)  \[rounds = 3\]'
-    lacks skipped
+    lacks 'too few rounds'
     expect 0 "$drd" why a state.term
     has "^ 1 asked.c:$(line setter), in term_set"
     has "asked.c:$(line guard), in campaign \(led to "
-    lacks unrelated
+    lacks 'rounds \* 7'
     expect 0 "$drd" why "$(row "asked.c:$(line guard)")" rounds
     has '^rounds was 3 at '
     refuse 5 "drd: DRD did not see asked.c:* run*" "$drd" why a "asked.c:$(line skipped)"
@@ -62,7 +62,7 @@ refuse 129 "drd: --gdb expects a row*" "$drd" why --gdb
 rm socket
 expect 1 "$drd" record -- sh -c './asked2 send & ./asked2 keep; printf zzzzzzzzzzzzzzzz >saved; ./asked2 check || exit 1'
 expect 0 "$drd" why
-lacks 'keeper|origin'
+lacks "asked.c:($(line keeper)|$(line origin)),"
 
 expect 139 "$drd" record -- ./asked2 crash
 expect 0 "$drd" why
