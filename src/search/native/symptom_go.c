@@ -15,8 +15,8 @@
 #define RECOVERED "test panicked: "           /* by a suite of testify */
 #define TEMPORARY "TempDir RemoveAll cleanup" /* by the package testing */
 #define FLAT_MOST 2048
-#define QUERIES_MOST 300 /* for the lines of a report, since each one searches the test's source */
-#define SHOWN_LINES 3    /* More lines below a complete sentence are a dump. */
+#define SEARCHES_MOST 300 /* for the lines of a report, since each one searches the test's source */
+#define SHOWN_LINES 3     /* More lines below a complete sentence are a dump. */
 #define TESTS_MOST 200
 
 /* How far a message can be trusted to be the failure of its test. */
@@ -215,7 +215,8 @@ static enum go_role role_find(struct reading *r, const char *test, const struct 
     return f ? go_message_find(&r->sources, f, &asked, at) : ROLE_UNKNOWN;
 }
 
-static void block_rate(struct reading *r, const char *test, const struct block *best, struct block *b)
+static void block_rate(struct reading *r, const char *test, bool may_be_stale, const struct block *best,
+                       struct block *b)
 {
     struct message m;
     struct log_line log;
@@ -227,7 +228,7 @@ static void block_rate(struct reading *r, const char *test, const struct block *
         return;
 
     message_make(b, &m);
-    const bool may_search = r->is_report && r->sources.queries < QUERIES_MOST;
+    const bool may_search = may_be_stale && r->searches++ < SEARCHES_MOST;
     l.role = m.is_testify ? ROLE_FAILURE : role_find(r, test, &m, &b->at, may_search);
     l.role = go_line_role(&l);
     b->rating = go_line_rate(&l, &(struct go_line){best->at.file, .line = best->at.line}, &log);
@@ -267,12 +268,28 @@ static void choice_update(struct choice *c, const struct block *b)
     }
 }
 
+/* Whether this checkout explains each message of a test file at its own line, and one of them fails. Such a report is
+ * read exactly as a run is. */
+static bool fits_checkout(struct reading *r, const char *test, const struct lines_list *l)
+{
+    bool has_failure = false;
+    struct block b;
+    for (size_t at = 0; block_next(l, &at, &b);) {
+        block_rate(r, test, false, &b, &b);
+        if (b.rank == RANK_UNKNOWN || b.rank == RANK_WRONG)
+            return false;
+        has_failure |= b.rank == RANK_FAILURE;
+    }
+    return has_failure;
+}
+
 static struct choice choose(struct reading *r, const char *test, const struct lines_list *l)
 {
+    const bool may_be_stale = r->is_report && !fits_checkout(r, test, l);
     struct choice c = {0};
     struct block b;
     for (size_t at = 0; (c.best.rank != RANK_FAILURE || c.best.may_be_log) && block_next(l, &at, &b);) {
-        block_rate(r, test, &c.best, &b);
+        block_rate(r, test, may_be_stale, &c.best, &b);
         choice_update(&c, &b);
     }
     return c;

@@ -10,7 +10,8 @@
 struct reading {
     const struct runner_test *test;
     struct sources sources;
-    bool is_report; /* Its lines may be stale. */
+    bool is_report;    /* Its lines may be stale. */
+    unsigned searches; /* for lines that may have moved */
     struct symptom *out;
 };
 

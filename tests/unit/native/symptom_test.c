@@ -59,7 +59,12 @@ static const char go_source[] =
     /* 46 */ "func TestE(t *testing.T) {\n"
     /* 47 */ "\taid.Start(ctx, t)\n"
     /* 48 */ "\taid.Await(ctx, t)\n"
-    /* 49 */ "}\n";
+    /* 49 */ "}\n"
+    /* 50 */ "func TestF(t *testing.T) {\n"
+    /* 51 */ "\tt.Log(state)\n"
+    /* 52 */ "\tt.Error(state)\n"
+    /* 53 */ "\tt.Error(\"no leader\")\n"
+    /* 54 */ "}\n";
 
 static const char helper_source[] =
     "package aid; import \"testing\"\n"
@@ -145,6 +150,7 @@ static const struct pair {
     {MATCH_SAME, FAIL(AT(31, "") MORE("Expected") MORE("    <int>: 3") MORE("to equal")), FAIL(AT(31, "") MORE("Expected") MORE("    <int>: 1") MORE("to equal"))},
 
     /* which line is the failure */
+    {MATCH_SAME, "--- FAIL: TestF (0s)\n" AT(51, "no leader") AT(52, "idle") AT(53, "no leader"), "--- FAIL: TestF (0s)\n" AT(52, "idle")},
     {MATCH_SAME, VERBOSE(AT(11, "attempt 1 failed, trying again") AT(13, "no space") AT(30, "cleanup failed")), FAIL(AT(13, "no space"))},
     {MATCH_NONE, VERBOSE(AT(11, "attempt 1 failed, trying again") AT(13, "no space")), FAIL(AT(11, "attempt 1 failed, trying again") AT(15, "no leader"))},
     {MATCH_SAME, FAIL("    tlogger.go:1: INFO a.go:1 failed to dial\n    logger.go:9: 2026-01-02T10:00:00.000Z\tERROR\tlost\n" AT(15, "no leader")),
