@@ -62,7 +62,8 @@ static size_t number_length(enum syntax_language language, const char *at)
     for (size_t length = 0;; length++) {
         length += syntax_word_length(at + length);
         const bool is_point = at[length] == '.' && (language == SYNTAX_GO || isdigit((unsigned char)at[length + 1]));
-        const bool is_separator = at[length] == '\'' && isxdigit((unsigned char)at[length + 1]);
+        const bool is_separator =
+            language != SYNTAX_GO && at[length] == '\'' && isxdigit((unsigned char)at[length + 1]);
         if (!is_point && !is_separator)
             return length;
     }
@@ -187,6 +188,8 @@ static char *tokens_blank(enum syntax_language language, char *text, bool blanks
         if (t.kind == SYNTAX_QUOTED && blanks_literals)
             blank(at + t.from, at + t.to);
         at += t.length;
+        if (language == SYNTAX_GO) /* A package's tests may have megabytes, and no word of Go begins a literal. */
+            at += strcspn(at, "\"'`/");
     }
     return text;
 }

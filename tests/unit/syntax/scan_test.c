@@ -107,6 +107,8 @@ static void random_text_keeps_its_offsets(void **state)
         char *code = syntax_blank_prose(language, xstrdup(text));
         for (size_t i = 0; text[i]; i++)
             assert_true(code[i] == text[i] || (code[i] == ' ' && text[i] != '\n'));
+        for (size_t at = 0; text[at]; at += syntax_token_at(language, text + at).length)
+            assert_int_equal(code[at], syntax_token_at(language, text + at).kind == SYNTAX_COMMENT ? ' ' : text[at]);
         for (struct go_definition d = {0}; go_definition_next(code, &d);)
             assert_true(code[d.start] == '{' && d.start < d.end && d.end <= strlen(code));
 
