@@ -41,6 +41,9 @@ warns_of_both() {
 }
 expect 0 "$drd" triage --known old.txt @
 warns_of_both
+expect 0 "$drd" pack --redact @ -o redacted.drd
+expect 0 "$drd" triage --known old.txt redacted.drd
+warns_of_both
 expect 0 "$drd" explore --runs 1 -j 1 --known old.txt -- ./app.test
 warns_of_both
 expect 0 "$drd" triage --known known.txt @

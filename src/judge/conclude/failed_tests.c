@@ -412,7 +412,8 @@ static void others_restore(struct verdict *v, struct store *s)
         struct failed_test test = {.fingerprint.text = "a test that failed before the run was redacted"};
         if (!fingerprint_take(&line, &test.fingerprint))
             continue;
-        text_copy(line + strspn(line, " "), test.aliases, sizeof test.aliases);
+        fingerprint_aliases_join(&test.fingerprint, test.aliases, &test.fingerprint, line);
+        text_copy(fingerprint_weak_names(line), test.weak_aliases, sizeof test.weak_aliases);
         other_add(v, &test);
     }
     free(text);
@@ -448,7 +449,7 @@ static void further_errors_add(struct conclusion *c, const struct conclusion_run
             continue;
         struct failed_test other = test_make(c, run, error);
         other.is_further = true;
-        if (!strstr(other.aliases, c->verdict.fingerprint.value))
+        if (!strstr(other.aliases, c->verdict.fingerprint.value)) /* The run's name may include a broken rule. */
             other_add(&c->verdict, &other);
     }
 }
@@ -534,10 +535,10 @@ char *failed_test_text(const struct failed_test *t)
     return *t->item->message ? xasprintf("%s: %s", what, text) : xasprintf("%s, without a message", what);
 }
 
-static size_t names_write(const struct verdict_fingerprint *f, const char *aliases, char *out)
+static size_t names_write(const struct verdict_fingerprint *f, const char *aliases, const char *weak, char *out)
 {
-    const int length =
-        snprintf(out, FINGERPRINT_NAMES, "%d:%s%s%s\n", f->algorithm % 100, f->value, *aliases ? " " : "", aliases);
+    const int length = snprintf(out, FINGERPRINT_NAMES, "%d:%s%s%s%s%s\n", f->algorithm % 100, f->value,
+                                *aliases ? " " : "", aliases, *weak ? FINGERPRINT_WEAK : "", weak);
     return (size_t)length;
 }
 
@@ -548,9 +549,9 @@ void failed_tests_names(const struct conclusion *c, char out[FAILED_TESTS_NAMES]
     if (!v->fingerprint.algorithm)
         return;
 
-    size_t used = names_write(&v->fingerprint, c->aliases, out);
+    size_t used = names_write(&v->fingerprint, c->aliases, c->weak_aliases, out);
     for (size_t i = 0; i < v->others; i++)
-        used += names_write(&v->other[i].fingerprint, v->other[i].aliases, out + used);
+        used += names_write(&v->other[i].fingerprint, v->other[i].aliases, v->other[i].weak_aliases, out + used);
 }
 
 bool failed_tests_store(struct store *redacted, const char *names, struct drd_error *e)

@@ -400,7 +400,8 @@ static void name_with_aliases(name_fn name, struct subject n, struct verdict_fin
 }
 
 /* The name of a logged line stands for any error that follows it. */
-static void name_mistaken(name_fn name, struct subject n, const struct verdict_fingerprint *own, char *aliases, char *weak)
+static void name_mistaken(name_fn name, struct subject n, const struct verdict_fingerprint *own, char *aliases,
+                          char *weak)
 {
     const struct failure *f = &n.c->failure;
     const struct failure_item *item = n.item;
@@ -431,7 +432,8 @@ static void name_failure(name_fn name, struct conclusion *c, const struct conclu
 }
 
 void fingerprint_test(const struct conclusion *c, const struct conclusion_run *run, const struct failure_item *item,
-                      struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES], char weak[FINGERPRINT_ALIASES])
+                      struct verdict_fingerprint *out, char aliases[FINGERPRINT_ALIASES],
+                      char weak[FINGERPRINT_ALIASES])
 {
     /* A broken rule may belong to any test of the run. So the name with it is only an alias. */
     struct subject n = {.c = c, .run = run, .item = item->kind || *item->test ? item : NULL, .rule = cause_rule};
@@ -633,6 +635,12 @@ bool fingerprint_store(struct store *redacted, const char *names, struct drd_err
     return store_fact_set(redacted, STORED_FINGERPRINT, names, e);
 }
 
+const char *fingerprint_weak_names(const char *names)
+{
+    const char *weak = strstr(names, FINGERPRINT_WEAK);
+    return weak ? weak + strlen(FINGERPRINT_WEAK) : "";
+}
+
 void fingerprint_restore(struct conclusion *c, struct store *run)
 {
     struct verdict_fingerprint *own = &c->verdict.fingerprint;
@@ -644,6 +652,7 @@ void fingerprint_restore(struct conclusion *c, struct store *run)
     if (!fingerprint_take(&rest, &stored) || stored.algorithm != own->algorithm)
         return;
     fingerprint_aliases_add(c, rest);
+    fingerprint_aliases_join(&stored, c->weak_aliases, &stored, fingerprint_weak_names(rest));
     if (!strcmp(stored.value, own->value))
         return;
 

@@ -29,7 +29,9 @@ void fingerprint_test(const struct conclusion *c, const struct conclusion_run *r
 /* Reads the first fingerprint of a list such as the aliases, and moves past it. */
 bool fingerprint_take(const char **list, struct verdict_fingerprint *out);
 /* A redacted run lacks the words that a fingerprint may be made of, so it carries the values of the whole run. */
-#define FINGERPRINT_NAMES (FINGERPRINT_ALIASES + 32)
+#define FINGERPRINT_NAMES (2 * FINGERPRINT_ALIASES + 40)
+#define FINGERPRINT_WEAK " weak " /* After it, the weak aliases are listed again. */
+const char *fingerprint_weak_names(const char *names);
 bool fingerprint_store(struct store *redacted, const char *names,
                        struct drd_error *e); /* its value, then its aliases */
 void fingerprint_restore(struct conclusion *c, struct store *run);
