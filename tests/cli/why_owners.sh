@@ -14,7 +14,8 @@ for seed in ${SEEDS:-2 3}; do
         expect 1 "$drd" simulate --seed "$seed" -- ./depot.test -test.run "$test" -seed "$seed"
         wanted=$(sed -n 's/^expected: //p' out)
         expect 0 "$drd" why --json
-        named=$(jq -r '.rows[] | select(.role == "turned_away").text' out | sed -n 's|.* // ||p')
+        named=$(jq -r '.rows[] | select(.role == "turned_away") | "\(.line) \(.file)"' out |
+            while read -r line file; do sed -n "${line}s|.* // ||p" "$file"; done)
         [ "$named" = "${wanted:?}" ] || wrong "$test, seed $seed: wanted only $wanted: $("$drd" why)"
     done
 done
