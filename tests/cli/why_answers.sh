@@ -24,7 +24,7 @@ asks() {
 
 # leads_to NODE COMMENT
 leads_to() {
-    jq -e "any(.rows[]; (.step | startswith(\"$1@\")) and (.text | contains(\"$2\")))" out | grep -q true || wrong "no line $2 of $1"
+    jq -e "any(.rows[]; (.step | startswith(\"$1@\")) and .line == $(grep -n "$2" shelf.c | cut -d : -f 1))" out | grep -q true || wrong "no line $2 of $1"
 }
 
 asks 'put/pear put/plum all' 'the nodes differ'
