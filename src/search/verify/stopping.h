@@ -16,8 +16,8 @@
 #include "util/rates.h"
 
 #define STOPPING_FAILURES 5
-#define STOPPING_PASSES_LEAST 21 /* A test that still fails one run in five passes so many in less than 1% of cases.   \
-                                  */
+/* A test that still fails one run in five passes so many runs in less than 1% of cases. */
+#define STOPPING_PASSES_LEAST 21
 
 enum series {
     SERIES_PLAIN,    /* the run's plan without delays, with new seeds and times of day */
