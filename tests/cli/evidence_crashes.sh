@@ -54,6 +54,14 @@ for signal in fault:SEGV 13:PIPE; do
     expect 1 "$drd" triage --known known.txt run.drd
 done
 
+# The same holds if the script waits for the node.
+script='DRD_NODE=n1 ./mortal $HOW & sleep 1; kill $! 2>/dev/null; wait; echo "FAIL: the entry was lost"; exit 1'
+expect 1 env HOW=0 "$drd" simulate -o checked.drd -- sh -c "$script"
+expect 1 "$drd" triage --json checked.drd
+jq -r '.groups[].fingerprint.value' out >known.txt
+expect 1 env HOW=fault "$drd" simulate -o crashed.drd -- sh -c "$script"
+expect 1 "$drd" triage --known known.txt crashed.drd
+
 # service LINE: the node's second start runs LINE first.
 service() {
     echo "n1: if ! mkdir started; then $1; fi; exec ./recovering 1 0" >Procfile

@@ -14,7 +14,7 @@ FATAL_IN_GO = ["SIGABRT", "SIGBUS", "SIGFPE", "SIGHUP", "SIGILL", "SIGINT", "SIG
 PROCESSOR_FAULTS = [
     "*(volatile int *)8 = 1;",
     "__builtin_trap();",
-    'fd = *(volatile char *)mmap(0, 1, PROT_READ, MAP_SHARED, open("empty", O_RDWR | O_CREAT, 0600), 0);',
+    "{ volatile int zero = 0; fd /= zero; }",
     "abort();",
 ]
 PROSE = ["attempt failed, retrying", "error: peer is slow", "connected", "expected 3 peers, got 2", "timeout after 5s"]
