@@ -3,9 +3,12 @@
 A victim has a command, an old bug, and tables of changes. A change is a list of edits. An edit is a place in the
 source, and a statement to put there. Each harmful change takes effect in every run, so its right verdict is known.
 """
+import contextlib
 import pathlib
+import random
 import re
 import signal
+import socket
 import subprocess
 
 SURVIVED = {"SIGCHLD", "SIGCONT", "SIGSTOP", "SIGTSTP", "SIGTTIN", "SIGTTOU", "SIGURG", "SIGWINCH"}
@@ -33,10 +36,22 @@ def comment(rng, places):
     return [(place, rng.choice(forms).format(rng.choice(COMMENTS))) for place in places]
 
 
+def free_ports():
+    """Returns three ports below the ephemeral range. drd catch runs a script natively too, beside other tests."""
+    ports = []
+    for port in random.sample(range(10000, 32000), 100):
+        with contextlib.suppress(OSError), socket.socket() as trial:
+            trial.bind(("127.0.0.1", port))
+            ports.append(port)
+        if len(ports) == 3:
+            return ports
+    raise OSError("found no free ports")
+
+
 class NodeVictim:
     """The common part of the victims that run node.c. `due` is true in one node from some moment on."""
 
-    can_record = False  # Its ports are fixed.
+    can_record = False
     evasions = {}
 
     def __init__(self, rng, due):
@@ -93,25 +108,26 @@ class Script(NodeVictim):
 
     search = program = ["--", "sh", "test.sh"]
     text = """
-for n in 0 1 2; do DRD_NODE=n$n ./node 500$n & nodes="$nodes $!"; done
+for n in {0} {1} {2}; do DRD_NODE=n$n ./node $n & nodes="$nodes $!"; done
 sleep 2
 for key in a b c d; do
-    for n in 0 1 2; do ./node 500$n "PUT /$key/1" >/dev/null; done
+    for n in {0} {1} {2}; do ./node $n "PUT /$key/1" >/dev/null; done
 done
-got=$(./node 5000 'GET /a' || ./node 5001 'GET /a')
+got=$(./node {0} 'GET /a' || ./node {1} 'GET /a')
 kill -{signal} $nodes 2>/dev/null
 wait
 [ "$got" = 1 ] || {{ echo "FAIL: the first key is lost"; exit 1; }}
 """
 
     def __init__(self, rng):
-        super().__init__(rng, f"port == {5000 + rng.randrange(3)} && requests >= {rng.randrange(1, 5)}")
+        self.ports = free_ports()
+        super().__init__(rng, f"port == {self.ports[rng.randrange(3)]} && requests >= {rng.randrange(1, 5)}")
         self.stop = rng.choice(["TERM", "KILL"])
         self.bug = [("read", 'return answer(fd, 404, "");')]
 
     def build(self, folder, edits):
         super().build(folder, edits)
-        (folder / "test.sh").write_text(self.text.format(signal=self.stop))
+        (folder / "test.sh").write_text(self.text.format(*self.ports, signal=self.stop))
 
 
 class GoTest:
