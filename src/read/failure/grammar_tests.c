@@ -32,6 +32,7 @@ const struct grammar_row grammar_tests[] = {
     {IN_GO_EXAMPLE, "{%A}", DO_GO_ON, IN_GO_EXAMPLE, 0, 0},
     {IN_GO_LINES, "~--- %W: %A (%A)", DO_AGAIN, IN_ANY, 0, 0},
     {IN_GO_LINES, " %F:%L:%A", DO_AGAIN, IN_GO_TEST, 0, 0},
+    {IN_GO_LINES, " Error Trace: %P:%L", DO_GO_ERROR, IN_GO_LINES, 0, 0},
     {IN_GO_LINES, " Error Trace: %A", DO_GO_ERROR, IN_GO_LINES, 0, 0},
     {IN_GO_LINES, " Error: {%A}", DO_ADD, IN_GO_LINES, 0, 0},
     {IN_GO_LINES, " Test: %A", 0, IN_GO_LINES, 0, 0},

@@ -103,7 +103,7 @@ void stack_see_line(struct voice *v, int output, const char *line)
 void stack_see_row(struct voice *v, const struct grammar_row *g, const struct match *m)
 {
     /* An old testify begins with its own line. Fingerprints hold that one, so the caller's line stands beside it. */
-    if (g->in == IN_GO_LINES && !g->action && m->line && v->open)
+    if (g->action & DO_GO_ERROR && m->line && v->open)
         v->open->item.stack.test = place_of(m);
     if (!is_pytest(g->next))
         return;
