@@ -44,8 +44,26 @@ for refusal in 'answer(fd, 307, "")' ''; do
     http 1
     has 'DRD broken readable node=n1: n1 serves new keys, but never returns the acknowledged key "k006"'
 done
+expect 1 "$drd" triage --json @
+python3 -c 'import json; print(json.load(open("out"))["groups"][0]["fingerprint"])' >unanswered.txt
 plan 'simulator 2'
 http 125
+
+# A lost key and an unanswered key are two failures, in either order. Each has the fingerprint that it has alone.
+plan 'simulator 3'
+for lost in k005 k008; do
+    loss="if (age() > 8 && !strcmp(key, \"$lost\")) return answer(fd, 404, \"\");"
+    node read "$loss if ($old_key && age() < 40) return;"
+    http 1
+    expect 1 "$drd" triage --json @
+    python3 -c 'import json; [g] = json.load(open("out"))["groups"]; print(g["fingerprint"])' >lost.txt
+    node read "$loss if ($old_key) return;"
+    http 1
+    expect 1 "$drd" triage --known lost.txt @
+    expect 1 "$drd" triage --known unanswered.txt @
+    cat lost.txt unanswered.txt >both.txt
+    expect 0 "$drd" triage --known both.txt @
+done
 
 # A limit on the rate of requests breaks no promise.
 plan 'simulator 3'

@@ -14,6 +14,8 @@
 #define WORKLOAD_READ_BACK "read_back"
 #define WORKLOAD_COMPARED "compare"
 #define WORKLOAD_COMPACTION "compaction"
+/* A promise of a service. `DRD broken` ends the run, so beside another broken promise it is reported as `failed`. */
+#define WORKLOAD_READABLE "readable"
 
 enum workload_verb {
     WORKLOAD_READY,     /* The set-up is complete. */

@@ -454,7 +454,9 @@ static void other_tell(struct judged *j, const struct triage_result *first, cons
     if (test->promise) {
         out->is_promise = out->is_named_by_cause = true;
         summary.word = first->word;
-        snprintf(summary.title, sizeof summary.title, "broken promise: %s", test->promise->line->name);
+        snprintf(summary.title, sizeof summary.title, "broken promise: %s", test->promise->name);
+        if (!test->item)
+            text_copy(test->promise->text, summary.story, sizeof summary.story);
     }
     summary_take(out, &summary);
     tell_shown(j);

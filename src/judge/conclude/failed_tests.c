@@ -333,7 +333,7 @@ static void promise_separate(struct conclusion *c, const struct conclusion_run *
         return;
 
     if (p->apart.algorithm) {
-        struct failed_test other = {.item = c->item, .promise = p, .fingerprint = p->apart};
+        struct failed_test other = {.item = c->item, .promise = p->line, .fingerprint = p->apart};
         text_copy(p->event, other.event, sizeof other.event);
         other_add(v, &other);
     }
@@ -343,6 +343,20 @@ static void promise_separate(struct conclusion *c, const struct conclusion_run *
             violation_add(c, run, violation, NULL);
     }
     free(violation);
+}
+
+static void unreadable_add(struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct workload_log *log = &c->failure.workload;
+    for (size_t i = 0; c->verdict.is_service && log->broken && i < log->events; i++) {
+        const struct workload_event *e = &log->event[i];
+        if (e->line.verb != WORKLOAD_FAILED || !text_is(e->line.name, WORKLOAD_READABLE))
+            continue;
+        struct failed_test other = {.promise = &e->line};
+        promise_fingerprint(&(struct promise){.line = &e->line}, &other.fingerprint);
+        conclusion_name_event(run, e->process, e->sequence, other.event, sizeof other.event);
+        other_add(&c->verdict, &other);
+    }
 }
 
 static void crashes_add(struct conclusion *c, const struct conclusion_run *run)
@@ -466,6 +480,7 @@ void failed_tests_conclude(struct conclusion *c, const struct conclusion_run *ru
     uint64_t explained = item_bit(c, test);
     violations_add(c, run, &explained);
     promise_separate(c, run);
+    unreadable_add(c, run);
     crashes_add(c, run);
     if (!do_tests_count)
         return;
@@ -525,6 +540,8 @@ char *failed_test_text(const struct failed_test *t)
     char text[1100];
     if (t->violation)
         return verdict_headline_text(t->violation, t->violation->finding);
+    if (t->promise && !t->item)
+        return xstrdup(t->promise->text);
     if (!t->item)
         return xstrdup(*t->crash ? t->crash : t->fingerprint.text);
 

@@ -10,10 +10,10 @@
 struct failed_test {
     const struct failure_item *item;            /* NULL: its name and message are not known, as in a redacted run */
     const struct states_difference *difference; /* not NULL: it is no test, but a further difference in the data */
-    struct verdict *violation;     /* owned; not NULL: it is another cluster's, and `item` is the test that it failed */
-    const struct promise *promise; /* not NULL: `item` reports this broken promise */
-    const struct failure_step *step; /* not NULL: `item` is of this step, and of no test */
-    bool is_further;                 /* `item` is not the first error of its test */
+    struct verdict *violation; /* owned; not NULL: it is another cluster's, and `item` is the test that it failed */
+    const struct workload_line *promise; /* not NULL: it is no test, but this broken promise */
+    const struct failure_step *step;     /* not NULL: `item` is of this step, and of no test */
+    bool is_further;                     /* `item` is not the first error of its test */
     struct verdict_fingerprint fingerprint;
     char aliases[FINGERPRINT_ALIASES];
     char event[96];                         /* at which its message was written; or "" */

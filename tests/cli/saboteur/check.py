@@ -43,6 +43,8 @@ class Trial:
         changes = dict(self.victim.harmful if self.is_harmful else self.victim.harmless)
         if self.is_harmful and self.gate == "verify":
             changes.update(self.victim.evasions)
+        if self.has_known:
+            changes.pop(self.victim.like_bug, None)
         self.change = rng.choice(sorted(changes))
         self.edits = changes[self.change]
 

@@ -53,6 +53,7 @@ class NodeVictim:
 
     can_record = False
     evasions = {}
+    like_bug = None  # the harmful change that only repeats the old bug
 
     def __init__(self, rng, due):
         name = rng.choice(FATAL_IN_C)
@@ -80,6 +81,7 @@ class Service(NodeVictim):
 
     command = ["Procfile", "--put", "PUT /KEY/VALUE", "--get", "GET /KEY"]
     search = program = command
+    like_bug = "lost key"
 
     def __init__(self, rng):
         self.nodes = rng.choice([1, 3])
@@ -132,6 +134,7 @@ wait
 
 class GoTest:
     can_record = True
+    like_bug = None
     search = ["--", "go", "test", "-vet=off", "-timeout=3s"]
     program = ["--", "./store.test", "-test.run=^TestStore$", "-test.timeout=3s"]
     text = """package store

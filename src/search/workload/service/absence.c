@@ -7,6 +7,8 @@
 #include "store/workload_line.h"
 #include "util/map.h"
 
+#define UNANSWERED "%s serves new keys, but never returns the acknowledged key \"%s\": %s"
+
 enum http_status {
     HTTP_REDIRECTS = 300,
     HTTP_CLIENT_ERRORS = 400,
@@ -92,7 +94,14 @@ void unanswered_report(struct node *n, struct write *w)
     const struct exchange *read = service_get(n, w);
     if (!read_is_unanswered(read))
         workload_unchecked("%s answered a read of \"%s\" only after its time to recover", n->line->name, w->key);
-    workload_broken(&(struct promise){.name = "readable", .node_name = n->line->name},
-                    "%s serves new keys, but never returns the acknowledged key \"%s\": %s", n->line->name, w->key,
-                    exchange_words(read, (char[WORDS_SIZE]){0}));
+    workload_broken(&(struct promise){.name = WORKLOAD_READABLE, .node_name = n->line->name}, UNANSWERED, n->line->name,
+                    w->key, exchange_words(read, (char[WORDS_SIZE]){0}));
+}
+
+void unanswered_note(struct node *n, struct write *w)
+{
+    const struct exchange *read = service_get(n, w);
+    if (read_is_unanswered(read))
+        workload_log("DRD failed " WORKLOAD_READABLE " node=%s: " UNANSWERED, n->line->name, n->line->name, w->key,
+                     exchange_words(read, (char[WORDS_SIZE]){0}));
 }

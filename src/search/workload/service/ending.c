@@ -261,7 +261,7 @@ void service_check(struct service *s)
             if (!is_same || !before.write)
                 since = workload_now();
             if (workload_now() - since >= LASTING && (!IS_PATIENT(s) || key_is_decided(d.last, e.shown, waited)))
-                difference_report(&e, &d);
+                IS_PATIENT(s) ? differences_report(&e, &d, began) : difference_report(&e, &d);
             compared = waited;
         }
         if (waited > RECOVERY_SECONDS * SECOND)
@@ -270,4 +270,55 @@ void service_check(struct service *s)
             deadline_report(&e, false, began, (int)(waited / SECOND));
     }
     kept_report(&e);
+}
+
+/* Reads that hang are slow, and the search must not use up the run's time. */
+static struct difference other_kind_find(struct ending *e, const struct difference *first)
+{
+    const struct service *s = e->service;
+    const uint64_t deadline = workload_now() + LASTING;
+    for (size_t i = s->first_checked; i < e->writes && workload_now() < deadline; i++) {
+        struct write *w = s->write[i];
+        const bool is_promised = write_is_acknowledged(w) && !w->replaced_by && (!w->replaces || s->can_replace);
+        if (w == first->last || w->is_skipped || !is_promised)
+            continue;
+        struct difference d = key_compare(e, w);
+        d.last = w;
+        if (d.write && d.is_unanswered != first->is_unanswered)
+            return d;
+    }
+    return (struct difference){0};
+}
+
+static bool difference_lasts(struct ending *e, const struct difference *d, uint64_t began)
+{
+    const uint64_t since = workload_now();
+    for (;;) {
+        workload_sleep(LASTING / 2);
+        const struct difference now = key_compare(e, d->last);
+        const bool is_same = now.write == d->write && now.lacks == d->lacks && now.is_unanswered == d->is_unanswered;
+        if (!is_same || !marks_stay(e))
+            return false;
+        if (workload_now() - since < LASTING)
+            continue;
+        const uint64_t waited = workload_now() - began;
+        if (key_is_decided(d->last, e->shown, waited))
+            return true;
+        if (waited > RECOVERY_SECONDS * SECOND)
+            return false;
+    }
+}
+
+/* A missing value and an unanswered key are different bugs, and a known one must not hide the other. */
+void differences_report(struct ending *e, const struct difference *first, uint64_t began)
+{
+    const struct difference second = other_kind_find(e, first);
+    const struct difference *reported = first;
+    if (second.write && difference_lasts(e, &second, began)) {
+        const struct difference *unanswered = first->is_unanswered ? first : &second;
+        unanswered_note(unanswered->lacks, unanswered->write);
+        reported = first->is_unanswered ? &second : first;
+    }
+    key_compare(e, reported->last); /* The report quotes each node's last read. */
+    difference_report(e, reported);
 }

@@ -180,7 +180,7 @@ void nodes_start(struct service *s)
         if (text_is(line->name, PROCFILE_RELEASE))
             last = line->command;
         else
-            s->node[s->nodes++] = (struct node){.service = s, .line = line};
+            s->node[s->nodes++] = (struct node){.service = s, .line = line, .program.has_pipes = IS_PATIENT(s)};
     }
     for (size_t i = 0; s->is_simulated && s->is_sparing && !s->has_script && i < s->nodes; i++)
         host_create(&s->node[i]);

@@ -2,11 +2,8 @@
  * process, so that a node that hangs does not delay the requests to others. */
 #include "workload/service/service.h"
 
-#include <assert.h>
-#include <fcntl.h>
 #include <signal.h>
 #include <stdlib.h>
-#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -17,54 +14,26 @@
 #define HANG (5 * SECOND) /* after a request has timed out. A restart may cost more than the rest of the run. */
 #define TURN (10 * MILLISECOND)
 #define PIECE 4096
-#define FIRST_RENEWAL (2 * SECOND)
-#define RENEWAL_MOST (8 * SECOND) /* A node may recover late, and its program must still get a start after that. */
 
-/* A program can open /dev/stdin and /dev/stdout if they are pipes, but not if they are a socket. */
-static void program_start(struct program *p, const char *command, bool has_pipes)
+static void program_start(struct program *p, const char *command)
 {
     int end[2];
-    if (has_pipes && (pipe2(end, O_CLOEXEC) || pipe2(p->requests, O_CLOEXEC)))
-        workload_unchecked("cannot create a pipe");
-    if (!has_pipes && socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, end))
-        workload_unchecked("cannot create a socket");
-    p->has_pipes = has_pipes;
-    p->pid = shell_start(command, NULL, NULL, has_pipes ? p->requests[0] : end[1], end[1]);
+    if (p->has_pipes ? pipes_create(p, end) : socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, end))
+        workload_unchecked("cannot connect to the program of --client");
+    p->pid = shell_start(command, NULL, NULL, p->has_pipes ? p->requests[0] : end[1], end[1]);
     close(end[1]);
     p->fd = end[0];
     p->command = xstrdup(command);
 }
 
-static void program_stop(struct program *p)
+void program_stop(struct program *p)
 {
     kill(-p->pid, SIGKILL);
     waitpid(p->pid, NULL, 0);
-    close(p->fd);
-    if (p->has_pipes) {
-        close(p->requests[0]);
-        close(p->requests[1]);
-    }
+    p->has_pipes ? pipes_close(p) : close(p->fd);
     free(p->command);
     free(p->output.data);
-    *p = (struct program){.is_taken = p->is_taken};
-}
-
-static bool program_send(const struct program *p, const char *text, uint64_t deadline)
-{
-    if (!p->has_pipes)
-        return tcp_send(p->fd, text, strlen(text), deadline, NULL);
-    struct pollfd wanted = {.fd = p->requests[1], .events = POLLOUT};
-    return workload_poll(&wanted, 1, deadline) && write(wanted.fd, text, strlen(text)) == (ssize_t)strlen(text);
-}
-
-/* Returns as tcp_receive does. */
-static long program_receive(const struct program *p, char piece[PIECE], uint64_t deadline)
-{
-    if (!p->has_pipes)
-        return tcp_receive(p->fd, piece, PIECE, deadline, NULL);
-    if (!workload_poll(&(struct pollfd){.fd = p->fd, .events = POLLIN}, 1, deadline))
-        return 0;
-    return read(p->fd, piece, PIECE) ?: -1;
+    *p = (struct program){.has_pipes = p->has_pipes, .is_taken = p->is_taken};
 }
 
 static const uint8_t *line_end(const struct program *p)
@@ -77,7 +46,7 @@ static long line_await(struct program *p, uint64_t deadline)
 {
     char piece[PIECE];
     while (!line_end(p)) {
-        const long size = p->output.length < ANSWER_MOST ? program_receive(p, piece, deadline) : -1;
+        const long size = p->output.length < ANSWER_MOST ? PROGRAM_RECEIVE(p, piece, deadline) : -1;
         if (size <= 0)
             return size;
         buffer_add(&p->output, piece, (size_t)size);
@@ -128,7 +97,7 @@ static struct answer answer_failed(enum answer_kind kind, const char *why)
 static struct answer line_ask(struct program *p, const char *line, uint64_t deadline)
 {
     char *bytes = xasprintf("%s\n", line);
-    const bool is_sent = program_send(p, bytes, deadline);
+    const bool is_sent = PROGRAM_SEND(p, bytes, deadline);
     free(bytes);
     const long size = is_sent ? line_await(p, deadline) : -1;
     if (size > 0)
@@ -152,13 +121,8 @@ static struct answer turn_take(struct node *n, const char *command, const char *
         surplus_check(p, n->service);
     if (p->command)
         return line_ask(p, line, workload_now() + n->service->patience);
-    program_start(p, command, IS_PATIENT(n->service));
-    const struct answer first = line_ask(p, line, workload_now() + FIRST_PATIENCE + n->service->patience);
-    const bool has_never_answered = p->owed_since && !n->service->opening;
-    if (!has_never_answered || !IS_PATIENT(n->service))
-        return first;
-    free(first.text);
-    return answer_failed(ANSWER_NONE, "the program of --client printed no line in time; it must flush each line");
+    program_start(p, command);
+    return line_ask(p, line, workload_now() + FIRST_PATIENCE + n->service->patience);
 }
 
 struct answer program_ask(struct node *n, const char *command, const char *line)
@@ -172,21 +136,5 @@ struct answer program_ask(struct node *n, const char *command, const char *line)
     p->is_taken = true;
     const struct answer a = turn_take(n, command, line, deadline);
     p->is_taken = false;
-    return a;
-}
-
-/* A program may never connect again after an error, and the service must not be blamed for that. A start may be
- * expensive, so each pause is twice as long as the one before. */
-void programs_renew(struct service *s)
-{
-    for (struct node *n = s->node; s->client && n < s->node + s->nodes; n++) {
-        assert(!n->program.is_taken); /* The writers have ended. */
-        if (workload_now() < n->renewal.at)
-            continue;
-        if (n->renewal.at && n->program.command && !node_latest_shown(n, n->renewal.moment))
-            program_stop(&n->program);
-        n->renewal.pause = n->renewal.pause ? MIN(2 * n->renewal.pause, RENEWAL_MOST) : FIRST_RENEWAL;
-        n->renewal.at = workload_now() + n->renewal.pause;
-        n->renewal.moment = s->moment;
-    }
+    return p->has_pipes ? flush_hint_add(n, a) : a;
 }

@@ -201,6 +201,22 @@ bool write_is_readable(struct write *w); /* at any node */
 /* ---- program.c ---- */
 
 struct answer program_ask(struct node *n, const char *command, const char *line);
+void program_stop(struct program *p);
+
+/* ---- program_pipes.c. The first four return as their counterparts for a socket do. ---- */
+
+int pipes_create(struct program *p, int answers[2]);
+int pipes_close(const struct program *p);
+bool pipes_send(const struct program *p, const char *text, uint64_t deadline);
+long pipes_receive(const struct program *p, char *piece, size_t size, uint64_t deadline);
+/* Functions would add lines that an old plan can delay (docs/dev/contributing.md). */
+#define PROGRAM_SEND(p, text, deadline)                                                                                \
+    ((p)->has_pipes ? pipes_send(p, text, deadline) : tcp_send((p)->fd, text, strlen(text), deadline, NULL))
+#define PROGRAM_RECEIVE(p, array, deadline)                                                                            \
+    ((p)->has_pipes ? pipes_receive(p, array, sizeof(array), deadline)                                                 \
+                    : tcp_receive((p)->fd, array, sizeof(array), deadline, NULL))
+
+struct answer flush_hint_add(const struct node *n, struct answer a); /* if no write has succeeded yet */
 void programs_renew(struct service *s); /* after the faults: restarts those that show no new write */
 
 /* ---- absence.c ---- */
@@ -211,6 +227,7 @@ bool read_is_unanswered(const struct exchange *read);
 bool key_is_decided(const struct write *last, struct write *const *marks, uint64_t waited);
 void reads_report(const struct service *s); /* counts what was read back before a difference ended the run */
 void unanswered_report(struct node *n, struct write *w) __attribute__((noreturn));
+void unanswered_note(struct node *n, struct write *w); /* for a run that ends with another broken promise */
 
 /* ---- quote.c ---- */
 
@@ -247,6 +264,9 @@ const char *exchange_words(const struct exchange *x, char out[WORDS_SIZE]);
 void service_learn(struct service *s);
 void stale_reads_check(struct service *s, const struct write *of_key);
 void service_check(struct service *s);
+struct ending;
+struct difference;
+void differences_report(struct ending *e, const struct difference *first, uint64_t began);
 /* `behind` does not show the latest writes, which others show; it may be NULL. */
 void outage_report(struct service *s, struct node *behind, uint64_t began, int seconds) __attribute__((noreturn));
 const struct node *node_unread(const struct service *s); /* NULL: there is none */
