@@ -87,4 +87,17 @@ for test in Correct Expected; do
 done
 expect 0 "$drd" log --kind result
 [ "$(grep -c "$reader gets $key: \"$answer\"" out)" -ge 1 ] || wrong "drd log lacks the read"
+
+# The history that an earlier release stored serves without the program, and its secrets are masked.
+expect 1 "$drd" simulate --seed 1 -o old.drd -- ./ledger.test -test.run Faulty -seed 1
+expect 2 "$drd" explain --json old.drd
+title=$(jq -r .diagnostic.title out)
+expect 0 "${drd%/*}/tests/tools/run_sql" old.drd "UPDATE fact SET value = json_set(value, '\$.version', 1,
+    '\$.operations[#]', json_object('key', 'z', 'value', 'password=made-up')) WHERE key = 'checked_history'"
+rm ledger.test
+export XDG_CACHE_HOME="$scratch/empty"
+expect 2 "$drd" explain --json old.drd
+[ "$(jq -r .diagnostic.title out)" = "$title" ] || wrong "an old history lost its title: $title"
+expect 0 "$drd" sql old.drd "SELECT value FROM operation"
+grep -q 'password=[*]' out || wrong "an old history's password is not masked"
 leave

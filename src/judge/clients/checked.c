@@ -9,10 +9,12 @@
 #include "tracer/tracer.h"
 #include "util/alloc.h"
 #include "util/json_read.h"
+#include "util/secret_value.h"
 #include "util/units.h"
 
 #define CHECKED_FACT "checked_history"
 #define CHECKED_VERSION 2
+#define UNMASKED_VERSION 1 /* It may hold secrets, so a new replay replaces it if possible. */
 
 /* These count only if a replay cannot tell the effect of a check, as when the test draws a rejected history before it
  * fails. Drawing takes well under a millisecond for each operation. */
@@ -137,31 +139,57 @@ static void checked_store(const struct checked *c, struct store *s)
     free(text);
 }
 
-static bool checked_load(struct checked *c, struct store *s)
+/* Masks the named members of a stored object, which are about the given operation. */
+static void members_mask(json_t *object, const char *const *names, const json_t *operation)
+{
+    const char *key = jr_text(operation, "key") ?: "";
+    const bool is_secret = secret_is_path(key) || secret_is_path(jr_text(operation, "request") ?: "");
+    for (; *names; names++) {
+        const char *text = jr_text(object, *names);
+        if (!text)
+            continue;
+        char *shown = is_secret ? xstrdup(SECRET_MASKED) : secret_value_shown(key, text);
+        secret_text_hide(shown, strlen(shown));
+        json_object_set_new(object, *names, json_string(shown));
+        free(shown);
+    }
+}
+
+static void stored_mask(const json_t *operations, const json_t *unexplained)
+{
+    for (size_t i = 0; i < json_array_size(unexplained); i++) {
+        json_t *u = json_array_get(unexplained, i);
+        const json_t *op = json_array_get(operations, jr_wide_uint(u, "operation"));
+        members_mask(u, (const char *const[]){"got", "expected", NULL}, op);
+    }
+    for (size_t i = 0; i < json_array_size(operations); i++) {
+        json_t *op = json_array_get(operations, i);
+        members_mask(op, (const char *const[]){"value", "request", "answer", NULL}, op);
+    }
+}
+
+static bool checked_load(struct checked *c, struct store *s, unsigned version)
 {
     char *text = store_fact_text(s, CHECKED_FACT);
     json_t *stored = json_loads(text, 0, NULL);
     const json_t *operations = json_object_get(stored, "operations");
     const json_t *unexplained = json_object_get(stored, "unexplained");
-    const bool is_current = jr_uint(stored, "version") == CHECKED_VERSION;
-    for (size_t i = 0; is_current && i < json_array_size(operations); i++)
+    const bool has_version = jr_uint(stored, "version") == version;
+    if (has_version && version == UNMASKED_VERSION)
+        stored_mask(operations, unexplained);
+    for (size_t i = 0; has_version && i < json_array_size(operations); i++)
         operation_parse(&c->history, json_array_get(operations, i));
-    for (size_t i = 0; is_current && i < json_array_size(unexplained); i++)
+    for (size_t i = 0; has_version && i < json_array_size(unexplained); i++)
         unexplained_parse(c, json_array_get(unexplained, i));
     json_decref(stored);
     free(text);
-    return is_current;
+    return has_version;
 }
 
 /* ---- reading ---- */
 
-bool checked_read(struct checked *out, const struct conclusion_run *run, struct drd_error *e)
+static bool checked_replay(struct checked *out, const struct conclusion_run *run, struct drd_error *e)
 {
-    *out = (struct checked){0};
-    out->is_stored = checked_load(out, run->store);
-    if (out->is_stored || !store_has(run->store, STORE_STREAMS))
-        return true;
-
     bool has_replayed = false;
     bool is_whole = true; /* A run that is still being recorded may get more. */
     for (const struct store_process *p = run->process; p < run->process + run->processes; p++) {
@@ -176,6 +204,22 @@ bool checked_read(struct checked *out, const struct conclusion_run *run, struct 
     out->is_stored = has_replayed && is_whole && !tracer_any_failed();
     if (out->is_stored)
         checked_store(out, run->store);
+    return true;
+}
+
+bool checked_read(struct checked *out, const struct conclusion_run *run, struct drd_error *e)
+{
+    *out = (struct checked){0};
+    out->is_stored = checked_load(out, run->store, CHECKED_VERSION);
+    if (out->is_stored)
+        return true;
+
+    const bool is_read = !store_has(run->store, STORE_STREAMS) || checked_replay(out, run, e);
+    struct checked former = {0};
+    if (out->is_stored || !checked_load(&former, run->store, UNMASKED_VERSION))
+        return is_read;
+    checked_fini(out);
+    *out = former;
     return true;
 }
 
