@@ -106,7 +106,7 @@ static void commands_add(struct diagnostic *d, const struct verdict *v, const ch
         command_add(d, "ask why", "drd why %s", run);
     else if (lost && lost->first)
         command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, lost->entry.index);
-    if (replays && has_failure_below(v))
+    if (replays && v->can_follow_failure && has_failure_below(v))
         command_add(d, "ask why it failed", "drd why %s --failure", run);
     if (d->evidence == CLAIM_POSSIBLE || !replays)
         search_add(d, v, run, replays);

@@ -13,6 +13,7 @@
 #include "screen/diagnostic.h"
 #include "sections/raft.h"
 #include "sections/waits.h"
+#include "verdict/names.h"
 #include "verdict/data_words.h"
 #include "verdict/verdict.h"
 
@@ -35,6 +36,7 @@ static void json_event(struct json_writer *j, const struct verdict *v, const str
     verdict_event(v, w, event, sizeof event);
     jw_object(j);
     jw_put_string(j, "event", event);
+    verdict_step_json(v, w, "step", j);
     jw_put_string(j, "node", verdict_node(v, side, w));
     jw_put_uint(j, "side", number);
     jw_put_bool(j, "seen", raft_witness_seen(w));
@@ -171,6 +173,7 @@ static void json_class(struct json_writer *j, const struct verdict *v, const str
     jw_put_string(j, "reference", raft_classes[b->class].reference);
     jw_put_string(j, "node", b->unrecorded ? b->peer : v->model->node[b->at.node].name);
     jw_put_string(j, "event", event);
+    verdict_step_json(v, &b->at, "step", j);
     json_sentence(j, "text", &b->says);
     if (*b->library)
         jw_put_string(j, "library", b->library);
@@ -199,6 +202,7 @@ static void json_chain(struct json_writer *j, const struct verdict *v)
         jw_put_uint(j, "step", i + 1);
         jw_put_string(j, "node", v->model->node[step->at.node].name);
         jw_put_string(j, "event", event);
+        verdict_step_json(v, &step->at, "step_name", j);
         json_sentence(j, "text", &step->says);
         json_parts(j, &step->says);
         jw_end(j);

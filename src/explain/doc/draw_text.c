@@ -104,15 +104,15 @@ static void line_print(const struct doc_row *row, enum section section, const st
     fputc('\n', out);
 }
 
-/* `first` is the first row of its section. */
-static void row_print(const struct doc_row *row, const struct doc_row *first, const struct verdict_style *style,
-                      FILE *out)
+/* `first` is the first row of its section, and `number` counts from there. */
+static void row_print(const struct doc_row *row, const struct doc_row *first, size_t number,
+                      const struct verdict_style *style, FILE *out)
 {
     char *text = NULL;
     size_t length;
     FILE *whole = xopen_memstream(&text, &length);
     if (first->section == SECTION_CHAIN && style->lanes)
-        step_print(row, (size_t)(row - first), style, whole);
+        step_print(row, number, style, whole);
     else if (*row->text)
         line_print(row, first->section, style, whole);
     place_print_excerpt(row, style, whole);
@@ -127,15 +127,51 @@ static void row_print(const struct doc_row *row, const struct doc_row *first, co
     free(text);
 }
 
-void doc_text(const struct doc *d, const struct verdict_style *style, FILE *out)
+/* ---- sections ---- */
+
+static void section_print(const struct doc *d, size_t first, bool has_heading, const struct verdict_style *style,
+                          FILE *out)
 {
-    size_t first = 0;
-    for (size_t i = 0; i < d->rows; i++) {
-        if (d->row[i].section)
-            first = i;
-        if (d->row[i].style == DOC_EXTRA)
+    const size_t end = doc_section_end(d, first);
+    for (size_t i = first; i < end; i++) {
+        struct doc_row row = d->row[i];
+        if (row.style == DOC_EXTRA)
             continue;
         assert(d->row[first].style != DOC_EXTRA); /* The section would lack its heading. */
-        row_print(&d->row[i], &d->row[first], style, out);
+        if (!has_heading)
+            row.section = SECTION_CONTINUED;
+        row_print(&row, &d->row[first], i - first, style, out);
+    }
+}
+
+static bool begins_events(const struct doc_row *row)
+{
+    return row->style != DOC_EXTRA && text_is(section_heading(row->section), section_heading(SECTION_EVENTS));
+}
+
+static void events_print(const struct doc *d, const struct verdict_style *style, FILE *out)
+{
+    bool is_first = true;
+    for (size_t i = 0; i < d->rows; i++) {
+        if (!begins_events(&d->row[i]))
+            continue;
+        section_print(d, i, is_first, style, out);
+        is_first = false;
+    }
+}
+
+/* Several sections list events. They stand under one heading, in the place of the last of them. */
+void doc_text(const struct doc *d, const struct verdict_style *style, FILE *out)
+{
+    size_t last_events = d->rows;
+    for (size_t i = 0; i < d->rows; i++) {
+        if (begins_events(&d->row[i]))
+            last_events = i;
+    }
+    for (size_t i = 0; i < d->rows; i = doc_section_end(d, i)) {
+        if (i == last_events)
+            events_print(d, style, out);
+        else if (!begins_events(&d->row[i]))
+            section_print(d, i, true, style, out);
     }
 }

@@ -160,7 +160,7 @@ void decision_replay_section(struct doc *d, const struct explanation *x)
     }
 
     char event[RAFT_NODE_NAME + 32];
-    verdict_short_event(v, &at, event, sizeof event);
+    verdict_stop_event(v, &at, event, sizeof event);
     char *node = xstrndup(event, strcspn(event, "@"));
     doc_say(d, DOC_COMMAND, NULL, "drd replay");
     doc_append_word(d, x->run);

@@ -95,8 +95,8 @@ static void totals_say(struct doc *d, const struct verdict *v, const size_t *ord
         doc_append(d, "1 node with %zu Raft instances", count);
     else
         count_append(d, "", count, "separate cluster");
-    if (v->model->messages)
-        count_append(d, ", ", v->model->messages, "Raft message");
+    if (v->evidence.messages)
+        count_append(d, ", ", v->evidence.messages, "Raft message");
 }
 
 void checked_section(struct doc *d, const struct verdict *v)
@@ -181,6 +181,7 @@ void verdict_checked_json(const struct verdict *v, struct json_writer *j)
     jw_put_uint(j, "nodes", members);
     jw_put_uint(j, "terms", terms);
     jw_put_uint(j, "messages", m->messages);
+    jw_put_uint(j, "raft_messages", v->evidence.messages);
     jw_put_uint(j, "committed", m->committed);
     jw_put_uint(j, "compared", m->compared);
     jw_put_uint(j, "applies", v->evidence.applies);

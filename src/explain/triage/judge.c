@@ -7,6 +7,7 @@
 #include "account/account.h"
 #include "cause/cause.h"
 #include "cause/library.h"
+#include "cause/decision.h"
 #include "cause/safety.h"
 #include "conclude/conclude.h"
 #include "conclude/failed_tests.h"
@@ -308,7 +309,8 @@ static void locate(struct judged *j)
     const struct raft_break *b = j->conclusion->verdict.cause.rule_break;
     struct triage_result *out = j->out;
     out->located = true;
-    verdict_steps_read(&j->conclusion->verdict, j->store);
+    if (decision_is_probed(&j->conclusion->verdict))
+        verdict_steps_read(&j->conclusion->verdict, j->store);
     if (!b || !has_rule_as_cause(j) || !verdict_source(&j->conclusion->verdict, j->store, NULL, NULL) || !j->conclusion->verdict.frames)
         return;
     struct raft_witness at;
@@ -358,7 +360,7 @@ static void tell_shown(struct judged *j)
         return;
     verdict_event(v, &at, stop, sizeof stop);
     if (text_is(stop, out->event))
-        verdict_short_event(v, &at, out->shown.event, sizeof out->shown.event);
+        verdict_stop_event(v, &at, out->shown.event, sizeof out->shown.event);
 }
 
 static void judge(struct judged *j, const struct conclusion_run *run, bool where)

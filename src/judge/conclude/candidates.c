@@ -113,7 +113,7 @@ static void decision_stop_set(const struct verdict *v, struct claim *out)
 {
     struct raft_witness at;
     if (verdict_stop(v, &at))
-        verdict_short_event(v, &at, out->stop, sizeof out->stop);
+        verdict_stop_event(v, &at, out->stop, sizeof out->stop);
 }
 
 bool difference_claim(const struct verdict *v, struct claim *out)

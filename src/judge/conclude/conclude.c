@@ -129,6 +129,13 @@ static bool needs_roles(const struct conclusion *c, const struct conclusion_run 
     return c->failure.failed || crashed >= 0;
 }
 
+/* The explanation of a run that passed seldom names a step. If it does, verdict_steps_read makes up for this. */
+static bool needs_steps(const struct conclusion *c, unsigned wanted)
+{
+    const bool is_shown = (wanted & CONCLUSION_ACCOUNT) && !(wanted & CONCLUSION_QUIET);
+    return (wanted & CONCLUSION_STEPS) || (is_shown && c->failure.failed);
+}
+
 /* Whether every member of a cluster is recorded up to the moment that matters. Members are never quiet for long. */
 static bool members_reach_end(const struct conclusion *c)
 {
@@ -158,11 +165,11 @@ static void state_read(struct conclusion *c, struct store *s)
 static bool read_model(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
 {
     struct protocol_unread unread = {0};
-    struct evidence evidence;
+    struct evidence_counter counter = {0};
     struct raft_observer observer[OBSERVERS_MOST];
     struct raft_reading reading = {run->store, run->process, run->processes, observer, .unread = &unread};
     reading.skip_deliveries = wanted & CONCLUSION_OLD_APPLIES;
-    observer[reading.observers++] = evidence_observer(&evidence);
+    observer[reading.observers++] = evidence_observer(&counter);
     c->progress.until = progress_until(c, run);
     observer[reading.observers++] = raft_progress_observer(&c->progress);
     if (wanted & CONCLUSION_ACCOUNT) {
@@ -175,6 +182,9 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         observer[reading.observers++] = roles_observer(&c->roles);
         observer[reading.observers++] = last_steps_observer(last_steps);
     }
+    struct step_index *steps = needs_steps(c, wanted) ? step_index_create() : NULL;
+    if (steps)
+        observer[reading.observers++] = step_index_observer(steps);
     if (run->observer)
         observer[reading.observers++] = *run->observer;
 
@@ -198,10 +208,12 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         c->has_tls = unread.has_tls;
         c->hint = unread.hint;
         verdict_unread(&c->verdict, &unread);
-        verdict_evidence(&c->verdict, &evidence);
+        verdict_evidence(&c->verdict, &counter.evidence);
         last_steps_finish(last_steps, c->model);
     }
     c->verdict.last_steps = last_steps;
+    c->verdict.steps = steps;
+    evidence_finish(&counter);
     unread_fini(&unread);
     return c->model != NULL;
 }

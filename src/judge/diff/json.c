@@ -20,6 +20,7 @@ static void put_event(const struct diff *d, const char *key, int side, const str
         diff_words(r, event, step, step, words, sizeof words);
     jw_put_object(j, key);
     jw_put_string(j, "event", name);
+    jw_put_string(j, "step", diff_run_step_name(r, event, name, sizeof name) ? name : NULL);
     jw_put_string(j, "node", r->node[event->node].name);
     jw_put_string(j, "kind", diff_kind_names[event->kind]);
     jw_put_uint(j, "time_ns", (uint64_t)event->time * 100000);

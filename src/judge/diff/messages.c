@@ -92,6 +92,7 @@ static void trigger_set(const struct gather *at, uint16_t peer)
 {
     struct diff_event *next = &at->node->life.next;
     next->trigger = at->fact->sequence;
+    next->trigger_part = at->fact->part;
     next->trigger_term = at->fact->message->term;
     next->trigger_type = (uint8_t)at->fact->message->type;
     next->trigger_peer = peer;

@@ -28,10 +28,10 @@ static void print_head(const struct diff_view *v, FILE *out)
     char count[TEXT_MAX];
     for (int side = 0; side < 2; side++) {
         const struct diff_name *n = &v->name[side];
-        fprintf(out, "%s%c%s  %s: %.60s%s%s, drd %s, %zu nodes, %s messages, %s%s%s\n", v->style.strong, 'A' + side,
+        fprintf(out, "%s%c%s  %s: %.60s%s%s, drd %s, %zu nodes, %s Raft messages, %s%s%s\n", v->style.strong, 'A' + side,
                 v->style.plain,
                 n->run, n->command, *n->started ? ", " : "", n->started, n->version, raft_nodes(v->diff->run[side]),
-                text_count(v->diff->run[side]->messages, count, sizeof count), n->state, *n->status ? ", status " : "",
+                text_count(v->diff->run[side]->raft_messages, count, sizeof count), n->state, *n->status ? ", status " : "",
                 n->status);
     }
 }

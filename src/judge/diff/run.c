@@ -7,6 +7,7 @@
 #include "diff/gather.h"
 #include "protocol/mark.h"
 #include "protocol/probed.h"
+#include "steps/step_index.h"
 #include "store/own_probes.h"
 #include "raft/lives.h"
 #include "util/alloc.h"
@@ -172,6 +173,7 @@ struct diff_event *gather_emit(const struct gather *at, enum diff_kind kind, uin
     event->process = at->fact->process;
     event->sequence = at->fact->sequence;
     event->order = r->facts;
+    event->skipped = r->skipped;
     event->step = kind != DIFF_EXIT && steps_owner(r->steps) ? steps_owner(r->steps)->order : 0;
     if (kind == DIFF_SNAPSHOT)
         at->node->life.snapshot_step = event->step;
@@ -207,9 +209,34 @@ void gather_text(const struct gather *at, struct diff_event *event, const char *
     memcpy((char *)r->texts.base + event->text, text, r->text_size - event->text);
 }
 
+static void step_name_write(const struct diff_run *r, size_t node, const struct step_at *at, char *out, size_t size)
+{
+    const struct step_names names = {r->model, r->process, r->processes};
+    char name[STEP_NAME_SIZE];
+    text_copy(step_name(&names, r->node[node].member, at, name), out, size);
+}
+
+bool diff_run_step_name(const struct diff_run *r, const struct diff_event *event, char *out, size_t size)
+{
+    const struct raft_witness fact = {event->sequence, event->order + event->skipped, .process = event->process};
+    struct step_at step;
+    if (event->kind == DIFF_EXIT || !step_index_find(r->step_index, &fact, &step))
+        return false;
+    step_name_write(r, event->node, &step, out, size);
+    return true;
+}
+
 void diff_run_event_name(const struct diff_run *r, const struct diff_event *of, uint64_t sequence, char *out,
                          size_t size)
 {
+    const bool names_steps = r->step_index && !r->has_long_names;
+    if (names_steps && sequence == of->sequence && diff_run_step_name(r, of, out, size))
+        return;
+    if (names_steps && sequence == of->trigger) { /* A message that arrives begins a step. */
+        step_name_write(r, of->node, &(struct step_at){of->process, of->trigger_part, .sequence = sequence}, out, size);
+        return;
+    }
+
     const struct store_process *p = store_process_find(r->process, r->processes, of->process);
     if (p && p->node && short_name_or(r, of->node, NULL))
         short_names_event(&r->model->short_names, r->model->node[of->node].name, p, sequence, out, size);
@@ -418,29 +445,44 @@ void diff_run_fini(struct diff_run *r)
     *r = (struct diff_run){0};
 }
 
+struct filter {
+    bool is_probed;
+    uint32_t *skipped;
+};
+
 /* If adapters read the nodes, only a run that failed gets applies and reads from probes. That is no difference. */
-static bool is_compared(void *is_probed, const struct raft_fact *f)
+static bool is_compared(void *context, const struct raft_fact *f)
 {
+    const struct filter *filter = context;
     const bool may_be_added = f->kind == RAFT_FACT_APPLY || f->kind == RAFT_FACT_SNAPSHOT || f->message;
-    const bool is_added = *(bool *)is_probed && may_be_added && text_is(f->protocol, "mark");
-    return !is_added && !fact_is_marked_message(f);
+    const bool is_added = filter->is_probed && may_be_added && text_is(f->protocol, "mark");
+    const bool is_skipped = is_added || fact_is_marked_message(f);
+    *filter->skipped += is_skipped;
+    return !is_skipped;
 }
 
-bool diff_run_pass(const struct diff_run *r, struct store *s, struct raft_observer observer, struct drd_error *e)
+static bool pass_read(const struct diff_run *r, struct store *s, struct raft_observer observer, struct filter filter,
+                      struct drd_error *e)
 {
-    bool is_probed = store_fact(s, PROBED_FACT, NULL, 0);
+    filter.is_probed = store_fact(s, PROBED_FACT, NULL, 0);
     struct raft_reading reading = {s, r->process, r->processes, &observer, 1, .skip_rules = true, .like = r->model};
     reading.accepts = r->has_all_facts ? NULL : is_compared;
-    reading.accepts_context = &is_probed;
+    reading.accepts_context = &filter;
     struct raft_model *again = raft_read(&reading, e);
     const bool is_read = again != NULL;
     raft_model_destroy(again);
     return is_read;
 }
 
+bool diff_run_pass(const struct diff_run *r, struct store *s, struct raft_observer observer, struct drd_error *e)
+{
+    uint32_t skipped = 0;
+    return pass_read(r, s, observer, (struct filter){.skipped = &skipped}, e);
+}
+
 bool diff_run_read(struct diff_run *r, struct store *s, struct drd_error *e)
 {
-    if (!diff_run_pass(r, s, (struct raft_observer){r, .see = diff_run_see}, e))
+    if (!pass_read(r, s, (struct raft_observer){r, .see = diff_run_see}, (struct filter){.skipped = &r->skipped}, e))
         return false;
     diff_run_finish(r);
 

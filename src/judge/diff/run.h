@@ -6,8 +6,8 @@
 #ifndef DRD_DIFF_RUN_H
 #define DRD_DIFF_RUN_H
 
-#include "diff/spill.h"
 #include "raft/read.h"
+#include "util/spill.h"
 
 enum diff_kind {
     DIFF_START,
@@ -61,6 +61,8 @@ struct diff_event {
     uint64_t trigger; /* the event of the message that the node received last; UINT64_MAX: none */
     uint64_t trigger_term;
     uint64_t order, step; /* of its fact, and of the first fact of its step; 0: it has no step */
+    uint32_t skipped;     /* as diff_run had it then */
+    uint32_t trigger_part;
     uint32_t process;
     uint32_t text;                     /* for diff_run_text; 0: "" */
     uint32_t time;                     /* in 0.1 ms since the run began */
@@ -109,13 +111,18 @@ struct diff_run {
     struct diff_event *event; /* in `all` */
     size_t events, text_size, blocks;
     struct spill all, texts, logs;
-    uint64_t facts, messages;
-    uint64_t probes;     /* a hash of the guessed or the user's probe file */
-    uint32_t kinds;      /* a bit for each kind of event that it has */
-    bool shows_logs;     /* by files, marks or probes */
-    bool has_contents;   /* of entries */
-    bool has_all_facts;  /* The caller sets this for twins that probes have read alike. */
-    bool has_long_names; /* The caller sets this for JSON. */
+    uint64_t facts, messages; /* A message counts at both of its ends. */
+    uint32_t skipped;         /* facts that are not compared, and so do not count in `facts` */
+    uint64_t probes;          /* a hash of the guessed or the user's probe file */
+    uint32_t kinds;           /* a bit for each kind of event that it has */
+    bool shows_logs;          /* by files, marks or probes */
+    bool has_contents;        /* of entries */
+    bool has_all_facts;       /* The caller sets this for twins that probes have read alike. */
+    bool has_long_names;      /* The caller sets this for JSON. */
+
+    /* The caller takes these from the run's conclusion. */
+    const struct step_index *step_index;
+    uint64_t raft_messages;
 
     struct steps *steps;
     struct store_process *by_end; /* shallow copies */
@@ -145,7 +152,9 @@ bool diff_node_is(const struct diff_node *n, const char *name);
 bool diff_run_has_raft(const struct diff_run *r);
 
 const char *diff_run_text(const struct diff_run *r, const struct diff_event *event);
-/* The name of an event in the process of `of`. */
+/* The name that `drd log` gives to the step of an event. False: it is in no step. */
+bool diff_run_step_name(const struct diff_run *r, const struct diff_event *event, char *out, size_t size);
+/* The name of an event in the process of `of`. Except in JSON, `of` itself and its trigger are named as steps. */
 void diff_run_event_name(const struct diff_run *r, const struct diff_event *of, uint64_t sequence, char *out,
                          size_t size);
 /* The event that appended what the node's log holds at an index. NULL: nothing, or it was not seen. */

@@ -80,25 +80,24 @@ static bool answer_find(struct first_answer *a, struct why *w, const struct conc
     return !e.exit_code && w->graphs;
 }
 
-/* A failed check and an exit have an answer if their process has followed code. */
-static void check_offer(struct conclusion *c, const struct conclusion_run *run)
+/* The process in which the answer about a failed check or an exit starts, or 0. */
+static uint32_t failed_process(const struct conclusion *c)
 {
-    struct verdict *v = &c->verdict;
     const struct failure_item *item = first_question_item(c);
-    const struct exit_groups *exits = v->account->exits;
-    if (!is_asked(v, OF_CHECK) || !c->failure.failed || (item && failure_is_go_timeout(item)))
-        return;
+    const struct exit_groups *exits = c->verdict.account->exits;
+    if (!c->failure.failed || (item && failure_is_go_timeout(item)))
+        return 0;
+    if (item && item->line)
+        return item->process;
+    return exits && exits->count ? exits->item[0].first->process->number : c->failure.crash.process;
+}
 
-    uint32_t process = exits && exits->count ? exits->item[0].first->process->number : c->failure.crash.process;
-    process = item && item->line ? item->process : process;
-    if (!process || !store_has(run->store, STORE_STREAMS))
-        return;
-
+/* drd why refuses a process whose code it cannot follow, such as a script. */
+static bool can_follow_failure(const struct conclusion *c, struct why *w)
+{
+    const uint32_t process = failed_process(c);
     struct drd_error ignored = {0};
-    struct code *code = code_open(run->store, run->process, run->processes, process, NULL, &ignored);
-    if (code)
-        v->first_answer = xmemdup(&(struct first_answer){.question = OF_CHECK}, sizeof *v->first_answer);
-    code_close(code);
+    return process && store_has(w->store, STORE_STREAMS) && why_code(w, process, &ignored);
 }
 
 void first_answer_conclude(struct conclusion *c, const struct conclusion_run *run, struct why *w)
@@ -116,12 +115,18 @@ void first_answer_conclude(struct conclusion *c, const struct conclusion_run *ru
     if (is_new && (w->graphs || a->answer.rows)) /* A note that needed no replay is no reason to change the run. */
         answer_store(a, run->store, key);
     free(key);
-    if (a->answer.rows || a->answer.notes) {
+    const bool has_answer = a->answer.rows || a->answer.notes;
+    const bool offers_check = !has_answer && is_asked(v, OF_CHECK);
+    const enum claim_kind cause = claims_cause_kind(&v->claims);
+    if (offers_check || cause == CLAIM_VIOLATION || cause == CLAIM_DIFFERENCE) /* No other screen asks. */
+        v->can_follow_failure = can_follow_failure(c, w);
+    if (has_answer) {
         v->first_answer = a;
         return;
     }
     first_answer_free(a);
-    check_offer(c, run);
+    if (offers_check && v->can_follow_failure)
+        v->first_answer = xmemdup(&(struct first_answer){.question = OF_CHECK}, sizeof *v->first_answer);
 }
 
 void first_answer_free(struct first_answer *a)

@@ -427,6 +427,7 @@ static void client_asked(struct blame *b, struct step *s, const struct raft_vari
         return;
     *r = (struct blame_request){.variant = v, .same = fits == 2, .is_call = !m->length};
     r->received = step_witness(s, RAFT_HOW_STATED, true);
+    r->received.order = b->order;
     r->time = s->fact->time;
     memcpy(r->id, m->client.request, sizeof r->id);
     memcpy(r->key, m->client.key, sizeof r->key);
@@ -444,6 +445,7 @@ static void client_answered(struct blame *b, struct step *s)
             continue;
         }
         r->answered = step_witness(s, RAFT_HOW_ANSWERED, true);
+        r->answered.order = b->order;
         r->answered_time = s->fact->time;
         r->confirmed = m->match == b->index;
     }
@@ -502,10 +504,10 @@ static void majorities_doubt(struct blame *b)
 }
 
 bool blame_run(struct blame *b, struct store *s, const struct store_process *process, size_t processes, uint64_t index,
-               struct drd_error *e)
+               struct raft_observer also, struct drd_error *e)
 {
-    const struct raft_observer observer = {b, blame_reset, blame_see};
-    const struct raft_reading reading = {s, process, processes, &observer, 1, .keep = {index, index}};
+    const struct raft_observer observer[] = {{b, blame_reset, blame_see}, also};
+    const struct raft_reading reading = {s, process, processes, observer, 2, .keep = {index, index}};
     blame_init(b, NULL, index);
     b->model = raft_read(&reading, e);
     b->order = 0;

@@ -6,6 +6,7 @@
 #define DRD_RAFT_BLAME_H
 
 #include "raft/read.h"
+#include "raft/read.h"
 
 enum blame_kind {
     BLAME_HELD,         /* the node's log holds the entry */
@@ -68,7 +69,7 @@ struct blame {
 
 /* False: damaged run. Where the index was never reached, there are no events. */
 bool blame_run(struct blame *b, struct store *s, const struct store_process *process, size_t processes, uint64_t index,
-               struct drd_error *e);
+               struct raft_observer also, struct drd_error *e);
 void blame_fini(struct blame *b);
 
 struct blame_origin blame_origin(const struct blame *b, const struct raft_variant *v, size_t cluster);

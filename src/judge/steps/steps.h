@@ -87,6 +87,9 @@ void steps_finish(struct steps *s); /* after the last fact */
  * hand has joined. That is NULL if the fact shows nothing new. */
 struct step_state steps_state(const struct steps *s, int node);
 const struct step_at *steps_owner(const struct steps *s);
+/* The same, but a fact that shows nothing new, such as a mark that repeats a write, is in the step that its node has
+ * just worked on. */
+const struct step_at *steps_around(const struct steps *s, const struct raft_observation *seen);
 
 /* Reads all steps in a pass of their own. False if the run is damaged. */
 bool steps_read(struct store *store, const struct raft_model *finished, step_fn fn, void *context, struct drd_error *e);

@@ -33,6 +33,7 @@ enum conclusion_part {
     CONCLUSION_OLD_OUTPUT = 1 << 13,       /* FAILURE_OLD_OUTPUT: likewise */
     CONCLUSION_APPLIES = 1 << 14,          /* a run that passed is probed for its applies, as one that failed is */
     CONCLUSION_OLD_APPLIES = 1 << 15,      /* the applies that probes saw are left out: for aliases */
+    CONCLUSION_STEPS = 1 << 16,            /* verdict.steps, even if nothing failed */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */

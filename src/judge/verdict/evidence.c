@@ -1,9 +1,11 @@
 #include "verdict/evidence.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "protocol/mark.h"
+#include "util/alloc.h"
 #include "util/text.h"
 
 void raft_seen_add(struct raft_seen *all, const struct raft_seen *more)
@@ -34,8 +36,23 @@ const char *raft_parts_words(unsigned parts, const char *last, char *out, size_t
 
 static void evidence_reset(void *context, struct raft_model *model)
 {
+    struct evidence_counter *counter = context;
     (void)model;
-    *(struct evidence *)context = (struct evidence){0};
+    evidence_finish(counter);
+    *counter = (struct evidence_counter){0};
+}
+
+/* A receipt counts only if the sending was not seen. */
+static void message_count(struct evidence_counter *counter, const struct raft_fact *fact)
+{
+    const struct raft_message *m = fact->message;
+    void *sending = NULL;
+    if (m->id && fact->kind == RAFT_FACT_SENT)
+        transit_put(&counter->flying, m->id, xmalloc(1));
+    else if (m->id)
+        sending = transit_take(&counter->flying, m->id);
+    counter->evidence.messages += !sending;
+    free(sending);
 }
 
 static void unchecked_see(struct evidence *evidence, const struct raft_fact *fact)
@@ -49,8 +66,11 @@ static void unchecked_see(struct evidence *evidence, const struct raft_fact *fac
 
 static void evidence_see(void *context, const struct raft_observation *seen)
 {
-    struct evidence *evidence = context;
+    struct evidence_counter *counter = context;
+    struct evidence *evidence = &counter->evidence;
     const struct raft_fact *fact = seen->fact;
+    if (fact->message && fact->message->type != RAFT_NONE && fact->message->type < RAFT_OTHER)
+        message_count(counter, fact);
     if (fact_is_unchecked(fact))
         unchecked_see(evidence, fact);
     if (seen->node < 0 || fact->again)
@@ -67,7 +87,12 @@ static void evidence_see(void *context, const struct raft_observation *seen)
     }
 }
 
-struct raft_observer evidence_observer(struct evidence *evidence)
+struct raft_observer evidence_observer(struct evidence_counter *counter)
 {
-    return (struct raft_observer){evidence, evidence_reset, evidence_see};
+    return (struct raft_observer){counter, evidence_reset, evidence_see};
+}
+
+void evidence_finish(struct evidence_counter *counter)
+{
+    transit_fini(&counter->flying);
 }

@@ -1,10 +1,12 @@
-/* Counts what a run shows beyond Raft messages. A verdict of "none" is only as good as this evidence. */
+/* Counts what a run shows of Raft. A verdict of "none" is only as good as this evidence. */
 #ifndef DRD_VERDICT_EVIDENCE_H
 #define DRD_VERDICT_EVIDENCE_H
 
+#include "protocol/transit.h"
 #include "raft/read.h"
 
 struct evidence {
+    uint64_t messages;  /* of the types in the Raft paper, each once. raft_model.messages counts both ends. */
     uint64_t entries;   /* times a node showed an entry of its log */
     uint64_t applies;   /* times a node showed that it applied an index */
     uint64_t states;    /* those with a digest of the state machine */
@@ -38,6 +40,13 @@ void raft_seen_add(struct raft_seen *all, const struct raft_seen *more);
 /* "leaders, votes and logs". `last` is the word before the last part. */
 const char *raft_parts_words(unsigned parts, const char *last, char *out, size_t size);
 
-struct raft_observer evidence_observer(struct evidence *evidence);
+/* It begins as {0}. */
+struct evidence_counter {
+    struct evidence evidence;
+    struct transit flying; /* the messages that were counted when they were sent */
+};
+
+struct raft_observer evidence_observer(struct evidence_counter *counter);
+void evidence_finish(struct evidence_counter *counter);
 
 #endif

@@ -15,21 +15,49 @@ const char *verdict_short_name(const struct verdict *v, const char *name)
 
 void verdict_steps_read(struct verdict *v, struct store *s)
 {
-    if (!v->steps && (v->finding || v->cause.rule_break))
+    if (!v->steps && (v->finding || v->model->breaks))
         v->steps = step_index_read(s, &(struct step_names){v->model, v->process, v->processes});
+    if (v->other_violation)
+        v->other_violation->steps = v->steps;
 }
 
-void verdict_short_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size)
+static void witness_name(const struct verdict *v, const struct raft_witness *w, bool as_step, char *out, size_t size)
 {
     char name[STEP_NAME_SIZE];
     struct step_at at = {w->process, .sequence = w->sequence};
-    step_index_find(v->steps, w, &at);
+    if (as_step)
+        step_index_find(v->steps, w, &at);
     if (store_process_find(v->process, v->processes, w->process))
         text_copy(step_name(&(struct step_names){v->model, v->process, v->processes}, w->node, &at, name), out, size);
     else
         snprintf(out, size, "%s@%llu",
                  w->node < v->model->nodes ? verdict_short_name(v, v->model->node[w->node].name) : "",
                  (unsigned long long)w->sequence);
+}
+
+void verdict_short_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size)
+{
+    witness_name(v, w, true, out, size);
+}
+
+/* A probed fact has no event of its own. The debugger finds the decision from the name of its step. */
+void verdict_stop_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size)
+{
+    witness_name(v, w, step_index_is_probed(v->steps, w), out, size);
+}
+
+static bool has_step(const struct verdict *v, const struct raft_witness *w)
+{
+    struct step_at step;
+    return step_index_find(v->steps, w, &step);
+}
+
+void verdict_step_json(const struct verdict *v, const struct raft_witness *w, const char *key, struct json_writer *j)
+{
+    char name[STEP_NAME_SIZE] = "";
+    if (has_step(v, w))
+        verdict_short_event(v, w, name, sizeof name);
+    jw_put_text(j, key, name);
 }
 
 static const char *part_rename(const void *verdict, enum sentence_kind kind, const char *words, char *out, size_t size)
@@ -65,6 +93,14 @@ static const char *list_rename(const struct verdict *v, const char *list, struct
     return renamed;
 }
 
+/* A reason can name only a whole event. */
+static void reason_move_to_step(const struct verdict *v, struct reason *r)
+{
+    struct step_at step;
+    if (step_index_find_event(v->steps, r->at.process, r->at.sequence, &step) && !step.part)
+        r->at.sequence = step.sequence;
+}
+
 void verdict_short_reasons(const struct verdict *v, const struct reasons *all, struct reasons *out)
 {
     reasons_init(out, all->process, all->processes, all->begin);
@@ -73,6 +109,8 @@ void verdict_short_reasons(const struct verdict *v, const struct reasons *all, s
         r.node = verdict_short_name(v, r.node);
         r.peer = verdict_short_name(v, r.peer);
         r.nodes = r.nodes ? list_rename(v, r.nodes, out) : NULL;
+        if (v->has_short_names && r.at.time)
+            reason_move_to_step(v, &r);
         reasons_add(out, r);
     }
 }
@@ -145,9 +183,10 @@ void verdict_step_name(const struct verdict *v, const struct raft_witness *w, ch
 {
     const struct raft_model *m = v->model;
     const char *protocol = w->part && w->node < m->nodes ? m->cluster[m->node[w->node].cluster].protocol : NULL;
-    if (!protocol || !text_is(protocol, PROBED_PROTOCOL))
-        return;
-    verdict_short_event(v, w, name, size);
-    if (!step_index_find(v->steps, w, &(struct step_at){0}))
+    if (has_step(v, w)) {
+        verdict_short_event(v, w, name, size);
+    } else if (protocol && text_is(protocol, PROBED_PROTOCOL)) {
+        verdict_short_event(v, w, name, size);
         snprintf(name + strlen(name), size - strlen(name), ".%u", (unsigned)w->part);
+    }
 }

@@ -8,15 +8,20 @@
 
 /* "n0" for "raft.test#1/0". Any other name is returned as it is. */
 const char *verdict_short_name(const struct verdict *v, const char *name);
+/* Makes `v->steps` for a violation or a broken rule, unless the conclusion has collected them. */
 void verdict_steps_read(struct verdict *v, struct store *s);
-/* "n0@4711": the event of a witness, under the name of its node. After verdict_steps_read, a probed fact has the name
- * of its step. */
+/* "n0@4711": the name that `drd log` gives to the step of a witness. Without a step, it is the name of the event. */
 void verdict_short_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size);
-/* If the witness is between two events, replaces the name of its event by its own: "n0@4711.12". */
+/* What `drd replay --until` needs to stop at the witness. A step may begin many events earlier. */
+void verdict_stop_event(const struct verdict *v, const struct raft_witness *w, char *out, size_t size);
+/* Writes the name of the witness's step under `key`, or null. */
+void verdict_step_json(const struct verdict *v, const struct raft_witness *w, const char *key, struct json_writer *j);
+/* Replaces the name of the witness's event by that of its step, or of its place between two events: "n0@4711.12". */
 void verdict_step_name(const struct verdict *v, const struct raft_witness *w, char *name, size_t size);
 /* Renames the nodes of a sentence. An event is renamed only if its process is a node. */
 struct sentence verdict_short_sentence(const struct verdict *v, const struct sentence *s);
-/* Makes a renamed copy, for reasons_next_line. The caller frees it with reasons_fini. */
+/* Makes a renamed copy, for reasons_next_line. The caller frees it with reasons_fini. With `has_short_names`, its
+ * events are those of their steps. */
 void verdict_short_reasons(const struct verdict *v, const struct reasons *all, struct reasons *out);
 /* As verdict_headline_text: to be freed. */
 char *verdict_short_headline(const struct verdict *v, const struct raft_finding *f);

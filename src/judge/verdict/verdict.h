@@ -104,6 +104,7 @@ struct verdict {
     enum decision_place place;                /* what that line has to do with the decision */
     struct decision_detail detail;
     struct first_answer *first_answer;        /* owned (conclusion_read); NULL: drd why has none, or was not asked */
+    bool can_follow_failure;                  /* drd why --failure has code to start from */
     struct checked *checked;                  /* owned (conclusion_read): a history that failed the test; may be NULL */
     struct excerpts excerpts;                 /* owned (conclusion_read): source lines and values of all places */
     uint64_t acting; /* the event whose stack it is: where the node acts on what it was told */
@@ -111,7 +112,7 @@ struct verdict {
     char frames_note[256];                    /* why there are none, or what would give their lines; "" */
     struct verdict_fingerprint fingerprint;   /* of the whole run (conclusion_read); algorithm 0: what broke in Raft is named */
     struct proof *proof;                      /* owned (verdict_proof); NULL: the run keeps none of this cause */
-    struct step_index *steps; /* owned; NULL until verdict_steps_read */
+    struct step_index *steps; /* owned, and lent to `other_violation`; may be NULL (verdict_steps_read) */
     bool has_short_names; /* for verdict_node and verdict_event; verdict/names.c sets it in a copy */
     struct verdict_gap gap[VERDICT_GAPS];
     size_t gaps;

@@ -9,6 +9,7 @@
 
 #include "doc/draw.h"
 #include "report/blame.h"
+#include "steps/step_index.h"
 #include "util/term.h"
 #include "views/run_view.h"
 
@@ -34,12 +35,12 @@ static void say(const struct cmd_context *c, const struct blame_report *report)
     blame_print(report, &style, stdout);
 }
 
-static bool report(struct cmd_context *c, const struct run_view *v, const struct blame *b)
+static bool report(struct cmd_context *c, const struct run_view *v, const struct blame *b, struct step_index *steps)
 {
     char id[REFS_ID + 1];
     struct blame_report r = {.blame = b, .begin = v->begin, .run = refs_name(v->path, id)};
     bool seen = false;
-    r.names = (struct verdict){.model = b->model, .process = v->process, .processes = v->count};
+    r.names = (struct verdict){.model = b->model, .process = v->process, .processes = v->count, .steps = steps};
     r.names.has_short_names = !c->json;
     for (size_t i = 0; i < b->model->clusters; i++)
         seen |= blame_has(&r, i);
@@ -61,11 +62,14 @@ static int run_blame(struct cmd_context *c)
     uint64_t index;
     if (!read_index(c->argv[c->argc - 1], &index, &c->error) || !run_view_open(&v, c->argc > 1 ? c->argv[0] : NULL, &c->error))
         return cmd_failed(c);
-    bool good = run_view_probe(&v, &c->error) && blame_run(&b, v.store, v.process, v.count, index, &c->error);
+    struct step_index *steps = step_index_create();
+    bool good = run_view_probe(&v, &c->error) &&
+                blame_run(&b, v.store, v.process, v.count, index, step_index_observer(steps), &c->error);
     if (good) {
-        good = report(c, &v, &b);
+        good = report(c, &v, &b, steps);
         blame_fini(&b);
     }
+    step_index_free(steps);
     run_view_close(&v);
     return good ? DRD_EXIT_OK : cmd_failed(c);
 }

@@ -102,8 +102,8 @@ static bool sides_read(struct side side[2], struct comparison *both, bool is_jso
     }
     comparison_begin(both);
     for (int i = 0; i < 2; i++) {
-        if (!conclusion_read(&side[i].conclusion, &both->side[i].run, both->setup.are_twins ? CONCLUSION_APPLIES : 0,
-                             e))
+        const unsigned wanted = CONCLUSION_STEPS | (both->setup.are_twins ? CONCLUSION_APPLIES : 0);
+        if (!conclusion_read(&side[i].conclusion, &both->side[i].run, wanted, e))
             return error_wrap(e, "%s", side[i].view.path);
     }
     const bool is_read = comparison_read(both, e);

@@ -105,7 +105,7 @@ void replay_decision_suggest(const struct conclusion_run *run, uint32_t process)
     if (!cause_read(&c, run, process))
         return;
     verdict_steps_read(&c.verdict, run->store);
-    verdict_short_event(&c.verdict, decision_witness(&c.verdict), event, sizeof event);
+    verdict_stop_event(&c.verdict, decision_witness(&c.verdict), event, sizeof event);
     cmd_warn("the debugger stops at the start; to stop where Raft goes wrong, add --until %s",
              text_shell_word(event, word, sizeof word));
     conclusion_fini(&c);

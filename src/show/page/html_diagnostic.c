@@ -4,6 +4,7 @@
 #include "doc/draw.h"
 #include "page/html.h"
 #include "screen/diagnostic.h"
+#include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -123,7 +124,7 @@ void report_evidence(const struct report *r, size_t run, FILE *out)
         for (size_t i = 0; i < d->commands; i++)
             put_command(d->command[i].label, d->command[i].text, out);
         put_facts(r, run, out);
-    } else if (!one->verdict->autopsy) {
+    } else if (!one->verdict->autopsy && !redact_is(one->scene.run->store)) {
         put_replay(one, out);
     }
     report_badges(r, run, out);

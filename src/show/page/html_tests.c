@@ -4,6 +4,7 @@
 #include "account/account.h"
 #include "conclude/failed_tests.h"
 #include "page/html.h"
+#include "store/redact.h"
 #include "util/text.h"
 
 static void put_test(const struct report_run *run, const struct failure_item *item, FILE *out)
@@ -29,7 +30,7 @@ static void put_test(const struct report_run *run, const struct failure_item *it
         fputs("</span>", out);
     }
 
-    if (item->process) {
+    if (item->process && !redact_is(run->scene.run->store)) {
         char name[PATH_MAX], stop[4 * sizeof event];
         fputs("<br><code>", out);
         html_printf(out, "drd replay %s --until %s --gdb", text_shell_word(run->name, name, sizeof name),

@@ -10,6 +10,7 @@
 #include "history/operation_words.h"
 #include "promise/promise.h"
 #include "promise/requests.h"
+#include "steps/step_index.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "verdict/names.h"
@@ -54,8 +55,17 @@ static void witness_pin(struct pins *all, enum pin_role role, const struct raft_
     struct pin *pin = pins_add(all, role, &at, text);
     if (!pin)
         return;
+    struct pin alias = *pin;
     verdict_step_name(all->verdict, w, pin->name, sizeof pin->name);
     pin->number = number;
+    if (!step_index_find(all->verdict->steps, w, &pin->at) || w->part || text_is(alias.name, pin->name))
+        return;
+
+    /* JSON and replays have the name of the event. A link with that name leads to the same row. */
+    alias.role = PIN_NAMED;
+    alias.at = pin->at;
+    alias.text = xstrdup(text);
+    *ARRAY_ADD(all->item, all->count) = alias;
 }
 
 const struct verdict *pins_violation(const struct verdict *v)

@@ -2,6 +2,8 @@
 
 #include <string.h>
 
+#include "verdict/names.h"
+
 static uint64_t since(const struct blame_report *r, uint64_t time)
 {
     return time > r->begin ? time - r->begin : 0;
@@ -14,6 +16,7 @@ static void put_event(const struct blame_report *r, struct json_writer *j, const
     verdict_event(&r->names, w, name, sizeof name);
     jw_put_object(j, key);
     jw_put_string(j, "event", name);
+    verdict_step_json(&r->names, w, "step", j);
     jw_put_string(j, "node", r->blame->model->node[w->node].name);
     jw_put_uint(j, "time_ns", since(r, time));
     jw_end(j);
@@ -48,6 +51,8 @@ static void put_life(const struct blame_report *r, struct json_writer *j, size_t
     jw_object(j);
     jw_put_string(j, "node", line.node);
     jw_put_text(j, "event", line.name);
+    if (*line.name)
+        verdict_step_json(&r->names, &e->at, "step", j);
     jw_key(j, "time_ns");
     if (*line.name)
         jw_uint(j, since(r, e->time));

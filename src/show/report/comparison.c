@@ -41,6 +41,8 @@ bool comparison_read(struct comparison *c, struct drd_error *e)
         run_end_read(&r->end, r->conclusion, &r->run);
         r->names = (struct step_names){r->conclusion->model, r->run.process, r->run.processes};
         diff_run_init(&r->events, r->run.process, r->run.processes, r->conclusion->model);
+        r->events.step_index = r->conclusion->verdict.steps;
+        r->events.raft_messages = r->conclusion->verdict.evidence.messages;
         r->events.has_all_facts = c->setup.are_twins && is_probed(&c->side[0]) == is_probed(&c->side[1]);
     }
     c->ends_differ = run_ends_differ(&c->side[0].end, &c->side[1].end, c->setup.builds == DIFF_BUILDS_SAME);

@@ -13,6 +13,7 @@ static void run_json(const struct diff_screen *s, int side, struct json_writer *
     jw_put_string(j, "drd_version", n->version);
     jw_put_string(j, "state", n->state);
     jw_put_uint(j, "messages", c->side[side].events.messages);
+    jw_put_uint(j, "raft_messages", c->side[side].events.raft_messages);
     jw_put_string(j, "outcome", run_end_kind_names[end->kind]);
     jw_put_text(j, "message", end->message);
     jw_put_text(j, "place", end->place);

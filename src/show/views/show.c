@@ -7,10 +7,12 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
+#include "protocol/protocol.h"
 #include "trace/preemption.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "views/sql_steps.h"
 
 static void count_interruption(const struct trace_event *e, struct census *out)
 {
@@ -112,11 +114,35 @@ static void type_add(struct tally *type, size_t *types, const char *name, uint64
     type[i].count += count;
 }
 
+static bool is_raft_type(const unsigned char *name)
+{
+    for (int type = RAFT_NONE + 1; name && type < RAFT_OTHER; type++) {
+        if (text_is((const char *)name, raft_type_name(type)))
+            return true;
+    }
+    return false;
+}
+
+/* The messages that only probes or marks show. A run whose probes fail is still summarized. */
+static void probed_types_add(struct run_view *v, struct tally *type, size_t *types, uint64_t *raft)
+{
+    static const char query[] = "SELECT ifnull(name, type), type FROM probed_message";
+    struct drd_error ignored = {0};
+    sqlite3_stmt *statement;
+    if (!sql_steps_add(v, query, &ignored) || sqlite3_prepare_v2(store_database(v->store), query, -1, &statement, NULL))
+        return;
+    while (sqlite3_step(statement) == SQLITE_ROW && *types < TYPES_MAX) {
+        type_add(type, types, (const char *)sqlite3_column_text(statement, 0) ?: "not recognized", 1);
+        *raft += is_raft_type(sqlite3_column_text(statement, 1));
+    }
+    sqlite3_finalize(statement);
+}
+
 /* The words that were counted, with their counts; to free with their names. False: an error of SQLite. */
-static bool name_types(sqlite3 *db, const uint64_t count[TYPES_MAX], struct tally *type, size_t *types)
+static bool name_types(sqlite3 *db, const uint64_t count[TYPES_MAX], struct tally *type, size_t *types, uint64_t *raft)
 {
     sqlite3_stmt *statement;
-    if (sqlite3_prepare_v2(db, "SELECT id, text FROM name ORDER BY id", -1, &statement, NULL))
+    if (sqlite3_prepare_v2(db, "SELECT id, text, ifnull(type, text) FROM name ORDER BY id", -1, &statement, NULL))
         return true;
     int step;
     while ((step = sqlite3_step(statement)) == SQLITE_ROW && *types < TYPES_MAX) {
@@ -125,19 +151,24 @@ static bool name_types(sqlite3 *db, const uint64_t count[TYPES_MAX], struct tall
         if (id < 0 || id >= TYPES_MAX || !count[id])
             continue;
         type_add(type, types, text && *text ? text : "not recognized", count[id]);
+        *raft += is_raft_type(sqlite3_column_text(statement, 2)) ? count[id] : 0;
     }
     sqlite3_finalize(statement);
     return step == SQLITE_DONE;
 }
 
-bool show_message_types(struct run_view *v, void (*each)(void *, const char *, uint64_t), void *context, struct drd_error *e)
+bool show_message_types(struct run_view *v, void (*each)(void *, const char *, uint64_t), void *context, uint64_t *raft,
+                        struct drd_error *e)
 {
     sqlite3 *db = store_database(v->store);
     uint64_t *count = xcalloc(TYPES_MAX, sizeof *count);
     struct tally *type = xcalloc(TYPES_MAX, sizeof *type);
     size_t types = 0;
-    bool ok = count_types(db, count) && name_types(db, count, type, &types);
-    if (!ok)
+    *raft = 0;
+    bool ok = count_types(db, count) && name_types(db, count, type, &types, raft);
+    if (ok)
+        probed_types_add(v, type, &types, raft);
+    else
         error_set(e, DRD_EXIT_FATAL, "cannot read the messages of %s: %s", v->path, sqlite3_errmsg(db));
     if (types)
         qsort(type, types, sizeof *type, larger_first);

@@ -28,9 +28,11 @@ struct census {
 };
 bool census_take(struct run_view *v, struct census *out, struct drd_error *e);
 
-/* Call `each` for the messages of the run by type, as the indexing pass found them, most frequent first. */
 void show_understood(struct run_view *v, uint64_t *read, uint64_t *all); /* bytes of known protocols */
-bool show_message_types(struct run_view *v, void (*each)(void *, const char *, uint64_t), void *context, struct drd_error *e);
+/* Calls `each` for the rows of the SQL table `message` by name, most frequent first. `raft` gets the number of those
+ * whose type is in the Raft paper. */
+bool show_message_types(struct run_view *v, void (*each)(void *, const char *, uint64_t), void *context, uint64_t *raft,
+                        struct drd_error *e);
 
 /* "exit 0", "killed by SIGKILL", "became ls", "unknown" */
 const char *show_status(const struct run_view *v, const struct store_process *p, char out[SHOW_STATUS]);

@@ -69,8 +69,10 @@ bool show_json(struct cmd_context *c, struct run_view *v, const struct census *c
     jw_end(&j);
     json_tallies(&j, "kinds", census->kind, census->kinds);
     jw_put_object(&j, "messages");
-    bool ok = show_message_types(v, json_message_type, &j, &c->error);
+    uint64_t raft;
+    bool ok = show_message_types(v, json_message_type, &j, &raft, &c->error);
     jw_end(&j);
+    jw_put_uint(&j, "raft_messages", raft);
     json_tallies(&j, "unhandled", census->unhandled, census->unhandleds);
     const struct tally inexact[] = { { "unverified", census->unverified }, { "timed", census->timed } };
     json_tallies(&j, "inexact_preemptions", inexact, sizeof inexact / sizeof *inexact);

@@ -193,6 +193,8 @@ static void print_understood(struct run_view *v)
 bool show_text(struct cmd_context *c, struct run_view *v, const struct census *census, bool helpers)
 {
     bool any = false;
+    uint64_t raft;
+    char count[TEXT_MAX];
     struct missing_list missing;
     if (!missing_read(v->store, &missing, &c->error))
         return false;
@@ -205,10 +207,12 @@ bool show_text(struct cmd_context *c, struct run_view *v, const struct census *c
     missing_fini(&missing);
     print_tallies("EVENTS BY KIND", census->kind, census->kinds, c->color);
     printf("\n%sMESSAGES BY TYPE%s\n", term_code(c->color, TERM_STRONG), term_code(c->color, TERM_PLAIN));
-    if (!show_message_types(v, print_message_type, &any, &c->error))
+    if (!show_message_types(v, print_message_type, &any, &raft, &c->error))
         return false;
     if (!any)
         puts("      none");
+    if (raft)
+        printf("      in all, %s Raft message%s\n", text_count(raft, count, sizeof count), raft == 1 ? "" : "s");
     print_understood(v);
     print_tallies("UNHANDLED CALLS", census->unhandled, census->unhandleds, c->color);
     print_preemptions(census, c->color);

@@ -1,7 +1,7 @@
 /* An array that may become longer than memory should: small ones are memory, longer ones lie in a file without a name, of
  * which only those pages are resident that were looked at since the last spill_drop; the end that grows is memory. It never moves. */
-#ifndef DRD_DIFF_SPILL_H
-#define DRD_DIFF_SPILL_H
+#ifndef DRD_UTIL_SPILL_H
+#define DRD_UTIL_SPILL_H
 
 #include <stdbool.h>
 #include <stddef.h>

@@ -1,4 +1,4 @@
-#include "diff/spill.h"
+#include "util/spill.h"
 
 #include <fcntl.h>
 #include <limits.h>

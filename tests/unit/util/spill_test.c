@@ -1,8 +1,8 @@
-/* An array that is first memory and then a file (src/judge/diff/spill.h): it stays where it is, and nothing of it is lost by a drop. */
+/* An array that is first memory and then a file (src/judge/util/spill.h): it stays where it is, and nothing of it is lost by a drop. */
 #include <stdlib.h>
 #include <string.h>
 
-#include "diff/spill.h"
+#include "util/spill.h"
 #include "lib/check.h"
 
 #define COUNT (6ul << 20) /* of 8 bytes: beyond what is memory */
