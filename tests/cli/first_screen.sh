@@ -134,7 +134,7 @@ cc -I"$root/include" -o pair pair.c
 simulate pair ./pair 'FAIL: 2 is not 3'
 shows '^  n1@.* leads term 1$' '^  n2  *follower  *1  *n1 ' '^see the step: *drd show'
 simulate apart sh -c './pair; sleep 1; echo "FAIL: 2 is not 3"; exit 1'
-shows '^  n1  *leader (down) '
+shows '^  n1  *stopped '
 ! grep -q '^  n[12]@' screen || wrong "steps of a healthy cluster"
 
 # ---- the line of the test, far below the failure ----

@@ -13,6 +13,10 @@ cat out
 grep -q "^with every node's state: [1-9]" out || wrong "no logs diverged"
 grep -q '^[1-9][0-9]* seen entries' out || wrong "no entry was compared"
 
+# In seed 6, nodes overwrite a committed entry, and mark no new commit index.
+expect 0 python3 -B "$here/own_raft/pairs.py" "$1" 3 6
+grep -q '^[1-9] pairs are twins whose logs part' out || wrong "no twins were compared"
+
 # DRD guesses the state of these shapes.
 if [ "$(uname -m)" = x86_64 ]; then
     expect 0 python3 -B "$here/own_raft/check.py" "$1" 8 16 20 44 38289 38405 167618 167631 --shapes --keep shaped

@@ -94,7 +94,7 @@ static const struct arrow {
      "source guess probe waits incident failure protocol simulate replay program store trace"},
     {"diff", "steps simulate replay raft protocol flow store trace"},
     {"doc", "source"},
-    {"sections", "doc proof clues account hang cause verdict log program"},
+    {"sections", "raft steps doc proof clues account hang cause verdict log program"},
     {"screen",
      "incident steps sections doc conclude proof question clues account hang stall cause verdict raft source log"},
     {"describe", "question clients history screen sections conclude clues promise account hang stall cause verdict "
@@ -104,7 +104,7 @@ static const struct arrow {
     {"triage",
      "answer describe screen sections doc conclude proof promise account hang fingerprint cause verdict "
      "simulate source guess waits autopsy incident failure diff history raft protocol flow runner store trace"},
-    {"report", "answer doc verdict diff raft protocol store"},
+    {"report", "steps answer doc verdict diff raft protocol store"},
     {"explore", "doc promise account fingerprint cause verdict waits guess probe diff triage simulate tracer replay "
                 "program incident failure history raft protocol flow runner store trace"},
     {"prove",

@@ -15,61 +15,14 @@
 #include "verdict/data_words.h"
 #include "verdict/names.h"
 
-#define LOG_NAME_LONGEST 16 /* A longer name leaves no room for the terms. */
-
 /* ---- the first screen ---- */
 
-static const struct raft_cell *cell_at(const struct raft_finding *f, size_t node, size_t row)
-{
-    return &f->grid[node * RAFT_GRID_ROWS + row];
-}
-
-static void log_add(struct diagnostic_logs *logs, const struct verdict *v, size_t node)
-{
-    const char *name = verdict_short_name(v, v->model->node[node].name);
-    struct diagnostic_log *log = &logs->log[logs->nodes++];
-    for (; log > logs->log && strcmp(log[-1].node, name) > 0; log--)
-        log[0] = log[-1];
-    *log = (struct diagnostic_log){0};
-    text_copy(name, log->node, sizeof log->node);
-    for (size_t row = 0; row < RAFT_GRID_ROWS; row++) {
-        const struct raft_cell *cell = cell_at(v->finding, node, row);
-        log->term[row] = cell->variant ? cell->variant->term : 0;
-        log->is_inferred[row] = cell->is_inferred;
-        logs->has_inferred |= cell->is_inferred;
-        if (cell->variant && (cell->committed || cell->applied))
-            log->committed = logs->first + row;
-        if (cell->variant && row >= logs->indexes)
-            logs->indexes = row + 1;
-    }
-}
-
-static bool terms_differ(const struct diagnostic_logs *logs)
-{
-    const uint64_t row = logs->marked - logs->first;
-    uint64_t term = 0;
-    for (size_t i = 0; row < logs->indexes && i < logs->nodes; i++) {
-        if (term && logs->log[i].term[row] && logs->log[i].term[row] != term)
-            return true;
-        term = term ? term : logs->log[i].term[row];
-    }
-    return false;
-}
-
-/* The table is left out unless its terms show the conflict. */
+/* The table is left out unless it shows the conflict. */
 static void logs_describe(struct diagnostic *d, const struct verdict *v)
 {
-    const struct raft_finding *f = v->finding;
-    struct diagnostic_logs logs = {.first = f->grid_first, .marked = f->index};
-    for (size_t i = 0; f->grid && i < f->grid_columns; i++) {
-        if (v->model->node[i].cluster != f->cluster || !verdict_member(v, i))
-            continue;
-        if (logs.nodes == DIAGNOSTIC_LOGS || strlen(verdict_short_name(v, v->model->node[i].name)) > LOG_NAME_LONGEST)
-            return;
-        log_add(&logs, v, i);
-    }
-    if (terms_differ(&logs))
-        d->logs = logs;
+    finding_logs(&d->logs, v, 1, 0);
+    if (!logs_table_has_conflict(&d->logs))
+        d->logs.columns = 0;
 }
 
 static void recovery_describe(struct diagnostic *d, const struct verdict *v)

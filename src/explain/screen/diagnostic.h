@@ -22,6 +22,7 @@
 #include "raft/properties.h"
 #include "raft/rule.h"
 #include "source/excerpt.h"
+#include "steps/logs_table.h"
 #include "verdict/claim.h"
 
 #define DIAGNOSTIC_PLACES 4
@@ -32,7 +33,6 @@
 #define DIAGNOSTIC_FACTS (DIAGNOSTIC_NODES + DIAGNOSTIC_PAIRS + 12) /* The rest are steps, lines and a wait. */
 #define DIAGNOSTIC_CELL 96
 #define DIAGNOSTIC_MARK 32
-#define DIAGNOSTIC_LOGS 5
 #define DIAGNOSTIC_TEXT 600
 #define DIAGNOSTIC_COLUMNS 80
 #define DIAGNOSTIC_ROWS 22 /* A screen of 24 also holds the line above it, and the prompt. */
@@ -70,19 +70,6 @@ enum diagnostic_note_kind {
 struct diagnostic_note {
     enum diagnostic_note_kind kind;
     char text[DIAGNOSTIC_TEXT]; /* begins in lower case if it has a prefix */
-};
-
-/* The terms of the nodes' entries around a violation. */
-struct diagnostic_logs {
-    uint64_t first, marked; /* indexes */
-    size_t indexes, nodes;
-    bool has_inferred;
-    struct diagnostic_log {
-        char node[RAFT_NODE_NAME];
-        uint64_t term[RAFT_GRID_ROWS]; /* 0: no entry is known */
-        bool is_inferred[RAFT_GRID_ROWS];
-        uint64_t committed; /* the last of these indexes that it had committed; 0: none */
-    } log[DIAGNOSTIC_LOGS];
 };
 
 enum diagnostic_fact_kind {
@@ -141,9 +128,9 @@ struct diagnostic {
     size_t facts;
     size_t left_out[FACT_KINDS]; /* facts that had no room */
     char group[RAFT_NODE_NAME];  /* of the table, if the servers have several Raft groups */
-    struct diagnostic_logs logs;
-    const char *stop_label; /* a constant: "stop at the pause"; NULL: the replay stops at the failure */
-    char stop_event[96];    /* where that replay stops */
+    struct logs_table logs;      /* at a violation */
+    const char *stop_label;      /* a constant: "stop at the pause"; NULL: the replay stops at the failure */
+    char stop_event[96];         /* where that replay stops */
     struct diagnostic_command command[DIAGNOSTIC_COMMANDS];
     size_t commands;
     bool offers_step;      /* The last command shows one of the steps. */

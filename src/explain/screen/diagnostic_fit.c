@@ -74,7 +74,7 @@ static bool starts_before_condition(const struct diagnostic_place *p)
 /* The callers of the first place, and then the line before its condition, give way to the logs if those then fit. */
 static bool logs_make_room(struct diagnostic *d)
 {
-    if (!d->logs.nodes || !d->places)
+    if (!d->logs.columns || !d->places)
         return false;
     struct diagnostic_place *p = d->place;
     const struct diagnostic_place whole = *p;
@@ -90,8 +90,8 @@ static bool logs_make_room(struct diagnostic *d)
 
 static bool logs_drop(struct diagnostic *d)
 {
-    const bool had_logs = d->logs.nodes > 0;
-    d->logs.nodes = 0;
+    const bool had_logs = d->logs.columns > 0;
+    d->logs.columns = 0;
     return had_logs;
 }
 

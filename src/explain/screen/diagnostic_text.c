@@ -131,35 +131,9 @@ static int number_width(uint64_t number)
 
 static void logs_print(const struct canvas *c)
 {
-    const struct diagnostic_logs *logs = &c->d->logs;
-    int name_width = (int)strlen("index");
-    int cell = number_width(logs->first + logs->indexes - 1);
-    for (const struct diagnostic_log *log = logs->log; log < logs->log + logs->nodes; log++) {
-        name_width = (int)strlen(log->node) > name_width ? (int)strlen(log->node) : name_width;
-        for (size_t i = 0; i < logs->indexes; i++)
-            cell = number_width(log->term[i]) > cell ? number_width(log->term[i]) : cell;
-    }
-
-    fprintf(c->out, "    %-*s", name_width, "index");
-    for (size_t i = 0; i < logs->indexes; i++)
-        fprintf(c->out, "  %*" PRIu64, cell, logs->first + i);
-    fprintf(c->out, "   %s(terms of the entries%s)%s\n", c->style.faint, logs->has_inferred ? "; ~ inferred" : "",
-            c->style.plain);
-    for (const struct diagnostic_log *log = logs->log; log < logs->log + logs->nodes; log++) {
-        fputs("    ", c->out);
-        text_plain(log->node, c->out);
-        fprintf(c->out, "%*s", name_width - (int)strlen(log->node), "");
-        for (size_t i = 0; i < logs->indexes; i++) {
-            char term[TEXT_MAX] = ".";
-            const bool is_marked = logs->first + i == logs->marked;
-            if (log->term[i])
-                snprintf(term, sizeof term, "%s%" PRIu64, log->is_inferred[i] ? "~" : "", log->term[i]);
-            fprintf(c->out, " %s%*s%s", is_marked ? c->style.bad : "", cell + 1, term, is_marked ? c->style.plain : "");
-        }
-        if (log->committed)
-            fprintf(c->out, "   committed up to %" PRIu64, log->committed);
-        fputc('\n', c->out);
-    }
+    struct logs_pen pen = {c->style.width, c->out, c->style.bad, .plain = c->style.plain};
+    logs_table_draw(&pen, &c->d->logs);
+    logs_legend_draw(&pen);
 }
 
 char *diagnostic_facts_heading(const struct diagnostic *d)
@@ -319,7 +293,7 @@ void diagnostic_print(const struct diagnostic *d, const struct verdict_style *st
         const enum diagnostic_note_kind kind = d->note[i].kind;
         note_print(&c, &d->note[i], (kind == NOTE_EVIDENCE || kind == NOTE_PROOF) && i && d->note[i - 1].kind == kind);
         const bool is_last_harm = kind == NOTE_HARM && (i + 1 == d->notes || d->note[i + 1].kind != kind);
-        if (is_last_harm && d->logs.nodes)
+        if (is_last_harm && d->logs.columns)
             logs_print(&c);
     }
     if (d->facts)

@@ -88,8 +88,8 @@ static void cells_fill(const struct table *t, const struct member *m, char cell[
         text_copy(UNSEEN, cell[i], DIAGNOSTIC_CELL);
 
     text_copy(m->name, cell[COLUMN_NODE], DIAGNOSTIC_CELL);
-    snprintf(cell[COLUMN_ROLE], DIAGNOSTIC_CELL, "%s%s", s->term ? step_role_text(s) : UNSEEN,
-             m->is_down ? " (down)" : "");
+    if (m->is_down || s->term)
+        text_copy(m->is_down ? "stopped" : step_role_text(s), cell[COLUMN_ROLE], DIAGNOSTIC_CELL);
     if (s->term)
         text_number(s->term, cell[COLUMN_TERM], DIAGNOSTIC_CELL);
     if (*s->vote)
@@ -127,8 +127,10 @@ static void row_describe(const struct table *t, const struct member *m)
     }
 
     char text[STEP_TEXT_SIZE];
+    struct step_state state = m->steps->state;
+    state.is_stopped = m->is_down;
     struct diagnostic_fact *f =
-        diagnostic_fact(d, FACT_STATE, row_need(t, m), m->name, "%s", step_state_text(&m->steps->state, text));
+        diagnostic_fact(d, FACT_STATE, row_need(t, m), m->name, "%s", step_state_text(&state, text));
     cells_fill(t, m, f->cell);
 }
 
@@ -231,6 +233,6 @@ void nodes_describe(struct diagnostic *d, const struct verdict *v, size_t cluste
 void diagnostic_add_cluster(struct diagnostic *d, const struct verdict *v)
 {
     const bool has_cluster = v->failed_cluster && v->last_steps;
-    if (has_cluster && d->evidence == CLAIM_POSSIBLE && !d->logs.nodes)
+    if (has_cluster && d->evidence == CLAIM_POSSIBLE && !d->logs.columns)
         nodes_describe(d, v, (size_t)(v->failed_cluster - v->model->cluster), -1);
 }

@@ -3,7 +3,9 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 
+#include "raft/stall.h"
 #include "sections/raft.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -11,8 +13,6 @@
 
 #define TERMS_SHOWN 8
 #define ALSO_SHOWN 6
-#define GRID_NODES 8
-#define CELL 20
 
 static void events_section(struct doc *d, const struct verdict *v)
 {
@@ -79,92 +79,64 @@ static void leaders_section(struct doc *d, const struct verdict *v)
 
 /* ---- the logs side by side ---- */
 
-static void cell_text(const struct raft_cell *cell, char *out, size_t size)
+/* A node that commits one of the entries after the violation has its log of that later time in the grid. */
+static bool is_later_witness(const struct raft_finding *f, size_t node)
 {
-    char text[64];
-    if (!cell->variant) {
-        snprintf(out, size, "%s", cell->compacted ? "(snapshot)" : ".");
-        return;
-    }
-    const struct raft_variant *e = cell->variant;
-    if (e->text[0] && e->type != 'm')
-        text_quote(e->text, strnlen(e->text, 9), text, sizeof text);
-    else
-        snprintf(text, sizeof text, "%s", e->type == 'n' ? "no-op" : e->type == 'm' ? "members" : "");
-    snprintf(out, size, "%s%" PRIu64 " %.11s%s", cell->is_inferred ? "~" : "", e->term, text,
-             cell->applied     ? " a"
-             : cell->committed ? " c"
-                               : "");
-}
-
-static bool grid_has_row(const struct raft_finding *f, size_t row)
-{
-    for (size_t i = 0; i < f->grid_columns; i++) {
-        const struct raft_cell *cell = &f->grid[i * RAFT_GRID_ROWS + row];
-        if (cell->variant || cell->compacted)
-            return true;
+    for (const struct raft_side *side = f->side; side < f->side + f->sides; side++) {
+        for (const struct raft_witness *w = side->witness; w < side->witness + side->witnesses; w++) {
+            if (w->node == node && w->order >= f->order)
+                return true;
+        }
     }
     return false;
 }
 
-/* The nodes of the grid, by name. */
-static size_t grid_order(const struct verdict *v, size_t order[GRID_NODES])
+static bool was_stopped(const struct verdict *v, size_t node)
 {
-    const struct raft_node *node = v->model->node;
-    size_t count = 0;
-    for (size_t i = 0; i < v->finding->grid_columns && count < GRID_NODES; i++) {
-        if (node[i].cluster != v->finding->cluster || !verdict_member(v, i))
-            continue;
-        size_t place = count++;
-        const char *name = verdict_short_name(v, node[i].name);
-        for (; place && strcmp(verdict_short_name(v, node[order[place - 1]].name), name) > 0; place--)
-            order[place] = order[place - 1];
-        order[place] = i;
-    }
-    return count;
+    if (!v->violated || v->autopsy || is_later_witness(v->finding, node))
+        return false;
+    return !stall_node_process(v->model, (int)node, store_processes_begin(v->process, v->processes) + v->violated);
 }
 
-/* Long names differ at their ends, as addresses do. */
-static void name_text(const char *name, char out[CELL])
+void finding_logs(struct logs_table *t, const struct verdict *v, size_t before, size_t after)
 {
-    const size_t length = strlen(name);
-    if (length < CELL)
-        text_copy(name, out, CELL);
-    else
-        snprintf(out, CELL, "...%s", name + length - (CELL - sizeof "..."));
+    const struct raft_finding *f = v->finding;
+    *t = (struct logs_table){.marked = f->index};
+    if (!f->grid)
+        return;
+
+    const size_t marked = f->index - f->grid_first, skipped = marked - MIN(marked, before);
+    t->first = f->grid_first + skipped;
+    t->rows = MIN(marked + 1 + after, RAFT_GRID_ROWS) - skipped;
+    size_t *order = logs_node_order(v->model);
+    for (const size_t *node = order; node < order + v->model->nodes; node++) {
+        const bool is_member = v->model->node[*node].cluster == f->cluster && verdict_member(v, *node);
+        if (!is_member || *node >= f->grid_columns)
+            continue;
+        struct logs_column log = {.is_stopped = was_stopped(v, *node)};
+        for (size_t row = 0; row < t->rows; row++)
+            log.cell[row] = logs_cell_of(&f->grid[*node * RAFT_GRID_ROWS + skipped + row]);
+        logs_table_add(t, verdict_short_name(v, v->model->node[*node].name), &log);
+    }
+    free(order);
+}
+
+static void logs_line_put(void *doc, enum logs_line kind, const char *line)
+{
+    doc_say(doc, kind == LOGS_MARKED_ROW ? DOC_GRID_MARKED : DOC_GRID, NULL, "%s", line);
 }
 
 static void logs_section(struct doc *d, const struct verdict *v)
 {
-    const struct raft_finding *f = v->finding;
-    size_t order[GRID_NODES];
-    const size_t columns = f->grid ? grid_order(v, order) : 0;
-    if (!columns)
+    struct logs_table t;
+    finding_logs(&t, v, LOGS_ROWS, LOGS_ROWS);
+    if (!t.columns)
         return;
 
-    char text[64];
-    bool has_inferred = false;
+    struct logs_pen pen = {DOC_ROW, .put = logs_line_put, .context = d};
     doc_section(d, SECTION_LOGS);
-    doc_say(d, DOC_GRID, NULL, "   index  ");
-    for (size_t i = 0; i < columns; i++) {
-        name_text(verdict_short_name(v, v->model->node[order[i]].name), text);
-        doc_append(d, "%-*s", i + 1 < columns ? CELL : 0, text);
-    }
-    for (size_t row = 0; row < RAFT_GRID_ROWS; row++) {
-        const uint64_t index = f->grid_first + row;
-        const bool is_marked = index == f->index;
-        if (!grid_has_row(f, row))
-            continue;
-        doc_say(d, is_marked ? DOC_GRID_MARKED : DOC_GRID, NULL, "%c %6" PRIu64 "  ", is_marked ? '>' : ' ', index);
-        for (size_t i = 0; i < columns; i++) {
-            const struct raft_cell *cell = &f->grid[order[i] * RAFT_GRID_ROWS + row];
-            has_inferred |= cell->is_inferred;
-            cell_text(cell, text, sizeof text);
-            doc_append(d, "%-*s", i + 1 < columns ? CELL : 0, text);
-        }
-    }
-    doc_say(d, DOC_FAINT, NULL, "term and entry; c committed, a applied, . absent or unknown%s",
-            has_inferred ? ", ~ inferred" : "");
+    logs_table_draw(&pen, &t);
+    logs_legend_draw(&pen);
 }
 
 /* ---- all ---- */

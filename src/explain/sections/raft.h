@@ -3,6 +3,7 @@
 #define DRD_SECTIONS_RAFT_H
 
 #include "sections/explanation.h"
+#include "steps/logs_table.h"
 
 /* cause.c */
 void cause_section(struct doc *d, const struct explanation *x); /* CAUSE or RULE; needs a finding or a broken rule */
@@ -16,6 +17,8 @@ void broken_rule_sections(struct doc *d, const struct explanation *x);
 
 /* finding.c: EVENTS, LOGS and ALSO. The verdict must have a finding. */
 void finding_sections(struct doc *d, const struct verdict *v);
+/* The logs at the finding, with at most this many indexes before and after its own. The table may have no columns. */
+void finding_logs(struct logs_table *t, const struct verdict *v, size_t before, size_t after);
 
 /* proof.c: the proof, and when the failure was decided. */
 void proof_sections(struct doc *d, const struct explanation *x);

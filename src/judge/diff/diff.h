@@ -162,13 +162,15 @@ void diff_json(const struct diff *d, struct json_writer *j); /* members of an op
 struct diff_column {
     struct diff_run *run;
     size_t node;
-    char title[RAFT_NODE_NAME + 16]; /* "A n1" */
+    int side;
 };
-uint64_t diff_logs(const struct diff_column *column, size_t columns, size_t rows, size_t context,
-                   const struct diff_style *style, FILE *out);
+uint64_t diff_logs(const struct diff_column pair[2], size_t rows, size_t context, const struct diff_style *style, FILE *out);
 /* The same for all nodes of both runs. Nodes of a run share a column if their logs are equal. */
 void diff_all_logs(const struct diff *d, size_t rows, const struct diff_style *style, FILE *out);
 uint64_t diff_logs_unseen(const struct diff_column pair[2]); /* counts the indexes that neither log showed */
+/* Compares two appends of one index. Accepts NULL for either. */
+bool diff_entries_are_equal(const struct diff_run *a_run, const struct diff_event *a, const struct diff_run *b_run,
+                            const struct diff_event *b);
 bool diff_has_unseen_log(const struct diff *d); /* of a node that has entries */
 
 #endif

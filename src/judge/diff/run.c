@@ -402,6 +402,8 @@ void diff_run_see(void *run, const struct raft_observation *seen)
         at.member = &seen->model->node[seen->node];
         at.after = steps_state(r->steps, seen->node);
         gather_fact(&at);
+        for (int i = 0; i < 2; i++)
+            index_watch_see(&r->watch[i], seen, node, r->facts + r->skipped);
     }
 }
 
@@ -428,6 +430,8 @@ void diff_run_init(struct diff_run *r, const struct store_process *process, size
 void diff_run_finish(struct diff_run *r)
 {
     exits_emit(r, UINT64_MAX);
+    for (int i = 0; i < 2; i++)
+        index_watch_finish(&r->watch[i]);
 }
 
 void diff_run_fini(struct diff_run *r)
@@ -436,6 +440,8 @@ void diff_run_fini(struct diff_run *r)
         pages_fini(&r->node[i].log);
         pages_fini(&r->node[i].life.latest);
     }
+    for (int i = 0; i < 2; i++)
+        index_watch_fini(&r->watch[i]);
     free(r->node);
     free(r->by_end);
     steps_destroy(r->steps);
@@ -480,9 +486,20 @@ bool diff_run_pass(const struct diff_run *r, struct store *s, struct raft_observ
     return pass_read(r, s, observer, (struct filter){.skipped = &skipped}, e);
 }
 
+/* One fact may commit an entry, and so many later ones that the model would forget it at once. */
+static void watched_keep(void *run, struct raft_model *model)
+{
+    const struct diff_run *r = run;
+    for (const struct index_watch *w = r->watch; w < r->watch + 2; w++) {
+        if (w->index && model->keeps < RAFT_KEEPS)
+            model->keep[model->keeps++] = (struct raft_keep){w->index, w->index};
+    }
+}
+
 bool diff_run_read(struct diff_run *r, struct store *s, struct drd_error *e)
 {
-    if (!pass_read(r, s, (struct raft_observer){r, .see = diff_run_see}, (struct filter){.skipped = &r->skipped}, e))
+    if (!pass_read(r, s, (struct raft_observer){r, watched_keep, diff_run_see}, (struct filter){.skipped = &r->skipped},
+                   e))
         return false;
     diff_run_finish(r);
 

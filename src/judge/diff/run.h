@@ -6,6 +6,7 @@
 #ifndef DRD_DIFF_RUN_H
 #define DRD_DIFF_RUN_H
 
+#include "diff/diverged.h"
 #include "raft/read.h"
 #include "util/spill.h"
 
@@ -123,6 +124,8 @@ struct diff_run {
     /* The caller takes these from the run's conclusion. */
     const struct step_index *step_index;
     uint64_t raft_messages;
+
+    struct index_watch watch[2]; /* The caller sets these to the indexes at which A and B diverged. */
 
     struct steps *steps;
     struct store_process *by_end; /* shallow copies */

@@ -120,20 +120,22 @@ static void side_add(struct raft_finding *f, struct raft_side *side, const struc
     finding_judge(f);
 }
 
+struct raft_cell raft_node_cell(struct raft_node *n, uint64_t index)
+{
+    const struct raft_slot *slot = raft_node_slot(n, index);
+    return (struct raft_cell){
+        .variant = slot ? slot->variant : NULL,
+        .committed = slot && slot->committed.how != RAFT_HOW_NONE,
+        .applied = slot && slot->committed.how == RAFT_HOW_APPLIED,
+        .compacted = index <= n->snapshot,
+        .is_inferred = slot && !raft_slot_is_seen(n, slot),
+    };
+}
+
 static void grid_column(struct raft_model *m, struct raft_finding *f, size_t node)
 {
-    struct raft_node *n = &m->node[node];
-    for (size_t row = 0; row < RAFT_GRID_ROWS; row++) {
-        uint64_t index = f->grid_first + row;
-        const struct raft_slot *slot = raft_node_slot(n, index);
-        f->grid[node * RAFT_GRID_ROWS + row] = (struct raft_cell){
-            .variant = slot ? slot->variant : NULL,
-            .committed = slot && slot->committed.how != RAFT_HOW_NONE,
-            .applied = slot && slot->committed.how == RAFT_HOW_APPLIED,
-            .compacted = index <= n->snapshot,
-            .is_inferred = slot && !raft_slot_is_seen(n, slot),
-        };
-    }
+    for (size_t row = 0; row < RAFT_GRID_ROWS; row++)
+        f->grid[node * RAFT_GRID_ROWS + row] = raft_node_cell(&m->node[node], f->grid_first + row);
 }
 
 /* Keep what the logs around the place are now: later they may be repaired and show nothing. Nodes that were not known yet

@@ -50,6 +50,7 @@ struct raft_cell {
     bool committed, applied, compacted;
     bool is_inferred;
 };
+struct raft_cell raft_node_cell(struct raft_node *n, uint64_t index); /* what it holds now */
 
 struct raft_finding {
     enum raft_property property;

@@ -320,8 +320,8 @@ static int compare_logs(struct cmd_context *c, struct side side[2])
 {
     struct diff_style style = style_of(c);
     struct diff_column column[2] = {
-        {side[0].run, diff_run_node(side[0].run, side[0].node), ""},
-        {side[1].run, diff_run_node(side[1].run, side[1].node), ""},
+        {side[0].run, diff_run_node(side[0].run, side[0].node), 0},
+        {side[1].run, diff_run_node(side[1].run, side[1].node), 1},
     };
     for (int i = 0; i < 2; i++) {
         const bool is_node = column[i].node < side[i].run->nodes;
@@ -334,9 +334,8 @@ static int compare_logs(struct cmd_context *c, struct side side[2])
                       "no Raft at %s: DRD recognized no Raft message, log file or instrumentation", side[i].node);
             return cmd_failed(c);
         }
-        snprintf(column[i].title, sizeof column[i].title, "%c %s", 'A' + i, diff_run_name(side[i].run, column[i].node));
     }
-    uint64_t differ = diff_logs(column, 2, options.context < 0 ? SCREEN - 2 : SIZE_MAX,
+    uint64_t differ = diff_logs(column, options.context < 0 ? SCREEN - 2 : SIZE_MAX,
                                 options.context < 0 ? 3 : (size_t)options.context, &style, stdout);
     if (!differ)
         unseen_print(column);
@@ -415,7 +414,8 @@ const struct drd_command cmd_diff = {
     .max = 2,
     .flags = CMD_PAGER | CMD_JSON,
     .options = rows,
-    .help = "Says how each run ended, and whether builds, seeds, plans or inputs differ.\n"
+    .help = "Says how each run ended, at which index its committed entries first differ,\n"
+            "and whether builds, seeds, plans or inputs differ.\n"
             "For twins, which are simulated with one seed, shows the first step of Raft that\n"
             "differs. For other runs, shows their leaders, commits and logs side by side.\n"
             "\n"

@@ -2,6 +2,7 @@
 #include <stdlib.h>
 
 #include "page/html.h"
+#include "report/diff_logs.h"
 #include "util/alloc.h"
 
 /* Frees the text, and accepts NULL. */
@@ -54,6 +55,27 @@ void report_apart(const struct report *r, FILE *out)
         put_sentence(comparison_setup_text(c), out);
 }
 
+static void put_table_line(void *out, enum logs_line kind, const char *line)
+{
+    (void)kind;
+    html_put(out, line);
+    fputc('\n', out);
+}
+
+static void put_logs(const struct comparison *c, FILE *out)
+{
+    char *table = NULL;
+    size_t size;
+    struct logs_pen pen = {LOGS_WIDTH, .put = put_table_line, .context = xopen_memstream(&table, &size)};
+    diverged_draw(c, &pen);
+    fclose(pen.context);
+
+    put_sentence(diverged_text(c), out);
+    if (size)
+        fprintf(out, "<pre>%s</pre>\n", table);
+    free(table);
+}
+
 void report_differences(const struct report *r, FILE *out)
 {
     const struct comparison *c = r->comparison;
@@ -61,6 +83,7 @@ void report_differences(const struct report *r, FILE *out)
         return;
     for (int side = 0; side < 2; side++)
         put_sentence(comparison_end_text(c, side), out);
+    put_logs(c, out);
     if (comparison_has_step(c))
         put_sentence(comparison_setup_text(c), out);
     for (int side = 0; side < 2; side++)
@@ -68,6 +91,7 @@ void report_differences(const struct report *r, FILE *out)
     for (size_t i = 0; i < comparison_inputs_shown(c); i++)
         put_sentence(comparison_input_text(c, i), out);
     put_sentence(comparison_raft_text(c), out);
+    put_sentence(logs_part_text(c), out);
     put_sentence(comparison_timing_text(c), out);
     put_sentence(comparison_unread_text(c), out);
     put_sentence(comparison_inferred_text(c), out);

@@ -44,6 +44,10 @@ bool comparison_read(struct comparison *c, struct drd_error *e)
         r->events.step_index = r->conclusion->verdict.steps;
         r->events.raft_messages = r->conclusion->verdict.evidence.messages;
         r->events.has_all_facts = c->setup.are_twins && is_probed(&c->side[0]) == is_probed(&c->side[1]);
+        for (int side = 0; side < 2; side++) {
+            const struct raft_finding *f = diverged_suspect(c->side[side].conclusion->model);
+            r->events.watch[side] = (struct index_watch){r->conclusion->model, .index = f ? f->index : 0};
+        }
     }
     c->ends_differ = run_ends_differ(&c->side[0].end, &c->side[1].end, c->setup.builds == DIFF_BUILDS_SAME);
 

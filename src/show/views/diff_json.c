@@ -1,4 +1,5 @@
 /* docs/schemas/diff.schema.json */
+#include "report/diff_logs.h"
 #include "views/diff_screen.h"
 
 static void run_json(const struct diff_screen *s, int side, struct json_writer *j)
@@ -17,6 +18,7 @@ static void run_json(const struct diff_screen *s, int side, struct json_writer *
     jw_put_string(j, "outcome", run_end_kind_names[end->kind]);
     jw_put_text(j, "message", end->message);
     jw_put_text(j, "place", end->place);
+    diverged_json(c, side, j);
     if (c->setup.is_simulated[side])
         jw_put_uint(j, "seed", c->setup.seed[side]);
     jw_put_array(j, "only_in_plan");
@@ -65,6 +67,7 @@ void diff_screen_json(const struct diff_screen *s, struct json_writer *j)
     jw_put_string(j, "builds", builds[c->setup.builds]);
     jw_put_string(j, "not_compared", c->problem ? c->problem_words : NULL);
     first_step_json(s, j);
+    logs_part_json(c, j);
     jw_put_string(j, "bisect", b.command);
     jw_put_bool(j, "differs", comparison_differs(c));
     diff_json(&c->diff, j);

@@ -8,6 +8,7 @@
 #include "code/code.h"
 #include "diff/align.h"
 #include "doc/fold.h"
+#include "report/diff_logs.h"
 #include "store/redact.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -60,8 +61,9 @@ static void head_print(const struct diff_screen *s, FILE *out)
 {
     const struct comparison *c = s->comparison;
     diff_screen_print_ends(s, out);
-    if (!comparison_has_step(c))
-        rules_print(s, out);
+    sentence_print(s, "", diverged_text(c), out);
+    diverged_draw(c, &(struct logs_pen){DIFF_SCREEN_COLUMNS, out, s->view->style.bad, .plain = s->view->style.plain});
+    rules_print(s, out);
     sentence_print(s, "", comparison_setup_text(c), out);
     sentence_print(s, "", comparison_plan_text(c, 0), out);
     sentence_print(s, "", comparison_plan_text(c, 1), out);
@@ -106,7 +108,7 @@ static void unsaid_fields_print(const struct comparison *c, int side, FILE *out)
         fields_print(&own->sent[i], &other->sent[i], "out", out);
 }
 
-static void step_print(const struct diff_screen *s, int side, FILE *out)
+static void step_print(const struct diff_screen *s, int side, bool with_states, FILE *out)
 {
     const struct compared_run *r = &s->comparison->side[side];
     const struct twins *t = &s->comparison->twins;
@@ -126,6 +128,8 @@ static void step_print(const struct diff_screen *s, int side, FILE *out)
     wrapped_print(row, STEP_INDENT, STEP_INDENT + DIFF_SCREEN_GAP, out);
     free(row);
     unsaid_fields_print(s->comparison, side, out);
+    if (!with_states)
+        return;
 
     char after[STEP_TEXT_SIZE];
     const bool has_change = !text_is(step_state_text(&step->before, text), step_state_text(&step->after, after));
@@ -254,8 +258,6 @@ static void foot_print(const struct diff_screen *s, FILE *out)
     sentence_print(s, "", comparison_unread_text(c), out);
     sentence_print(s, "", comparison_inferred_text(c), out);
     bounds_print(s, out);
-    if (comparison_has_step(c))
-        rules_print(s, out);
     if (comparison_has_step(c) || worse >= 0 || b.command)
         fputc('\n', out);
     if (b.note)
@@ -281,14 +283,39 @@ static size_t rows_count(const char *text)
     return count;
 }
 
+static char *twins_text(const struct diff_screen *s, const char *logs, bool with_states)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    fputc('\n', out);
+    sentence_print(s, s->view->style.warn, comparison_raft_text(s->comparison), out);
+    step_print(s, 0, with_states, out);
+    step_print(s, 1, with_states, out);
+    if (logs)
+        wrapped_print(logs, 0, DIFF_SCREEN_GAP, out);
+    fclose(out);
+    return text;
+}
+
+/* A full screen leaves the node's states to the section FIRST. */
+static void twins_print(const struct diff_screen *s, size_t rows, FILE *out)
+{
+    char *logs = logs_part_text(s->comparison), *text = twins_text(s, logs, true);
+    if (rows_count(text) > rows && !comparison_steps_read_alike(s->comparison)) {
+        free(text);
+        text = twins_text(s, logs, false);
+    }
+    fputs(text, out);
+    free(text);
+    free(logs);
+}
+
 static void body_print(const struct diff_screen *s, size_t rows, FILE *out)
 {
     const struct comparison *c = s->comparison;
     if (comparison_has_step(c)) {
-        fputc('\n', out);
-        sentence_print(s, s->view->style.warn, comparison_raft_text(c), out);
-        step_print(s, 0, out);
-        step_print(s, 1, out);
+        twins_print(s, rows, out);
     } else if (!c->has_raft && c->inputs && !comparison_differs(c)) {
         fputs("SAME   no Raft in these runs, and no input differs\n", out);
     } else {

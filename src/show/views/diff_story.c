@@ -18,7 +18,7 @@
 #include "views/step_moment.h"
 
 #define COLUMN (DIFF_SCREEN_COLUMNS / 2)
-#define ROWS_LEAST 9
+#define ROWS_LEAST 6
 #define CHAPTER_COLUMNS 120
 #define TICK_NS 100000 /* of diff_event.time */
 
@@ -326,37 +326,13 @@ static void head_print(const struct diff_view *view, FILE *out)
     free(head[1]);
 }
 
-static void logs_print(const struct term_table *t, FILE *out)
-{
-    fprintf(out, "\nTerms in the logs at the end%s", t->has_unknown ? " (?: not seen)" : "");
-    if (t->has_inferred)
-        fputs(" (~: inferred)", out);
-    if (t->omitted_nodes)
-        fprintf(out, ", without %zu more node%s", t->omitted_nodes, t->omitted_nodes == 1 ? "" : "s");
-    fputs(":\n", out);
-    for (const struct term_row *row = t->row; row < t->row + t->rows; row++) {
-        char cell[2][STEP_TEXT_SIZE];
-        for (int side = 0; side < 2; side++) {
-            char *nodes = text_visible(row->nodes[side], strlen(row->nodes[side]), t->name_columns);
-            snprintf(cell[side], sizeof cell[side], "%s%*s%s", nodes,
-                     (int)(t->name_columns + DIFF_SCREEN_GAP - text_columns(nodes)), "", row->terms[side]);
-            free(nodes);
-        }
-        row_print(cell[0], cell[1], out);
-    }
-}
-
 void diff_story_print(const struct diff_screen *s, size_t rows, FILE *out)
 {
     const struct comparison *c = s->comparison;
-    const struct raft_finding *f = c->side[comparison_worse_side(c) != 0].conclusion->verdict.finding;
     struct story story[2] = {{.run = &c->side[0]}, {.run = &c->side[1]}};
-    struct term_table logs;
     nodes_choose(c, story);
-    term_table_make(&logs, &c->diff, (bool *const[]){story[0].is_shown, story[1].is_shown}, f ? f->index : 0,
-                    COLUMN - DIFF_SCREEN_GAP);
 
-    const size_t taken = 2 + (logs.rows ? logs.rows + 2 : 0); /* with blank rows and headings */
+    const size_t taken = 2; /* a blank row and the heading */
     for (int side = 0; side < 2; side++) {
         rule_add(&story[side], &s->steps[side]);
         events_add(&story[side]);
@@ -365,8 +341,6 @@ void diff_story_print(const struct diff_screen *s, size_t rows, FILE *out)
     head_print(s->view, out);
     for (size_t i = 0; i < MAX(story[0].rows, story[1].rows); i++)
         row_print(i < story[0].rows ? story[0].row[i] : "", i < story[1].rows ? story[1].row[i] : "", out);
-    if (logs.rows)
-        logs_print(&logs, out);
     story_fini(&story[0]);
     story_fini(&story[1]);
 }

@@ -148,7 +148,7 @@ static void node_put(struct text_table *t, const struct step_names *n, int node,
     const char *role = s->term ? step_role_text(s) : "";
     char text[STEP_NAME_SIZE] = "";
     text_put(t, step_node_name(n, node));
-    text_put(t, now->is_down ? "down" : role);
+    text_put(t, now->is_down ? "stopped" : role);
     number_put(t, s->term);
     text_put(t, step_id_name(n, node, s->vote));
     if (s->last)
@@ -158,6 +158,27 @@ static void node_put(struct text_table *t, const struct step_names *n, int node,
     number_put(t, s->applied);
     number_put(t, s->snapshot);
     text_put(t, now->step.process ? step_name(n, node, &now->step, text) : "");
+}
+
+static void logs_print(const struct step_moment *m, const struct step_names *n)
+{
+    struct logs_table t = {m->log_first, .rows = LOGS_ROWS};
+    bool has_entry = false;
+    for (int node = node_next(m, n, -1); node >= 0; node = node_next(m, n, node)) {
+        struct logs_column log = {.is_stopped = m->state[node].is_down};
+        for (size_t row = 0; row < LOGS_ROWS; row++) {
+            log.cell[row] = m->state[node].log[row];
+            has_entry |= log.cell[row].term != 0;
+        }
+        logs_table_add(&t, step_node_name(n, node), &log);
+    }
+    if (!has_entry)
+        return;
+
+    struct logs_pen pen = {verdict_width() ?: LOGS_WIDTH, .out = stdout};
+    putchar('\n');
+    logs_table_draw(&pen, &t);
+    logs_legend_draw(&pen);
 }
 
 void show_cluster_print(const struct step_moment *m, const struct step_view *v, bool color)
@@ -182,6 +203,7 @@ void show_cluster_print(const struct step_moment *m, const struct step_view *v, 
     text_table_finish(t);
     if (has_inferred)
         puts("~ inferred");
+    logs_print(m, &v->names);
 }
 
 void show_moment_json(const struct step_moment *m, const struct step_view *v, struct json_writer *j)

@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "cause/decision.h"
 #include "protocol/fact_words.h"
@@ -24,6 +25,7 @@ struct search {
     struct step_moment *moment;
     const struct step_view *view;
     struct steps *steps;
+    const struct raft_model *model; /* of this pass; NULL before its first fact */
     uint64_t order;
     bool is_reached;
     uint64_t reached;         /* the order at that time */
@@ -34,8 +36,33 @@ struct search {
     bool awaits_sample;       /* The process has probes, and none of their facts has come since the moment. */
 };
 
+static void log_take(struct search *s, size_t node)
+{
+    struct step_moment *m = s->moment;
+    for (size_t row = 0; row < LOGS_ROWS && node < s->view->names.model->nodes; row++) {
+        const struct raft_cell cell = raft_node_cell(&s->model->node[node], m->log_first + row);
+        m->state[node].log[row] = logs_cell_of(&cell);
+    }
+}
+
+/* The logs are shown around the end of the acting node's log, or else of the longest log. */
+static void logs_take(struct search *s)
+{
+    struct step_moment *m = s->moment;
+    uint64_t end = 0;
+    for (size_t i = 0; i < s->model->nodes; i++) {
+        if (m->node < 0 ? s->model->node[i].cluster == m->cluster : (size_t)m->node == i)
+            end = MAX(end, s->model->node[i].last);
+    }
+    m->log_first = end > RAFT_GRID_BEFORE ? end - RAFT_GRID_BEFORE : 1;
+    for (size_t i = 0; i < s->model->nodes; i++)
+        log_take(s, i);
+}
+
 static void states_take(struct search *s, uint64_t time)
 {
+    if (s->model)
+        logs_take(s);
     s->moment->time = time;
     const struct raft_model *model = s->view->names.model;
     s->is_reached = true;
@@ -99,7 +126,10 @@ static void fact_see(void *context, const struct raft_observation *seen)
     const struct raft_fact *f = seen->fact;
     const struct step_at *owner = steps_owner(s->steps);
     const bool is_at_event = f->process == m->at.process && f->sequence == m->at.sequence;
+    s->model = seen->model;
     s->order = seen->model->facts;
+    if (owner && owner->order == s->step_order) /* The acting node is shown as it is after its step. */
+        log_take(s, (size_t)seen->node);
     if (owner && s->view->cause && s->view->cause->at.order == s->order)
         s->cause_order = owner->order;
     if (is_at_event) {
@@ -150,6 +180,7 @@ static void step_see(void *context, const struct raft_step *step)
         m->state[step->node].step = step->at;
         if (step->end.order > m->at.order)
             m->state[step->node].state = step->after;
+        m->state[step->node].is_down |= step->after.is_stopped;
     }
     s->finished[step->node] = step->at;
 }

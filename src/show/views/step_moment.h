@@ -3,6 +3,7 @@
 #define DRD_VIEWS_STEP_MOMENT_H
 
 #include "probe/probe.h"
+#include "steps/logs_table.h"
 #include "views/step_view.h"
 
 #define MOMENT_ENTRIES 8
@@ -11,6 +12,7 @@ struct moment_node {
     struct step_state state;
     struct step_at step; /* its latest */
     bool is_down;
+    struct logs_cell log[LOGS_ROWS]; /* from step_moment.log_first on */
 };
 
 struct step_moment {
@@ -37,6 +39,7 @@ struct step_moment {
 
     uint64_t time;
     size_t cluster;
+    uint64_t log_first;        /* an index */
     struct moment_node *state; /* as raft_model.node */
 };
 

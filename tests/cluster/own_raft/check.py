@@ -27,8 +27,8 @@ class Failed(Exception):
     """A command gave no answer."""
 
 
-class Run:
-    """One simulated run: its true states, and DRD's answers."""
+class Simulation:
+    """One simulated run, and its true states."""
 
     def __init__(self, options, seed, settings, server, directory):
         self.options, self.settings, self.directory = options, settings, directory
@@ -39,20 +39,9 @@ class Run:
 
         if settings["state"] == "probe":
             self.drd("probe", "--file", HERE / "node.probes", "run.drd")
-        self.explanation = self.ask("explain", "--no-source", "run.drd")
         nodes = {state.pid: state.node for state in self.states}
         processes = self.ask("show", "run.drd")["processes"]
         self.nodes = {process["node"]: nodes[process["pid"]] for process in processes if process["pid"] in nodes}
-        visited = self.drd("bisect", "run.drd", "--", "sh", "-c", BISECT_CHECK).stderr
-        self.clusters = [json.loads(line) for line in visited.splitlines() if line.startswith("{")]
-        if not self.clusters:
-            raise Failed(f"drd bisect: {visited.strip()}")
-
-        contested = truth.keys_with_two_values(pair for state in self.states for pair in state.log.items())
-        self.blamed = []
-        for index in (self.diverging + contested)[:1]:
-            answer = self.drd("blame", "--json", "run.drd", str(index)).stdout or "{}"
-            self.blamed = [(index, entry) for entry in json.loads(answer).get("entries", [])]
 
     def drd(self, *words):
         environment = {"PATH": "/usr/bin:/bin", "XDG_CACHE_HOME": str(self.directory), **self.settings}
@@ -90,6 +79,24 @@ class Run:
     def states_of(self, name):
         node = self.node_of(name)
         return [state for state in self.states if state.node == node]
+
+
+class Run(Simulation):
+    """A simulated run with DRD's answers about it."""
+
+    def __init__(self, options, seed, settings, server, directory):
+        super().__init__(options, seed, settings, server, directory)
+        self.explanation = self.ask("explain", "--no-source", "run.drd")
+        visited = self.drd("bisect", "run.drd", "--", "sh", "-c", BISECT_CHECK).stderr
+        self.clusters = [json.loads(line) for line in visited.splitlines() if line.startswith("{")]
+        if not self.clusters:
+            raise Failed(f"drd bisect: {visited.strip()}")
+
+        contested = truth.keys_with_two_values(pair for state in self.states for pair in state.log.items())
+        self.blamed = []
+        for index in (self.diverging + contested)[:1]:
+            answer = self.drd("blame", "--json", "run.drd", str(index)).stdout or "{}"
+            self.blamed = [(index, entry) for entry in json.loads(answer).get("entries", [])]
 
     def logs_seen(self):
         return {self.node_of(name) for name in self.explanation["logs"]["seen"]}

@@ -87,7 +87,7 @@ static void namesake_files_are_different_places(void **state)
 /* A place of three lines, a table of two logs, and so many notes that the screen has `excess` rows too many. */
 static char *crowded_screen(const char *first, const char *second, size_t excess)
 {
-    d = (struct diagnostic){.title = "a vote", .logs = {.first = 1, .marked = 1, .indexes = 1, .nodes = 2}};
+    d = (struct diagnostic){.title = "a vote", .logs = {.first = 1, .marked = 1, .rows = 1, .columns = 2}};
     struct excerpt x = {.line = {{.number = 8}, {.number = 9}, {.number = 10, .text = "grant()"}}, .lines = 3};
     text_copy(first, x.line[0].text, EXCERPT_TEXT);
     text_copy(second, x.line[1].text, EXCERPT_TEXT);
@@ -116,7 +116,7 @@ static void the_logs_displace_callers_but_no_condition(void **state)
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         char *text = crowded_screen(cases[i].first, cases[i].second, cases[i].excess);
         assert_fits(text);
-        assert_int_equal(strstr(text, "terms of the entries") != NULL, cases[i].has_logs);
+        assert_int_equal(strstr(text, "term and command") != NULL, cases[i].has_logs);
         assert_int_equal(strstr(text, "called by") != NULL, cases[i].has_callers);
         assert_int_equal(strstr(text, cases[i].first) != NULL, cases[i].has_first);
         free(text);
