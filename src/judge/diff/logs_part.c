@@ -51,19 +51,27 @@ static bool mate_lacks(const struct diff *d, int side, const struct diff_event *
     return entry_key(d, !side, mate, held) != key;
 }
 
+/* `b` may be NULL. */
+static bool is_before(const struct diff_event *a, const struct diff_event *b)
+{
+    if (!b)
+        return true;
+    return a->index != b->index ? a->index < b->index : a->time < b->time;
+}
+
 /* An entry that comes after the other run's end is an effect of that end. */
 static const struct diff_event *own_entry_find(const struct diff *d, int side, uint64_t other_end)
 {
     const struct diff_run *r = d->run[side];
     struct map lost = lost_entries_collect(d, !side);
     const struct diff_event *found = NULL;
-    for (size_t i = 0; i < r->events && !found; i++) {
+    for (size_t i = 0; i < r->events; i++) {
         const struct diff_event *event = &r->event[i];
         if (i % DIFF_STRIDE == 0)
             diff_drop(d);
         if (event->kind != DIFF_APPEND || event->time > other_end / TICK_NS)
             continue;
-        if (diff_event_is_wanted(d, r, event) && mate_lacks(d, side, event, &lost))
+        if (is_before(event, found) && diff_event_is_wanted(d, r, event) && mate_lacks(d, side, event, &lost))
             found = event;
     }
     map_fini(&lost);
@@ -73,7 +81,7 @@ static const struct diff_event *own_entry_find(const struct diff *d, int side, u
 struct logs_part logs_part_find(const struct diff *d, const uint64_t end[2])
 {
     const struct diff_event *own[2] = {own_entry_find(d, 0, end[1]), own_entry_find(d, 1, end[0])};
-    const int side = !own[0] || (own[1] && own[1]->time < own[0]->time);
+    const int side = own[1] && is_before(own[1], own[0]);
     if (!own[side])
         return (struct logs_part){0};
 

@@ -1,4 +1,4 @@
-/* Where the logs of twins part: the earliest entry that a node appends in one run, and never in the other run. */
+/* Where the logs of twins part: the lowest index at which a node appends an entry in one run only. */
 #ifndef DRD_DIFF_LOGS_PART_H
 #define DRD_DIFF_LOGS_PART_H
 

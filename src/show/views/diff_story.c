@@ -18,7 +18,7 @@
 #include "views/step_moment.h"
 
 #define COLUMN (DIFF_SCREEN_COLUMNS / 2)
-#define ROWS_LEAST 6
+#define ROWS_LEAST 8
 #define CHAPTER_COLUMNS 120
 #define TICK_NS 100000 /* of diff_event.time */
 
@@ -276,14 +276,16 @@ static size_t chapters_fit(struct story *s, size_t rows)
 static void rows_make(struct story *s, size_t rows)
 {
     const struct verdict *v = &s->run->conclusion->verdict;
-    const size_t kept = s->chapters ? chapters_fit(s, rows - (v->finding != NULL)) : 0;
+    /* The table of logs has shown a violation of State Machine Safety already. */
+    const bool names_property = v->finding && v->finding->property != RAFT_STATE_MACHINE_SAFETY;
+    const size_t kept = s->chapters ? chapters_fit(s, rows - names_property) : 0;
     for (const struct chapter *c = s->chapter; kept && c < s->chapter + kept; c++)
         rows_add(s, c, c == s->chapter || c->kind != CHAPTER_RULE || c[-1].kind != CHAPTER_RULE);
     if (kept < s->chapters)
         *ARRAY_ADD(s->row, s->rows) = xasprintf("(%zu more: see drd log)", s->chapters - kept);
     if (!s->chapters)
         *ARRAY_ADD(s->row, s->rows) = xstrdup("no leader was seen");
-    if (v->finding)
+    if (names_property)
         *ARRAY_ADD(s->row, s->rows) =
             xasprintf("%s violated%s", raft_property_names[v->finding->property].name, verdict_doubt(v) ? "?" : "");
     if (s->has_other_clusters)
