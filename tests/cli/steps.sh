@@ -23,7 +23,7 @@ lacks '^n[12]@|^n3@(136|201) '
 
 # Folding loses no step.
 expect 0 "$drd" log --node s2 T07.drd
-has '\[[0-9]+ times, until '
+has '\[[0-9]+ times, last at '
 folded=$(awk '/ s  gets / { n += match($0, /  \[[0-9]+ (times|like this)/) ? substr($0, RSTART + 3) : 1 } END { print n }' out)
 [ "$folded" = "$(value T07.drd "SELECT count(*) FROM step WHERE node = 's2' AND type IS NOT NULL")" ] ||
     wrong "the rows stand for $folded steps"

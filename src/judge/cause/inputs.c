@@ -4,6 +4,7 @@
 #include <time.h>
 
 #include "cause/cause.h"
+#include "steps/timer_watch.h"
 #include "store/descriptors.h"
 #include "store/store.h"
 #include "trace/numbers.h"
@@ -11,11 +12,6 @@
 
 /* How far back a draw is looked for. A node that draws less often than that draws for something else. */
 #define EVENTS_BACK 50000
-
-static bool is_draw(const struct trace_event *event)
-{
-    return event->code == TRACE_DRAW || event->code == SYS_getrandom;
-}
 
 /* Events from `first` up to but without `last`. */
 static bool events_each(struct store *s, uint32_t process, uint64_t first, uint64_t last,
@@ -32,51 +28,28 @@ static bool events_each(struct store *s, uint32_t process, uint64_t first, uint6
 
 /* --- the draw behind a timer --- */
 
-struct timer {
-    uint64_t waited;        /* sequence of the last wait that timed out */
-    uint64_t drawn, latest; /* sequences, UINT64_MAX none: the draw in force when the last wait timed out; the latest */
-    bool fired;             /* the last wait timed out, and nothing came since */
-    char source[24];
-    char latest_source[24];
-};
-
-static void timer_event(void *context, const struct trace_event *event)
+static void timer_event(void *watch, const struct trace_event *event)
 {
-    struct timer *t = context;
-    if (is_draw(event)) {
-        struct trace_bytes name = event->field_bytes[0];
-        t->latest = event->sequence;
-        if (event->code == TRACE_DRAW && name.data)
-            snprintf(t->latest_source, sizeof t->latest_source, "%.*s", name.length < 20 ? (int)name.length : 20,
-                     (const char *)name.data);
-        else
-            snprintf(t->latest_source, sizeof t->latest_source, "getrandom");
-    } else if (trace_heard(event)) {
-        t->fired = false; /* it may have been told to */
-    } else if (trace_timed_out(event)) {
-        t->fired = true;
-        t->waited = event->sequence;
-        t->drawn = t->latest;
-        memcpy(t->source, t->latest_source, sizeof t->source);
-    }
+    timer_watch_see(watch, event);
 }
 
 static bool timer_add(struct chain_step *step, struct store *s, const struct store_process *p, struct drd_error *e)
 {
-    struct timer t = {.drawn = UINT64_MAX, .latest = UINT64_MAX};
+    struct timer_watch *watch = timer_watch_create();
     uint64_t first = step->at.sequence > EVENTS_BACK ? step->at.sequence - EVENTS_BACK : 0;
     char name[96];
-    if (!events_each(s, p->number, first, step->at.sequence, timer_event, &t, e))
-        return false;
-    if (!t.fired)
-        return true;
-    step->waited = t.waited;
-    step->drawn = t.drawn;
+    const bool is_read = events_each(s, p->number, first, step->at.sequence, timer_event, watch, e);
+    const struct timer_wakeup wakeup = timer_watch_wakeup(watch);
+    timer_watch_destroy(watch);
+    if (!is_read || !wakeup.sequence)
+        return is_read;
+    step->waited = wakeup.sequence;
     sentence_say(&step->says, "; its election timer had fired");
-    if (t.drawn == UINT64_MAX)
+    if (!wakeup.draw.sequence)
         return true;
-    event_name(p, t.drawn, name, sizeof name);
-    sentence_say(&step->says, " (timeout chosen at {} with {})", say_event(name), say_text(t.source));
+    step->drawn = wakeup.draw.sequence;
+    event_name(p, step->drawn, name, sizeof name);
+    sentence_say(&step->says, " (timeout chosen at {} with {})", say_event(name), say_text(wakeup.draw.source));
     return true;
 }
 
@@ -146,7 +119,7 @@ static void taken_event(void *context, const struct trace_event *event)
     if (t->ended)
         return;
     descriptors_see(t->descriptors, event);
-    if (is_draw(event))
+    if (timer_is_draw(event))
         taken_set(t, event, CHAIN_TOOK_DRAW, "read a random number", "");
     else if (event->code == TRACE_TSC)
         taken_set(t, event, CHAIN_TOOK_OTHER, "read the processor's time stamp", "");

@@ -267,6 +267,8 @@ static void append_got(struct step *s, struct raft_exchange *x, const struct raf
     uint64_t ahead = same ? x->append_got.ahead + 1 : 0;
     x->append_got = s->node->book.heard = *l;
     x->append_got.ahead = ahead;
+    if (m->term >= s->node->term)
+        s->node->book.leader_time = l->time;
     if (m->commit > s->node->book.heard_commit)
         s->node->book.heard_commit = m->commit;
     if (m->commit_only) {

@@ -75,6 +75,8 @@ struct raft_book {
     size_t configurations;
     struct raft_members removed;  /* the last that a truncation took out of the log; text NULL: none */
     struct raft_letter heard;    /* the latest AppendEntries or InstallSnapshot received, of any leader */
+    uint64_t leader_time;        /* when it last received one that was not of an earlier term; 0: never */
+    uint64_t timed_term, term_time; /* the latest new term that it reported or wrote, and when */
     struct raft_letter trigger;  /* the latest message received */
     struct raft_letter unverified;/* the first AppendEntries whose leaderCommit is still beyond `may_commit` */
     struct raft_letter tempting; /* the first AppendEntries whose leaderCommit went beyond what it verified into entries

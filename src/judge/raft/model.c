@@ -260,8 +260,10 @@ static uint64_t node_commit_term(const struct raft_node *n)
 
 static void node_term(struct step *s, uint64_t term)
 {
-    if (term > s->node->term)
-        s->node->term = term;
+    if (term > s->node->term) {
+        s->node->term = s->node->book.timed_term = term;
+        s->node->book.term_time = s->fact->time;
+    }
     node_bound(s->node, term);
 }
 

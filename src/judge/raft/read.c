@@ -10,6 +10,8 @@
 #include "store/derived.h"
 #include "trace/slow.h"
 
+#define DATAGRAMS 1024 /* far more than a cluster has in flight */
+
 /* What a pass must know before its first fact. */
 struct layout {
     struct raft_shared shared;
@@ -24,6 +26,10 @@ struct pass {
     struct raft_model *model;
     struct layout *learned; /* NULL if the layout is known already */
     struct map beginnings;  /* for raft_relays_see */
+    struct datagram {
+        uint64_t key;
+        uint32_t sender;
+    } datagram[DATAGRAMS]; /* by the key of their contents */
 };
 
 void raft_read_fact(struct raft_model *model, const struct raft_observer *observer, size_t observers,
@@ -57,7 +63,35 @@ static void pass_fact(void *context, const struct raft_fact *fact)
 static bool pass_event(void *context, const struct trace_event *event)
 {
     const struct pass *pass = context;
-    return pass->reading->event(pass->reading->event_context, event);
+    const struct raft_reading *r = pass->reading;
+    if (r->tap.event)
+        r->tap.event(r->tap.context, event);
+    return !r->event || r->event(r->event_context, event);
+}
+
+static void pass_bytes(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length,
+                       const struct flow_at *at)
+{
+    const struct pass *pass = context;
+    const struct flow_end *other = end->connection->end[!end->side];
+    (void)data;
+    if (way == FLOW_RECEIVED && length && other)
+        pass->reading->tap.arrival(pass->reading->tap.context, at, other->opened.process);
+}
+
+/* A receiver need not ask for the sender's address, so the contents identify a datagram. */
+static bool pass_parcel(void *context, const struct flow_parcel *parcel)
+{
+    struct pass *pass = context;
+    if (parcel->channel || !parcel->data.data)
+        return !parcel->channel;
+    const uint64_t key = map_key(parcel->data.data, parcel->data.length);
+    struct datagram *d = &pass->datagram[key % DATAGRAMS];
+    if (parcel->way == FLOW_SENT)
+        *d = (struct datagram){key, parcel->at.process};
+    else if (d->key == key)
+        pass->reading->tap.arrival(pass->reading->tap.context, &parcel->at, d->sender);
+    return true;
 }
 
 static struct raft_model *model_begin(const struct raft_reading *r, const struct layout *known)
@@ -89,7 +123,7 @@ static struct raft_model *pass_run(const struct raft_reading *r, const struct la
                                    struct drd_error *e)
 {
     struct pass pass = {.reading = r, .model = model_begin(r, known), .learned = learned};
-    const struct walk_listener listener = {&pass, pass_fact, .event = r->event ? pass_event : NULL};
+    const struct walk_listener listener = {&pass, pass_fact, .bytes = r->tap.arrival ? pass_bytes : NULL, .event = r->event || r->tap.event ? pass_event : NULL, .parcel = r->tap.arrival ? pass_parcel : NULL};
     const bool is_first = learned && !learned->relays.count;
     bool is_read = r->unread && is_first ? protocol_walk_unread(r->store, pass_fact, &pass, r->unread, r->latencies, e)
                                          : protocol_walk_all(r->store, &listener, e);

@@ -17,11 +17,21 @@ struct raft_observation {
     size_t cluster; /* index into model->cluster, if there is a node */
 };
 
+struct flow_at;
+
 struct raft_observer {
     void *context;
     /* Called before every pass, with the empty model: forget the previous pass. May be NULL. */
     void (*reset)(void *context, struct raft_model *model);
     void (*see)(void *context, const struct raft_observation *seen);
+};
+
+/* Gets what is no fact. A redacted run has none of it. */
+struct raft_tap {
+    void *context;
+    void (*event)(void *context, const struct trace_event *event); /* after its facts */
+    /* Bytes have come over the network from the process `sender`. Their facts follow, if they can be decoded. */
+    void (*arrival)(void *context, const struct flow_at *at, uint32_t sender);
 };
 
 struct raft_reading {
@@ -45,6 +55,7 @@ struct raft_reading {
     /* Gets each event after its facts, and ends the pass by returning false. Needs `like`, and a run with contents. */
     bool (*event)(void *context, const struct trace_event *event);
     void *event_context;
+    struct raft_tap tap; /* needs `like` */
 };
 
 /* Returns the finished model, or NULL if the run is damaged. */

@@ -158,8 +158,10 @@ void term_vote(struct step *s, uint64_t term, const char *candidate)
     vote->incarnation = s->node->incarnation;
     vote->is_transfer = s->node->book.transferred == term;
     snprintf(vote->candidate, sizeof vote->candidate, "%s", candidate);
-    const struct raft_letter *heard = &s->node->book.heard;
-    vote->silence = heard->at.how != RAFT_HOW_NONE && s->fact->time > heard->time ? s->fact->time - heard->time : 0;
+    /* A candidate may sync its new term before it votes. */
+    const uint64_t began = term == s->node->book.timed_term ? s->node->book.term_time : s->fact->time;
+    const uint64_t heard = s->node->book.leader_time;
+    vote->silence = heard && began > heard ? began - heard : 0;
     if (term >= s->node->vote_term) {
         s->node->vote_term = term;
         snprintf(s->node->vote, sizeof s->node->vote, "%s", candidate);

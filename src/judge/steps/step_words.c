@@ -1,5 +1,6 @@
 #include "steps/step_words.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 
@@ -7,6 +8,7 @@
 #include "protocol/fact_words.h"
 #include "steps/step_cause.h"
 #include "util/text.h"
+#include "util/units.h"
 
 #define HAS(step, kind) (((step)->changes & STEP_CHANGE(RAFT_VIEW_##kind)) != 0)
 #define QUOTE_SIZE 40
@@ -275,6 +277,94 @@ const char *step_text(const struct step_names *n, const struct raft_step *step, 
     sent_add(out, n, step);
     return out;
 }
+
+/* ---- timers ---- */
+
+const char *step_event_name(const struct step_names *n, const struct raft_step *step, uint64_t sequence,
+                            char out[STEP_NAME_SIZE])
+{
+    return step_name(n, step->node, &(struct step_at){step->at.process, .sequence = sequence}, out);
+}
+
+/* A program asks for a little less than its timeout if it subtracts two readings of the clock. */
+static uint64_t length_in_ms(const struct step_timer *t)
+{
+    return (t->setting.length + MILLISECOND / 2) / MILLISECOND;
+}
+
+static void since_add(char *out, uint64_t duration, enum step_restart restart)
+{
+    static const char *const words[] = {[STEP_RESTART_START] = "it started",
+                                        [STEP_RESTART_LEADER] = "it last heard from a leader",
+                                        [STEP_RESTART_VOTE] = "it voted",
+                                        [STEP_RESTART_ELECTION] = "its last election",
+                                        [STEP_RESTART_STEP_DOWN] = "it stepped down",
+                                        [STEP_RESTART_ELECTED] = "it was elected"};
+    assert(restart > STEP_RESTART_NONE && restart < STEP_RESTARTS);
+    add(out, " %" PRIu64 " ms after %s", duration / MILLISECOND, words[restart]);
+}
+
+static const char *timer_verb(const struct step_timer *t)
+{
+    if (t->kind == STEP_TIMER_OVERTAKEN)
+        return "still waits";
+    if (t->kind == STEP_TIMER_LEADER)
+        return "a timer fires";
+    return t->has_timed_out ? "times out" : "starts an election";
+}
+
+const char *step_timer_short_text(const struct step_timer *t, char out[STEP_TEXT_SIZE])
+{
+    *out = '\0';
+    if (t->setting.left) {
+        add(out, "has %" PRIu64 " of %" PRIu64 " ms left", t->setting.left / MILLISECOND, length_in_ms(t));
+    } else if (t->setting.length) {
+        add(out, "%s after %" PRIu64 " ms", timer_verb(t), length_in_ms(t));
+    } else if (t->restart && t->restart != STEP_RESTART_LEADER) {
+        add(out, "%s", timer_verb(t));
+        since_add(out, t->waited, t->restart);
+    } else if (t->silence) {
+        add(out, "%s", timer_verb(t));
+        since_add(out, t->silence, STEP_RESTART_LEADER);
+    } else if (t->has_timed_out) {
+        add(out, "%s", timer_verb(t));
+    }
+    return out;
+}
+
+const char *step_timer_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE])
+{
+    const struct step_timer *t = &step->timer;
+    char name[STEP_NAME_SIZE];
+    if (!*step_timer_short_text(t, out))
+        return out;
+    if (t->setting.length) {
+        add(out, " (set at %s", step_event_name(n, step, t->setting.set, name));
+        if (t->setting.drawn)
+            add(out, ", drawn at %s", step_event_name(n, step, t->setting.drawn, name));
+        add(out, ")");
+        return out;
+    }
+    if (t->silence && t->restart && t->restart != STEP_RESTART_LEADER) {
+        add(out, " and");
+        since_add(out, t->silence, STEP_RESTART_LEADER);
+    }
+    if (t->last_draw)
+        add(out, " (last random number at %s)", step_event_name(n, step, t->last_draw, name));
+    return out;
+}
+
+const char *step_story_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE])
+{
+    char text[STEP_TEXT_SIZE];
+    if (!step_has_timer(step))
+        return step_text(n, step, out);
+    step_timer_text(n, step, out);
+    add(out, "; %s", step_text(n, step, text));
+    return out;
+}
+
+/* ---- states ---- */
 
 void step_log_end_text(const struct step_state *state, char *out, size_t size)
 {

@@ -30,6 +30,14 @@ const char *step_role_text(const struct step_state *state); /* JSON and SQL call
 const char *step_message_text(const struct step_message *m, char out[STEP_TEXT_SIZE]);
 /* "gets RequestVote for term 2 from n1; votes for n1 in term 2; grants it": the step without its node. */
 const char *step_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE]);
+/* "times out after 173 ms (set at n2@380, drawn at n2@379)"; "" if nothing is known of the step's timer. */
+const char *step_timer_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE]);
+/* The same for a narrow column: without events, and with one duration. */
+const char *step_timer_short_text(const struct step_timer *t, char out[STEP_TEXT_SIZE]);
+/* A row of `drd log`: the timer if it caused the step, and then step_text. */
+const char *step_story_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE]);
+/* The name of another event in the step's process. */
+const char *step_event_name(const struct step_names *n, const struct raft_step *step, uint64_t sequence, char out[STEP_NAME_SIZE]);
 const char *step_changes_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE]);
 /* "n1 n2 n3*": a configuration of the cluster of `node`, with names in place of its ids. */
 const char *step_members_text(const struct step_names *n, int node, const char *members, char out[STEP_TEXT_SIZE]);

@@ -6,6 +6,7 @@
 #include "protocol/transit.h"
 #include "steps/step_cause.h"
 #include "steps/step_state.h"
+#include "steps/step_timer.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -42,6 +43,7 @@ struct steps {
     uint64_t begun, finished; /* Steps are numbered from 1. */
     struct transit flying;    /* to struct sending */
     struct step_at owner;
+    struct step_timers timers;
 };
 
 /* The fact at hand. */
@@ -82,6 +84,7 @@ static void oldest_finish(struct steps *s)
         step->changes &= ~STEP_CHANGE(RAFT_VIEW_FOLLOWER);
     else
         step->changes &= ~STEP_CHANGE(RAFT_VIEW_CANDIDATE);
+    step_timer_finish(step);
     if (s->fn)
         s->fn(s->context, step);
 }
@@ -405,6 +408,8 @@ static void fact_see(void *context, const struct raft_observation *seen)
         number = step_choose(s, &a, is_new_life);
     if (number)
         fact_add(s, number, &a);
+    if (s->fn)
+        step_timers_fact(&s->timers, seen, number ? &open_find(s, number)->step : NULL, a.changes, &n->life.state);
     n->has_sample |= f->kind == RAFT_FACT_TERM || f->kind == RAFT_FACT_COMMIT || f->kind == RAFT_FACT_CONFIGURATION;
 }
 
@@ -413,6 +418,7 @@ static void steps_reset(void *context, struct raft_model *model)
     struct steps *s = context;
     (void)model;
     free(s->node);
+    step_timers_fini(&s->timers);
     transit_fini(&s->flying);
     *s = (struct steps){s->fn, s->context, .open = s->open};
 }
@@ -434,6 +440,21 @@ void steps_destroy(struct steps *s)
 struct raft_observer steps_observer(struct steps *s)
 {
     return (struct raft_observer){s, steps_reset, fact_see};
+}
+
+static void event_see(void *timers, const struct trace_event *event)
+{
+    step_timers_event(timers, event);
+}
+
+static void arrival_see(void *timers, const struct flow_at *at, uint32_t sender)
+{
+    step_timers_arrival(timers, at, sender);
+}
+
+struct raft_tap steps_tap(struct steps *s)
+{
+    return (struct raft_tap){&s->timers, event_see, arrival_see};
 }
 
 struct step_state steps_state(const struct steps *s, int node)
@@ -472,6 +493,11 @@ bool steps_read(struct store *store, const struct raft_model *finished, step_fn 
     raft_model_destroy(m);
     store_processes_free(process, processes);
     return is_read;
+}
+
+bool step_has_timer(const struct raft_step *step)
+{
+    return step->timer.kind == STEP_TIMER_ELECTION || step->timer.kind == STEP_TIMER_LEADER;
 }
 
 bool step_has_change(const struct raft_step *step)

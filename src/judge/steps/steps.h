@@ -46,10 +46,44 @@ struct step_state {
 enum step_kind {
     STEP_MESSAGE, /* from another node */
     STEP_REQUEST, /* from a client. Without `received`, only the leader's new entry was seen. */
-    STEP_TIMER,   /* It begins an election, or sends heartbeats. The timer itself is inferred. */
+    STEP_TIMER,   /* It begins an election, or sends heartbeats. raft_step.timer has what was seen of the timer. */
     STEP_START,
     STEP_STOP,
     STEP_OTHER, /* Its input was not seen: a write that ends, for example. */
+};
+
+enum step_timer_kind {
+    STEP_TIMER_NONE,
+    STEP_TIMER_ELECTION,  /* The node starts an election. */
+    STEP_TIMER_LEADER,    /* A leader sends or steps down because a timer has fired. */
+    STEP_TIMER_OVERTAKEN, /* The node adopts another node's term before its own timer fires. */
+};
+
+/* Why Raft restarts an election timer. */
+enum step_restart {
+    STEP_RESTART_NONE,
+    STEP_RESTART_START,
+    STEP_RESTART_LEADER, /* The node heard from one. */
+    STEP_RESTART_VOTE,
+    STEP_RESTART_ELECTION,
+    STEP_RESTART_STEP_DOWN,
+    STEP_RESTART_ELECTED, /* It was not seen when the node stepped down. */
+    STEP_RESTARTS
+};
+
+/* The node's timer when a step began. Durations are in ns, events are in the step's process, and 0 is "not seen". */
+struct step_timer {
+    enum step_timer_kind kind;
+    bool has_timed_out; /* A timer has woken the node. Without `setting`, that may have been a tick. */
+    struct step_timer_setting {
+        uint64_t length, set, drawn;
+        uint64_t left; /* of a timer that was overtaken */
+        int32_t code;  /* of the event `set` */
+    } setting;
+    enum step_restart restart; /* the latest */
+    uint64_t waited;           /* since that restart */
+    uint64_t silence;          /* since it last heard from a leader */
+    uint64_t last_draw;        /* without `setting`: its latest random number, if it drew that at a restart */
 };
 
 #define STEP_CHANGE(view_kind) (1u << (view_kind))
@@ -61,6 +95,7 @@ struct raft_step {
     struct step_message received;
     int sender;             /* -1: the sending of `received` was not seen */
     struct step_at sent_at; /* of that sending */
+    struct step_timer timer;
 
     struct step_state before, after;
     unsigned changes;                       /* STEP_CHANGE bits */
@@ -82,7 +117,8 @@ struct steps *steps_create(step_fn fn, void *context);
 void steps_destroy(struct steps *s); /* accepts NULL */
 /* Joins any raft_read. At a reset the steps begin again, so `fn` needs an observer of its own to forget them. */
 struct raft_observer steps_observer(struct steps *s);
-void steps_finish(struct steps *s); /* after the last fact */
+struct raft_tap steps_tap(struct steps *s); /* Without it, raft_step.timer has only what facts show. */
+void steps_finish(struct steps *s);         /* after the last fact */
 /* For an observer that comes after this one: a node's present state, and the first fact of the step that the fact at
  * hand has joined. That is NULL if the fact shows nothing new. */
 struct step_state steps_state(const struct steps *s, int node);
@@ -96,5 +132,7 @@ bool steps_read(struct store *store, const struct raft_model *finished, step_fn 
 
 /* Whether the step changed the node's role, term, vote, log, members or one of its indexes. */
 bool step_has_change(const struct raft_step *step);
+/* Whether `timer` describes the cause of the step. */
+bool step_has_timer(const struct raft_step *step);
 
 #endif

@@ -25,11 +25,31 @@ static void put_step(const struct report *r, int side, FILE *out)
     fprintf(out, "<p>%c: ", 'A' + side);
     if (at.process) {
         report_link(r, (size_t)side, &at, out);
-        html_printf(out, " %s", step_text(&r->comparison->side[side].names, step, text));
+        html_printf(out, " %s", step_story_text(&r->comparison->side[side].names, step, text));
     }
     fputs(at.process ? "</p>\n" : "the node takes no further step</p>\n", out);
     if (comparison_steps_read_alike(r->comparison))
         put_sentence(comparison_event_text(r->comparison, side), out);
+}
+
+static void put_race(const struct comparison *c, FILE *out)
+{
+    if (!c->race.number)
+        return;
+    put_sentence(election_race_title(&c->race), out);
+    fputs("<table aria-label=\"Timers\">", out);
+    for (size_t row = 0; row < election_race_rows(&c->race); row++) {
+        fputs("<tr>", out);
+        for (int side = 0; side < 2; side++) {
+            char *cell = election_race_cell(c, side, row);
+            fputs(row ? "<td>" : "<th scope=\"col\">", out);
+            html_put(out, cell);
+            fputs(row ? "</td>" : "</th>", out);
+            free(cell);
+        }
+        fputs("</tr>\n", out);
+    }
+    fputs("</table>\n", out);
 }
 
 static const char *title_of(const struct comparison *c)
@@ -95,4 +115,5 @@ void report_differences(const struct report *r, FILE *out)
     put_sentence(comparison_timing_text(c), out);
     put_sentence(comparison_unread_text(c), out);
     put_sentence(comparison_inferred_text(c), out);
+    put_race(c, out);
 }

@@ -3,6 +3,7 @@
 #include <pthread.h>
 #include <sys/param.h>
 
+#include "diff/align.h"
 #include "protocol/probed.h"
 
 struct reading {
@@ -130,7 +131,7 @@ bool comparison_make(struct comparison *c, struct diff_options options, struct d
     }
     diff_init(&c->diff, a, b, &options);
     c->unread = c->diff.options.ignored & ~options.ignored & (a->kinds | b->kinds);
-    return !options.are_twins || twins_find(c, e);
+    return (!options.are_twins || twins_find(c, e)) && election_race_read(c, e);
 }
 
 void comparison_add_inputs(struct comparison *c)
@@ -146,6 +147,7 @@ void comparison_fini(struct comparison *c)
         diff_fini(&c->diff);
     inputs_destroy(c->inputs);
     diff_setup_fini(&c->setup);
+    election_race_fini(&c->race);
     for (struct compared_run *r = c->side; r < c->side + 2; r++) {
         if (r->events.node)
             diff_run_fini(&r->events);
@@ -183,6 +185,48 @@ const struct raft_break *compared_run_break(const struct compared_run *r)
 uint64_t compared_run_since(const struct compared_run *r, uint64_t time)
 {
     return time - MIN(time, store_processes_begin(r->run.process, r->run.processes));
+}
+
+size_t compared_run_cluster(const struct compared_run *r, size_t node)
+{
+    const int member = r->events.node[node].member;
+    return member < 0 ? SIZE_MAX : r->names.model->node[member].cluster;
+}
+
+/* A test program may have many clusters. This is the one that went wrong, or else the last before the failure. */
+static size_t cluster_choose(const struct compared_run *r)
+{
+    const struct raft_break *b = compared_run_break(r);
+    const struct raft_finding *f = r->conclusion->verdict.finding;
+    if (b || f)
+        return b ? r->names.model->node[b->at.node].cluster : f->cluster;
+
+    const uint64_t end = r->end.time ? compared_run_since(r, r->end.time) / DIFF_TICK_NS : UINT64_MAX;
+    size_t cluster = SIZE_MAX;
+    for (size_t i = r->events.events; i-- > 0;) {
+        const struct diff_event *event = &r->events.event[i];
+        if (event->kind < DIFF_TERM)
+            continue;
+        cluster = compared_run_cluster(r, event->node);
+        if (event->time <= end)
+            break;
+    }
+    return cluster;
+}
+
+void comparison_clusters(const struct comparison *c, size_t cluster[2])
+{
+    const int worse = comparison_worse_side(c) != 0;
+    cluster[0] = cluster_choose(&c->side[0]);
+    cluster[1] = cluster_choose(&c->side[1]);
+    const struct diff_lane *lane = c->diff.first.lane;
+    if (comparison_worse_side(c) < 0 && lane && lane->node[worse] < c->side[worse].events.outside)
+        cluster[worse] = compared_run_cluster(&c->side[worse], lane->node[worse]);
+    for (size_t i = 0; i < c->side[worse].events.nodes; i++) {
+        const size_t mate = worse ? c->diff.back[i] : c->diff.pair[i];
+        if (mate != ALIGN_NONE && compared_run_cluster(&c->side[worse], i) == cluster[worse])
+            cluster[!worse] = compared_run_cluster(&c->side[!worse], mate);
+    }
 }
 
 int comparison_worse_side(const struct comparison *c)

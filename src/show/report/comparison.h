@@ -5,6 +5,9 @@
 #include "answer/run_end.h"
 #include "diff/setup.h"
 #include "diff/twins.h"
+#include "report/election_race.h"
+
+#define DIFF_TICK_NS 100000 /* of diff_event.time */
 
 struct compared_run {
     struct conclusion_run run;     /* set by the caller */
@@ -26,6 +29,7 @@ struct comparison {
     struct diff diff; /* empty if there is a problem */
 
     uint32_t unread; /* bits of the kinds of events that were left out, since DRD reads them in only one run */
+    struct election_race race;
     struct twins twins;
     bool differ_by_chance; /* They are no twins, or a shift in timing explains their first step. */
     int ended_first;       /* Twins agree until this side fails or ends, and have no first step; -1: not so. */
@@ -42,6 +46,9 @@ bool comparison_differs(const struct comparison *c);
 bool comparison_has_step(const struct comparison *c); /* a first step that is worth showing */
 /* The side to look into: it failed, or broke a rule. B if both did, and -1 if neither did. */
 int comparison_worse_side(const struct comparison *c);
+/* The cluster to show of each run, as an index into raft_model.cluster; SIZE_MAX: none. */
+void comparison_clusters(const struct comparison *c, size_t cluster[2]);
+size_t compared_run_cluster(const struct compared_run *r, size_t node); /* of a node in diff_run.node */
 size_t comparison_inputs_shown(const struct comparison *c);
 const struct raft_break *compared_run_break(const struct compared_run *r); /* may be NULL */
 uint64_t compared_run_since(const struct compared_run *r, uint64_t time);

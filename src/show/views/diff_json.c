@@ -52,6 +52,42 @@ static void first_step_json(const struct diff_screen *s, struct json_writer *j)
     jw_end(j);
 }
 
+static void race_side_json(const struct step_view *v, const struct race_side *race, struct json_writer *j)
+{
+    char name[STEP_NAME_SIZE];
+    jw_put_string(j, "leader", step_node_name(&v->names, race->leader));
+    jw_put_uint(j, "term", race->term);
+    jw_put_array(j, "timers");
+    for (size_t i = 0; i < race->steps; i++) {
+        const struct raft_step *step = &race->step[i];
+        jw_object(j);
+        jw_put_string(j, "node", step_node_name(&v->names, step->node));
+        jw_put_string(j, "step", step_name(&v->names, step->node, &step->at, name));
+        jw_put_bool(j, "starts_election", step_has_timer(step));
+        step_timer_json(v, step, j);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
+static void race_json(const struct diff_screen *s, struct json_writer *j)
+{
+    const struct election_race *race = &s->comparison->race;
+    if (!race->number) {
+        jw_put_string(j, "election", NULL);
+        return;
+    }
+
+    jw_put_object(j, "election");
+    jw_put_uint(j, "number", race->number);
+    for (int side = 0; side < 2; side++) {
+        jw_put_object(j, side ? "b" : "a");
+        race_side_json(&s->steps[side], &race->side[side], j);
+        jw_end(j);
+    }
+    jw_end(j);
+}
+
 void diff_screen_json(const struct diff_screen *s, struct json_writer *j)
 {
     static const char *const builds[] = {
@@ -69,6 +105,7 @@ void diff_screen_json(const struct diff_screen *s, struct json_writer *j)
     first_step_json(s, j);
     logs_part_json(c, j);
     jw_put_string(j, "bisect", b.command);
+    race_json(s, j);
     jw_put_bool(j, "differs", comparison_differs(c));
     diff_json(&c->diff, j);
     jw_end(j);

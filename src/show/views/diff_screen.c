@@ -122,9 +122,10 @@ static void step_print(const struct diff_screen *s, int side, bool with_states, 
 
     char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
     const uint64_t ms = compared_run_since(r, step->at.time) / 1000000;
-    char *row = xasprintf(
-        "%s%s  %" PRIu64 ".%03" PRIu64 " s  %s", side == t->side || t->is_paired ? "" : "no such step; the nearest is ",
-        step_name(&r->names, step->node, &step->at, name), ms / 1000, ms % 1000, step_text(&r->names, step, text));
+    char *row = xasprintf("%s%s  %" PRIu64 ".%03" PRIu64 " s  %s",
+                          side == t->side || t->is_paired ? "" : "no such step; the nearest is ",
+                          step_name(&r->names, step->node, &step->at, name), ms / 1000, ms % 1000,
+                          step_story_text(&r->names, step, text));
     wrapped_print(row, STEP_INDENT, STEP_INDENT + DIFF_SCREEN_GAP, out);
     free(row);
     unsaid_fields_print(s->comparison, side, out);
@@ -361,6 +362,7 @@ void diff_screen_print(const struct diff_screen *s)
     FILE *out = rest.lines || width ? xopen_memstream(&text, &size) : stdout;
     fputc('\n', out);
     first_section_print(s, out);
+    diff_race_print(s, out);
     if (rest.lines) {
         fflush(out);
         used += rows_count(text);

@@ -26,6 +26,8 @@ void diff_screen_json(const struct diff_screen *s, struct json_writer *j);
 
 /* ---- diff_story.c ---- */
 
+void diff_race_print(const struct diff_screen *s, FILE *out); /* the section TIMERS, if there is a race */
+
 /* Prints the leaders and faults of both runs side by side, in about this many rows. */
 void diff_story_print(const struct diff_screen *s, size_t rows, FILE *out);
 

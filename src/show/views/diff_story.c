@@ -10,7 +10,6 @@
 #include <sys/param.h>
 
 #include "cause/safety.h"
-#include "diff/align.h"
 #include "doc/fold.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -20,7 +19,6 @@
 #define COLUMN (DIFF_SCREEN_COLUMNS / 2)
 #define ROWS_LEAST 8
 #define CHAPTER_COLUMNS 120
-#define TICK_NS 100000 /* of diff_event.time */
 
 /* A column that is too long loses chapters of the later kinds first. */
 enum chapter_kind { CHAPTER_RULE, CHAPTER_LEADER, CHAPTER_INCIDENT };
@@ -46,50 +44,15 @@ struct story {
 
 /* ---- the cluster ---- */
 
-static size_t cluster_of(const struct compared_run *r, size_t node)
-{
-    const int member = r->events.node[node].member;
-    return member < 0 ? SIZE_MAX : r->names.model->node[member].cluster;
-}
-
-/* A test program may have many clusters. This is the one that went wrong, or else the last before the failure. */
-static size_t cluster_choose(const struct compared_run *r)
-{
-    const struct raft_break *b = compared_run_break(r);
-    const struct raft_finding *f = r->conclusion->verdict.finding;
-    if (b || f)
-        return b ? r->names.model->node[b->at.node].cluster : f->cluster;
-
-    const uint64_t end = r->end.time ? compared_run_since(r, r->end.time) / TICK_NS : UINT64_MAX;
-    size_t cluster = SIZE_MAX;
-    for (size_t i = r->events.events; i-- > 0;) {
-        const struct diff_event *event = &r->events.event[i];
-        if (event->kind < DIFF_TERM)
-            continue;
-        cluster = cluster_of(r, event->node);
-        if (event->time <= end)
-            break;
-    }
-    return cluster;
-}
-
 static void nodes_choose(const struct comparison *c, struct story story[2])
 {
-    const int worse = comparison_worse_side(c) != 0;
-    size_t cluster[2] = {cluster_choose(&c->side[0]), cluster_choose(&c->side[1])};
-    const struct diff_lane *lane = c->diff.first.lane;
-    if (comparison_worse_side(c) < 0 && lane && lane->node[worse] < c->side[worse].events.outside)
-        cluster[worse] = cluster_of(&c->side[worse], lane->node[worse]);
-    for (size_t i = 0; i < c->side[worse].events.nodes; i++) {
-        const size_t mate = worse ? c->diff.back[i] : c->diff.pair[i];
-        if (mate != ALIGN_NONE && cluster_of(&c->side[worse], i) == cluster[worse])
-            cluster[!worse] = cluster_of(&c->side[!worse], mate);
-    }
+    size_t cluster[2];
+    comparison_clusters(c, cluster);
     for (int side = 0; side < 2; side++) {
         const struct compared_run *r = story[side].run;
         story[side].is_shown = xcalloc(r->events.nodes, sizeof(bool));
         for (size_t i = 0; i < r->events.nodes; i++) {
-            story[side].is_shown[i] = i == r->events.outside || cluster_of(r, i) == cluster[side];
+            story[side].is_shown[i] = i == r->events.outside || compared_run_cluster(r, i) == cluster[side];
             story[side].has_other_clusters |= !story[side].is_shown[i] && r->events.node[i].term;
         }
     }
@@ -185,7 +148,7 @@ static uint64_t witness_time(const struct story *s, const struct raft_witness *w
 {
     uint64_t time = s->run->conclusion->end; /* A redacted run has no streams. */
     stream_time(s->run->run.store, w->process, w->sequence, &time, NULL);
-    return compared_run_since(s->run, time) / TICK_NS;
+    return compared_run_since(s->run, time) / DIFF_TICK_NS;
 }
 
 static void rule_add(struct story *s, const struct step_view *view)
@@ -199,7 +162,7 @@ static void rule_add(struct story *s, const struct step_view *view)
     struct step_moment m;
     char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
     const bool has_step = step_moment_read(&m, view, &at, &ignored) && m.has_step;
-    const uint64_t time = has_step ? compared_run_since(s->run, m.at.time) / TICK_NS : witness_time(s, &b->at);
+    const uint64_t time = has_step ? compared_run_since(s->run, m.at.time) / DIFF_TICK_NS : witness_time(s, &b->at);
     chapter_add(s, CHAPTER_RULE, time,
                 xasprintf("%s %s", step_name(&view->names, b->at.node, has_step ? &m.step.at : &at, name),
                           has_step ? step_text(&view->names, &m.step, text) : "breaks the rule"));
@@ -307,6 +270,45 @@ static void story_fini(struct story *s)
 static void row_print(const char *left, const char *right, FILE *out)
 {
     fprintf(out, "%s%*s%s\n", left, *right ? COLUMN - (int)text_columns(left) : 0, "", right);
+}
+
+/* Wraps both cells. */
+static void cells_print(char *const cell[2], FILE *out)
+{
+    const char *rest[2] = {cell[0], cell[1]};
+    for (int indent = 0; *rest[0] || *rest[1]; indent = DIFF_SCREEN_GAP) {
+        char *row[2];
+        for (int side = 0; side < 2; side++) {
+            const size_t length = fold_row(rest[side], (size_t)(COLUMN - DIFF_SCREEN_GAP - indent));
+            row[side] = xasprintf("%*s%.*s", length ? indent : 0, "", (int)length, rest[side]);
+            rest[side] += length + strspn(rest[side] + length, " ");
+        }
+        row_print(row[0], row[1], out);
+        free(row[0]);
+        free(row[1]);
+    }
+}
+
+void diff_race_print(const struct diff_screen *s, FILE *out)
+{
+    const struct election_race *race = &s->comparison->race;
+    if (!race->number)
+        return;
+    char *title = election_race_title(race);
+    fprintf(out, "%sTIMERS%s %s\n", s->view->style.strong, s->view->style.plain, title);
+    free(title);
+    for (size_t row = 0; row < election_race_rows(race); row++) {
+        char *cell[2];
+        for (int side = 0; side < 2; side++) {
+            char *text = election_race_cell(s->comparison, side, row);
+            cell[side] = text_visible(text, strlen(text), CHAPTER_COLUMNS);
+            free(text);
+        }
+        cells_print(cell, out);
+        free(cell[0]);
+        free(cell[1]);
+    }
+    fputc('\n', out);
 }
 
 /* A long path loses its folders. */

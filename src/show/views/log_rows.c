@@ -35,8 +35,8 @@ static void row_print(const struct log_style *style, const struct log_row *row)
     fputs(term_code(is_strong, TERM_STRONG), stdout);
     text_plain(row->text, stdout);
     fputs(term_code(is_strong, TERM_PLAIN), stdout);
-    if (row->repeats)
-        printf("  %s[%s %s, until %" PRIu64 ".%03" PRIu64 " s]%s", term_code(style->color, TERM_FAINT),
+    if (row->repeats && !row->is_state)
+        printf("  %s[%s %s, last at %" PRIu64 ".%03" PRIu64 " s]%s", term_code(style->color, TERM_FAINT),
                text_count(row->repeats + 1, count, sizeof count), row->stands_for_others ? "like this" : "times",
                row->until / 1000000000, row->until / 1000000 % 1000, term_code(style->color, TERM_PLAIN));
     putchar('\n');
@@ -76,8 +76,9 @@ static bool row_fold(struct log_rows *all, struct log_row *row)
     if (!s)
         map_put(&all->shapes, row->shape, s = xcalloc(1, sizeof *s));
     for (size_t i = s->rows; i-- > 0;) {
-        if (text_is(all->row[s->row[i]].text, row->text)) {
-            row_absorb(&all->row[s->row[i]], row);
+        struct log_row *earlier = &all->row[s->row[i]];
+        if (text_is(earlier->text + earlier->preface, row->text + row->preface)) {
+            row_absorb(earlier, row);
             return true;
         }
     }

@@ -23,7 +23,9 @@ struct log_row {
     char *text;
     uint64_t time;
     uint64_t shape; /* equal for rows that differ only in their numbers; 0: the row never folds */
+    size_t preface; /* Rows are equal if their texts are equal after this many bytes, which describe a timer. */
     bool is_landmark;
+    bool is_state; /* A repeat shows the same state again, so it is not counted. */
 
     uint64_t repeats, until; /* the rows that it stands for, and the time of the last */
     bool stands_for_others;  /* They had other numbers. */

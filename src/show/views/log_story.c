@@ -132,7 +132,7 @@ static struct log_row row_make(struct teller *t, const struct step_at *at, const
     return (struct log_row){.text = memory_take(t)};
 }
 
-enum weight { IS_PLAIN, IS_LANDMARK, MAY_REPEAT, IS_OUTPUT };
+enum weight { IS_PLAIN, IS_LANDMARK, MAY_REPEAT, IS_STATE, IS_OUTPUT };
 
 /* Adds a row that is no step. */
 static void note_add(struct teller *t, const struct flow_at *at, unsigned kinds, enum weight weight,
@@ -149,7 +149,8 @@ static void note_add(struct teller *t, const struct flow_at *at, unsigned kinds,
     item.is_landmark = weight == IS_LANDMARK;
     struct log_row row = row_make(t, &item.at, NULL, text);
     row.is_landmark = item.is_landmark;
-    if (weight == MAY_REPEAT && folds(t))
+    row.is_state = weight == IS_STATE;
+    if ((weight == MAY_REPEAT || weight == IS_STATE) && folds(t))
         row.shape = map_pair_key(at->process, map_text_key(text));
     if (weight == IS_OUTPUT && folds(t) && !s->json && t->names->model->nodes)
         row.shape = map_pair_key(at->process, log_template_read(text).shape);
@@ -203,7 +204,7 @@ static void step_see(void *context, const struct raft_step *step)
         return;
 
     const size_t label = group_label_write(t, step->node, text);
-    const size_t length = label + strlen(step_text(t->names, step, text + label));
+    const size_t length = label + strlen(step_story_text(t->names, step, text + label));
     const bool is_cause = step->at.order == t->cause_order;
     if (is_cause)
         snprintf(text + length, sizeof text - length, "  <-- %s", raft_classes[s->view->cause->class].id);
@@ -218,6 +219,10 @@ static void step_see(void *context, const struct raft_step *step)
     struct log_row row = row_make(t, &step->at, step, text);
     row.is_landmark = !shape;
     row.shape = folds(t) ? shape : 0;
+    if (row.shape && !s->json) {
+        const size_t timer = step_has_timer(step) ? strlen(step_timer_text(t->names, step, text)) : 0;
+        row.preface = label + (timer ? timer + strlen("; ") : 0);
+    }
     log_rows_add(&t->rows, row);
 }
 
@@ -318,7 +323,11 @@ static void incident_add(struct teller *t, const struct raft_fact *f)
     if (!is_start && f->kind != RAFT_FACT_FAULT && f->kind != RAFT_FACT_WRITE_FAILED && f->kind != RAFT_FACT_TEXT)
         return;
 
-    const bool is_landmark = is_start || (f->kind == RAFT_FACT_FAULT && !f->process);
+    enum weight weight = MAY_REPEAT;
+    if (is_start || (f->kind == RAFT_FACT_FAULT && !f->process))
+        weight = IS_LANDMARK;
+    else if (f->kind == RAFT_FACT_FAULT && (f->fault == FAULT_CUT || f->fault == FAULT_HEAL))
+        weight = IS_STATE; /* Each connection reports it. */
     struct sentence says;
     char text[SENTENCE_MAX];
     sentence_begin(&says);
@@ -328,7 +337,7 @@ static void incident_add(struct teller *t, const struct raft_fact *f)
     if (f->kind == RAFT_FACT_TEXT)
         item.kind = LOG_ITEM_OUTPUT;
     note_add(t, &(struct flow_at){f->process, f->sequence, f->time, f->thread},
-             f->kind == RAFT_FACT_WRITE_FAILED ? LOG_KIND(WRITE_FAILED) : 0, is_landmark ? IS_LANDMARK : MAY_REPEAT,
+             f->kind == RAFT_FACT_WRITE_FAILED ? LOG_KIND(WRITE_FAILED) : 0, weight,
              item);
 }
 

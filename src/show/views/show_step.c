@@ -80,7 +80,7 @@ void show_step_print(const struct step_moment *m, const struct step_view *v, boo
     const struct step_at *at = m->has_step ? &step->at : &m->at;
     char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
     fprintf(out, "%s%s%s  %s\n", term_code(color, TERM_NAME), step_name(n, m->node, at, name),
-            term_code(color, TERM_PLAIN), m->has_step ? step_text(n, step, text) : m->fact);
+            term_code(color, TERM_PLAIN), m->has_step ? step_story_text(n, step, text) : m->fact);
     fprintf(out, LABEL "%.6f s\n", "time", (double)run_view_since(v->run, at->time) / 1e9);
     if (!m->has_step)
         return;

@@ -54,6 +54,29 @@ static void message_json(const struct step_view *v, const struct raft_step *step
     jw_end(j);
 }
 
+void step_timer_json(const struct step_view *v, const struct raft_step *step, struct json_writer *j)
+{
+    static const char *const restarts[STEP_RESTARTS] = {
+        [STEP_RESTART_START] = "start",         [STEP_RESTART_LEADER] = "leader",
+        [STEP_RESTART_VOTE] = "vote",           [STEP_RESTART_ELECTION] = "election",
+        [STEP_RESTART_STEP_DOWN] = "step-down", [STEP_RESTART_ELECTED] = "elected"};
+    const struct step_timer *t = &step->timer;
+    const struct step_timer_setting *s = &t->setting;
+    char text[STEP_TEXT_SIZE];
+    jw_put_object(j, "timer");
+    jw_put_text(j, "text", step_timer_text(&v->names, step, text));
+    jw_put_bool(j, "timed_out", t->has_timed_out);
+    jw_put_known(j, "length_ns", s->length);
+    jw_put_known(j, "left_ns", s->left);
+    jw_put_string(j, "set_event", s->set ? step_event_name(&v->names, step, s->set, text) : NULL);
+    jw_put_string(j, "drawn_event", s->drawn ? step_event_name(&v->names, step, s->drawn, text) : NULL);
+    jw_put_string(j, "last_draw_event", t->last_draw ? step_event_name(&v->names, step, t->last_draw, text) : NULL);
+    jw_put_string(j, "restart", restarts[t->restart]);
+    jw_put_known(j, "since_restart_ns", t->waited);
+    jw_put_known(j, "since_leader_ns", t->silence);
+    jw_end(j);
+}
+
 void step_json(const struct step_view *v, const struct raft_step *step, struct json_writer *j)
 {
     char text[STEP_TEXT_SIZE];
@@ -62,6 +85,8 @@ void step_json(const struct step_view *v, const struct raft_step *step, struct j
     jw_put_string(j, "node", step_node_name(&v->names, step->node));
     jw_put_string(j, "kind", step_kind_names[step->kind]);
     jw_put_string(j, "text", step_text(&v->names, step, text));
+    if (step_has_timer(step))
+        step_timer_json(v, step, j);
     if (step->received.type) {
         jw_key(j, "received");
         message_json(v, step, &step->received, j);

@@ -45,6 +45,7 @@ bool step_view_read(const struct step_view *v, const struct step_pass *pass, str
 /* step_json.c: members of an open object. The first are those that every event has. */
 void step_event_json(const struct step_view *v, int node, const struct step_at *at, struct json_writer *j);
 void step_json(const struct step_view *v, const struct raft_step *step, struct json_writer *j);
+void step_timer_json(const struct step_view *v, const struct raft_step *step, struct json_writer *j);
 void step_state_json(const struct step_view *v, int node, const struct step_state *s, struct json_writer *j);
 
 #endif
