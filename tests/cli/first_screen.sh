@@ -41,7 +41,7 @@ for trace in "$root"/traces/T*.drd; do
     grep -q "^also: rule $class " screen || shows "^[a-z]*\[$class\]: " '^rule: '
 done
 explain T04.drd
-shows '^Result: State Machine Safety violated' '^    n1  *1  2  2  \. '
+shows '^Result: State Machine Safety violated' '^>      3  2 "x=A" a  *3 no-op '
 ! grep -q 'drd replay' screen || wrong "a replay is offered although the programs are missing"
 
 # ---- a terminal gets the first screen and the chain ----

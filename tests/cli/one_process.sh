@@ -111,7 +111,7 @@ expect 0 env BUG=none "$drd" simulate --seed 99 -o other-seed.drd -- ./scripted 
 expect 1 "$drd" diff other-seed.drd behind.drd
 has '^These runs have different seeds'
 has "\^ T04, scripted.go:$(line_of VOTE)\$"
-has '^n1 n2  *1  1  3  *n1 n2  *1  2  3$'
+has '^>      2  1 "b" c  *1 "b" c  *2 "c" c$'
 lacks 'diverge\|^FIRST'
 expect 1 "$drd" diff --json none.drd behind.drd
 [ "$(jq -r '.first.b | "\(.node) \(.kind)"' out)" = 'scripted#1/1 vote' ] || wrong "JSON lacks the vote, or its long name"

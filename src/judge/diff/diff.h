@@ -150,6 +150,7 @@ struct diff_view {
     size_t lines;          /* at most; 0: all */
     const struct inputs *inputs; /* of the same runs; NULL: not compared */
     size_t inputs_shown;
+    bool omits_logs; /* at the end of the runs */
 };
 void diff_print(const struct diff_view *v, FILE *out);
 size_t diff_print_inputs(const struct diff_view *v, FILE *out); /* Returns the number of lines. */

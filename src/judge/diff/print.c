@@ -193,11 +193,11 @@ void diff_print(const struct diff_view *v, FILE *out)
     const size_t inputs = diff_print_inputs(v, out);
     print_counts(v, out);
     /* head, counts, the logs and a last word */
-    size_t taken = 2 + inputs + 1 + LOG_ROWS + 7;
+    size_t taken = 2 + inputs + 1 + (v->omits_logs ? 0 : LOG_ROWS) + 7;
     if (v->lines)
         p.left = v->lines > taken ? v->lines - taken : 0;
     print_lanes(&p);
-    if (d->first.any)
+    if (d->first.any && !v->omits_logs)
         diff_all_logs(d, v->lines ? LOG_ROWS : SIZE_MAX, &v->style, out);
 }
 

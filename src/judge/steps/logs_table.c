@@ -13,7 +13,7 @@ struct logs_cell logs_cell_of(const struct raft_cell *cell)
     if (!v)
         return (struct logs_cell){.signs = cell->compacted ? LOGS_COMPACTED : 0};
 
-    struct logs_cell out = {v->term, v->has_twin ? v->digest : 0, .type = v->type};
+    struct logs_cell out = {v->term, v->digest, .type = v->type};
     text_copy(v->text, out.text, sizeof out.text);
     if (cell->applied || cell->committed)
         out.signs = cell->applied ? LOGS_APPLIED : LOGS_COMMITTED;

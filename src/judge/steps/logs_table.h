@@ -29,7 +29,7 @@ enum logs_sign {
 
 struct logs_cell {
     uint64_t term;     /* 0: no entry is known */
-    uint64_t identity; /* tells apart the entries of one index and term in one run; 0: there is only one */
+    uint64_t identity; /* tells apart the entries of one index and term in one run; 0: unknown */
     char type, text[48];
     unsigned signs;
 };

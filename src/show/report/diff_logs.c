@@ -22,6 +22,11 @@ static const struct raft_finding *finding_of(const struct comparison *c, int sid
                                                                                                               : NULL;
 }
 
+bool diverged_in_any_run(const struct comparison *c)
+{
+    return finding_of(c, 0) || finding_of(c, 1);
+}
+
 /* The cluster of `side` that corresponds to the one in which the run `diverged` has its finding. */
 static size_t cluster_of(const struct comparison *c, int side, int diverged)
 {

@@ -5,6 +5,7 @@
 #include "report/comparison.h"
 #include "steps/logs_table.h"
 
+bool diverged_in_any_run(const struct comparison *c);
 /* These texts are like those of comparison_words.c: to be freed, and NULL if there is nothing to say. */
 char *diverged_text(const struct comparison *c);
 char *logs_part_text(const struct comparison *c);

@@ -351,6 +351,8 @@ static size_t screen_print(const struct diff_screen *s)
 void diff_screen_print(const struct diff_screen *s)
 {
     struct diff_view rest = *s->view;
+    /* The first screen has the conflict, and the logs at the end may have lost it. */
+    rest.omits_logs = rest.lines && diverged_in_any_run(s->comparison);
     char *text = NULL;
     size_t size, used = screen_print(s);
     const bool has_lanes = rest.lines ? rest.diff->first.any : rest.diff->lanes > 0;
