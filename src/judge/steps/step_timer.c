@@ -144,11 +144,14 @@ static void timer_take(const struct step_timers *all, const struct timed_node *n
 static uint64_t start_time(const struct raft_observation *seen)
 {
     const struct raft_model *m = seen->model;
-    if (seen->fact->kind == RAFT_FACT_START)
-        return seen->fact->time;
+    const struct raft_fact *f = seen->fact;
+    if (raft_shared_is(&m->shared, f->process))
+        return f->kind == RAFT_FACT_START || f->kind == RAFT_FACT_NODE ? f->time : 0;
+    if (f->kind == RAFT_FACT_START)
+        return f->time;
     for (size_t i = 0; i < m->processes; i++) {
-        if (m->process[i].number == seen->fact->process)
-            return raft_shared_is(&m->shared, seen->fact->process) ? 0 : m->process[i].start;
+        if (m->process[i].number == f->process)
+            return m->process[i].start;
     }
     return 0;
 }
@@ -191,7 +194,8 @@ void step_timers_fact(struct step_timers *all, const struct raft_observation *se
     all->has_leader |= n->leads;
     if (f->kind == RAFT_FACT_RECEIVED && is_replication(f->message->type)) {
         n->reads_leaders = all->shows_hearing = true;
-        n->heard = seen->model->node[seen->node].book.leader_time;
+        if (f->message->term >= now->term)
+            n->heard = f->time;
     }
     const enum step_restart restart = restart_of(f, step, changes);
     if (step && restart) {
@@ -233,8 +237,10 @@ void step_timer_finish(struct raft_step *step)
         t->last_draw = 0;
 
     const bool skips_terms = step->before.term && step->after.term > step->before.term + 1;
-    if (t->kind == STEP_TIMER_ELECTION && skips_terms) /* Its elections in between were not seen. */
-        *t = (struct step_timer){t->kind, .silence = t->silence};
+    if (t->kind == STEP_TIMER_ELECTION && skips_terms) { /* Its elections in between were not seen. */
+        const enum step_restart restart = t->restart == STEP_RESTART_ELECTION ? STEP_RESTART_NONE : t->restart;
+        *t = (struct step_timer){t->kind, .restart = restart, .waited = restart ? t->waited : 0, .silence = t->silence};
+    }
     if (t->kind == STEP_TIMER_LEADER)
         *t = (struct step_timer){t->kind, .has_timed_out = true, .setting = t->setting};
     if (t->kind == STEP_TIMER_NONE)
