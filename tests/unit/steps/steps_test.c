@@ -158,14 +158,50 @@ static void a_very_late_answer_is_kept(void **state)
     says(ROWS - 1, STEP_OTHER, "b@2", "sends refusal (hint 0) to a");
 }
 
+static void timer_says(size_t i, const char *text)
+{
+    char out[STEP_TEXT_SIZE];
+    steps_finish(run.steps);
+    assert_true(i < run.count);
+    assert_string_equal(step_timer_text(&(struct step_names){run.model, processes, 3}, &run.step[i], out), text);
+}
+
+static void a_stale_leader_restarts_no_timer(void **state)
+{
+    (void)state;
+    run.at.protocol = PROBED_PROTOCOL;
+    at(2, 1, 1), FACT(NODE, .peer = "b"), FACT(TERM, .term = 2);
+    at(2, 2, 100), GET(APPEND_ENTRIES, .commit_only = true);
+    at(2, 3, 250), GET(APPEND_ENTRIES, .term = 1, .commit_only = true);
+    at(2, 4, 273), FACT(TERM, .term = 3), FACT(VOTE, .term = 3, .peer = "b");
+    at(2, 5, 400), SEND(REQUEST_VOTE, .term = 3);
+    at(2, 6, 473), FACT(TERM, .term = 4), FACT(VOTE, .term = 4, .peer = "b");
+    timer_says(3, "starts an election 173 ms after it last heard from a leader");
+    timer_says(4, ""); /* The request has waited in a queue. */
+    timer_says(5, "starts an election 200 ms after its last election and 373 ms after it last heard from a leader");
+}
+
+static void unseen_heartbeats_leave_the_time_open(void **state)
+{
+    (void)state;
+    run.at.protocol = PROBED_PROTOCOL;
+    at(2, 1, 1), FACT(NODE, .peer = "b"), FACT(TERM, .term = 1);
+    at(2, 2, 100), FACT(TERM, .term = 2), FACT(VOTE, .term = 2, .peer = "a");
+    at(1, 1, 101), FACT(ROLE, .term = 2, .role = 2);
+    at(2, 3, 900), FACT(TERM, .term = 3), FACT(VOTE, .term = 3, .peer = "b");
+    says(3, STEP_TIMER, "b@3.1", "is candidate in term 3");
+    timer_says(3, "");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(one_read_brings_two_steps),       TEST(an_ignored_request_gets_no_answer),
-        TEST(a_timer_is_not_the_last_message), TEST(ticks_by_hand_are_steps_of_their_own),
-        TEST(a_restart_may_lose_the_term),     TEST(a_very_late_answer_is_kept),
+        TEST(one_read_brings_two_steps),        TEST(an_ignored_request_gets_no_answer),
+        TEST(a_timer_is_not_the_last_message),  TEST(ticks_by_hand_are_steps_of_their_own),
+        TEST(a_restart_may_lose_the_term),      TEST(a_very_late_answer_is_kept),
+        TEST(a_stale_leader_restarts_no_timer), TEST(unseen_heartbeats_leave_the_time_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
