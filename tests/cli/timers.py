@@ -72,10 +72,11 @@ def race_check(style):
     election = json.loads(drd("diff", "--json", a, b))["election"]
     assert election["a"]["leader"] != election["b"]["leader"], election
     for side, truth in ((election["a"], truth_a), (election["b"], truth_b)):
-        assert sorted(row["node"] for row in side["timers"]) == ["n1", "n2", "n3"], side
+        followers = 3 if election["number"] == 1 else 2  # A leader has no election timer.
+        assert len({row["node"] for row in side["timers"]}) >= followers, side
         assert all(row["timer"]["since_restart_ns"] > 100 * MS for row in side["timers"]), side
         known = [row for row in side["timers"] if row["timer"]["length_ns"]]
-        assert len(known) == 0 if style == "tick" else len(known) >= 2, side
+        assert len(known) == 0 if style == "tick" else len(known) >= 1, side
         for row in known:
             assert round(row["timer"]["length_ns"] / MS) == truth[row["node"], side["term"]][0], row
     assert json.loads(drd("diff", "--json", a, a))["election"] is None

@@ -133,6 +133,8 @@ static bool may_cause_change(const struct raft_step *step, const struct raft_fac
     const struct step_message *in = &step->received;
     const bool installs = in->type == RAFT_INSTALL_SNAPSHOT;
     const bool has_progress = HAS(step->changes, COMMIT) || HAS(step->changes, APPLY);
+    const bool loses = HAS(changes, FOLLOWER) && HAS(step->changes, CANDIDATE) && step->after.term == now->term;
+    const bool ends_election = HAS(changes, LEADER) || loses;
     switch (f->kind) {
     case RAFT_FACT_APPEND: return may_cause_append(step, f, now);
     case RAFT_FACT_TRUNCATE: return installs || (in->type == RAFT_APPEND_ENTRIES && !in->commit_only && !step->sents);
@@ -147,7 +149,7 @@ static bool may_cause_change(const struct raft_step *step, const struct raft_fac
             return in->commit >= now->commit;
         return installs || (is_acknowledgement(in) && in->match >= now->commit);
     default:
-        if (f->is_sampled && HAS(changes, LEADER) && !in->type) /* Unread votes have arrived since the last sample. */
+        if (f->is_sampled && ends_election && !in->type) /* Unread messages have arrived since the last sample. */
             return f->sequence == step->end.sequence;
         return may_cause_election_change(step, changes, now);
     }

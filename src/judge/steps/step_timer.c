@@ -121,7 +121,8 @@ static void timer_take(const struct step_timers *all, const struct timed_node *n
 {
     struct step_timer *t = &step->timer;
     /* A run may not show what a follower hears, as when its messages pass through memory. */
-    const bool may_have_heard = !all->shows_hearing && all->has_leader && step->before.role != RAFT_VIEW_IS_CANDIDATE;
+    const bool may_follow = step->before.term && step->before.role != RAFT_VIEW_IS_CANDIDATE;
+    const bool may_have_heard = !all->shows_hearing && all->has_leader && may_follow;
     t->silence = time_since(n->heard, step->at.time);
     if (!may_have_heard) {
         t->waited = time_since(n->restarted, step->at.time);

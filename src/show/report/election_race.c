@@ -64,7 +64,7 @@ static bool competes(const struct search *s, const struct raft_step *step)
         return step->after.term == s->race->term;
 
     const bool is_pre_vote = step->sents && step->sent->pre_vote;
-    const bool is_in_time = !s->won_time || step->at.time <= s->won_time;
+    const bool is_in_time = !is_pre_vote || !s->won_time || step->at.time <= s->won_time;
     return kind == STEP_TIMER_ELECTION && is_in_time && step->after.term + is_pre_vote == s->race->term;
 }
 
@@ -113,7 +113,9 @@ static bool timers_read(const struct compared_run *r, struct search *s, struct d
 {
     struct steps *steps = steps_create(step_see, s);
     const struct raft_observer observer = steps_observer(steps);
-    const struct raft_reading reading = {r->run.store, r->run.process, r->run.processes, &observer, 1, .skip_rules = true, .like = s->model, .event = event_see, .event_context = s, .tap = steps_tap(steps)};
+    const struct raft_reading reading = {
+        r->run.store,       r->run.process,   r->run.processes,   &observer,          1,
+        .skip_rules = true, .like = s->model, .event = event_see, .event_context = s, .tap = steps_tap(steps)};
     struct raft_model *again = raft_read(&reading, e);
     const bool is_read = again != NULL;
     steps_finish(steps);

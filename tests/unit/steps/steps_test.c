@@ -193,15 +193,31 @@ static void unseen_heartbeats_leave_the_time_open(void **state)
     timer_says(3, "");
 }
 
+static void a_lost_election_is_a_step_of_its_own(void **state)
+{
+    (void)state;
+    run.at.protocol = PROBED_PROTOCOL;
+    at(2, 1, 1), FACT(NODE, .peer = "b"), FACT(TERM, .term = 1);
+    at(2, 2, 100), FACT(TERM, .term = 2), FACT(VOTE, .term = 2, .peer = "b"), FACT(ROLE, .term = 2, .role = 1);
+    at(2, 3, 101), FACT(ROLE, .term = 2, .is_sampled = true);
+    says(1, STEP_TIMER, "b@2.1", "is candidate in term 2");
+    says(2, STEP_OTHER, "b@3.1", "steps down in term 2");
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, setup, teardown)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        TEST(one_read_brings_two_steps),        TEST(an_ignored_request_gets_no_answer),
-        TEST(a_timer_is_not_the_last_message),  TEST(ticks_by_hand_are_steps_of_their_own),
-        TEST(a_restart_may_lose_the_term),      TEST(a_very_late_answer_is_kept),
-        TEST(a_stale_leader_restarts_no_timer), TEST(unseen_heartbeats_leave_the_time_open),
+        TEST(one_read_brings_two_steps),
+        TEST(an_ignored_request_gets_no_answer),
+        TEST(a_timer_is_not_the_last_message),
+        TEST(ticks_by_hand_are_steps_of_their_own),
+        TEST(a_restart_may_lose_the_term),
+        TEST(a_very_late_answer_is_kept),
+        TEST(a_lost_election_is_a_step_of_its_own),
+        TEST(a_stale_leader_restarts_no_timer),
+        TEST(unseen_heartbeats_leave_the_time_open),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
