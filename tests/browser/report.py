@@ -27,7 +27,7 @@ def without_raft(browser):
     marks, rows = sorted(page.texts(".timeline .mark text")), page.texts(".moments .number")
     page.check(len(rows) >= 3 and marks == rows, "marks", marks, "and lists", rows)
     page.check(len(page.texts(".graph .link")) == 1, "does not draw the connection")
-    page.check(page.texts(".states td") == ["running", "down"], "has the states", page.texts(".states td"))
+    page.check(page.texts(".states td") == ["running", "stopped"], "has the states", page.texts(".states td"))
     page.check(not page.texts(".log table, #chain"), "has an empty part about Raft")
     page.check("<script>hostile" in page.text(".row.output"), "lacks the printed line")
     page.check(browser.js("return window.hostile === undefined"), "ran a printed line")

@@ -45,15 +45,17 @@ static void replay_add(struct diagnostic *d, const struct verdict *v, const char
 }
 
 /* The one command that is most likely to find a cause. */
-static void search_add(struct diagnostic *d, const struct verdict *v, const char *run, bool replays)
+static void search_add(struct diagnostic *d, const struct explanation *x, const char *run, bool replays)
 {
+    const struct verdict *v = x->verdict;
+    const bool can_shrink = replays && !x->lacks_directory;
     const struct account *a = v->account;
     const struct verdict *violation = verdict_violation(v);
     char passing[PATH_MAX];
     const bool has_state_lead = v->states && v->states->count && !v->states->is_verdict;
     const bool was_searched = a->diagnosis && a->diagnosis->is_complete;
     const bool needs_search = a->failed && !was_searched && !unseen_logs_need_state(d, v);
-    if (v->promise && replays && !v->promise->is_reduced)
+    if (v->promise && can_shrink && !v->promise->is_reduced)
         command_add(d, "find the needed faults", "drd shrink %s", run);
     else if (v->promise)
         command_add(d, "see the whole run", "drd report %s", run);
@@ -64,7 +66,7 @@ static void search_add(struct diagnostic *d, const struct verdict *v, const char
     else if (a->passing.is_before && *a->passing.text)
         command_add(d, "compare with a pass", "drd diff %s %s",
                     text_shell_word(a->passing.run, passing, sizeof passing), run);
-    else if (replays && needs_search)
+    else if (can_shrink && needs_search)
         command_add(d, "search for the cause", "drd shrink %s", run);
     else
         command_add(d, "see the whole run", "drd report %s", run);
@@ -97,10 +99,11 @@ static bool has_failure_below(const struct verdict *v)
     return has_failed_test && (cause == CLAIM_VIOLATION || cause == CLAIM_DIFFERENCE);
 }
 
-static void commands_add(struct diagnostic *d, const struct verdict *v, const char *name, bool replays)
+static void commands_add(struct diagnostic *d, const struct explanation *x, bool replays)
 {
+    const struct verdict *v = x->verdict;
     char run[PATH_MAX];
-    text_shell_word(name, run, sizeof run);
+    text_shell_word(x->run, run, sizeof run);
     const struct lost_entry *lost = v->promise ? v->promise->entry : NULL;
     if (replays && first_answer_is_offered(d, v))
         command_add(d, "ask why", "drd why %s", run);
@@ -109,16 +112,17 @@ static void commands_add(struct diagnostic *d, const struct verdict *v, const ch
     if (replays && v->can_follow_failure && has_failure_below(v))
         command_add(d, "ask why it failed", "drd why %s --failure", run);
     if (d->evidence == CLAIM_POSSIBLE || !replays)
-        search_add(d, v, run, replays);
+        search_add(d, x, run, replays);
     const struct diagnosis *found = v->account->diagnosis;
     const bool is_in_java = found && found->delay[0].sleeps; /* gdb would show only the JVM's own frames. */
     if (replays && !is_in_java)
         replay_add(d, v, run);
-    if (d->evidence != CLAIM_POSSIBLE && replays && !d->is_warning)
+    const bool can_verify = replays && !x->lacks_command;
+    if (d->evidence != CLAIM_POSSIBLE && can_verify && !d->is_warning)
         command_add(d, "after your fix", "drd verify %s", run);
     if (!d->commands)
         command_add(d, "see the whole run", "drd report %s", run);
-    step_add(d, name);
+    step_add(d, x->run);
 }
 
 static void missing_describe(struct diagnostic *d, const struct verdict *v)
@@ -293,7 +297,7 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
     char legend[DIAGNOSTIC_COLUMNS - sizeof "note:"];
     if (d->names_nodes && !d->facts && verdict_names_legend(v, legend, sizeof legend))
         diagnostic_note(d, NOTE_DETAIL, "%s", legend);
-    commands_add(d, v, x->run, replays);
+    commands_add(d, x, replays);
     diagnostic_drop_repeats(d);
     diagnostic_fit(d);
     return true;

@@ -26,8 +26,10 @@ struct explanation {
     const char *run;      /* its name in a command line */
     const char *obstacle; /* why it does not replay on this machine; NULL or "": it does */
     bool never_here;      /* It would not replay as a pack either. */
-    bool is_short;        /* Warnings are only counted. Beside another subject, Raft's safety gets one line. */
-    bool omits_break;     /* The title says who broke the rule, and CAUSE does not repeat that. */
+    bool lacks_directory; /* The directory of its command is not on this machine, so drd shrink cannot rerun it. */
+    bool lacks_command; /* The command is not found from the current directory either, where drd verify would run it. */
+    bool is_short;      /* Warnings are only counted. Beside another subject, Raft's safety gets one line. */
+    bool omits_break;   /* The title says who broke the rule, and CAUSE does not repeat that. */
 };
 
 #endif

@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "conclude/reproduce.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -183,7 +184,9 @@ void triage_reproduce(const struct triage_run *r, char *out, size_t size)
 void triage_reproduce_briefly(const struct triage_run *r, char *out, size_t size)
 {
     char run[PATH_MAX], event[2 * sizeof r->result.event];
-    if (*r->result.shown.event)
+    if (!reproduce_can_stop_at(r->path, r->result.event))
+        snprintf(out, size, "drd explain %s", text_shell_word(r->name, run, sizeof run));
+    else if (*r->result.shown.event)
         snprintf(out, size, "drd replay %s --until %s --gdb", text_shell_word(r->name, run, sizeof run),
                  text_shell_word(r->result.shown.event, event, sizeof event));
     else

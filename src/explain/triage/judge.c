@@ -7,7 +7,6 @@
 #include "account/account.h"
 #include "cause/cause.h"
 #include "cause/library.h"
-#include "cause/decision.h"
 #include "cause/safety.h"
 #include "conclude/conclude.h"
 #include "conclude/failed_tests.h"
@@ -309,8 +308,7 @@ static void locate(struct judged *j)
     const struct raft_break *b = j->conclusion->verdict.cause.rule_break;
     struct triage_result *out = j->out;
     out->located = true;
-    if (decision_is_probed(&j->conclusion->verdict))
-        verdict_steps_read(&j->conclusion->verdict, j->store);
+    verdict_steps_read(&j->conclusion->verdict, j->store);
     if (!b || !has_rule_as_cause(j) || !verdict_source(&j->conclusion->verdict, j->store, NULL, NULL) || !j->conclusion->verdict.frames)
         return;
     struct raft_witness at;
@@ -345,6 +343,17 @@ static void names_shorten(const struct short_names *names, const char *text, cha
     free(shortened);
 }
 
+/* The headline of a violation may name events. */
+static void story_name_steps(const struct verdict *v, struct triage_result *out)
+{
+    char *headline = verdict_headline_text(v, v->finding);
+    char *shown = verdict_short_headline(v, v->finding);
+    if (text_is(headline, out->story))
+        names_shorten(&v->model->short_names, shown, out->shown.story, sizeof out->shown.story);
+    free(headline);
+    free(shown);
+}
+
 static void tell_shown(struct judged *j)
 {
     const struct verdict *v = &j->conclusion->verdict;
@@ -353,6 +362,8 @@ static void tell_shown(struct judged *j)
     names_shorten(names, out->story, out->shown.story, sizeof out->shown.story);
     names_shorten(names, out->cause, out->shown.cause, sizeof out->shown.cause);
     names_shorten(names, out->event, out->shown.event, sizeof out->shown.event);
+    if (v->finding && v->steps)
+        story_name_steps(v, out);
 
     struct raft_witness at;
     char stop[sizeof out->event];

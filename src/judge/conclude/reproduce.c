@@ -7,12 +7,9 @@
 #include "clues/clues.h"
 #include "hang/hang.h"
 #include "promise/promise.h"
-#include "replay/recorded_by.h"
+#include "replay/replay.h"
 #include "stall/stall.h"
-#include "store/machine.h"
-#include "store/objects.h"
 #include "store/redact.h"
-#include "util/installed.h"
 #include "verdict/verdict.h"
 
 bool event_is_of_node(const struct verdict *v, const char *event)
@@ -86,15 +83,6 @@ const char *reproduce_event(const struct verdict *v)
     return event ? event : "";
 }
 
-/* A forked child began in the middle of its parent's program, whose first record names the files. */
-static const struct store_process *program_of(const struct verdict *v, uint32_t number)
-{
-    const struct store_process *p = store_process_find(v->process, v->processes, number);
-    while (p && p->forked && p->parent < p->number)
-        p = store_process_find(v->process, v->processes, p->parent);
-    return p;
-}
-
 static uint32_t process_of_interest(const struct verdict *v)
 {
     struct raft_witness at;
@@ -105,20 +93,25 @@ static uint32_t process_of_interest(const struct verdict *v)
 
 bool reproduce_is_possible(const struct verdict *v, struct store *s, struct drd_error *obstacle)
 {
-    if (v->autopsy || redact_is(s) || !installed_drives(obstacle) || !machine_runs(s, obstacle))
+    struct drd_error ignored = {0};
+    if (v->autopsy || redact_is(s))
         return false;
+    return replay_is_possible(s, v->process, v->processes, process_of_interest(v), obstacle ? obstacle : &ignored);
+}
 
-    const struct store_process *p = program_of(v, process_of_interest(v));
-    const bool is_packed = pack_is_table(s, "packed_file", NULL) == 1;
-    struct stream *st = p && !is_packed ? stream_open(s, p->number, NULL) : NULL;
-    struct trace_event start;
-    struct manifest m;
-    bool has_files = true;
-    if (st && stream_next(st, &start, NULL) > 0 && manifest_parse(&m, start.raw.data, start.raw.length, NULL)) {
-        recorded_by_anything(&m);
-        has_files = manifest_check_files(&m, obstacle);
-        manifest_fini(&m);
-    }
-    stream_close(st);
-    return has_files;
+bool reproduce_can_stop_at(const char *path, const char *event)
+{
+    struct drd_error ignored = {0};
+    struct store *s = store_open(path, STORE_READ, &ignored);
+    struct store_process *process = NULL;
+    size_t count = 0;
+    uint32_t number = 1; /* the command */
+    uint64_t sequence;
+    bool can = s && store_processes(s, &process, &count, &ignored);
+    if (can && *event)
+        can = event_find(s, event, &number, &sequence, &ignored);
+    can = can && replay_is_possible(s, process, count, number, &ignored);
+    store_processes_free(process, count);
+    store_close(s);
+    return can;
 }

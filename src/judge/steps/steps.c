@@ -472,8 +472,12 @@ const struct step_at *steps_around(const struct steps *s, const struct raft_obse
     if (steps_owner(s) || (size_t)seen->node >= s->nodes || seen->fact->kind >= RAFT_FACT_START)
         return steps_owner(s);
     const struct open_step *o = open_find(s, s->node[seen->node].in_hand);
-    const bool is_current = o && o->step.at.process == seen->fact->process && step_is_soon(&o->step, seen->fact);
-    return is_current ? &o->step.at : NULL;
+    if (!o || o->step.at.process != seen->fact->process)
+        return NULL;
+
+    /* An answer to a status request shows the state after the latest step, however long ago that was. */
+    const bool is_status = seen->fact->kind == RAFT_FACT_APPLY && !seen->fact->entry.term;
+    return is_status || step_is_soon(&o->step, seen->fact) ? &o->step.at : NULL;
 }
 
 bool steps_read(struct store *store, const struct raft_model *finished, step_fn fn, void *context, struct drd_error *e)

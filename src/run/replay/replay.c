@@ -470,12 +470,38 @@ static bool drive(struct replay *r, struct drd_error *e)
     return true;
 }
 
-bool session_begin(struct replay *r, struct drd_error *e)
+static bool run_check(struct replay *r, struct drd_error *e)
 {
     if (redact_is(r->store))
         return error_set(e, DRD_EXIT_CANNOT, "%s was redacted: the inputs of its processes were removed, so they "
                          "cannot be replayed; explain, diff, blame and triage work", store_path(r->store));
-    if (!installed_drives(e) || !machine_runs(r->store, e) || !confinement_check(r, e) || !stage_init(&r->stage, e))
+    return installed_drives(e) && machine_runs(r->store, e);
+}
+
+bool replay_is_possible(struct store *s, const struct store_process *processes, size_t count, uint32_t number,
+                        struct drd_error *e)
+{
+    bool *wanted = xcalloc(count + 1, sizeof *wanted);
+    for (size_t i = 0; i < count; i++)
+        wanted[i] = processes[i].number == number;
+
+    struct replay *r = replay_create(s, processes, count, &(struct replay_options){.wanted = wanted}, e);
+    bool ok = r && run_check(r, e) && stage_init(&r->stage, e);
+    if (ok) {
+        const bool was_revealed = reveal(r);
+        ok = session_check(r, e);
+        mask_reveal(s, was_revealed);
+        mask_text(s, e->message);
+        stage_fini(&r->stage);
+    }
+    replay_destroy(r);
+    free(wanted);
+    return ok;
+}
+
+bool session_begin(struct replay *r, struct drd_error *e)
+{
+    if (!run_check(r, e) || !confinement_check(r, e) || !stage_init(&r->stage, e))
         return false;
     const bool was_revealed = reveal(r);
     const bool ok = session_check(r, e);

@@ -78,6 +78,10 @@ int replay_verdict(const struct replay *r);
 bool replay_echo_is_open(const struct replay *r); /* what was echoed last did not end with a line */
 void replay_destroy(struct replay *r); /* accepts NULL; ends what still runs */
 
+/* Makes the checks by which a replay of this process would be refused, and starts nothing. `e` must not be NULL. */
+bool replay_is_possible(struct store *s, const struct store_process *processes, size_t count, uint32_t number,
+                        struct drd_error *e);
+
 /* What is known of a process when its replay has ended: the pure part, for tests. `wait_status` -1: never seen to end. */
 void replay_judge(struct replay_result *out, const struct store_process *p, const struct replay_file *file,
                   int wait_status, bool hung);

@@ -1,4 +1,5 @@
 /* drd explain: which property of Raft broke in a run, where, and why. */
+#include "account/account.h"
 #include "answer/answer.h"
 #include "cli/cmd.h"
 
@@ -7,6 +8,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 #include <unistd.h>
 
 #include "answer/run_end.h"
@@ -22,6 +24,8 @@
 #include "runner/output.h"
 #include "screen/diagnostic.h"
 #include "sections/explanation.h"
+#include "record/launch.h"
+#include "runner/typed.h"
 #include "store/derived.h"
 #include "store/fruitless.h"
 #include "store/machine.h"
@@ -77,6 +81,25 @@ static void print_json(const struct explanation *x, FILE *out)
     explanation_json(x, has_screen ? &screen : NULL, &j);
 }
 
+static bool has_directory(struct store *s)
+{
+    char directory[PATH_MAX];
+    return !store_fact(s, "directory", directory, sizeof directory) || !access(directory, X_OK);
+}
+
+/* If a test runner has built the recorded program, drd verify starts that runner. */
+static bool has_command(struct store *s)
+{
+    struct drd_error ignored = {0};
+    struct typed_command typed;
+    char program[PATH_MAX] = "", path[PATH_MAX];
+    store_fact(s, "command", program, sizeof program);
+    program[strcspn(program, " ")] = '\0';
+    const bool is_found = launch_find_program(typed_read(&typed, s) ? typed.command.word[0] : program, path, &ignored);
+    typed_fini(&typed);
+    return is_found;
+}
+
 /* False: the text says that this machine lacks a file for a replay. */
 static bool print_verdict(const struct cmd_context *c, const struct run_view *v, struct explanation x, FILE *out)
 {
@@ -95,7 +118,10 @@ static bool print_verdict(const struct cmd_context *c, const struct run_view *v,
         style.lanes = &drawing.beside;
 
     struct drd_error obstacle = {0};
-    const bool replays = reproduce_is_possible(x.verdict, v->store, &obstacle);
+    const bool has_subject = claims_cause(&x.verdict->claims) || x.account->failed || x.verdict->cause.rule_break;
+    const bool replays = has_subject && reproduce_is_possible(x.verdict, v->store, &obstacle);
+    x.lacks_directory = replays && !has_directory(v->store);
+    x.lacks_command = x.lacks_directory && !has_command(v->store);
     x.obstacle = obstacle.message;
     x.never_here = !installed_drives(NULL) || !machine_runs(v->store, NULL);
     x.is_short = !verbose;
@@ -104,7 +130,7 @@ static bool print_verdict(const struct cmd_context *c, const struct run_view *v,
     const bool has_screen = diagnostic_make(&screen, &x, replays);
     const bool is_brief = !verbose && term_screen() && !own_probes_is_chosen(); /* NOT SEEN has the problems of that file. */
     explanation_print(&x, has_screen ? &screen : NULL, is_brief, &style, out);
-    return !*obstacle.message;
+    return !*obstacle.message && !x.lacks_command;
 }
 
 static int verdict_exit(const struct verdict *verdict)

@@ -97,7 +97,7 @@ static void put_row(const struct scene *s, const struct scene_row *row, struct j
 static const char *role_text(const struct step_state *state)
 {
     if (state->is_stopped)
-        return "down";
+        return "stopped";
     return state->is_known ? step_role_text(state) : "running";
 }
 

@@ -11,6 +11,7 @@
 
 #include "cause/safety.h"
 #include "doc/fold.h"
+#include "steps/step_index.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "views/diff_screen.h"
@@ -157,7 +158,9 @@ static void rule_add(struct story *s, const struct step_view *view)
     if (!b)
         return;
 
-    const struct step_at at = {b->at.process, b->at.part, .sequence = b->at.sequence};
+    struct step_at at = {b->at.process, b->at.part, .sequence = b->at.sequence};
+    step_index_find(s->run->conclusion->verdict.steps, &b->at, &at);
+    at.order = 0;                   /* The moment finds its own. */
     struct drd_error ignored = {0}; /* The story then lacks the step's words, or its line. */
     struct step_moment m;
     char name[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];

@@ -48,6 +48,7 @@ struct teller {
     bool has_begun, has_ended;
     uint64_t first_order, last_order; /* of the steps in the range */
     uint64_t cause_order;
+    struct map in_chain; /* the orders of the steps that `drd explain` names, which are never folded away */
     bool event_has_row;
     struct flow_at last_note;
     bool has_group_labels;
@@ -167,6 +168,8 @@ static bool says_nothing_new(const struct teller *t, const struct raft_step *ste
         return false;
     if (step->kind == STEP_START) /* The start of a process has its own row. */
         return !step->after.term && !raft_shared_is(&t->names->model->shared, step->at.process);
+    if (map_get(&t->in_chain, step->at.order))
+        return false;
     return folds(t) && log_is_plain_receipt(step) && is_selected(t, step->sent_at.process, step->sender);
 }
 
@@ -218,7 +221,7 @@ static void step_see(void *context, const struct raft_step *step)
     }
     struct log_row row = row_make(t, &step->at, step, text);
     row.is_landmark = !shape;
-    row.shape = folds(t) ? shape : 0;
+    row.shape = folds(t) && !map_get(&t->in_chain, step->at.order) ? shape : 0;
     if (row.shape && !s->json) {
         const size_t timer = step_has_timer(step) ? strlen(step_timer_text(t->names, step, text)) : 0;
         row.preface = label + (timer ? timer + strlen("; ") : 0);
@@ -364,6 +367,19 @@ static void range_end(struct teller *t, uint64_t order)
     t->has_ended = true;
 }
 
+/* `step` contains the fact at hand, and may be NULL. */
+static void chain_see(struct teller *t, const struct step_at *step)
+{
+    const struct step_view *view = t->story->view;
+    if (step && view->cause->at.order == t->order)
+        t->cause_order = step->order;
+    const struct cause *cause = view->conclusion ? &view->conclusion->verdict.cause : NULL;
+    for (size_t i = 0; step && cause && i < cause->steps; i++) {
+        if (cause->step[i].at.order == t->order)
+            map_put(&t->in_chain, step->order, t);
+    }
+}
+
 static void fact_see(void *context, const struct raft_observation *seen)
 {
     struct teller *t = context;
@@ -386,8 +402,8 @@ static void fact_see(void *context, const struct raft_observation *seen)
         owner && seen->fact->message ? run_view_process(t->run, owner->process) : NULL;
     if (speaker) /* A script has started the server. */
         t->is_child[speaker - t->run->process] = false;
-    if (owner && s->view->cause && s->view->cause->at.order == t->order)
-        t->cause_order = owner->order;
+    if (s->view->cause)
+        chain_see(t, steps_around(t->steps, seen));
     if (s->to.at.part && !bound_compare(&s->to, seen->fact))
         range_end(t, t->order);
 }
@@ -495,6 +511,7 @@ static bool story_read(const struct log_story *story, const struct log_listener 
     *rows = t.rows.printed;
     steps_destroy(t.steps);
     fclose(t.memory);
+    map_fini(&t.in_chain);
     free(t.text);
     free(t.waiting);
     free(t.ending);

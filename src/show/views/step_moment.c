@@ -130,8 +130,8 @@ static void fact_see(void *context, const struct raft_observation *seen)
     s->order = seen->model->facts;
     if (owner && owner->order == s->step_order) /* The acting node is shown as it is after its step. */
         log_take(s, (size_t)seen->node);
-    if (owner && s->view->cause && s->view->cause->at.order == s->order)
-        s->cause_order = owner->order;
+    if (s->view->cause && s->view->cause->at.order == s->order && steps_around(s->steps, seen))
+        s->cause_order = steps_around(s->steps, seen)->order;
     if (is_at_event) {
         m->messages += f->message && !fact_is_probed(f);
         s->parts = fact_is_probed(f) ? f->part : m->messages;

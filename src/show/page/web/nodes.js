@@ -67,7 +67,7 @@ class Nodes {
         const state = this.run.stateAt(lane, row.serial);
         const now = state?.[field] || "–";
         const before = this.run.stateAt(lane, row.serial - 1)?.[field] || "–";
-        const cell = element("td", field === "role" || state?.role === "down" ? state?.role : "", now);
+        const cell = element("td", field === "role" || state?.role === "stopped" ? state?.role : "", now);
         cell.title = now;
         if (field === "last" && state?.inferred) {
             cell.prepend("~");

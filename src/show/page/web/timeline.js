@@ -27,7 +27,7 @@ function periodsOf(states, end, valueOf) {
 
 function nodeItems(run, lane) {
     const name = run.laneName(lane);
-    const lives = periodsOf(run.states[lane], run.timeline.end, (state) => state.role !== "down");
+    const lives = periodsOf(run.states[lane], run.timeline.end, (state) => state.role !== "stopped");
     const terms = periodsOf(run.states[lane], run.timeline.end, (state) => state.role === "leader" && state.term);
     return [
         ...lives.map((life) => ({...life, kind: "life", serial: 0, text: `${name} runs`})),
