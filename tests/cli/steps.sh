@@ -54,7 +54,7 @@ refuse 129 "drd: --kind leader selects steps*" "$drd" log --graph --kind leader 
 
 # Any event of a step shows that step, and all nodes at that moment.
 expect 0 "$drd" show T01.drd@n3@180
-has 'in +RequestVote from n2, sent at n2@190'
+has 'in +RequestVote from n2, sent at n2@179'
 has 'before .* voted for n1'
 has '^n1 +candidate +2 +n1 +1 \(term 1\)'
 has '^n3 +follower +2 +n2 '

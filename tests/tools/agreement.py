@@ -18,8 +18,8 @@ from pathlib import Path
 from subprocess import DEVNULL, PIPE, Popen, TimeoutExpired
 
 NAME = r"[\w.#/:-]+@\d+(?:\.\d+)?"
-# These name events on purpose: the inputs that drd whatif changes, and the place at which a replay stops.
-EVENT = re.compile(rf"(?:(?:chosen|set|drawn|number)\s+at|--until)\s+'?{NAME}")
+# These name events on purpose: the inputs that drd whatif changes, the calls of a step, and the stop of a replay.
+EVENT = re.compile(rf"(?:(?:chosen|set|drawn|number|to \S+|to a client)\s+at|--until)\s+'?{NAME}")
 SUGGESTION = re.compile(r"^(?:[a-zA-Z ]+:|   REPRODUCE) +(drd .*)$", re.M)
 RAFT_MESSAGES = """SELECT count(*) FROM message WHERE type IN ('RequestVote', 'RequestVoteResult', 'AppendEntries',
     'AppendEntriesResult', 'InstallSnapshot', 'InstallSnapshotResult', 'TimeoutNow')"""
@@ -64,10 +64,12 @@ class Run:
         self.screen = re.split(r"^[A-Z]{3}[A-Z ]{7} ", self.explanation, maxsplit=1, flags=re.M)[0]
         self.explained = self.json("explain", copy)
         self.shown = self.json("show", copy)
-        self.rows = set(re.findall(rf"^{NAME}", self.log(), re.M))
+        self.story = self.log()
+        self.rows = set(re.findall(rf"^{NAME}", self.story, re.M))
         self.step_names = re.findall(rf"^{NAME}", self.log("--kind", "step"), re.M)
         self.steps = [json.loads(line) for line in self.log("--kind", "step", "--json").splitlines()]
         self.names = self.rows | set(self.step_names)
+        self.tried = {f"drd explain {copy}"}
 
     def text(self, *words, statuses=ANSWERS, seconds=None):
         command = [self.options.drd, *map(str, words)]
@@ -144,7 +146,7 @@ class Checker:
             return
         shown = run.text("show", f"{run.path}@{cause['step']}")
         self.among("names", "show lacks the step", [cause["step"]], set(re.findall(NAME, shown)))
-        marked = re.findall(rf"^({NAME}) .*<-- (T\d\d)", run.log(), re.M)
+        marked = re.findall(rf"^({NAME}) .*<-- (T\d\d)", run.story, re.M)
         self.same("causes", "the broken rule", explain=[(cause["step"], cause["class"])], log=marked)
 
     def check_counts(self, run):
@@ -244,8 +246,9 @@ class Checker:
     def try_suggestions(self, run, screen):
         for line in SUGGESTION.findall(screen):
             command, *words = shlex.split(line)[1:]
-            if command in SEARCHES and run.options.no_searches:
+            if line in run.tried or (command in SEARCHES and run.options.no_searches):
                 continue
+            run.tried.add(line)
             if "--gdb" in words:
                 words += ["--gdb-args", "-batch -readnever"]
             self.totals["commands"] += 1

@@ -99,6 +99,15 @@ const char *step_role_text(const struct step_state *state)
 
 /* ---- messages ---- */
 
+bool step_type_is_raft(const char *type)
+{
+    for (int known = RAFT_NONE + 1; type && known < RAFT_OTHER; known++) {
+        if (text_is(type, raft_type_name(known)))
+            return true;
+    }
+    return false;
+}
+
 static void append_entries_add(char *out, const struct step_message *m)
 {
     if (m->commit_only) {

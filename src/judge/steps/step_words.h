@@ -26,6 +26,8 @@ const char *step_name(const struct step_names *n, int node, const struct step_at
 
 const char *step_role_text(const struct step_state *state); /* JSON and SQL call a non-voter a follower. */
 
+/* Whether a message of this type counts as a Raft message: "RequestVote", but not "ClientRequest". Accepts NULL. */
+bool step_type_is_raft(const char *type);
 /* "AppendEntries 14 after 13 (term 2)": the message without its ends. */
 const char *step_message_text(const struct step_message *m, char out[STEP_TEXT_SIZE]);
 /* "gets RequestVote for term 2 from n1; votes for n1 in term 2; grants it": the step without its node. */
@@ -37,7 +39,8 @@ const char *step_timer_short_text(const struct step_timer *t, char out[STEP_TEXT
 /* A row of `drd log`: the timer if it caused the step, and then step_text. */
 const char *step_story_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE]);
 /* The name of another event in the step's process. */
-const char *step_event_name(const struct step_names *n, const struct raft_step *step, uint64_t sequence, char out[STEP_NAME_SIZE]);
+const char *step_event_name(const struct step_names *n, const struct raft_step *step, uint64_t sequence,
+                            char out[STEP_NAME_SIZE]);
 const char *step_changes_text(const struct step_names *n, const struct raft_step *step, char out[STEP_TEXT_SIZE]);
 /* "n1 n2 n3*": a configuration of the cluster of `node`, with names in place of its ids. */
 const char *step_members_text(const struct step_names *n, int node, const char *members, char out[STEP_TEXT_SIZE]);

@@ -31,7 +31,7 @@ struct stepper {
 
 struct sending {
     int node;
-    struct step_at at;
+    struct step_at at, step;
 };
 
 struct steps {
@@ -236,6 +236,7 @@ static void receipt_add(struct steps *s, struct open_step *o, const struct arriv
     if (sending) {
         o->step.sender = sending->node;
         o->step.sent_at = sending->at;
+        o->step.sent_in = sending->step;
     }
     free(sending);
 }
@@ -245,7 +246,7 @@ static void sending_add(struct steps *s, struct raft_step *step, const struct ar
     const struct raft_message *m = a->fact->message;
     message_take(&step->sent[step->sents++], a);
     if (m->id && m->type != RAFT_CLIENT_RESULT)
-        transit_put(&s->flying, m->id, xmemdup(&(struct sending){a->node, a->at}, sizeof(struct sending)));
+        transit_put(&s->flying, m->id, xmemdup(&(struct sending){a->node, a->at, step->at}, sizeof(struct sending)));
 }
 
 /* The first index that the fact shows to be new, or 0. A message may also show entries that the node had before. */

@@ -95,6 +95,7 @@ struct raft_step {
     struct step_message received;
     int sender;             /* -1: the sending of `received` was not seen */
     struct step_at sent_at; /* of that sending */
+    struct step_at sent_in; /* the step that contains it */
     struct step_timer timer;
 
     struct step_state before, after;

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "protocol/mark.h"
+#include "steps/step_words.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -42,6 +43,14 @@ static void evidence_reset(void *context, struct raft_model *model)
     *counter = (struct evidence_counter){0};
 }
 
+/* A message whose fields the rules cannot use has only the name of its type. */
+static bool is_raft_message(const struct raft_message *m)
+{
+    if (m->type == RAFT_OTHER)
+        return step_type_is_raft(m->name);
+    return m->type != RAFT_NONE && m->type < RAFT_OTHER;
+}
+
 /* A receipt counts only if the sending was not seen. */
 static void message_count(struct evidence_counter *counter, const struct raft_fact *fact)
 {
@@ -69,7 +78,7 @@ static void evidence_see(void *context, const struct raft_observation *seen)
     struct evidence_counter *counter = context;
     struct evidence *evidence = &counter->evidence;
     const struct raft_fact *fact = seen->fact;
-    if (fact->message && fact->message->type != RAFT_NONE && fact->message->type < RAFT_OTHER)
+    if (fact->message && is_raft_message(fact->message))
         message_count(counter, fact);
     if (fact_is_unchecked(fact))
         unchecked_see(evidence, fact);

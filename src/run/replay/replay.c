@@ -478,6 +478,15 @@ static bool run_check(struct replay *r, struct drd_error *e)
     return installed_drives(e) && machine_runs(r->store, e);
 }
 
+/* The files that a process mapped after its start. A replay checks them when it stages the stream. */
+static bool later_files_check(struct replay *r, uint32_t number, struct drd_error *e)
+{
+    const size_t i = replay_plan_index(r->process, r->count, number);
+    if (i == r->count || !has_stream(r, i))
+        return true;
+    return session_scan_stored(r, i, e);
+}
+
 bool replay_is_possible(struct store *s, const struct store_process *processes, size_t count, uint32_t number,
                         struct drd_error *e)
 {
@@ -489,7 +498,8 @@ bool replay_is_possible(struct store *s, const struct store_process *processes, 
     bool ok = r && run_check(r, e) && stage_init(&r->stage, e);
     if (ok) {
         const bool was_revealed = reveal(r);
-        ok = session_check(r, e);
+        /* The search for later files reads the whole stream. On the machine of the recording, they are seldom gone. */
+        ok = session_check(r, e) && (origin_is_local(s) || later_files_check(r, number, e));
         mask_reveal(s, was_revealed);
         mask_text(s, e->message);
         stage_fini(&r->stage);

@@ -98,3 +98,18 @@ bool session_scan(struct replay *r, size_t index, uint64_t *fork_end, struct drd
     *fork_end = scan.fork_end;
     return ok;
 }
+
+bool session_scan_stored(struct replay *r, size_t index, struct drd_error *e)
+{
+    struct scan scan = { .replay = r, .error = e };
+    struct trace_event event;
+    root_choose(&r->root, r->store, r->process[index].number);
+    struct stream *st = stream_open(r->store, r->process[index].number, e);
+    bool ok = st != NULL;
+    while (ok && stream_next(st, &event, NULL) > 0) {
+        if (event.code == TRACE_IMAGE)
+            ok = see_image(&scan, event.raw.data, event.raw.data + event.raw.length);
+    }
+    stream_close(st);
+    return ok;
+}

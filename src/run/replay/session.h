@@ -90,6 +90,8 @@ bool session_library(struct replay *r, const char *path, const struct build_id *
 /* scan.c: all libraries that the staged stream of a process says were mapped later, and the last fork that leads to a process
  * of the plan: an ancestor that nobody asked for may stop after it (*fork_end: sequence of the event behind it, or 0). */
 bool session_scan(struct replay *r, size_t index, uint64_t *fork_end, struct drd_error *e);
+/* Checks the same files, without staging the stream. */
+bool session_scan_stored(struct replay *r, size_t index, struct drd_error *e);
 
 /* Start the program of a group whose members are staged. */
 bool session_launch(struct replay *r, struct slot *slot, struct drd_error *e);

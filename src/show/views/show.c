@@ -7,7 +7,7 @@
 #include <sys/stat.h>
 #include <sys/wait.h>
 
-#include "protocol/protocol.h"
+#include "steps/step_words.h"
 #include "trace/preemption.h"
 #include "util/alloc.h"
 #include "util/term.h"
@@ -114,15 +114,6 @@ static void type_add(struct tally *type, size_t *types, const char *name, uint64
     type[i].count += count;
 }
 
-static bool is_raft_type(const unsigned char *name)
-{
-    for (int type = RAFT_NONE + 1; name && type < RAFT_OTHER; type++) {
-        if (text_is((const char *)name, raft_type_name(type)))
-            return true;
-    }
-    return false;
-}
-
 /* The messages that only probes or marks show. A run whose probes fail is still summarized. */
 static void probed_types_add(struct run_view *v, struct tally *type, size_t *types, uint64_t *raft)
 {
@@ -133,7 +124,7 @@ static void probed_types_add(struct run_view *v, struct tally *type, size_t *typ
         return;
     while (sqlite3_step(statement) == SQLITE_ROW && *types < TYPES_MAX) {
         type_add(type, types, (const char *)sqlite3_column_text(statement, 0) ?: "not recognized", 1);
-        *raft += is_raft_type(sqlite3_column_text(statement, 1));
+        *raft += step_type_is_raft((const char *)sqlite3_column_text(statement, 1));
     }
     sqlite3_finalize(statement);
 }
@@ -151,7 +142,7 @@ static bool name_types(sqlite3 *db, const uint64_t count[TYPES_MAX], struct tall
         if (id < 0 || id >= TYPES_MAX || !count[id])
             continue;
         type_add(type, types, text && *text ? text : "not recognized", count[id]);
-        *raft += is_raft_type(sqlite3_column_text(statement, 2)) ? count[id] : 0;
+        *raft += step_type_is_raft((const char *)sqlite3_column_text(statement, 2)) ? count[id] : 0;
     }
     sqlite3_finalize(statement);
     return step == SQLITE_DONE;

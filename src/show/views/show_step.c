@@ -86,7 +86,7 @@ void show_step_print(const struct step_moment *m, const struct step_view *v, boo
         return;
 
     if (step->received.type)
-        message_print(m, n, &step->received, step->sender, &step->sent_at, out);
+        message_print(m, n, &step->received, step->sender, &step->sent_in, out);
     if (step->changes) {
         state_print(n, step, "before", &step->before, out);
         state_print(n, step, "after", &step->after, out);

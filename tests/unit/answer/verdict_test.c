@@ -157,7 +157,7 @@ static void nothing_broke(void **state)
 {
     agree(*state);
     assert_says(*state, "complete", VERDICT_NONE, "VERDICT    none found: no property of Raft was violated in what was checked, but DRD saw no node's log\n"
-                                                  "CHECKED    3 nodes (s0, s1, s2), 1 term, 8 Raft messages\n");
+                                                  "CHECKED    3 nodes (s0, s1, s2), 1 term\n");
 }
 
 static void what_was_not_seen(void **state)
