@@ -278,6 +278,17 @@ static void sent_as_another_index(void **state)
     assert_string_equal(said(&b->reason[0].says), "has a different entry at index 2 (term 2)");
 }
 
+static void sent_entries_are_only_counted(void **state)
+{
+    struct facts *f = *state;
+    two_entries(f);
+    struct raft_message m = facts_message(RAFT_APPEND_ENTRIES, 0, 2, 2);
+    m.prev_index = m.prev_term = m.entries = 1;
+    m.entry = &(struct raft_entry){.index = 2, .type = '?'};
+    facts_tell(f, 0, &(struct raft_fact){.kind = RAFT_FACT_SENT, .message = &m});
+    breaks_none(f);
+}
+
 /* --- T17 --- */
 
 static void a_term_of_zero_before_the_entries(void **state)
@@ -385,6 +396,7 @@ int main(void)
         TEST(a_leader_that_was), TEST(a_leader_that_appends_twice),
         TEST(put_at_another_index), TEST(appended_twice), TEST(not_the_leaders), TEST(the_same_command_twice), TEST(out_of_order),
         TEST(sent_as_another_index),
+        TEST(sent_entries_are_only_counted),
         TEST(a_term_of_zero_before_the_entries), TEST(the_next_index_after_compaction), TEST(accepted_after_another_term),
         TEST(refused_after_another_term), TEST(the_boundary_as_it_should_be),
         TEST(acknowledged_its_own), TEST(acknowledged_what_the_leader_holds),

@@ -335,6 +335,8 @@ static bool not_the_committed(struct step *s, const struct raft_entry *e)
 
 static bool sent_wrong(struct step *s, const struct raft_entry *e)
 {
+    if (!e->term && e->type == '?') /* A probe file has only counted the entries. */
+        return false;
     const struct raft_slot *slot = raft_node_slot(s->node, e->index);
     if (own_entry(slot) && slot->witness.exact)
         return !same_entry(slot->variant, e, s->fact->protocol);
