@@ -32,6 +32,8 @@ expect 1 "$drd" diff --ignore append none.drd entry.drd
 has 'in A, n3 commits index 3'
 twin apply 1
 has 'A n3@[^B]* applies 3'
+twin crash 1
+has 'last step before B failed, so DRD may have missed its end'
 twin snapshot 1
 has 'in A, n2 has a snapshot'
 expect 0 "$drd" report -o twins.html none.drd snapshot.drd
@@ -49,6 +51,16 @@ no_step
 twin leader 1
 has 'may differ by chance.* n1 leads term 2, commits 1-3 .* n2 leads term 2, commits 1-3'
 no_step
+
+# ---- a test that never waits ----
+rm ./*.drd
+export NO_CLOCK=1
+twin none 0
+twin exit 1
+has 'no difference in .* before B ended.* Only A goes on: n1@[0-9]* appends'
+no_step
+twin term 1
+has 'B n3@[^A]* adopts term 3 then n3@[0-9]* has committed 3'
 
 # ---- servers with messages and disks ----
 
@@ -69,4 +81,10 @@ has 'detail replaces its log with a log that ends at index 2'
 scene T10b 'from n1; acks 2' 'deletes its log after 2; acks 2'
 scene T05b 'acks 2' 'acks 2'
 has 'detail acknowledges to n1 up to index 2 before syncing'
+
+# ---- generated edits and bugs ----
+
+# Seed 3 shifts random numbers, and its bug changes how DRD reads a heartbeat. In seed 5, a log line decides a race.
+expect 0 python3 -B "$root/tests/cluster/own_raft/twins.py" "$1" 3-5
+has 'edit: 3 rightly no step sight: 3 rightly no step bug: 3 right step'
 leave

@@ -26,6 +26,8 @@ static void report(uint64_t node, int kind, uint64_t a, uint64_t b, uint64_t c)
 static void time_pass(unsigned us)
 {
     struct timespec now;
+    if (getenv("NO_CLOCK"))
+        return;
     usleep(us);
     clock_gettime(CLOCK_MONOTONIC, &now);
 }
@@ -49,7 +51,11 @@ static void replicate(uint64_t index)
     for (uint64_t i = 0; i < nodes; i++) {
         const uint64_t node = i && is_changed("order") ? NODES + 1 - i : 1 + i;
         const bool is_last = node == NODES && index == ENTRIES;
+        if (is_last && is_changed("term"))
+            report(node, DRD_MARK_TERM, 3, 0, 0);
         report(node, DRD_MARK_COMMIT, index, 0, 0);
+        if (is_last && is_changed("crash"))
+            exit(3);
         if (!is_last || !is_changed("apply"))
             report(node, DRD_MARK_APPLY, index, 2, index);
     }

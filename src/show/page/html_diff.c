@@ -30,6 +30,7 @@ static void put_step(const struct report *r, int side, FILE *out)
     fputs(at.process ? "</p>\n" : "the node takes no further step</p>\n", out);
     if (comparison_steps_read_alike(r->comparison))
         put_sentence(comparison_event_text(r->comparison, side), out);
+    put_sentence(comparison_sequel_text(r->comparison, side), out);
 }
 
 static void put_race(const struct comparison *c, FILE *out)

@@ -72,6 +72,11 @@ bool comparison_read(struct comparison *c, struct drd_error *e)
 static int first_end_find(const struct comparison *c)
 {
     const struct twins *t = &c->twins;
+    /* A test without a clock gives no more inputs once it has failed. A step without an input may be what it missed. */
+    const bool has_other_failed = c->side[!t->side].end.kind == RUN_END_FAILED;
+    if (t->is_after_other && !t->has_clock && has_other_failed)
+        return t->step[t->side].kind == STEP_OTHER ? -1 : !t->side;
+
     const uint64_t time[2] = {t->step[t->side].at.time, t->other_time};
     for (int is_other = 0; t->grade && is_other < 2; is_other++) {
         const struct compared_run *r = &c->side[t->side ^ is_other];
@@ -81,39 +86,16 @@ static int first_end_find(const struct comparison *c)
     return -1;
 }
 
-static const struct diff_event *first_candidacy_find(const struct diff_run *r)
-{
-    for (size_t i = 0; i < r->events; i++) {
-        const struct diff_event *event = &r->event[i];
-        const bool asks = event->kind == DIFF_MESSAGE && event->type == RAFT_REQUEST_VOTE;
-        if (asks || event->kind == DIFF_CANDIDATE)
-            return event;
-        if (event->kind == DIFF_LEADER) /* It was alone, or its election was not seen. */
-            break;
-    }
-    return NULL;
-}
-
-/* A build that draws one more random number gives every node another election timeout. */
-static bool differ_in_first_timeout(const struct comparison *c)
-{
-    const struct twins *t = &c->twins;
-    const struct diff_event *first[2] = {first_candidacy_find(&c->side[0].events),
-                                         first_candidacy_find(&c->side[1].events)};
-    if (!t->grade || !first[0] || !first[1])
-        return false;
-    return c->diff.pair[first[0]->node] != first[1]->node && first[t->side]->step <= t->step[t->side].at.order;
-}
-
-static bool twins_find(struct comparison *c, struct drd_error *e)
+static bool twins_find(struct comparison *c, const struct diff_options *asked, struct drd_error *e)
 {
     const struct twin run[2] = {{c->side[0].run.store, c->side[0].names}, {c->side[1].run.store, c->side[1].names}};
-    const bool is_read = twins_compare(&c->twins, run, &c->diff, e);
+    const struct twins_setting setting = {.is_narrowed = asked->ignored || asked->fields || asked->nodes,
+                                          .has_same_plan = !c->setup.steps[0] && !c->setup.steps[1]};
+    const bool is_read = twins_compare(&c->twins, run, &c->diff, setting, e);
     c->ended_first = first_end_find(c);
-    /* A harmless change may decide a race. Without another outcome or a fault, nothing says that it was more. */
-    const bool has_same_plan = !c->setup.steps[0] && !c->setup.steps[1];
-    const bool may_be_race = c->twins.is_reordered && !c->twins.has_same_input && !c->ends_differ;
-    c->differ_by_chance = has_same_plan && (may_be_race || differ_in_first_timeout(c));
+    const bool has_effect = c->ends_differ || c->twins.grade == TWINS_FIRM;
+    c->differ_by_chance =
+        c->twins.compared == SIGHT_NOTHING || (c->twins.may_be_timing && has_effect && c->ended_first < 0);
     return is_read;
 }
 
@@ -131,7 +113,7 @@ bool comparison_make(struct comparison *c, struct diff_options options, struct d
     }
     diff_init(&c->diff, a, b, &options);
     c->unread = c->diff.options.ignored & ~options.ignored & (a->kinds | b->kinds);
-    return (!options.are_twins || twins_find(c, e)) && election_race_read(c, e);
+    return (!options.are_twins || twins_find(c, &options, e)) && election_race_read(c, e);
 }
 
 void comparison_add_inputs(struct comparison *c)

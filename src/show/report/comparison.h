@@ -62,6 +62,7 @@ char *comparison_plan_text(const struct comparison *c, int side);
 char *comparison_input_text(const struct comparison *c, size_t index);
 char *comparison_raft_text(const struct comparison *c);
 char *comparison_event_text(const struct comparison *c, int side); /* of twins.item */
+char *comparison_sequel_text(const struct comparison *c, int side);
 char *comparison_unread_text(const struct comparison *c);
 char *comparison_inferred_text(const struct comparison *c);
 char *comparison_timing_text(const struct comparison *c);

@@ -128,6 +128,25 @@ char *comparison_event_text(const struct comparison *c, int side)
     return xstrdup(words);
 }
 
+char *comparison_sequel_text(const struct comparison *c, int side)
+{
+    const struct twins *t = &c->twins;
+    if (!t->is_paired || !t->sequels[side] || t->step[0].changes == t->step[1].changes)
+        return NULL;
+
+    const struct step_names *names = &c->side[side].names;
+    char *text = NULL, name[STEP_NAME_SIZE], words[STEP_TEXT_SIZE];
+    size_t size;
+    FILE *out = xopen_memstream(&text, &size);
+    for (size_t i = 0; i < t->sequels[side]; i++) {
+        const struct raft_step *step = &t->sequel[side][i];
+        fprintf(out, "%s %s %s", i ? "," : "then", step_name(names, step->node, &step->at, name),
+                step_text(names, step, words));
+    }
+    fclose(out);
+    return text;
+}
+
 static char *divergence_text(const struct comparison *c)
 {
     const struct twins *t = &c->twins;
@@ -169,18 +188,21 @@ static char *agreement_text(const struct comparison *c)
             "From %s on, some messages and their order differ, but not the nodes' elections, logs or commits.",
             time_text(&c->side[t->side], t->step[t->side].at.time, text));
     const uint64_t steps = MIN(t->steps[0], t->steps[1]);
-    return xasprintf("DRD saw no difference in %s%s step%s of Raft.", steps > TWINS_STEPS_MAX ? "the first " : "",
-                     text_count(MIN(steps, TWINS_STEPS_MAX), text, sizeof text), steps == 1 ? "" : "s");
+    return xasprintf("DRD saw no difference in %s%s step%s of Raft%s.", steps > TWINS_STEPS_MAX ? "the first " : "",
+                     text_count(MIN(steps, TWINS_STEPS_MAX), text, sizeof text), steps == 1 ? "" : "s",
+                     t->steps[0] == t->steps[1] ? "" : ", apart from their number");
 }
 
 static char *shift_text(const struct comparison *c)
 {
     const struct twins *t = &c->twins;
-    char time[TEXT_MAX];
-    return xasprintf("From %s on, their %s, as after any change that shifts timers or random numbers. So later events "
-                     "may differ by chance.",
-                     time_text(&c->side[t->side], t->step[t->side].at.time - t->reordered, time),
-                     t->is_reordered ? "steps come in a different order" : "first elections differ");
+    const struct compared_run *r = &c->side[t->side];
+    const struct raft_step *step = &t->step[t->side];
+    char time[TEXT_MAX], name[STEP_NAME_SIZE];
+    return xasprintf("Their steps differ from %s on (%s in %c). A shift in timing or in random numbers can explain "
+                     "that, so later events may differ by chance.",
+                     time_text(r, step->at.time, time), step_name(&r->names, step->node, &step->at, name),
+                     'A' + t->side);
 }
 
 char *comparison_raft_text(const struct comparison *c)
@@ -191,6 +213,8 @@ char *comparison_raft_text(const struct comparison *c)
         return xasprintf("The steps of these runs cannot be compared: %s.", c->problem_words);
     if (has_only_idle_nodes(c))
         return xstrdup("No Raft was read in these runs: no node showed a term, an entry or a message.");
+    if (c->twins.compared == SIGHT_NOTHING)
+        return xstrdup("DRD read these runs in different ways, so it did not compare their steps.");
     if (c->setup.are_twins && c->differ_by_chance)
         return shift_text(c);
     if (c->setup.are_twins)
@@ -217,10 +241,19 @@ char *comparison_timing_text(const struct comparison *c)
                                text_short_duration((uint64_t)llabs(t->delay), time), t->delay > 0 ? "later" : "earlier")
                    : NULL;
     if (t->is_reordered)
-        return xasprintf("The order of steps already differs at %s, so timing may explain this.",
+        return xasprintf(t->has_same_input ? "Other steps already differ at %s, but timing may explain those."
+                                           : "The order of steps already differs at %s, so timing may explain this.",
                          time_text(&c->side[t->side], step->at.time - t->reordered, time));
     if (step->kind == STEP_TIMER && !t->is_paired && !c->setup.steps[0] && !c->setup.steps[1])
         return xstrdup("No message began this step, so timing or a random number may explain it.");
+    for (int side = 0; side < 2 && t->is_paired; side++) {
+        if (t->is_last[side] && c->side[side].end.kind == RUN_END_FAILED)
+            return xasprintf("This is the last step before %c failed, so DRD may have missed its end.", 'A' + side);
+    }
+    /* The builds may be many commits apart. A broken rule has a sentence of its own. */
+    const bool has_rule = compared_run_break(&c->side[0]) || compared_run_break(&c->side[1]);
+    if (c->ends_differ && c->setup.builds == DIFF_BUILDS_DIFFER && !has_rule)
+        return xstrdup("DRD has not checked that this difference decides the outcome.");
     return NULL;
 }
 
@@ -246,6 +279,8 @@ char *comparison_unread_text(const struct comparison *c)
     if (has_messages[0] != has_messages[1])
         return xasprintf("DRD saw no messages in %c, so some differences may be only in what it saw.",
                          'A' + has_messages[0]);
+    if (c->twins.compared == SIGHT_MESSAGES)
+        return xstrdup("DRD read the nodes' state in different ways, so it compared only the messages of steps.");
     if (c->unread)
         return kinds_text(c->unread);
     if (c->differ_by_chance)

@@ -236,7 +236,10 @@ static struct logs_part part_of(const struct comparison *c)
     uint64_t end[2];
     for (int side = 0; side < 2; side++)
         end[side] = compared_run_since(&c->side[side], c->side[side].conclusion->end);
-    return logs_part_find(&c->diff, end);
+    const struct logs_part part = logs_part_find(&c->diff, end);
+    /* Without a clock, DRD cannot tell whether an append came after the other run's failure. */
+    const bool may_have_ended = !c->twins.has_clock && c->side[!part.side].end.kind == RUN_END_FAILED;
+    return may_have_ended && !part.entry[!part.side] ? (struct logs_part){0} : part;
 }
 
 static const char *append_step_name(const struct compared_run *r, const struct diff_event *append,

@@ -129,6 +129,13 @@ static void step_print(const struct diff_screen *s, int side, bool with_states, 
     wrapped_print(row, STEP_INDENT, STEP_INDENT + DIFF_SCREEN_GAP, out);
     free(row);
     unsaid_fields_print(s->comparison, side, out);
+    char *sequel = comparison_sequel_text(s->comparison, side);
+    if (sequel) {
+        const size_t used = (size_t)fprintf(out, "%*s", STEP_INDENT, "");
+        wrapped_print(sequel, used, used + DIFF_SCREEN_GAP, out);
+        free(sequel);
+        return; /* The state after the step alone would contradict this row. */
+    }
     if (!with_states)
         return;
 
