@@ -49,6 +49,7 @@ struct place {
     uint32_t mate;    /* the other twin's step that first has the same situation */
     uint32_t rank;    /* how many earlier steps have a mate; this compares across the twins, whose clocks may drift */
     bool is_timeout;  /* It begins an election without a message. */
+    bool may_hide_input; /* It spans a pause, in which the node may have got a message that DRD cannot read. */
     struct reaction reaction;
     enum twins_grade grade;
 };
@@ -258,13 +259,16 @@ static void step_add(void *context, const struct raft_step *step)
     const struct diff_item *item = s->result->compared == SIGHT_ALL ? map_get(&side->items, step->at.order) : NULL;
     const uint64_t cause = step->received.type ? message_key(s, step, &step->received) : step->changes;
     const uint64_t input = cause ? KEY(state_key(s, &step->before), cause) : 0;
-    *ARRAY_ADD(side->place, side->places) = (struct place){step->at.time,
-                                                           step->at.order,
-                                                           node_key(s, step->node),
-                                                           input,
-                                                           item,
-                                                           .is_delivery = step->sender >= 0,
-                                                           .is_timeout = is_timeout(step)};
+    const bool has_pause = step->end.time >= step->at.time + AT_ONCE_NS;
+    *ARRAY_ADD(side->place, side->places) =
+        (struct place){step->at.time,
+                       step->at.order,
+                       node_key(s, step->node),
+                       input,
+                       item,
+                       .is_delivery = step->sender >= 0,
+                       .is_timeout = is_timeout(step),
+                       .may_hide_input = has_pause && !d->run[s->reading]->messages};
     if (item)
         difference_add(side, TWINS_FIRM,
                        (struct choice){s->reading, s->number, diff_event(d, s->reading, item)->order});
@@ -491,15 +495,14 @@ static bool has_extra_event(const struct search *s, struct choice c)
     return false;
 }
 
-/* A build that draws one more random number gives every node another election timeout. Without messages,
- * DRD cannot tell either why the same candidacy ends differently. */
+/* A build that draws one more random number gives every node another election timeout. */
 static bool is_shifted_election(const struct search *s, struct choice c)
 {
     const struct side *other = &s->side[!c.side];
     const struct place *own = place_of(s, c);
     for (const struct place *p = other->place + 1; own->is_timeout && p < other->place + other->places; p++) {
         if (p->is_timeout && p->rank >= own->rank)
-            return !is_at_once(s, c, p) || !s->diff->run[c.side]->messages;
+            return !is_at_once(s, c, p) || p->may_hide_input || own->may_hide_input;
     }
     return false;
 }
