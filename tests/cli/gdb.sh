@@ -121,13 +121,13 @@ says 'this gdb runs no Python: the drd- commands are not available' ' in step (n
 
 # a cluster: messages in full, the steps of the explanation, and the state at the cause
 WITHIN=60000 "$drd" record --only raftkv -o cluster.drd -- sh "$here/../cluster/raftkv/T01a.sh" "$1" >said 2>&1 || true
-"$drd" explain cluster.drd >explained || true
-cause=$(sed -n 's/^CAUSE .*  \(n[0-9]@[0-9]*\)  .*/\1/p' explained)
+"$drd" explain --json cluster.drd >explained || true
+cause=$(jq -r .cause.event explained)
 case $cause in
 n3@*) ;;
 *) wrong "no cause on n3: $cause"; cat said explained; leave ;;
 esac
-chain=$(sed -n 's/^\(CHAIN\)* *[0-9]*  *\(n3@[0-9]*\) .*/\2/p' explained | head -n 1)
+chain=$(jq -r 'first(.chain[] | select(.node == "n3")).event' explained)
 debug cluster.drd@"$cause" drd-chain "drd-goto $chain" 'drd-next AppendEntries' drd-message "drd-goto $cause" 'up' 'print raft.voted_for' 'print raft.term' 'drd-back message'
 says "^$cause  pwrite64" 'votedFor is n2 in term 2' ' in vote_write' "^[*] [0-9] *$chain " "^[*] [0-9] *$cause " '^[*] an event of n3' \
     "^$chain  " 'receives AppendEntries from n[12] (term 2)' '^  type *AppendEntries' '^  term *2$' '^  prevLogIndex *1$' '^  leaderCommit *[01]$' \

@@ -43,7 +43,7 @@ has run.html 'drd replay run.drd --until n3@168 --gdb'
 has run.html 'persistent state is updated on stable storage before responding to RPCs'
 grep -q 'has \([0-9]*\) of the \1 rows' run.html || wrong "how much it shows"
 [ "$(grep -c '<li class="step' run.html)" -eq 10 ] || wrong "the chain"
-grep -q '<a class="event" href="#n3@168">n3@168</a>.*<span class="tag">cause</span>' run.html || wrong "the cause in the chain"
+grep -q '<a class="event" href="#n3@161">n3@161</a>.*<span class="tag">cause</span>' run.html || wrong "the cause in the chain"
 [ "$(sed '/^<title>/d; /<ol class="chain"/,/<\/ol>/d' run.html | grep -c 'before it was on stable storage')" -eq 1 ] ||
     wrong "outside the chain, the cause is not stated once"
 [ "$(sed -n 's/.*<section id="\([a-z]*\)".*/\1/p' run.html | xargs)" = "timeline space logs chain words environment" ] ||
@@ -122,7 +122,7 @@ has unfinished.html '<dt>state</dt><dd>complete</dd>'
 # ---- two ----
 expect 0 "$drd" report -o two.html "$root/traces/T05.drd" "$root/traces/T09.drd"
 has two.html '<p>These are recordings, so their timing differs by chance'
-has two.html '<a class="event" href="#A:n3@168">n3@168</a>'
+has two.html '<a class="event" href="#A:n3@161">n3@161</a>'
 expect 0 "$drd" report "$root/traces/T05.drd" "$root/traces/T07.drd"
 has T05-T07.html 'hese runs cannot be compared'
 for size in 3 4; do

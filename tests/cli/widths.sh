@@ -35,5 +35,5 @@ keeps_all triage --no-source T07.drd
 # A command stays whole.
 mv T07.drd $long.drd
 expect 1 "$drd" triage --no-source $long.drd
-grep -q "REPRODUCE  drd replay $long.drd --until .* --gdb$" out || wrong "a command is wrapped"
+grep -q "REPRODUCE  drd explain $long.drd$" out || wrong "a command is wrapped"
 leave

@@ -149,14 +149,19 @@ static bool begins_events(const struct doc_row *row)
     return row->style != DOC_EXTRA && text_is(section_heading(row->section), section_heading(SECTION_EVENTS));
 }
 
+/* The timeline comes last, because its times stand in the column of the heading. */
 static void events_print(const struct doc *d, const struct verdict_style *style, FILE *out)
 {
     bool is_first = true;
     for (size_t i = 0; i < d->rows; i++) {
-        if (!begins_events(&d->row[i]))
+        if (!begins_events(&d->row[i]) || d->row[i].section == SECTION_TIMELINE)
             continue;
         section_print(d, i, is_first, style, out);
         is_first = false;
+    }
+    for (size_t i = 0; i < d->rows; i++) {
+        if (begins_events(&d->row[i]) && d->row[i].section == SECTION_TIMELINE)
+            section_print(d, i, is_first, style, out);
     }
 }
 

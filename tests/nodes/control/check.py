@@ -3,7 +3,7 @@
 Prints a line for each wrong verdict, and the score. Keeps the folders of those seeds, each with its runs in .drd.
 A seed with a bug runs twice: the run without the bug shows when DRD's set-up ends, and the bug starts after that.
 SEED:OTHER gives DRD the seed OTHER, which chooses the faults and the operator's actions.
-DRD in the environment names another drd.
+DRD in the environment names another drd, and KEEP a seed whose folder stays in any case.
 """
 
 import collections
@@ -173,7 +173,7 @@ def main():
         right[PROMISES.get(bug, "passed")] += not complaint
         if complaint:
             print(f"seed {seed}, {bug}: {complaint}", flush=True)
-        else:
+        elif seed != os.environ.get("KEEP"):
             shutil.rmtree(folder)
 
     freedoms = re.findall(r"^FREEDOM\(\w+, (\w+)", Path(__file__).with_name("freedoms.def").read_text(), re.M)
