@@ -98,7 +98,7 @@ node n1 log WARN "no TLS is configured" listen 7001 serve 200
 sleep 5; drd fault disk n1 well; ./server get 7001
 fail "wrong value"
 EOT
-never '^EVENTS$\|FILES\|disk'
+never '^[ >] *[0-9.]* s  \|FILES\|disk'
 
 scene port <<'EOT'
 node other listen 7002 serve 200; sleep 1

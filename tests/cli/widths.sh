@@ -33,6 +33,7 @@ keeps_all triage --no-source T07.drd
 "$drd" triage --no-source T07.drd | cmp -s - out || wrong "triage does not fit a log"
 
 # A command stays whole.
+long=$long-$long
 mv T07.drd $long.drd
 expect 1 "$drd" triage --no-source $long.drd
 grep -q "REPRODUCE  drd explain $long.drd$" out || wrong "a command is wrapped"

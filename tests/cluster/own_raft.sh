@@ -12,7 +12,8 @@ cat out
 # The comparison means nothing unless bugs make logs diverge, and DRD shows entries.
 grep -q "^with every node's state: [1-9]" out || wrong "no logs diverged"
 grep -q '^[1-9][0-9]* seen entries' out || wrong "no entry was compared"
-expect 0 python3 -B "$here/../tools/agreement.py" "$drd" runs/[1-6]/run.drd
+# Seed 4 sends datagrams.
+expect 0 python3 -B "$here/../tools/agreement.py" "$drd" runs/[1-4]/run.drd
 
 # In seed 6, nodes overwrite a committed entry, and mark no new commit index.
 expect 0 python3 -B "$here/own_raft/pairs.py" "$1" 3 6

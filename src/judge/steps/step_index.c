@@ -23,6 +23,7 @@ struct step_index {
     struct spill all;  /* struct indexed_fact, by order. A long run has more than fit in memory. */
     uint64_t last;     /* the highest order */
     struct map faults; /* from a process, a peer and a fault to the order at which the process first met it */
+    struct map starts; /* from a process that has made no further step to the order of its start */
 };
 
 static struct indexed_fact *fact_at(const struct step_index *index, uint64_t order)
@@ -49,6 +50,21 @@ static uint64_t fault_row(struct step_index *index, const struct raft_fact *f)
     return *first;
 }
 
+/* What a node shows before its first step is the state that it starts with. Returns the order of that start, or 0. */
+static uint64_t start_row(struct step_index *index, const struct raft_fact *f, const struct step_at *step)
+{
+    const uint64_t *start = map_get(&index->starts, f->process);
+    if (f->kind == RAFT_FACT_START && !*f->self && !start) {
+        map_put(&index->starts, f->process, xmemdup(&index->last, sizeof index->last));
+        return index->last;
+    }
+    if (start && step && step->order != *start) {
+        free(map_remove(&index->starts, f->process));
+        return 0;
+    }
+    return start && !f->message && f->kind < RAFT_FACT_START ? *start : 0;
+}
+
 static void fact_see(void *context, const struct raft_observation *seen)
 {
     struct step_index *index = context;
@@ -60,9 +76,10 @@ static void fact_see(void *context, const struct raft_observation *seen)
     index->last = seen->model->facts;
     spill_reserve(&index->all, (index->last + 1) * sizeof(struct indexed_fact));
     const struct step_at *step = steps_around(index->steps, seen);
+    const uint64_t start = start_row(index, f, step);
     struct indexed_fact *to = fact_at(index, index->last);
     *to = (struct indexed_fact){.sequence = f->sequence,
-                                .step = step ? step->order : 0,
+                                .step = step ? step->order : start,
                                 .process = f->process,
                                 .part = f->part,
                                 .is_probed = fact_is_probed(f),
@@ -77,6 +94,7 @@ static void pass_begin(void *context, struct raft_model *model)
     steps_observer(index->steps).reset(index->steps, model);
     spill_fini(&index->all);
     map_free(&index->faults);
+    map_free(&index->starts);
     index->last = 0;
 }
 
@@ -93,6 +111,7 @@ void step_index_free(struct step_index *index)
     steps_destroy(index->steps);
     spill_fini(&index->all);
     map_free(&index->faults);
+    map_free(&index->starts);
     free(index);
 }
 

@@ -114,7 +114,7 @@ static void type_add(struct tally *type, size_t *types, const char *name, uint64
     type[i].count += count;
 }
 
-/* The messages that only probes or marks show. A run whose probes fail is still summarized. */
+/* The messages that are on no connection, such as those of probes. A run whose probes fail is still summarized. */
 static void probed_types_add(struct run_view *v, struct tally *type, size_t *types, uint64_t *raft)
 {
     static const char query[] = "SELECT ifnull(name, type), type FROM probed_message";

@@ -5,6 +5,7 @@
 #include "conclude/probing.h"
 #include "index/index.h"
 #include "protocol/probed.h"
+#include "store/derived.h"
 #include "store/redact.h"
 #include "views/step_fields.h"
 #include "views/step_view.h"
@@ -180,7 +181,8 @@ static bool may_have_probed_messages(const struct run_view *run)
         return false;
     if (!store_has(run->store, STORE_STREAMS))
         return protocol_is_indexed(run->store);
-    return has_row(db, "SELECT 1 FROM mark_row") ||
+    /* The generic reader derives messages from datagrams too, which are on no connection, and so have no rows. */
+    return derived_any(run->store) || has_row(db, "SELECT 1 FROM mark_row") ||
            probing_may_extend(&(struct conclusion_run){run->store, run->process, run->count, NULL});
 }
 
