@@ -11,7 +11,7 @@
 #include "diff/sight.h"
 #include "steps/step_words.h"
 
-#define TWINS_STEPS_MAX 500000 /* of each run; equal twins of that length take about 250 MB */
+#define TWINS_STEPS_MAX 500000 /* of each run, because their traits stay in memory */
 
 #define TWINS_SEQUELS_MAX 2
 
