@@ -340,8 +340,7 @@ static void incident_add(struct teller *t, const struct raft_fact *f)
     if (f->kind == RAFT_FACT_TEXT)
         item.kind = LOG_ITEM_OUTPUT;
     note_add(t, &(struct flow_at){f->process, f->sequence, f->time, f->thread},
-             f->kind == RAFT_FACT_WRITE_FAILED ? LOG_KIND(WRITE_FAILED) : 0, weight,
-             item);
+             f->kind == RAFT_FACT_WRITE_FAILED ? LOG_KIND(WRITE_FAILED) : 0, weight, item);
 }
 
 /* Negative if the fact comes before the bound, 0 if the bound names it, and positive after it. */
