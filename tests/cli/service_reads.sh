@@ -64,6 +64,10 @@ for lost in k005 k008; do
     cat lost.txt unanswered.txt >both.txt
     expect 0 "$drd" triage --known both.txt @
 done
+node read "$loss if (age() > 8 && remember(\"left\", \"yes\")) exit(0);"
+http 1
+expect 1 "$drd" triage --known lost.txt @
+has 'n1 crashed (exit 0)'
 
 # A limit on the rate of requests breaks no promise.
 plan 'simulator 3'

@@ -188,6 +188,16 @@ static bool is_repetition(const struct conclusion *c, const struct conclusion_ru
     return alike >= ALIKE_MOST;
 }
 
+long crash_find_quit(const struct conclusion *c, const struct conclusion_run *run)
+{
+    const struct failure *f = &c->failure;
+    const struct store_process *workload = store_process_find(run->process, run->processes, f->command.process);
+    if (!c->verdict.is_service || !f->workload.ready || !workload)
+        return -1;
+    const uint64_t until = f->workload.broken ? f->workload.broken->time : workload->end;
+    return ends_quit(&f->endings, run->process, run->processes, f->workload.ready->time, until);
+}
+
 struct crashes crash_others(const struct conclusion *c, const struct conclusion_run *run)
 {
     struct crashes all = {0};
@@ -195,10 +205,12 @@ struct crashes crash_others(const struct conclusion *c, const struct conclusion_
         return all;
 
     const enum ends_exits exits = c->verdict.is_service ? EXITS_OF_PANICS : EXITS_NONE;
+    /* This exit alone would leave the run unchecked, so a known broken promise must not make the run acceptable. */
+    const long quit = c->verdict.promise ? crash_find_quit(c, run) : -1;
     bool *member = conclusion_members(c, run->process, run->processes);
     for (size_t i = 0; i < run->processes && all.count < CRASHES_MOST; i++) {
         const struct store_process *p = &run->process[i];
-        if (!ends_is_crash(&c->failure.endings, run->process, run->processes, member, i, exits))
+        if ((long)i != quit && !ends_is_crash(&c->failure.endings, run->process, run->processes, member, i, exits))
             continue;
         if (!is_part_of_failure(c, run, p) && !is_repetition(c, run, &all, p) && !crash_is_after_moment(c, run, p))
             all.process[all.count++] = p;
@@ -218,6 +230,8 @@ static struct conclusion *alone_make(const struct conclusion *c, const struct co
     alone->crash_site = (struct crash_site){0};
     *alone->aliases = *alone->weak_aliases = '\0';
     crash_take(alone, run, p);
+    if (WIFEXITED(alone->crash_status) && !alone->item)
+        *alone->said = '\0'; /* Its last words may be any line of its log. */
     if (!alone->item && c->failure.outranked && c->failure.outranked->process == p->number)
         alone->item = c->failure.outranked;
     return alone;

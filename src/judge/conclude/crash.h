@@ -13,6 +13,9 @@ bool crash_extend(const struct conclusion *c, const struct conclusion_run *run, 
 void crash_take(struct conclusion *c, const struct conclusion_run *run, const struct store_process *p);
 bool crash_is_after_moment(const struct conclusion *c, const struct conclusion_run *run, const struct store_process *p);
 
+/* The index of a server of a service that exited unasked while it was serving; -1: none did. */
+long crash_find_quit(const struct conclusion *c, const struct conclusion_run *run);
+
 #define CRASHES_MOST 16
 
 struct crashes {

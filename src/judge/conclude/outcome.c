@@ -221,11 +221,8 @@ static void quit_conclude(struct conclusion *c, const struct conclusion_run *run
 {
     struct verdict *v = &c->verdict;
     const struct failure *f = &c->failure;
-    const struct store_process *workload = store_process_find(run->process, run->processes, f->command.process);
     const bool has_failed = c->kind < CONCLUSION_RULE || (c->kind == CONCLUSION_RULE && verdict_rule_fails(v));
-    if (!v->is_service || has_failed || v->unchecked || !f->workload.ready || !workload)
-        return;
-    const long which = ends_quit(&f->endings, run->process, run->processes, f->workload.ready->time, workload->end);
+    const long which = has_failed || v->unchecked ? -1 : crash_find_quit(c, run);
     if (which < 0)
         return;
 

@@ -11,6 +11,7 @@ import os
 import pathlib
 import random
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -125,6 +126,10 @@ def main():
     parser.add_argument("--keep", type=pathlib.Path, help="keep the files of wrong answers here")
     options = parser.parse_args()
     first, last = map(int, options.seeds.split("-"))
+
+    # A shell's background jobs and nohup ignore these, and a victim would then survive them.
+    signal.signal(signal.SIGINT, signal.default_int_handler)
+    signal.signal(signal.SIGHUP, signal.SIG_DFL)
 
     wrong = 0
     with tempfile.TemporaryDirectory() as scratch:
