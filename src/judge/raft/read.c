@@ -123,7 +123,9 @@ static struct raft_model *pass_run(const struct raft_reading *r, const struct la
                                    struct drd_error *e)
 {
     struct pass pass = {.reading = r, .model = model_begin(r, known), .learned = learned};
-    const struct walk_listener listener = {&pass, pass_fact, .bytes = r->tap.arrival ? pass_bytes : NULL, .event = r->event || r->tap.event ? pass_event : NULL, .parcel = r->tap.arrival ? pass_parcel : NULL};
+    const struct walk_listener listener = {&pass, pass_fact, .bytes = r->tap.arrival ? pass_bytes : NULL,
+                                           .event = r->event || r->tap.event ? pass_event : NULL,
+                                           .parcel = r->tap.arrival ? pass_parcel : NULL};
     const bool is_first = learned && !learned->relays.count;
     bool is_read = r->unread && is_first ? protocol_walk_unread(r->store, pass_fact, &pass, r->unread, r->latencies, e)
                                          : protocol_walk_all(r->store, &listener, e);

@@ -98,7 +98,8 @@ bool step_view_read(const struct step_view *v, const struct step_pass *pass, str
                                          .skip_rules = true,
                                          .like = v->names.model,
                                          .event = pass->event,
-                                         .event_context = pass->context, .tap = steps_tap(pass->steps)};
+                                         .event_context = pass->context,
+                                         .tap = steps_tap(pass->steps)};
     struct raft_model *m = raft_read(&reading, e);
     const bool is_read = m != NULL;
     steps_finish(pass->steps);
