@@ -115,6 +115,11 @@ holds 'nothing from 500 to 900 ms' '/clock/ && $1 < 500 { before++ } /clock/ && 
     { ok = before > 8 && after > 4 && !wrong }'
 holds 'the other goes on' '/disk write/ && $1 > 500 && $1 < 900 { n++ } { ok = n > 20 }'
 
+# A pause ends if the test kills the node, so its next start runs.
+printf 'simulator 3\nat 0.2 pause a\nend 1.2\n' >plan
+world 1 "DRD_NODE=a $struck clock & sleep 0.4; kill -9 \$!; wait; DRD_NODE=a $struck clock"
+holds 'the new process is not paused' '/clock/ && $1 > 400 { n++ } { ok = n > 4 }'
+
 # The time of day is off, and jumps; CLOCK_MONOTONIC is never set.
 printf 'at 0.3 skew a +50ms\nat 0.6 jump a -2s\nat 0.9 skew a 0\nend 1.2\n' >plan
 world 1 "DRD_NODE=a $struck clock & DRD_NODE=b $struck clock"

@@ -2,6 +2,7 @@
 #include "simulate/answer.h"
 #include "simulate/chance.h"
 #include "simulate/clock.h"
+#include "simulate/fault.h"
 #include "simulate/files.h"
 #include "simulate/futex.h"
 #include "simulate/machine.h"
@@ -185,6 +186,9 @@ void process_end(struct machine *m, struct process *p, int status)
     operator_note_end(m, p);
     p->state = PROCESS_ZOMBIE;
     p->status = m->node[p->node].status = status;
+    /* A node that is down cannot be resumed, so its next start would stay paused forever. */
+    if (m->version >= SIMULATOR_ENDINGS && m->node[p->node].paused)
+        m->node[p->node].paused = fault_node_runs(m, p->node);
     if (first && !parent && m->options.note_crash && is_death_noted(m, p, status))
         m->options.note_crash(m->options.note_context, task_mail(m, first)->stream, status);
     if (parent) { /* the child of a vfork lives on its parent's thread: that goes on now */
