@@ -46,7 +46,7 @@ shows '^Result: State Machine Safety violated' '^>      3  2 "x=A" a  *3 no-op '
 
 # ---- a terminal gets the first screen and the chain ----
 terminal() {
-    DRD_PAGER='cat -' NO_COLOR=1 script -qec "stty cols 80; '$drd' explain $*" /dev/null </dev/null | tr -d '\r' >out
+    DRD_PAGER='cat -' NO_COLOR=1 script -qec "stty cols 80; '$drd' explain $* 2>err" /dev/null </dev/null | tr -d '\r' >out
     grep -o '^[A-Z]\{4,\}' out | xargs
 }
 for pager in '' --no-pager; do

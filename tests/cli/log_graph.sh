@@ -50,7 +50,7 @@ expect 0 env FORCE_COLOR=1 "$drd" log --graph --color never T01.drd
 # On a terminal there is colour, unless NO_COLOR says no; the width is the terminal's.
 if command -v script >/dev/null; then
     on_terminal() {
-        TERM=xterm DRD_PAGER=cat script -qec "stty cols 90; $*" /dev/null </dev/null 2>err | tr -d '\r' >out
+        TERM=xterm DRD_PAGER=cat script -qec "stty cols 90; exec 2>err; $*" /dev/null </dev/null | tr -d '\r' >out
     }
     on_terminal "$drd log --graph T07.drd"
     grep -q "$(printf '\033')" out || wrong "no colour on a terminal"

@@ -16,7 +16,7 @@ cd docs/examples/raft
 cmp -s raft.go "$root/docs/examples/raft/raft.go" || wrong "the other pages need the example's bug"
 follow docs/drd-why.md
 
-DRD_PAGER='' NO_COLOR=1 script -qec "stty cols 80; '$drd' explain" /dev/null </dev/null | tr -d '\r' >out
+DRD_PAGER='' NO_COLOR=1 script -qec "stty cols 80; '$drd' explain 2>err" /dev/null </dev/null | tr -d '\r' >out
 grep -q ' > n2@[0-9]*\.[0-9]*  *voted for n0 ' out && ! grep -q 'raft.test#' out || wrong "the chain does not use the screen's names"
 cd "$scratch"
 follow 'docs/drd-diff.md#' 'drd catch -- go test=>true' # @ is the README's caught run.

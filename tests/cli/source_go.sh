@@ -16,7 +16,7 @@ line() {
 fails() {
     run=$*
     ! "$drd" simulate --seed 1 -- "$@" >out 2>err || wrong "$run passes"
-    NO_COLOR=1 script -qec "stty cols 80; '$drd' explain -v --no-passing" /dev/null </dev/null | tr -d '\r' >out
+    NO_COLOR=1 script -qec "stty cols 80; '$drd' explain -v --no-passing 2>err" /dev/null </dev/null | tr -d '\r' >out
     head -n 22 out | grep -q '^[a-z ]*: *drd replay' || wrong "$run: the first screen is too long"
     ! grep -q '.\{81\}' out || wrong "$run: a line is too wide"
 }

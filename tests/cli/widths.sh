@@ -27,7 +27,7 @@ fits show $long.drd
 fits show T07.drd@s0@5599
 keeps_all blame T07.drd 2
 keeps_all log T07.drd
-script -qec "stty cols 80; '$drd' log T07.drd" /dev/null </dev/null | tr -d '\r' | cmp -s - out || wrong "a terminal differs"
+script -qec "stty cols 80; '$drd' log T07.drd 2>err" /dev/null </dev/null | tr -d '\r' | cmp -s - out || wrong "a terminal differs"
 [ "$(COLUMNS='' "$drd" log T07.drd | grep -c '^ ')" -eq 0 ] || wrong "a pipe gets wrapped rows"
 keeps_all triage --no-source T07.drd
 "$drd" triage --no-source T07.drd | cmp -s - out || wrong "triage does not fit a log"

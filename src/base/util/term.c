@@ -10,6 +10,7 @@
 
 #include "util/monotonic.h"
 #include "util/units.h"
+#include "util/wait_line.h"
 
 static bool is_set(const char *variable)
 {
@@ -152,6 +153,8 @@ static void progress_log(struct progress *p, uint64_t done, uint64_t total)
 
 void progress_step(struct progress *p, uint64_t done, uint64_t total)
 {
+    if (wait_line_name(p->what))
+        return;
     if (p->silent && p->has_lines)
         progress_log(p, done, total);
     if (p->silent)
@@ -170,6 +173,7 @@ void progress_step(struct progress *p, uint64_t done, uint64_t total)
 
 void progress_finish(struct progress *p)
 {
+    wait_line_name(NULL);
     if (p->visible)
         fprintf(stderr, "\r\033[K");
     p->visible = false;

@@ -21,6 +21,7 @@
 #include "util/secret.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "util/wait_line.h"
 #include "verdict/verdict.h"
 
 /* What the common options set; there is one command in one program. */
@@ -250,6 +251,8 @@ static int run(struct cmd_context *c)
     if ((c->command->flags & CMD_PAGER) && !common.json && !common.no_pager)
         pager_start();
     c->color = term_color(stdout, common.color);
+    if (c->command->flags & CMD_WAITS)
+        wait_line_start(c->command->name);
     if ((c->command->flags & CMD_FOLDS) && !c->json && verdict_width())
         stdout = fold_open(stdout, verdict_width()); /* Secrets are masked first, while they are whole. */
     secret_filter_standard();
@@ -259,6 +262,7 @@ static int run(struct cmd_context *c)
     if (can_run)
         java_lines_choose(c);
     int code = can_run ? c->command->run(c) : cmd_failed(c);
+    wait_line_stop();
     if (tracer_interruption()) { /* Most analyses go on without the result of their replay. */
         code = 128 + tracer_interruption();
         error_set(&c->error, (enum drd_exit)code, "interrupted by SIG%s", sigabbrev_np(tracer_interruption()));

@@ -20,6 +20,7 @@ enum cmd_flag {
     CMD_JSON = 2,    /* takes --json: c->json */
     CMD_COMMAND = 4, /* options end at the first word that is none; that and the rest are c->argv */
     CMD_PROBES = 64, /* takes --probes: see store/own_probes.h */
+    CMD_WAITS = 128, /* has no progress bar of its own, and gets util/wait_line.h */
     CMD_FOLDS = 16,  /* its text is wrapped to verdict_width() */
     CMD_DRIVES = 8,  /* records, simulates or replays programs, which DRD does not do on every processor */
 };

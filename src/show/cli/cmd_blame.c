@@ -80,7 +80,7 @@ const struct drd_command cmd_blame = {
     .positional = "[RUN] INDEX",
     .min = 1,
     .max = 2,
-    .flags = CMD_PAGER | CMD_JSON | CMD_FOLDS,
+    .flags = CMD_PAGER | CMD_JSON | CMD_FOLDS | CMD_WAITS,
     .help = "For each entry seen at INDEX, prints the leader and client request that created\n"
             "it, the nodes that stored and acknowledged it, the majority that committed it,\n"
             "and the nodes that applied or lost it.\n"

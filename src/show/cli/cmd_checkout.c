@@ -110,7 +110,7 @@ const struct drd_command cmd_checkout = {
     .positional = "EVENT DIR",
     .min = 2,
     .max = 2,
-    .flags = CMD_JSON,
+    .flags = CMD_JSON | CMD_WAITS,
     .options = rows,
     .help = "Rebuilds the files of the event's node from the recording, and writes them into\n"
             "DIR, which must be new or empty. Open them with the database's own tools, or\n"

@@ -412,7 +412,7 @@ const struct drd_command cmd_diff = {
     .positional = "A B | --with BINARY RUN",
     .min = 1,
     .max = 2,
-    .flags = CMD_PAGER | CMD_JSON,
+    .flags = CMD_PAGER | CMD_JSON | CMD_WAITS,
     .options = rows,
     .help = "Says how each run ended, at which index its committed entries first differ,\n"
             "and whether builds, seeds, plans or inputs differ.\n"

@@ -467,7 +467,7 @@ const struct drd_command cmd_explain = {
     .summary = "say what failed in a run, and why",
     .positional = "[RUN]",
     .max = 1,
-    .flags = CMD_PAGER | CMD_JSON | CMD_PROBES,
+    .flags = CMD_PAGER | CMD_JSON | CMD_PROBES | CMD_WAITS,
     .options = rows,
     .help = "Prints what failed, why, at which source line, and the command that stops a\n"
             "debugger there. For a Raft cluster, also checks the properties and rules of\n"

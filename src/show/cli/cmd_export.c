@@ -91,6 +91,7 @@ const struct drd_command cmd_export = {
     .summary = "convert a run to the format of another tool",
     .positional = "[RUN]",
     .max = 1,
+    .flags = CMD_WAITS,
     .options = rows,
     .help = help,
     .run = run_export,

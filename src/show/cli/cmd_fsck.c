@@ -137,7 +137,7 @@ const struct drd_command cmd_fsck = {
     .summary = "check a run file, or finish one whose recorder was killed",
     .positional = "[RUN]",
     .max = 1,
-    .flags = CMD_JSON | CMD_FOLDS,
+    .flags = CMD_JSON | CMD_FOLDS | CMD_WAITS,
     .options = rows,
     .help = "Verifies the checksums and consistency of a run file, and prints one line per\n"
             "problem. With --repair, first moves what a killed recorder left in shared\n"

@@ -228,7 +228,7 @@ const struct drd_command cmd_log = {
     .summary = "print what the cluster did, step by step",
     .positional = "[RUN[@EVENT]]",
     .max = 1,
-    .flags = CMD_PAGER | CMD_JSON | CMD_FOLDS,
+    .flags = CMD_PAGER | CMD_JSON | CMD_FOLDS | CMD_WAITS,
     .options = rows,
     .help = "Prints the Raft steps of the nodes, their starts and exits, faults, and lines\n"
             "that they printed. Causes come before their effects, and repeats fold into one\n"

@@ -227,7 +227,7 @@ const struct drd_command cmd_pack = {
     .summary = "bundle a run with its programs, for another machine",
     .positional = "[RUN]",
     .max = 1,
-    .flags = CMD_JSON,
+    .flags = CMD_JSON | CMD_WAITS,
     .options = rows,
     .help = "Writes a run file that also holds the programs, libraries and debug symbols of\n"
             "its processes. Every command accepts a pack, so you can replay it on a machine\n"

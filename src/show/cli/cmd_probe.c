@@ -197,7 +197,7 @@ const struct drd_command cmd_probe = {
     .summary = "print values from inside the recorded programs",
     .positional = "[RUN] [PROBE...]",
     .max = -1,
-    .flags = CMD_JSON | CMD_DRIVES,
+    .flags = CMD_JSON | CMD_DRIVES | CMD_WAITS,
     .options = rows,
     .help = "Replays the run and prints one row each time a node passes a line or calls a\n"
             "function. The programs are not changed or built again.\n"

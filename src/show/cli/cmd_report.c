@@ -267,7 +267,7 @@ const struct drd_command cmd_report = {
     .summary = "write an HTML page about a run, to attach to a bug report",
     .positional = "[RUN [OTHER]]",
     .max = 2,
-    .flags = CMD_PROBES,
+    .flags = CMD_PROBES | CMD_WAITS,
     .options = rows,
     .help = "Writes one HTML file that needs no network and no DRD. One screen has the\n"
             "explanation, a timeline, the steps of drd log, and each node's state and log.\n"

@@ -206,7 +206,7 @@ const struct drd_command cmd_show = {
     .summary = "summarize a run, or print one step or event in full",
     .positional = "[RUN[@EVENT]] [FIELD]",
     .max = 2,
-    .flags = CMD_PAGER | CMD_JSON | CMD_FOLDS,
+    .flags = CMD_PAGER | CMD_JSON | CMD_FOLDS | CMD_WAITS,
     .options = rows,
     .help = "For a run, prints its nodes and their restarts, its duration, counts of events\n"
             "and Raft messages, and anything that was not recorded. For a step of drd log,\n"

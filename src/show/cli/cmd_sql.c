@@ -122,7 +122,7 @@ const struct drd_command cmd_sql = {
     .positional = "[RUN] [QUERY]",
     .min = 0,
     .max = 2,
-    .flags = CMD_PAGER | CMD_JSON,
+    .flags = CMD_PAGER | CMD_JSON | CMD_WAITS,
     .options = options,
     .help = "Runs QUERY, or the query on standard input, without changing the run. Without a\n"
             "query, lists the tables. docs/sql.md has examples.\n"

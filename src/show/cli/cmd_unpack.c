@@ -92,7 +92,7 @@ const struct drd_command cmd_unpack = {
     .positional = "FILE",
     .min = 1,
     .max = 1,
-    .flags = CMD_JSON,
+    .flags = CMD_JSON | CMD_WAITS,
     .options = rows,
     .help = "Stores the run under its original id, and its programs and libraries in\n"
             ".drd/objects/, where all runs share them. Unpacking is optional: every command\n"

@@ -371,7 +371,7 @@ const struct drd_command cmd_why = {
     .summary = "show the lines that a failure, a value or a stall depended on",
     .positional = "[RUN] [QUESTION...]",
     .max = -1,
-    .flags = CMD_JSON | CMD_PROBES | CMD_DRIVES,
+    .flags = CMD_JSON | CMD_PROBES | CMD_DRIVES | CMD_WAITS,
     .options = rows,
     .help = "Follows a replay of Go, C, C++ or Rust. Without a question, it starts at the\n"
             "subject of drd explain. Questions:\n"
