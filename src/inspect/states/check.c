@@ -64,23 +64,48 @@ static void process_list(struct check *c, const struct store_process *process)
     cursor_close(cursor);
 }
 
-static void images_take(struct check *c, const struct store_process *process)
+static int by_event(const void *left, const void *right)
 {
-    size_t left = 0;
+    const uint64_t a = *(const uint64_t *)left;
+    const uint64_t b = *(const uint64_t *)right;
+    return (a > b) - (a < b);
+}
+
+/* The events of a process's moments that are wanted and have no image, in ascending order. */
+static size_t events_wanted(const struct check *c, const struct store_process *process, uint64_t **event)
+{
+    size_t count = 0;
+    *event = NULL;
     for (size_t i = 0; i < c->replicas; i++) {
         const struct replica *r = c->replica[i];
-        for (size_t k = 0; r->process == process && k < r->moments; k++)
-            left += r->moment[k].is_wanted && !r->moment[k].image;
+        for (size_t k = 0; r->process == process && k < r->moments; k++) {
+            if (r->moment[k].is_wanted && !r->moment[k].image)
+                *ARRAY_ADD(*event, count) = r->moment[k].event;
+        }
     }
-    struct cursor *cursor = left ? cursor_open(c, process, false) : NULL;
-    for (struct replica *r; cursor && left && (r = cursor_advance(cursor)) != NULL;) {
+    if (count)
+        qsort(*event, count, sizeof **event, by_event);
+    return count;
+}
+
+static void images_take(struct check *c, const struct store_process *process)
+{
+    uint64_t *event;
+    const size_t wanted = events_wanted(c, process, &event);
+    struct cursor *cursor = wanted ? cursor_open(c, process, false) : NULL;
+    for (size_t taken = 0; cursor && taken < wanted;) {
+        waypoint_skip(cursor, event[taken]);
+        struct replica *r = cursor_advance(cursor);
+        if (!r)
+            break;
         struct moment *m = &r->moment[r->now.reached - 1];
         if (m->is_wanted && !m->image) {
             image_keep(c, cursor, r, m);
-            left--;
+            taken++;
         }
     }
     cursor_close(cursor);
+    free(event);
 }
 
 static void images_free(struct check *c)
@@ -403,6 +428,7 @@ static void check_fini(struct check *c)
 {
     images_free(c);
     driver_file_forget(c);
+    waypoints_free(c);
     for (size_t i = 0; i < c->replicas; i++) {
         free(c->replica[i]->moment);
         free(c->replica[i]->entry);

@@ -70,6 +70,17 @@ struct replica {
     bool counts_commands; /* Its indexes are no indexes of the log. */
 };
 
+/* What the cursor and its driver knew at an event of the first replay. A later replay can go there without a stop. */
+struct waypoint {
+    const struct store_process *process;
+    uint64_t event;
+    struct replica **replica; /* those that had begun */
+    struct replica_position *position;
+    size_t replicas;
+    uint64_t *breakpoint;
+    size_t breakpoints;
+};
+
 /* A program, which stays open for all replays because images point to its types. */
 struct binary {
     struct program *program;
@@ -148,6 +159,8 @@ struct check {
     struct map binary_of; /* by the number of a process */
     struct replica **replica;
     size_t replicas;
+    struct waypoint *waypoint; /* those of one process are in the order of their events */
+    size_t waypoints;
     struct meeting *meeting; /* by cluster and index */
     size_t meetings;
     size_t values_held;

@@ -109,9 +109,13 @@ struct cursor *cursor_open(struct check *check, const struct store_process *proc
         return NULL;
 
     struct cursor *c = xcalloc(1, sizeof *c);
-    const struct tracer_options options = {process->number,           run->is_implicit,
-                                           .goes_back = goes_back,    .allowance = check->allowance,
-                                           .progress = progress_pass, .context = c};
+    const struct tracer_options options = {.process = process->number,
+                                           .is_implicit = run->is_implicit,
+                                           .goes_back = goes_back,
+                                           .stops_often = true,
+                                           .allowance = check->allowance,
+                                           .progress = progress_pass,
+                                           .context = c};
     *c = (struct cursor){check, process, .page = xcalloc(PAGES, sizeof *c->page), .age = 1};
     c->in = inspector_open(run->store, run->process, run->processes, &options, &e);
     if (!c->in) {
@@ -180,9 +184,29 @@ bool cursor_return(struct cursor *c, size_t bookmark)
     return !c->has_failed;
 }
 
+bool cursor_goto(struct cursor *c, uint64_t event)
+{
+    struct inspector *in = c->in;
+    if (c->has_failed || is_late(c->check, in))
+        return false;
+
+    /* Only the first move can gain from a checkpoint of an earlier replay. Each further one would leave new ones. */
+    inspector_keep_points(in, 0);
+    if (in->stop->reason == TRACER_BEGIN)
+        inspector_goto(in, event);
+    else
+        inspector_next_hit(in, event);
+    move_end(c);
+    if (inspector_is_lost(in))
+        failure_note(c, in->has_failed ? in->error.message : in->stop->what);
+    return !inspector_is_lost(in);
+}
+
 /* Returns the replica that has reached a moment at this hit, if any. */
 static struct replica *hit_handle(struct cursor *c)
 {
+    if (c->check->is_listing)
+        waypoint_note(c);
     if (c->observe)
         c->observe(c->context, c);
     struct replica *r = inspector_is_at_breakpoint(c->in) ? c->binary->driver->hit(c) : NULL;
@@ -220,6 +244,8 @@ bool cursor_seek_apply(struct cursor *c, const struct replica *r)
 
 bool cursor_seek(struct cursor *c, const struct replica *r, size_t moment)
 {
+    if (r->now.reached <= moment && moment < r->moments)
+        waypoint_skip(c, r->moment[moment].event);
     while (r->now.reached <= moment) {
         if (!cursor_advance(c))
             return false;

@@ -18,6 +18,8 @@ struct cursor {
     uint64_t age;
     struct replica **replica; /* those that have begun */
     size_t replicas;
+    uint64_t hit_event; /* of the latest hit */
+    size_t hits;        /* since the latest waypoint */
     /* Sees each hit before the drivers do. May be NULL. */
     void (*observe)(void *context, struct cursor *c);
     void *context;
@@ -53,6 +55,13 @@ bool cursor_seek_apply(struct cursor *c, const struct replica *r);
 bool cursor_return(struct cursor *c, size_t bookmark);
 /* NULL if the state is too large; that is then a gap. */
 struct image *cursor_image(struct cursor *c, struct replica *r);
+
+/* waypoints.c. The first replay calls this at each hit, before the driver sees it. */
+void waypoint_note(struct cursor *c);
+/* Runs without a stop to the last waypoint before an event, if there is one ahead and nobody observes the hits. */
+void waypoint_skip(struct cursor *c, uint64_t event);
+void waypoints_free(struct check *check);
+bool cursor_goto(struct cursor *c, uint64_t event); /* forwards; removes all points */
 
 /* files.c: image_take, with the files of the node as they are now. */
 struct image *cursor_image_with_files(struct cursor *c, const struct image_root *root, size_t roots);
