@@ -128,7 +128,7 @@ static const struct arrow {
     {"jvm/agent", "jvm trace"},
     {"views", "clients history fields log export report patch verify explore answer screen sections doc conclude cause "
               "verdict why diff steps "
-              "raft code source probe failure index protocol flow runner simulate replay record store trace"},
+              "raft code source probe tracer failure index protocol flow runner simulate replay record store trace"},
     {"page",
      "views report clients fields graph question steps answer describe screen sections doc conclude proof promise "
      "account hang fingerprint stall cause verdict why source autopsy incident failure diff history raft protocol flow "

@@ -13,6 +13,8 @@
  *   reads     probes that drd evaluates keep no copies of memory, search each field again (values/value.h), and read
  *             all of a long log at each change (probe/sample.c); hooks queue no hits (tracer/queue.h)
  *   answer    drd explain does not use or store a cached answer (cli/explain_answer.h), nor drd why a graph
+ *   tracers   each question of a command replays from the start (tracer/keep.h)
+ *   waypoints each replay that compares state machines stops at every apply (states/waypoints.c)
  *   layout    the model reads a run twice if its probed nodes share a process (raft/read.c)
  *   names     each Go function's name is matched in full against a probe's place (values/resolve_go.c)
  *   records   each record of a stream is copied before it is decoded (store/stream.c)

@@ -151,6 +151,7 @@ bool task_await(pid_t pid, int *status); /* False: it has ended. */
 struct task *tasks_await(struct tracer *t, uint64_t deadline, int *status);
 void tasks_take_signal(struct tracer *t, uint64_t timeout);
 void tasks_halt(struct tracer *t);
+void tasks_kill(struct tracer *t); /* and waits for them. The checkpoints stay. */
 bool tracee_open_memory(struct tracer *t);
 bool tracee_peek(const struct tracer *t, uint64_t address, void *to, size_t size);
 bool tracee_poke(const struct tracer *t, uint64_t address, const void *from, size_t size);
@@ -341,6 +342,19 @@ void shared_memory_destroy(struct shared_memory *m);
 
 bool tracee_start(struct tracer *t, struct drd_error *e); /* again, if it ran before; ends at TRACER_BEGIN */
 
+/* ---- tracer_keep.c: see tracer/keep.h ---- */
+
+bool kept_may_be(const struct tracer *t); /* Asked when it opens, since only then it needs a first checkpoint. */
+/* Keeps a tracer in place of closing it. False: it is not worth keeping, and nothing was changed. */
+bool kept_put(struct tracer *t);
+/* The kept tracer, if it can serve these options. It has no process until it moves. */
+struct tracer *kept_take(const struct store *s, const struct tracer_options *options);
+void kept_drop(void);
+
+/* ---- tracer.c ---- */
+
+void tracer_destroy(struct tracer *t);
+
 /* ---- tracer_travel.c ---- */
 
 /* Each sets t->reason, and leaves any points armed. */
@@ -391,6 +405,7 @@ struct tracer {
     struct hooks *hooks;  /* NULL: it runs under ptrace */
     cpu_set_t processors; /* of drd, before tracer_open pinned it */
     bool is_pinned;
+    bool may_be_kept; /* after tracer_close, so it leaves checkpoints for its next user */
 
     struct search search;
     bool has_jump; /* to search.detour */

@@ -413,15 +413,42 @@ static void processor_pin(struct tracer *t)
     t->is_pinned = !sched_setaffinity(0, sizeof one, &one);
 }
 
+static void processor_unpin(struct tracer *t)
+{
+    if (t->is_pinned)
+        sched_setaffinity(0, sizeof t->processors, &t->processors);
+    t->is_pinned = false;
+}
+
 static bool start(struct tracer *t, struct drd_error *e)
 {
     t->awaits_hooks = hooks_suit(t);
+    t->may_be_kept = kept_may_be(t);
     if (t->awaits_hooks || t->options.stops_often)
         processor_pin(t);
     if (!tracee_start(t, e))
         return false;
     report(t, TRACER_NO_EVENT);
     return !t->awaits_hooks || hooks_begin(t, e);
+}
+
+/* Returns the kept tracer at TRACER_BEGIN, as if it were new. */
+static struct tracer *resume(const struct store *s, const struct tracer_options *options)
+{
+    struct tracer *t = kept_take(s, options);
+    if (!t)
+        return NULL;
+    if (options->stops_often)
+        processor_pin(t);
+
+    struct drd_error ignored = {0};
+    if (tracer_goto(t, 0, &ignored) && tracer_set_points(t, NULL, 0, &ignored)) {
+        t->reason = TRACER_BEGIN;
+        report(t, TRACER_NO_EVENT);
+        return t;
+    }
+    tracer_destroy(t);
+    return NULL;
 }
 
 static bool any_failed;
@@ -436,7 +463,10 @@ int tracer_interruption(void)
 static void interruption_pass_on(int signo)
 {
     struct sigaction action;
-    if (!signo || sigaction(signo, NULL, &action))
+    if (!signo)
+        return;
+    kept_drop(); /* Its handler is not the command's. */
+    if (sigaction(signo, NULL, &action))
         return;
     if (action.sa_handler == SIG_DFL)
         interruption = signo;
@@ -452,6 +482,9 @@ bool tracer_any_failed(void)
 struct tracer *tracer_open(struct store *s, const struct store_process *processes, size_t count,
                            const struct tracer_options *options, struct drd_error *e)
 {
+    struct tracer *t = interruption ? NULL : resume(s, options);
+    if (t)
+        return t;
     if (interruption) {
         error_set(e, (enum drd_exit)(128 + interruption), "interrupted by SIG%s", sigabbrev_np(interruption));
         return NULL;
@@ -460,7 +493,7 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
     if (index >= count)
         return error_set(e, DRD_EXIT_FATAL, "the run has no process %u", options->process), NULL;
 
-    struct tracer *t = xmalloc(sizeof *t);
+    t = xmalloc(sizeof *t);
     *t = (struct tracer){.options = *options, .process = &processes[index], .memory = -1};
     t->wanted = xcalloc(count, sizeof *t->wanted);
     t->wanted[index] = true;
@@ -479,7 +512,7 @@ struct tracer *tracer_open(struct store *s, const struct store_process *processe
     if (t->replay && session_begin(t->replay, e) && stage(t, index, e) && start(t, e))
         return t;
     any_failed = true;
-    tracer_close(t);
+    tracer_destroy(t);
     return NULL;
 }
 
@@ -487,6 +520,13 @@ void tracer_close(struct tracer *t)
 {
     if (!t)
         return;
+    processor_unpin(t);
+    if (!kept_put(t))
+        tracer_destroy(t);
+}
+
+void tracer_destroy(struct tracer *t)
+{
     if (t->replay && t->replay->has_begun)
         tasks_take_signal(t, 0);
     any_failed |= t->signal_taken || t->was_stopped;
@@ -497,8 +537,7 @@ void tracer_close(struct tracer *t)
     replay_destroy(t->replay);
     checkpoints_forget(t);
     hooks_destroy(t->hooks);
-    if (t->is_pinned)
-        sched_setaffinity(0, sizeof t->processors, &t->processors);
+    processor_unpin(t);
     if (t->memory >= 0)
         close(t->memory);
     if (t->stack)

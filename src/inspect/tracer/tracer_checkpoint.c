@@ -12,6 +12,7 @@
 #include "util/alloc.h"
 
 #define CHECKPOINTS_MOST 48
+#define KEPT_MOST 12 /* if only a later user may go back. Each can hold a copy of the whole heap. */
 #define PINNED_MOST 256
 #define RECENT_USES 8        /* Checkpoints that were used this recently are kept. */
 #define INTERVAL 60000000ull /* ns between two checkpoints, at least */
@@ -84,12 +85,13 @@ struct checkpoint *checkpoint_pinned(const struct tracer *t, uint64_t event)
 
 static bool is_possible(const struct tracer *t)
 {
-    return t->options.goes_back && t->gate.is_known && !t->is_changed && !t->is_over && !t->is_dead;
+    const bool is_wanted = t->options.goes_back || t->may_be_kept;
+    return is_wanted && t->gate.is_known && !t->is_changed && !t->is_over && !t->is_dead;
 }
 
 bool checkpoint_is_due(const struct tracer *t)
 {
-    return is_possible(t) && monotonic_ns() >= t->checkpoint_due;
+    return t->options.goes_back && is_possible(t) && monotonic_ns() >= t->checkpoint_due;
 }
 
 /* ---- taking ---- */
@@ -192,7 +194,7 @@ static bool tasks_save(struct tracer *t, struct checkpoint *c)
 static bool is_needed(const struct tracer *t, bool is_pinned)
 {
     if (is_pinned)
-        return count_of_kind(t, true) < PINNED_MOST;
+        return t->options.goes_back && count_of_kind(t, true) < PINNED_MOST;
     const struct checkpoint *nearest = checkpoint_nearest(t, &t->here);
     return !nearest || !position_leads_to(&t->here, &nearest->position);
 }
@@ -217,7 +219,7 @@ void checkpoint_take(struct tracer *t, bool is_pinned)
     } else {
         checkpoint_destroy(c);
     }
-    if (count_of_kind(t, false) > CHECKPOINTS_MOST)
+    if (count_of_kind(t, false) > (t->options.goes_back ? CHECKPOINTS_MOST : KEPT_MOST))
         drop_one(t);
 
     const uint64_t cost = monotonic_ns() - began;
@@ -246,6 +248,12 @@ static bool process_revive(struct tracer *t, struct checkpoint *c)
     t->pid = t->current = clone_inject(t, c->pid, AS_PROCESS);
     if (!t->pid || !tracee_open_memory(t))
         return false;
+
+    /* An earlier user of a kept tracer may have pinned the checkpoint to another processor. */
+    cpu_set_t processors;
+    if (!sched_getaffinity(0, sizeof processors, &processors))
+        sched_setaffinity(t->pid, sizeof processors, &processors);
+
     for (size_t i = 1; i < c->tasks; i++) {
         const pid_t pid = clone_inject(t, t->pid, AS_THREAD);
         if (!pid || !task_revive(t, pid, &c->task[i]))

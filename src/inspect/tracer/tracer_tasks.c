@@ -168,6 +168,22 @@ void tasks_halt(struct tracer *t)
     }
 }
 
+void tasks_kill(struct tracer *t)
+{
+    if (t->tasks)
+        kill(t->pid, SIGKILL);
+
+    /* The first thread reports its end only after all others, also those that the tracer has not seen yet. */
+    while (t->tasks) {
+        int status;
+        const pid_t pid = waitpid(-t->replay->slot->leader, &status, __WALL);
+        const bool has_ended = pid == t->pid && !WIFSTOPPED(status);
+        if (has_ended || (pid < 0 && errno != EINTR))
+            t->tasks = 0;
+    }
+    t->is_dead = true;
+}
+
 bool tracee_open_memory(struct tracer *t)
 {
     char path[64];

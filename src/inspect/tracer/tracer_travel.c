@@ -234,17 +234,19 @@ static bool rewind_for(struct trip *trip, const struct position *to)
     return (c && checkpoint_restore(t, c)) || tracee_start(t, trip->error) || fail(trip);
 }
 
-/* Leaves checkpoints shortly before the destination, since the next move is likely to go a little further back. */
+/* Leaves checkpoints shortly before the destination, since the next move is likely to go a little further back. The
+ * widest margin is for a graph of `drd why`, which is built up to that many events before a failure. */
 static bool seek(struct trip *trip, const struct position *to)
 {
-    static const uint64_t margins[] = {2048, 64};
+    static const uint64_t margins[] = {40000, 2048, 64};
     struct tracer *t = trip->t;
     struct trip quiet = {.t = t, .error = trip->error};
     if (!position_leads_to(&t->begin, to))
         to = &t->begin;
 
+    const bool may_go_back = t->options.goes_back || t->may_be_kept;
     bool ok = rewind_for(&quiet, to) && arm(&quiet, NULL, 0);
-    for (size_t i = 0; ok && t->options.goes_back && i < sizeof margins / sizeof *margins; i++) {
+    for (size_t i = 0; ok && may_go_back && i < sizeof margins / sizeof *margins; i++) {
         const uint64_t event = to->event < t->index.end ? to->event : t->index.end;
         if (t->here.event + 4 * margins[i] > event)
             continue;

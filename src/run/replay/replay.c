@@ -509,6 +509,22 @@ bool replay_is_possible(struct store *s, const struct store_process *processes, 
     return ok;
 }
 
+void session_take_signals(struct replay *r)
+{
+    const struct sigaction child = { .sa_handler = SIG_DFL };
+    sigaction(SIGCHLD, &child, &r->old_child); /* where it was ignored, nobody would tell us how they ended */
+    signals_taken(&r->taken);
+    sigprocmask(SIG_BLOCK, &r->taken, &r->old_mask);
+    prctl(PR_SET_CHILD_SUBREAPER, 1);
+}
+
+void session_release_signals(struct replay *r)
+{
+    prctl(PR_SET_CHILD_SUBREAPER, 0);
+    sigprocmask(SIG_SETMASK, &r->old_mask, NULL);
+    sigaction(SIGCHLD, &r->old_child, NULL);
+}
+
 bool session_begin(struct replay *r, struct drd_error *e)
 {
     if (!run_check(r, e) || !confinement_check(r, e) || !stage_init(&r->stage, e))
@@ -521,11 +537,7 @@ bool session_begin(struct replay *r, struct drd_error *e)
         return false;
     }
 
-    const struct sigaction child = { .sa_handler = SIG_DFL };
-    sigaction(SIGCHLD, &child, &r->old_child); /* where it was ignored, nobody would tell us how they ended */
-    signals_taken(&r->taken);
-    sigprocmask(SIG_BLOCK, &r->taken, &r->old_mask);
-    prctl(PR_SET_CHILD_SUBREAPER, 1);
+    session_take_signals(r);
     r->has_begun = true;
     return true;
 }
@@ -562,11 +574,9 @@ void session_end(struct replay *r)
     r->has_begun = false;
     kill_all(r);
     stage_fini(&r->stage);
-    prctl(PR_SET_CHILD_SUBREAPER, 0);
     while (sigtimedwait(&r->taken, NULL, &now) > 0) /* those that came meanwhile have been seen to */
         ;
-    sigprocmask(SIG_SETMASK, &r->old_mask, NULL);
-    sigaction(SIGCHLD, &r->old_child, NULL);
+    session_release_signals(r);
 }
 
 bool replay_run(struct replay *r, struct drd_error *e)

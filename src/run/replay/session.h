@@ -71,6 +71,9 @@ static inline uint64_t replayable(const struct store_process *p)
 bool session_begin(struct replay *r, struct drd_error *e);
 bool session_stage(struct replay *r, struct drd_error *e);
 void session_end(struct replay *r); /* also if session_begin failed */
+/* session_begin and session_end call these. A session whose processes are all stopped may release the signals for a while. */
+void session_take_signals(struct replay *r);
+void session_release_signals(struct replay *r);
 /* The group of the first slot has ended early: `e` gets the reason. Returns false. */
 bool session_explain_start(struct replay *r, struct drd_error *e);
 

@@ -29,16 +29,22 @@ static bool is_dots(const char *name)
     return !strcmp(name, ".") || !strcmp(name, "..");
 }
 
-/* Only a root has directories in it, as deep as the paths of its files. */
+/* Only a root has directories in it, as deep as the paths of its files. A signal handler calls this, so it must not
+ * allocate, as readdir does. */
 static void remove_at(int above, const char *name)
 {
     int fd = openat(above, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
-    DIR *dir = fd < 0 ? NULL : fdopendir(fd);
-    for (struct dirent *d; dir && (d = readdir(dir));)
-        if (!is_dots(d->d_name) && unlinkat(fd, d->d_name, 0) && errno == EISDIR)
-            remove_at(fd, d->d_name);
-    if (dir)
-        closedir(dir);
+    struct dirent64 entries[8];
+    for (ssize_t size; fd >= 0 && (size = getdents64(fd, entries, sizeof entries)) > 0;) {
+        for (ssize_t at = 0; at < size;) {
+            const struct dirent64 *d = (const void *)((const char *)entries + at);
+            if (!is_dots(d->d_name) && unlinkat(fd, d->d_name, 0) && errno == EISDIR)
+                remove_at(fd, d->d_name);
+            at += d->d_reclen;
+        }
+    }
+    if (fd >= 0)
+        close(fd);
     unlinkat(above, name, AT_REMOVEDIR);
 }
 

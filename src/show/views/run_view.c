@@ -20,6 +20,7 @@
 #include "source/check_mark.h"
 #include "store/redact.h"
 #include "util/large_pages.h"
+#include "tracer/keep.h"
 #include "util/term.h"
 #include "util/text.h"
 
@@ -66,11 +67,13 @@ bool run_view_open(struct run_view *v, const char *reference, struct drd_error *
         return false;
     }
     find_limits(v);
+    tracer_keep_begin(v->store, v->process);
     return true;
 }
 
 void run_view_close(struct run_view *v)
 {
+    tracer_keep_end(v->store);
     store_processes_free(v->process, v->count);
     store_close(v->store);
     memset(v, 0, sizeof *v);
@@ -79,12 +82,15 @@ void run_view_close(struct run_view *v)
 static bool make_rows(struct run_view *v, struct drd_error *e)
 {
     struct progress progress = { .what = "indexing" };
+    tracer_keep_end(v->store);
     store_close(v->store);
     v->store = store_open(v->path, STORE_WRITE, e);
     bool ok = v->store && protocol_index(v->store, progress_report, &progress, e);
     progress_finish(&progress);
     store_close(v->store);
     v->store = ok ? store_open(v->path, STORE_READ, e) : NULL;
+    if (v->store)
+        tracer_keep_begin(v->store, v->process);
     return v->store != NULL;
 }
 

@@ -1,0 +1,15 @@
+/* One tracer serves all questions of a command about a process. tracer_close keeps the tracer with its checkpoints, and
+ * the next tracer_open returns it at TRACER_BEGIN. The stream is then staged only once, and tracer_goto resumes from a
+ * checkpoint near its event. DRD_SLOW=tracers switches this off. */
+#ifndef DRD_TRACER_KEEP_H
+#define DRD_TRACER_KEEP_H
+
+#include "store/store.h"
+
+/* From now on, a tracer that was opened with this store and this array may be kept. That holds for one run at a time.
+ */
+void tracer_keep_begin(const struct store *s, const struct store_process *processes);
+/* Closes the kept tracer of this store. It must be called before the store or the array goes. */
+void tracer_keep_end(const struct store *s);
+
+#endif
