@@ -1,9 +1,10 @@
 #!/bin/sh
-# Builds ./raft.test: the README's Raft, whose test makes COMMITS commits before the bug shows.
-#   long_raft.sh COMMITS
+# Builds ./raft.test: the README's Raft, whose test makes COMMITS commits before the bug shows, and LATER after it.
+#   long_raft.sh COMMITS [LATER]
 set -eu
 cp "$(dirname "$0")"/../../docs/examples/raft/* .
-sed -i -e "s/^\tcommit(t, network, \"a\")/\tfill(nodes[0], $1)\n&/" -e 's/^\tcommit(t, network, "c")/\tnodes[0].Campaign()\n&/' raft_test.go
+sed -i -e "s/^\tcommit(t, network, \"a\")/\tfill(nodes[0], $1)\n&/" \
+    -e "s/^\tcommit(t, network, \"c\")/\tnodes[0].Campaign()\n&\n\tfill(nodes[0], ${2-0})/" raft_test.go
 cat >fill_test.go <<'END'
 package raft
 
