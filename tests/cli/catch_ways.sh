@@ -17,7 +17,15 @@ has '^2  *TestFrequent  *fails in'
 ! grep -q '^PATCH\|^proved' out || wrong "a frequent failure got experiments"
 ! grep -q 'looking for the cause' err || wrong "a frequent failure was shrunk"
 
-# Its rank is still that of its defect, and the limit of runs does not keep it from its recording.
+# One native failure does not show that a failure is frequent, so it is announced, and then gets its experiments.
+expect 1 "$drd" catch -j 1 --runs 60 -- go test -run Rare
+rmdir "$TMPDIR/rare"
+has '^drd: TestRare has failed: ' err
+has '^FAILED  *TestRare, in run .*, and in 1 of [0-9]* native runs'
+has '^drd: looking for the cause in TestRare' err
+! grep -q 'found no cause' out || wrong "a rare failure has lost its cause"
+
+# The rank of a frequent failure is still that of its defect, and the limit of runs does not keep it from its recording.
 expect 1 "$drd" catch -j 1 --runs 1 --json -- go test -run Real
 holds '[.findings[] | [.test, .rank, .reason]] == [["TestRealCrash", 1, "crash"], ["TestRealOnly", 2, "native"]]'
 holds '[.failures[] | .method == "recorded" and (.shrunk | not) and .explanation != ""] == [true, true]'

@@ -14,7 +14,7 @@ examples
 
 # The searches count runs, because a time limit would depend on the machine's load. They have one job, because
 # the first of several to fail may show another line.
-# On several processors, one native run of the Go example in a thousand fails, and it would then get no experiments.
+# On several processors, one native run of the Go example in a thousand fails, and DRD may then keep a recording instead.
 alone="taskset -c $(sed -n 's/^Cpus_allowed_list:.*[^0-9]//p' /proc/self/status) drd catch"
 counted="drd catch=>$alone --jobs 1 --runs 1000"
 follow docs/failed-test.md "$counted"

@@ -71,3 +71,9 @@ double rate_upper_bound(struct rate r)
     }
     return high;
 }
+
+double rate_lower_bound(struct rate r)
+{
+    assert(r.failed <= r.runs);
+    return 1 - rate_upper_bound((struct rate){.runs = r.runs, .failed = r.runs - r.failed});
+}

@@ -30,5 +30,7 @@ enum rates_result rates_compare(struct rates r);
 
 /* The highest probability of failure that these runs leave possible, with 95% confidence (Clopper-Pearson). */
 double rate_upper_bound(struct rate r);
+/* The lowest such probability. */
+double rate_lower_bound(struct rate r);
 
 #endif

@@ -246,7 +246,9 @@ uint64_t catch_native_runs(const struct catch *c, const struct catch_failure *f)
 /* Whether a long pause, or DRD itself, may be its only cause. The same check may then also fail for a better reason. */
 bool catch_may_be_stall(const struct catch *c, const struct catch_failure *f);
 bool catch_fails_natively(const struct catch *c, const struct catch_failure *f);
-/* It fails natively too, but not always. Its run is enough to work with, so it gets no experiments. */
+/* Whether so many failures in so many native runs show that a failure is frequent. */
+bool catch_rate_is_high(uint64_t failed, uint64_t runs);
+/* It often fails natively too, but not always. Its run is enough to work with, so it gets no experiments. */
 bool catch_is_frequent(const struct catch *c, const struct catch_failure *f);
 bool catch_is_finding(const struct catch *c, const struct catch_failure *f); /* It has a line in the table. */
 bool catch_counts(const struct catch *c, const struct catch_failure *f);     /* It sets the exit status. */

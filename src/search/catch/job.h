@@ -188,7 +188,7 @@ double catch_simulated_length(const struct catch_test *t); /* seconds; 0 unless 
 double catch_real_seconds(const struct catch_test *t);     /* of a run outside the simulator; 0: not known */
 /* Whether a failure that has no run is still worth a job of this way, even if the search is over. */
 bool catch_chases(const struct catch *c, const struct catch_test *t, enum catch_way way);
-bool catch_has_open_rank(const struct catch *c); /* A native run may still raise the rank of a failure. */
+bool catch_has_open_rank(const struct catch *c); /* Native runs may still show that a failure is frequent. */
 bool job_is_needless(const struct catch *c, const struct job *job);
 bool job_is_late(const struct catch *c, const struct job *job); /* It is to be stopped. */
 

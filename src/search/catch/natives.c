@@ -45,13 +45,14 @@ void natives_add(struct catch_test *t, const struct catch_natives *more)
     }
 }
 
-static bool has_failed_alike(const struct catch *c, const struct catch_failure *f, const struct tally *failed)
+/* Counts the job's runs together with the earlier ones. */
+static bool has_failed_often(const struct catch *c, const struct catch_failure *f, const struct job_result *r)
 {
-    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++) {
-        if (catch_is_like_native(c, f, k))
-            return true;
-    }
-    return false;
+    const struct tally *failed = &r->natives.failed;
+    uint64_t alike = catch_native_runs(c, f);
+    for (const struct tally_kind *k = failed->kind; k < failed->kind + failed->kinds; k++)
+        alike += catch_is_like_native(c, f, k) ? k->runs : 0;
+    return catch_rate_is_high(alike, c->test[f->test].native.runs + r->tally.runs);
 }
 
 static bool wants_more(const struct catch *c, const struct job *job, const struct job_result *r, double elapsed)
@@ -62,7 +63,7 @@ static bool wants_more(const struct catch *c, const struct job *job, const struc
     if (job->kind == JOB_NATIVE) /* The first failure is recorded at once. */
         return elapsed < SLICE_SECONDS && (t->natives.failed.kinds || !r->natives.failed.kinds);
     if (job->kind == JOB_COMPARE)
-        return elapsed < CATCH_COMPARE_SECONDS && !has_failed_alike(c, &c->failure[job->failure], &r->natives.failed);
+        return elapsed < CATCH_COMPARE_SECONDS && !has_failed_often(c, &c->failure[job->failure], r);
     return !r->tally.passes && (elapsed < CONFIRM_QUICK_SECONDS || t->native.runs + r->tally.runs < CONFIRM_SLOW_RUNS);
 }
 

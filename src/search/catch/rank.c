@@ -2,12 +2,16 @@
 #include "catch/catch.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "catch/target.h"
 #include "util/alloc.h"
+#include "util/rates.h"
 #include "util/text.h"
 
 #define CONSTANT_LEAST 3 /* runs that must fail before "always" is said */
+/* A user can repeat such a failure with some dozen native runs. */
+#define FREQUENT_RATE 0.05
 
 const struct catch_reason_row catch_reasons[REASONS] = {
     [REASON_VIOLATION] = {"violation", 1},
@@ -75,9 +79,19 @@ bool catch_fails_natively(const struct catch *c, const struct catch_failure *f)
     return catch_native_runs(c, f) > 0;
 }
 
+/* The model is that native runs fail independently, with one probability. Two failures in up to 7 runs are enough, and
+ * three in up to 16. A single failure never is. */
+bool catch_rate_is_high(uint64_t failed, uint64_t runs)
+{
+    return failed && rate_lower_bound((struct rate){(unsigned)runs, (unsigned)MIN(failed, runs)}) > FREQUENT_RATE;
+}
+
 bool catch_is_frequent(const struct catch *c, const struct catch_failure *f)
 {
-    return catch_fails_natively(c, f) && !catch_is_constant(c, f) && !c->test[f->test].natives.passes_in_order;
+    const struct catch_test *t = &c->test[f->test];
+    if (catch_is_constant(c, f) || t->natives.passes_in_order)
+        return false;
+    return catch_rate_is_high(catch_native_runs(c, f), t->native.runs);
 }
 
 static bool fails_under_stress(const struct catch_test *t, const struct catch_failure *f)

@@ -232,7 +232,9 @@ static bool is_worth_comparing(const struct catch *c, const struct catch_failure
     const struct catch_test *t = &c->test[f->test];
     const bool may_run = !catch_has_faults(c) && !t->natives.is_over && !t->natives.overruns && !t->runner->is_jvm;
     const bool is_quick = 2 * catch_real_seconds(t) < CATCH_COMPARE_SECONDS && f->result.kind != TRIAGE_HANG;
-    return may_run && is_quick && t->native.runs < CATCH_NATIVE_RUNS && !catch_fails_natively(c, f);
+    const bool has_rate =
+        t->native.runs >= CATCH_NATIVE_RUNS || catch_rate_is_high(catch_native_runs(c, f), t->native.runs);
+    return may_run && is_quick && !has_rate;
 }
 
 /* Moves the failure to the first stage from `from` on that can tell something. */

@@ -103,7 +103,7 @@ static void headline_print(const struct catch *c, const struct catch_failure *f,
         fprintf(out, ", in run %" PRIu64 " (%s", f->number, ways[f->way]);
         seconds_print(f->seconds, out);
         fputs(f->has_passed ? "); the test's own checks passed" : ")", out);
-        if (catch_is_frequent(c, f)) {
+        if (catch_fails_natively(c, f)) {
             fputs(", and in ", out);
             catch_text_rate(c, f, out);
         }

@@ -49,6 +49,26 @@ static void a_missed_deadline_rises_only_by_its_own_line(void **state)
     catch_fini(&c);
 }
 
+static void only_counts_show_that_a_failure_is_frequent(void **state)
+{
+    (void)state;
+    static const struct {
+        uint64_t failed, runs;
+        bool is_frequent;
+    } cases[] = {{1, 27, false}, {1, 1, false}, {2, 2, true},  {2, 7, true},
+                 {2, 8, false},  {3, 16, true}, {3, 17, false}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct catch c = catch_of_one_test();
+        const struct catch_failure *f = failure_add(&c, PAUSE_SHORT, "a_test.go:7");
+        c.test->native.runs = c.test->native.passes = cases[i].runs;
+        for (uint64_t k = 0; k < cases[i].failed; k++)
+            native_failure_add(&c, "a_test.go:7");
+        assert_int_equal(catch_is_frequent(&c, f), cases[i].is_frequent);
+        assert_int_equal(catch_rank(&c, f), 2);
+        catch_fini(&c);
+    }
+}
+
 static void another_native_failure_is_a_finding_of_its_own(void **state)
 {
     (void)state;
@@ -180,6 +200,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_missed_deadline_rises_only_by_its_own_line),
+        cmocka_unit_test(only_counts_show_that_a_failure_is_frequent),
         cmocka_unit_test(another_native_failure_is_a_finding_of_its_own),
         cmocka_unit_test(a_crash_that_only_drd_shows_is_no_finding),
         cmocka_unit_test(a_stopped_native_run_has_hung_if_a_later_one_is_quick),

@@ -65,6 +65,15 @@ static void the_p_value_includes_more_extreme_counts(void **state)
     assert_float_equal(rates_p_value((struct rates){{9, 1}, {1, 0}}), 0.9, 1e-6);
 }
 
+static void the_lower_bound_is_that_of_clopper_and_pearson(void **state)
+{
+    (void)state;
+    assert_float_equal(rate_lower_bound((struct rate){0}), 0, 1e-5);
+    assert_float_equal(rate_lower_bound((struct rate){10, 0}), 0, 1e-5);
+    assert_float_equal(rate_lower_bound((struct rate){2, 2}), 0.22361, 1e-5); /* the square root of 0.05 */
+    assert_float_equal(rate_lower_bound((struct rate){10, 3}), 0.08726, 1e-5);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -72,6 +81,7 @@ int main(void)
         cmocka_unit_test(a_cause_of_every_other_failure_is_proved),
         cmocka_unit_test(few_runs_prove_nothing),
         cmocka_unit_test(the_p_value_includes_more_extreme_counts),
+        cmocka_unit_test(the_lower_bound_is_that_of_clopper_and_pearson),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

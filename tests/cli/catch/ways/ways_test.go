@@ -59,6 +59,18 @@ func nap() {
 	}
 }
 
+// Only the first native run fails, and a simulated run fails only after a pause.
+func TestRare(t *testing.T) {
+	counts := !isSimulated() && !isRecorded() && !testing.Verbose() // DRD uses -v only to see skips.
+	isFirst := counts && os.Mkdir(os.Getenv("TMPDIR")+"/rare", 0o700) == nil
+	var applied atomic.Bool
+	go applied.Store(!isFirst)
+	nap()
+	if !applied.Load() {
+		t.Fatal("the entry was not applied")
+	}
+}
+
 func TestTwoChecks(t *testing.T) {
 	var votes atomic.Int32
 	go votes.Add(1)
