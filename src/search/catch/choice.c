@@ -294,9 +294,7 @@ static bool is_native_due(const struct catch *c, const struct catch_test *t)
         return false;
     if (t->trials.are_possible && t->simulated.runs && (t->native.runs || (!has_failed(c, t) && !t->is_over)))
         return (t->native.processor + JVM_SECONDS) * BESIDE_TRIALS < t->simulated.seconds;
-    if (t->is_over || !t->native.seconds || (mostly_waits(t) && !has_simulated_all(c, t)))
-        return true;
-    return way_is_due(c, t, WAY_NATIVE, 0);
+    return t->is_over || !t->native.seconds || way_is_due(c, t, WAY_NATIVE, 0);
 }
 
 /* ---- the search ---- */

@@ -111,6 +111,19 @@ static void only_a_native_run_that_waits_needs_no_slot(void **state)
     assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
 }
 
+static void a_native_run_that_waits_has_only_its_share(void **state)
+{
+    (void)state;
+    struct catch_test test[] = {searched(4, 10)};
+    const struct catch c = catch_of(test, 1);
+    struct job job;
+    test[0].native = (struct catch_tally){3, 3, 48, 6};
+    test[0].natives = (struct catch_natives){0};
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_SIMULATE);
+    test[0].simulated.processor = 13;
+    assert_true(job_choose(&c, &all_free, &job) && job.kind == JOB_NATIVE && job.width == 0);
+}
+
 static void a_slow_test_waits_for_one_that_runs_natively(void **state)
 {
     (void)state;
@@ -232,6 +245,7 @@ int main(void)
         cmocka_unit_test(every_test_gets_a_few_runs_before_one_gets_many),
         cmocka_unit_test(a_first_run_gets_only_its_share),
         cmocka_unit_test(only_a_native_run_that_waits_needs_no_slot),
+        cmocka_unit_test(a_native_run_that_waits_has_only_its_share),
         cmocka_unit_test(a_slow_test_waits_for_one_that_runs_natively),
         cmocka_unit_test(a_native_run_that_may_hang_is_soon_stopped),
         cmocka_unit_test(a_recording_that_may_hang_does_not_delay_a_failure),
