@@ -18,6 +18,7 @@ import statistics
 import subprocess
 import sys
 import tempfile
+import time
 from collections.abc import Callable
 from pathlib import Path
 
@@ -100,6 +101,38 @@ class Bench:
             known.write_text("\n".join(set(failures)) + "\n")
             self.ratio(f"the same, if its {len(failures)} failing runs are known", self.native(command, 3), measure)
 
+    def timed_catch(self, command: list[str]) -> tuple[dict, list[dict]]:
+        """Returns the result of the only test, and its simulated runs. catch deletes its journal, so that is held open."""
+        store = self.scratch / "store"
+        shutil.rmtree(store, ignore_errors=True)
+        words = [self.drd, "catch", "--jobs", "1", "--for", f"{self.options.seconds}s", "--json", "--", *command]
+        with subprocess.Popen(words, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL) as search:
+            while not (journals := list(store.glob("catch-*/0/journal"))):
+                if search.poll() is not None:
+                    sys.exit(f"{shlex.join(words)} simulated nothing")
+                time.sleep(0.05)
+            with journals[0].open() as journal:
+                result = json.loads(search.communicate()[0])
+                lines = [json.loads(line) for line in journal if line.strip()]
+        return result["tests"][0], [line for line in lines if "seed" in line]
+
+    def catch(self, command: list[str]) -> None:
+        """Seeds vary too much for a sample, so each run is simulated again. The search's side includes its one guess."""
+        test, runs = self.timed_catch(command)
+        if any("trials" in line for line in runs):
+            sys.exit(f"{shlex.join(command)} is so short that its runs shared processes")
+        plan, output = self.scratch / "plan", self.scratch / "simulated.drd"
+        simulated = 0.0
+        for line in runs:
+            plan.write_text(line["plan"])
+            output.unlink(missing_ok=True)
+            words = ["simulate", "--no-rows", "--seed", str(line["seed"]), "--plan", str(plan), "--output", str(output)]
+            simulated += run([self.drd, *words, "--", *command])[0]
+        seconds = {way: test[way]["processor_ns"] / 1e9 for way in ("simulated", "recorded", "overloaded", "native")}
+        print(f"{seconds['simulated'] / simulated:6.2f}  timed catch, over its simulations alone: {shlex.join(command)}")
+        print(f"        {len(runs)} runs, {test['unprobed']} unprobed; their simulations take {simulated:.1f} s")
+        print("        " + ", ".join(f"{way} {total:.1f} s" for way, total in seconds.items()))
+
     def chaos(self, command: list[str]) -> None:
         runs = self.options.runs
         words = ["record", "--chaos", "--jobs", "1", "--runs", str(runs)]
@@ -147,6 +180,7 @@ def main() -> None:
         ("explore", "compare drd explore with native runs"),
         ("seeds", "the same with fixed seeds, and again with their failures as known ones"),
         ("faults", "compare drd explore with faults with a native run without faults"),
+        ("catch", "compare the simulated runs of a timed drd catch, including their checks, with drd simulate"),
         ("chaos", "compare drd record --chaos with native runs"),
         ("probe", "compare drd explain, which applies the shipped probes, with drd replay"),
         ("first-failure", "print the processor time until a native loop and drd explore each find a failure"),
@@ -154,6 +188,7 @@ def main() -> None:
         parser.add_argument(f"--{name}", metavar="COMMAND", type=shlex.split, action="extend", nargs="+", default=[], help=text)
     parser.add_argument("--rounds", type=int, default=3, help="(default: 3)")
     parser.add_argument("--runs", type=int, default=8, help="in each round (default: 8, one of each kind of delays)")
+    parser.add_argument("--seconds", type=int, default=120, help="the time limit of drd catch (default: 120)")
     parser.add_argument("--budget", type=float, default=10, help="processor seconds for a native loop (default: 10)")
     parser.add_argument("--native-runs", type=int, default=1000, help="runs of a native loop (default: 1000)")
     options = parser.parse_args()
@@ -168,6 +203,8 @@ def main() -> None:
             bench.seeds(command)
         for command in options.faults:
             bench.explore(command, faults=True)
+        for command in options.catch:
+            bench.catch(command)
         for command in options.chaos:
             bench.chaos(command)
         for command in options.probe:

@@ -119,7 +119,7 @@ static const struct arrow {
     {"order", "values native explore probe tracer runner program store trace"},
     {"trials", "runner simulate store trace"},
     {"catch", "answer screen sections doc conclude account verdict trials order patch native guess diagnose explore "
-              "triage autopsy incident log runner record program store trace"},
+              "triage autopsy incident log protocol runner record program store trace"},
     {"workload", "simulate record"},
     {"workload/etcd", "formats workload protocol"},
     {"workload/nats", "workload"},

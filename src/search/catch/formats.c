@@ -31,6 +31,7 @@ static void json_tally(struct json_writer *j, const char *key, const struct catc
     jw_put_object(j, key);
     jw_put_uint(j, "runs", tally->runs);
     jw_put_uint(j, "passed", tally->passes);
+    jw_put_uint(j, "processor_ns", (uint64_t)(tally->processor * 1e9));
     jw_end(j);
 }
 
@@ -94,6 +95,7 @@ static void json_test(struct json_writer *j, const struct catch *c, size_t index
     json_tally(j, "overloaded", &t->overloaded);
     json_tally(j, "native", &t->native);
     jw_put_uint(j, "unchecked", catch_unchecked(t));
+    jw_put_uint(j, "unprobed", t->probing.unprobed);
     json_native_failures(j, &t->natives);
     json_seen(j, c, index);
     target_json(c, index, j);
@@ -261,6 +263,24 @@ static void junit_finding(const struct catch *c, const struct catch_failure *f, 
     free(text);
 }
 
+static void junit_gaps(const struct catch_test *t, FILE *out)
+{
+    char *text = NULL;
+    size_t size;
+    FILE *lines = xopen_memstream(&text, &size);
+    const bool has_unchecked = catch_unchecked(t) && !t->is_skipped;
+    if (has_unchecked)
+        fprintf(lines, "%" PRIu64 " of %" PRIu64 " runs could not be checked: %s", catch_unchecked(t),
+                catch_unchecked(t) + catch_runs(t), t->note ?: "no reason is known");
+    if (t->probing.unprobed)
+        fprintf(lines, "%s%" PRIu64 " of %" PRIu64 " passing runs were left unprobed, to save time",
+                has_unchecked ? "\n" : "", t->probing.unprobed, catch_passes(t));
+    fclose(lines);
+    if (size)
+        junit_element("system-out", NULL, NULL, text, out);
+    free(text);
+}
+
 static void junit_case(const struct catch *c, size_t test, FILE *out)
 {
     const struct catch_test *t = &c->test[test];
@@ -273,12 +293,7 @@ static void junit_case(const struct catch *c, size_t test, FILE *out)
     }
     if (skip_reason(c, test))
         junit_element("skipped", NULL, skip_reason(c, test), NULL, out);
-    if (catch_unchecked(t) && !t->is_skipped) {
-        char *text = xasprintf("%" PRIu64 " of %" PRIu64 " runs could not be checked: %s", catch_unchecked(t),
-                               catch_unchecked(t) + catch_runs(t), t->note ?: "no reason is known");
-        junit_element("system-out", NULL, NULL, text, out);
-        free(text);
-    }
+    junit_gaps(t, out);
     fputs(JUNIT_CASE_END, out);
 }
 

@@ -231,6 +231,7 @@ bool search_next(struct search *s, struct explore_try *t, char **plan, struct sw
 {
     if (!try_choose(s, t, plan, sweep))
         return false;
+    t->spares_probes = s->options.samples_probes && s->started % SEARCH_PROBED_EVERY != 0;
     if (t->logs_visits || t->is_cursory)
         return true;
 

@@ -23,6 +23,7 @@
 #include "explore/search_plan.h"
 #include "explore/simulator.h"
 #include "failure/workload.h"
+#include "protocol/probed.h"
 #include "raft/properties.h"
 #include "replay/confine.h"
 #include "simulate/simulate.h"
@@ -391,6 +392,7 @@ static void look_times(struct look *l, struct store *s)
     char text[16];
     const bool is_held = store_hold(s);
     l->out->is_unstruck = store_fact(s, SIMULATE_UNSTRUCK_FACT, text, sizeof text);
+    l->out->is_probed = store_fact(s, PROBED_FACT, NULL, 0);
     l->out->missed = store_fact(s, "plan_missed", text, sizeof text);
     if (store_fact(s, SCHEDULE_LINES_FACT, text, sizeof text))
         l->out->project_lines = strcmp(text, "none") ? PROJECT_LINES_SOME : PROJECT_LINES_NONE;
@@ -448,7 +450,8 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
     plan_fini(&plan);
     l.finder = opening_finder_create(&out->openings, openings_after(s, t, out));
     const bool takes_shortcut = s->is_familiar && !slow_is_chosen(getenv(SLOW_VARIABLE), "familiar");
-    const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known, s->checks | t->checks,
+    const unsigned checks = s->checks | t->checks | (t->spares_probes ? CONCLUSION_PROBED_IF_FAILED : 0);
+    const struct triage_watch watch = {&l, look_begin, look_fact, look_end, &out->world, s->known, checks,
                                        takes_shortcut ? look_is_familiar : NULL,
                                        out->is_ready && s->faults ? look_step : NULL, t->skips, s->question, &out->answer};
     triage_judge_store(run, l.coverage ? &watch : NULL, &out->result);
@@ -461,6 +464,7 @@ static void judge(struct store *run, const struct explore_setting *s, const stru
         call_census_take(&out->census, path, l.finder, MAX(t->aimed_at, out->ready + s->first_strike), t->census_length);
     opening_finder_destroy(l.finder);
     look_times(&l, run);
+    out->is_unprobed = t->spares_probes && !out->is_probed && out->result.kind == TRIAGE_HEALTHY;
     exposure_finder_fini(&l.exposures);
     free(l.sent);
 }
