@@ -7,6 +7,7 @@
  *   exec      each run of a search starts drd again
  *   memo      each run of a search finds out again what is the same for all of them (util/memo.h)
  *   familiar  a search replays each run of a failure that it has seen before (explore/search.c)
+ *   guess     a search learns its probe file from the whole of its first run (guess/series.h)
  *   trials    each run of a Go test in a search has its own process (explore/go_batch.h)
  *   hooks     each hit of a probe stops the replay for ptrace (tracer/hooks.h)
  *   resident  drd evaluates the probes at each hit, and not the replayed process (probe/resident.h)

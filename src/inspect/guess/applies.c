@@ -11,6 +11,8 @@
 
 #define EVIDENCE_LEAST 2 /* indexes */
 #define SHIFTS 2         /* The program counts from 1, or from 0. */
+/* In the short part of a run. Five nodes and twenty readings make these 80 entries. */
+#define SHORT_DELIVERIES 8000
 #define APPLY_NAME "appl[yi]|commit|fsm|machine"
 
 struct score {
@@ -34,6 +36,7 @@ struct trial {
     struct reading *reading;
     size_t readings;
     size_t rows;
+    bool is_short;
     struct map seen; /* what the scores have counted */
 };
 
@@ -165,7 +168,8 @@ static void row_count(struct trial *t, struct score *s, const struct table_deliv
     s->led_committed += row->is_leader && index <= row->commit;
 }
 
-static void trial_replay(struct trial *t, struct probe_file *file, const struct probe_request *r)
+/* A trial file that does not fit only shows no apply. An interrupted replay shows nothing. */
+static bool trial_replay(struct trial *t, struct probe_file *file, const struct probe_request *r, struct drd_error *e)
 {
     struct map by_line = {0};
     struct reading *next = t->reading;
@@ -174,10 +178,10 @@ static void trial_replay(struct trial *t, struct probe_file *file, const struct 
             map_put(&by_line, b->statement[i].line, next++);
     }
 
-    struct table table;
+    struct table table = {.bytes_enough = t->is_short ? SHORT_DELIVERIES * sizeof(struct table_delivery) : 0};
     struct nodes n;
     struct drd_error why = {0};
-    guess_replay(file, r, &table, &n, &why);
+    const bool is_interrupted = !guess_replay(file, r, &table, &n, &why) && why.exit_code > DRD_EXIT_FATAL;
     const struct table_delivery *row = (const void *)table.deliveries.data;
     for (size_t i = 0; !*why.message && i < table.deliveries.length / sizeof *row; i++, t->rows++) {
         struct reading *reading = map_get(&by_line, row[i].line);
@@ -187,6 +191,7 @@ static void trial_replay(struct trial *t, struct probe_file *file, const struct 
     table_fini(&table);
     nodes_fini(&n);
     map_fini(&by_line);
+    return !is_interrupted || error_set(e, DRD_EXIT_CANNOT, "%s", why.message);
 }
 
 /* ---- the choice ---- */
@@ -324,15 +329,17 @@ static void apply_write(struct guess *g, const struct trial *t, struct choice c)
     free(is_other);
 }
 
-void guess_applies_learn(struct guess *g, const struct probe_request *run, size_t runs)
+bool guess_applies_learn(struct guess *g, const struct probe_request *run, size_t runs, bool is_short,
+                         struct drd_error *e)
 {
-    struct trial t = {0};
+    struct trial t = {.is_short = is_short};
     struct choice best = {0};
     for (size_t i = 0; g->outlets && i < g->outlets->count; i++)
         readings_add(&t, &g->outlets->one[i]);
     struct probe_file *file = t.readings ? trial_file(g, &t) : NULL;
-    for (size_t i = 0; file && i < runs && !best.reading; i++) {
-        trial_replay(&t, file, &run[i]);
+    bool is_replayed = true;
+    for (size_t i = 0; file && is_replayed && i < runs && !best.reading; i++) {
+        is_replayed = trial_replay(&t, file, &run[i], e);
         best = apply_choose(&t);
     }
     if (best.reading)
@@ -342,6 +349,7 @@ void guess_applies_learn(struct guess *g, const struct probe_request *run, size_
     probe_file_free(file);
     map_fini(&t.seen);
     free(t.reading);
+    return is_replayed;
 }
 
 void guess_applies_fini(struct guess *g)

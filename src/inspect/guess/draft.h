@@ -72,8 +72,9 @@ bool guess_survey(struct guess *g, const struct probe_request *run, size_t runs,
 /* guess.c. Copies a layout with what must outlast its program. */
 void guess_layout_keep(struct guess *g, const struct layout *l);
 
-/* Replays a run with a file, and fills the table. The caller releases the table and `n`. */
-void guess_replay(struct probe_file *file, const struct probe_request *r, struct table *table, struct nodes *n,
+/* Replays a run with a file, and fills the table, which begins without rows. The caller releases the table and `n`.
+ * False: the replay failed. A file that does not fit sets only the error. */
+bool guess_replay(struct probe_file *file, const struct probe_request *r, struct table *table, struct nodes *n,
                   struct drd_error *e);
 
 /* rust.c. The first chooses the struct and its fields, without a replay. False if none looks like a node. */
@@ -102,8 +103,10 @@ char *guess_draft_write(const struct guess *g, const struct sampling *s);
 void guess_calls_find(struct guess *g, const struct probe_request *r);
 void guess_calls_fini(struct guess *g);
 
-/* applies.c: tries g->outlets in a replay, and fills g->applies. guess_applies_fini frees both. */
-void guess_applies_learn(struct guess *g, const struct probe_request *run, size_t runs);
+/* applies.c: tries g->outlets in a replay, and fills g->applies. guess_applies_fini frees both. False: a signal
+ * has interrupted the replay. */
+bool guess_applies_learn(struct guess *g, const struct probe_request *run, size_t runs, bool is_short,
+                         struct drd_error *e);
 void guess_applies_fini(struct guess *g);
 
 /* log_lines.c */

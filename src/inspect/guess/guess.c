@@ -11,10 +11,14 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
+/* Changes of the nodes' state in the short part of a run. Five nodes commit about 70 entries in so many. */
+#define SHORT_SAMPLES 1000
+
 /* The runs that a guess learns from. */
 struct lessons {
     const struct probe_request *run;
     size_t runs;
+    bool *is_cut; /* NULL: the whole runs count. Otherwise it is set if their short part was not all. */
 };
 
 static const char *name_keep(const char *name, char out[GO_NAME])
@@ -85,34 +89,40 @@ static bool program_is_for(void *file, struct program *p)
     return probe_file_package(file, p, true) != NULL;
 }
 
-void guess_replay(struct probe_file *file, const struct probe_request *r, struct table *table, struct nodes *n,
+bool guess_replay(struct probe_file *file, const struct probe_request *r, struct table *table, struct nodes *n,
                   struct drd_error *e)
 {
     enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
     bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
     const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, .progress = r->progress};
-    *table = (struct table){0};
     *n = (struct nodes){&run, &file, 1, mode, .sampled = table_add, .context = table};
     const bool has_nodes = probe_programs_each(r, program_is_for, file, wanted);
     size_t processes = 0;
     for (size_t i = 0; i < r->processes; i++)
         processes += wanted[i] && r->process[i].number; /* Process 0 holds the faults. */
     n->may_be_resident = processes == 1;
-    if (has_nodes && nodes_read(n, wanted, e) && n->misfit.exit_code && !n->lives)
+    if (processes != 1) /* The first processes would fill the table. */
+        table->bytes_enough = 0;
+    const bool is_replayed = !has_nodes || nodes_read(n, wanted, e);
+    if (is_replayed && n->misfit.exit_code && !n->lives)
         *e = n->misfit;
     n->run = NULL;
     n->file = NULL;
     n->mode = NULL;
     free(wanted);
     free(mode);
+    return is_replayed;
 }
 
-static void samples_read(struct samples *samples, struct probe_file *file, const struct probe_request *r,
+static void samples_read(struct samples *samples, struct probe_file *file, const struct probe_request *r, bool *is_cut,
                          struct drd_error *e)
 {
-    struct table table;
+    const size_t row = (samples->columns + 1) * sizeof(int64_t);
+    struct table table = {.bytes_enough = is_cut ? SHORT_SAMPLES * row : 0};
     struct nodes n;
     guess_replay(file, r, &table, &n, e);
+    if (is_cut)
+        *is_cut |= table_has_enough(&table);
     samples_add(samples, &table, &n);
     table_fini(&table);
     nodes_fini(&n);
@@ -126,7 +136,7 @@ static bool guess_learn(struct guess *g, const void *lessons, struct drd_error *
     struct probe_file *file = probe_file_parse("the guess", draft, &why);
     struct samples *samples = samples_create(&g->layout);
     for (size_t i = 0; i < from->runs && !*why.message; i++)
-        samples_read(samples, file, &from->run[i], &why);
+        samples_read(samples, file, &from->run[i], from->is_cut, &why);
     if (!*why.message) {
         behaviour_learn(samples, &g->layout);
         learn(samples, &g->learned);
@@ -147,24 +157,54 @@ static bool guess_learn(struct guess *g, const void *lessons, struct drd_error *
                                       g->type);
 }
 
-bool probe_guess(const struct probe_request *r, size_t runs, char **text, struct drd_error *e)
+static bool file_guess(const struct lessons *from, char **text, struct drd_error *e)
 {
-    const struct lessons from = {r, runs};
+    const struct probe_request *r = from->run;
     struct guess *g = xcalloc(1, sizeof *g);
-    const bool is_usable = node_find(g, &from, e) && (g->rust.is_rust ? guess_rust_learn(&g, r, guess_learn, &from, e)
-                                                                      : guess_learn(g, &from, e));
+    const bool is_usable = node_find(g, from, e) &&
+                           (g->rust.is_rust ? guess_rust_learn(&g, r, guess_learn, from, e) : guess_learn(g, from, e));
     *text = NULL;
     if (is_usable) {
         guess_calls_find(g, r);
-        guess_applies_learn(g, r, runs);
-        *text = guess_file_write(g);
+        if (guess_applies_learn(g, r, from->runs, from->is_cut && *from->is_cut, e))
+            *text = guess_file_write(g);
         guess_applies_fini(g);
         guess_calls_fini(g);
-    } else if (!*g->type && !guess_native(r, runs, text, e)) {
+    } else if (!*g->type && !guess_native(r, from->runs, text, e)) {
         error_set(e, DRD_EXIT_NOTHING,
                   "no program of this run has a struct that looks like a Raft node; build C and C++ with -g, or write "
                   "the probe file by hand (docs/probe-files.md)");
     }
     free(g);
     return *text != NULL;
+}
+
+bool probe_guess(const struct probe_request *r, size_t runs, char **text, struct drd_error *e)
+{
+    return file_guess(&(struct lessons){.run = r, .runs = runs}, text, e);
+}
+
+bool probe_guess_is_complete(const char *text)
+{
+    struct probe_file *file = probe_file_parse("the guess", text, NULL);
+    const bool is_complete =
+        file && !file->note && block_find(&file->node, WORD_candidate) && probe_file_has(file, WORD_delivers);
+    probe_file_free(file);
+    return is_complete;
+}
+
+bool probe_guess_briefly(const struct probe_request *r, char **text, bool *is_short, struct drd_error *e)
+{
+    struct drd_error why = {0};
+    *is_short = false;
+    const bool is_guessed = file_guess(&(struct lessons){r, 1, is_short}, text, &why);
+    const bool has_replay_failed = why.exit_code == DRD_EXIT_CANNOT;
+    if (!*is_short || has_replay_failed)
+        return is_guessed || error_set(e, why.exit_code, "%s", why.message);
+    if (is_guessed && probe_guess_is_complete(*text))
+        return true;
+
+    free(*text);
+    *is_short = false;
+    return probe_guess(r, 1, text, e);
 }

@@ -10,6 +10,7 @@
 #include "guess/guess.h"
 #include "probe/file.h"
 #include "store/own_probes.h"
+#include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/io_error.h"
 #include "util/map.h"
@@ -125,16 +126,20 @@ static bool lesson_open(const struct command *c, unsigned number, const struct p
     return true;
 }
 
-static struct series_guess guess_make(struct command *c, const struct probe_request *r, struct drd_error *e)
+static struct series_guess guess_make(struct command *c, const struct probe_request *r, bool may_be_short,
+                                      struct drd_error *e)
 {
     struct probe_request run[1 + LESSONS] = {*r};
     struct series_guess g = {.runs = 1};
     for (unsigned i = 0; i < c->record.lessons; i++)
         g.runs += lesson_open(c, i, r, &run[g.runs]);
-    if (!probe_guess(run, g.runs, &g.text, e)) {
+    const bool is_guessed = may_be_short && g.runs == 1 ? probe_guess_briefly(r, &g.text, &g.is_short, e)
+                                                        : probe_guess(run, g.runs, &g.text, e);
+    if (!is_guessed) {
         free(g.text);
         g.text = NULL;
     }
+    g.is_borrowed = g.is_short = is_guessed && g.is_short;
     for (size_t i = 1; i < g.runs; i++) {
         store_processes_free((struct store_process *)run[i].process, run[i].processes);
         store_close(run[i].store);
@@ -150,7 +155,7 @@ static struct series_guess guess_borrow(const struct command *c)
 {
     char path[FILE_PATH];
     char *text = c->record.learned_from ? textfile_read(path_of(c, "probes", 0, path), DRD_EXIT_CANNOT, NULL) : NULL;
-    return (struct series_guess){text, c->record.learned_from, true};
+    return (struct series_guess){text, c->record.learned_from, .is_borrowed = true};
 }
 
 /* A note says what the guess could not find. */
@@ -162,7 +167,15 @@ static bool has_note(const char *text)
     return has;
 }
 
-static struct series_guess first_guess_make(struct command *c, const struct probe_request *r, struct drd_error *e)
+/* Further runs may show what the file lacks. */
+static bool wants_lessons(const struct command *c, const struct series_guess *g)
+{
+    const bool is_due = g->runs <= LESSONS && c->record.runs == (has_note(g->text) ? 1 + LESSONS : SETTLED_AFTER);
+    return is_due && !probe_guess_is_complete(g->text);
+}
+
+static struct series_guess first_guess_make(struct command *c, const struct probe_request *r, bool has_passed,
+                                            struct drd_error *e)
 {
     char name[RAFT_NODE_NAME];
     struct record *known = &c->record;
@@ -173,7 +186,8 @@ static struct series_guess first_guess_make(struct command *c, const struct prob
     struct series_guess g = {0};
     if (known->failures < FAILURES_MOST) {
         known->why = (struct drd_error){0};
-        g = guess_make(c, r, &known->why);
+        const bool may_be_short = has_passed && c->fd >= 0 && !slow_is_chosen(getenv(SLOW_VARIABLE), "guess");
+        g = guess_make(c, r, may_be_short, &known->why);
         known->failures += !g.text;
     }
     if (!g.text)
@@ -181,17 +195,17 @@ static struct series_guess first_guess_make(struct command *c, const struct prob
     return g;
 }
 
-struct series_guess guess_series_get(const struct probe_request *r, struct drd_error *e)
+struct series_guess guess_series_get(const struct probe_request *r, bool has_passed, struct drd_error *e)
 {
     struct command c;
     command_open(&c, r);
     struct series_guess g = guess_borrow(&c);
     c.record.runs += g.text != NULL;
     if (!g.text) {
-        g = first_guess_make(&c, r, e);
+        g = first_guess_make(&c, r, has_passed, e);
         c.record.runs = 1;
-    } else if (g.runs <= LESSONS && c.record.runs == (has_note(g.text) ? 1 + LESSONS : SETTLED_AFTER)) {
-        struct series_guess better = guess_make(&c, r, &(struct drd_error){0});
+    } else if (wants_lessons(&c, &g)) {
+        struct series_guess better = guess_make(&c, r, false, &(struct drd_error){0});
         free(better.text ? g.text : NULL);
         g = better.text ? better : g;
     }
@@ -207,7 +221,7 @@ struct series_guess guess_series_review(const struct probe_request *r, unsigned 
     command_open(&c, r);
     bool *is_reviewed = &c.record.is_reviewed[accusation % ACCUSATIONS];
     struct series_guess old = guess_borrow(&c);
-    struct series_guess g = *is_reviewed ? (struct series_guess){0} : guess_make(&c, r, &(struct drd_error){0});
+    struct series_guess g = *is_reviewed ? (struct series_guess){0} : guess_make(&c, r, false, &(struct drd_error){0});
     /* If the file has changed, the accusation may be gone, and the next one must be reviewed too. */
     *is_reviewed |= !g.text || (old.text && text_is(old.text, g.text));
     free(old.text);

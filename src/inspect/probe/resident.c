@@ -28,8 +28,13 @@ static void text_add(struct buffer *b, const char *text)
 
 static struct buffer request_make(const struct nodes *n, const struct store_process *p)
 {
-    const struct resident_request head = {p->events, n->mode[p - n->run->process], n->files, n->sampled == table_add,
-                                          n->origins ? n->origins->wanted : (struct origins_wanted){0}};
+    const struct table *table = n->sampled == table_add ? n->context : NULL;
+    const struct resident_request head = {.events = p->events,
+                                          .mode = n->mode[p - n->run->process],
+                                          .files = n->files,
+                                          .fills_table = table != NULL,
+                                          .origins = n->origins ? n->origins->wanted : (struct origins_wanted){0},
+                                          .bytes_enough = table ? table->bytes_enough : 0};
     struct buffer request = {0};
     buffer_add(&request, &head, offsetof(struct resident_request, text));
     text_add(&request, p->node);

@@ -13,6 +13,7 @@ struct resident_request {
     size_t files;
     bool fills_table;
     struct origins_wanted origins; /* Its `until` is 0 if none are. */
+    size_t bytes_enough;           /* of the table */
     char text[]; /* the node, its program, `sought`, then the name and the text of each file; each ends with a zero */
 };
 

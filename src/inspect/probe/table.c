@@ -84,7 +84,8 @@ void table_delivery_add(struct table *t, const struct action *a, struct table_de
 bool table_has_enough(const struct table *t)
 {
     const bool has_both = t->committed[0] >= DELIVERIES_ENOUGH && t->committed[1] >= DELIVERIES_ENOUGH;
-    return has_both || t->deliveries.length > BYTES_MOST;
+    const bool is_full = t->bytes_enough && t->rows.length + t->deliveries.length >= t->bytes_enough;
+    return has_both || is_full || t->deliveries.length > BYTES_MOST;
 }
 
 void table_fini(struct table *t)

@@ -26,6 +26,7 @@ struct table {
     struct buffer deliveries; /* of struct table_delivery */
     size_t committed[2];      /* those that have a committed entry of the log: of other nodes, and of leaders */
     struct buffer rows;       /* of int64_t: the index of the life in struct nodes, then the values */
+    size_t bytes_enough;      /* of rows and deliveries; 0: there is no such limit */
     struct buffer texts;      /* of struct table_text */
     struct map latest;        /* by life: its last row */
     struct map has_text;      /* by hash */
@@ -34,7 +35,7 @@ struct table {
 /* For `sampled` in struct nodes, with a table as the context. */
 void table_add(void *table, struct action *a);
 void table_delivery_add(struct table *t, const struct action *a, struct table_delivery d); /* fills in `life` */
-/* Whether further deliveries would hardly show more, so that the replay may end. */
+/* Whether further rows or deliveries would hardly show more, so that the replay may end. */
 bool table_has_enough(const struct table *t);
 void table_fini(struct table *t);
 

@@ -119,6 +119,7 @@ void resident_begin(void)
     if (request->fills_table) {
         result->nodes.sampled = table_add;
         result->nodes.context = &result->table;
+        result->table.bytes_enough = request->bytes_enough;
     }
     result->origins.wanted = request->origins;
     result->nodes.origins = request->origins.until ? &result->origins : NULL;

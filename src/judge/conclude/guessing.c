@@ -1,5 +1,6 @@
 #include "conclude/guessing.h"
 
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,6 +18,7 @@
 #define SHARED_FACT "guess_shared"   /* of the run: "yes" if its guess was learned from several runs */
 #define PROBLEM_FACT "guess_problem" /* of the run: PROBLEM_VERSION, and why no guess was possible */
 #define PROBLEM_VERSION "1 "         /* Raise it when the guess reads more kinds of Raft. */
+#define ACCUSED_BY_NOTES UINT_MAX    /* differs from all numbers of accusation_of */
 #define REFUSAL OWN_PROBES_NAME " is empty, so DRD did not guess"
 #define BREAK_DOUBT "the probe file was guessed: check it, and delete its line `guessed`"
 
@@ -98,18 +100,29 @@ bool guessing_lacks_native_log(struct store *s)
     return lacks_log;
 }
 
-static bool guess_try(const struct probe_request *r, struct guessing *state)
+/* A complete file has no note of its own, so a note says that the probes gave up somewhere in the run. */
+static bool has_notes(struct store *s)
+{
+    char *notes = probe_notes(s);
+    const bool has = *notes != '\0';
+    free(notes);
+    return has;
+}
+
+static bool guess_try(const struct probe_request *r, bool has_passed, struct guessing *state)
 {
     if (problem_load(r->store, &state->why))
         return false;
 
-    struct series_guess g = guess_series_get(r, &state->why);
+    struct series_guess g = guess_series_get(r, has_passed, &state->why);
     const bool is_applied = guess_apply(*r, &g, &state->why);
     state->is_first_native = is_applied && is_for_native(g.text);
     if (!g.text)
         problem_store(r->store, &state->why);
     free(g.text);
     state->is_borrowed = is_applied && g.is_borrowed;
+    if (is_applied && g.is_short && has_notes(r->store))
+        guess_review(r, ACCUSED_BY_NOTES, NULL);
     return is_applied || (g.is_borrowed && guess_review(r, 0, &state->why));
 }
 
@@ -154,7 +167,7 @@ bool guessing_extend(struct conclusion *c, const struct probe_request *r, bool i
 
     const bool is_first = !state->has_tried;
     state->has_tried = true;
-    if (is_first && guess_try(r, state))
+    if (is_first && guess_try(r, c->kind == CONCLUSION_HEALTHY, state))
         return true;
     /* Many programs in C have such names, and a guess that fails must not change their answer. */
     if (state->why.exit_code && probe_guess_is_native(r))

@@ -1,0 +1,59 @@
+#!/bin/sh
+# A search guesses its probe file from a short part of a run, and a timed catch probes a sample of the passing runs.
+#   catch_probes.sh BUILD SCRATCH
+# long: it builds Go tests, and searches them
+here=$(cd "$(dirname "$0")" && pwd)
+[ "$(uname -m)" = x86_64 ] || exit 77
+command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
+. "$here/catch/lib.sh"
+export GOFLAGS='' GOTOOLCHAIN=local CGO_ENABLED=0
+project own
+mkdir ../.git
+cp member.go member.plain
+sed -i 's/^\tcommitIndex int$/&\n\tmachine chan applied/' member.go
+go test -tags applies -c -o ledger.test
+mv member.plain member.go
+
+guess_of() {
+    python3 -c 'import sqlite3, sys
+print(sqlite3.connect(sys.argv[1]).execute("SELECT value FROM fact WHERE key = ?", ["probe_file"]).fetchone()[0])' "$1"
+}
+
+# The file is the same as from the whole run, even if the short part lacks something.
+for late in nothing election snapshots; do
+    expect 0 env LATE=$late "$drd" simulate -o short.drd -- ./ledger.test -test.run TestLong
+    cp short.drd whole.drd
+    expect 0 env XDG_CACHE_HOME="$scratch/short" "$drd" triage -j 1 --strict short.drd
+    expect 0 env XDG_CACHE_HOME="$scratch/whole" DRD_SLOW=guess "$drd" triage -j 1 --strict whole.drd
+    guess_of short.drd >short.probes
+    guess_of whole.drd >whole.probes
+    cmp -s short.probes whole.probes || wrong "late $late: $(diff short.probes whole.probes)"
+    has '^  *delivers ' short.probes
+    rm short.drd whole.drd
+done
+has 'log  *n.log, n.shed' short.probes
+
+has_searched() { [ "$(cat "$DRD_STORE"/catch-*/0/journal | grep -c '^{"case"')" -ge 6 ]; }
+
+# timed ARGUMENT...: interrupts a timed catch after its sixth simulated run.
+timed() {
+    "$drd" catch -j 1 --for 1h --json --junit catch.xml --markdown catch.md "$@" >out 2>err &
+    wait_for has_searched
+    kill -INT $!
+    wait $! || true
+    rm -rf "$TMPDIR"/drd-replay.* # The signal may have ended a replay. The next replay would remove its stage.
+}
+
+timed -- go test -run TestWrites
+holds '.tests[0] | .outcome == "passed" and .unchecked == 0 and .raft.commits and .simulated.processor_ns > 0'
+holds '.tests[0] | .unprobed > 0 and .unprobed <= .simulated.passed + .recorded.passed - 2'
+unprobed=$(jq '.tests[0].unprobed' out)
+tr '\n' ' ' <catch.md >summary
+has "DRD left $unprobed of [0-9]* passing runs unprobed" summary
+has "<system-out>$unprobed of [0-9]* passing runs were left unprobed" catch.xml
+
+# Only probes see this broken rule, so they go on with every run.
+export BUG=cut
+timed -- go test -run 'TestDuplicate$'
+holds '(.warnings | length) == 1 and .tests[0].unprobed == 0'
+leave
