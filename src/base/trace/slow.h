@@ -17,6 +17,7 @@
  *   tracers   each question of a command replays from the start (tracer/keep.h)
  *   waypoints each replay that compares state machines stops at every apply (states/waypoints.c)
  *   layout    the model reads a run twice if its probed nodes share a process (raft/read.c)
+ *   model     drd log and drd show look for a broken rule in a pass before the conclusion's (views/step_view.c)
  *   names     each Go function's name is matched in full against a probe's place (values/resolve_go.c)
  *   records   each record of a stream is copied before it is decoded (store/stream.c)
  *   stretches the machine of drd why reads all memory again after each system call (graph/effects.c)

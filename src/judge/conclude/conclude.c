@@ -380,12 +380,12 @@ static bool is_settled(const struct conclusion *c, unsigned wanted)
     return (is_named || c->verdict.exhaustion) && (wanted & CONCLUSION_QUIET) && !(wanted & CONCLUSION_ACCOUNT);
 }
 
-/* The file is not held during a replay, which stores its results in it. */
-static bool read_probed(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+/* Continues after read_held. The file is not held during a replay, which stores its results in it. */
+static bool replays_add(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
                         const struct conclusion_shortcut *shortcut, struct drd_error *e)
 {
     struct guessing guessing = {0};
-    while (read_held(c, run, wanted, e)) {
+    do {
         if (is_settled(c, wanted) || c->verdict.exhaustion) /* A replay would need that memory again. */
             return true;
         bool has_facts = !(wanted & CONCLUSION_UNPROBED) && probing_extend(c, run, wanted, &guessing);
@@ -397,7 +397,7 @@ static bool read_probed(struct conclusion *c, const struct conclusion_run *run, 
         if (!has_moment && !has_facts)
             return true;
         conclusion_fini(c);
-    }
+    } while (read_held(c, run, wanted, e));
     return false;
 }
 
@@ -405,7 +405,8 @@ bool conclusion_prepare(const struct conclusion_run *run, struct drd_error *e)
 {
     if (probing_may_extend(run)) {
         struct conclusion c;
-        read_probed(&c, run, 0, NULL, NULL); /* The caller meets any damage itself. */
+        if (read_held(&c, run, 0, NULL)) /* The caller meets any damage itself. */
+            replays_add(&c, run, 0, NULL, NULL);
         conclusion_fini(&c);
     }
     return io_error_check(e);
@@ -477,17 +478,12 @@ static bool reading_end(struct conclusion *c, bool good, unsigned wanted, struct
     return false;
 }
 
-bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
-{
-    return conclusion_read_briefly(c, run, wanted, NULL, e);
-}
-
-bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
-                             const struct conclusion_shortcut *shortcut, struct drd_error *e)
+/* Continues after read_held. */
+static bool read_rest(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+                      const struct conclusion_shortcut *shortcut, struct drd_error *e)
 {
     struct store *s = run->store;
-    allowance_cuts_clear();
-    bool good = read_probed(c, run, wanted, shortcut, e);
+    bool good = replays_add(c, run, wanted, shortcut, e);
     if (good && c->verdict.promise)
         c->verdict.promise->entry = lost_entry_read(c, run);
     if (good && c->verdict.promise && c->verdict.is_service)
@@ -524,8 +520,9 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
         good = false;
     if (good && has_answer && c->verdict.other_violation)
         good = verdict_source(c->verdict.other_violation, s, &why, e);
-    if (good) {
+    if (good && !(wanted & CONCLUSION_NO_ALIASES))
         old_releases_alias(c, run);
+    if (good) {
         states_conclude(c, run, wanted);
         choose_failure(c);
     }
@@ -536,6 +533,30 @@ bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *
     why_fini(&why);
     allowance_cuts_text(c->verdict.cut_short);
     return reading_end(c, good, wanted, e);
+}
+
+bool conclusion_read(struct conclusion *c, const struct conclusion_run *run, unsigned wanted, struct drd_error *e)
+{
+    return conclusion_read_briefly(c, run, wanted, NULL, e);
+}
+
+bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+                             const struct conclusion_shortcut *shortcut, struct drd_error *e)
+{
+    allowance_cuts_clear();
+    if (!read_held(c, run, wanted, e))
+        return reading_end(c, false, wanted, e);
+    return read_rest(c, run, wanted, shortcut, e);
+}
+
+bool conclusion_read_if_broken(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+                               struct drd_error *e)
+{
+    allowance_cuts_clear();
+    const bool is_read = read_held(c, run, wanted, e);
+    if (!is_read || !c->model->breaks)
+        return reading_end(c, is_read, wanted, e);
+    return read_rest(c, run, wanted, NULL, e);
 }
 
 void conclusion_add_proof(struct conclusion *c, struct proof *p)

@@ -22,6 +22,10 @@ struct conclusion_shortcut {
 
 bool conclusion_read_briefly(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
                              const struct conclusion_shortcut *shortcut, struct drd_error *e); /* accepts no shortcut */
+/* For a command that needs only the model, and the cause if a rule was broken. Otherwise this starts no replay, and the
+ * conclusion has nothing that a replay would add. */
+bool conclusion_read_if_broken(struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
+                               struct drd_error *e);
 /* For a command that reads the facts itself: gives the run the facts that conclusion_read would add. */
 bool conclusion_prepare(const struct conclusion_run *run, struct drd_error *e);
 /* What the run of `c` is without probed facts. Its fingerprints become aliases of `c`, since lists of known failures

@@ -34,6 +34,8 @@ enum conclusion_part {
     CONCLUSION_APPLIES = 1 << 14,          /* a run that passed is probed for its applies, as one that failed is */
     CONCLUSION_OLD_APPLIES = 1 << 15,      /* the applies that probes saw are left out: for aliases */
     CONCLUSION_STEPS = 1 << 16,            /* verdict.steps, even if nothing failed */
+    CONCLUSION_NO_ALIASES = 1 << 17,       /* no fingerprint will be matched, so the run is not read for aliases */
+    CONCLUSION_NO_LEAD = 1 << 18,          /* the nodes' data are compared only for --states: see states_lead_is_due */
 };
 
 /* What is judged. All of it stays the caller's, and has to outlive the conclusion. */

@@ -102,7 +102,8 @@ static bool sides_read(struct side side[2], struct comparison *both, bool is_jso
     }
     comparison_begin(both);
     for (int i = 0; i < 2; i++) {
-        const unsigned wanted = CONCLUSION_STEPS | (both->setup.are_twins ? CONCLUSION_APPLIES : 0);
+        const unsigned wanted =
+            CONCLUSION_STEPS | CONCLUSION_NO_ALIASES | (both->setup.are_twins ? CONCLUSION_APPLIES : 0);
         if (!conclusion_read(&side[i].conclusion, &both->side[i].run, wanted, e))
             return error_wrap(e, "%s", side[i].view.path);
     }
@@ -172,7 +173,7 @@ static const char *node_resolve(const struct side *s, const char *name, struct d
     struct named_node named;
     if (diff_run_node(s->run, name) <= s->run->outside)
         return name;
-    if (!named_node_find(s->view.store, name, &named, e))
+    if (!named_node_resolve(s->view.store, &s->conclusion.model->short_names, name, &named, e))
         return NULL;
 
     for (const struct diff_node *n = s->run->node; *named.id && n < s->run->node + s->run->nodes; n++) {

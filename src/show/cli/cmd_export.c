@@ -56,7 +56,7 @@ static bool write_explained(const struct export_format *format, struct export_ru
     struct conclusion c;
     const struct conclusion_run read = { .store = run->store, .process = run->process, .processes = run->processes };
     struct explanation x;
-    if (!explanation_read(&x, &c, &read, explanation_parts(!no_source), e))
+    if (!explanation_read(&x, &c, &read, explanation_parts(!no_source) | CONCLUSION_NO_ALIASES, e))
         return false;
     x.run = run->name;
     run->explanation = &x;

@@ -46,7 +46,7 @@ static bool bound_parse(struct log *l, const char *option, const char *text, str
     out->given = true;
     if (strchr(text, '@')) {
         out->is_event = true;
-        return named_step_find(l->view.store, text, &out->at, e);
+        return named_step_resolve(l->view.store, l->named.known, text, &out->at, e);
     }
     double seconds;
     if (!args_duration(text, &seconds) || seconds > 1e9)
@@ -146,6 +146,26 @@ static bool tell_story(struct log *l)
     return log_story_print(&story, &l->shown, &l->c->error);
 }
 
+/* Without other options, the output is the story. Its model then gives the names that the filters use. */
+static bool names_take_from_story(struct log *l)
+{
+    const bool is_story = !l->c->json && !options.graph && !options.all && !options.grep && !options.kinds.count;
+    if (!is_story)
+        return true;
+
+    const char *const bound[] = {options.from, options.to};
+    for (size_t i = 0; i < sizeof bound / sizeof *bound; i++) {
+        if (bound[i] && strchr(bound[i], '@'))
+            named_step_prepare(&l->view, bound[i]);
+    }
+    for (size_t i = 0; i < options.nodes.count; i++)
+        named_step_prepare(&l->view, options.nodes.item[i]);
+    if (!steps_open(l, STEPS_WITH_CAUSE))
+        return false;
+    l->named.known = &l->steps.names.model->short_names;
+    return true;
+}
+
 static bool print_log(struct log *l)
 {
     /* The facts of a redacted run are stored apart from its events, so their rows cannot be merged. */
@@ -211,7 +231,7 @@ static int run_log(struct cmd_context *c)
                                  verdict_width() && verdict_width() < WIDE};
     l.descriptors = descriptors_create(NULL);
     l.symbols = symbols_create(l.view.store);
-    bool ok = check_filters(&l) && print_log(&l);
+    bool ok = names_take_from_story(&l) && check_filters(&l) && print_log(&l);
     fclose(l.line);
     free(l.text);
     free(l.named.item);

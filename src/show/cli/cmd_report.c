@@ -58,7 +58,7 @@ static bool side_judge(struct side *s, struct drd_error *e)
 {
     const struct run_view *v = &s->view;
     const struct conclusion_run run = {.store = v->store, .process = v->process, .processes = v->count};
-    const unsigned wanted = explanation_parts(!options.no_source) | CONCLUSION_STEPS;
+    const unsigned wanted = explanation_parts(!options.no_source) | CONCLUSION_STEPS | CONCLUSION_NO_ALIASES;
     if (!explanation_read(&s->explanation, &s->conclusion, &run, wanted, e))
         return false;
     if (strcmp(s->conclusion.state, "recording") != 0) /* a page for every run, also where there is no Raft */

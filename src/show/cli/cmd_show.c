@@ -148,15 +148,22 @@ static void show_probed_step(const struct cmd_context *c, const struct surroundi
 static bool show_named(struct cmd_context *c, struct run_view *v)
 {
     struct step_at at;
-    struct drd_error ignored = {0};
+    struct drd_error damage = {0};
     struct surroundings around = {0};
-    if (!named_step_find(v->store, v->event, &at, &c->error))
+    named_step_prepare(v, v->event);
+    const bool is_open = step_view_open(&around.view, v, c->json ? STEPS_AS_TEXT : STEPS_WITH_CAUSE, &damage);
+    if (!named_step_resolve(v->store, is_open ? &around.view.names.model->short_names : NULL, v->event, &at, &c->error)) {
+        step_view_close(&around.view);
         return false;
+    }
+    if (is_open && c->json) /* The user typed a name of the text, and JSON has other names. */
+        short_names_use_former(&around.view.model->short_names);
 
     const bool needs_cluster = at.part || options.fields;
-    struct drd_error *e = needs_cluster ? &c->error : &ignored;
-    around.is_read =
-        step_view_open(&around.view, v, c->json ? STEPS_AS_DATA : STEPS_WITH_CAUSE, e) && step_moment_read(&around.moment, &around.view, &at, e);
+    struct drd_error *e = needs_cluster ? &c->error : &damage;
+    if (!is_open)
+        *e = damage;
+    around.is_read = is_open && step_moment_read(&around.moment, &around.view, &at, e);
     bool ok = around.is_read || !needs_cluster;
     const bool is_probed_step = around.is_read && around.moment.is_probed;
     if (ok && options.fields && !at.part && around.moment.pending.order) {

@@ -208,6 +208,8 @@ static bool question_answer(struct job *job, struct drd_error *e)
     const char *step = job->run.event;
     if (!*step && *job->word && strchr(*job->word, '@'))
         step = *job->word++;
+    if (*step)
+        named_step_prepare(&job->run, step);
     if (*step ? !subject_of_step(&job->why, &job->view, step, &subject, &job->answer, e)
               : !node_subject(job, &subject, e))
         return false;
@@ -249,7 +251,7 @@ static bool first_answer(struct job *job, struct drd_error *e)
     const struct conclusion_run run = {job->run.store, job->run.process, job->run.count, NULL};
     struct conclusion *c = xmalloc(sizeof *c);
     struct explanation x;
-    if (!explanation_read(&x, c, &run, CONCLUSION_ACCOUNT | CONCLUSION_READS, e)) {
+    if (!explanation_read(&x, c, &run, CONCLUSION_ACCOUNT | CONCLUSION_READS | CONCLUSION_NO_ALIASES, e)) {
         free(c);
         return false;
     }

@@ -374,7 +374,7 @@ static bool chain_make(const struct ask *q, FILE *out, struct drd_error *e)
     struct gdb_answers *a = q->a;
     struct conclusion c;
     const struct conclusion_run run = { .store = a->store, .process = a->process, .processes = a->count };
-    if (!conclusion_read(&c, &run, CONCLUSION_INPUTS, e))
+    if (!conclusion_read(&c, &run, CONCLUSION_INPUTS | CONCLUSION_NO_ALIASES, e))
         return false;
     chain_print(q, &c.verdict, out);
     conclusion_fini(&c);

@@ -25,7 +25,7 @@ static bool may_have_probed_nodes(const struct conclusion_run *run, uint32_t pro
 static bool cause_read(struct conclusion *c, const struct conclusion_run *run, uint32_t process)
 {
     struct drd_error ignored = {0};
-    if (!may_have_probed_nodes(run, process) || !conclusion_read(c, run, 0, &ignored))
+    if (!may_have_probed_nodes(run, process) || !conclusion_read(c, run, CONCLUSION_NO_ALIASES, &ignored))
         return false;
     if (decision_is_probed(&c->verdict) && decision_witness(&c->verdict)->process == process)
         return true;

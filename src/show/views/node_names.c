@@ -35,6 +35,19 @@ static struct short_names short_names_read(const struct conclusion_run *run)
     return names;
 }
 
+void named_step_prepare(const struct run_view *run, const char *name)
+{
+    uint32_t process;
+    uint64_t sequence;
+    struct drd_error ignored = {0};
+    const char *at = strrchr(name, '@');
+    char *node = at ? xstrndup(name, (size_t)(at - name)) : xstrdup(name);
+    const bool is_event = at && event_find(run->store, name, &process, &sequence, &ignored);
+    if (!is_event && !process_named(run->process, run->count, node))
+        run_view_probe(run, &ignored);
+    free(node);
+}
+
 static void known_add(char known[KNOWN_SIZE], const char *name)
 {
     const size_t used = strlen(known);
@@ -107,13 +120,19 @@ bool named_nodes_add(struct store *s, const char *name, struct named_nodes *out,
     return is_found;
 }
 
-bool named_node_find(struct store *s, const char *name, struct named_node *out, struct drd_error *e)
+bool named_node_resolve(struct store *s, const struct short_names *known, const char *name, struct named_node *out,
+                        struct drd_error *e)
 {
-    struct named_nodes all = {.is_one_member = true};
+    struct named_nodes all = {.is_one_member = true, .known = known};
     if (named_nodes_add(s, name, &all, e))
         *out = all.item[0];
     free(all.item);
     return all.count != 0;
+}
+
+bool named_node_find(struct store *s, const char *name, struct named_node *out, struct drd_error *e)
+{
+    return named_node_resolve(s, NULL, name, out, e);
 }
 
 static bool whole_event_find(struct store *s, const struct short_names *known, const char *name, uint32_t *process,

@@ -7,6 +7,7 @@
 #include "steps/steps.h"
 #include "store/store.h"
 #include "util/args.h"
+#include "views/run_view.h"
 
 #define NODE_NAME_SIZE 256
 
@@ -29,12 +30,17 @@ bool named_nodes_add(struct store *s, const char *name, struct named_nodes *out,
 bool named_nodes_have(const struct named_nodes *all, const struct store_process *p);
 /* Only the first of those. */
 bool named_node_find(struct store *s, const char *name, struct named_node *out, struct drd_error *e);
+/* The same for a caller that has a model, and so saves a pass over the run. */
+bool named_node_resolve(struct store *s, const struct short_names *known, const char *name, struct named_node *out,
+                        struct drd_error *e);
 /* As event_find, for any name of the node, and for a step: "n3@412.17". It does not check that the part exists. */
 bool named_step_find(struct store *s, const char *name, struct step_at *out, struct drd_error *e);
 /* The same for a caller that has a model, and so saves a pass over the run. */
 bool named_step_resolve(struct store *s, const struct short_names *known, const char *name, struct step_at *out,
                         struct drd_error *e);
-/* The same for a command that works on system calls. A step stands for its event. */
+/* Probes may add nodes. Call this before building that model, with each name of a node or a step that the user gave. */
+void named_step_prepare(const struct run_view *run, const char *name);
+/* As named_step_find, for a command that works on system calls. A step stands for its event. */
 bool named_event_find(struct store *s, const char *name, uint32_t *process, uint64_t *sequence, struct drd_error *e);
 /* For commands that select whole processes: sets `wanted` for the processes of these nodes, and warns if
  * a process has other nodes too. */

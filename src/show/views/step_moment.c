@@ -34,6 +34,13 @@ struct search {
     struct step_at *finished; /* by node: its latest finished step */
     uint32_t parts;           /* of the event */
     bool awaits_sample;       /* The process has probes, and none of their facts has come since the moment. */
+    bool has_ended;
+};
+
+/* Each search has steps of its own, since it finishes them where it ends. */
+struct searches {
+    struct search *item;
+    size_t count;
 };
 
 static void log_take(struct search *s, size_t node)
@@ -119,9 +126,8 @@ static void sample_see(struct search *s, const struct raft_fact *f, const struct
         m->pending = (struct step_at){f->process, f->part, f->thread, f->sequence, f->time, s->order};
 }
 
-static void fact_see(void *context, const struct raft_observation *seen)
+static void fact_see(struct search *s, const struct raft_observation *seen)
 {
-    struct search *s = context;
     struct step_moment *m = s->moment;
     const struct raft_fact *f = seen->fact;
     const struct step_at *owner = steps_owner(s->steps);
@@ -149,9 +155,9 @@ static void fact_see(void *context, const struct raft_observation *seen)
         fact_take(s, seen);
 }
 
-static bool event_see(void *context, const struct trace_event *event)
+/* False: the search has ended. */
+static bool event_see(struct search *s, const struct trace_event *event)
 {
-    struct search *s = context;
     if (!s->is_reached && event->process == s->moment->at.process && event->sequence == s->moment->at.sequence)
         states_take(s, event->time);
     if (!s->is_reached)
@@ -185,23 +191,110 @@ static void step_see(void *context, const struct raft_step *step)
     s->finished[step->node] = step->at;
 }
 
-bool step_moment_read(struct step_moment *m, const struct step_view *v, const struct step_at *named,
-                      struct drd_error *e)
+/* ---- one pass for all searches ---- */
+
+static void searches_reset(void *context, struct raft_model *model)
+{
+    const struct searches *all = context;
+    for (struct search *s = all->item; s < all->item + all->count; s++)
+        steps_observer(s->steps).reset(s->steps, model);
+}
+
+static void searches_see(void *context, const struct raft_observation *seen)
+{
+    const struct searches *all = context;
+    for (struct search *s = all->item; s < all->item + all->count; s++) {
+        if (s->has_ended)
+            continue;
+        steps_observer(s->steps).see(s->steps, seen);
+        fact_see(s, seen);
+    }
+}
+
+static void searches_arrival(void *context, const struct flow_at *at, uint32_t sender)
+{
+    const struct searches *all = context;
+    for (struct search *s = all->item; s < all->item + all->count; s++) {
+        const struct raft_tap tap = steps_tap(s->steps);
+        if (!s->has_ended)
+            tap.arrival(tap.context, at, sender);
+    }
+}
+
+static bool searches_event(void *context, const struct trace_event *event)
+{
+    const struct searches *all = context;
+    bool goes_on = false;
+    for (struct search *s = all->item; s < all->item + all->count; s++) {
+        if (s->has_ended)
+            continue;
+        const struct raft_tap tap = steps_tap(s->steps);
+        tap.event(tap.context, event);
+        s->has_ended = !event_see(s, event);
+        goes_on |= !s->has_ended;
+    }
+    return goes_on;
+}
+
+static void search_init(struct search *s, struct step_moment *m, const struct step_view *v, const struct step_at *named)
 {
     const size_t nodes = v->names.model->nodes;
     *m = (struct step_moment){*named, .node = -1, .cluster = SIZE_MAX, .state = xcalloc(nodes + 1, sizeof *m->state)};
-    struct search s = {m, v, steps_create(step_see, &s), .finished = xcalloc(nodes + 1, sizeof *s.finished)};
-    const bool is_read = !nodes || step_view_read(v, &(struct step_pass){s.steps, &s, fact_see, event_see}, e);
-    steps_destroy(s.steps);
-    free(s.finished);
-    m->is_cause = s.step_order && s.step_order == s.cause_order;
-    if (!is_read || !named->part || m->at.order)
+    *s = (struct search){m, v, steps_create(step_see, s), .finished = xcalloc(nodes + 1, sizeof *s->finished)};
+}
+
+static bool searches_run(struct searches *all, const struct step_view *v, struct drd_error *e)
+{
+    const struct raft_observer observer = {all, searches_reset, searches_see};
+    struct raft_reading reading = {v->run->store, v->run->process, v->run->count, &observer, 1, .skip_rules = true};
+    reading.like = v->names.model;
+    reading.event = searches_event;
+    reading.event_context = all;
+    reading.tap = (struct raft_tap){all, .arrival = searches_arrival};
+
+    const bool needs_pass = all->count && v->names.model->nodes;
+    struct raft_model *model = needs_pass ? raft_read(&reading, e) : NULL;
+    const bool is_read = model || !needs_pass;
+    for (struct search *s = all->item; s < all->item + all->count; s++) {
+        steps_finish(s->steps);
+        steps_destroy(s->steps);
+        free(s->finished);
+        s->moment->is_cause = s->step_order && s->step_order == s->cause_order;
+    }
+    raft_model_destroy(model);
+    return is_read;
+}
+
+static bool lacks_part(const struct step_moment *m, const struct step_at *named)
+{
+    return named->part && !m->at.order;
+}
+
+bool step_moment_read(struct step_moment *m, const struct step_view *v, const struct step_at *named,
+                      struct drd_error *e)
+{
+    struct search s;
+    search_init(&s, m, v, named);
+    const bool is_read = searches_run(&(struct searches){&s, 1}, v, e);
+    if (!is_read || !lacks_part(m, named))
         return is_read;
 
     char name[STEP_NAME_SIZE];
     return error_set(e, DRD_EXIT_FATAL,
                      "no such step: %s; that event has %" PRIu32 " parts, and drd log lists the steps",
                      step_name(&v->names, -1, named, name), s.parts);
+}
+
+void step_moments_read(struct step_moment *m, bool *is_found, size_t count, const struct step_view *v,
+                       const struct step_at *named)
+{
+    struct searches all = {xcalloc(count + 1, sizeof *all.item), count};
+    for (size_t i = 0; i < count; i++)
+        search_init(&all.item[i], &m[i], v, &named[i]);
+    const bool is_read = searches_run(&all, v, NULL);
+    for (size_t i = 0; i < count; i++)
+        is_found[i] = is_read && !lacks_part(&m[i], &named[i]);
+    free(all.item);
 }
 
 void step_moment_fini(struct step_moment *m)

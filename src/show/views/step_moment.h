@@ -46,6 +46,9 @@ struct step_moment {
 /* `named` has a process, a sequence and perhaps a part. False: the run is damaged, or the event lacks that part. */
 bool step_moment_read(struct step_moment *m, const struct step_view *v, const struct step_at *named,
                       struct drd_error *e);
+/* The same for several moments, in one pass. `is_found` gets the result of each. */
+void step_moments_read(struct step_moment *m, bool *is_found, size_t count, const struct step_view *v,
+                       const struct step_at *named);
 void step_moment_fini(struct step_moment *m);
 /* Replays to a probed fact. Returns the number of frames, which is 0 if the replay does not come to it. */
 size_t step_moment_frames(const struct step_moment *m, const struct step_view *v, struct replay_frame *out,

@@ -5,6 +5,7 @@
 #include "conclude/conclude.h"
 #include "conclude/probing.h"
 #include "protocol/probed.h"
+#include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
@@ -16,11 +17,24 @@ static bool needs_probes(const struct raft_model *m, const struct conclusion_run
     return (!is_read || guessing_lacks_native_state(&r)) && probing_may_extend(run);
 }
 
+/* A failed run often has a broken rule. If it also has its probed facts, the conclusion's model is the only one. */
+static bool may_begin_with_cause(const struct conclusion_run *run)
+{
+    char status[16] = "0";
+    store_fact(run->store, "exit_status", status, sizeof status);
+    if (text_is(status, "0") || slow_is_chosen(getenv(SLOW_VARIABLE), "model"))
+        return false;
+    return store_fact(run->store, PROBED_FACT, NULL, 0) && !probing_may_extend(run);
+}
+
+/* Leaves the view as it is if the run is damaged. */
 static void cause_read(struct step_view *v, const struct conclusion_run *run)
 {
     struct drd_error ignored = {0};
     struct conclusion *c = xmalloc(sizeof *c);
-    if (!conclusion_read(c, run, 0, &ignored)) {
+    const bool is_read = v->model ? conclusion_read(c, run, CONCLUSION_NO_ALIASES, &ignored)
+                                  : conclusion_read_if_broken(c, run, CONCLUSION_NO_ALIASES, &ignored);
+    if (!is_read) {
         free(c);
         return;
     }
@@ -37,6 +51,12 @@ bool step_view_open(struct step_view *v, const struct run_view *run, enum step_v
 {
     const bool wants_cause = use == STEPS_WITH_CAUSE;
     const struct conclusion_run judged = {run->store, run->process, run->count, NULL};
+    *v = (struct step_view){run, .names = {NULL, run->process, run->count}};
+    if (wants_cause && may_begin_with_cause(&judged))
+        cause_read(v, &judged);
+    if (v->conclusion)
+        return true;
+
     const struct raft_reading reading = {run->store, run->process, run->count, .skip_rules = !wants_cause};
     struct raft_model *m = raft_read(&reading, e);
     if (m && needs_probes(m, &judged)) {

@@ -58,21 +58,58 @@ int subject_node_of_step(const struct why *w, const char *step, uint32_t process
     return node;
 }
 
+static struct why_subject subject_of_moment(struct why *w, const char *name, const struct step_at *at,
+                                            const struct step_moment *m, struct why_answer *a)
+{
+    if (!m->has_step) {
+        struct why_subject s = {subject_node_of_step(w, name, at->process), at->process, .event = at->sequence};
+        subject_namesake_choose(w, &s, a);
+        return s;
+    }
+
+    char step[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
+    snprintf(a->title, WHY_TEXT, "%s %.250s:", step_name(&w->names, m->node, &m->step.at, step),
+             step_text(&w->names, &m->step, text));
+    return (struct why_subject){m->node, at->process, m->step.end.sequence, .step = m->step.at};
+}
+
 bool subject_of_step(struct why *w, const struct step_view *v, const char *name, struct why_subject *out,
                      struct why_answer *a, struct drd_error *e)
 {
     struct step_at at;
     struct step_moment m = {0};
-    const bool is_read = named_step_find(w->store, name, &at, e) && step_moment_read(&m, v, &at, e);
-    *out = (struct why_subject){subject_node_of_step(w, name, at.process), at.process, .event = at.sequence};
-    if (is_read && m.has_step) {
-        char step[STEP_NAME_SIZE], text[STEP_TEXT_SIZE];
-        *out = (struct why_subject){m.node, at.process, m.step.end.sequence, .step = m.step.at};
-        snprintf(a->title, WHY_TEXT, "%s %.250s:", step_name(&w->names, m.node, &m.step.at, step),
-                 step_text(&w->names, &m.step, text));
-    } else if (is_read) {
-        subject_namesake_choose(w, out, a);
-    }
+    const bool is_read =
+        named_step_resolve(w->store, &w->names.model->short_names, name, &at, e) && step_moment_read(&m, v, &at, e);
+    if (is_read)
+        *out = subject_of_moment(w, name, &at, &m, a);
     step_moment_fini(&m);
     return is_read;
+}
+
+void subjects_of_steps(struct why *w, const struct step_view *v, const char *const *name, size_t count,
+                       struct why_subject *out)
+{
+    struct step_at *at = xcalloc(count + 1, sizeof *at);
+    struct step_moment *m = xcalloc(count + 1, sizeof *m);
+    bool *is_found = xcalloc(count + 1, sizeof *is_found);
+    size_t *index = xcalloc(count + 1, sizeof *index); /* of each moment's name */
+    size_t moments = 0;
+    for (size_t i = 0; i < count; i++) {
+        out[i] = (struct why_subject){.node = -1};
+        if (named_step_resolve(w->store, &w->names.model->short_names, name[i], &at[moments], &(struct drd_error){0}))
+            index[moments++] = i;
+    }
+
+    step_moments_read(m, is_found, moments, v, at);
+    for (size_t i = 0; i < moments; i++) {
+        struct why_answer unused = {0};
+        if (is_found[i])
+            out[index[i]] = subject_of_moment(w, name[index[i]], &at[i], &m[i], &unused);
+        why_answer_fini(&unused);
+        step_moment_fini(&m[i]);
+    }
+    free(index);
+    free(is_found);
+    free(m);
+    free(at);
 }

@@ -14,5 +14,8 @@ int subject_node_of_step(const struct why *w, const char *step, uint32_t process
 /* `name` is a step or an event. The answer may get a title and a note. */
 bool subject_of_step(struct why *w, const struct step_view *v, const char *name, struct why_subject *out,
                      struct why_answer *a, struct drd_error *e);
+/* The same for several names, in one pass over the run. A name that the run lacks gets a subject without a node. */
+void subjects_of_steps(struct why *w, const struct step_view *v, const char *const *name, size_t count,
+                       struct why_subject *out);
 
 #endif
