@@ -5,6 +5,7 @@
 It runs one in STRIDE of the commands, and prints each value that has a history.
 """
 import functools
+import html
 import json
 import os
 import re
@@ -65,6 +66,22 @@ def check_cell(node, path, button):
         compare(title, history.findall("ol/li/code")[-1].text, "= " + button.text)
 
 
+def check_omissions(names, rows):
+    """The note under the table names each value of a differing field that has no history, and no other value."""
+    lacking = []
+    for head, *cells in rows:
+        buttons = [(name, cell.find("button")) for name, cell in zip(names, cells)]
+        nodes = [name for name, button in buttons if button is not None and not button.get("data-history")]
+        if nodes:
+            lacking.append(f"{head.text} of {', '.join(nodes)}")
+    if len(lacking) > 12:
+        lacking[12:] = [f"and {len(lacking) - 12} more that are not underlined"]
+    note = re.search(
+        r'<p class="hint omitted">Histories left out: (.*?)\. [A-Z]', page.split('<table class="fields"')[1]
+    )
+    compare("histories left out", html.unescape(note[1]).split("; ") if note else [], lacking)
+
+
 def check_table(table):
     moment = shlex.quote(run + "@" + table.findtext("caption/a"))
     nodes = ask(f"drd show {moment} --fields")["own_fields"]["nodes"]
@@ -83,6 +100,7 @@ def check_table(table):
         for name, cell in zip(names, cells):
             for button in cell.findall("button[@data-history]"):
                 check_cell(name, head.text, button)
+    check_omissions(names, [row for row, is_marked in zip(rows, differs) if is_marked])
 
 
 histories = {history.get("id"): history for history in elements("div", "history")}

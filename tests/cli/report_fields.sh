@@ -32,6 +32,7 @@ has '^self->term = 5.*: self.*term$'
 has '^other->term = 7.*: other.*term$'
 lacks '^term = '
 has 'class="fields"' page.html
+lacks 'limit of replays' page.html
 lacks "$PEER_TOKEN\|<img" page.html
 expect 0 "$drd" report "it's.drd" -o again.html
 cmp -s page.html again.html || wrong "the same run gave another page"
@@ -41,6 +42,7 @@ expect 134 "$drd" record -o busy.drd -- ./namesakes 20000
 expect 0 "$drd" report busy.drd -o page.html
 has '<h3>self.*term' page.html
 lacks '<h3>other' page.html
+has 'Histories left out: other-&gt;term in row [0-9].*limit of replays.*<code>drd why busy.drd .*other-&gt;term' page.html
 
 has_no_fields "it's.drd" --no-source
 expect 0 "$drd" pack --redact "it's.drd" -o redacted.drd

@@ -23,6 +23,7 @@ struct gathering {
     const struct step_view *view;
     struct field_budget budget; /* of the current question */
     uint64_t reserve;           /* events for the later ones */
+    uint64_t earliest_column;   /* the lowest event that names a column */
 };
 
 /* ---- histories ---- */
@@ -33,12 +34,14 @@ static bool budget_renew(struct gathering *g)
     const uint64_t left = g->reserve + g->budget.events;
     g->budget = (struct field_budget){.events = MIN(left, HISTORY_EVENTS)};
     g->reserve = left - g->budget.events;
+    g->out->has_met_limit |= left <= BUDGET_PER_REPLAY;
     return left > BUDGET_PER_REPLAY;
 }
 
 /* Takes the answer. Returns the number of its history, or 0 if that is missing or incomplete. */
 static size_t history_keep(struct gathering *g, struct why_answer *a, const char *end)
 {
+    g->out->has_met_limit |= g->budget.has_refused;
     if (!a->history.rows || g->budget.has_refused) {
         why_answer_fini(a);
         return 0;
@@ -89,6 +92,7 @@ static void row_read(struct gathering *g, const struct why_row *row, size_t inde
             v->history = history_keep(g, &a, end);
             map_put(asked, key, v);
         }
+        v->is_left_out = !v->history;
     }
 }
 
@@ -96,7 +100,7 @@ static void row_read(struct gathering *g, const struct why_row *row, size_t inde
 
 /* Names the moment of a column, so that `drd why` takes it for the column's node. In a process with several nodes, an
  * event may be a step of another node, and a whole test may run between two events. */
-static void column_step_name(const struct gathering *g, const struct step_moment *m, const struct field_outline *o,
+static void column_step_name(struct gathering *g, const struct step_moment *m, const struct field_outline *o,
                              char out[STEP_NAME_SIZE])
 {
     const struct step_at event = {o->process, .sequence = o->event};
@@ -105,7 +109,9 @@ static void column_step_name(const struct gathering *g, const struct step_moment
     for (size_t i = 0; i < g->out->own->nodes; i++)
         shares_process |= &g->out->own->node[i] != o && g->out->own->node[i].process == o->process;
     const bool needs_step = latest->part ? latest->sequence == o->event : shares_process;
-    step_name(&g->why->names, o->node, needs_step ? latest : &event, out);
+    const struct step_at *at = needs_step ? latest : &event;
+    step_name(&g->why->names, o->node, at, out);
+    g->earliest_column = MIN(g->earliest_column, at->sequence);
 }
 
 static void cells_make(struct gathering *g, const struct step_moment *m)
@@ -113,6 +119,7 @@ static void cells_make(struct gathering *g, const struct step_moment *m)
     struct page_fields *f = g->out;
     f->path = node_fields_paths(f->own, &f->paths, &f->differing);
     f->rows = MIN(f->paths, CELLS_MOST / f->own->nodes);
+    g->earliest_column = UINT64_MAX;
     f->cell = xcalloc(f->rows * f->own->nodes + 1, sizeof *f->cell);
     for (size_t i = 0; i < f->rows * f->own->nodes; i++) {
         struct page_value *v = &f->cell[i];
@@ -185,19 +192,43 @@ static bool is_of_column(const struct raft_model *m, const struct why_subject *s
     return s->process == o->process && m->node[s->node].member == m->node[o->node].member;
 }
 
+/* The caller frees the result. */
+static struct why_subject *column_subjects_read(struct gathering *g)
+{
+    const size_t nodes = g->out->own->nodes;
+    struct why_subject *subject = xcalloc(nodes, sizeof *subject);
+    const char **step = (const char **)xcalloc(nodes, sizeof *step);
+    for (size_t i = 0; i < nodes; i++)
+        step[i] = g->out->cell[i].step;
+    subjects_of_steps(g->why, g->view, step, nodes, subject);
+    free((void *)step);
+    return subject;
+}
+
 static void cell_histories_read(struct gathering *g)
 {
     struct page_fields *f = g->out;
     const size_t nodes = f->own->nodes;
-    struct why_subject *subject = xcalloc(nodes + 1, sizeof *subject);
-    for (size_t i = 0; i < MIN(f->differing, f->rows) * nodes && budget_renew(g); i++) {
+    const size_t cells = MIN(f->differing, f->rows) * nodes;
+    for (size_t i = 0; i < cells; i++)
+        f->cell[i].is_left_out = outline_row_find(&f->own->node[i % nodes], f->path[i / nodes]) != NULL;
+    if (!cells || !budget_renew(g))
+        return;
+
+    /* The subjects take a pass over the run. That would be in vain if the budget allows no replay up to them. */
+    if (g->budget.events < BUDGET_PER_REPLAY + g->earliest_column) {
+        f->has_met_limit = true;
+        return;
+    }
+
+    struct why_subject *subject = column_subjects_read(g);
+    for (size_t i = 0; i < cells && budget_renew(g); i++) {
         const struct field_outline *o = &f->own->node[i % nodes];
-        struct why_subject *s = &subject[i % nodes];
-        if (i < nodes)
-            subject_of_step(g->why, g->view, f->cell[i].step, s, &(struct why_answer){0}, &(struct drd_error){0});
+        const struct why_subject *s = &subject[i % nodes];
         const struct outline_row *shown = outline_row_find(o, f->path[i / nodes]);
         if (shown && is_of_column(g->why->names.model, s, o))
             f->cell[i].history = cell_history_read(g, s, &f->cell[i], shown->value);
+        f->cell[i].is_left_out &= !f->cell[i].history;
     }
     free(subject);
 }

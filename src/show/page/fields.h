@@ -23,6 +23,7 @@ struct page_fields {
 
     struct page_history *history;
     size_t histories;
+    bool has_met_limit; /* The budget did not allow reading some history. */
 };
 
 /* `w` has just given `answer`. `moment` names the step or event at which the page opens, or is "". Whatever cannot be

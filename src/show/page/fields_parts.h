@@ -11,6 +11,7 @@ struct page_value {
     char step[STEP_NAME_SIZE]; /* without a row; may be "" */
     char name[WHY_TEXT];       /* may be "" */
     size_t history;            /* from 1; 0: the page lacks it */
+    bool is_left_out;          /* The page was meant to have that history, and lacks it. */
 };
 
 struct page_history {
@@ -21,6 +22,7 @@ struct page_history {
 /* html_fields.c */
 struct report;
 void report_value(const struct report *r, size_t run, const struct page_value *v, const char *text, FILE *out);
+void report_why_omissions(const struct report *r, size_t run, FILE *out);
 void report_hint(const char *text, FILE *out);
 
 #endif

@@ -5,6 +5,8 @@
 #include "page/html.h"
 #include "util/text.h"
 
+#define OMISSIONS_NAMED 12
+
 static void put_between(const char *open, const char *text, const char *close, FILE *out)
 {
     fputs(open, out);
@@ -24,9 +26,9 @@ void report_hint(const char *text, FILE *out)
     put_between("<p class=\"hint\">", text, "</p>\n", out);
 }
 
-void report_value(const struct report *r, size_t run, const struct page_value *v, const char *text, FILE *out)
+static void put_question(const struct report *r, size_t run, const struct page_value *v, FILE *out)
 {
-    fputs("<button type=\"button\" class=\"value\" data-command=\"drd why", out);
+    fputs("drd why", out);
     put_argument(r->run[run].name, out);
     if (v->row) { /* A row's number refers to the previous answer, so the command asks the first question again. */
         html_put(out, " >/dev/null && drd why");
@@ -35,9 +37,98 @@ void report_value(const struct report *r, size_t run, const struct page_value *v
     }
     put_argument(v->step, out);
     put_argument(v->name, out);
+}
+
+void report_value(const struct report *r, size_t run, const struct page_value *v, const char *text, FILE *out)
+{
+    fputs("<button type=\"button\" class=\"value\" data-command=\"", out);
+    put_question(r, run, v, out);
     if (v->history)
         fprintf(out, "\" data-history=\"history-%zu-%zu", run, v->history);
     put_between("\">", text, "</button>", out);
+}
+
+/* ---- the histories that the page lacks ---- */
+
+/* A hint that lists them. It begins with the first. */
+struct omissions {
+    const struct page_value *first;
+    size_t count;
+    FILE *out;
+};
+
+/* False: the list is full, and the caller prints no name. */
+static bool omission_begin(struct omissions *o, const struct page_value *v)
+{
+    if (!o->count++) {
+        o->first = v;
+        fputs("<p class=\"hint omitted\">Histories left out: ", o->out);
+    } else if (o->count <= OMISSIONS_NAMED) {
+        fputs("; ", o->out);
+    }
+    return o->count <= OMISSIONS_NAMED;
+}
+
+static void example_put(const struct report *r, size_t run, const struct page_value *v, FILE *out)
+{
+    fputs(" Click a value for the command that prints its history, such as <code>", out);
+    put_question(r, run, v, out);
+    fputs("</code>", out);
+}
+
+static void omissions_end(const struct omissions *o, const struct report *r, size_t run)
+{
+    if (!o->count)
+        return;
+    if (o->count > OMISSIONS_NAMED)
+        fprintf(o->out, "; and %zu more that are not underlined", o->count - OMISSIONS_NAMED);
+    fputs(r->run[run].fields.has_met_limit ? ". The report reached its limit of replays." : ".", o->out);
+    example_put(r, run, o->first, o->out);
+    fputs("</p>\n", o->out);
+}
+
+void report_why_omissions(const struct report *r, size_t run, FILE *out)
+{
+    const struct page_value *value = r->run[run].fields.why;
+    struct omissions o = {.out = out};
+    for (size_t i = 0; value && i < r->run[run].why->rows * NAMED_VALUES; i++) {
+        if (value[i].is_left_out && omission_begin(&o, &value[i]))
+            html_printf(out, "%s in row %zu", value[i].name, value[i].row);
+    }
+    omissions_end(&o, r, run);
+}
+
+/* "log of n1, n2" */
+static void row_omission_put(struct omissions *o, const struct page_fields *f, size_t row)
+{
+    const struct page_value *cell = &f->cell[row * f->own->nodes];
+    size_t named = 0;
+    for (size_t node = 0; node < f->own->nodes; node++) {
+        if (!cell[node].is_left_out)
+            continue;
+        if (!named && !omission_begin(o, &cell[node]))
+            return;
+        if (!named++)
+            html_printf(o->out, "%s of %s", f->path[row], f->own->node[node].name);
+        else
+            html_printf(o->out, ", %s", f->own->node[node].name);
+    }
+}
+
+static void table_omissions_put(const struct report *r, size_t run, FILE *out)
+{
+    const struct page_fields *f = &r->run[run].fields;
+    struct omissions o = {.out = out};
+    for (size_t row = 0; row < f->rows; row++)
+        row_omission_put(&o, f, row);
+    omissions_end(&o, r, run);
+    if (f->differing >= f->rows)
+        return;
+
+    fputs("<p class=\"hint\">The report has no history of a field that is equal on all nodes.", out);
+    if (!o.count)
+        example_put(r, run, &f->cell[f->differing * f->own->nodes], out);
+    fputs("</p>\n", out);
 }
 
 /* ---- the table ---- */
@@ -67,6 +158,7 @@ static void put_table(const struct report *r, size_t run, FILE *out)
     fputs("</tbody></table>\n", out);
     for (size_t i = 0; i < f->own->unreads; i++)
         put_between("<p class=\"hint\">DRD did not find the struct of ", f->own->unread[i], ".</p>\n", out);
+    table_omissions_put(r, run, out);
 }
 
 void report_fields(const struct report *r, size_t run, FILE *out)

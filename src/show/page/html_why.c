@@ -64,4 +64,5 @@ void report_why(const struct report *r, size_t run, FILE *out)
     }
     for (size_t i = 0; i < a->notes; i++)
         report_hint(a->note[i], out);
+    report_why_omissions(r, run, out);
 }
