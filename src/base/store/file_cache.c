@@ -16,6 +16,7 @@
 #include "store/internal.h"
 #include "store/objects.h"
 #include "trace/slow.h"
+#include "util/consulted.h"
 #include "util/file.h"
 #include "util/memo.h"
 
@@ -56,21 +57,26 @@ bool file_cache_key(int fd, const char *build_id, char out[FILE_CACHE_KEY])
     return true;
 }
 
-int file_cache_directory(const char *below, bool make)
+bool file_cache_path(const char *below, bool make, char *path)
 {
-    char path[PATH_MAX];
     const char *xdg = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
     bool is_xdg = xdg && *xdg == '/';
     if (!is_xdg && (!home || *home != '/'))
-        return -1;
+        return false;
     const char *parts[] = {is_xdg ? xdg : home, is_xdg ? "" : "/.cache", "/drd", below};
     size_t length = 0;
     for (size_t i = 0; i < sizeof parts / sizeof *parts; i++) {
-        length += (size_t)snprintf(path + length, sizeof path - length, "%s", parts[i]);
-        if (length >= sizeof path || (make && mkdir(path, 0700) && errno != EEXIST))
-            return -1;
+        length += (size_t)snprintf(path + length, PATH_MAX - length, "%s", parts[i]);
+        if (length >= PATH_MAX || (make && mkdir(path, 0700) && errno != EEXIST))
+            return false;
     }
-    return open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return true;
+}
+
+int file_cache_directory(const char *below, bool make)
+{
+    char path[PATH_MAX];
+    return file_cache_path(below, make, path) ? open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
 }
 
 static bool is_key(const char *key)
@@ -80,11 +86,13 @@ static bool is_key(const char *key)
 
 int file_cache_open(const char *key)
 {
-    int directory = is_key(key) ? file_cache_directory("/files", false) : -1;
-    int fd = directory < 0 ? -1 : openat(directory, key, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
-    if (directory >= 0)
-        close(directory);
-    return fd;
+    char directory[PATH_MAX];
+    char path[PATH_MAX];
+    if (!is_key(key) || !file_cache_path("/files", false, directory) ||
+        snprintf(path, sizeof path, "%s/%s", directory, key) >= PATH_MAX)
+        return -1;
+    consulted_file(path);
+    return open(path, O_RDONLY | O_CLOEXEC | O_NOFOLLOW);
 }
 
 struct cached {

@@ -17,6 +17,7 @@ int file_cache_open(const char *key);         /* -1: it is not there */
 /* Opens DRD's cache directory, or `below` it, such as "/files". `make` creates it if it is missing. -1: there is none.
  */
 int file_cache_directory(const char *below, bool make);
+bool file_cache_path(const char *below, bool make, char *path); /* The same as char path[PATH_MAX]. */
 
 /* Files without a build-id: the run says by which key they are known. Within a transaction. */
 bool file_cache_note(struct store *s, const char *path, const char *key, struct drd_error *e);

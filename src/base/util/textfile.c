@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "util/consulted.h"
 #include "util/utf16.h"
 
 /* ---- UTF-16 ---- */
@@ -78,6 +79,9 @@ char *textfile_read(const char *path, enum drd_exit code, struct drd_error *e)
 {
     bool is_standard = !strcmp(path, "-");
     const char *name = is_standard ? "standard input" : path;
+#if __STDC_HOSTED__ /* This file is also a part of the code inside a replayed process. */
+    consulted_file(path);
+#endif
     errno = 0;
     FILE *in = is_standard ? stdin : fopen(path, "re");
     size_t length = 0;

@@ -8,6 +8,7 @@
 #include "source/jvm_files.h"
 #include "store/origin.h"
 #include "trace/record.h"
+#include "util/consulted.h"
 #include "util/modified.h"
 #include "util/text.h"
 
@@ -36,7 +37,14 @@ static bool is_source(const char *file)
 static bool is_file(const char *path)
 {
     struct stat status;
+    consulted_file(path);
     return !stat(path, &status) && S_ISREG(status.st_mode);
+}
+
+static bool exists(const char *path)
+{
+    consulted_file(path);
+    return !access(path, F_OK);
 }
 
 static bool path_join(const char *directory, const char *name, char out[PATH_MAX])
@@ -66,7 +74,7 @@ static void project_root(const char *directory, char out[PATH_MAX])
     text_copy(directory, out, PATH_MAX);
     do {
         for (size_t i = 0; i < count; i++) {
-            if (!path_join(at, markers[i], path) || access(path, F_OK) != 0)
+            if (!path_join(at, markers[i], path) || !exists(path))
                 continue;
             text_copy(at, out, PATH_MAX);
             if (i + 1 == count)

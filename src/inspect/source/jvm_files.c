@@ -5,6 +5,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#include "util/consulted.h"
 #include "util/text.h"
 
 #define MODULE_DEPTH 4 /* folders between the root and a module */
@@ -32,7 +33,10 @@ static void file_of(const struct replay_frame *place, char out[PATH_MAX])
 static void folders_visit(struct lookup *l, const char *folder, unsigned depth,
                           void (*visit)(struct lookup *l, const char *folder, unsigned depth))
 {
-    DIR *all = depth && l->folders++ < FOLDERS_MOST ? opendir(folder) : NULL;
+    if (!depth || l->folders++ >= FOLDERS_MOST)
+        return;
+    consulted_folder(folder, "");
+    DIR *all = opendir(folder);
     for (const struct dirent *entry; all && (entry = readdir(all));) {
         char path[PATH_MAX];
         struct stat status;
@@ -52,6 +56,7 @@ static void sources_visit(struct lookup *l, const char *folder, unsigned depth)
     folders_visit(l, folder, depth, sources_visit);
     if (depth || text_ends(folder, "/resources") || snprintf(path, sizeof path, "%s/%s", folder, l->file) >= PATH_MAX)
         return;
+    consulted_file(path);
     if (!stat(path, &status) && S_ISREG(status.st_mode) && !l->found++)
         text_copy(path, l->out, PATH_MAX);
 }

@@ -14,6 +14,7 @@
 #include "trace/record.h"
 #include "util/alloc.h"
 #include "util/buffer.h"
+#include "util/consulted.h"
 #include "util/modified.h"
 #include "util/text.h"
 
@@ -218,6 +219,7 @@ static struct sources *package_in_recording(struct go_source *g, const char *nam
 static struct sources *package_in_program(struct go_source *g, const char *name)
 {
     struct stat st;
+    consulted_file(g->program);
     const bool is_as_recorded = !stat(g->program, &st) && S_ISREG(st.st_mode) && !modified_after(&st, g->started);
     struct go_program *go = is_as_recorded ? go_open(g->program, 0) : NULL;
     const char *only = NULL;

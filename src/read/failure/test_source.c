@@ -8,6 +8,7 @@
 
 #include "syntax/scan.h"
 #include "util/alloc.h"
+#include "util/consulted.h"
 #include "util/modified.h"
 #include "util/text.h"
 
@@ -53,6 +54,7 @@ char *sources_text(const struct sources *s, const char *directory, const char *n
 {
     struct stat st;
     char *path = xasprintf("%s/%s", directory, name);
+    consulted_file(path);
     const bool is_file = !stat(path, &st) && S_ISREG(st.st_mode) && st.st_size <= SOURCE_MOST;
     FILE *in = is_file && !(s->started && modified_after(&st, s->started)) ? fopen(path, "re") : NULL;
     const struct source_copy *copy = s->copies ? map_get(s->copies, map_text_key(path)) : NULL;
@@ -114,6 +116,7 @@ static void helpers_open(struct sources *s, const char *folder, const char *pack
 
 static void folder_open(struct sources *s, const char *folder, const char *package)
 {
+    consulted_folder(folder, ".go");
     DIR *all = opendir(folder);
     for (const struct dirent *entry; all && (entry = readdir(all));)
         helpers_open(s, folder, package, entry->d_name);

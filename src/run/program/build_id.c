@@ -10,10 +10,12 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "util/consulted.h"
 #include "util/text.h"
 
 bool build_id_read(const char *path, struct build_id *out, struct drd_error *e)
 {
+    consulted_file(path);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     if (fd < 0)
         return error_set_errno(e, DRD_EXIT_CANNOT, "%s", path);

@@ -9,6 +9,7 @@
 #include <sys/utsname.h>
 #include <unistd.h>
 
+#include "replay/attempts.h"
 #include "replay/linked.h"
 #include "replay/recorded_by.h"
 #include "replay/recorded_file.h"
@@ -335,6 +336,8 @@ bool session_check(struct replay *r, struct drd_error *e)
             g--; /* this one once more; the others' files are in the pack as well */
             continue;
         }
+        if (failure.exit_code == DRD_EXIT_CANNOT)
+            attempts_note_refusal(r->process[r->plan.group[g].member[0]].number);
         if ((!r->options.force && !r->options.other_build) || failure.exit_code == DRD_EXIT_FATAL)
             return *e = failure, false;
         session_notice(r, failure.message);

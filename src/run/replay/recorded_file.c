@@ -7,12 +7,14 @@
 #include <unistd.h>
 
 #include "store/file_cache.h"
+#include "util/consulted.h"
 #include "util/installed.h"
 #include "util/text.h"
 
 bool recorded_file_is_program(const char *path)
 {
     char head[4] = "";
+    consulted_file(path);
     int fd = open(path, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
     if (fd < 0)
         return false;
@@ -28,6 +30,7 @@ bool recorded_file_is_here(struct store *s, const char *path, const struct build
     struct drd_error ignored;
     if (id->length)
         return manifest_check_image(NULL, path, id, &ignored);
+    consulted_file(path);
     /* A run must not be able to name any file: a data file counts only if the run knows its digest. */
     const bool is_noted = file_cache_noted(s, path, noted);
     if (!is_noted && strcmp(path, "/etc/ld.so.cache") != 0 && !recorded_file_is_program(path))

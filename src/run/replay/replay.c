@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "replay/allowance.h"
+#include "replay/attempts.h"
 #include "replay/confine.h"
 #include "replay/launch.h"
 #include "replay/recorded_by.h"
@@ -539,6 +540,7 @@ bool session_begin(struct replay *r, struct drd_error *e)
 
     session_take_signals(r);
     r->has_begun = true;
+    attempts_note_start();
     return true;
 }
 

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "trace/slow.h"
+#include "util/consulted.h"
 #include "util/io_error.h"
 #include "util/temporary.h"
 
@@ -105,6 +106,7 @@ bool stage_init(struct stage *stage, struct drd_error *e)
         io_error_note("create a directory in", parent);
         return error_set_errno(e, DRD_EXIT_CANNOT, "cannot create a directory in %s", parent);
     }
+    consulted_exclude(path);
     memcpy(stage->path, path, sizeof path);
     return own(stage, e);
 }

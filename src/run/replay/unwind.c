@@ -11,6 +11,7 @@
 #include "program/scopes.h"
 #include "replay/stack.h"
 #include "util/alloc.h"
+#include "util/consulted.h"
 #include "util/text.h"
 
 #define PLACES_MOST 512 /* of a deeper stack the rest is left out */
@@ -124,6 +125,9 @@ static Dwfl *modules_open(const struct stack *s)
         struct stack_object *o = &s->object[i];
         Dwfl_Module *m = dwfl_report_elf(dwfl, o->path, o->file, -1, o->base, true);
         void **mine;
+        char symbols[4096];
+        if (consulted_has_begun()) /* libdw searches the same places, but does not note them. */
+            build_id_debug_file_of(o->path, o->file, &o->id, symbols, sizeof symbols);
         if (m && dwfl_module_info(m, &mine, NULL, NULL, NULL, NULL, NULL, NULL))
             *mine = o;
     }
