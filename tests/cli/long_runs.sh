@@ -11,7 +11,7 @@ enter_project
 says() { tr -s ' \n' ' ' <out | grep -q "$1" || wrong "no '$1'"; }
 answers() { grep -rl 'r.votedFor = ' "$XDG_CACHE_HOME/drd/triage" 2>/dev/null || true; }
 
-# A copy of a run would get its source lines from the checkout, and such an answer is not cached.
+# A copy of a run would get its source lines from the checkout, and its answer would say so.
 new_run() {
     rm -f a.drd
     expect 1 "$drd" simulate --seed 1 -o a.drd -- ./raft.test
@@ -19,6 +19,8 @@ new_run() {
 
 sh "$here/../lib/long_raft.sh" 4500
 new_run
+mkdir -p ../ci/.git # The search for source files ends there.
+cp a.drd ../ci/copy.drd
 expect 1 env DRD_SLOW=reads,resident,answer "$drd" explain a.drd
 says 'error\[T04\].* raft.go:144, .*args.LastLogTerm = 1, lastTerm = 2'
 mv out whole
@@ -49,6 +51,33 @@ cmp -s out whole || wrong "a damaged answer was used"
 expect 1 "$drd" explain --json a.drd
 says '^{'
 expect 2 "$drd" explain --no-probes a.drd
+
+# explain_twice STATUS: the second answer about the copy comes from the cache.
+explain_twice() {
+    expect "$1" "$drd" explain copy.drd
+    mv out first
+    answer=$(find "$XDG_CACHE_HOME/drd/triage" -type f -links 1 -exec grep -l 'drd [a-z]* copy.drd' {} + || true)
+    [ -f "$answer" ] || { wrong "no new answer about the copy is cached"; leave; }
+    cached=$(mktemp -u cached.XXXXXX)
+    ln "$answer" "$cached"
+    expect "$1" "$drd" explain copy.drd
+    cmp -s out first && [ "$answer" -ef "$cached" ] || wrong "the cached answer about a copy was not used"
+}
+
+# A run from CI lacks its program and its source. Its answer is made again when each of them appears.
+cd ../ci
+mv ../project/raft.test "$XDG_CACHE_HOME/drd/files" ..
+explain_twice 2
+says 'It read no Raft in this run'
+mv ../files "$XDG_CACHE_HOME/drd"
+chmod a-w copy.drd
+explain_twice 1
+says 'error\[T04\].* raft.go:144'
+! grep -q 'r.votedFor = args' out || wrong "a source line without its file"
+cp -p ../project/raft.go .
+explain_twice 1
+says 'r.votedFor = args.*source lines are from this checkout'
+cd ../project
 
 # A follower of a long log overwrites an old entry. No election and no message points to it.
 sed -i 's/^\treply.Success = true/\tif r.me == 2 \&\& len(r.log) > 2000 { r.log[100].Command = "other" }\n&/' raft.go

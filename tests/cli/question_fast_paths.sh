@@ -46,7 +46,8 @@ simulate early long_raft.sh 0 1000
 same 'in (\*Raft).RequestVote' 'explain a.drd' 'why a.drd' 'why a.drd n2 votedFor'
 
 simulate late long_raft.sh 1000
-same 'in (\*Raft).RequestVote' 'explain a.drd' 'why a.drd' 'why a.drd n2 votedFor' 'why a.drd n2 RequestVote'
+same 'in (\*Raft).RequestVote' 'explain a.drd' 'why a.drd' 'why a.drd n2 votedFor' 'why a.drd n2 RequestVote' \
+    'log a.drd'
 
 # A reader that leaves ends drd by SIGPIPE, while it keeps a tracer.
 rm -rf "$XDG_CACHE_HOME"
@@ -59,5 +60,5 @@ exec 3>&-
 [ -z "$(left_behind)" ] || wrong "a closed pipe leaves $(left_behind)"
 
 simulate states long_hashicorp.sh 200
-same 'is missing on' 'explain a.drd' 'explain --states --json a.drd'
+same 'is missing on' 'explain a.drd' 'explain --states --json a.drd' 'log a.drd'
 leave

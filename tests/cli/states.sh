@@ -51,6 +51,23 @@ expect 0 "$drd" explain --states --exit-code --known known.txt clock.drd
 expect 0 "$drd" triage --no-source --states --known known.txt clock.drd
 expect 1 "$drd" explain --states --exit-code --known known.txt order.drd
 
+# After a failure, a difference is a lead. The first screen does not wait for it: without a reader of that screen,
+# drd ends before it has compared anything.
+expect 1 "$drd" simulate --seed 1 -o lead.drd -- sh -c './app clock; exit 1'
+expect 243 python3 -c 'import os, subprocess, sys
+reader, writer = os.pipe()
+os.close(reader)
+sys.exit(subprocess.run(sys.argv[1:], stdout=writer).returncode)' "$drd" explain lead.drd
+[ -z "$(run_fact lead.drd states)" ] || wrong "the states were compared before the first screen was printed"
+expect 1 "$drd" explain --exit-code lead.drd
+[ -n "$(run_fact lead.drd states)" ] || wrong "the states were not compared"
+tr -s ' \n' ' ' <out |
+    grep -q 'stop at the failure: .* also: the data differ after index 6.* drd explain --states lead.drd FAILED' ||
+    wrong "the lead is not between the first screen and the sections"
+grep -q "Apply read the clock at app.go:$(line clock)" out || wrong "the sections lack the lead"
+expect 1 "$drd" explain --exit-code --json lead.drd
+jq -c .diagnostic.notes out | grep -q 'the data differ after index 6' || wrong "the first screen in JSON lacks the lead"
+
 expect 0 "$drd" simulate --seed 1 -o clusters.drd -- ./app clusters
 expect 0 "$drd" explain --states --exit-code clusters.drd
 grep -q '^\(CHECKED\)\?  *compared the data of 6 nodes at 8 of 8' out || wrong "not all of both clusters was compared"

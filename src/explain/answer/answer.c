@@ -175,6 +175,17 @@ unsigned explanation_parts(bool may_replay)
     return may_replay ? recorded | CONCLUSION_SOURCE | CONCLUSION_READS : recorded;
 }
 
+static void cuts_read(struct verdict *v)
+{
+    char cuts[ALLOWANCE_TEXT];
+    struct drd_error why;
+    allowance_cuts_text(cuts);
+    if (!io_error_check(&why))
+        snprintf(v->cut_short, sizeof v->cut_short, "this answer is incomplete: %.290s", why.message);
+    else if (*cuts)
+        text_copy(cuts, v->cut_short, sizeof v->cut_short);
+}
+
 bool explanation_read(struct explanation *x, struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
                       struct drd_error *e)
 {
@@ -186,11 +197,20 @@ bool explanation_read(struct explanation *x, struct conclusion *c, const struct 
     *x = (struct explanation){.verdict = v, .account = v->account, .is_redacted = redact_is(run->store)};
     /* After the memory limit, a replay would need that memory again. */
     places_read(x, v, run, (wanted & CONCLUSION_SOURCE) && !v->exhaustion);
-    allowance_cuts_text(v->cut_short);
-    struct drd_error why;
-    if (!io_error_check(&why))
-        snprintf(v->cut_short, sizeof v->cut_short, "this answer is incomplete: %.290s", why.message);
+    cuts_read(v);
     return true;
+}
+
+void explanation_add_lead(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    struct verdict *v = &c->verdict;
+    states_conclude(c, run, wanted & ~(unsigned)CONCLUSION_NO_LEAD);
+    assert(!states_are_verdict(v));
+    if (v->states && v->states->count && !v->exhaustion) {
+        difference_want(v);
+        excerpts_complete(&v->excerpts, run->store, run->process, run->processes);
+    }
+    cuts_read(v);
 }
 
 void explanation_fini(struct explanation *x)

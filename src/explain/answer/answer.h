@@ -13,19 +13,24 @@ unsigned explanation_parts(bool may_replay);
  * needs to be closed. Otherwise the caller closes `x`, and then `c`. */
 bool explanation_read(struct explanation *x, struct conclusion *c, const struct conclusion_run *run, unsigned wanted,
                       struct drd_error *e);
+/* Makes the comparison that states_lead_is_due has announced. It changes neither the failure nor its cause. */
+void explanation_add_lead(struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
 void explanation_fini(struct explanation *x);
 
 /* first_screen.c. `replays` says whether the run can be repeated. The result fits the screen. False: the run has
  * nothing to report, and `d` has only a title. */
 bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool replays);
-/* The same for a run that is not open. It reads the run as `drd explain` does. False: the run has nothing to
- * report, or cannot be read. `d` is then empty. */
+/* What explanation_add_lead has found, for the place below a first screen that is already printed. `was_cut_short`
+ * says whether that screen reports a limit. False: it has found nothing. */
+bool diagnostic_make_addition(struct diagnostic *d, const struct explanation *x, bool replays, bool was_cut_short);
+/* As diagnostic_make, for a run that is not open. It reads the run as `drd explain` does. False: the run has
+ * nothing to report, or cannot be read. `d` is then empty. */
 bool diagnostic_read(struct diagnostic *d, const char *path, const char *run);
 
 /* document.c: all sections. They do not repeat the source lines of `screen`, which may be NULL. */
 struct doc explanation_document(const struct explanation *x, const struct diagnostic *screen);
-/* Prints the first screen, if there is one, and the sections. With `is_brief`, only the chain and the proof follow a
- * first screen. */
+/* Prints the sections. The caller has printed the first screen, if there is one. With `is_brief`, only the chain and
+ * the proof follow a first screen. */
 void explanation_print(const struct explanation *x, const struct diagnostic *screen, bool is_brief,
                        const struct verdict_style *style, FILE *out);
 

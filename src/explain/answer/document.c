@@ -194,11 +194,6 @@ static struct doc brief_document(const struct explanation *x)
 void explanation_print(const struct explanation *x, const struct diagnostic *screen, bool is_brief,
                        const struct verdict_style *style, FILE *out)
 {
-    if (screen) {
-        diagnostic_print(screen, style, out);
-        fputc('\n', out);
-    }
-
     /* The answer to --states may be that nothing differs, and why. */
     const bool asks_for_states = x->verdict->states && x->verdict->states->is_asked;
     const bool omits_sections = is_brief && screen && !asks_for_states;

@@ -44,6 +44,16 @@ static void replay_add(struct diagnostic *d, const struct verdict *v, const char
                     text_shell_word(stop, event, sizeof event));
 }
 
+static bool has_state_lead(const struct verdict *v)
+{
+    return v->states && v->states->count && !v->states->is_verdict;
+}
+
+static void comparison_add(struct diagnostic *d, const char *run)
+{
+    command_add(d, "compare the data", "drd explain --states %s", run);
+}
+
 /* The one command that is most likely to find a cause. */
 static void search_add(struct diagnostic *d, const struct explanation *x, const char *run, bool replays)
 {
@@ -52,7 +62,6 @@ static void search_add(struct diagnostic *d, const struct explanation *x, const 
     const struct account *a = v->account;
     const struct verdict *violation = verdict_violation(v);
     char passing[PATH_MAX];
-    const bool has_state_lead = v->states && v->states->count && !v->states->is_verdict;
     const bool was_searched = a->diagnosis && a->diagnosis->is_complete;
     const bool needs_search = a->failed && !was_searched && !unseen_logs_need_state(d, v);
     if (v->promise && can_shrink && !v->promise->is_reduced)
@@ -61,8 +70,8 @@ static void search_add(struct diagnostic *d, const struct explanation *x, const 
         command_add(d, "see the whole run", "drd report %s", run);
     else if (violation && violation->finding->index)
         command_add(d, "follow the entry", "drd blame %s %" PRIu64, run, violation->finding->index);
-    else if (has_state_lead && replays)
-        command_add(d, "compare the data", "drd explain --states %s", run);
+    else if (has_state_lead(v) && replays)
+        comparison_add(d, run);
     else if (a->passing.is_before && *a->passing.text)
         command_add(d, "compare with a pass", "drd diff %s %s",
                     text_shell_word(a->passing.run, passing, sizeof passing), run);
@@ -303,6 +312,20 @@ bool diagnostic_make(struct diagnostic *d, const struct explanation *x, bool rep
     return true;
 }
 
+bool diagnostic_make_addition(struct diagnostic *d, const struct explanation *x, bool replays, bool was_cut_short)
+{
+    const struct verdict *v = x->verdict;
+    char run[PATH_MAX];
+    memset(d, 0, sizeof *d);
+    if (has_state_lead(v))
+        difference_aside(d, v);
+    if (has_state_lead(v) && replays)
+        comparison_add(d, text_shell_word(x->run, run, sizeof run));
+    if (*v->cut_short && !was_cut_short)
+        diagnostic_note(d, NOTE_DETAIL, "%s", v->cut_short);
+    return d->notes != 0;
+}
+
 bool diagnostic_read(struct diagnostic *d, const char *path, const char *run)
 {
     struct store *s = store_open(path, STORE_READ, NULL);
@@ -314,7 +337,7 @@ bool diagnostic_read(struct diagnostic *d, const char *path, const char *run)
     struct conclusion c;
     struct explanation x;
     bool is_made = false;
-    if (is_open && explanation_read(&x, &c, &whole, explanation_parts(true), NULL)) {
+    if (is_open && explanation_read(&x, &c, &whole, explanation_parts(true) | CONCLUSION_NO_ALIASES, NULL)) {
         x.run = run;
         is_made = diagnostic_make(d, &x, reproduce_is_possible(&c.verdict, s, NULL));
         explanation_fini(&x);

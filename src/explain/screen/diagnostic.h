@@ -141,6 +141,8 @@ struct diagnostic {
 
 /* diagnostic_text.c and diagnostic_fit.c */
 void diagnostic_print(const struct diagnostic *d, const struct verdict_style *style, FILE *out);
+/* Only the notes and commands, for the place below a screen. */
+void diagnostic_print_addition(const struct diagnostic *d, const struct verdict_style *style, FILE *out);
 char *diagnostic_text(const struct diagnostic *d);        /* 80 columns, without colors; to be freed */
 void diagnostic_fit(struct diagnostic *d);                /* removes what matters least, until it has DIAGNOSTIC_ROWS */
 const char *diagnostic_level(const struct diagnostic *d); /* "error" or "warning" */

@@ -302,6 +302,17 @@ void diagnostic_print(const struct diagnostic *d, const struct verdict_style *st
     commands_print(&c);
 }
 
+void diagnostic_print_addition(const struct diagnostic *d, const struct verdict_style *style, FILE *out)
+{
+    struct canvas c = {d, *style, gutter_of(d), out};
+    if (!c.style.width)
+        c.style.width = DIAGNOSTIC_COLUMNS;
+
+    for (size_t i = 0; i < d->notes; i++)
+        note_print(&c, &d->note[i], false);
+    commands_print(&c);
+}
+
 char *diagnostic_text(const struct diagnostic *d)
 {
     char *text = NULL;

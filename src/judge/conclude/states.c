@@ -207,15 +207,44 @@ static void states_gaps_add(struct verdict *v)
     }
 }
 
+static bool is_shown(unsigned wanted)
+{
+    return (wanted & CONCLUSION_ACCOUNT) && (wanted & CONCLUSION_SOURCE);
+}
+
+static bool wants_lead(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    return is_shown(wanted) && conclusion_is_red(c) && !derived_is_hidden(run->store);
+}
+
+static bool has_violation(const struct verdict *v)
+{
+    return v->status == VERDICT_VIOLATED || v->finding || v->autopsy;
+}
+
+bool states_lead_is_due(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
+{
+    if (c->verdict.states || !wants_lead(c, run, wanted) || has_violation(&c->verdict) || !can_replay(run->store))
+        return false;
+
+    struct own_probes own;
+    own_probes_find(run->store, &own);
+    const struct probe_request request = {run->store, run->process, run->processes,
+                                          own.name,   own.text,     .is_implicit = true};
+    const bool may_exist = states_may_exist(&request);
+    free(own.text);
+    return may_exist;
+}
+
 void states_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted)
 {
     struct verdict *v = &c->verdict;
     const bool is_asked = states_option_is_set(run->store);
-    const bool is_shown = (wanted & CONCLUSION_ACCOUNT) && (wanted & CONCLUSION_SOURCE);
-    const bool wants_lead = is_shown && conclusion_is_red(c) && !derived_is_hidden(run->store);
-    if (is_shown && !is_asked && !wants_lead)
+    const bool is_lead = wants_lead(c, run, wanted);
+    if (is_shown(wanted) && !is_asked && !is_lead)
         option_suggest(v, run);
-    if (v->status == VERDICT_VIOLATED || v->finding || v->autopsy || (!is_asked && !wants_lead))
+    const bool is_wanted = is_asked || (is_lead && !(wanted & CONCLUSION_NO_LEAD));
+    if (!is_wanted || has_violation(v))
         return;
     struct states_report *report = report_get(run, wanted, is_asked);
     if (!report)

@@ -23,6 +23,9 @@ void states_silence(bool (*is_known)(const void *context, const char *fingerprin
 
 /* Sets c->verdict.states. It must come last, since it may replace the kind and the fingerprint of the conclusion. */
 void states_conclude(struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
+/* Whether CONCLUSION_NO_LEAD has left out a comparison. Another states_conclude without that flag then adds only
+ * c->verdict.states and gaps. */
+bool states_lead_is_due(const struct conclusion *c, const struct conclusion_run *run, unsigned wanted);
 void states_free(struct compared_states *s); /* accepts NULL */
 bool states_are_verdict(const struct verdict *v);
 void states_fingerprint(const struct states_difference *d, struct verdict_fingerprint *out);

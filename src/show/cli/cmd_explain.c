@@ -34,6 +34,7 @@
 #include "triage/known.h"
 #include "triage/triage.h"
 #include "util/alloc.h"
+#include "util/consulted.h"
 #include "util/installed.h"
 #include "util/monotonic.h"
 #include "util/term.h"
@@ -98,39 +99,6 @@ static bool has_command(struct store *s)
     const bool is_found = launch_find_program(typed_read(&typed, s) ? typed.command.word[0] : program, path, &ignored);
     typed_fini(&typed);
     return is_found;
-}
-
-/* False: the text says that this machine lacks a file for a replay. */
-static bool print_verdict(const struct cmd_context *c, const struct run_view *v, struct explanation x, FILE *out)
-{
-    char id[REFS_ID + 1];
-    x.run = refs_name(v->path, id);
-    if (c->json) {
-        print_json(&x, out);
-        return true;
-    }
-
-    struct verdict_style style = cmd_style(c);
-    style.width = verdict_width();
-    struct explain_lanes drawing;
-    bool wanted = !strcmp(lanes, "always") || (!strcmp(lanes, "auto") && term_screen() && term_width() >= EXPLAIN_LANES_WIDTH);
-    if (wanted && explain_lanes_init(&drawing, x.verdict, (size_t)term_width(), c->color, ascii || !term_utf8()))
-        style.lanes = &drawing.beside;
-
-    struct drd_error obstacle = {0};
-    const bool has_subject = claims_cause(&x.verdict->claims) || x.account->failed || x.verdict->cause.rule_break;
-    const bool replays = has_subject && reproduce_is_possible(x.verdict, v->store, &obstacle);
-    x.lacks_directory = replays && !has_directory(v->store);
-    x.lacks_command = x.lacks_directory && !has_command(v->store);
-    x.obstacle = obstacle.message;
-    x.never_here = !installed_drives(NULL) || !machine_runs(v->store, NULL);
-    x.is_short = !verbose;
-
-    struct diagnostic screen;
-    const bool has_screen = diagnostic_make(&screen, &x, replays);
-    const bool is_brief = !verbose && term_screen() && !own_probes_is_chosen(); /* NOT SEEN has the problems of that file. */
-    explanation_print(&x, has_screen ? &screen : NULL, is_brief, &style, out);
-    return !*obstacle.message && !x.lacks_command;
 }
 
 static int verdict_exit(const struct verdict *verdict)
@@ -373,17 +341,108 @@ static void verdict_keep(struct judged *j, const struct triage_result *result, s
 static char *question_make(const struct cmd_context *c, const struct run_view *v)
 {
     char options[128];
-    snprintf(options, sizeof options, "%d%d%d%d%d%d%d%d %s %d%d%d %d %zu", verbose, no_source, no_probes, no_passing,
+    snprintf(options, sizeof options, "%d%d%d%d%d%d%d%d %s %d%d%d %d %zu %d%d", verbose, no_source, no_probes, no_passing,
              any_failure, ascii, c->json, c->color, lanes, own_probes_is_chosen(), term_screen(), term_utf8(),
-             term_width(), verdict_width());
+             term_width(), verdict_width(), has_directory(v->store), has_command(v->store));
     return prove_it || known ? NULL : explain_question(v, options);
+}
+
+/* The text of the answer. All of it is kept for the cache, and its parts go to stdout when they are ready. */
+struct answer_text {
+    FILE *out;
+    char *text;
+    size_t length, printed;
+    bool has_obstacle; /* It says that this machine cannot replay the run. */
+};
+
+static void answer_flush(struct answer_text *a)
+{
+    fflush(a->out);
+    fwrite(a->text + a->printed, 1, a->length - a->printed, stdout);
+    fflush(stdout);
+    a->printed = a->length;
+}
+
+/* A pager owns the terminal once it has text, so the progress line has ended. This line is no part of the answer. */
+static void pager_wait_print(const struct verdict_style *style)
+{
+    if (!term_screen() || isatty(STDOUT_FILENO))
+        return;
+    printf("%sComparing the nodes' data...%s\n", style->faint, style->plain);
+    fflush(stdout);
+}
+
+/* Returns whether the run can be replayed here. */
+static bool machine_examine(struct explanation *x, struct store *s, struct drd_error *obstacle)
+{
+    const bool has_subject = claims_cause(&x->verdict->claims) || x->account->failed || x->verdict->cause.rule_break;
+    const bool replays = has_subject && reproduce_is_possible(x->verdict, s, obstacle);
+    x->lacks_directory = replays && !has_directory(s);
+    x->lacks_command = x->lacks_directory && !has_command(s);
+    x->obstacle = obstacle->message;
+    x->never_here = !installed_drives(NULL) || !machine_runs(s, NULL);
+    return replays;
+}
+
+static void print_text(const struct cmd_context *c, struct judged *j, struct explanation x, unsigned wanted,
+                       struct answer_text *a)
+{
+    struct verdict_style style = cmd_style(c);
+    style.width = verdict_width();
+    struct explain_lanes drawing;
+    bool has_lanes = !strcmp(lanes, "always") || (!strcmp(lanes, "auto") && term_screen() && term_width() >= EXPLAIN_LANES_WIDTH);
+    if (has_lanes && explain_lanes_init(&drawing, x.verdict, (size_t)term_width(), c->color, ascii || !term_utf8()))
+        style.lanes = &drawing.beside;
+
+    struct drd_error obstacle = {0};
+    const bool replays = machine_examine(&x, j->v.store, &obstacle);
+    a->has_obstacle = *obstacle.message;
+    x.is_short = !verbose;
+
+    struct diagnostic screen;
+    const bool has_screen = diagnostic_make(&screen, &x, replays);
+    if (has_screen) {
+        diagnostic_print(&screen, &style, a->out);
+        fputc('\n', a->out);
+    }
+
+    /* Comparing the nodes' data can take longer than all the rest, so the user reads the screen meanwhile. */
+    const struct conclusion_run run = { .store = j->v.store, .process = j->v.process, .processes = j->v.count };
+    if (states_lead_is_due(&j->conclusion, &run, wanted)) {
+        struct diagnostic addition;
+        const bool was_cut_short = *x.verdict->cut_short;
+        answer_flush(a);
+        pager_wait_print(&style);
+        explanation_add_lead(&j->conclusion, &run, wanted);
+        if (has_screen && diagnostic_make_addition(&addition, &x, replays, was_cut_short)) {
+            diagnostic_print_addition(&addition, &style, a->out);
+            fputc('\n', a->out);
+        }
+    }
+
+    const bool is_brief = !verbose && term_screen() && !own_probes_is_chosen(); /* NOT SEEN has the problems of that file. */
+    explanation_print(&x, has_screen ? &screen : NULL, is_brief, &style, a->out);
+}
+
+static void answer_print(const struct cmd_context *c, struct judged *j, unsigned wanted, struct answer_text *a)
+{
+    char id[REFS_ID + 1];
+    struct explanation x = j->explanation;
+    x.run = refs_name(j->v.path, id);
+    a->out = xopen_memstream(&a->text, &a->length);
+    if (c->json)
+        print_json(&x, a->out);
+    else
+        print_text(c, j, x, wanted, a);
+    answer_flush(a);
+    fclose(a->out);
 }
 
 /* Prints the answer, caches it, and closes the run. Returns the exit code. */
 static int answer_find(struct cmd_context *c, struct judged *j)
 {
     unsigned wanted = explanation_parts(!no_source);
-    wanted |= c->json ? CONCLUSION_UNSHOWN : 0;
+    wanted |= c->json ? CONCLUSION_UNSHOWN : CONCLUSION_NO_LEAD;
     if (no_passing)
         wanted &= ~(unsigned)CONCLUSION_PASSING;
     if (!judged_conclude(j, wanted, &c->error))
@@ -393,13 +452,9 @@ static int answer_find(struct cmd_context *c, struct judged *j)
         return cmd_failed(c);
     }
 
-    struct verdict *v = &j->conclusion.verdict;
-    char *text = NULL;
-    size_t length;
-    FILE *out = xopen_memstream(&text, &length);
-    const bool is_final = print_verdict(c, &j->v, j->explanation, out) && explain_answer_is_final(v);
-    fclose(out);
-    fwrite(text, 1, length, stdout);
+    struct answer_text answer = {0};
+    answer_print(c, j, wanted, &answer);
+    const bool is_final = consulted_has_begun() && explain_answer_is_final(&j->conclusion.verdict, answer.has_obstacle);
 
     const int code = explain_exit(&j->conclusion);
     char *question = is_final ? question_make(c, &j->v) : NULL; /* The passing run may have been probed meanwhile. */
@@ -408,12 +463,15 @@ static int answer_find(struct cmd_context *c, struct judged *j)
     struct triage_result *result = xcalloc(TRIAGE_FAILURES, sizeof *result);
     triage_judge_read(path, &run, &j->conclusion, false, result);
     verdict_keep(j, result, triage_judge_others(&run, &j->conclusion, result));
-    if (question)
-        explain_answer_store(path, question, text, code);
+    if (question) {
+        char *files = consulted_text();
+        explain_answer_store(path, question, files, answer.text, code);
+        free(files);
+    }
     free(result);
     free(path);
     free(question);
-    free(text);
+    free(answer.text);
     return code;
 }
 
@@ -437,10 +495,15 @@ static int run_explain(struct cmd_context *c)
 
     int code;
     char *question = question_make(c, &j.v);
-    if (question && explain_answer_print(j.v.path, question, &code))
-        run_view_close(&j.v);
-    else
+    if (!question) {
         code = answer_find(c, &j);
+    } else if (explain_answer_print(&j.v, question, &code)) {
+        run_view_close(&j.v);
+    } else {
+        consulted_begin();
+        code = answer_find(c, &j);
+        consulted_end();
+    }
     free(question);
     return code;
 }

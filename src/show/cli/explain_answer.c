@@ -1,22 +1,31 @@
 #include "cli/explain_answer.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include "account/account.h"
+#include "replay/attempts.h"
+#include "replay/replay.h"
 #include "store/live.h"
+#include "store/mask.h"
+#include "store/origin.h"
 #include "store/passed.h"
 #include "trace/slow.h"
 #include "tracer/tracer.h"
 #include "triage/triage.h"
 #include "util/alloc.h"
+#include "util/consulted.h"
 #include "util/secret.h"
 #include "util/text.h"
 #include "verdict/verdict.h"
 
 #define EVENTS_LEAST 50000 /* A shorter run is read again in about a tenth of a second. */
+#define SYMBOL_SERVERS "DEBUGINFOD_URLS"
+
+/* ---- questions ---- */
 
 static void file_describe(const char *path, FILE *out)
 {
@@ -46,9 +55,11 @@ char *explain_question(const struct run_view *v, const char *options)
     FILE *out = xopen_memstream(&question, &length);
     fprintf(out, "%s\n%s\n", options, getcwd(path, sizeof path) ?: "");
     for (char **variable = environ; *variable; variable++) {
-        if (text_starts(*variable, "DRD_"))
+        if (text_starts(*variable, "DRD_") || text_starts(*variable, SYMBOL_SERVERS "="))
             fprintf(out, "%s\n", *variable);
     }
+    mask_missing(v->store, path, sizeof path);
+    fprintf(out, "%d %s\n", origin_is_local(v->store), path);
     for (size_t i = 0; i < v->count; i++)
         file_describe(v->process[i].exe, out);
 
@@ -59,37 +70,51 @@ char *explain_question(const struct run_view *v, const char *options)
     return question;
 }
 
-static bool is_excerpt_final(const struct excerpt *x)
+/* ---- answers ---- */
+
+/* A replay that has started and failed may succeed the next time. */
+static bool lacks_replay(const struct verdict *v)
 {
-    return !x->is_wanted || (x->lines && !x->is_from_checkout);
+    return v->unchecked || (*v->frames_note && !v->frames) || tracer_any_failed();
 }
 
-bool explain_answer_is_final(const struct verdict *v)
+bool explain_answer_is_final(const struct verdict *v, bool has_obstacle)
 {
-    for (size_t i = 0; i < v->excerpts.count; i++) {
-        if (!is_excerpt_final(v->excerpts.item[i]))
-            return false;
+    const bool may_get_symbols = *v->frames_note && getenv(SYMBOL_SERVERS); /* No file shows what a server has. */
+    if (*v->cut_short || tracer_interruption() || may_get_symbols)
+        return false;
+    return attempts_only_refused() || (!has_obstacle && !lacks_replay(v));
+}
+
+/* A refusal may have a reason that no file shows, such as a full disk. Asking again costs little. */
+static bool is_still_refused(const struct run_view *v, uint32_t process)
+{
+    return !replay_is_possible(v->store, v->process, v->count, process, &(struct drd_error){0});
+}
+
+/* An entry has the list of consulted files, a line with the exit code and the refused process or 0, and the text. */
+bool explain_answer_print(const struct run_view *v, const char *question, int *exit_code)
+{
+    char *entry = triage_cache_get_text(v->path, question);
+    const char *head = entry ? consulted_check(entry) : NULL;
+    bool is_valid = head != NULL;
+    if (head) {
+        char *rest;
+        *exit_code = (int)strtol(head, &rest, 10);
+        const uint32_t refused = (uint32_t)strtoul(rest, &rest, 10);
+        is_valid = *rest == '\n' && (!refused || is_still_refused(v, refused));
+        if (is_valid)
+            fputs(rest + 1, stdout);
     }
-    return !*v->cut_short && !v->unchecked && !*v->frames_note && !tracer_any_failed();
+    free(entry);
+    return is_valid;
 }
 
-/* The cached text begins with one digit, the exit code. */
-bool explain_answer_print(const char *path, const char *question, int *exit_code)
+void explain_answer_store(const char *path, const char *question, const char *files, const char *text, int exit_code)
 {
-    char *text = triage_cache_get_text(path, question);
-    const bool is_cached = text && *text;
-    if (is_cached) {
-        *exit_code = *text - '0';
-        fputs(text + 1, stdout);
-    }
-    free(text);
-    return is_cached;
-}
-
-void explain_answer_store(const char *path, const char *question, const char *text, int exit_code)
-{
-    char *entry = xasprintf("%c%s", '0' + exit_code, text);
-    secret_hide(entry + 1, strlen(text));
-    triage_cache_put_text(path, question, entry);
+    char *entry = xasprintf("%s%d %" PRIu32 "\n%s", files, exit_code, attempts_only_refused(), text);
+    secret_hide(entry, strlen(entry));
+    if (text_starts(entry, files)) /* A path with a masked secret could not be checked. */
+        triage_cache_put_text(path, question, entry);
     free(entry);
 }

@@ -1,5 +1,6 @@
 /* The answer of `drd explain` for a long run, cached so that the same question does not read the run again. It is in
- * the user's cache and not in the run, because it names this machine's files, and a run may come from a stranger. */
+ * the user's cache and not in the run, because it names this machine's files, and a run may come from a stranger.
+ * The answer is valid until one of the files changes that were looked for to make it (util/consulted.h). */
 #ifndef DRD_CLI_EXPLAIN_ANSWER_H
 #define DRD_CLI_EXPLAIN_ANSWER_H
 
@@ -7,16 +8,17 @@
 
 struct verdict;
 
-/* Describes what the answer depends on, besides the run's file and the build of DRD. `options` are the command's own.
- * The caller frees the result. NULL: the answer is not worth caching. */
+/* Describes what the answer depends on, besides the run's file, those files and the build of DRD. `options` are the
+ * command's own. The caller frees the result. NULL: the answer is not worth caching. */
 char *explain_question(const struct run_view *v, const char *options);
 
-/* False if another attempt may find more: with more time, with source files or with debug symbols. */
-bool explain_answer_is_final(const struct verdict *v);
+/* False if another attempt may find more with the same files. `has_obstacle`: the answer says that this machine cannot
+ * replay the run. */
+bool explain_answer_is_final(const struct verdict *v, bool has_obstacle);
 
-/* Prints the cached answer. False: there is none. */
-bool explain_answer_print(const char *path, const char *question, int *exit_code);
-/* The run must be closed, because a change of its file discards the answer. */
-void explain_answer_store(const char *path, const char *question, const char *text, int exit_code);
+/* Prints the cached answer. False: there is none, or it is out of date. */
+bool explain_answer_print(const struct run_view *v, const char *question, int *exit_code);
+/* The run must be closed, because a change of its file discards the answer. `files` is from consulted_text. */
+void explain_answer_store(const char *path, const char *question, const char *files, const char *text, int exit_code);
 
 #endif
