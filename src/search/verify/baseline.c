@@ -21,11 +21,13 @@
 struct baseline {
     struct old_build build;
     struct old_count count;
-    unsigned attempts; /* that have begun */
+    unsigned attempts;   /* that have begun */
+    unsigned whole_runs; /* of baseline_seek_whole, in this attempt */
     struct attempt attempt;
-    bool is_lost;      /* The old build did not fail again. */
-    bool is_exhausted; /* All attempts were given up. */
-    bool has_news;     /* that the stored count lacks */
+    bool has_shortened; /* An attempt with SERIES_SHORT has begun. It is not one of `attempts`. */
+    bool is_lost;       /* The old build did not fail again. */
+    bool is_exhausted;  /* All attempts were given up. */
+    bool has_news;      /* that the stored count lacks */
 };
 
 /* ---- the failed run ---- */
@@ -112,7 +114,9 @@ void baseline_restore(struct baseline *b, struct verify_result *r)
 static bool has_failed_again(const struct baseline *b)
 {
     const struct old_series *plain = &b->count.series[SERIES_PLAIN];
-    return b->count.is_shrunk || old_series_rate(plain, 0, CASE_RUNS_MOST, true).failed;
+    const struct old_series *shortened = &b->count.series[SERIES_SHORT];
+    return b->count.is_shrunk || old_series_rate(plain, 0, CASE_RUNS_MOST, true).failed ||
+           old_series_rate(shortened, 0, CASE_RUNS_MOST, true).failed;
 }
 
 /* An old build that stopped failing may have lost a script or a variable, which the user can bring back. */
@@ -297,6 +301,34 @@ bool baseline_seek(struct baseline *b, const struct case_failure *f, unsigned va
     return true;
 }
 
+static bool whole_note(void *context, const struct rerun *run, struct drd_error *e)
+{
+    struct baseline *b = context;
+    (void)e;
+    others_note(&b->build.subject, run);
+    return true;
+}
+
+bool baseline_seek_whole(struct baseline *b, const struct case_failure *f, unsigned variants, struct drd_error *e)
+{
+    struct reruns *reruns = &b->build.reruns;
+    bool is_good = true;
+    reruns->stage = "running the old build";
+    reruns->see = whole_note;
+    reruns->context = b;
+    reruns->ignores_end = true;
+    while (is_good && !case_is_other(&b->build.subject, f) && b->whole_runs < variants) {
+        struct tally t = {0};
+        const unsigned last = MIN(variants, b->whole_runs + b->build.options->jobs);
+        is_good = reruns_range(reruns, b->whole_runs, last, 0, RERUN_ALL, &t, e);
+        b->whole_runs = last;
+        b->has_news = true;
+    }
+    reruns->ignores_end = false;
+    reruns->see = NULL;
+    return is_good;
+}
+
 static bool is_last_attempt(const struct baseline *b)
 {
     const struct plan *plan = &b->build.subject.plan;
@@ -415,9 +447,26 @@ static bool shrunk_plan_make(struct baseline *b, struct drd_error *e)
     return is_good;
 }
 
+/* With --runs or --save, the number of runs is given, so whole runs could not be added. */
+static bool short_attempt_begin(struct baseline *b)
+{
+    const struct verify_options *o = b->build.options;
+    if (b->attempts || b->has_shortened || o->runs || o->is_saving || !conditions_short(&b->build))
+        return false;
+    b->has_shortened = true;
+    b->attempt = (struct attempt){.series = SERIES_SHORT};
+    figures_set(b, CASE_RUNS_MOST);
+    return true;
+}
+
 bool baseline_next(struct baseline *b, bool *has_next, struct drd_error *e)
 {
     struct verify_case *c = &b->build.subject;
+    b->whole_runs = 0;
+    *has_next = short_attempt_begin(b);
+    if (*has_next)
+        return true;
+
     if (!b->attempts && !conditions_plain(&b->build))
         b->attempts++;
     if (b->attempts == 1 && b->count.is_shrunk)
@@ -433,6 +482,7 @@ bool baseline_next(struct baseline *b, bool *has_next, struct drd_error *e)
 
     b->attempts++;
     b->attempt = *next;
+    b->attempt.follows_short = b->has_shortened;
     c->variation = next->series == SERIES_SCHEDULE ? VARY_SCHEDULE : VARY_SEED;
     figures_set(b, CASE_RUNS_MOST);
     return true;

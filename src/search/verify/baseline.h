@@ -35,6 +35,8 @@ uint64_t baseline_failed_ns(const struct baseline *b);
 bool baseline_run(struct baseline *b, unsigned runs, struct drd_error *e);
 /* Runs the old build until it shows another failure, which joins those of the case, or has had so many variants. */
 bool baseline_seek(struct baseline *b, const struct case_failure *f, unsigned variants, struct drd_error *e);
+/* The same with whole runs, although the plan has an end. They are no samples. */
+bool baseline_seek_whole(struct baseline *b, const struct case_failure *f, unsigned variants, struct drd_error *e);
 /* The whole count that --runs or --save asks for. `is_final`: a further attempt is needless, or there is none. */
 bool baseline_count_all(struct baseline *b, bool *is_final, struct drd_error *e);
 /* Finds out whether the failure needs its time of day. */

@@ -155,7 +155,7 @@ static bool attempt_begin(struct comparison *c, struct drd_error *e)
         c->earlier_failed = r->failed;
     }
     c->tally = (struct tally){0};
-    c->next = c->hidden = r->passes = 0;
+    c->next = c->hidden = r->passes = r->shortened = 0;
     r->doubt = DOUBT_NONE;
     if (c->old)
         case_conditions_set(&r->subject, baseline_case(c->old));
@@ -199,7 +199,7 @@ static bool is_past_failure(const struct comparison *c, const struct rerun *run)
     const bool is_rule = case_failure_is_of_rule(&k->subject.failure);
     if (all->has_test_passed)
         return is_rule || !case_failure_is_of_raft(&k->subject.failure);
-    const bool is_as_long = c->old && run->outcome->world >= baseline_failed_ns(c->old);
+    const bool is_as_long = c->old && (run->is_shortened || run->outcome->world >= baseline_failed_ns(c->old));
     return is_rule && is_as_long && case_failure_is_of_rule(&run->failure);
 }
 
@@ -207,6 +207,17 @@ static bool is_past_failure(const struct comparison *c, const struct rerun *run)
 static bool is_sequential(const struct comparison *c)
 {
     return c->old && !c->check->options->runs && !c->check->options->is_saving;
+}
+
+static bool is_in_series(const struct comparison *c, enum series series)
+{
+    return c->old && baseline_stopping(c->old, true).attempt.series == series;
+}
+
+/* A build that starts later than the old one has shown nothing when a shortened run ends. */
+static bool has_ended_too_early(const struct comparison *c, const struct rerun *run)
+{
+    return run->is_shortened && is_in_series(c, SERIES_SHORT) && !(run->outcome->result.raft_seen.parts & PART_NODES);
 }
 
 static bool stranger_add(struct comparison *c, const struct rerun *run, struct drd_error *e)
@@ -233,9 +244,22 @@ static bool run_see(void *context, const struct rerun *run, struct drd_error *e)
         return false;
 
     const bool has_passed = !*f->fingerprint || is_past_failure(c, run);
-    c->result->passes += run->variant->number && has_passed;
+    const bool counts = run->variant->number && has_passed && !has_ended_too_early(c, run);
+    c->result->passes += counts;
+    c->result->shortened += counts && run->is_shortened;
     c->hidden += !has_passed && case_is_other(&k->subject, f);
     return true;
+}
+
+/* The old build needs some shortened runs anyway, but it may have the failure only later in a run. */
+static bool stranger_seek(struct comparison *c, const struct case_failure *f, unsigned variants, struct drd_error *e)
+{
+    struct baseline *old = old_turn_begin(c->check);
+    if (c->check->reruns.ignores_end)
+        return baseline_seek_whole(old, f, variants, e);
+    if (is_in_series(c, SERIES_SHORT))
+        return baseline_seek(old, f, 2 * STOPPING_FAILURES, e) && baseline_seek_whole(old, f, variants, e);
+    return baseline_seek(old, f, variants, e);
 }
 
 /* A failure is new if the old build does not show it in as many runs as the new build has had, and at least the usual.
@@ -248,8 +272,7 @@ static bool strangers_classify(struct comparison *c, struct tally *t, struct drd
         const struct case_failure *f = &s->example.failure;
         if (k->has_recurred)
             break;
-        if (!old_turn_end(k, baseline_seek(old_turn_begin(k), f, variants, e)) ||
-            !example_note(k, &s->example, s->path, e))
+        if (!old_turn_end(k, stranger_seek(c, f, variants, e)) || !example_note(k, &s->example, s->path, e))
             return false;
         if (case_is_other(&k->subject, f)) {
             t->unknown--;
@@ -306,7 +329,7 @@ static bool new_build_run(struct comparison *c, unsigned last, struct drd_error 
     struct tally t = {0};
     if (k->is_settled && !c->result->passes)
         last = MIN(last, FUTILE_RUNS + 1);
-    k->reruns.stage = "running the new build";
+    k->reruns.stage = k->reruns.ignores_end ? "making whole runs" : "running the new build";
     k->reruns.see = run_see;
     k->reruns.context = c;
     k->reruns.count = counts_update;
@@ -455,16 +478,45 @@ static bool sequence_run(struct comparison *c, struct drd_error *e)
     return true;
 }
 
+/* A change may only make the failure later, or break a later part of the test. A shrunk plan may lack the repairs of
+ * its faults, so its whole runs need not pass: they only must not fail where the old build does not. */
+static bool whole_runs_add(struct comparison *c, struct drd_error *e)
+{
+    struct check *k = c->check;
+    struct verify_result *r = c->result;
+    if (!r->shortened || r->doubt || k->has_recurred)
+        return true;
+
+    const unsigned wanted = stopping_whole_runs(baseline_stopping(c->old, true).old);
+    const bool must_pass = is_in_series(c, SERIES_SHORT);
+    const unsigned last = c->next + (must_pass ? 2 * wanted : wanted);
+    bool is_good = true;
+    reruns_close(&k->reruns); /* A probe file that was guessed from shortened runs may lack what comes later. */
+    k->reruns.ignores_end = true;
+    while (is_good && !k->has_recurred && verify_whole_passes(r) < wanted && c->next < last)
+        is_good = new_build_run(c, MIN(last, c->next + wanted - verify_whole_passes(r)), e);
+    k->reruns.ignores_end = false;
+    if (k->has_recurred)
+        return is_good;
+
+    if (!stopping_has_enough_passes(r->passes, r->unchecked))
+        r->doubt = DOUBT_UNCHECKED;
+    else if (must_pass && verify_whole_passes(r) < wanted)
+        r->doubt = DOUBT_OTHER;
+    return is_good;
+}
+
 static bool has_better_attempt(const struct comparison *c)
 {
     const struct check *k = c->check;
     const enum verify_doubt doubt = c->result->doubt;
+    if (is_in_series(c, SERIES_SHORT))
+        return doubt && !k->has_recurred;
     if (check_has_failed(k))
         return is_sequential(c) && !k->has_recurred && doubt == DOUBT_RARE;
 
     /* The shrunk plan may lack the faults that were not reached, or that caused other failures. */
-    const bool is_plain = baseline_stopping(c->old, true).attempt.series == SERIES_PLAIN;
-    return doubt == DOUBT_RARE || (doubt && doubt != DOUBT_UNCHECKED && is_plain);
+    return doubt == DOUBT_RARE || (doubt && doubt != DOUBT_UNCHECKED && is_in_series(c, SERIES_PLAIN));
 }
 
 /* `is_final`: no further attempt can remove the doubt. */
@@ -487,7 +539,10 @@ static bool attempt_run(struct comparison *c, bool *is_final, struct drd_error *
             return true;
     }
     const bool can_compare = is_sequential(c) && !has_gone_line(r);
-    if (!(can_compare ? sequence_run(c, e) : fixed_run(c, e)))
+    k->reruns.allows_unchecked = is_in_series(c, SERIES_SHORT); /* The end may be the reason. */
+    const bool is_good = can_compare ? sequence_run(c, e) && whole_runs_add(c, e) : fixed_run(c, e);
+    k->reruns.allows_unchecked = false;
+    if (!is_good)
         return false;
 
     *is_final = !has_better_attempt(c);

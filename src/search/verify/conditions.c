@@ -66,7 +66,7 @@ void old_build_restore(struct old_build *b)
     if (!o->is_foreign) /* Otherwise each run would copy and pack a program that go test has built. */
         runner_go_adopt(&b->command, &(struct drd_error){0});
     b->reruns = (struct reruns){
-        .subject = &b->subject, .origin = o, .is_old = true, .options = b->options, .setting = setting_of(b)};
+        .subject = &b->subject, .origin = o, .allows_unchecked = true, .options = b->options, .setting = setting_of(b)};
 }
 
 void old_build_close(struct old_build *b)
@@ -331,6 +331,44 @@ bool conditions_plain(struct old_build *b)
     }
     plan_widen(&b->subject, o->world);
     b->subject.varies_clock = plan_find(&b->subject.plan, PLAN_START) != NULL;
+    return true;
+}
+
+/* ns from the start of the failed run to the event that names its failure; 0: there is no such event. A test program
+ * that runs alone does not repeat the time that its runner took. */
+static uint64_t failure_time(const struct old_build *b)
+{
+    const struct triage_result *r = &b->origin.result;
+    const char *event = *r->rule_event || r->kind != TRIAGE_VIOLATION ? r->rule_event : r->event;
+    struct store *run = *event ? store_open(b->origin.path, STORE_READ, NULL) : NULL;
+    struct store_process *process = NULL;
+    size_t count = 0;
+    uint32_t number;
+    uint64_t sequence;
+    uint64_t time = 0;
+    uint64_t begin = UINT64_MAX;
+    const bool has_time =
+        run && event_find(run, event, &number, &sequence, NULL) && stream_time(run, number, sequence, &time, NULL);
+    if (has_time && store_processes(run, &process, &count, NULL)) {
+        const struct store_process *own = store_process_find(process, count, number);
+        begin = own && b->programs.processes == 1 ? own->start : store_processes_begin(process, count);
+    }
+    store_processes_free(process, count);
+    store_close(run);
+    return time > begin ? time - begin : 0;
+}
+
+/* A test's own check needs a test that passed, but Raft's rules can be checked in any part of a run. With other seeds
+ * the failure may come an election or two later. A wrong length costs only time, since the old build gets it too. */
+bool conditions_short(struct old_build *b)
+{
+    const bool has_end = plan_find(&b->origin.plan, PLAN_END);
+    const uint64_t failed = !has_end && case_failure_is_of_raft(&b->subject.failure) ? failure_time(b) : 0;
+    const uint64_t length = (2 * failed + SECOND / 2) / MILLISECOND * MILLISECOND;
+    const bool saves_half = 2 * length <= b->origin.world;
+    if (!failed || !saves_half || !conditions_plain(b))
+        return false;
+    plan_append(&b->subject.plan, &(struct plan_step){.kind = PLAN_END, .at = length});
     return true;
 }
 

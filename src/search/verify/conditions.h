@@ -26,13 +26,15 @@ void old_build_keep(const struct old_build *b);
 void old_build_restore(struct old_build *b);
 void old_build_close(struct old_build *b);
 
-/* These functions set the plan of the subject, with its seed and its anchors. The first two make no run, and return
+/* These functions set the plan of the subject, with its seed and its anchors. The first three make no run, and return
  * false if the failed run has no such plan. */
 
 /* The run's own delay, but no longer than the one that conditions_shrink would choose. */
 bool conditions_own(struct old_build *b);
 /* No delays. */
 bool conditions_plain(struct old_build *b);
+/* The same, but a run ends soon after the time at which the failed run broke a rule or a property of Raft. */
+bool conditions_short(struct old_build *b);
 /* The shrunk plan with a longer delay. `is_repeated`: the old build failed again with the failure's own seed. */
 bool conditions_shrink(struct old_build *b, bool *is_repeated, struct drd_error *e);
 

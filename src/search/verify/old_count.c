@@ -14,7 +14,7 @@
 #define MAKER "drd verify " DRD_VERSION
 
 static const char *const series_names[SERIES_KINDS] = {
-    [SERIES_PLAIN] = "plain", [SERIES_SEED] = "seed", [SERIES_SCHEDULE] = "schedule"};
+    [SERIES_PLAIN] = "plain", [SERIES_SEED] = "seed", [SERIES_SCHEDULE] = "schedule", [SERIES_SHORT] = "short"};
 static const char *const clock_names[OLD_CLOCKS] = {
     [OLD_CLOCK_UNTRIED] = "untried", [OLD_CLOCK_NEEDED] = "needed", [OLD_CLOCK_NEEDLESS] = "needless"};
 
@@ -61,7 +61,7 @@ static void count_read(struct old_count *c, const json_t *root, uint64_t delay)
     const bool has_same_delay = (uint64_t)json_integer_value(json_object_get(root, "delay_ns")) == delay;
     c->is_shrunk = has_same_delay && json_is_true(json_object_get(root, "shrunk"));
     for (enum series kind = 0; kind < SERIES_KINDS; kind++)
-        if (kind == SERIES_PLAIN || c->is_shrunk)
+        if (kind == SERIES_PLAIN || kind == SERIES_SHORT || c->is_shrunk)
             series_read(&c->series[kind], json_object_get(root, series_names[kind]));
 }
 

@@ -1,6 +1,7 @@
 /* The result of drd verify, for people. */
 #include "verify/verify.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -104,10 +105,33 @@ unsigned verify_remaining_percent(const struct verify_result *r)
     return whole + (whole < percent);
 }
 
+unsigned verify_whole_passes(const struct verify_result *r)
+{
+    assert(r->shortened <= r->passes);
+    return r->passes - r->shortened;
+}
+
+uint64_t verify_shortened_ns(const struct verify_result *r)
+{
+    const struct plan_step *end = plan_find(&r->subject.plan, PLAN_END);
+    return end && r->shortened ? end->at : 0;
+}
+
 static void remaining_rate_print(const struct verify_result *r, FILE *out)
 {
-    fprintf(out, "           A failure rate of up to %u%% may remain (95%% confidence).\n",
-            verify_remaining_percent(r));
+    char text[TEXT_MAX];
+    fprintf(out, "           A failure rate of up to %u%% may remain", verify_remaining_percent(r));
+    if (r->shortened)
+        fprintf(out, " in the first %s\n          ", delay_text(verify_shortened_ns(r), text));
+    fputs(" (95% confidence).\n", out);
+}
+
+static void passes_print(const struct verify_result *r, FILE *out)
+{
+    char text[TEXT_MAX];
+    if (r->shortened)
+        fprintf(out, "PASSES     %u shortened to %s of simulated time, and %u whole\n", r->shortened,
+                delay_text(verify_shortened_ns(r), text), verify_whole_passes(r));
 }
 
 static void survival_print(const struct verify_result *r, FILE *out)
@@ -358,6 +382,7 @@ void verify_print(const struct verify_result *r, bool color, FILE *out)
     counts_write(r, &r->subject, counts);
     counts_print(r, counts, out);
     conditions_print(r, out);
+    passes_print(r, out);
     if (r->unchecked) {
         fprintf(out, "UNCHECKED  %u run%s: ", r->unchecked, r->unchecked == 1 ? "" : "s");
         text_plain(r->why_unchecked, out);

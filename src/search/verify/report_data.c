@@ -105,6 +105,9 @@ static void json_result(struct json_writer *j, const struct verify_result *r)
     json_count(j, "before", c->runs, c->failed, c->survived);
     json_count(j, "now", r->runs, r->failed, r->survives);
     jw_put_uint(j, "passes", r->passes);
+    jw_put_uint(j, "shortened_passes", r->shortened);
+    jw_put_uint(j, "whole_passes", verify_whole_passes(r));
+    jw_put_known(j, "shortened_ns", verify_shortened_ns(r));
     jw_put_uint(j, "unchecked", r->unchecked);
     jw_put_text(j, "unchecked_reason", r->why_unchecked);
     const bool is_cured = r->verdict != VERIFY_ERROR && r->own == VERIFY_CURED;

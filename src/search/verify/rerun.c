@@ -100,9 +100,24 @@ static void delay_set(struct plan *p, uint64_t ns)
         limit->value += (int64_t)(4 * ns);
 }
 
-static struct plan plan_make(const struct verify_case *c, const struct variant *v)
+static bool is_end(const struct plan_step *s)
 {
-    struct plan p = plan_copy(&c->plan);
+    return s->kind == PLAN_END;
+}
+
+/* A plan with an end may lack a limit. */
+static struct plan plan_whole(const struct plan *shortened)
+{
+    struct plan p = plan_without(shortened, is_end);
+    if (!plan_find(&p, PLAN_LIMIT))
+        plan_append(&p, &(struct plan_step){.kind = PLAN_LIMIT, .value = (int64_t)(SEARCH_LIMIT * SECOND)});
+    return p;
+}
+
+static struct plan plan_make(const struct reruns *r, const struct variant *v)
+{
+    const struct verify_case *c = r->subject;
+    struct plan p = r->ignores_end ? plan_whole(&c->plan) : plan_copy(&c->plan);
     seeds_vary(&p, c, v->number);
     if (v->delay)
         delay_set(&p, v->delay);
@@ -167,10 +182,13 @@ static bool holds_happened(const struct plan *p, const char *path)
     return has_all;
 }
 
+/* A fault after the plan's end is not needed for the failure. */
 static bool faults_came(const struct plan *p, uint64_t length)
 {
+    const struct plan_step *end = plan_find(p, PLAN_END);
+    const uint64_t until = end ? end->at : UINT64_MAX;
     for (size_t i = 0; i < p->count; i++)
-        if (p->step[i].kind == PLAN_FAULT && p->step[i].at > length)
+        if (p->step[i].kind == PLAN_FAULT && p->step[i].at > length && p->step[i].at < until)
             return false;
     return true;
 }
@@ -211,7 +229,7 @@ static bool outcome_count(struct reruns *r, const struct variant *v, const struc
     if (why) {
         t->unjudged++;
         text_copy(why, t->why, sizeof t->why);
-        const bool is_hopeless = !r->is_old && !r->has_judged && t->unjudged >= HOPELESS;
+        const bool is_hopeless = !r->allows_unchecked && !r->has_judged && t->unjudged >= HOPELESS;
         return !is_hopeless || error_set(e, DRD_EXIT_CANNOT, "no run can be checked: %s", t->why);
     }
 
@@ -225,7 +243,10 @@ static bool outcome_count(struct reruns *r, const struct variant *v, const struc
         t->other++;
     else if (*f.fingerprint)
         t->unknown++;
-    return !r->see || r->see(r->context, &(struct rerun){v, o, f, path}, e);
+
+    const struct plan_step *end = r->ignores_end ? NULL : plan_find(&r->subject->plan, PLAN_END);
+    const bool is_shortened = end && o->elapsed >= end->at;
+    return !r->see || r->see(r->context, &(struct rerun){v, o, f, path, is_shortened}, e);
 }
 
 /* ---- several ---- */
@@ -244,7 +265,7 @@ static bool variant_make(void *context, size_t job, struct again_job *out)
     const struct verify_case *c = b->reruns->subject;
     const struct variant *v = &b->variant[job];
     out->seed = c->variation == VARY_SEED ? seed_vary(c->seed, v->number) : c->seed;
-    out->plan = plan_make(c, v);
+    out->plan = plan_make(b->reruns, v);
     return true;
 }
 

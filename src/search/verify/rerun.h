@@ -19,6 +19,7 @@ struct rerun {
     const struct explore_outcome *outcome;
     struct case_failure failure; /* as rerun_failure gives it */
     const char *path;
+    bool is_shortened; /* The plan has ended it. */
 };
 
 struct runner_test;
@@ -27,7 +28,8 @@ struct tally;
 struct reruns {
     const struct verify_case *subject;
     const struct shrink_origin *origin; /* the failed run; NULL for a saved case */
-    bool is_old;                        /* It is no error if no run can be judged. */
+    bool allows_unchecked;              /* It is no error if no run can be judged. */
+    bool ignores_end;                   /* The runs are whole, although the plan has an end. */
     const struct runner_test *test;     /* of the new build; NULL for the old one */
     const struct verify_options *options;
     struct explore_setting setting;

@@ -7,19 +7,35 @@
  * or it would be given up for a third of the tests that fail in one run of eight. */
 #define RUNS_PER_FAILURE_MOST 8
 #define FAILURES_BEHIND_MOST 1
+/* A rarer failure needs so many whole runs that shortened ones save little. */
+#define SHORT_RUNS_PER_FAILURE_MOST 4
+
+#define WHOLE_RUNS_LEAST 3
+#define WHOLE_RUNS_MISS 0.05 /* the chance that they miss a failure which is as frequent as in the old build */
 
 /* Further passes can outweigh an unchecked run, but each such extension is another chance to be wrong. */
 #define UNCHECKED_MOST 3
 
-static const double level[SERIES_KINDS] = {[SERIES_PLAIN] = 0.005, [SERIES_SEED] = 0.0025, [SERIES_SCHEDULE] = 0.0025};
+static const double level[SERIES_KINDS] = {
+    [SERIES_PLAIN] = 0.005, [SERIES_SEED] = 0.0025, [SERIES_SCHEDULE] = 0.0025, [SERIES_SHORT] = 0.0025};
+
+static double level_of(const struct attempt *a)
+{
+    const bool is_shared = a->series == SERIES_PLAIN && a->follows_short;
+    return level[a->series] - (is_shared ? level[SERIES_SHORT] : 0);
+}
 
 /* New seeds are the better test, since they do not depend on the random numbers that the build draws. But a delay or a
  * fault often hits its moment only with the random numbers of the failure. */
 const struct attempt *stopping_attempt(unsigned index, bool is_provoked)
 {
-    static const struct attempt provoked[] = {
-        {SERIES_PLAIN, false}, {SERIES_SEED, false}, {SERIES_SCHEDULE, false}, {SERIES_SEED, true}};
-    static const struct attempt unprovoked[] = {{SERIES_PLAIN, false}, {SERIES_SEED, true}, {SERIES_SCHEDULE, true}};
+    static const struct attempt provoked[] = {{.series = SERIES_PLAIN},
+                                              {.series = SERIES_SEED},
+                                              {.series = SERIES_SCHEDULE},
+                                              {.series = SERIES_SEED, .is_patient = true}};
+    static const struct attempt unprovoked[] = {{.series = SERIES_PLAIN},
+                                                {.series = SERIES_SEED, .is_patient = true},
+                                                {.series = SERIES_SCHEDULE, .is_patient = true}};
     if (is_provoked)
         return index < sizeof provoked / sizeof *provoked ? &provoked[index] : NULL;
     return index < sizeof unprovoked / sizeof *unprovoked ? &unprovoked[index] : NULL;
@@ -27,8 +43,10 @@ const struct attempt *stopping_attempt(unsigned index, bool is_provoked)
 
 static unsigned old_runs_most(const struct stopping *s)
 {
+    const unsigned per_failure =
+        s->attempt.series == SERIES_SHORT ? SHORT_RUNS_PER_FAILURE_MOST : RUNS_PER_FAILURE_MOST;
     if (!s->attempt.is_patient)
-        return MIN(s->old_most, RUNS_PER_FAILURE_MOST * (s->old.failed + 1 + FAILURES_BEHIND_MOST));
+        return MIN(s->old_most, per_failure * (s->old.failed + 1 + FAILURES_BEHIND_MOST));
     return s->old.failed ? s->old_most : 2 * s->old_most / STOPPING_FAILURES; /* Two failures were due by then. */
 }
 
@@ -39,6 +57,17 @@ unsigned stopping_old_runs(const struct stopping *s)
     if (s->old.failed >= STOPPING_FAILURES || s->old.runs >= most)
         return 0;
     return MIN(MAX(STOPPING_FAILURES - s->old.failed, s->old.runs / 4), most - s->old.runs);
+}
+
+/* The count ended with a failure, which flatters its rate. So the rate gets one more pass. */
+unsigned stopping_whole_runs(struct rate old)
+{
+    const double passes = 1 - (double)old.failed / (old.runs + 1);
+    double miss = 1;
+    unsigned runs = 0;
+    for (; miss > WHOLE_RUNS_MISS && runs < STOPPING_PASSES_LEAST; runs++)
+        miss *= passes;
+    return MAX(runs, WHOLE_RUNS_LEAST);
 }
 
 bool stopping_has_enough_passes(unsigned passes, unsigned unchecked)
@@ -52,7 +81,7 @@ bool stopping_has_enough_passes(unsigned passes, unsigned unchecked)
 static bool is_significant(const struct stopping *s, unsigned passes)
 {
     const struct rates rates = {s->old, {passes + s->unchecked, s->unchecked}};
-    return rates_p_value(rates) <= level[s->attempt.series] && stopping_has_enough_passes(passes, s->unchecked);
+    return rates_p_value(rates) <= level_of(&s->attempt) && stopping_has_enough_passes(passes, s->unchecked);
 }
 
 bool stopping_shows_cure(const struct stopping *s)

@@ -23,13 +23,15 @@ enum series {
     SERIES_PLAIN,    /* the run's plan without delays, with new seeds and times of day */
     SERIES_SEED,     /* the shrunk plan, and new seeds */
     SERIES_SCHEDULE, /* the shrunk plan, and new schedules */
+    SERIES_SHORT,    /* as SERIES_PLAIN, but each run ends soon after the time of the failure */
     SERIES_KINDS
 };
 
 /* One attempt to count enough failures of the old build. A later attempt may continue the same series. */
 struct attempt {
     enum series series;
-    bool is_patient; /* Otherwise it is given up if clearly fewer than one run in eight fails. */
+    bool is_patient;    /* Otherwise it is given up if clearly fewer than one run in eight fails. */
+    bool follows_short; /* An attempt with SERIES_SHORT came first, and has spent half of the level of SERIES_PLAIN. */
 };
 
 /* The attempts in their order; NULL after the last. `is_provoked`: the shrunk plan has delays or faults. The first
@@ -56,6 +58,8 @@ struct stopping_step stopping_next(const struct stopping *s);
 unsigned stopping_old_runs(const struct stopping *s);
 /* Whether the passes show a cure, however the runs were stopped. */
 bool stopping_shows_cure(const struct stopping *s);
+/* The whole runs that must pass after shortened ones, because a change may only make the failure later. */
+unsigned stopping_whole_runs(struct rate old);
 /* Whether the passes say as much, in spite of the unchecked runs, as STOPPING_PASSES_LEAST say alone. */
 bool stopping_has_enough_passes(unsigned passes, unsigned unchecked);
 

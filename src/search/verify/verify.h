@@ -83,6 +83,7 @@ struct verify_result {
     enum verify_stage stage;
     unsigned runs, failed;
     unsigned passes;         /* runs with new seeds that got past the failure's check */
+    unsigned shortened;      /* those of them that the plan has ended */
     unsigned unchecked;      /* further runs of the new build, which neither passed nor failed */
     char why_unchecked[400]; /* the last of them */
     unsigned reached;        /* runs in which all delays, faults and overrides happened */
@@ -113,6 +114,9 @@ extern const char *const verify_verdict_ids[VERIFY_VERDICTS];
 size_t verify_count(const struct verify_result *r, size_t count, enum verify_verdict verdict);
 int verify_exit(const struct verify_result *r, size_t count);
 const char *verify_title(const struct verify_result *r);
+unsigned verify_whole_passes(const struct verify_result *r);
+/* The simulated ns after which the shortened passes ended; 0: there were none. */
+uint64_t verify_shortened_ns(const struct verify_result *r);
 /* The highest failure rate that may remain after a cure, rounded up. */
 unsigned verify_remaining_percent(const struct verify_result *r);
 #define VERIFY_COUNTS 128

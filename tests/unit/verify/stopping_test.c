@@ -11,6 +11,7 @@ struct failure {
     unsigned percent[SERIES_KINDS];
     bool is_provoked;
     struct rate stored[SERIES_KINDS];
+    bool is_early; /* An attempt with shortened runs comes first. */
 };
 
 struct answer {
@@ -33,39 +34,51 @@ static void old_build_run(struct failure *f, enum series series, unsigned runs, 
         f->stored[series].failed += fails(f->percent[series], random);
 }
 
+static bool attempt_get(const struct failure *f, unsigned index, struct attempt *out)
+{
+    static const struct attempt shortened = {.series = SERIES_SHORT};
+    const struct attempt *a =
+        f->is_early && !index ? &shortened : stopping_attempt(index - f->is_early, f->is_provoked);
+    if (!a)
+        return false;
+    *out = *a;
+    out->follows_short = f->is_early && index;
+    return true;
+}
+
 /* The new build draws random numbers of its own, as it does after any change. */
 static struct answer verify(struct failure *f, bool is_cure, uint64_t *random)
 {
     struct answer a = {0};
-    const struct attempt *attempt;
+    struct attempt attempt;
     unsigned passes[SERIES_KINDS] = {0}; /* An attempt that continues a series repeats its seeds. */
-    for (unsigned index = 0; (attempt = stopping_attempt(index, f->is_provoked)) != NULL; index++) {
-        struct stopping s = {*attempt, OLD_MOST, f->stored[attempt->series], passes[attempt->series], 0};
+    for (unsigned index = 0; attempt_get(f, index, &attempt); index++) {
+        struct stopping s = {attempt, OLD_MOST, f->stored[attempt.series], passes[attempt.series], 0};
         for (struct stopping_step step; (step = stopping_next(&s)).action != STOPPING_GIVE_UP;) {
             assert_int_equal(step.action == STOPPING_CURED, stopping_shows_cure(&s));
             a.is_cured = step.action == STOPPING_CURED;
             if (a.is_cured)
                 return a;
             if (step.action == STOPPING_RUN_OLD) {
-                old_build_run(f, attempt->series, step.runs, random);
-                s.old = f->stored[attempt->series];
+                old_build_run(f, attempt.series, step.runs, random);
+                s.old = f->stored[attempt.series];
                 a.old_runs += step.runs;
                 continue;
             }
             for (unsigned i = 0; i < step.runs; i++, s.passes++) {
                 a.new_runs++;
-                if (!is_cure && fails(f->percent[attempt->series], random))
+                if (!is_cure && fails(f->percent[attempt.series], random))
                     return a;
             }
         }
-        passes[attempt->series] = s.passes;
+        passes[attempt.series] = s.passes;
     }
     return a;
 }
 
 static struct failure failure_of(unsigned percent, bool is_provoked)
 {
-    return (struct failure){{percent, percent, percent}, is_provoked, {{0}}};
+    return (struct failure){.percent = {percent, percent, percent, percent}, .is_provoked = is_provoked};
 }
 
 enum history { FIRST_CHANGE, AFTER_NO_CURE, AFTER_26_RUNS, HISTORIES };
@@ -103,9 +116,28 @@ static void that_holds_if_the_rates_of_the_series_differ(void **state)
     uint64_t random = 2;
     (void)state;
     for (unsigned i = 0; i < 27; i++) {
-        const struct failure f = {{some[i % 3], some[i / 3 % 3], some[i / 9]}, true, {{0}}};
+        const struct failure f = {.percent = {some[i % 3], some[i / 3 % 3], some[i / 9]}, .is_provoked = true};
         false_cures_check(&f, FIRST_CHANGE, &random);
     }
+}
+
+static void that_holds_if_shortened_runs_come_first(void **state)
+{
+    uint64_t random = 5;
+    (void)state;
+    for (size_t i = 0; i < PERCENTS; i++) {
+        struct failure f = failure_of(percents[i], true);
+        f.is_early = true;
+        false_cures_check(&f, FIRST_CHANGE, &random);
+    }
+}
+
+static void a_rarer_failure_needs_more_whole_runs(void **state)
+{
+    (void)state;
+    assert_int_equal(stopping_whole_runs((struct rate){5, 5}), 3);
+    assert_int_equal(stopping_whole_runs((struct rate){10, 5}), 5);
+    assert_int_equal(stopping_whole_runs((struct rate){250, 5}), STOPPING_PASSES_LEAST);
 }
 
 /* `percent_least` of the cures are accepted, with `runs_most` runs of both builds on average. */
@@ -177,6 +209,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_change_that_cures_nothing_passes_in_at_most_one_percent),
         cmocka_unit_test(that_holds_if_the_rates_of_the_series_differ),
+        cmocka_unit_test(that_holds_if_shortened_runs_come_first),
+        cmocka_unit_test(a_rarer_failure_needs_more_whole_runs),
         cmocka_unit_test(a_cure_is_accepted_within_few_runs),
         cmocka_unit_test(a_change_that_cures_nothing_seldom_needs_the_old_build),
         cmocka_unit_test(a_test_that_always_failed_needs_21_passes),

@@ -1,0 +1,38 @@
+#!/bin/sh
+# drd verify shortens the runs of an early broken rule, and makes whole runs before it reports a cure.
+#   verify_short.sh BUILD SCRATCH
+here=$(cd "$(dirname "$0")" && pwd)
+. "$here/lib.sh"
+export DRD_STORE="$scratch/store"
+cc -g -I"$here/../../include" -o voter "$here/verify/voter.c"
+
+# verify STATUS RUN SCENE CONDITION
+verify() {
+    expect "$1" "$drd" verify -j 1 --json "$2" -- ./voter "$3"
+    jq -e ".cases[0] | $4" out >/dev/null || wrong "$2, $3: not $4"
+}
+
+expect 0 "$drd" simulate -o early.drd -- ./voter early
+verify 1 early.drd early '.before == null and .now.runs == 1'
+verify 0 early.drd never '.before == {runs: 5, failed: 5, survives_ns: null} and .shortened_passes == 21
+    and .whole_passes == 3 and .passes == 24 and .shortened_ns > 200e6 and .shortened_ns < 2e9'
+
+# A later failure is no cure, and neither is a change that breaks the end of the test.
+expect 1 "$drd" verify -j 1 early.drd -- ./voter late
+grep -q '^PASSES  *21 shortened to [0-9]* ms of simulated time, and 0 whole$' out || wrong "the passes are not listed"
+verify 1 early.drd fails '.failure.same == false'
+
+# Shortened runs show nothing if the nodes have not started by then.
+verify 0 early.drd slow '.shortened_passes == 0 and .whole_passes == 21'
+
+# They do not count if the old build fails only later with other seeds.
+echo 'exec ./voter early' >old.sh
+expect 0 "$drd" simulate -o lucky.drd -- sh old.sh
+echo 'exec ./voter late' >old.sh
+verify 0 lucky.drd never '.shortened_passes == 0 and .whole_passes == 21 and .shortened_ns == null'
+
+# A shrunk plan has an end of its own.
+echo 'end 0.3' >plan
+expect 124 "$drd" simulate --plan plan -o shrunk.drd -- ./voter early
+verify 1 shrunk.drd late '.failure.same and .shortened_passes == 21'
+leave
