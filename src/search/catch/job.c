@@ -1,6 +1,5 @@
 #include "catch/job.h"
 
-#include <sched.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <sys/param.h>
@@ -11,6 +10,7 @@
 #include "explore/search_plan.h"
 #include "runner/native.h"
 #include "runner/output.h"
+#include "util/processor_claim.h"
 #include "util/processors.h"
 #include "util/secret.h"
 #include "util/text.h"
@@ -44,19 +44,8 @@ bool job_has_run_tests(const struct catch *c, const char *run, struct drd_error 
 /* The processes of a simulation hand over to each other all the time, which is fastest on one processor. */
 static void processors_take(const struct catch *c, const struct job *job)
 {
-    cpu_set_t all;
-    cpu_set_t own;
-    if (c->options.jobs < 2 || !job->slots || sched_getaffinity(0, sizeof all, &all))
-        return;
-    CPU_ZERO(&own);
-    for (int cpu = 0, rank = 0; cpu < CPU_SETSIZE; cpu++) {
-        if (!CPU_ISSET(cpu, &all))
-            continue;
-        for (int slot = rank++; slot < WORKERS_MOST; slot += CPU_COUNT(&all))
-            if (job->slots >> slot & 1)
-                CPU_SET(cpu, &own);
-    }
-    sched_setaffinity(0, sizeof own, &own);
+    if (c->options.jobs > 1 && job->width)
+        processors_claim(PROCESSORS_DIRECTORY, job->width);
 }
 
 /* ---- simulated runs ---- */

@@ -10,6 +10,7 @@
 #include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/memo.h"
+#include "util/processor_claim.h"
 #include "util/workers.h"
 
 #define SECONDS 900 /* for one try, of this machine's time */
@@ -44,9 +45,12 @@ struct explore_pool *explore_pool_create(const struct explore_setting *s, unsign
     return p;
 }
 
-static void core_take(unsigned place)
+/* If all processors are claimed, by other searches or by the caller, the tries of this pool at least avoid each other. */
+static void core_take(unsigned place, unsigned jobs)
 {
     cpu_set_t all, one;
+    if (processors_claim(PROCESSORS_DIRECTORY, 1) || jobs == 1)
+        return;
     if (sched_getaffinity(0, sizeof all, &all) || CPU_COUNT(&all) < 2)
         return;
     unsigned skip = place % (unsigned)CPU_COUNT(&all);
@@ -91,8 +95,7 @@ static void work(void *context, int place, void *result)
     worker_outcome = result;
     signal(SIGALRM, kill_own_group);
     sigaction(SIGTERM, &act, NULL);
-    if (workers_jobs(p->workers) > 1) /* alone, the kernel knows better which is free */
-        core_take((unsigned)place);
+    core_take((unsigned)place, workers_jobs(p->workers));
     explore_try(p->setting, p->next, p->path[place], result);
 }
 
