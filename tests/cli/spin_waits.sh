@@ -20,5 +20,13 @@ if command -v go >/dev/null; then
     GOFLAGS= GOTOOLCHAIN=local go build -o processors "$nodes/processors.go"
     expect 0 "$drd" simulate -o go.drd -- ./processors
     expect 0 "$drd" replay go.drd
+
+    # A search lets a select sleep if it spins, and not if its loop works.
+    export DRD_STORE="$scratch/store"
+    GOFLAGS= GOTOOLCHAIN=local go build -o select_spin "$nodes/select_spin.go"
+    place=select_spin.go:$(grep -n SPINS "$nodes/select_spin.go" | cut -d : -f 1)
+    expect 0 "$drd" explore -j 1 --runs 1 -- ./select_spin spins
+    grep -q "^A goroutine spins at $place," out || wrong "the loop is not named"
+    expect 0 "$drd" simulate --end-if-crawling -o works.drd -- ./select_spin
 fi
 leave

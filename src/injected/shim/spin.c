@@ -292,6 +292,8 @@ void spin_suspected(ucontext_t *frame)
     const bool is_busy = self.depth || self.passes || probe.most || process_vfork_child;
     if (!simulated || shim_world != WORLD_LIVE || is_busy || loader_has(frame_pc(frame)))
         return;
+    registers_there(frame, simulated->registers); /* a sample for simulate/spin_select.c */
+    __atomic_store_n(&simulated->registers_are_there, 1, __ATOMIC_RELEASE);
     if (simulated->spin_is_overdue)
         thread_wait(frame, false);
     else

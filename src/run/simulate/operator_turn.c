@@ -1,7 +1,8 @@
 /* A search may have only a few runs, and random choice would leave out some actions. So seeds take them in turn. */
-#include "simulate/operator.h"
+#include "simulate/operator_turn.h"
 
 #include "simulate/machine.h"
+#include "simulate/operator.h"
 
 #define ROWS 7 /* A prime meets all the other things that go by the seed. */
 #define SHORT_LAG 1200
@@ -23,6 +24,11 @@ static const struct row {
     {2, {ACTION_UPGRADE, ACTION_RESTART}},
     {0},
 };
+
+bool operator_lags_long(uint64_t seed)
+{
+    return seed % LONG_LAG_EVERY == LONG_LAG_SEED;
+}
 
 /* Each action stops nodes, which a model may forbid. */
 static bool may_operate(const struct model *model)
@@ -57,7 +63,7 @@ static void action_draw(struct machine *m, enum fault_action action, uint32_t no
     struct fault f = fault_of(FAULT_OPERATE, m->node[node].name, NULL);
     f.value = action;
     if (action == ACTION_LAG) {
-        f.most = m->options.seed % LONG_LAG_EVERY == LONG_LAG_SEED ? FAULT_LAG_WRITES : SHORT_LAG;
+        f.most = operator_lags_long(m->options.seed) ? FAULT_LAG_WRITES : SHORT_LAG;
         model_suspend(m); /* With one member down, any fault would stop the writes. */
     }
     model_step_add(m, machine_now(m) - m->beginning + 1 + chance_below(&m->faults, DELAY_MOST), &f);

@@ -118,7 +118,7 @@ void process_called(const struct machine *m, const struct process *p, char *text
 #define WAIT_COST 300 /* The probes for one wait cost as much as so many system calls. */
 #define MISSES_PER_DOUBLING 4
 #define LOOP_WAITS_LEAST 16
-#define LOOP_FRAMES 16
+#define SAMPLED_AFTER (4 * LOOK_FIRST) /* Most turns are shorter, and need not pay for opening the program. */
 #define POLLS_ACROSS_READY (2 * SECOND)
 #define POLLS_WITHOUT_READY (5 * SECOND) /* 1.3 million clock reads */
 #define OVERDUE_MOST 100
@@ -197,24 +197,6 @@ static bool probe(struct machine *m, struct task *t, struct spin *s, uint64_t co
     return false;
 }
 
-/* The thread stands in its hold, and the shim has noted the program's registers. */
-static void loop_find(struct machine *m, const struct task *t)
-{
-    struct replay_file at = {.pid = (uint32_t)t->process->real};
-    struct replay_frame frame[LOOP_FRAMES];
-    size_t frames = 0;
-    if (!t->arg[2] || t->process->is_jvm || !m->box->registers_are_there)
-        return;
-    memcpy(at.registers, m->box->registers, sizeof at.registers);
-    replay_frames_live(&at, frame, LOOP_FRAMES, &frames, (char[256]){0});
-
-    const struct replay_frame *f = frame;
-    while (f < frame + frames && (!f->line || replay_frame_is_library(f)))
-        f++;
-    if (f < frame + frames)
-        snprintf(m->loop.text, sizeof m->loop.text, "%.100s:%u %s", text_base_name(f->file), f->line, f->function);
-}
-
 /* The runtime's own loops end after a few short waits. Reading a stack costs as much as a dozen waits. */
 static void probed_wait_count(struct machine *m, const struct task *t)
 {
@@ -224,8 +206,9 @@ static void probed_wait_count(struct machine *m, const struct task *t)
         return;
     const uint64_t waits = ++m->loop.waits;
     m->loop.waited_at = machine_now(m);
-    if (waits >= LOOP_WAITS_LEAST && !(waits & (waits - 1)))
-        loop_find(m, t);
+    const bool has_registers = !t->process->is_jvm && m->box->registers_are_there;
+    if (waits >= LOOP_WAITS_LEAST && !(waits & (waits - 1)) && has_registers)
+        loop_line_read(m, t->process->real, m->loop.text);
 }
 
 const char *spin_loop(const struct machine *m)
@@ -239,6 +222,12 @@ static bool crawls_late(const struct machine *m)
     return spin_loop(m) && m->loop.waits >= LATE_WAITS_LEAST && m->loop.waits * WAIT_COST > m->answered;
 }
 
+static void crawl_end(struct machine *m)
+{
+    m->crawls = true;
+    error_set(&m->failure, DRD_EXIT_CANNOT, "threads wait in loops all the time, so the simulation would take too long");
+}
+
 /* One thread that waits for a while yields about once a millisecond. Most loops that never end show early in a test. */
 static void crawl_count(struct machine *m)
 {
@@ -249,10 +238,23 @@ static void crawl_count(struct machine *m)
     }
     m->crawl_waits++;
     const bool crawls_early = m->crawl_waits >= CRAWL_WAITS && now - m->beginning <= CRAWL_UNTIL;
-    if (!(crawls_early || crawls_late(m)) || m->failure.exit_code)
-        return;
-    m->crawls = true;
-    error_set(&m->failure, DRD_EXIT_CANNOT, "threads wait in loops all the time, so the simulation would take too long");
+    if ((crawls_early || crawls_late(m)) && !m->failure.exit_code)
+        crawl_end(m);
+}
+
+/* A forced yield would depend on real time. So the run ends, and the search repeats it with a sleep in that loop. */
+static bool select_ends_run(struct machine *m, const struct process *p, struct spin *s, uint64_t computes)
+{
+    if (!m->options.ends_if_crawling || p->is_jvm || computes < SAMPLED_AFTER)
+        return false;
+    select_sample_take(&s->select, m, p->real);
+    if (computes < COMPUTES_LONG || !select_spins(&s->select))
+        return false;
+
+    text_copy(s->select.loop, m->loop.text, sizeof m->loop.text);
+    m->loop.waited_at = machine_now(m);
+    crawl_end(m);
+    return true;
 }
 
 /* A loop that works must not be taken for one that polls, because `polls brief` would make it 64 times as long. Work
@@ -312,11 +314,15 @@ bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_err
     uint64_t patience = m->options.patience ? m->options.patience : SPIN_PATIENCE, now = computed(p->real);
     if (!s->began || s->pid != p->real || now < s->computed) {
         const uint64_t first_probe = p->is_jvm ? jvm_first_probe(p) : (uint64_t)spin_pause(m, p, s) / 2;
-        *s = (struct spin){clock_ns(CLOCK_MONOTONIC), now, p->real, first_probe, now, 0};
+        *s = (struct spin){clock_ns(CLOCK_MONOTONIC), now, p->real, first_probe, now, 0, {0}};
     }
     if (now >= s->moved + MOVES_LEAST) { /* On a busy machine it is slow, but it does not stand still. */
         s->began = clock_ns(CLOCK_MONOTONIC);
         s->moved = now;
+    }
+    if (now && select_ends_run(m, p, s, now - s->computed)) {
+        *e = m->failure;
+        return false;
     }
     if (now && probe(m, t, s, now - s->computed, patience))
         return true;

@@ -7,6 +7,7 @@
 #include <sys/types.h>
 
 #include "simulate/machine.h"
+#include "simulate/spin_select.h"
 
 struct spin {
     uint64_t began, computed; /* when its turn began, 0: now, and what it had computed by then: real ns */
@@ -14,6 +15,7 @@ struct spin {
     uint64_t next_probe; /* ns of computing after which the thread is asked whether it waits */
     uint64_t moved;      /* what it had computed when `began` was last set */
     uint64_t clock;      /* simulated time at the last look */
+    struct select_samples select;
 };
 #define SPIN_POLLS_GAP (100 * MILLISECOND) /* A loop may wait so long for a lock or a sync. */
 #define SPIN_PATIENCE (10 * SECOND)

@@ -106,6 +106,7 @@ struct catch_test {
     struct raft_seen raft_seen;
     struct deeds deeds;
     bool polls_briefly;
+    char busy_loop[SCHEDULE_PLACE];
     bool is_announced; /* `seen` was called */
     size_t repeats;    /* 1 + the index of another test's violation that it showed too; 0: none */
     char *note;        /* why a method does not work for it; NULL: no problem was seen */

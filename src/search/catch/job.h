@@ -65,6 +65,7 @@ struct job_result {
     struct raft_seen raft_seen;
     struct deeds deeds;
     bool polls_briefly;
+    char busy_loop[SCHEDULE_PLACE];
     size_t repeats;     /* as in a test */
     bool is_repeat_red; /* the test failed in such a run */
     bool has_failure;   /* a new one or a new warning, whose run is at job_found_path */

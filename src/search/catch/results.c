@@ -478,6 +478,8 @@ static bool runs_take(struct catch *c, const struct job *job, struct job_result 
     struct catch_test *t = &c->test[job->test];
     raft_seen_add(&t->raft_seen, &r->raft_seen);
     t->has_error |= r->has_error;
+    if (*r->busy_loop)
+        text_copy(r->busy_loop, t->busy_loop, sizeof t->busy_loop);
     t->chases += job->chases * (job->kind == JOB_OVERLOAD ? ROUND_CHASES : 1);
     if (job->kind == JOB_RECORD)
         recording_take(t, r);

@@ -494,6 +494,18 @@ static void unchecked_sum_print(const struct catch *c, FILE *out)
         fprintf(out, "%" PRIu64 " more run%s could not be checked.\n", runs, plural(runs));
 }
 
+/* Several tests usually share a loop. */
+static void busy_loops_print(const struct catch *c, FILE *out)
+{
+    for (const struct catch_test *t = c->test; t < c->test + c->tests; t++) {
+        const struct catch_test *first = c->test;
+        while (!text_is(first->busy_loop, t->busy_loop))
+            first++;
+        if (first == t)
+            busy_loop_print(t->busy_loop, out);
+    }
+}
+
 static void summary_print(const struct catch *c, const size_t count[CATCH_OUTCOMES], FILE *out)
 {
     const char *unreached =
@@ -508,6 +520,7 @@ static void summary_print(const struct catch *c, const size_t count[CATCH_OUTCOM
     count_print(count[CATCH_NOT_RUN], unreached, unreached, out);
     raft_print(c, out);
     unprobed_print(c, out);
+    busy_loops_print(c, out);
     clusterless_print(c, out);
     if (c->lacks_overload)
         fputs("DRD made no runs under overload: " OVERLOAD_FORBIDDEN ". Run drd doctor.\n", out);

@@ -92,12 +92,14 @@ bool busy_loop_step(struct store *run, char *out, size_t size)
     struct store_process *process = NULL;
     struct waits w = {.most = WAITS_LEAST, .out = out, .size = size};
     size_t processes = 0;
+    char loop[LOOP_TEXT];
+    const bool has_loop = store_fact(run, SIMULATE_LOOP_FACT, loop, sizeof loop);
     if (!store_processes(run, &process, &processes, NULL))
         return false;
     for (size_t i = 0; i < processes; i++) {
         w.count = 0;
         waits_read(run, process[i].number, &w);
-        if (w.count)
+        if (w.count || (has_loop && !w.has_go))
             probe_programs_each(&(struct probe_request){run, &process[i], .processes = 1}, program_look, &w, NULL);
     }
     free(w.address);
@@ -105,9 +107,8 @@ bool busy_loop_step(struct store *run, char *out, size_t size)
     if (w.most > WAITS_LEAST)
         return true;
 
-    /* Most instructions of a loop may be in the runtime, as with a select that has a default. */
-    char loop[LOOP_TEXT];
-    if (!w.has_go || !store_fact(run, SIMULATE_LOOP_FACT, loop, sizeof loop))
+    /* Most instructions of a loop may be in the runtime, as with a select. */
+    if (!w.has_go || !has_loop)
         return false;
     snprintf(out, size, "sleep %.*s every " SLEEP "\n", (int)strcspn(loop, " "), loop);
     return true;
@@ -123,4 +124,24 @@ bool busy_loop_words(struct store *run, char *out, size_t size)
     snprintf(out, size, "it was stopped while %s (%s) spun without blocking, which slows a simulation down",
              text_base_name(function), loop);
     return true;
+}
+
+void busy_loop_note(const char *steps, char place[SCHEDULE_PLACE])
+{
+    struct plan plan;
+    if (!plan_read(&plan, steps, &(struct drd_error){0}))
+        return;
+    const struct plan_step *sleep = plan_find(&plan, PLAN_SLEEP);
+    if (sleep)
+        text_copy(sleep->words, place, SCHEDULE_PLACE);
+    plan_fini(&plan);
+}
+
+void busy_loop_print(const char *place, FILE *out)
+{
+    if (!*place)
+        return;
+    fputs("A goroutine spins at ", out);
+    text_plain(place, out);
+    fputs(", so DRD added a sleep to its loop.\n", out);
 }

@@ -131,6 +131,7 @@ void deeds_add(struct deeds *to, const struct deeds *more)
 {
     for (int i = 0; i < DEEDS; i++)
         to->count[i] += more->count[i];
+    to->has_fruitless_lag |= more->has_fruitless_lag;
     if (*more->raised)
         text_copy(more->raised, to->raised, sizeof to->raised);
 }
@@ -183,6 +184,10 @@ void deeds_print(const struct deeds *d, size_t width, FILE *out)
 {
     list_print(d, true, width, out);
     list_print(d, false, width, out);
+    if (d->has_fruitless_lag && is_missing(d, DEED_SNAPSHOT))
+        fold_sentence("DRD saw no snapshot even while a member lagged for long. To test snapshots, lower the servers' "
+                      "snapshot threshold to about 100 entries.",
+                      width, out);
     if (*d->raised) {
         char *text = xasprintf("%s.", d->raised);
         fold_sentence(text, width, out);

@@ -27,6 +27,7 @@ enum deed {
 struct deeds {
     uint64_t count[DEEDS];
     char raised[LOWERED_TEXT]; /* why no setting was lowered; not in the journal */
+    bool has_fruitless_lag;    /* A long lag caused no snapshot. */
 };
 
 /* Of one run. */

@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "explore/limit.h"
+#include "explore/long_lag.h"
 #include "explore/reach.h"
 #include "explore/search_plan.h"
 #include "simulate/chance.h"
@@ -44,6 +45,7 @@ void search_learn(struct search *s, const struct search_case *c)
 
     s->lacks_workload |= c->lacks_workload;
     inside_learn(s, c);
+    long_lag_learn(s, c);
     s->polls_briefly |= search_plan_has(c->plan, PLAN_POLLS);
     s->aim.has_transfers |= (c->reached & REACH_TRANSFER) != 0;
     aim_learn_timeout(&s->aim, c->election_timeout);
@@ -178,6 +180,8 @@ static bool try_choose(struct search *s, struct explore_try *t, char **plan, str
     }
     if (may_aim(s) && aim_at(s, &c, t, plan))
         return true;
+    if (long_lag_is_skipped(s, s->next_seed))
+        s->next_seed++;
     t->seed = s->next_seed;
     s->next_seed += search_stride(o);
     char *inside = inside_steps(s, t->seed);

@@ -378,6 +378,7 @@ static bool ended(struct search *s, const char *path, const struct explore_outco
         return go_batch_review(s, c, o, path, e) && case_commit(s, c, o, e);
     raft_seen_add(&s->raft_seen, &o->result.raft_seen);
     s->has_error |= o->result.has_error;
+    busy_loop_note(o->added_steps, s->busy_loop);
     if (c->kind == TRIAGE_BROKEN)
         text_copy(c->note, s->note, sizeof s->note);
     if (c->kind == TRIAGE_BROKEN && s->done + 1 >= HOPELESS && s->count[TRIAGE_BROKEN] == s->done)

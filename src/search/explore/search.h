@@ -8,6 +8,7 @@
 #include <sys/types.h>
 
 #include "explore/aim.h"
+#include "explore/busy_loop.h"
 #include "explore/explore.h"
 #include "explore/go_batch.h"
 #include "explore/sweep.h"
@@ -125,6 +126,8 @@ struct search {
     uint64_t *finished;      /* with a range: the seeds of the journal, sorted. Parallel jobs leave gaps. */
     size_t finished_count;
     bool polls_briefly;      /* A run has shown that the command polls, so new seeds get SEARCH_BRIEF_POLLS. */
+    char busy_loop[SCHEDULE_PLACE]; /* the latest loop that got a sleep, in the runs of this start; "": none */
+    bool skips_long_lags;    /* A long lag of the service's operator has caused no snapshot. */
     bool has_workload;       /* The command says ready, so all plans get SEARCH_WORKLOAD. With `tests`, each has its own. */
     bool lacks_workload;     /* It does not say so even without faults. */
     uint64_t unstruck;       /* judged runs in which no fault hit a node, although faults were asked for */

@@ -206,6 +206,7 @@ static void print_sum(const struct cmd_context *c, const struct search *s)
         puts("DRD could delay no line of the project, so it can miss races between threads.\n" PROJECT_LINES_ADVICE);
     if (s->polls_briefly)
         puts(SEARCH_POLLS_NOTE);
+    busy_loop_print(s->busy_loop, stdout);
     print_unjudged(s);
     char unconfirmed[PATH_MAX];
     if (go_batch_unconfirmed(s, unconfirmed, sizeof unconfirmed))

@@ -8,6 +8,7 @@
 #include "lib/check.h"
 #include "protocol/protocol.h"
 #include "raft/rule.h"
+#include "simulate/operator_turn.h"
 #include "util/units.h"
 
 #define RUNS 120
@@ -121,6 +122,44 @@ static void a_rule_that_every_run_breaks_leaves_most_runs_to_new_seeds(void **st
     search_close(&s);
 }
 
+/* Returns whether the search takes the next seed with a long lag, after the run `c` of the first such seed. */
+static bool lags_again(struct search_case c, bool has_range)
+{
+    struct search s = search_of(&model_default);
+    struct action_count lag = {.name = "lag", .begun = 1, .done = 1};
+    char plan[] = SEARCH_WORKLOAD;
+    struct explore_try t;
+    char *next;
+    s.options.is_service = true;
+    s.options.has_range = has_range;
+    s.options.to = RUNS;
+    s.next_seed = 30;
+    c.plan = plan;
+    c.action = &lag;
+    c.actions = 1;
+    search_learn(&s, &c);
+    assert_true(search_next(&s, &t, &next, &(struct sweep_try){0}));
+    assert_in_range(t.seed, 30, 31);
+    assert_int_equal(s.deeds.has_fruitless_lag, s.skips_long_lags);
+    free(next);
+    search_close(&s);
+    return operator_lags_long(t.seed);
+}
+
+static void a_long_lag_without_a_snapshot_is_the_last(void **state)
+{
+    const struct search_case fruitless = {.seed = 2, .kind = TRIAGE_HEALTHY};
+    (void)state;
+    assert_false(lags_again(fruitless, false));
+    assert_true(lags_again(fruitless, true));
+    assert_true(lags_again((struct search_case){.seed = 9, .kind = TRIAGE_HEALTHY}, false));
+    assert_true(lags_again((struct search_case){.seed = 2, .kind = TRIAGE_BROKEN}, false));
+
+    struct search_case fruitful = fruitless;
+    fruitful.deeds.count[DEED_COMPACTION] = 1;
+    assert_true(lags_again(fruitful, false));
+}
+
 static void breaks_are_drawn_from_the_whole_period(void **state)
 {
     struct exposures found;
@@ -147,6 +186,7 @@ int main(void)
         cmocka_unit_test(most_runs_get_a_new_seed),
         cmocka_unit_test(the_node_ends_at_its_break_as_the_model_allows),
         cmocka_unit_test(a_rule_that_every_run_breaks_leaves_most_runs_to_new_seeds),
+        cmocka_unit_test(a_long_lag_without_a_snapshot_is_the_last),
         cmocka_unit_test(breaks_are_drawn_from_the_whole_period),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
