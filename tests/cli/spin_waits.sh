@@ -23,10 +23,12 @@ if command -v go >/dev/null; then
 
     # A search lets a select sleep if it spins, and not if its loop works.
     export DRD_STORE="$scratch/store"
-    GOFLAGS= GOTOOLCHAIN=local go build -o select_spin "$nodes/select_spin.go"
+    GOFLAGS='' GOTOOLCHAIN=local go build -o select_spin "$nodes/select_spin.go"
     place=select_spin.go:$(grep -n SPINS "$nodes/select_spin.go" | cut -d : -f 1)
-    expect 0 "$drd" explore -j 1 --runs 1 -- ./select_spin spins
+    expect 1 "$drd" explore -j 1 --runs 1 -- ./select_spin spins
     grep -q "^A goroutine spins at $place," out || wrong "the loop is not named"
+    expect 1 "$drd" verify -j 1 --json @
+    jq -e '.cases[0].failure.same' out >/dev/null || wrong "verify does not repeat the failure"
     expect 0 "$drd" simulate --end-if-crawling -o works.drd -- ./select_spin
 fi
 leave

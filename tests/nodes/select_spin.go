@@ -1,5 +1,5 @@
-// For tests/cli/spin_waits.sh. With an argument, a goroutine spins in a select on a closed channel. Without one, the
-// program computes for long in a loop that has a select too.
+// For tests/cli/spin_waits.sh. With an argument, a goroutine spins in a select on a closed channel, and the program
+// fails. Without one, it computes for long in a loop that has a select too.
 package main
 
 import (
@@ -41,4 +41,5 @@ func main() {
 		result = work(closed, stop)
 	}
 	time.Sleep(200 * time.Millisecond)
+	os.Exit(len(os.Args) - 1)
 }

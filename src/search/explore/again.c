@@ -54,6 +54,7 @@ static bool job_start(struct work *w, int place, struct drd_error *e)
                                   .command = job.command,
                                   .from_process = job.process,
                                   .from_event = job.event,
+                                  .may_ease_loops = a->may_ease_loops,
                                   .patience = a->patience};
     /* The worker inherits the deadline, so that the replays of its check end then too. */
     const double outer = allowance_deadline_set(a->deadline);

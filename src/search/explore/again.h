@@ -32,6 +32,7 @@ struct again {
     const volatile int *stop; /* if it becomes nonzero, all jobs are cancelled; may be NULL */
     double deadline;          /* in monotonic_seconds, with the same effect; 0: none */
     unsigned patience;        /* as explore_try.patience. Such a job is reported, with `stopped` in its outcome. */
+    bool may_ease_loops;      /* as in struct explore_try */
 
     /* Fills a zeroed job just before it starts. False skips the job, and leaves `out` as it was. */
     bool (*make)(void *context, size_t job, struct again_job *out);

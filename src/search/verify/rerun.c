@@ -295,6 +295,18 @@ static void batch_show(void *context)
     o->progress(o->context, b->reruns->stage, b->ended, b->count);
 }
 
+static bool is_loop_sleep(const struct plan_step *s)
+{
+    return s->kind == PLAN_SLEEP && plan_is_delay(s) && !s->sleep.visit;
+}
+
+/* A search has let a spinning loop of the failed run sleep. A run without delays needs that too, at its build's line.
+ */
+static bool has_busy_loop(const struct reruns *r)
+{
+    return r->origin && plan_count(&r->origin->plan, is_loop_sleep);
+}
+
 bool reruns_run(struct reruns *r, const struct variant *v, size_t count, enum rerun_end end, struct tally *t,
                 struct drd_error *e)
 {
@@ -304,6 +316,7 @@ bool reruns_run(struct reruns *r, const struct variant *v, size_t count, enum re
     struct batch batch = {.reruns = r, .variant = v, .count = count, .end = end, .tally = t};
     const struct again again = {.pool = r->pool,
                                 .stop = r->options->stop,
+                                .may_ease_loops = has_busy_loop(r),
                                 .make = variant_make,
                                 .ended = variant_ended,
                                 .progress = batch_show,
