@@ -93,6 +93,16 @@ grep -q 'calls set_vote (store.cc:[0-9]*); called by decode' out || wrong "no wa
 expect 0 "$drd" why any_log.drd
 grep -q "^ 1 node.cc:$line, in on_vote" out || wrong "why starts elsewhere"
 
+# The probes have stored the origins of all three processes, and a replay of one process finds the same.
+cp any_log.drd explained.drd
+for node in n1 n3; do
+    expect 0 env DRD_SLOW=origins "$drd" why --json any_log.drd $node vote
+    mv out replayed
+    expect 0 "$drd" why --json any_log.drd $node vote
+    cmp -s replayed out || wrong "stored origins give another answer about $node"
+done
+cmp -s explained.drd any_log.drd || wrong "a question has probed the run again"
+
 shows forgets '3i 1e , 1i 3e' 'T15 restore'
 shows races '1e 1p 1i 2e 2p 0i 2h' 'T[0-9]+ client_run follow'
 

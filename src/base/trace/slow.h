@@ -11,6 +11,7 @@
  *   trials    each run of a Go test in a search has its own process (explore/go_batch.h)
  *   hooks     each hit of a probe stops the replay for ptrace (tracer/hooks.h)
  *   resident  drd evaluates the probes at each hit, and not the replayed process (probe/resident.h)
+ *   origins   each question about a replay probes the run again, to find where its facts were read (probe/origins.h)
  *   reads     probes that drd evaluates keep no copies of memory, search each field again (values/value.h), and read
  *             all of a long log at each change (probe/sample.c); hooks queue no hits (tracer/queue.h)
  *   answer    drd explain does not use or store a cached answer (cli/explain_answer.h), nor drd why a graph

@@ -6,11 +6,13 @@
 #include <string.h>
 
 #include "probe/moves.h"
+#include "probe/origins_stored.h"
 #include "probe/process_files.h"
 #include "protocol/facts.h"
 #include "protocol/probed.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
+#include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/memo.h"
 #include "util/text.h"
@@ -21,7 +23,6 @@
 #define DIGEST_SIZE 32
 #define START_UP_EVENTS 10000 /* Unasked, DRD looks for a module only this far. Redis has loaded its own by 1,000. */
 #define FILE_QUESTION 0x70726f626500 /* for memo_key */
-#define ENGINE_VERSION 5             /* Raise it when the same file gives other facts. */
 
 size_t probe_files_load(const struct probe_request *r, struct probe_file *file[FILES_MOST], struct drd_error *e)
 {
@@ -434,11 +435,24 @@ static void processes_choose(const struct probe_request *r, struct nodes *n, siz
     n->may_be_resident = count == 1;
 }
 
+/* If adapters read a node, this replay skips most of its facts, and so their origins. */
+static bool collects_origins(const struct probe_request *r, const struct nodes *n, const bool *wanted)
+{
+    for (size_t i = 0; i < r->processes; i++) {
+        if (wanted[i] && n->mode[i] != PROBE_ALL)
+            return false;
+    }
+    return r->keeps_origins && !slow_is_chosen(getenv(SLOW_VARIABLE), "origins");
+}
+
 /* A program may be linked with two libraries and use only the second. */
-static bool nodes_find(const struct probe_request *r, struct nodes *n, bool *wanted, struct drd_error *e)
+static bool nodes_find(const struct probe_request *r, struct nodes *n, struct origins *origins, bool *wanted,
+                       struct drd_error *e)
 {
     for (size_t first = 0;;) {
         processes_choose(r, n, first, wanted);
+        origins_fini(origins);
+        n->origins = collects_origins(r, n, wanted) ? origins : NULL;
         if (!nodes_read(n, wanted, e))
             return false;
         size_t used = 0;
@@ -459,10 +473,11 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
     enum probe_mode *mode = xcalloc(r->processes + 1, sizeof *mode);
     bool *wanted = xcalloc(r->processes + 1, sizeof *wanted);
     struct nodes n = {&run, file, probe_files_load(r, file, e), .mode = mode};
+    struct origins origins = {.wanted = {.until = UINT64_MAX, .last_events = ORIGINS_SPAN}};
     for (size_t i = 0; i < r->processes; i++)
         mode[i] = r->is_read && r->is_read[i] ? PROBE_APPLIES : PROBE_ALL;
 
-    bool is_done = n.files && nodes_find(r, &n, wanted, e);
+    bool is_done = n.files && nodes_find(r, &n, &origins, wanted, e);
     summary->has_failed_replay = n.files && !is_done;
     const bool samples_at_calls = n.applied && probe_file_samples_at_calls(n.applied);
     const bool has_nodes = samples_at_calls ? n.facts : n.lives;
@@ -480,8 +495,12 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
         summary->nodes = nodes_count(&n);
         summary->facts = n.facts;
         summary->was_resident = n.was_resident;
+        origins_stored_drop(r->store);
         is_done = facts_store(r, &n, summary->clusters > 1, e);
     }
+    if (is_done && n.origins)
+        origins_keep(&n);
+    origins_fini(&origins);
     nodes_fini(&n);
     probe_files_free(file);
     free(mode);

@@ -11,8 +11,7 @@
 #include "util/text.h"
 #include "values/read_words.h"
 
-#define IDLE_SLEEPS 8              /* A logger that sleeps may write several lines between two steps of a change. */
-#define LEAD_EVENTS UINT64_C(5000) /* before the wanted origins, for one sample that catches up */
+#define IDLE_SLEEPS 8 /* A logger that sleeps may write several lines between two steps of a change. */
 
 struct call_samples {
     struct libc_calls libc;
@@ -272,8 +271,6 @@ static void stop_sample(struct nodes *n, struct hit *h, enum libc_call call)
     struct action a;
     for (size_t i = 0; !c->has_hit && i < c->libc.sites.count; i++)
         tracer_queue_allow(h->machine.tracer, c->libc.sites.site[i].address);
-    if (!c->has_hit && n->origins && n->origins->wanted.from > h->event + 4 * LEAD_EVENTS)
-        session_mute_until(h->session, c, n->origins->wanted.from - LEAD_EVENTS);
     c->has_hit = true;
     c->words.count = 0;
     c->words.is_incomplete = false;

@@ -384,6 +384,16 @@ static bool is_place_active(const struct nodes *n, const struct bound_place *p)
     return is_needed || finds_nodes;
 }
 
+static void origins_begin(struct origins_wanted *w, struct session *s, const struct store_process *process)
+{
+    if (w->last_events)
+        w->from = process->events > w->last_events ? process->events - w->last_events : 0;
+    for (size_t i = 0; i < w->returns; i++)
+        session_add_return(s, w->return_address[i]);
+    if (w->until < process->events - 1)
+        session_until(s, w->until);
+}
+
 /* A program that the file does not fit does not disturb the other programs. */
 static bool begin(void *context, struct session *s, struct program *program, const struct store_process *process,
                   struct drd_error *e)
@@ -421,10 +431,8 @@ static bool begin(void *context, struct session *s, struct program *program, con
                 session_add(s, &p->sites.site[i], true, p);
         }
     }
-    for (size_t i = 0; n->origins && i < n->origins->wanted.returns; i++)
-        session_add_return(s, n->origins->wanted.return_address[i]);
-    if (n->origins && n->origins->wanted.until < process->events - 1)
-        session_until(s, n->origins->wanted.until);
+    if (n->origins)
+        origins_begin(&n->origins->wanted, s, process);
     if (program->go && probe_file_has(b->file, WORD_delivers))
         b->senders = senders_create(program);
     if (b->calls)
@@ -473,6 +481,8 @@ bool nodes_read(struct nodes *n, const bool *wanted, struct drd_error *e)
     struct session_client client = nodes_client(n);
     client.offer = n->may_be_resident ? resident_offer : NULL;
     const bool is_read = session_run(n->run, wanted, &client, e);
+    if (n->origins)
+        origins_prune(n);
     made_up_finish(n);
     if (n->applied && probe_file_samples_at_calls(n->applied))
         call_votes_review(n);

@@ -127,7 +127,8 @@ static bool statement_touch(struct action *a, const struct statement *s, void *c
 static void words_add(struct origins *o, const struct action *a, enum anchor_field field, enum probe_word word)
 {
     struct noting noting = {o, a->hit->reader, field, o->bytes};
-    struct reader *r = xcalloc(1, sizeof *r);
+    /* A reader has 80 KB. Clearing them for each field took a quarter of the time for origins. */
+    struct reader *r = o->noting = o->noting ?: xcalloc(1, sizeof *r);
     r->types = noting.plain->types;
     r->read = noting_read;
     r->context = &noting;
@@ -142,7 +143,7 @@ static void words_add(struct origins *o, const struct action *a, enum anchor_fie
         node_each(&again, word, statement_touch, NULL);
     a->hit->reader = noting.plain;
     reader_reset(r);
-    free(r);
+    r->context = NULL;
 }
 
 static void node_words_add(struct origins *all, const struct action *a, struct origin *o)
@@ -309,7 +310,7 @@ void origins_fact_add(struct origins *out, struct action *a, const struct raft_f
     o.is_return = a->hit->is_after;
     o.self = a->nodes->facts - 1; /* until the end of the replay, when the ids are certain */
     o.node_address = a->life->origin_address = a->life->address;
-    o.life = (uintptr_t)a->life;
+    o.is_lasting = is_lasting;
     if (type) {
         o.node_size = type->size;
         o.node_type = type->die.addr ? dwarf_dieoffset(&type->die) : type->address;
@@ -331,4 +332,22 @@ void origins_fact_add(struct origins *out, struct action *a, const struct raft_f
     if (has_words(a))
         node_words_add(out, a, &o);
     *ARRAY_ADD(out->item, out->count) = o;
+}
+
+/* The replayed process may have written the origins, so their indexes are checked. */
+void origins_prune(const struct nodes *n)
+{
+    struct origins *all = n->origins;
+    size_t kept = 0;
+    for (size_t i = 0; i < all->count; i++) {
+        struct origin o = all->item[i];
+        const bool has_bytes = o.first_byte <= all->bytes && o.bytes <= all->bytes - o.first_byte;
+        const bool has_words = o.first_word <= all->bytes && o.words <= all->bytes - o.first_word;
+        const bool is_valid = has_bytes && has_words && o.type <= RAFT_CLIENT_RESULT && o.self < n->facts;
+        if (!is_valid || !nodes_fact_is_kept(n, o.self))
+            continue;
+        o.life = (uintptr_t)n->fact[o.self].life;
+        all->item[kept++] = o;
+    }
+    all->count = kept;
 }

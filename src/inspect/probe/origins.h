@@ -8,8 +8,11 @@
 #define ORIGIN_WORD 8
 #define ORIGIN_RETURNS 256
 #define ORIGIN_ENTRY_BYTES 1024 /* of one hit; a batch of 64 entries has 256 */
+#define ORIGINS_SPAN 40000      /* events: the widest graph of `drd why`, and the questions that follow from it */
 
 struct action;
+struct nodes;
+struct reader;
 
 enum anchor_field {
     /* of the node */
@@ -54,9 +57,10 @@ struct origin {
     struct tracer_visit visit;
     uint64_t node_address, node_size;
     uint64_t node_type;       /* Go's descriptor, or else the offset in DWARF */
-    uint64_t life;            /* identifies one incarnation of the node */
+    uint64_t life;            /* identifies one incarnation of the node in its process */
     bool is_entry, is_return; /* of a function */
     bool is_sampled;          /* The node may have made the change long before the visit. */
+    bool is_lasting;          /* It is of a lasting kind, or the first with this address of its node. */
     size_t first_byte, bytes;
     size_t first_word, words; /* of all fields of a node in C or C++; they are among the bytes too */
 };
@@ -69,20 +73,27 @@ struct origins {
     /* only during the replay */
     struct origins_wanted {
         uint64_t from, until; /* events */
+        uint64_t last_events; /* Not 0: `from` is this far from the end of each process. */
         uint64_t return_address[ORIGIN_RETURNS];
         size_t returns;
     } wanted;
     struct origin_byte entry_byte[ORIGIN_ENTRY_BYTES]; /* of the entries that this hit has read */
     size_t entry_bytes;
+    struct reader *noting; /* reads the words of fields; may be NULL */
 };
 
-/* Replays with the run's probe file, or else a shipped one. Finds nothing if no file fits. */
+/* The origins between two events, and the lasting ones before. If the run does not keep them yet, this replays with its
+ * probe file, or else a shipped one. Finds nothing if no file fits. */
 void origins_read(struct origins *out, const struct probe_request *r, uint32_t process, uint64_t from, uint64_t until);
+/* Stores what a replay with `last_events` has found. Call this after the facts of `n` were stored. */
+void origins_keep(const struct nodes *n);
 void origins_fini(struct origins *o);
 
 /* For the statements of a probe file, also in the resident engine. */
 void origins_entry_add(struct origins *o, struct action *a, const struct raft_entry *e);
 void origins_fact_add(struct origins *out, struct action *a, const struct raft_fact *fact);
+/* After the replay: drops the origins of dropped facts, and makes each `life` the address of its struct life. */
+void origins_prune(const struct nodes *n);
 
 /* The field that a fact of this kind changes; ANCHOR_FIELDS if there is none. */
 enum anchor_field origin_field(enum raft_fact_kind kind);

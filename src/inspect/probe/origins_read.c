@@ -1,65 +1,254 @@
-/* The replays that find origins. */
+/* Gets origins from the run, or else from a replay whose result the run then keeps. */
+#include <assert.h>
+#include <inttypes.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "probe/moves.h"
+#include "probe/origins_stored.h"
 #include "probe/resident.h"
 #include "protocol/probed.h"
+#include "store/mask.h"
 #include "store/own_probes.h"
+#include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
-/* The replayed process may have written the result, so its indexes are checked. */
-static void replay(struct nodes n, const bool *wanted)
+void origins_fini(struct origins *o)
 {
-    struct drd_error ignored = {0};
-    struct origins *all = n.origins;
-    struct session_client client = nodes_client(&n);
-    client.offer = resident_offer;
-    origins_fini(all);
-    session_run(n.run, wanted, &client, &ignored);
-
-    clusters_assign(n.life, n.lives);
-    moves_find(&n);
-    size_t kept = 0;
-    for (size_t i = 0; i < all->count; i++) {
-        struct origin o = all->item[i];
-        const bool has_bytes = o.first_byte <= all->bytes && o.bytes <= all->bytes - o.first_byte;
-        const bool has_words = o.first_word <= all->bytes && o.words <= all->bytes - o.first_word;
-        if (!has_bytes || !has_words || o.type > RAFT_CLIENT_RESULT || o.self >= n.facts ||
-            !nodes_fact_is_kept(&n, o.self))
-            continue;
-        const struct life *life = n.fact[o.self].life;
-        o.self = map_text_key((life->moved_from ?: life)->id);
-        all->item[kept++] = o;
-    }
-    all->count = kept;
-    nodes_fini(&n);
+    free(o->item);
+    free(o->byte);
+    free(o->noting);
+    *o = (struct origins){.wanted = o->wanted};
 }
 
-/* Returns whether there are returns whose visits only a second replay can count. */
-static bool returns_want(struct origins *all)
+/* ---- the probe files ---- */
+
+struct run_files {
+    struct probe_request own; /* without processes */
+    char *text;
+    char applied[64]; /* the name of the file that gave the run's facts, or "" */
+    struct probe_file *all[FILES_MOST];
+    size_t first, count; /* of those that are used */
+};
+
+static void files_init(struct run_files *f, struct store *s)
 {
-    struct origins_wanted *w = &all->wanted;
-    for (size_t i = 0; i < all->count && w->returns < ORIGIN_RETURNS; i++) {
+    *f = (struct run_files){.text = store_fact_text(s, OWN_PROBES_FACT)};
+    f->own = (struct probe_request){s, .name = "the probe file", .text = *f->text ? f->text : NULL};
+    f->count = probe_files_load(&f->own, f->all, NULL);
+    store_fact(s, PROBED_FACT, f->applied, sizeof f->applied);
+    for (size_t i = 1; i < f->count; i++) { /* The program may have a second library that it does not use. */
+        if (text_is(f->all[i]->name, f->applied)) {
+            f->first = i;
+            f->count = 1;
+        }
+    }
+}
+
+static void files_fini(struct run_files *f)
+{
+    probe_files_free(f->all);
+    free(f->text);
+}
+
+static bool files_fit(const struct run_files *f, const struct store_process *p)
+{
+    struct probe_request r = f->own;
+    r.process = p;
+    r.processes = 1;
+    return f->count && ((p->forked && *f->applied) || probe_has_file(&r, PROBE_NEEDS_NODES, NULL));
+}
+
+/* An unfinished run may still grow, so the maker also names the length of the process. */
+static void span_init(struct origins_span *span, const struct run_files *f, const struct store_process *p)
+{
+    uint64_t digest = map_pair_key(p->events, p->bytes);
+    for (size_t i = 0; i < f->count; i++)
+        digest = map_pair_key(digest, f->all[f->first + i]->digest);
+    *span = (struct origins_span){.process = p};
+    snprintf(span->maker, sizeof span->maker, "%d:%d:%016" PRIx64, ORIGINS_VERSION, ENGINE_VERSION, digest);
+}
+
+/* ---- copying ---- */
+
+static bool has_previous_words(const struct origins *to, const struct origin_byte *word, size_t words)
+{
+    const struct origin *previous = to->count ? &to->item[to->count - 1] : NULL;
+    return previous && words && previous->words == words &&
+           !memcmp(to->byte + previous->first_word, word, words * sizeof *word);
+}
+
+/* A replay reads no entries before the wanted events. */
+static void origin_copy(struct origins *to, const struct origins *from, struct origin o, bool has_entries)
+{
+    const size_t first_byte = to->bytes;
+    for (size_t i = o.first_byte; i < o.first_byte + o.bytes; i++) {
+        if (has_entries || from->byte[i].field < ANCHOR_ENTRY_TERM)
+            *ARRAY_ADD(to->byte, to->bytes) = from->byte[i];
+    }
+    o.first_byte = first_byte;
+    o.bytes = to->bytes - first_byte;
+
+    const struct origin_byte *word = o.words ? from->byte + o.first_word : NULL;
+    if (has_previous_words(to, word, o.words)) {
+        o.first_word = to->item[to->count - 1].first_word;
+    } else {
+        o.first_word = to->bytes;
+        for (size_t i = 0; i < o.words; i++)
+            *ARRAY_ADD(to->byte, to->bytes) = word[i];
+    }
+    *ARRAY_ADD(to->item, to->count) = o;
+}
+
+/* Takes the origins of the span's process from a finished replay. Their lives get numbers, and their nodes final ids.
+ */
+static void span_fill(struct origins_span *span, const struct nodes *n)
+{
+    struct map numbers = {0}; /* by life, from 1 */
+    for (size_t i = 0; i < n->origins->count; i++) {
+        struct origin o = n->origins->item[i];
+        const struct life *life = (const struct life *)(uintptr_t)o.life;
+        if (life->process != span->process)
+            continue;
+        if (!map_get(&numbers, o.life))
+            map_put(&numbers, o.life, (void *)(numbers.count + 1));
+        o.life = (uintptr_t)map_get(&numbers, o.life);
+        o.self = map_text_key((life->moved_from ?: life)->id);
+        origin_copy(&span->origins, n->origins, o, true);
+    }
+    map_fini(&numbers);
+}
+
+/* ---- storing ---- */
+
+/* An origin has addresses, and numbers and hashes of its fact, in which no mask could find a secret. Probes mask each
+ * text when they read it, but a number such as a node's id may equal a secret too. */
+static bool has_secret(const struct nodes *n)
+{
+    if (!n->encoded.length || !mask_has_values(n->run->store))
+        return false;
+    void *masked = xmemdup(n->encoded.data, n->encoded.length);
+    mask_bytes(n->run->store, masked, n->encoded.length);
+    bool has = memcmp(masked, n->encoded.data, n->encoded.length) != 0;
+    free(masked);
+    for (size_t i = 0; i < n->lives && !has; i++) {
+        char id[RAFT_NODE_NAME];
+        text_copy(n->life[i]->id, id, sizeof id);
+        mask_text(n->run->store, id);
+        has = !text_is(id, n->life[i]->id);
+    }
+    return has;
+}
+
+void origins_keep(const struct nodes *n)
+{
+    const struct probe_run *run = n->run;
+    const uint64_t last_events = n->origins->wanted.last_events;
+    const bool may_persist = !has_secret(n);
+    struct run_files files;
+    assert(last_events);
+    files_init(&files, run->store);
+    for (size_t i = 0; i < n->lives; i++) {
+        const struct store_process *p = n->life[i]->process;
+        if (i && n->life[i - 1]->process == p)
+            continue;
+        struct origins_span span;
+        span_init(&span, &files, p);
+        span.from = p->events - MIN(p->events, last_events);
+        span.until = p->events;
+        span_fill(&span, n);
+        if (span.origins.count)
+            origins_stored_write(run->store, &span, may_persist);
+        origins_fini(&span.origins);
+    }
+    files_fini(&files);
+}
+
+/* ---- replaying ---- */
+
+struct reading {
+    struct probe_run run;
+    struct run_files files;
+    struct origins_span span;
+    struct origins replayed; /* has the wanted returns */
+    bool is_whole;           /* The latest replay reached the end of the span. */
+    bool has_secret;
+};
+
+/* Replaces the origins of the span. */
+static void span_replay(struct reading *r)
+{
+    struct drd_error ignored = {0};
+    enum probe_mode *mode = xcalloc(r->run.processes, sizeof *mode);
+    bool *wanted = xcalloc(r->run.processes, sizeof *wanted);
+    struct nodes n = {&r->run, r->files.all + r->files.first, r->files.count, mode, .origins = &r->replayed};
+    struct session_client client = nodes_client(&n);
+    client.offer = resident_offer;
+    wanted[r->span.process - r->run.process] = true;
+    r->replayed.wanted.from = r->span.from;
+    r->replayed.wanted.until = r->span.until;
+    r->is_whole = session_run(&r->run, wanted, &client, &ignored);
+
+    origins_prune(&n);
+    clusters_assign(n.life, n.lives);
+    moves_find(&n);
+    origins_fini(&r->span.origins);
+    span_fill(&r->span, &n);
+    r->has_secret = has_secret(&n);
+    origins_fini(&r->replayed);
+    nodes_fini(&n);
+    free(wanted);
+    free(mode);
+}
+
+/* Adds the returns between two events whose visits only a second replay can count. */
+static void returns_want(struct reading *r, uint64_t from, uint64_t until)
+{
+    const struct origins *all = &r->span.origins;
+    struct origins_wanted *w = &r->replayed.wanted;
+    for (size_t i = 0; i < all->count && all->item[i].event <= until && w->returns < ORIGIN_RETURNS; i++) {
         const struct tracer_visit *v = &all->item[i].visit;
-        if (!v->number && v->event >= w->from &&
+        if (!v->number && v->event >= from &&
             !memmem(w->return_address, w->returns * sizeof v->pc, &v->pc, sizeof v->pc))
             w->return_address[w->returns++] = v->pc;
     }
-    return w->returns > 0;
 }
 
-static void process_read(struct nodes n, size_t index)
+/* Later questions are mostly about nearby events. To go on for at most as many events again doubles the cost at most,
+ * so an early failure of a long run stays cheap. */
+static void span_widen(struct origins_span *span)
 {
-    enum probe_mode *mode = xcalloc(n.run->processes, sizeof *mode);
-    bool *wanted = xcalloc(n.run->processes, sizeof *wanted);
-    wanted[index] = true;
-    n.mode = mode;
-    replay(n, wanted);
-    if (returns_want(n.origins))
-        replay(n, wanted);
-    free(wanted);
-    free(mode);
+    span->from -= MIN(span->from, ORIGINS_SPAN);
+    span->until = MIN(span->until + MIN(span->until, ORIGINS_SPAN), span->process->events);
+}
+
+/* The span covers the two events afterwards, unless no file fits or the replay fails. */
+static void span_get(struct reading *r, uint64_t from, uint64_t until)
+{
+    struct origins_span *span = &r->span;
+    const bool stores = !slow_is_chosen(getenv(SLOW_VARIABLE), "origins");
+    span->until = MIN(until, span->process->events);
+    span->from = from > until ? INT64_MAX : from; /* Each span has the lasting origins from the start. */
+    if (!stores || !origins_stored_read(r->run.store, span)) {
+        if (!files_fit(&r->files, span->process))
+            return;
+        span->from = from;
+        if (stores)
+            span_widen(span);
+        span_replay(r);
+    }
+
+    if (!span->has_counted_returns)
+        returns_want(r, from, until);
+    if (r->replayed.wanted.returns) {
+        returns_want(r, span->from, span->until);
+        span_replay(r);
+        span->has_counted_returns = true;
+    }
+    /* Another machine may find origins where this one lacks the debug information. */
+    if (stores && r->is_whole)
+        origins_stored_write(r->run.store, span, span->origins.count && !r->has_secret);
 }
 
 void origins_read(struct origins *out, const struct probe_request *r, uint32_t process, uint64_t from, uint64_t until)
@@ -68,29 +257,17 @@ void origins_read(struct origins *out, const struct probe_request *r, uint32_t p
     if (!p)
         return;
 
-    struct probe_file *file[FILES_MOST];
-    char applied[64] = "";
-    char *text = store_fact_text(r->store, OWN_PROBES_FACT);
-    const struct probe_request own = {r->store, p, 1, "the probe file", .text = *text ? text : NULL};
-    const struct probe_run run = {r->store, r->process, r->processes, r->is_implicit, .progress = r->progress};
-    struct nodes n = {&run, file, probe_files_load(&own, file, NULL), .origins = out};
-    out->wanted = (struct origins_wanted){from, .until = until};
-    store_fact(r->store, PROBED_FACT, applied, sizeof applied);
-    for (size_t i = 1; i < n.files; i++) { /* The program may have a second library that it does not use. */
-        if (text_is(file[i]->name, applied)) {
-            n.file += i;
-            n.files = 1;
-        }
-    }
-    if (n.files && ((p->forked && *applied) || probe_has_file(&own, PROBE_NEEDS_NODES, NULL)))
-        process_read(n, (size_t)(p - r->process));
-    probe_files_free(file);
-    free(text);
-}
+    struct reading reading = {.run = {r->store, r->process, r->processes, r->is_implicit, .progress = r->progress}};
+    files_init(&reading.files, r->store);
+    span_init(&reading.span, &reading.files, p);
+    span_get(&reading, from, until);
 
-void origins_fini(struct origins *o)
-{
-    free(o->item);
-    free(o->byte);
-    *o = (struct origins){.wanted = o->wanted};
+    const struct origins *all = &reading.span.origins;
+    for (size_t i = 0; i < all->count && all->item[i].event <= until; i++) {
+        const struct origin *o = &all->item[i];
+        if (o->event >= from || o->is_lasting)
+            origin_copy(out, all, *o, o->event >= from);
+    }
+    origins_fini(&reading.span.origins);
+    files_fini(&reading.files);
 }

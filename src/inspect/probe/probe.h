@@ -19,6 +19,7 @@ struct probe_request {
     bool accepts_old_go; /* before 1.18, whose arguments probes cannot read */
     bool is_implicit;    /* The user did not ask for this replay: see replay_options. */
     const char *sought;  /* An entry with these bytes gets them as its text, instead of its start. May be NULL. */
+    bool keeps_origins;  /* Questions may follow, so probe_apply also stores what they need: see probe/origins.h. */
 };
 
 struct probe_summary {

@@ -5,6 +5,7 @@
 
 #include "store/mask.h"
 #include "trace/hooks.h"
+#include "tracer/queue.h"
 #include "util/alloc.h"
 
 #define TERMINATE(text) ((text)[sizeof(text) - 1] = 0)
@@ -186,6 +187,8 @@ enum session_offer resident_offer(void *nodes, struct tracer *t, const struct st
     if (!suits(n, t))
         return OFFER_DECLINED;
 
+    if (n->origins && n->origins->wanted.until < p->events - 1)
+        tracer_resident_until(t, n->origins->wanted.until);
     struct buffer request = request_make(n, p);
     const bool has_run = tracer_resident_run(t, request.data, request.length, e);
     struct resident_result *result = has_run ? tracer_resident_copy(t, (void *)RESIDENT_HEAP, 1, sizeof *result) : NULL;

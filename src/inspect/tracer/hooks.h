@@ -38,7 +38,8 @@ struct hooks {
     size_t queued, taken; /* hits that precede the stop at which the process waits */
     bool has_ended;       /* That stop is the end, or the event `until`. */
 
-    int heap; /* of the resident engine, or -1 */
+    int heap;       /* of the resident engine, or -1 */
+    uint64_t until; /* the last event that the engine needs; 0: all */
 };
 
 /* ---- tracer_stubs.c. All return false if hooks cannot do that. ---- */

@@ -10,6 +10,8 @@
 
 /* Like tracer_mute, but only before this event. */
 void tracer_mute_until(struct tracer *t, uint64_t address, uint64_t event);
+/* tracer_resident_run need not go on after this event. */
+void tracer_resident_until(struct tracer *t, uint64_t event);
 
 void tracer_queue_allow(struct tracer *t, uint64_t address); /* of a breakpoint that is set */
 /* Queues the hits of those breakpoints while these words keep their values. With NULL, every hit stops. */

@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include "tracer/hooks.h"
+#include "tracer/queue.h"
 #include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -102,13 +103,18 @@ static bool call_answer(struct tracer *t)
     return m->call == HOOK_SET_POINTS && points_set(t, m->argument[0], m->argument[1]);
 }
 
+void tracer_resident_until(struct tracer *t, uint64_t event)
+{
+    t->hooks->until = event;
+}
+
 bool tracer_resident_run(struct tracer *t, const void *request, size_t size, struct drd_error *e)
 {
     if (!start_write(t, request, size))
         return false;
     enum hooks_outcome outcome;
     do
-        outcome = hooks_await(t, TRACER_NO_EVENT, e);
+        outcome = hooks_await(t, t->hooks->until ?: TRACER_NO_EVENT, e);
     while (outcome == HOOKS_CALLED && call_answer(t));
     if (outcome == HOOKS_CALLED)
         return t->hooks->mailbox->call == HOOK_LEAVE;

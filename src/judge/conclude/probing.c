@@ -62,6 +62,7 @@ static struct probe_request request_for(const struct conclusion *c, const struct
 {
     struct probe_request r = request_of(run, wanted);
     r.sought = c->failure.workload.broken ? c->failure.workload.broken->line.data : NULL;
+    r.keeps_origins = !(wanted & CONCLUSION_QUIET); /* Nobody asks about most runs of a search. */
     return r;
 }
 

@@ -1,8 +1,6 @@
 /* Finds the moment of each fact in a graph, and the labels of its fields. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <sys/param.h>
-#include <sys/stat.h>
 
 #include "protocol/probed.h"
 #include "util/alloc.h"
@@ -11,7 +9,6 @@
 #include "why/anchors_parts.h"
 
 #define OPEN_CALLS 256 /* Other threads make calls while one is blocked. */
-#define CACHED_MOST (1u << 24)
 
 /* ---- the facts of a process ---- */
 
@@ -83,51 +80,6 @@ void why_facts_free(struct why_facts *f)
 }
 
 /* ---- origins ---- */
-
-static bool origins_load(struct origins *o, const char *path)
-{
-    size_t count[2];
-    FILE *in = fopen(path, "re");
-    bool is_read = in && fread(count, sizeof count, 1, in) == 1 && MAX(count[0], count[1]) < CACHED_MOST;
-    if (is_read) {
-        *o = (struct origins){xcalloc(count[0] + 1, sizeof *o->item), xcalloc(count[1] + 1, sizeof *o->byte), count[0],
-                              .bytes = count[1]};
-        is_read = fread(o->item, sizeof *o->item, o->count, in) == o->count &&
-                  fread(o->byte, sizeof *o->byte, o->bytes, in) == o->bytes && fgetc(in) == EOF;
-    }
-    if (in)
-        fclose(in);
-    if (!is_read)
-        origins_fini(o);
-    return is_read;
-}
-
-/* The name of the cached file depends on the facts and on this build, since another probe file or build gives other
- * origins. */
-static void origins_get(struct anchors *a, const struct why *w, const struct graph_request *r)
-{
-    struct origins *o = &a->origins;
-    struct stat own = {0};
-    stat("/proc/self/exe", &own);
-    const uint64_t part[] = {r->from, r->until, r->number, (uint64_t)own.st_mtime, (uint64_t)own.st_size};
-    uint64_t key = map_key(part, sizeof part);
-    for (size_t i = 0; i < a->count; i++)
-        key = map_pair_key(key + a->item[i].at.time, a->item[i].key);
-    char *path = w->cache ? xasprintf("%s/origins-%" PRIx64, w->cache, key) : NULL;
-    if (!path || !origins_load(o, path)) {
-        const struct probe_request run = {r->store, r->process, r->processes, .progress = r->progress,
-                                          .is_implicit = r->is_implicit};
-        origins_read(o, &run, r->number, r->from, r->until);
-        FILE *out = path && o->bytes && !tracer_any_failed() ? fopen(path, "we") : NULL;
-        if (out) {
-            fwrite((size_t[]){o->count, o->bytes}, sizeof(size_t), 2, out);
-            fwrite(o->item, sizeof *o->item, o->count, out);
-            fwrite(o->byte, sizeof *o->byte, o->bytes, out);
-            fclose(out);
-        }
-    }
-    free(path);
-}
 
 /* A probed fact has the event of its origin. A library makes a message or a change before a system call shows it, and
  * handles a message after the call that read it. Equal facts pair in their order. */
@@ -218,8 +170,10 @@ struct anchors *anchors_prepare(struct why *w, struct graph_request *r)
             *ARRAY_ADD(a->item, a->count) = fact[i];
         has_socket |= fact[i].source == ANCHOR_OF_SOCKET;
     }
+    const struct probe_request run = {r->store, r->process, r->processes, .progress = r->progress,
+                                      .is_implicit = r->is_implicit};
     if (a->count)
-        origins_get(a, w, r);
+        origins_read(&a->origins, &run, r->number, r->from, r->until);
     if (has_socket)
         a->message = message_bytes_list(w->store, r->number, r->from, r->until, &a->messages);
     origins_pair(a);

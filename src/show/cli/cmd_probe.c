@@ -141,6 +141,7 @@ static bool facts_read(struct probe_request *r, struct drd_error *e)
     const bool is_usable = text || (options.guess && probe_guess(r, 1, &text, e));
     r->name = options.guess ? OWN_PROBES_GUESS : options.file;
     r->text = text;
+    r->keeps_origins = true;
     if (text && options.guess)
         fputs(text, stdout);
     bool is_read = is_usable && probe_apply(r, &s, e);
