@@ -66,6 +66,7 @@ struct graph *graph_cache_get(const struct graph_request *r)
     struct graph *g = mapping == MAP_FAILED ? NULL : graph_image_adopt(mapping, st.st_size);
     if (g && g->taps == r->taps && g->process == r->number) {
         g->code = r->code;
+        g->is_cached = true;
         return g;
     }
     graph_free(g);
@@ -90,7 +91,32 @@ static bool oldest_remove(const glob_t *all, off_t wanted)
     return wanted > CACHE_MOST && oldest && !unlink(oldest);
 }
 
-void graph_cache_put(const struct graph_request *r, const struct graph *g)
+/* The first page has the graph's pointers, so it differs from the file. */
+static size_t first_page_size(void)
+{
+    return (size_t)sysconf(_SC_PAGESIZE);
+}
+
+/* The file has the same bytes, so this changes nothing that a reader sees. */
+static void file_map(struct graph *g, int fd)
+{
+    const size_t skipped = first_page_size(), size = graph_image_size(g);
+    void *file = size > skipped ? mmap(NULL, size - skipped, PROT_READ, MAP_PRIVATE, fd, (off_t)skipped) : MAP_FAILED;
+    if (file == MAP_FAILED)
+        return;
+    if (mremap(file, size - skipped, size - skipped, MREMAP_MAYMOVE | MREMAP_FIXED, (char *)g + skipped) == MAP_FAILED)
+        out_of_memory(size); /* The old mapping may be gone. */
+    g->is_cached = true;
+}
+
+void graph_rest(const struct graph *g)
+{
+    const size_t skipped = first_page_size(), size = graph_image_size(g);
+    if (g->is_cached && size > skipped)
+        madvise((char *)g + skipped, size - skipped, MADV_DONTNEED);
+}
+
+void graph_cache_put(const struct graph_request *r, struct graph *g)
 {
     char path[PATH_MAX], other[PATH_MAX + 16];
     const size_t size = graph_image_size(g);
@@ -106,7 +132,13 @@ void graph_cache_put(const struct graph_request *r, const struct graph *g)
     const int fd = mkostemp(other, O_CLOEXEC);
     if (fd < 0)
         return;
+    /* Some file systems report a failed write only when a descriptor is closed. */
+    const int mapped = fcntl(fd, F_DUPFD_CLOEXEC, 0);
     const bool is_whole = write(fd, g, size) == (ssize_t)size;
     if (close(fd) || !is_whole || rename(other, path))
         unlink(other);
+    else if (mapped >= 0)
+        file_map(g, mapped);
+    if (mapped >= 0)
+        close(mapped);
 }

@@ -60,6 +60,7 @@ struct graph {
     /* The last instruction that faulted, as with a nil pointer: an OP_MOVE with its address and base. In a
      * division, `base` is the divisor. 0: none. */
     uint32_t fault;
+    bool is_cached; /* The operations are mapped from a file of the cache. */
 };
 
 struct graph_request {
@@ -81,6 +82,8 @@ struct graph_request {
 /* No tracer may be open. */
 struct graph *graph_make(const struct graph_request *r, struct drd_error *e);
 void graph_free(struct graph *g); /* accepts NULL */
+/* Gives the memory of a cached graph back to the system. The graph stays valid: what is used is read again. */
+void graph_rest(const struct graph *g);
 
 static inline const struct op *graph_op(const struct graph *g, uint32_t label)
 {

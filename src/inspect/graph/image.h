@@ -22,6 +22,6 @@ bool insn_is_valid(const struct insn *insn);
 /* ---- cache.c ---- */
 
 struct graph *graph_cache_get(const struct graph_request *r); /* NULL: it has none */
-void graph_cache_put(const struct graph_request *r, const struct graph *g);
+void graph_cache_put(const struct graph_request *r, struct graph *g);
 
 #endif

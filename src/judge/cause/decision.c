@@ -17,8 +17,7 @@
 #include "why/anchors.h"
 #include "why/lines.h"
 
-#define BRIEF_EVENTS 2000 /* The first rows are close to the fact, and each event costs up to 0.3 ms. */
-#define OLD_KINDS 6       /* of decisions, in the keys of earlier releases */
+#define OLD_KINDS 6 /* of decisions, in the keys of earlier releases */
 #define OLD_LOSSES 4
 #define OLD_PLACES 3
 
@@ -76,8 +75,7 @@ static bool is_send_of_library(const struct verdict *v, struct store *s, const s
 
 struct why decision_why(const struct verdict *v, struct store *s)
 {
-    return (struct why){
-        s, {v->model, v->process, v->processes}, .events = BRIEF_EVENTS, .is_implicit = true, .is_brief = true};
+    return (struct why){s, {v->model, v->process, v->processes}, .is_implicit = true, .is_brief = true};
 }
 
 static struct tracer_visit visit_of(const struct why_graph *g, uint32_t op)

@@ -71,7 +71,6 @@ static bool answer_find(struct first_answer *a, struct why *w, const struct conc
         if (!is_for_screen(*q))
             continue;
         a->question = *q;
-        w->events = *q == OF_STALL ? 0 : w->events; /* A stall needs several timeouts. */
         if (first_question_ask(w, c, *q, &a->answer, &e))
             return !tracer_any_failed();
         why_answer_fini(&a->answer);

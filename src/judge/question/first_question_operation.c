@@ -186,7 +186,7 @@ static void standings_note(struct why_graph *g, uint32_t op, struct why_answer *
 static struct why_graph *graph_of_request(struct why *w, const struct unexplained *u, struct drd_error *e)
 {
     const uint64_t chosen = w->events;
-    if (u->asked && (!chosen || w->is_brief))
+    if (u->asked && !chosen)
         w->events = MIN(u->answered - u->asked + EVENTS_BEFORE, EVENTS_MOST);
     struct why_graph *g = why_graph_at(w, u->process, u->answered, e);
     w->events = chosen;

@@ -1,6 +1,7 @@
 /* From operations to the rows of an answer, and back. */
 #include "syntax/scan.h"
 #include "util/alloc.h"
+#include "util/search.h"
 #include "util/text.h"
 #include "why/anchors.h"
 #include "why/lines.h"
@@ -42,10 +43,23 @@ struct why_point why_point_of(const struct graph *g, uint32_t op)
     return p;
 }
 
+/* This never decreases. An input has the event of the call that read it, which may be long ago. */
+static uint32_t event_reached(const struct graph *g, size_t op)
+{
+    while (op && g->op[op].kind == OP_INPUT)
+        op--;
+    return g->op[op].event;
+}
+
+/* It searches only from the point's event, so that most of a resting graph stays out of memory. */
 uint32_t why_point_find(const struct graph *g, const struct why_point *p)
 {
+    const size_t first = COUNT_BEFORE(k, g->ops, !k || event_reached(g, k) < p->event);
+    if (g->process != p->process || first == g->ops || event_reached(g, first) != p->event)
+        return 0;
+
     uint32_t found = 0, parts = 0;
-    for (uint32_t n = 1; g->process == p->process && n < g->ops && parts <= p->part; n++) {
+    for (uint32_t n = (uint32_t)first; n < g->ops && parts <= p->part; n++) {
         if (g->op[n].visit == p->visit && is_of_visit(g, n, p)) {
             found = n;
             parts++;

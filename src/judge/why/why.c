@@ -1,7 +1,9 @@
 #include "why/why.h"
 
+#include <limits.h>
 #include <stdlib.h>
 
+#include "store/file_cache.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "why/anchors.h"
@@ -79,13 +81,14 @@ static uint64_t window_reach(const struct why_window *window)
 
 bool why_widen(const struct why_graph *g)
 {
-    const bool is_narrow = !g->why->events && g->reach < EVENTS_WIDE;
+    const bool is_narrow = !g->why->events && !g->why->is_brief && g->reach < EVENTS_WIDE;
     g->why->is_wide |= is_narrow;
     return is_narrow;
 }
 
 static struct why_graph *why_graph_make(struct why *w, struct why_window window, struct drd_error *e)
 {
+    char cache[PATH_MAX];
     struct graph_request r = {w->store, w->names.process, w->names.processes, .number = window.process};
     r.code = why_code(w, r.number, e);
     if (!r.code)
@@ -95,9 +98,11 @@ static struct why_graph *why_graph_make(struct why *w, struct why_window window,
     r.from = window.from;
     r.until = window.until;
     r.is_implicit = w->is_implicit;
-    r.cache = w->cache;
+    r.cache = file_cache_path(WHY_CACHE, true, cache) ? cache : NULL;
     r.progress = bar_step;
     bar.has_lines = !w->is_implicit;
+    for (const struct why_graph *earlier = w->graphs; earlier; earlier = earlier->next)
+        graph_rest(earlier->graph); /* Each may have 320 MB. */
     struct anchors *anchors = anchors_prepare(w, &r);
     struct graph *graph = graph_make(&r, e);
     progress_finish(&bar);

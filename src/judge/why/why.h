@@ -19,6 +19,7 @@ struct why_graph {
 };
 
 #define WHY_WINDOWS 16
+#define WHY_CACHE "/why" /* for file_cache_path. All commands share the graphs there. */
 
 /* The events for which a graph was requested. */
 struct why_window {
@@ -30,12 +31,11 @@ struct why_window {
 struct why {
     struct store *store;
     struct step_names names;
-    const char *also;  /* see code_open */
-    const char *cache; /* see graph_request */
-    uint64_t events;   /* how far a graph reaches back; 0: the default */
-    bool is_wide;      /* The default window was too small for this answer. */
+    const char *also; /* see code_open */
+    uint64_t events;  /* how far a graph reaches back; 0: the default */
+    bool is_wide;     /* The default window was too small for this answer. */
     bool is_implicit;
-    bool is_brief;                         /* Only the first rows are wanted, so a trail stays in its process. */
+    bool is_brief;                         /* Only the first rows are wanted, so a trail stays in its graph. */
     bool shows_all;                        /* The number of rows has no limit that a screen sets. */
     struct why_window window[WHY_WINDOWS]; /* of earlier questions, so that the cache has their graphs */
     size_t windows;

@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "triage/triage.h"
+#include "store/file_cache.h"
 #include "util/alloc.h"
 #include "util/file.h"
 #include "util/json_read.h"
@@ -14,9 +14,8 @@
 
 static bool directory_make(char out[PATH_MAX])
 {
-    if (!triage_cache_default(out))
+    if (!file_cache_path(WHY_CACHE, false, out))
         return false;
-    memcpy(strrchr(out, '/'), "/why", sizeof "/why");
     file_parents_make(out);
     mkdir(out, S_IRWXU);
     return !access(out, W_OK);
@@ -44,12 +43,12 @@ static void windows_parse(struct why *w, const json_t *windows)
 
 void why_last_load(struct why_last *last, struct why *w)
 {
+    char directory[PATH_MAX];
     *last = (struct why_last){0};
-    if (!directory_make(last->directory))
+    if (!directory_make(directory))
         return;
 
-    w->cache = last->directory;
-    last->path = xasprintf("%s/answer-%" PRIu64 ".json", last->directory, run_key(w) % ANSWER_FILES);
+    last->path = xasprintf("%s/answer-%" PRIu64 ".json", directory, run_key(w) % ANSWER_FILES);
     json_t *root = json_load_file(last->path, 0, NULL);
     char *text = jr_wide_uint(root, "run") == run_key(w) ? json_dumps(root, 0) : NULL;
     if (text && why_answer_parse(&last->answer, text)) {

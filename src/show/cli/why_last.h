@@ -7,13 +7,12 @@
 #include "why/why.h"
 
 struct why_last {
-    char directory[PATH_MAX]; /* "" if the user has no cache */
-    char *path;
+    char *path; /* NULL if the user has no cache */
     char also[PATH_MAX];
     struct why_answer answer;
 };
 
-/* Also gives `w` the cache, and the windows of that answer. */
+/* Also gives `w` the windows of that answer. */
 void why_last_load(struct why_last *last, struct why *w);
 bool why_last_store(const struct why_last *last, const struct why *w, const struct why_answer *a);
 void why_last_fini(struct why_last *last);
