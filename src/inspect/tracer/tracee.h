@@ -344,12 +344,13 @@ bool tracee_start(struct tracer *t, struct drd_error *e); /* again, if it ran be
 
 /* ---- tracer_keep.c: see tracer/keep.h ---- */
 
-bool kept_may_be(const struct tracer *t); /* Asked when it opens, since only then it needs a first checkpoint. */
+bool tracer_keep_is_possible(
+    const struct tracer *t); /* Asked when it opens, since only then it needs a first checkpoint. */
 /* Keeps a tracer in place of closing it. False: it is not worth keeping, and nothing was changed. */
-bool kept_put(struct tracer *t);
+bool tracer_keep_put(struct tracer *t);
 /* The kept tracer, if it can serve these options. It has no process until it moves. */
-struct tracer *kept_take(const struct store *s, const struct tracer_options *options);
-void kept_drop(void);
+struct tracer *tracer_keep_take(const struct store *s, const struct tracer_options *options);
+void tracer_keep_drop(void);
 
 /* ---- tracer.c ---- */
 

@@ -423,7 +423,7 @@ static void processor_unpin(struct tracer *t)
 static bool start(struct tracer *t, struct drd_error *e)
 {
     t->awaits_hooks = hooks_suit(t);
-    t->may_be_kept = kept_may_be(t);
+    t->may_be_kept = tracer_keep_is_possible(t);
     if (t->awaits_hooks || t->options.stops_often)
         processor_pin(t);
     if (!tracee_start(t, e))
@@ -435,7 +435,7 @@ static bool start(struct tracer *t, struct drd_error *e)
 /* Returns the kept tracer at TRACER_BEGIN, as if it were new. */
 static struct tracer *resume(const struct store *s, const struct tracer_options *options)
 {
-    struct tracer *t = kept_take(s, options);
+    struct tracer *t = tracer_keep_take(s, options);
     if (!t)
         return NULL;
     if (options->stops_often)
@@ -465,7 +465,7 @@ static void interruption_pass_on(int signo)
     struct sigaction action;
     if (!signo)
         return;
-    kept_drop(); /* Its handler is not the command's. */
+    tracer_keep_drop(); /* Its handler is not the command's. */
     if (sigaction(signo, NULL, &action))
         return;
     if (action.sa_handler == SIG_DFL)
@@ -521,7 +521,7 @@ void tracer_close(struct tracer *t)
     if (!t)
         return;
     processor_unpin(t);
-    if (!kept_put(t))
+    if (!tracer_keep_put(t))
         tracer_destroy(t);
 }
 

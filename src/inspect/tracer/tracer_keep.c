@@ -55,7 +55,7 @@ static bool options_are_plain(const struct tracer_options *o)
     return !is_for_debugger && !o->uses_hooks;
 }
 
-bool kept_may_be(const struct tracer *t)
+bool tracer_keep_is_possible(const struct tracer *t)
 {
     const struct replay *r = t->replay;
     const bool is_chosen_run = kept.owner == getpid() && r->store == kept.store && r->process == kept.processes;
@@ -73,9 +73,9 @@ static bool has_passed_place_by_time(const struct tracer *t)
     return false;
 }
 
-bool kept_put(struct tracer *t)
+bool tracer_keep_put(struct tracer *t)
 {
-    if (!t->may_be_kept || !kept_may_be(t))
+    if (!t->may_be_kept || !tracer_keep_is_possible(t))
         return false;
     tasks_take_signal(t, 0);
     const bool has_failed = t->last_signal || t->was_stopped || t->is_dead;
@@ -107,14 +107,14 @@ static struct tracer *kept_wake(void)
     return t;
 }
 
-void kept_drop(void)
+void tracer_keep_drop(void)
 {
     struct tracer *t = kept_wake();
     if (t)
         tracer_destroy(t);
 }
 
-struct tracer *kept_take(const struct store *s, const struct tracer_options *options)
+struct tracer *tracer_keep_take(const struct store *s, const struct tracer_options *options)
 {
     const struct tracer *old = kept_own();
     if (!old || !options_are_plain(options))
@@ -123,7 +123,7 @@ struct tracer *kept_take(const struct store *s, const struct tracer_options *opt
     /* A replay that the user did not ask for has stricter checks before it starts. */
     const bool is_checked = old->replay->options.is_implicit || !options->is_implicit;
     if (old->replay->store != s || old->options.process != options->process || !is_checked) {
-        kept_drop();
+        tracer_keep_drop();
         return NULL;
     }
 
@@ -142,7 +142,7 @@ void tracer_keep_begin(const struct store *s, const struct store_process *proces
     if (!has_exit_handler)
         has_exit_handler = !atexit(stage_abandon);
 
-    kept_drop();
+    tracer_keep_drop();
     kept.tracer = NULL;
     kept.owner = getpid();
     kept.store = s;
@@ -153,6 +153,6 @@ void tracer_keep_end(const struct store *s)
 {
     if (s != kept.store)
         return;
-    kept_drop();
+    tracer_keep_drop();
     kept.store = NULL;
 }
