@@ -360,7 +360,10 @@ static bool is_later_copy(const struct lead *l)
 static bool trail_grow(struct trail *t, int room)
 {
     bool has_row = false;
-    for (struct lead *l; room >= 0 && (l = lead_next(t));) {
+    const struct why_graph *previous = NULL;
+    for (struct lead *l; room >= 0 && (l = lead_next(t)); previous = l->at.graph) {
+        if (previous && previous != l->at.graph) /* A lead may search all of its graph. */
+            graph_rest(previous->graph);
         l->is_done = true;
         struct strand below = l->at;
         below.parent = l->number;
