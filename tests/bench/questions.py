@@ -21,6 +21,7 @@ from pathlib import Path
 from paired import PR_SET_CHILD_SUBREAPER, Side, processor_seconds
 
 REPLAYS = 3  # A replay is short, so its time is the median of several.
+FAILED_TEST = (1, 101)  # the exit status in Go, and in Rust
 
 
 @dataclass
@@ -52,7 +53,7 @@ def record(side, name, program):
     project = side.home / name
     project.mkdir()
     side.run(program.build, project)
-    side.run("COMMITS=10000 drd record -o recorded.drd -- ./raft.test", project, (1,))
+    side.run("COMMITS=10000 drd record -o recorded.drd -- ./raft.test", project, FAILED_TEST)
     return project
 
 
@@ -104,7 +105,7 @@ def main():
     parser.add_argument("new", metavar="NEW", type=Path, help="another one")
     parser.add_argument("programs", metavar="PROGRAM", nargs="*", help=f"{', '.join(PROGRAMS)} (default: all)")
     parser.add_argument("--rounds", type=int, default=3)
-    options = parser.parse_args()
+    options = parser.parse_intermixed_args()
     if options.rounds < 1 or not PROGRAMS.keys() >= set(options.programs):
         parser.error("nothing to measure: --help lists the programs")
 
