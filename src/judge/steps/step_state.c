@@ -53,7 +53,8 @@ static unsigned election_update(struct step_life *life, const struct raft_node *
         text_copy(vote, s->vote, sizeof s->vote);
         changes |= STEP_CHANGE(RAFT_VIEW_VOTE);
     }
-    if (*vote && !f->loaded && (asks_for_votes || text_is(vote, n->id)))
+    const bool is_loaded = f->loaded || step_life_is_restoring(life, f);
+    if (*vote && !is_loaded && (asks_for_votes || text_is(vote, n->id)))
         life->stood = term;
 
     if (asks_for_votes && f->message->pre_vote && f->message->term > term && n->leading == term)
@@ -124,8 +125,19 @@ static unsigned members_update(struct step_life *life, const struct raft_node *n
     return life->members != members || life->state.is_non_voter != was_non_voter ? STEP_CHANGE(RAFT_VIEW_MEMBERS) : 0;
 }
 
+bool step_life_is_restoring(const struct step_life *life, const struct raft_fact *fact)
+{
+    return fact->is_sampled && !life->has_message && life->has_first_sample && life->first_sample == fact->sequence;
+}
+
 unsigned step_life_update(struct step_life *life, struct raft_node *node, const struct raft_fact *fact)
 {
+    life->has_message |= fact->message != NULL;
+    if (fact->is_sampled && node->incarnation > 1 && !life->has_first_sample) {
+        life->has_first_sample = true;
+        life->first_sample = fact->sequence;
+    }
+
     const unsigned changes =
         election_update(life, node, fact) | log_update(&life->state, node, fact) | members_update(life, node, fact);
     life->state.is_known |= fact->kind != RAFT_FACT_START;

@@ -13,7 +13,14 @@ struct step_life {
     uint64_t members;       /* a hash of its configuration */
     uint64_t members_order; /* of the fact that showed that configuration */
     bool states_non_voter;  /* It has reported that role, so its reports count, and not its configuration. */
+    bool has_message;       /* It has sent or received one. */
+    bool has_first_sample;
+    uint64_t first_sample; /* the event of that sample */
 };
+
+/* Whether the fact belongs to a restarted node's first sample, which then shows what the node has loaded. The fact must
+ * have been given to step_life_update. */
+bool step_life_is_restoring(const struct step_life *life, const struct raft_fact *fact);
 
 /* `node` has taken the fact in. Returns STEP_CHANGE bits. */
 unsigned step_life_update(struct step_life *life, struct raft_node *node, const struct raft_fact *fact);

@@ -184,7 +184,9 @@ static bool is_start_state(const struct raft_step *start, const struct stepper *
         return f->loaded;
     if (f->written || (f->kind == RAFT_FACT_TERM && n->has_sample) || (f->kind == RAFT_FACT_ROLE && f->role))
         return false;
-    return a->at.sequence == start->end.sequence || (a->reads_messages && step_is_soon(start, f));
+    if (a->at.sequence == start->end.sequence)
+        return true;
+    return a->reads_messages && (step_is_soon(start, f) || step_life_is_restoring(&n->life, f));
 }
 
 static uint64_t cause_find(const struct steps *s, const struct arrival *a)

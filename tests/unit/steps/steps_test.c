@@ -148,6 +148,35 @@ static void a_restart_may_lose_the_term(void **state)
     assert_int_equal(run.step[2].sent_at.sequence, 3);
 }
 
+static void restart_and_sample(bool gets_message)
+{
+    at(2, 1, 0), SEND(REQUEST_VOTE, .term = 2);
+    at(3, 0, 10), FACT(START, .text = "");
+    if (gets_message)
+        at(3, 3, 20), GET(APPEND_ENTRIES, .entries = 1);
+    at(3, 4, 500), FACT(TERM, .term = 2, .is_sampled = true), FACT(VOTE, .term = 2, .peer = "b", .is_sampled = true);
+    FACT(APPEND, .entry = entries[0], .is_sampled = true);
+    steps_finish(run.steps);
+}
+
+static void a_slow_restart_shows_the_saved_state(void **state)
+{
+    (void)state;
+    restart_and_sample(false);
+    assert_int_equal(run.count, 2);
+    assert_int_equal(run.step[1].kind, STEP_START);
+    assert_int_equal(run.step[1].after.role, RAFT_VIEW_IS_FOLLOWER);
+    assert_int_equal(run.step[1].after.last, 1);
+}
+
+static void a_sample_after_a_message_is_not_the_saved_state(void **state)
+{
+    (void)state;
+    restart_and_sample(true);
+    assert_int_equal(run.step[1].after.last, 0);
+    assert_int_equal(run.step[2].first_appended, 1);
+}
+
 static void a_very_late_answer_is_kept(void **state)
 {
     (void)state;
@@ -214,6 +243,8 @@ int main(void)
         TEST(a_timer_is_not_the_last_message),
         TEST(ticks_by_hand_are_steps_of_their_own),
         TEST(a_restart_may_lose_the_term),
+        TEST(a_slow_restart_shows_the_saved_state),
+        TEST(a_sample_after_a_message_is_not_the_saved_state),
         TEST(a_very_late_answer_is_kept),
         TEST(a_lost_election_is_a_step_of_its_own),
         TEST(a_stale_leader_restarts_no_timer),
