@@ -82,6 +82,7 @@ wait $pid || true
 grep -q '^3 runs' first && grep -q '^3 runs' second || wrong "twice at once: $(cat first second)"
 before=$(cat parts/1-of-3/part.json)
 expect 1 shard 1/3 parts --seeds 1..11
+[ "drd $(jq -r .search.drd parts/1-of-3/part.json)" = "$("$drd" --version)" ] || wrong "the part lacks DRD's commit"
 [ "$before" = "$(cat parts/1-of-3/part.json)" ] || wrong "a finished shard ran again"
 [ "$(cat parts/*/journal | jq .seed | sort -n | xargs)" = "$(seq 11 | xargs)" ] || wrong "not every seed once"
 [ -z "$(find parts -name '.2-of-3.*')" ] || wrong "the killed attempt was not removed"
@@ -157,6 +158,7 @@ grep -q 'parts/2-of-3: part.json is missing or invalid' err || wrong "an empty p
 # A merged run needs neither the parts nor the program.
 rm -r parts random
 expect 0 "$drd" replay "$tag"
+[ "drd $("$drd" show --json "$tag" | jq -r .drd_version)" = "$("$drd" --version)" ] || wrong "the run lacks DRD's commit"
 
 wait_for sh -c '[ -z "$(ls spool)" ]' # The killed shard's simulation cleans up by itself.
 for bad in "--shard 0/2 -o d" "--shard 3/2 -o d" "--shard 1 -o d" "--shard 1/2x -o d" "--shard 1/2" "-o d" \

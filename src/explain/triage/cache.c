@@ -18,10 +18,12 @@
 #include <xxhash.h>
 
 #include "store/states_option.h"
+#include "store/file_cache.h"
 #include "store/own_probes.h"
 #include "store/store.h"
 #include "util/alloc.h"
 #include "util/file.h"
+#include "util/version.h"
 
 /* The results follow. */
 struct entry {
@@ -50,7 +52,7 @@ static uint64_t build_hash(void)
     if (!state)
         return hash;
     XXH3_64bits_reset(state);
-    XXH3_64bits_update(state, DRD_VERSION, sizeof DRD_VERSION);
+    XXH3_64bits_update(state, version_full(), strlen(version_full()));
     dl_iterate_phdr(find_build_id, state);
     hash = XXH3_64bits_digest(state);
     XXH3_freeState(state);
@@ -319,8 +321,5 @@ void triage_cache_put_text(const char *run, const char *question, const char *te
 
 bool triage_cache_default(char out[PATH_MAX])
 {
-    const char *xdg = getenv("XDG_CACHE_HOME"), *home = getenv("HOME");
-    if (xdg && *xdg == '/')
-        return snprintf(out, PATH_MAX, "%s/drd/triage", xdg) < PATH_MAX;
-    return home && *home == '/' && snprintf(out, PATH_MAX, "%s/.cache/drd/triage", home) < PATH_MAX;
+    return file_cache_path("/triage", false, out);
 }

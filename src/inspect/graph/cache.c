@@ -12,6 +12,7 @@
 #include "trace/slow.h"
 #include "util/alloc.h"
 #include "util/installed.h"
+#include "util/version.h"
 
 #define CACHE_MOST (1l << 30) /* bytes of all graphs in one directory */
 
@@ -30,7 +31,7 @@ static uint64_t request_key(const struct graph_request *r, const struct store_pr
     FILE *out = xopen_memstream(&text, &length);
     const uint64_t number[] = {p->number, p->start, p->end, p->events, p->bytes, r->from, r->until, r->most_ops};
     fwrite(number, sizeof number, 1, out);
-    fprintf(out, "%s\n%s\n", realpath(store_path(r->store), path) ?: "", r->also ?: "");
+    fprintf(out, "%s\n%s\n%s\n", version_full(), realpath(store_path(r->store), path) ?: "", r->also ?: "");
     fputs(store_fact(r->store, "started", path, sizeof path) ? path : "", out);
     file_describe("/proc/self/exe", out);
     file_describe(installed_find("drd_machine", path) ? path : "", out);

@@ -10,6 +10,7 @@
 #include "index/redact.h"
 #include "protocol/facts.h"
 #include "util/text.h"
+#include "util/version.h"
 
 /* The run keeps the end of each log and the entries around each finding. All entries were compared. */
 #define ENTRIES_KEPT 100000
@@ -210,7 +211,7 @@ static bool run_describe(struct autopsy *a, struct store *run, struct drd_error 
                                     {"command", command},
                                     {"started", now},
                                     {"ended", now},
-                                    {"drd_version", DRD_VERSION},
+                                    {"drd_version", version_full()},
                                     {"index_version", INDEX_VERSION},
                                     {"state", "complete"}};
     for (size_t i = 0; i < sizeof facts / sizeof *facts; i++) {

@@ -40,6 +40,7 @@
 #include "util/installed.h"
 #include "util/text.h"
 #include "util/units.h"
+#include "util/version.h"
 
 #define COMMIT_EVERY (SECOND / 2)
 #define COMMIT_BYTES (SPOOL_POOL * SPOOL_SEGMENT / 2) /* or so many: then a node finds segments to use again */
@@ -823,7 +824,7 @@ static bool set_facts(struct recorder *r, struct drd_error *e)
     return store_fact_set(r->store, "command", command, e) && own_probes_save(r->store, e) &&
            states_option_save(r->store, e) &&
            finish_fact_time(r->store, "started", e) &&
-           store_fact_set(r->store, "drd_version", DRD_VERSION, e) && store_fact_set(r->store, "host", host.nodename, e) &&
+           store_fact_set(r->store, "drd_version", version_full(), e) && store_fact_set(r->store, "host", host.nodename, e) &&
            store_fact_set(r->store, "kernel", kernel, e) && store_fact_set(r->store, "spool", r->spool.dir, e) &&
            store_fact_set(r->store, "directory", getcwd(directory, sizeof directory) ? directory : "", e);
 }

@@ -9,6 +9,7 @@
 #include "util/json.h"
 #include "util/secret.h"
 #include "util/text.h"
+#include "util/version.h"
 
 #define SCHEMA "drd.part/1"
 
@@ -101,7 +102,7 @@ static void put_search(struct json_writer *j, const struct search_options *o)
         jw_string(j, *word);
     jw_end(j);
     jw_put_uint(j, "shards", o->shards);
-    jw_put_string(j, "drd", DRD_VERSION);
+    jw_put_string(j, "drd", version_full());
     jw_put_bool(j, "faults", o->setting.faults);
     jw_put_text(j, "model", model);
     jw_put_array(j, "seeds");

@@ -9,9 +9,9 @@
 #include "util/alloc.h"
 #include "util/json.h"
 #include "util/text.h"
+#include "util/version.h"
 
 #define FACT "verify_count"
-#define MAKER "drd verify " DRD_VERSION
 
 static const char *const series_names[SERIES_KINDS] = {
     [SERIES_PLAIN] = "plain", [SERIES_SEED] = "seed", [SERIES_SCHEDULE] = "schedule", [SERIES_SHORT] = "short"};
@@ -70,7 +70,7 @@ void old_count_load(struct old_count *c, const char *run, uint64_t delay)
     struct store *s = store_open(run, STORE_READ, NULL);
     char *text = s ? store_fact_text(s, FACT) : NULL;
     json_t *root = text ? json_loads(text, 0, NULL) : NULL;
-    if (text_is(string_get(root, "made_by"), MAKER))
+    if (text_is(string_get(root, "made_by"), version_full()))
         count_read(c, root, delay);
     json_decref(root);
     free(text);
@@ -113,7 +113,7 @@ void old_count_store(const struct old_count *c, const char *run, uint64_t delay)
     FILE *out = xopen_memstream(&text, &size);
     jw_init(&j, out);
     jw_object(&j);
-    jw_put_string(&j, "made_by", MAKER);
+    jw_put_string(&j, "made_by", version_full());
     jw_put_uint(&j, "delay_ns", delay);
     jw_put_bool(&j, "shrunk", c->is_shrunk);
     case_put(&j, &c->base);

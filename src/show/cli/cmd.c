@@ -22,6 +22,7 @@
 #include "util/term.h"
 #include "util/text.h"
 #include "util/wait_line.h"
+#include "util/version.h"
 #include "verdict/verdict.h"
 
 /* What the common options set; there is one command in one program. */
@@ -312,7 +313,7 @@ static int dispatch(int argc, char **argv)
     if (!strcmp(name, "--help") || !strcmp(name, "-h"))
         name = "help";
     if (!strcmp(name, "--version") || !strcmp(name, "-V")) {
-        puts("drd " DRD_FULL_VERSION);
+        printf("drd %s\n", version_full());
         return DRD_EXIT_OK;
     }
     if (*name == '-') {

@@ -13,6 +13,7 @@
 #include "store/passed.h"
 #include "util/term.h"
 #include "util/text.h"
+#include "util/version.h"
 #include "views/diff_screen.h"
 #include "views/log_kinds.h"
 #include "views/node_names.h"
@@ -45,7 +46,7 @@ struct side {
     struct conclusion conclusion;
     char node[RAFT_NODE_NAME]; /* "" the whole run */
     char id[REFS_ID + 1];
-    char command[128], started[64], version[32], state[32], status[16];
+    char command[128], started[64], version[VERSION_SIZE], state[32], status[16];
 };
 
 static void fact(const struct side *s, const char *key, char *out, size_t size)

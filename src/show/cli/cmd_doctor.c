@@ -9,6 +9,7 @@
 #include "trace/names.h"
 #include "util/json.h"
 #include "util/term.h"
+#include "util/version.h"
 
 static struct {
     bool calls;
@@ -62,7 +63,7 @@ static void print_summary(void)
     for (size_t i = 0; i < DISPOSITIONS; i++)
         printf("%5zu %-15s %s\n", count_calls(dispositions[i].disposition), dispositions[i].word, dispositions[i].meaning);
     printf("%5s %-15s executed, recorded as unhandled, counted by drd show\n", "other", "not in the table");
-    printf("Run format %d, drd %s\n", STORE_FORMAT_VERSION, DRD_VERSION);
+    printf("Run format %d, drd %s\n", STORE_FORMAT_VERSION, version_full());
 }
 
 /* The arguments as names, those whose content stands in the recording in italics. */

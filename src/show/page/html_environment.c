@@ -7,6 +7,7 @@
 #include "page/html.h"
 #include "trace/msgpack.h"
 #include "util/text.h"
+#include "util/version.h"
 
 #define PROCESSES_SHOWN 64
 
@@ -171,7 +172,7 @@ void report_environment(const struct report *r, size_t run, FILE *out)
     put_fact(one->store, "host", "host", out);
     put_fact(one->store, "kernel", "kernel", out);
     put_fact(one->store, "drd_version", is_autopsy ? "examined by drd" : "recorded by drd", out);
-    put_line("reported by drd", DRD_VERSION, out);
+    put_line("reported by drd", version_full(), out);
     put_fact(one->store, "notes", "notes", out);
     fputs("</dl>\n", out);
     if (is_autopsy)
