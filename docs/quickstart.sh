@@ -1,6 +1,6 @@
 #!/bin/sh
-# From a clean checkout to an explained failure, on a bare Debian 12 or 13: installs what is missing (and says what), builds
-# DRD, and takes the first steps of the README in a copy of its example: record, replay and explain.
+# From a clean checkout to a cured bug, on a bare Debian 12 or 13. The script installs the packages that are missing,
+# builds DRD, and takes the steps of the README in a copy of its example.
 #   sh docs/quickstart.sh        BUILD=DIRECTORY puts the build elsewhere than build/
 set -eu
 cd "$(dirname "$0")/.."
@@ -14,15 +14,14 @@ say() {
     printf '\n# %s\n' "$*"
 }
 
-# try STATUSES HEADING COMMAND...: runs the command, and prints its output up to the heading, or all of it if that is "".
+# try STATUSES HEADING COMMAND: runs the command line, and prints its output up to the heading, or all of it if that is "".
 # An exit status that is not listed ends the script.
 try() {
     wanted=$1 heading=$2 status=0
-    shift 2
-    echo "\$ $*"
-    output=$("$@" 2>&1) || status=$?
+    printf '$ %s\n' "$3"
+    output=$(sh -c "$3" 2>&1) || status=$?
     if ! echo "$wanted" | grep -qw "$status"; then
-        printf '%s\n' "$output" "quickstart: $* exited with status $status, not $wanted"
+        printf '%s\n' "$output" "quickstart: $3 exited with status $status, not $wanted"
         exit 1
     fi
     [ -z "$heading" ] || output=$(printf '%s\n' "$output" | sed "/^$heading/,\$d")
@@ -30,30 +29,47 @@ try() {
 }
 
 say "Install packages, and build DRD in $build"
-packages_need $PACKAGES_BUILD golang-go # Go is for docs/examples
+# shellcheck disable=SC2086 # This is a list.
+packages_need $PACKAGES_BUILD
 build_configure "$build" ON
 build_targets "$build" drd
 build=$(cd "$build" && pwd)
 PATH=$build:$PATH
 
 say "Check this machine"
-try 0 'System calls' drd doctor
+try 0 'System calls' 'drd doctor'
 
 example=$(mktemp -d "${TMPDIR:-/tmp}/drd-quickstart.XXXXXX")
-cp docs/examples/raft/*.go docs/examples/raft/go.mod "$example"
+(cd docs/examples/cluster && cp Makefile test.sh ./*.c ./*.h "$example")
 cd "$example"
 mkdir .drd
 
-say "Record a test of three Raft nodes. It fails only sometimes."
-try 0 '' go test -c
-try 1 '' drd record --runs 40 --jobs 8 -- ./raft.test
+say "1. Record a test of three Raft nodes. It fails only sometimes."
+try 0 '' 'make -s'
+try 1 '' 'drd record --runs 40 --jobs 8 -- sh test.sh'
+try 0 '' 'drd replay'
+try 0 '' "drd sql @ \"
+    SELECT event, time, what FROM (
+        SELECT event, node, time, 'draws 0x' || hex(value) AS what FROM draw UNION ALL
+        SELECT event, node, time, iif(expired, 'times out', 'sets a timer') FROM timer UNION ALL
+        SELECT event, node, time, 'sends ' || type || ' to ' || receiver FROM message)
+    WHERE node = 'n3' ORDER BY time LIMIT 8\""
 
-say "Replay the failure from the recording alone"
-try 0 '' drd replay
+say "2. Explain the failure"
+try '1 or 2' VERDICT 'drd explain'
 
-say "To continue with step 3 of the README in your shell, type:"
+say "3. Compare the failure with a run that passed"
+try 1 'explain B' 'drd diff @passed @'
+
+say "4. Provoke the failure again, and see that both runs have the same bug"
+try 1 'error' 'drd catch -- sh test.sh'
+try 1 '   RUN ' 'drd triage @ @~1'
+
+say "5. Fix the bug, and verify the fix"
+try 0 '' "sed -i.bug '84s/commit_index/last_index/' raft.c && make -s"
+try 0 '' 'drd verify @'
+
+mv raft.c.bug raft.c
+make -s -B
+say "The bug is back in raft.c, and DRD has kept the runs. To try drd why, drd log or drd report on them, type:"
 echo "export PATH=\"$build:\$PATH\"; cd \"$example\""
-
-# On arm64 or without ptrace, DRD cannot read the nodes' state. It then names only the failed check, and exits with 2.
-say "Explain the failure"
-try '1 or 2' VERDICT drd explain

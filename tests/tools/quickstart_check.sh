@@ -5,7 +5,7 @@ set -eu
 cd "$(dirname "$0")/../.."
 scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
-out=$scratch/out screen=$scratch/screen
+out=$scratch/out
 
 fail() {
     cat "$out"
@@ -13,15 +13,24 @@ fail() {
     exit 1
 }
 
+# prints COMMAND PATTERN: a line of that command's output matches.
+prints() {
+    sed -n "/^\\\$ $1/,/^# /p" "$out" | grep -q "$2" || fail "prints no '$2' after $1"
+}
+
 BUILD=$1 TMPDIR=$scratch sh docs/quickstart.sh >"$out" 2>&1 || fail "exited with status $?"
 ! grep -q 'executed again\|epoll_ctl' "$out" || fail "prints counts of system calls"
-grep -q '^ok  *Java agent .*/drd_lines.jar$' "$out" || fail "did not build the Java agent"
+! grep -q '^VERDICT' "$out" || fail "prints more than the first screen of drd explain"
+if command -v javac >/dev/null; then prints 'drd doctor' '^ok  *Java agent .*/drd_lines.jar$'; fi
+prints 'drd replay' 'identical to the end'
+prints 'drd sql' '^n3@.* draws 0x'
+prints 'drd explain' '^error\[T04\]'
+prints 'drd explain' '^Result: State Machine Safety violated'
+prints 'drd diff' '^Committed entries first differ at index [0-9]* in B'
+prints 'drd triage' '^NEW .*-T04  2 of 2 runs'
+prints 'drd verify' '^CURED'
 
-sed '1,/^\$ drd explain/d' "$out" >"$screen"
-head -n 1 "$screen" | grep -q '^error\[T04\]' || fail "does not explain the failure"
-[ "$(wc -l <"$screen")" -le 24 ] || fail "does not end with the first screen"
-
+run=$(sed -n 's/^ask why: *drd why //p' "$out")
 eval "$(grep '^export ' "$out")"
 unset DRD_STORE
-drd diff @passed @ | grep -q '^A passed' || fail "keeps no passing run"
-drd show "$(sed -n '$s/.* drd verify //p' "$screen")" >/dev/null || fail "names a run that the user cannot open"
+drd why "$run" | grep -q '^ *2 raft.c:84' || fail "names a run that the user cannot question"

@@ -97,7 +97,7 @@ install(FILES ${PROJECT_SOURCE_DIR}/README.md copyright ${CMAKE_CURRENT_BINARY_D
 install(DIRECTORY ${PROJECT_SOURCE_DIR}/docs DESTINATION ${DOC} FILES_MATCHING
   PATTERN *.md PATTERN *.json PATTERN *.png PATTERN *.go PATTERN go.mod PATTERN explore-slurm.sh PATTERN install.sh PATTERN workload.sh
   PATTERN Cargo.toml PATTERN *.model PATTERN *.yml PATTERN entrypoint.sh PATTERN Dockerfile PATTERN Procfile PATTERN failover.sh PATTERN restart.sh
-  PATTERN *.c PATTERN *.py PATTERN *.rs PATTERN *.java PATTERN *.js PATTERN *.probes
+  PATTERN Makefile PATTERN test.sh PATTERN *.h PATTERN *.c PATTERN *.py PATTERN *.rs PATTERN *.java PATTERN *.js PATTERN *.probes
   PATTERN dev EXCLUDE PATTERN .drd EXCLUDE PATTERN benchmarks.md EXCLUDE)
 # This page has the formats of plans and saved cases.
 install(FILES ${PROJECT_SOURCE_DIR}/docs/dev/searching.md DESTINATION ${DOC}/docs/dev)
