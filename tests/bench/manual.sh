@@ -36,19 +36,19 @@ install() {
     esac
 }
 
-# follow PAGE: pages that continue with the README's run start in its directory. The others get a new copy.
+# follow PAGE: pages that continue with the run of docs/go.md start in its directory. The others get a new copy.
 follow() {
     start=$scratch/$kind-$(basename "$1" .md)
     if ! grep -q '^ *\$ \(cd \|.*traces/\)' "$manual/$1"; then
-        start=$scratch/$kind-README/docs/examples/raft
+        start=$scratch/$kind-go/docs/examples/raft
     elif [ "$kind" = checkout ]; then
         git clone -q "$manual" "$start" || return
     else
         cp -R "$manual" "$start" || return
     fi
 
-    # The README says that terms may differ, so its recording is repeated until they are those of the page.
-    [ "$1" != README.md ] || set -- "$1" "drd record=>sh '$root/tests/tools/usual_runs.sh' drd record"
+    # The guide says that terms may differ, so its recording is repeated until they are those of the page.
+    [ "$1" != docs/go.md ] || set -- "$1" "drd record=>sh '$root/tests/tools/usual_runs.sh' drd record"
     (cd "$start" && /usr/bin/python3 "$root/tests/tools/pages_check.py" "$manual" "$drd" "$@" --prompted)
 }
 
@@ -62,7 +62,7 @@ step() {
 for kind; do
     step install
     [ $result = ok ] || continue
-    for page in README.md $(cd "$manual" && grep -l '^ *\$ ' docs/*.md); do
+    for page in README.md docs/go.md $(cd "$manual" && grep -l '^ *\$ ' docs/*.md | grep -vx docs/go.md); do
         step follow "$page"
     done
 done

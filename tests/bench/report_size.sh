@@ -7,7 +7,7 @@ cd "${KEEP:-$scratch}"
 export DRD_STORE="$PWD/store"
 machine
 
-# The README's violation after 15,000 commits, and a healthy cluster of libraft under load.
+# The Go example's violation after 15,000 commits, and a healthy cluster of libraft under load.
 sh "$bench/../lib/long_raft.sh" 15000
 "$drd" record -o violation.drd -- ./raft.test >said 2>&1 || [ $? = 1 ]
 SNAPSHOT=100000000 KILL=no RATE=0 WINDOW=1 COMMANDS=25000 "$drd" record -o libraft.drd --only libraft_kv -- \

@@ -45,7 +45,7 @@ if [ "$(uname -m)" = x86_64 ]; then
     expect 0 "$drd" shrink --jobs 1 -o race.drd delayed.drd
     expect 0 "$drd" report -o pages/race.html race.drd
 
-    # The README's violation, and a crash of the same Raft. In both, n0 begins the third election.
+    # The Go example's violation, and a crash of the same Raft. In both, n0 begins the third election.
     cp "$root"/docs/examples/raft/* .
     rm race.c # Go would compile it.
     sed -i 's/^\tcommit(t, network, "c")/\tnodes[0].Campaign()\n&/' raft_test.go

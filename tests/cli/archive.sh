@@ -26,7 +26,7 @@ expect 0 /usr/bin/python3 "$root/tests/tools/manual_check.py" "$manual"
 cp -R "$manual" copy
 cd copy
 export DEBUGINFOD_URLS=''
-follow_readme "$manual" "$static"
+follow_go_guide "$manual" "$static"
 cd "$scratch"
 
 # travels RECORDER READER

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Builds ./raft.test: the README's Raft, whose test makes COMMITS commits before the bug shows, and LATER after it.
+# Builds ./raft.test: the Raft of docs/go.md, whose test makes COMMITS commits before the bug shows, and LATER after it.
 #   long_raft.sh COMMITS [LATER]
 set -eu
 cp "$(dirname "$0")"/../../docs/examples/raft/* .

@@ -1,10 +1,11 @@
 """What the pages of README.md, docs/ and traces/ promise, tried: pages_check.py SOURCES DRD, in a folder with a copy of traces/.
 
-links     lead to files and headings that are there, and every page can be reached from README.md
+links     lead to files and headings that are there
+index     docs/README.md lists every page, and README.md links to it
 commands  of drd take their options: each is asked with --help before its first word that is no option, and before "--"
 outputs   of commands on the runs of traces/ are shown as they are: the lines below "$ drd ...", where "..." stands for some
 messages  of docs/troubleshooting.md are in the program
-guides    that README.md lists are followed by a test, and so is every page with a "$ " command that needs more than traces/
+guides    that the index lists are followed by a test, and so is every page with a "$ " command that needs more than traces/
 
 pages_check.py SOURCES DRD PAGE[#HEADING] [--prompted] ['OLD=>NEW']... follows a guide instead: it runs every command of the page or
 section (PAGE# is the text before the first section), with OLD replaced, and compares the lines that are shown. With --prompted, it runs only
@@ -22,6 +23,7 @@ from collections.abc import Iterator
 sources, drd = sys.argv[1:3]
 start = os.getcwd()
 failed = 0
+INDEX = "docs/README.md"
 
 
 def wrong(words: str) -> None:
@@ -58,37 +60,37 @@ def anchors(page: str) -> set[str]:
     return found
 
 
-def led_to(page: str, link: str, every: set[str]) -> list[str]:
-    """The pages behind a link. A folder's shows those of the commands, which are found by their names."""
-    target = os.path.normpath(os.path.join(os.path.dirname(page), link.partition("#")[0]))
-    if os.path.isdir(os.path.join(sources, target)):
-        return [x for x in every if os.path.dirname(x) == target and os.path.basename(x).startswith("drd-")]
-    return [target]
+def links(markdown: str) -> list[str]:
+    return re.findall(r"\]\(([^)\s]+)\)", markdown)
+
+
+def target_of(page: str, link: str) -> str:
+    path = link.partition("#")[0]
+    return os.path.normpath(os.path.join(os.path.dirname(page), path)) if path else page
+
+
+def linked(page: str, markdown: str) -> list[str]:
+    """The files that this part of the page links to."""
+    return [target_of(page, link) for link in links(markdown)]
 
 
 def check_links() -> None:
-    reached, waiting = set(), ["README.md"]
-    every = set(pages())
-    links = {page: re.findall(r"\]\(([^)\s]+)\)", prose(page)) for page in every}
-    for page in sorted(every):
-        for link in links[page]:
+    for page in pages():
+        for link in links(prose(page)):
             if re.match(r"https?:", link):
                 continue
-            path, _, anchor = link.partition("#")
-            target = os.path.normpath(os.path.join(os.path.dirname(page), path)) if path else page
+            target, anchor = target_of(page, link), link.partition("#")[2]
             if not os.path.exists(os.path.join(sources, target)):
                 wrong(f"{page}: {link} leads nowhere")
             elif anchor and anchor not in anchors(target):
                 wrong(f"{page}: {link}: {target} has no such heading")
-    while waiting:
-        page = waiting.pop()
-        if page in reached or page not in every:
-            continue
-        reached.add(page)
-        for link in links[page]:
-            waiting += led_to(page, link, every)
-    for page in sorted(every - reached):
-        wrong(f"{page}: no way leads there from README.md")
+
+
+def check_index() -> None:
+    if INDEX not in linked("README.md", prose("README.md")):
+        wrong(f"README.md: no link to {INDEX}")
+    for page in sorted(set(pages()) - {INDEX, *linked(INDEX, prose(INDEX))}):
+        wrong(f"{page}: {INDEX} does not list this page")
 
 
 def code(markdown: str) -> Iterator[list[str]]:
@@ -240,10 +242,12 @@ def follow(target: str, options: list[str]) -> None:
 def check_guides() -> None:
     folder = os.path.join(sources, "tests/cli")
     scripts = "".join(text(f"tests/cli/{name}") for name in os.listdir(folder) if name.endswith((".sh", ".inc")))
-    listed = text("README.md").partition("## Guides\n")[2].partition("\n## ")[0]
+    listed = linked(INDEX, text(INDEX).partition("## Guides\n")[2].partition("\n## ")[0])
+    if not listed:
+        wrong(f"{INDEX} lists no guides")
     prompted = [page for page in pages() if os.path.dirname(page) == "docs" and re.search(r"^ +\$ (?!.*traces/)", text(page), re.M)]
-    for page in [*prompted, *re.findall(r"\]\((docs/[\w-]+\.md)\)", listed)]:
-        if not re.search(rf"\bfollow '?{re.escape(page)}", scripts):
+    for page in [*prompted, *listed]:
+        if not re.search(rf"\bfollow(_in \S+ \S+)? '?{re.escape(page)}", scripts):
             wrong(f"{page}: no test in tests/cli follows this guide")
 
     for section in text("README.md").split("\n## ")[1:]:
@@ -279,6 +283,7 @@ if len(sys.argv) > 3:
     sys.exit(failed > 0)
 
 check_links()
+check_index()
 check_named_options()
 check_guides()
 for name in pages():

@@ -1,5 +1,5 @@
 #!/bin/sh
-# Repeats the README's recording until both kept runs have the three elections that the page shows. A split vote or a
+# Repeats the recording of docs/go.md until both kept runs have the three elections that the page shows. A split vote or a
 # busy machine adds elections, and then the terms differ.
 #   usual_runs.sh drd record ...
 

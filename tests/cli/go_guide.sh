@@ -1,6 +1,6 @@
 #!/bin/sh
-# The commands of the README, and of the other pages that use its example, print what the pages show.
-#   readme.sh BUILD SCRATCH
+# The commands of docs/go.md, and of the other pages that use its example, print what the pages show.
+#   go_guide.sh BUILD SCRATCH
 # long: two searches and forty recordings of a Go test
 here=$(cd "$(dirname "$0")" && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
@@ -10,7 +10,7 @@ command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; 
 export GOFLAGS='' GOTOOLCHAIN=local DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
 
 examples
-follow_readme
+follow_go_guide
 
 cd docs/examples/raft
 cmp -s raft.go "$root/docs/examples/raft/raft.go" || wrong "the other pages need the example's bug"
@@ -19,7 +19,7 @@ follow docs/drd-why.md
 DRD_PAGER='' NO_COLOR=1 script -qec "stty cols 80; '$drd' explain 2>err" /dev/null </dev/null | tr -d '\r' >out
 grep -q ' > n2@[0-9]*\.[0-9]*  *voted for n0 ' out && ! grep -q 'raft.test#' out || wrong "the chain does not use the screen's names"
 cd "$scratch"
-follow 'docs/drd-diff.md#' 'drd catch -- go test=>true' # @ is the README's caught run.
+follow 'docs/drd-diff.md#' 'drd catch -- go test=>true' # @ is the guide's caught run.
 
 examples
 follow 'docs/drd-simulate.md#'
@@ -27,7 +27,7 @@ sed -n '/^## Plans/,/^## /s/^    //p' "$root/docs/drd-simulate.md" >plan
 "$drd" simulate --plan plan -- docs/examples/raft/raft.test >out 2>err || [ $? = 1 ] || wrong "the page's plan is refused"
 follow 'docs/drd-explore.md#' 'drd explore=>drd explore --jobs 1'
 
-# The README has tried this catch, so the shrunk run stands for its run.
+# The guide has tried this catch, so the shrunk run stands for its run.
 follow 'docs/probe-files.md#' 'drd catch -- go test=>drd explain'
 grep -q '^node n \*Raft' docs/examples/raft/drd.probes || wrong "the guess was not kept"
 leave
