@@ -1,6 +1,6 @@
 #!/bin/sh
 # Build and test, from a clean checkout: what finds most faults, in minutes.
-#   sh tests/run.sh [CTEST OPTION]...      for example -L unit, -R figure8
+#   sh tests/run.sh [CTEST OPTION]...      for example -L unit, -R cli/why; installs and builds only what those tests need
 #   sh tests/run.sh --all [CTEST OPTION]...    everything: also what is labelled `long`, formatter, linter and the quickstart; then the unit
 #                    tests, fuzz corpora and simulated programs again with AddressSanitizer and UBSan. CI runs this.
 #                    A skipped test fails here unless tests/skips.txt lists it
@@ -45,18 +45,33 @@ slowest() {
     sed -n 's/^ *[0-9]*\/[0-9]* Test *#[0-9]*: \([^ ]*\) .* \([0-9.]*\) sec.*/\2 s  \1/p' "$1" | sort -rn | head -n 10
 }
 
+# needs_of OPTION...: prints the groups and targets that the tests need which ctest selects with these options.
+needs_of() {
+    ctest --test-dir "$build" --show-only "$@" | sed -n 's/^ *Test *#[0-9]*: //p' >"$build/tests.selected"
+    [ -s "$build/tests.selected" ] || { echo "No test matches: $*" >&2; return 1; }
+    awk 'NR == FNR { selected[$1] = 1; next } $1 in selected { for (i = 2; i <= NF; i++) print $i }' \
+        "$build/tests.selected" "$build/tests/needs.txt" | sort -u
+}
+
 failed=
-if [ -z "$all" ] && [ $# -eq 0 ]; then
-    packages_need $PACKAGES_BUILD $PACKAGES_TESTS
-    targets=all
-    set -- -LE long
-else
-    packages_need $PACKAGES_BUILD $PACKAGES_TESTS $PACKAGES_LONG ${all:+$PACKAGES_STYLE}
+if [ -n "$all" ]; then
+    packages_need $PACKAGES_BUILD $(packages_of $(groups_all))
+    # CI tests the code with the optimizations of a release.
+    step "Configure $build" build_configure "$build" OFF
     targets="all static_programs archive"
+else
+    [ $# -gt 0 ] || set -- -LE long
+    packages_need $PACKAGES_BUILD
+    step "Configure $build" build_configure "$build" ON
+    needs=$(needs_of "$@")
+    packages=$(packages_of $needs)
+    if [ -n "$(packages_missing $packages)" ]; then
+        packages_need $packages
+        # Some targets exist only if CMake finds their library or compiler.
+        step "Configure $build with these packages" build_configure "$build" ON
+    fi
+    targets=$(targets_of drd $needs)
 fi
-# CI tests the code with the optimizations of a release.
-if [ -n "$all" ]; then quick_build=OFF; else quick_build=ON; fi
-step "Configure $build" build_configure "$build" $quick_build
 step "Build in $build" build_targets "$build" $targets
 if [ -n "$all" ]; then
     # What the sanitizers add to the code makes gcc warn of what is not there: no -Werror from outside.

@@ -3,6 +3,7 @@
 # without JavaScript, hostile text, accessibility. Screenshots stay in the scratch directory.
 #   report.sh BUILD SCRATCH       SEED=N makes other runs
 # long: a browser looks at dozens of pages
+# needs: browser go hostile kv_client plain_server raftkv
 root=$(cd "$(dirname "$0")/../.." && pwd)
 build=$1
 . "$root/tests/cli/lib.sh"

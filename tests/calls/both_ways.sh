@@ -1,6 +1,7 @@
 #!/bin/sh
 # The gate's short way writes the same records as its long way, byte for byte, and both runs replay.
 #   both_ways.sh BUILD SCRATCH
+# needs: call_epoll_level call_file_efault call_file_partial call_file_rw call_file_vectors call_mark_all call_pipe_eagain call_poll_basic call_sock_pair call_sock_peek call_sys_aio_blocks same
 . "$(dirname "$0")/../cli/lib.sh"
 
 # These programs make the same calls in every run.

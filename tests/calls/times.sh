@@ -1,6 +1,7 @@
 #!/bin/sh
 # An event after a wait carries the time after it: each word of time_waits stands in the run at least 30 ms behind the one before.
 #   times.sh BUILD SCRATCH
+# needs: call_time_waits
 . "$(dirname "$0")/../cli/lib.sh"
 expect 0 "$drd" record -o run.drd -- "$1/tests/calls/time_waits"
 mv out words

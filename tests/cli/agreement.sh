@@ -2,6 +2,7 @@
 # All commands agree about the stored runs and about new runs, and DRD accepts the commands that it suggests.
 # cluster/own_raft.sh and cli/service_control.sh check their runs in the same way.
 # long: about twenty commands read each of 46 runs
+# needs: gdb go
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 command -v go >/dev/null && command -v gdb >/dev/null || exit 77

@@ -3,6 +3,7 @@
 # Its runs open with the dynamically linked drd, which is the one in the Debian package, and the reverse.
 #   archive.sh BUILD SCRATCH
 # long: the archive is built only with --all
+# needs: busybox etcd go archive
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/guide.inc"

@@ -5,6 +5,7 @@
 # a second cluster. In etcd-skipped, etcd 3.4.3 skipped a write on n1. In ovsdb-twice, n3 rejoined under a new id.
 # autopsy/kafka_nats.tar.gz has Kafka 4.4.0 without its index files, and the Raft groups of nats-server.
 # long: it runs clusters of real servers
+# needs: jsonschema
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/store"

@@ -1,6 +1,8 @@
 #!/bin/sh
 # A run carries the shim and the loader that recorded it: it replays after DRD was moved, upgraded, or built anew.
 #   carried.sh BUILD SCRATCH
+# long: it copies and changes installations of DRD
+# needs: gdb
 . "$(dirname "$0")/lib.sh"
 build=$1
 

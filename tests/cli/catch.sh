@@ -2,6 +2,7 @@
 # drd catch with go test: the kinds of outcome, reports as input and output, and what is refused.
 #   catch.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them several times
+# needs: go xmllint
 here=$(cd "$(dirname "$0")" && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 . "$here/catch/lib.sh"

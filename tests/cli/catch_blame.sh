@@ -2,6 +2,7 @@
 # A test is not blamed for running alone, for a skipped subtest, or for a panic of the product.
 #   catch_blame.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 . "$here/catch/lib.sh"

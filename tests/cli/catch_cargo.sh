@@ -2,6 +2,7 @@
 # drd catch and drd explore with cargo test.
 #   catch_cargo.sh BUILD SCRATCH
 # long: it builds a crate
+# needs: cargo
 here=$(cd "$(dirname "$0")" && pwd)
 command -v cargo >/dev/null || { echo "no cargo: see tests/lib/packages.sh"; exit 77; }
 . "$here/catch/lib.sh"

@@ -1,6 +1,8 @@
 #!/bin/sh
 # drd catch with ctest: directories, variables, properties that only ctest can evaluate, and its report.
 #   catch_ctest.sh BUILD SCRATCH
+# long: it needs a C++ compiler
+# needs: cxx
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/catch/lib.sh"
 project ctest

@@ -2,6 +2,7 @@
 # drd catch and drd record with gotestsum, which retries a failed test.
 #   catch_gotestsum.sh BUILD SCRATCH
 # long: it records Go's linker
+# needs: go gotestsum
 here=$(cd "$(dirname "$0")" && pwd)
 command -v gotestsum >/dev/null || { echo "no gotestsum: see tests/lib/packages.sh"; exit 77; }
 . "$here/catch/lib.sh"

@@ -2,6 +2,7 @@
 # drd catch with Gradle: several projects, JUnit 6, the settings of a test task, and a console log.
 #   catch_gradle.sh BUILD SCRATCH
 # long: it installs Gradle, which downloads JUnit
+# needs: java
 here=$(cd "$(dirname "$0")" && pwd)
 command -v javac >/dev/null || { echo "no JDK: see tests/lib/packages.sh"; exit 77; }
 PATH=$1/tests/gradle/bin:$PATH

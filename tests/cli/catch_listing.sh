@@ -1,6 +1,8 @@
 #!/bin/sh
 # Which tests drd catch finds in a Go project, and which flags they get.
 #   catch_listing.sh BUILD SCRATCH
+# long: it needs Go
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 command -v make >/dev/null || { echo "no make: see tests/lib/packages.sh"; exit 77; }

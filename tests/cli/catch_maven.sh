@@ -2,6 +2,7 @@
 # drd catch with Maven: three modules, JUnit 4, JUnit 5 and TestNG, Surefire's settings, and a directory of reports.
 #   catch_maven.sh BUILD SCRATCH
 # long: Maven downloads its plugins and JUnit
+# needs: java maven
 here=$(cd "$(dirname "$0")" && pwd)
 command -v mvn >/dev/null && command -v javac >/dev/null || { echo "no Maven or JDK: see tests/lib/packages.sh"; exit 77; }
 . "$here/catch/lib.sh"

@@ -2,6 +2,7 @@
 # drd catch with cargo nextest, and its JUnit report.
 #   catch_nextest.sh BUILD SCRATCH
 # long: it builds a crate, and Debian has no package of nextest
+# needs: cargo
 here=$(cd "$(dirname "$0")" && pwd)
 PATH=$PATH:$1/tests/nextest/bin
 if ! command -v cargo-nextest >/dev/null && command -v micromamba >/dev/null; then

@@ -2,6 +2,7 @@
 # drd catch --failed with Go tests that fail only after other tests.
 #   catch_order.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them several times
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 . "$here/catch/lib.sh"

@@ -2,6 +2,7 @@
 # A project's own Raft needs no set-up: catch, explore, explain and triage guess its probe file.
 #   catch_own.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them several times
+# needs: gdb go xmllint
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }

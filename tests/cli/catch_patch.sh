@@ -2,6 +2,7 @@
 # drd catch hands out a patch with which a test fails without DRD, but only if that gives the same failure.
 #   catch_patch.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them several times
+# needs: git go
 here=$(cd "$(dirname "$0")" && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 command -v git >/dev/null || { echo "no git: see tests/lib/packages.sh"; exit 77; }

@@ -2,6 +2,7 @@
 # A search guesses its probe file from a short part of a run, and a timed catch probes a sample of the passing runs.
 #   catch_probes.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }

@@ -2,6 +2,7 @@
 # drd catch with pytest, its report, and a recording in which a test passes on its retry.
 #   catch_pytest.sh BUILD SCRATCH
 # long: pytest takes a second for each start
+# needs: pytest
 here=$(cd "$(dirname "$0")" && pwd)
 pytest='/usr/bin/python3 -m pytest'
 /usr/bin/python3 -c 'import pytest_rerunfailures' 2>/dev/null || { echo "no pytest: see tests/lib/packages.sh"; exit 77; }

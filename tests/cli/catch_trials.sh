@@ -2,6 +2,7 @@
 # drd catch searches a Java test in many trials of one JVM, and reports only what fails again in a new JVM.
 #   catch_trials.sh BUILD SCRATCH
 # long: Maven downloads its plugins, JUnit and Mockito
+# needs: java maven
 here=$(cd "$(dirname "$0")" && pwd)
 command -v mvn >/dev/null && [ -e "$1/drd_lines.jar" ] || { echo "no Maven, JDK or ASM: see tests/lib/packages.sh"; exit 77; }
 . "$here/catch/lib.sh"

@@ -2,6 +2,7 @@
 # Tests that fail by chance alone get no proved pause, wait or timer.
 #   [SEARCHES=N] chance.sh BUILD SCRATCH
 # long: each search is followed by dozens of reruns
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/flaky/lib.sh"

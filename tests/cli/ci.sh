@@ -2,6 +2,7 @@
 # The recipes of docs/ci.md, word for word, and the script of the GitHub action, with a test that fails.
 #   ci.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them several times
+# needs: go xmllint yaml
 root=$(cd "$(dirname "$0")/../.." && pwd)
 for tool in go xmllint; do command -v $tool >/dev/null || { echo "no $tool: see tests/lib/packages.sh"; exit 77; }; done
 /usr/bin/python3 -c 'import yaml' 2>/dev/null || { echo "no python3-yaml: see tests/lib/packages.sh"; exit 77; }

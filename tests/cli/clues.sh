@@ -2,6 +2,7 @@
 # What DRD says about a stuck cluster whose protocol it does not know.
 #   clues.sh BUILD SCRATCH
 # long: it makes a run for each of many cases
+# needs: jsonschema
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x /usr/bin/python3 ] || exit 77

@@ -6,6 +6,8 @@
 #   tests/compat/format3    format 3. The pack is the recorded cluster.
 #   tests/compat/format4    format 4, with the known.txt that its release wrote. shop.drd and threads.drd are packs of the two
 #                           programs in programs/. The others are simulated, probed, redacted, or recorded with --chaos.
+# long: it replays and explains every stored run of earlier releases
+# needs: gdb run_sql
 runs=$(cd "$(dirname "$0")/../compat" && pwd)
 . "$(dirname "$0")/lib.sh"
 

@@ -2,6 +2,7 @@
 # No privileges are needed: where Docker's default profile leaves a container its system calls, and addresses are random,
 # programs are recorded all the same. Such a recording replays elsewhere, and one from elsewhere there.
 #   container.sh BUILD SCRATCH
+# needs: container
 . "$(dirname "$0")/lib.sh"
 inside=$1/tests/tools/container
 [ -x "$inside" ] || { echo "$inside is not built"; exit 1; }

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A replay places a crash, whatever reports it. Each place has one fingerprint.
 # long: it builds a server four times, and replays many crashes
+# needs: cxx
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd explain names the source line at which a program crashed, whatever it died of. Lines are found by the comments at their ends.
 #   crashes.sh BUILD SCRATCH
+# needs: crash_node
 . "$(dirname "$0")/lib.sh"
 source=$(cd "$(dirname "$0")/../nodes" && pwd)/crash_node.c
 cp "$1/tests/nodes/crash_node" .

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Under drd record, a cut stops the datagrams between two nodes and no others, and the run replays.
+# needs: cut_datagrams
 node=$1/tests/nodes/cut_datagrams
 . "$(dirname "$0")/lib.sh"
 

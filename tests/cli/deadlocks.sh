@@ -2,6 +2,7 @@
 # drd explain names who waits for whom, with the lines of the waits and of the locks. drd triage tells deadlocks apart.
 #   deadlocks.sh BUILD SCRATCH
 # long: it builds and explains programs in several languages
+# needs: go rust run_sql
 sources=$(cd "$(dirname "$0")/deadlocks" && pwd)
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77

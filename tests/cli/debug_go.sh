@@ -2,6 +2,7 @@
 # For a test that `go test` has linked without DWARF, gdb, delve and an editor start at the failed assertion with its variables.
 #   debug_go.sh BUILD SCRATCH
 # long: builds a Go test, and links it again for each debugger
+# needs: delve gdb go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/gdb.inc"

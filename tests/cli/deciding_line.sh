@@ -1,6 +1,7 @@
 #!/bin/sh
 # Without a probe file, explain shows the line that made the wrong vote, commit index or message: C, C++, Rust and Go.
 # long: builds three programs
+# needs: cxx go rust kv_client raftkv
 root=$(cd "$(dirname "$0")/../.." && pwd)
 sources=$root/tests/nodes/probed
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null && command -v g++ >/dev/null || exit 77

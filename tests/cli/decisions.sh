@@ -2,6 +2,7 @@
 # In C and C++, the place of a broken rule is the function that decided: no setter, container or encoder.
 # LEVELS='-O0 -O2' tries each container at each of these levels.
 # long: builds four programs, and explains eleven bugs
+# needs: cxx
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] && command -v g++ >/dev/null || exit 77

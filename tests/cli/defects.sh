@@ -2,6 +2,7 @@
 # A crash, a data race or a hang counts as a defect only if it is in the product, and not the test's own fault.
 #   defects.sh BUILD SCRATCH
 # long: it builds and explains programs in several languages
+# needs: cxx go rust defect
 sources=$(cd "$(dirname "$0")/defects" && pwd)
 defect=$1/tests/tools/defect
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd diff: what cannot be compared is refused in one line; options; a run against itself; a run against another.
 #   diff.sh BUILD SCRATCH
+# needs: jsonschema
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 

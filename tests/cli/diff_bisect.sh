@@ -1,6 +1,8 @@
 #!/bin/sh
 # Twins: drd diff --with makes one, the printed bisection names the commit, and a search keeps a passing run.
 #   diff_bisect.sh BUILD SCRATCH
+# long: it needs Go
+# needs: git go
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 for tool in git cc; do

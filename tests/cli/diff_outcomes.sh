@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd diff says how each run ended, whether the outcomes differ, and how the runs were made.
 #   diff_outcomes.sh BUILD SCRATCH
+# long: a pair of runs for each outcome
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77
 

@@ -1,6 +1,8 @@
 #!/bin/sh
 # drd diff of twins: the step that it shows, and the changes for which it must show none.
 #   diff_twins.sh BUILD SCRATCH
+# long: pairs of simulated clusters for each change
+# needs: kv_client own_raft_cluster own_raft_edited raftkv
 root=$(cd "$(dirname "$0")/../.." && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd doctor says what is wrong with the parts of drd that lie beside it or with the container, and what to do.
 #   doctor.sh BUILD SCRATCH
+# needs: gdb container
 . "$(dirname "$0")/lib.sh"
 
 # finds STATUS PATTERN COMMAND...: the command starts drd doctor in some surroundings.

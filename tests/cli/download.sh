@@ -2,6 +2,7 @@
 # From a red CI job to a debugger: one user records a C, a Go and a Python cluster. Only the run files survive. Another user,
 # with another copy of DRD, triages, explains, replays, and runs the REPRODUCE commands of the job's log.
 # long: three clusters, each packed and replayed
+# needs: gdb hashicorp pysyncobj go_hashicorp_kv kv_client kv_probe raftkv
 build=$1
 tests=$(cd "$(dirname "$0")/.." && pwd)
 . "$(dirname "$0")/lib.sh"

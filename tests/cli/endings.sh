@@ -1,6 +1,7 @@
 #!/bin/sh
 # What DRD says about how a process ended, and about the last request of a test.
 #   endings.sh BUILD SCRATCH
+# long: a run for each kind of ending
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"
 command -v cc >/dev/null && [ -x /usr/bin/python3 ] || exit 77

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Each command does its main job once, so the quick tests cover it even if its own tests are long.
 #   every_command.sh BUILD SCRATCH
+# needs: kv_client raftkv
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77
@@ -42,6 +43,11 @@ prints 0 's1@' bisect T07.drd -- sh -c '! grep -q "\"violations\":\[{"'
 prints 0 'metadata' checkout --json T07.drd@s0@5598 files
 prints 0 '^digraph' export --format dot T07.drd
 
+# Figure 8 of the Raft paper: without the acknowledgement that the leader counted, no property is violated.
+expect 1 "$drd" simulate --seed 1 -o figure8.drd -- sh "$here/../cluster/raftkv/T07a.sh" "$1"
+expect 1 "$drd" explain --json figure8.drd
+prints 0 '^CHANGED  *0 of 1 violated' whatif --drop "$(jq -r .cause.event out)" figure8.drd
+
 prints 0 '^drd: recorded' record -- true
 prints 0 ' true *$' ls
 prints 0 'packed.drdpack' pack -o packed.drdpack @
@@ -55,7 +61,7 @@ prints 0 'drd.gc/' gc --json --keep 1
 prints 0 'drd.fsck/' fsck --json good
 
 # These commands need more set-up, and have quick tests of their own.
-for pair in autopsy:autopsy_logs fault:fault_kill merge:merge whatif:whatif_go why:why; do
+for pair in autopsy:autopsy_logs fault:fault_kill merge:merge why:why; do
     grep -q '^# long: ' "$here/${pair#*:}.sh" || echo "${pair%:*}" >>covered
 done
 prints 0 '^  explain ' help --all

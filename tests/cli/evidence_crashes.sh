@@ -2,6 +2,7 @@
 # A node that dies of a signal has crashed, unless the test or DRD sent that signal.
 #   evidence_crashes.sh BUILD SCRATCH
 # shellcheck disable=SC2016
+# long: a run for each signal and sender
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/.drd"

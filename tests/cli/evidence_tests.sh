@@ -1,6 +1,8 @@
 #!/bin/sh
 # A run passes only if its test ran to its end.
 #   evidence_tests.sh BUILD SCRATCH
+# long: it needs Go
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 { command -v go >/dev/null && [ "$(uname -m)" = x86_64 ]; } || exit 77

@@ -2,6 +2,7 @@
 # drd explore: what fails is found, grouped, kept and told; what it says of itself; how it refuses; Ctrl-C and --resume.
 #   explore.sh BUILD SCRATCH
 # long: its experiments need many reruns
+# needs: jsonschema kv_client raftkv
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"

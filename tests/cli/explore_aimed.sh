@@ -2,6 +2,7 @@
 # Aimed faults: a correct cluster survives them, they find an injected bug, and shards continue each other's runs.
 #   explore_aimed.sh BUILD SCRATCH
 # long: twenty simulated clusters
+# needs: kv_probe raftkv
 root=$(cd "$(dirname "$0")/../.." && pwd)
 build=$1
 . "$(dirname "$0")/lib.sh"

@@ -1,5 +1,7 @@
 #!/bin/sh
 # A search of a program whose goroutines never sleep: they poll a lock or a channel, or do work.
+# long: it needs Go
+# needs: go
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"
 

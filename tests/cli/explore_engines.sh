@@ -1,6 +1,7 @@
 #!/bin/sh
 # The commands of the GitHub and GitLab recipes in docs/drd-explore.md work.
 #   explore_engines.sh BUILD SCRATCH
+# needs: yaml
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store" PATH="$1:$PATH"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A workload's run with random faults breaks a rule without harm. The next run repeats it, and cuts the node's power there.
 #   explore_harm.sh BUILD SCRATCH
+# needs: kv_probe raftkv
 root=$(cd "$(dirname "$0")/../.." && pwd)
 build=$1
 . "$(dirname "$0")/lib.sh"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # A search shortens the loops of a program that polls a clock, but not those of a program that works.
+# long: searches over programs that keep a processor busy
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"
 

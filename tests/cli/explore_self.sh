@@ -1,6 +1,8 @@
 #!/bin/sh
 # A Go test that starts its own program again passes in a search, although that program is in .drd/built.
 #   explore_self.sh BUILD SCRATCH
+# long: it needs Go
+# needs: go
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 . "$(dirname "$0")/lib.sh"
 export GOFLAGS='' GOTOOLCHAIN=local DRD_STORE="$scratch/.drd"

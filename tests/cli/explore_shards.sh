@@ -2,6 +2,7 @@
 # drd explore --shard and --merge, as plain processes: one is killed, one is repeated, and every seed counts once.
 #   explore_shards.sh BUILD SCRATCH
 # long: it packs a dozen runs with their libraries
+# needs: jsonschema
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"

@@ -2,6 +2,7 @@
 # A search stalls a goroutine of a Go node at a call that an earlier run made, and says what it never reached.
 #   explore_stall.sh BUILD SCRATCH
 # long: six simulated clusters of hashicorp/raft, and a replay of three nodes
+# needs: hashicorp go_hashicorp_kv
 server=$(cd "$1" && pwd)/tests/nodes/hashicorp_kv
 . "$(dirname "$0")/lib.sh"
 [ -x "$server" ] && [ "$(uname -m)" = x86_64 ] || exit 77

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A search finds failures that need a sleep at one visit of many, and does not report the sum of a group's sleeps.
 # long: it builds Go tests, and searches them several times
+# needs: go
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 export GOFLAGS= GOTOOLCHAIN=local
 . "$(dirname "$0")/lib.sh"

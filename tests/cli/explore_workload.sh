@@ -3,6 +3,7 @@
 # was not tested.
 #   explore_workload.sh BUILD SCRATCH
 # long: its experiments need many reruns
+# needs: jsonschema
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"

@@ -3,6 +3,7 @@
 # is refused.
 #   export.sh BUILD SCRATCH
 # long: each format is read by the program that it is for
+# needs: cmark exports gdb jsonschema xmllint
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 python=/usr/bin/python3

@@ -2,6 +2,7 @@
 # A fast path changes no run (src/base/trace/slow.h): with DRD_SLOW, each stream has the same bytes.
 #   fast_paths.sh BUILD SCRATCH      SEEDS (default 4)
 # long: it runs each case with and without a fast path
+# needs: go races same
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Faults inside one process: each kind as a step of a plan, what counts as a finding, the search, and shrinking.
 # long: it builds Go tests, and searches them several times
+# needs: go
 sources=$(cd "$(dirname "$0")/inside" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 export DRD_STORE="$2/store"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Faults hit servers without DRD_NODE, and a single node. A search whose faults hit nothing is no success.
+# needs: silent_peer
 . "$(dirname "$0")/lib.sh"
 server="'$1/tests/nodes/silent_peer' serve"
 name=127.0.0.1:7000

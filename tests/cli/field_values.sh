@@ -1,6 +1,8 @@
 #!/bin/sh
 # Histories and fields have the values that random programs print. SEEDS="$(seq 20)" tries more programs.
 #   field_values.sh BUILD SCRATCH
+# long: it needs Go and Rust
+# needs: cxx go rust
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] || exit 77

@@ -2,6 +2,7 @@
 # The first screen of each kind of failure fits 80 by 24, and every command shows the same one.
 #   first_screen.sh BUILD SCRATCH
 # long: it makes a run for each of many cases
+# needs: plain_server
 here=$(cd "$(dirname "$0")" && pwd)
 root=$here/../..
 . "$here/lib.sh"

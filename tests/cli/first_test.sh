@@ -2,6 +2,7 @@
 # The three tests of docs/examples/kv each fail, and are explained. docs/drd-record.md shows one of them.
 #   first_test.sh BUILD SCRATCH
 # long: it builds and explains programs in several languages
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/guide.inc"

@@ -2,6 +2,7 @@
 # drd shrink finds the cause of flaky tests in C, also from a recording, and drd explain prints it.
 #   flaky.sh BUILD SCRATCH
 # long: its experiments need many reruns
+# needs: jsonschema
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/flaky/lib.sh"

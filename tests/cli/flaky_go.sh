@@ -2,6 +2,7 @@
 # drd shrink finds the cause of flaky Go tests of several kinds, and drd explain prints it.
 #   flaky_go.sh BUILD SCRATCH
 # long: twenty failures, with some thirty reruns each
+# needs: go set_fact
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/flaky/lib.sh"

@@ -2,6 +2,7 @@
 # drd shrink finds the cause of flaky Rust tests, and drd explain prints it.
 #   flaky_rust.sh BUILD SCRATCH
 # long: it makes sixty reruns, and reads the debug information of Rust's library
+# needs: rust
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/flaky/lib.sh"

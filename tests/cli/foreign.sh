@@ -1,6 +1,7 @@
 #!/bin/sh
 # A run that was copied or downloaded is untrusted. Its code runs confined, or not at all if the user only asked to read it.
 # long: it makes and replays several packs
+# needs: gdb strace
 . "$(dirname "$0")/lib.sh"
 
 # no_landlock COMMAND...: as on an old kernel.

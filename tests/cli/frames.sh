@@ -1,6 +1,8 @@
 #!/bin/sh
 # drd show --frames: where in its program a node was. Lines are found by the comments at their ends.
 #   frames.sh BUILD SCRATCH
+# long: a replay for each stack
+# needs: gdb call_thread_turns stack_library stack_node
 . "$(dirname "$0")/lib.sh"
 source=$(cd "$(dirname "$0")/../nodes" && pwd)/stack_node.c
 node=$1/tests/nodes/stack_node

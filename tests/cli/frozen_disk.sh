@@ -1,6 +1,8 @@
 #!/bin/sh
 # A thread that stalls in a file call lets the others run. The run shows the call, replays, and gives the right files.
 #   frozen_disk.sh BUILD SCRATCH
+# long: it needs e2fsprogs, which has timers and services
+# needs: e2fsprogs stalls
 PATH=$PATH:/usr/sbin:/sbin
 if [ -z "${OWN_MOUNTS:-}" ]; then
     unshare --mount true 2>/dev/null || { echo "needs a mount namespace"; exit 77; }

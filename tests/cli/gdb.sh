@@ -2,6 +2,7 @@
 # The commands of drd in gdb: forward, back, by kind, to messages; breakpoints on the way; the end, faults, another way taken.
 #   gdb.sh BUILD SCRATCH
 # long: it starts gdb for each case
+# needs: gdb gdb_node kv_client raftkv stack_library stack_node
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 source=$here/../nodes/gdb_node.c

@@ -3,6 +3,7 @@
 # one that cannot be built. And what drd explain --bisect says of what.
 #   git_bisect.sh BUILD SCRATCH
 # long: a program is built and simulated at each step
+# needs: git kv_client raftkv
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 command -v git >/dev/null || { echo "no git: see tests/lib/packages.sh"; exit 77; }

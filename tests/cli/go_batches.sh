@@ -2,6 +2,7 @@
 # Trials of a Go test share a process, and only a run in its own process is a finding.
 #   go_batches.sh BUILD SCRATCH
 # long: it builds a Go test, and searches it several times
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }

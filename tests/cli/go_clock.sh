@@ -1,6 +1,8 @@
 #!/bin/sh
 # The counter that Go's runtime reads is recorded without making rdtsc trap, which would turn each clock read into a system call.
 #   go_clock.sh BUILD SCRATCH
+# long: it needs etcd
+# needs: etcd strace
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 0
 

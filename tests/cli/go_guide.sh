@@ -2,6 +2,7 @@
 # The commands of docs/go.md, and of the other pages that use its example, print what the pages show.
 #   go_guide.sh BUILD SCRATCH
 # long: two searches and forty recordings of a Go test
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 [ "$(uname -m)" = x86_64 ] || exit 77

@@ -2,6 +2,7 @@
 # Which lines of a Go test are its errors, and when they are known.
 #   [SEEDS='1 2 3'] go_lines.sh BUILD SCRATCH
 # long: it links three Go programs
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77

@@ -3,6 +3,7 @@
 #   gone.sh BUILD SCRATCH
 # alone: the recorder has to get to a program before it is gone
 # long: programs that stay for a second each
+# needs: go
 . "$(dirname "$0")/lib.sh"
 
 cat >main.c <<'END'

@@ -2,6 +2,7 @@
 # The graphs of drd why have the values and dependences that a model expects, and claim nothing that a replay does not confirm.
 #   graph.sh BUILD SCRATCH        SEEDS="1 2 3" tries more random programs
 # long: it compiles programs in four languages
+# needs: cxx go rust graph
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || { echo "only x86-64 has drd_machine"; exit 77; }

@@ -2,6 +2,7 @@
 # The commands of the guides that build a Go test.
 #   guides_long.sh BUILD SCRATCH
 # long: three searches with their experiments, and forty recordings
+# needs: cargo gdb go
 here=$(cd "$(dirname "$0")" && pwd)
 for tool in go cargo; do command -v $tool >/dev/null || { echo "no $tool: see tests/lib/packages.sh"; exit 77; }; done
 [ "$(uname -m)" = x86_64 ] || exit 77

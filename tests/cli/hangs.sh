@@ -1,6 +1,7 @@
 #!/bin/sh
 # A command that runs out of time: drd explain says where it waited, and drd triage tells apart what it waited for.
 #   hangs.sh BUILD SCRATCH
+# long: each case waits for a time limit
 . "$(dirname "$0")/lib.sh"
 
 cat >test_wait.py <<'EOT'

@@ -3,6 +3,7 @@
 # with its variables.
 #   hashicorp_test.sh BUILD SCRATCH
 # long: builds the Go module of hashicorp/raft
+# needs: gdb go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/gdb.inc"

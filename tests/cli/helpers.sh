@@ -2,6 +2,7 @@
 # The place of a failure is outside loggers, assertion helpers and signal handlers, unless the bug is in one of them.
 #   helpers.sh BUILD SCRATCH
 # long: it builds and explains programs in several languages
+# needs: cxx go java pytest rust
 sources=$(cd "$(dirname "$0")/helpers" && pwd)
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77

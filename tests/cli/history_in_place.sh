@@ -1,6 +1,8 @@
 #!/bin/sh
 # A field's history has the changes of bytes in place, and states no value that the field did not have.
 #   history_in_place.sh BUILD SCRATCH
+# long: it needs Go
+# needs: cxx go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] && command -v go >/dev/null || exit 77

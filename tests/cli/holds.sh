@@ -2,6 +2,7 @@
 # Holds: explore and record --chaos find a race, shrink names its line, the runs replay, and delays stay in their limit.
 #   holds.sh BUILD SCRATCH
 # long: its experiments need many reruns
+# needs: gdb races
 races=$(cd "$1" && pwd)/tests/nodes/races
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77

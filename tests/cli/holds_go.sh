@@ -2,6 +2,7 @@
 # The flaky Go test of docs/failed-test.md, stripped: it is caught, its line is named, and the runs replay.
 #   holds_go.sh BUILD SCRATCH
 # long: it builds a Go test and runs it some fifty times
+# needs: go
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 { command -v go >/dev/null && [ "$(uname -m)" = x86_64 ]; } || exit 77

@@ -2,6 +2,7 @@
 # Hooks see the same hits and the same state as ptrace (DRD_SLOW=hooks). resident.sh compares the facts of probes.
 #   hooks.sh BUILD SCRATCH
 # long: it runs each case with and without a fast path
+# needs: computing trace traced_node
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 trace=$1/tests/tools/trace

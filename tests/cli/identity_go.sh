@@ -1,6 +1,7 @@
 #!/bin/sh
 # Members of hashicorp/raft that move, are replaced, are promoted or stop: each keeps its own name, and breaks no rule.
 # long: builds the Go module of hashicorp/raft
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 if [ "$(uname -m)" != x86_64 ] || ! command -v go >/dev/null; then

@@ -2,6 +2,7 @@
 # docs/install.sh installs from an archive, a URL and git, and refuses what is damaged. A script stands for drd here;
 # archive.sh installs the real one.
 #   installer.sh BUILD SCRATCH
+# needs: curl git
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 export HOME="$scratch/home"

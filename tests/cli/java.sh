@@ -2,6 +2,7 @@
 # A JVM: its own probe file, its deadlock, and its size in the simulator.
 #   java.sh BUILD SCRATCH
 # long: it needs a JDK, and waits for a timeout
+# needs: java
 here=$(cd "$(dirname "$0")" && pwd)
 command -v javac >/dev/null && [ -e "$1/libdrd_jvm.so" ] || { echo "no JDK: see tests/lib/packages.sh"; exit 77; }
 . "$here/lib.sh"

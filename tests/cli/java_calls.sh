@@ -1,6 +1,7 @@
 #!/bin/sh
 # The shim's side of sleeps at Java lines, without a JDK: the plan reaches the program, it sleeps, and the run replays.
 #   java_calls.sh BUILD SCRATCH
+# needs: java_calls
 program=$(cd "$1" && pwd)/tests/nodes/java_calls
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store" DRD_PAGER= DEBUGINFOD_URLS=

@@ -1,6 +1,8 @@
 #!/bin/sh
 # At a failed assertion, a simulated JVM shows who holds the lock for which a thread waits.
 #   java_locks.sh BUILD SCRATCH
+# long: it needs a JDK
+# needs: java
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 command -v javac >/dev/null && [ -e "${drd%/*}/libdrd_jvm.so" ] && [ "$(uname -m)" = x86_64 ] || exit 77

@@ -2,6 +2,7 @@
 # The JVM's Raft agent under drd catch: many trials in one JVM, and what tests do on purpose.
 #   java_raft.sh BUILD SCRATCH
 # long: it needs a JDK
+# needs: java
 here=$(cd "$(dirname "$0")" && pwd)
 command -v javac >/dev/null && [ -e "$1/libdrd_jvm.so" ] || { echo "no JDK: see tests/lib/packages.sh"; exit 77; }
 . "$here/lib.sh"

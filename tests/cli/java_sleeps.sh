@@ -2,6 +2,7 @@
 # A sleep at a Java line: shrink proves it, explain shows its source in another module, and verify follows it through edits.
 #   java_sleeps.sh BUILD SCRATCH
 # long: it needs a JDK, and starts about twenty JVMs
+# needs: java
 here=$(cd "$(dirname "$0")" && pwd)
 command -v javac >/dev/null && [ -e "$1/drd_lines.jar" ] || { echo "no JDK or ASM: see tests/lib/packages.sh"; exit 77; }
 . "$here/lib.sh"

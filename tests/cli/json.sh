@@ -3,6 +3,7 @@
 # member that it does not describe, none missing that it promises. (drd explain: traces.sh)
 #   json.sh BUILD SCRATCH
 # long: every command, with each of its outputs
+# needs: jsonschema
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 docs=$here/../../docs traces=$here/../../traces

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A run replays after `make` and after an upgrade: its programs and libraries were kept, once for all runs.
 #   kept_files.sh BUILD SCRATCH
+# long: it builds, records and stores programs several times
 . "$(dirname "$0")/lib.sh"
 
 cat >library.c <<'END'

@@ -2,6 +2,7 @@
 # A run is known only if all its failures are. A script or a runner that passes a known failure on adds none.
 #   known.sh BUILD SCRATCH
 # long: it builds two Go programs, and makes about thirty runs
+# needs: go
 sources=$(cd "$(dirname "$0")/known" && pwd)
 . "$(dirname "$0")/lib.sh"
 for program in go jq make; do

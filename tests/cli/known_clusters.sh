@@ -2,6 +2,7 @@
 # Each cluster's violation is a failure of its own, and stands only for the test that it can have failed.
 #   known_clusters.sh BUILD SCRATCH
 # long: it builds a Go test, and guesses the probes of each run
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }

@@ -2,6 +2,7 @@
 # The line of the source, for programs of each compiler that is here: the same small program, at the write of its second entry.
 #   languages.sh BUILD SCRATCH
 # long: a program for each compiler that is here
+# needs: cxx go rust
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 export GOFLAGS=-trimpath GOTOOLCHAIN=local CGO_ENABLED=1 CARGO_HOME="${CARGO_HOME:-}" DEBUGINFOD_URLS=

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A correct Raft gets no warning, whatever freedoms it takes. tests/bench/lawful.sh tries more seeds.
 # long: it simulates 80 clusters under faults
+# needs: lawful
 sources=$(cd "$(dirname "$0")/../nodes/lawful" && pwd)
 . "$(dirname "$0")/lib.sh"
 # These seeds had false alarms:

@@ -2,6 +2,7 @@
 # Go's other ways to fail: leaked goroutines, data races, and deadlocks in a program that was built with -race.
 #   leaks.sh BUILD SCRATCH
 # long: compiles Go's library with -race
+# needs: go
 source=$(cd "$(dirname "$0")/deadlocks" && pwd)/leaks_test.go
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 export GOTOOLCHAIN=local DEBUGINFOD_URLS=

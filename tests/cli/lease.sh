@@ -2,6 +2,7 @@
 # A lease changes no run (src/base/trace/lease.h): calls at random get the answers that the simulator gives when it is asked for each.
 #   lease.sh BUILD SCRATCH      SEEDS (default 3)
 # long: it runs each case with and without a fast path
+# needs: random_calls same
 . "$(dirname "$0")/lib.sh"
 build=$1
 

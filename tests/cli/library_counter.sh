@@ -1,5 +1,6 @@
 #!/bin/sh
 # A library that reads the time stamp counter replays, whether it is linked or opened later, and also in its constructor.
+# needs: strace
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 0
 

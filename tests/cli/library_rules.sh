@@ -1,6 +1,7 @@
 #!/bin/sh
 # A broken rule fails a service, unless a probe file lists it as its library's. A node that led alone breaks no rule.
 #   library_rules.sh BUILD SCRATCH
+# needs: rule_breaker
 build=$1
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"

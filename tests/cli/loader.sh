@@ -1,6 +1,7 @@
 #!/bin/sh
 # Programs of all kinds: without libc, with another one, with sanitizers.
 #   loader.sh BUILD SCRATCH
+# needs: musl
 . "$(dirname "$0")/lib.sh"
 
 # Needs no library, and keeps a thread register of its own: as Go's position independent programs without cgo.

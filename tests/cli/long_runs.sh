@@ -2,6 +2,7 @@
 # A long run gets the answer of a short one. The limit of replays prints what it cuts, and only a whole answer is cached.
 #   long_runs.sh BUILD SCRATCH
 # long: it explains a run with thousands of commits several times
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 command -v go >/dev/null && [ "$(uname -m)" = x86_64 ] || exit 77

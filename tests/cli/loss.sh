@@ -2,6 +2,7 @@
 # drd explain follows a lost value through the nodes' files, and claims only what it has seen.
 #   loss.sh BUILD SCRATCH
 # long: it makes a run for each of many cases
+# needs: jsonschema
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x /usr/bin/python3 ] && command -v jq >/dev/null || exit 77

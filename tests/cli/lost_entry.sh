@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd explain follows a lost write through Raft, and blames the answer only if that came too early.
 #   lost_entry.sh BUILD SCRATCH
+# long: a simulated cluster for each way to lose a write
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x /usr/bin/python3 ] && [ "$(uname -m)" = x86_64 ] || exit 77

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Man pages without a complaint; completions asked as shells ask them: all that `drd help --all [NAME]` lists is offered.
 # long: it asks three shells about every command
+# needs: mandoc shells manuals
 . "$(dirname "$0")/lib.sh"
 manuals=$(dirname "$drd")/manuals
 

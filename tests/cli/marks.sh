@@ -1,6 +1,8 @@
 #!/bin/sh
 # The header of marks with every compiler here, what the shim makes of them, and the samples of docs/marks.md.
 #   marks.sh BUILD SCRATCH
+# long: it needs Go, a JDK and Rust
+# needs: cxx go java rust call_mark_all
 root=$(cd "$(dirname "$0")/../.." && pwd)
 build=$1
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A healthy cluster of hashicorp/raft breaks no rule, however its configuration writes the addresses.
 # long: it simulates five clusters of a Go server
+# needs: hashicorp go_hashicorp_named
 server=$1/tests/nodes/hashicorp_named
 [ -x "$server" ] || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd merge without namespaces: three libraft servers under a recorder each, one of them restarted.
 #   merge.sh BUILD SCRATCH
+# needs: gdb libraft kv_client libraft_kv
 nodes=$(cd "$1" && pwd)/tests/nodes
 PORT=$(sh -c '. "$(dirname "$0")/../cluster/lib.sh" && echo $PORT' "$(dirname "$0")/../cluster/lib.sh")
 . "$(dirname "$0")/lib.sh"

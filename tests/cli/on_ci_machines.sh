@@ -1,6 +1,7 @@
 #!/bin/sh
 # What CI systems do to a command: they cancel it, and interpret its log.
 #   on_ci_machines.sh BUILD SCRATCH
+# needs: strace
 . "$(dirname "$0")/lib.sh"
 
 escape=$(printf '\033')

@@ -2,6 +2,7 @@
 # Nodes that share a process: the line of each kind of bug, where the debuggers stop, diff, lanes, blame and the logs.
 #   one_process.sh BUILD SCRATCH
 # long: it builds and explains programs in several languages
+# needs: delve gdb go rust
 source=$(cd "$(dirname "$0")/../nodes/probed" && pwd)/scripted.go
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -2,6 +2,7 @@
 # drd pack, drd unpack: a run replays where its program is not, from the pack and from what was unpacked; refusals.
 #   pack.sh BUILD SCRATCH
 # long: it makes and replays several packs
+# needs: gdb container stack_library stack_node
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"
 mkdir bin

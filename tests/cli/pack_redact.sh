@@ -2,6 +2,7 @@
 # drd pack --redact: what is explained of a run is the same without its contents, and none of them is left in the file.
 #   pack_redact.sh BUILD SCRATCH
 # long: packs are laid out and replayed
+# needs: facts kv_client raftkv run_search
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 tools=$1/tests/tools

@@ -2,6 +2,7 @@
 # What is installed works from where it lies: `cmake --install` below a DESTDIR, and the Debian package, unpacked, and
 # installed by dpkg into a directory of its own and removed again (as root). The tools for the package may be missing: a word says so.
 # long: it builds a package and installs it
+# needs: dpkg lintian pages
 . "$(dirname "$0")/lib.sh"
 build=$(dirname "$drd")
 sources=$(sed -n 's/^CMAKE_HOME_DIRECTORY:INTERNAL=//p' "$build/CMakeCache.txt")

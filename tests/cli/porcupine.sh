@@ -3,6 +3,7 @@
 # served it. The test knows both by its seed. SEEDS and VERSIONS try more cases.
 #   porcupine.sh BUILD SCRATCH
 # long: builds a Go test with two releases of porcupine
+# needs: go run_sql
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] && command -v go >/dev/null || { echo "no go, or no x86-64"; exit 77; }

@@ -2,6 +2,7 @@
 # Threads that make no call are preempted, and a replay finds the same iteration, with and without the tracer.
 #   preempt.sh BUILD SCRATCH
 # long: it builds its programs, and replays them for each case
+# needs: go computing trace
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 node=$1/tests/nodes/computing

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd probe reads values of Go (with DWARF and stripped), C++ and Rust in a replay.
 # long: it builds and explains programs in several languages
+# needs: cxx go rust
 sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null && command -v c++ >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -2,6 +2,7 @@
 # A guess finds what generated Rafts apply. Each passes with all its applies counted, and is accused only with a bug.
 # SEEDS chooses other programs, and BUGS the bugs of each.
 # long: it builds its programs, and replays them for each case
+# needs: go
 generator=$(cd "$(dirname "$0")/../nodes/probed" && pwd)/appliers.py
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null && command -v python3 >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A guess on a Raft in the style of a course: votes from replies, messages, groups, and restarts.
 # long: it builds its programs, and replays them for each case
+# needs: go
 sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"

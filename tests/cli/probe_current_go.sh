@@ -2,6 +2,7 @@
 # The shipped probe files fit the latest Go modules of their libraries. A release that no longer fits fails here.
 #   probe_current_go.sh BUILD SCRATCH [LIBRARY]...
 # long: it downloads and builds four libraries
+# needs: go
 sources=$(cd "$(dirname "$0")/../nodes/current" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 case $(go env GOVERSION 2>/dev/null) in

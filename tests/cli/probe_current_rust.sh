@@ -2,6 +2,7 @@
 # The shipped probe files fit the latest raft-rs, and the latest openraft 0.9 and 0.10. A release that no longer fits fails here.
 #   probe_current_rust.sh BUILD SCRATCH [LIBRARY]...
 # long: it downloads and builds three libraries
+# needs: cargo protoc
 sources=$(cd "$(dirname "$0")/../nodes/current" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 [ -x /usr/bin/protoc ] || { echo "no protoc: see tests/lib/packages.sh" && exit 77; }

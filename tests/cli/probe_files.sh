@@ -1,6 +1,7 @@
 #!/bin/sh
 # Probe files: a Raft without marks is guessed, checked, and its deciding line is found. Shipped files apply by themselves.
 # long: builds a program with hashicorp/raft and etcd's library
+# needs: etcd_go gdb go hashicorp set_fact
 sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -1,5 +1,7 @@
 #!/bin/sh
 # drd probe --guess on Rafts that look little like the paper's. probe_files.sh has a usual one.
+# long: it needs Go
+# needs: go
 sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # The guess for C and C++, on the shapes that tests/cluster/own_raft does not have.
 # long: it builds four programs, and replays each several times
+# needs: cxx
 nodes=$(cd "$(dirname "$0")/../nodes/probed/native" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd probe --guess on one Raft in Rust, in each shape that a node can have.
 # long: it builds its programs, and replays them for each case
+# needs: rust
 source=$(cd "$(dirname "$0")/../nodes/probed" && pwd)/own_raft.rs
 [ "$(uname -m)" = x86_64 ] && command -v rustc >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"

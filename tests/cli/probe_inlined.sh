@@ -1,5 +1,7 @@
 #!/bin/sh
 # drd probe finds the calls of a Go function that is inlined in one place and has a body of its own for another.
+# long: it needs Go
+# needs: go
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 case $(go env GOVERSION) in go1.1[0-9]*) echo "needs a later Go than Debian 12 has" && exit 77 ;; esac
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # The shipped file for libraft. After a failed write, a leader of 0.15 shortens its log in memory and goes on leading.
 # The library is stripped, so the types come from the server's own debug information.
+# needs: libraft libraft_kv kv_client
 [ "$(uname -m)" = x86_64 ] && pkg-config --max-version=0.15.9 raft || exit 77
 . "$(dirname "$0")/lib.sh"
 export PATH="$1:$1/tests/nodes:$PATH"

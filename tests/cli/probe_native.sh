@@ -1,6 +1,7 @@
 #!/bin/sh
 # Probe files for Rust and C++: generic node types, enums, collections, and the cluster of each test.
 # long: it builds and explains programs in several languages
+# needs: cxx rust
 sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v rustc >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # nats-server with JetStream is checked by its shipped probe file: each group gets a verdict, and a stall is explained.
 # long: simulates three servers for 40 s, and replays them
+# needs: nats
 [ "$(uname -m)" = x86_64 ] || exit 77
 PATH=$PATH:/usr/sbin
 command -v nats-server >/dev/null || exit 77

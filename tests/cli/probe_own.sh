@@ -1,5 +1,7 @@
 #!/bin/sh
 # A project's own probe file: clusters of tests and subtests, lines that do not fit, and every command that applies it.
+# long: it needs Go
+# needs: go
 sources=$(cd "$(dirname "$0")/../nodes/probed" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"

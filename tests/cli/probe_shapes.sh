@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd probe --guess on Rafts in the shapes that libraries have. Each passes, and is accused only with its bug.
 # long: it builds its programs, and replays them for each case
+# needs: go
 sources=$(cd "$(dirname "$0")/../nodes/probed/shapes" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -1,5 +1,7 @@
 #!/bin/sh
 # drd probe finds what exists: in a separate debug file, in another unit's classes, and in lines of optimized Go.
+# long: it needs Go
+# needs: cxx go
 [ "$(uname -m)" = x86_64 ] || exit 77
 sources=$(cd "$(dirname "$0")/probe_sources" && pwd)
 . "$(dirname "$0")/lib.sh"

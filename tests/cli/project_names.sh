@@ -2,6 +2,7 @@
 # The names of a project's folders, module and files do not change what a search finds.
 #   project_names.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them several times
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 . "$here/lib.sh"

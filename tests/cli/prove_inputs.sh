@@ -2,6 +2,7 @@
 # drd explain --prove where the input is the clock, a file or a client's command, and drd whatif with these.
 #   prove_inputs.sh BUILD SCRATCH
 # long: dozens of worlds for each proof
+# needs: raftkv
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"

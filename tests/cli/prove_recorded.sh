@@ -2,6 +2,7 @@
 # drd explain --prove of a recorded run: it is gone on from in the simulated world.
 #   prove_recorded.sh BUILD SCRATCH
 # long: dozens of worlds for each proof
+# needs: kv_client raftkv
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"

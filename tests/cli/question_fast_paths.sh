@@ -1,6 +1,7 @@
 #!/bin/sh
 # Questions about long runs get the same answers with and without the paths that do each piece of work once.
 # long: it asks each question twice, about runs that are long enough for checkpoints and waypoints
+# needs: go hashicorp
 lib=$(cd "$(dirname "$0")/../lib" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] || { echo "no golang-github-hashicorp-raft-dev"; exit 77; }

@@ -1,5 +1,6 @@
 #!/bin/sh
 # A read follows its write on every kind of channel, also if two processes write to it.
+# needs: lockstep
 lockstep=$1/tests/nodes/lockstep
 . "$(dirname "$0")/lib.sh"
 

@@ -1,6 +1,8 @@
 #!/bin/sh
 # The recipe for Java in docs/own-raft.md.
 #   recipe_java.sh BUILD SCRATCH
+# long: it needs a JDK
+# needs: java
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/recipe.inc"

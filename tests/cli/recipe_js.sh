@@ -1,6 +1,8 @@
 #!/bin/sh
 # The recipe for JavaScript in docs/own-raft.md.
 #   recipe_js.sh BUILD SCRATCH
+# long: it needs Node.js
+# needs: node
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/recipe.inc"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # The options of drd replay, each on a small recording.
 #   replay_options.sh BUILD SCRATCH
+# needs: gdb flip
 . "$(dirname "$0")/lib.sh"
 tools=$1/tests/tools
 

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd report without a browser: the file, its size, its bytes, what it holds without JavaScript, what it refuses.
 #   report.sh BUILD SCRATCH
+# needs: gdb hostile
 root=$(cd "$(dirname "$0")/../.." && pwd)
 build=$1
 . "$(dirname "$0")/lib.sh"

@@ -2,6 +2,7 @@
 # The fields and the histories in a report are those of drd show and drd why.
 #   report_fields.sh BUILD SCRATCH
 # long: a question to drd why for each history
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] && command -v go >/dev/null || exit 77

@@ -2,6 +2,7 @@
 # A recorded failure is reduced to one delay without the simulator, as drd catch asks for.
 #   rerecord.sh BUILD SCRATCH
 # long: it waits for some thirty real runs
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/flaky/lib.sh"

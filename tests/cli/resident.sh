@@ -2,6 +2,8 @@
 # A Go process that evaluates its probes itself gives the same facts as drd does with hooks (DRD_SLOW=resident) and with
 # ptrace (DRD_SLOW=all). If it cannot, drd takes over.
 #   resident.sh BUILD SCRATCH
+# long: it needs Go
+# needs: go probe_apply
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 apply=$1/tests/tools/probe_apply

@@ -2,6 +2,7 @@
 # gdb finds the write that corrupted a value by a watchpoint and reverse-continue, in C and Rust; --serve.
 #   reverse.sh BUILD SCRATCH
 # long: it starts gdb for each case
+# needs: gdb rust traced_node
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/gdb.inc"

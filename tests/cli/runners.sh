@@ -2,6 +2,7 @@
 # drd explore, simulate and record with go test, and tests that behave as they do natively.
 #   runners.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them several times
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 . "$here/catch/lib.sh"

@@ -2,6 +2,7 @@
 # Rust's test harness prints a panic when its test has ended. Each panic still has its own message, line, stack and time.
 #   rust_panics.sh BUILD SCRATCH
 # long: it builds its programs, and replays them for each case
+# needs: gdb rust
 [ "$(uname -m)" = x86_64 ] && command -v rustc >/dev/null || exit 77
 [ "$(rustc --version | cut -d . -f 2)" -ge 85 ] || { echo "needs Rust 1.85 or later" && exit 77; }
 . "$(dirname "$0")/lib.sh"

@@ -2,6 +2,7 @@
 # No gate reports success after a harmful change, and a harmless change keeps verdict and fingerprint.
 #   saboteur.sh BUILD SCRATCH
 # long: each seed builds a program, and searches it
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 command -v go >/dev/null || { echo "skipped: no go"; exit 77; }

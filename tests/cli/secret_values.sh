@@ -1,6 +1,8 @@
 #!/bin/sh
 # No output has a secret from a program's memory, and an ordinary key stays visible.
 #   secret_values.sh BUILD SCRATCH
+# long: it needs Go
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] && command -v go >/dev/null || exit 77

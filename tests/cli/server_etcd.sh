@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd explore --server on Debian's etcd. Seeds give other runs on other machines, so no check depends on one seed.
 # long: it runs clusters of real servers
+# needs: etcd
 . "$(dirname "$0")/lib.sh"
 
 etcd=$(command -v etcd) || {

@@ -2,6 +2,7 @@
 # The workload for nats-server checks Debian's release, and reports lost data and a failed set-up. That release has
 # bugs, and runs differ between machines. So only a single server without faults must pass.
 # long: it runs clusters of real servers
+# needs: nats
 [ "$(uname -m)" = x86_64 ] || exit 77
 PATH=$PATH:/usr/sbin
 server=$(command -v nats-server) || exit 77

@@ -1,6 +1,8 @@
 #!/bin/sh
 # drd explore --server refuses what it cannot test, with one line, and passes a configuration to the servers.
 #   server_options.sh BUILD SCRATCH
+# long: it needs etcd and nats-server
+# needs: etcd nats
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/guide.inc"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A service from a Procfile: each kind of request, each promise, and mistakes in the set-up.
 #   service.sh BUILD SCRATCH
+# long: a search for each kind of request and promise
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/.drd"

@@ -2,6 +2,7 @@
 # The README's service and its guide: three processes on hashicorp/raft lose a write in a snapshot, and pass after the fix.
 #   service_guide.sh BUILD SCRATCH
 # long: builds the Go module of hashicorp/raft
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/guide.inc"

@@ -2,6 +2,7 @@
 # Each node of a Procfile is a host, unless the Procfile works only on one machine.
 #   service_hosts.sh BUILD SCRATCH
 # long: it simulates twenty services
+# needs: curl
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/.drd"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # The operator of a service: its lines, its steps in plans, and their turns. service_control.sh has real replicas.
+# long: searches with many steps of the operator
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/.drd"

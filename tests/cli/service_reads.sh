@@ -1,6 +1,7 @@
 #!/bin/sh
 # Which failed requests count against a service, and which against the user's client.
 #   service_reads.sh BUILD SCRATCH
+# long: a search for each kind of failed request
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/.drd"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Kills at each step of a recovery, and a server's log as --failed.
 #   service_recovery.sh BUILD SCRATCH
+# long: a simulated run for each step of a recovery
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/.drd"

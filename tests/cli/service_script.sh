@@ -2,6 +2,7 @@
 # A start script in place of a Procfile.
 #   service_script.sh BUILD SCRATCH
 # shellcheck disable=SC2016
+# long: several searches; cli/service_client has a quick one
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/.drd"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Short names of nodes: how they are chosen, and that the commands accept them as well as the long names.
+# needs: gdb
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 

@@ -2,6 +2,7 @@
 # drd shrink: fewer faults, the same fingerprint, a run as any other; how it refuses.
 #   shrink.sh BUILD SCRATCH
 # long: a scenario is tried again some hundred times
+# needs: jsonschema kv_client raftkv same
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd simulate: one seed is one run, with faults drawn from it too; what was drawn repeats it as a plan; wrong plans and models.
 # long: it makes a run for each of many cases
+# needs: kv_client raftkv same
 set -eu
 build=$1 scratch=$2
 workload=$(cd "$(dirname "$0")/../cluster/workload" && pwd)/raftkv.sh

@@ -1,6 +1,7 @@
 #!/bin/sh
 # The simulator never waits for a thread or process that cannot start.
 # long: it starts 8,000 threads and processes
+# needs: gdb
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 ${CC:-cc} -D_GNU_SOURCE -O1 -pthread -o births "$here/births/births.c"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd simulate: what is on its way when a connection is cut one way does not arrive, and all of it does, in order, when it is healed.
 #   simulate_cut.sh BUILD SCRATCH
+# long: cli/simulate_faults cuts connections too
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"

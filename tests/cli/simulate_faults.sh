@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd simulate: what each fault of docs/faults.md does to the processes that it strikes, as they see it themselves.
 #   simulate_faults.sh BUILD SCRATCH
+# needs: same struck
 build=$(cd "$1" && pwd)
 . "$(dirname "$0")/lib.sh"
 struck=$build/tests/nodes/struck

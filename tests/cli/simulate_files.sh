@@ -1,6 +1,7 @@
 #!/bin/sh
 # Random sequences of file calls give the same results natively and simulated.
 #   simulate_files.sh BUILD SCRATCH [LAST_SEED [FIRST_SEED]]
+# needs: file_calls
 . "$(dirname "$0")/lib.sh"
 program=$1/tests/nodes/file_calls
 last=${3:-10} first=${4:-1}

@@ -1,6 +1,7 @@
 #!/bin/sh
 # `jvm timed` changes the runs of a JVM, and no others. A JVM's test may run ldd, which tries a 32-bit loader.
 #   simulate_jvm.sh BUILD SCRATCH
+# needs: like_jvm
 node=$(cd "$1" && pwd)/tests/nodes/like_jvm
 . "$(dirname "$0")/lib.sh"
 

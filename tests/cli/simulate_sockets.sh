@@ -1,5 +1,6 @@
 #!/bin/sh
 # Random socket calls give the same results natively and simulated. A third argument sets the number of seeds, up to 15000.
+# needs: random_sockets
 . "$(dirname "$0")/lib.sh"
 calls=$1/tests/nodes/random_sockets
 seeds=${3:-300}

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Power failures, kills and cuts end TCP connections when and how tcp(7) says.
+# needs: silent_peer
 . "$(dirname "$0")/lib.sh"
 peer=$1/tests/nodes/silent_peer
 timeout='Connection timed out' reset='Connection reset by peer' refused='Connection refused'

@@ -1,6 +1,7 @@
 #!/bin/sh
 # New runs get the newest simulator and store its number. A repeated run keeps the version that it had.
 # long: it shrinks and repeats several runs
+# needs: call_thread_woken
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"
 newest='simulator 3'

@@ -2,6 +2,7 @@
 # drd simulate follows the lines of a workload: faults wait for "ready" and aim at actions, and "broken" ends the run.
 #   simulate_workload.sh BUILD SCRATCH
 # long: it makes a run for each of many cases
+# needs: same
 build=$(cd "$1" && pwd)
 . "$(dirname "$0")/lib.sh"
 

@@ -2,6 +2,7 @@
 # A plan's settings: sleeps of goroutines and threads, long delays, the clock's start, file times, seeds and the limit.
 #   sleeps.sh BUILD SCRATCH
 # long: it makes a run for each of many cases
+# needs: gdb go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 { command -v go >/dev/null && [ "$(uname -m)" = x86_64 ]; } || exit 77

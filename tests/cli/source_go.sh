@@ -2,6 +2,7 @@
 # Source lines and values of Go and Rust tests, and the trip of a plain `go test` to another machine.
 #   source_go.sh BUILD SCRATCH
 # long: builds Go and Rust tests, and records the go command
+# needs: gdb go rust
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/gdb.inc"

@@ -2,6 +2,7 @@
 # In the simulator, a thread that waits without a system call lets the others run. The run repeats, and it replays.
 #   spin_waits.sh BUILD SCRATCH
 # long: two of the loops are recognized only after seconds
+# needs: go spin_waits
 nodes=$(cd "$(dirname "$0")/../nodes" && pwd)
 spins=$(cd "$1" && pwd)/tests/nodes/spin_waits
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A run in SQL: what docs/sql.md answers, from `drd sql`, the sqlite3 shell and Python; and that nothing is written.
 #   sql.sh BUILD SCRATCH
+# needs: sqlite3
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 command -v sqlite3 >/dev/null && command -v python3 >/dev/null || { echo "no sqlite3, no python3"; exit 77; }

@@ -1,5 +1,6 @@
 #!/bin/sh
 # Where DRD finds the lines of state, which of them it leaves out, and how the commands show them.
+# long: a run for each source of lines
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"
 has() { grep -q -e "$1" out || wrong "no line matches '$1'"; }

@@ -2,6 +2,7 @@
 # drd explain --states on hashicorp/raft: each kind of cause, what is not accused, secrets, and known differences.
 #   states.sh BUILD SCRATCH
 # long: it builds its programs, and replays them for each case
+# needs: go hashicorp jsonschema
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] || { echo "no golang-github-hashicorp-raft-dev"; exit 77; }

@@ -1,6 +1,8 @@
 #!/bin/sh
 # The `state` section of a probe file: its forms, and lines that do not fit the program.
 #   states_file.sh BUILD SCRATCH
+# long: it needs Go
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 . "$here/lib.sh"

@@ -2,6 +2,7 @@
 # The names of packages, types and fields do not change what --states finds, and CHECKED names what it skipped.
 #   states_names.sh BUILD SCRATCH
 # long: it builds and explains programs in several languages
+# needs: cxx go hashicorp rust
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 . "$here/lib.sh"

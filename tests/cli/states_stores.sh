@@ -2,6 +2,7 @@
 # --states on data in a hand-written tree, in bytes that change in place, in bolt and SQLite files, and in Rust.
 #   states_stores.sh BUILD SCRATCH
 # long: builds a program with cgo
+# needs: go hashicorp rust
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null || exit 77
 [ -d /usr/share/gocode/src/github.com/mattn/go-sqlite3 ] || { echo "no golang-github-mattn-go-sqlite3-dev"; exit 77; }

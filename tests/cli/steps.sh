@@ -1,6 +1,7 @@
 #!/bin/sh
 # The steps of a cluster in drd log, drd show and drd sql. probe_files.sh has those of nodes in one process.
 #   steps.sh BUILD SCRATCH
+# needs: kv_client raftkv
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 

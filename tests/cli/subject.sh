@@ -2,6 +2,8 @@
 # Text, Markdown and HTML have the same title, the same stop and the same cause for each stored run, and drd why has
 # that subject too.
 #   subject.sh BUILD SCRATCH
+# long: each stored run in three formats
+# needs: cmark gdb
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 command -v cmark-gfm >/dev/null || exit 77

@@ -2,6 +2,7 @@
 # The first screen and drd why are about the failed test, whatever the clusters of other tests do.
 #   subject_cases.sh BUILD SCRATCH     SEED: the first (default: 15); COUNT: of runs (default: 10)
 # long: it builds a Go test, and guesses the probes of each run
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }

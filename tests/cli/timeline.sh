@@ -2,6 +2,7 @@
 # EVENTS and FILES of drd explain, and the report's page, for servers that speak no Raft. All runs but one are simulated.
 #   timeline.sh BUILD SCRATCH
 # long: it makes a run for each of many cases
+# needs: plain_server
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 cp "$1/tests/nodes/plain_server" server

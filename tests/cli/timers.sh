@@ -1,6 +1,7 @@
 #!/bin/sh
 # The timers of steps in drd log, drd diff and the report.
 #   timers.sh BUILD SCRATCH
+# needs: timed_node
 root=$(cd "$(dirname "$0")/../.." && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -2,6 +2,7 @@
 # If a tokio test hangs or times out, drd explain lists its tasks with their .await lines, and the panics of its tasks.
 #   tokio.sh BUILD SCRATCH
 # long: builds the current tokio
+# needs: cargo
 project=$(cd "$(dirname "$0")/deadlocks/tasks" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v cargo >/dev/null || { echo "no cargo"; exit 77; }
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,8 @@
 #!/bin/sh
 # The tracer sees every hit once, stops at every event, and finds the same registers on the way back.
 #   tracer.sh BUILD SCRATCH
+# long: it stops at every event, in both directions
+# needs: trace traced_node
 source=$(cd "$(dirname "$0")/../nodes" && pwd)/traced_node.c
 . "$(dirname "$0")/lib.sh"
 trace=$1/tests/tools/trace

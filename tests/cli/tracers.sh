@@ -2,6 +2,7 @@
 # Debuggers and tracers that a recorded command uses: they and all else are recorded, and what they trace runs as it is,
 # and is named.
 #   tracers.sh BUILD SCRATCH
+# needs: gdb strace
 . "$(dirname "$0")/lib.sh"
 
 cat >tracer.c <<'END'

@@ -2,6 +2,7 @@
 # The runs of traces/ explain themselves, without their programs, exactly as the files beside them say; what is said in JSON
 # follows the schema; and the pages show what is said now. tests/tools/traces_update.sh makes all of it anew.
 #   traces.sh BUILD SCRATCH
+# needs: jsonschema classes
 root=$(cd "$(dirname "$0")/../.." && pwd)
 classes=$1/tests/tools/classes
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd triage: what is told apart, what is new, the outputs as their readers read them, and what it refuses.
 #   triage.sh BUILD SCRATCH
+# needs: cmark jsonschema xmllint
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 unset DRD_STORE CI_COMMIT_SHA GITHUB_SHA GIT_COMMIT

@@ -1,6 +1,7 @@
 #!/bin/sh
 # A run whose recorder was killed: what the commands say of it, and how it is finished.
 #   unfinished.sh BUILD SCRATCH
+# needs: strace
 . "$(dirname "$0")/lib.sh"
 
 "$drd" record -o run.drd -- sh -c 'echo $$ >node; echo said

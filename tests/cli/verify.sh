@@ -2,6 +2,7 @@
 # drd verify on a C program: cures, changes that cure nothing, lines that are gone, saved cases, and refusals.
 #   verify.sh BUILD SCRATCH
 # long: its experiments need many reruns
+# needs: jsonschema
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77

@@ -2,6 +2,7 @@
 # drd verify on a cluster whose failure needs faults.
 #   verify_faults.sh BUILD SCRATCH
 # long: it finds and shrinks a violation, and repeats it some fifty times
+# needs: kv_probe raftkv
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/lib.sh"

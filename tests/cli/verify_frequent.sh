@@ -2,6 +2,7 @@
 # drd verify on a frequent failure: the order of its runs, the stored count, and other failures beside the run's own.
 #   verify_frequent.sh BUILD SCRATCH
 # long: it builds a Go test several times
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 { command -v go >/dev/null && [ "$(uname -m)" = x86_64 ]; } || exit 77

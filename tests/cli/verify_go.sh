@@ -2,6 +2,7 @@
 # drd verify with `go test` as its command: failures that a delay, random bytes and the clock caused.
 #   verify_go.sh BUILD SCRATCH
 # long: it builds a Go test several times, and runs it some hundred times
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 { command -v go >/dev/null && [ "$(uname -m)" = x86_64 ]; } || exit 77

@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd verify shortens the runs of an early broken rule, and makes whole runs before it reports a cure.
 #   verify_short.sh BUILD SCRATCH
+# long: verify makes many simulated runs
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 export DRD_STORE="$scratch/store"

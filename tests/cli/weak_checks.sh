@@ -2,6 +2,7 @@
 # drd shrink keeps the failing check, and it and drd verify name a test's second weak check. Hangs are shrunk too.
 #   weak_checks.sh BUILD SCRATCH
 # long: it builds Go tests, and searches them several times
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 . "$here/flaky/lib.sh"

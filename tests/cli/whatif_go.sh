@@ -2,6 +2,8 @@
 # drd whatif and drd explain --prove on a Go program, simulated and recorded. In the simulator, a process with several threads
 # records a send twice: "enter write" names the message, and the result follows.
 #   whatif_go.sh BUILD SCRATCH
+# long: it needs Go
+# needs: go go_ballot
 ballot=$(cd "$1" && pwd)/tests/nodes/ballot
 . "$(dirname "$0")/lib.sh"
 [ -x "$ballot" ] || { echo "$ballot is not built: it needs Go, see tests/lib/packages.sh"; exit 1; }

@@ -1,6 +1,7 @@
 #!/bin/sh
 # The command drd why: its first question, trails across processes, listings, rows and refusals.
 #   why.sh BUILD SCRATCH
+# needs: gdb
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 [ -x "$1/drd_machine" ] || { echo "drd_machine was not built" && exit 77; }
@@ -77,20 +78,4 @@ refuse 5 "drd: no test failed in this run*" "$drd" why --failure
 refuse 5 "drd: nothing failed in this run*" "$drd" why
 expect 1 "$drd" record -- /usr/bin/python3 -c 'assert False'
 refuse 125 "drd: *Python*" "$drd" why
-
-# A Raft in Go, with all nodes in one process.
-command -v go >/dev/null || leave
-enter_project
-cp "$root"/docs/examples/raft/* .
-go test -c
-expect 1 "$drd" explore --jobs 1 --until failure -- ./raft.test
-expect 0 "$drd" why
-[ "$(wc -l <out)" -le 40 ] || wrong "more than 40 lines"
-has '^ 1 raft.go:144, in \(\*Raft\).RequestVote .* n[0-9]@'
-has 'raft.go:143, .*\(led to 1\)'
-step=$(awk '$1 == 1 { print $NF; exit }' out)
-expect 0 "$drd" why "$step"
-has '144\| r.votedFor = args.CandidateID'
-expect 0 "$drd" why "$step" vote
-has '^ 1 raft.go:144,'
 leave

@@ -1,6 +1,8 @@
 #!/bin/sh
 # A test polls in vain, and drd why follows what held the value up to an edited line. The Raft has no usual names.
 #   why_chain.sh BUILD SCRATCH
+# long: it needs Go
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] && command -v go >/dev/null || exit 77

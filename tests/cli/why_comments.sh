@@ -2,6 +2,7 @@
 # Comments and empty lines change no row of drd why, and no fingerprint.
 #   why_comments.sh BUILD SCRATCH
 # long: it builds a program in C, Go and Rust, each twice
+# needs: go rust
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] || exit 77

@@ -1,5 +1,7 @@
 #!/bin/sh
 # If a node's panic breaks a promise, drd why starts at its condition: not in a deferred function, nor at the logger.
+# long: it needs Go
+# needs: go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] && command -v go >/dev/null || exit 77

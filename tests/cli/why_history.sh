@@ -1,6 +1,8 @@
 #!/bin/sh
 # The history of a field, the nodes' own fields, and a trail that leaves its window.
 #   why_history.sh BUILD SCRATCH
+# long: it needs Go
+# needs: go kv_client raftkv
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] && command -v go >/dev/null || exit 77

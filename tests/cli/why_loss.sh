@@ -1,6 +1,7 @@
 #!/bin/sh
 # After a restart that lost a term, drd why names the file to which the term was written.
 #   why_loss.sh BUILD SCRATCH
+# needs: kv_client raftkv
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77

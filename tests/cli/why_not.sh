@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd why not, and the first question about a stall.
 # long: it builds a Raft server with several bugs
+# needs: go kv_client raftkv
 tests=$(cd "$(dirname "$0")/.." && pwd)
 . "$(dirname "$0")/lib.sh"
 [ -x "$1/drd_machine" ] || exit 77

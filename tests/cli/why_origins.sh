@@ -3,6 +3,7 @@
 # Each such replay stores its result, so a question that leaves the file as it was has used the stored origins.
 #   why_origins.sh BUILD SCRATCH
 # long: asks twelve questions, and each makes a graph
+# needs: go run_sql
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] && command -v go >/dev/null || exit 77

@@ -1,6 +1,8 @@
 #!/bin/sh
 # drd why names the branch that held up the awaited object, and none that held up another. SEEDS tries more cases.
 #   why_owners.sh BUILD SCRATCH
+# long: it needs Go and Rust
+# needs: go rust
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ -x "${drd%/*}/drd_machine" ] && command -v go >/dev/null || exit 77

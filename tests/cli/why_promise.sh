@@ -2,6 +2,7 @@
 # After a workload's broken promise, the first screen and drd why show the service's own line.
 #   why_promise.sh BUILD SCRATCH
 # long: it builds a service, and follows the values of its replays
+# needs: curl go
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null && command -v curl >/dev/null || exit 77

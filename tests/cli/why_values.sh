@@ -2,6 +2,7 @@
 # The values that drd why prints are those that random programs print themselves.
 #   why_values.sh BUILD SCRATCH     SEEDS: of the programs (default: 1)
 # long: builds programs in four languages
+# needs: cxx go rust
 twins=$(cd "$(dirname "$0")" && pwd)/source/twins.py
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || exit 77

@@ -2,6 +2,7 @@
 # actionlint accepts DRD's own workflows, the action, and the manual's workflows.
 #   workflows.sh BUILD SCRATCH
 # long: it builds actionlint from its Go module
+# needs: git go
 root=$(cd "$(dirname "$0")/../.." && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 mkdir -p "$1/tests/bin"

@@ -3,6 +3,7 @@
 # recordings of one calm scene differ in nothing that matters.
 #   diff.sh BUILD SCRATCH
 # long: clusters in pairs
+# needs: kv_client parted raftkv turn
 set -eu
 export DRD_BUILD="${1:-}"
 . "$(dirname "$0")/lib.sh"

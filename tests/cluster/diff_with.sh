@@ -2,6 +2,8 @@
 # drd diff --with: nodes of a run, re-driven with other builds of their program. One in which nothing that matters changed
 # follows the trace to the end, though all its addresses are others; one with a mistake departs where it decides otherwise.
 #   diff_with.sh BUILD SCRATCH
+# long: it needs four more builds of the servers
+# needs: libraft kv_client libraft_kv libraft_kv_moved raftkv raftkv_T07a raftkv_correct raftkv_moved
 set -eu
 export DRD_BUILD="${1:-}"
 . "$(dirname "$0")/lib.sh"

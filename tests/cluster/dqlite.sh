@@ -1,5 +1,7 @@
 #!/bin/sh
 # workload/dqlite.sh recorded: every process replays to its end, and explain finds no violation.
+# long: cluster/libraft records the same library
+# needs: dqlite dqlite_kv
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

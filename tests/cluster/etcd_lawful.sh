@@ -1,6 +1,7 @@
 #!/bin/sh
 # Correct use of etcd and of its Raft library is not accused: the scenes of tests/nodes/scenes/etcd_*scenes.go.
 # long: builds etcd's client and plays thirteen scenes
+# needs: etcd etcd_go go hashicorp
 set -eu
 . "$(dirname "$0")/lib.sh"
 sources=$cluster/..

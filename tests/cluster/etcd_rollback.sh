@@ -2,6 +2,8 @@
 # workload/etcd_rollback.sh recorded: correct members, of which one was given an older copy of its directory. Every process replays to its
 # end, and explain names the copy as the cause of what the members contradict each other in. It names the line of etcd as well, which has
 # no debug symbols.
+# long: it needs etcd
+# needs: etcd
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

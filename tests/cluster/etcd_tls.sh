@@ -1,6 +1,7 @@
 #!/bin/sh
 # etcd with TLS between its members and to clients, under faults: its messages and client operations are checked.
 # long: simulates a cluster, and replays its members
+# needs: etcd
 set -eu
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] || skip "TLS is decrypted only on x86-64"

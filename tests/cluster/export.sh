@@ -3,6 +3,7 @@
 # ten times the messages need no more memory. The leader is killed in one of the runs.
 #   export.sh [BUILD]
 # long: two clusters, exported in every format
+# needs: jsonschema kv_client measure raftkv
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

@@ -4,6 +4,7 @@
 # that runs out of space: the nodes wait, or go on, and the run says where it became incomplete (root only: it mounts a tmpfs).
 #   SEED (default 1) decides who is killed and when; ONLY=recorder|node|everything|space does one of them alone
 # long: twelve clusters are killed at random points
+# needs: libraft kv_client libraft_kv
 set -eu
 . "$(dirname "$0")/lib.sh"
 RUNS=${RUNS:-3} SEED=${SEED:-1} ONLY=${ONLY:-}

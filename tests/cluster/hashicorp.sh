@@ -1,5 +1,7 @@
 #!/bin/sh
 # workload/hashicorp.sh recorded: every process replays to its end, and explain finds no violation.
+# long: it needs Go
+# needs: hashicorp go_hashicorp_kv
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

@@ -2,6 +2,7 @@
 # Deadlocked followers are the cause of a stall of hashicorp/raft. Healthy idle servers have no deadlock.
 #   hashicorp_deadlock.sh BUILD SCRATCH
 # long: simulates two clusters and replays their nodes with watchpoints
+# needs: hashicorp go_hashicorp_kv
 set -eu
 . "$(dirname "$0")/lib.sh"
 [ -x "$nodes/hashicorp_kv" ] || skip "no hashicorp_kv in $nodes"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # The scenes that hashicorp_lawful.sh leaves out.
 # long: they rarely fail when the scenes of hashicorp_lawful.sh pass
+# needs: etcd etcd_go go hashicorp
 set -eu
 . "$(dirname "$0")/lib.sh"
 sources=$cluster/..

@@ -2,6 +2,7 @@
 # What drd explain says of programs that use hashicorp/raft wrongly: a store, a transport or a state machine of their own with a mistake.
 #   hashicorp_mistakes.sh BUILD SCRATCH     CLASSES="T05 T09": these
 # long: a cluster for each of seven mistakes
+# needs: hashicorp go_hashicorp_kv
 set -eu
 . "$(dirname "$0")/lib.sh"
 [ -x "$nodes/hashicorp_kv" ] || skip "no hashicorp_kv in $nodes"

@@ -5,6 +5,7 @@
 #
 # The namespaces are connected only to each other, inside an outer one without any other network. Servers listen on
 # 127.0.0.1, and ports are forwarded as for containers. s2 is also behind a translation that changes its source ports.
+# needs: libraft network kv_client libraft_kv
 set -eu
 if [ -z "${INSIDE:-}" ]; then
     outer="unshare --net --mount --pid --fork --mount-proc"

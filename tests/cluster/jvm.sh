@@ -1,6 +1,7 @@
 #!/bin/sh
 # SOFAJRaft and Ratis under --jvm: their messages are read, a restart is lawful, and a server that lost its files is named.
 # long: it downloads both libraries, and runs each in a JVM
+# needs: java maven
 set -eu
 own_ports=30800
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Kafka's KRaft: a partition and a resignation are lawful, and then a wiped controller is named.
 # long: it downloads Kafka's jars, and starts six JVMs
+# needs: maven
 set -eu
 . "$(dirname "$0")/lib.sh"
 command -v mvn >/dev/null || skip "no Maven"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # A protocol that DRD does not know, explained by marks alone: a run that is right, one that is wrong.
+# needs: marked
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

@@ -2,6 +2,7 @@
 # drd explain names some of the bugs of tests/bench/mutants, and accuses no healthy cluster in the same scenes.
 # The mutants of etcd are left to the benchmark: building etcd takes too long.
 # long: builds hashicorp/raft and simulates eight clusters
+# needs: go hashicorp pysyncobj
 set -eu
 . "$(dirname "$0")/lib.sh"
 grep -q '^VERSION_CODENAME=bookworm' /etc/os-release || skip "the edits are for the libraries of Debian 12"

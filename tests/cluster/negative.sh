@@ -1,6 +1,8 @@
 #!/bin/sh
 # What a replay must find, and what it must not need to: a recording that lies, a damaged file, another build of a program.
 #   negative.sh BUILD SCRATCH
+# long: a recorded cluster, replayed after each kind of damage
+# needs: libraft falsify flip kv_client libraft_kv
 set -eu
 export DRD_BUILD=${1:-}
 . "$(dirname "$0")/lib.sh"

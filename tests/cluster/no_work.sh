@@ -1,6 +1,7 @@
 #!/bin/sh
 # A replay does no real work: strace of a replayed node sees, after the loader, no socket, no file of the node, no sleep.
 #   no_work.sh BUILD SCRATCH
+# needs: libraft strace kv_client libraft_kv
 set -eu
 export DRD_BUILD=${1:-}
 . "$(dirname "$0")/lib.sh"

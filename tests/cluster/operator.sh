@@ -1,6 +1,7 @@
 #!/bin/sh
 # What an operator does with healthy clusters of ovsdb and dqlite is not accused: workload/*_operator.sh, simulated.
 # long: it runs clusters of real servers
+# needs: ovsdb ovsdb_client dqlite dqlite_kv
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

@@ -1,6 +1,8 @@
 #!/bin/sh
 # workload/ovsdb_rollback.sh recorded: a correct server whose database somebody replaced by an older copy. Every process replays
 # to its end; explain says what was overwritten, and that the file was changed from outside.
+# long: it needs Open vSwitch
+# needs: ovsdb ovsdb_client
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

@@ -1,5 +1,7 @@
 #!/bin/sh
 # workload/ovsdb_unsynced.sh in the simulated world. What of an unsynced page survives a power failure is drawn, so some seeds are tried. A row that ovsdb-server acknowledged is gone, and the cause is what n1 acknowledged before it was on its disk.
+# long: a simulated cluster for each seed
+# needs: ovsdb ovsdb_client
 set -eu
 . "$(dirname "$0")/lib.sh"
 PATH=$PATH:/usr/sbin

@@ -1,6 +1,8 @@
 #!/bin/sh
 # DRD's answers about a small Raft match the logs that its nodes really held. tests/bench/own_raft.sh runs more seeds.
 #   own_raft.sh BUILD SCRATCH
+# long: thirty clusters, and a compiler for the shaped ones
+# needs: cxx gdb own_raft own_raft_cluster
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/../cli/lib.sh"
 

@@ -2,6 +2,7 @@
 # Runs of unmodified programs (libraft, ovsdb-server, Python's PySyncObj), packed and carried to a machine that has drd and what drd
 # itself needs, and nothing else: they replay there to their ends, and explain says what it said here. The machine is a directory.
 # long: a whole machine is laid out for each of three programs
+# needs: libraft ovsdb pysyncobj kv_client libraft_kv ovsdb_client run_search
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

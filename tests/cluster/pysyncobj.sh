@@ -2,6 +2,7 @@
 # workload/pysyncobj.sh recorded: every process replays to its end, and explain finds nothing wrong in what the nodes say. It
 # must have seen them: three nodes, and commits that are compared.
 # long: it runs clusters of real servers
+# needs: pysyncobj kv_client
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

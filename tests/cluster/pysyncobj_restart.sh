@@ -2,6 +2,7 @@
 # workload/pysyncobj_restart.sh recorded: a real failure of a real library. Every process replays to its end; explain sees that
 # what n1 and n2 committed was replaced, and that their terms went down.
 # long: it waits for three restarts
+# needs: pysyncobj kv_client
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

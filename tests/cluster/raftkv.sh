@@ -1,6 +1,7 @@
 #!/bin/sh
 # workload/raftkv.sh recorded: every process replays to its end, and explain finds no violation. The table of mistakes has
 # every class, and a mistake that is not in it is refused.
+# needs: kv_client raftkv
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

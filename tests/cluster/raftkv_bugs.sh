@@ -3,6 +3,7 @@
 # "bug ID" shows that the mistake acted, every process replays, and where nodes differ at the end drd explain says so.
 #   raftkv_bugs.sh BUILD SCRATCH     ALL=1: all of them, IDS="T07a T01b": these; a handful otherwise
 # long: a cluster for each mistake
+# needs: kv_client raftkv turn
 set -eu
 export DRD_BUILD="${1:-}"
 . "$(dirname "$0")/lib.sh"

@@ -1,6 +1,8 @@
 #!/bin/sh
 # A printed state beside an adapter: the messages and the files still show their bugs, and a correct server gets no finding.
 # The state has other ids and other bytes for each entry.
+# long: it needs another build of the server
+# needs: kv_client raftkv raftkv_printing
 set -eu
 export DRD_BUILD="${1:-}"
 . "$(dirname "$0")/lib.sh"

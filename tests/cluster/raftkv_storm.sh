@@ -2,6 +2,7 @@
 # workload/raftkv_storm.sh: a correct cluster stays correct, and explain says so. Natively with some seeds, once recorded and
 # replayed, with marks and without.
 # long: it waits for half a minute of elections
+# needs: raftkv
 set -eu
 . "$(dirname "$0")/lib.sh"
 command -v python3 >/dev/null || skip "no python3"

@@ -3,6 +3,7 @@
 # one is never accused.
 #   shared.sh BUILD SCRATCH
 # long: it makes a run for each of many cases
+# needs: hashicorp pysyncobj go_hashicorp_grows shared
 set -eu
 export DRD_BUILD=${1:-}
 . "$(dirname "$0")/lib.sh"

@@ -2,6 +2,7 @@
 # Programs that none of us wrote, simulated with faults: the same seed twice gives the same streams, byte for byte, and the run replays.
 #   PROGRAMS (etcd libraft ovsdb pysyncobj)
 # long: four programs, each simulated twice and replayed
+# needs: etcd libraft ovsdb pysyncobj kv_probe libraft_kv ovsdb_client same
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

@@ -8,6 +8,7 @@
 # heartbeats until its install_snapshot_timeout, 30 s, is over. Seen without DRD in 1 of 25 runs of workload/libraft.sh beside
 # three busy loops on one processor, and in 1 of 25 with SNAPSHOT=128 on an idle machine: 33 s instead of 3. So
 # libraft_kv sets that time to 1 s.
+# needs: libraft kv_client libraft_kv
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

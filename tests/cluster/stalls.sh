@@ -2,6 +2,7 @@
 # explain, triage and explore agree about a stall, and report none of a cluster that is idle, slow or still partitioned.
 #   stalls.sh BUILD SCRATCH
 # long: it makes a run for each of many cases
+# needs: kv_client raftkv run_sql
 here=$(cd "$(dirname "$0")" && pwd)
 build=$(cd "$1" && pwd)
 . "$here/../cli/lib.sh"

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Consecutive tests that reuse node names are separate clusters, and a restart of all members is not.
 # long: twelve starts of etcd
+# needs: etcd
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

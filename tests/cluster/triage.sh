@@ -3,6 +3,7 @@
 # that was not finished, a test that passes on the same commit.
 #   triage.sh BUILD SCRATCH
 # long: a cluster for each way to fail
+# needs: kv_client raftkv
 set -eu
 export DRD_BUILD="${1:-}"
 . "$(dirname "$0")/lib.sh"

@@ -2,6 +2,8 @@
 # What drd explain says of a failure of which it has not seen all: a node that is not recorded, one whose recording stopped, a
 # recorder that was killed. It says what is missing and what that leaves open, and is never certain where that could matter.
 #   unseen.sh BUILD SCRATCH
+# long: a cluster for each kind of gap
+# needs: kv_client lose raftkv
 set -eu
 export DRD_BUILD=${1:-}
 . "$(dirname "$0")/lib.sh"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # figure8.sh recorded: it fails, every process of it replays, and explain names what broke: index 2, A against B.
+# needs: libraft kv_client libraft_kv
 set -eu
 . "$(dirname "$0")/lib.sh"
 begin

@@ -41,46 +41,75 @@ PACKAGES_BUILD="cmake make gcc libc6-dev pkg-config libsqlite3-dev libzstd-dev l
 # The Java agent needs a JDK and ASM. A JDK is large, so the build only uses one that is already installed.
 PACKAGES_JAVA="default-jdk-headless libasm-java"
 if has_jdk; then PACKAGES_BUILD="$PACKAGES_BUILD libasm-java"; fi
-# The programs that the tests record, and what watches a replay.
-PACKAGES_TESTS="libraft-dev openvswitch-common python3 python3-pysyncobj python3-jsonschema strace procps
-    libxml2-utils jq gdb git curl"
-# etcd-server starts a server of its own, which the tests leave alone: `service etcd stop` ends it.
-PACKAGES_TESTS="$PACKAGES_TESTS etcd-server etcd-client golang-etcd-server-dev"
-# Networks of namespaces, with address translation.
-PACKAGES_TESTS="$PACKAGES_TESTS iproute2 nftables"
-# What debugs a replay of Go, and what builds the tests in Rust.
-PACKAGES_TESTS="$PACKAGES_TESTS delve rustc"
-# Programs that are probed.
-PACKAGES_TESTS="$PACKAGES_TESTS g++ nats-server openssl"
-# A file system that can be frozen.
-PACKAGES_TESTS="$PACKAGES_TESTS e2fsprogs"
-# Another libc, which the tiny programs are linked with once more.
-PACKAGES_TESTS="$PACKAGES_TESTS musl-tools"
-# Clusters on dqlite and on hashicorp/raft.
-PACKAGES_TESTS="$PACKAGES_TESTS libdqlite-dev golang-go golang-github-hashicorp-raft-dev golang-github-hashicorp-raft-boltdb-dev"
-# A state machine in an SQLite file.
-PACKAGES_TESTS="$PACKAGES_TESTS golang-github-mattn-go-sqlite3-dev"
-PACKAGES_TESTS="$PACKAGES_TESTS rustc"
-# What reads the man pages, the completions and the package.
-PACKAGES_TESTS="$PACKAGES_TESTS mandoc bash fish zsh file dpkg-dev"
-# What renders the summaries for a job as GitHub does, and reads the recipes.
-PACKAGES_TESTS="$PACKAGES_TESTS cmark-gfm python3-yaml"
-# What opens runs without DRD.
-PACKAGES_TESTS="$PACKAGES_TESTS sqlite3"
-# Only the long tests need these: a root without libraries, for the archive; Kafka.
-PACKAGES_LONG="busybox-static $PACKAGES_JAVA maven"
-# The recipe for JavaScript in docs/own-raft.md.
-PACKAGES_LONG="$PACKAGES_LONG nodejs"
-# What reads the exports, the pages of drd report, and the Debian package.
-PACKAGES_LONG="$PACKAGES_LONG tshark graphviz cmark xxd python3-fastjsonschema
-    chromium chromium-driver fonts-dejavu-core lintian"
-# What raft-rs generates its messages with.
-PACKAGES_LONG="$PACKAGES_LONG protobuf-compiler"
-# The test runners of drd catch.
-PACKAGES_LONG="$PACKAGES_LONG cargo gotestsum python3-pytest python3-pytest-rerunfailures"
-# Formatter and linter: both releases of Debian have this version, and another one formats otherwise.
-PACKAGES_STYLE="clang-format-19 clang-tidy-19"
-# The type checker for Python, and its stubs for gdb.
-PACKAGES_STYLE="$PACKAGES_STYLE mypy python3-typeshed"
-# The checkers for JavaScript, Python and shell scripts.
-PACKAGES_STYLE="$PACKAGES_STYLE node-typescript pyflakes3 black shellcheck"
+
+# Every test may use these packages, and those of the build.
+PACKAGES_BASE="python3 jq procps"
+
+# The groups that a test names in its line `# needs:`. No group may have the name of a build target.
+GROUP_browser="chromium chromium-driver fonts-dejavu-core"
+GROUP_busybox="busybox-static" # a root without libraries, for the archive
+GROUP_cargo="cargo rustc"
+GROUP_cmark="cmark cmark-gfm" # renders a job's summary as GitHub does
+GROUP_curl="curl"
+GROUP_cxx="g++"
+GROUP_delve="delve"
+GROUP_dpkg="dpkg-dev file"
+GROUP_dqlite="libdqlite-dev"
+GROUP_e2fsprogs="e2fsprogs" # a file system that can be frozen
+GROUP_etcd="etcd-server etcd-client" # starts a server, which the tests leave alone: `service etcd stop` ends it
+GROUP_etcd_go="golang-go golang-etcd-server-dev"
+GROUP_exports="tshark graphviz xxd" # read what drd export writes
+GROUP_gdb="gdb"
+GROUP_git="git"
+GROUP_go="golang-go"
+GROUP_gotestsum="gotestsum"
+GROUP_hashicorp="golang-go golang-github-hashicorp-raft-dev golang-github-hashicorp-raft-boltdb-dev
+    golang-github-mattn-go-sqlite3-dev"
+GROUP_java=$PACKAGES_JAVA
+GROUP_jsonschema="python3-jsonschema python3-fastjsonschema"
+GROUP_libraft="libraft-dev"
+GROUP_lintian="lintian"
+GROUP_mandoc="mandoc"
+GROUP_maven="$PACKAGES_JAVA maven"
+GROUP_musl="musl-tools"
+GROUP_nats="nats-server"
+GROUP_network="iproute2 nftables" # networks of namespaces, with address translation
+GROUP_node="nodejs"
+GROUP_openssl="openssl"
+GROUP_ovsdb="openvswitch-common"
+GROUP_protoc="protobuf-compiler" # generates the messages of raft-rs
+GROUP_pysyncobj="python3-pysyncobj"
+GROUP_pytest="python3-pytest python3-pytest-rerunfailures"
+GROUP_rust="rustc"
+GROUP_shells="bash fish zsh"
+GROUP_sqlite3="sqlite3"
+GROUP_strace="strace"
+GROUP_xmllint="libxml2-utils"
+GROUP_yaml="python3-yaml"
+# Formatter and linter: both releases of Debian have this version, and another one formats differently.
+GROUP_clang_format="clang-format-19"
+GROUP_clang_tidy="clang-tidy-19"
+GROUP_mypy="mypy python3-typeshed" # with the stubs for gdb
+GROUP_script_checkers="pyflakes3 black shellcheck"
+GROUP_typescript="node-typescript"
+
+# A quick test may not need these groups. They bring a service, a shell, or a large toolchain or application.
+GROUPS_LONG_ONLY="browser cargo delve e2fsprogs etcd etcd_go exports go gotestsum hashicorp java lintian maven nats network node
+    protoc rust shells"
+
+groups_all() {
+    set | sed -n 's/^GROUP_\([a-z0-9_]*\)=.*/\1/p'
+}
+
+# packages_of WORD...: prints the base packages, and the packages of each word that names a group.
+packages_of() {
+    {
+        printf '%s\n' $PACKAGES_BASE
+        for word; do eval "printf '%s\n' \${GROUP_$word-}"; done
+    } | grep . | sort -u
+}
+
+# targets_of WORD...: prints the other words.
+targets_of() {
+    printf '%s\n' "$@" | grep -vxF "$(groups_all)"
+}

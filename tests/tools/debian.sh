@@ -41,7 +41,7 @@ inside() {
 network=
 if [ -z "${NETWORK-}" ]; then
     network=--net
-    inside '' '. tests/lib/packages.sh; packages_need $PACKAGES_BUILD $PACKAGES_TESTS $PACKAGES_LONG'
+    inside '' '. tests/lib/packages.sh; packages_need $PACKAGES_BUILD $(packages_of $(groups_all))'
 fi
 for command; do
     printf '\n$ %s\n' "$command"
