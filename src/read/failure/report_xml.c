@@ -4,9 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include <expat.h>
-
 #include "util/text.h"
+#include "util/xml.h"
 
 /* An element that has text. */
 struct collected {
@@ -188,6 +187,8 @@ size_t report_xml_feed(struct report_xml *x, const char *data, size_t length, bo
     *is_over = status != XML_STATUS_OK;
     if (!*is_over)
         return length;
-    XML_Index end = XML_GetCurrentByteIndex(x->parser) + (x->is_over ? XML_GetCurrentByteCount(x->parser) : 0);
+    XML_Index end = XML_GetCurrentByteIndex64(x->parser);
+    if (x->is_over)
+        end += (XML_Index)XML_GetCurrentByteCount64(x->parser);
     return end >= before && end < x->fed ? (size_t)(end - before) : length;
 }

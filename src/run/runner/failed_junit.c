@@ -2,13 +2,13 @@
 #include "runner/failed.h"
 
 #include <ctype.h>
-#include <expat.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "runner/words.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "util/xml.h"
 
 /* Surefire and nextest report the attempts of a retried test with the elements after the first two. */
 static const char failure_elements[] = "failure error flakyFailure flakyError rerunFailure rerunError rerun";
@@ -197,7 +197,7 @@ bool failed_parse_junit(struct failed_tests *f, const char *text, size_t length,
     bool is_read = XML_Parse(parser, text, (int)length, XML_TRUE) == XML_STATUS_OK;
     if (!is_read)
         error_set(e, DRD_EXIT_FATAL, "line %lu is damaged or cut off (%s); run the tests again for a new report",
-                  (unsigned long)XML_GetCurrentLineNumber(parser), XML_ErrorString(XML_GetErrorCode(parser)));
+                  (unsigned long)XML_GetCurrentLineNumber64(parser), XML_ErrorString(XML_GetErrorCode(parser)));
     else if (!r.has_suite)
         is_read = error_set(e, DRD_EXIT_FATAL, "not a JUnit report: it has no testsuite element");
     else if (r.counts_failure && f->count == failed_before)
