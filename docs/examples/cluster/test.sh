@@ -23,8 +23,8 @@ n3=
 
 stop $n1 $n2
 n1=
-DRD_NODE=n2 "$raft" node 2 & n2=$!
 DRD_NODE=n3 "$raft" node 3 & n3=$!
+DRD_NODE=n2 "$raft" node 2 & n2=$!
 log=$("$raft" add c)
 
 case $log in

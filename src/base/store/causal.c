@@ -47,7 +47,8 @@ struct way {
 struct end {
     struct open_file file;
     struct way *out, *in;
-    bool unclear; /* counted in out->unclear */
+    bool unclear;          /* counted in out->unclear */
+    uint64_t unclear_size; /* the bytes of that send on a local way; TCP has them in out->offered */
     struct write_part part;
     uint64_t listener, number; /* of an accepted unix socket, until its first bytes; else 0 */
     uint64_t inbox, aim;       /* of a datagram socket: the keys of its own address and its peer's; 0: unknown */
@@ -152,7 +153,7 @@ static void end_close_out(struct causal *c, struct end *end)
 
     if (end->unclear) {
         end->out->unclear--;
-        end->out->sent += end->out->offered;
+        end->out->sent += end->out->offered + end->unclear_size;
         end->out->offered = 0;
     }
     if (end->unclear && end->out->is_link) /* The sender was killed in a send: nobody must wait for those bytes. */
@@ -512,6 +513,7 @@ static void apply_send(struct causal *c, const struct trace_event *event, int64_
     end->out->sent += bytes_moved(event);
     const bool is_sized = end->out->kind == WAY_TCP && (event->call == SYS_write || event->call == SYS_sendto);
     end->out->offered = is_sized && !event->complete && !end->out->unclear ? event->input[1].length : 0;
+    end->unclear_size = end->out->kind == WAY_LOCAL && !event->complete ? event->input[1].length : 0;
     if (end->unclear == !event->complete)
         return;
     end->unclear = !event->complete;

@@ -122,6 +122,9 @@ static void on_call(struct flow *f, struct process *p, const struct trace_event 
         for (int i = 0; i < 6; i++)
             c.input[i] = event->input[i].data || !b ? event->input[i] : b->input[i];
         handler(&c);
+    } else if (handler && !b) {
+        /* The process was killed in this call. A send wakes its receiver before it returns, so its bytes may arrive. */
+        on_enter(f, p, event, at);
     }
     flow_begun_free(b);
 }

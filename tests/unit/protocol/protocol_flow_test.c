@@ -363,6 +363,20 @@ static void blocking_send(void **state)
     rows(r, "SELECT sender_sequence, receiver_sequence, length FROM message ORDER BY id", "3 2 4\n5 - 6\n");
 }
 
+static void send_cut_by_a_kill(void **state)
+{
+    struct run *r = *state;
+    pair(r);
+    struct trace_event e = event(r, 1, SYS_write, 0);
+    e.complete = false;
+    e.argument[0] = 5;
+    e.input[1] = text("last");
+    feed(r, &e);
+    receive_bytes(r, 2, 6, "last");
+    finish(r);
+    rows(r, "SELECT sender_sequence, receiver_sequence, length FROM message", "3 2 4\n");
+}
+
 /* The child that handles a connection is the one that talks; dup and close do not end it. */
 static void fork_and_dup(void **state)
 {
@@ -659,6 +673,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         IN_RUN(messages), IN_RUN(reconnect_with_the_same_ports), IN_RUN(never_accepted),
         IN_RUN(connect_is_repeated), IN_RUN(late_accept),
+        IN_RUN(send_cut_by_a_kill),
         IN_RUN(unix_sockets), IN_RUN(unix_clients_out_of_order), IN_RUN(only_one_end_recorded), IN_RUN(blocking_send), IN_RUN(fork_and_dup),
         IN_RUN(exec_and_vfork), IN_RUN(peek_and_sendfile), IN_RUN(durable_writes), IN_RUN(fsync_in_another_thread),
         IN_RUN(directory_of_vfork_child),
