@@ -79,6 +79,6 @@ expect 0 "$drd" pack -o pack.drd unnamed.drd
 cc -Wl,--build-id=none -o unnamed no_landlock.c
 rm -r cache
 expect 0 "$drd" replay pack.drd
-refuse 125 "drd: *unnamed is missing or has changed*" "$drd" replay unnamed.drd
-refuse 125 "drd: *unnamed is missing or has changed*" "$drd" replay unnamed.drd --until "unnamed#1@1" --gdb
+refuse 125 "drd: *unnamed has changed since the recording*" "$drd" replay unnamed.drd
+refuse 125 "drd: *unnamed has changed since the recording*" "$drd" replay unnamed.drd --until "unnamed#1@1" --gdb
 leave

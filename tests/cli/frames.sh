@@ -92,7 +92,7 @@ rm -r cache/drd/files # where a copy is kept for replays
 stack run.drd "$raw"
 grep -q '^raw stack_node.c:[0-9]*$' stack || wrong "not kept"
 stack fresh.drd "$raw"
-grep -q '^no replay: .*No such file' stack || wrong "no note of a program that is gone"
+grep -q '^no replay: .*is missing' stack || wrong "no note of a program that is gone"
 cp /bin/true stack_node
 stack fresh.drd "$raw"
 grep -q '^no replay: .*a different build' stack || wrong "no note of another build"
@@ -112,7 +112,7 @@ if as_user test -x "$1/drd" -a -w "$scratch" 2>/dev/null; then
     grep -q '^  stack *raw  .*stack_node.c:[0-9]*$' out || wrong "no stack of a run that cannot be written"
     mv stack_node gone
     expect 0 as_user "$1/drd" show fresh.drd@"$raw" --frames
-    grep -q '^  stack *no replay: .*No such file' out || wrong "something was kept in a run that cannot be written"
+    grep -q '^  stack *no replay: .*is missing' out || wrong "something was kept in a run that cannot be written"
     mv gone stack_node
 fi
 

@@ -74,7 +74,8 @@ grep -q '^4 44$' out || wrong "a simulated run has lost its libraries"
 
 # What is not kept is named.
 rm -r cache/drd/files
-refuse 125 "drd: *program*" "$drd" replay run.drd
+expect 125 "$drd" replay run.drd
+grep -q '^drd: .*/program is missing$' err || wrong "the missing program is not named"
 
 # A test that builds what it runs, and cleans up behind itself.
 cat >made.sh <<'END'

@@ -59,13 +59,14 @@ mkdir bin
 cp /bin/true bin/stack_node
 expect 0 "$drd" replay twice.drd
 identical "the pack beside another build"
-refuse 125 "drd: *cannot read a recorded program or library*bin/libstack_library.so: No such file or directory" "$drd" pack -o new.drd run.drd
+refuse 125 "drd: *bin/libstack_library.so is missing; pack the run on *" "$drd" pack -o new.drd run.drd
 expect 0 "$drd" pack --force -o partly.drd run.drd
 grep -q "left out: .*libstack_library.so" err || wrong "what was left out is not said"
 grep -q "; 2 left out" out || wrong "how much was left out is not said"
 refuse 125 "drd: *bin/stack_node is a different build on this machine, and is not in the pack: recorded build-id *" "$drd" replay partly.drd
 mv bin aside
-refuse 125 "drd: *bin/stack_node: not on this machine or in the pack; it was missing when the run was packed" "$drd" replay partly.drd
+expect 125 "$drd" replay partly.drd
+grep -q "^drd: .*bin/stack_node is missing on this machine and in the pack$" err || wrong "the file that the pack lacks is not named"
 mv aside bin
 # a pack of a pack has what the pack has
 expect 0 "$drd" pack -o again.drd twice.drd

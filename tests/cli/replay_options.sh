@@ -91,6 +91,6 @@ rm -r cache/drd/files
 says 125 "^drd: program#1: .*a different build: recorded build-id [0-9a-f]*, present [0-9a-f]*;" "$drd" replay changed.drd
 says 0 "^drd: warning: program#1: .*a different build" "$drd" replay --force changed.drd
 rm program
-says 125 "No such file" "$drd" replay changed.drd
+says 125 "program is missing" "$drd" replay changed.drd
 
 leave

@@ -29,7 +29,7 @@ while read -r name _; do
         expect "$(status "$name")" "$drd" explain $option "traces/$name.drd"
         # whether and why it cannot be replayed here depends on the programs that this machine has, and so do the
         # commands of the first screen. JSON has the same commands everywhere.
-        of_machine='/^ *cannot replay here: /d; /^[a-z ]*:  *drd /d'
+        of_machine='/^REPRODUCE /d; /^ *A pack from the machine /d; /^[a-z ]*:  *drd /d'
         sed "$of_machine" out >said
         sed "$of_machine" "$root/traces/$name.$form" >wanted
         cmp -s said wanted || {

@@ -38,7 +38,7 @@ on() {
     directory=$scratch/$1
     shift
     [ -d "$directory" ] || { mkdir "$directory" && cp -r traces "$directory/"; }
-    (cd "$directory" && "$@" 2>&1 && echo "exit 0" || echo "exit $?") | sed "/^ *cannot replay here: /d; s,$directory,,g"
+    (cd "$directory" && "$@" 2>&1 && echo "exit 0" || echo "exit $?") | sed "/^REPRODUCE /d; /^ *A pack from the machine /d; s,$directory,,g"
 }
 
 same() {

@@ -72,7 +72,8 @@ static void other_failure_section(struct doc *d, const struct explanation *x, co
         free(text);
     }
     doc_append(d, ": fingerprint %d:%s", t->fingerprint.algorithm, t->fingerprint.value);
-    replay_row(d, x, t->event);
+    if (!x->obstacle || !*x->obstacle) /* REPRODUCE gives the reason once. */
+        replay_row(d, x, t->event);
     if (has_test)
         missing_message_say(d, x, t->item);
 }

@@ -213,9 +213,20 @@ void stale_read_section(struct doc *d, const struct verdict *v)
     doc_line(d, "A node must confirm its leadership and apply what is committed before it reads.");
 }
 
+bool obstacle_row(struct doc *d, const struct explanation *x)
+{
+    if (!x->obstacle || !*x->obstacle)
+        return false;
+
+    doc_line(d, "cannot replay here: %s", x->obstacle);
+    if (!x->never_here)
+        doc_line(d, "A pack from the machine that recorded the run would replay (drd pack).");
+    return true;
+}
+
 void replay_row(struct doc *d, const struct explanation *x, const char *event)
 {
-    if (!*event || x->is_redacted)
+    if (!*event || x->is_redacted || obstacle_row(d, x))
         return;
 
     doc_say(d, DOC_COMMAND, NULL, "drd replay");

@@ -19,7 +19,9 @@ void asked_section(struct doc *d, const struct account *a);
 void passing_section(struct doc *d, const struct account *a);
 void timeline_section(struct doc *d, const struct key_events *k);
 void stale_read_section(struct doc *d, const struct verdict *v);
-/* Adds a row with the command that stops a debugger at an event. */
+/* If this machine cannot replay the run, adds the reason and returns true. */
+bool obstacle_row(struct doc *d, const struct explanation *x);
+/* Adds a row with the command that stops a debugger at an event, or with the reason why it cannot work. */
 void replay_row(struct doc *d, const struct explanation *x, const char *event);
 
 /* files.c */

@@ -9,6 +9,7 @@
 #include "cause/decision.h"
 #include "cause/inside.h"
 #include "cause/safety.h"
+#include "sections/account.h"
 #include "sections/raft.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -159,6 +160,9 @@ void decision_replay_section(struct doc *d, const struct explanation *x)
         return;
     }
 
+    if (obstacle_row(d, x))
+        return;
+
     char event[RAFT_NODE_NAME + 32];
     verdict_stop_event(v, &at, event, sizeof event);
     char *node = xstrndup(event, strcspn(event, "@"));
@@ -170,9 +174,6 @@ void decision_replay_section(struct doc *d, const struct explanation *x)
     doc_append(d, " --until");
     doc_append_word(d, event);
     doc_append(d, " --gdb");
-    if (x->obstacle && *x->obstacle)
-        doc_line(d, "cannot replay here: %s%s", x->obstacle,
-                 x->never_here ? "" : ". Or pack the run where it was recorded (drd pack)");
 }
 
 /* ---- the chain ---- */

@@ -96,7 +96,19 @@ bool reproduce_is_possible(const struct verdict *v, struct store *s, struct drd_
     struct drd_error ignored = {0};
     if (v->autopsy || redact_is(s))
         return false;
-    return replay_is_possible(s, v->process, v->processes, process_of_interest(v), obstacle ? obstacle : &ignored);
+
+    struct drd_error *e = obstacle ? obstacle : &ignored;
+    const uint32_t failed = process_of_interest(v);
+    if (!replay_is_possible(s, v->process, v->processes, failed, e))
+        return false;
+
+    /* If a script failed, the debugger stops in a node. The shell may be here although the node's program is not. */
+    const char *event = reproduce_event(v);
+    uint32_t stopped = failed;
+    uint64_t sequence;
+    if (!*event || !event_find(s, event, &stopped, &sequence, &ignored) || stopped == failed)
+        return true;
+    return replay_is_possible(s, v->process, v->processes, stopped, e);
 }
 
 bool reproduce_can_stop_at(const char *path, const char *event)

@@ -11,6 +11,7 @@
 
 #include "replay/attempts.h"
 #include "replay/linked.h"
+#include "replay/missing.h"
 #include "replay/recorded_by.h"
 #include "replay/recorded_file.h"
 #include "replay/session.h"
@@ -204,7 +205,9 @@ static bool check_unnamed(struct replay *r, const char *path, const struct build
         return true;
     if (session_root(r) ? root_has(&r->root, path) : recorded_file_is_here(r->store, path, id))
         return true;
-    return error_set(e, DRD_EXIT_CANNOT, "%s is missing or has changed since the recording; restore it, or try --force",
+    if (missing_is(path))
+        return missing_error_set(e, path, false);
+    return error_set(e, DRD_EXIT_CANNOT, "%s has changed since the recording; restore it, or try drd replay --force",
                      path);
 }
 
@@ -327,7 +330,6 @@ static void check_kernel(struct replay *r)
 bool session_check(struct replay *r, struct drd_error *e)
 {
     bool cpu_told = false;
-    check_kernel(r);
     for (size_t g = 0; g < r->plan.groups; g++) {
         struct drd_error failure = { 0 };
         if (check_one(r, r->plan.group[g].member[0], &cpu_told, &failure))
@@ -342,5 +344,6 @@ bool session_check(struct replay *r, struct drd_error *e)
             return *e = failure, false;
         session_notice(r, failure.message);
     }
+    check_kernel(r); /* Last, since the kernel does not matter to a replay that cannot start. */
     return true;
 }

@@ -7,6 +7,7 @@
 #include <sys/auxv.h>
 #include <unistd.h>
 
+#include "replay/missing.h"
 #include "store/cpu.h"
 #include "trace/record.h"
 #include "util/alloc.h"
@@ -219,8 +220,7 @@ static bool error_not_packed(struct drd_error *e, const char *path, const struct
     struct build_id here;
     char was[2 * BUILD_ID_MAX + 1], is[2 * BUILD_ID_MAX + 1];
     if (!build_id_read(path, &here, &ignored) || same_build(&here, recorded))
-        return error_set(e, DRD_EXIT_CANNOT,
-                         "%s: not on this machine or in the pack; it was missing when the run was packed", path);
+        return missing_error_set(e, path, true);
     build_id_text(recorded, was, sizeof was);
     build_id_text(&here, is, sizeof is);
     return error_set(e, DRD_EXIT_CANNOT,
@@ -238,15 +238,19 @@ bool manifest_check_image(const char *root, const char *path, const struct build
     if (!recorded->length || path[0] != '/')
         return true; /* nothing to compare, or nothing on disk: the vdso */
     snprintf(file, sizeof file, "%s%s", root ? root : "", path);
-    if (!build_id_read(file, &present, e))
-        return root ? error_not_packed(e, path, recorded)
-                    : error_wrap(e, "cannot read a recorded program or library (restore it, or use --force)");
+    if (!build_id_read(file, &present, e)) {
+        if (root)
+            return error_not_packed(e, path, recorded);
+        if (missing_is(path))
+            return missing_error_set(e, path, false);
+        return error_wrap(e, "cannot read a recorded program or library");
+    }
     if (same_build(&present, recorded))
         return true;
     build_id_text(recorded, was, sizeof was);
     build_id_text(&present, is, sizeof is);
     return error_set(e, DRD_EXIT_CANNOT, "%s is a different build: recorded build-id %s, present %s; install the "
-                     "recorded build again, record again, or try with --force", path, was, is);
+                     "recorded build again, record again, or try drd replay --force", path, was, is);
 }
 
 static bool check_objects(const struct manifest *m, bool libraries, struct drd_error *e)

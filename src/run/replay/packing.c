@@ -1,4 +1,5 @@
 #include "replay/packing.h"
+#include "replay/missing.h"
 #include "replay/recorded_file.h"
 
 #include <elfutils/libdw.h>
@@ -134,7 +135,9 @@ static void id_text(const struct build_id *id, char out[2 * BUILD_ID_MAX + 1])
 static bool leave_out(struct packing *p, const struct drd_error *why, struct drd_error *e)
 {
     if (!p->options->force)
-        return *e = *why, false;
+        return error_set(e, why->exit_code,
+                         "%s; pack the run on the machine that recorded it, or use --force to leave the file out",
+                         why->message);
     p->totals->left_out++;
     if (p->options->notice)
         p->options->notice(p->options->context, why->message);
@@ -169,7 +172,7 @@ static bool put_file(struct packing *p, const struct wanted *w, struct drd_error
     char id[2 * BUILD_ID_MAX + 1];
     struct drd_error why = { 0 };
     id_text(&w->id, id);
-    bool here = manifest_check_image(NULL, w->path, &w->id, &why);
+    bool here = manifest_check_image(NULL, w->path, &w->id, &(struct drd_error){0});
     int fd = here ? recorded_file_open(p->run, w->path, &w->id) : -1;
     if (fd < 0)
         fd = open_packed(p, w->path, id);
@@ -177,9 +180,16 @@ static bool put_file(struct packing *p, const struct wanted *w, struct drd_error
         fd = open_unnoted(p, w);
     if (fd < 0 && is_replaced_shim(w->path))
         return true;
-    if (fd < 0 && here)
+    if (fd >= 0)
+        return put(p, w->path, fd, id, e);
+
+    if (missing_is(w->path))
+        error_set(&why, DRD_EXIT_CANNOT, "%s is missing", w->path);
+    else if (access(w->path, R_OK) != 0)
         error_set_errno(&why, DRD_EXIT_CANNOT, "%s", w->path);
-    return fd < 0 ? leave_out(p, &why, e) : put(p, w->path, fd, id, e);
+    else
+        error_set(&why, DRD_EXIT_CANNOT, "%s is not the recorded file", w->path);
+    return leave_out(p, &why, e);
 }
 
 /* What ld.so reads beside them: its cache is mapped while it works, and so has its part in where the libraries come to lie. */

@@ -14,6 +14,7 @@
 #include "probe/probe.h"
 #include "replay/allowance.h"
 #include "replay/confine.h"
+#include "replay/missing.h"
 #include "store/own_probes.h"
 #include "store/states_option.h"
 #include "util/guard.h"
@@ -191,6 +192,17 @@ static void print_help(const struct drd_command *command)
     }
 }
 
+static const char missing_advice[] =
+    "\n"
+    "A replay runs the recorded programs again, so it needs that file.\n"
+    "drd log, show and sql still work on this run. drd explain, blame and report\n"
+    "use what the run holds, but cannot add source lines or probes' values to it.\n"
+    "\n"
+    "To get a run that replays, do one of these:\n"
+    "  - Record your own run on this machine: drd record -- COMMAND\n"
+    "  - Ask for a pack from the machine that recorded this run: drd pack RUN\n"
+    "  - Put the same build of the file back at that path.\n";
+
 /* The error as one line, whatever stands in it. */
 static void print_error(const struct drd_error *e)
 {
@@ -269,6 +281,8 @@ static int run(struct cmd_context *c)
         error_set(&c->error, (enum drd_exit)code, "interrupted by SIG%s", sigabbrev_np(tracer_interruption()));
     }
     print_error(&c->error);
+    if (missing_caused(&c->error))
+        fputs(missing_advice, stderr);
     return code;
 }
 

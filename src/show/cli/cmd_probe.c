@@ -8,6 +8,8 @@
 #include "conclude/guessing.h"
 #include "guess/guess.h"
 #include "probe/probe.h"
+#include "replay/missing.h"
+#include "replay/replay.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "util/alloc.h"
@@ -134,6 +136,25 @@ static bool print_statements(struct cmd_context *c)
     return is_done;
 }
 
+/* A guess or a probe file that fits no program may have been meant for a program that is missing. */
+static void missing_program_blame(const struct probe_request *r, struct drd_error *e)
+{
+    if (e->exit_code != DRD_EXIT_NOTHING && e->exit_code != DRD_EXIT_CANNOT)
+        return;
+
+    for (size_t i = 0; i < r->processes; i++) {
+        const struct store_process *p = &r->process[i];
+        struct drd_error obstacle = {0};
+        if (!p->number || store_process_is_helper(p))
+            continue;
+        if (!replay_is_possible(r->store, r->process, r->processes, p->number, &obstacle) &&
+            missing_caused(&obstacle)) {
+            error_set(e, (enum drd_exit)e->exit_code, "%s", obstacle.message);
+            return;
+        }
+    }
+}
+
 static bool facts_read(struct probe_request *r, struct drd_error *e)
 {
     struct probe_summary s;
@@ -145,6 +166,8 @@ static bool facts_read(struct probe_request *r, struct drd_error *e)
     if (text && options.guess)
         fputs(text, stdout);
     bool is_read = is_usable && probe_apply(r, &s, e);
+    if (!is_read && (!is_usable || !probe_has_file(r, PROBE_NEEDS_LINK, NULL)))
+        missing_program_blame(r, e);
     if (is_read && derived_is_temporary(r->store))
         is_read =
             error_set(e, DRD_EXIT_CANNOT, "%s is not writable, so it cannot keep the facts", store_path(r->store));
