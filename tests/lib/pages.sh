@@ -6,7 +6,7 @@ PAGES="docs/classes.md traces/README.md"
 
 # traces_table: a row for each run of traces.list.
 traces_table() {
-    echo "| run | the mistake | made by | \`drd explain\` says |"
+    echo "| run | class of bug | recorded script | \`drd explain\` says |"
     echo "| --- | --- | --- | --- |"
     while read -r name _ _ script; do
         [ "$name" != "#" ] || continue
