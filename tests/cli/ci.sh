@@ -10,9 +10,16 @@ for tool in go xmllint; do command -v $tool >/dev/null || { echo "no $tool: see 
 unset DRD_STORE GITHUB_ACTIONS GITHUB_STEP_SUMMARY GITHUB_WORKSPACE
 export GOFLAGS='' GOTOOLCHAIN=local CGO_ENABLED=0
 
+# The pages name the archive and the tag of this version.
+version=$("$drd" --version | sed 's/^drd \([0-9.]*\).*/\1/')
+for file in ci.md install.md examples/containers/Dockerfile; do
+    named=$(grep -Eo '(drd-|@v|`v)[0-9]+\.[0-9]+\.[0-9]+' "$root/docs/$file" | sed 's/^[^0-9]*//' | sort -u)
+    [ "$named" = "$version" ] || { echo "docs/$file names $named, and not only $version"; failed=1; }
+done
+
 # An archive whose drd starts the one of this build. archive.sh tests the real archive.
-name=drd-0.1.0-linux-$(uname -m)
-release=server/me/drd/releases/download/v0.1.0
+name=drd-$version-linux-$(uname -m)
+release=server/me/drd/releases/download/v$version
 mkdir -p "$name/bin" $release
 printf '#!/bin/sh\nexec "%s" "$@"\n' "$drd" >"$name/bin/drd"
 chmod +x "$name/bin/drd"
