@@ -12,6 +12,8 @@ export GOFLAGS='' GOTOOLCHAIN=local DRD_STORE="$scratch/store" DEBUGINFOD_URLS='
 
 examples
 follow_go_guide
+follow 'docs/drd-catch.md#' --outputs=go_guide.json
+follow 'docs/drd-verify.md#' --outputs=go_guide.json
 
 cd docs/examples/raft
 cmp -s raft.go "$root/docs/examples/raft/raft.go" || wrong "the other pages need the example's bug"

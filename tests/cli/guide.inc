@@ -2,7 +2,7 @@
 # For tests that run the commands of a guide. They set `here`, and source this after lib.sh.
 root=$here/../..
 
-# follow PAGE[#HEADING] [--prompted] ['OLD=>NEW']...: see tests/tools/pages_check.py.
+# follow PAGE[#HEADING] [--prompted] [--outputs=FILE] ['OLD=>NEW']...: see tests/tools/pages_check.py.
 follow() {
     follow_in "$root" "$drd" "$@"
 }
@@ -20,7 +20,8 @@ examples() {
 }
 
 # follow_go_guide [MANUAL DRD]: the guide's search counts runs, because a time limit would depend on the machine's load.
+# It leaves the outputs in go_guide.json, for the pages that show more of them.
 follow_go_guide() {
-    follow_in "${1:-$root}" "${2:-$drd}" docs/go.md \
+    follow_in "${1:-$root}" "${2:-$drd}" docs/go.md "--outputs=$scratch/go_guide.json" \
         "drd record=>sh '$root/tests/tools/usual_runs.sh' drd record" 'drd catch=>drd catch --jobs 1 --runs 1000'
 }

@@ -6,7 +6,11 @@ here=$(cd "$(dirname "$0")" && pwd)
 . "$here/guide.inc"
 export DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
 
+mkdir traces
+cp "$root/traces/T07.drd" traces/
+follow 'docs/drd-autopsy.md#'
+
 tar -xzf "$here/autopsy/samples.tar.gz" etcd-skipped
-follow docs/drd-autopsy.md '/backup/a=>etcd-skipped/n1' '/backup/b=>etcd-skipped/n2' '/backup/c=>etcd-skipped/n3'
+follow 'docs/drd-autopsy.md#Your own cluster' '/backup/a=>etcd-skipped/n1' '/backup/b=>etcd-skipped/n2' '/backup/c=>etcd-skipped/n3'
 grep -q '^FILES  *The database of n1 differs' out || wrong "the autopsy finds no difference"
 leave

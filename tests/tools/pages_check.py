@@ -4,14 +4,17 @@ links     lead to files and headings that are there
 index     docs/README.md lists every page, and README.md links to it
 commands  of drd take their options: each is asked with --help before its first word that is no option, and before "--"
 outputs   of commands on the runs of traces/ are shown as they are: the lines below "$ drd ...", where "..." stands for some
+options   in a table headed "option of `drd COMMAND`" are spelled as in its help, with the same defaults; each main command has such a table
 messages  of docs/troubleshooting.md are in the program
 guides    that the index lists are followed by a test, and so is every page with a "$ " command that needs more than traces/
 
-pages_check.py SOURCES DRD PAGE[#HEADING] [--prompted] ['OLD=>NEW']... follows a guide instead: it runs every command of the page or
+pages_check.py SOURCES DRD PAGE[#HEADING] [--prompted] [--outputs=FILE] ['OLD=>NEW']... follows a guide instead: it runs every command of the page or
 section (PAGE# is the text before the first section), with OLD replaced, and compares the lines that are shown. With --prompted, it runs only
 the commands after a "$ ", and not the patterns for the reader's own files. The last command's output is left in the files out and err.
+With --outputs, a command that an earlier guide left in FILE does not run again, and the others are added to FILE. So pages can share a search.
 """
 
+import json
 import os
 import re
 import shlex
@@ -19,11 +22,13 @@ import subprocess
 import sys
 import textwrap
 from collections.abc import Iterator
+from typing import NamedTuple
 
 sources, drd = sys.argv[1:3]
 start = os.getcwd()
 failed = 0
 INDEX = "docs/README.md"
+MAIN_COMMANDS = "catch record replay explain why diff triage verify simulate explore shrink report autopsy log show sql".split()
 
 
 def wrong(words: str) -> None:
@@ -204,18 +209,35 @@ def first_missing(shown: list[str], real: list[str]) -> str | None:
     return None
 
 
-def follow_command(command: str, shown: list[str]) -> None:
+class Output(NamedTuple):
+    status: int
+    stdout: str
+    stderr: str
+
+
+def run_command(command: str) -> Output:
     environment = {**os.environ, "PATH": os.path.dirname(drd) + ":" + os.environ["PATH"], "COLUMNS": "", "DRD_PAGER": ""}
     said = subprocess.run(["sh", "-c", command], capture_output=True, text=True, errors="replace", env=environment, stdin=subprocess.DEVNULL)
+    return Output(said.returncode, said.stdout, said.stderr)
+
+
+def check_command(command: str, shown: list[str], said: Output) -> None:
     for name, content in (("out", said.stdout), ("err", said.stderr)):
         with open(os.path.join(start, name), "w", encoding="utf-8") as file:
             file.write(content)
 
     # The guides are about tests that fail, so drd may report a failure, but no error.
-    is_error = said.returncode in (5, 125, 126, 127, 128, 129) if "drd " in command else said.returncode != 0
+    is_error = said.status in (5, 125, 126, 127, 128, 129) if "drd " in command else said.status != 0
     missing = first_missing(shown, (said.stdout + said.stderr).splitlines())
     if is_error or missing is not None:
-        wrong(f"$ {command}: status {said.returncode}, line not found: {missing}\n{said.stdout[:3000]}{said.stderr[:1000]}")
+        wrong(f"$ {command}: status {said.status}, line not found: {missing}\n{said.stdout[:3000]}{said.stderr[:1000]}")
+
+
+def read_outputs(path: str | None) -> dict[str, Output]:
+    if not path or not os.path.exists(path):
+        return {}
+    with open(path, encoding="utf-8") as file:
+        return {command: Output(*said) for command, said in json.load(file).items()}
 
 
 def follow(target: str, options: list[str]) -> None:
@@ -230,13 +252,21 @@ def follow(target: str, options: list[str]) -> None:
     steps = [step for block in blocks for step in session(block, "--prompted" in options)]
     if not steps:
         wrong(f"{target} has no commands")
-    for command, shown in steps:
+    kept = next((os.path.abspath(option.partition("=")[2]) for option in options if option.startswith("--outputs=")), None)
+    earlier = read_outputs(kept)
+    outputs = dict(earlier)
+    for typed, shown in steps:
+        command = typed
         for old, _, new in (option.partition("=>") for option in options if "=>" in option):
             command = command.replace(old, new)
         if command.startswith("cd "):
             os.chdir(command[3:])
         else:
-            follow_command(command, shown)
+            outputs[typed] = earlier.get(typed) or run_command(command)
+            check_command(command, shown, outputs[typed])
+    if kept:
+        with open(kept, "w", encoding="utf-8") as file:
+            json.dump(outputs, file)
 
 
 def check_guides() -> None:
@@ -278,6 +308,38 @@ def check_named_options() -> None:
                 wrong(f"{page}: no command has the option {option}")
 
 
+def help_entries(command: str) -> list[str]:
+    """Each option of the command's help, with its description, on one line."""
+    said = subprocess.check_output([drd, "help", "--all", command], text=True)
+    return [" ".join(entry.split()) for entry in re.split(r"\n(?=  (?:-\w,|   ) --)", said)[1:]]
+
+
+def check_option_row(page: str, command: str, entries: list[str], row: str) -> None:
+    names, effect = re.split(r"(?<!\\)\|", row)[1:3]
+    for option in re.findall(r"`([^`]+)`", names.replace("\\|", "|")):
+        # The description begins in lower case, so an option that lacks its ARGUMENT does not match.
+        entry = next((entry for entry in entries if re.match(rf"{re.escape(option)} [a-z]", entry)), None)
+        if entry is None:
+            wrong(f"{page}: the help of drd {command} does not have {option}")
+            continue
+        for default in re.findall(r"\(default: [^)]*\)", effect):
+            if default not in entry:
+                wrong(f"{page}: the help of drd {command} {option} does not say {default}")
+
+
+def check_option_tables() -> None:
+    described = set()
+    for page in pages():
+        for command, rows in re.findall(r"^\| option of `drd (\w+)` \|.*\n.*\n((?:\|.*\n)+)", text(page), re.M):
+            described.add(command)
+            entries = help_entries(command)
+            for row in rows.splitlines():
+                check_option_row(page, command, entries, row)
+    for command in MAIN_COMMANDS:
+        if command not in described:
+            wrong(f"no page has a table of the options of drd {command}")
+
+
 if len(sys.argv) > 3:
     follow(sys.argv[3], sys.argv[4:])
     sys.exit(failed > 0)
@@ -285,6 +347,7 @@ if len(sys.argv) > 3:
 check_links()
 check_index()
 check_named_options()
+check_option_tables()
 check_guides()
 for name in pages():
     for lines in code(text(name)):
