@@ -49,7 +49,13 @@ follow() {
 
     # The guide says that terms may differ, so its recording is repeated until they are those of the page.
     [ "$1" != docs/go.md ] || set -- "$1" "drd record=>sh '$root/tests/tools/usual_runs.sh' drd record"
-    (cd "$start" && /usr/bin/python3 "$root/tests/tools/pages_check.py" "$manual" "$drd" "$@" --prompted)
+    pages=$manual
+    if [ "$1" = README.md ]; then
+        pages=$scratch/pattern
+        mkdir -p "$pages"
+        sh "$root/tests/tools/readme_pattern.sh" "$manual/README.md" >"$pages/README.md"
+    fi
+    (cd "$start" && /usr/bin/python3 "$root/tests/tools/pages_check.py" "$pages" "$drd" "$@" --prompted)
 }
 
 # step COMMAND...: prints the result and the time, and the output after a failure.

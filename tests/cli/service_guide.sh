@@ -21,7 +21,7 @@ sed 's/kv 4/kv 3/' docs/examples/service/failover.sh >fixed.sh
 expect 0 env -C docs/examples/service "$drd" simulate -- sh "$scratch/fixed.sh"
 
 cd docs/examples/raft
-follow 'README.md#A service in five lines'
+follow 'README.md#Your service'
 cp out "$scratch/caught"
 cd "$scratch"
 

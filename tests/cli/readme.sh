@@ -1,0 +1,21 @@
+#!/bin/sh
+# The commands of the README's example print what the page shows.
+#   readme.sh BUILD SCRATCH
+# long: forty recordings, a search and a verification
+here=$(cd "$(dirname "$0")" && pwd)
+[ "$(uname -m)" = x86_64 ] || exit 77
+. "$here/lib.sh"
+. "$here/guide.inc"
+export DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
+
+examples
+mkdir manual
+sh "$root/tests/tools/readme_pattern.sh" "$root/README.md" >manual/README.md
+follow_in "$scratch/manual" "$drd" 'README.md#One bug, from failure to fix' 'drd catch=>drd catch --jobs 1 --runs 1000'
+
+# The answer on the README's first screen has no command.
+cp "$root/docs/examples/cluster/raft.c" docs/examples/cluster
+{ echo '    $ drd explain @~1'; sed -n '/^An answer starts/,/^## /{/^    /p}' manual/README.md; } >manual/answer.md
+grep -q 'error\[T04\]' manual/answer.md || wrong "the README's first screen has no answer"
+follow_in "$scratch/manual" "$drd" answer.md
+leave
