@@ -11,7 +11,7 @@ export DRD_STORE="$scratch/store" DEBUGINFOD_URLS=''
 examples
 mkdir manual
 sh "$root/tests/tools/readme_pattern.sh" "$root/README.md" >manual/README.md
-follow_in "$scratch/manual" "$drd" 'README.md#One bug, from failure to fix' 'drd catch=>drd catch --jobs 1 --runs 1000'
+follow_in "$scratch/manual" "$drd" 'README.md#One bug, from failure to fix'
 
 # The answer on the README's first screen has no command.
 cp "$root/docs/examples/cluster/raft.c" docs/examples/cluster
