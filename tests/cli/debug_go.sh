@@ -17,6 +17,10 @@ fails=$(grep -n '// fails' kv/kv_test.go | cut -d : -f 1)
 corrupts=$(grep -n '// corrupts' kv/kv_test.go | cut -d : -f 1)
 (cd kv && go test -count=1 -exec "$drd record -o $scratch/go.drd --" . >../out 2>../err) || true
 event=$("$drd" explain --json go.drd | jq -r .failure.event)
+case $event in
+*@*) ;;
+*) wrong "the recording has no failed test: $(cat out err)" && leave ;;
+esac
 
 debug "go.drd@$event" 'print t.common.name' "drd-watch '\\''kv.leader'\\''.term" reverse-continue 'print round' delete "drd-goto $event"
 says "fails here, and prints that at $event" "^#0 .* kv.TestTerm (.*kv_test.go:$fails\$" '"TestTerm"' '^Old value = -1' '^New value = 7' \
@@ -24,7 +28,8 @@ says "fails here, and prints that at $event" "^#0 .* kv.TestTerm (.*kv_test.go:$
 
 run=delve
 printf '%s\n' 'print t.common.name' 'print leader.term' next exit |
-    timeout 120 "$drd" replay "go.drd@$event" --dlv --dlv-args --allow-non-terminal-interactive=true >out 2>&1 || wrong "delve: $?"
+    timeout 120 "$drd" replay "go.drd@$event" --dlv --dlv-args --allow-non-terminal-interactive=true >out 2>&1 ||
+    wrong "delve: status $?: $(cat out)"
 says "^=> *$fails:" '[-]1$' "^=> *$((fails + 2)):"
 # Debian's delve cannot read the local variables of a current Go, and warns of that.
 grep -q 'Delve is too old' out || says '"TestTerm"'

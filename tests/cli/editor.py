@@ -147,6 +147,14 @@ def living(session: int) -> list[int]:
     return [int(row.split()[0]) for row in rows.splitlines() if not row.endswith("Z")]
 
 
+def show_state(session: int) -> None:
+    """Prints what a failure may depend on: the processes of the replay, and who holds which port."""
+    print("The processes of the replay:", flush=True)
+    subprocess.run(["ps", "-ww", "-o", "pid,ppid,state,wchan:20,args", "-s", str(session)])
+    print("The TCP sockets, with hexadecimal ports:")
+    print(Path("/proc/net/tcp").read_text(), end="")
+
+
 def main() -> None:
     drd, kind, run, event, *actions = sys.argv[1:]
     signal.signal(signal.SIGALRM, signal.default_int_handler)  # The traceback shows what was waited for.
@@ -164,10 +172,17 @@ def main() -> None:
         print(replay.stdout.read(), end="")
         while living(replay.pid):
             time.sleep(0.02)
+    except BaseException:
+        print("drd's status:", replay.poll())
+        show_state(replay.pid)
+        raise
     finally:
         for pid in living(replay.pid):
             with contextlib.suppress(ProcessLookupError):
                 os.kill(pid, signal.SIGKILL)
+        # After a failure, the rest of the output has the messages of drd and of the debugger.
+        signal.alarm(DEADLINE)
+        print(replay.stdout.read(), end="", flush=True)
     sys.exit(replay.wait())
 
 

@@ -13,14 +13,15 @@ debug() {
     run=$1 words=-batch
     shift
     for command; do words="$words -ex '$command'"; done
-    timeout 120 "$drd" replay "$run" --gdb --gdb-args "$words" >out 2>&1 </dev/null || wrong "drd replay --gdb: status $?"
+    timeout 120 "$drd" replay "$run" --gdb --gdb-args "$words" >out 2>&1 </dev/null ||
+        wrong "drd replay --gdb: status $?: $(cat out)"
     run="gdb $*"
 }
 
 # in_editor TYPE RUN EVENT ACTION...: see editor.py; leaves what the editor shows in `out`.
 in_editor() {
     run="editor $*"
-    python3 "$here/editor.py" "$drd" "$@" >out 2>&1 </dev/null || wrong "$run: status $?: $(tail out)"
+    python3 "$here/editor.py" "$drd" "$@" >out 2>&1 </dev/null || wrong "$run: status $?: $(cat out)"
 }
 
 # says WORDS...: lines that fit these regular expressions, in this order, others between them.
