@@ -83,6 +83,10 @@ if [ -n "$all" ]; then
     # This build gets only the time that the tests leave idle. The step below repeats any error.
     chrt --idle 0 cmake --build "$build-asan" -j"$jobs" --target checked >/dev/null 2>&1 &
 fi
+# If python3 is a version manager's script, each call costs four times as much. This is the interpreter that the script starts.
+# /usr/bin must not come first, because it would hide newer compilers.
+python=$(python3 -c 'import sys; print(sys.executable)')
+[ "$python" = "$(command -v python3)" ] || [ "$python" = /usr/bin/python3 ] || PATH=${python%/*}:$PATH
 tests "$build" "$@" || failed="$failed tests"
 slowest "$build/tests.log"
 
