@@ -26,4 +26,9 @@ cc -g -o silent silent.c
 cp "$recipes/node.probes" drd.probes
 simulate_pair 'set z' ./silent
 has_diverged 'set z'
+
+# A file that chooses its own samples can name enumerators too, also if the role is a plain number.
+sed 's/born n/sample/; s/n\.role/n.role + 0/' "$recipes/node.probes" >sampled.probes
+expect 0 "$drd" probe --file sampled.probes pair.drd
+grep -q 'of 2 nodes' err || wrong "the file with a sample finds no nodes"
 leave

@@ -172,8 +172,9 @@ static bool file_guess(const struct lessons *from, char **text, struct drd_error
         guess_calls_fini(g);
     } else if (!*g->type && !guess_native(r, from->runs, text, e)) {
         error_set(e, DRD_EXIT_NOTHING,
-                  "no program of this run has a struct that looks like a Raft node; build C and C++ with -g, or write "
-                  "the probe file by hand (docs/probe-files.md)");
+                  "no program of this run has a struct that looks like a Raft node; DRD looks for a field with a name "
+                  "like term, and needs -g for C and C++; if the name is different, write the probe file by hand "
+                  "(docs/probe-files.md)");
     }
     free(g);
     return *text != NULL;

@@ -50,6 +50,13 @@ static const struct statement *definition_find(const struct action *a, const cha
     return NULL;
 }
 
+/* Samples at calls are made only for C and C++, and have no site. */
+static bool is_in_c(const struct action *a)
+{
+    const struct hit *h = a->hit;
+    return a->nodes->now->calls || (!h->program->go && h->site && h->site->object && !dwarf_site_is_rust(h->site));
+}
+
 static bool name_find(void *context, struct reader *r, const char *name, struct value *out)
 {
     struct action *a = context;
@@ -82,7 +89,7 @@ static bool name_find(void *context, struct reader *r, const char *name, struct 
         *out = (struct value){k->type, .bytes = k->bytes};
     if (r->problem != PROBLEM_NAME)
         return false;
-    return k || (a->nodes->now->calls && dwarf_static_find(a->hit->program, name, a->file->node_name, out));
+    return k || (is_in_c(a) && dwarf_static_find(a->hit->program, name, a->file->node_name, out));
 }
 
 static bool identity(struct action *a, const struct expr *x, uint64_t *address)
