@@ -36,4 +36,24 @@ END_NODES
 expect 0 "$drd" record --strict -o run.drd -- sh nodes.sh
 expect 2 "$drd" explain run.drd
 grep -q "^NOT SEEN  *42 messages between n1 and n2 .*look like TLS; record the test without TLS" out || wrong "what they speak"
+
+# A node that restarts without DRD_NODE is named once. The simulator has its own ports and its own time.
+cat >peer.py <<'END_PEER'
+import socket, sys, time
+
+name, port, other, pause = sys.argv[1], *map(int, sys.argv[2:])
+server = socket.create_server(("127.0.0.1", port))
+print(f"DRD state id={name} term=1 commit=1 log=1:x", flush=True)
+time.sleep(1)
+socket.create_connection(("127.0.0.1", other)).sendall(b"\x80\x91\xa2\xb3")
+server.accept()[0].recv(100)
+if pause:
+    time.sleep(pause)
+    socket.create_connection(("127.0.0.1", other)).sendall(b"\x80\x91\xa2\xb3")
+    server.accept()[0].recv(100)
+END_PEER
+peer='/usr/bin/python3 -S peer.py'
+expect 0 "$drd" simulate -o restart.drd -- sh -c "$peer ann 7001 7002 2 & $peer bob 7002 7001 0; $peer bob 7002 7001 0; wait"
+"$drd" explain restart.drd >out 2>err || true
+grep -Eq "4 messages between (ann and bob|bob and ann) in" out || wrong "a restarted node is named twice"
 leave

@@ -64,10 +64,20 @@ struct unread_sum {
     size_t names, more;
 };
 
-static void sum_name(struct unread_sum *sum, const char *name)
+/* A server without DRD_NODE has another process name after each restart. */
+static bool are_one_node(const struct raft_model *m, const char *name, const char *other)
+{
+    for (size_t i = 0; i < m->nodes; i++) {
+        if (raft_node_has_name(m, i, name) && raft_node_has_name(m, i, other))
+            return true;
+    }
+    return text_is(name, other);
+}
+
+static void sum_name(struct unread_sum *sum, const struct raft_model *m, const char *name)
 {
     for (size_t i = 0; i < sum->names; i++) {
-        if (!strcmp(sum->name[i], name))
+        if (are_one_node(m, sum->name[i], name))
             return;
     }
     if (sum->names < NAMES_MOST)
@@ -94,8 +104,8 @@ static struct unread_sum sum_of(const struct verdict *v, const struct protocol_u
         sum.may_be_raft |= pair->look != UNREAD_LOOKS_WEB;
         const bool are_servers = unread_is_server(u, pair->from) && unread_is_server(u, pair->to);
         sum.has_peers |= are_servers && from->exe && to->exe && text_is(from->exe, to->exe);
-        sum_name(&sum, from->node);
-        sum_name(&sum, to->node);
+        sum_name(&sum, v->model, from->node);
+        sum_name(&sum, v->model, to->node);
         if (pair->messages > sum.most && pair->look != UNREAD_LOOKS_UNKNOWN) {
             sum.most = pair->messages;
             sum.look = pair->look;
