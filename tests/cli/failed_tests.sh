@@ -2,6 +2,7 @@
 # Each failed test of a run is a failure of its own. Its fingerprint does not depend on the other tests, on the command
 # line, or on where a long message is cut.
 #   failed_tests.sh BUILD SCRATCH
+# long: a run for each combination of failed tests
 # needs: gdb
 . "$(dirname "$0")/lib.sh"
 command -v jq >/dev/null || { echo "no jq: see tests/lib/packages.sh"; exit 77; }

@@ -1,6 +1,7 @@
 #!/bin/sh
 # What failed in a run, first: its words, its place, how it ended; the exit codes, and that the page and Markdown say the same.
 #   failure.sh BUILD SCRATCH
+# long: a run for each kind of failure, in three formats
 . "$(dirname "$0")/lib.sh"
 
 says() { # says WORDS: a line of out begins so

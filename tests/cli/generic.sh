@@ -1,6 +1,7 @@
 #!/bin/sh
 # A Raft that no adapter knows is read by its field names, and every command shows its messages.
 #   generic.sh BUILD SCRATCH
+# long: it simulates clusters in Python
 node=$(cd "$(dirname "$0")/../nodes" && pwd)/paper_raft.py
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # A member has one name in all its lives, and the commands accept each name that drd log prints.
+# long: a cluster for each way to name a member
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 has() { grep -q "$1" out || wrong "no '$1'"; }

@@ -118,7 +118,7 @@ grep -Eq '^(DRD_SPOOL|DRD_CONTROL)=' others && wrong "the way back leaves its wo
 grep -qx 'LD_PRELOAD=libm.so.6' others || wrong "the program's own LD_PRELOAD: $(grep PRELOAD others)"
 touch done
 wait
-"$drd" log --all back.drd | grep -q 'DRD_SPOOL' && wrong "the run shows the words of the way back"
+"$drd" log --all back.drd | grep -q 'DRD_SPOOL\b' && wrong "the run shows the words of the way back"
 "$drd" show --all back.drd | grep -q '\benv\b' || wrong "a program that an unrecorded one started is not in the run"
 expect 0 "$drd" replay back.drd
 LD_PRELOAD="$1/libdrd_shim.so" DRD_SPOOL="$(cat where)" /bin/echo over >out || wrong "a recording that is over keeps a program from running"

@@ -2,7 +2,7 @@
 # A test fails at its failing call, and not when its runner prints that after the cleanup.
 #   moment.sh BUILD SCRATCH
 # long: it builds and explains programs in several languages
-# needs: go java rust
+# needs: go java rust kv_client raftkv
 sources=$(cd "$(dirname "$0")/moment" && pwd)
 . "$(dirname "$0")/lib.sh"
 [ "$(uname -m)" = x86_64 ] && command -v jq >/dev/null || exit 77

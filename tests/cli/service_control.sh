@@ -2,7 +2,7 @@
 # A correct service passes whatever freedoms it takes, and an injected loss or outage breaks the right promise.
 # tests/bench/control.sh tries more seeds.
 # long: it simulates about 35 runs under faults
-# needs: control
+# needs: gdb control
 sources=$(cd "$(dirname "$0")/../nodes/control" && pwd)
 . "$(dirname "$0")/lib.sh"
 # These seeds take each freedom and each bug. DRD's seeds in the last line give the actions that show those bugs.

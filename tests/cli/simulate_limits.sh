@@ -1,6 +1,7 @@
 #!/bin/sh
 # drd simulate: the plan settings `memory` and `permissions`.
 #   simulate_limits.sh BUILD SCRATCH
+# long: its programs fill their memory
 # needs: hungry same
 build=$(cd "$1" && pwd)
 . "$(dirname "$0")/lib.sh"

@@ -1,5 +1,6 @@
 #!/bin/sh
 # A power failure leaves of a file only what ext4 may leave, and each such content sometimes.
+# long: many seeds for each file
 # needs: unsynced
 . "$(dirname "$0")/lib.sh"
 rounds=16

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Messages under OpenSSL's TLS are read, secrets in them stay masked, and a redacted run has no plain text.
-# needs: openssl
+# long: it records and redacts clusters with certificates
+# needs: openssl run_search
 sources=$(cd "$(dirname "$0")/../nodes/tls" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v openssl >/dev/null && /usr/bin/python3 -c 'import ssl, asyncio' || exit 77
 . "$(dirname "$0")/lib.sh"

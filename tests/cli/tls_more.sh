@@ -1,7 +1,7 @@
 #!/bin/sh
 # TLS in a stripped Go program and in forked children, and what is reported if it cannot be decrypted.
 # long: builds a Go program, and records four more runs than cli/tls
-# needs: go openssl
+# needs: go openssl run_search
 sources=$(cd "$(dirname "$0")/../nodes/tls" && pwd)
 [ "$(uname -m)" = x86_64 ] && command -v go >/dev/null && command -v openssl >/dev/null || exit 77
 /usr/bin/python3 -c 'import ssl, asyncio' || exit 77

@@ -1,6 +1,7 @@
 #!/bin/sh
 # Programs that cannot be recorded behave as they do alone, and are named: in a warning, and by --strict.
 #   unrecorded.sh BUILD SCRATCH
+# long: it builds and runs each kind of such a program
 . "$(dirname "$0")/lib.sh"
 
 # What an unrecorded program starts is named as well, however deep, and --strict ends with 125. Whose name a node bears is

@@ -84,8 +84,10 @@ def programs():
 
 @functools.cache
 def code(path):
-    """Returns the text of a script without its comments, and with its loops over required commands written out."""
+    """Returns the text of a script without its comments, with its folders and its loops over commands written out."""
     text = re.sub(r"^\s*#.*", "", path.read_text(errors="replace"), flags=re.M)
+    for variable, folder in re.findall(r'^(\w+)=\$\(cd "\$\(dirname "\$0"\)(/[^"]+)" && pwd\)$', text, re.M):
+        text = text.replace(f"${variable}/", f"{folder}/")
     for commands in re.findall(r"for \w+ in ([^;\n]*); do\s+command -v", text):
         text += "".join(f"command -v {command}\n" for command in commands.split())
     return text
