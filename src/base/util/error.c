@@ -11,7 +11,7 @@ bool error_set(struct drd_error *e, enum drd_exit code, const char *format, ...)
         return false;
     va_list ap;
     va_start(ap, format);
-    e->exit_code = (int)code;
+    *e = (struct drd_error){.exit_code = (int)code};
     vsnprintf(e->message, sizeof e->message, format, ap);
     va_end(ap);
     return false;
@@ -24,7 +24,7 @@ bool error_set_errno(struct drd_error *e, enum drd_exit code, const char *format
     int number = errno;
     va_list ap;
     va_start(ap, format);
-    e->exit_code = (int)code;
+    *e = (struct drd_error){.exit_code = (int)code};
     int n = vsnprintf(e->message, sizeof e->message, format, ap);
     va_end(ap);
     if (n >= 0 && (size_t)n < sizeof e->message)
@@ -44,5 +44,12 @@ bool error_wrap(struct drd_error *e, const char *format, ...)
     va_end(ap);
     if (n >= 0 && (size_t)n < sizeof e->message)
         snprintf(e->message + n, sizeof e->message - (size_t)n, ": %.*s", (int)sizeof inner - 3, inner);
+    return false;
+}
+
+bool error_copy(struct drd_error *e, const struct drd_error *from)
+{
+    if (e)
+        *e = *from;
     return false;
 }

@@ -22,6 +22,7 @@ enum drd_exit {
 struct drd_error {
     int exit_code;      /* enum drd_exit; 0 while nothing failed */
     char message[512];  /* one line, no newline, not capitalised: what, where, what to do */
+    bool is_file_missing; /* A replay lacks a recorded file, so the command adds advice (replay/missing.h). */
 };
 
 /* Fill `e` (may be NULL) and return false, so that `return error_set(...)` reads well. */
@@ -29,6 +30,9 @@ bool error_set(struct drd_error *e, enum drd_exit code, const char *format, ...)
 
 /* The same with ": strerror(errno)" at the end. */
 bool error_set_errno(struct drd_error *e, enum drd_exit code, const char *format, ...) __attribute__((format(printf, 3, 4)));
+
+/* Pass on an error that was kept in another place. Returns false. */
+bool error_copy(struct drd_error *e, const struct drd_error *from);
 
 /* Put "context: " before the message. Returns false. */
 bool error_wrap(struct drd_error *e, const char *format, ...) __attribute__((format(printf, 2, 3)));

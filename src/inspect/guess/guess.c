@@ -79,8 +79,10 @@ static bool node_find(struct guess *g, const struct lessons *from, struct drd_er
     struct drd_error why = {0};
     if (guess_survey(g, from->run, from->runs, &why) || (!*g->type && guess_rust_find(g, from->run)))
         return true;
-    if (*why.message)
-        return error_set(e, DRD_EXIT_CANNOT, "%s", why.message);
+    if (*why.message) {
+        why.exit_code = DRD_EXIT_CANNOT;
+        return error_copy(e, &why);
+    }
     return *g->type && error_set(e, DRD_EXIT_NOTHING, "%.100s looks like a Raft node, but none ran", g->type);
 }
 
@@ -145,8 +147,10 @@ static bool guess_learn(struct guess *g, const void *lessons, struct drd_error *
     probe_file_free(file);
     free(draft);
 
-    if (*why.message)
-        return error_set(e, DRD_EXIT_CANNOT, "%s", why.message);
+    if (*why.message) {
+        why.exit_code = DRD_EXIT_CANNOT;
+        return error_copy(e, &why);
+    }
     if (!g->learned.evidence)
         return error_set(e, DRD_EXIT_NOTHING, "%.100s looks like a Raft node, but none ran", g->type);
     if (g->layout.is_unnamed && !g->learned.role)
@@ -201,7 +205,7 @@ bool probe_guess_briefly(const struct probe_request *r, char **text, bool *is_sh
     const bool is_guessed = file_guess(&(struct lessons){r, 1, is_short}, text, &why);
     const bool has_replay_failed = why.exit_code == DRD_EXIT_CANNOT;
     if (!*is_short || has_replay_failed)
-        return is_guessed || error_set(e, why.exit_code, "%s", why.message);
+        return is_guessed || error_copy(e, &why);
     if (is_guessed && probe_guess_is_complete(*text))
         return true;
 

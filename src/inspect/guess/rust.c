@@ -202,7 +202,7 @@ bool guess_rust_learn(struct guess **g, const struct probe_request *r, guess_lea
     }
     if (is_usable)
         roles_name(*g);
-    return is_usable || error_set(e, why.exit_code, "%s", why.message);
+    return is_usable || error_copy(e, &why);
 }
 
 void guess_rust_places_write(const struct guess *g, FILE *out)

@@ -482,7 +482,7 @@ bool probe_apply(const struct probe_request *r, struct probe_summary *summary, s
     const bool samples_at_calls = n.applied && probe_file_samples_at_calls(n.applied);
     const bool has_nodes = samples_at_calls ? n.facts : n.lives;
     if (is_done && !has_nodes && n.misfit.exit_code)
-        is_done = error_set(e, n.misfit.exit_code, "%s", n.misfit.message);
+        is_done = error_copy(e, &n.misfit);
     if (is_done && !n.applied)
         is_done = error_set(e, DRD_EXIT_CANNOT, "%s fits no program of this run, or the program is missing",
                             r->text ? r->name : "no shipped probe file");

@@ -333,7 +333,7 @@ static bool place_check(struct nodes *n, struct program *program, struct bound_p
         const unsigned before = n->now->disabled;
         const unsigned checks = site_check(n, program, p, &p->sites.site[i], &why);
         if (checks && !checks_disable(n, checks, &why))
-            return error_set(e, why.exit_code, "%s", why.message);
+            return error_copy(e, &why);
         if (!checks)
             i++;
         else if (n->now->disabled == before)
@@ -409,7 +409,7 @@ bool binding_make(struct nodes *n, struct program *program, struct drd_error *e)
             return true;
         }
         if (!checks_disable(n, block_checks(b->place[i].block), &why))
-            return error_set(e, why.exit_code, "%s", why.message);
+            return error_copy(e, &why);
     }
     if (!program->go && b->file->node_type)
         native_type_find(b);

@@ -92,7 +92,7 @@ static bool round_run(struct decryption *d, bool with_clients, struct drd_error 
         const bool is_missing = !is_read && !d->party[i].has_failed && d->party[i].serves;
         const bool is_interrupted = d->failure[i].exit_code > DRD_EXIT_FATAL;
         if (is_missing || is_interrupted)
-            return error_set(e, (enum drd_exit)d->failure[i].exit_code, "%s", d->failure[i].message);
+            return error_copy(e, &d->failure[i]);
     }
     return !has_news || text_make(d, e);
 }

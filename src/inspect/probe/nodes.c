@@ -327,7 +327,7 @@ static bool place_hit(struct action *a, const struct bound_place *p, struct drd_
         return true;
     }
     if (!a->file->versions && !(a->file->is_guessed && a->hit->reader->problem == PROBLEM_FIELD))
-        return error_set(e, why.exit_code, "%s", why.message);
+        return error_copy(e, &why);
     action_abandon(a, from_fact, why.message);
     return true;
 }

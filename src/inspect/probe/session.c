@@ -421,8 +421,10 @@ static bool process_offer(struct session *s, const struct store_process *p, stru
 
     tracer_close(s->tracer);
     s->tracer = NULL;
-    if (why.exit_code)
-        return error_set(e, why.exit_code, "%s: %s", p->node, why.message);
+    if (why.exit_code) {
+        error_wrap(&why, "%s", p->node);
+        return error_copy(e, &why);
+    }
     if (offer == OFFER_SPOILED)
         s->tracer = process_open(s, p, e);
     return offer == OFFER_DONE || s->tracer;

@@ -115,7 +115,7 @@ bool hooks_leave(struct tracer *t, struct drd_error *e)
     hooks_destroy(h);
     t->is_dead |= !is_there;
     if (why.exit_code)
-        return error_set(e, why.exit_code, "%s", why.message);
+        return error_copy(e, &why);
     return is_there || error_set(e, DRD_EXIT_CANNOT, "two replays of the process differ");
 }
 

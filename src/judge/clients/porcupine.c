@@ -374,7 +374,7 @@ static bool hits_follow(struct watcher *w, struct drd_error *e)
         at_stage[inspector_hit_tag(w->in, 0)](w);
     }
     if (w->in->has_failed)
-        return error_set(e, w->in->error.exit_code, "%s", w->in->error.message);
+        return error_copy(e, &w->in->error);
     return !inspector_is_lost(w->in) || error_set(e, DRD_EXIT_CANNOT, "the replay diverged");
 }
 

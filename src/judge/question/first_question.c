@@ -272,6 +272,6 @@ bool first_question_answer(struct why *w, const struct conclusion *c, const enum
     if (a->rows || a->notes)
         return true;
     if (first.exit_code)
-        error_set(e, first.exit_code, "%s", first.message);
+        error_copy(e, &first);
     return false;
 }

@@ -12,7 +12,4 @@ bool missing_is(const char *path);
 /* Sets the error, and returns false. `is_packed`: the run is a pack, which should have had the file. */
 bool missing_error_set(struct drd_error *e, const char *path, bool is_packed);
 
-/* Whether `e` is such an error of this command, or quotes one. */
-bool missing_caused(const struct drd_error *e);
-
 #endif

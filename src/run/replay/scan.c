@@ -54,7 +54,7 @@ static bool see_image(struct scan *scan, const uint8_t *p, const uint8_t *end)
         return true;
     if (r->options.force)
         return session_notice(r, failure.message), true;
-    return error_set(scan->error, failure.exit_code, "%s", failure.message);
+    return error_copy(scan->error, &failure);
 }
 
 /* Give the pages before `p` back, a piece at a time: the memory that a replay takes must not grow with the run. */

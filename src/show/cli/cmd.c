@@ -14,7 +14,6 @@
 #include "probe/probe.h"
 #include "replay/allowance.h"
 #include "replay/confine.h"
-#include "replay/missing.h"
 #include "store/own_probes.h"
 #include "store/states_option.h"
 #include "util/guard.h"
@@ -281,7 +280,7 @@ static int run(struct cmd_context *c)
         error_set(&c->error, (enum drd_exit)code, "interrupted by SIG%s", sigabbrev_np(tracer_interruption()));
     }
     print_error(&c->error);
-    if (missing_caused(&c->error))
+    if (c->error.is_file_missing)
         fputs(missing_advice, stderr);
     return code;
 }

@@ -8,7 +8,6 @@
 #include "conclude/guessing.h"
 #include "guess/guess.h"
 #include "probe/probe.h"
-#include "replay/missing.h"
 #include "replay/replay.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
@@ -147,9 +146,9 @@ static void missing_program_blame(const struct probe_request *r, struct drd_erro
         struct drd_error obstacle = {0};
         if (!p->number || store_process_is_helper(p))
             continue;
-        if (!replay_is_possible(r->store, r->process, r->processes, p->number, &obstacle) &&
-            missing_caused(&obstacle)) {
-            error_set(e, (enum drd_exit)e->exit_code, "%s", obstacle.message);
+        if (!replay_is_possible(r->store, r->process, r->processes, p->number, &obstacle) && obstacle.is_file_missing) {
+            obstacle.exit_code = e->exit_code;
+            error_copy(e, &obstacle);
             return;
         }
     }

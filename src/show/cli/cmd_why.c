@@ -243,6 +243,7 @@ static void no_line_report(const struct explanation *x, const struct drd_error *
     char *title = text_visible(screen.title, strlen(screen.title), DIAGNOSTIC_COLUMNS);
     error_set(e, reason->exit_code ?: DRD_EXIT_NOTHING, "DRD found no line for \"%s\"; %s", title,
               reason->exit_code ? reason->message : advice);
+    e->is_file_missing = reason->is_file_missing;
     free(title);
 }
 
