@@ -1,4 +1,4 @@
-# Builds the archive for a tag such as v0.1.0, and attaches it to the tag's release.
+# Builds the archive for a tag such as v0.2.0, and attaches it to the tag's release.
 name: Release
 
 on:
