@@ -226,8 +226,9 @@ def check_command(command: str, shown: list[str], said: Output) -> None:
         with open(os.path.join(start, name), "w", encoding="utf-8") as file:
             file.write(content)
 
-    # The guides are about tests that fail, so drd may report a failure, but no error.
+    # The guides are about tests that fail, so drd may report a failure, but only an error that the page shows.
     is_error = said.status in (5, 125, 126, 127, 128, 129) if "drd " in command else said.status != 0
+    is_error = is_error and not (shown and shown[0].startswith("drd: "))
     missing = first_missing(shown, (said.stdout + said.stderr).splitlines())
     if is_error or missing is not None:
         wrong(f"$ {command}: status {said.status}, line not found: {missing}\n{said.stdout[:3000]}{said.stderr[:1000]}")
