@@ -13,7 +13,7 @@ concurrency:
 jobs:
   tests:
     runs-on: ubuntu-latest
-    timeout-minutes: 60
+    timeout-minutes: 90
     container:
       # Debian 12 with a current Rust. Some tests build current libraries, for which Debian's compilers are too old.
       image: rust:1-bookworm
