@@ -14,4 +14,3 @@ for name in epoll_level file_efault file_partial file_rw file_vectors mark_all p
     done
     expect 0 "$1/tests/tools/same" --short "$name-both.drd" "$name-long.drd"
 done
-exit $failed

@@ -10,5 +10,4 @@ sed 's/.*"time_ns": *\([0-9]*\).*/\1/' out >times
 paste words times | awk '
     NR > 1 && $2 - before < 30000000 { print $1 " stands " ($2 - before) / 1000000 " ms behind the word before"; wrong = 1 }
     { before = $2 }
-    END { if (NR != 10) { print NR " writes, not 10"; wrong = 1 } exit wrong }' || failed=1
-exit $failed
+    END { if (NR != 10) { print NR " writes, not 10"; wrong = 1 } exit wrong }' || wrong "the times of the writes"

@@ -2,7 +2,7 @@
 # The archive works wherever it is installed, also for an ordinary user in a root that holds only BusyBox and a Go test.
 # Its runs open with the dynamically linked drd, which is the one in the Debian package, and the reverse.
 #   archive.sh BUILD SCRATCH
-# long: the archive is built only with --all
+# long: it needs the archive and etcd
 # needs: busybox etcd go archive
 here=$(cd "$(dirname "$0")" && pwd)
 . "$here/lib.sh"

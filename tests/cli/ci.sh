@@ -14,7 +14,7 @@ export GOFLAGS='' GOTOOLCHAIN=local CGO_ENABLED=0
 version=$("$drd" --version | sed 's/^drd \([0-9.]*\).*/\1/')
 for file in ci.md install.md examples/containers/Dockerfile; do
     named=$(grep -Eo '(drd-|@v|`v)[0-9]+\.[0-9]+\.[0-9]+' "$root/docs/$file" | sed 's/^[^0-9]*//' | sort -u)
-    [ "$named" = "$version" ] || { echo "docs/$file names $named, and not only $version"; failed=1; }
+    [ "$named" = "$version" ] || wrong "docs/$file names $named, and not only $version"
 done
 
 # An archive whose drd starts the one of this build. archive.sh tests the real archive.

@@ -37,5 +37,3 @@ says '987654321 is n1'
 run 'DRD_NODE=n1 ./node replay "1122334455667788 knows no peer 99aabbccddeeff00"; exit 1'
 says 'one of the entries 1 to 3'
 omits 'Only entry'
-
-exit $failed

@@ -21,4 +21,3 @@ wait_for has_simulation
 wait_for has_ended "$simulation"
 has_ended "$simulation" || kill "$simulation"
 wait_for has_ended "$worker"
-exit "$failed"

@@ -57,4 +57,3 @@ END
     [ "$(grep -c ^ok out)" = 3 ] || wrong "go test"
     expect 0 "$drd" replay run.drd
 fi
-exit $failed

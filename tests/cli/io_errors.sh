@@ -33,4 +33,4 @@ expect 125 "$drd" explore --jobs 1 --seeds 1..12 --holds none -- sh -c "$workloa
 grep -q 'broken .*, healthy [1-5]' out || wrong "set-up: a few runs should be healthy"
 
 python3 "$sources/check.py" "$drd" "${SEED:-1}" "${COUNT:-20}" ./leaders
-exit $failed # A failed call may leave a temporary file.
+# The script does not end with leave. A failed call may leave a temporary file.

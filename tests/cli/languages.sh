@@ -244,4 +244,3 @@ ends() {
 if builds gcc -g -O1 -o program fault.c; then ends fault.c; fi
 if builds g++ -g -O1 -o program range.cpp; then ends range.cpp; fi
 [ "${tried:-0}" -gt 0 ] || exit 77
-exit $failed

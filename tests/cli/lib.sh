@@ -3,6 +3,7 @@
 #   . "$(dirname "$0")/lib.sh"
 # which makes SCRATCH anew and the current directory, with room for temporary files and spools: `leave` looks into both.
 set -eu
+. "$(dirname "$0")/../lib/guard.sh"
 drd=$1/drd
 scratch=$2
 rm -rf "$scratch"
@@ -14,13 +15,22 @@ cd "$scratch"
 shared_cache=${XDG_CACHE_HOME:-${HOME:-$scratch}/.cache}/drd-tests
 export GOCACHE TMPDIR="$scratch/tmp" DRD_SPOOL_BASE="$scratch/spool" XDG_CACHE_HOME="$scratch/cache"
 unset DRD DRD_NODE DRD_SPOOL DRD_CONTROL
-failed=0
 
+# wrong WORDS...: the test fails, and the script continues with its next check.
 wrong() {
+    note_failed_check "$*"
     echo "$(basename "$0"): $*"
-    head -n 5 out err
-    failed=1
+    head -n 5 out err 2>/dev/null || true
 }
+
+# has PATTERN: a line of out matches this extended regular expression.
+has() { grep -Eq -- "$1" out || wrong "missing: $1"; }
+
+# lacks PATTERN: no line of out matches.
+lacks() { ! grep -Eq -- "$1" out || wrong "unwanted: $1"; }
+
+# says PATTERN: as has, but the words may be wrapped over several lines.
+says() { tr -s ' \n' ' ' <out | grep -Eq -- "$1" || wrong "missing: $1"; }
 
 # A test runner lists the folders below the current one, and fails if a file vanishes meanwhile. So a project gets a
 # folder of its own, apart from the spools, the temporary files and the store.
@@ -95,5 +105,5 @@ being_recorded() {
 
 leave() {
     [ -z "$(left_behind)" ] || wrong "left behind: $(left_behind)"
-    exit $failed
+    exit 0
 }

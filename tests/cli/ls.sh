@@ -79,4 +79,3 @@ expect 3 "$drd" record -o "nightly runs/it's 7.drd" -- sh -c 'exit 3'
 next=$(sed -n 's/.*; next: drd //p' err)
 sh -c "'$drd' $next" >out 2>err </dev/null || true
 grep -q '^VERDICT\|^FAILED' out || wrong "next: $next"
-exit $failed

@@ -40,9 +40,11 @@ offers() {
 }
 
 commands=$("$drd" help --all | awk '/^  [a-z]/ { print $1 }')
+[ -n "$commands" ] || wrong "drd help --all lists no command"
 options_of() {
     "$drd" help --all "$1" | sed -n 's/^  \(-., \|    \)\(--[a-z-]*\).*/\2/p'
 }
+options_of record | grep -qx -- --keep || wrong "drd help --all record lists no options"
 
 mkdir -p .drd/runs .drd/tags sub
 echo 20260101T000000-abc1234.drd >.drd/tags/flaky

@@ -50,4 +50,3 @@ for free in 0 8 12 16 20; do
     expect 0 "$drd" fsck tight/fails.drd
     umount tight
 done
-exit $failed

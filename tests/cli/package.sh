@@ -21,7 +21,9 @@ works() {
         share/bash-completion/completions/drd share/fish/vendor_completions.d/drd.fish "share/zsh/*/_drd" \
         share/doc/drd/README.md share/doc/drd/copyright share/doc/drd/docs/limits.md share/doc/drd/traces/T07.drd \
         share/doc/drd/docs/schemas/explain.schema.json share/doc/drd/docs/explain.schema.json
-    for command in $("$drd" help --all | awk '/^  [a-z]/ { print $1 }'); do
+    commands=$("$drd" help --all | awk '/^  [a-z]/ { print $1 }')
+    [ -n "$commands" ] || wrong "drd help --all lists no command"
+    for command in $commands; do
         has "share/man/man1/drd-$command.1.gz"
         grep -rqx "##* drd $command" "$root/share/doc/drd/docs" || wrong "no page is installed that is about drd $command"
     done

@@ -17,9 +17,8 @@ says() {
     !*) [ $found = no ] && found=yes || found=no ;;
     esac
     if [ "$got" -ne "$status" ] || [ $found = no ]; then
-        echo "$*: status $got (wanted $status), wanted '$words':"
+        wrong "$*: status $got (wanted $status), wanted '$words':"
         tail -n 20 said
-        failed=1
     fi
 }
 
@@ -31,10 +30,10 @@ says 0 "^3 processes" "$drd" replay run.drd --jobs 1
 
 # what a replay does is what was done
 says 0 "identical to the end" "$drd" replay run.drd --echo --jobs 1
-grep -x -e first -e second -e third said | cmp - recorded || { echo "--echo shows something else"; failed=1; }
+grep -x -e first -e second -e third said | cmp - recorded || wrong "--echo shows something else"
 "$drd" record -o open.drd -- printf 'no line' >/dev/null 2>err || true
 says 0 "identical to the end" "$drd" replay open.drd --echo
-grep -qx "no line" said || { echo "the last words that were echoed run into what drd says"; failed=1; }
+grep -qx "no line" said || wrong "the last words that were echoed run into what drd says"
 
 # what the command printed, and not what went from one process to another, or into a file
 cat >prints.sh <<'END'
@@ -48,7 +47,7 @@ exec 3>&1
 DRD_NODE=n1 /bin/echo logged >n1.log
 END
 "$drd" record -o prints.drd -- sh prints.sh 2>err | sort >recorded
-"$drd" replay --echo -j 1 prints.drd | grep -v -e identical -e logged | sort | cmp - recorded || { echo "--echo shows something else"; failed=1; }
+"$drd" replay --echo -j 1 prints.drd | grep -v -e identical -e logged | sort | cmp - recorded || wrong "--echo shows something else"
 says 0 "^logged" "$drd" replay --echo prints.drd # a node's own log
 
 # the child alone brings its parent up to the fork, and does not speak of it
@@ -64,7 +63,7 @@ says 0 "^sh#2, process 2: identical up to sh#2@1, stopped there" "$drd" replay r
 
 says 0 '^{"schema":"drd.replay/1","run":"run.drd","verdict":"identical","nodes":0,"helpers":3,' "$drd" replay --json run.drd
 if command -v python3 >/dev/null; then
-    python3 -m json.tool said >/dev/null || { echo "--json is no JSON"; failed=1; }
+    python3 -m json.tool said >/dev/null || wrong "--json is no JSON"
 fi
 
 # gdb stands in the call of the event; without gdb the error says so

@@ -144,4 +144,3 @@ has hostile.html "drd replay &#39;\$(hostile).drd&#39; --until &#39;&lt;/script&
 ! grep -q '<img\|<script>hostile\|<iframe\|<svg/' hostile.html || wrong "markup of a node"
 ! LC_ALL=C grep -q "$(printf '\342\200\256')" hostile.html || wrong "an override of direction"
 rm -rf spool/* tmp/*
-exit $failed

@@ -51,4 +51,3 @@ says 'STALL n1 did not answer SET key lost in'
 # A busy machine can make any other request slow.
 explain waits.drd
 omits 'answer (POST /first|GET /next|GET /kv/a|NOTE|a request on [^ ]*, from [^"]*"late")'
-exit $failed

@@ -107,4 +107,3 @@ expect 0 "$drd" sql --csv old.drd "SELECT count(*), count(sender), min(type) FRO
 cp "$here/../../traces/T24.drd" clients.drd
 expect 0 "$drd" sql --csv clients.drd "SELECT node, kind, key, value, outcome, log_index, source FROM operation"
 [ "$(tail -n 1 out | tr -d '\r')" = "n1,put,x,A,done,3,node" ] || wrong "operations: $(tail -n 1 out)"
-exit $failed

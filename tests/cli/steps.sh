@@ -5,8 +5,6 @@
 root=$(cd "$(dirname "$0")/../.." && pwd)
 . "$(dirname "$0")/lib.sh"
 
-has() { grep -Eq -- "$1" out || wrong "missing: $1"; }
-lacks() { ! grep -Eq -- "$1" out || wrong "unwanted: $1"; }
 value() { "$drd" sql --csv "$1" "$2" | tail -n 1 | tr -d '\r'; }
 cp "$root/traces/T01.drd" "$root/traces/T07.drd" .
 
@@ -91,3 +89,4 @@ for text in 'after a long:line' 'in a file:ends here' 'two writes:two writes'; d
     expect 0 "$drd" log --grep "${text%:*}" lines.drd
     has "\\| .*${text#*:}\$"
 done
+leave

@@ -6,9 +6,6 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 [ "$(uname -m)" = x86_64 ] || exit 77
 . "$(dirname "$0")/lib.sh"
 
-has() { grep -Eq -- "$1" out || wrong "missing: $1"; }
-lacks() { ! grep -Eq -- "$1" out || wrong "unwanted: $1"; }
-
 expect 0 python3 "$root/tests/cli/timers.py" "$1"
 
 expect 0 "$drd" log timerfd1.drd
@@ -32,3 +29,4 @@ lacks 'partitioned.*\['
 expect 0 "$drd" log T01.drd
 has '^n1@194 .* starts an election [0-9]+ ms after it started;'
 lacks 'times out'
+leave

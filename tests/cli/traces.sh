@@ -81,8 +81,7 @@ for page in $PAGES; do
     page_fill "$page" >"$scratch/page"
     cmp -s "$scratch/page" "$page" || {
         diff "$page" "$scratch/page" | head -n 20
-        echo "$page is not current: run tests/tools/traces_update.sh BUILD"
-        failed=1
+        wrong "$page is not current: run tests/tools/traces_update.sh BUILD"
     }
 done
 cd "$scratch"

@@ -49,5 +49,3 @@ tls missing && says 'POSSIBLE n2 connects to [0-9.:]* without TLS, but n1 expect
 tls unexpected && says 'n2 connects to [0-9.:]* with TLS, but n1 does not'
 tls greeted && omits 'connects to [0-9.:]* with(out)? TLS'
 tls prefixed && omits 'connects to [0-9.:]* with(out)? TLS'
-
-exit $failed

@@ -7,8 +7,6 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 [ -x "$1/drd_machine" ] || { echo "drd_machine was not built" && exit 77; }
 export DRD_STORE="$scratch/store"
 
-has() { grep -Eq -- "$1" out || wrong "missing: $1"; }
-lacks() { ! grep -Eq -- "$1" out || wrong "unwanted: $1"; }
 line() { grep -n "/\* $1 \*/" asked.c | cut -d : -f 1; }
 row() { awk -v place="$1," '$2 == place { print $1; exit }' out; }
 

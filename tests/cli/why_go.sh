@@ -9,8 +9,6 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh" && exit 77; }
 export DRD_STORE="$scratch/store"
 
-has() { grep -Eq -- "$1" out || wrong "missing: $1"; }
-
 enter_project
 cp "$root"/docs/examples/raft/* .
 go test -c

@@ -7,8 +7,6 @@ tests=$(cd "$(dirname "$0")/.." && pwd)
 [ -x "$1/drd_machine" ] || exit 77
 
 why() { expect 0 "$drd" why run.drd "$@"; }
-has() { tr -s ' \n' ' ' <out | grep -Eq "$1" || wrong "no '$1'"; }
-lacks() { ! grep -Eq "$1" out || wrong "has '$1'"; }
 
 # ---- fields and places, in a shared library ----
 cp "$tests"/cli/why_not/* .
@@ -17,22 +15,22 @@ cc -o tally "$PWD/libtally.so"
 expect 0 "$drd" record -o run.drd -- ./tally
 
 why not t.winner
-has 'has been 0 since its start. tally.c:30 would change it'
-has ' 1 tally.c:25, in has_quorum, turned away 4 times.*votes = 4.* 2 tally.c:46.*skips tally.c:47'
+says 'has been 0 since its start. tally.c:30 would change it'
+says ' 1 tally.c:25, in has_quorum, turned away 4 times.*votes = 4.* 2 tally.c:46.*skips tally.c:47'
 lacks spoil
 why not phase=elected
-has 'has been COUNTING .* tally.c:31 would set it'
+says 'has been COUNTING .* tally.c:31 would set it'
 lacks tally.c:42
 why not phase=counting
-has 'It did happen'
+says 'It did happen'
 why not highest
-has 'ran 3 times, and stored the old value'
+says 'ran 3 times, and stored the old value'
 why not quorum
-has 'no statement that sets it'
+says 'no statement that sets it'
 why not tally.c:43
-has 'last ran tally.c:43 .* 1 tally.c:42, in count, turned away 3 times'
+says 'last ran tally.c:43 .* 1 tally.c:42, in count, turned away 3 times'
 why not 1
-has 'phase has been COUNTING'
+says 'phase has been COUNTING'
 refuse 5 '*no field or function nothing*' "$drd" why run.drd not nothing
 refuse 5 '*no code at tally.c:2;*' "$drd" why run.drd not tally.c:2
 refuse 5 '*did not see tally.c:30 run from tally#1@* to tally#1@*' "$drd" why run.drd tally.c:30
@@ -41,16 +39,16 @@ refuse 129 '*FIELD=VALUE*' "$drd" why run.drd not phase=
 expect 0 "$drd" pack run.drd -o packed.drd
 rm tally libtally.so run.drd
 expect 0 "$drd" why packed.drd not announce
-has 'has not run announce since its start. 1 tally.c:25'
+says 'has not run announce since its start. 1 tally.c:25'
 
 # ---- Go without DWARF: a wake-up without a value, and a statement that leaves its loop ----
 if command -v go >/dev/null; then
     CGO_ENABLED=0 go build -ldflags=-w -o signal signal.go
     expect 0 "$drd" record -o run.drd -- ./signal
     why not woken=true
-    has ' 1 signal.go:15, .* turned away 3 times.*signal.go:26 waits for w.wake'
+    says ' 1 signal.go:15, .* turned away 3 times.*signal.go:26 waits for w.wake'
     why not end
-    has ' 1 signal.go:29, .* turned away 3 times'
+    says ' 1 signal.go:29, .* turned away 3 times'
 
     # Two nodes that a test steps by hand. The leader stops committing at index LIMIT.
     for limit in 2 99; do
@@ -61,7 +59,7 @@ if command -v go >/dev/null; then
         expect 1 "$drd" record -o run.drd -- ./stepped
         why
         case $limit in
-        2) has 'commit index has been 2 .* 1 stepped.go:68, .* turned away 13 times' ;;
+        2) says 'commit index has been 2 .* 1 stepped.go:68, .* turned away 13 times' ;;
         *) lacks 'turned away' ;;
         esac
     done
@@ -94,16 +92,16 @@ stall() {
 }
 
 stall replication.c 's/if (n <= raft.commit)/if (n <= raft.commit + 2)/' 1 2 3
-has 'commit has been 0 since its start.* would raise it. 1 replication.c:[0-9]*, in commit_advance, turned away'
+says 'commit has been 0 since its start.* would raise it. 1 replication.c:[0-9]*, in commit_advance, turned away'
 lacks 'switch'
 leader=$(head -c 2 out)
 why not "$leader" RequestVote
-has "$leader has sent no RequestVote since $leader@.* election.c:[0-9]* would send it"
+says "$leader has sent no RequestVote since $leader@.* election.c:[0-9]* would send it"
 
 stall election.c 's/term && m->last_log_index >= last/term \&\& m->last_log_index > last/' 1 2 3
-has 'refused its vote .* election.c:[0-9]*, in is_up_to_date'
+says 'refused its vote .* election.c:[0-9]*, in is_up_to_date'
 
 stall election.c '' 1
-has 'No leader .* no branch to show'
+says 'No leader .* no branch to show'
 lacks 'turned away'
 leave

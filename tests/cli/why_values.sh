@@ -19,7 +19,7 @@ compare() {
     expect 0 "$drd" why --all --json "$name.drd" subject
     mv out "$name.json"
     printf '%s: ' "$name"
-    python3 "$twins" check "$name.printed" "$name.json" "$least" || failed=1
+    python3 "$twins" check "$name.printed" "$name.json" "$least" || wrong "the values of $name"
 }
 
 for seed in ${SEEDS:-1}; do

@@ -7,6 +7,8 @@
 cluster=$(cd "$(dirname "$0")" && while [ ! -f lib.sh ]; do cd ..; done && pwd)
 export DRD_BUILD="${1:-${DRD_BUILD:-$cluster/../../build}}"
 build=$DRD_BUILD
+# Only the tests of this folder get the guard. A workload is recorded, and often fails by design.
+if [ $# -eq 2 ] && [ "$0" -ef "$cluster/${0##*/}" ]; then . "$cluster/../lib/guard.sh"; fi
 drd=${DRD:-$build/drd}
 nodes=$build/tests/nodes
 
@@ -26,6 +28,7 @@ PORT=${PORT:-$((first_port + slot * 16))}
 
 # fail WORDS...: with the last lines of what each node said.
 fail() {
+    [ -z "${failed_checks-}" ] || note_failed_check "$*"
     echo "$(basename "$0"): $*" >&2
     for file in "${dir:-.}"/*.out; do
         if [ -s "$file" ]; then echo "--- $(basename "$file")" >&2; tail -n 5 "$file" >&2; fi
