@@ -1,19 +1,31 @@
 #!/bin/sh
 # Build and test, from a clean checkout: what finds most faults, in minutes.
-#   sh tests/run.sh [CTEST OPTION]...      for example -L unit, -R cli/why; installs and builds only what those tests need
-#   sh tests/run.sh --all [CTEST OPTION]...    everything: also what is labelled `long`, formatter, linter and the quickstart; then the unit
-#                    tests, fuzz corpora and simulated programs again with AddressSanitizer and UBSan. CI runs this.
-#                    A skipped test fails here unless tests/skips.txt lists it
+#   sh tests/run.sh [CTEST OPTION]...   the quick tests, or for example -L unit, -R cli/why; installs and builds only what those need
+#   sh tests/run.sh --begin             start a change: store its base commit in .ci/base, and select the next slice
+#   sh tests/run.sh --land [CTEST OPTION]...   the check of a change, in twenty minutes: the build with -Werror, the quick tests,
+#                    formatters and linters, and the long tests that tests/land.txt describes. CI runs this.
+#   sh tests/run.sh --all [CTEST OPTION]...    the check of a release: every test and the quickstart; then the unit tests, fuzz
+#                    corpora and simulated programs again with AddressSanitizer and UBSan. It updates tests/costs.txt.
+# Under --land and --all, a skipped test fails unless tests/skips.txt lists it.
 # BUILD=DIRECTORY puts the build elsewhere than build/.
 set -eu
 cd "$(dirname "$0")/.."
 . tests/lib/packages.sh
 . tests/lib/build.sh
 
-all=
+# tool FILE ARGUMENT...: without -B, Python would leave compiled files in the checkout.
+tool() {
+    file=$1
+    shift
+    /usr/bin/python3 -B "tests/tools/$file" "$@"
+}
+
+mode=some
 case ${1-} in
---all) all=yes; shift ;;
---help | -h) sed -n '2,7s/^# //p' "$0"; exit ;;
+--all) mode=all; shift ;;
+--land) mode=land; shift ;;
+--begin) packages_need $(packages_of git); tool land.py --begin; exit ;;
+--help | -h) sed -n '2,10s/^# //p' "$0"; exit ;;
 esac
 build=${BUILD:-build}
 jobs=$(nproc)
@@ -35,7 +47,7 @@ tests() {
     rm -f "$directory/tests.passed"
     { ctest --test-dir "$directory" --output-on-failure -j$((2 * jobs)) "$@" && : >"$directory/tests.passed"; } |
         tee "$directory/tests.log"
-    [ -z "$all" ] || sh tests/tools/skips.sh tests/skips.txt "$directory/tests.log" || return 1
+    [ $mode = some ] || sh tests/tools/skips.sh tests/skips.txt "$directory/tests.log" || return 1
     [ -e "$directory/tests.passed" ]
 }
 
@@ -54,12 +66,26 @@ needs_of() {
 }
 
 failed=
-if [ -n "$all" ]; then
+rm -rf "$build/times"
+[ -e "$build/CMakeCache.txt" ] && is_new_build= || is_new_build=yes
+case $mode in
+all)
     packages_need $PACKAGES_BUILD $(packages_of $(groups_all))
     # CI tests the code with the optimizations of a release.
     step "Configure $build" build_configure "$build" OFF
     targets="all static_programs archive"
-else
+    ;;
+land)
+    # Without a package, the build and the linter would leave out the programs that use it.
+    packages_need $PACKAGES_BUILD $(packages_of $(groups_all))
+    # An existing directory gets these settings too, or it would accept a warning that CI refuses.
+    step "Configure $build" build_configure "$build" OFF -DDRD_QUICK_BUILD=OFF -DCMAKE_C_FLAGS="${CFLAGS:+$CFLAGS }-Werror"
+    step "Choose the tests" tool land.py "$build"
+    set -- -I "$(realpath "$build/land.numbers")" "$@"
+    needs=$(needs_of "$@")
+    targets=$(targets_of all $needs)
+    ;;
+some)
     [ $# -gt 0 ] || set -- -LE long
     packages_need $PACKAGES_BUILD
     step "Configure $build" build_configure "$build" ON
@@ -71,9 +97,16 @@ else
         step "Configure $build with these packages" build_configure "$build" ON
     fi
     targets=$(targets_of drd $needs)
+    ;;
+esac
+if [ $mode = all ] && [ -n "$is_new_build" ]; then
+    # Only a whole build in a new directory shows what the build costs.
+    step "Build in $build" sh tests/tools/timed.sh "$build/times/build" \
+        sh -c '. tests/lib/build.sh && build_targets "$@"' - "$build" $targets
+else
+    step "Build in $build" build_targets "$build" $targets
 fi
-step "Build in $build" build_targets "$build" $targets
-if [ -n "$all" ]; then
+if [ $mode = all ]; then
     # What the sanitizers add to the code makes gcc warn of what is not there: no -Werror from outside.
     (
         unset CFLAGS
@@ -89,8 +122,13 @@ python=$(python3 -c 'import sys; print(sys.executable)')
 [ "$python" = "$(command -v python3)" ] || [ "$python" = /usr/bin/python3 ] || PATH=${python%/*}:$PATH
 tests "$build" "$@" || failed="$failed tests"
 slowest "$build/tests.log"
+# A landing stores no cost: a new cost could change the slices, and CI would run other tests than the author.
+case $mode in
+all) tool costs.py "$build" --all ;;
+some) tool costs.py "$build" --new ;;
+esac
 
-if [ -n "$all" ]; then
+if [ $mode = all ]; then
     # The README's other command. It builds in the same directory, so it cannot run beside the tests.
     step "Quickstart" sh tests/tools/quickstart_check.sh "$build"
 
@@ -105,4 +143,8 @@ if [ -n "$failed" ]; then
     echo "FAILED after $took s:$failed"
     exit 1
 fi
-echo "All tests passed in $took s."
+if [ $mode = land ]; then
+    echo "The landing check passed in $took s. The tests that it left out are listed at the top."
+else
+    echo "All tests passed in $took s."
+fi

@@ -14,8 +14,10 @@ from pathlib import Path
 
 TESTS = Path(__file__).resolve().parent.parent
 NOT_TESTS = {"lib", "loop", "figure8", "run", "world"}  # as in tests/CMakeLists.txt
-# These files offer functions to every script, so their text says nothing about one of them.
-COMMON = {TESTS / "cli/lib.sh", TESTS / "cluster/lib.sh", TESTS / "lib/packages.sh"}
+# These files offer functions to every script, or name every tool, so their text says nothing about one script.
+COMMON = {
+    TESTS / name for name in ("cli/lib.sh", "cluster/lib.sh", "lib/packages.sh", "run.sh", "tools/needs_check.py")
+}
 
 # The text by which a script shows that it uses a group of tests/lib/packages.sh, or a target that is not one program.
 SIGNS = {
@@ -116,11 +118,15 @@ def shown_in(path):
     return found | {group for start, group in BUILT_WITH.items() if any(word.startswith(start) for word in found)}
 
 
-def uses(script):
+def with_helpers(script):
     files = [script]
     for path in files:
         files += helpers(path) - set(files)
-    return set().union(*map(shown_in, files))
+    return files
+
+
+def uses(script):
+    return set().union(*map(shown_in, with_helpers(script)))
 
 
 def write(script, words):
