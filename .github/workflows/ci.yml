@@ -1,19 +1,28 @@
-# Runs all tests, the formatter and the linter for each push and pull request.
+# Runs the landing check for each push and pull request. Other workflows call this one to run every test.
 name: CI
 
-on: [push, pull_request]
+on:
+  push:
+    branches: ["**"]
+  pull_request:
+  workflow_call:
+    inputs:
+      all:
+        description: Run every test, the quickstart and the sanitizers
+        type: boolean
+        required: true
 
 permissions:
   contents: read
 
 concurrency:
-  group: ci-${{ github.ref }}
+  group: ci-${{ github.workflow }}-${{ github.ref }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
   tests:
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: ${{ inputs.all && 120 || 40 }}
     container:
       # Debian 12 with a current Rust. Some tests build current libraries, for which Debian's compilers are too old.
       image: rust:1-bookworm
@@ -22,16 +31,21 @@ jobs:
     steps:
       - uses: actions/checkout@v5
         with:
+          # The landing check compares the files with the commit in .ci/base.
           fetch-depth: 0
           persist-credentials: false
       - uses: actions/setup-go@v6
         with:
           go-version: "1.26"
           cache: false
-      - name: Build and test
-        run: |
-          git config --global --add safe.directory "$PWD"
-          .ci/run
+      - name: Let git read the checkout
+        run: git config --global --add safe.directory "$PWD"
+      - name: Run the landing check
+        if: ${{ !inputs.all }}
+        run: .ci/run
+      - name: Run every test
+        if: ${{ inputs.all }}
+        run: CFLAGS=-Werror sh tests/run.sh --all
       - name: Keep the output of the tests
         if: failure()
         uses: actions/upload-artifact@v6

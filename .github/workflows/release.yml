@@ -1,4 +1,4 @@
-# Builds the archive for a tag such as v0.2.0, and attaches it to the tag's release.
+# Builds the archive for a tag such as v0.2.0, and attaches it to the tag's release if every test passes.
 name: Release
 
 on:
@@ -9,6 +9,11 @@ permissions:
   contents: read
 
 jobs:
+  tests:
+    uses: ./.github/workflows/ci.yml
+    with:
+      all: true
+
   archive:
     runs-on: ubuntu-latest
     container: debian:12
@@ -38,7 +43,7 @@ jobs:
           path: release
 
   publish:
-    needs: archive
+    needs: [tests, archive]
     runs-on: ubuntu-latest
     permissions:
       contents: write
