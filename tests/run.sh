@@ -2,7 +2,7 @@
 # Build and test, from a clean checkout: what finds most faults, in minutes.
 #   sh tests/run.sh [CTEST OPTION]...   the quick tests, or for example -L unit, -R cli/why; installs and builds only what those need
 #   sh tests/run.sh --begin             start a change: store its base commit in .ci/base, and select the next slice
-#   sh tests/run.sh --land [CTEST OPTION]...   the check of a change, in twenty minutes: the build with -Werror, the quick tests,
+#   sh tests/run.sh --land              the check of a change, in twenty minutes: the build with -Werror, the quick tests,
 #                    formatters and linters, and the long tests that tests/land.txt describes. CI runs this.
 #   sh tests/run.sh --all [CTEST OPTION]...    the check of a release: every test and the quickstart; then the unit tests, fuzz
 #                    corpora and simulated programs again with AddressSanitizer and UBSan. It updates tests/costs.txt.
@@ -23,7 +23,11 @@ tool() {
 mode=some
 case ${1-} in
 --all) mode=all; shift ;;
---land) mode=land; shift ;;
+--land)
+    # With -R or -L, ctest would apply the chosen numbers to another list, and a few tests would pass as a landing.
+    [ $# -eq 1 ] || { echo "--land takes no options. To select tests, run sh tests/run.sh -R PATTERN" >&2; exit 2; }
+    mode=land
+    ;;
 --begin) packages_need $(packages_of git); tool land.py --begin; exit ;;
 --help | -h) sed -n '2,10s/^# //p' "$0"; exit ;;
 esac
@@ -81,7 +85,7 @@ land)
     # An existing directory gets these settings too, or it would accept a warning that CI refuses.
     step "Configure $build" build_configure "$build" OFF -DDRD_QUICK_BUILD=OFF -DCMAKE_C_FLAGS="${CFLAGS:+$CFLAGS }-Werror"
     step "Choose the tests" tool land.py "$build"
-    set -- -I "$(realpath "$build/land.numbers")" "$@"
+    set -- -I "$(realpath "$build/land.numbers")"
     needs=$(needs_of "$@")
     targets=$(targets_of all $needs)
     ;;

@@ -152,6 +152,11 @@ run 1 --land
 grep -q '^A landing with slice [12] exceeds the budget' err || wrong "only the landing's own slice is checked"
 restore
 
+# ---- a part of the tests is no landing ----
+run 2 --land -R quick
+grep -q '^--land takes no options' err || wrong "options for --land get no reason"
+ran
+
 # ---- mistakes in the lists ----
 for line in 'always cli/gone why' 'always cli/quick why' 'always cli/remote why' 'always cli/a' 'slices many'; do
     echo "$line" >>project/tests/land.txt
