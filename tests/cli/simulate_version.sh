@@ -4,7 +4,7 @@
 # needs: call_thread_woken
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"
-newest='simulator 3'
+newest='simulator 4'
 fails='echo "error: no luck" >&2; exit 1'
 
 # has_version RUN LINE

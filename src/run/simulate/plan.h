@@ -55,7 +55,7 @@
  *   settings low                    a Go library's settings are lowered, as its probe file says (trace/lowering.h)
  *   memory 3G                       a process that allocates more ends the run (memory_limit.c)
  *   permissions 1000                processes run as this ordinary user (default: 65534), and the permissions of files apply
- *   simulator 3                     the version of the simulator's behaviour (enum simulator_version); default: 0
+ *   simulator 4                     the version of the simulator's behaviour (enum simulator_version); default: 0
  *   limit 120                       a command that still runs after this time has hung
  *
  * An event is named by the number of records that stand in the stream when the process asks: the number of the record of its call,
@@ -84,7 +84,8 @@ enum simulator_version {
     SIMULATOR_LINUX, /* files, sockets and power failures were compared with Linux */
     SIMULATOR_INDEPENDENT, /* no stream of random numbers is a shifted copy of another */
     SIMULATOR_ENDINGS, /* io_destroy ends waits, and a crash handler with SA_RESETHAND runs to its end */
-    SIMULATOR_NEWEST = SIMULATOR_ENDINGS
+    SIMULATOR_RUNTIMES, /* polling lets time pass, /proc and netlink are there, and a failed fsync loses its pages */
+    SIMULATOR_NEWEST = SIMULATOR_RUNTIMES
 };
 
 enum plan_kind { PLAN_FAULT, PLAN_TIMER, PLAN_DRAW, PLAN_DROP, PLAN_DELAY, PLAN_FAIL, PLAN_CRASH, PLAN_CLOCK, PLAN_READ, PLAN_AFTER, PLAN_FRESH,
