@@ -50,7 +50,7 @@ echo 'simulator 2' >second.plan
 ! grep -q io_getevents out && [ -f second.drd ] || wrong "an old plan gives another run"
 
 rm new.drd
-for bad in 4 -1 new ''; do
+for bad in 5 -1 new ''; do
     echo "simulator $bad" >bad.plan
     refuse 129 '*not a version of this simulator*' "$drd" simulate --plan bad.plan -o new.drd -- true
 done
