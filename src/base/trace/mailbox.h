@@ -159,6 +159,7 @@ struct mailbox {
     uint32_t paces_work;       /* from `simulator 2` on: shim/spin.c */
     uint32_t keeps_faults;     /* from `simulator 3` on: handler_reset in shim/signals.c */
     uint32_t spares_workload;  /* from `simulator 3` on: holds_begin in shim/hold_choice.c */
+    uint32_t stamps_waits;     /* from `simulator 4` on: a wait that took time is followed by a TRACE_TIME */
 };
 _Static_assert(LEASE_WORDS >= MAILBOX_THREADS, "every thread may wait");
 
