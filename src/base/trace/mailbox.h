@@ -160,6 +160,9 @@ struct mailbox {
     uint32_t keeps_faults;     /* from `simulator 3` on: handler_reset in shim/signals.c */
     uint32_t spares_workload;  /* from `simulator 3` on: holds_begin in shim/hold_choice.c */
     uint32_t stamps_waits;     /* from `simulator 4` on: a wait that took time is followed by a TRACE_TIME */
+    uint32_t slow_read;        /* from `simulator 4` on: ns that some clock reads in a row take longer */
+    uint64_t clock_reads;      /* of all threads, so far */
+    uint64_t computed;         /* ns that the running thread waits at its next clock read: simulate/calibration.h */
 };
 _Static_assert(LEASE_WORDS >= MAILBOX_THREADS, "every thread may wait");
 

@@ -120,7 +120,8 @@ void spin_clock_read(void);
 void spin_counter_read(void);
 bool spin_collects(struct hold *h);     /* Go begins to collect garbage. True: it was held, and comes back. */
 void spin_heap_grows(uint64_t size);    /* in the way that Go's heap does */
-void spin_asked(void);                  /* the thread has made a system call */
+void spin_called(void);                 /* the thread makes a system call */
+void spin_asked(void);                  /* the simulator knows of such a call */
 void spin_suspected(ucontext_t *frame); /* SPOOL_SPIN */
 bool spin_stepped(ucontext_t *frame);
 void spin_give_up(ucontext_t *frame);

@@ -208,6 +208,7 @@ HOT long simulated_call_with(const struct call *call, const long arg[6])
 HOT long simulated_call(const struct call *call)
 {
     long known;
+    spin_called();
     if ((stream.is_linking && linker_file_answer(call, &known)) || lease_answers(call, &known))
         return known;
     return call->nr == SYS_sendfile ? sendfile_simulate(call) : simulated_call_with(call, call->arg);

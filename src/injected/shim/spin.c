@@ -21,6 +21,8 @@
 #define COUNTER_WEIGHT 16          /* in clock reads, once a thread polls: each read of the counter is a fault */
 #define COLLECTIONS_APART 2000000u /* ns that it takes at least to fill Go's smallest heap */
 #define COLLECTION_MOST (8 * COLLECTIONS_APART)
+#define SLOW_READS_FROM 16 /* reads in a row. Most programs make a call before that. */
+#define SLOW_READS_APART 7 /* A round of a loop has two, three or four reads, and each of them gets its turn. */
 #define STEPS_MOST 4096
 #define STEPS_LEAST 16
 #define REPEATS 4
@@ -31,7 +33,8 @@
 #define STACK_WORDS 16
 
 static uint32_t reads;
-static uint32_t waits; /* since the last system call */
+static uint64_t reads_in_row; /* since the last system call, whether or not a lease answered it */
+static uint32_t waits;        /* since the last system call */
 static uint64_t all_waits;
 static uintptr_t counting_loop; /* where a loop that counts its iterations was stopped last */
 
@@ -127,14 +130,34 @@ static void read_count(uint32_t weight)
     polling.last = simulated->now;
 }
 
+void spin_called(void)
+{
+    reads_in_row = 0;
+}
+
+/* Lets a loop end that measures its own speed: simulate/calibration.h. */
+static void read_delay(void)
+{
+    simulated->clock_reads++;
+    if (++reads_in_row >= SLOW_READS_FROM && reads_in_row % SLOW_READS_APART == 0)
+        simulated->now += simulated->slow_read;
+    if (!simulated->computed || process_vfork_child)
+        return;
+
+    const uint64_t ns = __atomic_exchange_n(&simulated->computed, 0, __ATOMIC_RELAXED);
+    hold_make(&(struct hold){.kind = HOLD_SPIN, .ns = ns, .place = ""});
+}
+
 void spin_clock_read(void)
 {
+    read_delay();
     read_count(1);
 }
 
 /* Go's select reads the counter if the block profile is on. */
 void spin_counter_read(void)
 {
+    read_delay();
     if (simulated->times_counter)
         read_count(COUNTER_WEIGHT);
 }

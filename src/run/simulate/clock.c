@@ -30,12 +30,19 @@ struct timespec clock_span(uint64_t ns)
     return (struct timespec){(time_t)(ns / SECOND), (long)(ns % SECOND)};
 }
 
-static uint64_t clock_read(const struct machine *m, const struct task *t, int64_t clock)
+/* Nobody measures it here, except for a loop that measures its own speed. */
+static uint64_t processor_time(struct machine *m, const struct task *t)
+{
+    m->box->clock_reads++;
+    return m->box->now / 10 + t->process->computed;
+}
+
+static uint64_t clock_read(struct machine *m, const struct task *t, int64_t clock)
 {
     switch ((int32_t)clock) {
     case CLOCK_REALTIME: case CLOCK_REALTIME_COARSE: case CLOCK_TAI: return machine_day(m, t->process);
     case CLOCK_MONOTONIC: case CLOCK_MONOTONIC_RAW: case CLOCK_MONOTONIC_COARSE: case CLOCK_BOOTTIME: return m->box->now;
-    default: return m->box->now / 10; /* processor time: nobody measures it here */
+    default: return processor_time(m, t);
     }
 }
 
@@ -228,7 +235,7 @@ void clock_alarms(struct machine *m, struct process *p)
 static long usage(struct machine *m, struct task *t)
 {
     struct rusage u = {0};
-    struct timespec used = clock_span(machine_now(m) / 10);
+    struct timespec used = clock_span(processor_time(m, t));
     u.ru_utime = (struct timeval){used.tv_sec, used.tv_nsec / 1000};
     u.ru_maxrss = 10240;
     return user_put(m, t, t->arg[1], &u, sizeof u) ? 0 : -EFAULT;
@@ -236,7 +243,7 @@ static long usage(struct machine *m, struct task *t)
 
 static long ticks(struct machine *m, struct task *t)
 {
-    struct tms u = {.tms_utime = (clock_t)(machine_now(m) / 100000000)};
+    struct tms u = {.tms_utime = (clock_t)(processor_time(m, t) / 10000000)};
     if (t->arg[0] && !user_put(m, t, t->arg[0], &u, sizeof u))
         return -EFAULT;
     return (long)(machine_now(m) / 10000000);

@@ -168,7 +168,7 @@ void lease_settle(struct machine *m, struct task *t)
     struct lease *l = &m->box->lease[t->mail];
     const uint64_t now = m->box->now;
     jvm_note_reads(m, t);
-    waits_settle(m);
+    waits_settle(m, t);
     if (!l->calls)
         return;
     m->is_alone = false;

@@ -317,6 +317,7 @@ static void task_take(struct machine *m, struct task *t)
     t->word = t->word_shared = t->file_done = t->sync_done = 0;
     t->done = 0;
     m->answered++;
+    m->box->computed = 0;
     if (t->nr != MAIL_HOLD)
         t->spins_since = t->overdue = 0;
     /* What ld.so does takes no time, and so the world's course does not depend on how much that is. */
@@ -474,6 +475,7 @@ static bool turn_take(struct machine *m, struct task *t, struct drd_error *e)
     struct process *p = t->process;
     m->burst = 0;
     m->running = t;
+    waits_note_turn(m);
     mail_answer(m, t, t->result);
     while (m->running == t && p->state == PROCESS_ALIVE && t->state == TASK_RUNNING) {
         if (!mail_await(m, t, e)) {
@@ -496,6 +498,7 @@ static bool turn_take(struct machine *m, struct task *t, struct drd_error *e)
             return true; /* it has ended, become another program, or waits for its child */
         if (result == ANSWER_WAIT) {
             t->state = TASK_WAITING;
+            waits_note_wait(m, t);
             return true;
         }
         t->result = result;
@@ -504,7 +507,7 @@ static bool turn_take(struct machine *m, struct task *t, struct drd_error *e)
         const bool starts_thread = t->nr == MAIL_CLONE || t->nr == MAIL_FORK;
         if (m->burst > BURST_MOST && !starts_thread && m->workload.breaker != t) {
             t->state = TASK_READY;
-            waits_note_burst(m);
+            waits_note_burst(m, t);
             return true;
         }
         mail_answer(m, t, result);

@@ -13,6 +13,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
+#include "simulate/calibration.h"
 #include "simulate/chance.h"
 #include "simulate/durable.h"
 #include "simulate/hosts.h"
@@ -95,6 +96,9 @@ struct task {
     size_t entered_size;
     uint64_t spins_since;  /* it has waited in a loop since then, without a system call; 0: it has not */
     uint32_t overdue;      /* times that it was made to yield since its last system call */
+    uint64_t yields;       /* calls of sched_yield since it last waited */
+    uint64_t yield_round;  /* in which it last yielded: waits.c */
+    struct calibration calibration;
     uint64_t asked;        /* when the question under way began */
     struct lease_want want[LEASE_FILES]; /* what it asked for last, the next one at [wants % LEASE_FILES] */
     uint32_t wants;
@@ -139,6 +143,7 @@ struct process {
     bool is_jvm;
     uint64_t early_probe; /* of a JVM: real ns that a thread computes before spin.c probes it; 0: the usual time */
     uint64_t polls_since, polled_until; /* its latest series of waits in a loop that reads the clock */
+    uint64_t computed;   /* ns of processor time that calibration.h has added */
     bool died;           /* the real one */
 };
 
@@ -210,6 +215,7 @@ struct machine {
     uint64_t answered;    /* questions so far */
     uint64_t burst;       /* questions of the running thread since its turn began */
     uint64_t busy_turns;  /* that ended with a full burst, since the clock last skipped idle time */
+    uint64_t yield_round; /* waits.c */
     bool has_timed_loops; /* by the plan: such turns take extra time */
     bool shows_built;      /* by the plan: tree_inode.c */
     enum simulator_version version;

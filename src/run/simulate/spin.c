@@ -307,6 +307,22 @@ long spin_hold_answer(struct machine *m, struct task *t)
     return ANSWER_WAIT;
 }
 
+/* A loop whose work grows too slowly for calibration.h, or not at all, is timed once the patience is over. */
+static void computing_charge(struct machine *m, struct task *t, struct spin *s, uint64_t now, uint64_t patience)
+{
+    const uint64_t reads = __atomic_load_n(&m->box->clock_reads, __ATOMIC_RELAXED);
+    if (now - s->computed >= patience && reads != s->reads) {
+        t->calibration.is_timed = true;
+        s->computed = now;
+        s->reads = reads;
+    }
+
+    const uint64_t ns = calibration_advance(&t->calibration, reads, now - s->looked);
+    s->looked = now;
+    t->process->computed += ns;
+    __atomic_fetch_add(&m->box->computed, ns, __ATOMIC_RELAXED);
+}
+
 bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_error *e)
 {
     const struct process *p = t->process;
@@ -314,8 +330,10 @@ bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_err
     uint64_t patience = m->options.patience ? m->options.patience : SPIN_PATIENCE, now = computed(p->real);
     if (!s->began || s->pid != p->real || now < s->computed) {
         const uint64_t first_probe = p->is_jvm ? jvm_first_probe(p) : (uint64_t)spin_pause(m, p, s) / 2;
-        *s = (struct spin){clock_ns(CLOCK_MONOTONIC), now, p->real, first_probe, now, 0, {0}};
+        *s = (struct spin){clock_ns(CLOCK_MONOTONIC), now, p->real, first_probe, now, 0, now, m->box->clock_reads, {0}};
     }
+    if (now && m->version >= SIMULATOR_RUNTIMES)
+        computing_charge(m, t, s, now, patience);
     if (now >= s->moved + MOVES_LEAST) { /* On a busy machine it is slow, but it does not stand still. */
         s->began = clock_ns(CLOCK_MONOTONIC);
         s->moved = now;

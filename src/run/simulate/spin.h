@@ -15,6 +15,8 @@ struct spin {
     uint64_t next_probe; /* ns of computing after which the thread is asked whether it waits */
     uint64_t moved;      /* what it had computed when `began` was last set */
     uint64_t clock;      /* simulated time at the last look */
+    uint64_t looked;     /* what it had computed at the last look */
+    uint64_t reads;      /* of the clock, by the first look */
     struct select_samples select;
 };
 #define SPIN_POLLS_GAP (100 * MILLISECOND) /* A loop may wait so long for a lock or a sync. */

@@ -1,5 +1,8 @@
 #include "simulate/waits.h"
 
+#include <assert.h>
+
+#include "simulate/fault.h"
 #include "simulate/files.h"
 #include "simulate/machine.h"
 #include "simulate/ready.h"
@@ -7,6 +10,9 @@
 
 #define POLLING_STEP 50000 /* ns by which each further turn of a polling thread is longer */
 #define POLLING_MOST (10 * MILLISECOND)
+#define YIELDS_FREE 256 /* Erlang's schedulers yield about a hundred times before they wait. */
+#define YIELD_STEP 10   /* ns by which each further round of yields is longer. Ten seconds take 45,000 rounds. */
+#define SLOW_READ 2000  /* ns; .NET measures until its clock shows more than 1000 */
 
 static uint64_t earlier(uint64_t a, uint64_t b)
 {
@@ -35,6 +41,9 @@ void waits_grant(struct machine *m, struct task *t)
     struct process *p = t->process;
     if (t->nr == SYS_epoll_pwait)
         p->polled = (int32_t)t->arg[0] + 1;
+
+    /* ticks.h counts a JVM's clock reads by the time that they take. */
+    m->box->slow_read = m->version >= SIMULATOR_RUNTIMES && !p->is_jvm ? SLOW_READ : 0;
     if (m->asks_for_waits)
         return;
 
@@ -49,14 +58,24 @@ void waits_grant(struct machine *m, struct task *t)
     };
 }
 
+void waits_note_wait(struct machine *m, struct task *t)
+{
+    t->yields = 0;
+    m->yield_round++;
+    if (t->nr != MAIL_HOLD)
+        t->calibration = (struct calibration){0};
+}
+
 /* Each sleep would have ended the turn. The next one would have been drawn among one thread. */
-void waits_settle(struct machine *m)
+void waits_settle(struct machine *m, struct task *t)
 {
     struct lease_waits *w = &m->box->waits;
     for (uint32_t i = 0; i < w->sleeps; i++)
         chance_below(&m->turns, 1);
-    if (w->sleeps)
+    if (w->sleeps) {
         m->burst = m->busy_turns = 0;
+        waits_note_wait(m, t);
+    }
     m->burst += w->instants;
     *w = (struct lease_waits){0};
 }
@@ -67,17 +86,48 @@ void waits_note_answer(struct machine *m, const struct task *t, long result)
     m->is_alone &= wakes_nobody;
 }
 
-/* A loop that polls with system calls would need a million of them for each second. So while no thread waits for time
- * to pass, each full turn takes longer than the one before. Whatever is due still happens on time. */
-void waits_note_burst(struct machine *m)
+/* Whatever is due still happens on time. */
+static void polling_charge(struct machine *m, uint64_t ns)
 {
-    if (!m->has_timed_loops)
-        return;
-    const uint64_t until =
-        earlier(m->box->now + earlier(m->busy_turns++ * POLLING_STEP, POLLING_MOST), first_due(m, 0, true));
+    const uint64_t until = earlier(m->box->now + earlier(ns, POLLING_MOST), first_due(m, 0, true));
     if (until > m->box->now) {
         m->box->charged += until - m->box->now;
         m->box->now = until;
     }
+}
+
+/* A loop that polls with system calls would need a million of them for each second. So while no thread waits for time
+ * to pass, each full turn takes longer than the one before. */
+void waits_note_burst(struct machine *m, struct task *t)
+{
+    if (t->nr == SYS_sched_yield && m->version >= SIMULATOR_RUNTIMES) {
+        t->yields++;
+        t->yield_round = m->yield_round;
+        return;
+    }
+
+    m->yield_round++;
+    if (!m->has_timed_loops)
+        return;
+    polling_charge(m, m->busy_turns++ * POLLING_STEP);
     machine_due_now(m);
+}
+
+/* A thread that yields must not slow down a thread that works. So time passes only after a round in which every
+ * runnable thread has yielded, and the thread that has yielded least often sets the pace. Any other turn begins a new
+ * round. */
+void waits_note_turn(struct machine *m)
+{
+    uint64_t fewest = UINT64_MAX;
+    for (const struct task *t = m->tasks; t; t = t->next) {
+        if (t->state != TASK_READY || fault_is_paused(m, t->process))
+            continue;
+        if (t->yields <= YIELDS_FREE || t->yield_round != m->yield_round)
+            return;
+        fewest = earlier(fewest, t->yields);
+    }
+
+    assert(fewest != UINT64_MAX);
+    m->yield_round++;
+    polling_charge(m, (fewest - YIELDS_FREE) * YIELD_STEP);
 }
