@@ -18,9 +18,8 @@ expect 1 "$drd" simulate --seed 1 -o base.drd -- sh "$scene" "$build"
 expect 1 "$drd" explain --json base.drd
 cause=$(python3 -c 'import json; print(json.load(open("out"))["cause"]["event"])')
 # what n1 did at the cause was to read n3's acknowledgement; n3's last send of it before then:
-at=$("$drd" log --all base.drd --no-pager --node n1 --from "$cause" --to "$cause" | awk '{ print $2 }')
-ack=$("$drd" log base.drd --no-pager --node n3 --kind write --to "$at" | awk '/ 64 bytes/ { event = $1 } END { print event }')
-[ -n "$ack" ] || wrong "no acknowledgement of n3 before $cause at $at"
+ack=$("$drd" log base.drd --no-pager --node n3 --kind write --to "$cause" | awk '/ 64 bytes/ { event = $1 } END { print event }')
+[ -n "$ack" ] || wrong "no acknowledgement of n3 before $cause"
 
 expect 0 "$drd" whatif --json --drop "$ack" base.drd
 cp out dropped.json

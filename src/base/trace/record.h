@@ -33,7 +33,8 @@
 enum trace_code {
     TRACE_SWITCH = -1,       /* thread: from here on this thread runs. Then perhaps where (as of TRACE_SIGNAL) the thread before it
                                 stopped; if not, it went on to its next call */
-    TRACE_TIME = -2,         /* delta: ns of CLOCK_MONOTONIC since the previous stamp of this stream (first: since its start) */
+    TRACE_TIME = -2,         /* delta: ns of CLOCK_MONOTONIC since the previous stamp of this stream (first: since its start). Then
+                                perhaps 1: the simulated thread was between two calls, and not in the call whose record follows */
     TRACE_SIGNAL = -3,       /* signo, where (0 after a call, 1 before one, 2 after another handler, 3 before the last one's handler
                                 begins), siginfo: bin 128 */
     TRACE_THREAD_START = -4, /* thread, tid: a new thread, numbered from 1 up; written by itself as it first runs */

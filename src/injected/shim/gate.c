@@ -112,7 +112,7 @@ static void gate_before(struct call *call)
         signals_deliver_before(call);
 }
 
-HOT long gate_call(struct call *call)
+static HOT long gate_answer(struct call *call)
 {
     long result;
     self.place = PLACE_BEFORE_CALL;
@@ -182,6 +182,16 @@ HOT long gate_call(struct call *call)
         if (common_any)
             common_look();
     }
+    return result;
+}
+
+/* Simulated time can pass at any question, also at those that the shim asks for itself: the thread may lose its turn, or its
+ * node may be paused. */
+HOT long gate_call(struct call *call)
+{
+    const long result = gate_answer(call);
+    if (simulated)
+        stream_stamp_simulated(STAMP_BETWEEN_CALLS);
     return result;
 }
 

@@ -118,7 +118,8 @@ void sleeps_begin(void)
         return;
 
     state.program = points_load();
-    if (simulated && !state.program->is_go) /* drd shrink needs the times, and only Go reads the clock all the time. */
+    /* drd shrink needs the times, and only Go reads the clock all the time. */
+    if (simulated && !simulated->stamps_waits && !state.program->is_go)
         stream_stamp_most = SHORTEST_WAIT;
     for (uint32_t i = 0; i < schedule->sleeps; i++) {
         const uint32_t key = schedule->sleep[i].key;

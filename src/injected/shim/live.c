@@ -166,9 +166,15 @@ static void wait_again(struct wait *w)
 /* A call that a simulated disk stalls is recorded as a real one is: see file_wait.c. */
 static HOT long simulator_ask(struct call *call)
 {
+    const uint64_t began = simulated->now;
     long result = simulated_call(call);
-    if (USUALLY(result != MAIL_STALLED))
+    if (USUALLY(result != MAIL_STALLED)) {
+        /* A send keeps the time at which it began (live_output), and gate_call writes the stamp after its record. */
+        const bool has_waited = simulated->now - began > MAILBOX_CALL_COST;
+        if (has_waited && !(call->info && call_shape(call->info)->sends))
+            stream_stamp_simulated(STAMP_IN_CALL);
         return result;
+    }
 
     call->is_file_call = true;
     if (!call->is_announced) {
@@ -479,8 +485,8 @@ static long live_brief(struct call *call)
 
 #define DRAFT_KEPT 128 /* bytes: calls that change their input have small ones */
 
-/* The simulated world has a clock of its own, and its events keep the numbers that plans know them by.
- * Only a plan with sleeps asks for stamps there. */
+/* Simulated runs have stream_stamp_simulated. Before `simulator 4`, their events must keep the numbers that plans know them
+ * by, and only a plan with sleeps asks for stamps. */
 static void stamp(void)
 {
     if (shim_world == WORLD_LIVE && (!simulated || stream_stamp_most < STAMP_INTERVAL))

@@ -245,6 +245,9 @@ IN_LINE void stream_publish_kept(uint8_t *end) /* the same, where it is known to
 void stream_stop(enum spool_reason reason, int error); /* recording cannot go on: the process goes on without */
 #define STAMP_INTERVAL 2000000u             /* ns: fine enough to lay the streams of a run side by side */
 void stream_stamp(uint64_t interval);       /* TRACE_TIME, if more ns have passed */
+/* TRACE_TIME, if the stream lags behind simulated time. simulate/question.c needs to know where the thread was. */
+enum stamp_place { STAMP_IN_CALL, STAMP_BETWEEN_CALLS };
+void stream_stamp_simulated(enum stamp_place place);
 /* A record [code, fields...] of integers; false if not recording any more. */
 bool stream_put(enum trace_code code, unsigned fields, ...);
 uint8_t *stream_event(enum trace_code code, unsigned fields, size_t data_bytes); /* NULL: not recording */

@@ -479,14 +479,31 @@ HOT bool stream_put(enum trace_code code, unsigned fields, ...)
 
 uint64_t stream_stamp_most = UINT64_MAX;
 
+static uint64_t time_known(void)
+{
+    return stream.time > stream.clock ? stream.time : stream.clock;
+}
+
 /* A stamp after a wait, where the program does not look at the clock often itself: enough to lay the streams of a run side
  * by side, and few bytes. */
 HOT void stream_stamp(uint64_t interval)
 {
-    uint64_t now = monotonic_now(), known = stream.time > stream.clock ? stream.time : stream.clock;
+    uint64_t now = monotonic_now(), known = time_known();
     if (now - known <= interval && now - known <= stream_stamp_most)
         return;
     uint64_t delta = now - stream.time;
     stream.time = now;
     stream_put(TRACE_TIME, 1, (int64_t)delta);
+}
+
+/* Half of the time that a simulated message takes at least, so that no effect seems to precede its cause. */
+#define SIMULATED_LAG_MOST 50000 /* ns */
+
+HOT void stream_stamp_simulated(enum stamp_place place)
+{
+    if (!simulated->stamps_waits || stream.is_linking || simulated->now <= time_known() + SIMULATED_LAG_MOST)
+        return;
+    const uint64_t delta = simulated->now - stream.time;
+    if (stream_put(TRACE_TIME, place == STAMP_BETWEEN_CALLS ? 2 : 1, (int64_t)delta, (int64_t)1))
+        stream.time += delta;
 }

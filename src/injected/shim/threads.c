@@ -30,6 +30,7 @@ static void thread_note(void)
 {
     stream.thread = UINT32_MAX; /* every thread begins with a switch */
     simulated_turn();
+    stream_stamp_simulated(STAMP_IN_CALL);
     stream_put(TRACE_THREAD_START, 2, (int64_t)self.number, (int64_t)self.tid);
 }
 

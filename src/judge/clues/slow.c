@@ -185,7 +185,7 @@ static void request_add(const struct slow_request *s, struct reasons *out)
                                          .continues = true});
 }
 
-/* The simulator writes no time stamp after a wait, so an idle period there may look like part of a request. */
+/* Before `simulator 4`, a wait may have no time stamp, so an idle period may look like part of a request. */
 static bool is_plainly_slow(const struct slow_request *s)
 {
     const struct latency_request *r = &s->request;

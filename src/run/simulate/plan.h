@@ -59,7 +59,7 @@
  *   limit 120                       a command that still runs after this time has hung
  *
  * An event is named by the number of records that stand in the stream when the process asks: the number of the record of its call,
- * or, where another thread of the process goes on before the answer comes, of the TRACE_SWITCH to that thread (question.h finds it).
+ * or, if the call waits, of the TRACE_SWITCH to another thread or the TRACE_TIME that precedes that record (question.h finds it).
  * A call with a TRACE_ENTER may also be named by that record.
  * A negative delay is none. What is dropped of a stream is missing in it, and the rest goes on.
  */

@@ -9,10 +9,12 @@ struct search {
     bool is_known;
 };
 
-/* While a thread waits, the stream gets the records of other threads, then the switch back and a time stamp. */
+/* While a thread waits, the stream gets the records of other threads, then the switch back and a time stamp.
+ * A stamp with a second field was written before the thread made its call. */
 static void search_add(struct search *search, const struct trace_event *event)
 {
-    const bool is_own = event->thread == search->thread && event->code != TRACE_SWITCH && event->code != TRACE_TIME;
+    const bool is_in_call = event->code == TRACE_SWITCH || (event->code == TRACE_TIME && event->fields == 1);
+    const bool is_own = event->thread == search->thread && !is_in_call;
     if (is_own) {
         search->asked = event->sequence + 1;
         search->is_known = true;

@@ -5,12 +5,14 @@
 #include "simulate/settings.h"
 #include "simulate/socket.h"
 #include "simulate/steps.h"
+#include "simulate/tree.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "trace/calls.h"
+#include "trace/numbers.h"
 #include "util/alloc.h"
 #include "util/search.h"
 
@@ -189,6 +191,14 @@ static bool takes_data(uint16_t code)
     }
 }
 
+static bool has_other_threads(const struct machine *m, const struct task *t)
+{
+    for (const struct task *other = m->tasks; other; other = other->next)
+        if (other != t && other->process == t->process)
+            return true;
+    return false;
+}
+
 /* In a process with several threads, the shim records the data of a call that may wait before it asks: live_output. The mail
  * cannot say so, because a recording is resumed by the shim that recorded it. */
 static bool has_enter_record(const struct machine *m, const struct task *t)
@@ -197,13 +207,14 @@ static bool has_enter_record(const struct machine *m, const struct task *t)
     bool has_data = false;
     for (int i = 0; info && i < 6; i++)
         has_data |= takes_data(info->argument[i]);
-    if (!has_data || call_waits(t->nr, t->arg) == CALL_WAITS_NOT)
-        return false;
+    return has_data && call_waits(t->nr, t->arg) != CALL_WAITS_NOT && has_other_threads(m, t);
+}
 
-    for (const struct task *other = m->tasks; other; other = other->next)
-        if (other != t && other->process == t->process)
-            return true;
-    return false;
+/* The sync of a file always takes time, so a stamp precedes its record. A plan that names the record must find the call. */
+static bool has_stamp_record(const struct machine *m, const struct task *t)
+{
+    const struct file *f = t->nr == SYS_fsync || t->nr == SYS_fdatasync ? file_of(t, t->arg[0]) : NULL;
+    return m->version >= SIMULATOR_RUNTIMES && f && f->inode && tree_is_on_disk(f->inode) && !has_other_threads(m, t);
 }
 
 void steps_take(struct machine *m, struct task *t)
@@ -215,10 +226,11 @@ void steps_take(struct machine *m, struct task *t)
         return;
 
     const uint64_t first = mail->event && has_enter_record(m, t) ? mail->event - 1 : mail->event;
+    const uint64_t last = has_stamp_record(m, t) ? mail->event + 1 : mail->event;
     size_t low = COUNT_BEFORE(i, m->steps, is_before(m->step[i], mail->stream, first));
     while (low && is_due(m->step[low - 1], mail))
         low--;
-    for (size_t i = low; i < m->steps && m->step[i]->process == mail->stream && m->step[i]->event <= mail->event; i++) {
+    for (size_t i = low; i < m->steps && m->step[i]->process == mail->stream && m->step[i]->event <= last; i++) {
         m->step[i]->seen = true;
         t->step = &m->step[low];
         t->steps++;

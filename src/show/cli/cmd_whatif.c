@@ -126,11 +126,11 @@ static bool value_read(enum plan_kind kind, const char *text, struct plan_step *
     return end != text && !*end && !errno;
 }
 
-/* Where the run becomes a new one, if nothing was changed before that. What a recording holds is when an event was over: a wait
+/* Where the run becomes a new one, if nothing was changed before that. What a run holds is when an event was over: a wait
  * has begun when the event before it was. */
 static bool from_set(struct whatif *w, uint32_t process, uint64_t sequence, struct drd_error *e)
 {
-    uint64_t time, before = *w->origin.recording && sequence ? sequence - 1 : sequence;
+    uint64_t time, before = sequence ? sequence - 1 : sequence;
     if (!stream_time(w->view.store, process, before, &time, e))
         return false;
     time = run_view_since(&w->view, time);

@@ -84,7 +84,7 @@ static const char *field_name(const struct trace_event *e, unsigned field, char 
         return "stack";
     static const char *const name[][8] = {
         [-TRACE_SWITCH] = { "thread", "where the previous stopped" },
-        [-TRACE_TIME] = { "ns since last" }, [-TRACE_SIGNAL] = { "signal", "before call", "siginfo" },
+        [-TRACE_TIME] = { "ns since last", "between calls" }, [-TRACE_SIGNAL] = { "signal", "before call", "siginfo" },
         [-TRACE_THREAD_START] = { "thread", "tid" }, [-TRACE_THREAD_EXIT] = { "status" },
         [-TRACE_CONNECTION] = { "fd", "role", "local", "peer", "host", "link", "bytes expected", "dialed as" },
         [-TRACE_FAULT] = { "what", "fd", "node" },

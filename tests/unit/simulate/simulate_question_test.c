@@ -39,6 +39,10 @@ static void a_call_is_made_after_the_previous_record_of_its_thread(void **unused
     const uint64_t stamp = put_named(TRACE_TIME, 5);
     const uint64_t after_stamp = put_call();
 
+    maker_record(&stream, "iii", I(TRACE_TIME), I(5), I(1));
+    records++;
+    const uint64_t after_late_stamp = put_call();
+
     const uint64_t away = put_named(TRACE_SWITCH, 1);
     for (int i = 0; i < LONG_TURN; i++)
         put_call();
@@ -60,6 +64,7 @@ static void a_call_is_made_after_the_previous_record_of_its_thread(void **unused
     maker_run("run.drd", &process, &stream, 1);
     struct store *s = store_open("run.drd", STORE_READ, &e);
     assert_int_equal(question_event(s, 1, first), first);
+    assert_int_equal(question_event(s, 1, after_late_stamp), after_late_stamp);
     assert_int_equal(question_event(s, 1, immediate), immediate);
     assert_int_equal(question_event(s, 1, after_stamp), stamp);
     assert_int_equal(question_event(s, 1, after_turn), away);
