@@ -32,7 +32,8 @@ prints() {
     grep -q "$words" out || wrong "trace $*: no '$words'"
 }
 
-for mode in multiplies scans copies phases recurses waits timer urgent faults handles generates; do
+for mode in multiplies scans copies phases recurses waits timer urgent faults handles generates repeats \
+    mutex spinlock polled-lock; do
     exact $mode -- "$node" $mode
     ! grep -q 'interrupted as' $mode.log || wrong "$mode: interrupted by time"
 done
@@ -60,15 +61,20 @@ expect 0 "$drd" replay in-place.drd
 expect 0 "$drd" show in-place.drd
 grep -q 'at a point that a replay finds by time' out || wrong "drd show does not count the interruptions by time"
 
-# An earlier round had the same state, and the recorder had no time to find that out.
-record repeats -- "$node" repeats
-event=$(sed -n '/not verified as unique/s/^n@\([0-9]*\) .*/\1/p' repeats.log)
-expect 0 "$drd" show --json repeats.drd
+# A replay that cannot reach the recorded state stops at that preemption, although the output would be the same.
+record random -- "$node" random
+event=$(sed -n '1s/^n@\([0-9]*\) .*/\1/p' random.log)
+expect 1 "$drd" replay random.drd
+has "diverged at n@$event, .* in interrupted"
+has 'did not reach the state in which it was preempted'
+
+# An earlier round had the same state, except for a word that the recorder did not watch.
+record unverified -- "$node" repeats-out-of-sight
+event=$(sed -n '/not verified as unique/s/^n@\([0-9]*\) .*/\1/p' unverified.log)
+expect 0 "$drd" show --json unverified.drd
 grep -q '"unverified": *1' out || wrong "drd show does not count the unverified point"
-# The replay may still find the right round: that depends on what the search saw change.
-if ! "$drd" replay repeats.drd >out 2>err; then
-    cat out err | grep -q "likely cause: at event $event .* could not verify" || wrong "the replay does not name event $event"
-fi
+expect 1 "$drd" replay unverified.drd
+has "likely cause: at event $event .* could not verify"
 
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 GOFLAGS='' GOTOOLCHAIN=local go build -o goroutines "$here/../nodes/computing.go"

@@ -2,6 +2,7 @@
  * it in another iteration diverges. There is no data race.
  *   computing MODE */
 #include <pthread.h>
+#include <sched.h>
 #include <signal.h>
 #include <stdatomic.h>
 #include <stdbool.h>
@@ -93,6 +94,25 @@ static void waits(void)
         ;
 }
 
+/* These hold a lock nearly all the time, and make no call unless somebody waits for it in the kernel. */
+static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
+static pthread_spinlock_t spinlock;
+
+static void holds_mutex(void)
+{
+    pthread_mutex_lock(&mutex);
+    scans();
+    pthread_mutex_unlock(&mutex);
+}
+
+static void holds_spinlock(void)
+{
+    pthread_spin_lock(&spinlock);
+    for (int i = 0; i < 20000; i++)
+        advance();
+    pthread_spin_unlock(&spinlock);
+}
+
 static void pointer_repair(int signo, siginfo_t *info, void *context)
 {
     (void)signo;
@@ -152,16 +172,24 @@ static void generates_code(void)
     __asm__ volatile("xor %%eax, %%eax; call *%2" : : "D"(&progress), "S"(&is_over), "d"(code) : "rax", "memory");
 }
 
+/* DRD cannot record this instruction, so a replay has another value in the register. No output shows it. */
+static void keeps_random_number(void)
+{
+    __asm__ volatile("rdrand %%rax; 1: cmpb $0, (%0); nopl 0(%%rax, %%rax); je 1b" : : "r"(&is_over) : "rax", "cc");
+}
+
 /* Two bytes leave no room for a jump. */
 static void loops_in_place(void)
 {
     __asm__ volatile("1: jmp 1b");
 }
 
+static volatile long *is_later_round;
+
 static void report_and_exit(int signo)
 {
     (void)signo;
-    _exit(write(STDOUT_FILENO, progress ? "later\n" : "first\n", 6) != 6);
+    _exit(write(STDOUT_FILENO, *is_later_round ? "later\n" : "first\n", 6) != 6);
 }
 
 /* A virtual machine's pauses count as processor time, so the fastest sample decides. */
@@ -180,7 +208,7 @@ static unsigned long multiplications_in_100_ms(void)
 }
 
 /* The rounds take 100 ms, and differ only in a flag that the first one sets. The signal comes in the fourth. */
-static void repeats_slowly(void)
+static void repeat_slowly(void)
 {
     const unsigned long length = multiplications_in_100_ms();
     signal(SIGPROF, report_and_exit);
@@ -189,9 +217,23 @@ static void repeats_slowly(void)
                      "1: mov %1, %%rdx\n"
                      "2: imul %%rax, %%rax; dec %%rdx; jnz 2b\n"
                      "movq $1, %0; jmp 1b"
-                     : "=m"(progress)
+                     : "=m"(*is_later_round)
                      : "r"(length)
                      : "rax", "rdx", "cc");
+}
+
+static void repeats_slowly(void)
+{
+    is_later_round = calloc(1, sizeof *is_later_round);
+    repeat_slowly();
+}
+
+/* A snapshot has only the ends of so large a mapping. */
+static void repeats_out_of_sight(void)
+{
+    const size_t words = 1 << 24;
+    is_later_round = (long *)calloc(words, sizeof *is_later_round) + words / 2;
+    repeat_slowly();
 }
 #endif
 
@@ -226,6 +268,60 @@ static void report(void)
         usleep(3000);
         dprintf(STDOUT_FILENO, "%lu\n", (unsigned long)progress);
     }
+}
+
+static void report_under(void (*lock)(void), void (*unlock)(void))
+{
+    pthread_t worker;
+    pthread_spin_init(&spinlock, PTHREAD_PROCESS_PRIVATE);
+    pthread_create(&worker, NULL, work, NULL);
+    for (int i = 0; i < REPORTS || !progress; i++) {
+        usleep(3000);
+        lock();
+        dprintf(STDOUT_FILENO, "%lu\n", (unsigned long)progress);
+        unlock();
+    }
+}
+
+static void mutex_lock(void)
+{
+    pthread_mutex_lock(&mutex);
+}
+
+static void mutex_unlock(void)
+{
+    pthread_mutex_unlock(&mutex);
+}
+
+static void spinlock_lock(void)
+{
+    pthread_spin_lock(&spinlock);
+}
+
+static void spinlock_poll(void)
+{
+    while (pthread_spin_trylock(&spinlock))
+        sched_yield();
+}
+
+static void spinlock_unlock(void)
+{
+    pthread_spin_unlock(&spinlock);
+}
+
+static void report_under_mutex(void)
+{
+    report_under(mutex_lock, mutex_unlock);
+}
+
+static void report_under_spinlock(void)
+{
+    report_under(spinlock_lock, spinlock_unlock);
+}
+
+static void report_after_polling(void)
+{
+    report_under(spinlock_poll, spinlock_unlock);
 }
 
 static void sample_by_timer(void)
@@ -265,6 +361,9 @@ int main(int argc, char **argv)
         {"waits", waits, report},
         {"timer", multiplies, sample_by_timer},
         {"urgent", multiplies, sample_urgently},
+        {"mutex", holds_mutex, report_under_mutex},
+        {"spinlock", holds_spinlock, report_under_spinlock},
+        {"polled-lock", holds_spinlock, report_after_polling},
 #ifdef __x86_64__
         {"faults", faults, report},
         {"handles", stays_in_handler, report},
@@ -272,6 +371,8 @@ int main(int argc, char **argv)
         {"generates", generates_code, report},
         {"in-place", loops_in_place, report},
         {"repeats", NULL, repeats_slowly},
+        {"repeats-out-of-sight", NULL, repeats_out_of_sight},
+        {"random", keeps_random_number, report},
 #endif
     };
     sigaction(SIGSEGV, &(struct sigaction){.sa_sigaction = pointer_repair, .sa_flags = SA_SIGINFO}, NULL);

@@ -1,5 +1,6 @@
 /* Exact preemption: its record, and what the shim shares with the tracer. docs/dev/preemption.md explains the method.
- * A run carries its loader, so fields may only be appended here. */
+ * A run carries its loader, which alone reads the point. The tracer also meets older loaders, so the record and struct
+ * detour may only get new fields at their ends. */
 #ifndef DRD_TRACE_PREEMPTION_H
 #define DRD_TRACE_PREEMPTION_H
 
@@ -14,7 +15,7 @@ enum interrupted_field {
     INTERRUPTED_STEPS,
     INTERRUPTED_ARRIVALS, /* at the pc: since the anchor, or since the last record if there is no anchor */
     INTERRUPTED_FLAGS,    /* enum preemption_flag */
-    INTERRUPTED_POINT,    /* bin: struct preemption_point, up to its last byte in use */
+    INTERRUPTED_POINT, /* bin: struct preemption_point, and the lists of its anchor. It ends before an unused anchor. */
     INTERRUPTED_FIELDS,
 };
 
@@ -26,6 +27,7 @@ enum preemption_flag {
 
 #define DETOUR_JUMP 5 /* bytes */
 #define ANCHOR_WORDS 16
+#define ANCHOR_APPROACH 256
 
 /* The whole instructions that a detour's jump covers. */
 struct detour_code {
@@ -33,14 +35,28 @@ struct detour_code {
     uint8_t byte[19];
 };
 
+/* Which words of a page belong to an anchor. */
+struct __attribute__((packed)) changed_page {
+    uint64_t address;
+    uint8_t is_changed[64]; /* a bit for each word */
+};
+
+/* The digests of the visits up to an anchor, in any order. */
+struct __attribute__((packed)) approach {
+    uint32_t digest[ANCHOR_APPROACH];
+};
+
 /* A state of the thread that identifies one arrival at the pc. */
 struct anchor {
     uint64_t digest; /* of the registers, and of the words at `address` */
     uint64_t stack_digest;
-    uint64_t key;      /* the number of a register, or an address */
-    uint32_t key_hash; /* of its value */
+    uint64_t pages_digest;
+    uint64_t first_visit; /* No earlier visit can be the anchor. 0: there is no anchor. */
+    uint64_t key;         /* the number of a register, or an address */
+    uint32_t key_hash;    /* of its value */
+    uint32_t pages;       /* The number of struct changed_page that end the point. */
     uint16_t stack_bytes;
-    uint8_t repeats; /* The anchor is this occurrence of the state. 0: there is no anchor. */
+    uint8_t has_approach; /* A struct approach follows, and replaces the key. */
     uint8_t words;
     uint64_t address[ANCHOR_WORDS];
 };
@@ -48,6 +64,7 @@ struct anchor {
 struct preemption_point {
     struct detour_code code;
     uint32_t processor_flags;
+    uint64_t registers; /* a digest of all others, where the thread stopped */
     struct anchor anchor;
 };
 
@@ -72,10 +89,16 @@ struct detour {
     uint8_t jump[DETOUR_JUMP];
 };
 
-/* How much processor time a replay spends on a point before it gives up. Emulators are slow. */
+/* How much processor time a replay spends on a point before it gives up. Emulators are slow, but a missed point should
+ * be reported before `drd replay` takes the process for hung, which it does after 30 s. */
 static inline uint64_t preemption_patience(uint64_t recorded_ns)
 {
-    return 100 * recorded_ns + 1000000000u;
+    const uint64_t generous = 100 * recorded_ns + 1000000000u;
+    const uint64_t before_hang = 25000000000u;
+    const uint64_t least = 30 * recorded_ns;
+    if (generous < before_hang)
+        return generous;
+    return least > before_hang ? least : before_hang;
 }
 
 #endif

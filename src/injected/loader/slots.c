@@ -32,6 +32,15 @@ struct thread *loader_thread_of(uint32_t tid)
     return s ? &s->state : NULL;
 }
 
+struct thread *loader_thread_after(const struct thread *thread)
+{
+    const uint32_t first = thread ? (uint32_t)(((uintptr_t)thread - SLOTS_PLACE) / SLOT_BYTES) + 1 : 0;
+    for (uint32_t i = first; i < slot_count; i++)
+        if (slot_at(i)->is_used)
+            return &slot_at(i)->state;
+    return NULL;
+}
+
 bool loader_anybody_locks(const uint32_t *mutex)
 {
     for (uint32_t i = 0; i < slot_count; i++)

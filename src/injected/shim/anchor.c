@@ -1,4 +1,4 @@
-/* The state that identifies a visit to a detour: the registers, some words of memory, and the top of the stack. */
+/* The state that identifies a visit to a detour: the registers, the top of the stack, and words of memory. */
 #include "shim/preempt.h"
 
 #include "shim/door.h"
@@ -8,17 +8,24 @@
 #define STACK_COMPARED_BLINDLY 1024 /* of a stack whose end is unknown */
 #define STACK_LARGEST (8ul << 20)
 
+static uint64_t copy[STACK_COMPARED / sizeof(uint64_t)] LARGE;
+
+uint64_t visit_digest(const struct visit *v)
+{
+    uint64_t lane[2] = {vectors_digest()}; /* Two chains run side by side. */
+    for (int i = 0; i < VISIT_REGISTERS; i += 2) {
+        lane[0] = digest_add(lane[0], v->general[i]);
+        lane[1] = digest_add(lane[1], v->general[i + 1]);
+    }
+    return digest_add(lane[0], lane[1]);
+}
+
 uint64_t anchor_digest(const struct anchor *a, const struct visit *v)
 {
-    uint64_t lane[4] = {0}; /* Four chains run side by side. */
-    for (int i = 0; i < VISIT_REGISTERS; i++) {
-        lane[0] = digest_add(lane[0], v->vector[i]);
-        lane[1] = digest_add(lane[1], v->vector[VISIT_REGISTERS + i]);
-        lane[2] = digest_add(lane[2], v->general[i]);
-    }
+    uint64_t digest = 0;
     for (int i = 0; i < a->words; i++)
-        lane[3] = digest_add(lane[3], *(const volatile uint64_t *)a->address[i]);
-    return digest_add(digest_add(digest_add(lane[0], lane[1]), lane[2]), lane[3]);
+        digest = digest_add(digest, *(const volatile uint64_t *)a->address[i]);
+    return digest_add(digest, visit_digest(v));
 }
 
 uint64_t anchor_key_value(uint64_t key, const struct visit *v)
@@ -28,13 +35,25 @@ uint64_t anchor_key_value(uint64_t key, const struct visit *v)
 
 static uint64_t stack_digest(const struct visit *v, size_t bytes)
 {
-    static uint64_t word[STACK_COMPARED / sizeof(uint64_t)] LARGE;
-    if (bytes > sizeof word || shim_copy(word, (void *)(v->general[VISIT_STACK] - RED_ZONE), bytes))
+    if (bytes > sizeof copy || shim_copy(copy, (void *)(v->general[VISIT_STACK] - RED_ZONE), bytes))
         return 0;
 
     uint64_t digest = 0;
-    for (size_t i = 0; i < bytes / sizeof *word; i++)
-        digest = digest_add(digest, word[i]);
+    for (size_t i = 0; i < bytes / sizeof *copy; i++)
+        digest = digest_add(digest, copy[i]);
+    return digest;
+}
+
+static uint64_t pages_digest(const struct whole_anchor *w)
+{
+    uint64_t digest = 0;
+    for (const struct changed_page *p = w->page; p < w->page + w->anchor.pages; p++) {
+        if (shim_copy(copy, (void *)p->address, PAGE_BYTES))
+            return 0;
+        for (size_t i = 0; i < PAGE_WORDS; i++)
+            if (p->is_changed[i / 8] >> i % 8 & 1)
+                digest = digest_add(digest, copy[i]);
+    }
     return digest;
 }
 
@@ -72,20 +91,71 @@ static uint16_t stack_bytes(const struct visit *v)
     return (uint16_t)((bytes + RED_ZONE) & ~7ul);
 }
 
-void anchor_take(struct anchor *a, const struct visit *v, uint64_t key)
+void anchor_take(struct whole_anchor *w, const struct visit *v, uint64_t key)
 {
+    struct anchor *a = &w->anchor;
     a->digest = anchor_digest(a, v);
     a->key = key;
     a->key_hash = detour_hash(anchor_key_value(key, v));
     a->stack_bytes = stack_bytes(v);
     a->stack_digest = stack_digest(v, a->stack_bytes);
-    a->repeats = 1;
+    a->pages_digest = pages_digest(w);
 }
 
-bool anchor_matches(const struct anchor *a, const struct visit *v)
+static bool has_same_memory(const struct whole_anchor *w, const struct visit *v)
 {
-    return anchor_digest(a, v) == a->digest && stack_digest(v, a->stack_bytes) == a->stack_digest;
+    const struct anchor *a = &w->anchor;
+    return stack_digest(v, a->stack_bytes) == a->stack_digest && pages_digest(w) == a->pages_digest;
 }
+
+bool anchor_matches(const struct whole_anchor *w, const struct visit *v)
+{
+    return anchor_digest(&w->anchor, v) == w->anchor.digest && has_same_memory(w, v);
+}
+
+/* ---- seeking ---- */
+
+void anchor_seek_begin(struct whole_anchor *w, uint64_t first_visit)
+{
+    w->next_visit = first_visit;
+    w->close_until = 0;
+    detour_filter(FILTER_NONE, 0, 0);
+    detour_count_to(first_visit);
+}
+
+static bool approach_has(const struct approach *approach, uint64_t digest)
+{
+    for (size_t i = 0; i < ANCHOR_APPROACH; i++)
+        if (approach->digest[i] == approach_digest(digest))
+            return true;
+    return false;
+}
+
+/* A reported visit takes a hundred times as long as a short loop. So the stub reports only visits with the anchor's
+ * key. A loop that counts in x87 or vector registers has no key. Then one visit in ANCHOR_APPROACH is examined, until
+ * one of them is among the visits that lead to the anchor. */
+bool anchor_seek(struct whole_anchor *w, const struct visit *v)
+{
+    const struct anchor *a = &w->anchor;
+    const uint64_t visit = detour_visits();
+    if (visit < w->next_visit) /* A look or a tracer has asked for this report. */
+        return false;
+
+    if (!a->has_approach) {
+        if (visit == w->next_visit)
+            detour_filter(FILTER_EQUAL, a->key, a->key_hash);
+        return anchor_matches(w, v);
+    }
+
+    const uint64_t digest = anchor_digest(a, v);
+    if (approach_has(w->approach, digest))
+        w->close_until = visit + ANCHOR_APPROACH;
+    w->next_visit = visit + (visit < w->close_until ? 1 : ANCHOR_APPROACH);
+    detour_count_to(w->next_visit);
+    return digest == a->digest && has_same_memory(w, v);
+}
+
+/* ---- words ---- */
 
 /* Once is enough: nothing is unmapped without a call. */
 void anchor_check_words(struct anchor *a)
@@ -96,12 +166,11 @@ void anchor_check_words(struct anchor *a)
             a->address[i] = a->address[--a->words];
 }
 
-/* A frame has gaps that the kernel does not write. Their bytes change now and then, and differ in a replay. */
-bool anchor_drop_frame_words(struct anchor *a)
+bool anchor_drop_unsure_words(struct anchor *a)
 {
     const uint8_t before = a->words;
     for (int i = a->words; i-- > 0;)
-        if (loader_has_signal_frame(a->address[i], sizeof(uint64_t)))
+        if (memory_may_differ(a->address[i], sizeof(uint64_t)))
             a->address[i] = a->address[--a->words];
     return a->words != before;
 }

@@ -3,12 +3,14 @@
  * Nobody saw the visits before the detour was set. But a loop that repeated a state then will repeat it again. So the
  * anchor must be new among the observed visits, and then must not recur for as long as the thread had run before it.
  * If states repeat, progress.c finds words of memory that tell them apart. If no word changes, the thread only waits.
- */
+ *
+ * That takes too long if the thread has already computed for a while. So such a thread gets a snapshot (changes.c), and
+ * its anchor includes all words that have changed since. A later visit that matches is then as good as the anchor. */
 #include "shim/preempt.h"
 
 #define KEY_VISITS 256     /* show which register or word has the most values */
-#define SAMPLE_VISITS 4096 /* If they come within SAMPLE_TIME, only a sample of the others is examined. */
-#define WAIT_REPEATS 16    /* Earlier rounds of a waiting loop may still write to memory. */
+#define SAMPLE_VISITS 2048 /* If they come within SAMPLE_TIME, only a sample of the others is examined. */
+#define WAIT_REPEATS 16    /* Earlier rounds of a known waiting loop may still write to memory. */
 #define KEYS (VISIT_REGISTERS + ANCHOR_WORDS)
 
 /* ns of the processor */
@@ -17,10 +19,12 @@
 #define SAMPLE_TIME 600000u
 #define PATIENCE_LEAST 900000u
 #define PATIENCE_MOST 16000000u
-#define SURVEY_AFTER 20000000u /* of waiting */
-#define SURVEY_PHASE 10000000u /* between the two checksums of a page, and for the samples at least */
-#define VISIT_COST 3           /* of the stub's short path, at most */
-#define REPORT_COST 80         /* of a reported visit, at most */
+#define SNAPSHOT_AFTER 8000000u   /* without a record */
+#define SNAPSHOT_WAITED 20000000u /* After such a wait, a snapshot may exceed its share once a second. */
+#define SNAPSHOT_FREE 2000000u    /* The first snapshots of a process may take this long. */
+#define SNAPSHOT_SHARE 100        /* Later ones get this fraction of its time. */
+#define VISIT_COST 3              /* of the stub's short path, at most */
+#define REPORT_COST 150           /* of a reported visit, at most */
 
 enum phase {
     CONFIRMS_WAIT, /* in a loop that is known to change nothing */
@@ -33,6 +37,10 @@ enum phase {
     IS_DONE,
 };
 
+/* A snapshot misses what changed before it. But a loop that changed a word then will change it again. So the snapshot
+ * is ripe once the thread has run twice as long after it. */
+enum ripeness { NO_SNAPSHOT, YOUNG, RIPE };
+
 struct anchor_search anchor_found; /* Its words stay for the next search. */
 
 static struct {
@@ -41,26 +49,33 @@ static struct {
     uint64_t since;      /* of the phase */
     uint64_t unobserved; /* ns since the last record, at most */
     uint64_t reports;
+    uint64_t wait_begun;  /* A replay of a waiting loop may stop from this visit on. */
     uint64_t verified_at; /* program_time */
     uint64_t period;      /* within which states repeat; 0: none did */
     uint32_t examined;    /* visits since OBSERVES or CONFIRMS_WAIT began */
     uint16_t values[KEYS];
-    unsigned key; /* the one with the most values */
+    unsigned key;           /* the one with the most values */
+    enum ripeness ripeness; /* when the anchor was chosen */
+    bool has_all_changes;   /* The anchor includes all that a ripe snapshot shows. */
     bool is_sampled;
+    bool needs_approach;
     bool is_late;     /* in the observation */
     bool has_repeats; /* An early state occurred again late. */
     bool has_searched_all;
     bool is_anchor_fresh;
 } search;
 
-/* A search that takes long may end without verification. So progress.c looks for counters meanwhile, over all sites. */
-#define SURVEY_EVERY 1000000000u /* ns of the clock */
+/* It lasts until the next record, over all sites. */
 static struct {
-    enum { SURVEY_NONE, SURVEY_FINDS_PAGES, SURVEY_FINDS_WORDS } phase;
-    uint64_t since;
-    uint64_t ended; /* CLOCK_MONOTONIC */
-} survey;
+    bool is_taken;
+    uint64_t unobserved; /* ns from the last record to the snapshot */
+    uint64_t taken_at;   /* search_time */
+    uint64_t last_taken; /* CLOCK_MONOTONIC */
+    uint64_t cost;       /* of all snapshots of this process */
+} snapshot;
 
+static struct anchor *const anchor = &anchor_found.whole.anchor;
+static struct approach approach LARGE;
 static uint8_t seen[1 << 16] LARGE; /* A false hit only delays the choice. */
 
 /* Recursive code repeats its states at irregular distances, so a state that is new and does not recur soon may still
@@ -113,11 +128,18 @@ static uint64_t program_time(uint64_t now)
     return elapsed > in_stub + least ? elapsed - in_stub : least;
 }
 
-static bool is_verified_at(uint64_t now)
+static bool is_over_at(uint64_t now)
 {
     if (search.phase == VERIFIES)
         return program_time(now) >= search.verified_at;
     return search.phase == IS_DONE || anchor_found.waits;
+}
+
+static enum ripeness ripeness_at(uint64_t now)
+{
+    if (!snapshot.is_taken)
+        return NO_SNAPSHOT;
+    return now - snapshot.taken_at >= 2 * snapshot.unobserved ? RIPE : YOUNG;
 }
 
 static void phase_begin(enum phase phase)
@@ -135,21 +157,24 @@ static void observation_begin(void)
     search.examined = 0;
     search.key = 0;
     search.is_sampled = false;
+    search.needs_approach = false;
+    search.has_all_changes = false;
     search.is_late = false;
     search.has_repeats = false;
     memset(early, 0, sizeof early);
     detour_filter(FILTER_ALL, 0, 0);
+    detour_count_to(0);
     phase_begin(OBSERVES);
 }
 
 static uint64_t key_of(unsigned index)
 {
-    return index < VISIT_REGISTERS ? index : anchor_found.anchor.address[index - VISIT_REGISTERS];
+    return index < VISIT_REGISTERS ? index : anchor->address[index - VISIT_REGISTERS];
 }
 
 static void key_learn(const struct visit *v)
 {
-    for (unsigned i = 0; i < VISIT_REGISTERS + (unsigned)anchor_found.anchor.words; i++) {
+    for (unsigned i = 0; i < VISIT_REGISTERS + (unsigned)anchor->words; i++) {
         search.values[i] += is_new(digest_add(digest_add(0, i + 1), anchor_key_value(key_of(i), v)));
         if (search.values[i] > search.values[search.key])
             search.key = i;
@@ -160,20 +185,57 @@ static void key_learn(const struct visit *v)
 static void sample_begin(const struct visit *v)
 {
     const uint64_t key = key_of(search.key);
-    search.is_sampled = search.values[search.key] > KEY_VISITS / 4 && search_time() - search.since < SAMPLE_TIME;
+    const bool has_good_key = search.values[search.key] > KEY_VISITS / 4;
+    search.needs_approach = !has_good_key;
+    search.is_sampled = has_good_key && search_time() - search.since < SAMPLE_TIME;
     if (search.is_sampled)
         detour_filter(FILTER_SAMPLE, key, detour_hash(anchor_key_value(key, v)));
 }
 
-/* False: the anchor has lost words, so the observation says nothing about its state. */
-static bool anchor_choose(const struct visit *v)
+static void changes_include(void)
 {
-    const bool has_lost_words = anchor_drop_frame_words(&anchor_found.anchor);
+    const uint64_t before = search_time();
+    const bool is_complete = changes_list(&anchor_found.whole.page, &anchor->pages);
+    const uint64_t cost = search_time() - before;
+    search.ripeness = ripeness_at(before);
+    search.has_all_changes = is_complete && search.ripeness == RIPE;
+    search.began += cost;
+    snapshot.cost += snapshot.is_taken ? cost : 0;
+}
+
+/* A replay counts from the last record, so the anchor's number there is at least the number here. */
+static void anchor_choose(const struct visit *v, bool has_approach)
+{
+    changes_include();
+    anchor_take(&anchor_found.whole, v, key_of(search.key));
+    anchor_found.visit = detour_visits();
+    anchor_found.whole.approach = &approach;
+    anchor->has_approach = has_approach;
+    anchor->first_visit = anchor_found.visit;
+}
+
+/* True: the anchor has lost words, so the observation says nothing about its state. */
+static bool unsure_words_drop(void)
+{
+    const bool has_lost_words = anchor_drop_unsure_words(anchor);
     if (has_lost_words)
         search.key = 0;
-    anchor_take(&anchor_found.anchor, v, key_of(search.key));
-    anchor_found.visit = detour_visits();
-    return !has_lost_words;
+    return has_lost_words;
+}
+
+static void search_finish(void)
+{
+    detour_filter(FILTER_NONE, 0, 0);
+    detour_count_to(0);
+    phase_begin(IS_DONE);
+}
+
+static void verification_begin(void)
+{
+    anchor_seek_begin(&anchor_found.whole, anchor_found.visit + 1);
+    phase_begin(VERIFIES);
+    search.verified_at = search.unobserved + 2 * program_time(search.since);
+    search.is_anchor_fresh = true;
 }
 
 static void observe(const struct visit *v)
@@ -182,19 +244,21 @@ static void observe(const struct visit *v)
         key_learn(v);
     if (search.examined == SAMPLE_VISITS && search.phase == OBSERVES)
         sample_begin(v);
-    const uint64_t digest = anchor_digest(&anchor_found.anchor, v);
+    const uint64_t digest = anchor_digest(anchor, v);
+    approach.digest[search.examined % ANCHOR_APPROACH] = approach_digest(digest);
     repeats_note(digest);
     if (!is_new(digest) || search.phase != CHOOSES)
         return;
 
-    if (!anchor_choose(v)) {
+    if (unsure_words_drop()) {
         observation_begin();
         return;
     }
-    detour_filter(FILTER_EQUAL, anchor_found.anchor.key, anchor_found.anchor.key_hash);
-    phase_begin(VERIFIES);
-    search.verified_at = search.unobserved + 2 * program_time(search.since);
-    search.is_anchor_fresh = true;
+    anchor_choose(v, search.needs_approach);
+    if (search.has_all_changes)
+        search_finish();
+    else
+        verification_begin();
 }
 
 /* ---- states that repeat ---- */
@@ -202,7 +266,9 @@ static void observe(const struct visit *v)
 static void take_any(bool waits)
 {
     anchor_found.waits = waits;
+    search.has_all_changes = false;
     detour_filter(FILTER_ALL, 0, 0);
+    detour_count_to(0);
     phase_begin(TAKES_ANY);
 }
 
@@ -210,7 +276,6 @@ static void words_search_begin(uint64_t period, bool is_thorough)
 {
     const uint64_t before = search_time();
     search.period = period;
-    survey.phase = SURVEY_NONE;
     if (search.has_searched_all || !progress_begin(is_thorough)) {
         take_any(false);
         return;
@@ -228,30 +293,50 @@ static void pages_search_end(uint64_t before)
     search.began += search.since - before;
 }
 
+/* The loop may have had the same registers while it still worked. A replay cannot stop too late in a wait, so it skips
+ * twice as many visits as fit into the time that nobody observed. */
+static void wait_begin(void)
+{
+    const uint64_t unobserved = snapshot.is_taken ? snapshot.unobserved : search.unobserved;
+    const uint64_t observed = search_time() - search.began + 1;
+    search.wait_begun = detour_visits() * (1 + 2 * unobserved / observed);
+    take_any(true);
+}
+
 static void words_search_end(void)
 {
-    struct anchor *a = &anchor_found.anchor;
-    const unsigned words = progress_choose(a->address);
+    const unsigned words = progress_choose(anchor->address);
     const bool waits = !words && (search.has_searched_all || progress_has_read_all());
     progress_end();
     if (waits) {
-        take_any(true);
+        wait_begin();
         return;
     }
     if (words)
-        a->words = (uint8_t)words;
+        anchor->words = (uint8_t)words;
     observation_begin();
 }
 
 /* A loop that counts its rounds in a register is searched like any other. */
 static void wait_confirm(const struct visit *v)
 {
-    if (!search.examined++)
-        anchor_choose(v);
-    else if (!anchor_matches(&anchor_found.anchor, v))
+    if (!search.examined++) {
+        anchor_choose(v, false);
+    } else if (!anchor_matches(&anchor_found.whole, v)) {
         observation_begin();
-    else if (search.examined == WAIT_REPEATS)
+    } else if (search.examined == WAIT_REPEATS) {
+        search.wait_begun = WAIT_REPEATS;
         take_any(true);
+    }
+}
+
+/* The visit at which the thread stops is the anchor, so that a replay need not repeat a wait. */
+static void any_choose(const struct visit *v)
+{
+    unsure_words_drop();
+    anchor_choose(v, false);
+    if (anchor_found.waits)
+        anchor->first_visit = search.wait_begun;
 }
 
 /* ---- the phases ---- */
@@ -266,10 +351,25 @@ static void observation_advance(uint64_t time, bool is_overdue)
         phase_begin(CHOOSES);
 }
 
+/* An anchor that is not verified yet should include what the snapshot shows by now. */
+static bool should_choose_again(uint64_t now, bool is_overdue)
+{
+    const enum ripeness ripeness = ripeness_at(now);
+    const bool has_anchor = search.phase == VERIFIES || search.phase == IS_DONE;
+    if (!has_anchor || ripeness <= search.ripeness || anchor_search_is_verified())
+        return false;
+    return ripeness == RIPE || is_overdue;
+}
+
 /* Reading the clock is too slow for every visit, so phases end at the first visit after a look. */
 static void phase_advance(bool is_overdue)
 {
     const uint64_t now = search_time();
+    if (should_choose_again(now, is_overdue)) {
+        observation_begin();
+        return;
+    }
+
     const uint64_t time = now - search.since;
     const bool has_seen_period = time >= search.period + OBSERVE_TIME;
     switch (search.phase) {
@@ -280,10 +380,8 @@ static void phase_advance(bool is_overdue)
         break;
     case VERIFIES:
         search.is_anchor_fresh = time < CHOOSE_TIME;
-        if (is_verified_at(now)) {
-            detour_filter(FILTER_NONE, 0, 0);
-            phase_begin(IS_DONE);
-        }
+        if (is_over_at(now))
+            search_finish();
         break;
     case FINDS_PAGES:
         if (has_seen_period)
@@ -298,13 +396,11 @@ static void phase_advance(bool is_overdue)
     }
 }
 
-bool anchor_search_visit(const struct visit *v, bool is_after_look, bool is_overdue)
+bool anchor_search_visit(const struct visit *v, bool is_after_look, enum urgency urgency)
 {
     search.reports++;
-    if (is_after_look && is_overdue && survey.phase) /* In a tight loop, nearly all looks find the stub running. */
-        anchor_search_look(0, true);
     if (is_after_look)
-        phase_advance(is_overdue);
+        phase_advance(urgency == OVERDUE);
 
     switch (search.phase) {
     case CONFIRMS_WAIT: wait_confirm(v); return false;
@@ -315,27 +411,28 @@ bool anchor_search_visit(const struct visit *v, bool is_after_look, bool is_over
         return false;
     case VERIFIES:
         /* A repetition right after the anchor shows no period, or the state would not have been new. */
-        if (!search.is_anchor_fresh && anchor_matches(&anchor_found.anchor, v))
+        if (anchor_seek(&anchor_found.whole, v) && !search.is_anchor_fresh)
             words_search_begin(search_time() - search.since, true);
-        return search.phase == VERIFIES && is_overdue && !survey.phase;
-    case TAKES_ANY: /* Each reported visit becomes the anchor, so that a replay need not repeat a wait. */
-        anchor_choose(v);
-        anchor_found.anchor.repeats = anchor_found.waits ? WAIT_REPEATS : 1;
+        return search.phase == VERIFIES && urgency == OVERDUE;
+    case TAKES_ANY:
         detour_filter(FILTER_NONE, 0, 0);
-        return true;
-    case IS_DONE: return true;
+        if (urgency)
+            any_choose(v);
+        return urgency;
+    case IS_DONE: return urgency;
     default: return false;
     }
 }
 
-bool anchor_search_is_verified(void)
+bool anchor_search_is_over(void)
 {
-    return is_verified_at(search_time());
+    return is_over_at(search_time());
 }
 
-bool anchor_search_has_repeats(void)
+/* Other states that recur weaken a verification by time. */
+bool anchor_search_is_verified(void)
 {
-    return search.has_repeats && !anchor_found.waits;
+    return anchor_found.waits || search.has_all_changes || (anchor_search_is_over() && !search.has_repeats);
 }
 
 /* A loop with several parts comes back to the site. That matters if its period is shorter than the unobserved time. */
@@ -345,7 +442,7 @@ uint64_t anchor_search_patience(void)
     if (search.phase == FINDS_PAGES || search.phase == FINDS_WORDS)
         return 2 * search.period + PATIENCE_LEAST;
     if (search.phase == VERIFIES)
-        ns = anchor_search_is_verified() ? 0 : PATIENCE_MOST;
+        ns = anchor_search_is_over() ? 0 : PATIENCE_MOST;
     if (ns < PATIENCE_LEAST || !detour_visits())
         return PATIENCE_LEAST;
     return ns < PATIENCE_MOST ? ns : PATIENCE_MOST;
@@ -353,10 +450,9 @@ uint64_t anchor_search_patience(void)
 
 void anchor_search_begin(uint64_t unobserved_ns, bool is_wait_loop)
 {
-    anchor_check_words(&anchor_found.anchor);
+    anchor_check_words(anchor);
     anchor_found.waits = false;
-    if (!survey.phase) /* The last site may have been left during its search for words. */
-        progress_end();
+    progress_end(); /* The last site may have been left during its search for words. */
     memset(&search, 0, sizeof search);
     search.unobserved = unobserved_ns;
     if (is_wait_loop) {
@@ -368,59 +464,47 @@ void anchor_search_begin(uint64_t unobserved_ns, bool is_wait_loop)
     search.began = search.since;
 }
 
-/* ---- the survey ---- */
+/* ---- the snapshot ---- */
 
-static bool has_own_words_search(void)
+static bool snapshot_is_affordable(uint64_t waited_ns)
 {
-    return detour && search.period;
+    const uint64_t second = 1000000000u;
+    struct timespec used = {0};
+    if (waited_ns >= SNAPSHOT_WAITED && monotonic_now() - snapshot.last_taken >= second)
+        return true;
+    RAW(SYS_clock_gettime, CLOCK_PROCESS_CPUTIME_ID, &used);
+    return snapshot.cost <= SNAPSHOT_FREE + ((uint64_t)used.tv_sec * second + (uint64_t)used.tv_nsec) / SNAPSHOT_SHARE;
 }
 
-static bool survey_is_due(uint64_t waited_ns)
+uint64_t anchor_search_look(uint64_t quiet_ns, uint64_t waited_ns)
 {
-    return !survey.phase && waited_ns >= SURVEY_AFTER && monotonic_now() - survey.ended >= SURVEY_EVERY;
-}
-
-/* The anchor so far lacks the new words, so the observation begins again. */
-static void survey_end(void)
-{
-    struct anchor *a = &anchor_found.anchor;
-    const unsigned words = progress_choose(a->address);
-    anchor_search_end();
-    survey.ended = monotonic_now();
-    if (!words)
-        return;
-    a->words = (uint8_t)words;
-    if (detour)
-        observation_begin();
-}
-
-uint64_t anchor_search_look(uint64_t waited_ns, bool is_overdue)
-{
-    const uint64_t now = search_time();
-    if (has_own_words_search() || (detour && is_verified_at(now)))
+    if (snapshot.is_taken || quiet_ns < SNAPSHOT_AFTER)
+        return 0;
+    if ((detour && anchor_search_is_verified()) || !snapshot_is_affordable(waited_ns))
         return 0;
 
-    const bool is_phase_over = now - survey.since >= SURVEY_PHASE;
-    if (survey.phase == SURVEY_FINDS_WORDS) {
-        progress_sample();
-        if (is_overdue && is_phase_over)
-            survey_end();
-    } else if (survey.phase == SURVEY_FINDS_PAGES && is_phase_over) {
-        progress_find_pages();
-        survey.phase = SURVEY_FINDS_WORDS;
-        survey.since = search_time();
-    } else if (survey_is_due(waited_ns) && progress_begin(false)) {
-        survey.phase = SURVEY_FINDS_PAGES;
-        survey.since = search_time();
-    }
+    const uint64_t before = search_time();
+    snapshot.is_taken = changes_begin();
+    snapshot.unobserved = quiet_ns;
+    snapshot.taken_at = search_time();
+    snapshot.last_taken = monotonic_now();
+    self.long_way |= LONG_WAY_DETOUR; /* The thread's next call ends the snapshot. */
 
-    const uint64_t cost = search_time() - now;
+    const uint64_t cost = snapshot.taken_at - before;
+    snapshot.cost += cost;
     search.began += cost;
+    search.since += cost;
     return cost;
+}
+
+void anchor_search_forked(void)
+{
+    snapshot.cost = 0;
 }
 
 void anchor_search_end(void)
 {
-    survey.phase = SURVEY_NONE;
+    snapshot.is_taken = false;
+    changes_end();
     progress_end();
 }

@@ -598,6 +598,65 @@ HOT size_t outputs_size(const struct call *call, long result)
     return total;
 }
 
+static bool piece_overlaps(struct piece piece, const void *at, size_t length)
+{
+    return at && (uintptr_t)at < (uintptr_t)piece.data + piece.length && (uintptr_t)piece.data < (uintptr_t)at + length;
+}
+
+static bool vectors_overlap(struct piece memory, long array, size_t count)
+{
+    struct pieces it = {.left = SIZE_MAX};
+    struct piece piece;
+    while (iov_next(&it, array, count, &piece))
+        if (piece_overlaps(memory, piece.data, piece.length))
+            return true;
+    return false;
+}
+
+/* `stride` is the size of an element, which begins with a struct msghdr. */
+static bool messages_overlap(struct piece memory, const uint8_t *array, size_t count, size_t stride)
+{
+    struct msghdr m;
+    for (size_t i = 0; i < count && i < VECTORS_MOST && fetch(&m, array + i * stride, sizeof m); i++) {
+        if (piece_overlaps(memory, array + i * stride, stride) || piece_overlaps(memory, m.msg_name, NAME_LONGEST))
+            return true;
+        if (piece_overlaps(memory, m.msg_control, m.msg_controllen) || vectors_overlap(memory, (long)m.msg_iov, m.msg_iovlen))
+            return true;
+    }
+    return false;
+}
+
+static bool output_may_cover(const struct call *call, int index, struct piece memory)
+{
+    const uint16_t code = call->info->argument[index];
+    const void *at = (void *)call->arg[index];
+    const size_t count = (size_t)call->arg[2];
+    if (KIND_OF(code) == KIND_IOV_OUT)
+        return vectors_overlap(memory, call->arg[index], (size_t)call->arg[KIND_PARAMETER(code)]);
+
+    switch (KIND_OF(code) == KIND_SPECIAL ? KIND_PARAMETER(code) : 0) {
+    case SPECIAL_MAPPING: return false;
+    case SPECIAL_VMSPLICE: return vectors_overlap(memory, call->arg[index], count);
+    case SPECIAL_MSG_OUT: return messages_overlap(memory, at, 1, sizeof(struct msghdr));
+    case SPECIAL_MMSG_IN:
+    case SPECIAL_MMSG_OUT: return messages_overlap(memory, at, count, sizeof(struct mmsghdr));
+    case SPECIAL_AIO_EVENTS: return piece_overlaps(memory, at, count * sizeof(struct io_event));
+    case SPECIAL_MSGRCV: return piece_overlaps(memory, at, sizeof(long) + count);
+    default: break;
+    }
+    struct pieces it;
+    pieces_output(&it, call, index, INT32_MAX);
+    return piece_overlaps(memory, at, output_length(&it));
+}
+
+bool outputs_may_cover(const struct call *call, uintptr_t from, size_t bytes)
+{
+    for (int i = 0; call->info && i < 6; i++)
+        if (kind_has_output(call->info->argument[i]) && output_may_cover(call, i, (struct piece){(uint8_t *)from, bytes}))
+            return true;
+    return false;
+}
+
 static uint8_t *output_write(const struct call *call, int i, long result, uint8_t *p)
 {
     struct pieces it;

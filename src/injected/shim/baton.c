@@ -19,6 +19,7 @@ volatile uint32_t baton_serving OFTEN;
 volatile uint32_t baton_turn OFTEN;
 static uint32_t baton_next = 1;
 static volatile bool baton_is_open OFTEN;
+static uint32_t futex_starvers; /* threads with `starves_at` */
 
 /* Who has the baton. Its memory may be gone when somebody else looks: shim_copy. */
 static struct thread *volatile holder OFTEN;
@@ -59,6 +60,7 @@ void baton_init(void)
     baton_threads = 1;
     baton_serving = 0;
     baton_next = 1;
+    futex_starvers = 0;
     baton_turn = self.number;
     self.kernel_tid = 0; /* a forked child has another one than its parent */
     interrupt_forked();
@@ -166,6 +168,19 @@ void baton_yield(void)
 
 static uint64_t steps_saved;
 static uint64_t steps_earned_at;
+static bool has_seen_starving;
+
+void baton_note_starving(void)
+{
+    has_seen_starving = true;
+}
+
+bool baton_has_seen_starving(void)
+{
+    const bool has_seen = has_seen_starving;
+    has_seen_starving = false;
+    return has_seen;
+}
 
 /* A thread that again and again does nothing between two equal waits has probably found a lock taken each time. One that
  * reads the clock in between, as Go's sysmon does, is only watching. */
@@ -175,18 +190,65 @@ HOT void baton_release_to_wait(const struct call *call)
     const bool is_same_wait = self.woken.nr == call->nr && self.woken.argument == call->arg[0];
     const bool did_nothing = stream.events - self.woken.at <= records_of_a_wait && stream.clock == self.woken.clock;
     self.woken.in_vain = is_same_wait && did_nothing ? self.woken.in_vain + 1 : 0;
-    if (self.woken.in_vain >= STARVES_AFTER && steps_saved < STEPS_SAVED_MOST)
-        steps_saved += STEPS_FOR_STARVING;
+    if (self.woken.in_vain >= STARVES_AFTER) {
+        baton_note_starving();
+        steps_saved += steps_saved < STEPS_SAVED_MOST ? STEPS_FOR_STARVING : 0;
+        self.woken.contended = call->nr == SYS_futex ? call->arg[0] : self.woken.contended;
+    }
+    if (call->nr == SYS_futex && call->arg[0] && call->arg[0] == self.woken.contended) {
+        self.starves_at = call->arg[0];
+        futex_starvers++;
+    }
     baton_release();
 }
 
 HOT void baton_acquire_after_wait(const struct call *call, long result)
 {
     baton_acquire();
-    self.woken.nr = result == 0 ? call->nr : -1;
+    futex_starvers -= self.starves_at != 0;
+    self.starves_at = 0;
+    const bool has_changed_meanwhile = call->nr == SYS_futex && result == -EAGAIN;
+    self.woken.nr = result == 0 || has_changed_meanwhile ? call->nr : -1;
     self.woken.argument = call->arg[0];
     self.woken.at = stream.events;
     self.woken.clock = stream.clock;
+}
+
+/* A thread that takes a lock again right after releasing it would never be interrupted in between. So if a thread has starved
+ * at a futex, whoever wakes that futex lets it run first. A replay sees the switch before the record of the wake-up, as it
+ * does for any call that waits. */
+#define ARRIVES_WITHIN 20000000u /* ns that a woken thread may take to ask for the baton on a busy machine */
+
+static const struct thread *starver_of(long futex)
+{
+    for (const struct thread *t = loader_thread_after(NULL); t; t = loader_thread_after(t))
+        if (t->starves_at == futex)
+            return t;
+    return NULL;
+}
+
+static bool is_in_line(const struct thread *t)
+{
+    return (int32_t)(__atomic_load_n(&t->ticket, __ATOMIC_SEQ_CST) - baton_serving) > 0;
+}
+
+long baton_wake(const struct call *call)
+{
+    const long *a = call->arg;
+    const uint32_t next = __atomic_load_n(&baton_next, __ATOMIC_SEQ_CST);
+    const long result = PROGRAM(call->nr, a[0], a[1], a[2], a[3], a[4], a[5]);
+    const struct thread *starver = futex_starvers && result >= 0 ? starver_of(a[0]) : NULL;
+    if (!starver || baton_is_open)
+        return result;
+
+    /* The kernel may have woken another waiter in its place. */
+    const struct timespec pause = {0, 20000};
+    const uint64_t end = monotonic_now() + ARRIVES_WITHIN;
+    while (!is_in_line(starver) && __atomic_load_n(&baton_next, __ATOMIC_SEQ_CST) == next && monotonic_now() < end)
+        RAW(SYS_nanosleep, &pause, 0);
+    baton_yield();
+    common_go_on();
+    return result;
 }
 
 static bool steps_spend(uint32_t steps)

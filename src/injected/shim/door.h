@@ -15,9 +15,10 @@ void *loader_thread_new(bool copy);
 uintptr_t loader_thread_stack(void *slot);
 void loader_thread_begin(void *slot);
 void loader_thread_end(void *slot); /* NULL: the calling one's. Others may have it as soon as the baton is free */
-struct thread *loader_thread_of(uint32_t tid);    /* as the program knows it; NULL: none */
-bool loader_anybody_locks(const uint32_t *mutex); /* thread.locks */
-void loader_forked(void);                         /* in the child: the other threads are not there */
+struct thread *loader_thread_of(uint32_t tid);                   /* as the program knows it; NULL: none */
+struct thread *loader_thread_after(const struct thread *thread); /* NULL: the first, or no more */
+bool loader_anybody_locks(const uint32_t *mutex);                /* thread.locks */
+void loader_forked(void);                                        /* in the child: the other threads are not there */
 
 /* Companions, which share the memory of the others and are processes of their own, may be killed alone. */
 extern volatile uint32_t companions;                         /* that began and have not ended */

@@ -29,6 +29,12 @@ const uint32_t *futex_locked(const struct call *call)
     return operation == FUTEX_LOCK_PI || operation == FUTEX_LOCK_PI2 ? (const uint32_t *)call->arg[0] : NULL;
 }
 
+bool futex_wakes(const struct call *call)
+{
+    const int operation = call->arg[1] & FUTEX_CMD_MASK;
+    return call->nr == SYS_futex && (operation == FUTEX_WAKE || operation == FUTEX_WAKE_BITSET);
+}
+
 /* Of a call that locks a mutex: who has it; -1: it is another call. */
 static int64_t owner_of(const struct call *call)
 {

@@ -104,6 +104,8 @@ static void gate_before(struct call *call)
         java_before_call(call);
     if (self.step_calls)
         self.step_calls--;
+    if (call->nr == SYS_sched_yield)
+        baton_note_starving();
     if (baton_threads > 1 && !simulated && (baton_is_asked() || is_look(call)))
         baton_turn_point();
     if (!simulated && stream.run->cut_generation != faults_seen)
@@ -266,6 +268,7 @@ HOT void gate_trap(int signo, siginfo_t *info, void *context)
     if (keys_are_used)
         keys_enter(frame);
     self.mask_known = false; /* in here the mask is another, and when it is left it may be */
+    self.call = &call;
     self.depth++;
     long result;
     if (!quick_call(&call, &result))

@@ -63,12 +63,17 @@ void interrupt_after(uint64_t ns)
         RAW(SYS_timer_settime, self.late_timer - 1, 0, &when, 0, detour);
 }
 
+static bool may_be_interrupted(void)
+{
+    return (baton_threads > 1 && !baton_is_free()) || signals_have_handler();
+}
+
 /* The longer a thread computes unobserved, the longer its anchor takes to verify. So a thread that has siblings is
- * looked at before any of them waits. */
+ * looked at before any of them waits, and a thread with a signal handler before the signal comes. */
 void interrupt_ticks_begin(void)
 {
     const struct itimerspec every = {{0, TICK}, {0, TICK}};
-    if (self.tick_timer || !preempt_is_possible())
+    if (self.tick_timer || !preempt_is_possible() || !may_be_interrupted())
         return;
     self.tick_timer = timer_new(CLOCK_THREAD_CPUTIME_ID, SPOOL_TICK);
     if (self.tick_timer)
@@ -96,6 +101,8 @@ void interrupt_forked(void)
     self.preemption = (struct thread_preemption){0};
     self.tick_timer = 0;
     self.late_timer = 0;
+    anchor_search_forked();
+    interrupt_ticks_begin();
 }
 
 /* ---- live ---- */
@@ -121,7 +128,7 @@ void interrupt_turn(ucontext_t *frame)
 
 void interrupt_tick(ucontext_t *frame)
 {
-    if (baton_threads == 1 || baton_is_free())
+    if (!may_be_interrupted())
         timer_end(&self.tick_timer);
     else if (!self.depth)
         preempt_look(frame);

@@ -461,6 +461,8 @@ HOT long live_raw(struct call *call)
         return 0;
     if (call->is_file_call)
         return file_wait_call(call, false);
+    if (futex_wakes(call))
+        return baton_wake(call);
     return PROGRAM(call->nr, a[0], a[1], a[2], a[3], a[4], a[5]);
 }
 

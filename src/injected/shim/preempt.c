@@ -16,11 +16,13 @@
 #define MISSES_MOST 16 /* useless sites while the preemption is overdue */
 #define CREDIT 256     /* A record spends 1 of it, or SET_COST if the detour has to be set again. */
 #define SET_COST 8
+#define TURNS_AT_SITE 128
+#define TURNS_AT_SITE_STARVING 2
 
 /* ns of the processor */
-#define TURN_LEAST 2000000u /* The baton goes by the clock, which on a busy machine leaves a thread less. */
-#define QUIET_LEAST 400000u /* without a record, before a thread gets a detour */
-#define OVERDUE 50000000u   /* Others have waited so long that an unverified anchor will do. */
+#define TURN_LEAST 2000000u    /* The baton goes by the clock, which on a busy machine leaves a thread less. */
+#define QUIET_LEAST 400000u    /* without a record, before a thread gets a detour */
+#define OVERDUE_MOST 50000000u /* Others have waited so long that an unverified anchor will do. */
 #define OVERDUE_LEAST 20000000u
 #define OVERDUE_QUIET 15000000u /* After a PREEMPTION_PASSES, a verification is short again. */
 #define COLD_MOST 12000000u
@@ -41,9 +43,11 @@ static struct {
     uint64_t visits;        /* at the last look */
     uint64_t visited_after; /* processor time before the last visit */
     uint64_t visited_by;    /* and after it */
+    uint64_t registers;     /* visit_digest, where the thread stops */
     bool needs_anchor;
     bool is_searching; /* A timer brings the next look after LOOK_EVERY. */
-    volatile bool is_looked_at, is_wanted, is_overdue;
+    volatile bool is_looked_at;
+    volatile enum urgency urgency;
 } watch;
 
 static struct site wait_loop[WAIT_LOOPS];
@@ -114,7 +118,7 @@ void preempt_drop_site(void)
 {
     detour_remove();
     self.preemption.credit = 0;
-    self.preemption.misses += watch.is_overdue;
+    self.preemption.misses += watch.urgency == OVERDUE;
 }
 
 void preempt_avoid(uintptr_t at)
@@ -150,29 +154,44 @@ void preempt_leave(void)
 
 /* ---- the record ---- */
 
+static uint8_t *put_part(uint8_t *p, const void *part, size_t bytes)
+{
+    if (bytes)
+        memcpy(p, part, bytes);
+    return p + bytes;
+}
+
 /* The other fields are for a replay that cannot use a detour: see interrupt_timed.c. */
 static void point_write(const ucontext_t *frame, uint64_t now, unsigned flags)
 {
-    struct preemption_point point = {.code = detour->code, .processor_flags = frame ? frame_flags(frame) : 0};
-    size_t size = offsetof(struct preemption_point, anchor);
+    struct preemption_point point = {.code = detour->code};
+    size_t point_bytes = offsetof(struct preemption_point, anchor);
     uint64_t arrivals = detour_visits();
     if (watch.needs_anchor) {
-        point.anchor = anchor_found.anchor;
-        size = sizeof point - (ANCHOR_WORDS - point.anchor.words) * sizeof *point.anchor.address;
+        point.anchor = anchor_found.whole.anchor;
+        point_bytes = sizeof point;
         arrivals -= anchor_found.visit;
     }
 
     const bool waits = watch.needs_anchor && anchor_found.waits;
     uint64_t registers = 0;
-    if (frame)
+    if (frame) {
         registers = waits ? frame_registers(frame) : frame_kept(frame);
+        point.processor_flags = frame_flags(frame);
+        point.registers = watch.registers;
+    }
+
+    const size_t pages_bytes = point.anchor.pages * sizeof(struct changed_page);
+    const size_t size = point_bytes + anchor_approach_bytes(&point.anchor) + pages_bytes;
     const uint64_t field[] = {now - self.preemption.quiet_since, waits, detour->site, registers, 0, arrivals, flags};
     uint8_t *p = stream_event(TRACE_INTERRUPTED, INTERRUPTED_FIELDS, size);
     if (!p)
         return;
     for (size_t i = 0; i < sizeof field / sizeof *field; i++)
         p = pack_int(p, (int64_t)field[i]);
-    stream_publish(put_bytes(p, &point, size));
+    p = put_part(pack_bin_header(p, (uint32_t)size), &point, point_bytes);
+    p = put_part(p, anchor_found.whole.approach, anchor_approach_bytes(&point.anchor));
+    stream_publish(put_part(p, anchor_found.whole.page, pages_bytes));
 }
 
 /* ---- looks ---- */
@@ -203,7 +222,7 @@ static uint64_t waited(uint64_t now)
 
 static bool is_overdue(uint64_t now)
 {
-    const uint64_t longest = debt < OVERDUE - OVERDUE_LEAST ? OVERDUE - debt : OVERDUE_LEAST;
+    const uint64_t longest = debt < OVERDUE_MOST - OVERDUE_LEAST ? OVERDUE_MOST - debt : OVERDUE_LEAST;
     return waited(now) >= longest && now - self.preemption.quiet_since >= OVERDUE_QUIET;
 }
 
@@ -214,8 +233,8 @@ static void debt_note(uint64_t now)
     const uint64_t paid = watch.needs_anchor ? 0 : LOOK_EVERY;
     debt = debt > paid ? debt - paid : 0;
     debt += watch.needs_anchor && waited(now) > OVERDUE_LEAST ? waited(now) - OVERDUE_LEAST : 0;
-    if (debt > OVERDUE)
-        debt = OVERDUE;
+    if (debt > OVERDUE_MOST)
+        debt = OVERDUE_MOST;
 }
 
 /* A virtual machine's pauses count as processor time. The search sees no visit during a pause, so that time must not
@@ -239,8 +258,8 @@ static void watch_update(uint64_t now)
         watch.visited_by = now;
     }
     watch.visits = visits;
-    watch.is_wanted = self.preemption.wanted_at;
-    watch.is_overdue = is_overdue(now);
+    if (self.preemption.wanted_at)
+        watch.urgency = is_overdue(now) ? OVERDUE : WANTED;
     watch.is_looked_at = true;
     detour_wake();
 }
@@ -262,10 +281,11 @@ static bool is_cold(uintptr_t pc, uint64_t now)
 static void site_leave(uint64_t now)
 {
     struct thread_preemption *p = &self.preemption;
-    const bool has_anchor = anchor_search_is_verified() && !anchor_search_has_repeats() && !anchor_found.waits;
+    const bool has_anchor = anchor_search_is_verified() && !anchor_found.waits;
     const bool is_known = watch.visits && (!watch.needs_anchor || has_anchor);
     if (is_known && !schedule && watch.visited_after > p->quiet_since + PASSING_GAIN) {
         point_write(NULL, now, PREEMPTION_PASSES);
+        anchor_search_end();
         p->quiet_events = stream.events;
         p->quiet_since = watch.visited_after;
     }
@@ -297,9 +317,9 @@ static void site_choose(const ucontext_t *frame, uint64_t now)
 }
 
 /* Returns the new time. The program does not run meanwhile, so its own times move on by as much. */
-static uint64_t survey_advance(uint64_t now)
+static uint64_t snapshot_consider(uint64_t now)
 {
-    const uint64_t cost = anchor_search_look(waited(now), is_overdue(now));
+    const uint64_t cost = anchor_search_look(now - self.preemption.quiet_since, waited(now));
     self.preemption.quiet_since += cost;
     watch.visited_after += cost;
     watch.visited_by += cost;
@@ -310,6 +330,12 @@ static uint64_t survey_advance(uint64_t now)
 static bool has_given_up(const ucontext_t *frame)
 {
     return self.preemption.misses >= MISSES_MOST || (self.spins && is_same_loop(frame_pc(frame), self.seen_pc));
+}
+
+/* A detour slows a short loop down, and most threads without siblings get no signal while they compute. */
+static bool should_count(void)
+{
+    return baton_threads > 1 || self.pending & PENDING_SIGNAL;
 }
 
 bool preempt_look(ucontext_t *frame)
@@ -333,15 +359,15 @@ bool preempt_look(ucontext_t *frame)
             preempt_cancel();
             return false;
         }
-        if (self.long_way & LONG_WAY_DETOUR && (!has_detour() || watch.needs_anchor))
-            now = survey_advance(now);
-        if (!has_detour())
+        if (!has_detour() || watch.needs_anchor)
+            now = snapshot_consider(now);
+        if (!has_detour() && should_count())
             site_choose(frame, now);
     }
     if (self.preemption.quiet_events == stream.events)
         self.preemption.looked_at = now;
 
-    watch.is_searching = has_detour() && watch.needs_anchor && !anchor_search_is_verified();
+    watch.is_searching = has_detour() && watch.needs_anchor && !anchor_search_is_over();
     if (watch.is_searching || self.pending & PENDING_SIGNAL)
         interrupt_after(has_detour() ? LOOK_EVERY : QUIET_LEAST);
     return true;
@@ -354,8 +380,14 @@ bool preempt_visit(const struct visit *v)
     const bool is_after_look = watch.is_looked_at;
     if (is_after_look)
         watch.is_looked_at = false;
-    const bool may_stop = !watch.needs_anchor || anchor_search_visit(v, is_after_look, watch.is_overdue);
-    return may_stop && watch.is_wanted;
+    if (is_after_look && watch.needs_anchor) /* In a tight loop, nearly all looks find the stub running. */
+        snapshot_consider(processor_time());
+
+    const enum urgency urgency = watch.urgency;
+    const bool stops = watch.needs_anchor ? anchor_search_visit(v, is_after_look, urgency) : urgency != NOT_WANTED;
+    if (stops)
+        watch.registers = visit_digest(v);
+    return stops;
 }
 
 /* Only a short loop is sure to do the same the next time. An interpreter's loop is not. */
@@ -367,6 +399,22 @@ static void wait_note(void)
             return;
     if (self.spins)
         wait_loop[wait_loops++ % WAIT_LOOPS] = (struct site){detour->site, detour->code};
+}
+
+/* The site may be where the thread holds a lock that another thread polls for. So it does not stay there forever. If
+ * the thread never comes to the new site, the next look chooses another. */
+static void site_vary(const ucontext_t *frame)
+{
+    struct thread_preemption *p = &self.preemption;
+    if (self.spins)
+        return;
+    if (++p->turns_at_site < (baton_has_seen_starving() ? TURNS_AT_SITE_STARVING : TURNS_AT_SITE))
+        return;
+
+    p->turns_at_site = 0;
+    p->site = detour_find_farther(frame, &p->code);
+    if (!p->site)
+        p->credit = 0;
 }
 
 /* A signal that comes while other threads run is delivered at this same point. */
@@ -381,7 +429,7 @@ void preempt_stop(ucontext_t *frame)
     self.depth++;
     const uint64_t now = processor_time();
     const bool yields = baton_is_asked() && baton_may_yield();
-    const bool is_unverified = watch.needs_anchor && (!anchor_search_is_verified() || anchor_search_has_repeats());
+    const bool is_unverified = watch.needs_anchor && !anchor_search_is_verified();
     if (watch.needs_anchor) {
         interrupt_after(0);
         wait_note();
@@ -395,8 +443,11 @@ void preempt_stop(ucontext_t *frame)
     point_write(frame, now, (yields ? PREEMPTION_YIELDS : 0) | (is_unverified ? PREEMPTION_UNVERIFIED : 0));
 
     if (yields) {
+        if (self.spins)
+            baton_note_starving();
         baton_yield();
         common_go_on();
+        site_vary(frame);
     }
     if (self.pending & PENDING_SIGNAL)
         signals_deliver(frame, 0);

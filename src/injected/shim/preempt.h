@@ -7,8 +7,10 @@
 
 #pragma GCC visibility push(hidden)
 
-#define SAME_LOOP 64     /* bytes of code */
-#define LOOK_AGAIN 50000 /* ns */
+#define SAME_LOOP 64      /* bytes of code */
+#define LOOK_AGAIN 50000  /* ns */
+#define PAGE_BYTES 4096ul /* Only x86-64 has detours. */
+#define PAGE_WORDS (PAGE_BYTES / sizeof(uint64_t))
 
 static inline bool is_same_loop(uint64_t a, uint64_t b)
 {
@@ -40,7 +42,6 @@ void timed_breakpoint(ucontext_t *frame, uint8_t *fields);
 #define VISIT_STACK 4
 #define VISIT_GOROUTINE 14
 struct visit {
-    uint64_t vector[32];
     uint64_t general[VISIT_REGISTERS]; /* as instructions number them */
 };
 
@@ -58,7 +59,8 @@ extern struct detour *volatile detour; /* NULL: there is none */
 
 /* An instruction that the thread will probably reach from `frame`. 0: none was found. */
 uintptr_t detour_find(const ucontext_t *frame, struct detour_code *code);
-bool detour_fits(uintptr_t site, const struct detour_code *code); /* That code is there now. */
+uintptr_t detour_find_farther(const ucontext_t *frame, struct detour_code *code); /* perhaps outside its loop */
+bool detour_fits(uintptr_t site, const struct detour_code *code);                 /* That code is there now. */
 /* Begins with FILTER_NONE. With `is_for_tracer` the program's code stays as it is. */
 bool detour_set(uintptr_t site, const struct detour_code *code, bool is_for_tracer);
 void detour_clear(void);
@@ -71,10 +73,12 @@ bool detour_trapped(siginfo_t *info, ucontext_t *frame); /* false: the fault has
 uint32_t frame_flags(const ucontext_t *frame);           /* the results of arithmetic */
 void frame_set_flags(ucontext_t *frame, uint32_t flags);
 bool frame_is_stepping(const ucontext_t *frame);
+uint64_t vectors_digest(void); /* vectors.c: of the program's other registers; only during a visit */
 #else
 #define CAN_DETOUR false
 static struct detour *const volatile detour;
 #define detour_find(frame, code) ((void)(frame), (void)(code), 0ul)
+#define detour_find_farther detour_find
 #define detour_fits(site, code) ((void)(site), (void)(code), false)
 #define detour_set(site, code, is_for_tracer) ((void)(site), (void)(code), (void)(is_for_tracer), false)
 #define detour_clear() ((void)0)
@@ -87,6 +91,7 @@ static struct detour *const volatile detour;
 #define frame_flags(frame) 0u
 #define frame_set_flags(frame, flags) ((void)(frame), (void)(flags))
 #define frame_is_stepping(frame) false
+#define vectors_digest() 0ul
 #endif
 
 static inline uint64_t detour_visits(void)
@@ -101,30 +106,66 @@ static inline void detour_wake(void)
 }
 
 /* anchor.c: the state of a thread at a visit */
+struct whole_anchor {
+    struct anchor anchor;
+    const struct approach *approach;
+    const struct changed_page *page;
+    uint64_t next_visit;  /* that anchor_seek examines */
+    uint64_t close_until; /* It examines each visit up to this one. */
+};
+
+static inline uint32_t approach_digest(uint64_t digest)
+{
+    return (uint32_t)(digest >> 32);
+}
+
+static inline size_t anchor_approach_bytes(const struct anchor *a)
+{
+    return a->has_approach ? sizeof(struct approach) : 0;
+}
+
+uint64_t visit_digest(const struct visit *v); /* of all registers but the flags */
 uint64_t anchor_digest(const struct anchor *a, const struct visit *v);
 uint64_t anchor_key_value(uint64_t key, const struct visit *v);
-void anchor_take(struct anchor *a, const struct visit *v, uint64_t key);
-bool anchor_matches(const struct anchor *a, const struct visit *v);
-void anchor_check_words(struct anchor *a);      /* drops those that are not mapped */
-bool anchor_drop_frame_words(struct anchor *a); /* drops those in signal frames; false: there were none */
+void anchor_take(struct whole_anchor *w, const struct visit *v, uint64_t key); /* `w` has its words and pages. */
+bool anchor_matches(const struct whole_anchor *w, const struct visit *v);
+void anchor_seek_begin(struct whole_anchor *w, uint64_t first_visit); /* It takes over the detour's filter and count. */
+bool anchor_seek(struct whole_anchor *w, const struct visit *v);      /* for each reported visit; true: it matches */
+void anchor_check_words(struct anchor *a);                            /* drops those that are not mapped */
+bool anchor_drop_unsure_words(struct anchor *a); /* those that may differ in a replay; false: there were none */
 
 /* anchor_search.c: finds a visit whose state is unique since the thread's last record */
 struct anchor_search {
-    struct anchor anchor;
+    struct whole_anchor whole;
     uint64_t visit; /* the anchor's number */
     bool waits;     /* The thread changes nothing, so all its visits are alike. */
 };
 extern struct anchor_search anchor_found;
 void anchor_search_begin(uint64_t unobserved_ns, bool is_wait_loop);
-/* Advances the survey, with or without a detour. The thread must be in the program or at a visit. Others have waited
- * for `waited_ns`. Returns the processor time that it took. */
-uint64_t anchor_search_look(uint64_t waited_ns, bool is_overdue);
-void anchor_search_end(void); /* before a record */
+/* Takes a snapshot if one is due, with or without a detour. The thread must be in the program or at a visit. It has
+ * made no record for `quiet_ns`, and others have waited for `waited_ns`. Returns the processor time that it took. */
+uint64_t anchor_search_look(uint64_t quiet_ns, uint64_t waited_ns);
+void anchor_search_end(void); /* after a record, or before others run */
+void anchor_search_forked(void);
+enum urgency { NOT_WANTED, WANTED, OVERDUE };
 /* True: the thread can be stopped at this visit. */
-bool anchor_search_visit(const struct visit *v, bool is_after_look, bool is_overdue);
+bool anchor_search_visit(const struct visit *v, bool is_after_look, enum urgency urgency);
+bool anchor_search_is_over(void);
 bool anchor_search_is_verified(void);
-bool anchor_search_has_repeats(void);  /* Other states recur, which weakens the verification. */
 uint64_t anchor_search_patience(void); /* ns without a visit after which the site is given up */
+
+/* pages.c */
+/* Goes by address, until `take` returns false. Of a larger mapping it lists only `end_bytes` at each end. True: it has
+ * listed all. */
+bool pages_each(size_t end_bytes, bool (*take)(const uint64_t *page));
+/* A signal frame has gaps that the kernel does not write. And the kernel may already have answered another thread's
+ * call, which a replay does only at that thread's record. */
+bool memory_may_differ(uintptr_t from, size_t bytes);
+
+/* changes.c */
+bool changes_begin(void);                                             /* takes the snapshot; false: there is no room */
+bool changes_list(const struct changed_page **page, uint32_t *pages); /* false: there may be more */
+void changes_end(void);
 
 /* progress.c: finds words of memory that change while the registers repeat. The calls come in this order. */
 bool progress_begin(bool is_thorough); /* else it reads only the first 16 MiB */

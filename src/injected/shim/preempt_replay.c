@@ -3,26 +3,52 @@
  * when the jump is in place (tracer/tracer_detour.c). */
 #include "shim/preempt.h"
 
+#define ARGUMENT_PREEMPTION 6 /* replay_file.argument: the order of threads */
+
 static struct {
     const uint8_t *record; /* NULL: nothing is sought */
     struct preemption_point point;
+    struct whole_anchor whole;
     uintptr_t site;
     uint64_t arrivals, goal;
     uint64_t patience;
     unsigned flags;
+    bool has_passed_anchor;
     bool is_found;
+    bool has_other_registers;
 } sought;
 
-/* The interruption that most likely explains a divergence. */
+static const uint8_t *timed_instead; /* an exact record for which there was no room for a stub */
+
+/* The latest interruption that may explain a divergence. */
 static struct {
-    enum doubt { DOUBT_NONE, DOUBT_TIMED, DOUBT_UNVERIFIED, DOUBT_MISSED } kind;
+    enum doubt { DOUBT_NONE, DOUBT_TIMED, DOUBT_UNVERIFIED } kind;
     uint64_t event;
-    bool is_final; /* The replay has gone astray, so later records say nothing. */
 } doubt;
 
 static bool is_exact_record(void)
 {
     return trace_elements() > INTERRUPTED_FIELDS;
+}
+
+/* False: the point is damaged. */
+static bool point_read(const uint8_t *point, size_t size)
+{
+    const struct anchor *a = &sought.point.anchor;
+    if (!point)
+        return false;
+    memcpy(&sought.point, point, size < sizeof sought.point ? size : sizeof sought.point);
+    const uint8_t length = sought.point.code.length;
+    if (length < DETOUR_JUMP || length > sizeof sought.point.code.byte || a->words > ANCHOR_WORDS)
+        return false;
+    if (!a->first_visit)
+        return true;
+
+    const size_t pages_at = sizeof sought.point + anchor_approach_bytes(a);
+    sought.whole.anchor = *a;
+    sought.whole.approach = (const struct approach *)(point + sizeof sought.point);
+    sought.whole.page = (const struct changed_page *)(point + pages_at);
+    return size == pages_at + a->pages * sizeof(struct changed_page);
 }
 
 static void record_read(uint8_t *fields)
@@ -34,10 +60,7 @@ static void record_read(uint8_t *fields)
     const uint8_t *point = trace_blob(&fields, &size);
 
     memset(&sought, 0, sizeof sought);
-    if (point && size <= sizeof sought.point)
-        memcpy(&sought.point, point, size);
-    const uint8_t length = sought.point.code.length;
-    if (length < DETOUR_JUMP || length > sizeof sought.point.code.byte || sought.point.anchor.words > ANCHOR_WORDS)
+    if (!point_read(point, size))
         trace_failed("the recording is damaged: expected a point of preemption", stream.events, size);
 
     sought.record = stream.at;
@@ -49,20 +72,22 @@ static void record_read(uint8_t *fields)
 
 static void count_begin(void)
 {
+    sought.has_passed_anchor = true;
     sought.goal = detour_visits() + sought.arrivals;
     detour_filter(FILTER_NONE, 0, 0);
     detour_count_to(sought.goal);
 }
 
-static bool search_begin(bool is_for_tracer)
+/* `is_late`: some visits since the last record may have passed. */
+static bool search_begin(bool is_for_tracer, bool is_late)
 {
-    struct anchor *a = &sought.point.anchor;
+    struct anchor *a = &sought.whole.anchor;
     if (!detour_set(sought.site, &sought.point.code, is_for_tracer))
         return false;
 
     anchor_check_words(a);
-    if (a->repeats)
-        detour_filter(FILTER_EQUAL, a->key, a->key_hash);
+    if (a->first_visit)
+        anchor_seek_begin(&sought.whole, is_late ? 1 : a->first_visit);
     else
         count_begin();
     return true;
@@ -79,8 +104,9 @@ bool preempt_replay_expect(uint8_t *fields)
     record_read(fields);
     const bool is_for_tracer = stream.file->wait_for_debugger && debugger_is_there();
     const bool has_code = is_for_tracer || detour_fits(sought.site, &sought.point.code);
-    if (has_code && !search_begin(is_for_tracer)) {
+    if (has_code && !search_begin(is_for_tracer, false)) {
         sought.record = NULL;
+        timed_instead = stream.at;
         return false;
     }
     self.computes_since = processor_time();
@@ -90,29 +116,25 @@ bool preempt_replay_expect(uint8_t *fields)
 
 bool preempt_replay_visit(const struct visit *v)
 {
-    struct anchor *a = &sought.point.anchor;
-    if (a->repeats) {
-        if (!anchor_matches(a, v) || --a->repeats)
+    if (!sought.has_passed_anchor) {
+        if (!anchor_seek(&sought.whole, v))
             return false;
         count_begin();
     }
-    return detour_visits() == sought.goal;
-}
+    if (detour_visits() != sought.goal)
+        return false;
 
-/* Processors differ in the flags that an instruction leaves undefined, and Go's handler saves them on the stack. */
-static void signal_deliver(ucontext_t *frame, bool is_found, uint32_t processor_flags)
-{
-    if (is_found)
-        frame_set_flags(frame, processor_flags);
-    signals_deliver(frame, 0);
+    sought.has_other_registers = visit_digest(v) != sought.point.registers;
+    return true;
 }
 
 static void give_way(ucontext_t *frame)
 {
     const bool yields = sought.flags & PREEMPTION_YIELDS;
-    const bool is_found = sought.is_found;
-    const uint32_t processor_flags = sought.point.processor_flags;
     uint8_t *fields;
+    /* Processors differ in the flags that an instruction leaves undefined, and Go's handler saves them on the stack. */
+    if (!(sought.flags & PREEMPTION_PASSES))
+        frame_set_flags(frame, sought.point.processor_flags);
     self.depth++;
     self.place = PLACE_BEFORE_CALL;
     trace_pass();
@@ -123,7 +145,7 @@ static void give_way(ucontext_t *frame)
     if (yields && (!next || shim_world != WORLD_TRACE)) /* The stream ends while the thread waits for its turn. */
         trace_peek();
     if (trace_signal_follows(0))
-        signal_deliver(frame, is_found, processor_flags);
+        signals_deliver(frame, 0);
     if (shim_world == WORLD_TRACE)
         interrupt_expect();
     self.depth--;
@@ -153,21 +175,42 @@ bool preempt_replay_look(ucontext_t *frame)
         give_way(frame);
     } else {
         /* The thread may generate that code itself, on its way to the point. */
-        const bool is_set = detour || (detour_fits(sought.site, &sought.point.code) && search_begin(false));
+        const bool is_set = detour || (detour_fits(sought.site, &sought.point.code) && search_begin(false, true));
         interrupt_after(is_set ? sought.patience - used : LOOK_AGAIN);
     }
     return true;
 }
 
-/* ---- doubts ---- */
+/* ---- checks and doubts ---- */
+
+static bool was_sought_exactly(void)
+{
+    return CAN_DETOUR && is_exact_record() && !stream.file->other_build && timed_instead != stream.at;
+}
+
+/* From a wrong place, other threads would see other memory, and no later record need show that. A thread that only
+ * passed its point has let nobody look. */
+static void point_check(uint8_t *fields)
+{
+    if (sought.record != stream.at)
+        record_read(fields);
+    if (sought.flags & PREEMPTION_PASSES || (sought.is_found && !sought.has_other_registers))
+        return;
+
+    const char *got = "no round with the recorded state";
+    if (sought.is_found)
+        got = "a round with other registers";
+    char expected[64];
+    char *end = expected + sizeof expected;
+    text_append_hex(text_append(expected, end, "a preemption at 0x"), end, sought.site, 12);
+    trace_diverged(TRACE_INTERRUPTED, ARGUMENT_PREEMPTION,
+                   "the thread did not reach the state in which it was preempted", expected, got);
+}
 
 static enum doubt doubt_of(uint8_t *fields)
 {
-    if (is_exact_record() && sought.record == stream.at) {
-        if (!sought.is_found)
-            return DOUBT_MISSED;
+    if (was_sought_exactly())
         return sought.flags & PREEMPTION_UNVERIFIED ? DOUBT_UNVERIFIED : DOUBT_NONE;
-    }
 
     for (int i = 0; i < INTERRUPTED_STEPS; i++)
         trace_int(&fields);
@@ -175,17 +218,18 @@ static enum doubt doubt_of(uint8_t *fields)
     return is_before_hold || trace_int(&fields) ? DOUBT_NONE : DOUBT_TIMED;
 }
 
-/* A point is usually missed because an earlier one was found too early. So an earlier doubt stays. */
 void preempt_replay_passed(uint8_t *fields)
 {
+    detour_clear();
+    if (was_sought_exactly())
+        point_check(fields);
+
     const enum doubt kind = doubt_of(fields);
-    if (kind && !doubt.is_final && (kind != DOUBT_MISSED || !doubt.kind)) {
+    if (kind) {
         doubt.kind = kind;
         doubt.event = stream.events;
     }
-    doubt.is_final |= kind == DOUBT_MISSED;
     sought.record = NULL;
-    detour_clear();
 }
 
 char *preempt_replay_doubt(char *at, char *end)
@@ -193,7 +237,6 @@ char *preempt_replay_doubt(char *at, char *end)
     static const char *const reason[] = {
         [DOUBT_TIMED] = "which a replay finds only roughly",
         [DOUBT_UNVERIFIED] = "which the recorder could not verify as unique",
-        [DOUBT_MISSED] = "which this replay did not reach",
     };
     if (!doubt.kind)
         return at;

@@ -1,19 +1,15 @@
 /* Finds the words of memory that tell two visits with equal registers apart: see anchor_search.c. Checksums of all
  * resident pages show which pages change, and samples of those pages show which words change. This reads all of the
- * process's writable memory twice, so it must stay rare. mincore(2). */
+ * process's writable memory twice, so it must stay rare. */
 #include "shim/preempt.h"
 
 #include <sys/mman.h>
 
-#include "shim/door.h"
-
 #define PROGRESS_BASE 0x7eb400000000ul
-#define PAGE_BYTES 4096ul
-#define PAGE_WORDS (PAGE_BYTES / sizeof(uint64_t))
 #define PAGES_MOST (1u << 22)
 #define PAGES_QUICK 4096 /* take a few ms. Programs have their globals at the lowest addresses. */
 #define CHANGING_MOST 128
-#define PAGES_AT_ONCE 1024
+#define MAPPING_END (1ul << 30) /* Sanitizers reserve terabytes, and asking about all of it would take minutes. */
 
 struct page {
     const uint64_t *at;
@@ -29,6 +25,7 @@ struct changing_page {
 
 static struct table {
     uint32_t pages, pages_most, changing_pages;
+    bool has_read_all;
     struct changing_page changing[CHANGING_MOST];
     struct page page[PAGES_MOST + 2]; /* from 1 on, so that each has two neighbours */
 } *table;
@@ -45,36 +42,10 @@ static uint64_t page_sum(const uint64_t *word)
     return digest_add(digest_add(digest_add(lane[0], lane[1]), lane[2]), lane[3]);
 }
 
-static bool is_of_program(uintptr_t at)
+static bool page_add(const uint64_t *at)
 {
-    return !loader_owns(at) && !detour_has(at);
-}
-
-static void page_add(const uint64_t *at)
-{
-    uint64_t word;
-    if (table->pages < table->pages_most && is_of_program((uintptr_t)at) && !shim_copy(&word, at, sizeof word))
-        table->page[++table->pages] = (struct page){at, page_sum(at)};
-}
-
-/* Sanitizers reserve terabytes, and asking about all of it would take minutes. */
-static void mapping_add(const struct map_line *m, void *unused)
-{
-    (void)unused;
-    const bool is_writable = (m->protection & (PROT_READ | PROT_WRITE)) == (PROT_READ | PROT_WRITE);
-    if (!is_writable || !is_of_program(m->from) || (m->to - m->from) / PAGE_BYTES > 4ul * PAGES_MOST)
-        return;
-
-    uint8_t resident[PAGES_AT_ONCE];
-    for (uintptr_t at = m->from; at < m->to && table->pages < table->pages_most; at += PAGES_AT_ONCE * PAGE_BYTES) {
-        const size_t left = (m->to - at) / PAGE_BYTES;
-        const size_t count = left < PAGES_AT_ONCE ? left : PAGES_AT_ONCE;
-        if (RAW(SYS_mincore, at, count * PAGE_BYTES, resident))
-            return;
-        for (size_t i = 0; i < count; i++)
-            if (resident[i] & 1)
-                page_add((const uint64_t *)(at + i * PAGE_BYTES));
-    }
+    table->page[++table->pages] = (struct page){at, page_sum(at)};
+    return table->pages < table->pages_most;
 }
 
 bool progress_begin(bool is_thorough)
@@ -86,7 +57,7 @@ bool progress_begin(bool is_thorough)
 
     table = (struct table *)PROGRESS_BASE;
     table->pages_most = is_thorough ? PAGES_MOST : PAGES_QUICK;
-    maps_each(mapping_add, NULL);
+    table->has_read_all = pages_each(MAPPING_END, page_add);
     if (!table->pages) /* /proc is out of reach. */
         progress_end();
     return table;
@@ -94,7 +65,7 @@ bool progress_begin(bool is_thorough)
 
 bool progress_has_read_all(void)
 {
-    return table->pages < table->pages_most;
+    return table->has_read_all;
 }
 
 static void changing_add(bool are_inner)

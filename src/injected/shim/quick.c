@@ -278,6 +278,7 @@ HOT struct site_answer site_call(long nr, const long a[6])
     if (RARELY(sandbox_traps | !self.armed) || (RARELY(!is_frequent(nr)) && needs_frame(nr)))
         return (struct site_answer){0, SITE_TRAPS};
     self.is_jumped = true;
+    self.call = &call;
     self.depth++;
     __atomic_signal_fence(__ATOMIC_SEQ_CST); /* handlers go by the depth */
     long result;

@@ -70,6 +70,7 @@ struct thread_preemption {
     volatile bool has_detour;
     uint32_t credit;             /* for counting its visits to `site` from each record on */
     uint32_t misses;             /* useless sites since its last record */
+    uint32_t turns_at_site;
     uintptr_t site;              /* where it was last preempted */
     struct detour_code code;
     uint64_t site_gap;           /* the longest time after which it came back to the site */
@@ -94,6 +95,7 @@ struct thread {
     uint32_t depth;               /* > 0: in the gate */
     uint32_t long_way;            /* enum long_way_reason: those of this thread */
     uint32_t turn_points;
+    const struct call *call;      /* that it is in; NULL: none */
     uint32_t step_calls, step_goal, step_count; /* goal > 0: gives way after so many more calls and then so many instructions */
     volatile uint64_t pending;    /* PENDING_SIGNAL: `signal` waits for delivery; PENDING_KICK: look at the cuts */
     uint32_t ticket;              /* of its latest turn: baton.c */
@@ -123,11 +125,13 @@ struct thread {
     volatile bool is_owed_urgent; /* Another thread has sent it SIGURG, which has not arrived yet. */
     bool passes;                  /* the instruction below a breakpoint runs: the next trap is behind it */
     struct robust_list_head *robust; /* of set_robust_list(2) */
+    volatile long starves_at;     /* It waits for that futex now, and should run at the next wake-up. */
     const uint32_t *locks;        /* the mutex that it waits for, without the baton: futexes.c */
     struct {
         long nr, argument;        /* its last wait, if that returned 0 */
         uint64_t at, clock;       /* stream.events and stream.clock then */
         uint32_t in_vain;
+        long contended;           /* the futex at which it last starved */
     } woken;
     bool is_refused;              /* the program's own filter has trapped the call under way, and said `refused_data` */
     uint16_t refused_data;
@@ -387,6 +391,7 @@ struct call_shape {
     uint8_t inputs, outputs; /* elements in the record */
 };
 const struct call_shape *call_shape(const struct call_info *info);
+bool outputs_may_cover(const struct call *call, uintptr_t from, size_t bytes); /* whatever its result will be */
 size_t outputs_size(const struct call *call, long result);
 uint8_t *outputs_write(const struct call *call, long result, uint8_t *p);
 void outputs_apply(const struct call *call, long result, uint8_t **p, uint32_t count);
@@ -425,6 +430,9 @@ void baton_acquire_after_wait(const struct call *call, long result);
 void baton_yield(void);                  /* let one waiting thread go first */
 bool baton_may_yield(void);              /* that would not return at once */
 bool baton_is_free(void);                /* so it is */
+long baton_wake(const struct call *call); /* makes a call for which futex_wakes is true */
+void baton_note_starving(void);          /* This thread seems to wait for what another one does not let go. */
+bool baton_has_seen_starving(void);      /* since this was last asked */
 void baton_turn_point(void);             /* as baton_yield, but now and then a little later */
 bool baton_wanted(void);                 /* does somebody wait for the baton that this thread holds? */
 void baton_open(void);                   /* nobody waits any more: recording is over */
@@ -453,7 +461,7 @@ void preempt_cancel(void);
 void preempt_avoid(uintptr_t at);        /* That byte of code is about to change. */
 
 /* interrupt.c: threads that make no call for a while */
-void interrupt_ticks_begin(void);        /* live: this thread has siblings */
+void interrupt_ticks_begin(void);        /* live: this thread may have got siblings, or a signal handler */
 void interrupt_tick(ucontext_t *frame);
 void interrupt_end(void);                /* the thread ends, or leaves the gate for good */
 void interrupt_forked(void);
@@ -466,6 +474,7 @@ IN_LINE void interrupt_leave(void)
 {
     if (RARELY(self.long_way & LONG_WAY_DETOUR))
         preempt_leave();
+    self.call = NULL;
     __atomic_signal_fence(__ATOMIC_SEQ_CST);
     self.depth--;
     __atomic_signal_fence(__ATOMIC_SEQ_CST);
@@ -501,6 +510,7 @@ void thread_arm(void);
 void futex_begin(const struct call *call);
 bool futex_is_taken(const struct call *call); /* another thread has it */
 bool futex_is_free(const struct call *call); /* the call takes a mutex that inherits priority, and has it at once */
+bool futex_wakes(const struct call *call);
 void futex_note(const struct call *call); /* after its record */
 const uint32_t *futex_locked(const struct call *call); /* the mutex that inherits priority which it locks; NULL: none */
 void robust_end(void);                    /* this thread ends */
@@ -579,6 +589,7 @@ long signals_return(struct call *call);
 bool signals_restartable(void);          /* does the waiting signal's handler ask for SA_RESTART? */
 void signals_deliver(ucontext_t *frame, int where);
 void signals_deliver_now(const siginfo_t *info, ucontext_t *frame); /* one that the shim makes */
+bool signals_have_handler(void);         /* for any signal that is no fault */
 bool signals_are_heard(int signo);       /* there is a handler, and it is not blocked */
 void signals_fault(int signo, siginfo_t *info, void *context); /* the handler of faults, for SIGSYS that is no call */
 void signals_deliver_before(struct call *call);

@@ -204,6 +204,14 @@ bool signals_are_held_back(uint64_t mask)
     return !(standard & ~(mask | NEVER_BLOCKED | BIT(SIGKILL) | BIT(SIGSTOP)));
 }
 
+bool signals_have_handler(void)
+{
+    for (int signo = 1; signo <= 64; signo++)
+        if (has_handler(&signal_actions[signo]) && !is_fault(signo))
+            return true;
+    return false;
+}
+
 bool signals_are_heard(int signo)
 {
     return has_handler(&signal_actions[signo]) && !(self.blocked & BIT(signo));
@@ -608,6 +616,7 @@ long signals_action(struct call *call)
         signal_actions[signo] = new;
         action_install((int)signo);
         simulated_dispositions();
+        interrupt_ticks_begin();
     }
     if (call->arg[2] && shim_copy((void *)call->arg[2], &old, sizeof old))
         return -EFAULT;

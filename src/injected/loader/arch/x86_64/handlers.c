@@ -164,6 +164,7 @@ void loader_call_undo(struct call *call)
     if (call->connecting)
         descriptors_connecting(call, -1);
     self.depth = 0;
+    self.call = NULL;
     self.is_jumped = false;
     slot_here()->frame = NULL;
     if (!call->frame)

@@ -10,11 +10,11 @@
 #include "trace/instruction.h"
 #include "shim/door.h"
 
-#define PAGE_BYTES 4096ul
 #define DATA_BEFORE 4608 /* bytes from struct detour to the stub, as in detour_stub.S */
 #define STUB_MEMORY (4 * PAGE_BYTES)
 #define NEARBY 128      /* bytes: the reach of a short branch */
 #define AHEAD_MOST 48   /* instructions that are considered for a site */
+#define FARTHER_MOST 64 /* instructions that are skipped before those */
 #define ENTERED_MOST 16 /* faults by branches into the jump */
 #define OPCODE_JUMP 0xe9
 #define OPCODE_RETURN 0xc3
@@ -89,12 +89,17 @@ static bool is_shared(uintptr_t at)
     return false;
 }
 
-/* A backward branch is taken three times of four, and a forward branch once. */
-static uintptr_t next_guess(uintptr_t pc, const struct instruction *i)
+static uint64_t luck_draw(uintptr_t pc)
 {
     static uint64_t luck;
     luck = digest_add(luck, pc);
-    const bool is_likely_way = luck >> 62;
+    return luck;
+}
+
+/* A backward branch is taken three times of four, and a forward branch once. */
+static uintptr_t next_guess(uintptr_t pc, const struct instruction *i)
+{
+    const bool is_likely_way = luck_draw(pc) >> 62;
     const bool is_taken = i->flow == FLOW_BRANCH ? is_likely_way == (i->distance < 0) : i->flow != FLOW_ON;
     return pc + i->length + (is_taken ? (uintptr_t)i->distance : 0);
 }
@@ -124,9 +129,8 @@ static uintptr_t walk_start(const ucontext_t *frame)
     return returns ? caller : frame_pc(frame);
 }
 
-uintptr_t detour_find(const ucontext_t *frame, struct detour_code *found)
+static uintptr_t site_find(uintptr_t pc, struct detour_code *found)
 {
-    uintptr_t pc = walk_start(frame);
     for (int n = 0; n < AHEAD_MOST && !loader_has(pc) && !is_shared(pc); n++) {
         uint8_t around[2 * NEARBY + 2] = {0};
         uint8_t *code = around + NEARBY;
@@ -147,6 +151,27 @@ uintptr_t detour_find(const ucontext_t *frame, struct detour_code *found)
         pc = next_guess(pc, &i);
     }
     return 0;
+}
+
+uintptr_t detour_find(const ucontext_t *frame, struct detour_code *found)
+{
+    return site_find(walk_start(frame), found);
+}
+
+/* The walk cannot follow a return, so it steps over calls. */
+uintptr_t detour_find_farther(const ucontext_t *frame, struct detour_code *found)
+{
+    uintptr_t pc = frame_pc(frame);
+    for (uint64_t left = (luck_draw(pc) >> 32) % FARTHER_MOST; left; left--) {
+        uint8_t code[INSTRUCTION_MOST];
+        if (shim_copy(code, (void *)pc, sizeof code))
+            return 0;
+        const struct instruction i = instruction_read(code);
+        if (i.flow == FLOW_UNKNOWN)
+            return 0;
+        pc = i.flow == FLOW_CALL ? pc + i.length : next_guess(pc, &i);
+    }
+    return site_find(pc, found);
 }
 
 bool detour_fits(uintptr_t site, const struct detour_code *code)

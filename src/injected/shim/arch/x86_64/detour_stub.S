@@ -32,14 +32,9 @@
     push %rdx
     push SAVED_RCX
     push %rax
-    sub $256, %rsp
-    .irp n, 0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15
-    movups %xmm\n, 16 * \n(%rsp)
-    .endr
     mov %rsp, %rdi
     call *VISIT
     movzbl %al, %ecx
-    add $256, %rsp
     .irp r, rax, rdx, rdx, rbx, rbp, rbp, rsi, rdi, r8, r9, r10, r11, r12, r13, r14, r15 /* skips %rcx and %rsp */
     pop %\r
     .endr
