@@ -1,5 +1,5 @@
 #!/bin/sh
-# The simulated machine lists its interfaces, if the plan says so.
+# The simulated machine lists its interfaces. Before version 4 of the simulator, the plan must ask for that.
 . "$(dirname "$0")/lib.sh"
 
 cat >list.c <<'END'
@@ -26,10 +26,15 @@ int main(void)
 END
 cc -o list list.c
 
-echo 'interfaces listed' >plan
+addresses="1:lo=127.0.0.1 1:lo=::1 2:eth0=10.0.0.2 2:eth0=fd00::2"
+expect 0 "$drd" simulate --seed 1 -o plain.drd -- ./list
+[ "$(xargs <out)" = "$addresses" ] || wrong "other addresses"
+expect 0 "$drd" replay plain.drd
+
+echo 'simulator 3' >plan
+expect 3 "$drd" simulate --seed 1 --plan plan -o old.drd -- ./list
+echo 'interfaces listed' >>plan
 expect 0 "$drd" simulate --seed 1 --plan plan -o listed.drd -- ./list
-[ "$(xargs <out)" = "1:lo=127.0.0.1 1:lo=::1 2:eth0=10.0.0.2 2:eth0=fd00::2" ] || wrong "other addresses"
-expect 0 "$drd" replay listed.drd
-expect 3 "$drd" simulate --seed 1 -o plain.drd -- ./list
+[ "$(xargs <out)" = "$addresses" ] || wrong "other addresses with an old plan"
 DRD_STORE=$scratch/store expect 0 "$drd" explore --runs 2 --jobs 1 -- ./list
 leave

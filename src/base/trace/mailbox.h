@@ -56,7 +56,7 @@ enum mail_ask {
     MAIL_EXEC_FAILED = -8, /* arg 0: -errno */
     MAIL_EXIT = -9,        /* arg 0: status. The process is gone when the answer comes */
     MAIL_THREAD_EXIT = -10, /* arg 0: address of the word that is cleared, 0 none. No answer: nobody waits for one */
-    MAIL_MAP = -11,        /* arg 0: descriptor, 1: whether writes go to the file. Answer: 0 and in `text` the file of the host to map, or 1: its content must be read; `number`: whether
+    MAIL_MAP = -11,        /* arg 0: descriptor, 1: whether writes go to the file. Answer: 0 and in `text` the file of the host to map, or 1: its content must be read, and `text` names the copy; `number`: whether
                               the descriptor is open for writing */
     MAIL_DEAD = -12,       /* answer only: the world has ended */
     MAIL_SIGNALS = -14,    /* signals that waited may be let through now: they come with the answer */

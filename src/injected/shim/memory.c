@@ -200,7 +200,7 @@ static uintptr_t moved(uintptr_t recorded)
 static long content_open(int fd)
 {
     static uint8_t block[65536] LARGE;
-    long real = RAW(SYS_memfd_create, "drd", 1), n;
+    long real = RAW(SYS_memfd_create, simulated_text(), 1), n;
     long at = 0;
     for (; real >= 0 && (n = program_read(fd, block, sizeof block, (uint64_t)at)) > 0; at += n)
         if (!mapped_is_zero(block, (size_t)n)) /* a hole takes no memory */

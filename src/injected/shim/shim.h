@@ -15,6 +15,7 @@
 #else
 #include "shim/arch/x86_64/arch.h"
 #endif
+#include "trace/address_plan.h"
 #include "trace/calls.h"
 #include "trace/mailbox.h"
 #include "trace/msgpack.h"
@@ -43,7 +44,7 @@
 #define OUT_OF_LINE __attribute__((noinline))
 
 #define STREAM_BASE ((uint8_t *)0x7ec000000000)
-#define RUN_BASE ((void *)0x7e8019000000)
+#define RUN_BASE ((void *)RUN_PLACE)
 #define MAILBOX_BASE ((void *)0x7eb900000000)
 #define EXEC_BASE ((void *)0x7eb700000000)
 #define COMMON_BASE ((void *)0x7eb600000000)

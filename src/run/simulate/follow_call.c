@@ -148,7 +148,7 @@ static bool read_apply(struct follow *f, struct lane *l, struct task *t, const s
     struct trace_bytes was = data_read(event);
     if (!file || !n || only_looked(event))
         return true;
-    if (file->kind == &file_regular || file->kind == &file_directory) {
+    if (file->inode) {
         file->place += n;
         return true;
     }

@@ -1,5 +1,6 @@
-/* The network interfaces of the simulated machine: netdevice(7). It has only the loopback, unless the plan says
- * `interfaces listed`. A list of the loopback alone would make getaddrinfo refuse addresses (AI_ADDRCONFIG). */
+/* The network interfaces of the simulated machine: netdevice(7). It has the loopback and eth0. Before
+ * SIMULATOR_RUNTIMES, eth0 and netlink need `interfaces listed` in the plan. A list of the loopback alone would make
+ * getaddrinfo refuse addresses (AI_ADDRCONFIG). */
 #ifndef DRD_SIMULATE_INTERFACES_H
 #define DRD_SIMULATE_INTERFACES_H
 

@@ -104,6 +104,7 @@ struct task {
     uint32_t wants;
     struct ticks ticks;
     uint64_t resumed; /* when it got its last answer */
+    char name[16];    /* see thread_name */
     struct task *vfork_parent;
     struct task *becomes;  /* has asked to be another program: the thread that starts it */
     struct task *was;      /* the other way round */
@@ -123,6 +124,7 @@ struct process {
     struct inode *directory;
     char *program;               /* path, absolute */
     uint32_t umask;
+    uint64_t started;
     uint64_t refused;            /* when it was refused io_uring, 0: it was not */
     uint64_t pending;
     struct sent *sent;           /* the pending signals, to its threads too: signals.c */

@@ -3,38 +3,34 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
 #include <sys/param.h>
 
+#include "simulate/process.h"
 #include "simulate/tree_internal.h"
 
-struct mapping {
-    struct span addresses;
-    uint64_t offset;
-    uint64_t inode; /* 0: it is no simulated file */
-};
-
-static FILE *maps_open(const struct process *p)
-{
-    char path[40];
-    snprintf(path, sizeof path, "/proc/%d/maps", (int)p->real);
-    return fopen(path, "re");
-}
-
-static bool maps_next(FILE *maps, struct mapping *out)
+bool mappings_next(FILE *maps, struct mapping *out)
 {
     char line[PATH_MAX + 200];
-    *out = (struct mapping){0};
-    return maps && fgets(line, sizeof line, maps) &&
-           sscanf(line, "%" SCNx64 "-%" SCNx64 " %*s %" SCNx64 " %*s %*s /memfd:" MAPPED_NAME "%" SCNu64,
-                  &out->addresses.from, &out->addresses.to, &out->offset, &out->inode) >= 3;
+    int name = 0;
+    if (!maps || !fgets(line, sizeof line, maps))
+        return false;
+    if (sscanf(line, "%" SCNx64 "-%" SCNx64 " %4s %" SCNx64 " %*s %*s %n", &out->addresses.from, &out->addresses.to,
+               out->access, &out->offset, &name) != 4)
+        return false;
+
+    snprintf(out->name, sizeof out->name, "%.*s", (int)strcspn(line + name, "\n"), line + name);
+    if (sscanf(out->name, "/memfd:" MAPPED_NAME "%" SCNu64, &out->inode) != 1)
+        out->inode = 0;
+    return true;
 }
 
 bool mappings_have(const struct machine *m, const struct inode *i)
 {
     bool is_found = false;
     for (const struct process *p = m->processes; p && !is_found; p = p->next) {
-        FILE *maps = p->state == PROCESS_ALIVE ? maps_open(p) : NULL;
-        for (struct mapping one; !is_found && maps_next(maps, &one);)
+        FILE *maps = p->state == PROCESS_ALIVE ? process_real_open(p->real, "maps") : NULL;
+        for (struct mapping one; !is_found && mappings_next(maps, &one);)
             is_found = one.inode == i->number;
         if (maps)
             fclose(maps);
@@ -42,22 +38,13 @@ bool mappings_have(const struct machine *m, const struct inode *i)
     return is_found;
 }
 
-static struct inode *inode_find(struct inode *below, uint64_t number)
-{
-    struct inode *found = below->number == number ? below : NULL;
-    for (size_t k = 0; k < below->entries && !found; k++)
-        if (below->entry[k].inode)
-            found = inode_find(below->entry[k].inode, number);
-    return found;
-}
-
 long mappings_sync(struct machine *m, const struct process *p, struct span addresses)
 {
     const int error = m->node[p->node].disk.error;
     uint64_t mapped = 0;
     bool has_file = false;
-    FILE *maps = m->follow ? NULL : maps_open(p);
-    for (struct mapping one; maps_next(maps, &one) && one.addresses.from < addresses.to;) {
+    FILE *maps = m->follow ? NULL : process_real_open(p->real, "maps");
+    for (struct mapping one; mappings_next(maps, &one) && one.addresses.from < addresses.to;) {
         const struct span part = {MAX(addresses.from, one.addresses.from), MIN(addresses.to, one.addresses.to)};
         if (part.from >= part.to)
             continue;

@@ -43,6 +43,7 @@ struct process *process_create(struct machine *m, const struct process *parent)
     p->program = parent ? xstrdup(parent->program) : NULL;
     p->descriptors = parent ? descriptors_copy(parent->descriptors) : xcalloc(1, sizeof *p->descriptors);
     p->alarm = NEVER;
+    p->started = machine_now(m);
     if (parent) {
         memcpy(p->name, parent->name, sizeof p->name);
         chance_named(m, &p->numbers, CHANCE_NUMBERS, process_who(m, p), "fork");
@@ -74,6 +75,37 @@ static void tell_parent(struct machine *m, struct process *p)
     process_signal(m, parent, &info);
     if (m->box->process[parent->home].ignored & SIGNAL_BIT(SIGCHLD)) /* nobody will wait for it: wait(2) */
         p->state = PROCESS_GONE;
+}
+
+struct task *process_thread(const struct machine *m, const struct process *p, uint32_t tid)
+{
+    for (struct task *t = m->tasks; t; t = t->next)
+        if (t->process == p && t->tid == tid)
+            return t;
+    return NULL;
+}
+
+char process_state_letter(const struct machine *m, const struct process *p, uint32_t tid)
+{
+    if (p->state == PROCESS_ZOMBIE)
+        return 'Z';
+    if (p->stopped)
+        return 'T';
+    const struct task *t = process_thread(m, p, tid);
+    return !t || t->state == TASK_WAITING || t->state == TASK_PARENT ? 'S' : 'R';
+}
+
+char *thread_name(const struct machine *m, struct task *t)
+{
+    const bool is_shared = t->tid == t->process->pid || m->version < SIMULATOR_RUNTIMES;
+    return is_shared ? t->process->name : t->name;
+}
+
+FILE *process_real_open(pid_t real, const char *name)
+{
+    char path[48];
+    snprintf(path, sizeof path, "/proc/%d/%s", (int)real, name);
+    return fopen(path, "re");
 }
 
 /* ---- the end ---- */
@@ -284,6 +316,7 @@ static long thread_clone(struct machine *m, struct task *t)
     struct task *thread = machine_task(m, t->process, TASK_STARTING);
     thread->tid = m->next_pid++;
     thread->blocked = t->blocked;
+    memcpy(thread->name, thread_name(m, t), sizeof thread->name);
     task_mail(m, t)->number = thread->mail;
     return thread->tid;
 }

@@ -4,6 +4,9 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
+#include <sys/resource.h>
+#include <sys/types.h>
 
 struct machine;
 struct process;
@@ -16,5 +19,11 @@ void process_program(struct process *p, const char *path);
 void process_called(const struct machine *m, const struct process *p, char *text,
                     size_t size); /* as messages name it */
 void process_real_gone(struct machine *m, struct process *p);
+FILE *process_real_open(pid_t real, const char *name); /* a file in this machine's /proc/PID; may be NULL */
+struct task *process_thread(const struct machine *m, const struct process *p, uint32_t tid); /* NULL: it has none */
+char process_state_letter(const struct machine *m, const struct process *p, uint32_t tid);   /* as ps shows it */
+struct rlimit process_limit(int which);                                                      /* of every process */
+/* 16 bytes. The first thread has the name of its process. Before SIMULATOR_RUNTIMES, all threads share that name. */
+char *thread_name(const struct machine *m, struct task *t);
 
 #endif

@@ -37,7 +37,7 @@ void settings_begin(struct machine *m)
     m->orders_turns = plan_find(plan, PLAN_TURNS) != NULL;
     m->times_jvm = plan_find(plan, PLAN_JVM) != NULL;
     m->shows_built = plan_find(plan, PLAN_BUILT) != NULL;
-    m->lists_interfaces = plan_find(plan, PLAN_INTERFACES) != NULL;
+    m->lists_interfaces = m->version >= SIMULATOR_RUNTIMES || plan_find(plan, PLAN_INTERFACES);
 
     m->schedule = plan_find(plan, PLAN_SCHEDULE);
     if (m->schedule)

@@ -1,10 +1,12 @@
 /* Calls on files and directories. Sources: open(2), lseek(2), chmod(2), utimensat(2), chdir(2). */
 #include "simulate/answer.h"
+#include "simulate/mappings.h"
 #include "simulate/tree_internal.h"
 #include "simulate/user.h"
 
 #include <errno.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -163,6 +165,17 @@ static long truncate_path(struct machine *m, struct task *t)
     return i && permissions_check(m, i, W_OK) ? -EACCES : size_set(m, i, t->arg[1], error);
 }
 
+/* The name of the shim's copy tells proc_maps.c which file a mapping shows. */
+static long map_answer(struct machine *m, struct task *t)
+{
+    struct mail *mail = task_mail(m, t);
+    const long way = tree_map(m, t);
+    const bool is_copied = way == 1;
+    if (is_copied)
+        snprintf(mail->text, sizeof mail->text, COPY_NAME "%" PRIu64, file_of(t, t->arg[0])->inode->number);
+    return way;
+}
+
 long tree_answer(struct machine *m, struct task *t, bool *mine)
 {
     const int64_t *a = t->arg;
@@ -200,7 +213,7 @@ long tree_answer(struct machine *m, struct task *t, bool *mine)
     case SYS_getxattr: case SYS_lgetxattr: case SYS_fgetxattr: case SYS_setxattr: case SYS_lsetxattr: case SYS_fsetxattr:
     case SYS_listxattr: case SYS_llistxattr: case SYS_flistxattr: return -EOPNOTSUPP;
     case SYS_fadvise64: case SYS_readahead: return 0;
-    case MAIL_MAP: return tree_map(m, t);
+    case MAIL_MAP: return map_answer(m, t);
     }
     *mine = false;
     return -ENOSYS;

@@ -59,6 +59,7 @@ void inode_free(struct inode *i)
     }
     free(i->space.hole);
     free(i->target);
+    free(i->proc);
     free(i);
 }
 
@@ -111,8 +112,17 @@ static void removed_free(struct machine *m)
     m->removed = NULL;
 }
 
+struct inode *inode_find(struct inode *below, uint64_t number)
+{
+    struct inode *found = below->number == number ? below : NULL;
+    for (size_t k = 0; k < below->entries && !found; k++)
+        if (below->entry[k].inode)
+            found = inode_find(below->entry[k].inode, number);
+    return found;
+}
+
 /* Of a file of the host: by its name, so that what else is there does not count. FNV-1a, above all numbers of this world's. */
-static uint64_t host_number(const char *path)
+uint64_t host_number(const char *path)
 {
     uint64_t hash = 0xcbf29ce484222325ull;
     for (; *path; path++)

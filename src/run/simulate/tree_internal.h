@@ -8,6 +8,8 @@
 #include "simulate/machine.h"
 #include "simulate/tree.h"
 
+#define TREE_DEVICE 0x801 /* st_dev of every file */
+
 struct entry {
     char *name;
     struct inode *inode; /* NULL: the host has it, the world does not any more */
@@ -41,6 +43,7 @@ struct inode {
     uint32_t opened;
     void *socket;           /* bound here */
     const char *virtual;    /* text that the world makes up */
+    struct proc_place *proc; /* NULL unless it is /proc, or shows the state of the simulation there: proc.h */
     uint32_t device;        /* 1 null, 2 zero, 3 random, 4 full */
     bool was_named;
     uint64_t name_shape;    /* of its latest name: model_recovery.c */
@@ -55,6 +58,8 @@ struct inode {
 /* ---- tree_inode.c ---- */
 struct timespec tree_time(const struct machine *m); /* for the times of files */
 struct inode *inode_create(struct machine *m, uint32_t mode);
+struct inode *inode_find(struct inode *below, uint64_t number); /* NULL: it has no name there */
+uint64_t host_number(const char *path);
 void inode_free(struct inode *i);
 void inode_unlink(struct inode *i); /* one name less; gone with the last, unless it is open */
 void directory_remove(struct machine *m, struct inode *d);
@@ -64,7 +69,7 @@ void directory_list(struct machine *m, struct inode *d); /* every name of the ho
 bool directory_empty(struct machine *m, struct inode *d);
 
 /* ---- tree_made.c ---- */
-/* /proc/PID/stat and the like: how a process is, in proc(5)'s words. NULL: not such a path, or no such process. */
+/* The host's name. Before SIMULATOR_RUNTIMES, also a few files such as /proc/PID/stat. NULL: not such a path, or no such process. */
 struct inode *process_file(struct machine *m, const struct process *asks, const char *path);
 
 /* ---- tree_path.c ---- */
@@ -79,6 +84,7 @@ struct walk {
 struct file *own_stream(const struct machine *m, const struct process *p, const char *path);
 /* The path from the directory `at`, as openat(2) takes it. Result 0, also where nothing is found, or -errno. */
 long walk_from(struct machine *m, const struct process *p, int64_t at, const char *path, bool follow, struct walk *w);
+const char *program_path(const struct machine *m, const struct process *p); /* what /proc/PID/exe names */
 const char *own_path(struct machine *m, const struct process *p, const char *path); /* what /proc/self/... stands for */
 
 /* ---- tree_content.c ---- */

@@ -8,6 +8,8 @@
 #include <unistd.h>
 
 #include "simulate/jvm.h"
+#include "simulate/proc.h"
+#include "simulate/process.h"
 #include "util/alloc.h"
 
 static struct inode *made_file(struct machine *m, struct inode *d, const char *name, const char *text, uint32_t device)
@@ -38,7 +40,7 @@ static struct inode *made_link(struct machine *m, struct inode *d, const char *n
 static const char memory_text[] = "MemTotal:        4194304 kB\nMemFree:         2097152 kB\nMemAvailable:    3145728 kB\n"
                                   "Buffers:               0 kB\nCached:           524288 kB\nSwapTotal:             0 kB\nSwapFree:              0 kB\n";
 
-static const char processor_text[] = "processor\t: 0\nmodel name\t: simulated\ncpu MHz\t\t: 1000.000\n";
+#define PROCESSOR_TEXT "processor\t: 0\nmodel name\t: simulated\ncpu MHz\t\t: 1000.000\n"
 
 static const char statistics_text[] = "cpu  0 0 0 0 0 0 0 0 0 0\ncpu0 0 0 0 0 0 0 0 0 0 0\nbtime 1700000000\n";
 
@@ -61,14 +63,19 @@ struct inode *tree_create(struct machine *m)
     made_directory(m, d, "shm");
     d = made_directory(m, root, "proc");
     made_file(m, d, "meminfo", memory_text, 0);
-    made_file(m, d, "cpuinfo", processor_text, 0);
+    /* ps fails unless an empty line ends the processor. */
+    made_file(m, d, "cpuinfo", m->version < SIMULATOR_RUNTIMES ? PROCESSOR_TEXT : PROCESSOR_TEXT "\n", 0);
     made_file(m, d, "stat", statistics_text, 0);
-    made_file(m, d, "uptime", "1.00 1.00\n", 0);
+    if (m->version < SIMULATOR_RUNTIMES)
+        made_file(m, d, "uptime", "1.00 1.00\n", 0);
     made_file(m, d, "loadavg", "0.00 0.00 0.00 1/1 1\n", 0);
     made_file(m, d, "filesystems", "nodev\tproc\n\text4\n", 0);
     made_file(m, d, "mounts", "/dev/root / ext4 rw 0 0\n", 0);
     made_file(m, made_directory(m, d, "net"), "tcp", "  sl  local_address rem_address   st\n", 0);
-    made_file(m, made_directory(m, d, "self"), "status", status_text, 0);
+    if (m->version < SIMULATOR_RUNTIMES)
+        made_file(m, made_directory(m, d, "self"), "status", status_text, 0);
+    else
+        proc_mount(d);
     d = made_directory(m, d, "sys");
     made_file(m, made_directory(m, d, "kernel"), "cap_last_cap", "40\n", 0);
     if (m->version >= SIMULATOR_LINUX) /* Go takes its backlog from this file. */
@@ -78,19 +85,6 @@ struct inode *tree_create(struct machine *m)
     made_file(m, cpu, "online", "0\n", 0);
     made_directory(m, made_directory(m, root, "run"), "drd");
     return root;
-}
-
-/* The state letter of a thread, or of a process by its first. */
-static char state_letter(const struct machine *m, const struct process *p, unsigned tid)
-{
-    if (p->state == PROCESS_ZOMBIE)
-        return 'Z';
-    if (p->stopped)
-        return 'T';
-    for (const struct task *t = m->tasks; t; t = t->next)
-        if (t->process == p && t->tid == tid)
-            return t->state == TASK_WAITING || t->state == TASK_PARENT ? 'S' : 'R';
-    return 'S';
 }
 
 /* /proc/self/environ: what the program was started with. Sanitizers look for their options there. */
@@ -137,6 +131,8 @@ struct inode *process_file(struct machine *m, const struct process *asks, const 
         snprintf(text, sizeof text, "%s\n", hosts_name(m, asks->node));
         return nameless_file(m, text);
     }
+    if (m->version >= SIMULATOR_RUNTIMES) /* proc.c has these files. */
+        return NULL;
     if (sscanf(path, "/proc/%u/%n", &pid, &n) != 1 && strncmp(path, "/proc/self/", n = 11))
         return NULL;
     const struct process *p = machine_process(m, pid);
@@ -152,7 +148,7 @@ struct inode *process_file(struct machine *m, const struct process *asks, const 
         status_write(m, p, text, sizeof text);
     else if (!strcmp(what, "stat"))
         snprintf(text, sizeof text, "%u (%s) %c %u %u %u 0 -1 0 0 0 0 0 0 0 0 0 20 0 1 0 100 10485760 2560\n", tid ? tid : pid, p->name,
-                 state_letter(m, p, tid ? tid : pid), p->parent, p->group, p->session);
+                 process_state_letter(m, p, tid ? tid : pid), p->parent, p->group, p->session);
     else
         return NULL;
     return nameless_file(m, text);

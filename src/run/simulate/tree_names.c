@@ -1,6 +1,7 @@
 /* Calls that make, change and remove names: open(2), mkdir(2), unlink(2), rename(2), link(2), symlink(2). */
 #include "simulate/jvm.h"
 #include "simulate/pipe.h"
+#include "simulate/proc.h"
 #include "simulate/tree_internal.h"
 #include "simulate/user.h"
 
@@ -22,6 +23,8 @@ long inode_open(struct machine *m, struct task *t, struct inode *i, int64_t flag
         return -EISDIR;
     if (S_ISSOCK(i->mode))
         return -ENXIO;
+    if (i->proc && S_ISREG(i->mode))
+        return proc_open(m, t, i, flags);
     if (flags & O_TRUNC && !directory && !i->device && !i->virtual)
         content_cut(m, i, 0);
     struct file *f = file_create(directory ? &file_directory : &file_regular, (uint32_t)flags, NULL);

@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "simulate/jvm.h"
+#include "simulate/proc.h"
 #include "util/text.h"
 
 #define LINKS_MOST 40
@@ -44,6 +45,10 @@ static long walk_link(struct machine *m, const struct process *p, struct inode *
 {
     if (++w->links > LINKS_MOST)
         return -ELOOP;
+    if (proc_link_is_direct(link)) {
+        w->found = proc_link_inode(m, link);
+        return w->found ? 0 : -ENOENT;
+    }
     char target[PATH_MAX];
     snprintf(target, sizeof target, "%s", link->target ? link->target : "");
     return walk_path(m, p, d, target, follow, w);
@@ -63,7 +68,7 @@ static long walk_step(struct machine *m, const struct process *p, struct walk *w
         return w->name[0] = 0, 0;
     if (!strcmp(w->name, ".."))
         return w->found = d->parent ? d->parent : d, w->name[0] = 0, 0;
-    w->found = entry_get(m, d, w->name);
+    w->found = d->proc ? proc_find(m, p, d, w->name) : entry_get(m, d, w->name);
     if (w->found && S_ISLNK(w->found->mode) && (!last || follow || w->must_be_directory)) {
         bool directory = w->must_be_directory;
         char name[256];
@@ -84,7 +89,7 @@ static bool names_process(struct machine *m, const char *path)
 }
 
 /* A program of the overlay looks for its libraries and its data beside the program that it replaces. */
-static const char *program_path(const struct machine *m, const struct process *p)
+const char *program_path(const struct machine *m, const struct process *p)
 {
     const char *overlay = m->options.overlay;
     return overlay && p->program && text_is_below(p->program, overlay) ? p->program + strlen(overlay) : p->program;
@@ -96,6 +101,8 @@ const char *own_path(struct machine *m, const struct process *p, const char *pat
     static char text[PATH_MAX];
     int fd, n = 0;
     unsigned pid = p->pid;
+    if (m->version >= SIMULATOR_RUNTIMES) /* proc.c has these links. */
+        return path;
     if (jvm_asks(m) && names_process(m, path))
         return "/proc/self";
     if (!strncmp(path, "/proc/", 6) && sscanf(path, "/proc/%u/%n", &pid, &n) == 1 && n && pid == p->pid)

@@ -81,6 +81,8 @@ long permissions_check_owner(const struct machine *m, const struct inode *i)
 
 long permissions_check_name(struct machine *m, const struct walk *w)
 {
+    if (w->directory->proc) /* Not even root changes the names there. */
+        return w->found ? -EPERM : -ENOENT;
     const long error = permissions_check(m, w->directory, W_OK | X_OK);
     const bool is_sticky = w->found && w->directory->mode & S_ISVTX && permissions_check_owner(m, w->directory);
     return error || !is_sticky ? error : permissions_check_owner(m, w->found);

@@ -1,4 +1,5 @@
 /* What is told of files: stat(2), statx(2), getdents(2), statfs(2). */
+#include "simulate/proc.h"
 #include "simulate/tree_internal.h"
 #include "simulate/user.h"
 
@@ -7,12 +8,10 @@
 #include <string.h>
 #include <sys/statfs.h>
 
-#define DEVICE 0x801
-
 static void stat_fill(const struct inode *i, struct stat *st)
 {
     *st = (struct stat){0};
-    st->st_dev = DEVICE;
+    st->st_dev = TREE_DEVICE;
     st->st_ino = i->number;
     st->st_mode = i->mode;
     st->st_nlink = S_ISDIR(i->mode) ? 2 : i->links;
@@ -94,6 +93,8 @@ long tree_list(struct machine *m, struct task *t)
         return -EBADF;
     if (f->kind != &file_directory)
         return -ENOTDIR;
+    if (f->inode->proc)
+        proc_list(m, f->inode);
     directory_list(m, f->inode);
     size_t size = (uint64_t)t->arg[2] > 65536 ? 65536 : (size_t)t->arg[2], used = 0;
     uint8_t *out = machine_scratch(m, size + 1);
@@ -102,7 +103,7 @@ long tree_list(struct machine *m, struct task *t)
         f->place++;
     for (; f->place < f->inode->entries + 2; f->place++) {
         const struct entry *e = f->place < 2 ? NULL : &f->inode->entry[f->place - 2];
-        if (e && !e->inode)
+        if (e && (!e->inode || proc_is_gone(m, e->inode)))
             continue;
         const char *name = e ? e->name : f->place ? ".." : ".";
         const struct inode *i = e ? e->inode : f->place && f->inode->parent ? f->inode->parent : f->inode;

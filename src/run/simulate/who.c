@@ -3,6 +3,7 @@
 #include "simulate/jvm.h"
 #include "simulate/machine.h"
 #include "simulate/plan_holds.h"
+#include "simulate/process.h"
 #include "simulate/steps.h"
 #include "simulate/user.h"
 
@@ -29,17 +30,23 @@ static long name_get(struct machine *m, struct task *t)
     return user_put(m, t, t->arg[0], &u, sizeof u) ? 0 : -EFAULT;
 }
 
-static long limit_get(struct machine *m, struct task *t, int64_t to, int64_t which)
+struct rlimit process_limit(int which)
 {
     struct rlimit limit = {RLIM_INFINITY, RLIM_INFINITY};
-    if (which < 0 || which >= RLIM_NLIMITS)
-        return -EINVAL;
     if (which == RLIMIT_STACK)
         limit.rlim_cur = 8u << 20;
     if (which == RLIMIT_NOFILE)
         limit = (struct rlimit){1024, 1024};
     if (which == RLIMIT_CORE)
         limit.rlim_cur = 0;
+    return limit;
+}
+
+static long limit_get(struct machine *m, struct task *t, int64_t to, int64_t which)
+{
+    if (which < 0 || which >= RLIM_NLIMITS)
+        return -EINVAL;
+    const struct rlimit limit = process_limit((int)which);
     return !to || user_put(m, t, to, &limit, sizeof limit) ? 0 : -EFAULT;
 }
 
@@ -96,11 +103,12 @@ static long program_set(struct machine *m, struct task *t)
     case 15: /* PR_SET_NAME */
         if (!user_get(m, t, name, t->arg[1], sizeof name))
             return -EFAULT;
-        memcpy(t->process->name, name, 15);
-        jvm_note_name(t, t->process->name);
+        name[sizeof name - 1] = 0;
+        memcpy(thread_name(m, t), name, sizeof name);
+        jvm_note_name(t, name);
         return 0;
     case 16: /* PR_GET_NAME */
-        return user_put(m, t, t->arg[1], t->process->name, 16) ? 0 : -EFAULT;
+        return user_put(m, t, t->arg[1], thread_name(m, t), 16) ? 0 : -EFAULT;
     case 2: /* PR_GET_PDEATHSIG */
         return user_put(m, t, t->arg[1], &zero, 4) ? 0 : -EFAULT;
     case 3: /* PR_GET_DUMPABLE */

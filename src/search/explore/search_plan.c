@@ -83,8 +83,7 @@ char *search_plan_text(const struct search_plan *o, uint64_t seed)
         fprintf(out, "delays %" PRIu64 "\n", seed);
     if (states_option_is_set(NULL) && seed % 2 == 0)
         fprintf(out, "skews %" PRIu64 "\n", seed);
-    fprintf(out, "clock 0.%09" PRIu64 "\nfiles %" PRIu64 "\nloops timed\ncounter timed\ninterfaces listed\n",
-            clock_start(seed), seed);
+    fprintf(out, "clock 0.%09" PRIu64 "\nfiles %" PRIu64 "\nloops timed\ncounter timed\n", clock_start(seed), seed);
     fputs("syncs all\njvm timed\n", out);
     fprintf(out, "%s%s", o->has_workload ? SEARCH_WORKLOAD : "", search_plan_guards());
     fprintf(out, "limit %" PRIu64 "\n", o->limit ? o->limit : SEARCH_LIMIT);
