@@ -45,7 +45,7 @@
  *   jvm timed                       a JVM takes time to send large messages, and gets more leases (jvm.h)
  *   built visible                   .drd/built can be opened, so a test program from there can start itself again
  *   turns ordered                   of the threads that can run, the one that has waited longest goes first
- *   interfaces listed               the machine also has eth0, and netlink lists the interfaces
+ *   interfaces listed               adds eth0 and netlink to versions before 4
  *   inside 7                        faults between the nodes inside a Go process, where this seed says (trace/inside.h)
  *   inside raft.go:36 3 0.25 stall  one such fault, which begins as a sleep does. Others: pause 1, and cut, hold, drop, mute or lose
  *                                   with two sets of nodes, such as 1 2,3. A process number may follow
