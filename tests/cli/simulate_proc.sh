@@ -85,6 +85,7 @@ static void threads(void)
     pthread_barrier_wait(&barrier);
     CHECK(listed("/proc/self/task", -1) == 2 && listed("/proc/self/task", tid));
     CHECK(field("/proc/self/status", "Threads:") == 2);
+    CHECK(field(path("/proc/%d/status", tid), "Tgid:") == getpid() && !listed("/proc", tid));
     CHECK(!pthread_getname_np(thread, name, sizeof name) && !strcmp(name, "first"));
     CHECK(!pthread_setname_np(thread, "second"));
     CHECK(!strcmp(content("/proc/self/comm"), "look\n"));
@@ -192,8 +193,8 @@ has ' r-xp .*/show$'
 has ' \[stack\]$'
 lacks 'drd_loader|memfd|/spool/|deleted'
 DRD_SLOW=all show slow
-printf 'simulator 4\nholds short 3\nlines all\n' >holds.plan
-show holds --plan holds.plan
+printf 'simulator 4\nsleep show.c:8 3 0.001\n' >sleep.plan
+show sleep --plan sleep.plan
 
 echo 'simulator 3' >old.plan
 expect 1 "$drd" simulate --plan old.plan -o old.drd -- cat /proc/self/maps

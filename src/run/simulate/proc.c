@@ -181,11 +181,21 @@ static struct inode *entry_provide(struct machine *m, struct inode *directory, c
     return i;
 }
 
-static void number_provide(struct machine *m, struct inode *directory, uint32_t number)
+static struct inode *number_provide(struct machine *m, struct inode *directory, uint32_t number)
 {
     char name[16];
     snprintf(name, sizeof name, "%u", number);
-    entry_provide(m, directory, name);
+    return entry_provide(m, directory, name);
+}
+
+/* /proc does not list threads, but leads to them. A JVM looks there to see whether /proc is mounted. */
+static struct inode *thread_provide(struct machine *m, struct inode *root, int tid)
+{
+    const struct task *t = m->tasks;
+    while (t && (int)t->tid != tid)
+        t = t->next;
+    struct inode *process = t ? number_provide(m, root, t->process->pid) : NULL;
+    return process ? number_provide(m, entry_provide(m, process, "task"), t->tid) : NULL;
 }
 
 void proc_list(struct machine *m, struct inode *directory)
@@ -238,6 +248,8 @@ static char *link_target(struct machine *m, const struct process *asks, const st
 struct inode *proc_find(struct machine *m, const struct process *asks, struct inode *directory, const char *name)
 {
     struct inode *i = entry_provide(m, directory, name);
+    if (!i && directory->proc->row->kind == PROC_ROOT)
+        return thread_provide(m, directory, number_of(name));
     if (!i || !i->proc || !S_ISLNK(i->mode))
         return i;
     free(i->target);
