@@ -393,6 +393,7 @@ bool preempt_visit(const struct visit *v)
 /* Only a short loop is sure to do the same the next time. An interpreter's loop is not. */
 static void wait_note(void)
 {
+    self.preemption.waits_at_site = anchor_found.waits;
     self.spins = anchor_found.waits && detour_is_in_short_loop();
     for (const struct site *s = wait_loop; s < wait_loop + WAIT_LOOPS; s++)
         if (s->at == detour->site)
@@ -406,13 +407,13 @@ static void wait_note(void)
 static void site_vary(const ucontext_t *frame)
 {
     struct thread_preemption *p = &self.preemption;
-    if (self.spins)
-        return;
-    if (++p->turns_at_site < (baton_has_seen_starving() ? TURNS_AT_SITE_STARVING : TURNS_AT_SITE))
+    const bool may_starve_others = !p->waits_at_site && baton_has_seen_starving();
+    if (++p->turns_at_site < (may_starve_others ? TURNS_AT_SITE_STARVING : TURNS_AT_SITE) || self.spins)
         return;
 
     p->turns_at_site = 0;
-    p->site = detour_find_farther(frame, &p->code);
+    p->waits_at_site = false;
+    p->site = detour_find_elsewhere(frame, &p->code);
     if (!p->site)
         p->credit = 0;
 }
@@ -443,7 +444,7 @@ void preempt_stop(ucontext_t *frame)
     point_write(frame, now, (yields ? PREEMPTION_YIELDS : 0) | (is_unverified ? PREEMPTION_UNVERIFIED : 0));
 
     if (yields) {
-        if (self.spins)
+        if (p->waits_at_site)
             baton_note_starving();
         baton_yield();
         common_go_on();

@@ -59,8 +59,9 @@ extern struct detour *volatile detour; /* NULL: there is none */
 
 /* An instruction that the thread will probably reach from `frame`. 0: none was found. */
 uintptr_t detour_find(const ucontext_t *frame, struct detour_code *code);
-uintptr_t detour_find_farther(const ucontext_t *frame, struct detour_code *code); /* perhaps outside its loop */
-bool detour_fits(uintptr_t site, const struct detour_code *code);                 /* That code is there now. */
+uintptr_t detour_find_elsewhere(const ucontext_t *frame, struct detour_code *code); /* perhaps outside its loop */
+uintptr_t elsewhere_guess(const ucontext_t *frame);                                 /* elsewhere.c; 0: no luck */
+bool detour_fits(uintptr_t site, const struct detour_code *code);                   /* That code is there now. */
 /* Begins with FILTER_NONE. With `is_for_tracer` the program's code stays as it is. */
 bool detour_set(uintptr_t site, const struct detour_code *code, bool is_for_tracer);
 void detour_clear(void);
@@ -78,7 +79,7 @@ uint64_t vectors_digest(void); /* vectors.c: of the program's other registers; o
 #define CAN_DETOUR false
 static struct detour *const volatile detour;
 #define detour_find(frame, code) ((void)(frame), (void)(code), 0ul)
-#define detour_find_farther detour_find
+#define detour_find_elsewhere detour_find
 #define detour_fits(site, code) ((void)(site), (void)(code), false)
 #define detour_set(site, code, is_for_tracer) ((void)(site), (void)(code), (void)(is_for_tracer), false)
 #define detour_clear() ((void)0)

@@ -72,6 +72,7 @@ struct thread_preemption {
     uint32_t credit;             /* for counting its visits to `site` from each record on */
     uint32_t misses;             /* useless sites since its last record */
     uint32_t turns_at_site;
+    bool waits_at_site;          /* as far as its last search has shown */
     uintptr_t site;              /* where it was last preempted */
     struct detour_code code;
     uint64_t site_gap;           /* the longest time after which it came back to the site */

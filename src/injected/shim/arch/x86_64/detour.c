@@ -12,9 +12,9 @@
 
 #define DATA_BEFORE 4608 /* bytes from struct detour to the stub, as in detour_stub.S */
 #define STUB_MEMORY (4 * PAGE_BYTES)
-#define NEARBY 128      /* bytes: the reach of a short branch */
-#define AHEAD_MOST 48   /* instructions that are considered for a site */
-#define FARTHER_MOST 64 /* instructions that are skipped before those */
+#define NEARBY 128    /* bytes: the reach of a short branch */
+#define AHEAD_MOST 48 /* instructions that are considered for a site */
+#define GUESSES_MOST 4
 #define ENTERED_MOST 16 /* faults by branches into the jump */
 #define OPCODE_JUMP 0xe9
 #define OPCODE_RETURN 0xc3
@@ -89,17 +89,12 @@ static bool is_shared(uintptr_t at)
     return false;
 }
 
-static uint64_t luck_draw(uintptr_t pc)
-{
-    static uint64_t luck;
-    luck = digest_add(luck, pc);
-    return luck;
-}
-
 /* A backward branch is taken three times of four, and a forward branch once. */
 static uintptr_t next_guess(uintptr_t pc, const struct instruction *i)
 {
-    const bool is_likely_way = luck_draw(pc) >> 62;
+    static uint64_t luck;
+    luck = digest_add(luck, pc);
+    const bool is_likely_way = luck >> 62;
     const bool is_taken = i->flow == FLOW_BRANCH ? is_likely_way == (i->distance < 0) : i->flow != FLOW_ON;
     return pc + i->length + (is_taken ? (uintptr_t)i->distance : 0);
 }
@@ -158,20 +153,15 @@ uintptr_t detour_find(const ucontext_t *frame, struct detour_code *found)
     return site_find(walk_start(frame), found);
 }
 
-/* The walk cannot follow a return, so it steps over calls. */
-uintptr_t detour_find_farther(const ucontext_t *frame, struct detour_code *found)
+uintptr_t detour_find_elsewhere(const ucontext_t *frame, struct detour_code *found)
 {
-    uintptr_t pc = frame_pc(frame);
-    for (uint64_t left = (luck_draw(pc) >> 32) % FARTHER_MOST; left; left--) {
-        uint8_t code[INSTRUCTION_MOST];
-        if (shim_copy(code, (void *)pc, sizeof code))
-            return 0;
-        const struct instruction i = instruction_read(code);
-        if (i.flow == FLOW_UNKNOWN)
-            return 0;
-        pc = i.flow == FLOW_CALL ? pc + i.length : next_guess(pc, &i);
+    for (int i = 0; i < GUESSES_MOST; i++) {
+        const uintptr_t pc = elsewhere_guess(frame);
+        const uintptr_t site = pc ? site_find(pc, found) : 0;
+        if (site)
+            return site;
     }
-    return site_find(pc, found);
+    return 0;
 }
 
 bool detour_fits(uintptr_t site, const struct detour_code *code)
