@@ -12,6 +12,7 @@
 
 #include "trace/lease.h"
 #include "trace/sizes.h"
+#include "trace/spin.h"
 
 #define MAILBOX_MAGIC 0x444c524f57445244ull /* "DRDWORLD" little endian */
 #define MAILBOX_ABI 5u
@@ -64,7 +65,7 @@ enum mail_ask {
     MAIL_LINK = -16,       /* the arguments of an openat by ld.so. Answer: as that call's. `number` 1: it is a file of the host that nobody
                               changed, struct mail_link stands in `text`, and the descriptor was not opened */
     MAIL_HOLD = -17,       /* arg 0: ns to stand still; arg 1: it waits in a loop, and a signal ends the wait. Answer 1: nothing
-                              can end that loop. arg 2: a probe has found the loop */
+                              can end that loop. arg 2: a probe has found the loop; arg 3: the program is not Go */
     MAIL_UNBORN = -18,     /* The kernel refused what MAIL_FORK or MAIL_CLONE announced. arg 0: their answer; 1: -errno */
     MAIL_ALLOCATED = -19,  /* The process has allocated `report_every` more bytes. This takes no time and ends no turn. */
     MAIL_REFUSED = -13,    /* arg 0: system call that DRD does not let programs make, io_uring_setup(2) for one. No word about it */
@@ -163,6 +164,11 @@ struct mailbox {
     uint32_t slow_read;        /* from `simulator 4` on: ns that some clock reads in a row take longer */
     uint64_t clock_reads;      /* of all threads, so far */
     uint64_t computed;         /* ns that the running thread waits at its next clock read: simulate/calibration.h */
+    uint32_t counts_calls;     /* from `simulator 4` on: spin_gate_entered in shim/spin.c */
+    uint32_t spin_rule;        /* with SPOOL_SPIN: enum spin_rule */
+    uint64_t spin_computes;    /* likewise: ns since the thread's turn began */
+    uint64_t thread_pointer;   /* with `registers` */
+    struct spin_path spin_path;
 };
 _Static_assert(LEASE_WORDS >= MAILBOX_THREADS, "every thread may wait");
 

@@ -118,8 +118,9 @@ void visit_log_call(const struct point *p, const ucontext_t *frame); /* at POINT
 /* spin.c: in the simulator */
 void spin_clock_read(void);
 void spin_counter_read(void);
-bool spin_collects(struct hold *h);     /* Go begins to collect garbage. True: it was held, and comes back. */
-void spin_heap_grows(uint64_t size);    /* in the way that Go's heap does */
+bool spin_collects(struct hold *h);  /* Go begins to collect garbage. True: it was held, and comes back. */
+void spin_heap_grows(uint64_t size); /* in the way that Go's heap does */
+void spin_gate_entered(void);
 void spin_called(void);                 /* the thread makes a system call */
 void spin_asked(void);                  /* the simulator knows of such a call */
 void spin_suspected(ucontext_t *frame); /* SPOOL_SPIN */
@@ -127,6 +128,7 @@ bool spin_stepped(ucontext_t *frame);
 void spin_give_up(ucontext_t *frame);
 
 bool lease_waits(uint64_t ns); /* true: the time has passed, and the simulator need not be asked */
+void simulated_registers_note(const ucontext_t *frame); /* for the simulator, which reads the stack */
 long simulated_hold(uint64_t ns, bool is_spin, ucontext_t *frame);
 void signals_run_now(const siginfo_t *info, ucontext_t *frame); /* without a record: a replay does the same */
 void *loader_function(const char *name);                        /* in libc; NULL: none */

@@ -9,6 +9,8 @@
 #include <sys/mman.h>
 #include <sys/uio.h>
 
+#include "shim/door.h"
+
 struct mailbox *simulated OFTEN;
 uint32_t simulated_outputs;
 uint32_t simulated_parent OFTEN;
@@ -216,7 +218,7 @@ HOT long simulated_call(const struct call *call)
 
 long simulated_hold(uint64_t ns, bool is_spin, ucontext_t *frame)
 {
-    const long arg[6] = {(long)ns, is_spin, is_spin && frame};
+    const long arg[6] = {(long)ns, is_spin, is_spin && frame, is_spin && !loader_has_go};
     if (!is_spin && lease_waits(ns))
         return 0;
     mail_empty(mail_here());
@@ -401,11 +403,17 @@ void simulated_dispositions(void)
     simulated->process[self.home].ignored = ignored;
 }
 
+void simulated_registers_note(const ucontext_t *frame)
+{
+    registers_there(frame, simulated->registers);
+    simulated->thread_pointer = (uintptr_t)thread_pointer();
+    __atomic_store_n(&simulated->registers_are_there, 1, __ATOMIC_RELEASE);
+}
+
 /* The simulator asks a thread that does not ask where it is. It goes no further: this is the end of the world. */
 void simulated_where(const ucontext_t *frame)
 {
-    registers_there(frame, simulated->registers);
-    __atomic_store_n(&simulated->registers_are_there, 1, __ATOMIC_RELEASE);
+    simulated_registers_note(frame);
     for (;;)
         RAW(SYS_pause);
 }

@@ -1,13 +1,16 @@
 /* Threads that wait without a system call. In the simulator one thread runs at a time, so such a loop would never end.
  *
- * A loop that reads the clock yields after a fixed number of reads. For other loops the simulator sends a signal, and
- * the thread is single-stepped. If its states repeat, it waits. It then stops at a point of the cycle that does not
- * depend on when the signal came, so the same seed still gives the same run. */
+ * A loop that reads the clock, or makes calls that the shim answers alone, yields after a fixed number of them. For
+ * other loops the simulator sends a signal, and the thread is single-stepped. If its states repeat, it waits. It then
+ * stops at a point of the cycle that does not depend on when the signal came, so the same seed still gives the same
+ * run. spin_path.c does the same for longer cycles. */
 #include "shim/holds.h"
 
 #include <sys/param.h>
 
 #include "shim/door.h"
+#include "shim/emulate.h"
+#include "shim/spin_path.h"
 
 #define READS_AT_FIRST 500000 /* A program that merely measures 50 ms in a loop is left alone. */
 #define READS_LATER 1000
@@ -21,8 +24,10 @@
 #define COUNTER_WEIGHT 16          /* in clock reads, once a thread polls: each read of the counter is a fault */
 #define COLLECTIONS_APART 2000000u /* ns that it takes at least to fill Go's smallest heap */
 #define COLLECTION_MOST (8 * COLLECTIONS_APART)
-#define SLOW_READS_FROM 16 /* reads in a row. Most programs make a call before that. */
-#define SLOW_READS_APART 7 /* A round of a loop has two, three or four reads, and each of them gets its turn. */
+#define SLOW_READS_FROM 16     /* reads in a row. Most programs make a call before that. */
+#define SLOW_READS_APART 7     /* A round of a loop has two, three or four reads, and each of them gets its turn. */
+#define CALLS_AT_FIRST 1000000 /* A test may fill a buffer with rand(). */
+#define CALLS_LATER 10000      /* in a millisecond, so that a call takes as long as a clock read */
 #define STEPS_MOST 4096
 #define STEPS_LEAST 16
 #define REPEATS 4
@@ -31,12 +36,21 @@
 #define WAIT_MOST 1000000u /* ns */
 #define WAITS_SHORT 100
 #define STACK_WORDS 16
+#define FLAGS_ARITHMETIC 0x8d5
 
 static uint32_t reads;
 static uint64_t reads_in_row; /* since the last system call, whether or not a lease answered it */
 static uint32_t waits;        /* since the last system call */
 static uint64_t all_waits;
 static uintptr_t counting_loop; /* where a loop that counts its iterations was stopped last */
+
+/* The shim answers some calls without the simulator: rand(), marks, and calls about memory and signal masks. */
+static struct {
+    uint32_t count;  /* since the last wait, or the last call that went to the simulator */
+    uint32_t probed; /* `count` at the latest probe */
+    bool have_waited;
+    bool are_overdue;
+} calls;
 
 /* A process that polls makes a system call now and then, but is never idle. */
 static struct {
@@ -54,7 +68,10 @@ static struct {
 } work;
 
 static struct {
-    uint32_t steps, most;
+    enum spin_rule rule;
+    uint32_t steps, traps;
+    uint32_t most; /* steps in which it looks for a short cycle; 0: no longer */
+    bool follows_path;
     uint32_t stop_at; /* the step at which the thread waits; 0: not decided yet */
     bool is_exact;
 } probe;
@@ -63,22 +80,32 @@ static uint64_t branch[STEPS_MOST] LARGE; /* the instruction, and the flags if i
 static uint64_t place[STEPS_MOST] LARGE;
 static uint64_t kept[STEPS_MOST] LARGE; /* the registers that a replay compares */
 
-/* Returns whether to look at the loop again at once. A loop that reads the clock may be doing work, so its waits stay
- * short. */
+static void calls_forget(void)
+{
+    calls.count = calls.probed = 0;
+    calls.are_overdue = false;
+}
+
+/* A loop that reads the clock may be doing work, so its waits stay short. */
+static uint64_t wait_length(bool reads_clock)
+{
+    const uint64_t usual = reads_clock && simulated->polls_briefly ? WAIT_BRIEF : WAIT_MOST;
+    const uint64_t longest = !reads_clock && waits > WAITS_SHORT ? 16 * WAIT_MOST : usual;
+    return waits < 8 ? (uint64_t)SCHEDULE_SHORTEST << waits : longest;
+}
+
+/* Returns whether to look at the loop again at once. */
 static bool thread_wait(ucontext_t *frame, bool is_exact)
 {
-    const uint64_t usual = !frame && simulated->polls_briefly ? WAIT_BRIEF : WAIT_MOST;
-    const uint64_t longest = frame && waits > WAITS_SHORT ? 16 * WAIT_MOST : usual;
-    const uint64_t ns = waits < 8 ? (uint64_t)SCHEDULE_SHORTEST << waits : longest;
+    const uint64_t ns = wait_length(!frame);
     struct hold h = {.kind = HOLD_SPIN, .ns = ns, .place = "", .frame = frame};
     h.arrivals = is_exact ? ARRIVALS_EXACT : ARRIVALS_LOOSE;
     h.registers = is_exact ? frame_kept(frame) : 0;
     all_waits++;
+    calls_forget();
     simulated->charged += frame ? 0 : ns;
-    if (frame) {
-        registers_there(frame, simulated->registers);
-        simulated->registers_are_there = 1;
-    }
+    if (frame)
+        simulated_registers_note(frame);
     const uint32_t before = waits;
     const bool is_over = hold_make(&h);
     waits = before + 1;
@@ -133,6 +160,17 @@ static void read_count(uint32_t weight)
 void spin_called(void)
 {
     reads_in_row = 0;
+    calls_forget();
+}
+
+void spin_gate_entered(void)
+{
+    if (!simulated->counts_calls || process_vfork_child)
+        return;
+    if (++calls.count < (calls.have_waited ? CALLS_LATER : CALLS_AT_FIRST) && !calls.are_overdue)
+        return;
+    calls.have_waited = true;
+    thread_wait(NULL, false);
 }
 
 /* Lets a loop end that measures its own speed: simulate/calibration.h. */
@@ -217,29 +255,42 @@ static uint64_t words_mix(uint64_t mixed, const void *from, size_t count)
     return mixed;
 }
 
-/* False: the instruction must not run with the trap flag set (syscall, pushf). */
-static bool state_note(const ucontext_t *frame, uint32_t step)
+/* False: the instruction must not run with the trap flag set (syscall, pushf). `flags`: 0 unless it is a conditional
+ * branch. */
+static bool instruction_look(const ucontext_t *frame, uint16_t *flags)
+{
+    uint8_t code[2] = {0};
+    shim_copy(code, (void *)frame_pc(frame), sizeof code);
+    const bool is_branch = (code[0] & 0xf0) == 0x70 || (code[0] == 0x0f && (code[1] & 0xf0) == 0x80);
+    *flags = is_branch ? frame->uc_mcontext.gregs[REG_EFL] & FLAGS_ARITHMETIC : 0;
+    return !(code[0] == 0x0f && code[1] == 0x05) && code[0] != 0x9c;
+}
+
+static void state_note(const ucontext_t *frame, uint32_t step, uint16_t branch_flags)
 {
     const uint64_t pc = frame_pc(frame);
-    const uint64_t flags = (uint64_t)frame->uc_mcontext.gregs[REG_EFL] & 0x8d5;
-    uint8_t code[2] = {0};
-    shim_copy(code, (void *)pc, sizeof code);
-    const bool is_branch = (code[0] & 0xf0) == 0x70 || (code[0] == 0x0f && (code[1] & 0xf0) == 0x80);
+    const uint64_t flags = (uint64_t)frame->uc_mcontext.gregs[REG_EFL] & FLAGS_ARITHMETIC;
     place[step] = pc;
     kept[step] = frame_kept(frame);
-    branch[step] = pc << 16 | (is_branch ? flags : 0);
+    branch[step] = pc << 16 | branch_flags;
 
     uint64_t mixed = frame_registers(frame) ^ pc << 16 ^ flags;
     mixed = words_mix(mixed, frame->uc_mcontext.fpregs->_xmm, 32);
     exact[step] = words_mix(mixed, (void *)(frame_stack(frame) - STACK_WORDS * 8), (size_t)2 * STACK_WORDS);
-    return !(code[0] == 0x0f && code[1] == 0x05) && code[0] != 0x9c;
 }
 #else
-static bool state_note(const ucontext_t *frame, uint32_t step)
+static bool instruction_look(const ucontext_t *frame, uint16_t *flags)
+{
+    (void)frame;
+    *flags = 0;
+    return false;
+}
+
+static void state_note(const ucontext_t *frame, uint32_t step, uint16_t branch_flags)
 {
     (void)frame;
     (void)step;
-    return false;
+    (void)branch_flags;
 }
 #endif
 
@@ -277,7 +328,7 @@ static void probe_decide(void)
 {
     uint32_t period = period_of(exact, probe.steps);
     probe.is_exact = period;
-    if (!period && probe.steps >= 4 * STEPS_LEAST)
+    if (!period && probe.rule == SPIN_SHORT && probe.steps >= 4 * STEPS_LEAST)
         period = period_of(branch, probe.steps);
     if (!period)
         return;
@@ -293,54 +344,127 @@ static void probe_decide(void)
     probe.stop_at = (probe.steps / period + 1) * period + stop;
 }
 
-void spin_give_up(ucontext_t *frame)
+static bool is_probing(void)
 {
-    if (!probe.most)
-        return;
+    return probe.most || probe.follows_path;
+}
+
+static void probe_end(ucontext_t *frame)
+{
     probe.most = 0;
+    probe.follows_path = false;
     frame_step(frame, false);
 }
 
-static void probe_begin(ucontext_t *frame, uint32_t steps)
+void spin_give_up(ucontext_t *frame)
 {
-    if (!state_note(frame, 0))
+    if (is_probing())
+        probe_end(frame);
+}
+
+/* A Go program's runtime has many short loops that wait, and its own loops get a sleep in a search. */
+static enum spin_rule rule_asked(void)
+{
+    return loader_has_go ? SPIN_SHORT : simulated->spin_rule;
+}
+
+static void probe_begin(ucontext_t *frame, enum spin_rule rule, uint32_t steps, uint64_t computes)
+{
+    uint16_t flags;
+    if (!instruction_look(frame, &flags))
         return;
-    probe.steps = probe.stop_at = 0;
+
+    state_note(frame, 0, flags);
+    probe.rule = rule;
+    probe.steps = probe.traps = probe.stop_at = 0;
     probe.most = steps < STEPS_MOST ? steps : STEPS_MOST - 1;
-    frame_step(frame, true);
+    probe.follows_path = path_begin(rule, computes >= wait_length(false), schedule_draw(0, all_waits, 0));
+    if (probe.follows_path)
+        path_step(0, 0, frame, flags);
+    frame_step(frame, is_probing());
 }
 
 void spin_suspected(ucontext_t *frame)
 {
-    const bool is_busy = self.depth || self.passes || probe.most || process_vfork_child;
+    const bool is_busy = self.depth || self.passes || is_probing() || process_vfork_child;
     if (!simulated || shim_world != WORLD_LIVE || is_busy || loader_has(frame_pc(frame)))
         return;
-    registers_there(frame, simulated->registers); /* a sample for simulate/spin_select.c */
-    __atomic_store_n(&simulated->registers_are_there, 1, __ATOMIC_RELEASE);
-    if (simulated->spin_is_overdue)
+    simulated_registers_note(frame);
+    if (simulated->spin_rule == SPIN_SAMPLE)
+        return;
+
+    /* A replay counts a thread's arrivals from its last record. So a loop that makes records must stop at a call. */
+    const bool makes_calls = calls.count != calls.probed;
+    calls.probed = calls.count;
+    if (simulated->spin_is_overdue && makes_calls)
+        calls.are_overdue = true;
+    else if (simulated->spin_is_overdue)
         thread_wait(frame, false);
     else
-        probe_begin(frame, simulated->spin_steps);
+        probe_begin(frame, rule_asked(), simulated->spin_steps, simulated->spin_computes);
+}
+
+/* `steps`: as many as it took to find a short cycle. */
+static void probe_stop(ucontext_t *frame, bool is_exact, uint32_t steps)
+{
+    probe_end(frame);
+    const enum spin_rule next = probe.rule == SPIN_SHORT ? SPIN_SHORT : SPIN_KNOWN;
+    if (thread_wait(frame, is_exact))
+        probe_begin(frame, next, steps, 0);
+}
+
+static void cycle_step(const ucontext_t *frame, uint16_t flags)
+{
+    if (probe.steps > probe.most) {
+        probe.most = 0;
+        return;
+    }
+    state_note(frame, probe.steps, flags);
+    if (probe.steps >= STEPS_LEAST && !(probe.steps & (probe.steps - 1)))
+        probe_decide();
+}
+
+/* The thread has executed one more instruction. */
+static void probe_step(ucontext_t *frame)
+{
+    uint16_t flags;
+    probe.steps++;
+    if (probe.stop_at) {
+        if (probe.steps == probe.stop_at)
+            probe_stop(frame, probe.is_exact, probe.steps);
+        return;
+    }
+    if (loader_has(frame_pc(frame)) || !instruction_look(frame, &flags)) {
+        probe_end(frame);
+        return;
+    }
+
+    cycle_step(frame, flags);
+    const enum path_state state =
+        probe.follows_path ? path_step(probe.steps, probe.traps, frame, flags) : PATH_IS_NO_WAIT;
+    probe.follows_path = state == PATH_GOES_ON;
+    if (state == PATH_STOPS)
+        probe_stop(frame, false, 0);
+    else if (!is_probing())
+        probe_end(frame);
+}
+
+static bool step_emulate(ucontext_t *frame)
+{
+    uint8_t first;
+    if (probe.rule == SPIN_SHORT || shim_slow & SLOW_EMULATE)
+        return false;
+    return !shim_copy(&first, (void *)frame_pc(frame), 1) && emulate_instruction(frame, first);
 }
 
 bool spin_stepped(ucontext_t *frame)
 {
-    if (!probe.most)
+    if (!is_probing())
         return false;
-    probe.steps++;
-    const bool is_decided = probe.stop_at;
-    if (!is_decided && (loader_has(frame_pc(frame)) || probe.steps > probe.most || !state_note(frame, probe.steps))) {
-        spin_give_up(frame);
-        return true;
-    }
-    if (!is_decided && probe.steps >= STEPS_LEAST && !(probe.steps & (probe.steps - 1)))
-        probe_decide();
-    if (probe.steps != probe.stop_at)
-        return true;
 
-    const uint32_t steps = probe.steps;
-    spin_give_up(frame);
-    if (thread_wait(frame, probe.is_exact))
-        probe_begin(frame, steps);
+    probe.traps += !(shim_slow & SLOW_EMULATE);
+    do
+        probe_step(frame);
+    while (is_probing() && step_emulate(frame));
     return true;
 }

@@ -48,6 +48,17 @@ static bool waits_for(const struct task *t, const struct process *p, uint64_t wo
     return shared ? t->word_shared == shared : t->process == p && t->word == word;
 }
 
+/* A thread that polls may hold a lock whenever its turn ends. It would take the lock again before the woken thread runs,
+ * in every round. A JVM answers its wakes itself. */
+static void turn_hand_over(struct machine *m, struct task *woken)
+{
+    struct task *waker = m->running;
+    if (m->version < SIMULATOR_RUNTIMES || !waker || waker != m->asking || !waker->polls || waker->process->is_jvm)
+        return;
+    waker->hands_over = true;
+    woken->goes_first = true;
+}
+
 static long wake(struct machine *m, const struct process *p, uint64_t word, uint64_t shared, int64_t most, uint32_t bits)
 {
     long woken = 0;
@@ -55,6 +66,7 @@ static long wake(struct machine *m, const struct process *p, uint64_t word, uint
         if (waits_for(t, p, word, shared) && t->word_bits & bits) {
             t->woken = true;
             jvm_note_wake(m, t);
+            turn_hand_over(m, t);
             woken++;
         }
     return woken;

@@ -313,11 +313,12 @@ static void task_take(struct machine *m, struct task *t)
     memcpy(t->arg, mail->arg, sizeof t->arg);
     t->blocked = mail->blocked;
     t->deadline = NEVER;
-    t->begun = t->woken = t->has_mask = false;
+    t->begun = t->woken = t->has_mask = t->hands_over = false;
     t->word = t->word_shared = t->file_done = t->sync_done = 0;
     t->done = 0;
     m->answered++;
     m->box->computed = 0;
+    *m->computing.text = 0;
     if (t->nr != MAIL_HOLD)
         t->spins_since = t->overdue = 0;
     /* What ld.so does takes no time, and so the world's course does not depend on how much that is. */
@@ -475,7 +476,7 @@ static bool turn_take(struct machine *m, struct task *t, struct drd_error *e)
     struct process *p = t->process;
     m->burst = 0;
     m->running = t;
-    waits_note_turn(m);
+    waits_note_turn(m, t);
     mail_answer(m, t, t->result);
     while (m->running == t && p->state == PROCESS_ALIVE && t->state == TASK_RUNNING) {
         if (!mail_await(m, t, e)) {
@@ -498,7 +499,7 @@ static bool turn_take(struct machine *m, struct task *t, struct drd_error *e)
             return true; /* it has ended, become another program, or waits for its child */
         if (result == ANSWER_WAIT) {
             t->state = TASK_WAITING;
-            waits_note_wait(m, t);
+            waits_note_wait(m, t, t->nr == MAIL_HOLD && t->arg[1]);
             return true;
         }
         t->result = result;
@@ -508,6 +509,10 @@ static bool turn_take(struct machine *m, struct task *t, struct drd_error *e)
         if (m->burst > BURST_MOST && !starts_thread && m->workload.breaker != t) {
             t->state = TASK_READY;
             waits_note_burst(m, t);
+            return true;
+        }
+        if (t->hands_over && m->workload.breaker != t) {
+            t->state = TASK_READY;
             return true;
         }
         mail_answer(m, t, result);

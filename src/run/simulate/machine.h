@@ -96,6 +96,9 @@ struct task {
     size_t entered_size;
     uint64_t spins_since;  /* it has waited in a loop since then, without a system call; 0: it has not */
     uint32_t overdue;      /* times that it was made to yield since its last system call */
+    bool was_forced;       /* it was made to yield at some time: spin.c */
+    bool polls;            /* since it last waited, it has used up a turn or waited in a loop */
+    bool hands_over;       /* its turn ends with this call: futex.c */
     uint64_t yields;       /* calls of sched_yield since it last waited */
     uint64_t yield_round;  /* in which it last yielded: waits.c */
     struct calibration calibration;
@@ -286,6 +289,10 @@ struct machine {
         uint64_t waits, waited_at; /* those of a millisecond or more, and the time of the latest */
         char text[SPIN_LOOP_TEXT]; /* see spin_loop */
     } loop;
+    struct {
+        unsigned namings;          /* so far */
+        char text[SPIN_LOOP_TEXT]; /* where the running thread has long been computing; "": nowhere */
+    } computing;
     unsigned calm;                           /* no message is late: so many steps of the plan say so at this moment */
     bool cut_short;                          /* by the plan */
     bool stopped;                            /* from outside, by another thread */

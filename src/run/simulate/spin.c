@@ -69,10 +69,7 @@ static pid_t running_thread(pid_t pid)
 /* ": in FUNCTION (FILE:LINE)", "" if it cannot be told. */
 static void where(struct machine *m, pid_t pid, char *text, size_t size)
 {
-    struct replay_file at = {.pid = (uint32_t)pid};
-    struct replay_frame frame[8];
-    char note[256];
-    size_t found = 0;
+    struct replay_frame frame[LOOP_FRAMES];
     *text = 0;
     m->box->registers_are_there = 0;
     if (!pid || tgkill(pid, running_thread(pid), SIGSYS))
@@ -82,11 +79,11 @@ static void where(struct machine *m, pid_t pid, char *text, size_t size)
         nanosleep(&(struct timespec){0, 1000 * 1000}, NULL);
     if (!m->box->registers_are_there)
         return;
-    memcpy(at.registers, m->box->registers, sizeof at.registers);
-    replay_frames_live(&at, frame, sizeof frame / sizeof *frame, &found, note);
+    const size_t found = loop_frames_read(m, pid, frame);
     if (!found)
         return;
-    const struct replay_frame *f = &frame[0];
+    const struct replay_frame *own = m->version >= SIMULATOR_RUNTIMES ? loop_frame_find(frame, found) : NULL;
+    const struct replay_frame *f = own ? own : &frame[0];
     const char *slash = strrchr(f->file, '/');
     if (*f->file && f->line)
         snprintf(text, size, ": in %.120s (%.120s:%u)", f->function, slash ? slash + 1 : f->file, f->line);
@@ -121,7 +118,8 @@ void process_called(const struct machine *m, const struct process *p, char *text
 #define SAMPLED_AFTER (4 * LOOK_FIRST) /* Most turns are shorter, and need not pay for opening the program. */
 #define POLLS_ACROSS_READY (2 * SECOND)
 #define POLLS_WITHOUT_READY (5 * SECOND) /* 1.3 million clock reads */
-#define OVERDUE_MOST 100
+#define OVERDUE_MOST 100 /* before `simulator 4`, and for a JVM */
+#define REGULAR_TIME (SECOND / 2) /* after the patience, for a few probes with SPIN_REGULAR */
 #define STEP_COST 40000 /* ns of computing that justify one single step */
 
 /* A JVM often computes for long, and seldom waits in a loop. So its probes come late and are short, except just after
@@ -161,14 +159,46 @@ static bool can_be_relieved(const struct machine *m, const struct task *t)
     return m->dues || t->pending || t->process->pending;
 }
 
-static void probe_send(struct machine *m, const struct task *t, uint64_t computes, bool is_overdue)
+static void probe_send(struct machine *m, const struct task *t, uint64_t computes, enum spin_rule rule, bool is_overdue)
 {
     siginfo_t info = {.si_signo = SIGURG, .si_code = SI_QUEUE};
     info.si_value.sival_int = SPOOL_SPIN;
     m->box->spin_steps = (uint32_t)(256 + computes / (t->process->is_jvm ? JVM_STEP_COST : STEP_COST));
     m->box->spin_is_long = computes >= COMPUTES_LONG;
     m->box->spin_is_overdue = is_overdue;
+    m->box->spin_rule = rule;
+    m->box->spin_computes = computes;
     syscall(SYS_rt_tgsigqueueinfo, t->process->real, m->box->running_tid, SIGURG, &info);
+}
+
+static bool follows_paths(const struct machine *m, const struct task *t)
+{
+    return m->version >= SIMULATOR_RUNTIMES && !t->process->is_jvm;
+}
+
+/* After how much computing a thread is made to yield wherever it is. The same seed may then give another run, so that is
+ * the last resort. From then on the thread computes about as long as it waits. */
+static uint64_t force_time(const struct machine *m, const struct task *t, uint64_t patience)
+{
+    if (!follows_paths(m, t))
+        return t->overdue ? LOOK_FIRST : patience;
+    if (!t->was_forced)
+        return patience + REGULAR_TIME;
+    return t->overdue ? (uint64_t)t->arg[0] : LOOK_FIRST;
+}
+
+/* A probe that may learn a path takes up to 0.1 s, so such probes become rarer while the thread computes. */
+static enum spin_rule rule_next(const struct machine *m, const struct task *t, struct spin *s, uint64_t computes,
+                                uint64_t patience)
+{
+    if (!follows_paths(m, t))
+        return SPIN_SHORT;
+    if (computes >= patience)
+        return SPIN_REGULAR;
+    if (computes < s->next_path)
+        return SPIN_KNOWN;
+    s->next_path = 2 * computes;
+    return SPIN_STEADY;
 }
 
 /* Asks a thread that computes whether it waits. True: it is made to yield in any case, and is not yet a failure. */
@@ -176,9 +206,10 @@ static bool probe(struct machine *m, struct task *t, struct spin *s, uint64_t co
 {
     if (t->state != TASK_RUNNING || t->vfork_parent || !m->box->running_tid || !can_be_relieved(m, t))
         return false;
-    const uint64_t due = t->overdue ? LOOK_FIRST : patience;
-    if (computes >= due && computes < patience + SECOND && t->overdue < OVERDUE_MOST) {
-        probe_send(m, t, computes, true);
+    const uint64_t due = force_time(m, t, patience);
+    const uint64_t last = (due > patience ? due : patience) + SECOND;
+    if (computes >= due && computes < last && (t->overdue < OVERDUE_MOST || follows_paths(m, t))) {
+        probe_send(m, t, computes, SPIN_SHORT, true);
         return true;
     }
 
@@ -192,9 +223,9 @@ static bool probe(struct machine *m, struct task *t, struct spin *s, uint64_t co
         s->next_probe = computes + (computes < gap_most ? computes : gap_most);
         p->early_probe = 4 * p->early_probe < JVM_PROBE_LATE ? 4 * p->early_probe : 0;
         m->probe_misses++;
-        probe_send(m, t, computes, false);
+        probe_send(m, t, computes, rule_next(m, t, s, computes, patience), false);
     }
-    return false;
+    return computes >= patience && computes < due;
 }
 
 /* The runtime's own loops end after a few short waits. Reading a stack costs as much as a dozen waits. */
@@ -211,15 +242,40 @@ static void probed_wait_count(struct machine *m, const struct task *t)
         loop_line_read(m, t->process->real, m->loop.text);
 }
 
+static bool loop_has_waited(const struct machine *m)
+{
+    return *m->loop.text && machine_now(m) - m->loop.waited_at < SPIN_POLLS_GAP;
+}
+
 const char *spin_loop(const struct machine *m)
 {
-    return *m->loop.text && machine_now(m) - m->loop.waited_at < SPIN_POLLS_GAP ? m->loop.text : NULL;
+    if (!m->crawls && *m->computing.text)
+        return m->computing.text;
+    return loop_has_waited(m) ? m->loop.text : NULL;
+}
+
+/* A search that stops this run ends its processes at once, so the place is read in advance. That may take long in a large
+ * program, so each time the thread must have computed twice as long. */
+static void computing_name(struct machine *m, const struct task *t, struct spin *s, uint64_t computes)
+{
+    const bool can_be_sampled = t->state == TASK_RUNNING && !t->vfork_parent && m->box->running_tid && !m->options.follow;
+    if (!can_be_sampled || t->process->is_jvm || *m->computing.text || computes < COMPUTES_LONG << m->computing.namings)
+        return;
+
+    if (s->is_sampled && __atomic_load_n(&m->box->registers_are_there, __ATOMIC_ACQUIRE)) {
+        loop_line_read(m, t->process->real, m->computing.text);
+        m->computing.namings++;
+    } else if (!s->is_sampled || !can_be_relieved(m, t)) { /* Otherwise the probes bring samples. */
+        m->box->registers_are_there = 0;
+        s->is_sampled = true;
+        probe_send(m, t, computes, SPIN_SAMPLE, false);
+    }
 }
 
 /* A restart repeats the run so far, so late in a run the waits must have cost more than the rest. */
 static bool crawls_late(const struct machine *m)
 {
-    return spin_loop(m) && m->loop.waits >= LATE_WAITS_LEAST && m->loop.waits * WAIT_COST > m->answered;
+    return loop_has_waited(m) && m->loop.waits >= LATE_WAITS_LEAST && m->loop.waits * WAIT_COST > m->answered;
 }
 
 static void crawl_end(struct machine *m)
@@ -283,6 +339,7 @@ long spin_hold_answer(struct machine *m, struct task *t)
     const bool is_spin = t->arg[1];
     if (is_spin && m->box->spin_is_overdue)
         t->overdue++;
+    t->was_forced |= t->overdue > 0;
     m->box->spin_is_overdue = false;
     if (is_spin && !t->spins_since)
         t->spins_since = machine_now(m);
@@ -292,9 +349,10 @@ long spin_hold_answer(struct machine *m, struct task *t)
         t->process->early_probe = JVM_PROBE_SOON;
     if (is_spin && m->options.ends_if_crawling) {
         const bool reads_clock = !t->arg[2];
-        if (!reads_clock) /* Only such a wait shows where a sleep would help. */
+        const bool may_get_sleep = !t->arg[3] || m->version < SIMULATOR_RUNTIMES; /* Only a goroutine gets one. */
+        if (!reads_clock && may_get_sleep) /* Only such a wait shows where a sleep would help. */
             crawl_count(m);
-        else if (t->process->node)
+        else if (reads_clock && t->process->node)
             polls_count(m, t);
     }
     if (task_times_out(m, t, (uint64_t)t->arg[0])) {
@@ -330,10 +388,13 @@ bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_err
     uint64_t patience = m->options.patience ? m->options.patience : SPIN_PATIENCE, now = computed(p->real);
     if (!s->began || s->pid != p->real || now < s->computed) {
         const uint64_t first_probe = p->is_jvm ? jvm_first_probe(p) : (uint64_t)spin_pause(m, p, s) / 2;
-        *s = (struct spin){clock_ns(CLOCK_MONOTONIC), now, p->real, first_probe, now, 0, now, m->box->clock_reads, {0}};
+        *s = (struct spin){.began = clock_ns(CLOCK_MONOTONIC), .computed = now, .pid = p->real, .next_probe = first_probe,
+                           .moved = now, .looked = now, .reads = m->box->clock_reads, .next_path = COMPUTES_LONG};
     }
-    if (now && m->version >= SIMULATOR_RUNTIMES)
+    if (now && m->version >= SIMULATOR_RUNTIMES) {
         computing_charge(m, t, s, now, patience);
+        computing_name(m, t, s, now - s->computed);
+    }
     if (now >= s->moved + MOVES_LEAST) { /* On a busy machine it is slow, but it does not stand still. */
         s->began = clock_ns(CLOCK_MONOTONIC);
         s->moved = now;

@@ -17,6 +17,8 @@ struct spin {
     uint64_t clock;      /* simulated time at the last look */
     uint64_t looked;     /* what it had computed at the last look */
     uint64_t reads;      /* of the clock, by the first look */
+    uint64_t next_path;  /* ns of computing after which a probe may learn a new path */
+    bool is_sampled;     /* It was asked where it is. */
     struct select_samples select;
 };
 #define SPIN_POLLS_GAP (100 * MILLISECOND) /* A loop may wait so long for a lock or a sync. */
@@ -25,7 +27,7 @@ struct spin {
 bool spin_look(struct machine *m, struct task *t, struct spin *s, struct drd_error *e);
 /* Real ns until the next spin_look. */
 long spin_pause(const struct machine *m, const struct process *p, const struct spin *s);
-const char *spin_loop(const struct machine *m);           /* SIMULATE_LOOP_FACT; NULL: no such loop has waited lately */
+const char *spin_loop(const struct machine *m);           /* SIMULATE_LOOP_FACT; NULL: no thread is in such a loop */
 long spin_hold_answer(struct machine *m, struct task *t); /* to MAIL_HOLD */
 
 #endif

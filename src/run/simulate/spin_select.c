@@ -8,25 +8,36 @@
 #include "trace/spool.h"
 #include "util/text.h"
 
-#define LOOP_FRAMES 16
 /* An empty loop spends a quarter of its time in the function itself, and most of the rest in its locks. */
 #define SAMPLES_PER_INSIDE_MOST 8
 /* The thread runs on while its stack is read, so a single stack may show another call of the loop. */
 #define REPEATS_LEAST 3
 
-void loop_line_read(const struct machine *m, pid_t pid, char out[SPIN_LOOP_TEXT])
+size_t loop_frames_read(const struct machine *m, pid_t pid, struct replay_frame *frame)
 {
     struct replay_file at = {.pid = (uint32_t)pid};
-    struct replay_frame frame[LOOP_FRAMES];
     size_t frames = 0;
     memcpy(at.registers, m->box->registers, sizeof at.registers);
+    if (m->version >= SIMULATOR_RUNTIMES) /* It leads to Python's frames, which would change an old fingerprint. */
+        at.thread_pointer = m->box->thread_pointer;
     replay_frames_live(&at, frame, LOOP_FRAMES, &frames, (char[256]){0});
+    return frames;
+}
 
-    const struct replay_frame *f = frame;
-    while (f < frame + frames && (!f->line || replay_frame_is_library(f)))
-        f++;
-    if (f < frame + frames)
-        snprintf(out, SPIN_LOOP_TEXT, "%.100s:%u %s", text_base_name(f->file), f->line, f->function);
+const struct replay_frame *loop_frame_find(const struct replay_frame *frame, size_t frames)
+{
+    for (const struct replay_frame *f = frame; f < frame + frames; f++)
+        if (f->line && !replay_frame_is_library(f))
+            return f;
+    return NULL;
+}
+
+void loop_line_read(const struct machine *m, pid_t pid, char out[SPIN_LOOP_TEXT])
+{
+    struct replay_frame frame[LOOP_FRAMES];
+    const struct replay_frame *f = loop_frame_find(frame, loop_frames_read(m, pid, frame));
+    if (f)
+        snprintf(out, SPIN_LOOP_TEXT, "%.100s:%u %.127s", text_base_name(f->file), f->line, f->function);
 }
 
 static void function_find(struct select_samples *s, pid_t pid)

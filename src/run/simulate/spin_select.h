@@ -21,6 +21,12 @@ void select_sample_take(struct select_samples *s, struct machine *m, pid_t pid);
 /* Whether the samples show a loop that does little else than its select. */
 bool select_spins(const struct select_samples *s);
 
+#define LOOP_FRAMES 32 /* Unoptimized C++ and Rust have many frames of their libraries. */
+struct replay_frame;
+/* Reads up to LOOP_FRAMES frames of the stack of the shim's registers, and returns their number. */
+size_t loop_frames_read(const struct machine *m, pid_t pid, struct replay_frame *frame);
+/* The innermost frame that has a line of the project, or NULL. */
+const struct replay_frame *loop_frame_find(const struct replay_frame *frame, size_t frames);
 /* Writes the innermost line of the project in the stack of the shim's registers. Leaves `out` if there is no such line.
  */
 void loop_line_read(const struct machine *m, pid_t pid, char out[SPIN_LOOP_TEXT]);

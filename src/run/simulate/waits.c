@@ -58,11 +58,12 @@ void waits_grant(struct machine *m, struct task *t)
     };
 }
 
-void waits_note_wait(struct machine *m, struct task *t)
+void waits_note_wait(struct machine *m, struct task *t, bool is_in_loop)
 {
+    t->polls = is_in_loop;
     t->yields = 0;
     m->yield_round++;
-    if (t->nr != MAIL_HOLD)
+    if (!is_in_loop)
         t->calibration = (struct calibration){0};
 }
 
@@ -74,7 +75,7 @@ void waits_settle(struct machine *m, struct task *t)
         chance_below(&m->turns, 1);
     if (w->sleeps) {
         m->burst = m->busy_turns = 0;
-        waits_note_wait(m, t);
+        waits_note_wait(m, t, false);
     }
     m->burst += w->instants;
     *w = (struct lease_waits){0};
@@ -100,6 +101,7 @@ static void polling_charge(struct machine *m, uint64_t ns)
  * to pass, each full turn takes longer than the one before. */
 void waits_note_burst(struct machine *m, struct task *t)
 {
+    t->polls = true;
     if (t->nr == SYS_sched_yield && m->version >= SIMULATOR_RUNTIMES) {
         t->yields++;
         t->yield_round = m->yield_round;
@@ -116,9 +118,11 @@ void waits_note_burst(struct machine *m, struct task *t)
 /* A thread that yields must not slow down a thread that works. So time passes only after a round in which every
  * runnable thread has yielded, and the thread that has yielded least often sets the pace. Any other turn begins a new
  * round. */
-void waits_note_turn(struct machine *m)
+void waits_note_turn(struct machine *m, const struct task *next)
 {
-    uint64_t fewest = UINT64_MAX;
+    uint64_t fewest = next->yields;
+    if (fewest <= YIELDS_FREE)
+        return;
     for (const struct task *t = m->tasks; t; t = t->next) {
         if (t->state != TASK_READY || fault_is_paused(m, t->process))
             continue;
@@ -127,7 +131,7 @@ void waits_note_turn(struct machine *m)
         fewest = earlier(fewest, t->yields);
     }
 
-    assert(fewest != UINT64_MAX);
+    assert(m->version >= SIMULATOR_RUNTIMES);
     m->yield_round++;
     polling_charge(m, (fewest - YIELDS_FREE) * YIELD_STEP);
 }

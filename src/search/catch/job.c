@@ -166,6 +166,7 @@ static void simulate(const struct catch *c, const struct job *job, struct job_re
     out->deeds = s.search.deeds;
     out->polls_briefly = s.search.polls_briefly;
     text_copy(s.search.busy_loop, out->busy_loop, sizeof out->busy_loop);
+    text_copy(s.search.unfinished, out->unfinished, sizeof out->unfinished);
     go_batch_unconfirmed(&s.search, out->unconfirmed, sizeof out->unconfirmed);
     out->has_error = s.search.has_error;
     out->is_swept = s.search.is_swept;

@@ -66,11 +66,12 @@ struct job_result {
     struct deeds deeds;
     bool polls_briefly;
     char busy_loop[SCHEDULE_PLACE];
-    size_t repeats;     /* as in a test */
-    bool is_repeat_red; /* the test failed in such a run */
-    bool has_failure;   /* a new one or a new warning, whose run is at job_found_path */
-    unsigned waiting;   /* as in struct catch_overload */
-    uint64_t longest;   /* ns: the longest pause of that run; UINT64_MAX: not known */
+    char unfinished[400]; /* as in struct search */
+    size_t repeats;       /* as in a test */
+    bool is_repeat_red;   /* the test failed in such a run */
+    bool has_failure;     /* a new one or a new warning, whose run is at job_found_path */
+    unsigned waiting;     /* as in struct catch_overload */
+    uint64_t longest;     /* ns: the longest pause of that run; UINT64_MAX: not known */
     struct symptom symptom;
     enum symptom_match match;
     bool is_swept;

@@ -498,7 +498,8 @@ static bool runs_take(struct catch *c, const struct job *job, struct job_result 
         /* A run that began shortly before the end of the search says nothing about its test. */
         const bool had_its_time = seconds >= (double)job->seconds || 2 * seconds >= c->seconds;
         if (had_its_time && !c->stopped_by && !catch_runs(t))
-            note_take(t, xasprintf("no run ended within %.0f s; raise --for, or select fewer tests", seconds));
+            note_take(t, xasprintf("no run ended within %.0f s%s%s; raise --for, or select fewer tests", seconds,
+                                   *r->unfinished ? ": " : "", r->unfinished));
     }
     /* Another test may have found the same bug of the library meanwhile. */
     const bool is_new = r->has_failure && novelty_check(c, job->test, &r->result, r);

@@ -121,7 +121,7 @@ bool busy_loop_words(struct store *run, char *out, size_t size)
     if (!function)
         return false;
     *function++ = 0;
-    snprintf(out, size, "it was stopped while %s (%s) spun without blocking, which slows a simulation down",
+    snprintf(out, size, "it was stopped while %s (%s) ran without blocking, which slows a simulation down",
              text_base_name(function), loop);
     return true;
 }

@@ -113,6 +113,7 @@ struct explore_outcome {
     bool is_unstruck;        /* faults were asked for, and none hit a node */
     bool is_unplaced;        /* no program has the line of a hold or sleep; the run is not judged */
     bool has_visits;         /* with `logs_visits`: it passed, and has left its log */
+    bool has_spun;           /* It was stopped in a loop, which `why` names. */
     bool has_crawled;        /* busy loops ended it; the run is not judged */
     bool may_poll;           /* with `may_shorten_polls`: it passed, mostly in loops; the run is not judged */
     bool needs_workload;     /* with `seeks_workload`: the command says ready; the run is not judged */
@@ -174,5 +175,7 @@ struct explore_outcome *explore_pool_outcome(struct explore_pool *p, int place);
 const char *explore_pool_path(const struct explore_pool *p, int place); /* of the run file */
 unsigned explore_pool_running(const struct explore_pool *p);
 void explore_pool_cancel(struct explore_pool *p, int place); /* it ends soon without being judged, and is waited for as any other */
+/* Cancels all tries, and waits for them. Returns the `why` of one that was stopped in a loop, or "". */
+const char *explore_pool_end(struct explore_pool *p);
 
 #endif

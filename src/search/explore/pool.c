@@ -162,14 +162,25 @@ static void workers_end(struct explore_pool *p)
     }
 }
 
+const char *explore_pool_end(struct explore_pool *p)
+{
+    const int jobs = (int)workers_jobs(p->workers);
+    for (int place = 0; place < jobs; place++)
+        explore_pool_cancel(p, place);
+    workers_end(p);
+
+    for (int place = 0; place < jobs; place++)
+        if (explore_pool_outcome(p, place)->has_spun)
+            return explore_pool_outcome(p, place)->why;
+    return "";
+}
+
 void explore_pool_destroy(struct explore_pool *p)
 {
     if (!p)
         return;
     unsigned jobs = workers_jobs(p->workers);
-    for (unsigned i = 0; i < jobs; i++)
-        explore_pool_cancel(p, (int)i);
-    workers_end(p);
+    explore_pool_end(p);
     workers_destroy(p->workers);
     for (unsigned i = 0; i < jobs; i++)
         unlink(p->path[i]);

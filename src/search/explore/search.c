@@ -552,6 +552,8 @@ bool search_run(struct search *s, struct drd_error *e)
         if (good && s->options.progress)
             s->options.progress(s->options.context);
     }
+    if (good && s->done == s->resumed)
+        text_copy(explore_pool_end(pool), s->unfinished, sizeof s->unfinished);
     explore_pool_destroy(pool);
     for (size_t i = 0; i < EXPLORE_JOBS; i++) {
         search_case_fini(&running[i].result);

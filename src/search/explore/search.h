@@ -154,6 +154,7 @@ struct search {
     double real;             /* seconds, of this start */
     const struct triage_result *judged; /* of the run that the `keep` of a share is called for */
     bool has_error;          /* of any run, as in struct triage_result */
+    char unfinished[400];    /* If this start ended before any run did, what held a run up; "": that is not known */
     char note[400];          /* why the last one was not judged, "" */
 };
 

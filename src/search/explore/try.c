@@ -544,7 +544,8 @@ static void try_once(const struct explore_setting *s, const struct explore_try *
     struct triage_result unreadable;
     struct store *run = has_run ? triage_open(path, &unreadable) : NULL;
     const enum simulate_end end = has_run ? end_read(run, out->why, sizeof out->why) : SIMULATE_FAILS;
-    if (out->stopped && !(run && busy_loop_words(run, out->why, sizeof out->why)))
+    out->has_spun = out->stopped && run && busy_loop_words(run, out->why, sizeof out->why);
+    if (out->stopped && !out->has_spun)
         text_copy("it was stopped before its end", out->why, sizeof out->why);
     if (!*out->why)
         last_line(errors, out->why, sizeof out->why);

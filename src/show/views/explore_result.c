@@ -171,6 +171,37 @@ static void print_unjudged(const struct search *s)
     }
 }
 
+static bool is_out_of_time(const struct search *s)
+{
+    return s->options.seconds && s->real >= (double)s->options.seconds;
+}
+
+/* Why a search has no run, or NULL if it has one. */
+static const char *no_run_reason(const struct search *s, const struct merged *m)
+{
+    if (s->done)
+        return NULL;
+    if (m)
+        return "no run ended within a shard's time, or the shard had no seed to try";
+    if (is_out_of_time(s))
+        return "the time was over before the first run ended";
+    return *s->options.stop ? "the search was interrupted before the first run ended" : "the search had no seed to try";
+}
+
+static void print_no_run(const struct search *s, const struct merged *m)
+{
+    const char *reason = no_run_reason(s, m);
+    if (reason)
+        printf("Nothing was checked, because %s.\n", reason);
+    if (*s->unfinished) {
+        fputs("Unfinished run: ", stdout);
+        escape_terminal(s->unfinished, stdout);
+        puts(".\nIf that code waits for something, let it sleep or block.");
+    }
+    if (reason && !m && is_out_of_time(s))
+        puts("To give the run more time, raise --for.");
+}
+
 static void print_unreached(const struct search *s)
 {
     const struct reach_row *missing[REACH_ROWS];
@@ -320,6 +351,8 @@ void explore_result_json(const struct search *s, const struct merged *m, int cod
         deeds_json(&s->deeds, &j);
     json_actions(&j, &s->actions);
     json_unjudged(&j, &s->unjudged);
+    jw_put_string(&j, "no_run", no_run_reason(s, m));
+    jw_put_string(&j, "unfinished", *s->unfinished ? s->unfinished : NULL);
     char words[PATH_MAX];
     jw_put_string(&j, "unconfirmed", go_batch_unconfirmed(s, words, sizeof words) ? words : NULL);
     jw_put_uint(&j, "batched", s->batches.trials);
@@ -351,6 +384,7 @@ void explore_result_print(const struct cmd_context *c, const struct search *s, c
     const struct search_group *first = print_groups(c, s);
     print_actions(s);
     print_sum(c, s);
+    print_no_run(s, m);
     if (m && m->missing_count)
         print_missing(m);
     if (s->has_workload && first && search_group_run(s, first, (char[PATH_MAX]){0}))

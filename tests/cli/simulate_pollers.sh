@@ -1,0 +1,75 @@
+#!/bin/sh
+# In the simulator, a thread that polls lets time pass, and lets other threads have its lock. If DRD cannot go on, it
+# names the loop.
+#   simulate_pollers.sh BUILD SCRATCH
+# long: each loop is recognized only after it has computed for a while
+# needs: pollers
+source=$(cd "$(dirname "$0")/../nodes" && pwd)/pollers.c
+pollers=$(cd "$1" && pwd)/tests/nodes/pollers
+. "$(dirname "$0")/lib.sh"
+[ "$(uname -m)" = x86_64 ] || exit 77
+export DRD_STORE="$scratch/store"
+
+# ends COMMAND...: the run passes and replays. Leaves its events in `events`.
+ends() {
+    rm -f run.drd
+    expect 0 "$drd" simulate --seed 1 --patience 1 -o run.drd -- "$@"
+    expect 0 "$drd" replay run.drd
+    "$drd" log run.drd >events
+}
+
+repeats() {
+    ends "$@"
+    mv events first
+    ends "$@"
+    cmp -s first events || wrong "$*: the same seed gives another run"
+}
+
+for way in both limit draw call yield; do
+    repeats "$pollers" "$way"
+done
+ends "$pollers" spinlock
+ends "$pollers" random
+
+cat >poll.py <<'END'
+import collections, threading, time
+
+inboxes = [collections.deque() for _ in range(3)]
+
+def receive():
+    while not any(len(inbox) for inbox in inboxes):
+        pass
+
+thread = threading.Thread(target=receive)
+thread.start()
+time.sleep(0.02)
+inboxes[1].append("vote")
+thread.join()
+END
+repeats "$(python3 -c 'import sys; print(sys.executable)')" -S poll.py
+
+expect 0 "$drd" explore --runs 1 -j 1 --json -- "$pollers" inside
+jq -e '.counts.healthy == 1 and .no_run == null' out >/dev/null || wrong "a search does not pass"
+
+# Nothing can end this loop. The search is stopped once the loop has computed for long enough to be named.
+line=$(grep -n COUNTS "$source" | cut -d : -f 1)
+place="count \(pollers.c:($line|$((line + 1)))\)"
+expect 125 "$drd" simulate --patience 1 -o never.drd -- "$pollers" never
+grep -Eq "in $place" err || wrong "simulate does not name the loop"
+
+has_computed() {
+    for pid in $(pgrep -xf "$pollers never $$"); do
+        [ "$(cut -d ' ' -f 14 "/proc/$pid/stat")" -lt 150 ] || return 0
+    done
+    return 1
+}
+"$drd" explore -j 1 -- "$pollers" never $$ >out 2>err &
+wait_for has_computed
+kill $!
+wait $! || true
+says "Nothing was checked, because the search was interrupted before the first run ended"
+has "^Unfinished run: .* $place"
+
+expect 125 "$drd" explore -j 1 --for 1s --json -- "$pollers" never
+jq -e '.runs == 0 and (.no_run | startswith("the time was over"))' out >/dev/null || wrong "no reason is given"
+leave
