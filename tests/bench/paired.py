@@ -48,6 +48,7 @@ INPUTS = {
     "healthy": "for n in 1 2 3; do COMMANDS=2000 drd record -o $n.drd -- sh $W/raftkv.sh || exit; done",
     "simulated": "drd simulate --seed 1 -o a.drd -- sh $S/T07a.sh; test -e a.drd",
     "example": "cp $T/../docs/examples/raft/* . && go test -c && { drd explore --until failure -- ./raft.test; test $? = 1; }",
+    "loop": "cc -O2 -o loop $T/bench/record/loop.c -pthread",
     "long_source": "sh $T/lib/long_raft.sh 10000",
     "long": "sh $T/lib/long_raft.sh 10000 && { drd record -o a.drd -- ./raft.test; test $? = 1; }",
     "etcd": "FAILS=yes COMMANDS=500 drd record -o a.drd -- sh $W/etcd_load.sh; test $? = 1",
@@ -83,6 +84,8 @@ def writing_cells():
         command = f"{LOAD} WINDOW={window} COMMANDS={count} drd record -o a.drd --only {program} -- sh $W/{name}.sh"
         yield Cell(f"record/{name}/{window}", command, figures=("rate",))
     yield Cell("record/long", "drd record -o a.drd -- ./raft.test", "long_source", (0, 1))
+    for company in "alone", "handler", "sibling", "rivals":
+        yield Cell(f"record/loop/{company}", f"drd record -o a.drd -- ./loop {company}", "loop", needs_tests=False)
     yield Cell("record/starts", "drd record -o a.drd -- sh -c 'for i in $(seq 500); do /bin/true; done'")
     script = "for i in $(seq 50); do date | sed s/a/b/ | grep -c . >n; cat n; bash -c :; mkdir d; rm -r d; done"
     yield Cell("record/script", f"drd record -o a.drd -- sh -c '{script}'")

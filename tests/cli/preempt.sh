@@ -37,6 +37,8 @@ for mode in multiplies scans copies phases recurses waits timer urgent faults ha
     exact $mode -- "$node" $mode
     ! grep -q 'interrupted as' $mode.log || wrong "$mode: interrupted by time"
 done
+expect 0 "$drd" replay --json repeats.drd
+jq -e 'all(.processes[]; .inexact_preemptions == 0)' out >/dev/null || wrong "a later round is not exact"
 grep -q 'while waiting' waits.log || wrong "a loop that waits is not recognized"
 exact held --chaos --seed 1 -- "$node" urgent
 
@@ -58,6 +60,7 @@ prints '^ended at' hits moves.drd n@1 "$site"
 # A loop without room for a jump is interrupted by time, and the run says so.
 record in-place -- "$node" in-place
 expect 0 "$drd" replay in-place.drd
+has 'inexact preemptions: the calls match, but the memory may differ'
 expect 0 "$drd" show in-place.drd
 grep -q 'at a point that a replay finds by time' out || wrong "drd show does not count the interruptions by time"
 

@@ -228,11 +228,14 @@ static void repeats_slowly(void)
     repeat_slowly();
 }
 
-/* A snapshot has only the ends of so large a mapping. */
+/* A snapshot has only the ends of so much memory. */
 static void repeats_out_of_sight(void)
 {
-    const size_t words = 1 << 24;
-    is_later_round = (long *)calloc(words, sizeof *is_later_round) + words / 2;
+    const size_t words = 6 << 20;
+    volatile long *large = calloc(words, sizeof *large);
+    for (size_t i = 0; i < words; i += 512)
+        large[i] = 0;
+    is_later_round = large + words / 2;
     repeat_slowly();
 }
 #endif

@@ -309,6 +309,7 @@ struct replay_file {
     uint64_t echoed;     /* CLOCK_MONOTONIC, ns, when it echoed last; the lowest bit: that did not end with a line */
     char root[512];      /* DRD's loader finds files below it, by their recorded paths. "": where these say */
     uint32_t slow;       /* enum slow_path of trace/slow.h */
+    uint32_t inexact_preemptions; /* answer of the shim: at so many, the thread may have stopped in another round */
 };
 #define REPLAY_MEASURE 1
 

@@ -9,16 +9,23 @@
 
 #define CHANGES_BASE 0x7eb480000000ul
 #define PAGES_MOST 8192         /* take about 20 ms to copy */
-#define MAPPING_END (8ul << 20) /* Counters are rarely in the middle of a large mapping. */
+#define MAPPING_END (8ul << 20) /* If not all pages fit: counters are rarely in the middle of a large mapping. */
 
 static struct snapshot {
     uint32_t pages, changed_pages;
     uint32_t compared; /* The pages before this one have lower addresses than the page in hand. */
+    size_t end_bytes;  /* for pages_each */
     bool is_complete;
     const uint64_t *at[PAGES_MOST];
     struct changed_page changed[PAGES_MOST];
     _Alignas(PAGE_BYTES) uint64_t copy[PAGES_MOST + 1][PAGE_WORDS]; /* The last page stays zero. */
 } *snapshot;
+
+static bool page_count(const uint64_t *page)
+{
+    (void)page;
+    return ++snapshot->pages < PAGES_MOST;
+}
 
 static bool page_copy(const uint64_t *page)
 {
@@ -35,7 +42,10 @@ bool changes_begin(void)
         return false;
 
     snapshot = (struct snapshot *)CHANGES_BASE;
-    snapshot->is_complete = pages_each(MAPPING_END, page_copy);
+    pages_each(MAPPING_END_MOST, page_count);
+    snapshot->end_bytes = snapshot->pages < PAGES_MOST ? MAPPING_END_MOST : MAPPING_END;
+    snapshot->pages = 0;
+    snapshot->is_complete = pages_each(snapshot->end_bytes, page_copy);
     return true;
 }
 
@@ -85,7 +95,7 @@ bool changes_list(const struct changed_page **page, uint32_t *pages)
 
     snapshot->compared = 0;
     snapshot->changed_pages = 0;
-    const bool has_compared_all = pages_each(MAPPING_END, page_compare);
+    const bool has_compared_all = pages_each(snapshot->end_bytes, page_compare);
     *page = snapshot->changed;
     *pages = snapshot->changed_pages;
     return snapshot->is_complete && has_compared_all;

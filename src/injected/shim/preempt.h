@@ -156,6 +156,7 @@ bool anchor_search_is_verified(void);
 uint64_t anchor_search_patience(void); /* ns without a visit after which the site is given up */
 
 /* pages.c */
+#define MAPPING_END_MOST (1ul << 30) /* Sanitizers reserve terabytes, and asking about all would take minutes. */
 /* Goes by address, until `take` returns false. Of a larger mapping it lists only `end_bytes` at each end. True: it has
  * listed all. */
 bool pages_each(size_t end_bytes, bool (*take)(const uint64_t *page));

@@ -228,6 +228,7 @@ void preempt_replay_passed(uint8_t *fields)
     if (kind) {
         doubt.kind = kind;
         doubt.event = stream.events;
+        stream.file->inexact_preemptions++;
     }
     sought.record = NULL;
 }

@@ -9,7 +9,6 @@
 #define PAGES_MOST (1u << 22)
 #define PAGES_QUICK 4096 /* take a few ms. Programs have their globals at the lowest addresses. */
 #define CHANGING_MOST 128
-#define MAPPING_END (1ul << 30) /* Sanitizers reserve terabytes, and asking about all of it would take minutes. */
 
 struct page {
     const uint64_t *at;
@@ -57,7 +56,7 @@ bool progress_begin(bool is_thorough)
 
     table = (struct table *)PROGRESS_BASE;
     table->pages_most = is_thorough ? PAGES_MOST : PAGES_QUICK;
-    table->has_read_all = pages_each(MAPPING_END, page_add);
+    table->has_read_all = pages_each(MAPPING_END_MOST, page_add);
     if (!table->pages) /* /proc is out of reach. */
         progress_end();
     return table;

@@ -39,6 +39,7 @@ struct replay_result {
     int32_t call, expected_call;
     uint32_t argument;      /* as struct replay_file */
     uint64_t offset;
+    uint32_t inexact_preemptions;
     int wait_status;        /* of REPLAY_DIED, as waitpid(2) gives it */
     char what[256];
     char expected[1024], got[1024];

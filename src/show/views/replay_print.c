@@ -144,6 +144,7 @@ static void print_processes(const struct replay_print *print)
 struct totals {
     size_t nodes, helpers, processes, good, stopped;
     uint64_t events, start, end;
+    uint64_t inexact; /* preemptions of the processes that did not diverge */
 };
 
 static bool node_seen_before(const struct replay_print *print, size_t i)
@@ -168,6 +169,7 @@ static struct totals add_up(const struct replay_print *print)
         t.good += is_good(r->outcome);
         t.stopped += r->outcome == REPLAY_AT_EVENT;
         t.events += r->events;
+        t.inexact += is_good(r->outcome) ? r->inexact_preemptions : 0;
         t.start = p->start && p->start < t.start ? p->start : t.start;
         t.end = p->end > t.end ? p->end : t.end;
     }
@@ -194,6 +196,9 @@ void replay_print_text(const struct replay_print *print)
     print_processes(print);
     if (*print->unrecorded)
         puts(print->unrecorded);
+    if (t.inexact)
+        printf("%" PRIu64 " inexact preemption%s: the calls match, but the memory may differ from the recording\n",
+               t.inexact, t.inexact == 1 ? "" : "s");
     printf("%s, ", text_members(t.nodes, t.helpers, members, sizeof members));
     if (t.processes > t.nodes + t.helpers)
         printf("%zu processes, ", t.processes);
@@ -221,6 +226,7 @@ static void print_json_process(struct json_writer *j, const struct store_process
     jw_put_uint(j, "events", r->events);
     jw_put_uint(j, "recorded_events", p->events);
     jw_put_bool(j, "complete", p->complete);
+    jw_put_uint(j, "inexact_preemptions", r->inexact_preemptions);
     if (p->incomplete_reason)
         jw_put_string(j, "incomplete_reason", p->incomplete_reason);
     if (is_asked(r->outcome) && r->outcome != REPLAY_IDENTICAL)

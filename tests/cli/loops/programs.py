@@ -20,6 +20,7 @@ PLACES = {
     "mapped file": "file_map()",
     "end of a large table": "large_table_end()",
 }
+SHAPES = ("one loop", "repeated rounds", "nested rounds", "rounds with phases", "uneven rounds")
 ENDINGS = ("sleeping thread", "reading thread", "real timer", "processor timer", "other process")
 
 HEADER = """\
@@ -153,8 +154,9 @@ class Program:
         )
         self.place = draw.choice(list(PLACES))
         self.ending = draw.choice(ENDINGS)
-        self.shape = draw.choice(("one loop", "repeated rounds", "nested rounds", "rounds with phases"))
-        self.length = int(10 ** draw.uniform(1, 7.7))
+        self.shape = draw.choice(SHAPES)
+        is_slow = draw.random() < 0.5  # A round then outlasts the time for which DRD watches it.
+        self.length = int(10 ** (draw.uniform(6.5, 7.7) if is_slow else draw.uniform(1, 6.5)))
         self.stops_within_round = draw.random() < 0.5
         self.fillers = [filler.format(length=self.length) for filler in draw.sample(FILLERS, draw.randint(1, 2))]
         self.waits = [int(10 ** draw.uniform(3.5, 5.6)) for _ in range(draw.randint(1, 3))]
@@ -176,6 +178,9 @@ class Program:
         body = (
             f"for ({steps.variable} = ({steps.type}){{0}}; {steps.value()} < {length}{goes_on};) {{ {steps.step()} }}"
         )
+        if self.shape == "uneven rounds":
+            first = f"{length} >> (5 - {self.rounds.value()} % 6)"
+            body = f"for (long left = {first}; left > 0{goes_on}; left--) KEEP(left);"
         if self.shape == "nested rounds":
             body = f"for (int part = 0; part < 20; part++) {body}"
         if self.shape == "rounds with phases":
