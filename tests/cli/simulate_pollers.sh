@@ -30,6 +30,15 @@ for way in both limit draw call yield; do
 done
 ends "$pollers" spinlock
 ends "$pollers" random
+expect 0 "$drd" show run.drd
+has '[0-9]  hold'
+
+# Work takes no simulated time, so its alarm does not ring.
+for kind in pages floats; do
+    expect 0 "$drd" simulate -o "$kind.drd" -- "$pollers" work "$kind"
+    expect 0 "$drd" show "$kind.drd"
+    lacks '[0-9]  hold'
+done
 
 cat >poll.py <<'END'
 import collections, threading, time

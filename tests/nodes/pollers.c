@@ -103,8 +103,26 @@ static void *ticks_await(void *context)
     return NULL;
 }
 
+/* The branches of these loops have the same flags in every round, but the loops end. */
+static void work(const char *kind)
+{
+    alarm(1);
+    if (!strcmp(kind, "pages")) {
+        for (volatile long at = 0; at < 4096L * 5000000; at += 4096)
+            count(500);
+    } else {
+        for (volatile double x = 0; x < 2500000; x += 0.5)
+            count(500);
+    }
+}
+
 int main(int argc, char **argv)
 {
+    if (argc > 2 && !strcmp(argv[1], "work")) {
+        work(argv[2]);
+        return 0;
+    }
+
     const struct way *way = ways;
     const struct way *end = ways + sizeof ways / sizeof *ways;
     while (way < end && argc > 1 && strcmp(way->name, argv[1]) != 0)

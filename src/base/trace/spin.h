@@ -10,7 +10,7 @@
 enum spin_rule {
     SPIN_SHORT,   /* a short loop in which no branch depends on what changes; the only rule before `simulator 4` */
     SPIN_KNOWN,   /* a path in which the process has waited before */
-    SPIN_STEADY,  /* a path that repeats, with the same flags at each branch, or with registers that repeat too */
+    SPIN_STEADY,  /* a path that repeats, and in which the values that branches test repeat too */
     SPIN_REGULAR, /* any path that repeats, although a counter may end it */
     SPIN_SAMPLE,  /* nothing: the probe only notes the registers */
 };
@@ -20,10 +20,9 @@ enum spin_rule {
 
 /* The room of shim/spin_path.c. The loader has too little of its own, and a new mapping would show in the process. */
 struct spin_path {
-    uint32_t place[SPIN_PATH_STEPS];     /* the lower half of each instruction's address */
-    uint32_t registers[SPIN_PATH_STEPS]; /* a hash of the general registers and of `flags` */
-    uint16_t flags[SPIN_PATH_STEPS];     /* 0 unless the instruction is a conditional branch */
-    uint8_t visits[SPIN_PATH_SLOTS];     /* in one round, by a hash of the place */
+    uint32_t place[SPIN_PATH_STEPS];  /* the lower half of each instruction's address */
+    uint32_t tested[SPIN_PATH_STEPS]; /* as in path_step */
+    uint8_t visits[SPIN_PATH_SLOTS];  /* in one round, by a hash of the place */
 };
 
 #endif

@@ -7,10 +7,13 @@
 #include <ucontext.h>
 
 #ifdef __x86_64__
-/* `first` is the byte that the breakpoint replaced. False: nothing has changed, and the instruction needs a step. */
-__attribute__((visibility("hidden"))) bool emulate_instruction(ucontext_t *frame, uint8_t first);
+/* `first` is the byte that the breakpoint replaced. False: nothing has changed, and the instruction needs a step.
+ * An instruction that sets the flags also sets `result`. A comparison's result is the difference. */
+__attribute__((visibility("hidden"))) bool emulate_with_result(ucontext_t *frame, uint8_t first, uint64_t *result);
 #else
-#define emulate_instruction(frame, first) false
+#define emulate_with_result(frame, first, result) false
 #endif
+
+#define emulate_instruction(frame, first) emulate_with_result(frame, first, &(uint64_t){0})
 
 #endif

@@ -10,6 +10,7 @@
 
 #include "shim/door.h"
 #include "shim/emulate.h"
+#include "shim/preempt.h"
 #include "shim/spin_path.h"
 
 #define READS_AT_FIRST 500000 /* A program that merely measures 50 ms in a loop is left alone. */
@@ -36,7 +37,6 @@
 #define WAIT_MOST 1000000u /* ns */
 #define WAITS_SHORT 100
 #define STACK_WORDS 16
-#define FLAGS_ARITHMETIC 0x8d5
 
 static uint32_t reads;
 static uint64_t reads_in_row; /* since the last system call, whether or not a lease answered it */
@@ -72,6 +72,7 @@ static struct {
     uint32_t steps, traps;
     uint32_t most; /* steps in which it looks for a short cycle; 0: no longer */
     bool follows_path;
+    uint64_t result;  /* that the flags come from, as far as it is known */
     uint32_t stop_at; /* the step at which the thread waits; 0: not decided yet */
     bool is_exact;
 } probe;
@@ -255,42 +256,52 @@ static uint64_t words_mix(uint64_t mixed, const void *from, size_t count)
     return mixed;
 }
 
-/* False: the instruction must not run with the trap flag set (syscall, pushf). `flags`: 0 unless it is a conditional
- * branch. */
-static bool instruction_look(const ucontext_t *frame, uint16_t *flags)
+/* False: the instruction must not run with the trap flag set (syscall, pushf). */
+static bool instruction_look(const ucontext_t *frame, bool *is_branch)
 {
     uint8_t code[2] = {0};
     shim_copy(code, (void *)frame_pc(frame), sizeof code);
-    const bool is_branch = (code[0] & 0xf0) == 0x70 || (code[0] == 0x0f && (code[1] & 0xf0) == 0x80);
-    *flags = is_branch ? frame->uc_mcontext.gregs[REG_EFL] & FLAGS_ARITHMETIC : 0;
+    *is_branch = (code[0] & 0xf0) == 0x70 || (code[0] == 0x0f && (code[1] & 0xf0) == 0x80);
     return !(code[0] == 0x0f && code[1] == 0x05) && code[0] != 0x9c;
 }
 
-static void state_note(const ucontext_t *frame, uint32_t step, uint16_t branch_flags)
+static void state_note(const ucontext_t *frame, uint32_t step, bool is_branch)
 {
     const uint64_t pc = frame_pc(frame);
-    const uint64_t flags = (uint64_t)frame->uc_mcontext.gregs[REG_EFL] & FLAGS_ARITHMETIC;
+    const uint64_t flags = frame_flags(frame);
     place[step] = pc;
     kept[step] = frame_kept(frame);
-    branch[step] = pc << 16 | branch_flags;
+    branch[step] = pc << 16 | (is_branch ? flags : 0);
 
     uint64_t mixed = frame_registers(frame) ^ pc << 16 ^ flags;
     mixed = words_mix(mixed, frame->uc_mcontext.fpregs->_xmm, 32);
     exact[step] = words_mix(mixed, (void *)(frame_stack(frame) - STACK_WORDS * 8), (size_t)2 * STACK_WORDS);
 }
+
+static uint64_t floats_hash(const ucontext_t *frame)
+{
+    const struct _libc_fpstate *floats = frame->uc_mcontext.fpregs;
+    return words_mix(words_mix(0, floats->_xmm, 32), floats->_st, 16);
+}
 #else
-static bool instruction_look(const ucontext_t *frame, uint16_t *flags)
+static bool instruction_look(const ucontext_t *frame, bool *is_branch)
 {
     (void)frame;
-    *flags = 0;
+    *is_branch = false;
     return false;
 }
 
-static void state_note(const ucontext_t *frame, uint32_t step, uint16_t branch_flags)
+static void state_note(const ucontext_t *frame, uint32_t step, bool is_branch)
 {
     (void)frame;
     (void)step;
-    (void)branch_flags;
+    (void)is_branch;
+}
+
+static uint64_t floats_hash(const ucontext_t *frame)
+{
+    (void)frame;
+    return 0;
 }
 #endif
 
@@ -370,17 +381,17 @@ static enum spin_rule rule_asked(void)
 
 static void probe_begin(ucontext_t *frame, enum spin_rule rule, uint32_t steps, uint64_t computes)
 {
-    uint16_t flags;
-    if (!instruction_look(frame, &flags))
+    bool is_branch;
+    if (!instruction_look(frame, &is_branch))
         return;
 
-    state_note(frame, 0, flags);
+    state_note(frame, 0, is_branch);
     probe.rule = rule;
     probe.steps = probe.traps = probe.stop_at = 0;
     probe.most = steps < STEPS_MOST ? steps : STEPS_MOST - 1;
     probe.follows_path = path_begin(rule, computes >= wait_length(false), schedule_draw(0, all_waits, 0));
     if (probe.follows_path)
-        path_step(0, 0, frame, flags);
+        path_step(0, 0, frame_pc(frame), 0);
     frame_step(frame, is_probing());
 }
 
@@ -413,13 +424,13 @@ static void probe_stop(ucontext_t *frame, bool is_exact, uint32_t steps)
         probe_begin(frame, next, steps, 0);
 }
 
-static void cycle_step(const ucontext_t *frame, uint16_t flags)
+static void cycle_step(const ucontext_t *frame, bool is_branch)
 {
     if (probe.steps > probe.most) {
         probe.most = 0;
         return;
     }
-    state_note(frame, probe.steps, flags);
+    state_note(frame, probe.steps, is_branch);
     if (probe.steps >= STEPS_LEAST && !(probe.steps & (probe.steps - 1)))
         probe_decide();
 }
@@ -427,21 +438,22 @@ static void cycle_step(const ucontext_t *frame, uint16_t flags)
 /* The thread has executed one more instruction. */
 static void probe_step(ucontext_t *frame)
 {
-    uint16_t flags;
+    bool is_branch;
     probe.steps++;
     if (probe.stop_at) {
         if (probe.steps == probe.stop_at)
             probe_stop(frame, probe.is_exact, probe.steps);
         return;
     }
-    if (loader_has(frame_pc(frame)) || !instruction_look(frame, &flags)) {
+    if (loader_has(frame_pc(frame)) || !instruction_look(frame, &is_branch)) {
         probe_end(frame);
         return;
     }
 
-    cycle_step(frame, flags);
+    cycle_step(frame, is_branch);
+    const uint64_t tested = is_branch ? digest_add(probe.result, frame_flags(frame)) : 0;
     const enum path_state state =
-        probe.follows_path ? path_step(probe.steps, probe.traps, frame, flags) : PATH_IS_NO_WAIT;
+        probe.follows_path ? path_step(probe.steps, probe.traps, frame_pc(frame), tested) : PATH_IS_NO_WAIT;
     probe.follows_path = state == PATH_GOES_ON;
     if (state == PATH_STOPS)
         probe_stop(frame, false, 0);
@@ -452,9 +464,9 @@ static void probe_step(ucontext_t *frame)
 static bool step_emulate(ucontext_t *frame)
 {
     uint8_t first;
-    if (probe.rule == SPIN_SHORT || shim_slow & SLOW_EMULATE)
+    if (probe.rule == SPIN_SHORT)
         return false;
-    return !shim_copy(&first, (void *)frame_pc(frame), 1) && emulate_instruction(frame, first);
+    return !shim_copy(&first, (void *)frame_pc(frame), 1) && emulate_with_result(frame, first, &probe.result);
 }
 
 bool spin_stepped(ucontext_t *frame)
@@ -462,7 +474,9 @@ bool spin_stepped(ucontext_t *frame)
     if (!is_probing())
         return false;
 
-    probe.traps += !(shim_slow & SLOW_EMULATE);
+    probe.traps++;
+    if (probe.follows_path) /* The instruction may have compared floating-point numbers. */
+        probe.result = floats_hash(frame);
     do
         probe_step(frame);
     while (is_probing() && step_emulate(frame));

@@ -11,7 +11,7 @@
 
 #define TRAPS_MOST 32768 /* take about 0.1 s. The other steps are emulated, which is 30 times as fast. */
 #define ROUNDS_LEAST 3
-#define ROUNDS_APART_MOST 16 /* The flags of a counter in memory repeat after 256 rounds. */
+#define STEPS_UNSURE 64 /* The first branch of a probe tests a result that the probe has not seen. */
 #define LOOPS 8
 
 static struct loop {
@@ -69,24 +69,15 @@ static uint32_t period_find(const uint32_t *place, uint32_t count)
     return 0;
 }
 
-/* A counter that can end a loop changes the flags at some branch. So do the addresses of a loop that allocates, but
- * they come again after a few rounds. */
-static bool may_end(uint32_t period, uint32_t count)
-{
-    const struct spin_path *p = &simulated->spin_path;
-    if (!memcmp(p->flags, p->flags + period, (count - period) * sizeof *p->flags))
-        return false;
-    const uint32_t whole_period = period_find(p->registers, count);
-    return !whole_period || whole_period > ROUNDS_APART_MOST * period;
-}
-
 static const struct loop *loop_learn(uint32_t count)
 {
     const struct spin_path *p = &simulated->spin_path;
     struct loop found = {.period = period_find(p->place, count)};
     if (!found.period)
         return NULL;
-    found.may_end = may_end(found.period, count);
+
+    /* The tested values of a loop that allocates may need several rounds to repeat. A count never does. */
+    found.may_end = !period_find(p->tested + STEPS_UNSURE, count - STEPS_UNSURE);
     if (found.may_end && path.rule != SPIN_REGULAR)
         return NULL;
 
@@ -133,9 +124,8 @@ static uint32_t stop_choose(uint32_t period, uint32_t step)
     return best;
 }
 
-enum path_state path_step(uint32_t step, uint32_t traps, const ucontext_t *frame, uint16_t flags)
+enum path_state path_step(uint32_t step, uint32_t traps, uintptr_t pc, uint64_t tested)
 {
-    const uintptr_t pc = frame_pc(frame);
     struct spin_path *p = &simulated->spin_path;
     if (path.loop && (uint32_t)pc != p->place[step % path.loop->period])
         return PATH_IS_NO_WAIT;
@@ -143,8 +133,7 @@ enum path_state path_step(uint32_t step, uint32_t traps, const ucontext_t *frame
         return step == path.stop_at ? PATH_STOPS : PATH_GOES_ON;
 
     p->place[step] = (uint32_t)pc;
-    p->flags[step] = flags;
-    p->registers[step] = (uint32_t)(frame_registers(frame) >> 32) ^ flags;
+    p->tested[step] = (uint32_t)(tested >> 32);
     const bool is_last = step == path.most || traps == TRAPS_MOST;
     if (p->place[step] == p->place[0])
         path.loop = loop_recognize(step);

@@ -4,7 +4,6 @@
 
 #include <stdbool.h>
 #include <stdint.h>
-#include <ucontext.h>
 
 #include "trace/spin.h"
 
@@ -15,8 +14,9 @@ enum path_state { PATH_GOES_ON, PATH_IS_NO_WAIT, PATH_STOPS };
 /* `has_worked`: the thread has computed for as long as it would now wait. `luck` chooses the stop. Returns false if
  * there is nothing to look for. */
 bool path_begin(enum spin_rule rule, bool has_worked, uint64_t luck);
-/* For each step from 0 on, until the result is not PATH_GOES_ON. `traps` of the steps could not be emulated. */
-enum path_state path_step(uint32_t step, uint32_t traps, const ucontext_t *frame, uint16_t flags);
+/* For each step from 0 on, until the result is not PATH_GOES_ON. `traps` of the steps could not be emulated. `tested`
+ * is a hash of the value that a conditional branch at `pc` tests, or 0. */
+enum path_state path_step(uint32_t step, uint32_t traps, uintptr_t pc, uint64_t tested);
 
 #pragma GCC visibility pop
 

@@ -32,6 +32,7 @@ struct instruction {
     greg_t *operand;       /* NULL: it is in memory */
     uint64_t address;
     bool is_relative; /* to the next instruction */
+    uint64_t *result; /* of arithmetic */
 };
 
 static greg_t *register_of(const struct instruction *in, unsigned number, unsigned extension)
@@ -221,6 +222,8 @@ static bool execute(struct instruction *in)
     if (in->operation != CMP && in->operation != TEST && !result_store(in, result))
         return false;
 
+    if (in->operation <= DEC)
+        *in->result = zero_extended(result, in->size);
     greg_t *old = &in->frame->uc_mcontext.gregs[REG_EFL];
     *old = (*old & ~(greg_t)ARITHMETIC_FLAGS) | (greg_t)(flags & ARITHMETIC_FLAGS);
     return true;
@@ -339,10 +342,11 @@ static bool execute_any(struct instruction *in, unsigned opcode)
     }
 }
 
-bool emulate_instruction(ucontext_t *frame, uint8_t first)
+bool emulate_with_result(ucontext_t *frame, uint8_t first, uint64_t *result)
 {
     greg_t *pc = &frame->uc_mcontext.gregs[REG_RIP];
     struct instruction in = {.frame = frame, .next = (const uint8_t *)*pc + 1};
+    in.result = result;
     const bool has_prefix = first == OPERAND_SIZE_PREFIX;
     unsigned opcode = has_prefix ? *in.next++ : first;
     if ((opcode & 0xf0) == 0x40) {
