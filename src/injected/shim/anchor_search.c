@@ -19,7 +19,7 @@
 #define SAMPLE_TIME 600000u
 #define PATIENCE_LEAST 900000u
 #define PATIENCE_MOST 16000000u
-#define SNAPSHOT_AFTER 8000000u   /* without a record */
+#define SNAPSHOT_AFTER 4000000u   /* without a record */
 #define SNAPSHOT_WAITED 20000000u /* After such a wait, a snapshot may exceed its share once a second. */
 #define SNAPSHOT_FREE 2000000u    /* The first snapshots of a process may take this long. */
 #define SNAPSHOT_SHARE 100        /* Later ones get this fraction of its time. */
@@ -38,7 +38,7 @@ enum phase {
 };
 
 /* A snapshot misses what changed before it. But a loop that changed a word then will change it again. So the snapshot
- * is ripe once the thread has run twice as long after it. */
+ * is ripe once the program has run twice as long after it. Time in the stub does not count. */
 enum ripeness { NO_SNAPSHOT, YOUNG, RIPE };
 
 struct anchor_search anchor_found; /* Its words stay for the next search. */
@@ -49,6 +49,7 @@ static struct {
     uint64_t since;      /* of the phase */
     uint64_t unobserved; /* ns since the last record, at most */
     uint64_t reports;
+    uint64_t aged_until;  /* program_time that the snapshot's age includes */
     uint64_t wait_begun;  /* A replay of a waiting loop may stop from this visit on. */
     uint64_t verified_at; /* program_time */
     uint64_t period;      /* within which states repeat; 0: none did */
@@ -69,7 +70,8 @@ static struct {
 static struct {
     bool is_taken;
     uint64_t unobserved; /* ns from the last record to the snapshot */
-    uint64_t taken_at;   /* search_time */
+    uint64_t age;        /* ns that the program has run since, at least */
+    uint64_t aged_at;    /* search_time */
     uint64_t last_taken; /* CLOCK_MONOTONIC */
     uint64_t cost;       /* of all snapshots of this process */
 } snapshot;
@@ -135,11 +137,22 @@ static bool is_over_at(uint64_t now)
     return search.phase == IS_DONE || anchor_found.waits;
 }
 
-static enum ripeness ripeness_at(uint64_t now)
+/* It is called during a search. */
+static void snapshot_age(uint64_t now)
+{
+    const uint64_t time = program_time(now);
+    if (time > search.aged_until) {
+        snapshot.age += time - search.aged_until;
+        search.aged_until = time;
+    }
+    snapshot.aged_at = now;
+}
+
+static enum ripeness snapshot_ripeness(void)
 {
     if (!snapshot.is_taken)
         return NO_SNAPSHOT;
-    return now - snapshot.taken_at >= 2 * snapshot.unobserved ? RIPE : YOUNG;
+    return snapshot.age >= 2 * snapshot.unobserved ? RIPE : YOUNG;
 }
 
 static void phase_begin(enum phase phase)
@@ -197,7 +210,7 @@ static void changes_include(void)
     const uint64_t before = search_time();
     const bool is_complete = changes_list(&anchor_found.whole.page, &anchor->pages);
     const uint64_t cost = search_time() - before;
-    search.ripeness = ripeness_at(before);
+    search.ripeness = snapshot_ripeness();
     search.has_all_changes = is_complete && search.ripeness == RIPE;
     search.began += cost;
     snapshot.cost += snapshot.is_taken ? cost : 0;
@@ -352,9 +365,9 @@ static void observation_advance(uint64_t time, bool is_overdue)
 }
 
 /* An anchor that is not verified yet should include what the snapshot shows by now. */
-static bool should_choose_again(uint64_t now, bool is_overdue)
+static bool should_choose_again(bool is_overdue)
 {
-    const enum ripeness ripeness = ripeness_at(now);
+    const enum ripeness ripeness = snapshot_ripeness();
     const bool has_anchor = search.phase == VERIFIES || search.phase == IS_DONE;
     if (!has_anchor || ripeness <= search.ripeness || anchor_search_is_verified())
         return false;
@@ -365,7 +378,8 @@ static bool should_choose_again(uint64_t now, bool is_overdue)
 static void phase_advance(bool is_overdue)
 {
     const uint64_t now = search_time();
-    if (should_choose_again(now, is_overdue)) {
+    snapshot_age(now);
+    if (should_choose_again(is_overdue)) {
         observation_begin();
         return;
     }
@@ -462,6 +476,8 @@ void anchor_search_begin(uint64_t unobserved_ns, bool is_wait_loop)
         observation_begin();
     }
     search.began = search.since;
+    snapshot.age += search.began - snapshot.aged_at; /* The program ran without a detour. */
+    snapshot.aged_at = search.began;
 }
 
 /* ---- the snapshot ---- */
@@ -486,15 +502,24 @@ uint64_t anchor_search_look(uint64_t quiet_ns, uint64_t waited_ns)
     const uint64_t before = search_time();
     snapshot.is_taken = changes_begin();
     snapshot.unobserved = quiet_ns;
-    snapshot.taken_at = search_time();
+    snapshot.aged_at = search_time();
+    snapshot.age = 0;
     snapshot.last_taken = monotonic_now();
     self.long_way |= LONG_WAY_DETOUR; /* The thread's next call ends the snapshot. */
 
-    const uint64_t cost = snapshot.taken_at - before;
+    const uint64_t cost = snapshot.aged_at - before;
     snapshot.cost += cost;
     search.began += cost;
     search.since += cost;
+    search.aged_until = detour ? program_time(snapshot.aged_at) : 0;
     return cost;
+}
+
+bool anchor_search_should_wait(void)
+{
+    if (!snapshot.is_taken || !changes_cover_all())
+        return false;
+    return snapshot.age + (search_time() - snapshot.aged_at) < 2 * snapshot.unobserved;
 }
 
 void anchor_search_forked(void)

@@ -49,6 +49,11 @@ bool changes_begin(void)
     return true;
 }
 
+bool changes_cover_all(void)
+{
+    return snapshot && snapshot->is_complete;
+}
+
 /* A page that was not resident held zeros. NULL: the snapshot ended before this page. */
 static const uint64_t *copy_of(const uint64_t *page)
 {

@@ -335,7 +335,9 @@ static bool has_given_up(const ucontext_t *frame)
 /* A detour slows a short loop down, and most threads without siblings get no signal while they compute. */
 static bool should_count(void)
 {
-    return baton_threads > 1 || self.pending & PENDING_SIGNAL;
+    if (self.preemption.wanted_at)
+        return true;
+    return baton_threads > 1 && !anchor_search_should_wait();
 }
 
 bool preempt_look(ucontext_t *frame)

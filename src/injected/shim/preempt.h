@@ -146,7 +146,8 @@ void anchor_search_begin(uint64_t unobserved_ns, bool is_wait_loop);
 /* Takes a snapshot if one is due, with or without a detour. The thread must be in the program or at a visit. It has
  * made no record for `quiet_ns`, and others have waited for `waited_ns`. Returns the processor time that it took. */
 uint64_t anchor_search_look(uint64_t quiet_ns, uint64_t waited_ns);
-void anchor_search_end(void); /* after a record, or before others run */
+void anchor_search_end(void);         /* after a record, or before others run */
+bool anchor_search_should_wait(void); /* Without a detour, the snapshot will soon make a verification needless. */
 void anchor_search_forked(void);
 enum urgency { NOT_WANTED, WANTED, OVERDUE };
 /* True: the thread can be stopped at this visit. */
@@ -166,6 +167,7 @@ bool memory_may_differ(uintptr_t from, size_t bytes);
 
 /* changes.c */
 bool changes_begin(void);                                             /* takes the snapshot; false: there is no room */
+bool changes_cover_all(void);                                         /* The snapshot has all writable memory. */
 bool changes_list(const struct changed_page **page, uint32_t *pages); /* false: there may be more */
 void changes_end(void);
 
