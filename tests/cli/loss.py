@@ -51,6 +51,14 @@ def append(name, *parts):
     use(name, lambda fd: [os.write(fd, part) for part in parts], os.O_APPEND)
 
 
+def retry(name):
+    while True:
+        try:
+            return use(name, os.fsync)
+        except OSError:
+            time.sleep(0.1)
+
+
 STEPS = {
     "ack": serve,
     "put": lambda name: append(name, VALUE),
@@ -64,6 +72,7 @@ STEPS = {
     "map": lambda name: use(name, store_mapped),
     "log": lambda name: use(name, lambda fd: (os.dup2(fd, 2), os.write(2, VALUE))),
     "sync": lambda name: use(name, os.fsync),
+    "retry": retry,
     "syncdir": lambda: os.fsync(os.open(HOME, os.O_RDONLY)),
     "read": lambda name: use(name, lambda fd: os.read(fd, 1 << 16)),
     "check": lambda name: use(name, lambda fd: VALUE in os.read(fd, 1 << 16) and print("holds", name, flush=True)),
@@ -140,4 +149,6 @@ def witness():
 
 
 role, *rest = sys.argv[1:]
-{"node": lambda: node(rest), "shuffle": lambda: shuffle(*rest), "client": lambda: client(rest), "witness": witness}[role]()
+{"node": lambda: node(rest), "shuffle": lambda: shuffle(*rest), "client": lambda: client(rest), "witness": witness}[
+    role
+]()

@@ -1,4 +1,4 @@
-/* Changes a file in one way, and waits for a power failure: tests/cli/simulate_power.sh.
+/* Changes a file in one way, and waits for a power failure: tests/cli/simulate_power.sh and failed_sync.sh.
  *
  *   unsynced SCENE FILE
  *   unsynced show FILE...    prints each file's content, with one character for each run of equal bytes */
@@ -6,11 +6,14 @@
 #include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <linux/aio_abi.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
+#include <sys/syscall.h>
 #include <sys/uio.h>
 #include <unistd.h>
 
@@ -166,6 +169,150 @@ static void full(void)
     put(fd, 0, "fits", 0);
 }
 
+/* ---- The disk fails between 0.5 s and 1.5 s. ---- */
+
+/* The call fails, and returns when the disk is well again. */
+static void fails(int (*call)(int), int fd)
+{
+    sleep(1);
+    assert(call(fd) < 0 && errno == EIO);
+    sleep(1);
+}
+
+static int overwritten(void)
+{
+    const int fd = synced(path, "old");
+    put(fd, 0, "new", 0);
+    return fd;
+}
+
+static void retry(void)
+{
+    char text[4] = "";
+    const int fd = overwritten();
+    fails(fsync, fd);
+    must(fsync(fd));
+    must(pread(fd, text, 3, 0));
+    assert(!strcmp(text, "new"));
+}
+
+static void retry_append(void)
+{
+    const int fd = synced(path, "old");
+    put(fd, 3, "new", 0);
+    put(fd, PAGE, "far", 0);
+    fails(fdatasync, fd);
+    put(fd, 2 * PAGE, "end", 0);
+    must(fdatasync(fd));
+}
+
+static void retry_reopened(void)
+{
+    const int fd = overwritten();
+    fails(fsync, fd);
+    must(close(fd));
+    must(fsync(file_open(path, 0)));
+    sync();
+}
+
+static void retry_syncfs(void)
+{
+    const int fd = overwritten();
+    fails(syncfs, fd);
+    must(syncfs(fd));
+}
+
+static int aio_sync(int fd)
+{
+    aio_context_t context = 0;
+    struct io_event event;
+    struct iocb request = {.aio_lio_opcode = IOCB_CMD_FSYNC, .aio_fildes = (unsigned)fd}, *list = &request;
+    must(syscall(SYS_io_setup, 1, &context));
+    must(syscall(SYS_io_submit, context, 1, &list));
+    must(syscall(SYS_io_getevents, context, 1, 1, &event, NULL));
+    errno = (int)-event.res;
+    return event.res < 0 ? -1 : 0;
+}
+
+static void retry_aio(void)
+{
+    const int fd = overwritten();
+    fails(aio_sync, fd);
+    must(aio_sync(fd));
+}
+
+static void retry_mapped(void)
+{
+    const int fd = synced(path, "old");
+    map(fd, PROT_READ);
+    put(fd, 0, "new", 0);
+    fails(fsync, fd);
+    must(fsync(fd));
+}
+
+static void two_files(void)
+{
+    const int fd = overwritten(), second = file_open(path, 0), copy = (int)must(dup(fd));
+    fails(fsync, fd);
+    must(fsync(copy));
+    assert(fsync(second) < 0 && errno == EIO);
+    must(fsync(second));
+}
+
+static void written_again(void)
+{
+    const int fd = overwritten();
+    fails(fsync, fd);
+    put(fd, 0, "new", 0);
+    must(fsync(fd));
+}
+
+static void same_page(void)
+{
+    const int fd = overwritten();
+    fails(fsync, fd);
+    put(fd, 3, "er", RWF_DSYNC);
+}
+
+static void mapped_again(void)
+{
+    const int fd = synced(path, "old");
+    map(fd, PROT_READ);
+    put(fd, 0, "new", 0);
+    fails(fsync, fd);
+    put(fd, 0, "new", 0);
+    must(fsync(fd));
+}
+
+static void stored_again(void)
+{
+    const int fd = synced(path, "old");
+    volatile char *at = map(fd, PROT_READ | PROT_WRITE);
+    at[0] = 'O';
+    fails(fsync, fd);
+    at[0] = 'O';
+    must(fsync(fd));
+}
+
+static void gives_up(void)
+{
+    const int fd = synced(path, "old");
+    put(fd, 3, "new", 0);
+    put(fd, PAGE, "far", 0);
+    fails(fsync, fd);
+}
+
+/* The first life stops at the error, and the second goes on from what it finds. */
+static void restarts(void)
+{
+    if (!access(path, F_OK)) {
+        must(read(file_open(path, 0), &(char){0}, 1));
+        return;
+    }
+    fails(fsync, overwritten());
+    exit(1);
+}
+
 static void show(const char *name)
 {
     FILE *in = fopen(name, "r");
@@ -185,9 +332,12 @@ int main(int argc, char **argv)
     static const struct {
         const char *name;
         void (*play)(void);
-    } scenes[] = {SCENE(o_dsync),      SCENE(rwf_sync),     SCENE(msync_part), SCENE(store),
-                  SCENE(mapped_write), SCENE(rewrite),      SCENE(truncated),  SCENE(exchange),
-                  SCENE(during_fsync), SCENE(during_write), SCENE(sparse),     SCENE(full)};
+    } scenes[] = {
+        SCENE(o_dsync),      SCENE(rwf_sync),     SCENE(msync_part),   SCENE(store),        SCENE(mapped_write),
+        SCENE(rewrite),      SCENE(truncated),    SCENE(exchange),     SCENE(during_fsync), SCENE(during_write),
+        SCENE(sparse),       SCENE(full),         SCENE(retry),        SCENE(retry_append), SCENE(retry_reopened),
+        SCENE(retry_syncfs), SCENE(retry_aio),    SCENE(retry_mapped), SCENE(two_files),    SCENE(written_again),
+        SCENE(same_page),    SCENE(mapped_again), SCENE(stored_again), SCENE(gives_up),     SCENE(restarts)};
     assert(argc >= 3);
     path = argv[2];
     snprintf(other, sizeof other, "%s.other", path);

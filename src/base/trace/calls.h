@@ -94,6 +94,7 @@ int call_gets_from(int64_t nr, const int64_t argument[6]); /* the argument whose
 int call_puts_to(int64_t nr);                              /* the one whose descriptor they go to, else -1 */
 int call_opens(int64_t nr, const int64_t argument[6]);     /* its result is a descriptor that was not there before */
 int call_syncs(int64_t nr);                                /* it waits until something is on a disk */
+int call_sync_loses(int error);                            /* a sync with this errno has tried to write its pages, and lost them */
 
 /* Does an argument of this kind stand before the result (input), after it (output), or both? */
 static inline int kind_has_input(uint16_t code)

@@ -1,5 +1,6 @@
 /* What a call does, where its arguments decide. What they do not decide stands in calls.def. Freestanding: the shim
  * uses it too. */
+#include <errno.h>
 #include <fcntl.h>
 #include <linux/futex.h>
 #include <sys/ipc.h>
@@ -116,4 +117,10 @@ int call_opens(int64_t nr, const int64_t a[6])
 int call_syncs(int64_t nr)
 {
     return (flags_of(nr) & CALL_SYNCS) != 0;
+}
+
+/* These are the errors of writeback in fsync(2). After others, such as EINTR, the pages are still dirty. */
+int call_sync_loses(int error)
+{
+    return error == EIO || error == ENOSPC || error == EDQUOT;
 }

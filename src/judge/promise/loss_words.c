@@ -55,6 +55,8 @@ static void unsynced_say(struct sentence *s, const struct copy *c)
 {
     if (c->has_false_sync)
         sentence_say(s, ", whose sync the disk had ignored");
+    else if (c->has_failed_sync)
+        sentence_say(s, ", whose sync had failed");
     else if (c->synced.process) /* It synced the value once, and later moved it within the file. */
         sentence_say(s, ", where it had rewritten the value without a sync");
     else
@@ -279,6 +281,8 @@ void loss_storing_say(struct sentence *s, const struct loss *l, const struct cop
         sentence_say(s, ", and synced it at {}", SAY_TIME(l, c->synced.time));
     else if (c->has_false_sync)
         sentence_say(s, ", and the disk ignored its sync");
+    else if (c->has_failed_sync)
+        sentence_say(s, ", and its sync failed; a later sync succeeded without writing it");
     else if (!c->is_found)
         sentence_say(s, ", and never synced it");
 }

@@ -147,10 +147,15 @@ void filedata_assume_empty(struct filedata *c)
 
 /* ---- durability ---- */
 
-void filedata_sync(struct filedata *c, uint64_t number)
+void filedata_sync(struct filedata *c, uint64_t number, const struct unsynced_writes *unsynced)
 {
-    for (size_t i = c->settled; i < c->changes; i++)
-        c->change[i].when.is_durable |= c->change[i].when.number <= number;
+    for (size_t i = c->settled; i < c->changes; i++) {
+        struct filedata_change *change = &c->change[i];
+        if (change->when.is_durable || change->when.number > number)
+            continue;
+        change->when.is_durable =
+            change->kind == FILEDATA_RESIZE || !unsynced_write_is_lost(unsynced, change->when.number);
+    }
     while (c->settled < c->changes && c->change[c->settled].when.is_durable)
         c->settled++;
 }

@@ -7,6 +7,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "flow/unsynced.h"
+
 #define FILEDATA_END ((uint64_t)INT64_MAX) /* the end of a range in a file of unknown size */
 
 struct filedata_spill {
@@ -62,7 +64,7 @@ void filedata_learn(struct filedata *c, struct filedata_spill *spill, struct fil
 /* The file turns out to have been empty when the run began. */
 void filedata_assume_empty(struct filedata *c);
 
-void filedata_sync(struct filedata *c, uint64_t number);
+void filedata_sync(struct filedata *c, uint64_t number, const struct unsynced_writes *unsynced); /* which may be NULL */
 /* Removes the changes that are not durable. With `may_survive`, their ranges become gaps. */
 void filedata_drop_unsynced(struct filedata *c, bool may_survive);
 

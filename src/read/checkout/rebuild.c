@@ -54,11 +54,12 @@ static void file_resize(struct reader *r, struct disk_file *file, uint64_t size)
         r->observer->resized(r->observer->context, file, size);
 }
 
-static void file_sync(const struct reader *r, struct disk_file *file, uint64_t number)
+static void file_sync(const struct reader *r, struct disk_file *file, uint64_t number,
+                      const struct unsynced_writes *unsynced)
 {
-    filedata_sync(&file->content, number);
+    filedata_sync(&file->content, number, unsynced);
     if (r->observer)
-        r->observer->synced(r->observer->context, file, number);
+        r->observer->synced(r->observer->context, file, number, unsynced);
 }
 
 /* ---- what the flow reports ---- */
@@ -121,7 +122,7 @@ static void on_synced(void *context, struct flow_file *synced, uint64_t number, 
     if (r->is_of_node && r->sync_lies)
         return;
     if (file)
-        file_sync(r, file, number);
+        file_sync(r, file, number, &synced->unsynced);
     if (r->is_of_node)
         names_commit(r->names);
 }
@@ -150,7 +151,7 @@ static void on_renamed(void *context, const char *from, const char *to, const st
     if (r->event->code == SYS_renameat2 && r->event->argument[4] & RENAME_EXCHANGE)
         names_set(r->names, from, replaced ? replaced : names_new_file(r->names, false));
     else if (file && replaced) /* ext4 writes the data of a file before the rename that replaces another. */
-        file_sync(r, file, UINT64_MAX);
+        file_sync(r, file, UINT64_MAX, flow_unsynced(r->flow, to));
 }
 
 static void on_removed(void *context, const char *path, const struct flow_at *at)

@@ -28,7 +28,7 @@ struct rebuild_observer {
     void (*copied)(void *context, const struct rebuild_change *change, struct disk_file *from, uint64_t offset);
     void (*read)(void *context, const struct rebuild_change *read);
     void (*resized)(void *context, struct disk_file *file, uint64_t size);
-    void (*synced)(void *context, struct disk_file *file, uint64_t number);
+    void (*synced)(void *context, struct disk_file *file, uint64_t number, const struct unsynced_writes *unsynced);
     void (*named)(void *context, const char *path, struct disk_file *before, struct disk_file *now);
     void (*passed)(void *context, struct flow_end *end, enum flow_way way, const uint8_t *data, size_t length);
 };

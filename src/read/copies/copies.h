@@ -50,6 +50,7 @@ struct copy {
     bool is_found;                           /* `stored` is a read: the recording shows no write. */
     struct copies_event synced, name_synced; /* the first sync of the value, and of the file's directory */
     bool has_false_sync;                     /* A sync returned while a fault made the disk lie. */
+    bool has_failed_sync;                    /* A sync failed, and a later one succeeded without writing the value. */
     bool is_mapped;                          /* Stores through a shared mapping may have changed the file unseen. */
     bool is_retired;                         /* An operator has since replaced its node by a new member. */
 

@@ -255,20 +255,24 @@ void places_make_durable(struct tracked_file *f, uint64_t number)
 {
     for (size_t i = f->places; i-- > 0;) {
         struct place *p = &f->place[i];
-        p->is_synced |= p->written <= number;
+        p->is_synced |= p->written <= number && !p->is_lost;
         if (p->is_erased && p->erased <= number)
             *p = f->place[--f->places];
     }
 }
 
-void places_synced(void *context, struct disk_file *file, uint64_t number)
+void places_synced(void *context, struct disk_file *file, uint64_t number, const struct unsynced_writes *unsynced)
 {
     struct tracker *t = context;
     struct tracked_file *f = tracker_file(file);
     struct copy *c = copy_of(t, f);
     bool is_covered = false;
-    for (size_t i = 0; i < f->places; i++)
-        is_covered |= !f->place[i].is_erased && f->place[i].written <= number;
+    for (struct place *p = f->place; p < f->place + f->places; p++) {
+        p->is_lost = !p->is_synced && unsynced_range_is_lost(unsynced, p->offset, p->offset + t->length);
+        is_covered |= !p->is_erased && !p->is_lost && p->written <= number;
+        if (p->is_lost && c)
+            c->has_failed_sync = true;
+    }
 
     if (tracker_sync_lies(t)) {
         if (is_covered && !c->synced.process)

@@ -10,6 +10,7 @@ struct place {
     uint64_t offset;
     uint64_t written, erased; /* numbers of writes, as a sync covers them */
     bool is_synced;
+    bool is_lost; /* by a failed sync, as the latest sync that succeeded found it */
     /* An erased place is kept until a sync, because a power failure can bring its bytes back, also only some of them.
      */
     bool is_erased;
@@ -95,7 +96,7 @@ void places_written(void *context, const struct rebuild_change *change);
 void places_copied(void *context, const struct rebuild_change *change, struct disk_file *from, uint64_t offset);
 void places_read(void *context, const struct rebuild_change *read);
 void places_resized(void *context, struct disk_file *file, uint64_t size);
-void places_synced(void *context, struct disk_file *file, uint64_t number);
+void places_synced(void *context, struct disk_file *file, uint64_t number, const struct unsynced_writes *unsynced);
 
 /* paths.c: the names of files */
 void paths_changed(void *context, const char *path, struct disk_file *before, struct disk_file *now);

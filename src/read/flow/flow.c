@@ -198,6 +198,7 @@ void flow_destroy(struct flow *f)
     map_fini(&f->processes);
     flow_connections_fini(f);
     map_fini(&f->files);
+    flow_closed_fini(f);
     map_fini(&f->fifos);
     free(f);
 }

@@ -10,6 +10,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "flow/unsynced.h"
 #include "trace/reader.h"
 
 #define FLOW_ADDRESS_MAX 128
@@ -80,6 +81,8 @@ struct flow_file {
     bool nameless;           /* O_TMPFILE: the path is its directory's with a number, until it is linked */
     uint64_t size;           /* as far as known from the calls */
     uint64_t writes;         /* number of the last write, 0 none: "durable up to" compares them */
+    uint32_t writer;         /* the process that made it */
+    struct unsynced_writes unsynced;
     uint64_t device;         /* st_dev, 0 where the program never asked */
     unsigned references;
     bool named;              /* found by its path: not unlinked, not replaced */
@@ -145,6 +148,7 @@ struct flow_handler {
     bool (*parcel)(void *context, const struct flow_parcel *parcel);
     void (*written)(void *context, const struct flow_write *w);
     void (*copied)(void *context, const struct flow_copy *copy);
+    /* The writes up to this number are durable, except those that `file->unsynced` has as lost. */
     void (*synced)(void *context, struct flow_file *file, uint64_t number, const struct flow_at *at);
     /* A read from a file, by a call or through a mapping. */
     void (*read)(void *context, const struct flow_read *r);
@@ -165,6 +169,8 @@ void flow_destroy(struct flow *f);
 void flow_event(struct flow *f, const struct trace_event *event);
 /* Whether an event of this code can matter to a flow: a cheap test before anything else. */
 bool flow_wants(int32_t code);
+
+const struct unsynced_writes *flow_unsynced(const struct flow *f, const char *path); /* NULL: the flow knows none */
 
 /* A path of the flow without the name of its host. */
 const char *flow_path_local(const char *path);

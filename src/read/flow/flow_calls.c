@@ -218,6 +218,7 @@ static void on_open(struct call *c)
     free(name);
     if (d->open.flags & O_TRUNC) {
         d->file->size = 0;
+        unsynced_see_resize(&d->file->unsynced, 0);
         if (c->flow->on.resized)
             c->flow->on.resized(c->flow->on.context, d->file, 0, &c->at);
     }

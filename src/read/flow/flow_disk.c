@@ -10,6 +10,7 @@
 #include <sys/sysmacros.h>
 #include <sys/uio.h>
 
+#include "trace/calls.h"
 #include "trace/numbers.h"
 #include "util/alloc.h"
 
@@ -49,8 +50,10 @@ static void file_written(struct call *c, const struct flow_write *write)
     struct flow_write w = *write;
     w.number = file->writes = ++c->flow->writes;
     w.done = c->at;
+    file->writer = c->at.process;
     if (w.offset + w.length > file->size)
         file->size = w.offset + w.length;
+    unsynced_see_write(&file->unsynced, (struct unsynced_write){w.number, w.offset, w.offset + w.length}, w.durable);
     if (c->flow->on.written)
         c->flow->on.written(c->flow->on.context, &w);
 }
@@ -166,8 +169,22 @@ static uint64_t covered(const struct call *c)
 
 static void file_synced(struct call *c, struct flow_file *file, uint64_t number)
 {
+    unsynced_see_sync(&file->unsynced, number, false);
     if (c->flow->on.synced)
         c->flow->on.synced(c->flow->on.context, file, number, &c->at);
+}
+
+static bool loses_pages(int64_t result)
+{
+    return result < 0 && result > -(int64_t)PAGE && call_sync_loses((int)-result);
+}
+
+static void sync_ended(struct call *c, const struct description *d, uint64_t number, int64_t result)
+{
+    if (result == 0)
+        file_synced(c, d->file, number);
+    else if (loses_pages(result) && !(d->open.flags & O_DIRECT))
+        unsynced_see_sync(&d->file->unsynced, number, true);
 }
 
 void flow_on_sync(struct call *c)
@@ -176,8 +193,7 @@ void flow_on_sync(struct call *c)
     if (!d || !d->file)
         return;
     call_failed(c, d->file);
-    if (c->result == 0)
-        file_synced(c, d->file, covered(c));
+    sync_ended(c, d, covered(c), c->result);
 }
 
 /* sync, and syncfs where it may be the same file system: which one a file is on is known where the program asked. */
@@ -186,10 +202,19 @@ void flow_on_sync_all(struct call *c)
     struct description *d = c->event->code == SYS_syncfs ? call_description(c, 0) : NULL;
     uint64_t device = d && d->file ? d->file->device : 0;
     const struct map *files = &c->flow->files;
-    for (size_t i = 0; c->result == 0 && i < files->capacity; i++) {
+    for (size_t i = 0; i < files->capacity; i++) {
         struct flow_file *file = files->slot[i].value;
-        if (file && file->writes && !(device && file->device && file->device != device))
+        if (!file || !file->writes || (device && file->device && file->device != device))
+            continue;
+        if (c->result == 0)
             file_synced(c, file, covered(c));
+        else if (loses_pages(c->result) && file->writer == c->at.process) /* Other processes may be on other disks. */
+            unsynced_see_sync(&file->unsynced, covered(c), true);
+    }
+    const struct map *closed = &c->flow->closed;
+    for (size_t i = 0; c->result == 0 && i < closed->capacity; i++) {
+        if (closed->slot[i].value)
+            unsynced_see_sync(closed->slot[i].value, covered(c), false);
     }
 }
 
@@ -213,6 +238,7 @@ void flow_on_ftruncate(struct call *c)
     if (c->result != 0)
         return;
     d->file->size = (uint64_t)c->argument[1];
+    unsynced_see_resize(&d->file->unsynced, d->file->size);
     if (c->flow->on.resized)
         c->flow->on.resized(c->flow->on.context, d->file, d->file->size, &c->at);
 }
@@ -348,8 +374,8 @@ static void submission_done(struct call *c, const struct submission *s, int64_t 
         return;
     failure_tell(c, &(struct flow_failure){file, file->path, sync ? SYS_fsync : SYS_io_submit, result, s->length, s->offset,
                                            s->data, s->length, c->at});
-    if (sync && result == 0)
-        file_synced(c, file, s->writes);
+    if (sync)
+        sync_ended(c, s->description, s->writes, result);
     if (write && result > 0)
         file_written(c, &(struct flow_write){.file = file, .offset = s->offset, .data = s->data,
                                              .length = (uint64_t)result < s->length ? (size_t)result : s->length,

@@ -9,6 +9,8 @@
 #include "util/map.h"
 #include "util/text.h"
 
+#define CLOSED_MOST 1024 /* files */
+
 const char *flow_path_local(const char *path)
 {
     const char *slash = strchr(path, '/');
@@ -58,6 +60,30 @@ char *flow_path(const struct process *p, int64_t directory, struct trace_bytes p
     return path_on_host(p, absolute);
 }
 
+/* Another descriptor may sync what was written through a closed one, or repeat a sync that has failed. */
+static void closed_keep(struct flow *f, struct flow_file *file)
+{
+    const bool has_writes = file->unsynced.dirty.count || file->unsynced.lost.count;
+    if (file->named && has_writes && f->closed.count < CLOSED_MOST)
+        map_put(&f->closed, map_text_key(file->path), xmemdup(&file->unsynced, sizeof file->unsynced));
+    else
+        unsynced_fini(&file->unsynced);
+}
+
+static void closed_free(struct unsynced_writes *closed)
+{
+    if (closed)
+        unsynced_fini(closed);
+    free(closed);
+}
+
+void flow_closed_fini(struct flow *f)
+{
+    for (size_t i = 0; i < f->closed.capacity; i++)
+        closed_free(f->closed.slot[i].value);
+    map_fini(&f->closed);
+}
+
 struct flow_file *flow_file_open(struct flow *f, const char *path)
 {
     struct flow_file *file = map_get(&f->files, map_text_key(path));
@@ -65,6 +91,10 @@ struct flow_file *flow_file_open(struct flow *f, const char *path)
         return file->references++, file;
     file = xcalloc(1, sizeof *file);
     *file = (struct flow_file){.path = xstrdup(path), .named = true, .references = 1};
+    struct unsynced_writes *closed = map_remove(&f->closed, map_text_key(path));
+    if (closed)
+        file->unsynced = *closed;
+    free(closed);
     map_put(&f->files, map_text_key(path), file);
     return file;
 }
@@ -77,8 +107,15 @@ void flow_file_unref(struct flow *f, struct flow_file *file)
         map_remove(&f->files, map_text_key(file->path));
     if (f->on.file_freed)
         f->on.file_freed(f->on.context, file);
+    closed_keep(f, file);
     free(file->path);
     free(file);
+}
+
+const struct unsynced_writes *flow_unsynced(const struct flow *f, const char *path)
+{
+    const struct flow_file *file = map_get(&f->files, map_text_key(path));
+    return file ? &file->unsynced : map_get(&f->closed, map_text_key(path));
 }
 
 void flow_file_forget(struct flow *f, const char *path)
@@ -86,11 +123,15 @@ void flow_file_forget(struct flow *f, const char *path)
     struct flow_file *file = map_remove(&f->files, map_text_key(path));
     if (file)
         file->named = false;
+    closed_free(map_remove(&f->closed, map_text_key(path)));
 }
 
 void flow_file_rename(struct flow *f, const char *from, const char *to)
 {
     flow_file_forget(f, to);
+    struct unsynced_writes *closed = map_remove(&f->closed, map_text_key(from));
+    if (closed)
+        map_put(&f->closed, map_text_key(to), closed);
     struct flow_file *file = map_remove(&f->files, map_text_key(from));
     if (!file)
         return;

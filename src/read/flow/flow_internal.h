@@ -82,6 +82,7 @@ struct flow {
     struct flow_at at;       /* the current event */
     struct map processes;    /* by number */
     struct map files;        /* by key of the path */
+    struct map closed;       /* likewise: the struct unsynced_writes of files that nobody has open */
     struct map fifos;        /* the keys of the paths that the run has given to mkfifo */
     struct map unpaired;     /* lists of connections waiting for their other end, by key of addresses and side */
     uint64_t connections;    /* ids given */
@@ -143,6 +144,7 @@ void flow_connections_fini(struct flow *f);
 struct flow_file *flow_file_open(struct flow *f, const char *path); /* one more reference */
 void flow_file_unref(struct flow *f, struct flow_file *file);
 char *flow_path(const struct process *p, int64_t directory, struct trace_bytes path); /* absolute, malloc'ed */
+void flow_closed_fini(struct flow *f);
 void flow_file_forget(struct flow *f, const char *path); /* its name now means another file, or none */
 void flow_file_rename(struct flow *f, const char *from, const char *to);
 

@@ -397,7 +397,7 @@ static void on_synced(void *context, struct flow_file *file, uint64_t number, co
     f->is_synced = true;
     collector_state(c, p)->life->syncs_new_files = true;
     if (number >= f->last_write && !faults_of_disk(c, p, FAULT_DISK_LIE))
-        f->unsynced = 0;
+        f->unsynced = unsynced_lost_bytes(&file->unsynced, f->settled_write);
 }
 
 bool files_see_restart(struct collector *c, struct life *life)
@@ -440,6 +440,7 @@ void files_lose_power(struct collector *c, const char *node, const struct flow_a
         }
         widen(i->text, f->path);
         i->bytes += f->unsynced;
+        f->settled_write = f->last_write;
         f->unsynced = 0;
     }
 }

@@ -20,6 +20,7 @@ struct tracked_file {
     const struct store_process *writer;
     struct flow_at read, written;
     uint64_t size, unsynced, last_write;
+    uint64_t settled_write;             /* the last write before the latest power failure */
     uint64_t growth, extent;            /* bytes that the run added to it; the end of what was written or allocated */
     const struct store_process *author; /* the last owner that wrote it */
     bool is_log, is_fifo, is_changed, is_removed, is_synced;

@@ -374,7 +374,7 @@ static void on_synced(void *context, struct flow_file *file, uint64_t number, co
     x->synced = x->synceds++ ? -1 : index_path(x, file->path);
     for (size_t i = 0; f && i < f->count; i++) {
         struct pending_write *p = &f->write[i];
-        if (p->number > number)
+        if (p->number > number || unsynced_write_is_lost(&file->unsynced, p->number))
             f->write[kept++] = *p;
         else if (p->process == at->process) /* sequence numbers of two processes cannot be told as a distance */
             write_row(x, file->path, p, at);

@@ -320,18 +320,24 @@ static void facts_forget(struct file_state *fs, size_t n)
 
 /* What was told when it was written is on stable storage now: all of it up to this write. What another process wrote, the one before this
  * one, may be gone with its power: what is there is what this one reads. */
-static void facts_again(struct walk *w, struct file_state *fs, uint64_t number, const struct flow_at *at)
+static void facts_again(struct walk *w, const struct flow_file *file, uint64_t number, const struct flow_at *at)
 {
-    size_t n = 0;
-    for (; n < fs->count && fs->pending[n].number <= number; n++) {
+    struct file_state *fs = file->user;
+    size_t kept = 0;
+    for (size_t n = 0; n < fs->count; n++) {
         struct pending_fact *p = &fs->pending[n];
+        if (p->number > number || unsynced_write_is_lost(&file->unsynced, p->number)) {
+            fs->pending[kept++] = *p;
+            continue;
+        }
         p->fact.written = false;
         p->fact.again = p->fact.durable = true;
         p->fact.text = p->text;
         if (p->process == at->process)
             walk_fact(w, fs->adapter, at, &p->fact);
+        free(p->text);
     }
-    facts_forget(fs, n);
+    fs->count = kept;
 }
 
 /* Keep a fact until its file is synced. */
@@ -391,7 +397,7 @@ void walk_file_write(struct walk *w, const struct flow_write *write)
         w->content_state = fs;
         fs->adapter->file_write(adapter_state(w, fs->adapter), w, fs->file, write);
         if (write->durable)
-            facts_again(w, fs, write->number, &write->done);
+            facts_again(w, write->file, write->number, &write->done);
     }
     if (w->on.written)
         w->on.written(w->on.context, write);
@@ -517,7 +523,7 @@ static void on_synced(void *context, struct flow_file *file, uint64_t number, co
     struct walk *w = context;
     struct file_state *fs = file->user;
     if (fs && fs->count)
-        facts_again(w, fs, number, at);
+        facts_again(w, file, number, at);
     if (w->on.synced)
         w->on.synced(w->on.context, file, number, at);
 }

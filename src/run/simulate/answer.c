@@ -1,6 +1,7 @@
 /* Who answers a question. */
 #include "simulate/answer.h"
 #include "simulate/chance.h"
+#include "simulate/disk.h"
 #include "simulate/disk_wait.h"
 #include "simulate/fault.h"
 #include "simulate/file_time.h"
@@ -50,6 +51,7 @@ static bool decided(struct machine *m, struct task *t, long *result)
         return false;
     s->met = true;
     *result = -s->value;
+    disk_call_fails(m, t, (int)s->value);
     return true;
 }
 

@@ -75,10 +75,24 @@ static long sync_file(struct machine *m, struct task *t)
         t->sync = durable_sync_begin(m, f->inode, t->process->node, WHOLE_FILE);
     if (takes_its_time(m, t))
         return ANSWER_WAIT;
-    int error = disk_refuses(m, t, false);
-    if (!error && is_durable)
-        durable_sync_end(m, f->inode, t->process->node, t->sync);
-    return -error;
+    const int error = disk_refuses(m, t, false);
+    if (!is_durable)
+        return -error;
+    if (error) {
+        durable_sync_fail(m, f, t->process, t->sync, error);
+        return -error;
+    }
+    durable_sync_end(m, f->inode, t->process->node, t->sync);
+    return -durable_sync_error(f, t->process);
+}
+
+void disk_call_fails(struct machine *m, struct task *t, int error)
+{
+    struct file *f = t->nr == SYS_fsync || t->nr == SYS_fdatasync ? file_of(t, t->arg[0]) : NULL;
+    if (f && f->inode)
+        durable_sync_fail(m, f, t->process, (struct sync){0}, error);
+    else if (t->nr == SYS_syncfs)
+        durable_sync_all_fail(m, t->process, error);
 }
 
 static long sync_all(struct machine *m, struct task *t)
@@ -86,7 +100,9 @@ static long sync_all(struct machine *m, struct task *t)
     if (takes_its_time(m, t))
         return ANSWER_WAIT;
     const int error = m->version >= SIMULATOR_LINUX && t->nr == SYS_syncfs ? disk_refuses(m, t, false) : 0;
-    if (!error)
+    if (error)
+        durable_sync_all_fail(m, t->process, error);
+    else
         durable_sync_all(m, t->process->node);
     return -error;
 }
@@ -134,6 +150,15 @@ static void operation_done(struct machine *m, void *what)
     o->tells = NULL;
 }
 
+static long operation_sync(struct machine *m, struct task *t, struct file *f)
+{
+    const int error = disk_refuses(m, t, false);
+    if (!error)
+        return -durable_sync_error(f, t->process);
+    durable_sync_fail(m, f, t->process, (struct sync){0}, error);
+    return -error;
+}
+
 static long operation_run(struct machine *m, struct task *t, const struct iocb *c)
 {
     struct iovec part[64], *v = part;
@@ -144,7 +169,7 @@ static long operation_run(struct machine *m, struct task *t, const struct iocb *
     if (!f || !f->inode)
         return -EBADF;
     if (c->aio_lio_opcode == IOCB_CMD_FSYNC || c->aio_lio_opcode == IOCB_CMD_FDSYNC)
-        return -disk_refuses(m, t, false);
+        return operation_sync(m, t, f);
     part[0] = (struct iovec){(void *)(uintptr_t)c->aio_buf, c->aio_nbytes};
     if (many) {
         parts = c->aio_nbytes < 64 ? c->aio_nbytes : 64;

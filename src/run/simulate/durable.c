@@ -1,13 +1,17 @@
 /* The content of a file that is not on the disk yet, and what a power failure does to it. */
 #include "simulate/durable_internal.h"
 
+#include <assert.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
 
 #include "simulate/mappings.h"
 #include "simulate/model_recovery.h"
+#include "trace/calls.h"
 #include "util/alloc.h"
+#include "util/map.h"
 #include "util/search.h"
 
 #define SECTOR UINT64_C(512)
@@ -28,25 +32,27 @@ static struct page *pages_find(const struct file_pages *p, uint64_t number)
     return at < p->count && p->item[at].number == number ? &p->item[at] : NULL;
 }
 
-/* Copies the bytes, unless the page has a version of this generation. */
-static void pages_add(struct file_pages *p, uint64_t number, uint64_t generation, const uint8_t *bytes)
+/* Copies the bytes. False: the page has a version of this generation. */
+static bool pages_add(struct file_pages *p, uint64_t number, uint64_t generation, const uint8_t *bytes)
 {
     size_t at = pages_before(p, number);
     for (; at < p->count && p->item[at].number == number && p->item[at].generation <= generation; at++)
         if (p->item[at].generation == generation)
-            return;
+            return false;
     (void)ARRAY_ADD(p->item, p->count);
     memmove(p->item + at + 1, p->item + at, (p->count - 1 - at) * sizeof *p->item);
-    p->item[at] = (struct page){number, generation, bytes == zeros ? NULL : xmemdup(bytes, FILE_PAGE)};
+    p->item[at] = (struct page){number, generation, bytes == zeros ? NULL : xmemdup(bytes, FILE_PAGE), PAGE_WRITTEN};
+    return true;
 }
 
 /* Removes the versions before `generation` of the pages that begin in the span. */
-static void pages_remove(struct file_pages *p, struct span span, uint64_t generation)
+static void pages_remove(struct file_pages *p, struct span span, uint64_t generation, bool keeps_lost)
 {
     size_t count = 0;
     for (size_t k = 0; k < p->count; k++) {
         const uint64_t at = p->item[k].number * FILE_PAGE;
-        if (at >= span.from && at < span.to && p->item[k].generation < generation)
+        const bool is_kept = keeps_lost && p->item[k].change == PAGE_LOST;
+        if (at >= span.from && at < span.to && p->item[k].generation < generation && !is_kept)
             free(p->item[k].data);
         else
             p->item[count++] = p->item[k];
@@ -54,9 +60,19 @@ static void pages_remove(struct file_pages *p, struct span span, uint64_t genera
     p->count = count;
 }
 
+/* The next sync writes the pages that overlap the span, whole, even if an earlier sync has lost them. */
+static void pages_make_dirty(struct file_pages *p, struct span span, enum page_change change)
+{
+    assert(change != PAGE_LOST);
+    for (size_t k = pages_before(p, span.from / FILE_PAGE); k < p->count && p->item[k].number * FILE_PAGE < span.to;
+         k++)
+        if (p->item[k].change != PAGE_STORED)
+            p->item[k].change = change;
+}
+
 static void pages_cut(struct file_pages *p, uint64_t size)
 {
-    pages_remove(p, (struct span){size, UINT64_MAX}, UINT64_MAX);
+    pages_remove(p, (struct span){size, UINT64_MAX}, UINT64_MAX, false);
     for (size_t k = pages_before(p, size / FILE_PAGE); k < p->count; k++)
         if (p->item[k].data)
             memset(p->item[k].data + size % FILE_PAGE, 0, FILE_PAGE - size % FILE_PAGE);
@@ -103,8 +119,11 @@ void durable_done(struct inode *i)
 
 /* On separate machines, each node would have its own copy of a cache such as __pycache__. So one node's power failure
  * must not tear a file that another node has opened. */
-void durable_open(const struct machine *m, struct inode *i, uint32_t node)
+void durable_open(const struct machine *m, struct file *f, const struct process *p)
 {
+    struct inode *i = f->inode;
+    const uint32_t node = p->node;
+    f->failed_syncs = i->failed_syncs;
     i->has_several_nodes |= node && i->node && node != i->node;
     const bool is_of_other_node = node && i->unsynced.is_dirty && node != i->node;
     if (m->version >= SIMULATOR_LINUX && is_of_other_node)
@@ -140,10 +159,13 @@ static void write_note(struct machine *m, uint32_t node, struct inode *i, struct
     journal_overtake_writes(m, i, span);
     if (m->version >= SIMULATOR_LINUX && span.to > i->size && i->was_named)
         journal_add_append(m, i);
-    if (u->is_watched) /* stores_find sees this write too. */
+    pages_make_dirty(&u->old, span, PAGE_WRITTEN);
+    if (u->is_watched && m->version < SIMULATOR_RUNTIMES) /* stores_find sees this write too. */
         return;
-    for (uint64_t number = span.from / FILE_PAGE; number * FILE_PAGE < MIN(span.to, old_pages_end(i)); number++)
-        pages_add(&u->old, number, u->generation, page_now(i, number));
+    for (uint64_t number = span.from / FILE_PAGE; number * FILE_PAGE < MIN(span.to, old_pages_end(i)); number++) {
+        const uint8_t *before = u->is_watched ? page_bytes(pages_find(&u->seen, number)) : page_now(i, number);
+        pages_add(&u->old, number, u->generation, before);
+    }
 }
 
 void durable_write(struct machine *m, struct inode *i, uint64_t at, uint64_t size)
@@ -162,8 +184,9 @@ static void stores_find(struct inode *i, struct span span)
         const uint8_t *now = page_now(i, w.number);
         if (!memcmp(now, page_bytes(seen), FILE_PAGE))
             continue;
-        if (w.number * FILE_PAGE < old_pages_end(i))
-            pages_add(&u->old, w.number, u->generation, page_bytes(seen));
+        const struct span page = {w.number * FILE_PAGE, (w.number + 1) * FILE_PAGE};
+        if (page.from < old_pages_end(i) && pages_add(&u->old, w.number, u->generation, page_bytes(seen)))
+            pages_make_dirty(&u->old, page, PAGE_STORED);
         if (seen)
             memcpy(seen->data, now, FILE_PAGE);
         else
@@ -227,6 +250,8 @@ void durable_resize(struct machine *m, struct inode *i, uint64_t size)
     struct resize r = {i, u->epoch, MIN(size, u->size), u->size, tail_take(i, size)};
     journal_overtake_writes(m, i, (struct span){size, UINT64_MAX});
     appended_pass(i, size);
+    const uint64_t end = MIN(size, i->size); /* ext4 clears the rest of the page that has it. */
+    pages_make_dirty(&u->old, (struct span){end, end}, PAGE_WRITTEN);
     u->size = u->syncing_size = size;
     u->resized_in = u->generation;
     if (i->was_named)
@@ -257,7 +282,7 @@ static void flush_end(struct inode *i, struct sync sync)
         appended_pass(i, sync.span.from);
         u->size = MAX(u->size, MIN(sync.size, sync.span.to));
     }
-    pages_remove(&u->old, sync.span, sync.generation);
+    pages_remove(&u->old, sync.span, sync.generation, true);
     u->is_dirty = u->is_watched || u->old.count || u->size != i->size;
 }
 
@@ -324,6 +349,98 @@ void durable_sync_all(struct machine *m, uint32_t node)
     journal_commit(m, node);
 }
 
+/* ---- syncs that fail ----
+ * Linux marks a page clean when its write begins, and leaves it so if the write fails. See "Handling errors during
+ * writeback" in Documentation/filesystems/vfs.rst, and ext4_bio_write_page. */
+
+/* A page that changed during the sync is dirty again. A page with a store stays dirty, because DRD could not see that
+ * the program stores the same bytes once more. Returns whether a page is lost now that was not before. */
+static bool pages_lose(struct file_pages *p, uint64_t generation)
+{
+    bool has_lost = false;
+    for (size_t first = 0, end = 0; first < p->count; first = end) {
+        bool stays_dirty = false;
+        for (; end < p->count && p->item[end].number == p->item[first].number; end++)
+            stays_dirty |= p->item[end].generation >= generation || p->item[end].change == PAGE_STORED;
+        for (size_t k = first; k < end && !stays_dirty; k++) {
+            has_lost |= p->item[k].change != PAGE_LOST;
+            p->item[k].change = PAGE_LOST;
+        }
+    }
+    return has_lost;
+}
+
+static void flush_fail(struct inode *i, const struct process *p, struct sync sync, int error)
+{
+    struct unsynced *u = &i->unsynced;
+    if (!u->is_dirty || i->node != p->node)
+        return;
+    if (sync.inode != i->number || sync.generation <= u->resized_in)
+        sync = flush_begin(i, WHOLE_FILE);
+    assert(sync.generation && sync.generation <= u->generation);
+
+    appended_pass(i, sync.size);
+    if (!pages_lose(&u->old, sync.generation))
+        return;
+    i->failed_syncs++;
+    i->sync_error = error;
+    u->failed_pid = p->pid;
+    u->failed_program = map_text_key(p->program);
+}
+
+void durable_sync_fail(struct machine *m, struct file *f, const struct process *p, struct sync sync, int error)
+{
+    if (m->version < SIMULATOR_RUNTIMES || !call_sync_loses(error))
+        return;
+    if (!(f->flags & O_DIRECT)) /* Such writes have left the page cache out. */
+        flush_fail(f->inode, p, sync, error);
+    f->failed_syncs = f->inode->failed_syncs;
+}
+
+static void below_fail(struct inode *d, const struct process *p, int error)
+{
+    for (size_t k = 0; k < d->entries; k++) {
+        struct inode *i = d->entry[k].inode;
+        if (i && S_ISDIR(i->mode))
+            below_fail(i, p, error);
+        else if (i)
+            flush_fail(i, p, (struct sync){0}, error);
+    }
+}
+
+void durable_sync_all_fail(struct machine *m, const struct process *p, int error)
+{
+    if (m->version >= SIMULATOR_RUNTIMES && call_sync_loses(error))
+        below_fail(m->tree, p, error);
+}
+
+int durable_sync_error(struct file *f, const struct process *p)
+{
+    struct inode *i = f->inode;
+    const int error = f->failed_syncs == i->failed_syncs ? 0 : i->sync_error;
+    f->failed_syncs = i->failed_syncs;
+    if (!error && p->pid == i->unsynced.failed_pid)
+        i->unsynced.failed_pid = 0;
+    return error;
+}
+
+/* To stop is the accepted answer to a failed sync. But the restarted program finds the lost bytes in the cache, and
+ * builds on them. Linux may lose them later. The disk may also have taken them despite its error, and DRD assumes that.
+ */
+void durable_read(struct machine *m, struct inode *i, const struct process *p)
+{
+    struct unsynced *u = &i->unsynced;
+    if (!u->failed_pid || u->failed_program != map_text_key(p->program))
+        return;
+    const struct process *failed = machine_process(m, u->failed_pid);
+    if (failed && failed->state == PROCESS_ALIVE)
+        return;
+
+    u->failed_pid = 0;
+    pages_make_dirty(&u->old, WHOLE_FILE, PAGE_WRITTEN);
+    flush_end(i, flush_begin(i, WHOLE_FILE));
+}
+
 /* ---- a power failure ---- */
 
 void durable_note(struct machine *m, uint32_t node, struct inode *i, struct disk_effect effect)
@@ -387,12 +504,21 @@ static void size_restore(struct machine *m, struct inode *i, uint64_t size)
     durable_note(m, i->node, i, (struct disk_effect){.kind = DISK_RESIZED, .from = size});
 }
 
+static bool has_lost_append(const struct unsynced *u)
+{
+    for (size_t k = pages_before(&u->old, u->size / FILE_PAGE); k < u->old.count; k++)
+        if (u->old.item[k].change == PAGE_LOST)
+            return true;
+    return false;
+}
+
 static void appended_crash(struct machine *m, struct inode *i, struct chance *c)
 {
     const uint64_t durable = i->unsynced.size;
     if (i->size <= durable)
         return;
-    const uint64_t more = chance_below(c, howmany(i->size - durable, FILE_PAGE) + 1) * FILE_PAGE;
+    const uint64_t pages = has_lost_append(&i->unsynced) ? 0 : howmany(i->size - durable, FILE_PAGE);
+    const uint64_t more = chance_below(c, pages + 1) * FILE_PAGE;
     if (durable + more < i->size)
         size_restore(m, i, more ? (durable + more) / FILE_PAGE * FILE_PAGE : durable);
 }
@@ -460,7 +586,7 @@ static void content_crash(struct machine *m, struct inode *i, struct chance *c)
     const uint64_t end = i->size > u->size ? u->size / FILE_PAGE : howmany(u->size, FILE_PAGE);
     for (size_t k = 0; k < u->old.count && u->old.item[k].number < end; k++)
         if (!k || u->old.item[k].number != u->old.item[k - 1].number)
-            page_crash(m, i, &u->old.item[k], c, false);
+            page_crash(m, i, &u->old.item[k], c, u->old.item[k].change == PAGE_LOST);
     durable_done(i);
 }
 

@@ -3,6 +3,8 @@
  *
  * - A sync covers what was in its range when it began. It also commits the node's journal, and so do five seconds.
  * - Each page that was overwritten since is new, old, or torn at a sector. Appended data keeps a beginning.
+ * - A sync that fails leaves its pages clean. They stay readable, but no later sync writes them unless they change
+ * again.
  * - Names and sizes change in the order of the journal, and a beginning of the uncommitted changes survives.
  *
  * The seed decides what is lost. SIMULATOR_FIRST has only names in its journal, always syncs whole files, and loses
@@ -16,6 +18,7 @@
 
 #include "store/disk_effects.h"
 
+struct file;
 struct inode;
 struct machine;
 struct process;
@@ -28,9 +31,17 @@ struct span {
 };
 #define WHOLE_FILE ((struct span){0, FILE_SIZE_MOST})
 
+/* What became of the change that replaced an old version of a page. */
+enum page_change {
+    PAGE_WRITTEN, /* A call made it, and the next sync writes it. */
+    PAGE_STORED,  /* The same, but it may have been made through a mapping. */
+    PAGE_LOST,    /* Its sync has failed. */
+};
+
 struct page {
     uint64_t number, generation;
     uint8_t *data; /* NULL: zeros */
+    enum page_change change;
 };
 
 struct file_pages {
@@ -50,6 +61,8 @@ struct unsynced {
     uint64_t resized_in;     /* a generation */
     uint64_t epoch;          /* The journal's changes of size from earlier epochs are final. */
     uint64_t appended_after; /* the journal's number of changes at the latest append */
+    uint32_t failed_pid;     /* the process whose sync lost pages; 0: none did, or it has repeated the sync */
+    uint64_t failed_program; /* a hash of its path */
 };
 
 /* A sync that is under way. */
@@ -78,9 +91,18 @@ void durable_sync(struct machine *m, struct inode *i, uint32_t node, struct span
 void durable_write_end(struct machine *m, struct inode *i, uint32_t node, struct span span);
 void durable_sync_all(struct machine *m, uint32_t node);
 
+/* ---- syncs that fail; before SIMULATOR_RUNTIMES they change nothing ---- */
+
+/* `sync` may be all zeros, if the sync fails as it begins. */
+void durable_sync_fail(struct machine *m, struct file *f, const struct process *p, struct sync sync, int error);
+void durable_sync_all_fail(struct machine *m, const struct process *p, int error);
+/* The errno of a sync that the disk has done. Each file that was open during a failure reports it once. */
+int durable_sync_error(struct file *f, const struct process *p);
+void durable_read(struct machine *m, struct inode *i, const struct process *p); /* also through a mapping */
+
 /* ---- faults ---- */
 
-void durable_open(const struct machine *m, struct inode *i, uint32_t node);
+void durable_open(const struct machine *m, struct file *f, const struct process *p);
 void durable_done(struct inode *i); /* No power failure undoes what has happened to its content so far. */
 /* Notes for the run what a fault of the node did to the file, which may be NULL. */
 void durable_note(struct machine *m, uint32_t node, struct inode *i, struct disk_effect effect);

@@ -221,7 +221,8 @@ void content_cut(struct machine *m, struct inode *i, uint64_t size)
 
 static long regular_read(struct machine *m, struct task *t, struct file *f, uint8_t *to, size_t size, int64_t at)
 {
-    (void)m;
+    if (t)
+        durable_read(m, f->inode, t->process);
     long n = content_read(t, f->inode, to, size, at < 0 ? f->place : (uint64_t)at);
     if (n > 0 && at < 0)
         f->place += (uint64_t)n;
@@ -369,6 +370,7 @@ long tree_map(struct machine *m, struct task *t)
         return f ? -ENODEV : -EBADF;
     if ((f->flags & O_ACCMODE) == O_WRONLY)
         return -EACCES;
+    durable_read(m, f->inode, t->process);
     mail->number = (f->flags & O_ACCMODE) == O_RDWR;
     const char *host = tree_host(f->inode);
     const bool is_installed = host && !mail->number && f->inode->size >= INSTALLED_DATA_LEAST &&

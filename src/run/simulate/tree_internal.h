@@ -51,6 +51,8 @@ struct inode {
     uint32_t synced_by;     /* the node that last synced it; 0: none did */
     uint32_t made_by;       /* likewise */
     bool has_several_nodes; /* Another node has opened it than the one that changed it. */
+    uint64_t failed_syncs;  /* that lost pages, and */
+    int sync_error;         /* the errno of the latest */
     struct unsynced unsynced;
     struct space space;
 };

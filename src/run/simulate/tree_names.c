@@ -30,7 +30,7 @@ long inode_open(struct machine *m, struct task *t, struct inode *i, int64_t flag
     struct file *f = file_create(directory ? &file_directory : &file_regular, (uint32_t)flags, NULL);
     f->inode = i;
     i->opened++;
-    durable_open(m, i, t->process->node);
+    durable_open(m, f, t->process);
     jvm_note_open(t->process, tree_host(i));
     return file_install(m, t->process, f, flags & O_CLOEXEC, 0);
 }
