@@ -8,10 +8,11 @@ source=$(cd "$(dirname "$0")/../nodes/probed" && pwd)/own_raft.rs
 
 has() { grep -qxF " $1" guessed || wrong "$shape: no line '$1' in: $(cat guessed)"; }
 says() {
-    "$drd" explain --json --no-passing "$1" >out 2>err || true
+    "$drd" explain --json --no-passing ${4:+"$4"} "$1" >out 2>err || true
     got=$(jq -c "$2" out)
     [ "$got" = "$3" ] || wrong "$shape: $2 is $got; wanted $3"
 }
+steps() { "$drd" log --json --kind step "$1" | jq -r '.step | .node + " " + .text'; }
 
 # Older compilers have another VecDeque, and do not describe the state of an async function's body.
 has_log=true shapes='plain locked handle actor typestate generic'
@@ -43,6 +44,12 @@ for shape in $shapes; do
     else
         says $shape-bug.drd '[.cause.class, .cause.frames[0].line]' "[\"T04\",$vote]"
     fi
+
+    # A busy loop changes no fact. DRD cannot skip the borrows of nodes that move at each step.
+    [ $shape != typestate ] && [ $shape != generic ] || continue
+    expect 0 "$drd" record -o $shape-busy.drd -- env BUG=vote BUSY=10000 ./$shape stale
+    says $shape-busy.drd '[.cause.class, any(.not_seen[]; test("^the rest|outside"))]' '["T04",false]' --no-source
+    [ "$(steps $shape-busy.drd)" = "$(steps $shape-bug.drd)" ] || wrong "$shape: a busy loop changes the steps"
 done
 
 shape=mapped
@@ -58,8 +65,9 @@ expect 0 "$drd" record -o made.drd -- ./plain made_up
 says made.drd '[.rule_breaks, (.not_seen | map(select(test("makes up|outside")) | sub(".*: "; "")) | sort)]' \
     '[[],["a node was changed outside its functions","the test makes up the state of a node, or its messages"]]'
 
-# DRD does not follow idle nodes for minutes, and reports that.
-expect 0 "$drd" record -o idle.drd -- ./plain idles
+# DRD does not follow idle nodes for minutes if they keep moving, and reports that.
+shape=typestate
+expect 0 "$drd" record -o idle.drd -- ./typestate idles
 says idle.drd '[.checked.nodes, any(.not_seen[]; test("no node started or committed"))]' '[3,true]'
 
 # A term alone makes no Raft.

@@ -27,6 +27,7 @@
 #define HOOK_SLOTS (2 * HOOK_SITES)
 #define HOOK_WORDS 4096
 #define HOOK_QUEUE 256
+#define HOOK_CALLS 1024
 #define HOOK_STUB_BYTES 128
 #define HOOK_STUBS_BYTES (HOOK_SITES * HOOK_STUB_BYTES)
 #define HOOK_STUB_SITE (HOOK_STUB_BYTES - 8)    /* A stub ends with the address of its site. */
@@ -54,13 +55,20 @@ struct hook_frame {
     uint64_t rsp;
 };
 
+/* How a hit shows the object of its call. */
+struct hook_object {
+    uint8_t number;   /* 1 + that of a register, as DWARF has it; 0: the hits of the site are not told apart */
+    bool is_indirect; /* The object is the word at which the register points. */
+};
+
 struct hook_slot {
     uint64_t site; /* 0: the slot is free */
     uint64_t stub;
-    uint64_t muted_until; /* an event; 0: none */
-    bool is_muted;        /* Its hits are only counted. */
-    bool may_queue;       /* while the watched words keep their values */
-    bool is_spare;        /* No point is there yet, so it has no hits. */
+    uint64_t muted_until;      /* an event; 0: none */
+    bool is_muted;             /* Its hits are only counted. */
+    bool may_queue;            /* while the watched words keep their values */
+    struct hook_object object; /* If it has one, only the hits in `known_call` may be queued. */
+    bool is_spare;             /* No point is there yet, so it has no hits. */
 };
 
 /* Some bytes of an aligned word, and their value. */
@@ -108,6 +116,7 @@ struct hook_mailbox {
     bool has_words;
     uint64_t words, queued;
     struct hook_word word[HOOK_WORDS];
+    uint64_t known_call[HOOK_CALLS];          /* a set of hook_call_key */
     struct hook_queued_hit queue[HOOK_QUEUE]; /* They count as muted too. */
 };
 
@@ -119,6 +128,22 @@ static inline void hook_registers_export(const struct hook_frame *f, uint64_t si
     const uint64_t value[] = {f->rax, f->rdx, f->rcx, f->rbx, f->rsi, f->rdi, f->rbp, f->rsp, f->r8,
                               f->r9,  f->r10, f->r11, f->r12, f->r13, f->r14, f->r15, site};
     __builtin_memcpy(out, value, sizeof value);
+}
+
+/* It is never 0. The stack pointer tells threads apart. */
+static inline uint64_t hook_call_key(uint64_t site, uint64_t stack, uint64_t object)
+{
+    const uint64_t odd = 0x9e3779b97f4a7c15u;
+    return ((site * odd + stack) * odd + object) * odd | 1;
+}
+
+/* The place of a key in a set of HOOK_CALLS, or a free one. */
+static inline uint32_t hook_call_find(const uint64_t *set, uint64_t key)
+{
+    uint32_t i = (uint32_t)(key >> 40) % HOOK_CALLS;
+    for (uint32_t tried = 0; tried < HOOK_CALLS && set[i] && set[i] != key; tried++)
+        i = (i + 1) % HOOK_CALLS;
+    return i;
 }
 
 /* The slot of a site, or a free one. */

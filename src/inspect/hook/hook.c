@@ -157,10 +157,23 @@ static bool words_are_unchanged(void)
     return w == end;
 }
 
+static bool is_known_call(const struct hook_slot *slot, const struct hook_frame *frame)
+{
+    uint64_t registers[17];
+    if (!slot->object.number)
+        return true;
+    hook_registers_export(frame, slot->site, registers);
+    uint64_t object = registers[slot->object.number - 1];
+    if (slot->object.is_indirect) /* The function is about to read it too. */
+        object = *(const uint64_t *)object;
+    const uint64_t key = hook_call_key(slot->site, frame->rsp, object);
+    return MAILBOX->known_call[hook_call_find(MAILBOX->known_call, key)] == key;
+}
+
 static bool hit_queue(const struct hook_slot *slot, const struct hook_frame *frame)
 {
     const bool has_room = MAILBOX->has_words && MAILBOX->queued < HOOK_QUEUE;
-    if (!slot->may_queue || !has_room || !words_are_unchanged())
+    if (!slot->may_queue || !has_room || !is_known_call(slot, frame) || !words_are_unchanged())
         return false;
     MAILBOX->queue[MAILBOX->queued++] =
         (struct hook_queued_hit){slot->site, *(const uint64_t *)MAILBOX->events, frame->rdi};

@@ -5,6 +5,8 @@
 
 #include "probe/nodes.h"
 
+#define STOPS_WITHOUT_PROGRESS 50000 /* after which DRD leaves a process in Rust */
+
 enum place_kind { PLACE_CODE, PLACE_UNLOCK, PLACE_NEW, PLACE_REUSE, PLACE_CHANGE, PLACE_SEND };
 
 struct bound_place {
@@ -43,7 +45,7 @@ struct binding {
     size_t deliveries;
     struct life *abandoned; /* groups and tests that are no longer checked; an empty group stands for all */
     size_t abandonments;
-    uint64_t hits, progress; /* see idle_hit_count */
+    uint64_t stops, progress; /* see stop_count */
 };
 
 /* bind.c. Fills n->now, whose `file` stays NULL if no file is for the program. False: the file does not fit. */

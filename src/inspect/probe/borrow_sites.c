@@ -251,7 +251,9 @@ void borrows_bind(struct nodes *n, struct program *program, struct bound_place *
                                         "7runtime4park", NULL};
     struct binding *binding = n->now;
     struct borrows *b = binding->borrows = xcalloc(1, sizeof *b);
-    *b = (struct borrows){n, program, .is_shared = block_find(&binding->file->node, WORD_owns) != NULL};
+    b->nodes = n;
+    b->program = program;
+    b->is_shared = block_find(&binding->file->node, WORD_owns) != NULL;
     rust_functions_each(program, function_see, &(struct binder){b, &p->sites});
     if (!binding->native_type) {
         sites_fini(&p->sites);

@@ -3,12 +3,18 @@
 #include "probe/borrows.h"
 
 #include <stdlib.h>
+#include <string.h>
+#include <sys/param.h>
 
+#include "probe/statements.h"
 #include "util/alloc.h"
 #include "util/text.h"
 
 #define GUARD_FRAME UINT64_MAX /* A guard outlasts the function that first writes through it. */
+#define USUAL_MOST 8
+#define UNKNOWN_GUARD 0
 #define GUARDS_MOST 8
+#define WORDS_MOST 256 /* that are watched of a node: its fields and the end of its log */
 #define NODE_BYTES_MOST 16384
 
 /* One life of a node. */
@@ -27,6 +33,19 @@ struct followed {
         uint32_t thread;
     } guard[GUARDS_MOST]; /* of the locks that it owns */
     size_t guards;
+
+    /* For borrows whose beginning is skipped: borrow_idle.h. */
+    struct hook_word word[WORDS_MOST]; /* that its latest sample has read */
+    size_t words;
+    struct usual_borrow {
+        uint64_t frame;
+        uint32_t thread;
+        struct site *site;
+    } usual[USUAL_MOST]; /* the latest different places of its outermost borrowers */
+    size_t usuals;       /* so far */
+    bool is_in_lock;     /* It was borrowed through a guard since it last moved. */
+    bool owns_lock;      /* It was changed through the guard of a lock that it owns. */
+    bool is_in_unseen;   /* The borrow at hand is such a borrow. */
 };
 
 /* What a hit shows of a node. */
@@ -132,6 +151,9 @@ static void followed_move(struct action *a, struct followed *f, const struct sig
     a->life->address = seen->life.address;
     a->life->type = seen->life.type;
     if (has_moved && !a->life->is_gone) {
+        a->nodes->now->borrows->moves++;
+        f->words = 0;
+        f->is_in_lock = false;
         map_put(&a->nodes->now->owners, a->life->address, a->life);
         life_identify(a);
     }
@@ -175,6 +197,22 @@ bool borrows_allow_sample(const struct action *a)
 
 /* ---- samples ---- */
 
+static bool sample_with_words(struct action *a, struct followed *f)
+{
+    struct read_words *all = &a->nodes->now->borrows->sampled;
+    all->count = 0;
+    all->is_incomplete = false;
+    a->hit->reader->words = all;
+    const bool is_read = action_sample(a);
+    a->hit->reader->words = NULL;
+
+    f->words = MIN(all->count, WORDS_MOST);
+    const size_t first = f->words / 2, last = f->words - first;
+    memcpy(f->word, all->word, first * sizeof *f->word);
+    memcpy(f->word + first, all->word + all->count - last, last * sizeof *f->word);
+    return is_read;
+}
+
 /* With a `reason`, any change ends the checks of the cluster. */
 static bool node_sample(struct action *a, struct followed *f, const char *reason)
 {
@@ -184,7 +222,7 @@ static bool node_sample(struct action *a, struct followed *f, const char *reason
     if (a->life->is_gone || (is_first && f->frame && f->purpose != PURPOSE_WORK))
         return true;
     f->is_sampled = true;
-    if (!action_sample(a))
+    if (!sample_with_words(a, f))
         return false;
     if (reason && !is_first && !a->life->is_gone && a->nodes->facts > facts)
         action_abandon(a, facts, reason);
@@ -200,47 +238,41 @@ static bool holds_guard(const struct followed *f, uint32_t thread)
     return false;
 }
 
+/* Each node has two turns, and NULL stands for the one that it skips. Followers come first, because a commit rests on
+ * their logs, and an election on their votes. */
+static struct followed *node_in_order(const struct borrows *b, size_t turn)
+{
+    struct followed *f = b->node[turn % b->count];
+    return (f->life->role == FOLLOWER) == (turn < b->count) ? f : NULL;
+}
+
 /* Others may now act on what this thread has done to its nodes. */
 static bool borrowed_sample(struct action *a, const struct followed *except)
 {
     const struct borrows *b = a->nodes->now->borrows;
-    for (size_t i = 0; i < b->count; i++) {
-        struct followed *f = b->node[i];
-        const bool is_held = is_borrower(f, a->hit) || holds_guard(f, a->hit->thread);
-        if (f != except && is_held && !f->life->is_gone && is_in_place(a, f) && !node_sample(a, f, NULL))
+    for (size_t i = 0; i < 2 * b->count; i++) {
+        struct followed *f = node_in_order(b, i);
+        const bool is_held = f && (is_borrower(f, a->hit) || holds_guard(f, a->hit->thread));
+        if (is_held && f != except && !f->life->is_gone && is_in_place(a, f) && !node_sample(a, f, NULL))
             return false;
     }
     return true;
-}
-
-/* Most sends and unlocks of a program have nothing to do with a node. A replay that counts visits needs them all. */
-static bool idle_site_mute(struct borrows *b, const struct hit *h)
-{
-    for (size_t i = 0; i < b->count; i++) {
-        if (!b->node[i]->life->is_gone && (b->node[i]->frame || b->node[i]->guards))
-            return false;
-    }
-    for (size_t i = 0; i < b->mutes; i++) {
-        if (b->muted[i] == h->site->address) /* Only hooks can be muted. */
-            return true;
-    }
-    if (!h->visit.pc) {
-        *ARRAY_ADD(b->muted, b->mutes) = h->site->address;
-        tracer_mute(h->machine.tracer, h->site->address, true);
-    }
-    return true;
-}
-
-static void sites_unmute(struct borrows *b, const struct hit *h)
-{
-    for (size_t i = 0; i < b->mutes; i++)
-        tracer_mute(h->machine.tracer, b->muted[i], false);
-    free(b->muted);
-    b->muted = NULL;
-    b->mutes = 0;
 }
 
 /* ---- borrows ---- */
+
+static void usual_add(struct followed *f, const struct hit *h, uint64_t frame)
+{
+    if (frame == GUARD_FRAME) {
+        f->is_in_lock = true;
+        return;
+    }
+    for (size_t i = 0; i < MIN(f->usuals, USUAL_MOST); i++) {
+        if (f->usual[i].frame == frame && f->usual[i].thread == h->thread)
+            return;
+    }
+    f->usual[f->usuals++ % USUAL_MOST] = (struct usual_borrow){frame, h->thread, h->site};
+}
 
 static bool borrow_begin(struct action *a, const struct borrow_site *s, struct followed *f)
 {
@@ -254,8 +286,9 @@ static bool borrow_begin(struct action *a, const struct borrow_site *s, struct f
 
     /* A panic, or a wait with a guard, ends a borrow unseen. */
     const bool was_free = !f->frame && !b->is_shared;
-    const bool is_unchanged = was_free && f->is_sampled && f->bytes == bytes_hash(a->hit->reader, f->life);
-    sites_unmute(b, a->hit);
+    const bool is_unchanged = was_free && f->words && f->bytes == bytes_hash(a->hit->reader, f->life);
+    usual_add(f, a->hit, frame);
+    f->is_in_unseen = false;
     f->frame = frame;
     f->thread = a->hit->thread;
     f->purpose = s->purpose;
@@ -267,6 +300,8 @@ static bool borrow_end(struct action *a, struct followed *f, bool is_located)
     const bool sets_role = f->purpose == PURPOSE_SET_ROLE && f->life->test.run;
     const bool restarts = f->purpose == PURPOSE_RESTART && f->is_sampled;
     struct sighting seen;
+    is_located = is_located || (f->is_in_unseen && is_in_place(a, f));
+    f->is_in_unseen = false;
     const bool is_read =
         !is_located || restarts || node_sample(a, f, sets_role ? "the test sets a node's state" : NULL);
     f->frame = 0;
@@ -287,9 +322,9 @@ static bool function_returns(struct action *a, const struct borrow_site *s)
     const bool is_open =
         s->use == USE_TAKE ? borrow_result_open(b, s, a->hit, &node) : borrow_holder_open(b, s, a->hit, &node);
     const struct followed *located = is_open ? node_locate(a, node, s->use) : NULL;
-    for (size_t i = 0; i < b->count; i++) {
-        struct followed *f = b->node[i];
-        if (is_borrower(f, a->hit) && f->frame <= a->hit->machine.base && !borrow_end(a, f, f == located))
+    for (size_t i = 0; i < 2 * b->count; i++) {
+        struct followed *f = node_in_order(b, i);
+        if (f && is_borrower(f, a->hit) && f->frame <= a->hit->machine.base && !borrow_end(a, f, f == located))
             return false;
     }
     return true;
@@ -338,12 +373,12 @@ static bool own_lock_hit(struct action *a, const struct borrow_site *s, struct f
     if (!hit_find(a->hit, a->hit->reader, BORROW_HOLDER, &guard) || !value_identity(a->hit->reader, guard, &address))
         return true;
     size_t i = 0;
-    while (i < f->guards && f->guard[i].address != address)
+    while (i < f->guards && f->guard[i].address != address && f->guard[i].address != UNKNOWN_GUARD)
         i++;
 
     if (s->use == USE_LOCK) {
         const bool is_read = f->is_sampled || !is_in_place(a, f) || node_sample(a, f, NULL);
-        sites_unmute(a->nodes->now->borrows, a->hit);
+        f->owns_lock = true;
         f->guards += i == f->guards && i < GUARDS_MOST;
         if (i < f->guards)
             f->guard[i] = (struct open_guard){address, a->hit->thread};
@@ -369,15 +404,113 @@ static bool look_hit(struct action *a, struct followed *f)
     return !is_whole || (f->is_sampled && !a->hit->is_after) || node_sample(a, f, NULL);
 }
 
-bool borrows_hit(struct action *a, const struct bound_place *p)
+/* ---- skipped hits ---- */
+
+static bool is_alive(const struct followed *f)
+{
+    return !f->is_dropped && !f->life->is_gone;
+}
+
+/* A node cannot change between its borrows. So memory that has changed is no longer the node's: it has moved, or the
+ * last sample came from a clone of its handle. Returns whether there was such memory. */
+static bool words_prune(struct borrows *b, struct followed *f, struct reader *r)
+{
+    const size_t before = f->words;
+    if (f->frame || f->guards)
+        return false;
+
+    f->words = 0;
+    for (size_t i = 0; i < before; i++) {
+        if (read_word_is_unchanged(r, &f->word[i]))
+            f->word[f->words++] = f->word[i];
+    }
+    b->moves += f->words < before;
+    return f->words < before;
+}
+
+bool borrows_words(struct borrows *b, struct reader *r, struct read_words *all)
+{
+    all->count = 0;
+    for (size_t i = 0; i < b->count; i++) {
+        struct followed *f = b->node[i];
+        if (!is_alive(f))
+            continue;
+        if (words_prune(b, f, r) || all->count + f->words > HOOK_WORDS)
+            return false;
+        memcpy(all->word + all->count, f->word, f->words * sizeof *f->word);
+        all->count += f->words;
+    }
+    return true;
+}
+
+static void unseen_begin(struct followed *f, uint64_t frame, uint32_t thread)
+{
+    f->frame = frame;
+    f->thread = thread;
+    f->purpose = PURPOSE_WORK;
+    f->is_in_unseen = true;
+}
+
+/* It is not known which node the guard is for. Another node only gets a sample too many. */
+void borrows_assume_guard(struct action *a, uint32_t thread)
+{
+    const struct borrows *b = a->nodes->now->borrows;
+    for (size_t i = 0; i < b->count; i++) {
+        struct followed *f = b->node[i];
+        if (is_alive(f) && f->owns_lock && !f->guards)
+            f->guard[f->guards++] = (struct open_guard){UNKNOWN_GUARD, thread};
+        if (is_alive(f) && f->is_in_lock && (!f->frame || f->frame == GUARD_FRAME))
+            unseen_begin(f, GUARD_FRAME, thread);
+    }
+}
+
+static int by_frame(const void *left, const void *right)
+{
+    const struct usual_borrow *a = left, *b = right;
+    return (a->frame < b->frame) - (a->frame > b->frame);
+}
+
+/* A skipped function has its frame where it had it before. The outermost one that is still there has the borrow. */
+static void unseen_find(struct action *a, const struct bound_place *p, struct followed *f)
+{
+    const size_t count = MIN(f->usuals, USUAL_MOST);
+    struct usual_borrow usual[USUAL_MOST];
+    qsort(memcpy(usual, f->usual, sizeof usual), count, sizeof *usual, by_frame);
+    for (const struct usual_borrow *u = usual; u < usual + count && !f->frame; u++) {
+        if (session_await_return(a->hit, u->thread, u->site, (void *)(uintptr_t)p, u->frame))
+            unseen_begin(f, u->frame, u->thread);
+    }
+}
+
+void borrows_resume(struct action *a, const struct bound_place *p)
+{
+    struct borrows *b = a->nodes->now->borrows;
+    for (size_t i = 0; i < b->count; i++) {
+        if (!is_alive(b->node[i]) || !b->node[i]->is_sampled)
+            continue;
+        unseen_find(a, p, b->node[i]);
+        words_prune(b, b->node[i], a->hit->reader);
+    }
+}
+
+/* ---- hits ---- */
+
+static bool has_borrowed(const struct borrows *b)
+{
+    for (size_t i = 0; i < b->count; i++) {
+        if (!b->node[i]->life->is_gone && (b->node[i]->frame || b->node[i]->guards))
+            return true;
+    }
+    return false;
+}
+
+static bool site_hit(struct action *a, const struct bound_place *p)
 {
     struct borrows *b = a->nodes->now->borrows;
     const struct borrow_site *s = &b->site[a->hit->site - p->sites.site];
     const bool is_of_guard = s->use == USE_LOCK || s->use == USE_UNLOCK;
     struct value node;
-    if (!a->hit->reader->read)
-        return action_sample(a);
-    if ((s->use == USE_PASS || s->use == USE_UNLOCK) && idle_site_mute(b, a->hit))
+    if ((s->use == USE_PASS || s->use == USE_UNLOCK) && !has_borrowed(b))
         return true;
     if (s->use == USE_PASS)
         return borrowed_sample(a, NULL);
@@ -401,6 +534,15 @@ bool borrows_hit(struct action *a, const struct bound_place *p)
     return s->use == USE_LOOK ? look_hit(a, f) : borrow_begin(a, s, f);
 }
 
+bool borrows_hit(struct action *a, const struct bound_place *p)
+{
+    if (!a->hit->reader->read)
+        return action_sample(a);
+    const bool is_read = site_hit(a, p);
+    borrow_idle_see(a, p);
+    return is_read;
+}
+
 void borrows_destroy(struct borrows *b)
 {
     if (!b)
@@ -409,7 +551,7 @@ void borrows_destroy(struct borrows *b)
         free(b->node[i]);
     free(b->node);
     free(b->site);
-    free(b->muted);
+    borrow_idle_fini(&b->idle);
     map_fini(&b->holders);
     map_fini(&b->makers);
     free(b);

@@ -4,7 +4,7 @@
 #ifndef DRD_PROBE_BORROWS_H
 #define DRD_PROBE_BORROWS_H
 
-#include "probe/binding.h"
+#include "probe/borrow_idle.h"
 
 /* The name that a site gives to the parameter with the node. Its own may be missing, or hidden by a variable's. */
 #define BORROW_HOLDER "(holder)"
@@ -52,9 +52,10 @@ struct borrows {
 
     struct followed **node;
     size_t count;
-    struct map makers; /* the threads that are in a constructor */
-    uint64_t *muted;   /* the addresses of the sites that matter only during a borrow, while there is none */
-    size_t mutes;
+    struct map makers;         /* the threads that are in a constructor */
+    uint64_t moves;            /* of nodes, so far */
+    struct read_words sampled; /* by the sample at hand */
+    struct borrow_idle idle;
 };
 
 /* ---- borrow_sites.c ---- */
@@ -73,6 +74,11 @@ struct life *borrow_lock_owner(struct borrows *b, struct hit *h);
 bool borrows_hit(struct action *a, const struct bound_place *p);
 /* Whether a node's state can be read outside its own hits. It is true unless the file has `after change`. */
 bool borrows_allow_sample(const struct action *a);
+/* For borrow_idle.c. The memory that the nodes' latest samples have read; false if it cannot be watched now. */
+bool borrows_words(struct borrows *b, struct reader *r, struct read_words *all);
+/* After skipped hits, the nodes may be in borrows whose beginning nobody saw. */
+void borrows_assume_guard(struct action *a, uint32_t thread);
+void borrows_resume(struct action *a, const struct bound_place *p);
 void borrows_destroy(struct borrows *b); /* accepts NULL */
 
 #endif

@@ -19,7 +19,6 @@
 #include "util/text.h"
 
 #define NOTES_MOST 2000 /* bytes */
-#define IDLE_HITS 50000
 
 __attribute__((format(printf, 2, 0))) static void note_add(struct buffer *notes, const char *format, va_list arguments)
 {
@@ -348,14 +347,15 @@ static bool place_hit(struct action *a, const struct bound_place *p, struct drd_
     return true;
 }
 
-/* A test in Rust may tick its nodes 100,000 times before it gives up. That takes one second, but its hits would take
- * over five minutes. Returns whether the nodes have been idle for too long. */
-static bool idle_hit_count(struct nodes *n)
+/* A test in Rust may tick its nodes 100,000 times before it gives up. That takes one second. If the nodes move or
+ * change at each tick, no hit can be skipped, and the stops would take minutes. Returns whether there were too many. */
+static bool stop_count(struct nodes *n)
 {
     struct binding *b = n->now;
-    if (!b->borrows || ++b->hits % IDLE_HITS)
+    if (!b->borrows || ++b->stops < STOPS_WITHOUT_PROGRESS)
         return false;
 
+    b->stops = 0;
     const uint64_t before = b->progress;
     b->progress = n->lives;
     for (size_t i = 0; i < n->lives; i++)
@@ -376,9 +376,9 @@ static enum session_next hit(void *context, void *cookie, struct hit *h, struct 
     action_init(&a, n, h);
     if (n->now->calls) /* The place may change which nodes there are. */
         tracer_queue_while(h->machine.tracer, NULL, 0);
-    if (idle_hit_count(n)) {
-        nodes_give_up(n, "the rest of %.80s: no node started or committed an entry in %d calls and returns",
-                      h->process->node, IDLE_HITS);
+    if (stop_count(n)) {
+        nodes_give_up(n, "the rest of %.80s: no node started or committed an entry in %d stops of the replay",
+                      h->process->node, STOPS_WITHOUT_PROGRESS);
         return SESSION_LEAVE;
     }
     if (n->origins)

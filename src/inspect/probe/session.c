@@ -1,5 +1,6 @@
 #include "probe/session.h"
 
+#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -44,9 +45,11 @@ struct session {
     size_t unloaded_points;
     uint64_t loaded; /* ld.so calls this address after it has mapped a library; 0: no point waits */
     uint64_t until;
-    struct map returns; /* addresses that have a point: 1 + the number of calls that will return there */
-    struct map added;   /* 1 + the event before which a call added such a point */
-    struct map calls;   /* by task */
+    struct map returns;  /* addresses that have a point: 1 + the number of calls that will return there */
+    struct map added;    /* 1 + the event before which a call added such a point */
+    struct map calls;    /* by task */
+    session_skips skips; /* NULL: no hit is skipped */
+    struct map plain;    /* meanwhile: the addresses of the sites that may be */
     struct visit_counter visits;
     struct reader reader;
 };
@@ -161,7 +164,29 @@ static void call_free(struct call *c)
     free(c);
 }
 
-/* Other paths may lead to a return address, and far more often. */
+static size_t points_at(const struct session *s, uint64_t address, const void *cookie)
+{
+    size_t count = 0;
+    for (size_t i = 0; i < s->points; i++)
+        count += s->place[i].address == address && (!cookie || s->point[i].cookie == cookie);
+    return count;
+}
+
+static bool is_awaited(const struct session *s, uint64_t address)
+{
+    return (uintptr_t)map_get(&s->returns, address) > 1;
+}
+
+/* Other paths may lead to a return address, and far more often. But a skipped call may have changed something, and its
+ * return is the first chance to see that. */
+static void return_arm(struct session *s, uint64_t address)
+{
+    if (!s->client->counts_visits)
+        tracer_mute(s->tracer, address, !is_awaited(s, address) && !s->skips);
+    if (s->skips)
+        tracer_queue_set(s->tracer, address, !is_awaited(s, address) && points_at(s, address, NULL) == 1);
+}
+
 static void returns_count(struct session *s, uint64_t address, int change)
 {
     if (!address)
@@ -171,8 +196,8 @@ static void returns_count(struct session *s, uint64_t address, int change)
     map_put(&s->returns, address, (void *)(1 + awaited));
     if (!stored)
         point_add(s, (struct point){0}, (struct tracer_point){.address = address});
-    else if (!s->client->counts_visits)
-        tracer_mute(s->tracer, address, !awaited);
+    else
+        return_arm(s, address);
 }
 
 void session_add_return(struct session *s, uint64_t address)
@@ -209,6 +234,35 @@ static struct call *calls_unwind(struct session *s, uint64_t task, uint64_t dept
     return c;
 }
 
+static void call_push(struct session *s, struct call *c, uint64_t task, const struct hit *h)
+{
+    c->next = calls_unwind(s, task, c->depth);
+    calls_set(s, task, c);
+    if (s->client->counts_visits && !map_get(&s->returns, c->returns_to))
+        map_put(&s->added, c->returns_to, (void *)(uintptr_t)(h->visit.event + 1));
+    returns_count(s, c->returns_to, 1);
+}
+
+/* After a return, the caller's next call overwrites the return address. */
+bool session_await_return(struct hit *h, uint32_t thread, struct site *site, void *cookie, uint64_t base)
+{
+    struct session *s = h->session;
+    uint64_t returns_to;
+    assert(!h->program->go);
+    const bool is_outside = h->site ? base > h->machine.base : base >= h->machine.stop->registers.value[RSP];
+    if (thread == h->thread && !is_outside)
+        return false;
+    if (!reader_word(h->reader, base - 8, &returns_to) || !map_get(&s->returns, returns_to))
+        return false;
+
+    struct call *c = xcalloc(1, sizeof *c + site->variables * sizeof *c->argument);
+    c->point = (struct point){site, true, cookie};
+    c->depth = depth_of(h, base, c->stack);
+    c->returns_to = returns_to;
+    call_push(s, c, thread + 1, h);
+    return true;
+}
+
 static void call_begin(struct session *s, struct point point, struct hit *h)
 {
     struct call *c = xcalloc(1, sizeof *c + point.site->variables * sizeof *c->argument);
@@ -223,11 +277,7 @@ static void call_begin(struct session *s, struct point point, struct hit *h)
         if (!variable->is_result && !variable->is_global && variable_get(h, i, h->reader, &v))
             kept_value_set(&c->argument[i], h->reader, v);
     }
-    c->next = calls_unwind(s, h->task, c->depth);
-    calls_set(s, h->task, c);
-    if (s->client->counts_visits && !map_get(&s->returns, c->returns_to))
-        map_put(&s->added, c->returns_to, (void *)(uintptr_t)(h->visit.event + 1));
-    returns_count(s, c->returns_to, 1);
+    call_push(s, c, h->task, h);
 }
 
 /* An argument that pointed into the old stack must point into the new one. */
@@ -269,6 +319,62 @@ static enum session_next call_end(struct session *s, struct hit *h, struct drd_e
     return next;
 }
 
+/* ---- skipped hits ---- */
+
+static void returns_arm(struct session *s)
+{
+    for (size_t i = 0; i < s->returns.capacity; i++) {
+        if (s->returns.slot[i].value)
+            return_arm(s, s->returns.slot[i].key);
+    }
+}
+
+void session_skip_begin(struct session *s, void *cookie, const struct map *addresses, session_skips skips)
+{
+    assert(!s->skips && !s->plain.count);
+    s->skips = skips;
+    for (size_t i = 0; i < addresses->capacity; i++) {
+        const uint64_t address = addresses->slot[i].key;
+        if (!addresses->slot[i].value || points_at(s, address, cookie) != points_at(s, address, NULL))
+            continue;
+        map_put(&s->plain, address, s);
+        tracer_queue_set(s->tracer, address, true);
+    }
+    returns_arm(s);
+}
+
+void session_skip_end(struct session *s)
+{
+    tracer_queue_while(s->tracer, NULL, 0);
+    for (size_t i = 0; i < s->plain.capacity; i++) {
+        if (s->plain.slot[i].value)
+            tracer_queue_set(s->tracer, s->plain.slot[i].key, false);
+    }
+    map_fini(&s->plain);
+    s->skips = NULL;
+    returns_arm(s);
+}
+
+static void hit_site_set(struct hit *h, struct site *site)
+{
+    const uint64_t *registers = h->machine.stop->registers.value;
+    h->site = site;
+    if (site)
+        h->machine.base =
+            site->base_register < REPLAY_REGISTERS ? registers[site->base_register] + (uint64_t)site->base_offset : 0;
+}
+
+static bool is_skipped(struct session *s, struct hit hit)
+{
+    struct hit *h = &hit;
+    const struct tracer_stop *stop = h->machine.stop;
+    for (size_t i = 0; i < stop->hits && !h->site; i++)
+        hit_site_set(h, s->point[stop->hit[i]].site);
+    const uint64_t address = stop->registers.value[RIP];
+    const bool is_idle_return = stop->hits == 1 && map_get(&s->returns, address) && !is_awaited(s, address);
+    return s->skips(s->client->context, h, is_idle_return || map_get(&s->plain, address));
+}
+
 /* ---- processes ---- */
 
 static enum session_next stop_handle(struct session *s, const struct store_process *p, const struct tracer_stop *stop,
@@ -289,14 +395,12 @@ static enum session_next stop_handle(struct session *s, const struct store_proce
         unloaded_retry(s);
     if (s->client->counts_visits)
         h.visit = visit_count(&s->visits, (struct tracer_point){.address = registers[RIP]}, stop);
+    if (s->skips && is_skipped(s, h))
+        return SESSION_GO_ON;
     enum session_next next = map_get(&s->returns, registers[RIP]) ? call_end(s, &h, e) : SESSION_GO_ON;
     for (size_t i = 0; !next && i < stop->hits; i++) {
         const struct point point = s->point[stop->hit[i]];
-        h.site = point.site;
-        if (h.site)
-            h.machine.base = h.site->base_register < REPLAY_REGISTERS
-                                 ? registers[h.site->base_register] + (uint64_t)h.site->base_offset
-                                 : 0;
+        hit_site_set(&h, point.site);
         if (point.is_after)
             call_begin(s, point, &h);
         else if (point.cookie)
@@ -368,6 +472,8 @@ static void process_forget(struct session *s)
     map_fini(&s->calls);
     map_fini(&s->returns);
     map_fini(&s->added);
+    map_fini(&s->plain);
+    s->skips = NULL;
     map_fini(&s->visits.hits);
     reader_reset(&s->reader);
     free(s->point);

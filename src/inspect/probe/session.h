@@ -82,6 +82,17 @@ void session_add_return(struct session *s, uint64_t address);
 void session_await_libraries(struct session *s);
 /* A hint that the client wants no hits with this cookie before the event. The process then runs at full speed. */
 void session_mute_until(struct session *s, void *cookie, uint64_t event);
+/* Sees each stop before its hits, with the first of its sites or with none. `is_plain`: the stop has only points at the
+ * given addresses, or is a return that no call awaits. Returns true if its hits are to be skipped, as a queued stop's
+ * must. */
+typedef bool (*session_skips)(void *context, struct hit *h, bool is_plain);
+/* From now on `skips` decides, and plain stops may be queued (tracer/queue.h). `addresses` is keyed by the addresses of
+ * sites with this cookie. */
+void session_skip_begin(struct session *s, void *cookie, const struct map *addresses, session_skips skips);
+void session_skip_end(struct session *s);
+/* Awaits the return of a call whose entry was skipped. Its arguments are unknown. False: the thread's stack has no such
+ * call at `base`, outside the function of the hit. */
+bool session_await_return(struct hit *h, uint32_t thread, struct site *site, void *cookie, uint64_t base);
 /* Leaves the process at this event. */
 void session_until(struct session *s, uint64_t event);
 

@@ -175,11 +175,28 @@ void tracer_mute_until(struct tracer *t, uint64_t address, uint64_t event)
         hook_slot_find(t->hooks->mailbox, address)->muted_until = event;
 }
 
+void tracer_queue_set(struct tracer *t, uint64_t address, bool may_queue)
+{
+    if (!slow_is_chosen(getenv(SLOW_VARIABLE), "reads") && events_share(t))
+        hook_slot_find(t->hooks->mailbox, address)->may_queue = may_queue;
+}
+
 void tracer_queue_allow(struct tracer *t, uint64_t address)
 {
-    const bool is_slow = slow_is_chosen(getenv(SLOW_VARIABLE), "reads");
-    if (!is_slow && events_share(t) && sharers_count(t, address) == 1)
-        hook_slot_find(t->hooks->mailbox, address)->may_queue = true;
+    if (sharers_count(t, address) == 1)
+        tracer_queue_set(t, address, true);
+}
+
+void tracer_queue_by_object(struct tracer *t, uint64_t address, struct hook_object object)
+{
+    if (t->hooks)
+        hook_slot_find(t->hooks->mailbox, address)->object = object;
+}
+
+void tracer_queue_calls(struct tracer *t, const uint64_t set[HOOK_CALLS])
+{
+    if (t->hooks)
+        memcpy(t->hooks->mailbox->known_call, set, sizeof t->hooks->mailbox->known_call);
 }
 
 void tracer_queue_while(struct tracer *t, const struct hook_word *words, size_t count)

@@ -5,7 +5,7 @@
 #include "tracer/tracer.h"
 #include "values/value.h"
 
-enum { RAX, RDX, RCX, RBX, RSI, RDI, RBP, RSP, R14 = 14, RIP = 16, XMM0 = 17 }; /* as DWARF numbers them */
+enum { RAX, RDX, RCX, RBX, RSI, RDI, RBP, RSP, R8, R9, R14 = 14, RIP = 16, XMM0 = 17 }; /* as DWARF numbers them */
 
 struct debug_object {
     int fd;

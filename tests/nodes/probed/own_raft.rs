@@ -1,6 +1,7 @@
 //! One small Raft in several shapes, chosen with --cfg: plain, locked, handle, actor, typestate and generic.
 //! With --cfg mapped too, the log is a map.
 //! With BUG=vote a node votes for a log that is longer but older.
+//! With BUSY=N the test polls a server N times before each timeout and proposal.
 #![allow(dead_code, unused_imports, unexpected_cfgs, unknown_lints)]
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::{mpsc, Arc, Mutex};
@@ -19,6 +20,7 @@ struct Entry {
 
 #[derive(Clone)]
 enum Input {
+    Poll,
     Timeout,
     Propose(&'static str),
     Ask(NodeId, Term, (Term, usize)),
@@ -176,7 +178,10 @@ mod node {
         }
 
         /// A sample after the helper would show a log that has lost its entries.
-        pub(crate) fn pretend_to_save(&mut self) {
+        pub(crate) fn pretend_to_save(&mut self, input: &Input) {
+            if matches!(input, Input::Poll) {
+                return self.count_write();
+            }
             let log = std::mem::take(&mut self.book.log);
             self.count_write();
             self.book.log = log;
@@ -184,7 +189,7 @@ mod node {
 
         #[cfg(plain)]
         pub(crate) fn step(&mut self, input: Input) -> Outputs {
-            self.pretend_to_save();
+            self.pretend_to_save(&input);
             self.book.react(self.id, &mut self.standing, input)
         }
     }
@@ -201,7 +206,9 @@ mod shape {
     }
 
     pub(crate) fn deliver(server: &mut Server, input: Input) -> (Outputs, Book) {
-        server.0 = server.0.drain(..).collect(); // a move
+        if !matches!(input, Input::Poll) {
+            server.0 = server.0.drain(..).collect(); // a move
+        }
         (server.0[0].step(input), server.0[0].book.clone())
     }
 }
@@ -218,12 +225,13 @@ mod shape {
 
     pub(crate) fn deliver(server: &mut Server, input: Input) -> (Outputs, Book) {
         let shared = server.0.clone();
-        let handler = std::thread::spawn(move || {
+        let is_poll = matches!(input, Input::Poll);
+        let handler = move || {
             let node = &mut *shared.lock().unwrap();
-            node.pretend_to_save();
+            node.pretend_to_save(&input);
             (node.book.react(node.id, &mut node.standing, input), node.book.clone())
-        });
-        handler.join().unwrap()
+        };
+        if is_poll { handler() } else { std::thread::spawn(handler).join().unwrap() }
     }
 }
 
@@ -254,7 +262,7 @@ mod shape {
         async fn run(mut self, inbox: mpsc::Receiver<Input>, outbox: mpsc::Sender<Mail>) {
             loop {
                 let input = Next(&inbox).await;
-                self.pretend_to_save();
+                self.pretend_to_save(&input);
                 let outputs = self.book.react(self.id, &mut self.standing, input);
                 let _ = outbox.send((outputs, self.book.clone()));
             }
@@ -300,7 +308,7 @@ mod shape {
     }
 
     pub(crate) fn deliver(server: &mut Server, input: Input) -> (Outputs, Book) {
-        server.clone().handle(input)
+        if matches!(input, Input::Poll) { server.handle(input) } else { server.clone().handle(input) }
     }
 }
 
@@ -429,7 +437,16 @@ impl Cluster {
     fn run(&mut self, reached: &[usize], inputs: &[Input]) {
         for input in inputs {
             let mut queue = VecDeque::from(vec![(reached[0], input.clone())]);
+            let mut polls = std::env::var("BUSY").map_or(0, |count| count.parse().unwrap());
             while let Some((to, input)) = queue.pop_front() {
+                // The polls and the change that follows them come from the same call.
+                let input = if polls == 0 {
+                    input
+                } else {
+                    polls -= 1;
+                    queue.push_front((to, input));
+                    Input::Poll
+                };
                 let (outputs, book) = shape::deliver(&mut self.servers[to], input);
                 self.disks[to] = book;
                 queue.extend(outputs.into_iter().filter(|(to, _)| reached.contains(to)));
@@ -460,13 +477,13 @@ fn stale_leader_stands() {
     cluster.run(&[2, 1, 0], &[Timeout, Propose("f")]);
 }
 
-#[cfg(plain)]
+#[cfg(typestate)]
 #[test]
 fn idles() {
     let mut cluster = Cluster::new();
     cluster.run(&[0, 1, 2], &[Input::Timeout, Input::Propose("a")]);
     cluster.run(&[1, 2], &[Input::Timeout, Input::Propose("b")]);
-    for _ in 0..200_000 {
+    for _ in 0..60_000 {
         cluster.run(&[2], &[Input::Propose("refused")]);
     }
 }
