@@ -28,6 +28,9 @@ repeats() {
 for way in both limit draw call yield; do
     repeats "$pollers" "$way"
 done
+ends "$pollers" crowd
+expect 0 "$drd" show run.drd
+has ' [0-9]{2,3}  hold' # There are thousands if each wake shortens the waits.
 ends "$pollers" spinlock
 ends "$pollers" random
 expect 0 "$drd" show run.drd

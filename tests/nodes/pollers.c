@@ -82,6 +82,7 @@ static const struct way {
 } ways[] = {
     {"inside", count_some, nothing},
     {"both", count_some, count_some},
+    {"crowd", count_some, nothing},
     {"spinlock", count_some, nothing},
     {"limit", count_with_limit, count_with_limit},
     {"random", count_randomly, nothing},
@@ -130,16 +131,19 @@ int main(int argc, char **argv)
     if (way == end)
         count(1000000000000);
 
-    pthread_t thread;
+    pthread_t thread[3];
+    const int threads = strcmp(way->name, "crowd") ? 1 : 3;
     spins_for_lock = !strcmp(way->name, "spinlock");
-    pthread_create(&thread, NULL, ticks_await, (void *)way);
+    for (int i = 0; i < threads; i++)
+        pthread_create(&thread[i], NULL, ticks_await, (void *)way);
     for (int i = 0; i < 4; i++) {
         usleep(5000);
         lock();
         ticks++;
         unlock();
     }
-    pthread_join(thread, NULL);
+    for (int i = 0; i < threads; i++)
+        pthread_join(thread[i], NULL);
 
     struct timespec now;
     clock_gettime(CLOCK_MONOTONIC, &now);

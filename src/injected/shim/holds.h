@@ -123,6 +123,7 @@ void spin_heap_grows(uint64_t size); /* in the way that Go's heap does */
 void spin_gate_entered(void);
 void spin_called(void);                 /* the thread makes a system call */
 void spin_asked(void);                  /* the simulator knows of such a call */
+void spin_futex_asked(void);            /* in place of spin_asked */
 void spin_suspected(ucontext_t *frame); /* SPOOL_SPIN */
 bool spin_stepped(ucontext_t *frame);
 void spin_give_up(ucontext_t *frame);

@@ -105,6 +105,7 @@ struct thread {
     uint32_t kernel_tid;          /* as the kernel knows it today */
     uint32_t looks;               /* it was found computing since its last call: 1, and 1 more for each turn it had to give */
     bool spins;                   /* last interrupted while it waited for memory to change */
+    uint8_t loop_futexes; /* that may still belong to the loop in which it has waited: spin.c */
     siginfo_t signal;             /* what each call looks at stands before this */
     uint64_t mask;                /* the thread's signal mask while everything is held back for `signal` */
     uint32_t *clear_tid;          /* zeroed and woken at the end of this thread, as the kernel would */

@@ -170,7 +170,9 @@ static HOT long mail_ask(struct mail *m, int64_t nr, const long arg[6], ucontext
     if (!self.kernel_tid)
         self.kernel_tid = (uint32_t)RAW(SYS_gettid);
     simulated->running_tid = self.kernel_tid;
-    if (nr != MAIL_HOLD)
+    if (nr == SYS_futex)
+        spin_futex_asked();
+    else if (nr != MAIL_HOLD)
         spin_asked();
     if (has_run) {
         simulated_turn();

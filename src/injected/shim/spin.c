@@ -29,6 +29,7 @@
 #define SLOW_READS_APART 7     /* A round of a loop has two, three or four reads, and each of them gets its turn. */
 #define CALLS_AT_FIRST 1000000 /* A test may fill a buffer with rand(). */
 #define CALLS_LATER 10000      /* in a millisecond, so that a call takes as long as a clock read */
+#define LOOP_FUTEXES 8         /* between two waits in a loop */
 #define STEPS_MOST 4096
 #define STEPS_LEAST 16
 #define REPEATS 4
@@ -116,6 +117,16 @@ static bool thread_wait(ucontext_t *frame, bool is_exact)
 void spin_asked(void)
 {
     reads = waits = 0;
+    self.loop_futexes = 0;
+}
+
+/* Threads that poll around one lock keep waking each other. That is no news, so their waits must still grow. */
+void spin_futex_asked(void)
+{
+    if (self.loop_futexes)
+        self.loop_futexes--;
+    else
+        spin_asked();
 }
 
 static bool is_working(void)
@@ -407,12 +418,14 @@ void spin_suspected(ucontext_t *frame)
     /* A replay counts a thread's arrivals from its last record. So a loop that makes records must stop at a call. */
     const bool makes_calls = calls.count != calls.probed;
     calls.probed = calls.count;
-    if (simulated->spin_is_overdue && makes_calls)
-        calls.are_overdue = true;
-    else if (simulated->spin_is_overdue)
-        thread_wait(frame, false);
-    else
+    if (!simulated->spin_is_overdue) {
         probe_begin(frame, rule_asked(), simulated->spin_steps, simulated->spin_computes);
+    } else if (makes_calls) {
+        calls.are_overdue = true;
+    } else {
+        self.loop_futexes = rule_asked() == SPIN_SHORT ? 0 : LOOP_FUTEXES;
+        thread_wait(frame, false);
+    }
 }
 
 /* `steps`: as many as it took to find a short cycle. */
@@ -420,6 +433,7 @@ static void probe_stop(ucontext_t *frame, bool is_exact, uint32_t steps)
 {
     probe_end(frame);
     const enum spin_rule next = probe.rule == SPIN_SHORT ? SPIN_SHORT : SPIN_KNOWN;
+    self.loop_futexes = next == SPIN_SHORT ? 0 : LOOP_FUTEXES;
     if (thread_wait(frame, is_exact))
         probe_begin(frame, next, steps, 0);
 }

@@ -209,7 +209,7 @@ static bool probe(struct machine *m, struct task *t, struct spin *s, uint64_t co
     const uint64_t due = force_time(m, t, patience);
     const uint64_t last = (due > patience ? due : patience) + SECOND;
     if (computes >= due && computes < last && (t->overdue < OVERDUE_MOST || follows_paths(m, t))) {
-        probe_send(m, t, computes, SPIN_SHORT, true);
+        probe_send(m, t, computes, follows_paths(m, t) ? SPIN_KNOWN : SPIN_SHORT, true);
         return true;
     }
 
