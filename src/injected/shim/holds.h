@@ -115,7 +115,7 @@ void visit_log_add(const struct point *p, const struct hold *h, bool can_leave, 
 void visit_log_pass(const struct point *p, const ucontext_t *frame); /* a further point of the same visit */
 void visit_log_call(const struct point *p, const ucontext_t *frame); /* at POINT_FOR_LOG */
 
-/* spin.c: in the simulator */
+/* spin.c and spin_probe.c: in the simulator */
 void spin_clock_read(void);
 void spin_counter_read(void);
 bool spin_collects(struct hold *h);  /* Go begins to collect garbage. True: it was held, and comes back. */

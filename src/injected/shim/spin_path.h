@@ -1,4 +1,4 @@
-/* The part of a probe (spin.c) that looks for a long round. */
+/* The part of a probe (spin_probe.c) that looks for a long round. */
 #ifndef DRD_SHIM_SPIN_PATH_H
 #define DRD_SHIM_SPIN_PATH_H
 
