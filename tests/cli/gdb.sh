@@ -9,8 +9,10 @@ source=$here/../nodes/gdb_node.c
 node=$1/tests/nodes/gdb_node
 . "$here/gdb.inc"
 
-# A recording gets a time stamp every 2 ms, and each stamp takes an event number. Only a simulated run has fixed numbers.
-expect 0 env DRD_NODE=node "$drd" simulate -o exit.drd -- "$node" exit
+# A recording gets a time stamp every 2 ms, and each stamp takes an event number. Only a simulated run has fixed numbers, and
+# this version of the simulator has no stamps between calls.
+echo 'simulator 3' >plan
+expect 0 env DRD_NODE=node "$drd" simulate --plan plan -o exit.drd -- "$node" exit
 expect 137 env DRD_NODE=node "$drd" record -o kill.drd -- "$node" kill
 expect 139 env DRD_NODE=node "$drd" record -o crash.drd -- "$node" crash
 
