@@ -48,15 +48,17 @@ import collections, threading, time
 
 inboxes = [collections.deque() for _ in range(3)]
 
-def receive():
-    while not any(len(inbox) for inbox in inboxes):
+def receive(inbox):
+    while not any(len(box) for box in [inbox]):
         pass
 
-thread = threading.Thread(target=receive)
-thread.start()
+threads = [threading.Thread(target=receive, args=[inbox]) for inbox in inboxes]
+for thread in threads:
+    thread.start()
 time.sleep(0.02)
-inboxes[1].append("vote")
-thread.join()
+for inbox, thread in reversed(list(zip(inboxes, threads))):  # The last thread must get the interpreter's lock too.
+    inbox.append("vote")
+    thread.join()
 END
 repeats "$(python3 -c 'import sys; print(sys.executable)')" -S poll.py
 

@@ -59,16 +59,34 @@ static void turn_hand_over(struct machine *m, struct task *woken)
     woken->goes_first = true;
 }
 
+/* Linux wakes the thread that has waited longest. In the order of their creation, two threads that poll would pass a lock
+ * between them and starve a third. */
+static struct task *waiter_next(const struct machine *m, const struct process *p, uint64_t word, uint64_t shared, uint32_t bits)
+{
+    const bool is_fair = m->version >= SIMULATOR_RUNTIMES;
+    struct task *next = NULL;
+    for (struct task *t = m->tasks; t; t = t->next) {
+        if (!waits_for(t, p, word, shared) || !(t->word_bits & bits))
+            continue;
+        if (!is_fair)
+            return t;
+        if (!next || t->asked < next->asked)
+            next = t;
+    }
+    return next;
+}
+
 static long wake(struct machine *m, const struct process *p, uint64_t word, uint64_t shared, int64_t most, uint32_t bits)
 {
     long woken = 0;
-    for (struct task *t = m->tasks; t && woken < most; t = t->next)
-        if (waits_for(t, p, word, shared) && t->word_bits & bits) {
-            t->woken = true;
-            jvm_note_wake(m, t);
-            turn_hand_over(m, t);
-            woken++;
-        }
+    for (; woken < most; woken++) {
+        struct task *t = waiter_next(m, p, word, shared, bits);
+        if (!t)
+            break;
+        t->woken = true;
+        jvm_note_wake(m, t);
+        turn_hand_over(m, t);
+    }
     return woken;
 }
 
