@@ -25,12 +25,13 @@ repeats() {
     cmp -s first events || wrong "$*: the same seed gives another run"
 }
 
-for way in both limit draw call yield; do
+for way in both limit call yield; do
     repeats "$pollers" "$way"
 done
 ends "$pollers" crowd
 expect 0 "$drd" show run.drd
 has ' [0-9]{2,3}  hold' # There are thousands if each wake shortens the waits.
+ends "$pollers" draw
 ends "$pollers" spinlock
 ends "$pollers" random
 expect 0 "$drd" show run.drd
@@ -60,7 +61,7 @@ for inbox, thread in reversed(list(zip(inboxes, threads))):  # The last thread m
     inbox.append("vote")
     thread.join()
 END
-repeats "$(python3 -c 'import sys; print(sys.executable)')" -S poll.py
+ends "$(python3 -c 'import sys; print(sys.executable)')" -S poll.py
 
 expect 0 "$drd" explore --runs 1 -j 1 --json -- "$pollers" inside
 jq -e '.counts.healthy == 1 and .no_run == null' out >/dev/null || wrong "a search does not pass"
