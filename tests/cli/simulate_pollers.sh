@@ -31,6 +31,9 @@ done
 ends "$pollers" crowd
 expect 0 "$drd" show run.drd
 has ' [0-9]{2,3}  hold' # There are thousands if each wake shortens the waits.
+has 'in a loop that polls, whose rounds the simulator does not count'
+expect 0 "$drd" replay run.drd
+has 'inexact preemptions: the calls match, but the memory may differ'
 ends "$pollers" draw
 ends "$pollers" spinlock
 ends "$pollers" random
@@ -41,7 +44,7 @@ has '[0-9]  hold'
 for kind in pages floats; do
     expect 0 "$drd" simulate -o "$kind.drd" -- "$pollers" work "$kind"
     expect 0 "$drd" show "$kind.drd"
-    lacks '[0-9]  hold'
+    lacks '[0-9]  hold|INEXACT'
 done
 
 cat >poll.py <<'END'

@@ -22,7 +22,7 @@ static const uint8_t *timed_instead; /* an exact record for which there was no r
 
 /* The latest interruption that may explain a divergence. */
 static struct {
-    enum doubt { DOUBT_NONE, DOUBT_TIMED, DOUBT_UNVERIFIED } kind;
+    enum doubt { DOUBT_NONE, DOUBT_ROUGH, DOUBT_UNVERIFIED } kind;
     uint64_t event;
 } doubt;
 
@@ -212,10 +212,13 @@ static enum doubt doubt_of(uint8_t *fields)
     if (was_sought_exactly())
         return sought.flags & PREEMPTION_UNVERIFIED ? DOUBT_UNVERIFIED : DOUBT_NONE;
 
-    for (int i = 0; i < INTERRUPTED_STEPS; i++)
-        trace_int(&fields);
+    int64_t field[INTERRUPTED_ARRIVALS];
+    for (int i = 0; i < INTERRUPTED_ARRIVALS; i++)
+        field[i] = trace_int(&fields);
     const bool is_before_hold = trace_elements() == 1 + INTERRUPTED_FLAGS;
-    return is_before_hold || trace_int(&fields) ? DOUBT_NONE : DOUBT_TIMED;
+    if (is_before_hold) /* The simulator does not count the rounds of a loop that polls. */
+        return field[INTERRUPTED_WAITS] ? DOUBT_ROUGH : DOUBT_NONE;
+    return field[INTERRUPTED_STEPS] ? DOUBT_NONE : DOUBT_ROUGH;
 }
 
 void preempt_replay_passed(uint8_t *fields)
@@ -236,7 +239,7 @@ void preempt_replay_passed(uint8_t *fields)
 char *preempt_replay_doubt(char *at, char *end)
 {
     static const char *const reason[] = {
-        [DOUBT_TIMED] = "which a replay finds only roughly",
+        [DOUBT_ROUGH] = "which a replay finds only roughly",
         [DOUBT_UNVERIFIED] = "which the recorder could not verify as unique",
     };
     if (!doubt.kind)

@@ -20,6 +20,8 @@ static void count_interruption(const struct trace_event *e, struct census *out)
         out->unverified += (e->field[INTERRUPTED_FLAGS] & PREEMPTION_UNVERIFIED) != 0;
     else if (e->fields <= INTERRUPTED_ARRIVALS)
         out->timed += !e->field[INTERRUPTED_STEPS];
+    else
+        out->polling += e->field[INTERRUPTED_WAITS] != 0;
 }
 
 static bool count_events(struct run_view *v, struct census *out, struct drd_error *e)

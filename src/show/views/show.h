@@ -21,7 +21,7 @@ struct census {
     uint64_t code[SHOW_KINDS];    /* by code - TRACE_CODE_MIN */
     uint64_t call[CALL_MAX];      /* unhandled ones by system call number */
     uint64_t events;
-    uint64_t unverified, timed;   /* preemptions that a replay may not find exactly */
+    uint64_t unverified, timed, polling; /* preemptions that a replay may not find exactly */
     struct tally kind[SHOW_KINDS], unhandled[SHOW_UNHANDLED]; /* the same, most frequent first */
     size_t kinds, unhandleds;
     char name[SHOW_UNHANDLED][32];

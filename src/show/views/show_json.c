@@ -74,7 +74,9 @@ bool show_json(struct cmd_context *c, struct run_view *v, const struct census *c
     jw_end(&j);
     jw_put_uint(&j, "raft_messages", raft);
     json_tallies(&j, "unhandled", census->unhandled, census->unhandleds);
-    const struct tally inexact[] = { { "unverified", census->unverified }, { "timed", census->timed } };
+    const struct tally inexact[] = {
+        { "unverified", census->unverified }, { "timed", census->timed }, { "polling", census->polling }
+    };
     json_tallies(&j, "inexact_preemptions", inexact, sizeof inexact / sizeof *inexact);
     missing_json(&missing, &j);
     missing_fini(&missing);

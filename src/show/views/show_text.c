@@ -157,13 +157,15 @@ static void print_completeness(const struct run_view *v, bool color)
 
 static void print_preemptions(const struct census *census, bool color)
 {
-    if (!census->unverified && !census->timed)
+    if (!census->unverified && !census->timed && !census->polling)
         return;
     printf("\n%sINEXACT PREEMPTIONS%s\n", term_code(color, TERM_STRONG), term_code(color, TERM_PLAIN));
     if (census->unverified)
         printf("      %" PRIu64 " at a point that was not verified as unique\n", census->unverified);
     if (census->timed)
         printf("      %" PRIu64 " at a point that a replay finds by time\n", census->timed);
+    if (census->polling)
+        printf("      %" PRIu64 " in a loop that polls, whose rounds the simulator does not count\n", census->polling);
     puts("      A replay may diverge after them. See docs/limits.md.");
 }
 
