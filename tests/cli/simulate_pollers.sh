@@ -75,6 +75,13 @@ place="count \(pollers.c:($line|$((line + 1)))\)"
 expect 125 "$drd" simulate --patience 1 -o never.drd -- "$pollers" never
 grep -Eq "in $place" err || wrong "simulate does not name the loop"
 
+# In an interpreter, the error also names the script's line. The fingerprint stays that of earlier releases.
+printf 'def forever():\n    while True: pass\nforever()\n' >forever.py
+expect 125 "$drd" simulate --patience 1 -o script.drd -- "$(python3 -c 'import sys; print(sys.executable)')" -S forever.py
+grep -q 'called from forever (forever.py:2)' err || wrong "simulate does not name the script's loop"
+"$drd" explain --json script.drd >out || true
+jq -e '.fingerprint.text | contains("only spins") and (contains("forever") | not)' out >/dev/null || wrong "the fingerprint has changed"
+
 has_computed() {
     for pid in $(pgrep -xf "$pollers never $$"); do
         [ "$(cut -d ' ' -f 14 "/proc/$pid/stat")" -lt 150 ] || return 0

@@ -508,7 +508,12 @@ void fingerprint_stall(struct conclusion *c, const struct conclusion_run *run)
         name_stall(c, run, stalls_failure(c->verdict.stalls));
         return;
     }
-    phrase_make(NULL, 0, c->world_end, phrase, sizeof phrase);
+    char message[sizeof c->world_end];
+    text_copy(c->world_end, message, sizeof message);
+    char *caller = strstr(message, SIMULATE_SPIN_CALLER);
+    if (caller)
+        *caller = 0;
+    phrase_make(NULL, 0, message, phrase, sizeof phrase);
     fingerprint_make(all_processes_wait(run->store) ? ALL_WAIT_ID : phrase, "WORLD", &c->verdict.fingerprint);
 }
 

@@ -34,6 +34,9 @@ extern const char *const simulate_end_names[SIMULATE_ENDS];
 #define SIMULATE_ELAPSED_FACT "world_ns"
 /* The run has this fact if most of its time was charged for work. A busy program may need much less natively. */
 #define SIMULATE_CHARGED_FACT "charged_ns"
+/* With SIMULATE_SPINS, the message may end with this and the project's frame. Earlier releases lack that part, so the
+ * fingerprint omits it. */
+#define SIMULATE_SPIN_CALLER ", called from "
 #define SIMULATE_POLLS_FACT "node_polls" /* With SIMULATE_CRAWLS: the loop was a node's, and read the clock. */
 /* "FILE:LINE FUNCTION" of a loop in which a thread waited when the run crawled or was stopped. */
 #define SIMULATE_LOOP_FACT "busy_loop"

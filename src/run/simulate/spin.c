@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "replay/frames.h"
+#include "simulate/simulate.h"
 #include "trace/spool.h"
 #include "util/monotonic.h"
 #include "util/text.h"
@@ -66,7 +67,17 @@ static pid_t running_thread(pid_t pid)
     return found;
 }
 
-/* ": in FUNCTION (FILE:LINE)", "" if it cannot be told. */
+static void innermost_place(const struct replay_frame *f, char *text, size_t size)
+{
+    if (*f->file && f->line)
+        snprintf(text, size, ": in %.120s (%.120s:%u)", f->function, text_base_name(f->file), f->line);
+    else if (*f->function)
+        snprintf(text, size, ": in %s of %s", f->function, f->object);
+    else
+        snprintf(text, size, ": at %s+0x%llx", f->object, (unsigned long long)f->offset);
+}
+
+/* ": in FUNCTION (FILE:LINE)", "" if it cannot be told. In a library or an interpreter, the project's caller follows. */
 static void where(struct machine *m, pid_t pid, char *text, size_t size)
 {
     struct replay_frame frame[LOOP_FRAMES];
@@ -79,18 +90,18 @@ static void where(struct machine *m, pid_t pid, char *text, size_t size)
         nanosleep(&(struct timespec){0, 1000 * 1000}, NULL);
     if (!m->box->registers_are_there)
         return;
-    const size_t found = loop_frames_read(m, pid, frame);
-    if (!found)
+    if (!loop_frames_read(m, pid, false, frame))
         return;
-    const struct replay_frame *own = m->version >= SIMULATOR_RUNTIMES ? loop_frame_find(frame, found) : NULL;
-    const struct replay_frame *f = own ? own : &frame[0];
-    const char *slash = strrchr(f->file, '/');
-    if (*f->file && f->line)
-        snprintf(text, size, ": in %.120s (%.120s:%u)", f->function, slash ? slash + 1 : f->file, f->line);
-    else if (*f->function)
-        snprintf(text, size, ": in %s of %s", f->function, f->object);
-    else
-        snprintf(text, size, ": at %s+0x%llx", f->object, (unsigned long long)f->offset);
+    innermost_place(&frame[0], text, size);
+    if (m->version < SIMULATOR_RUNTIMES)
+        return;
+
+    const struct replay_frame innermost = frame[0];
+    const struct replay_frame *own = loop_frame_find(frame, loop_frames_read(m, pid, true, frame));
+    const size_t length = strlen(text);
+    if (own && !text_is(own->function, innermost.function))
+        snprintf(text + length, size - length, SIMULATE_SPIN_CALLER "%.60s (%.60s:%u)", own->function,
+                 text_base_name(own->file), own->line);
 }
 
 void process_called(const struct machine *m, const struct process *p, char *text, size_t size)

@@ -13,12 +13,12 @@
 /* The thread runs on while its stack is read, so a single stack may show another call of the loop. */
 #define REPEATS_LEAST 3
 
-size_t loop_frames_read(const struct machine *m, pid_t pid, struct replay_frame *frame)
+size_t loop_frames_read(const struct machine *m, pid_t pid, bool has_python, struct replay_frame *frame)
 {
     struct replay_file at = {.pid = (uint32_t)pid};
     size_t frames = 0;
     memcpy(at.registers, m->box->registers, sizeof at.registers);
-    if (m->version >= SIMULATOR_RUNTIMES) /* It leads to Python's frames, which would change an old fingerprint. */
+    if (has_python) /* It leads to the interpreter's frames. */
         at.thread_pointer = m->box->thread_pointer;
     replay_frames_live(&at, frame, LOOP_FRAMES, &frames, (char[256]){0});
     return frames;
@@ -35,7 +35,8 @@ const struct replay_frame *loop_frame_find(const struct replay_frame *frame, siz
 void loop_line_read(const struct machine *m, pid_t pid, char out[SPIN_LOOP_TEXT])
 {
     struct replay_frame frame[LOOP_FRAMES];
-    const struct replay_frame *f = loop_frame_find(frame, loop_frames_read(m, pid, frame));
+    const struct replay_frame *f =
+        loop_frame_find(frame, loop_frames_read(m, pid, m->version >= SIMULATOR_RUNTIMES, frame));
     if (f)
         snprintf(out, SPIN_LOOP_TEXT, "%.100s:%u %.127s", text_base_name(f->file), f->line, f->function);
 }

@@ -24,7 +24,7 @@ bool select_spins(const struct select_samples *s);
 #define LOOP_FRAMES 32 /* Unoptimized C++ and Rust have many frames of their libraries. */
 struct replay_frame;
 /* Reads up to LOOP_FRAMES frames of the stack of the shim's registers, and returns their number. */
-size_t loop_frames_read(const struct machine *m, pid_t pid, struct replay_frame *frame);
+size_t loop_frames_read(const struct machine *m, pid_t pid, bool has_python, struct replay_frame *frame);
 /* The innermost frame that has a line of the project, or NULL. */
 const struct replay_frame *loop_frame_find(const struct replay_frame *frame, size_t frames);
 /* Writes the innermost line of the project in the stack of the shim's registers. Leaves `out` if there is no such line.
