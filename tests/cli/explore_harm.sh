@@ -15,9 +15,10 @@ jq -e '.[0].exposures[0] and .[1].tactic == "harm" and .[1].seed == .[0].seed' r
 node=$(jq -r '.[0].exposures[-1][2]' runs)
 jq -r '.[1].plan' runs | grep -q "^at [0-9.]* crash $node\$" || wrong "$node has no power failure"
 
-# Up to that fault, the node does the same in both runs.
+# Up to that fault, the node does the same in both runs. The fault may interrupt its last call.
 for i in 0 1; do
-    "$drd" log --grep @ "$(jq -r ".[$i].run" runs)" --node "$node" --to "$(jq '.[0].exposures[-1][1] / 1e9 - 1e-6' runs)" >events.$i
+    "$drd" log --grep @ "$(jq -r ".[$i].run" runs)" --node "$node" --to "$(jq '.[0].exposures[-1][1] / 1e9 - 1e-6' runs)" |
+        sed '$d' >events.$i
 done
 [ -s events.0 ] && cmp -s events.0 events.1 || wrong "the runs differ before the fault"
 leave

@@ -14,7 +14,7 @@ fails_at() {
     wanted=$1
     shift
     rm -f run.drd
-    "$drd" simulate -o run.drd -- "$@" >out 2>err && wrong "$* passed"
+    "$drd" simulate -o run.drd "$@" >out 2>err && wrong "$* passed"
     "$drd" explain --json --no-source --no-passing run.drd >out 2>err || true
     found=$(jq -r '.failure.moment | "\(.source) \((.time_ns // 0) / 1e9 | floor)"' out)
     [ "$found" = "$wanted" ] || wrong "$*: the moment is '$found', wanted '$wanted'"
@@ -87,6 +87,8 @@ fi
 
 if command -v rustc >/dev/null && rustc --test -g -o late_rs late.rs 2>/dev/null; then
     fails_at 'call 2' ./late_rs
+    echo 'simulator 3' >old.plan # Its sleeps have the time at which they began.
+    fails_at 'call 2' --plan old.plan ./late_rs
 fi
 
 if command -v javac >/dev/null && javac -J-XX:TieredStopAtLevel=1 Late.java; then

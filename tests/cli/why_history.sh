@@ -70,9 +70,10 @@ holds "$terms_agree" show "$step" --fields
 sampled=$("$drd" log | awk -F '[@.]' '/is candidate/ { event = $2 } END { print event }')
 holds "$terms_agree" show "raft.test#1@$((sampled - 1))" --fields
 
-# A later test has nodes of the same names, and they are meant.
+# A later test has nodes of the same names, and they are meant. With this plan, the first test passes.
 half=$(($(echo "${step#*@}" | cut -d . -f 1) / 2))
-"$drd" simulate --seed 1 -- ./raft.test -test.count 2 >out 2>err || true
+echo 'simulator 3' >plan
+"$drd" simulate --seed 1 --plan plan -- ./raft.test -test.count 2 >out 2>err || true
 holds "(.history.rows[0].hit.sequence > $half) and any(.notes[]; startswith(\"Several groups\"))" why n1 currentTerm
 holds ".history.rows[0].hit.sequence < $half" why "n1@$half" currentTerm
 leave

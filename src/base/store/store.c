@@ -487,6 +487,12 @@ bool store_fact(struct store *s, const char *key, char *out, size_t size)
     return found;
 }
 
+bool store_times_sleeps(struct store *s)
+{
+    const bool is_simulated = store_fact(s, "seed", NULL, 0);
+    return !is_simulated || store_fact(s, STORE_TIMED_SLEEPS_FACT, NULL, 0);
+}
+
 char *store_fact_text(struct store *s, const char *key)
 {
     char *text = fact_find(s, key);

@@ -41,6 +41,8 @@ const char *store_path(const struct store *s);
 bool store_fact_set(struct store *s, const char *key, const char *value, struct drd_error *e);
 /* Copies the value into out[size]; returns false with e untouched if there is none. */
 bool store_fact(struct store *s, const char *key, char *out, size_t size);
+#define STORE_TIMED_SLEEPS_FACT "timed_sleeps" /* of a simulated run, from `simulator 4` on */
+bool store_times_sleeps(struct store *s); /* A sleep has the time at which it ended. False: at which it began. */
 /* The same of any length, to be freed; "" if there is none. */
 char *store_fact_text(struct store *s, const char *key);
 /* A fact that is a time, such as "started", in ms since 1970; 0 if there is none. */

@@ -222,13 +222,14 @@ static bool panics_load(struct panics *all, struct store *s, const char *key)
     return list != NULL;
 }
 
-/* A sleep has the time at which it began. The time at which it ended is that of the next record with a later time. */
+/* If a sleep has the time at which it began, the next record with a later time shows when it ended. */
 static void times_read(const struct panics *all, struct store *s, uint32_t process)
 {
     struct stream *st = all->count ? stream_open(s, process, NULL) : NULL;
     struct trace_event event;
     size_t reached = 0, dated = 0;
     uint64_t time = 0;
+    const bool is_end_unknown = !store_times_sleeps(s);
     bool has_slept = false;
     while (st && dated < all->count && stream_next(st, &event, NULL) == 1) {
         has_slept &= event.time == time;
@@ -237,7 +238,7 @@ static void times_read(const struct panics *all, struct store *s, uint32_t proce
             reached++;
         for (; !has_slept && dated < reached; dated++)
             all->item[dated].time = time;
-        has_slept |= event.code == SYS_clock_nanosleep || event.code == SYS_nanosleep;
+        has_slept |= is_end_unknown && (event.code == SYS_clock_nanosleep || event.code == SYS_nanosleep);
     }
     for (; dated < all->count; dated++)
         all->item[dated].time = time;

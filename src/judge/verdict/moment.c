@@ -133,13 +133,14 @@ struct moment moment_load(const struct moment_run *run)
 
 /* ---- with a replay ---- */
 
-/* The time just before an event. A sleep has the time at which it began, so only the next later time shows when it
+/* The time just before an event. If a sleep has the time at which it began, only the next later time shows when it
  * ended. */
 static uint64_t time_before(struct store *s, uint32_t process, uint64_t sequence)
 {
     struct trace_event event;
     struct stream *st = stream_open(s, process, NULL);
     uint64_t time = 0;
+    const bool is_end_unknown = !store_times_sleeps(s);
     bool has_slept = false;
     while (st && stream_next(st, &event, NULL) == 1) {
         if (event.sequence >= sequence && (!has_slept || event.time > time)) {
@@ -147,7 +148,7 @@ static uint64_t time_before(struct store *s, uint32_t process, uint64_t sequence
             break;
         }
         has_slept &= event.time <= time;
-        has_slept |= event.code == SYS_clock_nanosleep || event.code == SYS_nanosleep;
+        has_slept |= is_end_unknown && (event.code == SYS_clock_nanosleep || event.code == SYS_nanosleep);
         time = event.time > time ? event.time : time;
     }
     stream_close(st);

@@ -163,6 +163,8 @@ static void facts_of_time(struct simulation *s)
     const struct machine *m = s->machine;
     const uint64_t elapsed = m->box->now - m->beginning;
     fact(s, SIMULATE_ELAPSED_FACT, xasprintf("%" PRIu64, elapsed), &(struct drd_error){0});
+    if (m->box->stamps_waits)
+        fact(s, STORE_TIMED_SLEEPS_FACT, xstrdup("yes"), &(struct drd_error){0});
     if (2 * m->box->charged > elapsed)
         fact(s, SIMULATE_CHARGED_FACT, xasprintf("%" PRIu64, m->box->charged), &(struct drd_error){0});
 }

@@ -1,6 +1,7 @@
 #include "views/node_fields.h"
 
 #include <stdlib.h>
+#include <sys/param.h>
 
 #include "util/alloc.h"
 #include "util/text.h"
@@ -71,25 +72,14 @@ static bool process_read(struct survey *s, const struct why_subject *subject, st
     return is_read;
 }
 
-/* The first event of a process after a time. */
-static uint64_t event_after(struct store *store, uint32_t process, uint64_t time)
-{
-    struct trace_event event;
-    uint64_t found = 0;
-    struct stream *stream = stream_open(store, process, NULL);
-    while (stream && stream_next(stream, &event, NULL) > 0 && event.time <= time)
-        found = event.sequence + 1;
-    stream_close(stream);
-    return found;
-}
-
-static bool has_running_node(const struct survey *s, uint32_t process)
+/* NULL: the process has none. */
+static const struct moment_node *running_node_in(const struct survey *s, uint32_t process)
 {
     for (int node = 0; node < (int)s->why->names.model->nodes; node++) {
         if (is_running(s, node) && s->moment->state[node].step.process == process)
-            return true;
+            return &s->moment->state[node];
     }
-    return false;
+    return NULL;
 }
 
 static bool processes_read(struct survey *s, struct drd_error *e)
@@ -104,11 +94,12 @@ static bool processes_read(struct survey *s, struct drd_error *e)
 
     bool has_nodes = false;
     for (const struct store_process *p = names->process; p < names->process + names->processes; p++) {
-        if (!has_running_node(s, p->number))
+        const struct moment_node *n = running_node_in(s, p->number);
+        if (!n)
             continue;
         struct why_subject subject = own;
-        if (p->number != own.process)
-            subject = (struct why_subject){-1, p->number, .event = event_after(s->why->store, p->number, m->time)};
+        if (p->number != own.process) /* Times would not do: many events can have the same time. */
+            subject = (struct why_subject){-1, p->number, .event = MAX(n->next_event, n->step.sequence)};
         has_nodes = true;
         if (!process_read(s, &subject, e))
             return false;

@@ -155,13 +155,24 @@ static void fact_see(struct search *s, const struct raft_observation *seen)
         fact_take(s, seen);
 }
 
+static void nodes_advance(struct search *s, const struct trace_event *event)
+{
+    for (size_t i = 0; i < s->view->names.model->nodes; i++) {
+        struct moment_node *n = &s->moment->state[i];
+        if (n->step.process == event->process)
+            n->next_event = event->sequence + 1;
+    }
+}
+
 /* False: the search has ended. */
 static bool event_see(struct search *s, const struct trace_event *event)
 {
     if (!s->is_reached && event->process == s->moment->at.process && event->sequence == s->moment->at.sequence)
         states_take(s, event->time);
-    if (!s->is_reached)
+    if (!s->is_reached) {
+        nodes_advance(s, event);
         return true;
+    }
     if (s->step_order)
         return s->order < s->reached + FACTS_AFTER;
     return s->awaits_sample && event->time <= s->moment->time + STEP_MOST;

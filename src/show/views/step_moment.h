@@ -11,6 +11,7 @@
 struct moment_node {
     struct step_state state;
     struct step_at step; /* its latest */
+    uint64_t next_event; /* of that step's process: the first after the moment */
     bool is_down;
     struct logs_cell log[LOGS_ROWS]; /* from step_moment.log_first on */
 };
