@@ -76,8 +76,12 @@ record unverified -- "$node" repeats-out-of-sight
 event=$(sed -n '/not verified as unique/s/^n@\([0-9]*\) .*/\1/p' unverified.log)
 expect 0 "$drd" show --json unverified.drd
 grep -q '"unverified": *1' out || wrong "drd show does not count the unverified point"
-expect 1 "$drd" replay unverified.drd
-has "likely cause: at event $event .* could not verify"
+# The replay may still find the right round: it skips as many visits as the recorder has counted.
+if "$drd" replay unverified.drd >out 2>err; then
+    has '^1 inexact preemption'
+else
+    has "likely cause: at event $event .* could not verify"
+fi
 
 command -v go >/dev/null || { echo "no go: see tests/lib/packages.sh"; exit 77; }
 GOFLAGS='' GOTOOLCHAIN=local go build -o goroutines "$here/../nodes/computing.go"

@@ -12,7 +12,8 @@ says() {
     got=$(jq -c "$2" out)
     [ "$got" = "$3" ] || wrong "$shape: $2 is $got; wanted $3"
 }
-steps() { "$drd" log --json --kind step "$1" | jq -r '.step | .node + " " + .text'; }
+# The steps of two recordings would differ, because DRD groups facts by their times.
+facts() { "$drd" log --all "$1" | sed -n 's/^\(n[0-9]\)@[0-9]*\.[0-9]* *[0-9.]* s /\1/p' | sort -s -k 1,1; }
 
 # Older compilers have another VecDeque, and do not describe the state of an async function's body.
 has_log=true shapes='plain locked handle actor typestate generic'
@@ -49,7 +50,9 @@ for shape in $shapes; do
     [ $shape != typestate ] && [ $shape != generic ] || continue
     expect 0 "$drd" record -o $shape-busy.drd -- env BUG=vote BUSY=10000 ./$shape stale
     says $shape-busy.drd '[.cause.class, any(.not_seen[]; test("^the rest|outside"))]' '["T04",false]' --no-source
-    [ "$(steps $shape-busy.drd)" = "$(steps $shape-bug.drd)" ] || wrong "$shape: a busy loop changes the steps"
+    facts $shape-bug.drd >out
+    has '^n0 commitIndex is 4$'
+    facts $shape-busy.drd | cmp -s - out || wrong "$shape: a busy loop changes the facts"
 done
 
 shape=mapped
