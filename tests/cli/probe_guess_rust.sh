@@ -51,7 +51,7 @@ for shape in $shapes; do
     expect 0 "$drd" record -o $shape-busy.drd -- env BUG=vote BUSY=10000 ./$shape stale
     says $shape-busy.drd '[.cause.class, any(.not_seen[]; test("^the rest|outside"))]' '["T04",false]' --no-source
     facts $shape-bug.drd >out
-    has '^n0 commitIndex is 4$'
+    grep -qx 'n0 commitIndex is 4' out || wrong "$shape: the log lacks a commit"
     facts $shape-busy.drd | cmp -s - out || wrong "$shape: a busy loop changes the facts"
 done
 
