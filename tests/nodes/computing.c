@@ -172,10 +172,15 @@ static void generates_code(void)
     __asm__ volatile("xor %%eax, %%eax; call *%2" : : "D"(&progress), "S"(&is_over), "d"(code) : "rax", "memory");
 }
 
-/* DRD cannot record this instruction, so a replay has another value in the register. No output shows it. */
+/* DRD cannot record this instruction, so a replay has another value on the stack. No output shows it. The registers
+ * match in each round, so the replay spends nearly all its time on comparing the stack. */
 static void keeps_random_number(void)
 {
-    __asm__ volatile("rdrand %%rax; 1: cmpb $0, (%0); nopl 0(%%rax, %%rax); je 1b" : : "r"(&is_over) : "rax", "cc");
+    unsigned long number;
+    __asm__ volatile("rdrand %%rax; mov %%rax, %0; xor %%eax, %%eax; 1: cmpb $0, (%1); nopl 0(%%rax, %%rax); je 1b"
+                     : "=m"(number)
+                     : "r"(&is_over)
+                     : "rax", "cc");
 }
 
 /* Two bytes leave no room for a jump. */

@@ -14,6 +14,7 @@ static struct {
     uint64_t patience;
     unsigned flags;
     bool has_passed_anchor;
+    volatile bool has_given_up;
     bool is_found;
     bool has_other_registers;
 } sought;
@@ -116,6 +117,8 @@ bool preempt_replay_expect(uint8_t *fields)
 
 bool preempt_replay_visit(const struct visit *v)
 {
+    if (sought.has_given_up)
+        return true;
     if (!sought.has_passed_anchor) {
         if (!anchor_seek(&sought.whole, v))
             return false;
@@ -153,7 +156,7 @@ static void give_way(ucontext_t *frame)
 
 void preempt_replay_stop(ucontext_t *frame)
 {
-    sought.is_found = true;
+    sought.is_found = !sought.has_given_up;
     if (stream.events == stream.file->until) {
         detour_clear();
         trace_stop();
@@ -169,6 +172,10 @@ bool preempt_replay_look(ucontext_t *frame)
 
     const uint64_t used = processor_time() - self.computes_since;
     if (!interrupt_is_possible(frame)) {
+        if (used >= sought.patience && detour && !detour->is_found) { /* A tight loop is nearly always in the stub. */
+            sought.has_given_up = true;
+            detour_wake();
+        }
         interrupt_after(LOOK_AGAIN);
     } else if (used >= sought.patience) {
         sought.is_found = detour && detour->is_found;
