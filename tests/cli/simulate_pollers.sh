@@ -76,7 +76,7 @@ expect 125 "$drd" simulate --patience 1 -o never.drd -- "$pollers" never
 grep -Eq "in $place" err || wrong "simulate does not name the loop"
 
 # In an interpreter, the error also names the script's line. The fingerprint stays that of earlier releases.
-printf 'def forever():\n    while True: pass\nforever()\n' >forever.py
+printf 'def forever():\n    while True: sorted(range(99))\nforever()\n' >forever.py
 expect 125 "$drd" simulate --patience 1 -o script.drd -- "$(python3 -c 'import sys; print(sys.executable)')" -S forever.py
 grep -q 'called from forever (forever.py:2)' err || wrong "simulate does not name the script's loop"
 "$drd" explain --json script.drd >out || true

@@ -24,12 +24,19 @@ size_t loop_frames_read(const struct machine *m, pid_t pid, bool has_python, str
     return frames;
 }
 
+/* An interpreter that was built from source looks like the project's code, so a script's frame goes first. */
 const struct replay_frame *loop_frame_find(const struct replay_frame *frame, size_t frames)
 {
-    for (const struct replay_frame *f = frame; f < frame + frames; f++)
-        if (f->line && !replay_frame_is_library(f))
+    const struct replay_frame *native = NULL;
+    for (const struct replay_frame *f = frame; f < frame + frames; f++) {
+        if (!f->line || replay_frame_is_library(f))
+            continue;
+        const bool is_of_script = !f->offset;
+        if (is_of_script)
             return f;
-    return NULL;
+        native = native ? native : f;
+    }
+    return native;
 }
 
 void loop_line_read(const struct machine *m, pid_t pid, char out[SPIN_LOOP_TEXT])
