@@ -7,9 +7,10 @@
 
 #include "util/error.h"
 
-/* The two agents for a JVM. A build without a JDK has neither, and a build without ASM lacks the second. */
+/* The agents for a JVM. A build without a JDK has none, and a build without ASM lacks the jars. */
 #define INSTALLED_JVM_AGENT "libdrd_jvm.so"
 #define INSTALLED_LINES_AGENT "drd_lines.jar"
+#define INSTALLED_WATCH_AGENT "drd_watch.jar"
 
 /* Where `name` is; DRD_SHIM, which names one of them, says where all are. False: nowhere. */
 bool installed_find(const char *name, char path[PATH_MAX]);

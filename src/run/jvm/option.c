@@ -39,6 +39,17 @@ static bool file_check(const char *path, struct drd_error *e)
     return is_right;
 }
 
+/* Frees `option`. */
+static bool option_add(char *option, struct drd_error *e)
+{
+    const char *before = getenv(JVM_VARIABLE);
+    char *options = xasprintf("%s%s\"%s\"", before ? before : "", before ? " " : "", option);
+    const bool is_set = setenv(JVM_VARIABLE, options, 1) == 0;
+    free(options);
+    free(option);
+    return is_set || error_set_errno(e, DRD_EXIT_CANNOT, JVM_VARIABLE);
+}
+
 bool jvm_agent_enable(const char *path, struct drd_error *e)
 {
     char agent[PATH_MAX], own[PATH_MAX] = "";
@@ -56,11 +67,7 @@ bool jvm_agent_enable(const char *path, struct drd_error *e)
     const char *before = getenv(JVM_VARIABLE);
     if (before && strstr(before, INSTALLED_JVM_AGENT)) /* A second agent would repeat every mark. */
         return true;
-
-    char *options = xasprintf("%s%s\"-agentpath:%s=%s\"", before ? before : "", before ? " " : "", agent, own);
-    const bool is_set = setenv(JVM_VARIABLE, options, 1) == 0;
-    free(options);
-    return is_set || error_set_errno(e, DRD_EXIT_CANNOT, JVM_VARIABLE);
+    return option_add(xasprintf("-agentpath:%s=%s", agent, own), e);
 }
 
 static bool has_lines_agent(char *const *words)
@@ -80,11 +87,20 @@ bool jvm_lines_enable(char *const *command, struct drd_error *e)
         return error_set(e, DRD_EXIT_CANNOT,
                          "cannot delay a Java line: " INSTALLED_LINES_AGENT
                          " is missing; install a JDK and ASM, and build DRD again");
-    if (!jvm_agent_enable(NULL, e))
-        return false;
+    return jvm_agent_enable(NULL, e) && option_add(xasprintf("-javaagent:%s", jar), e);
+}
 
-    char *options = xasprintf("%s \"-javaagent:%s\"", getenv(JVM_VARIABLE), jar);
-    const bool is_set = setenv(JVM_VARIABLE, options, 1) == 0;
-    free(options);
-    return is_set || error_set_errno(e, DRD_EXIT_CANNOT, JVM_VARIABLE);
+bool jvm_watch_enable(struct drd_error *e)
+{
+    char jar[PATH_MAX];
+    const char *before = getenv(JVM_VARIABLE);
+    if (before && strstr(before, INSTALLED_WATCH_AGENT))
+        return true;
+    if (!installed_find(INSTALLED_WATCH_AGENT, jar))
+        return error_set(e, DRD_EXIT_CANNOT,
+                         "cannot watch a JVM's state: " INSTALLED_WATCH_AGENT
+                         " is missing; install a JDK and ASM, and build DRD again");
+    if (strpbrk(jar, "\"="))
+        return error_set(e, DRD_EXIT_CANNOT, "a JVM cannot load %s; use a path without \" and =", jar);
+    return option_add(xasprintf("-javaagent:%s", jar), e);
 }

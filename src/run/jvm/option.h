@@ -10,5 +10,7 @@
 bool jvm_agent_enable(const char *path, struct drd_error *e);
 /* The same for the agent that lets threads sleep at lines, unless the command has it already. */
 bool jvm_lines_enable(char *const *command, struct drd_error *e);
+/* The same for the hook of --watch-state, which needs neither of the other agents. */
+bool jvm_watch_enable(struct drd_error *e);
 
 #endif

@@ -78,7 +78,8 @@ static void start_see(struct reader *r, const struct trace_event *event)
 static void open_see(struct reader *r, struct trace_bytes name, uint64_t descriptor)
 {
     char *path = xstrndup(name.data ? (const char *)name.data : "", name.length);
-    const bool is_java = text_ends(path, ".class") || (text_ends(path, ".jar") && !text_ends(path, "/drd_lines.jar"));
+    const bool is_agent = text_ends(path, "/drd_lines.jar") || text_ends(path, "/drd_watch.jar");
+    const bool is_java = text_ends(path, ".class") || (text_ends(path, ".jar") && !is_agent);
     free(map_remove(&r->open, descriptor));
     if (is_java || text_ends(path, ".py") || text_ends(path, ".pyc"))
         map_put(&r->open, descriptor, path);

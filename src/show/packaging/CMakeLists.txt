@@ -53,7 +53,7 @@ if(IN_NODES)
   install(FILES ${WORKLOAD_MODELS} DESTINATION ${PRIVATE_LIBRARIES})
 endif()
 if(TARGET drd_lines)
-  install(FILES ${PROJECT_BINARY_DIR}/drd_lines.jar DESTINATION ${PRIVATE_LIBRARIES})
+  install(FILES ${PROJECT_BINARY_DIR}/drd_lines.jar ${PROJECT_BINARY_DIR}/drd_watch.jar DESTINATION ${PRIVATE_LIBRARIES})
 endif()
 install(FILES ${PROJECT_SOURCE_DIR}/include/drd/drd.h DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/drd)
 # The header for build systems: find_package(drd) and the target drd::marks; pkg-config drd.

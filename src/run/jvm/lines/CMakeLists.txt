@@ -1,4 +1,4 @@
-# drd_lines.jar, the Java agent. It needs a JDK and ASM, and DRD builds without it.
+# The Java agents drd_lines.jar and drd_watch.jar. They need a JDK and ASM, and DRD builds without them.
 get_filename_component(JDK ${JVMTI_HEADERS} DIRECTORY)
 find_program(JAVAC javac HINTS ${JDK}/bin)
 find_program(JAR jar HINTS ${JDK}/bin)
@@ -15,25 +15,34 @@ if(EXISTS ${JDK}/lib/tools.jar) # Only JDK 8 has this file, and its javac lacks 
   set(FOR_JAVA_8)
 endif()
 
-file(GLOB_RECURSE JAVA_SOURCES CONFIGURE_DEPENDS *.java)
-set(LINES_JAR ${PROJECT_BINARY_DIR}/drd_lines.jar)
-set(CLASSES ${CMAKE_CURRENT_BINARY_DIR}/classes)
-file(WRITE ${CMAKE_CURRENT_BINARY_DIR}/manifest "Premain-Class: drd.Agent\n")
-set(LICENCE_COPY ${CMAKE_COMMAND} -E true)
-if(ASM_LICENCE)
-  set(LICENCE_COPY ${CMAKE_COMMAND} -E copy ${ASM_LICENCE} ${CLASSES}/private/copyright)
-endif()
-# The folder `private` is for the agent's own class loader.
-add_custom_command(OUTPUT ${LINES_JAR}
-  COMMAND ${CMAKE_COMMAND} -E rm -rf ${CLASSES}
-  COMMAND ${CMAKE_COMMAND} -E make_directory ${CLASSES}/private/drd
-  COMMAND ${JAVAC} -J-XX:TieredStopAtLevel=1 ${FOR_JAVA_8} -Xlint:all,-options,-path
-    -cp ${ASM_JAR}:${ASM_TREE_JAR} -d ${CLASSES} ${JAVA_SOURCES}
-  COMMAND ${CMAKE_COMMAND} -E rename ${CLASSES}/drd/rewrite ${CLASSES}/private/drd/rewrite
-  COMMAND ${CMAKE_COMMAND} -E chdir ${CLASSES}/private ${CMAKE_COMMAND} -E tar xf ${ASM_JAR} org
-  COMMAND ${CMAKE_COMMAND} -E chdir ${CLASSES}/private ${CMAKE_COMMAND} -E tar xf ${ASM_TREE_JAR} org
-  COMMAND ${LICENCE_COPY}
-  COMMAND ${JAR} cfm0 ${LINES_JAR} manifest -C ${CLASSES} .
-  DEPENDS ${JAVA_SOURCES} ${ASM_JAR} ${ASM_TREE_JAR} VERBATIM)
-add_custom_target(drd_lines DEPENDS ${LINES_JAR})
-add_dependencies(drd_jvm drd_lines)
+# Builds NAME.jar from the further arguments. Its folder `private` is for the agent's own class loader, and has ASM and PACKAGE/rewrite.
+function(agent_jar name package manifest)
+  set(jar ${PROJECT_BINARY_DIR}/${name}.jar)
+  set(classes ${CMAKE_CURRENT_BINARY_DIR}/${name})
+  file(WRITE ${classes}.manifest ${manifest})
+  set(licence_copy ${CMAKE_COMMAND} -E true)
+  if(ASM_LICENCE)
+    set(licence_copy ${CMAKE_COMMAND} -E copy ${ASM_LICENCE} ${classes}/private/copyright)
+  endif()
+  add_custom_command(OUTPUT ${jar}
+    COMMAND ${CMAKE_COMMAND} -E rm -rf ${classes}
+    COMMAND ${CMAKE_COMMAND} -E make_directory ${classes}/private/${package}
+    COMMAND ${JAVAC} -J-XX:TieredStopAtLevel=1 ${FOR_JAVA_8} -Xlint:all,-options,-path
+      -cp ${ASM_JAR}:${ASM_TREE_JAR} -d ${classes} ${ARGN}
+    COMMAND ${CMAKE_COMMAND} -E rename ${classes}/${package}/rewrite ${classes}/private/${package}/rewrite
+    COMMAND ${CMAKE_COMMAND} -E chdir ${classes}/private ${CMAKE_COMMAND} -E tar xf ${ASM_JAR} org
+    COMMAND ${CMAKE_COMMAND} -E chdir ${classes}/private ${CMAKE_COMMAND} -E tar xf ${ASM_TREE_JAR} org
+    COMMAND ${licence_copy}
+    COMMAND ${JAR} cfm0 ${jar} ${classes}.manifest -C ${classes} .
+    DEPENDS ${ARGN} ${ASM_JAR} ${ASM_TREE_JAR} VERBATIM)
+  add_custom_target(${name} DEPENDS ${jar})
+  add_dependencies(drd_jvm ${name})
+endfunction()
+
+file(GLOB LINES_SOURCES CONFIGURE_DEPENDS drd/*.java drd/rewrite/*.java)
+agent_jar(drd_lines drd "Premain-Class: drd.Agent\n" ${LINES_SOURCES})
+
+# The hook of --watch-state has its own jar: a JVM reads the index of each jar, so more classes in drd_lines.jar could change the runs of old plans.
+# On the boot class path, the classes of every loader can call the hook.
+file(GLOB_RECURSE WATCH_SOURCES CONFIGURE_DEPENDS drd/watch/*.java)
+agent_jar(drd_watch drd/watch "Premain-Class: drd.watch.Agent\nBoot-Class-Path: drd_watch.jar\n" ${WATCH_SOURCES})

@@ -1,0 +1,3 @@
+/** Only the agent's private loader sees these classes, and ASM. */
+@Deprecated
+package drd.watch.rewrite;
