@@ -30,7 +30,7 @@ TESTS = Path(__file__).resolve().parent.parent
 PR_SET_CHILD_SUBREAPER = 36
 # Fields of /proc/PID/stat, counted from the one after the name: ppid; utime, stime, cutime and cstime.
 STAT_PARENT, STAT_TIMES = 1, slice(11, 15)
-BUILT = ("drd", "drd_loader", "drd_machine", "drd_workload", "drd_hook.image", "drd_*.jar", "libdrd_*.so", "*.model")
+BUILT = ("drd", "drd_loader", "drd_machine", "drd_workload", "drd_hook.image", "drd_*.jar", "*.zip", "libdrd_*.so", "*.model")
 
 # Commands are for sh, in an empty directory. $W: workloads; $S: scenes of raftkv; $T: tests.
 SCENES = "T01a T02a T05a T07a T10b T12a T14a T18a"

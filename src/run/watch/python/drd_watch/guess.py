@@ -1,0 +1,181 @@
+"""Finds the fields that may be Raft's, by their names and types."""
+
+from __future__ import annotations
+
+import sys
+
+from . import names
+from .objects import COLLECTIONS, Module, SCALARS, deque, fields_of, id_of, is_a, layout_of, number_of, role_of
+from .shape import Line, Shape
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+MAX_DEPTH = 3  # as in n.storage.cache.term
+MAX_FIELDS = 200  # A larger dict holds data.
+MAX_CANDIDATES = 6
+
+
+class Found:
+    """One field, and the way to it from the node."""
+
+    def __init__(self, path: list[str], holder: Any, value: Any, inside: list[str]) -> None:
+        self.path, self.holder, self.value = path, holder, value
+        self.inside = inside  # the names of the dicts on the path
+        self.name = path[-1]
+        self.text = ".".join(["n", *path])
+
+
+def is_helper(value: Any) -> bool:
+    """Whether the value may hold fields of a node."""
+    if is_a(value, (*SCALARS, Module, type)):
+        return False
+    layout = layout_of(value)
+    return type(value) is dict or is_a(value, dict) or layout.is_program and not (layout.is_enum or layout.is_protobuf)
+
+
+def named_fields(thing: Any) -> dict[str, Any]:
+    if is_a(thing, dict) and dict.__len__(thing) > MAX_FIELDS:
+        return {}
+    fields = {**layout_of(thing).defaults, **fields_of(thing)}
+    return {names.unmangled(name): value for name, value in fields.items() if is_name(name)}
+
+
+def is_name(name: str) -> bool:
+    return name.isidentifier() and not name.endswith("__")
+
+
+def is_indexed(value: Any) -> bool:
+    """Whether the value can be a log: a sequence, or a dict by index."""
+    if is_a(value, dict):
+        return all(type(key) is int for key, _ in zip(dict.keys(value), range(3)))
+    return is_a(value, (list, deque))
+
+
+def role_constants(holder: Any) -> dict[int, str]:
+    """Looks for numbers with names such as LEADER: in the holder's classes, their modules, and one step further."""
+    spaces: list[Any] = [vars(holder)] if is_a(holder, Module) else [*layout_of(holder).spaces]
+    spaces += [vars(sys.modules[space["__module__"]]) for space in spaces if space.get("__module__") in sys.modules]
+    spaces += [vars(value) for space in spaces for value in list(space.values()) if is_a(value, (type, Module))]
+    for space in spaces:
+        numbers = [(name, number) for name, number in list(space.items()) if is_a(number, int) and len(name) > 1]
+        # The shortest name wins, as LEADER does over LEADER_TIMEOUT.
+        numbers.sort(key=lambda item: -len(item[0]))
+        by_role = {names.role_in(name): int.__add__(number, 0) for name, number in numbers}
+        roles = {number: role for role, number in by_role.items() if role}
+        if {"leader", "follower"} <= set(roles.values()):
+            return roles
+    return {}
+
+
+def fits(kind: str, found: Found) -> bool:
+    value = found.value
+    if kind == "role":
+        return bool(role_constants(found.holder)) if type(value) is int else role_of(value) is not None
+    if kind in ("is_leader", "is_candidate"):
+        return type(value) is bool
+    if kind == "vote":
+        return value is None or is_a(value, (str, tuple, list)) or id_of(value) is not None
+    if kind == "id":
+        return id_of(value) is not None
+    if kind == "members":
+        return is_a(value, (*COLLECTIONS, dict))
+    return is_indexed(value) if kind == "log" else number_of(value) is not None
+
+
+class Survey:
+    """The candidates that can be reached from one object, nearest first."""
+
+    def __init__(self, root: Any) -> None:
+        self.root = root
+        self.found: dict[str, list[Found]] = {}
+        level, seen = [Found([""], None, root, [])], [root]
+        for _ in range(MAX_DEPTH):
+            fields = [field for holder in level for field in self.look_into(holder)]
+            level = []
+            for field in fields:
+                # An object of the node's own class is another node.
+                is_new = type(field.value) is not type(root) or type(root) is dict
+                if is_new and is_helper(field.value) and not any(field.value is other for other in seen):
+                    seen.append(field.value)
+                    level.append(field)
+
+    def look_into(self, holder: Found) -> list[Found]:
+        path = holder.path if holder.holder is not None else []
+        inside = holder.inside + path[-1:] if is_a(holder.value, dict) else holder.inside
+        is_in_log = bool(path) and names.kind_of(path[-1]) == "log" and not is_a(holder.value, dict)
+        fields = [Found([*path, k], holder.value, v, inside) for k, v in named_fields(holder.value).items()]
+        for field in sorted(fields, key=lambda field: names.rank_of(field.name) or len(names.KINDS)):
+            kind = "id" if field.name in names.own_votes else names.kind_of(field.name)
+            if is_in_log and not kind:
+                kind = "log"  # The list in a wrapper may have any name.
+            if kind and fits(kind, field):
+                self.found.setdefault(kind, []).append(field)
+        return fields
+
+    def kinds(self) -> set[str]:
+        kinds = {"role" if kind == "is_leader" else kind for kind in self.found}
+        return kinds & {"id", "term", "vote", "role", "commit", "log"}
+
+    def is_node(self) -> bool:
+        """A message has a term too, and may have a commit index and an id. It has no role, and seldom a vote."""
+        kinds = self.kinds()
+        return "term" in kinds and len(kinds & {"vote", "role", "commit"}) >= 2
+
+    def merit(self) -> tuple[int, int]:
+        nearest = [found[0] for kind, found in self.found.items() if kind in self.kinds()]
+        return len(self.kinds()), -sum(len(found.path) for found in nearest)
+
+    def roles(self) -> list[Line]:
+        lines = []
+        for found in self.found.get("role", []):
+            lines.append(Line(found.text))
+            if type(found.value) is int:
+                lines[-1].roles = [
+                    item for item in sorted(role_constants(found.holder).items()) if item[1] != "follower"
+                ]
+                lines[-1].name += "".join("\n%s %d" % (role, number) for number, role in lines[-1].roles)
+        for found in self.found.get("is_leader", []):
+            others = [f'"candidate" if {other.text} else ' for other in self.found.get("is_candidate", [])[:1]]
+            lines.append(Line(f'"leader" if {found.text} else {"".join(others)}"follower"'))
+        return lines
+
+    def shape(self) -> Shape:
+        shape = Shape(vars(self.root)["__name__"] if is_a(self.root, Module) else type(self.root).__name__)
+        self.found.get("id", []).sort(key=lambda found: found.name not in names.own_votes)
+        for key in "id", "term", "vote", "commit":
+            shape.candidates[key] = [Line(found.text) for found in self.found.get(key, [])[:MAX_CANDIDATES]]
+        shape.candidates["role"] = self.roles()
+        shape.candidates["members"] = [members(found) for found in self.found.get("members", [])[:MAX_CANDIDATES]]
+        return shape
+
+    def containers(self) -> dict[str, set[str]]:
+        """Returns the names of the lists and dicts whose changes are writes, with the keys that they affect."""
+        wanted: dict[str, set[str]] = {}
+        for key in "term", "vote", "role", "commit", "log":
+            for found in self.found.get(key, [])[:1]:
+                for name in found.inside + [found.name] * (key == "log"):
+                    wanted.setdefault(name, set()).add(key)
+        return wanted
+
+
+def members(found: Found) -> Line:
+    line = Line("items(%s)" % found.text)
+    line.name = "p for p in " + found.text
+    return line
+
+
+def best_survey(thing: Any, module: Any) -> Survey | None:
+    """Looks for a node around the object of a write. An object for one role comes and goes, so it is never the node."""
+    roots = [thing, *named_fields(thing).values()] if is_helper(thing) else []
+    roots = [root for root in roots if is_helper(root) and not is_a(root, dict) and not is_for_one_role(root)]
+    if module and (thing is None or any(thing is value for value in list(vars(module).values()))):
+        roots.append(module)
+    surveys = [survey for survey in map(Survey, roots) if survey.is_node()]
+    return max(surveys, key=Survey.merit) if surveys else None
+
+
+def is_for_one_role(thing: Any) -> bool:
+    name = type(thing).__name__.lower()
+    return len(name) > 1 and name.removesuffix("state").removesuffix("role").endswith(names.ROLES)

@@ -1,0 +1,168 @@
+"""Follows one node's log, and finds what a write has changed without comparing the whole log."""
+
+from __future__ import annotations
+
+from _operator import is_
+
+from .guess_log import Unknown, is_placeholder, parts_of
+from .objects import address, deque, is_a, number_of, text_of
+from .shape import Shape
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any
+
+    Entry = tuple[int, dict[str, str]]
+
+PATIENCE = 8  # the writes that may lie between the two halves of a compaction
+
+
+class Unsettled(Exception):
+    """The node is in the middle of a change, and its entries have no consistent indexes."""
+
+
+class View:
+    """The program's log as a sequence. It copies only a container of the user's own class."""
+
+    def __init__(self, log: Any, known_key: int, is_users: bool) -> None:
+        self.key: int = 0  # of a dict's first entry
+        self.is_dict = is_a(log, dict)
+        base: Any = next((base for base in (list, deque, dict, tuple) if is_a(log, base)), None)
+        if base is None:
+            if not is_users:
+                raise Unsettled
+            log, base = list(log), list
+        self.log, self.base, self.length = log, base, base.__len__(log)
+        if self.is_dict and self.length:
+            is_same = dict.__contains__(log, known_key) and not dict.__contains__(log, known_key - 1)
+            self.key = known_key if is_same else min(dict.keys(log))
+            if not dict.__contains__(log, self.key + self.length - 1):
+                raise Unsettled  # A loop that deletes entries leaves a hole for a while.
+
+    def at(self, position: int) -> Any:
+        return self.base.__getitem__(self.log, self.key + position)
+
+    def rest(self, position: int) -> list[Any]:
+        if self.base is list:
+            return list.__getitem__(self.log, slice(position, None))
+        return [self.at(later) for later in range(position, self.length)]
+
+
+class Log:
+    def __init__(self) -> None:
+        self.objects: list[Any] = []  # The hook drops an entry right after the statement that removes it from the log.
+        self.entries: list[Entry] = []  # as they were reported
+        self.indexes: dict[int, int] = {}  # of the objects, by address
+        self.first: int | None = None
+        self.key = 0
+        self.container = 0
+        self.waits = 0
+
+    def describe(self, shape: Shape, node: Any, entry: Any, index: int) -> Entry:
+        term_line, *command = shape.entry[1:]
+        if term_line.number:
+            try:
+                term = number_of(term_line.read(node, entry, index))
+                parts = {line.text: text_of(line.read(node, entry, index)) for line in command}
+            except Exception:
+                if index > 0:
+                    raise
+                return 0, {}  # A placeholder may be anything.
+        else:
+            found = parts_of(entry)
+            term = next((number_of(value) for _, kind, value in found if kind == "term"), None)
+            others = [(text, value) for text, kind, value in found if kind not in ("term", "index")]
+            parts = {text: text_of(value) for text, value in others if type(value) is not bool}
+        if term is None and not is_placeholder(entry):
+            raise Unknown("an entry's term is not a number")
+        return term or 0, parts
+
+    def first_index(self, shape: Shape, node: Any, view: View, commit: int) -> int:
+        assert shape.first
+        first: int | None = view.key if view.is_dict and view.length else number_of(shape.first.read(node))
+        if first is None:
+            raise Unknown("the log's first index is not a number")
+        has_own_indexes = view.is_dict or shape.entry[0].text != "i"
+        if view.length == 0 and has_own_indexes:
+            return max(first, commit + 1)  # Only a snapshot removes committed entries.
+        if not has_own_indexes:
+            return first
+        position = 1 if view.length > 1 and view.at(0) is None else 0
+        index = number_of(shape.entry[0].read(node, view.at(position), first + position))
+        if index is None:
+            raise Unknown("an entry's index is not a number")
+        return index - position
+
+    def is_half_compacted(self, shape: Shape, node: Any, view: View, first: int, commit: int) -> bool:
+        """A compaction removes entries in one statement, and changes the first index in another."""
+        if view.is_dict or shape.entry[0].text != "i" or self.first is None or not self.objects:
+            return False
+        if view.length and view.at(0) is self.objects[0]:
+            return first != self.first
+        last = view.length - 1
+        if view.length and self.indexes.get(address(view.at(last)), first + last) > first + last:
+            is_only_prefix_gone = self.indexes.get(address(view.at(0)), first) > first
+            return is_only_prefix_gone
+        if shape.is_first_constant or first != self.first or first > commit:
+            return False
+        return not view.length or self.describe(shape, node, view.at(0), first) != self.entries[0]
+
+    def unchanged(self, view: View, touched: list[int]) -> int:
+        """Returns how many entries at the start are still the same objects.
+
+        Any method of a list moves one of its ends. Only an assignment does not, and that names its position."""
+        same = min(view.length, len(self.objects), *touched)
+        if same and not (address(view.log) == self.container and view.at(same - 1) is self.objects[same - 1]):
+            comparisons = [*map(is_, view.rest(0)[:same], self.objects), False]
+            return comparisons.index(False)
+        return same
+
+    def positions(self, view: View, keys: list[Any], written: Any) -> list[int]:
+        """Returns where a statement has assigned: by its subscripts, or by the entry whose field it wrote."""
+        positions = [key - view.key if key >= 0 else max(len(self.objects) + key, 0) for key in keys]
+        if address(written) in self.indexes and self.first is not None:
+            positions.append(self.indexes[address(written)] - self.first)
+        return [position for position in positions if position >= 0]
+
+    def update(self, shape: Shape, node: Any, commit: int, keys: list[Any], written: Any) -> int | None:
+        """Returns the position of the first change, if there is any."""
+        assert shape.log
+        view = View(shape.log.read(node), self.key, shape.log.number > 0)
+        first = self.first_index(shape, node, view, commit)
+        touched = self.positions(view, keys, written)
+        same = self.unchanged(view, touched) if first == self.first else 0
+        if same == 0 and self.is_half_compacted(shape, node, view, first, commit):
+            self.waits += 1
+            if shape.log.number == 0 and (shape.is_first_constant or self.waits > PATIENCE):
+                raise Unknown("it is unclear at which index %s starts after a compaction" % shape.log.text)
+            if self.waits <= PATIENCE and not shape.is_first_constant:
+                raise Unsettled
+        self.waits, self.key, self.container = 0, view.key, address(view.log)
+        if first == self.first and same == view.length == len(self.objects):
+            return None
+        objects = view.rest(same)
+        entries = []
+        for position, entry in enumerate(objects, same):
+            known = self.indexes.get(address(entry)) == first + position and position not in touched
+            if known and self.first is not None:
+                entries.append(self.entries[first + position - self.first])
+            else:
+                entries.append(self.describe(shape, node, entry, first + position))
+        old = self.entries[same:]
+        equal = next((i for i, (a, b) in enumerate(zip(old, entries)) if a != b), min(len(old), len(entries)))
+        is_moved = first != self.first
+        for entry in self.objects[same:]:
+            self.indexes.pop(address(entry), None)
+        self.indexes.update(zip(map(address, objects), range(first + same, first + view.length)))
+        self.objects[same:], self.entries[same:], self.first = objects, entries, first
+        if is_moved:
+            return 0
+        return None if equal == len(old) == len(entries) else same + equal
+
+    def keys_of_line(self, changed: int | None, snapshot: int | None) -> dict[str, Any]:
+        assert self.first is not None
+        start = max((len(self.entries) if changed is None else changed) - 1, 0)
+        if start == 0 and self.entries:
+            is_placeholder_at_0 = self.first == 0 and self.entries[0][0] <= 0 and is_placeholder(self.objects[0])
+            start = int(is_placeholder_at_0 or self.first < 0 or self.first == snapshot)
+        return {"first": self.first + start, "log": self.entries[start:]}

@@ -1,0 +1,174 @@
+"""Receives the calls of the rewritten code, and finds the node that each of them is about."""
+
+from __future__ import annotations
+
+import sys
+from _thread import RLock, get_ident  # type: ignore
+from posix import register_at_fork
+
+from . import SETTING, CodeType
+from .guess import Survey, best_survey, is_helper, named_fields
+from .modules import Modules
+from .node import Node, Write, comes_from_program
+from .objects import Module, address, fields_of, is_a, layout_of
+from .output import problem
+from .shape import Shape, UserFile, reason_of
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Callable
+
+WAIT_FOR_ID = 8  # A helper without an id is not yet a node: the object that owns it may still come.
+WAIT_FOR_CLASS = 20
+LOCK_MODULES = ("_thread", "threading", "multiprocessing.synchronize")
+
+
+class NoLock:
+    def __enter__(self, *_: object, **__: object) -> bool:
+        return True
+
+    def __exit__(self, *_: object) -> None:
+        pass
+
+    acquire, release = __enter__, __exit__
+
+
+class Site:
+    """One statement that may write a field. The rewritten code calls the methods of this class."""
+
+    def __init__(self, chain: list[str], keys: set[str]) -> None:
+        self.name = chain[-1]
+        self.is_own_field = len(chain) == 2
+        self.keys = sorted(keys)
+
+    def wrote(self, result: Any, root: Any) -> Any:
+        guarded(process.after_write, self, root, sys._getframe(1))
+        return result
+
+    def writes_at(self, key: Any) -> Any:
+        if type(key) is int:
+            process.subscripts.setdefault(get_ident(), []).append(key)
+        return key
+
+    def writes_from(self, start: Any) -> Any:
+        self.writes_at(0 if start is None else start)
+        return start
+
+    def lock_to_take(self, lock: Any) -> Any:
+        """A getter that the hook calls takes no lock, because the writer probably holds it."""
+        return NoLock() if process.reader == get_ident() and type(lock).__module__ in LOCK_MODULES else lock
+
+
+class Process:
+    def __init__(self) -> None:
+        self.file = None if SETTING == "guess" else UserFile(SETTING)
+        self.modules = Modules(self.file.wanted if self.file else None, Site)
+        self.nodes: dict[int, Node] = {}  # by the address of their object
+        self.count = 0
+        self.misses: dict[tuple[int, int], int] = {}
+        self.subscripts: dict[int, list[int]] = {}  # of the statement that each thread is running
+        self.lock = RLock()
+        self.reader = 0  # the thread that is inside the hook
+
+    def after_fork(self) -> None:
+        self.lock, self.reader = RLock(), 0
+        for node in list(self.nodes.values()):
+            node.is_forked = True
+
+    def add_node(self, root: Any, shape: Shape, number: int = 0) -> Node:
+        self.count += 1
+        key, nodes = address(root), self.nodes
+        node = nodes[key] = Node(number or self.count, root, shape, lambda _: (nodes.pop(key, None), None)[1])
+        return node
+
+    def adopt(self, node: Node, survey: Survey) -> None:
+        node.adopt(survey)
+        self.modules.want(survey.containers())
+        self.modules.refresh()
+
+    def guess_node(self, thing: Any, module: Any, misses: int) -> Node | None:
+        survey = best_survey(thing, module)
+        if not survey or address(survey.root) in self.nodes or "id" not in survey.kinds() and misses < WAIT_FOR_ID:
+            return None
+        number = 0
+        for key, node in list(self.nodes.items()):
+            known = Survey(node.root())
+            if "term" in known.found and known.found["term"][0].holder is survey.found["term"][0].holder:
+                if known.merit() >= survey.merit():
+                    return None
+                number = self.nodes.pop(key).number  # That object was only a part of the node.
+        node = self.add_node(survey.root, survey.shape(), number)
+        self.adopt(node, survey)
+        return node
+
+    def named_node(self, file: UserFile, thing: Any, module: Any) -> Node | None:
+        name = file.class_name.rpartition(".")[2]
+        for root in [thing, *(named_fields(thing).values() if is_helper(thing) else []), module]:
+            if is_a(root, Module):
+                scope = vars(root) if root is module and vars(root)["__name__"] == file.class_name else None
+            else:
+                is_named = any(base.__name__ == name for base in type(root).__mro__)
+                scope = vars(sys.modules.get(type(root).__module__, module)) if is_named else None
+            if scope is not None and address(root) not in self.nodes:
+                return self.add_node(root, file.shape(root, scope))
+        is_known = self.count or any(name in module.names for module in self.modules.modules)
+        if not is_known and sum(self.misses.values()) >= WAIT_FOR_CLASS:
+            problem("line %d: the program has no class %s" % (file.node_line, file.class_name))
+        return None
+
+    def find_node(self, write: Write) -> Node | None:
+        """Most unknown objects are messages. So the hook looks ever more rarely at a class with as many fields."""
+        thing = write.root
+        key = address(type(thing)), len(fields_of(thing)) if layout_of(thing).is_program else 0
+        misses = self.misses[key] = self.misses.get(key, 0) + 1
+        if misses & (misses - 1):
+            return None
+        module = sys.modules.get(write.frame.f_globals.get("__name__", ""))
+        node = self.named_node(self.file, thing, module) if self.file else self.guess_node(thing, module, misses)
+        if node:
+            del self.misses[key]
+        return node
+
+    def poll(self, node: Node, site: Site, write: Write) -> bool:
+        """Guesses again if the write may have added a field, or the log's first entry."""
+        is_new_field = site.name not in node.survey_names
+        if not self.file and (is_new_field or "log" in site.keys and not node.is_log_final):
+            node.survey_names.add(site.name)
+            self.adopt(node, Survey(node.root()))
+        return node.poll(write)
+
+    def after_write(self, site: Site, root: Any, frame: Any) -> None:
+        write = Write(frame, site.keys, root, self.subscripts.pop(get_ident(), []))
+        owner = self.nodes.get(address(root)) or self.find_node(write)
+        if owner and (self.poll(owner, site, write) or site.is_own_field and root is owner.root()):
+            return
+        if site.is_own_field and frame.f_code.co_name == "__init__":
+            return  # A new object belongs to no node yet.
+        for node in list(self.nodes.values()):
+            if node is not owner:
+                self.poll(node, site, write)
+
+
+def guarded(action: Callable[..., None], *arguments: Any) -> None:
+    """Runs one thread at a time in the hook, and ignores the writes of a getter or a signal handler meanwhile."""
+    with process.lock:
+        if process.reader:
+            return
+        try:
+            process.reader = get_ident()
+            action(*arguments)
+        except Exception as error:
+            if comes_from_program(error):
+                raise
+            if type(error) is not RecursionError:
+                problem("the hook has failed, and may have missed a write (%s)" % reason_of(error))
+        finally:
+            process.reader = 0
+
+
+def watch_modules(codes: list[CodeType]) -> None:
+    guarded(process.modules.add, codes)
+
+
+process = Process()
+register_at_fork(after_in_child=process.after_fork)

@@ -1,0 +1,163 @@
+"""Reads the program's objects without running any of its code.
+
+That rules out `getattr`, `str`, `==` and even `isinstance`, which may call a property `__class__`."""
+
+from __future__ import annotations
+
+import sys
+from _collections import deque as deque  # type: ignore
+from zlib import crc32
+
+from . import names, package_of
+
+TYPE_CHECKING = False
+if TYPE_CHECKING:
+    from typing import Any, Iterable
+
+Module = type(sys)
+Slot = type(vars(slice)["start"])
+BuiltinGetter = type(vars(type)["__name__"])
+COLLECTIONS = (list, tuple, deque, set, frozenset)
+SCALARS = (int, float, str, bytes, bytearray, type(None))
+MAX_TEXT = 80
+MAX_DEPTH = 6  # ends the cycles in a command
+
+address = object.__hash__  # Like `id`, but it calls no audit hook.
+
+
+class Layout:
+    """Where the instances of one class keep their fields."""
+
+    def __init__(self, cls: type) -> None:
+        self.spaces = [vars(base) for base in cls.__mro__[:-1]]
+        self.prefixes = ["_" + base.__name__.lstrip("_") for base in cls.__mro__[:-1]]
+        members = [item for space in reversed(self.spaces) for item in space.items()]
+        self.slots = {name: slot for name, slot in members if type(slot) is Slot and not name.endswith("__")}
+        getters = [getter for name, getter in members if name == "__dict__" and type(getter) in (BuiltinGetter, Slot)]
+        self.dict_getter = getters[0] if getters else None
+        # A default in the class stands for the field until the instance assigns it.
+        self.defaults = {name: value for name, value in members if is_default(name, value)}
+        self.is_protobuf = any(str(space.get("__module__")).startswith("google.protobuf") for space in self.spaces)
+        self.is_enum = any("_member_map_" in space for space in self.spaces)
+        path = vars(sys.modules.get(cls.__module__, sys)).get("__file__") or "<built in>"
+        is_record = cls.__name__ in ("SimpleNamespace", "Namespace", "UUID")
+        self.is_program = is_record or cls.__module__ in ("__main__", "__mp_main__") or package_of(path) is not None
+        self.is_program |= cls.__module__ not in sys.modules
+
+
+layouts: dict[int, tuple[type, Layout]] = {}
+
+
+def is_a(value: object, classes: Any) -> bool:
+    return issubclass(type(value), classes)
+
+
+def is_default(name: str, value: object) -> bool:
+    is_descriptor = any("__get__" in vars(base) for base in type(value).__mro__)
+    return bool(names.kind_of(name)) and not is_descriptor and not name.isupper() and not is_a(value, type)
+
+
+def layout_of(thing: object) -> Layout:
+    key = address(type(thing))
+    if key not in layouts:
+        layouts[key] = type(thing), Layout(type(thing))
+    return layouts[key][1]
+
+
+def fields_of(thing: Any) -> dict[str, Any]:
+    """Returns the attributes of an object, or the items of a dict whose keys are strings."""
+    if is_a(thing, dict):
+        return {key: value for key, value in list(dict.items(thing)) if type(key) is str}
+    layout = layout_of(thing)
+    if layout.is_protobuf:
+        return {item.name: getattr(thing, item.name) for item in thing.DESCRIPTOR.fields}
+    found = dict(layout.dict_getter.__get__(thing)) if layout.dict_getter else {}
+    for name, slot in layout.slots.items():
+        try:
+            found[name] = slot.__get__(thing)
+        except AttributeError:
+            pass  # The slot is still empty.
+    return found
+
+
+def field(thing: Any, name: str) -> Any:
+    """Returns what `thing.name` means in a guess. A private name needs no class, and a dict's key counts as a field."""
+    if issubclass(type(thing), dict) and dict.__contains__(thing, name):
+        return dict.__getitem__(thing, name)
+    layout = layout_of(thing)
+    if layout.is_protobuf:
+        return getattr(thing, name)
+    own = layout.dict_getter.__get__(thing) if layout.dict_getter else {}
+    if name in own:
+        return own[name]
+    for key in [prefix + name for prefix in layout.prefixes] + [name] if name.startswith("__") else [name]:
+        if key in own:
+            return own[key]
+        if key in layout.slots:
+            return layout.slots[key].__get__(thing)
+        if key in layout.defaults:
+            return layout.defaults[key]
+    raise AttributeError(name)
+
+
+def items_of(collection: Any) -> Iterable[Any]:
+    """Iterates as the built-in base class does."""
+    base: Any = next(base for base in (*COLLECTIONS, dict) if is_a(collection, base))
+    return list(base.__iter__(collection))
+
+
+def number_of(value: Any) -> int | None:
+    return int.__add__(value, 0) if is_a(value, int) and type(value) is not bool else None
+
+
+def id_of(value: Any) -> int | str | None:
+    """Returns the same id for a node's own field, for a vote, and for an element of its peers."""
+    if value is None or is_a(value, int):
+        return number_of(value)
+    if is_a(value, (str, bytes)):
+        return text_of(value).replace(" ", "_") or None
+    if is_a(value, (tuple, list)):
+        return ":".join(map(text_of, items_of(value))).replace(" ", "_") or None
+    fields = fields_of(value) if is_a(value, dict) or layout_of(value).is_program else {}
+    if type(value).__name__ == "UUID":
+        return "%032x" % fields["int"]
+    ids = [name for name in fields if names.kind_of(name) == "id" and is_a(fields[name], (int, str, tuple))]
+    return id_of(fields[min(ids, key=names.rank_of)]) if ids else None
+
+
+def role_of(value: Any) -> str | None:
+    """Reads the role from a string, an enum, a class or an instance of a class."""
+    if is_a(value, type):
+        return names.role_in(value.__name__)
+    if layout_of(value).is_enum:
+        return names.role_in(field(value, "_name_"))
+    return names.role_in(str.__str__(value) if is_a(value, str) else type(value).__name__)
+
+
+def content_of(value: Any, depth: int) -> str:
+    """Ignores the differences that sending a value can cause, as between a tuple and a list, or an object and a dict."""
+    if is_a(value, str):
+        return str.__str__(value)
+    if is_a(value, (bytes, bytearray)):
+        return str(value, "utf-8", "backslashreplace")
+    if value is None or type(value) is bool:
+        return str(value)
+    if is_a(value, (int, float)):
+        return int.__repr__(value) if is_a(value, int) else float.__repr__(value)
+    if depth == MAX_DEPTH:
+        return "..."
+    layout = layout_of(value)
+    if layout.is_enum:
+        return content_of(field(value, "_value_"), depth + 1)
+    if is_a(value, COLLECTIONS) or type(value).__name__.startswith("Repeated") and "google" in type(value).__module__:
+        items = [content_of(item, depth + 1) for item in (items_of(value) if is_a(value, COLLECTIONS) else value)]
+        return "[%s]" % ", ".join(sorted(items) if is_a(value, (set, frozenset)) else items)
+    if not is_a(value, dict) and not layout.is_program and not layout.is_protobuf:
+        return "?"  # such as a socket, a future or a function
+    pairs = list(dict.items(value) if is_a(value, dict) else fields_of(value).items())
+    return "{%s}" % ", ".join(sorted(content_of(k, depth + 1) + ": " + content_of(v, depth + 1) for k, v in pairs))
+
+
+def text_of(value: object) -> str:
+    text = content_of(value, 0).encode("unicode_escape")
+    return (text if len(text) <= MAX_TEXT else text[: MAX_TEXT - 9] + b"#%08x" % crc32(text)).decode()
