@@ -15,7 +15,7 @@ static const struct area {
 } areas[] = {
     {"base", "util trace store"},
     {"injected", "shim loader preload compat"},
-    {"run", "program record replay simulate results runner jvm"},
+    {"run", "program record replay simulate results runner jvm watch"},
     {"read", "flow formats protocol index checkout merge log syntax failure incident copies"},
     {"inspect", "tracer waits crash values probe guess hook resident source states debugger code fields machine graph"},
     {"judge",
@@ -106,13 +106,13 @@ static const struct arrow {
      "simulate source guess waits autopsy incident failure diff history raft protocol flow runner store trace"},
     {"report", "steps answer doc verdict diff raft protocol store"},
     {"explore", "doc promise account fingerprint cause verdict waits guess probe diff triage simulate tracer replay "
-                "program incident failure history raft protocol flow runner store trace"},
+                "program incident failure history raft protocol flow runner store trace watch"},
     {"prove",
      "proof fingerprint verdict explore triage simulate incident failure history raft protocol flow store trace"},
     {"diagnose", "sections conclude account verdict source runner record explore triage simulate tracer replay program "
                  "incident failure history raft protocol flow store trace"},
     {"verify", "doc promise account verdict diagnose explore triage simulate replay program diff failure runner "
-               "checkout protocol flow store trace waits jvm"},
+               "checkout protocol flow store trace waits jvm watch"},
     {"export", "steps answer sections doc account verdict incident failure history raft protocol flow store trace"},
     {"native", "syntax runner failure program store trace"},
     {"patch", "syntax native diagnose triage source failure replay runner store"},
@@ -125,6 +125,7 @@ static const struct arrow {
     {"workload/nats", "workload"},
     {"workload/service", "workload history simulate record store trace"},
     {"jvm", "trace"},
+    {"watch", "jvm store trace"},
     {"jvm/agent", "jvm trace"},
     {"views", "clients history fields log export report patch verify explore answer screen sections doc conclude cause "
               "verdict why diff steps "

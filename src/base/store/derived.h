@@ -13,6 +13,7 @@ enum derived_kind {
     DERIVED_GENERIC = 3,    /* messages that were read by their field names: protocol/generic.h */
     DERIVED_STATE = 4,      /* a fact of a printed line: protocol/state.h */
     DERIVED_JOIN = 5,       /* the ids that two sources give a node: protocol/source_join.h */
+    DERIVED_PLACE = 6,      /* where a change of a state line was made: protocol/state_places.h */
 };
 
 struct derived_record {

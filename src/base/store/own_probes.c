@@ -28,6 +28,19 @@ bool own_probes_is_chosen(void)
     return chosen.text && !is_inherited;
 }
 
+bool own_probes_is_watched(const char *text)
+{
+    while (text && *(text += strspn(text, " \t\n")) == '#')
+        text += strcspn(text, "\n");
+    return text && text_starts(text, OWN_PROBES_WATCHED) && strchr(" \t\n#", text[strlen(OWN_PROBES_WATCHED)]);
+}
+
+static void text_drop(struct own_probes *own)
+{
+    free(own->text);
+    own->text = NULL;
+}
+
 static bool has_file(const char *directory, const char *name)
 {
     char *path = xasprintf("%s/%s", directory, name);
@@ -84,13 +97,13 @@ static void run_or_project_find(struct store *s, struct own_probes *out)
     struct own_probes project = {0};
     if (yields)
         project_find(&project);
+    if (own_probes_is_watched(project.text))
+        text_drop(&project);
     if (!project.text || !project.text[strspn(project.text, " \t\n")]) {
         out->is_empty = project.text && (!out->text || strstr(out->name, OWN_PROBES_GUESS));
         out->is_copy = out->text && text_is(out->name, OWN_PROBES_NAME);
-        if (out->is_empty) {
-            free(out->text);
-            out->text = NULL;
-        }
+        if (out->is_empty)
+            text_drop(out);
         free(project.text);
         return;
     }
@@ -113,10 +126,23 @@ void own_probes_inherit(struct store *s)
 void own_probes_find(struct store *s, struct own_probes *out)
 {
     *out = chosen;
-    if (chosen.text)
+    out->text = NULL;
+    if (chosen.text && !own_probes_is_watched(chosen.text))
         out->text = xstrdup(chosen.text);
     else
         run_or_project_find(s, out);
+}
+
+void own_probes_find_watched(struct own_probes *out)
+{
+    if (own_probes_is_chosen()) {
+        *out = chosen;
+        out->text = xstrdup(chosen.text);
+    } else {
+        project_find(out);
+    }
+    if (!own_probes_is_watched(out->text))
+        text_drop(out);
 }
 
 bool own_probes_save(struct store *s, struct drd_error *e)

@@ -7,6 +7,7 @@
 #define OWN_PROBES_NAME "drd.probes"           /* in the root of a project */
 #define OWN_PROBES_FACT "probe_file"           /* of a run: the text */
 #define OWN_PROBES_NAME_FACT "probe_file_name" /* of a run: the name for messages */
+#define OWN_PROBES_WATCHED "watched"           /* the first line of a file for --watch-state */
 #define OWN_PROBES_GUESS "the guess"           /* the name of a file that `drd probe --guess` wrote */
 
 struct own_probes {
@@ -27,7 +28,11 @@ void own_probes_inherit(struct store *s);
 /* The chosen file; else the one that the run carries; else the project's, which is looked for in the current directory
  * and above. The project's file also replaces its own earlier text, and a guess. `s` may be NULL. */
 void own_probes_find(struct store *s, struct own_probes *out);
-/* Stores that file in a new run. */
+/* Whether the text is for the hooks of --watch-state. own_probes_find leaves such a file out. */
+bool own_probes_is_watched(const char *text);
+/* The chosen file, else the project's, if it is for those hooks. */
+void own_probes_find_watched(struct own_probes *out);
+/* Stores the file of own_probes_find in a new run. */
 bool own_probes_save(struct store *s, struct drd_error *e);
 
 #endif

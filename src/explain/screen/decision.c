@@ -63,7 +63,8 @@ void decision_describe(struct diagnostic *d, const struct verdict *v)
     char callers[DIAGNOSTIC_TEXT] = "";
     for (size_t i = first + 1; i < v->frames && i <= first + CALLERS_NAMED && *v->frame[i].function; i++) {
         const bool is_wrapper = program_owner(NULL, v->frame[i].file, v->frame[i].function) == CODE_GENERATED;
-        if (!verdict_site_words(v) && (is_wrapper || replay_frame_is_library(&v->frame[i])))
+        const bool leaves_project = !v->has_reported_stack && replay_frame_is_library(&v->frame[i]);
+        if (!verdict_site_words(v) && (is_wrapper || leaves_project))
             break;
         const size_t used = strlen(callers);
         snprintf(callers + used, sizeof callers - used, "%s%s", used ? " <- " : "",
@@ -83,11 +84,14 @@ void decision_describe(struct diagnostic *d, const struct verdict *v)
         diagnostic_place(d, place, v->excerpt, "this write completed the violation; the bug may be earlier");
     else if (caller || v->detail.callees)
         diagnostic_place(d, place, v->excerpt, "%s", "");
-    else if (!v->visit.process && v->acting != v->cause.rule_break->at.sequence)
+    else if (!v->visit.process && !v->has_reported_stack && v->acting != v->cause.rule_break->at.sequence)
         diagnostic_place(d, place, v->excerpt, "the node acted on its decision here; the bug may be elsewhere");
     else
         callers_describe(diagnostic_place(d, place, v->excerpt, "%s", ""), callers);
-    if (caller)
+    if (caller && v->has_reported_stack && first + 2 < v->frames) /* Both places may be in setters. */
+        diagnostic_place(d, &caller->place, caller, "called from here, and that from %s",
+                         verdict_function_name(&v->frame[first + 2]).text);
+    else if (caller)
         diagnostic_place(d, &caller->place, caller, "called from here");
     detail_describe(d, v, callers);
 }

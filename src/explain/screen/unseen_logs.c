@@ -22,6 +22,10 @@ static void step_add(struct diagnostic *d, const struct verdict *v, unsigned unr
     const char *advice = verdict_gap(v, GAP_PROBE_FILE) ?: verdict_gap(v, GAP_DEBUG_INFORMATION);
     if (advice)
         diagnostic_note(d, NOTE_NEXT, "%s", advice);
+    else if (unseen_logs_need_state(d, v) && !v->record.is_watched && checked_has_watchable_process(v))
+        diagnostic_note(d, NOTE_NEXT,
+                        "make a new run with --watch-state, which reads the nodes' fields "
+                        "(\"Check your own Raft\" in docs/own-raft.md)");
     else if (unseen_logs_need_state(d, v)) /* The advice fills its row, so that the example has a row of its own. */
         diagnostic_note(d, NOTE_NEXT,
                         "let each node print this line (\"Check your own Raft\" in docs/own-raft.md): "

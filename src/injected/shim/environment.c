@@ -1,6 +1,7 @@
 /* The environment of the next program: the program's own. One that the loader cannot start gets the way back for its
  * children as well (preload/back.c). Made in memory of the shim's: execve(2) copies it. */
 #include "shim/shim.h"
+#include "trace/watch.h"
 
 #define ENTRIES_MOST 8190
 
@@ -39,6 +40,21 @@ static bool has_blank(const char *path)
     return *path;
 }
 
+/* A script may replace PYTHONPATH, and Python would then start without the hook of --watch-state. */
+static size_t python_hook_restore(size_t taken, char **at)
+{
+    entry[taken] = NULL;
+    const char *hook = environment_find(entry, WATCH_PYTHON_VARIABLE), *own = environment_find(entry, "PYTHONPATH");
+    char *made = hook && !(own && text_starts(own, hook)) ? make(at, "PYTHONPATH", hook, own ? own : "") : NULL;
+    if (!made)
+        return taken;
+    size_t to = 0;
+    while (to < taken && !has_name(entry[to], "PYTHONPATH"))
+        to++;
+    entry[to] = made;
+    return taken + (to == taken);
+}
+
 char *const *environment_next(char *const *env, bool by_loader)
 {
     static const char *const names[] = {"OPENSSL_ia32cap", "LD_PRELOAD", SPOOL_ENV_DIR, SPOOL_ENV_CONTROL};
@@ -67,6 +83,7 @@ char *const *environment_next(char *const *env, bool by_loader)
             return env;
         taken += to == taken;
     }
+    taken = python_hook_restore(taken, &at);
     entry[taken] = NULL;
     return entry;
 }

@@ -23,6 +23,8 @@ static const char *interpreted_language(const struct code *c)
 {
     if (map_get(&c->exports, map_text_key("JLI_Launch")))
         return "Java";
+    if (map_get(&c->exports, map_text_key("napi_module_register")))
+        return "JavaScript";
     return c->images && text_starts(text_base_name(c->image->path), "python") ? "Python" : NULL;
 }
 

@@ -62,6 +62,12 @@ static struct wrong_field wrong_field_of(const struct raft_break *b)
     }
 }
 
+enum anchor_field rule_wrong_state(const struct raft_break *b)
+{
+    const struct wrong_field wrong = wrong_field_of(b);
+    return wrong.is_sent ? NO_FIELD : wrong.field;
+}
+
 /* Whether `f` shows the change of a field that `seen` has made known. */
 static bool is_the_change(const struct fact_anchor *f, const struct fact_anchor *seen, const struct raft_break *b,
                           enum anchor_field field)

@@ -6,6 +6,7 @@
 #include "cause/cause.h"
 #include "cause/decision.h"
 #include "cause/mark_stack.h"
+#include "cause/state_place.h"
 #include "protocol/probed.h"
 #include "protocol/state.h"
 #include "raft/attribution.h"
@@ -78,10 +79,14 @@ static void gap_peers(struct verdict *v, size_t cluster)
 /* Without a finding, no claim depends on the program being a Raft. */
 static void gap_likeness(struct verdict *v)
 {
-    if (v->finding && v->model->cluster[v->finding->cluster].basis.likeness == LIKENESS_UNCONFIRMED)
-        verdict_cluster_gap_add(v, v->finding->cluster, GAP_UNCONFIRMED,
-                                "a violation is possible, but only names suggest that this program is a Raft. If it is "
-                                "one, keep the guess as drd.probes, and delete its line `guessed`");
+    const struct raft_cluster *c = v->finding ? &v->model->cluster[v->finding->cluster] : NULL;
+    if (!c || c->basis.likeness != LIKENESS_UNCONFIRMED)
+        return;
+    const bool is_watched = c->protocol && text_is(c->protocol, STATE_PROTOCOL);
+    verdict_cluster_gap_add(v, v->finding->cluster, GAP_UNCONFIRMED,
+                            "a violation is possible, but only names suggest that this program is a Raft. If it is "
+                            "one, keep the guess as drd.probes, and %s",
+                            is_watched ? "make a new run" : "delete its line `guessed`");
 }
 
 /* A node whose committed entries are not known to the end: what it committed there was not compared. */
@@ -298,6 +303,8 @@ bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct dr
 {
     const struct raft_break *b = v->cause.rule_break;
     if (b && (b->unrecorded || java_source(v, s, &b->at)))
+        return true;
+    if (!decision_is_probed(v) && state_place_source(v, s))
         return true;
     const bool is_printed = b && !decision_is_probed(v) && state_is_printed_at(s, b->at.process, b->at.sequence);
     if ((!is_printed && decision_source(v, s, w)) || !b)

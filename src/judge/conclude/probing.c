@@ -10,9 +10,11 @@
 #include "protocol/probed.h"
 #include "protocol/sources.h"
 #include "protocol/state.h"
+#include "protocol/watch.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "store/redact.h"
+#include "store/watch_setting.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
@@ -20,6 +22,8 @@
 
 #define FORMER_NAMES "probes_aliases" /* of the run: its fingerprints with probed facts that were replaced */
 #define UNFIT_FACT "probes_unfit_1"   /* of the run: why no file for C applied. Raise the number with those files. */
+#define WATCH_IN_VAIN                                                                                                  \
+    "--watch-state found no object with a term and a vote or a log; name the fields in drd.probes (docs/own-raft.md)"
 
 static struct progress bar = {.what = "probing"};
 
@@ -361,7 +365,8 @@ bool probing_extend(struct conclusion *c, const struct conclusion_run *run, unsi
         fingerprint_aliases_add(c, former);
     if (guessing_hide(c, run->store, guessing))
         return true;
-    if (c->hint.has_lines && sources_derive(run->store, &c->hint)) /* Printed lines cost no replay. */
+    if (sources_may_have_lines(run->store, &c->hint) &&
+        sources_derive(run->store, &c->hint)) /* Printed lines cost no replay. */
         return true;
     const bool is_unchecked = c->verdict.is_service && !c->model->nodes;
     if (wanted & CONCLUSION_PROBED_IF_FAILED && c->kind == CONCLUSION_HEALTHY && !is_unchecked)
@@ -405,6 +410,18 @@ static void notes_add(struct verdict *v, enum gap_kind kind, char *notes)
     free(notes);
 }
 
+static void watched_guess_note(struct verdict *v, struct store *s)
+{
+    char *file = store_fact_text(s, WATCH_FILE_FACT);
+    watch_file_class(file, v->record.guessed, sizeof v->record.guessed);
+    free(file);
+    v->record.probes = PROBES_GUESSED;
+    verdict_gap_add(v, GAP_GUESSED,
+                    "whether DRD guessed the fields of %s right: `drd probe --guess > " OWN_PROBES_NAME
+                    "` keeps the guess for you to correct, and the next watched run uses it",
+                    v->record.guessed);
+}
+
 static void lines_note(struct verdict *v, struct store *s)
 {
     char **warning = sources_warnings(s);
@@ -417,7 +434,13 @@ static void lines_note(struct verdict *v, struct store *s)
                  "the program counts its %s%s%s from 0; each is 1 higher here", lines.counts_from_zero ? "indexes" : "",
                  lines.counts_from_zero && lines.has_term_zero ? " and " : "", lines.has_term_zero ? "terms" : "");
 
-    if (lines.has_gaps && v->model->nodes)
+    if (lines.is_guessed && lines.has_facts)
+        watched_guess_note(v, s);
+    if (lines.is_unfit && warning)
+        verdict_gap_set(v, GAP_PROBE_FILE, warning[0]);
+    else if (!warning && !v->model->nodes && v->record.is_watched && checked_has_watchable_process(v))
+        verdict_gap_set(v, GAP_NODES_MISSED, WATCH_IN_VAIN);
+    else if (lines.has_gaps && v->model->nodes)
         verdict_gap_add(v, GAP_STATE_LINES, "some state lines were unreadable, so DRD missed what the nodes did then");
     else if (warning && !lines.has_facts && !v->model->nodes)
         verdict_gap_add(v, GAP_STATE_LINES, "no state line could be read: %s", warning[0]);
@@ -441,6 +464,7 @@ void probing_note(struct conclusion *c, struct store *s)
 {
     struct verdict *v = &c->verdict;
     notes_add(v, GAP_SOURCE_NOTE, sources_notes(s));
+    v->record.is_watched = watch_setting_is_carried(s);
     lines_note(v, s);
     if (!sources_use_probes(s))
         return;

@@ -7,6 +7,7 @@
 #include "protocol/generic.h"
 #include "protocol/probed.h"
 #include "protocol/source_join.h"
+#include "protocol/state.h"
 #include "raft/properties.h"
 #include "util/alloc.h"
 #include "util/map.h"
@@ -43,7 +44,7 @@ struct conduct_cluster {
 };
 
 struct raft_conduct {
-    bool is_guessed;
+    bool is_guessed, are_lines_guessed;
     bool has_continued_log;
     bool shows_candidates, shows_leaders;
 
@@ -59,9 +60,10 @@ struct raft_conduct {
     int latest_node;
 };
 
-struct raft_conduct *raft_conduct_create(bool is_guessed)
+struct raft_conduct *raft_conduct_create(bool is_guessed, bool are_lines_guessed)
 {
-    return xmemdup(&(struct raft_conduct){.is_guessed = is_guessed}, sizeof(struct raft_conduct));
+    const struct raft_conduct all = {.is_guessed = is_guessed, .are_lines_guessed = are_lines_guessed};
+    return xmemdup(&all, sizeof all);
 }
 
 void raft_conduct_destroy(struct raft_conduct *all)
@@ -227,6 +229,8 @@ static bool is_declaration(const struct raft_conduct *all, const struct raft_fac
 {
     if (fact_is_probed(f))
         return !all->is_guessed;
+    if (fact_is_printed(f) && all->are_lines_guessed)
+        return false;
     if (f->message ? !fact_is_raft_message(f) : f->kind >= RAFT_FACT_START && f->kind <= RAFT_FACT_TEXT)
         return false;
     return !protocol_is_generic(f->protocol);

@@ -19,8 +19,8 @@
 
 struct raft_conduct;
 
-/* `is_guessed`: the run's probed facts come from a guessed file. */
-struct raft_conduct *raft_conduct_create(bool is_guessed);
+/* `is_guessed`: the run's probed facts come from a guessed file. `are_lines_guessed`: the same for its state lines. */
+struct raft_conduct *raft_conduct_create(bool is_guessed, bool are_lines_guessed);
 void raft_conduct_destroy(struct raft_conduct *all); /* accepts NULL */
 void raft_conduct_see(struct raft_conduct *all, const struct raft_observation *seen);
 /* Sets the likeness of each cluster of the finished model. No fact may follow. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "protocol/probed.h"
+#include "protocol/state.h"
 #include "protocol/walk.h"
 #include "raft/division.h"
 #include "raft/likeness.h"
@@ -69,7 +70,8 @@ static void evidence_fini(struct evidence *evidence)
 static void evidence_reset(struct evidence *evidence, struct store *s)
 {
     evidence_fini(evidence);
-    *evidence = (struct evidence){raft_conduct_create(probed_is_guessed(s)), raft_bonds_create()};
+    *evidence = (struct evidence){raft_conduct_create(probed_is_guessed(s), state_summary_load(s).is_guessed),
+                                  raft_bonds_create()};
 }
 
 static void pass_fact(void *context, const struct raft_fact *fact)

@@ -10,6 +10,7 @@
 #include "raft/marked.h"
 #include "raft/needs.h"
 #include "util/alloc.h"
+#include "util/interpreter.h"
 #include "util/text.h"
 
 const char **checked_cluster_names(const struct verdict *v, size_t cluster, size_t *count)
@@ -105,6 +106,21 @@ bool checked_may_be_own_raft(const struct verdict *v)
             return false;
     }
     return !verdict_gap(v, GAP_LIBRARY);
+}
+
+/* A test in Python may drive nodes in another language. So if DRD knows nodes, one of those must be watchable. */
+bool checked_has_watchable_process(const struct verdict *v)
+{
+    bool has_named = false, has_watchable = false, has_watchable_node = false;
+    for (const struct store_process *p = v->process; p < v->process + v->processes; p++) {
+        bool is_node = !store_process_is_helper(p) && p->node && !strchr(p->node, '#');
+        for (size_t i = 0; i < v->model->processes; i++)
+            is_node |= v->model->process[i].number == p->number && v->model->process[i].node >= 0;
+        has_named |= is_node;
+        has_watchable |= interpreter_is_watchable(p->exe);
+        has_watchable_node |= is_node && interpreter_is_watchable(p->exe);
+    }
+    return has_named ? has_watchable_node : has_watchable;
 }
 
 /* Probes see only the requests that reach the library. */

@@ -33,5 +33,6 @@ size_t checked_logs(const struct verdict *v, enum log_sight sight); /* counts th
 bool checked_has_entries(const struct verdict *v);                  /* seen or inferred */
 bool checked_saw_no_log(const struct verdict *v);                   /* although the run has a cluster */
 bool checked_may_be_own_raft(const struct verdict *v);              /* No adapter or probe file knows it. */
+bool checked_has_watchable_process(const struct verdict *v);        /* --watch-state has a hook for it. */
 
 #endif

@@ -24,6 +24,7 @@ struct check_record {
     enum completion completion;
     enum probe_origin probes;
     char guessed[96];       /* with PROBES_GUESSED: the type of the nodes, "raft.Raft" */
+    bool is_watched;        /* The run was made with --watch-state. */
     bool has_compared_data; /* Replays compared the nodes' state machines. */
     bool has_unread_peers;  /* Servers of one program exchanged messages that could not be read. */
 };

@@ -102,6 +102,7 @@ struct verdict {
     struct proof *proof;                      /* owned (verdict_proof); NULL: the run keeps none of this cause */
     struct step_index *steps; /* owned, and lent to `other_violation`; may be NULL (verdict_steps_read) */
     bool has_short_names; /* for verdict_node and verdict_event; verdict/names.c sets it in a copy */
+    bool has_reported_stack; /* `frame` is from a state line, and not from a replay */
     bool is_print_stack; /* `frame` is where the node printed its state */
     char numbers_legend[128]; /* PROBE_LEGEND_FACT; may be "" */
     struct history_counts history;        /* what the check of the client histories covered */

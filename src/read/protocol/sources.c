@@ -11,6 +11,7 @@
 #include "protocol/state.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
+#include "store/watch_setting.h"
 #include "util/alloc.h"
 
 #define DROPPED_FACT "generic_preferred" /* a digest of the probe file whose facts are not used */
@@ -89,6 +90,11 @@ static bool needs_join(const struct choice *c, const struct source_hint *hint)
     return c->has_lines || (has_bare_probe && hint->has_wire);
 }
 
+bool sources_may_have_lines(struct store *s, const struct source_hint *hint)
+{
+    return hint->has_lines || watch_setting_is_carried(s);
+}
+
 bool sources_derive(struct store *s, const struct source_hint *hint)
 {
     if (derived_is_hidden(s) || store_is_unfinished(s))
@@ -96,7 +102,7 @@ bool sources_derive(struct store *s, const struct source_hint *hint)
     const bool may_be_generic = hint->has_words && !hint->has_other && !hint->has_probed_messages;
     const struct choice before = chosen(s);
     const bool has_new_messages = may_be_generic && generic_read(s);
-    const bool has_new_lines = hint->has_lines && state_derive(s);
+    const bool has_new_lines = sources_may_have_lines(s, hint) && state_derive(s);
     const struct choice c = available(s);
     if (needs_join(&c, hint) && chosen(s).join.mode == JOIN_UNTRIED)
         join_derive(s, sources_digest(s));

@@ -16,6 +16,8 @@
 
 /* ---- the run ---- */
 
+/* A watched run without any line needs a reading too, which finds out why. */
+bool sources_may_have_lines(struct store *s, const struct source_hint *hint);
 /* Makes the passes that the hint calls for, and that the run has not had. True: the run must be read again. */
 bool sources_derive(struct store *s, const struct source_hint *hint);
 /* Sets the probed facts aside until the probe file changes. False: they are already, or no other source has nodes. */

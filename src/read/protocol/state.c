@@ -9,7 +9,9 @@
 #include "protocol/state_node.h"
 #include "protocol/state_output.h"
 #include "protocol/state_tails.h"
+#include "protocol/watch.h"
 #include "store/redact.h"
+#include "store/watch_setting.h"
 #include "util/alloc.h"
 
 #define VERSION "2." FACTS_VERSION " " /* Raise it when the reader changes: runs are then read again. */
@@ -17,8 +19,18 @@
 #define WARNINGS_FACT "state_warnings"
 #define GAP_LINES 3   /* Two threads that print at once spoil two lines, and the next line makes up for those. */
 #define IDS_MOST 2000 /* The model's time grows with the square of the nodes: 12,000 of them take eight seconds. */
+#define TOO_MANY_IDS "the run has more than 2,000 ids; print the node's own id, which never changes"
 
-enum summary_flag { HAS_FACTS = 1, IS_BUFFERED = 2, COUNTS_FROM_ZERO = 4, HAS_GAPS = 8, HAS_TERM_ZERO = 16 };
+enum summary_flag {
+    HAS_FACTS = 1,
+    IS_BUFFERED = 2,
+    COUNTS_FROM_ZERO = 4,
+    HAS_GAPS = 8,
+    HAS_TERM_ZERO = 16,
+    IS_WATCHED = 32,
+    IS_GUESSED = 64,
+    IS_UNFIT = 128,
+};
 
 struct warning {
     const struct store_process *process;
@@ -40,6 +52,7 @@ struct pass {
     bool knows_tails; /* All lines were seen once. */
     struct state_survey survey;
     struct state_nodes nodes; /* It gets its survey for the last reading. */
+    struct watch watch;
     struct state_line line;
     struct warning *warning;
     size_t warnings;
@@ -91,11 +104,13 @@ static void warning_add(struct pass *p, const struct store_process *process, con
     w->count += is_skipped == w->is_skipped;
 }
 
-static char *warnings_text(const struct pass *p)
+static char *warnings_text(const struct pass *p, struct store *s)
 {
     char *text;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
+    if (watch_setting_is_carried(s))
+        watch_warnings_print(&p->watch, out);
     for (size_t i = 0; i < p->warnings; i++) {
         const struct warning *w = &p->warning[i];
         fprintf(out, "DRD skipped %s%" PRIu64 " state line%s of %s, first at %s@%" PRIu64 ": %s\n",
@@ -166,7 +181,7 @@ static const char *omission_of(const struct pass *p)
 static void line_use(struct pass *p, const struct output_line *out, const char *refusal)
 {
     if (!refusal && p->survey.ids.count > IDS_MOST)
-        refusal = "the run has more than 2,000 ids; print the node's own id, which never changes";
+        refusal = TOO_MANY_IDS;
 
     const struct store_process *process = store_process_find(p->process, p->processes, out->at.process);
     if (process && process->node && may_be_node(p, process)) {
@@ -185,6 +200,9 @@ static void line_see(void *context, const struct output_line *out)
 {
     struct pass *p = context;
     const uint32_t process = out->at.process;
+    if (watch_see(&p->watch, out) || p->watch.has_nodes) /* A print and a hook give one command different texts. */
+        return;
+
     const char *refusal = line_read(p, out);
     const bool has_id = !out->is_cut && *p->line.id;
     if (out->is_read) {
@@ -206,7 +224,35 @@ static void line_see(void *context, const struct output_line *out)
     }
 }
 
+static void watched_line_see(void *context, const struct flow_at *at, struct state_line *line, bool is_usable)
+{
+    struct pass *p = context;
+    const struct store_process *process = store_process_find(p->process, p->processes, at->process);
+    if (!p->nodes.survey) {
+        if (is_usable)
+            state_survey_see(&p->survey, at->process, line);
+        return;
+    }
+
+    const bool has_too_many = p->survey.ids.count > IDS_MOST;
+    if (!is_usable || has_too_many) {
+        if (process && process->node)
+            warning_add(p, process, at, has_too_many ? TOO_MANY_IDS : line->problem, true);
+        p->has_gaps = true;
+        return;
+    }
+    line->lacks_commands = !watch_guess_reads_commands(p->watch.guess);
+    state_survey_renumber(&p->survey, line);
+    state_nodes_see(&p->nodes, at, line);
+}
+
 /* ---- the run ---- */
+
+static void call_see(void *context, const struct flow_at *at, enum output_call call)
+{
+    struct pass *p = context;
+    watch_steps_see_call(&p->watch.steps, at, call);
+}
 
 static void send_see(void *context, uint32_t process)
 {
@@ -217,19 +263,22 @@ static void send_see(void *context, uint32_t process)
 
 static bool lines_read(struct pass *p, struct store *s)
 {
-    const bool is_read = state_output_read(s, &(struct output_listener){p, line_see, send_see});
+    const struct output_listener listener = {p, line_see, send_see, p->watch.has_nodes ? call_see : NULL};
+    const bool is_read = state_output_read(s, &listener);
+    watch_reading_end(&p->watch);
     map_fini(&p->readers);
     p->readers = (struct map){0};
     state_copies_fini(&p->copies);
     return is_read;
 }
 
-/* The first reading leaves out the lines with a tail. If there are any, or affixes, the survey begins again. */
+/* The first reading leaves out the lines with a tail, and those of hooks. If there are any, or affixes, the survey
+ * begins again. */
 static bool lines_survey(struct pass *p, struct store *s)
 {
     const bool is_read = lines_read(p, s);
     p->knows_tails = true;
-    if (!is_read || !(p->tails.names.count + p->tails.affixed.count))
+    if (!is_read || !(p->tails.names.count + p->tails.affixed.count + p->watch.has_nodes))
         return is_read;
     state_survey_fini(&p->survey);
     p->survey = (struct state_survey){0};
@@ -253,8 +302,10 @@ static bool has_silent_node(const struct pass *p)
 
     bool has_one = false;
     for (const struct store_process *own = p->process; own < p->process + p->processes; own++) {
+        const bool may_hide_node =
+            map_get(&programs, map_text_key(own->exe)) && !map_get(&p->watch.loaded, own->number);
         if (!map_get(&ancestors, own->number) && !map_get(&names, map_text_key(own->node)))
-            has_one |= !store_process_is_helper(own) || map_get(&programs, map_text_key(own->exe));
+            has_one |= !store_process_is_helper(own) || may_hide_node;
     }
     map_fini(&ancestors);
     map_fini(&names);
@@ -267,29 +318,61 @@ static int by_process(const void *one, const void *other)
     const struct derived_record *a = one, *b = other;
     if (a->process != b->process)
         return a->process < b->process ? -1 : 1;
+    if (a->sequence != b->sequence) /* The steps of two watched nodes may end in another order than their writes. */
+        return a->sequence < b->sequence ? -1 : 1;
     return (a->position > b->position) - (a->position < b->position);
+}
+
+/* Returns the records that are not withdrawn, in the order of the store; to be freed. */
+static struct derived_record *records_sort(const struct derived_record *made, size_t *count)
+{
+    struct derived_record *record = xcalloc(*count + 1, sizeof *record);
+    size_t kept = 0;
+    for (size_t i = 0; i < *count; i++) {
+        if (!made[i].length)
+            continue;
+        record[kept] = made[i];
+        record[kept++].position = i;
+    }
+    qsort(record, kept, sizeof *record, by_process);
+    *count = kept;
+    return record;
+}
+
+static bool places_store(const struct pass *p, struct store *s)
+{
+    size_t count = p->nodes.places.records;
+    struct derived_record *record = records_sort(p->nodes.places.record, &count);
+    const bool is_stored = !count || derived_replace(s, DERIVED_PLACE, record, count, STATE_PLACES_FACT, "1", NULL);
+    free(record);
+    return is_stored;
+}
+
+static bool guess_store(const struct pass *p, struct store *s)
+{
+    char *file = p->watch.has_nodes ? watch_guess_file(p->watch.guess) : NULL;
+    const bool is_stored = !file || derived_replace(s, DERIVED_NONE, NULL, 0, WATCH_FILE_FACT, file, NULL);
+    free(file);
+    return is_stored;
 }
 
 static bool results_store(const struct pass *p, struct store *s)
 {
-    struct derived_record *record = xcalloc(p->nodes.records + 1, sizeof *record);
-    size_t count = 0;
-    for (size_t i = 0; i < p->nodes.records; i++) {
-        if (!p->nodes.record[i].length)
-            continue;
-        record[count] = p->nodes.record[i];
-        record[count++].position = i;
-    }
-    qsort(record, count, sizeof *record, by_process);
-
+    size_t count = p->nodes.records;
+    struct derived_record *record = records_sort(p->nodes.record, &count);
+    const bool is_guess = watch_setting_is_guess(s);
     unsigned flags = count ? HAS_FACTS : 0;
     flags |= p->survey.is_buffered ? IS_BUFFERED : 0;
     flags |= state_survey_counts_from_zero(&p->survey) ? COUNTS_FROM_ZERO : 0;
     flags |= p->has_gaps ? HAS_GAPS : 0;
     flags |= p->survey.leads_term_zero ? HAS_TERM_ZERO : 0;
+    flags |= p->watch.has_nodes ? IS_WATCHED : 0;
+    flags |= p->watch.has_nodes && is_guess ? IS_GUESSED : 0;
+    flags |= p->watch.problems && !is_guess ? IS_UNFIT : 0;
     char *summary = xasprintf(VERSION "%u", flags);
-    char *warnings = warnings_text(p);
-    const bool is_stored = derived_replace(s, DERIVED_NONE, NULL, 0, WARNINGS_FACT, warnings, NULL) &&
+    char *warnings = warnings_text(p, s);
+    const bool is_stored = places_store(p, s) && guess_store(p, s) &&
+                           derived_replace(s, DERIVED_NONE, NULL, 0, WARNINGS_FACT, warnings, NULL) &&
                            derived_replace(s, DERIVED_STATE, record, count, STATE_FACT, summary, NULL);
     free(warnings);
     free(summary);
@@ -318,6 +401,8 @@ bool state_derive(struct store *s)
         return false;
 
     p.process = process;
+    p.watch = (struct watch){process, p.processes, .steps = {.context = &p, .step = watched_line_see}};
+    watch_begin(&p.watch, s);
     const bool is_surveyed = lines_survey(&p, s);
     p.nodes.survey = &p.survey;
     p.nodes.do_all_print = !has_silent_node(&p);
@@ -328,6 +413,7 @@ bool state_derive(struct store *s)
     state_nodes_fini(&p.nodes);
     state_survey_fini(&p.survey);
     state_line_fini(&p.line);
+    watch_fini(&p.watch);
     map_fini(&p.senders);
     map_free(&p.gaps);
     state_tails_fini(&p.tails);
@@ -340,8 +426,9 @@ struct state_summary state_summary_load(struct store *s)
 {
     unsigned long flags;
     flags_load(s, &flags);
-    return (struct state_summary){flags & HAS_FACTS, flags & IS_BUFFERED, flags & COUNTS_FROM_ZERO,
-                                  flags & HAS_TERM_ZERO, flags & HAS_GAPS};
+    return (struct state_summary){flags & HAS_FACTS,     flags & IS_BUFFERED, flags & COUNTS_FROM_ZERO,
+                                  flags & HAS_TERM_ZERO, flags & HAS_GAPS,    flags & IS_WATCHED,
+                                  flags & IS_GUESSED,    flags & IS_UNFIT};
 }
 
 char *state_warnings_load(struct store *s)

@@ -2,7 +2,7 @@
  *
  * state_output.h finds the lines, and state_line.h parses them. The run is read twice: for state_survey.h, and for the
  * facts of state_node.h. Lines with a tail need another reading before those, for state_tails.h. The facts stay in
- * the run as derived records, and later walks report them. */
+ * the run as derived records, and later walks report them. The lines of a hook take another way first: watch.h. */
 #ifndef DRD_PROTOCOL_STATE_H
 #define DRD_PROTOCOL_STATE_H
 
@@ -23,6 +23,9 @@ struct state_summary {
     bool counts_from_zero;
     bool has_term_zero; /* Its facts have each term 1 higher. */
     bool has_gaps;      /* A node has several bad lines in a row, or its last state is in a bad line. */
+    bool is_watched;    /* Its facts are from the hooks of --watch-state. */
+    bool is_guessed;    /* DRD has chosen their fields. */
+    bool is_unfit;      /* A hook could not follow the user's file. */
 };
 
 struct state_summary state_summary_load(struct store *s);

@@ -186,8 +186,9 @@ static char *refused_values_spell(const char *at)
 
 /* ---- the object ---- */
 
-static json_t *object_load(const char *text, char problem[STATE_PROBLEM_SIZE])
+json_t *state_json_read(struct state_line *line, const char *text)
 {
+    char *problem = line->problem;
     const size_t flags = JSON_DISABLE_EOF_CHECK | JSON_ALLOW_NUL;
     json_error_t error;
     json_t *object = json_loads(text, flags, &error);
@@ -207,11 +208,33 @@ static json_t *object_load(const char *text, char problem[STATE_PROBLEM_SIZE])
     return NULL;
 }
 
-bool state_json_flatten(const char *text, struct buffer *pairs, char problem[STATE_PROBLEM_SIZE])
+json_t *state_json_load(const char *text, size_t length)
 {
-    json_t *object = object_load(text, problem);
-    if (!object)
-        return false;
+    struct state_line line = {0};
+    char *copy = xstrndup(text, length);
+    json_t *object = state_json_read(&line, copy);
+    free(copy);
+    return object;
+}
+
+/* A runtime gives a stack as one text, or as a list of its frames. */
+static char *stack_text(const json_t *value)
+{
+    struct buffer text = {0};
+    plain_add(&text, json_string_value(value) ?: "");
+    for (size_t i = 0; i < json_array_size(value); i++) {
+        plain_add(&text, json_string_value(json_array_get(value, i)) ?: "");
+        plain_add(&text, "\n");
+    }
+    if (text.length)
+        buffer_add(&text, "", 1);
+    return (char *)text.data;
+}
+
+bool state_json_flatten(struct state_line *line, json_t *object, struct buffer *pairs)
+{
+    line->stack = stack_text(json_object_get(object, "at"));
+    json_object_del(object, "at");
 
     const char *key;
     json_t *value, *log = NULL;
@@ -227,9 +250,8 @@ bool state_json_flatten(const char *text, struct buffer *pairs, char problem[STA
     }
     const bool is_read = !log || log_add(pairs, log);
     if (!is_read)
-        text_copy("its log is not a list of \"TERM:TEXT\", [TERM, TEXT] or objects with a term", problem,
+        text_copy("its log is not a list of \"TERM:TEXT\", [TERM, TEXT] or objects with a term", line->problem,
                   STATE_PROBLEM_SIZE);
     buffer_add(pairs, "", 1);
-    json_decref(object);
     return is_read;
 }

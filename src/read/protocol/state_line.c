@@ -22,8 +22,8 @@
 #define ADDRESS_PROBLEM                                                                                                \
     "a command shows an object's address and not its content, so it was not compared; print its fields"
 
-static const char *const keys[STATE_KEYS] = {"id",    "term",     "vote",    "role", "commit",
-                                             "first", "snapshot", "members", "log"};
+const char *const state_keys[STATE_KEYS] = {"id",    "term",     "vote",    "role", "commit",
+                                            "first", "snapshot", "members", "log"};
 
 static void problem_write(char problem[STATE_PROBLEM_SIZE], const char *what, const char *word, const char *reason)
 {
@@ -151,7 +151,7 @@ static bool integer_read(struct state_line *line, enum state_key key, char *valu
     }
     const char *end = number_read(value, out);
     if (!end || *end)
-        return problem_set(line, keys[key], value, "is not a number from -1 up, with at most 18 digits");
+        return problem_set(line, state_keys[key], value, "is not a number from -1 up, with at most 18 digits");
     return true;
 }
 
@@ -232,7 +232,7 @@ static bool hides_entry(const char *text)
 static enum state_key key_find(const char *name, size_t length)
 {
     enum state_key key = 0;
-    while (key < STATE_KEYS && (strlen(keys[key]) != length || strncasecmp(name, keys[key], length) != 0))
+    while (key < STATE_KEYS && (strlen(state_keys[key]) != length || strncasecmp(name, state_keys[key], length) != 0))
         key++;
     return key;
 }
@@ -366,18 +366,24 @@ const char *state_line_find(const char *text, size_t length)
     return !rest || strchr(BLANKS ":{", *after) ? marker : NULL;
 }
 
+/* Releases the object, which may be NULL. */
+static bool object_read(struct state_line *line, json_t *object)
+{
+    struct buffer pairs = {0};
+    const bool is_read = object && state_json_flatten(line, object, &pairs) && pairs_read(line, (char *)pairs.data);
+    line->ends_bare = line->has_affix = false; /* The log of a JSON object has a certain end. */
+    free(pairs.data);
+    json_decref(object);
+    return is_read;
+}
+
 static bool body_read(struct state_line *line, char *body)
 {
     body += strspn(body, BLANKS ":");
-    if (*body != '{') {
-        const bool is_read = pairs_read(line, body);
-        line->ends_with_log = line->has[STATE_LOG];
-        return is_read;
-    }
-    struct buffer pairs = {0};
-    const bool is_read = state_json_flatten(body, &pairs, line->problem) && pairs_read(line, (char *)pairs.data);
-    line->ends_bare = line->has_affix = false; /* The log of a JSON object has a certain end. */
-    free(pairs.data);
+    if (*body == '{')
+        return object_read(line, state_json_read(line, body));
+    const bool is_read = pairs_read(line, body);
+    line->ends_with_log = line->has[STATE_LOG];
     return is_read;
 }
 
@@ -425,6 +431,12 @@ bool state_line_read(struct state_line *line, const char *text, size_t length)
     return true;
 }
 
+bool state_line_read_object(struct state_line *line, const json_t *object)
+{
+    state_line_fini(line);
+    return object_read(line, json_deep_copy(object)) && *line->id;
+}
+
 /* A line of another kind may begin like an entry, but has other words too. The last quote may close in a further line.
  */
 static bool are_entries(char *at)
@@ -458,6 +470,7 @@ void state_line_fini(struct state_line *line)
 {
     free(line->member);
     free(line->entry);
+    free(line->stack);
     free(line->texts.data);
     *line = (struct state_line){0};
 }

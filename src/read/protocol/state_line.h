@@ -4,6 +4,8 @@
 #ifndef DRD_PROTOCOL_STATE_LINE_H
 #define DRD_PROTOCOL_STATE_LINE_H
 
+#include <jansson.h>
+
 #include "protocol/protocol.h"
 #include "util/buffer.h"
 #include "util/state_marker.h"
@@ -21,6 +23,14 @@ enum state_key {
     STATE_MEMBERS,
     STATE_LOG,
     STATE_KEYS
+};
+
+extern const char *const state_keys[STATE_KEYS];
+
+/* A write that a hook has reported. */
+struct state_place {
+    uint64_t sequence; /* the event of the hook's line */
+    const char *stack; /* NULL: the hook did not see the write */
 };
 
 struct state_entry {
@@ -56,6 +66,14 @@ struct state_line {
     bool has_affix;     /* It is refused, because other characters than an entry follow "log=" at once. */
     struct state_tail tail;
     char problem[STATE_PROBLEM_SIZE]; /* "": there is none */
+    char *stack;                      /* the key `at`, or NULL */
+
+    /* A line from a hook has the latest write of each field. The pointers are borrowed. */
+    bool is_watched;
+    bool lacks_commands; /* The texts of its entries say nothing. */
+    struct state_place place[STATE_KEYS];
+    struct state_place cut;                /* the latest write that shortened the log, since the previous line */
+    const struct state_place *entry_place; /* may be NULL */
 };
 
 /* Returns the marker in a line of output, or NULL if the line is about something else. */
@@ -63,11 +81,20 @@ const char *state_line_find(const char *text, size_t length);
 /* Reads a line that has the marker, without its newline. Returns false if none of the line can be used. A line with an
  * unknown key or role is used without that, and has a problem too. The caller must decide about a tail. */
 bool state_line_read(struct state_line *line, const char *text, size_t length);
+/* The same for the object of a JSON line, which stays unchanged. */
+bool state_line_read_object(struct state_line *line, const json_t *object);
 /* Whether the next line of the output goes on with the line that was just read, because a logger has wrapped that. */
 bool state_line_is_wrapped(const struct state_line *line, const char *next, size_t length);
 void state_line_fini(struct state_line *line);
 
-/* state_json.c: writes the object at the start of `text` as KEY=VALUE pairs, so that both forms have one reader. */
-bool state_json_flatten(const char *text, struct buffer *pairs, char problem[STATE_PROBLEM_SIZE]);
+/* ---- state_json.c ---- */
+
+/* Reads the object at the start of a text that need not end with a NUL. NULL: it is invalid. */
+json_t *state_json_load(const char *text, size_t length);
+/* The same, and sets the line's problem. */
+json_t *state_json_read(struct state_line *line, const char *text);
+/* Writes the object as KEY=VALUE pairs, so that both forms have one reader. It sets the line's stack and problem, and
+ * takes the object's entries apart. */
+bool state_json_flatten(struct state_line *line, json_t *object, struct buffer *pairs);
 
 #endif

@@ -47,6 +47,7 @@ static void fact_add(void *comparison, const struct raft_fact *shown)
     fact.group = c->generation;
     text_copy(c->line->id, fact.self, sizeof fact.self);
     facts_encode(&fact, &bytes);
+    state_places_add(&c->all->places, c->at, c->line, &fact);
     *ARRAY_ADD(c->all->record, c->all->records) =
         (struct derived_record){c->at->process, c->at->sequence, fact.kind, .data = bytes.data, .length = bytes.length};
 }
@@ -162,6 +163,8 @@ static void entries_report(struct comparison *c, uint64_t end)
         const struct state_entry *printed = &line->entry[c->entries];
         struct raft_entry entry = {.index = (uint64_t)line->first + c->entries, .term = printed->term};
         state_command_describe(&entry, (const char *)line->texts.data + printed->offset, printed->length);
+        if (line->lacks_commands)
+            entry.digest = 0;
         const size_t records = c->all->records;
         sample_log_append(&c->life->log, &entry, sink_of(c));
         const bool is_new = c->all->records > records;
@@ -442,6 +445,7 @@ void state_nodes_fini(struct state_nodes *all)
     for (size_t i = 0; i < all->records; i++)
         free((void *)all->record[i].data);
     free(all->record);
+    state_places_fini(&all->places);
     map_free(&all->lives);
     map_fini(&all->latest);
     map_fini(&all->reigns);

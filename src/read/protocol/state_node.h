@@ -6,6 +6,7 @@
 #define DRD_PROTOCOL_STATE_NODE_H
 
 #include "flow/flow.h"
+#include "protocol/state_places.h"
 #include "protocol/state_survey.h"
 #include "store/derived.h"
 
@@ -15,6 +16,7 @@ struct state_nodes {
     bool do_all_print;             /* STATE_ALL_PRINT */
     struct derived_record *record; /* one for each fact, in the order of the lines. Length 0: it is withdrawn */
     size_t records;
+    struct state_places places;
     uint64_t lines; /* so far */
 
     struct map lives;        /* by process and id */

@@ -197,6 +197,25 @@ static void send_see(struct reading *r, const struct trace_event *event)
         r->on.sent(r->on.context, event->process);
 }
 
+/* Standard output is left out, because a node may print in the middle of a step. So is a futex, on which a thread
+ * also waits for a lock, or for Python's turn. */
+static void call_report(const struct reading *r, const struct trace_event *event)
+{
+    const struct flow_at at = flow_at(event);
+    const bool is_call = event->call >= 0 && event->call != SYS_futex;
+    const enum call_wait wait = is_call ? call_waits(event->call, event->argument) : CALL_WAITS_NOT;
+    if (wait == CALL_WAITS || event->code == TRACE_END) {
+        r->on.called(r->on.context, &at, OUTPUT_WAITS);
+        return;
+    }
+    if (!is_call || (call_puts_to(event->call) != 0 && wait == CALL_WAITS_NOT))
+        return;
+
+    const struct open_file *file = descriptors_get(r->descriptors, descriptors_user(event), event->argument[0]);
+    if ((is_kind(file, OPEN_SOCKET) || is_kind(file, OPEN_PIPE)) && !output_of(r, event))
+        r->on.called(r->on.context, &at, call_puts_to(event->call) == 0 ? OUTPUT_SENDS : OUTPUT_RECEIVES);
+}
+
 /* A write that may block is two events: the first has its bytes, and the second says how many were written. */
 static void write_follow(struct reading *r, const struct trace_event *event)
 {
@@ -223,6 +242,8 @@ static void event_see(struct reading *r, const struct trace_event *event)
         write_follow(r, event);
     else if (is_read(event->call) && event->complete)
         read_see(r, event);
+    if (r->on.called)
+        call_report(r, event);
     if (event->call >= 0 && call_puts_to(event->call) == 0)
         send_see(r, event);
 }

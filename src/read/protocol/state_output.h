@@ -19,11 +19,15 @@ struct output_line {
     bool is_buffered; /* It left a buffer with other lines, and the process may have sent something meanwhile. */
 };
 
+enum output_call { OUTPUT_SENDS, OUTPUT_RECEIVES, OUTPUT_WAITS };
+
 struct output_listener {
     void *context;
     void (*line)(void *context, const struct output_line *line);
     /* The process wrote to a socket or a pipe, so another node may have learned of its state. May be NULL. */
     void (*sent)(void *context, uint32_t process);
+    /* A thread used a socket or a pipe, waited for one or for a time, or ended its process. May be NULL. */
+    void (*called)(void *context, const struct flow_at *at, enum output_call call);
 };
 
 /* Whether the event writes the marker. */

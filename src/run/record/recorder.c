@@ -34,6 +34,7 @@
 #include "store/own_probes.h"
 #include "store/pack.h"
 #include "store/states_option.h"
+#include "store/watch_setting.h"
 #include "trace/mailbox.h"
 #include "store/origin.h"
 #include "store/carried.h"
@@ -803,7 +804,8 @@ static bool protections_begin(struct recorder *r, struct drd_error *e)
         return false;
 
     const struct mask_sources sources = {o->environment ? o->environment : environ, o->masked, o->maskeds, parent};
-    const bool ok = (o->keeps_secrets || mask_begin(r->store, &sources, e)) && origin_inherit(r->store, parent, e);
+    const bool ok = (o->keeps_secrets || mask_begin(r->store, &sources, e)) && origin_inherit(r->store, parent, e) &&
+                    watch_setting_save(r->store, o->environment ? o->environment : environ, parent, e);
     store_close(parent);
     return ok;
 }

@@ -10,6 +10,7 @@
 #include "runner/typed.h"
 #include "store/states_option.h"
 #include "util/text.h"
+#include "watch/option.h"
 
 static void option_print(const char *option, const char *value, FILE *out)
 {
@@ -80,6 +81,8 @@ void search_reproduce(const struct search *s, const struct search_group *g, FILE
     fprintf(out, "drd simulate --seed %" PRIu64, g->first.seed);
     if (states_option_is_set(NULL))
         fputs(" --states", out);
+    if (watch_is_enabled())
+        fputs(" --watch-state", out);
     if (set->faults && !*g->first.tactic)
         fputs(" --faults", out);
     if (set->model && !has_usual_model && !*g->first.tactic)

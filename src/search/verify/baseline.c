@@ -8,6 +8,7 @@
 #include "explore/recurrence.h"
 #include "runner/typed.h"
 #include "simulate/environment.h"
+#include "store/watch_setting.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/units.h"
@@ -51,6 +52,8 @@ static void command_fill(struct verify_case *c, const struct shrink_origin *o)
 {
     struct typed_command typed = {0};
     struct store *run = store_open(o->path, STORE_READ, NULL);
+    if (run && watch_setting_is_carried(run)) /* A stranger's setting is code, which must not run unseen. */
+        c->watch = o->is_foreign ? xstrdup(WATCH_GUESS) : watch_setting_load(run);
     if (run && typed_read(&typed, run)) {
         words_add_all(&c->command, typed.command.word);
         text_copy(typed.directory, c->directory, sizeof c->directory);

@@ -17,6 +17,7 @@ void case_fini(struct verify_case *c)
 {
     words_fini(&c->command);
     plan_fini(&c->plan);
+    free(c->watch);
     free(c->other);
     free(c->anchor);
     *c = (struct verify_case){0};

@@ -40,6 +40,7 @@ struct verify_case {
     char directory[PATH_MAX];
     uint64_t seed;
     uint64_t recovery; /* as explore_setting.recovery */
+    char *watch;       /* the setting of --watch-state (trace/watch.h); NULL: the runs are not watched */
     struct plan plan;
     enum case_variation variation;
     bool varies_clock;     /* New seeds also start at another fraction of a second. It is not saved. */

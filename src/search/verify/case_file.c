@@ -10,6 +10,7 @@
 #include <sys/stat.h>
 
 #include "store/fault.h"
+#include "trace/watch.h"
 #include "util/alloc.h"
 #include "util/text.h"
 #include "util/textfile.h"
@@ -130,6 +131,13 @@ static bool read_recovery(struct verify_case *c, char *value)
     return number_read(value, 10, INT32_MAX, &c->recovery);
 }
 
+/* The fields are those of the project's drd.probes, or of a new guess. */
+static bool read_watch(struct verify_case *c, char *value)
+{
+    c->watch = c->watch ?: xstrdup(WATCH_GUESS);
+    return !*value;
+}
+
 static bool read_variation(struct verify_case *c, char *value)
 {
     const char *name = word_next(&value);
@@ -242,6 +250,7 @@ static const struct keyword {
     {"command", "one command, with all its quotes closed", read_command},
     {"seed", "a number", read_seed},
     {"recover-within", "a number of seconds", read_recovery},
+    {"watch-state", "no value", read_watch},
     {"vary", "seed or schedule, and optionally clock", read_variation},
     {"before", "failures and runs, such as 25 of 26", read_before},
     {"survived", "a time, such as 2ms", read_survived},
@@ -435,6 +444,8 @@ void case_print(const struct verify_case *c, FILE *out)
             c->needs_clock ? " clock" : "");
     if (c->recovery)
         fprintf(out, "recover-within %" PRIu64 "\n", c->recovery);
+    if (c->watch)
+        fputs("watch-state\n", out);
     lines_print("step", steps, out);
     for (size_t i = 0; i < c->anchors; i++)
         place_print(&c->anchor[i], out);

@@ -10,6 +10,7 @@
 #include "runner/typed.h"
 #include "util/text.h"
 #include "verify/baseline.h"
+#include "watch/option.h"
 
 #define SURVIVAL_MOST UINT64_C(5000000000) /* ns: the longest delay that is tried, unless the case's own is near it */
 #define SURVIVAL_VARIANTS_MOST 10
@@ -372,7 +373,7 @@ bool verify_check(struct verify_result *r, const struct verify_options *o, struc
         r->subject.need = (struct raft_reach){.nodes = 1, .led = 1}; /* Version 0.2.0 saved no need. */
     text_copy(r->subject.test, k.subject.test, sizeof k.subject.test);
     text_copy(r->subject.select, k.subject.select, sizeof k.subject.select);
-    bool is_good = target_build(&k, e);
+    bool is_good = (!r->subject.watch || watch_enable(r->subject.watch, e)) && target_build(&k, e);
     if (is_good) {
         const struct shrink_origin *origin = r->baseline ? baseline_origin(r->baseline) : NULL;
         k.reruns = (struct reruns){.subject = &k.subject, .origin = origin, .test = k.target.test, .options = o};

@@ -24,11 +24,13 @@
 #include "util/wait_line.h"
 #include "util/version.h"
 #include "verdict/verdict.h"
+#include "watch/option.h"
 
 /* What the common options set; there is one command in one program. */
 static struct {
     bool help, version, json, no_pager, jvm, states, all;
     const char *color, *probes, *jvm_probes;
+    bool watch_state;
 } common = { .color = "auto" };
 
 const struct args_option cmd_common_options[] = {
@@ -51,7 +53,8 @@ static const struct args_option probes_options[] = {
     { 0 },
 };
 
-static const struct args_option jvm_options[] = {
+static const struct args_option hook_options[] = {
+    { ARGS_FLAG, 0, "watch-state", NULL, "read the state of your own Raft in Python or Java, with a hook", &common.watch_state },
     { ARGS_FLAG, 0, "jvm", NULL, "check SOFAJRaft and Ratis, with an agent in each JVM", &common.jvm },
     { ARGS_STRING, 0, "jvm-probes", "FILE", "like --jvm, with your own probe file", &common.jvm_probes },
     { 0 },
@@ -80,7 +83,7 @@ void cmd_options(const struct drd_command *command, const struct args_option *ta
     if (command->flags & CMD_PROBES)
         *tables++ = probes_options;
     if (makes_runs(command))
-        *tables++ = jvm_options;
+        *tables++ = hook_options;
     if (command->flags & CMD_JSON)
         *tables++ = cmd_json_options;
     if (command->flags & CMD_PAGER)
@@ -230,23 +233,37 @@ static bool count_matches(const struct cmd_context *c, struct drd_error *e)
     return true;
 }
 
-/* A mistake in the file shows before any run is made. */
-static bool probes_choose(struct drd_error *e)
+/* A hook reads its file while the program runs, and a replay reads any other file. */
+static bool probe_file_check(struct drd_error *e)
 {
     struct own_probes own;
-    if ((common.jvm || common.jvm_probes) && !jvm_agent_enable(common.jvm_probes, e))
-        return false;
-    if (common.states)
-        states_option_choose();
-    if (!common.probes)
+    own_probes_find_watched(&own);
+    const bool is_watched = own.text != NULL;
+    free(own.text);
+    if (is_watched && !common.watch_state)
+        return error_set(e, DRD_EXIT_USAGE, "%s: " WATCH_FILE_ADVICE, common.probes);
+    if (!is_watched && common.watch_state)
+        return error_set(e, DRD_EXIT_USAGE, "%s: a file for --watch-state must begin with the line " OWN_PROBES_WATCHED,
+                         common.probes);
+    if (is_watched)
         return true;
-    if (!own_probes_choose(common.probes, e))
-        return false;
 
     own_probes_find(NULL, &own);
     const bool is_right = probe_text_check(common.probes, own.text, e);
     free(own.text);
     return is_right;
+}
+
+/* A mistake in the file shows before any run is made. */
+static bool probes_choose(struct drd_error *e)
+{
+    if ((common.jvm || common.jvm_probes) && !jvm_agent_enable(common.jvm_probes, e))
+        return false;
+    if (common.states)
+        states_option_choose();
+    if (common.probes && !(own_probes_choose(common.probes, e) && probe_file_check(e)))
+        return false;
+    return !common.watch_state || watch_enable(NULL, e);
 }
 
 /* A search of a plain JVM delays its lines, if DRD has the agent. A test runner adds the agent itself. */

@@ -8,14 +8,20 @@
 #include "conclude/guessing.h"
 #include "guess/guess.h"
 #include "probe/probe.h"
+#include "protocol/state.h"
+#include "protocol/watch.h"
 #include "replay/replay.h"
 #include "store/derived.h"
 #include "store/own_probes.h"
+#include "store/watch_setting.h"
 #include "util/alloc.h"
+#include "util/interpreter.h"
 #include "util/term.h"
+#include "util/text.h"
 #include "util/textfile.h"
 #include "views/node_names.h"
 #include "views/probe_print.h"
+#include "watch/option.h"
 
 static struct {
     struct args_list nodes;
@@ -158,6 +164,10 @@ static bool facts_read(struct probe_request *r, struct drd_error *e)
 {
     struct probe_summary s;
     char *text = options.guess ? guessing_shared_text(r->store) : textfile_read(options.file, DRD_EXIT_USAGE, e);
+    if (own_probes_is_watched(text)) {
+        free(text);
+        return error_set(e, DRD_EXIT_USAGE, "%s: " WATCH_FILE_ADVICE, options.file);
+    }
     const bool is_usable = text || (options.guess && probe_guess(r, 1, &text, e));
     r->name = options.guess ? OWN_PROBES_GUESS : options.file;
     r->text = text;
@@ -180,13 +190,52 @@ static bool facts_read(struct probe_request *r, struct drd_error *e)
     return is_read;
 }
 
+/* Prints the fields that the hooks of --watch-state have read. False: they found no node. */
+static bool watched_print(struct store *s)
+{
+    state_derive(s);
+    if (!state_summary_load(s).is_watched)
+        return false;
+    char *file = store_fact_text(s, WATCH_FILE_FACT);
+    for (char *rest = file, *line; (line = strsep(&rest, "\n")) && *line;) {
+        text_plain(line, stdout);
+        putchar('\n');
+    }
+    free(file);
+    return true;
+}
+
+static bool has_watchable_process(const struct run_view *v)
+{
+    for (size_t i = 0; i < v->count; i++) {
+        if (interpreter_is_watchable(v->process[i].exe))
+            return true;
+    }
+    return false;
+}
+
+/* Python and Java have no guess from a replay. */
+static void watch_advise(const struct run_view *v, struct drd_error *e)
+{
+    if (e->exit_code != DRD_EXIT_NOTHING || !has_watchable_process(v))
+        return;
+    const struct drd_error why = *e;
+    *e = (struct drd_error){0};
+    error_set(e, why.exit_code, "%s; %s", why.message,
+              watch_setting_is_carried(v->store) ? "--watch-state found no node either, and drd explain says why"
+                                                 : "for Python or Java, make a new run with --watch-state");
+}
+
 static bool file_apply(struct cmd_context *c)
 {
     struct run_view v;
     if (!run_view_open(&v, c->argc ? c->argv[0] : NULL, &c->error))
         return false;
+    const bool is_watched = options.guess && watch_setting_is_carried(v.store) && watched_print(v.store);
     const bool is_read =
-        facts_read(&(struct probe_request){v.store, v.process, v.count, .progress = bar_step}, &c->error);
+        is_watched || facts_read(&(struct probe_request){v.store, v.process, v.count, .progress = bar_step}, &c->error);
+    if (!is_read && options.guess)
+        watch_advise(&v, &c->error);
     run_view_close(&v);
     return is_read;
 }

@@ -1,0 +1,173 @@
+#include "cause/state_place.h"
+
+#include <assert.h>
+
+#include "cause/decision.h"
+#include "cause/rule_question.h"
+#include "cause/stack_text.h"
+#include "drd/drd.h"
+#include "protocol/state_places.h"
+#include "util/text.h"
+
+#define STEP_EVENTS 50 /* between a message and the write that it causes, or that it passes on */
+
+/* How well a change fits the cause. */
+enum fit {
+    FIT_NONE,
+    FIT_STEP,  /* It is shown by the cause's event. */
+    FIT_FIELD, /* It is also of the wrong field. */
+    FIT_VALUE, /* It gives the wrong field the wrong value, at any time. */
+};
+
+struct sought {
+    const struct raft_break *b; /* may be NULL */
+    enum anchor_field field;    /* ANCHOR_FIELDS: no field is wrong */
+    uint64_t event;
+    uint64_t node; /* 0: the process has no other node */
+};
+
+static uint64_t distance(const struct state_change *c, uint64_t event)
+{
+    return c->shown > event ? c->shown - event : event - c->shown;
+}
+
+static enum anchor_field field_of(const struct state_change *c)
+{
+    switch (c->kind) {
+    case RAFT_FACT_TERM: return ANCHOR_TERM;
+    case RAFT_FACT_VOTE: return ANCHOR_VOTE;
+    case RAFT_FACT_ROLE: return ANCHOR_ROLE;
+    case RAFT_FACT_COMMIT: return ANCHOR_COMMIT;
+    default: return ANCHOR_LOG;
+    }
+}
+
+/* `commit` is the node's commit index before the change. */
+static bool has_wrong_value(const struct sought *s, const struct state_change *c, uint64_t commit)
+{
+    const struct raft_break *b = s->b;
+    switch (s->field) {
+    case ANCHOR_TERM:
+    case ANCHOR_VOTE: return c->term == b->term;
+    case ANCHOR_ROLE: return c->term == b->term && c->role == (b->class == RAFT_T22 ? DRD_CANDIDATE : DRD_LEADER);
+    case ANCHOR_COMMIT: return c->shown == s->event || (commit < b->index && b->index <= c->index);
+    default:
+        if (distance(c, s->event) > STEP_EVENTS) /* An index is written again and again. */
+            return false;
+        if (c->kind == RAFT_FACT_TRUNCATE)
+            return c->index + 1 == b->index || (b->class == RAFT_T10 && c->index < b->index);
+        return c->index == b->index;
+    }
+}
+
+static enum fit fit_of(const struct sought *s, const struct state_change *c, uint64_t commit)
+{
+    const bool is_of_field = field_of(c) == s->field;
+    if (is_of_field && s->b && has_wrong_value(s, c, commit))
+        return FIT_VALUE;
+    if (c->shown != s->event)
+        return FIT_NONE;
+    return is_of_field ? FIT_FIELD : FIT_STEP;
+}
+
+/* Of two changes that fit alike, the nearer counts. Within one step that is the first, such as the truncation before
+ * an append. */
+static const struct state_change *change_find(const struct state_changes *all, const struct sought *s, enum fit *best)
+{
+    const struct state_change *found = NULL;
+    uint64_t commit = 0;
+    *best = FIT_NONE;
+    for (const struct state_change *c = all->item; c < all->item + all->count; c++) {
+        if (s->node && c->node != s->node)
+            continue;
+        const enum fit fit = fit_of(s, c, commit);
+        const bool is_nearer = found && fit == *best && distance(c, s->event) < distance(found, s->event);
+        if (fit > *best || is_nearer) {
+            found = c;
+            *best = fit;
+        }
+        if (c->kind == RAFT_FACT_COMMIT)
+            commit = c->index;
+    }
+    return found;
+}
+
+/* The model may know a node by the id in its messages. */
+static uint64_t node_key(const struct state_changes *all, const char *id)
+{
+    for (size_t i = 1; i < all->count; i++) {
+        if (all->item[i].node != all->item[0].node)
+            return map_text_key(id);
+    }
+    return 0;
+}
+
+static enum anchor_field field_of_violation(const struct raft_finding *f)
+{
+    switch (f->property) {
+    case RAFT_ELECTION_SAFETY:
+    case RAFT_LEADER_COMPLETENESS: return ANCHOR_ROLE;
+    case RAFT_TERM_MONOTONIC: return ANCHOR_TERM;
+    case RAFT_STATE_MACHINE_SAFETY:
+    case RAFT_COMMIT_MONOTONIC: return ANCHOR_COMMIT;
+    default: return ANCHOR_LOG;
+    }
+}
+
+/* Leaves out the runtime's own frames. */
+static size_t frames_read(const char *stack, struct replay_frame out[FRAMES_MAX])
+{
+    size_t kept = 0;
+    const size_t count = stack_text_read(stack, out, FRAMES_MAX);
+    for (size_t i = 0; i < count; i++) {
+        if (program_owner(NULL, out[i].file, out[i].function) != CODE_RUNTIME)
+            out[kept++] = out[i];
+    }
+    return kept;
+}
+
+/* If several stacks all begin with one line, that line is in the function that prints, and says nothing. */
+static bool is_shared_by_all(const struct state_changes *all, const struct replay_frame *top)
+{
+    struct replay_frame frame[FRAMES_MAX];
+    for (size_t i = 0; i < all->stacks.capacity; i++) {
+        const char *stack = all->stacks.slot[i].value;
+        if (stack && !(frames_read(stack, frame) && frame->line == top->line && text_is(frame->file, top->file)))
+            return false;
+    }
+    return all->stacks.count > 1;
+}
+
+static bool frames_set(struct verdict *v, const struct state_changes *all, const struct state_change *c)
+{
+    const char *stack = map_get(&all->stacks, c->stack);
+    v->frames = stack ? frames_read(stack, v->frame) : 0;
+    if (!c->is_write && v->frames > 1 && is_shared_by_all(all, v->frame))
+        memmove(v->frame, v->frame + 1, --v->frames * sizeof *v->frame);
+    return v->frames > 0;
+}
+
+bool state_place_source(struct verdict *v, struct store *s)
+{
+    const struct raft_witness *at = decision_witness(v);
+    const struct raft_break *b = v->cause.rule_break;
+    if (!at || !store_fact(s, STATE_PLACES_FACT, NULL, 0))
+        return false;
+
+    assert(b || v->finding);
+    struct state_changes all = state_changes_load(s, at->process);
+    const struct sought sought = {b, b ? rule_wrong_state(b) : field_of_violation(v->finding), at->sequence,
+                                  node_key(&all, v->model->node[at->node].id)};
+    enum fit fit;
+    const struct state_change *change = change_find(&all, &sought, &fit);
+    const bool is_found = change && frames_set(v, &all, change);
+    if (is_found) {
+        v->acting = change->made;
+        v->site = SITE_OTHER;
+        v->has_reported_stack = true;
+        v->is_print_stack = !change->is_write;
+        v->place = change->is_write && fit == FIT_STEP ? PLACE_NEAR_DECISION : PLACE_OF_DECISION;
+    }
+    state_changes_fini(&all);
+    return is_found;
+}
