@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "screen/diagnostic.h"
+#include "source/syntax.h"
 
 /* Removes the last note of a kind, unless only `kept` of them are left. */
 static bool note_drop(struct diagnostic *d, enum diagnostic_note_kind kind, size_t kept)
@@ -62,10 +63,10 @@ static size_t rows_count(const struct diagnostic *d)
     return rows;
 }
 
-/* A line before an `if` is no part of the condition that guards the marked line. */
+/* A line before an `if` is no part of the condition that guards the marked line, unless it is a guard itself. */
 static bool starts_before_condition(const struct diagnostic_place *p)
 {
-    if (p->lines < 2 || p->line[1].number >= p->frame.line)
+    if (p->lines < 2 || p->line[1].number >= p->frame.line || syntax_is_condition(p->line->text))
         return false;
     const char *second = p->line[1].text + strspn(p->line[1].text, " ");
     return !strncmp(second, "if ", strlen("if "));

@@ -2,7 +2,9 @@
 
 #include <ctype.h>
 #include <stdlib.h>
+#include <sys/param.h>
 
+#include "source/exits.h"
 #include "syntax/scan.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -10,8 +12,10 @@
 
 #define CONTEXT_LINES 3
 #define GUARD_REACH 6 /* lines above a place in which the head of its block is looked for */
-#define WINDOW (GUARD_REACH + 2 + CONTEXT_LINES)
-#define TAB_WIDTH 2     /* The terminal is narrow. */
+#define EXIT_REACH 30 /* the same for a guard that leaves early; its body is in between */
+#define WINDOW (EXIT_REACH + 2 + CONTEXT_LINES)
+#define TAB_WIDTH 2 /* The terminal is narrow. */
+#define INDENT_MOST 4u
 #define TEXT_RESERVE 12 /* bytes for the last character, "..." and indentation */
 
 static bool begins_with_word(const char *text, const char *const *word)
@@ -268,6 +272,7 @@ struct window_line {
     unsigned indent;
     char text[EXCERPT_TEXT]; /* its code */
     const char *shown;       /* in the file, with its comment */
+    const char *exit;        /* the word with which the body of this condition leaves; may be NULL */
     bool is_chosen;
 };
 
@@ -329,12 +334,31 @@ static bool goes_on(const struct window_line *l)
     return length && strchr("(,&|", l->text[length - 1]);
 }
 
+/* Chooses the nearest guards that would have skipped the line. Returns the room that is left. */
+static size_t exits_choose(struct window_line *window, const struct replay_frame *place, const char *text, size_t room)
+{
+    struct exit_guard guard[CONTEXT_LINES];
+    const size_t count = exit_guards_find(text, place, window->number, guard, CONTEXT_LINES);
+    for (const struct exit_guard *g = guard; g < guard + count && room; g++) {
+        for (struct window_line *l = window; l < window + EXIT_REACH; l++) {
+            if (l->number < g->first || l->number > g->last)
+                continue;
+            room -= room > 0;
+            l->is_chosen = true;
+            l->exit = l->number == g->last ? g->word : NULL;
+        }
+    }
+    return room;
+}
+
 /* A check says little without the condition that led to it, and without the statement that made the checked value. A
  * select is defined by its cases, and a delay is between two statements. */
-static void context_choose(enum excerpt_role role, struct window_line *window, struct window_line *line)
+static void context_choose(const struct excerpt *x, const char *text, struct window_line *window)
 {
+    const enum excerpt_role role = x->role;
+    struct window_line *line = &window[EXIT_REACH];
     const bool is_main = role == EXCERPT_FAILURE || role == EXCERPT_CAUSE;
-    struct window_line *guard = guard_find(window, line);
+    struct window_line *guard = guard_find(line - GUARD_REACH, line);
     size_t room = is_main ? CONTEXT_LINES : CONTEXT_LINES - 1;
     if (guard && (is_main || (role == EXCERPT_WAITER && guard + 1 == line))) {
         guard->is_chosen = true;
@@ -342,8 +366,9 @@ static void context_choose(enum excerpt_role role, struct window_line *window, s
     }
     if (guard && role == EXCERPT_CAUSE && goes_on(guard)) { /* The bug may be in any part of the condition. */
         struct window_line *l = guard;
-        for (size_t lines = 2; l + 1 < line && lines < EXCERPT_LINES && goes_on(l); lines++)
+        for (size_t lines = 2; l + 1 < line && lines < EXCERPT_LINES && goes_on(l); lines++, room -= room > 0)
             (++l)->is_chosen = true;
+        exits_choose(window, &x->place, text, room);
         return;
     }
 
@@ -364,7 +389,10 @@ static void context_choose(enum excerpt_role role, struct window_line *window, s
         return;
     }
 
-    struct window_line *previous = previous_find(window, is_main && guard && guard + 1 == line ? guard : line);
+    if (role == EXCERPT_CAUSE)
+        room = exits_choose(window, &x->place, text, room);
+    struct window_line *previous =
+        previous_find(line - GUARD_REACH, is_main && guard && guard + 1 == line ? guard : line);
     if (previous && room && (is_main || role == EXCERPT_DELAY))
         previous->is_chosen = true;
 }
@@ -373,18 +401,18 @@ static void context_choose(enum excerpt_role role, struct window_line *window, s
 static void window_fill(struct window_line window[WINDOW], const struct replay_frame *place, const char *text)
 {
     char *code = syntax_blank_comments(syntax_language_of(place->file), xstrdup(text));
-    size_t below = GUARD_REACH + 1;
+    size_t below = EXIT_REACH + 1;
     size_t at = 0;
     for (unsigned number = 1; code[at] && below < WINDOW; number++) {
         struct window_line l = {.shown = text + at};
         window_line_read(code + at, number, &l);
         if (number == place->line) {
-            window[GUARD_REACH] = l;
+            window[EXIT_REACH] = l;
         } else if (*l.text && number > place->line) {
             window[below++] = l;
         } else if (*l.text) {
-            memmove(window, window + 1, (GUARD_REACH - 1) * sizeof *window);
-            window[GUARD_REACH - 1] = l;
+            memmove(window, window + 1, (EXIT_REACH - 1) * sizeof *window);
+            window[EXIT_REACH - 1] = l;
         }
         at += strcspn(code + at, "\n");
         at += code[at] != '\0';
@@ -392,31 +420,49 @@ static void window_fill(struct window_line window[WINDOW], const struct replay_f
     free(code);
 }
 
+/* The screen is narrow, so each level of the chosen lines gets at most INDENT_MOST blanks. */
+static unsigned blanks_count(const struct window_line *window, const struct window_line *line)
+{
+    const struct window_line *outer = NULL;
+    for (const struct window_line *l = window; l < window + WINDOW; l++) {
+        if (l->is_chosen && l->indent < line->indent && (!outer || l->indent > outer->indent))
+            outer = l;
+    }
+    return outer ? blanks_count(window, outer) + MIN(line->indent - outer->indent, INDENT_MOST) : 0;
+}
+
+/* The body of a guard is cut down to the word that leaves. */
+static void line_write(const struct window_line *l, unsigned blanks, struct excerpt_line *out)
+{
+    struct window_line shown = {0};
+    window_line_read(l->shown, l->number, &shown);
+    *out = (struct excerpt_line){.number = l->number};
+    char *text = l->exit ? xasprintf("%s ... %s%s", l->text, l->exit, text_ends(l->text, "{") ? " }" : "") : NULL;
+    const size_t used = MIN(blanks, 2 * INDENT_MOST);
+    memset(out->text, ' ', used);
+    text_copy(text ?: shown.text, out->text + used, sizeof out->text - used);
+    free(text);
+}
+
 void syntax_lines_choose(struct excerpt *x, const char *text)
 {
     struct window_line window[WINDOW] = {0};
-    struct window_line *line = &window[GUARD_REACH];
+    struct window_line *line = &window[EXIT_REACH];
     window_fill(window, &x->place, text);
     x->lines = 0;
     if (!*line->text)
         return;
 
-    unsigned indent = line->indent;
     line->is_chosen = true;
-    context_choose(x->role, window, line);
-    for (const struct window_line *l = window; l < window + WINDOW; l++)
-        if (l->is_chosen && *l->text && l->indent < indent)
-            indent = l->indent;
+    context_choose(x, text, window);
+    size_t chosen = 0;
+    for (struct window_line *l = window + WINDOW; l-- > window;) { /* A long condition of a guard may not fit. */
+        l->is_chosen &= *l->text && chosen < EXCERPT_LINES;
+        chosen += l->is_chosen;
+    }
     for (const struct window_line *l = window; l < window + WINDOW; l++) {
-        if (!l->is_chosen || !*l->text)
-            continue;
-        struct excerpt_line *out = &x->line[x->lines++];
-        const unsigned blanks = l->indent - indent < 4 ? l->indent - indent : 4;
-        *out = (struct excerpt_line){.number = l->number};
-        memset(out->text, ' ', blanks);
-        struct window_line shown = {0};
-        window_line_read(l->shown, l->number, &shown);
-        text_copy(shown.text, out->text + blanks, sizeof out->text - blanks);
+        if (l->is_chosen)
+            line_write(l, blanks_count(window, l), &x->line[x->lines++]);
     }
 }
 

@@ -1,6 +1,7 @@
 #include "program/test_names.h"
 #include "source/values.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 #include "failure/failure.h"
@@ -17,17 +18,17 @@
 /* What one task saw at its latest visits. */
 struct sighting {
     uint64_t task;
-    struct excerpt_line guard; /* at the condition, which it may have passed again since */
+    struct excerpt_line guard[EXCERPT_LINES]; /* at the conditions, which it may have passed again since */
     struct excerpt_line line[EXCERPT_LINES];
 };
 
 struct request {
     struct excerpt *excerpt;
-    struct sites sites; /* those of the place's line, then those of its condition */
+    struct sites sites; /* those of the place's line, then those of the conditions above it */
     size_t main_sites;
-    size_t main;               /* indices into the excerpt's lines */
-    size_t guard;              /* equal to `main` if there is none */
-    struct sighting *sighting; /* the most recent first */
+    size_t main;                     /* an index into the excerpt's lines */
+    size_t sites_end[EXCERPT_LINES]; /* for each line above it */
+    struct sighting *sighting;       /* the most recent first */
     size_t sightings;
     unsigned hits, pauses;
     unsigned failures; /* calls of Fail from the line */
@@ -88,17 +89,20 @@ static struct sighting *sighting_renew(struct request *q, uint64_t task)
 static void visit_read(struct pass *p, struct request *q, struct site *site, uint64_t task)
 {
     const struct excerpt *x = q->excerpt;
-    const bool is_guard = site >= q->sites.site + q->main_sites;
-    const unsigned line = x->line[is_guard ? q->guard : q->main].number;
     struct sighting *seen = sighting_renew(q, task);
-    if (is_guard) {
-        seen->guard = x->line[q->guard];
-        variables_read(&p->variables, site, line, &seen->guard);
+    if (site >= q->sites.site + q->main_sites) {
+        size_t guard = 0;
+        while (site >= q->sites.site + q->sites_end[guard])
+            guard++;
+        assert(guard < q->main);
+        seen->guard[guard] = x->line[guard];
+        variables_read(&p->variables, site, x->line[guard].number, &seen->guard[guard]);
         return;
     }
 
+    const unsigned line = x->line[q->main].number;
     q->late_visits += p->in->stop->event > anchor_event(&x->visit);
-    seen->line[q->guard] = seen->guard;
+    memcpy(seen->line, seen->guard, q->main * sizeof *seen->line);
     for (size_t i = 0; i < q->main; i++) { /* The condition of a loop is read in its body. */
         if (syntax_is_loop(x->line[i].text) && *x->line[q->main].text == ' ') {
             seen->line[i] = x->line[i];
@@ -373,23 +377,30 @@ static void sites_add(struct pass *p, struct request *q, size_t first, size_t en
                 variables_add_globals(&p->variables, &q->sites.site[i], x->line[k].text);
 }
 
+/* Whether each way to the place passes this condition. A way may go past an `else if`, unless it ends in its body. */
+static bool is_passed_condition(const struct excerpt_line *line)
+{
+    const char *text = line->text + strspn(line->text, " ");
+    const bool is_enclosing = strspn(line[1].text, " ") > strspn(line->text, " ");
+    return syntax_is_condition(text) && (is_enclosing || text_starts(text, "if"));
+}
+
 /* The start of a loop's line is passed only before the first round, so its values would be out of date. */
 static void request_init(struct pass *p, struct request *q, struct excerpt *x)
 {
     *q = (struct request){x, .sighting = xcalloc(TASKS_KEPT, sizeof *q->sighting)};
     while (q->main + 1 < x->lines && x->line[q->main].number != x->place.line)
         q->main++;
-    q->guard = q->main;
-    for (size_t i = 0; i < q->main; i++)
-        if (syntax_is_condition(x->line[i].text) && *x->line[q->main].text == ' ')
-            q->guard = i;
     if (x->visit.is_here || syntax_is_loop(x->line[q->main].text))
         return;
 
     sites_add(p, q, q->main, x->lines);
     q->main_sites = q->sites.count;
-    if (q->guard != q->main)
-        sites_add(p, q, q->guard, q->guard + 1);
+    for (size_t i = 0; i < q->main; i++) {
+        if (is_passed_condition(&x->line[i]))
+            sites_add(p, q, i, i + 1);
+        q->sites_end[i] = q->sites.count;
+    }
     q->is_done = !q->main_sites && x->role != EXCERPT_FAILURE;
 }
 

@@ -92,6 +92,48 @@ static void chooses_the_lines_that_explain_a_place(void **state)
     }
 }
 
+static void shows_the_guards_that_leave_early(void **state)
+{
+    /* The place is the last line. */
+    static const struct {
+        const char *file, *text, *lines;
+    } cases[] = {
+        {"a.c", "{\nif (a) {\nlog();\nbreak;\n}\nx = 1;", "if (a) { ... break }|"},
+        {"a.c", "{\nif (a) // why\n  continue;\nif (b) goto out;\nx = 1;", "if (a) ... continue|if (b) goto out;|"},
+        {"a.c", "{\nif (a ||\n  b)\n{\n  return 0;\n}\nx = 1;", "if (a |||  b) ... return|"},
+        {"a.cc", "{\nif (a)\n  throw e;\nif (b) {\n  x = 1;", "if (a) ... throw|if (b) {|"},
+        {"a.c", "{\nif (a)\n  return;\nif (b)\n  return;\nif (c)\n  return;\nif (d)\n  return;\nx = 1;",
+         "if (b) ... return|if (c) ... return|if (d) ... return|"},
+        {"a.go", "{\nif v, ok := f(); !ok {\ng()\nreturn\n} else if v {\ncontinue\n}\nx = 1",
+         "if v, ok := f(); !ok { ... return }|} else if v { ... continue }|"},
+        {"a.rs", "{\nlet Some(v) = f() else {\nreturn;\n};\ng(v)?;\n{}\nx = 1;",
+         "let Some(v) = f() else { ... return }|g(v)?;|"},
+        {"a.rs", "{\nif let V { a } = v {\nreturn a\n}\nx = 1;", "if let V { a } = v { ... return }|"},
+
+        /* None of these decides whether the place runs. */
+        {"a.c", "f() {\nif (a)\nreturn;\n}\ng()\n{\nx = 1;", ""},
+        {"a.c", "{\nfor (;;) {\nif (a)\nbreak;\n}\nx = 1;", ""},
+        {"a.c", "{\nfor (;;)\n  if (a)\n    break;\nx = 1;", ""},
+        {"a.c", "{\nif (a) {\nputs(\"return\"); /* break */\nreturns++;\n}\nx = 1;", ""},
+        {"a.c", "{\nif (a) {\nwhile (b) {\nbreak;\n}\n}\nx = 1;", ""},
+        {"a.c", "{\nif (a)\n  goto out;\nout:\n;\nx = 1;", ""},
+        {"a.go", "switch {\ncase a:\n\tif b {\n\t\treturn\n\t}\ncase c:\n\tx = 1", "case c:|"},
+        {"a.go", "{\nif a {\ngo func() {\nreturn\n}()\n}\nx = 1", ""},
+        {"a.rs", "{\nlet v = if a {\n1\n} else {\n2\n};\nlet w = f()?;\n{}\nx = 1;", ""},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        struct excerpt x = {.role = EXCERPT_CAUSE, .place = replay_frame_at("", cases[i].file, 1)};
+        char all[400] = "";
+        for (const char *at = cases[i].text; *at; at++)
+            x.place.line += *at == '\n';
+        syntax_lines_choose(&x, cases[i].text);
+        for (size_t k = 0, used = 0; k + 1 < x.lines; k++)
+            used += (size_t)snprintf(all + used, sizeof all - used, "%.60s|", x.line[k].text);
+        assert_string_equal(all, cases[i].lines);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -99,6 +141,7 @@ int main(void)
         cmocka_unit_test(shortens_an_operand_to_its_variable),
         cmocka_unit_test(names_the_variable_that_two_lines_share),
         cmocka_unit_test(chooses_the_lines_that_explain_a_place),
+        cmocka_unit_test(shows_the_guards_that_leave_early),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
