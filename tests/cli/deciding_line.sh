@@ -23,6 +23,23 @@ shows T01 decider.cc '// VOTE' ./cc
 jq -e '.places[0].lines[].values[] | select(.name == "candidate")' out >/dev/null || wrong "the decision has no values"
 shows T08 decider.cc '// COMMIT' ./cc lower
 
+# guarded FILE GUARD: copies that source, with a guard before the vote.
+guarded() { sed "s|.*// VOTE|$2\n&|" "$sources/$1" >"guarded.${1#*.}"; }
+
+# has_guard TEXT COMMAND...: the screen has the guard, with the value that it tested last.
+has_guard() {
+    wanted=$1
+    shift
+    rm -f run.drd
+    expect 0 "$drd" record -o run.drd -- env DRD_NODE=n1 "$@"
+    "$drd" explain --no-passing run.drd >out 2>err || true
+    says "$wanted"
+}
+
+guarded decider.cc 'if (candidate > 7)\nreturn;'
+g++ -g -O2 -I"$root/include" -o guarded guarded.cc
+has_guard 'if \(candidate > 7\) \.\.\. return \[candidate = 2\]' ./guarded
+
 # A field that only has the name of a vote is not shown. The mark's line remains.
 sed 's/drd_vote(state_->term_, state_->voted_for_)/drd_vote(state_->term_, state_->voted_for_ + 5)/' \
     "$sources/decider.cc" >decider.cc
@@ -35,9 +52,25 @@ cp "$sources/decider.go" go/
 echo 'module example.org/decider' >go/go.mod
 (cd go && go build -ldflags='-s -w' -o ../stripped .)
 shows T01 decider.go '// VOTE' ./stripped
+guarded decider.go 'if candidate > 7 {\nn.id = 0\nreturn\n}'
+mv guarded.go go/decider.go
+(cd go && go build -o ../guarded .)
+has_guard 'if candidate > 7 \{ \.\.\. return \} \[candidate = 3\]' ./guarded
 
 cp "$root/docs/examples/marks/drd.rs" "$sources/decider.rs" .
-if rustc -g -O -o rs decider.rs 2>/dev/null; then shows T01 decider.rs '// VOTE' ./rs; fi
+if rustc -g -O -o rs decider.rs 2>/dev/null; then
+    shows T01 decider.rs '// VOTE' ./rs
+    guarded decider.rs 'if candidate > 7 {\nreturn;\n}'
+    rustc -g -o guarded guarded.rs
+    has_guard 'if candidate > 7 \{ \.\.\. return \} \[candidate = 3\]' ./guarded
+
+    # The commit index is the length of a vector. The line that created the vector is no cause; the caller's count is.
+    cp "$sources/counter.rs" .
+    rustc -g -o counter counter.rs
+    shows T08 counter.rs '// COMMIT' ./counter
+    jq -e '[.diagnostic.places[].function] == ["counter::Node::commit", "counter::acknowledge"]' out >/dev/null ||
+        wrong "other places: $(jq -c .diagnostic.places out)"
+fi
 
 # on_the_wire BUG TEXT FILTER: without marks, the cause's line has this text, and the first screen's places fit the filter.
 on_the_wire() {

@@ -58,6 +58,14 @@ static bool is_looked_up(const struct graph *g, const struct op *o)
     return is_load && code_is_constant(g->code, o->address);
 }
 
+/* A library has changed the value since an earlier call made it, as each push changes the length of a vector. That
+ * call's line only made a former value, so the first screen must not present it as a cause. */
+static bool is_outdated(const struct why_graph *wg, uint32_t label, uint32_t use)
+{
+    const bool is_derived = label != LABEL_OP(label) && graph_op(wg->graph, label)->kind != OP_INPUT;
+    return wg->why->is_brief && is_derived && LABEL_OP(label) < wg->graph->op[use].frame;
+}
+
 static void hop_find(const struct why_graph *wg, uint32_t label, struct hop *h)
 {
     const struct graph *g = wg->graph;
@@ -69,6 +77,8 @@ static void hop_find(const struct why_graph *wg, uint32_t label, struct hop *h)
         const struct op *o = &g->op[op];
         const bool is_cleared =
             h->ops && o->kind == OP_CALL && op_accesses_field(g, h->op[h->ops - 1]) && !g->op[h->op[h->ops - 1]].value;
+        if (h->ops && is_outdated(wg, h->next, h->op[h->ops - 1]))
+            return;
         if (o->kind == OP_INPUT || is_cleared || (h->ops && op_changes_state(g, op)))
             return;
         if (!is_bulk(g, op)) {
@@ -511,6 +521,8 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
         return;
     }
     const uint32_t use = strand_use(t, &s);
+    if (is_outdated(s.graph, label, use))
+        return;
     hop_find(s.graph, label, &w.hop);
     codecs_mark(&w);
     if (!hop_walk(&w))
@@ -543,5 +555,6 @@ void trail_value_follow(struct trail *t, struct strand s, uint32_t label)
         s.asides++;
         s.is_unwanted = false;
     }
-    trail_lead_add(t, LEAD_VALUE, s, w.hop.next);
+    if (!is_outdated(s.graph, w.hop.next, origin))
+        trail_lead_add(t, LEAD_VALUE, s, w.hop.next);
 }
