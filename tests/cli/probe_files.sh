@@ -60,7 +60,7 @@ says 2 voter.drd "$cause" "unknown T01 known request_vote $(grep -n VOTE "$sourc
 
 if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/gocode/src/go.etcd.io/etcd ]; then
     GO111MODULE=off GOPATH=/usr/share/gocode CGO_ENABLED=0 GOFLAGS='' go build -ldflags='-s -w' -o library "$sources/library.go"
-    for scene in hashicorp stale forged etcd forgets unsent-term unsent-vote; do
+    for scene in hashicorp stale non-voter forged etcd forgets unsent-term unsent-vote; do
         expect 0 "$drd" simulate -o $scene.drd -- ./library $scene
     done
     expect 2 "$drd" explain --no-probes hashicorp.drd
@@ -76,6 +76,9 @@ if [ -d /usr/share/gocode/src/github.com/hashicorp/raft ] && [ -d /usr/share/goc
     says 0 hashicorp.drd '.checked.messages > 9, .checked.client_operations' 'true 6'
     expect 1 "$drd" explain --no-passing --no-source stale.drd
     grep -q 'stale read: .* acknowledged a write at index 7 .* confirmed a read at index 5' out || wrong "no stale read"
+    # The place is where the leader took the read, and not where the client's goroutine waited for the result.
+    says 1 non-voter.drd '.cause.class, .cause.frames[0].function' \
+        'T21 github.com/hashicorp/raft.(*Raft).verifyLeader'
     says 2 forged.drd '.verdict.status, .cause.class' 'unknown null'
     expect 1 "$drd" simulate -o split.drd -- ./library split
     says 0 split.drd '.stalls[0].kind, .stalls[0].class' 'no_leader L01'

@@ -42,7 +42,8 @@ void first_answer_describe(struct diagnostic *d, const struct verdict *v)
     const bool is_rule_shown = safety->cause.rule_break && d->class == safety->cause.rule_break->class;
     /* With the state of a node in C or C++, the decision has chosen its own second line. */
     const bool is_complete = safety->detail.is_native && (safety->detail.relation || decision_is_probed(safety));
-    const bool wants_row = is_rule_shown && safety->visit.process && !is_complete;
+    /* A read's place is before the wrong reply, so its trail only shows how the request arrived. */
+    const bool wants_row = is_rule_shown && safety->visit.process && !is_complete && safety->place != PLACE_OF_READ;
     const bool has_start = question == OF_CRASH || (question == OF_RULE && wants_row);
     const struct why_row *row = a->row;
     if (question == OF_LOSS && is_rule_shown && a->notes) {

@@ -181,6 +181,41 @@ static uint32_t named_write_find(struct why_graph *g, const struct fact_anchor *
     return distance <= (field == ANCHOR_COMMIT ? UINT32_MAX : WRITE_EVENTS) ? op : 0;
 }
 
+/* ---- a read ---- */
+
+/* A client's task that waits for a future reports the result, but takes no other part in Raft. */
+static bool has_only_waited(const struct why_graph *g, const struct fact_anchor *result)
+{
+    if (result->type != RAFT_CLIENT_RESULT || !result->origin || !result->origin->is_return || !result->moment.control)
+        return false;
+
+    const struct fact_anchor *all;
+    const size_t count = anchors_list(g, &all);
+    const uint64_t task = op_task(g->graph, result->moment.control);
+    for (const struct fact_anchor *f = all; f < all + count; f++) {
+        if (f->type != RAFT_CLIENT_RESULT && f->moment.control && op_task(g->graph, f->moment.control) == task)
+            return false;
+    }
+    return true;
+}
+
+/* The first reason of the break is the request. The node's own code took it there, and chose how to confirm it. */
+static struct rule_place read_place(struct why *w, const struct raft_break *b, struct why_start *out)
+{
+    const struct raft_witness *asked = &b->reason[0].at;
+    const struct step_at at = {asked->process, .sequence = asked->sequence, .order = asked->order};
+    struct why_start start = {0};
+    const struct fact_anchor *f = anchors_find(w, &at, &start.graph, &(struct drd_error){0});
+    if (!f || f->type != RAFT_CLIENT_REQUEST || !f->origin)
+        return (struct rule_place){0};
+
+    bool is_made;
+    const uint32_t op = anchors_start(&start, f, NO_FIELD, 0, &is_made);
+    if (op)
+        *out = start;
+    return (struct rule_place){op, .kind = PLACE_OF_READ};
+}
+
 /* ---- the question ---- */
 
 /* A mark, or a probe's place that reports a fact itself, is where its author saw the decision. */
@@ -236,6 +271,12 @@ struct rule_place first_question_rule_start(struct why *w, const struct verdict 
     const struct fact_anchor *f = anchors_find(w, &place, &out->graph, e);
     if (!f)
         return (struct rule_place){0};
+
+    if (b && b->class == RAFT_T21 && b->reasons && has_only_waited(out->graph, f)) {
+        const struct rule_place taken = read_place(w, b, out);
+        if (taken.op)
+            return taken;
+    }
 
     const struct fact_anchor *seen = f;
     f = b ? fact_choose(out->graph, f, b, wrong) : f;

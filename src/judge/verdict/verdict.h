@@ -34,6 +34,7 @@ enum decision_place {
     PLACE_OF_TEST,   /* The node compared a message with its state there, and omitted a change or a test. */
     PLACE_OF_MESSAGE,     /* A field of the message got its value there. */
     PLACE_OF_RESET,       /* After a restart, the node overwrote there what it had loaded. */
+    PLACE_OF_READ,        /* The node began to confirm a read there. Another task reported the result. */
     DECISION_PLACES
 };
 

@@ -39,12 +39,17 @@ func write(nodes []*hashicorp.Raft, skipped int, text string) int {
 }
 
 // In the scene "stale", a partitioned leader confirms a read. In "split", no node reaches another, and the test fails.
-// In "forged", the test makes up a message that overwrites a committed entry.
+// In "forged", the test makes up a message that overwrites a committed entry. In "non-voter", the old leader a reaches
+// only the non-voter d, and confirms a read with its reply.
 func runHashicorp(scene string) {
 	var members hashicorp.Configuration
 	var transports []*hashicorp.InmemTransport
 	var nodes []*hashicorp.Raft
-	for _, name := range []string{"a", "b", "c"} {
+	names := []string{"a", "b", "c"}
+	if scene == "non-voter" {
+		names = append(names, "d")
+	}
+	for _, name := range names {
 		address, t := hashicorp.NewInmemTransport(hashicorp.ServerAddress(name))
 		members.Servers = append(members.Servers, hashicorp.Server{ID: hashicorp.ServerID(name), Address: address})
 		for _, other := range transports {
@@ -53,8 +58,14 @@ func runHashicorp(scene string) {
 		}
 		transports = append(transports, t)
 	}
+	if scene == "non-voter" {
+		members.Servers[3].Suffrage = hashicorp.Nonvoter
+	}
 	for i, t := range transports {
 		c := hashicorp.DefaultConfig()
+		if scene == "non-voter" && i == 0 { // Its lease outlasts the next election.
+			c.HeartbeatTimeout, c.ElectionTimeout, c.LeaderLeaseTimeout = time.Minute, time.Minute, time.Minute
+		}
 		c.LocalID, c.LogOutput = members.Servers[i].ID, io.Discard
 		store, snapshots := hashicorp.NewInmemStore(), hashicorp.NewInmemSnapshotStore()
 		hashicorp.BootstrapCluster(c, store, store, snapshots, t, members)
@@ -80,6 +91,15 @@ func runHashicorp(scene string) {
 		}
 		write(nodes, leader, "x=3")
 		nodes[leader].VerifyLeader().Error()
+	case "non-voter":
+		nodes[leader].LeadershipTransferToServer("a", "a").Error()
+		write(nodes[:1], -1, "x=3")
+		for _, pair := range [][2]int{{0, 1}, {0, 2}, {3, 1}, {3, 2}} {
+			transports[pair[0]].Disconnect(transports[pair[1]].LocalAddr())
+			transports[pair[1]].Disconnect(transports[pair[0]].LocalAddr())
+		}
+		write(nodes[1:3], -1, "x=4")
+		nodes[0].VerifyLeader().Error()
 	case "forged":
 		to := members.Servers[(leader+1)%3]
 		request := hashicorp.AppendEntriesRequest{RPCHeader: hashicorp.RPCHeader{ProtocolVersion: 3}, Term: 9,
