@@ -20,6 +20,7 @@ static const char *own_source_step(const struct verdict *v)
 static void step_add(struct diagnostic *d, const struct verdict *v, unsigned unread)
 {
     const char *advice = verdict_gap(v, GAP_PROBE_FILE) ?: verdict_gap(v, GAP_DEBUG_INFORMATION);
+    advice = advice ?: verdict_gap(v, GAP_CAPTURED_LINES);
     if (advice)
         diagnostic_note(d, NOTE_NEXT, "%s", advice);
     else if (unseen_logs_need_state(d, v) && !v->record.is_watched && checked_has_watchable_process(v))

@@ -14,6 +14,7 @@
 #include "clients/checked.h"
 #include "clues/clues.h"
 #include "clues/stale_lead.h"
+#include "conclude/captured_lines.h"
 #include "conclude/choice.h"
 #include "conclude/client_gap.h"
 #include "conclude/crash.h"
@@ -301,6 +302,7 @@ static bool read_all(struct conclusion *c, const struct conclusion_run *run, uns
         return false;
     probing_note(c, run->store);
     checked_parts_note(v);
+    captured_lines_note(v, run->store);
     pass_end_note(c, run->store);
     conclusion_judge(c, run, wanted);
     return !(wanted & CONCLUSION_INPUTS) || inputs_add(&v->cause, run->store, run->process, run->processes, e);

@@ -2,10 +2,13 @@
 #include "runner/internal.h"
 
 #include <ctype.h>
+#include <fcntl.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
+#include "runner/cargo_capture.h"
 #include "runner/group.h"
 #include "util/alloc.h"
 #include "util/text.h"
@@ -234,6 +237,16 @@ static void doctests_add(struct build *b)
     words_fini(&command);
 }
 
+/* The harness would drop the state lines of a test that passes, and print those of a failed test too late. */
+static void state_lines_show(struct capture *c)
+{
+    const int fd = open(c->command.word[0], O_RDONLY | O_CLOEXEC);
+    if (cargo_captures_state(fd, c->command.word, environ))
+        words_insert(&c->command, 1, CARGO_NO_CAPTURE);
+    if (fd >= 0)
+        close(fd);
+}
+
 static bool cargo_list(struct build *b, struct drd_error *e)
 {
     bool has_targets = false;
@@ -258,8 +271,10 @@ static bool cargo_list(struct build *b, struct drd_error *e)
     struct captures all;
     captures_read(b, &all);
     failed_suites_check(&b->failed, &all);
-    for (size_t i = 0; is_good && i < all.count; i++)
+    for (size_t i = 0; is_good && i < all.count; i++) {
+        state_lines_show(&all.item[i]);
         is_good = program_add(b, &all.item[i], e);
+    }
     captures_fini(&all);
     if (is_good && !has_targets && !b->request->is_whole && !b->request->failed)
         doctests_add(b);
