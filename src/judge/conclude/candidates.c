@@ -160,7 +160,7 @@ bool rule_claim(const struct verdict *v, struct claim *out)
     const bool has_failed = verdict_has_failed(v) || hangs_event(v->hangs);
     if (has_failed && v->cause.rule_break->is_lasting && !v->is_after_failure)
         return true;
-    const bool is_reported = v->cause.certainty != CERTAINTY_LIKELY || verdict_is_guessed(v);
+    const bool is_reported = v->cause.certainty != CERTAINTY_LIKELY || verdict_is_guessed(v) || v->record.is_watched;
     return !has_failed && is_reported;
 }
 

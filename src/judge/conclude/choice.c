@@ -68,8 +68,8 @@ static bool has_broken_rule(const struct conclusion *c)
         return false;
     if (c->verdict.model->cluster[b->cluster].basis.likeness == LIKENESS_UNCONFIRMED)
         return false;
-    /* A guess seldom shows enough to be certain of a broken rule, and it is only a warning. */
-    return !b->likely || verdict_is_guessed(&c->verdict);
+    /* A guess or a hook seldom shows enough to be certain of a broken rule, and it is only a warning. */
+    return !b->likely || verdict_is_guessed(&c->verdict) || c->verdict.record.is_watched;
 }
 
 static void promise_name(struct conclusion *c, const struct conclusion_run *run)

@@ -40,6 +40,7 @@
 #include "store/derived.h"
 #include "store/live.h"
 #include "store/redact.h"
+#include "store/watch_setting.h"
 #include "store/workload_index.h"
 #include "util/alloc.h"
 #include "util/io_error.h"
@@ -205,6 +206,7 @@ static bool read_model(struct conclusion *c, const struct conclusion_run *run, u
         library_breaks_mark(c->model, run);
         verdict_init(&c->verdict, c->model, run->process, run->processes, c->state);
         c->verdict.has_inside_faults = has_inside_faults;
+        c->verdict.record.is_watched = watch_setting_is_carried(run->store);
         c->verdict.is_service = workload_is_of_service(run->store);
         lowered_read(&c->verdict.lowered, run->store);
         c->verdict.history = history;

@@ -14,7 +14,6 @@
 #include "store/derived.h"
 #include "store/own_probes.h"
 #include "store/redact.h"
-#include "store/watch_setting.h"
 #include "util/alloc.h"
 #include "util/term.h"
 #include "util/text.h"
@@ -464,7 +463,6 @@ void probing_note(struct conclusion *c, struct store *s)
 {
     struct verdict *v = &c->verdict;
     notes_add(v, GAP_SOURCE_NOTE, sources_notes(s));
-    v->record.is_watched = watch_setting_is_carried(s);
     lines_note(v, s);
     if (!sources_use_probes(s))
         return;

@@ -7,6 +7,7 @@
 
 #include "protocol/mark.h"
 #include "protocol/probed.h"
+#include "protocol/state.h"
 #include "raft/identity.h"
 #include "raft/parts.h"
 #include "raft/rule.h"
@@ -248,6 +249,7 @@ static struct raft_node *node_of(struct raft_model *m, const struct raft_fact *f
     n->incarnation = p->incarnation;
     n->process = p->number;
     n->is_sampled |= fact->is_sampled && fact->kind != RAFT_FACT_COMMITTED;
+    n->is_timely |= fact->kind == RAFT_FACT_NODE && fact_is_printed(fact) && (fact->index & STATE_IS_TIMELY);
     n->speaks |=
         !on_disk(fact) && !fact_is_incident(fact) && fact->kind != RAFT_FACT_TRUNCATE && fact->kind != RAFT_FACT_SNAPSHOT;
     return n;

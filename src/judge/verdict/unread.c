@@ -8,26 +8,28 @@
 #include "raft/rule.h"
 #include "util/alloc.h"
 #include "util/text.h"
+#include "verdict/checked.h"
 #include "verdict/verdict.h"
 
 #define CLUSTER_LEAST 3 /* Two servers that speak ordinary HTTP are more often a service and its backend. */
 #define PRINT_STATE "let the nodes print their state: docs/own-raft.md"
+#define WATCH_STATE "make a new run with --watch-state: docs/own-raft.md"
 #define NAMES_MOST 5 /* nodes that are told by name */
 
 static const struct {
     const char *words; /* what the first bytes look like */
-    const char *help;
+    const char *help; /* before the general advice */
 } looks[UNREAD_LOOKS] = {
-    [UNREAD_LOOKS_UNKNOWN] = {NULL, PRINT_STATE},
-    [UNREAD_LOOKS_TLS] = {"TLS", "record the test without TLS, or " PRINT_STATE},
+    [UNREAD_LOOKS_UNKNOWN] = {NULL, ""},
+    [UNREAD_LOOKS_TLS] = {"TLS", "record the test without TLS, or "},
     [UNREAD_LOOKS_FERNET] = {"Fernet, as PySyncObj encrypts with a password",
-                             "record the test without it, or " PRINT_STATE},
-    [UNREAD_LOOKS_HTTP2] = {"HTTP/2", PRINT_STATE},
-    [UNREAD_LOOKS_HTTP] = {"HTTP", PRINT_STATE},
-    [UNREAD_LOOKS_WEB] = {"HTTP", PRINT_STATE},
-    [UNREAD_LOOKS_MSGPACK] = {"msgpack", PRINT_STATE},
-    [UNREAD_LOOKS_JSON] = {"JSON", PRINT_STATE},
-    [UNREAD_LOOKS_TEXT] = {"text", PRINT_STATE},
+                             "record the test without it, or "},
+    [UNREAD_LOOKS_HTTP2] = {"HTTP/2", ""},
+    [UNREAD_LOOKS_HTTP] = {"HTTP", ""},
+    [UNREAD_LOOKS_WEB] = {"HTTP", ""},
+    [UNREAD_LOOKS_MSGPACK] = {"msgpack", ""},
+    [UNREAD_LOOKS_JSON] = {"JSON", ""},
+    [UNREAD_LOOKS_TEXT] = {"text", ""},
 };
 
 static const struct store_process *process_of(const struct verdict *v, uint32_t number)
@@ -196,6 +198,7 @@ void verdict_unread(struct verdict *v, const struct protocol_unread *u)
     if (!sum.messages || (!sum.may_be_raft && !v->model->nodes))
         return;
 
+    const bool may_watch = !v->record.is_watched && checked_has_watchable_process(v);
     qsort(sum.name, sum.names, sizeof *sum.name, text_order);
     char *reason;
     size_t size;
@@ -206,7 +209,7 @@ void verdict_unread(struct verdict *v, const struct protocol_unread *u)
     if (looks[sum.look].words)
         fprintf(out, ": the first bytes look like %s", looks[sum.look].words);
     if (!has_samples(v->model))
-        fprintf(out, "; %s", looks[sum.look].help);
+        fprintf(out, "; %s%s", looks[sum.look].help, may_watch ? WATCH_STATE : PRINT_STATE);
     fclose(out);
 
     const enum gap_kind with_nodes = leader_is_known(v->model) ? GAP_UNREAD_MESSAGES : GAP_UNREAD_LEADERS;

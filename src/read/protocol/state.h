@@ -13,6 +13,8 @@
 #define STATE_FACT "state_lines" /* of the run: the reader's version, and the state_summary */
 /* In the `index` of a node's first fact: no recorded process looks like a node that prints nothing. */
 #define STATE_ALL_PRINT (1u << 30)
+/* Likewise: a hook has reported each change of the logs before its process sent anything. */
+#define STATE_IS_TIMELY (1u << 29)
 
 /* Reads the lines unless the run has their facts already. True: the run has changed. */
 bool state_derive(struct store *s);

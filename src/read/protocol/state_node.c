@@ -363,6 +363,7 @@ static void life_begin(struct comparison *c)
     map_put(&c->all->latest, map_text_key(line->id), l);
 
     struct raft_fact node = {.kind = RAFT_FACT_NODE, .index = c->all->do_all_print ? STATE_ALL_PRINT : 0};
+    node.index |= c->all->survey->has_late_line ? 0 : STATE_IS_TIMELY;
     text_copy(line->id, node.peer, sizeof node.peer);
     fact_add(c, &node);
 }

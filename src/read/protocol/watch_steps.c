@@ -23,6 +23,7 @@ struct watched_node {
 
     bool is_open;
     bool is_overtaken; /* Another thread of the process has acted since the step began. */
+    bool is_late;      /* as in state_line */
     bool has_changed[STATE_KEYS];
     uint64_t begin; /* ns */
     struct flow_at at;
@@ -67,6 +68,7 @@ static void step_report(struct watch_steps *all, struct watched_node *n)
     struct state_line line = {0};
     const bool is_usable = state_line_read_object(&line, n->state);
     line.is_watched = true;
+    line.is_late = n->is_late;
     memcpy(line.place, n->place, sizeof line.place);
     line.cut = n->cut;
     line.entry_place = line.entries == n->entry_places ? n->entry_place : NULL;
@@ -81,7 +83,7 @@ static void step_close(struct watch_steps *all, struct watched_node *n)
     while (all->open[i] != n)
         i++;
     memmove(&all->open[i], &all->open[i + 1], (--all->opens - i) * sizeof *all->open);
-    n->is_open = n->is_overtaken = false;
+    n->is_open = n->is_overtaken = n->is_late = false;
     memset(n->has_changed, 0, sizeof n->has_changed);
 }
 
@@ -195,6 +197,8 @@ static void log_join(struct watched_node *n, json_t *state, struct state_place p
     json_t *log = log_of(state), *former = log_of(n->state);
     if (former && last_of(state) < last_of(n->state))
         n->cut = place;
+    const bool has_new_entry = former && (last_of(state) > last_of(n->state) || json_array_size(log) > 1);
+    n->is_late |= has_new_entry && !place.stack && n->has_loaded;
 
     const bool is_held = n->is_open || !n->has_loaded;
     const size_t kept = is_held ? entries_kept(n, state) : 0;
@@ -251,6 +255,7 @@ void watch_steps_see(struct watch_steps *all, const struct flow_at *at, const js
     others_end(all, at, n);
     if (n->is_open && begins_step(n, at, state))
         step_end(all, n);
+    n->is_late |= n->is_overtaken && n->has_loaded && is_shorter(n) && last_of(state) <= last_of(n->state);
 
     for (enum state_key key = STATE_TERM; key < STATE_LOG; key++) {
         if (key == STATE_FIRST || !is_changed(n, state, key))

@@ -2,7 +2,7 @@
  * nodes that join later do not count. No run proves that assumption, and each break is only likely.
  *
  * A node may print its vote or its entry after it has sent its reply. So a node counts against a leader only by a line
- * that it printed after the leader's step. */
+ * that it printed after the leader's step. The log of a watched node is known at all times. */
 #include <assert.h>
 
 #include "drd/drd.h"
@@ -11,7 +11,7 @@
 #include "raft/rules/votes.h"
 #include "util/text.h"
 
-#define ASSUMPTION "DRD took the nodes that have voted for the voters; print members= to check that"
+#define ASSUMPTION "DRD took the nodes that have voted for the voters; show it the members to check that"
 
 /* Some nodes, and how many of them cannot have helped the leader. */
 struct tally {
@@ -113,7 +113,10 @@ static bool may_hold(struct raft_node *n, const struct raft_break *b)
     const struct raft_slot *slot = raft_node_slot(n, b->index);
     if (!n->own_log || b->index <= n->base || node_former_term(n, b->index) == b->term)
         return true;
-    return slot ? slot->variant->term == b->term : b->index <= n->last;
+    if (!slot)
+        return b->index <= n->last;
+    const bool came_later = n->is_timely && slot->witness.order > b->at.order;
+    return slot->variant->term == b->term && !came_later;
 }
 
 static void commit_recount(const struct step *leader, const struct votes *votes, struct raft_break *b)
@@ -123,7 +126,8 @@ static void commit_recount(const struct step *leader, const struct votes *votes,
         const struct voter *v = other_voter(leader, votes, i);
         if (!v)
             continue;
-        const bool has_printed_since = v->first_line < b->at.order && v->last_line > b->at.order;
+        const bool is_current = leader->model->node[i].is_timely || v->last_line > b->at.order;
+        const bool has_printed_since = v->first_line < b->at.order && is_current;
         if (may_hold(&leader->model->node[i], b))
             tally_add(&t, false);
         else if (v->first_vote && v->first_vote < b->at.order && takes_part(leader, b->term, i))

@@ -118,7 +118,8 @@ static void after(struct step *s, void *state)
         check_heartbeat(s, f->index);
     if (f->kind == RAFT_FACT_APPEND && !s->node->book.exchanges) {
         check_kept(s, &f->entry);
-        counts_heal(s, &f->entry);
+        if (!s->node->is_timely)
+            counts_heal(s, &f->entry);
     }
 }
 
