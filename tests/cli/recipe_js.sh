@@ -11,6 +11,28 @@ command -v node >/dev/null || { echo "no node: see tests/lib/packages.sh"; exit 
 simulate_pair 'set "y"' node "$recipes/node.js"
 has_diverged 'set "y"'
 
+# The place is the call of the recipe's function. Node's own code is never the place.
+cat >vote.js <<END
+$(block_of node.js)
+const n = {id: 1, term: 1, votedFor: 1, role: "candidate", commitIndex: 0, log: []};
+printState(n);
+function grant(candidate) {
+    Object.assign(n, {votedFor: candidate, role: "follower"});
+    printState(n);
+}
+printState({...n, id: 2, votedFor: 2});
+grant(2);
+END
+expect 0 "$drd" simulate --seed 1 -o vote.drd -- node vote.js
+"$drd" explain vote.drd >out || true
+has '^ *--> vote.js:[0-9]+, in grant$'
+lacks 'drd why'
+sed -i 's/, at: new Error().stack//' vote.js
+expect 0 "$drd" simulate --seed 1 -o bare.drd -- node vote.js
+"$drd" explain bare.drd >out || true
+says 'add the key `at`'
+lacks 'drd why|uv_|node::'
+
 # Each pair is one command, as its leader made it and as a follower decoded it.
 block_of node.js >commands.js
 cat >>commands.js <<'END'

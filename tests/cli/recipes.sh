@@ -19,7 +19,7 @@ has_diverged 'set "y"'
 # Each pair is one command, as its leader made it and as a follower decoded it.
 block_of node.py >commands.py
 cat >>commands.py <<'END'
-import json
+import json, traceback
 from types import SimpleNamespace as Fields
 class Put:
     def __init__(self, key):

@@ -17,7 +17,7 @@ function plain(x) {
 function printState(n) {
     const log = n.log.map(entry => [entry.term, plain(entry.command)]);
     const state = {id: n.id, term: n.term, vote: n.votedFor ?? null, role: n.role, commit: n.commitIndex, log};
-    console.log("DRD state " + JSON.stringify(state));
+    console.log("DRD state " + JSON.stringify({...state, at: new Error().stack}));
 }
 
 const [id, term, command] = process.argv.slice(2);

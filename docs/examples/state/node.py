@@ -6,6 +6,7 @@ python3 node.py ID TERM COMMAND
 import json
 import sys
 import time
+import traceback
 from types import SimpleNamespace
 
 
@@ -30,6 +31,7 @@ def plain(x):
 def print_state(n):
     state = dict(id=n.id, term=n.term, vote=n.voted_for, role=n.role, commit=n.commit_index)
     state["log"] = [[entry.term, plain(entry.command)] for entry in n.log]
+    state["at"] = traceback.format_stack(limit=6)
     print("DRD state", json.dumps(state, default=str, sort_keys=True), flush=True)
 
 

@@ -124,7 +124,7 @@ static void commands_add(struct diagnostic *d, const struct explanation *x, bool
         search_add(d, x, run, replays);
     const struct diagnosis *found = v->account->diagnosis;
     const bool is_in_java = found && found->delay[0].sleeps; /* gdb would show only the JVM's own frames. */
-    if (replays && !is_in_java)
+    if (replays && !is_in_java && !(d->stop_label && verdict_is_in_script(verdict_violation(v) ?: v)))
         replay_add(d, v, run);
     const bool can_verify = replays && !x->lacks_command;
     if (d->evidence != CLAIM_POSSIBLE && can_verify && !d->is_warning)

@@ -72,7 +72,10 @@ void decision_describe(struct diagnostic *d, const struct verdict *v)
     }
     const struct replay_frame *place = &v->frame[first];
     const struct excerpt *caller = v->excerpt ? v->excerpt->called_by : NULL;
-    if (v->is_print_stack)
+    if (v->is_print_stack && v->has_reported_stack)
+        diagnostic_place(d, place, v->excerpt, "the state was printed here, after the decision%s%s",
+                         *callers ? "; called by " : "", callers);
+    else if (v->is_print_stack)
         diagnostic_place(d, place, v->excerpt, "the state was printed here; the bug is elsewhere%s%s",
                          *callers ? ", perhaps in a caller: " : "", callers);
     else if (verdict_site_words(v))

@@ -2,6 +2,14 @@
 #include "screen/parts.h"
 #include "verdict/checked.h"
 
+#define WATCH_ADVICE                                                                                                   \
+    "make a new run with --watch-state, which reads the logs (\"Check your own Raft\" in docs/own-raft.md)"
+
+static bool would_watching_help(const struct verdict *v)
+{
+    return checked_saw_no_log(v) && checked_may_be_own_raft(v) && checked_may_be_watched(v);
+}
+
 bool unseen_logs_need_state(const struct diagnostic *d, const struct verdict *v)
 {
     return d->evidence == CLAIM_POSSIBLE && checked_saw_no_log(v) && checked_may_be_own_raft(v);
@@ -23,10 +31,8 @@ static void step_add(struct diagnostic *d, const struct verdict *v, unsigned unr
     advice = advice ?: verdict_gap(v, GAP_CAPTURED_LINES);
     if (advice)
         diagnostic_note(d, NOTE_NEXT, "%s", advice);
-    else if (unseen_logs_need_state(d, v) && !v->record.is_watched && checked_has_watchable_process(v))
-        diagnostic_note(d, NOTE_NEXT,
-                        "make a new run with --watch-state, which reads the nodes' fields "
-                        "(\"Check your own Raft\" in docs/own-raft.md)");
+    else if (would_watching_help(v))
+        diagnostic_note(d, NOTE_NEXT, WATCH_ADVICE);
     else if (unseen_logs_need_state(d, v)) /* The advice fills its row, so that the example has a row of its own. */
         diagnostic_note(d, NOTE_NEXT,
                         "let each node print this line (\"Check your own Raft\" in docs/own-raft.md): "
@@ -56,4 +62,6 @@ void diagnostic_add_unseen_logs(struct diagnostic *d, const struct verdict *v)
         diagnostic_note(d, NOTE_UNSEEN, "DRD saw no %s, so it did not check those.", sight_words(named, "or", words));
     if (lacks_cause)
         step_add(d, v, unread);
+    else if (would_watching_help(v))
+        diagnostic_note(d, NOTE_DETAIL, WATCH_ADVICE);
 }

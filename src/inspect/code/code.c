@@ -54,6 +54,15 @@ struct code *code_open(struct store *s, const struct store_process *processes, s
     return NULL;
 }
 
+const char *code_interpreted_language(struct store *s, const struct store_process *processes, size_t count,
+                                      uint32_t process)
+{
+    struct code *c = xmemdup(&(struct code){.store = s, .process = process}, sizeof *c);
+    const char *language = images_find(c, processes, count, &(struct drd_error){0}) ? interpreted_language(c) : NULL;
+    code_close(c);
+    return language;
+}
+
 void code_close(struct code *c)
 {
     if (!c)

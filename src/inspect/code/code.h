@@ -35,6 +35,9 @@ static inline bool lines_are_equal(const struct code_line *a, const struct code_
  * code, as of Java or Python, gives DRD_EXIT_CANNOT with the reason. */
 struct code *code_open(struct store *s, const struct store_process *processes, size_t count, uint32_t process,
                        const char *also, struct drd_error *e);
+/* The language of a process whose machine code is an interpreter's; else NULL. */
+const char *code_interpreted_language(struct store *s, const struct store_process *processes, size_t count,
+                                      uint32_t process);
 void code_close(struct code *c); /* accepts NULL */
 
 struct program *code_program(struct code *c);

@@ -7,6 +7,7 @@
 #include "cause/decision.h"
 #include "cause/mark_stack.h"
 #include "cause/state_place.h"
+#include "code/code.h"
 #include "protocol/probed.h"
 #include "protocol/state.h"
 #include "raft/attribution.h"
@@ -299,6 +300,13 @@ static bool java_source(struct verdict *v, struct store *s, const struct raft_wi
     return true;
 }
 
+/* An interpreter's own functions print for the whole program. Frames of the program's language have no offset. */
+static bool is_print_of_runtime(const struct verdict *v, struct store *s, uint32_t process)
+{
+    return v->is_print_stack && v->frames && v->frame[0].offset &&
+           code_interpreted_language(s, v->process, v->processes, process);
+}
+
 bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct drd_error *e)
 {
     const struct raft_break *b = v->cause.rule_break;
@@ -320,6 +328,11 @@ bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct dr
     if (v->frames && !strcmp(v->frame[0].object, INSTALLED_JVM_AGENT)) {
         v->frames = 0;
         v->frames_note[0] = '\0';
+    }
+    if (is_print_of_runtime(v, s, b->at.process)) {
+        v->frames = 0;
+        text_copy("To see where the state was printed, add the key `at` to the line (docs/own-raft.md).",
+                  v->frames_note, sizeof v->frames_note);
     }
     return true;
 }

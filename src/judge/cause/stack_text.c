@@ -19,6 +19,8 @@ static struct replay_frame frame_of(const struct match *m)
     struct replay_frame frame = {.line = m->line};
     part_copy(m->function, frame.function, sizeof frame.function);
     part_copy(m->file, frame.file, sizeof frame.file);
+    if (!*frame.function)
+        text_copy("<anonymous>", frame.function, sizeof frame.function);
     if (text_starts(frame.file, FILE_URL))
         memmove(frame.file, frame.file + strlen(FILE_URL), strlen(frame.file) - strlen(FILE_URL) + 1);
     return frame;
@@ -63,8 +65,21 @@ static bool line_read(const char *line, const char *previous, struct replay_fram
     } else if (!frame_read(line, previous, &m)) {
         return false;
     }
+    struct match numbered;
+    if (!m.function.at && match_line("~%N: %f", previous, &numbered)) /* Rust */
+        m.function = numbered.function;
     *out = frame_of(&m);
     return true;
+}
+
+/* Java prints an array of frames as "[a.B.c(B.java:3), ...]". */
+static void array_split(char *text)
+{
+    if (*text != '[' || !text_ends(text, ")]"))
+        return;
+    *text = text[strlen(text) - 1] = '\n';
+    for (char *comma = text; (comma = strstr(comma, "), "));)
+        *++comma = '\n';
 }
 
 size_t stack_text_read(const char *text, struct replay_frame *out, size_t most)
@@ -74,6 +89,7 @@ size_t stack_text_read(const char *text, struct replay_frame *out, size_t most)
     bool is_python = false; /* Python prints the outermost frame first. */
     char *copy = xstrdup(text), *rest = copy;
     const char *previous = "";
+    array_split(copy);
     for (char *line; (line = strsep(&rest, "\n")); previous = line) {
         for (size_t length = strlen(line); length && strchr(BLANKS, line[length - 1]);)
             line[--length] = '\0';

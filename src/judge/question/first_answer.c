@@ -68,7 +68,8 @@ static bool answer_find(struct first_answer *a, struct why *w, const struct conc
 {
     struct drd_error e = {0};
     for (const enum question *q = questions_of_subject(&c->verdict); *q != OF_NOTHING && !e.exit_code; q++) {
-        if (!is_for_screen(*q))
+        const bool is_in_script = *q == OF_RULE && verdict_is_in_script(verdict_violation(&c->verdict) ?: &c->verdict);
+        if (!is_for_screen(*q) || is_in_script)
             continue;
         a->question = *q;
         if (first_question_ask(w, c, *q, &a->answer, &e))

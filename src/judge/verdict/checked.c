@@ -123,6 +123,11 @@ bool checked_has_watchable_process(const struct verdict *v)
     return has_named ? has_watchable_node : has_watchable;
 }
 
+bool checked_may_be_watched(const struct verdict *v)
+{
+    return !v->record.is_watched && checked_has_watchable_process(v);
+}
+
 /* Probes see only the requests that reach the library. */
 static bool has_probed_cluster(const struct raft_model *m)
 {
@@ -317,11 +322,13 @@ void verdict_evidence(struct verdict *v, struct evidence_counter *counter)
         return;
 
     const size_t inferred = checked_logs(v, LOG_INFERRED);
+    const char *own_advice =
+        checked_may_be_watched(v) ? "; --watch-state reads them (docs/own-raft.md)" : " (docs/own-raft.md)";
     if (inferred)
         verdict_gap_add(v, GAP_INFERRED_LOGS,
                         "the log%s of %zu node%s only inferred from messages, so the real logs may differ%s",
                         inferred == 1 ? "" : "s", inferred, inferred == 1 ? " was" : "s were",
-                        checked_may_be_own_raft(v) ? " (docs/own-raft.md)" : "");
+                        checked_may_be_own_raft(v) ? own_advice : "");
     if (!evidence->applies)
         verdict_gap_add(v, GAP_STATES,
                         "no applied entries were seen, so the state machines were not compared (docs/marks.md)");

@@ -34,5 +34,6 @@ bool checked_has_entries(const struct verdict *v);                  /* seen or i
 bool checked_saw_no_log(const struct verdict *v);                   /* although the run has a cluster */
 bool checked_may_be_own_raft(const struct verdict *v);              /* No adapter or probe file knows it. */
 bool checked_has_watchable_process(const struct verdict *v);        /* --watch-state has a hook for it. */
+bool checked_may_be_watched(const struct verdict *v); /* likewise, and the run was made without that option */
 
 #endif

@@ -2,6 +2,7 @@
 #include <string.h>
 
 #include "source/syntax.h"
+#include "syntax/scan.h"
 #include "util/text.h"
 #include "verdict/verdict.h"
 
@@ -94,6 +95,15 @@ bool verdict_has_place(const struct verdict *v)
 {
     const bool is_at_call = v->site != SITE_OTHER || v->is_print_stack;
     return v->frames && (v->visit.process || !is_at_call || !syntax_is_c_file(v->frame[verdict_frame_first(v)].file));
+}
+
+bool verdict_is_in_script(const struct verdict *v)
+{
+    if (!v->frames || !(v->has_reported_stack || v->is_print_stack))
+        return false;
+    const enum syntax_language language = syntax_language_of(v->frame[0].file);
+    const bool is_compiled = language == SYNTAX_C || language == SYNTAX_GO || language == SYNTAX_RUST;
+    return !is_compiled && !v->frame[0].offset;
 }
 
 size_t verdict_frame_first(const struct verdict *v)

@@ -18,12 +18,11 @@
 
 static const struct {
     const char *words; /* what the first bytes look like */
-    const char *help; /* before the general advice */
+    const char *help;  /* before the general advice */
 } looks[UNREAD_LOOKS] = {
     [UNREAD_LOOKS_UNKNOWN] = {NULL, ""},
     [UNREAD_LOOKS_TLS] = {"TLS", "record the test without TLS, or "},
-    [UNREAD_LOOKS_FERNET] = {"Fernet, as PySyncObj encrypts with a password",
-                             "record the test without it, or "},
+    [UNREAD_LOOKS_FERNET] = {"Fernet, as PySyncObj encrypts with a password", "record the test without it, or "},
     [UNREAD_LOOKS_HTTP2] = {"HTTP/2", ""},
     [UNREAD_LOOKS_HTTP] = {"HTTP", ""},
     [UNREAD_LOOKS_WEB] = {"HTTP", ""},
@@ -198,7 +197,6 @@ void verdict_unread(struct verdict *v, const struct protocol_unread *u)
     if (!sum.messages || (!sum.may_be_raft && !v->model->nodes))
         return;
 
-    const bool may_watch = !v->record.is_watched && checked_has_watchable_process(v);
     qsort(sum.name, sum.names, sizeof *sum.name, text_order);
     char *reason;
     size_t size;
@@ -209,7 +207,7 @@ void verdict_unread(struct verdict *v, const struct protocol_unread *u)
     if (looks[sum.look].words)
         fprintf(out, ": the first bytes look like %s", looks[sum.look].words);
     if (!has_samples(v->model))
-        fprintf(out, "; %s%s", looks[sum.look].help, may_watch ? WATCH_STATE : PRINT_STATE);
+        fprintf(out, "; %s%s", looks[sum.look].help, checked_may_be_watched(v) ? WATCH_STATE : PRINT_STATE);
     fclose(out);
 
     const enum gap_kind with_nodes = leader_is_known(v->model) ? GAP_UNREAD_MESSAGES : GAP_UNREAD_LEADERS;

@@ -184,6 +184,8 @@ void verdict_event(const struct verdict *v, const struct raft_witness *w, char *
 const char *verdict_node(const struct verdict *v, const struct raft_side *side, const struct raft_witness *w);
 const char *verdict_how(const struct raft_witness *w); /* "its commit index reached this index" */
 bool verdict_has_place(const struct verdict *v);     /* whether that stack may be shown as the place of the cause */
+/* Whether the place of a state line is in a language that neither drd why nor gdb can show. */
+bool verdict_is_in_script(const struct verdict *v);
 size_t verdict_frame_first(const struct verdict *v); /* the first frame to show: the Raft library's, at a socket or disk call */
 struct function_name {
     char text[128];

@@ -281,7 +281,7 @@ static bool lines_survey(struct pass *p, struct store *s)
     if (!is_read || !(p->tails.names.count + p->tails.affixed.count + p->watch.has_nodes))
         return is_read;
     state_survey_fini(&p->survey);
-    p->survey = (struct state_survey){0};
+    p->survey = (struct state_survey){.has_late_line = p->watch.problems > 0};
     return lines_read(p, s);
 }
 

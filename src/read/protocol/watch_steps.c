@@ -83,7 +83,7 @@ static void step_close(struct watch_steps *all, struct watched_node *n)
     while (all->open[i] != n)
         i++;
     memmove(&all->open[i], &all->open[i + 1], (--all->opens - i) * sizeof *all->open);
-    n->is_open = n->is_overtaken = n->is_late = false;
+    n->is_open = n->is_overtaken = false;
     memset(n->has_changed, 0, sizeof n->has_changed);
 }
 
@@ -96,6 +96,7 @@ static void step_end(struct watch_steps *all, struct watched_node *n)
         return;
     step_report(all, n);
     n->has_loaded = true;
+    n->is_late = false;
     n->last = last_of(n->state);
     n->cut = (struct state_place){0};
 }

@@ -1,0 +1,150 @@
+#!/bin/sh
+# The option --watch-state: its file, its warnings, the commands that inherit it, and the place of a broken rule.
+#   watch_state.sh BUILD SCRATCH
+# long: it shrinks and verifies a cluster in Python
+[ "$(uname -m)" = x86_64 ] || exit 77
+. "$(dirname "$0")/lib.sh"
+export DRD_STORE="$scratch/store"
+enter_project
+git init -q .
+
+# The leader of term 1 replicates one entry. Then node 3, which has missed it, asks for votes.
+cat >raft.py <<'END'
+import json, socket, sys, time
+
+class Server:
+    def __init__(self, me):
+        self.me, self.peers = me, [peer for peer in (1, 2, 3) if peer != me]
+        self.term, self.voted_for, self.role, self.commit_index, self.log = 0, None, "follower", 0, []
+        self.socket = socket.socket(socket.AF_INET, socket.SOCK_DGRAM)
+        self.socket.bind(("127.0.0.1", 7400 + me))
+
+    def send(self, to, *words):
+        self.socket.sendto(json.dumps([self.me, self.term, *words]).encode(), ("127.0.0.1", 7400 + to))
+
+    def set_vote(self, candidate):
+        self.voted_for = candidate
+
+    def stand(self):
+        self.term += 1
+        self.role = "candidate"
+        self.set_vote(self.me)
+        self.send(2, "weigh", len(self.log))
+
+    def weigh(self, sender, length):
+        if self.voted_for is None and length >= self.commit_index:
+            self.set_vote(sender)
+            self.send(sender, "win")
+
+    def win(self, sender):
+        self.role = "leader"
+        self.log.append({"term": self.term, "command": f"from {self.me}"})
+        self.send(2, "store", self.log)
+        self.send(2, "store", self.log)
+
+    def store(self, sender, entries):
+        del self.log[:]
+        self.log.extend(entries)
+        self.send(sender, "commit")
+
+    def commit(self, sender):
+        self.commit_index = 1
+
+    def serve(self, seconds):
+        self.socket.settimeout(seconds)
+        try:
+            while True:
+                sender, term, kind, *words = json.loads(self.socket.recv(999))
+                if term > self.term:
+                    self.term, self.voted_for, self.role = term, None, "follower"
+                getattr(self, kind)(sender, *words)
+        except socket.timeout:
+            pass
+
+node = Server(int(sys.argv[1]))
+node.serve({1: 0.3, 2: 2, 3: 1}[node.me])
+if node.me == 3:
+    node.term = 1
+if node.me != 2:
+    node.stand()
+    node.serve(2)
+END
+cat >test.sh <<'END'
+for i in 1 2 3; do DRD_NODE=n$i PYTHONPATH=elsewhere /usr/bin/python3 ${FLAG-} raft.py $i & done
+wait
+exit "${STATUS-0}"
+END
+simulate() { "$drd" simulate --seed 1 "$@" -- sh test.sh; }
+
+expect 1 env STATUS=1 "$drd" simulate --seed 1 -o plain.drd -- sh test.sh
+expect 2 "$drd" explain plain.drd
+sed -i '/^FAILED\|^VERDICT/,$d' out
+says 'make a new run with --watch-state'
+refuse 5 '*make a new run with --watch-state' "$drd" probe --guess plain.drd
+
+# The script replaces PYTHONPATH, and the follower deletes its entry only to append it again.
+expect 0 simulate --watch-state -o bad.drd
+lacks 'DRD state'
+expect 1 "$drd" explain bad.drd
+has '^error\[T04\]: n2 voted for n3'
+has 'raft.py:14, in set_vote'
+has 'raft.py:24, in weigh'
+says 'guessed the fields of Server'
+lacks 'T10|drd why|^stop .*--gdb'
+expect 0 "$drd" replay bad.drd
+expect 0 "$drd" pack --redact -o redacted.drd bad.drd
+expect 1 "$drd" explain redacted.drd
+has '^error\[T04\]'
+
+expect 0 "$drd" probe --guess bad.drd
+cp out guess.probes
+for line in 'watched' 'node n Server' ' *id *n.me' ' *vote *n.voted_for' ' *members *p for p in n.peers' ' *log *n.log, 1'; do
+    has "^$line\$"
+done
+{ printf '\357\273\277# saved on Windows\n' && cat guess.probes; } | sed 's/$/\r/' >drd.probes
+expect 0 simulate --watch-state -o given.drd
+expect 1 "$drd" explain given.drd
+has 'raft.py:24, in weigh'
+lacks 'guessed'
+expect 0 simulate -o unwatched.drd
+expect 0 "$drd" triage unwatched.drd
+
+# A line that does not fit leaves the run unchecked.
+sed 's/n\.log/n.entries/' guess.probes >drd.probes
+expect 0 simulate --watch-state -o unfit.drd
+expect 2 "$drd" explain unfit.drd
+says 'not judged: .*line [0-9]+: .*entries'
+rm drd.probes
+
+refuse_file() {
+    printf "$2" >wrong.probes
+    refuse 129 "*wrong.probes$1*" simulate --watch-state --probes wrong.probes -o new.drd
+}
+refuse_file ':3: trem is no keyword' 'watched\nnode n Server\n trem n.term\n'
+refuse_file ":2: expected the node's class" 'watched\nterm n.term\n'
+refuse_file ':4: this is the second line term' 'watched\nnode n Server\nterm n.a\nterm n.b\n'
+refuse_file ': the line term is missing' 'watched\nnode n Server\n'
+refuse_file ': the line entry is missing' 'watched\nnode n Server\nterm n.term\nlog n.log, 1\n'
+refuse_file ': a file for --watch-state must begin' 'node n Server\nterm n.term\n'
+refuse 129 '*make a new run with it*' simulate --probes guess.probes -o new.drd
+refuse 129 '*make a new run with it*' "$drd" probe --file guess.probes bad.drd
+
+expect 0 env FLAG=-S "$drd" simulate --seed 1 --watch-state -o bare.drd -- sh test.sh
+expect 125 "$drd" triage bare.drd
+says 'could not load its hook into n[123]; start Python without -S'
+expect 0 "$drd" simulate --watch-state -o other.drd -- /usr/bin/python3 -c 'print(1)'
+expect 0 "$drd" triage other.drd
+expect 2 "$drd" explain other.drd
+says 'watch-state found no object'
+
+# shrink, verify and a saved case watch their runs without the option.
+expect 0 "$drd" shrink -o small.drd bad.drd
+expect 1 "$drd" explain small.drd
+has 'in weigh'
+expect 1 "$drd" verify --runs 3 --save bug.verify bad.drd
+grep -qx watch-state bug.verify || wrong "the saved case is not watched"
+expect 1 "$drd" verify --runs 3 bug.verify
+sed -i 's/length >= self.commit_index/length >= len(self.log)/' raft.py
+expect 0 "$drd" verify --runs 3 bad.drd
+has CURED
+leave
