@@ -6,7 +6,7 @@
 . "$(dirname "$0")/lib.sh"
 export DRD_STORE="$scratch/store"
 enter_project
-git init -q .
+mkdir .git # The search for drd.probes ends here.
 
 # The leader of term 1 replicates one entry. Then node 3, which has missed it, asks for votes.
 cat >raft.py <<'END'
@@ -90,7 +90,7 @@ has '^error\[T04\]: n2 voted for n3'
 has 'raft.py:14, in set_vote'
 has 'raft.py:24, in weigh'
 says 'guessed the fields of Server'
-lacks 'T10|drd why|^stop .*--gdb'
+lacks 'T10|drd why|^stop '
 expect 0 "$drd" replay bad.drd
 expect 0 "$drd" pack --redact -o redacted.drd bad.drd
 expect 1 "$drd" explain redacted.drd
