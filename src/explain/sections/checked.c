@@ -175,8 +175,8 @@ void verdict_guess_print(const struct raft_seen *seen, size_t width, FILE *out)
     if (*seen->guessed)
         sentence_print(out, width,
                        "DRD guessed the fields of %s. `drd probe --guess > drd.probes` keeps the guess for you to "
-                       "correct, and an empty file switches it off.",
-                       seen->guessed);
+                       "correct%s.",
+                       seen->guessed, seen->is_watched ? "" : ", and an empty file switches it off");
 }
 
 /* ---- JSON ---- */

@@ -245,6 +245,7 @@ struct raft_seen checked_seen(const struct verdict *v)
     seen.reach = checked_reach(v);
     seen.need = failure_need(v, &seen.reach);
     seen.has_unfit_file = verdict_gap(v, GAP_PROBE_FILE) != NULL;
+    seen.is_watched = v->record.is_watched;
     text_copy(v->record.guessed, seen.guessed, sizeof seen.guessed);
     text_copy(verdict_problem(v) ?: "", seen.problem, sizeof seen.problem);
 

@@ -129,6 +129,7 @@ void raft_seen_add(struct raft_seen *all, const struct raft_seen *more)
     all->others |= more->others;
     if (!*all->open)
         text_copy(more->open, all->open, sizeof all->open);
+    all->is_watched |= more->is_watched;
     if (!*all->guessed)
         text_copy(more->guessed, all->guessed, sizeof all->guessed);
     if (!*all->problem || (more->has_unfit_file && !all->has_unfit_file))

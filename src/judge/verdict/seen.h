@@ -52,6 +52,7 @@ struct raft_seen {
     uint64_t others;        /* the same for the other rules that were broken in such a run */
     bool has_unfit_file;    /* The project's own probe file does not fit the program; `problem` says why. */
     char open[280];         /* why the verdict on the nodes that were read is unknown; may be "" */
+    bool is_watched;        /* The runs were made with --watch-state. */
     char guessed[96];       /* the type whose fields were guessed, "raft.Raft"; "": there was no guess */
     char problem[280];      /* why a Raft that the program seems to have was not read, or not to its end; may be "" */
 };

@@ -203,17 +203,19 @@ static void call_report(const struct reading *r, const struct trace_event *event
 {
     const struct flow_at at = flow_at(event);
     const bool is_call = event->call >= 0 && event->call != SYS_futex;
-    const enum call_wait wait = is_call ? call_waits(event->call, event->argument) : CALL_WAITS_NOT;
-    if (wait == CALL_WAITS || event->code == TRACE_END) {
+    const bool has_timeout = is_call && call_limit(event->call, event->argument).form != CALL_LIMIT_NONE;
+    if (has_timeout || event->call == SYS_clock_nanosleep || event->code == TRACE_END) {
         r->on.called(r->on.context, &at, OUTPUT_WAITS);
         return;
     }
-    if (!is_call || (call_puts_to(event->call) != 0 && wait == CALL_WAITS_NOT))
+    const bool does_send = is_call && call_puts_to(event->call) == 0;
+    const bool does_receive = is_call && call_gets_from(event->call, event->argument) == 0;
+    if (!does_send && !does_receive)
         return;
 
     const struct open_file *file = descriptors_get(r->descriptors, descriptors_user(event), event->argument[0]);
     if ((is_kind(file, OPEN_SOCKET) || is_kind(file, OPEN_PIPE)) && !output_of(r, event))
-        r->on.called(r->on.context, &at, call_puts_to(event->call) == 0 ? OUTPUT_SENDS : OUTPUT_RECEIVES);
+        r->on.called(r->on.context, &at, does_send ? OUTPUT_SENDS : OUTPUT_RECEIVES);
 }
 
 /* A write that may block is two events: the first has its bytes, and the second says how many were written. */

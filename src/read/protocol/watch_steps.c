@@ -124,7 +124,9 @@ void watch_steps_see_call(struct watch_steps *all, const struct flow_at *at, enu
     for (size_t i = 0; i < all->opens;) {
         struct watched_node *n = all->open[i];
         n->is_overtaken |= n->at.process == at->process && call == OUTPUT_RECEIVES;
-        if (n->at.process == at->process && n->at.thread == at->thread)
+        /* A restarted node may sleep or open its ports between two parts of its state. */
+        const bool goes_on = call == OUTPUT_WAITS && n->is_restarted && !n->has_loaded;
+        if (n->at.process == at->process && n->at.thread == at->thread && !goes_on)
             step_end(all, n);
         else
             i++;

@@ -200,8 +200,8 @@ static void restarts(void **state)
     /* The constructor's values, and each half of the loading, would look like a loss. */
     steps_check(LINES(START "'first':1,'log':[" A "]", "1.0 1 send",
                       "2.0 5 'id':{'id':1},'term':{'t':0},'first':1,'log':[]", "2.0 6 wait", "2.1 7 'term':{'t':1}",
-                      "2.0 7 send", "2.1 8 'log':[" A "]", "2.1 9 receive"),
-                "[1@1 term=1 1=a][1@7 term=1 1=a]");
+                      "2.1 7 wait", "2.0 7 send", "2.1 8 'log':[" A "]", "2.1 9 receive"),
+                "[1@1 term=1 1=a][1@8 term=1 1=a]");
     /* The last step of a killed process comes before the next life. */
     steps_check(LINES(START "'vote':{'v':null}", "1.0 1 wait", "1.0 2 'term':{'t':2}",
                       "2.0 5 'id':{'id':1},'term':{'t':1}", "2.0 6 wait"),
