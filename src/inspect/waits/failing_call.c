@@ -302,7 +302,7 @@ static struct failing_call java_throw_find(const struct failing_test *t, struct 
     struct java_layout layout = {0};
     struct throws all = {.test = t};
     char class[JAVA_CLASS_NAME];
-    const uint64_t table = symbol_find(in, "libjvm", JAVA_TABLE_SYMBOL);
+    const uint64_t table = symbol_find(in, "libjvm", HOTSPOT_FIELDS);
     inspector_break(in, symbol_find(in, "libjvm", JAVA_THROW_FUNCTION));
     while (in->points && inspector_next_hit(in, in->number == t->item->process ? t->item->event : TRACER_NO_EVENT)) {
         if (!layout.name && !java_layout_read(in, table, &layout))

@@ -1,16 +1,22 @@
-/* HotSpot describes its own structures for debuggers: src/hotspot/share/runtime/vmStructs.cpp. */
 #include "waits/java_throw.h"
-
-#include <string.h>
 
 #include "util/text.h"
 
-#define ENTRIES_MOST 4096
 #define REGISTER_SI 4
 #define OBJECT_CLASS 8 /* after the mark word; compact object headers have no such field */
 
-struct entry {
-    uint64_t type, field, field_type, is_static, offset, address;
+enum { BASE, SHIFT, NAME, LENGTH, BODY, SLOTS };
+
+static const struct hotspot_row rows[] = {
+    {BASE, "Universe", "_narrow_klass._base"},
+    {BASE, "CompressedKlassPointers", "_narrow_klass._base"},
+    {BASE, "CompressedKlassPointers", "_base"},
+    {SHIFT, "Universe", "_narrow_klass._shift"},
+    {SHIFT, "CompressedKlassPointers", "_narrow_klass._shift"},
+    {SHIFT, "CompressedKlassPointers", "_shift"},
+    {NAME, "Klass", "_name"},
+    {LENGTH, "Symbol", "_length"},
+    {BODY, "Symbol", "_body"},
 };
 
 static void text_read(struct inspector *in, uint64_t address, char *out, size_t size)
@@ -18,35 +24,17 @@ static void text_read(struct inspector *in, uint64_t address, char *out, size_t 
     out[tracer_read(in->tracer, address, out, size - 1)] = '\0';
 }
 
-static void entry_take(struct java_layout *l, const char *type, const char *field, const struct entry *e)
-{
-    const bool is_encoding = !strcmp(type, "CompressedKlassPointers") || text_starts(field, "_narrow_klass.");
-    if (is_encoding && text_ends(field, "_base"))
-        l->base = e->address;
-    else if (is_encoding && text_ends(field, "_shift"))
-        l->shift = e->address;
-    else if (!strcmp(type, "Klass") && !strcmp(field, "_name"))
-        l->name = e->offset;
-    else if (!strcmp(type, "Symbol") && !strcmp(field, "_length"))
-        l->length = e->offset;
-    else if (!strcmp(type, "Symbol") && !strcmp(field, "_body"))
-        l->body = e->offset;
-}
-
 bool java_layout_read(struct inspector *in, uint64_t table, struct java_layout *out)
 {
-    const uint64_t first = inspector_word(in, table);
-    *out = (struct java_layout){0};
-    for (size_t i = 0; first && i < ENTRIES_MOST; i++) {
-        struct entry e;
-        char type[64], field[64];
-        if (tracer_read(in->tracer, first + i * sizeof e, &e, sizeof e) != sizeof e || !e.type)
-            break;
-        text_read(in, e.type, type, sizeof type);
-        text_read(in, e.field, field, sizeof field);
-        entry_take(out, type, field, &e);
+    uint64_t at[SLOTS];
+    hotspot_layout_read(&(struct hotspot){tracer_memory(in->tracer), .fields = table}, rows, sizeof rows / sizeof *rows,
+                        at);
+    for (size_t slot = 0; slot < SLOTS; slot++) {
+        if (at[slot] == HOTSPOT_ABSENT)
+            return false;
     }
-    return out->base && out->shift && out->name && out->body;
+    *out = (struct java_layout){at[BASE], at[SHIFT], at[NAME], at[LENGTH], at[BODY]};
+    return true;
 }
 
 void java_thrown_class(struct inspector *in, const struct java_layout *layout, char out[JAVA_CLASS_NAME])

@@ -64,21 +64,27 @@ bool account_is_by_shell(const struct conclusion_run *run, uint32_t process)
     return p && p->exe && text_is_any(text_base_name(p->exe), shells);
 }
 
-static void add_source(struct account *a, const struct conclusion_run *run)
+/* A Java failure has its place from its printed trace. The replayed Java frames would change its fingerprint. */
+static size_t native_frames_read(const struct conclusion_run *run, uint32_t process, uint64_t event,
+                                 struct replay_frame frame[FRAMES_MAX])
 {
-    struct replay_frame frame[FRAMES_MAX];
     struct drd_error e = {0};
     char note[256];
     size_t found = 0;
+    replay_frames(run->store, run->process, run->processes, process, event, frame, FRAMES_MAX, &found, note, &e);
+    return replay_frames_native(frame, found);
+}
+
+static void add_source(struct account *a, const struct conclusion_run *run)
+{
+    struct replay_frame frame[FRAMES_MAX];
     const struct failure_item *item = a->item;
     bool is_known = item->line && item->function[0] && !helpers_need_stack(item);
     bool has_only_begun = *item->test && !*item->message; /* The stack is that of its runner. */
     if (!item->process || is_known || has_only_begun || a->frames || !store_has(run->store, STORE_STREAMS) ||
         account_is_by_shell(run, item->process))
         return;
-    if (!replay_frames(run->store, run->process, run->processes, item->process, item->event, frame, FRAMES_MAX, &found,
-                       note, &e))
-        return;
+    const size_t found = native_frames_read(run, item->process, item->event, frame);
     const size_t left = helpers_skip_handler(a, run->store, item->process, item->event, frame, found);
     const size_t named = first_frame(item, frame, left);
     /* A handler may only have flushed the report of a check that failed long before the signal. */
@@ -132,9 +138,6 @@ static const struct store_process *find_crashed(const struct conclusion *c, cons
 static void add_fault(struct account *a, const struct conclusion *c, const struct conclusion_run *run)
 {
     struct replay_frame frame[FRAMES_MAX];
-    struct drd_error e = {0};
-    char note[256];
-    size_t found = 0;
     int signal = 0;
     const struct store_process *p = find_crashed(c, run, &signal);
     bool is_fault = signal == SIGTERM || signal == SIGSEGV || signal == SIGBUS || signal == SIGFPE || signal == SIGILL;
@@ -145,8 +148,7 @@ static void add_fault(struct account *a, const struct conclusion *c, const struc
     /* A replay has no full disk, and runs past the access. The library that maps the file made the last call. */
     const bool replays = is_fault && signal != SIGBUS;
     const uint64_t event = replays ? p->events : p->events - 1;
-    if (!replay_frames(run->store, run->process, run->processes, p->number, event, frame, FRAMES_MAX, &found, note, &e))
-        return;
+    size_t found = native_frames_read(run, p->number, event, frame);
     found = helpers_skip_handler(a, run->store, p->number, event, frame, found);
     a->has_faulted |= is_fault && signal != SIGTERM;
     take_frames(a, frame, signal == SIGBUS ? 0 : first_own(frame, found), found);
@@ -173,12 +175,8 @@ static void add_site(struct account *a, const struct conclusion_run *run)
         return;
 
     struct replay_frame frame[FRAMES_MAX];
-    struct drd_error e = {0};
-    char note[256];
-    size_t found = 0;
     size_t first = 0;
-    replay_frames(run->store, run->process, run->processes, site->process, site->event, frame, FRAMES_MAX, &found, note,
-                  &e);
+    const size_t found = native_frames_read(run, site->process, site->event, frame);
     while (first < found && !is_site(&frame[first], &site->place))
         first++;
 

@@ -1,5 +1,4 @@
-/* A sleep at a Java line. No replay can unwind Java's frames, so the agent has put the stack into the sleep's record.
- */
+/* A sleep at a Java line. The agent has put the stack into the sleep's record, so it needs no replay. */
 #ifndef DRD_ACCOUNT_JAVA_PAUSE_H
 #define DRD_ACCOUNT_JAVA_PAUSE_H
 

@@ -1,5 +1,5 @@
-/* The Java stack of a mark. No replay can unwind Java's frames, so the JVM's agent writes them into the text of the
- * group's mark, just before the node's mark. */
+/* The Java stack of a mark. The JVM's agent writes it into the text of the group's mark, just before the node's mark,
+ * so it needs no replay. */
 #ifndef DRD_CAUSE_MARK_STACK_H
 #define DRD_CAUSE_MARK_STACK_H
 

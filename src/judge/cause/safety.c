@@ -5,6 +5,7 @@
 
 #include "cause/cause.h"
 #include "cause/decision.h"
+#include "cause/java_place.h"
 #include "cause/mark_stack.h"
 #include "cause/state_place.h"
 #include "code/code.h"
@@ -329,6 +330,7 @@ bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct dr
         v->frames = 0;
         v->frames_note[0] = '\0';
     }
+    java_place_choose(v, s, b->at.process);
     if (is_print_of_runtime(v, s, b->at.process)) {
         v->frames = 0;
         text_copy("To see where the state was printed, add the key `at` to the line (docs/own-raft.md).",

@@ -38,6 +38,8 @@ static void on_event(void *context, const struct replay_file *file)
     stack_unwind(s, &p);
     if (s->visit && s->frames)
         s->visit(s->context, s);
+    if (s->java_fields)
+        stack_java(s, &p);
     manifest_fini(&s->started);
     close(p.memory);
     if (!s->frames)
@@ -168,6 +170,14 @@ bool replay_frames_visit(struct store *s, const struct store_process *processes,
     const bool is_found = read_stack(stack, &ignored) && stack->frames;
     stack_destroy(stack);
     return is_found;
+}
+
+size_t replay_frames_native(const struct replay_frame *frame, size_t frames)
+{
+    size_t count = 0;
+    while (count < frames && (frame[count].offset || !text_is(frame[count].object, FRAME_OF_JAVA)))
+        count++;
+    return count;
 }
 
 struct replay_frame replay_frame_at(const char *function, const char *file, unsigned line)

@@ -17,13 +17,14 @@
 /* The function of the frame between a signal handler and the interrupted code. It is glibc's name, which a stripped
  * libc lacks. */
 #define FRAME_SIGNAL_RETURN "__restore_rt"
+#define FRAME_OF_JAVA "java" /* the object of a Java method; the launcher's own frames have an offset */
 
 struct replay_frame {
     char function[128]; /* "" if its file does not say */
     char file[256];     /* source as the compiler was told, "" if not known */
     unsigned line;      /* 0: not known */
     char object[128];   /* base name of the ELF file */
-    uint64_t offset;    /* in that file, as addr2line takes it; 0 for a frame of Python */
+    uint64_t offset;    /* in that file, as addr2line takes it; 0 for a frame of Python or Java */
 };
 
 /* A place that is known only from text, such as an error message. */
@@ -35,9 +36,13 @@ static inline bool replay_frame_is_library(const struct replay_frame *f)
     return owner_is_library(program_owner(NULL, f->file, f->function));
 }
 
+/* The number of frames before the first Java method. */
+size_t replay_frames_native(const struct replay_frame *frame, size_t frames);
+
 /* The stack of the thread that makes event `sequence` of `process`, innermost first: without DRD's own frames, without those of
  * libc (or Go's library) above the first that is not libc's, with the functions that the compiler put inline. Of a CPython (3.11 to 3.14)
- * its Python frames. Kept frames are given without looking at the programs. `note` says in one line why there are none, or what
+ * its Python frames. In a JVM, the Java frames follow the native ones, without the JDK's own.
+ * Kept frames are given without looking at the programs. `note` says in one line why there are none, or what
  * would give their lines, else "". Takes ten seconds at most. False only for a damaged run file and the like. */
 bool replay_frames(struct store *s, const struct store_process *processes, size_t count, uint32_t process, uint64_t sequence,
                    struct replay_frame *out, size_t max, size_t *found, char note[256], struct drd_error *e);

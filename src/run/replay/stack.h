@@ -42,6 +42,7 @@ struct stack {
     char note[STACK_NOTE];
     stack_visitor *visit; /* may be NULL */
     void *context;
+    uint64_t java_fields, java_types; /* the symbols of replay/hotspot.h; 0: the process is no JVM */
     bool live;       /* its files are those that are mapped now, not the recorded ones */
     bool improvable; /* kept without lines, and meanwhile the symbols are there */
 };
@@ -91,6 +92,9 @@ struct stack_python {
 void stack_python(struct stack *s, const struct stack_process *p, const struct stack_python *python);
 /* The line of a place in the code, from the bytes of co_linetable; `first` if they do not say. */
 unsigned python_line(const uint8_t *table, size_t length, unsigned first, uint64_t unit);
+
+/* java.c: adds the Java frames of a JVM, as far as it can read them. */
+void stack_java(struct stack *s, const struct stack_process *p);
 
 /* package.c: a note of what brings the lines that are missing. */
 void stack_note_packages(struct stack *s);

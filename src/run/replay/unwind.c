@@ -9,6 +9,7 @@
 #include "program/cxx.h"
 #include "program/rust.h"
 #include "program/scopes.h"
+#include "replay/hotspot.h"
 #include "replay/stack.h"
 #include "util/alloc.h"
 #include "util/consulted.h"
@@ -460,20 +461,21 @@ static int see_go_module(Dwfl_Module *module, void **mine, const char *name, Dwa
     return DWARF_CB_ABORT;
 }
 
-/* ---- Python ---- */
+/* ---- Python and Java ---- */
 
-static void find_symbols(Dwfl_Module *module, struct stack_python *python)
+struct wanted_symbol {
+    const char *name; /* NULL ends a list */
+    uint64_t *address;
+};
+
+static void find_symbols(Dwfl_Module *module, const struct wanted_symbol *wanted)
 {
-    const struct { const char *name; uint64_t *address; } wanted[] = {
-        { "_PyRuntime", &python->runtime }, { "Py_Version", &python->version }, { "PyCode_Type", &python->code_type },
-        { "PyUnicode_Type", &python->unicode_type }, { "PyBytes_Type", &python->bytes_type },
-    };
     GElf_Sym symbol;
     GElf_Addr address;
     int count = dwfl_module_getsymtab(module);
     for (int i = 1; i < count; i++) {
         const char *name = dwfl_module_getsym_info(module, i, &symbol, &address, NULL, NULL, NULL);
-        for (size_t k = 0; name && symbol.st_shndx != SHN_UNDEF && k < sizeof wanted / sizeof *wanted; k++)
+        for (size_t k = 0; name && symbol.st_shndx != SHN_UNDEF && wanted[k].name; k++)
             if (!strcmp(name, wanted[k].name))
                 *wanted[k].address = address;
     }
@@ -486,10 +488,25 @@ static int see_module(Dwfl_Module *module, void **mine, const char *name, Dwarf_
     name = text_base_name(name);
     if (strncmp(name, "python", 6) && strncmp(name, "libpython", 9))
         return DWARF_CB_OK;
-    find_symbols(module, python);
+    const struct wanted_symbol wanted[] = {
+        { "_PyRuntime", &python->runtime }, { "Py_Version", &python->version }, { "PyCode_Type", &python->code_type },
+        { "PyUnicode_Type", &python->unicode_type }, { "PyBytes_Type", &python->bytes_type }, { NULL, NULL },
+    };
+    find_symbols(module, wanted);
     if (!python->runtime)
         return DWARF_CB_OK;
     python->object = name;
+    return DWARF_CB_ABORT;
+}
+
+static int see_jvm_module(Dwfl_Module *module, void **mine, const char *name, Dwarf_Addr start, void *argument)
+{
+    struct stack *s = argument;
+    (void)mine, (void)start;
+    if (strcmp(text_base_name(name), "libjvm.so"))
+        return DWARF_CB_OK;
+    const struct wanted_symbol wanted[] = { { HOTSPOT_FIELDS, &s->java_fields }, { HOTSPOT_TYPES, &s->java_types }, { NULL, NULL } };
+    find_symbols(module, wanted);
     return DWARF_CB_ABORT;
 }
 
@@ -582,6 +599,8 @@ void stack_unwind(struct stack *s, const struct stack_process *p)
     }
     if (u->dwfl)
         dwfl_getmodules(u->dwfl, see_module, &python, 0);
+    if (u->dwfl && !s->live)
+        dwfl_getmodules(u->dwfl, see_jvm_module, s, 0);
     if (python.runtime) {
         stack_python(s, p, &python);
         frames_drop(s, marks_count(s));
