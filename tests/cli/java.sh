@@ -24,6 +24,14 @@ for command in record simulate; do
     has 'ab RequestVote,ba RequestVoteResult,cb RequestVote,bc RequestVoteResult'
 done
 
+# A file without the line `package` names the default package.
+sed '/^package/d' "$here/java/Votes.java" >Votes.java
+sed '/^package/d' 'my votes.probes' >default.probes
+javac -J-XX:TieredStopAtLevel=1 Votes.java
+expect 0 "$drd" simulate --jvm-probes default.probes -o default.drd -- java Votes
+expect 1 "$drd" explain default.drd
+has '^VERDICT  *Election Safety violated'
+
 # A message that does not fit leaves the checks on.
 sed 's/voter.name/voter.address/' 'my votes.probes' >mute.probes
 expect 0 "$drd" record --jvm-probes mute.probes -o mute.drd -- java lab.Votes

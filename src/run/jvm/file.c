@@ -326,8 +326,8 @@ static bool caller_parse(struct parser *p, struct jvm_method *caller)
 static bool place_parse(struct parser *p, bool is_after, bool is_optional)
 {
     struct jvm_file *f = p->file;
-    if (!p->package.length || !f->id.root)
-        return fail(p, "package, node and its id must come before the first place");
+    if (!f->id.root)
+        return fail(p, "node and its id must come before the first place");
     if (f->places == JVM_PLACES)
         return fail(p, TOO_LONG);
 
@@ -343,8 +343,10 @@ static bool place_parse(struct parser *p, bool is_after, bool is_optional)
                                 .first_statement = f->statements,
                                 .line = p->line};
     name_add(p, (struct word){"L", 1});
-    name_add(p, p->package);
-    name_add(p, (struct word){".", 1});
+    if (p->package.length) {
+        name_add(p, p->package);
+        name_add(p, (struct word){".", 1});
+    }
     name_add(p, (struct word){path.text, (size_t)(dot - path.text)});
     name_add(p, (struct word){";", 2});
     place->method.name = name_make(p, (struct word){dot + 1, (size_t)(p->at - dot - 1)});

@@ -102,5 +102,5 @@ bool jvm_watch_enable(struct drd_error *e)
                          " is missing; install a JDK and ASM, and build DRD again");
     if (strpbrk(jar, "\"="))
         return error_set(e, DRD_EXIT_CANNOT, "a JVM cannot load %s; use a path without \" and =", jar);
-    return option_add(xasprintf("-javaagent:%s", jar), e);
+    return option_add(xasprintf("-javaagent:%s=%s", jar, jar), e); /* The hook loads ASM from its own jar. */
 }

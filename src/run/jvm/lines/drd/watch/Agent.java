@@ -1,18 +1,108 @@
 package drd.watch;
 
-import java.io.FileOutputStream;
+import java.io.DataInputStream;
 import java.io.IOException;
+import java.lang.instrument.ClassFileTransformer;
 import java.lang.instrument.Instrumentation;
-import java.nio.charset.StandardCharsets;
+import java.security.ProtectionDomain;
+import java.util.zip.ZipEntry;
+import java.util.zip.ZipFile;
 
-/** The hook of --watch-state: see docs/dev/watch.md. */
-public final class Agent {
-    public static void premain(String option, Instrumentation jvm) throws IOException {
-        if (System.getenv("DRD_WATCH_STATE") == null) {
+/**
+ * Starts the hook of --watch-state (docs/dev/watch.md), and chooses the classes to rewrite. The hook has no lambda,
+ * stream or regular expression, because the first use of each takes longer than the rest of its start.
+ */
+public final class Agent implements ClassFileTransformer {
+    private static final String[] SKIPPED = {"java/", "javax/", "jdk/", "sun/", "com/sun/", "drd/"};
+
+    static Instrumentation jvm;
+
+    private final String jar;
+    private final Description file; // null: guess
+    private Rewriting rewriting;
+
+    /** ASM is in a folder of the jar that the class path does not show, so the program's own copy cannot clash. */
+    private static final class PrivateLoader extends ClassLoader {
+        private final ZipFile jar;
+
+        PrivateLoader(ZipFile jar) {
+            super(null);
+            this.jar = jar;
+        }
+
+        @Override
+        protected Class<?> findClass(String name) throws ClassNotFoundException {
+            ZipEntry entry = jar.getEntry("private/" + name.replace('.', '/') + ".class");
+            if (entry == null) {
+                throw new ClassNotFoundException(name);
+            }
+            try (DataInputStream in = new DataInputStream(jar.getInputStream(entry))) {
+                byte[] bytes = new byte[(int) entry.getSize()];
+                in.readFully(bytes);
+                return defineClass(name, bytes, 0, bytes.length);
+            } catch (IOException e) {
+                throw new ClassNotFoundException(name, e);
+            }
+        }
+    }
+
+    private Agent(String jar, Description file) {
+        this.jar = jar;
+        this.file = file;
+    }
+
+    /** `jar` is the path of the hook's own jar, which a class on the boot class path cannot find out cheaply. */
+    public static void premain(String jar, Instrumentation instrumentation) {
+        String setting = System.getenv("DRD_WATCH_STATE");
+        if (setting == null || jvm != null || !Output.open()) {
             return;
         }
-        try (FileOutputStream out = new FileOutputStream("/dev/null")) {
-            out.write("DRD state {\"hook\": \"java\"}\n".getBytes(StandardCharsets.UTF_8));
+        jvm = instrumentation;
+        Description file = setting.equals("guess") ? null : Description.ofFile(setting);
+        if (file != null && file.nodeClass == null) {
+            return;
+        }
+        Nodes.file = file;
+        jvm.addTransformer(new Agent(jar, file), false);
+    }
+
+    /** A JVM without Raft, such as a build tool, never loads ASM. */
+    private synchronized Rewriting rewriting() throws IOException, ReflectiveOperationException {
+        if (rewriting == null) {
+            ClassLoader loader = new PrivateLoader(new ZipFile(jar));
+            rewriting = (Rewriting) loader.loadClass("drd.watch.rewrite.Rewriter").getConstructor().newInstance();
+        }
+        return rewriting;
+    }
+
+    private static boolean isSkipped(ClassLoader loader, String name) {
+        if (loader == null || name == null || loader instanceof PrivateLoader) {
+            return true;
+        }
+        for (String start : SKIPPED) {
+            if (name.startsWith(start)) {
+                return true;
+            }
+        }
+        return false;
+    }
+
+    @Override
+    public byte[] transform(ClassLoader loader, String name, Class<?> old, ProtectionDomain domain, byte[] bytes) {
+        if (isSkipped(loader, name)) {
+            return null;
+        }
+        String dotted = name.replace('/', '.');
+        try {
+            boolean isNode = file != null && Fields.isNamed(dotted, file.nodeClass);
+            if (!isNode && !ClassFilter.mayBeRaft(name, bytes)) {
+                return null;
+            }
+            return file == null ? rewriting().rewrite(bytes, null, false)
+                                : rewriting().rewrite(bytes, file.names, file.hasCalls);
+        } catch (IOException | ReflectiveOperationException | RuntimeException | LinkageError e) {
+            Output.problem("cannot rewrite the class " + dotted + " (" + e + "), so DRD sees its writes late");
+            return null;
         }
     }
 }

@@ -1,3 +1,0 @@
-/** Only the agent's private loader sees these classes, and ASM. */
-@Deprecated
-package drd.watch.rewrite;
