@@ -4,8 +4,8 @@ from __future__ import annotations
 
 import sys
 
-from . import names
-from .objects import COLLECTIONS, Module, SCALARS, deque, fields_of, id_of, is_a, layout_of, number_of, role_of
+from . import names, package_of
+from .objects import COLLECTIONS, SCALARS, Module, address, deque, fields_of, id_of, is_a, layout_of, number_of, role_of
 from .shape import Line, Shape
 
 TYPE_CHECKING = False
@@ -15,6 +15,9 @@ if TYPE_CHECKING:
 MAX_DEPTH = 3  # as in n.storage.cache.term
 MAX_FIELDS = 200  # A larger dict holds data.
 MAX_CANDIDATES = 6
+NO_HELPERS = (*SCALARS, Module, type)
+
+constants: dict[int, dict[int, str]] = {}  # the roles of numbers, by the address of the class that holds the role
 
 
 class Found:
@@ -29,10 +32,10 @@ class Found:
 
 def is_helper(value: Any) -> bool:
     """Whether the value may hold fields of a node."""
-    if is_a(value, (*SCALARS, Module, type)):
+    if is_a(value, NO_HELPERS):
         return False
     layout = layout_of(value)
-    return type(value) is dict or is_a(value, dict) or layout.is_program and not (layout.is_enum or layout.is_protobuf)
+    return is_a(value, dict) or layout.is_program and not (layout.is_enum or layout.is_protobuf)
 
 
 def named_fields(thing: Any) -> dict[str, Any]:
@@ -53,11 +56,24 @@ def is_indexed(value: Any) -> bool:
     return is_a(value, (list, deque))
 
 
+def is_programs(value: Any) -> bool:
+    """Whether the value is a class or a module, and not one of Python's own."""
+    module = sys.modules.get(value.__module__) if is_a(value, type) else value
+    return is_a(module, Module) and package_of(vars(module).get("__file__") or "<built in>") is not None
+
+
 def role_constants(holder: Any) -> dict[int, str]:
+    key = address(holder if is_a(holder, Module) else type(holder))
+    if key not in constants:
+        constants[key] = find_role_constants(holder)
+    return constants[key]
+
+
+def find_role_constants(holder: Any) -> dict[int, str]:
     """Looks for numbers with names such as LEADER: in the holder's classes, their modules, and one step further."""
     spaces: list[Any] = [vars(holder)] if is_a(holder, Module) else [*layout_of(holder).spaces]
     spaces += [vars(sys.modules[space["__module__"]]) for space in spaces if space.get("__module__") in sys.modules]
-    spaces += [vars(value) for space in spaces for value in list(space.values()) if is_a(value, (type, Module))]
+    spaces += [vars(value) for space in spaces for value in list(space.values()) if is_programs(value)]
     for space in spaces:
         numbers = [(name, number) for name, number in list(space.items()) if is_a(number, int) and len(name) > 1]
         # The shortest name wins, as LEADER does over LEADER_TIMEOUT.
@@ -97,7 +113,7 @@ class Survey:
             for field in fields:
                 # An object of the node's own class is another node.
                 is_new = type(field.value) is not type(root) or type(root) is dict
-                if is_new and is_helper(field.value) and not any(field.value is other for other in seen):
+                if is_new and not any(field.value is other for other in seen):
                     seen.append(field.value)
                     level.append(field)
 
@@ -105,14 +121,19 @@ class Survey:
         path = holder.path if holder.holder is not None else []
         inside = holder.inside + path[-1:] if is_a(holder.value, dict) else holder.inside
         is_in_log = bool(path) and names.kind_of(path[-1]) == "log" and not is_a(holder.value, dict)
-        fields = [Found([*path, k], holder.value, v, inside) for k, v in named_fields(holder.value).items()]
-        for field in sorted(fields, key=lambda field: names.rank_of(field.name) or len(names.KINDS)):
-            kind = "id" if field.name in names.own_votes else names.kind_of(field.name)
+        helpers, candidates = [], []
+        for name, value in named_fields(holder.value).items():
+            kind = "id" if name in names.own_votes else names.kind_of(name)
             if is_in_log and not kind:
                 kind = "log"  # The list in a wrapper may have any name.
-            if kind and fits(kind, field):
-                self.found.setdefault(kind, []).append(field)
-        return fields
+            if kind:
+                candidates.append((kind, Found([*path, name], holder.value, value, inside)))
+            if is_helper(value):
+                helpers.append(Found([*path, name], holder.value, value, inside))
+        for kind, found in sorted(candidates, key=lambda candidate: names.rank_of(candidate[1].name)):
+            if fits(kind, found):
+                self.found.setdefault(kind, []).append(found)
+        return helpers
 
     def kinds(self) -> set[str]:
         kinds = {"role" if kind == "is_leader" else kind for kind in self.found}
@@ -150,12 +171,12 @@ class Survey:
         shape.candidates["members"] = [members(found) for found in self.found.get("members", [])[:MAX_CANDIDATES]]
         return shape
 
-    def containers(self) -> dict[str, set[str]]:
-        """Returns the names of the lists and dicts whose changes are writes, with the keys that they affect."""
+    def written_names(self) -> dict[str, set[str]]:
+        """Returns the names of the best fields and of the dicts that hold them, with the keys that they affect."""
         wanted: dict[str, set[str]] = {}
-        for key in "term", "vote", "role", "commit", "log":
-            for found in self.found.get(key, [])[:1]:
-                for name in found.inside + [found.name] * (key == "log"):
+        for kind, key in names.KEYS.items():
+            for found in self.found.get(kind, [])[: 1 if kind == "members" else 2]:
+                for name in [*found.inside, found.name]:
                     wanted.setdefault(name, set()).add(key)
         return wanted
 

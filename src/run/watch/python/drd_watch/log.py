@@ -14,7 +14,7 @@ if TYPE_CHECKING:
 
     Entry = tuple[int, dict[str, str]]
 
-PATIENCE = 8  # the writes that may lie between the two halves of a compaction
+PATIENCE = 5  # the writes that may lie between the two halves of a compaction
 
 
 class Unsettled(Exception):
@@ -93,19 +93,21 @@ class Log:
             raise Unknown("an entry's index is not a number")
         return index - position
 
-    def is_half_compacted(self, shape: Shape, node: Any, view: View, first: int, commit: int) -> bool:
+    def await_compaction(self, shape: Shape, view: View, first: int, same: int, commit: int) -> None:
         """A compaction removes entries in one statement, and changes the first index in another."""
-        if view.is_dict or shape.entry[0].text != "i" or self.first is None or not self.objects:
-            return False
-        if view.length and view.at(0) is self.objects[0]:
-            return first != self.first
-        last = view.length - 1
-        if view.length and self.indexes.get(address(view.at(last)), first + last) > first + last:
-            is_only_prefix_gone = self.indexes.get(address(view.at(0)), first) > first
-            return is_only_prefix_gone
-        if shape.is_first_constant or first != self.first or first > commit:
-            return False
-        return not view.length or self.describe(shape, node, view.at(0), first) != self.entries[0]
+        assert shape.log
+        if view.is_dict or shape.entry[0].text != "i" or self.first is None:
+            return
+        last = first + view.length - 1
+        has_moved = view.length > 0 and self.indexes.get(address(view.at(view.length - 1)), last) != last
+        lost_committed = first == self.first and same < len(self.objects) and first + same <= commit
+        is_shifted = has_moved and (first != self.first or lost_committed)
+        is_emptied = lost_committed and view.length <= 1 and not shape.is_first_constant
+        self.waits = self.waits + 1 if is_shifted or is_emptied else 0
+        if 0 < self.waits <= PATIENCE and not shape.is_first_constant:
+            raise Unsettled
+        if is_shifted and not shape.log.number:
+            raise Unknown("it is unclear at which index %s starts after a compaction" % shape.log.text)
 
     def unchanged(self, view: View, touched: list[int]) -> int:
         """Returns how many entries at the start are still the same objects.
@@ -131,13 +133,8 @@ class Log:
         first = self.first_index(shape, node, view, commit)
         touched = self.positions(view, keys, written)
         same = self.unchanged(view, touched) if first == self.first else 0
-        if same == 0 and self.is_half_compacted(shape, node, view, first, commit):
-            self.waits += 1
-            if shape.log.number == 0 and (shape.is_first_constant or self.waits > PATIENCE):
-                raise Unknown("it is unclear at which index %s starts after a compaction" % shape.log.text)
-            if self.waits <= PATIENCE and not shape.is_first_constant:
-                raise Unsettled
-        self.waits, self.key, self.container = 0, view.key, address(view.log)
+        self.await_compaction(shape, view, first, same, commit)
+        self.key, self.container = view.key, address(view.log)
         if first == self.first and same == view.length == len(self.objects):
             return None
         objects = view.rest(same)
@@ -163,6 +160,6 @@ class Log:
         assert self.first is not None
         start = max((len(self.entries) if changed is None else changed) - 1, 0)
         if start == 0 and self.entries:
-            is_placeholder_at_0 = self.first == 0 and self.entries[0][0] <= 0 and is_placeholder(self.objects[0])
-            start = int(is_placeholder_at_0 or self.first < 0 or self.first == snapshot)
+            is_no_entry = self.first <= 1 and self.entries[0][0] <= 0 and is_placeholder(self.objects[0])
+            start = int(is_no_entry or self.first < 0 or self.first == snapshot)
         return {"first": self.first + start, "log": self.entries[start:]}

@@ -11,10 +11,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
-# The key of a line that each kind of field belongs to. An id does not change, so its writes need no call.
-KEYS = {key: key for key in ("term", "vote", "role", "commit", "log", "snapshot", "members")}
-KEYS.update(is_leader="role", is_candidate="role", snapshot_term="snapshot", offset="log")
 GETTER_DEPTH = 3
+TELLING = ("term", "vote", "commit", "log")
 
 
 def functions_in(code: CodeType) -> list[CodeType]:
@@ -35,6 +33,8 @@ class Modules:
         """`named` has the names in the user's file."""
         self.is_guess = named is None
         self.wanted = named or {}
+        # Names such as `state` and `log` are everywhere. They alone get a module rewritten only once a node has them.
+        self.telling: set[str] = set()
         self.new_site = new_site
         self.modules: list[WatchedModule] = []
         self.functions: dict[str, set[str]] = {}  # the names that the functions of each name use
@@ -47,7 +47,10 @@ class Modules:
         for module in added:
             if self.is_guess:
                 kinds = {name: names.kind_of(name) for name in module.names if not name.isupper()}
-                self.want({name: {KEYS[kind]} for name, kind in kinds.items() if kind in KEYS})
+                self.want({name: {names.KEYS[kind]} for name, kind in kinds.items() if kind in names.KEYS})
+                self.telling.update(
+                    name for name, kind in kinds.items() if kind in TELLING and name.strip("_") != "log"
+                )
             else:
                 self.follow_getters(module)
         added[-1].has_run = False
@@ -57,6 +60,13 @@ class Modules:
     def want(self, wanted: dict[str, set[str]]) -> None:
         for name, keys in wanted.items():
             self.wanted[name] = self.wanted.get(name, set()) | keys
+
+    def found(self, wanted: dict[str, set[str]]) -> None:
+        """A node has fields with these names."""
+        if not self.telling.issuperset(wanted):
+            self.telling.update(wanted)
+            self.want(wanted)
+            self.refresh()
 
     def follow_getters(self, module: WatchedModule) -> None:
         """The value of a getter changes with the fields that it reads."""
@@ -71,7 +81,7 @@ class Modules:
         replaced = {}
         for module in self.modules:
             wanted = {name: self.wanted[name] for name in module.names & self.wanted.keys()}
-            is_needed = self.has_getters or any(keys != {"members"} for keys in wanted.values())
+            is_needed = self.has_getters or bool(wanted.keys() & self.telling if self.is_guess else wanted)
             if is_needed and module.rewritten_for != (wanted, self.has_getters):
                 module.rewritten_for = wanted, self.has_getters
                 try:

@@ -14,13 +14,17 @@ SPELLINGS = (
     ("snapshot", "last - raft log", "included snapshot snapshotlast snapshotlastincluded compacted", "index idx"),
     ("snapshot_term", "last - raft log", "included snapshot snapshotlast snapshotlastincluded compacted", "term"),
     ("offset", "log -", "offset base baseindex startindex firstindex", "-"),
-    ("members", "- other all cluster raft", "peers peer members nodes node servers server replicas", "- ids list"),
+    ("members", "- other all cluster raft", "peers members nodes servers replicas", "- list"),
+    ("members", "- other all cluster", "peer member node server replica", "ids list"),
     ("members", "-", "others cluster voters neighbors neighbours partners", "-"),
     ("id", "- my self node server own local raft replica this", "id name address addr port url endpoint uuid", "-"),
     ("id", "my self own local this node server", "node index idx number num nodeid", "-"),
     ("id", "-", "me identity identifier uid pid rank host ip", "-"),
     ("index", "- log entry", "index idx", "-"),
 )
+# The key of a line that each kind of field belongs to. An id does not change, so its writes need no call.
+KEYS = {key: key for key in ("term", "vote", "role", "commit", "log", "snapshot", "members")}
+KEYS.update(is_leader="role", is_candidate="role", snapshot_term="snapshot", offset="log")
 ROLES = ("follower", "candidate", "leader", "learner")
 
 
@@ -32,6 +36,7 @@ KINDS: dict[str, tuple[str, int]] = {}  # the kind and the rank of each plain na
 for kind, prefixes, stems, suffixes in SPELLINGS:
     for spelling in [p + stem + s for stem in words(stems) for p in words(prefixes) for s in words(suffixes)]:
         KINDS.setdefault(spelling, (kind, len(KINDS)))
+known_kinds: dict[str, str] = {}
 
 # The rewriter notes these facts in the source. They are the same in each process, also after a restart.
 starts: dict[str, int] = {}  # the number that a field starts with; for a log, the number of its placeholders
@@ -51,11 +56,13 @@ def plain(name: str) -> str:
 
 
 def kind_of(name: str) -> str:
-    return KINDS.get(plain(name), ("", 0))[0]
+    if name not in known_kinds:
+        known_kinds[name] = KINDS.get(plain(name), ("", 0))[0]
+    return known_kinds[name]
 
 
 def rank_of(name: str) -> int:
-    return KINDS.get(plain(name), ("", 0))[1]
+    return KINDS.get(plain(name), ("", len(KINDS)))[1]
 
 
 def role_in(name: str) -> str | None:

@@ -83,8 +83,7 @@ class Process:
 
     def adopt(self, node: Node, survey: Survey) -> None:
         node.adopt(survey)
-        self.modules.want(survey.containers())
-        self.modules.refresh()
+        self.modules.found(survey.written_names())
 
     def guess_node(self, thing: Any, module: Any, misses: int) -> Node | None:
         survey = best_survey(thing, module)

@@ -11,7 +11,7 @@ import gc
 import sys
 from _io import open_code  # type: ignore
 
-from . import CodeType, names
+from . import CodeType, names, names_in
 from .objects import address
 
 TYPE_CHECKING = False
@@ -110,21 +110,20 @@ class Rewriter:
         is_local = type(target) is ast.Name and target.id not in self.globals
         if not keys or is_local and not ("log" in keys and type(statement) is ast.AugAssign):
             return []
-        item = target
-        while "log" in keys and type(item) in (ast.Attribute, ast.Subscript):
-            if type(item) is ast.Subscript and "log" in self.wanted.get(chain_of(item.value)[-1], ()):
-                self.pass_position(item)
-            item = item.value
+        self.pass_positions(target)
         return [located(ast.Expr(self.report(chain, keys, statement)), statement)]
 
-    def pass_position(self, item: Any) -> None:
+    def pass_positions(self, item: Any) -> None:
         """Tells the hook which entry the statement writes, so that the hook need not compare the whole log."""
-        site = self.new_site([""], set())
-        if type(item.slice) is ast.Slice:
-            start = item.slice.lower or located(ast.Constant(None), item)
-            item.slice.lower = self.call(site, "writes_from", item, start)
-        elif type(item.slice) is not ast.Tuple:
-            item.slice = self.call(site, "writes_at", item, item.slice)
+        while type(item) in (ast.Attribute, ast.Subscript):
+            if type(item) is ast.Subscript and "log" in self.wanted.get(chain_of(item.value)[-1], ()):
+                site = self.new_site([""], set())
+                if type(item.slice) is ast.Slice:
+                    start = item.slice.lower or located(ast.Constant(None), item)
+                    item.slice.lower = self.call(site, "writes_from", item, start)
+                elif type(item.slice) is not ast.Tuple:
+                    item.slice = self.call(site, "writes_at", item, item.slice)
+            item = item.value
 
     def note_assignment(self, target: Any, value: Any) -> None:
         chain = chain_of(target)
@@ -195,6 +194,7 @@ class Rewriter:
             note_tuple(node.args[-1])
             if method == "append" and self.function == "__init__" and "log" in self.wanted.get(chain[-1], ()):
                 names.starts[names.plain(chain[-1])] = 1
+        self.pass_positions(node.func.value)
         return self.report(chain, keys, node, node)
 
 
@@ -246,24 +246,57 @@ def exchange(old: CodeType, new: CodeType, sites: list[Any], replaced: dict[int,
             set_constant(old, position, watched)
 
 
+def idle_functions(code: CodeType, wanted: dict[str, set[str]]) -> list[int]:
+    """Returns the first lines of the functions and methods that use no wanted name."""
+    lines = []
+    for inner in code.co_consts:
+        if type(inner) is CodeType and not inner.co_flags & IS_FUNCTION:
+            lines += idle_functions(inner, wanted)
+        elif type(inner) is CodeType and inner.co_name.isidentifier():
+            used = map(names.unmangled, [*names_in(inner), *inner.co_varnames])
+            lines += [inner.co_firstlineno] if wanted.keys().isdisjoint(used) else []
+    return lines
+
+
+def without_functions(source: bytes, first_lines: list[int]) -> bytes:
+    """Empties these functions, because parsing is most of the hook's cost. Odd indentation can break the syntax."""
+    lines = source.splitlines()
+    for first in first_lines:
+        text = lines[first - 1].lstrip()
+        indent = lines[first - 1][: -len(text)]
+        if text.startswith((b"def ", b"async def ")) and text.endswith(b":"):
+            lines[first - 1], number = indent + b"pass", first
+            while number < len(lines) and (lines[number].startswith(indent + b" ") or not lines[number].strip()):
+                lines[number], number = b"", number + 1
+    return b"\n".join(lines)
+
+
+def compiled(source: bytes, path: str, rewriter: Rewriter) -> CodeType | None:
+    """Returns None if the source has no site."""
+    # Python has already printed the compiler's warnings.
+    filters: Any = vars(sys.modules.get("warnings", _warnings))["filters"]
+    quiet = [("ignore", None, category, None, 0) for category in (SyntaxWarning, DeprecationWarning)]
+    filters[:0] = quiet
+    try:
+        tree = compile(source, path, "exec", ast.PyCF_ONLY_AST, dont_inherit=True)
+        rewriter.visit_children(tree)
+        return compile(tree, path, "exec", dont_inherit=True) if rewriter.sites else None
+    finally:
+        for item in quiet:
+            filters.remove(item)
+
+
 def rewrite(
     module: CodeType, wanted: dict[str, set[str]], has_getters: bool, site: Callable[..., Any]
 ) -> dict[int, Any]:
     """Rewrites the functions that the module will define. Returns each old code with its new code, by address."""
     with open_code(module.co_filename) as file:
         source = file.read()
-    rewriter = Rewriter(source, wanted, has_getters, site)
-    # Python has already printed the compiler's warnings.
-    filters: Any = vars(sys.modules.get("warnings", _warnings))["filters"]
-    quiet = [("ignore", None, category, None, 0) for category in (SyntaxWarning, DeprecationWarning)]
-    filters[:0] = quiet
     try:
-        tree = compile(source, module.co_filename, "exec", ast.PyCF_ONLY_AST, dont_inherit=True)
-        rewriter.visit_children(tree)
-        new = compile(tree, module.co_filename, "exec", dont_inherit=True) if rewriter.sites else None
-    finally:
-        for item in quiet:
-            filters.remove(item)
+        short = without_functions(source, [] if has_getters else idle_functions(module, wanted))
+        new = compiled(short, module.co_filename, rewriter := Rewriter(short, wanted, has_getters, site))
+    except (SyntaxError, IndexError):
+        new = compiled(source, module.co_filename, rewriter := Rewriter(source, wanted, has_getters, site))
     replaced: dict[int, Any] = {}
     if new:
         exchange(module, new, rewriter.sites, replaced)
@@ -272,6 +305,6 @@ def rewrite(
 
 def update_functions(replaced: dict[int, Any]) -> None:
     """Gives the new code to the functions that exist already."""
-    for function in gc.get_objects():
+    for function in gc.get_referrers(*[old for old, _ in replaced.values()]):
         if type(function) is Function and address(function.__code__) in replaced:
             function.__code__ = replaced[address(function.__code__)][1]
