@@ -63,5 +63,7 @@ node.compact()
 node.add((1, "d"))
 assert lines.lines[-1]["log"] == [[1, {"e[1]": "c"}]] and "n.log starts after a compaction" in lines.problems.pop()
 
-Node().add("1 x=1")
+node = Node()
+node.add("1 x=1")
+node.add("1 x=2")
 assert not lines.lines[-1]["log"] and "surely their term" in lines.problems.pop()
