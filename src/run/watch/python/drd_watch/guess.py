@@ -12,7 +12,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-MAX_DEPTH = 3  # as in n.storage.cache.term
+MAX_DEPTH = 4  # as in n.state.storage.cache.term; the last step leads only into a dict
+MAX_MEMBERS = 15
 MAX_FIELDS = 200  # A larger dict holds data.
 MAX_CANDIDATES = 6
 NO_HELPERS = (*SCALARS, Module, type)
@@ -107,13 +108,13 @@ class Survey:
         self.root = root
         self.found: dict[str, list[Found]] = {}
         level, seen = [Found([""], None, root, [])], [root]
-        for _ in range(MAX_DEPTH):
+        for depth in range(1, MAX_DEPTH + 1):
             fields = [field for holder in level for field in self.look_into(holder)]
             level = []
             for field in fields:
-                # An object of the node's own class is another node.
-                is_new = type(field.value) is not type(root) or type(root) is dict
-                if is_new and not any(field.value is other for other in seen):
+                is_other_node = type(field.value) is type(root)
+                is_too_deep = depth == MAX_DEPTH - 1 and not is_a(field.value, dict)
+                if not is_other_node and not is_too_deep and not any(field.value is other for other in seen):
                     seen.append(field.value)
                     level.append(field)
 
@@ -137,7 +138,7 @@ class Survey:
 
     def kinds(self) -> set[str]:
         kinds = {"role" if kind == "is_leader" else kind for kind in self.found}
-        return kinds & {"id", "term", "vote", "role", "commit", "log"}
+        return kinds & {"id", "term", "vote", "role", "commit", "log", "members"}
 
     def is_node(self) -> bool:
         """A message has a term too, and may have a commit index and an id. It has no role, and seldom a vote."""
@@ -162,13 +163,28 @@ class Survey:
             lines.append(Line(f'"leader" if {found.text} else {"".join(others)}"follower"'))
         return lines
 
+    def members(self) -> list[Line]:
+        """Besides the usual names, any small collection may list the members: a field, or a constant of the module."""
+        scope = scope_of(self.root)
+        constants = {name: value for name, value in list(scope.items()) if name.isupper()}
+        for name, module in [item for item in list(scope.items()) if is_a(item[1], Module) and is_programs(item[1])]:
+            constants.update({name + "." + key: value for key, value in list(vars(module).items()) if key.isupper()})
+        fields = {"n." + name: value for name, value in named_fields(self.root).items() if not names.kind_of(name)}
+        ids = [id_of(found.value) for found in self.found.get("id", [])]
+        texts = [found.text for found in self.found.get("members", [])]
+        texts += [text for text, value in {**constants, **fields}.items() if lists_one_of(value, ids)]
+        lines = [Line("_items(%s)" % text, scope=scope) for text in texts]
+        for line, text in zip(lines, texts):
+            line.name = "p for p in " + text
+        return lines
+
     def shape(self) -> Shape:
         shape = Shape(vars(self.root)["__name__"] if is_a(self.root, Module) else type(self.root).__name__)
         self.found.get("id", []).sort(key=lambda found: found.name not in names.own_votes)
         for key in "id", "term", "vote", "commit":
             shape.candidates[key] = [Line(found.text) for found in self.found.get(key, [])[:MAX_CANDIDATES]]
         shape.candidates["role"] = self.roles()
-        shape.candidates["members"] = [members(found) for found in self.found.get("members", [])[:MAX_CANDIDATES]]
+        shape.candidates["members"] = self.members()[:MAX_CANDIDATES]
         return shape
 
     def written_names(self) -> dict[str, set[str]]:
@@ -181,10 +197,17 @@ class Survey:
         return wanted
 
 
-def members(found: Found) -> Line:
-    line = Line("items(%s)" % found.text)
-    line.name = "p for p in " + found.text
-    return line
+def scope_of(node: Any) -> dict[str, Any]:
+    """Returns the globals that the expressions about this node may name."""
+    module = node if is_a(node, Module) else sys.modules.get(type(node).__module__)
+    return vars(module) if module else {}
+
+
+def lists_one_of(value: Any, ids: list[Any]) -> bool:
+    if type(value) not in (list, tuple, set, frozenset, dict) or not 1 < len(value) <= MAX_MEMBERS:
+        return False
+    members = [id_of(item) for item in list(value)]
+    return None not in members and any(own in members for own in ids)
 
 
 def best_survey(thing: Any, module: Any) -> Survey | None:

@@ -57,9 +57,14 @@ def start_of(found: Found) -> int:
     return names.starts.get(names.plain(found.name), 0)
 
 
+def rank_of_log(found: Found) -> int:
+    """The list in `n.state.log` beats the one in `n.last_request.entries`, although it is further away."""
+    return min(names.rank_of(name) for name in found.path if names.kind_of(name) == "log")
+
+
 def choose_log(survey: Survey) -> Found | None:
     """Takes the best name whose entries have terms, as far as they can be seen yet."""
-    logs = survey.found.get("log", [])
+    logs = sorted(survey.found.get("log", []), key=rank_of_log)
     for found in logs:
         entries = first_entries(found.value)
         is_named = names.kind_of(found.name) == "log" or len(logs) == 1

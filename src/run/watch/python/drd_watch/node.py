@@ -67,7 +67,8 @@ class Node:
         self.values: dict[str, dict[str, Any]] = {}
         self.snapshot: list[int | None] = []
         self.file = ""
-        self.survey_names: set[str] = set()  # the fields whose writes cannot change the guess any more
+        self.known_names: set[str] = set()  # the fields whose writes cannot change the guess any more
+        self.unknown_writes: dict[str, int] = {}
         self.failures: dict[int, int] = {}
         self.is_forked = False
 
@@ -78,12 +79,15 @@ class Node:
             self.shape.candidates[key] = lines + [
                 old for old in self.shape.candidates.get(key, []) if old.text not in texts
             ]
-        self.survey_names.update(found.name for kind in survey.found.values() for found in kind)
+        self.known_names.update(found.name for kind in survey.found.values() for found in kind)
         if not self.is_log_final:
             try:
                 self.is_log_final = guess_log(survey, self.shape)
             except Unknown as unknown:
                 self.drop_log(unknown.args[0])
+
+    def awaits_entry(self) -> bool:
+        return self.shape.log is not None and not self.is_log_final
 
     def drop_log(self, reason: str) -> None:
         if self.shape.log and self.shape.log.number:
@@ -118,7 +122,7 @@ class Node:
 
     def read_log(self, root: Any, commit: int, write: Write) -> int | None:
         line = self.shape.log
-        if not line or not self.shape.entry:
+        if not line:
             return None
         try:
             changed = self.log.update(self.shape, root, commit, write.subscripts, write.root)
@@ -138,8 +142,9 @@ class Node:
     def file_text(self) -> str:
         shape = self.shape
         lines = ["node n " + shape.class_name]
-        if shape.log and shape.first and shape.entry:
+        if shape.log and shape.first:
             lines.append("log %s, %s" % (shape.log.text, shape.first.text))
+        if shape.log and self.is_log_final:
             lines.append("entry %s, %s" % (shape.entry[0].text, shape.entry[1].text))
         if shape.snapshot:
             lines.append("snapshot " + ", ".join(line.text for line in shape.snapshot))
@@ -156,6 +161,8 @@ class Node:
             changed = self.read_log(root, -1 if commit is None else commit, write)
         except Unsettled:
             return False
+        if self.awaits_entry() and commit and commit > 1 and "leader" in values.get("role", {}).values():
+            self.drop_log("the list that it guessed stays empty while the leader commits")
         snapshot = [self.read("snapshot", line, root, write) for line in self.shape.snapshot]
         is_same = changed is None and snapshot == self.snapshot
         is_same = is_same and all(self.values.get(key) == value for key, value in values.items())

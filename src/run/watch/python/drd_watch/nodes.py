@@ -7,7 +7,7 @@ from _thread import RLock, get_ident  # type: ignore
 from posix import register_at_fork
 
 from . import SETTING, CodeType
-from .guess import Survey, best_survey, is_helper, named_fields
+from .guess import Survey, best_survey, is_helper, named_fields, scope_of
 from .modules import Modules
 from .node import Node, Write, comes_from_program
 from .objects import Module, address, fields_of, is_a, layout_of
@@ -18,9 +18,14 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any, Callable
 
-WAIT_FOR_ID = 8  # A helper without an id is not yet a node: the object that owns it may still come.
+PATIENCE = 8  # An object without an id or a role may be a node's storage. It counts only if no better one appears.
 WAIT_FOR_CLASS = 20
 LOCK_MODULES = ("_thread", "threading", "multiprocessing.synchronize")
+
+
+def is_due(count: int) -> bool:
+    """Whether a search that has failed this often should run again: only at powers of two."""
+    return count & (count - 1) == 0
 
 
 class NoLock:
@@ -65,6 +70,7 @@ class Process:
         self.modules = Modules(self.file.wanted if self.file else None, Site)
         self.nodes: dict[int, Node] = {}  # by the address of their object
         self.count = 0
+        self.classes: set[int] = set()  # the addresses of the nodes' classes
         self.misses: dict[tuple[int, int], int] = {}
         self.subscripts: dict[int, list[int]] = {}  # of the statement that each thread is running
         self.lock = RLock()
@@ -77,6 +83,7 @@ class Process:
 
     def add_node(self, root: Any, shape: Shape, number: int = 0) -> Node:
         self.count += 1
+        self.classes.add(address(type(root)))
         key, nodes = address(root), self.nodes
         node = nodes[key] = Node(number or self.count, root, shape, lambda _: (nodes.pop(key, None), None)[1])
         return node
@@ -87,7 +94,10 @@ class Process:
 
     def guess_node(self, thing: Any, module: Any, misses: int) -> Node | None:
         survey = best_survey(thing, module)
-        if not survey or address(survey.root) in self.nodes or "id" not in survey.kinds() and misses < WAIT_FOR_ID:
+        if not survey or address(survey.root) in self.nodes:
+            return None
+        is_doubtful = not {"id", "role"} <= survey.kinds()
+        if is_doubtful and address(type(survey.root)) not in self.classes and (misses < PATIENCE or self.classes):
             return None
         number = 0
         for key, node in list(self.nodes.items()):
@@ -96,6 +106,7 @@ class Process:
                 if known.merit() >= survey.merit():
                     return None
                 number = self.nodes.pop(key).number  # That object was only a part of the node.
+                self.classes.discard(address(type(known.root)))
         node = self.add_node(survey.root, survey.shape(), number)
         self.adopt(node, survey)
         return node
@@ -104,12 +115,11 @@ class Process:
         name = file.class_name.rpartition(".")[2]
         for root in [thing, *(named_fields(thing).values() if is_helper(thing) else []), module]:
             if is_a(root, Module):
-                scope = vars(root) if root is module and vars(root)["__name__"] == file.class_name else None
+                is_named = root is module and vars(root)["__name__"] == file.class_name
             else:
                 is_named = any(base.__name__ == name for base in type(root).__mro__)
-                scope = vars(sys.modules.get(type(root).__module__, module)) if is_named else None
-            if scope is not None and address(root) not in self.nodes:
-                return self.add_node(root, file.shape(root, scope))
+            if is_named and address(root) not in self.nodes:
+                return self.add_node(root, file.shape(root, scope_of(root)))
         is_known = self.count or any(name in module.names for module in self.modules.modules)
         if not is_known and sum(self.misses.values()) >= WAIT_FOR_CLASS:
             problem("line %d: the program has no class %s" % (file.node_line, file.class_name))
@@ -118,33 +128,33 @@ class Process:
     def find_node(self, write: Write) -> Node | None:
         """Most unknown objects are messages. So the hook looks ever more rarely at a class with as many fields."""
         thing = write.root
-        key = address(type(thing)), len(fields_of(thing)) if layout_of(thing).is_program else 0
+        fields = fields_of(thing) if layout_of(thing).is_program else {}
+        key = address(type(thing)), len(fields)
         misses = self.misses[key] = self.misses.get(key, 0) + 1
-        if misses & (misses - 1):
+        near = [thing, *fields.values()]
+        is_expected = any(address(type(item)) in self.classes and address(item) not in self.nodes for item in near)
+        if not is_due(misses) and not is_expected:
             return None
         module = sys.modules.get(write.frame.f_globals.get("__name__", ""))
-        node = self.named_node(self.file, thing, module) if self.file else self.guess_node(thing, module, misses)
-        if node:
-            del self.misses[key]
-        return node
+        return self.named_node(self.file, thing, module) if self.file else self.guess_node(thing, module, misses)
 
     def poll(self, node: Node, site: Site, write: Write) -> bool:
         """Guesses again if the write may have added a field, or the log's first entry."""
-        is_new_field = site.name not in node.survey_names
-        if not self.file and (is_new_field or "log" in site.keys and not node.is_log_final):
-            node.survey_names.add(site.name)
-            self.adopt(node, Survey(node.root()))
+        if not self.file and (site.name not in node.known_names or "log" in site.keys and not node.is_log_final):
+            count = node.unknown_writes[site.name] = node.unknown_writes.get(site.name, 0) + 1
+            if is_due(count) or node.awaits_entry():
+                self.adopt(node, Survey(node.root()))
         return node.poll(write)
 
     def after_write(self, site: Site, root: Any, frame: Any) -> None:
         write = Write(frame, site.keys, root, self.subscripts.pop(get_ident(), []))
-        owner = self.nodes.get(address(root)) or self.find_node(write)
-        if owner and (self.poll(owner, site, write) or site.is_own_field and root is owner.root()):
+        found = None if address(root) in self.nodes else self.find_node(write)
+        owner = self.nodes.get(address(root))
+        if owner and (self.poll(owner, site, write) or site.is_own_field):
             return
-        if site.is_own_field and frame.f_code.co_name == "__init__":
-            return  # A new object belongs to no node yet.
-        for node in list(self.nodes.values()):
-            if node is not owner:
+        is_about_new_object = site.is_own_field and frame.f_code.co_name == "__init__"
+        for node in [found] if is_about_new_object else list(self.nodes.values()):
+            if node and node is not owner:
                 self.poll(node, site, write)
 
 

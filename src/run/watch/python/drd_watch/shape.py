@@ -62,13 +62,13 @@ class Language:
         if type(node) is not ast.Attribute:
             return node
         self.attributes.add(node.attr)
-        call = parsed("field(0, %r)" % node.attr)
+        call = parsed("_field(0, %r)" % node.attr)
         call.args[0] = node.value
         return call
 
     def compile(self, text: str) -> Any:
         if text not in self.compiled:
-            head = "lambda field, items, join, true, false: lambda %s, e=None, i=None: 0" % self.variable
+            head = "lambda _field, _items, join, true, false: lambda %s, e=None, i=None: 0" % self.variable
             tree = compile(head, "<drd>", "eval", ast.PyCF_ONLY_AST)
             tree.body.body.body = self.translated(parsed(text))
             self.compiled[text] = compile(tree, "<drd>", "eval")
@@ -116,7 +116,8 @@ class Shape:
         self.candidates: dict[str, list[Line]] = {}
         self.log: Line | None = None
         self.first: Line | None = None
-        self.entry: list[Line] = []  # the index, the term and the command; a guess has none, and looks at each entry
+        # The index, the term and the command. Unless they are the user's, the hook looks for the parts of each entry.
+        self.entry = [Line("i"), Line("e.term")]
         self.snapshot: list[Line] = []
         self.is_first_constant = True
 
