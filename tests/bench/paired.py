@@ -96,6 +96,8 @@ def writing_cells():
             settings = f"PROGRAM={program} NODES={nodes} RATE={rate} LASTS={seconds}"
             command = f"{settings} drd simulate --seed 1 -o a.drd -- sh $T/bench/cluster.sh"
             yield Cell(f"simulate/{program}/{nodes}/{rate or 'idle'}", command)
+    command = "drd simulate --plan $T/bench/faults.plan $WATCH -o a.drd -- sh $W/explore_pysyncobj.sh"
+    yield Cell("faults/pysyncobj", command, statuses=(0, 1))
     yield Cell("simulate/questions", "drd simulate -o a.drd -- dd if=/dev/zero of=/dev/null bs=64 count=20000")
 
 
@@ -277,6 +279,7 @@ def main():
     parser.add_argument("new", metavar="NEW", type=Path, help="another one, with its tests built")
     parser.add_argument("cells", metavar="CELL", nargs="*", default=["*"], help="for example 'simulate/*' (default: all)")
     parser.add_argument("--rounds", type=int, default=8)
+    parser.add_argument("--watched", action="store_true", help="give NEW the option --watch-state in the cells faults/*")
     options = parser.parse_args()
     cells = [cell for cell in cells if any(fnmatch.fnmatch(cell.name, pattern) for pattern in options.cells)]
     if not cells or options.rounds < 1:
@@ -290,6 +293,7 @@ def main():
     with tempfile.TemporaryDirectory(prefix="drd-bench.", dir=os.environ.get("TMPDIR", "/var/tmp")) as scratch:
         tests = options.new.resolve() / "tests"
         old, new = Side(Path(scratch, "old"), options.old, tests), Side(Path(scratch, "new"), options.new, tests)
+        new.environment["WATCH"] = "--watch-state" if options.watched else ""
         print(f"{'':41} {'old':>9} {'new':>9}  ratio")
         for cell in cells:
             compare(cell, old, new, options.rounds)

@@ -11,6 +11,8 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
+commit_starts: dict[str, int] = {}
+
 
 class Unknown(Exception):
     """The hook cannot read the log. The argument says why."""
@@ -57,6 +59,14 @@ def start_of(found: Found) -> int:
     return names.starts.get(names.plain(found.name), 0)
 
 
+def start_of_commit(found: Found, entries: list[Any]) -> int:
+    """The first value that the hook has seen counts most, because a message may have a field of the same name."""
+    value = number_of(found.value)
+    if value == -1 or value == 0 and not entries:
+        commit_starts.setdefault(found.text, value)
+    return commit_starts.get(found.text, start_of(found))
+
+
 def rank_of_log(found: Found) -> int:
     """The list in `n.state.log` beats the one in `n.last_request.entries`, although it is further away."""
     return min(names.rank_of(name) for name in found.path if names.kind_of(name) == "log")
@@ -82,7 +92,7 @@ def guess_log(survey: Survey, shape: Shape) -> bool:
     if not log:
         return False
     entries = first_entries(log.value)
-    counts_from_0 = any(start_of(found) < 0 for found in survey.found.get("commit", [])[:1])
+    counts_from_0 = any(start_of_commit(found, entries) < 0 for found in survey.found.get("commit", [])[:1])
     has_placeholder = bool(entries) and is_placeholder(entries[0])
     own_index = part(entries[-1], "index") if entries else None
     offsets = [found for found in survey.found.get("offset", []) if found.holder is log.holder]

@@ -19,7 +19,6 @@ if TYPE_CHECKING:
     from typing import Any, Callable
 
 PATIENCE = 8  # An object without an id or a role may be a node's storage. It counts only if no better one appears.
-WAIT_FOR_CLASS = 20
 LOCK_MODULES = ("_thread", "threading", "multiprocessing.synchronize")
 
 
@@ -120,9 +119,6 @@ class Process:
                 is_named = any(base.__name__ == name for base in type(root).__mro__)
             if is_named and address(root) not in self.nodes:
                 return self.add_node(root, file.shape(root, scope_of(root)))
-        is_known = self.count or any(name in module.names for module in self.modules.modules)
-        if not is_known and sum(self.misses.values()) >= WAIT_FOR_CLASS:
-            problem("line %d: the program has no class %s" % (file.node_line, file.class_name))
         return None
 
     def find_node(self, write: Write) -> Node | None:

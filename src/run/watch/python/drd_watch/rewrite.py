@@ -126,6 +126,9 @@ class Rewriter:
             item = item.value
 
     def note_assignment(self, target: Any, value: Any) -> None:
+        if type(target) is ast.Tuple and type(value) is ast.Tuple:
+            for pair in zip(target.elts, value.elts):
+                self.note_assignment(*pair)
         chain = chain_of(target)
         kind = names.kind_of(chain[-1])
         is_field = len(chain) > 1 or not self.function

@@ -125,7 +125,7 @@ class Shape:
 class UserFile:
     def __init__(self, setting: str) -> None:
         self.language = Language(is_users=True)
-        self.class_name, self.node_line = "", 0
+        self.class_name = ""
         self.lines: list[tuple[int, str, list[str]]] = []
         self.wanted: dict[str, set[str]] = {}  # the keys that depend on each name
         for line in setting.split("\n"):
@@ -138,13 +138,13 @@ class UserFile:
     def add(self, number: int, keyword: str, rest: str) -> None:
         if keyword == "node":
             *variable, name = rest.split()
-            self.class_name, self.node_line = name.lstrip("*"), number
+            self.class_name = name.lstrip("*")
             self.language.variable = variable[0] if variable and variable[0].isidentifier() else "n"
         elif keyword == "let":
             name, _, value = rest.partition("=")
             parsed(value)
             self.language.lets[name.strip()] = value
-        elif keyword in (*KEYS, *names.ROLES, "log", "entry", "snapshot"):
+        else:
             values = [rest] if keyword in KEYS else split(rest)
             if keyword == "entry" and len(values) < 2:
                 raise ValueError("write entry INDEX, TERM, COMMAND")
@@ -156,8 +156,6 @@ class UserFile:
             if keyword not in ("id", *names.ROLES):
                 for name in self.language.attributes:
                     self.wanted.setdefault(name, set()).add("log" if keyword == "entry" else keyword)
-        elif keyword:
-            raise ValueError("the hook for Python does not know the keyword %s" % keyword)
 
     def shape(self, node: Any, scope: dict[str, Any]) -> Shape:
         """`scope` has the globals of the node's module, so the file may name its constants."""
