@@ -129,7 +129,7 @@ class Survey:
                 kind = "log"  # The list in a wrapper may have any name.
             if kind:
                 candidates.append((kind, Found([*path, name], holder.value, value, inside)))
-            if is_helper(value):
+            if is_helper(value) and not (kind == "id" and id_of(value) is not None):
                 helpers.append(Found([*path, name], holder.value, value, inside))
         for kind, found in sorted(candidates, key=lambda candidate: names.rank_of(candidate[1].name)):
             if fits(kind, found):

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from . import names
-from .guess import Found, Survey, named_fields
+from .guess import Found, Survey
 from .objects import SCALARS, fields_of, is_a, items_of, layout_of, number_of
 from .shape import Line, Shape
 
@@ -18,25 +18,26 @@ class Unknown(Exception):
     """The hook cannot read the log. The argument says why."""
 
 
-def kinds_in_tuple(entry: Any) -> list[str]:
-    fields = next((space["_fields"] for space in layout_of(entry).spaces if "_fields" in space), None)
-    if fields:
-        return [names.kind_of(name) for name in fields]
-    are_numbers = [number_of(item) is not None for item in items_of(entry)]
-    if len(are_numbers) in names.tuple_layouts:
-        return names.tuple_layouts[len(are_numbers)]
+def kinds_in_tuple(entry: Any, items: list[Any]) -> list[str]:
+    for space in layout_of(entry).spaces:
+        if "_fields" in space:
+            return [names.kind_of(name) for name in space["_fields"]]
+    if len(items) in names.tuple_layouts:
+        return names.tuple_layouts[len(items)]
+    are_numbers = [number_of(item) is not None for item in items]
     return ["term" if is_number and sum(are_numbers) == 1 else "" for is_number in are_numbers]
 
 
 def parts_of(entry: Any) -> list[tuple[str, str, Any]]:
     """Returns the expression, the kind and the value of each part."""
     if is_a(entry, (tuple, list)):
-        return [("e[%d]" % i, *part) for i, part in enumerate(zip(kinds_in_tuple(entry), items_of(entry)))]
-    if is_a(entry, SCALARS):
-        return []
-    fields = fields_of(entry) if is_a(entry, dict) else named_fields(entry)
-    texts = {name: "e." + name if name.isidentifier() else "e[%r]" % name for name in fields}
-    return [(texts[name], names.kind_of(name), value) for name, value in fields.items()]
+        items = items_of(entry)
+        return list(zip(map("e[%d]".__mod__, range(len(items))), kinds_in_tuple(entry, items), items))
+    fields = {} if is_a(entry, SCALARS) else fields_of(entry)
+    return [
+        ("e." + names.unmangled(name) if name.isidentifier() else "e[%r]" % name, names.kind_of(name), value)
+        for name, value in fields.items()
+    ]
 
 
 def part(entry: Any, kind: str) -> tuple[str, int] | None:
@@ -122,5 +123,5 @@ def guess_log(survey: Survey, shape: Shape) -> bool:
     terms = [
         found for found in survey.found.get("snapshot_term", []) if snapshots and found.holder is snapshots[0].holder
     ]
-    shape.snapshot = [Line(found.text) for found in snapshots + terms[:1]]
+    shape.candidates["snapshot"] = [Line(found.text) for found in snapshots + terms[:1]]
     return len(entries) > has_placeholder

@@ -2,17 +2,18 @@
 
 from __future__ import annotations
 
-from _operator import is_
+from _operator import eq, is_
 
 from .guess_log import Unknown, is_placeholder, parts_of
 from .objects import address, deque, is_a, number_of, text_of
+from .output import as_object
 from .shape import Shape
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-    Entry = tuple[int, dict[str, str]]
+    Entry = tuple[int, str]  # the term, and the whole entry in JSON
 
 PATIENCE = 5  # the writes that may lie between the two halves of a compaction
 
@@ -27,7 +28,7 @@ class View:
     def __init__(self, log: Any, known_key: int, is_users: bool) -> None:
         self.key: int = 0  # of a dict's first entry
         self.is_dict = is_a(log, dict)
-        base: Any = next((base for base in (list, deque, dict, tuple) if is_a(log, base)), None)
+        base: Any = list if type(log) is list else next((b for b in (list, deque, dict, tuple) if is_a(log, b)), None)
         if base is None:
             if not is_users:
                 raise Unsettled
@@ -60,6 +61,7 @@ class Log:
 
     def describe(self, shape: Shape, node: Any, entry: Any, index: int) -> Entry:
         term_line, *command = shape.entry[1:]
+        term, parts = None, {}
         if term_line.number:
             try:
                 term = number_of(term_line.read(node, entry, index))
@@ -67,15 +69,16 @@ class Log:
             except Exception:
                 if index > 0:
                     raise
-                return 0, {}  # A placeholder may be anything.
+                term = 0  # A placeholder may be anything.
         else:
-            found = parts_of(entry)
-            term = next((number_of(value) for _, kind, value in found if kind == "term"), None)
-            others = [(text, value) for text, kind, value in found if kind not in ("term", "index")]
-            parts = {text: text_of(value) for text, value in others if type(value) is not bool}
+            for text, kind, value in parts_of(entry):
+                if kind == "term" and term is None:
+                    term = number_of(value)
+                elif kind != "index" and type(value) is not bool:
+                    parts[text] = text_of(value)
         if term is None and not is_placeholder(entry):
             raise Unknown("an entry's term is not a number")
-        return term or 0, parts
+        return term or 0, "[%d, %s]" % (term or 0, as_object(parts, parts.values()))
 
     def first_index(self, shape: Shape, node: Any, view: View, commit: int) -> int:
         assert shape.first
@@ -126,10 +129,17 @@ class Log:
             positions.append(self.indexes[address(written)] - self.first)
         return [position for position in positions if position >= 0]
 
+    def has_same_ends(self, log: Any) -> bool:
+        is_same_list = type(log) is list and address(log) == self.container
+        return is_same_list and 0 < len(log) == len(self.objects) and log[-1] is self.objects[-1]
+
     def update(self, shape: Shape, node: Any, commit: int, keys: list[Any], written: Any) -> int | None:
         """Returns the position of the first change, if there is any."""
         assert shape.log
-        view = View(shape.log.read(node), self.key, shape.log.number > 0)
+        log = shape.log.read(node)
+        if not keys and self.has_same_ends(log) and shape.is_first_constant and address(written) not in self.indexes:
+            return None
+        view = View(log, self.key, shape.log.number > 0)
         first = self.first_index(shape, node, view, commit)
         touched = self.positions(view, keys, written)
         same = self.unchanged(view, touched) if first == self.first else 0
@@ -146,7 +156,7 @@ class Log:
             else:
                 entries.append(self.describe(shape, node, entry, first + position))
         old = self.entries[same:]
-        equal = next((i for i, (a, b) in enumerate(zip(old, entries)) if a != b), min(len(old), len(entries)))
+        equal = [*map(eq, old, entries), False].index(False)
         is_moved = first != self.first
         for entry in self.objects[same:]:
             self.indexes.pop(address(entry), None)
@@ -156,10 +166,11 @@ class Log:
             return 0
         return None if equal == len(old) == len(entries) else same + equal
 
-    def keys_of_line(self, changed: int | None, snapshot: int | None) -> dict[str, Any]:
+    def keys_of_line(self, changed: int | None, snapshot: int | None) -> str:
         assert self.first is not None
         start = max((len(self.entries) if changed is None else changed) - 1, 0)
         if start == 0 and self.entries:
             is_no_entry = self.first <= 1 and self.entries[0][0] <= 0 and is_placeholder(self.objects[0])
             start = int(is_no_entry or self.first < 0 or self.first == snapshot)
-        return {"first": self.first + start, "log": self.entries[start:]}
+        entries = ", ".join([text for _, text in self.entries[start:]])
+        return '"first": %d, "log": [%s]' % (self.first + start, entries)

@@ -68,6 +68,7 @@ def rank_of(name: str) -> int:
 def role_in(name: str) -> str | None:
     """Returns the role in a name such as `STATE_LEADER`, `PreCandidate` or `F`."""
     name = name.lower()
-    if len(name) == 1:
-        return next((role for role in ROLES if role[0] == name), None)
-    return next((role for role in ROLES if role in name), None)
+    for role in ROLES:
+        if role in name or name == role[0]:
+            return role
+    return None

@@ -7,8 +7,8 @@ from _weakref import ref
 from .guess import Survey
 from .guess_log import Unknown, guess_log
 from .log import Log, Unsettled
-from .objects import id_of, number_of
-from .output import problem, stack_text, write_line
+from .objects import address, id_of, number_of
+from .output import as_json, as_object, problem, stack_json, write_line
 from .shape import Line, Shape, reason_of
 
 TYPE_CHECKING = False
@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
 # A line of the user's file may fail while the node starts. It does not fit if it still fails at this many later writes.
 FAILURES = 4
+CHANGING = ("term", "vote", "role", "commit", "snapshot")
 
 
 class Write:
@@ -45,11 +46,12 @@ def comes_from_program(error: BaseException) -> bool:
 def value_of(key: str, line: Line, value: Any) -> Any:
     if key == "role":
         return line.role(value)
+    if value is None or type(value) is int:
+        return value
     if key == "members":
-        ids = {id_of(member) for member in value} - {None}
-        return sorted(ids, key=str) or None
+        return sorted({id_of(member) for member in value} - {None}, key=str) or None
     result = id_of(value) if key in ("id", "vote") else number_of(value)
-    if result is None and value is not None and key != "vote" and line.number:
+    if result is None and key != "vote" and line.number:
         raise TypeError("the value is a %s" % type(value).__name__)
     return result
 
@@ -64,13 +66,15 @@ class Node:
             self.root = lambda: root  # A class with slots may allow no weak reference.
         self.log = Log()
         self.is_log_final = shape.log is not None
-        self.values: dict[str, dict[str, Any]] = {}
-        self.snapshot: list[int | None] = []
+        self.values: dict[str, list[Any]] = {}  # of each key's candidates
+        self.texts: dict[str, str] = {}  # the same in JSON
         self.file = ""
+        self.has_new_shape = True
         self.known_names: set[str] = set()  # the fields whose writes cannot change the guess any more
         self.unknown_writes: dict[str, int] = {}
         self.failures: dict[int, int] = {}
-        self.is_forked = False
+        self.is_pending = True  # A change has no line yet.
+        self.is_forked = False  # The lines of a child process must stand alone.
 
     def adopt(self, survey: Survey) -> None:
         """Takes the candidates of a new survey, and keeps those of a role's object that is gone for now."""
@@ -79,6 +83,7 @@ class Node:
             self.shape.candidates[key] = lines + [
                 old for old in self.shape.candidates.get(key, []) if old.text not in texts
             ]
+        self.has_new_shape = True
         self.known_names.update(found.name for kind in survey.found.values() for found in kind)
         if not self.is_log_final:
             try:
@@ -94,7 +99,7 @@ class Node:
             self.shape.log.refuse(reason)
         else:
             problem("DRD does not check the log, because %s; write the lines log and entry in a probe file" % reason)
-        self.shape.log, self.shape.snapshot, self.is_log_final, self.log = None, [], True, Log()
+        self.shape.log, self.is_log_final, self.log = None, True, Log()
 
     def failed(self, line: Line, error: Exception, write: Write) -> None:
         if not line.number and comes_from_program(error):
@@ -105,28 +110,40 @@ class Node:
             if self.failures[line.number] == FAILURES:
                 line.refuse(reason_of(error))
 
-    def read(self, key: str, line: Line, root: Any, write: Write) -> Any:
-        try:
-            value = value_of(key, line, line.read(root))
-            line.has_fitted = True
-            return value
-        except Exception as error:
-            self.failed(line, error, write)
-            return None
+    def read(self, key: str, root: Any, write: Write) -> bool:
+        """Returns whether a candidate of the key has changed."""
+        lines, values = self.shape.candidates.get(key, []), []
+        for line in lines:
+            try:
+                values.append(value_of(key, line, line.read(root)))
+                line.has_fitted = True
+            except Exception as error:
+                values.append(None)
+                self.failed(line, error, write)
+        former = self.values.get(key, [])
+        is_changed = values != former
+        if is_changed and len(values) > 1 and key in ("term", "commit") and not self.has_new_shape:
+            if former[0] is not None and values[0] is not None and values[0] > former[0]:
+                del lines[1:], values[1:]  # DRD takes the first candidate that rises.
+        if is_changed or values and self.has_new_shape:
+            self.values[key] = values
+            text = snapshot_json(*values[:2]) if key == "snapshot" else as_object([line.name for line in lines], values)
+            self.texts[key] = text and '"%s": %s, ' % (key, text)
+        return is_changed
 
-    def read_keys(self, keys: tuple[str, ...], root: Any, write: Write) -> dict[str, dict[str, Any]]:
-        candidates = [(key, self.shape.candidates.get(key)) for key in keys]
-        return {
-            key: {line.name: self.read(key, line, root, write) for line in lines} for key, lines in candidates if lines
-        }
+    def value(self, key: str) -> Any:
+        """Returns the latest value of the best candidate."""
+        return self.values.get(key, [None])[0]
 
-    def read_log(self, root: Any, commit: int, write: Write) -> int | None:
-        line = self.shape.log
+    def read_log(self, root: Any, write: Write) -> int | None:
+        line, commit = self.shape.log, self.value("commit")
         if not line:
             return None
         try:
-            changed = self.log.update(self.shape, root, commit, write.subscripts, write.root)
+            changed = self.log.update(self.shape, root, -1 if commit is None else commit, write.subscripts, write.root)
             line.has_fitted = True
+            if not self.is_log_final and (commit or 0) > 1 and self.value("role") == "leader":
+                raise Unknown("%s stays empty while the leader commits" % line.text)
             return changed
         except Unknown as unknown:
             self.drop_log(unknown.args[0])
@@ -146,48 +163,50 @@ class Node:
             lines.append("log %s, %s" % (shape.log.text, shape.first.text))
         if shape.log and self.is_log_final:
             lines.append("entry %s, %s" % (shape.entry[0].text, shape.entry[1].text))
-        if shape.snapshot:
-            lines.append("snapshot " + ", ".join(line.text for line in shape.snapshot))
+        if shape.candidates.get("snapshot"):
+            lines.append("snapshot " + ", ".join(line.text for line in shape.candidates["snapshot"]))
         return "\n".join(lines)
 
     def poll(self, write: Write) -> bool:
-        """Writes a line if the node has changed, and returns whether it has."""
+        """Writes a line if the statement has changed the node, and returns whether it has."""
         root = self.root()
         if root is None:
             return False
-        values = self.read_keys(("term", "vote", "role", "commit"), root, write)
-        commit = next(iter(values.get("commit", {}).values()), None)
+        term = self.values.get("term")
+        for key in write.keys:
+            self.is_pending |= key != "log" and self.read(key, root, write)
+        if not self.is_pending and "log" not in write.keys and address(write.root) not in self.log.indexes:
+            return False
         try:
-            changed = self.read_log(root, -1 if commit is None else commit, write)
+            changed = self.read_log(root, write)
         except Unsettled:
+            self.is_pending = True
             return False
-        if self.awaits_entry() and commit and commit > 1 and "leader" in values.get("role", {}).values():
-            self.drop_log("the list that it guessed stays empty while the leader commits")
-        snapshot = [self.read("snapshot", line, root, write) for line in self.shape.snapshot]
-        is_same = changed is None and snapshot == self.snapshot
-        is_same = is_same and all(self.values.get(key) == value for key, value in values.items())
-        if is_same and "members" not in write.keys:
+        if not self.is_pending and changed is None:
             return False
-        values.update(self.read_keys(("id", "members"), root, write))
-        if is_same and values == self.values:
-            return False
-        if self.is_forked:
-            self.is_forked, self.file, changed = False, "", 0  # The lines of a child must stand alone.
-        self.values, self.snapshot = values, snapshot
-        self.report(changed, write)
+        # Code that the hook has not rewritten may have changed other keys. An election is a good time for the rare ones.
+        is_thorough = self.has_new_shape or not self.value("term") or term != self.values["term"] or self.failures
+        for key in CHANGING + ("id", "members") if is_thorough else CHANGING:
+            if key not in write.keys:
+                self.read(key, root, write)
+        self.report(0 if self.is_forked else changed, write)
+        self.is_pending = self.is_forked = self.has_new_shape = False
         return True
 
     def report(self, changed: int | None, write: Write) -> None:
-        keys: dict[str, Any] = {"node": self.number, **self.values}
-        index, term = [*self.snapshot, None, None][:2]
-        has_snapshot = index is not None and index > 0
-        if has_snapshot:
-            keys["snapshot"] = "%s:%s" % (index, term) if term and term > 0 else str(index)
+        text = '"node": %d, %s' % (self.number, "".join(self.texts.values()))
         if self.log.first is not None:
-            keys.update(self.log.keys_of_line(changed, index if has_snapshot else None))
-        if self.file != self.file_text():
-            self.file = keys["file"] = self.file_text()
-        write_line({**keys, "wrote": write.keys, "at": stack_text(write.frame)})
+            text += self.log.keys_of_line(changed, self.value("snapshot") or None) + ", "
+        if self.is_forked or self.has_new_shape and self.file != self.file_text():
+            self.file = self.file_text()
+            text += '"file": %s, ' % as_json(self.file)
+        write_line('%s"wrote": %s, "at": %s' % (text, as_json(write.keys), stack_json(write.frame)))
+
+
+def snapshot_json(index: int | None, term: int | None = None) -> str:
+    if index is None or index <= 0:
+        return ""
+    return '"%d:%d"' % (index, term) if term and term > 0 else '"%d"' % index
 
 
 def is_in_entry(error: BaseException) -> bool:

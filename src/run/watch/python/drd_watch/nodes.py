@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import gc
 import sys
 from _thread import RLock, get_ident  # type: ignore
 from posix import register_at_fork
@@ -68,6 +69,7 @@ class Process:
         self.file = None if SETTING == "guess" else UserFile(SETTING)
         self.modules = Modules(self.file.wanted if self.file else None, Site)
         self.nodes: dict[int, Node] = {}  # by the address of their object
+        self.helpers: dict[int, int] = {}  # the address of a node, by that of another object
         self.count = 0
         self.classes: set[int] = set()  # the addresses of the nodes' classes
         self.misses: dict[tuple[int, int], int] = {}
@@ -144,14 +146,23 @@ class Process:
 
     def after_write(self, site: Site, root: Any, frame: Any) -> None:
         write = Write(frame, site.keys, root, self.subscripts.pop(get_ident(), []))
-        found = None if address(root) in self.nodes else self.find_node(write)
-        owner = self.nodes.get(address(root))
+        owner, likely = self.nodes.get(address(root)), None
+        if owner is None:
+            # A helper probably belongs to the node that its previous write has changed.
+            likely = self.nodes.get(self.helpers.get(address(root), 0))
+            if likely and self.poll(likely, site, write):
+                return
+            found = self.find_node(write)
+            owner = self.nodes.get(address(root))
+            if found and not owner:
+                self.poll(found, site, write)
         if owner and (self.poll(owner, site, write) or site.is_own_field):
             return
-        is_about_new_object = site.is_own_field and frame.f_code.co_name == "__init__"
-        for node in [found] if is_about_new_object else list(self.nodes.values()):
-            if node and node is not owner:
-                self.poll(node, site, write)
+        if site.is_own_field and frame.f_code.co_name == "__init__":
+            return  # A new object belongs to no node yet.
+        for key, node in list(self.nodes.items()):
+            if node is not owner and node is not likely and self.poll(node, site, write):
+                self.helpers[address(root)] = key
 
 
 def guarded(action: Callable[..., None], *arguments: Any) -> None:
@@ -172,7 +183,14 @@ def guarded(action: Callable[..., None], *arguments: Any) -> None:
 
 
 def watch_modules(codes: list[CodeType]) -> None:
-    guarded(process.modules.add, codes)
+    # A syntax tree has so many objects that it would start several useless collections.
+    collects = gc.isenabled()
+    gc.disable()
+    try:
+        guarded(process.modules.add, codes)
+    finally:
+        if collects:
+            gc.enable()
 
 
 process = Process()

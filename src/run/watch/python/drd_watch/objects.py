@@ -5,6 +5,7 @@ That rules out `getattr`, `str`, `==` and even `isinstance`, which may call a pr
 from __future__ import annotations
 
 import sys
+from _codecs import escape_encode  # type: ignore
 from _collections import deque as deque  # type: ignore
 from zlib import crc32
 
@@ -12,7 +13,7 @@ from . import names, package_of
 
 TYPE_CHECKING = False
 if TYPE_CHECKING:
-    from typing import Any, Iterable
+    from typing import Any
 
 Module = type(sys)
 Slot = type(vars(slice)["start"])
@@ -22,6 +23,7 @@ SCALARS = (int, float, str, bytes, bytearray, type(None))
 MAX_TEXT = 80
 MAX_DEPTH = 6  # ends the cycles in a command
 
+get_attribute = object.__getattribute__  # ignores the class's own __getattribute__ and __getattr__
 address = object.__hash__  # Like `id`, but it calls no audit hook.
 
 
@@ -45,7 +47,8 @@ class Layout:
         self.is_program |= cls.__module__ not in sys.modules
 
 
-layouts: dict[int, tuple[type, Layout]] = {}
+layouts: dict[type, Layout] = {}
+plain_fields: dict[tuple[type, str], str] = {}  # the mangled names of the fields that no property hides
 
 
 def is_a(value: object, classes: Any) -> bool:
@@ -58,10 +61,8 @@ def is_default(name: str, value: object) -> bool:
 
 
 def layout_of(thing: object) -> Layout:
-    key = address(type(thing))
-    if key not in layouts:
-        layouts[key] = type(thing), Layout(type(thing))
-    return layouts[key][1]
+    cls = type(thing)
+    return layouts.get(cls) or layouts.setdefault(cls, Layout(cls))
 
 
 def fields_of(thing: Any) -> dict[str, Any]:
@@ -82,32 +83,38 @@ def fields_of(thing: Any) -> dict[str, Any]:
 
 def field(thing: Any, name: str) -> Any:
     """Returns what `thing.name` means in a guess. A private name needs no class, and a dict's key counts as a field."""
-    if issubclass(type(thing), dict) and dict.__contains__(thing, name):
+    key = plain_fields.get((type(thing), name))
+    if key:
+        return get_attribute(thing, key)
+    if is_a(thing, dict) and dict.__contains__(thing, name):
         return dict.__getitem__(thing, name)
     layout = layout_of(thing)
     if layout.is_protobuf:
         return getattr(thing, name)
     own = layout.dict_getter.__get__(thing) if layout.dict_getter else {}
-    if name in own:
-        return own[name]
-    for key in [prefix + name for prefix in layout.prefixes] + [name] if name.startswith("__") else [name]:
-        if key in own:
-            return own[key]
-        if key in layout.slots:
-            return layout.slots[key].__get__(thing)
-        if key in layout.defaults:
-            return layout.defaults[key]
+    for key in [name] + [prefix + name for prefix in layout.prefixes if name.startswith("__")]:
+        if key in own or key in layout.slots or key in layout.defaults:
+            is_hidden = any(key in space for space in layout.spaces) and key not in {**layout.slots, **layout.defaults}
+            if is_hidden:
+                return own[key]  # The class has a property of this name.
+            if not is_a(thing, dict):
+                plain_fields[type(thing), name] = key
+            return get_attribute(thing, key)
     raise AttributeError(name)
 
 
-def items_of(collection: Any) -> Iterable[Any]:
+def items_of(collection: Any) -> list[Any]:
     """Iterates as the built-in base class does."""
-    base: Any = next(base for base in (*COLLECTIONS, dict) if is_a(collection, base))
-    return list(base.__iter__(collection))
+    base: Any
+    for base in (*COLLECTIONS, dict):
+        if issubclass(type(collection), base):
+            return list(base.__iter__(collection))
+    raise TypeError("not a collection")
 
 
 def number_of(value: Any) -> int | None:
-    return int.__add__(value, 0) if is_a(value, int) and type(value) is not bool else None
+    cls = type(value)
+    return int.__add__(value, 0) if issubclass(cls, int) and cls is not bool else None
 
 
 def id_of(value: Any) -> int | str | None:
@@ -135,11 +142,14 @@ def role_of(value: Any) -> str | None:
 
 
 def content_of(value: Any, depth: int) -> str:
-    """Ignores the differences that sending a value can cause, as between a tuple and a list, or an object and a dict."""
-    if is_a(value, str):
-        return str.__str__(value)
-    if is_a(value, (bytes, bytearray)):
-        return str(value, "utf-8", "backslashreplace")
+    """Ignores the differences that sending a value can cause, as between a tuple and a list, or an object and a dict.
+
+    Each character of the result stands for one byte."""
+    cls = type(value)
+    if issubclass(cls, str):
+        return str.encode(value, "utf-8", "surrogatepass").decode("latin-1")
+    if issubclass(cls, (bytes, bytearray)):
+        return str(value, "latin-1")
     if value is None or type(value) is bool:
         return str(value)
     if is_a(value, (int, float)):
@@ -159,5 +169,5 @@ def content_of(value: Any, depth: int) -> str:
 
 
 def text_of(value: object) -> str:
-    text = content_of(value, 0).encode("unicode_escape")
+    text = escape_encode(content_of(value, 0).encode("latin-1"))[0]
     return (text if len(text) <= MAX_TEXT else text[: MAX_TEXT - 9] + b"#%08x" % crc32(text)).decode()

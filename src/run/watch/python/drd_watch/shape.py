@@ -89,20 +89,28 @@ class Line:
         self.name = text  # as a candidate
         self.read = language.function(text, {} if scope is None else scope)
         self.roles: list[tuple[Any, str]] = []  # the values of a role's field, unless their names tell the role
+        self.known_roles: dict[int | str, str] = {}
         self.has_fitted = False
 
-    def role(self, value: Any) -> str | None:
-        for constant, role in self.roles:
-            if value is constant or is_same_scalar(value, constant) or type(value) is constant:
-                return role
-        return "follower" if self.roles or value is None else role_of(value) or "follower"
+    def role(self, value: Any) -> str:
+        is_plain = type(value) is int or type(value) is str
+        if is_plain and value in self.known_roles:
+            return self.known_roles[value]
+        matches = (role for constant, role in self.roles if is_same(value, constant))
+        role = next(matches, None) or not self.roles and role_of(value) or "follower"
+        if is_plain:
+            self.known_roles[value] = role
+        return role
 
     def refuse(self, reason: str) -> None:
         if self.number:
             problem("line %d: %s" % (self.number, reason))
 
 
-def is_same_scalar(a: Any, b: Any) -> bool:
+def is_same(a: Any, b: Any) -> bool:
+    """`b` is a constant of a probe file. It may be the class of a role's objects."""
+    if a is b or type(a) is b:
+        return True
     if is_a(a, str) and is_a(b, str):
         return str.__eq__(a, b)
     return number_of(a) is not None and number_of(a) == number_of(b)
@@ -118,7 +126,6 @@ class Shape:
         self.first: Line | None = None
         # The index, the term and the command. Unless they are the user's, the hook looks for the parts of each entry.
         self.entry = [Line("i"), Line("e.term")]
-        self.snapshot: list[Line] = []
         self.is_first_constant = True
 
 
@@ -162,15 +169,13 @@ class UserFile:
         shape, roles = Shape(self.class_name), []
         for number, keyword, values in self.lines:
             lines = [Line(value, number, self.language, scope) for value in values]
-            if keyword in KEYS:
+            if keyword in KEYS or keyword == "snapshot":
                 shape.candidates[keyword] = lines
             elif keyword == "log":
                 shape.log, shape.first = lines[0], lines[1] if len(lines) > 1 else Line("1")
                 shape.is_first_constant = shape.first.text.isdigit()
             elif keyword == "entry":
                 shape.entry = lines[:3]
-            elif keyword == "snapshot":
-                shape.snapshot = lines[:2]
             else:
                 roles += [(line, keyword) for line in lines]
         for line, role in roles:
