@@ -33,7 +33,7 @@ class Found:
 
 def is_helper(value: Any) -> bool:
     """Whether the value may hold fields of a node."""
-    if is_a(value, NO_HELPERS):
+    if issubclass(type(value), NO_HELPERS):
         return False
     layout = layout_of(value)
     return is_a(value, dict) or layout.is_program and not (layout.is_enum or layout.is_protobuf)
@@ -43,11 +43,7 @@ def named_fields(thing: Any) -> dict[str, Any]:
     if is_a(thing, dict) and dict.__len__(thing) > MAX_FIELDS:
         return {}
     fields = {**layout_of(thing).defaults, **fields_of(thing)}
-    return {names.unmangled(name): value for name, value in fields.items() if is_name(name)}
-
-
-def is_name(name: str) -> bool:
-    return name.isidentifier() and not name.endswith("__")
+    return {names.unmangled(key): value for key, value in fields.items() if key.isidentifier() and key[-2:] != "__"}
 
 
 def is_indexed(value: Any) -> bool:
@@ -212,11 +208,13 @@ def lists_one_of(value: Any, ids: list[Any]) -> bool:
 
 def best_survey(thing: Any, module: Any) -> Survey | None:
     """Looks for a node around the object of a write. An object for one role comes and goes, so it is never the node."""
-    roots = [thing, *named_fields(thing).values()] if is_helper(thing) else []
-    roots = [root for root in roots if is_helper(root) and not is_a(root, dict) and not is_for_one_role(root)]
+    surveys = [Survey(thing)] if is_helper(thing) else []
+    if surveys:
+        fields, terms = named_fields(thing), surveys[0].found.get("term", [])
+        surveys += [Survey(fields[name]) for name in dict.fromkeys(found.path[0] for found in terms if found.path[1:])]
     if module and (thing is None or any(thing is value for value in list(vars(module).values()))):
-        roots.append(module)
-    surveys = [survey for survey in map(Survey, roots) if survey.is_node()]
+        surveys.append(Survey(module))
+    surveys = [one for one in surveys if one.is_node() and not is_a(one.root, dict) and not is_for_one_role(one.root)]
     return max(surveys, key=Survey.merit) if surveys else None
 
 

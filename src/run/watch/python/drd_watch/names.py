@@ -46,9 +46,8 @@ tuple_layouts: dict[int, list[str]] = {}  # for a tuple of this length that beco
 
 def unmangled(name: str) -> str:
     """Returns `__term` for `_Node__term`."""
-    start = name.find("__", 1)
-    is_mangled = start > 1 and name[0] == "_" and name[1] != "_"
-    return name[start:] if is_mangled else name
+    is_mangled = "__" in name and name[0] == "_" and name[1] != "_"
+    return name[name.index("__") :] if is_mangled else name
 
 
 def plain(name: str) -> str:

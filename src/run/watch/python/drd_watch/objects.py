@@ -56,8 +56,9 @@ def is_a(value: object, classes: Any) -> bool:
 
 
 def is_default(name: str, value: object) -> bool:
-    is_descriptor = any("__get__" in vars(base) for base in type(value).__mro__)
-    return bool(names.kind_of(name)) and not is_descriptor and not name.isupper() and not is_a(value, type)
+    if not names.kind_of(name) or name.isupper() or is_a(value, type):
+        return False
+    return not any("__get__" in vars(base) for base in type(value).__mro__)
 
 
 def layout_of(thing: object) -> Layout:
