@@ -137,6 +137,43 @@ expect 0 "$drd" triage other.drd
 expect 2 "$drd" explain other.drd
 says 'watch-state found no object'
 
+# Nodes in one process, and a restart with a new object. The term that the old object had only heard of may be lost.
+cat >inside.py <<'END'
+import sys, time
+
+class Node:
+    def __init__(self, id, saved=(0, None)):
+        self.id, self.term, self.voted_for, self.role = id, 0, None, "follower"
+        open("/dev/null").close()
+        self.term, self.voted_for = saved
+
+    def vote(self, term, candidate):
+        self.term = term
+        self.role = "candidate" if candidate == self.id else "follower"
+        self.voted_for = candidate
+        time.sleep(0.1)
+
+def elect(term):
+    for node in nodes:
+        node.vote(term, 1)
+    nodes[0].role = "leader"
+    time.sleep(0.1)
+
+nodes = [Node(1), Node(2), Node(3)]
+elect(1)
+elect(2)
+nodes[2].vote(3, None)
+nodes[2] = Node(3, (int(sys.argv[1]), 1))
+time.sleep(0.1)
+END
+for saved in 2 1; do
+    expect 0 "$drd" simulate --watch-state -o inside$saved.drd -- /usr/bin/python3 inside.py $saved
+done
+expect 2 "$drd" explain inside2.drd
+lacks 'T[0-9][0-9]'
+"$drd" explain inside1.drd >out || true
+says 'T15.*n3, after a restart, is in term 1; it had been in term 2'
+
 # shrink, verify and a saved case watch their runs without the option.
 expect 0 "$drd" shrink -o small.drd bad.drd
 expect 1 "$drd" explain small.drd

@@ -316,6 +316,8 @@ bool verdict_source(struct verdict *v, struct store *s, struct why *w, struct dr
     if (!decision_is_probed(v) && state_place_source(v, s))
         return true;
     const bool is_printed = b && !decision_is_probed(v) && state_is_printed_at(s, b->at.process, b->at.sequence);
+    if (is_printed && v->record.is_watched) /* The hook noticed this change at some later statement. */
+        return true;
     if ((!is_printed && decision_source(v, s, w)) || !b)
         return true;
     if (!replay_frames_acting(s, b->at.process, b->at.sequence, &v->acting, e) ||

@@ -14,6 +14,7 @@
 /* How well a change fits the cause. */
 enum fit {
     FIT_NONE,
+    FIT_OTHER, /* A hook saw the node write the wrong field in another step, and in the same role. */
     FIT_STEP,  /* It is shown by the cause's event. */
     FIT_FIELD, /* It is also of the wrong field. */
     FIT_VALUE, /* It gives the wrong field the wrong value, at any time. */
@@ -23,6 +24,7 @@ struct sought {
     const struct raft_break *b; /* may be NULL */
     enum anchor_field field;    /* ANCHOR_FIELDS: no field is wrong */
     uint64_t event;
+    uint32_t role; /* of the node at that event */
     uint64_t node; /* 0: the process has no other node */
 };
 
@@ -60,13 +62,13 @@ static bool has_wrong_value(const struct sought *s, const struct state_change *c
     }
 }
 
-static enum fit fit_of(const struct sought *s, const struct state_change *c, uint64_t commit)
+static enum fit fit_of(const struct sought *s, const struct state_change *c, uint64_t commit, uint32_t role)
 {
     const bool is_of_field = field_of(c) == s->field;
     if (is_of_field && s->b && has_wrong_value(s, c, commit))
         return FIT_VALUE;
     if (c->shown != s->event)
-        return FIT_NONE;
+        return is_of_field && c->is_write && c->stack && role == s->role ? FIT_OTHER : FIT_NONE;
     return is_of_field ? FIT_FIELD : FIT_STEP;
 }
 
@@ -76,11 +78,12 @@ static const struct state_change *change_find(const struct state_changes *all, c
 {
     const struct state_change *found = NULL;
     uint64_t commit = 0;
+    uint32_t role = DRD_FOLLOWER;
     *best = FIT_NONE;
     for (const struct state_change *c = all->item; c < all->item + all->count; c++) {
         if (s->node && c->node != s->node)
             continue;
-        const enum fit fit = fit_of(s, c, commit);
+        const enum fit fit = fit_of(s, c, commit, role);
         const bool is_nearer = found && fit == *best && distance(c, s->event) < distance(found, s->event);
         if (fit > *best || is_nearer) {
             found = c;
@@ -88,6 +91,8 @@ static const struct state_change *change_find(const struct state_changes *all, c
         }
         if (c->kind == RAFT_FACT_COMMIT)
             commit = c->index;
+        if (c->kind == RAFT_FACT_ROLE)
+            role = c->role;
     }
     return found;
 }
@@ -100,6 +105,25 @@ static uint64_t node_key(const struct state_changes *all, const char *id)
             return map_text_key(id);
     }
     return 0;
+}
+
+/* The message that shows a rule may also have changed the role, so the last role in the rule's term counts. */
+static uint32_t role_at(const struct state_changes *all, const struct sought *s)
+{
+    uint32_t role = DRD_FOLLOWER;
+    for (const struct state_change *c = all->item; c < all->item + all->count; c++) {
+        const bool is_reached = c->shown <= s->event || (s->b && c->term == s->b->term);
+        if (c->kind == RAFT_FACT_ROLE && is_reached && (!s->node || c->node == s->node))
+            role = c->role;
+    }
+    return role;
+}
+
+static enum decision_place place_of(const struct state_change *c, enum fit fit)
+{
+    if (fit == FIT_OTHER)
+        return PLACE_OF_OTHER_WRITE;
+    return c->is_write && fit == FIT_STEP ? PLACE_NEAR_DECISION : PLACE_OF_DECISION;
 }
 
 static enum anchor_field field_of_violation(const struct raft_finding *f)
@@ -156,17 +180,18 @@ bool state_place_source(struct verdict *v, struct store *s)
 
     assert(b || v->finding);
     struct state_changes all = state_changes_load(s, at->process);
-    const struct sought sought = {b, b ? rule_wrong_state(b) : field_of_violation(v->finding), at->sequence,
-                                  node_key(&all, v->model->node[at->node].id)};
+    struct sought sought = {b, b ? rule_wrong_state(b) : field_of_violation(v->finding), at->sequence,
+                            .node = node_key(&all, v->model->node[at->node].id)};
+    sought.role = role_at(&all, &sought);
     enum fit fit;
     const struct state_change *change = change_find(&all, &sought, &fit);
     const bool is_found = change && frames_set(v, &all, change);
     if (is_found) {
-        v->acting = change->made;
+        v->acting = fit == FIT_OTHER ? at->sequence : change->made;
         v->site = SITE_OTHER;
         v->has_reported_stack = true;
         v->is_print_stack = !change->is_write;
-        v->place = change->is_write && fit == FIT_STEP ? PLACE_NEAR_DECISION : PLACE_OF_DECISION;
+        v->place = place_of(change, fit);
     }
     state_changes_fini(&all);
     return is_found;

@@ -35,6 +35,7 @@ enum decision_place {
     PLACE_OF_MESSAGE,     /* A field of the message got its value there. */
     PLACE_OF_RESET,       /* After a restart, the node overwrote there what it had loaded. */
     PLACE_OF_READ,        /* The node began to confirm a read there. Another task reported the result. */
+    PLACE_OF_OTHER_WRITE, /* The node wrote the field there in another step, and omitted that in this one. */
     DECISION_PLACES
 };
 

@@ -252,6 +252,8 @@ static void call_see(void *context, const struct flow_at *at, enum output_call c
 {
     struct pass *p = context;
     watch_steps_see_call(&p->watch.steps, at, call);
+    if (call == OUTPUT_SENDS)
+        state_nodes_see_watched_send(&p->nodes, at);
 }
 
 static void send_see(void *context, uint32_t process)
@@ -408,6 +410,7 @@ bool state_derive(struct store *s)
     p.nodes.do_all_print = !has_silent_node(&p);
     const bool is_read = is_surveyed && lines_read(&p, s);
     gaps_finish(&p);
+    p.has_gaps |= p.watch.steps.has_twins;
     const bool is_stored = is_read && results_store(&p, s);
 
     state_nodes_fini(&p.nodes);

@@ -70,7 +70,8 @@ struct state_line {
 
     /* A line from a hook has the latest write of each field. The pointers are borrowed. */
     bool is_watched;
-    bool is_late; /* The process may have sent something between a change of the log and this line. */
+    bool is_first;       /* of its object. A node that restarts inside its process gets a new object. */
+    bool is_late;        /* The process may have sent something between a change of the log and this line. */
     bool lacks_commands; /* The texts of its entries say nothing. */
     struct state_place place[STATE_KEYS];
     struct state_place cut;                /* the latest write that shortened the log, since the previous line */

@@ -9,8 +9,15 @@
 #include "protocol/sample_log.h"
 #include "protocol/state.h"
 #include "protocol/state_command.h"
+#include "protocol/watch_steps.h"
 #include "util/alloc.h"
 #include "util/text.h"
+
+/* A term, a vote or a role that a hook has reported. */
+struct watched_change {
+    size_t record;
+    struct flow_at at;
+};
 
 /* What a node has printed since its start. */
 struct printed_life {
@@ -26,6 +33,10 @@ struct printed_life {
     char vote[RAFT_NODE_NAME], vote_field[RAFT_NODE_NAME];
     uint64_t vote_term;
     size_t carried_vote; /* 1 + the record of a vote whose field has not changed since an earlier term; 0: none */
+
+    struct watched_change *change;
+    size_t changes;
+    size_t bound; /* The node has voted, led or changed its log after so many of them. */
 };
 
 struct comparison {
@@ -38,6 +49,21 @@ struct comparison {
     size_t entries; /* of the line, that are compared already */
 };
 
+static bool is_of_election(uint32_t kind)
+{
+    return kind >= RAFT_FACT_TERM && kind <= RAFT_FACT_ROLE;
+}
+
+static void watched_change_add(const struct comparison *c, const struct raft_fact *f)
+{
+    struct printed_life *l = c->life;
+    if (is_of_election(f->kind))
+        *ARRAY_ADD(l->change, l->changes) = (struct watched_change){c->all->records, *c->at};
+    const bool is_bare = f->kind == RAFT_FACT_TERM || (f->kind == RAFT_FACT_ROLE && f->role == DRD_FOLLOWER);
+    if (!is_bare)
+        l->bound = l->changes;
+}
+
 static void fact_add(void *comparison, const struct raft_fact *shown)
 {
     const struct comparison *c = comparison;
@@ -47,6 +73,8 @@ static void fact_add(void *comparison, const struct raft_fact *shown)
     fact.group = c->generation;
     text_copy(c->line->id, fact.self, sizeof fact.self);
     facts_encode(&fact, &bytes);
+    if (c->line->is_watched)
+        watched_change_add(c, &fact);
     state_places_add(&c->all->places, c->at, c->line, &fact);
     *ARRAY_ADD(c->all->record, c->all->records) =
         (struct derived_record){c->at->process, c->at->sequence, fact.kind, .data = bytes.data, .length = bytes.length};
@@ -62,6 +90,14 @@ void state_nodes_see_send(struct state_nodes *all, uint32_t process)
 {
     if (all->records)
         map_put(&all->sent, process, (void *)(uintptr_t)all->records);
+}
+
+void state_nodes_see_watched_send(struct state_nodes *all, const struct flow_at *at)
+{
+    if (all->records)
+        map_put(&all->thread_sent, map_pair_key(at->process, at->thread), (void *)(uintptr_t)all->records);
+    if (at->time)
+        map_put(&all->send_times, at->process, (void *)(uintptr_t)at->time);
 }
 
 /* ---- the log ---- */
@@ -332,6 +368,7 @@ static void life_fini(struct printed_life *l)
 {
     free(l->log.entry);
     free(l->members);
+    free(l->change);
     *l = (struct printed_life){.process = l->process};
 }
 
@@ -341,9 +378,27 @@ static void unsent_withdraw(struct state_nodes *all, const struct printed_life *
     const size_t first = first_unsent(all, old->process);
     for (size_t i = first; first && i < all->records; i++) {
         struct derived_record *r = &all->record[i];
-        const bool is_of_election = r->channel >= RAFT_FACT_TERM && r->channel <= RAFT_FACT_ROLE;
-        if (r->process == old->process && is_of_election)
+        if (r->process == old->process && is_of_election(r->channel))
             r->length = 0;
+    }
+}
+
+/* Another thread may send an older message while the writer still saves its change. Nodes that share a process may
+ * need no send at all. */
+static bool may_be_sent(const struct state_nodes *all, const struct watched_change *change)
+{
+    const uint64_t time = (uintptr_t)map_get(&all->send_times, change->at.process);
+    const size_t own = (uintptr_t)map_get(&all->thread_sent, map_pair_key(change->at.process, change->at.thread));
+    return !time || change->record < own || time > change->at.time + WATCH_STEP_NS;
+}
+
+/* A hook reports a change before the node has saved it. A term that the node has only heard of binds nobody either. */
+static void watched_withdraw(struct state_nodes *all, const struct printed_life *old, const struct state_line *line)
+{
+    for (size_t i = 0; old->term >= line->term && i < old->changes; i++) {
+        const bool is_lost_term = i >= old->bound && old->term > line->term;
+        if (is_lost_term || !may_be_sent(all, &old->change[i]))
+            all->record[old->change[i].record].length = 0;
     }
 }
 
@@ -357,6 +412,9 @@ static void life_begin(struct comparison *c)
         memcpy(l->vote, old->vote, sizeof l->vote);
         memcpy(l->vote_field, old->vote_field, sizeof l->vote_field);
         l->vote_term = old->vote_term;
+    } else if (old && line->is_watched) {
+        if (!c->generation)
+            watched_withdraw(c->all, old, line);
     } else if (old && old->term >= line->term && !map_get(&c->all->survey->shared, old->process)) {
         unsent_withdraw(c->all, old);
     }
@@ -372,6 +430,8 @@ static void life_begin(struct comparison *c)
 static bool is_restart_inside(const struct comparison *c)
 {
     const struct state_line *line = c->line;
+    if (line->is_watched)
+        return line->is_first;
     const bool has_lost_commit = line->has[STATE_COMMIT] && (uint64_t)line->commit < c->life->commit;
     const bool has_lost_term = line->has[STATE_TERM] && line->term < c->life->term;
     return (has_lost_commit || has_lost_term) && map_get(&c->all->survey->shared, c->at->process);
@@ -428,6 +488,7 @@ void state_nodes_see(struct state_nodes *all, const struct flow_at *at, const st
         map_put(&all->lives, key, c.life);
         life_begin(&c);
     } else if (is_restart_inside(&c)) {
+        watched_withdraw(all, c.life, line);
         life_fini(c.life);
         fact_add(&c, &(struct raft_fact){.kind = RAFT_FACT_START, .text = ""});
     }
@@ -451,4 +512,6 @@ void state_nodes_fini(struct state_nodes *all)
     map_fini(&all->latest);
     map_fini(&all->reigns);
     map_fini(&all->sent);
+    map_fini(&all->thread_sent);
+    map_fini(&all->send_times);
 }

@@ -23,12 +23,15 @@ struct state_nodes {
     struct map latest;       /* the latest life of each id */
     struct map reigns;       /* by id and term, and by term alone: who has led so far */
     struct map sent;         /* by process: `records` when it last sent something */
+    struct map thread_sent;  /* the same by process and thread, in a watched run */
+    struct map send_times;   /* by process: when it last sent something, in a watched run */
     uint64_t led, committed; /* the highest term and index, of any node */
 };
 
 /* The line has been renumbered. */
 void state_nodes_see(struct state_nodes *all, const struct flow_at *at, const struct state_line *line);
 void state_nodes_see_send(struct state_nodes *all, uint32_t process);
+void state_nodes_see_watched_send(struct state_nodes *all, const struct flow_at *at);
 void state_nodes_fini(struct state_nodes *all);
 
 #endif

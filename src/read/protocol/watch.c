@@ -114,6 +114,11 @@ void watch_warnings_print(const struct watch *w, FILE *out)
     for (const struct hook_problem *p = w->problem; p < w->problem + w->problems; p++)
         fprintf(out, "--watch-state in %s: %s\n", name_of(w, p->process), p->text);
 
+    if (w->steps.has_twins)
+        fputs("--watch-state saw two objects with the same id at the same time; let a test stop its old nodes, or "
+              "correct the id in drd.probes\n",
+              out);
+
     /* A client may have no hook. Once DRD has found nodes, only a named process can be a further node. */
     for (const struct store_process *p = w->process; p < w->process + w->processes; p++) {
         if ((w->has_nodes && store_process_is_helper(p)) || !lacks_hook(w, p))

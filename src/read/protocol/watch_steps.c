@@ -7,10 +7,6 @@
 #include "util/alloc.h"
 #include "util/text.h"
 
-/* A thread that hands its messages to another thread shows no end of its step. One pass through a handler takes a few
- * milliseconds, and heartbeats come 50 ms or more apart. */
-#define UNFINISHED_NS 50000000
-
 struct watched_node {
     uint64_t id;
     bool is_restarted; /* Another process had this id. */
@@ -68,6 +64,7 @@ static void step_report(struct watch_steps *all, struct watched_node *n)
     struct state_line line = {0};
     const bool is_usable = state_line_read_object(&line, n->state);
     line.is_watched = true;
+    line.is_first = !n->has_loaded;
     line.is_late = n->is_late;
     memcpy(line.place, n->place, sizeof line.place);
     line.cut = n->cut;
@@ -151,7 +148,7 @@ static bool begins_step(const struct watched_node *n, const struct flow_at *at, 
 {
     if (at->thread != n->at.thread)
         return true;
-    if (is_unfinished(n) && n->is_overtaken && at->time - n->begin > UNFINISHED_NS)
+    if (is_unfinished(n) && n->is_overtaken && at->time - n->begin > WATCH_STEP_NS)
         return true;
     if (!n->has_loaded) /* A journal may bring back many terms and votes. */
         return !is_follower(state);
@@ -248,6 +245,7 @@ static struct watched_node *node_find(struct watch_steps *all, const struct flow
     n->is_restarted = first && first != at->process;
     if (!first)
         map_put(&all->first_process, n->id, (void *)(uintptr_t)at->process);
+    map_put(&all->newest, map_pair_key(at->process, n->id), n);
     map_put(&all->nodes, watch_object_key(at->process, hooked), n);
     return n;
 }
@@ -255,6 +253,12 @@ static struct watched_node *node_find(struct watch_steps *all, const struct flow
 void watch_steps_see(struct watch_steps *all, const struct flow_at *at, const json_t *hooked, json_t *state)
 {
     struct watched_node *n = node_find(all, at, hooked, state);
+    if (n != map_get(&all->newest, map_pair_key(at->process, n->id))) { /* A stopped node may still change its role. */
+        all->has_twins |= is_changed(n, state, STATE_TERM) || last_of(state) != last_of(n->state);
+        json_decref(state);
+        return;
+    }
+
     others_end(all, at, n);
     if (n->is_open && begins_step(n, at, state))
         step_end(all, n);
@@ -288,7 +292,8 @@ void watch_steps_finish(struct watch_steps *all)
     }
     map_free(&all->nodes);
     map_fini(&all->first_process);
+    map_fini(&all->newest);
     map_free(&all->stacks);
     free(all->open);
-    *all = (struct watch_steps){all->context, all->step, .opens = 0};
+    *all = (struct watch_steps){all->context, all->step, .has_twins = all->has_twins};
 }

@@ -16,6 +16,10 @@
 #include "protocol/state_output.h"
 #include "util/map.h"
 
+/* A thread that hands its messages to another thread shows no end of its step. One pass through a handler takes a few
+ * milliseconds, and heartbeats come 50 ms or more apart. */
+#define WATCH_STEP_NS 50000000
+
 /* Set the first two members, and leave the rest zero. */
 struct watch_steps {
     void *context;
@@ -24,9 +28,11 @@ struct watch_steps {
 
     struct map nodes;         /* by watch_object_key */
     struct map first_process; /* by id */
+    struct map newest;        /* by process and id */
     struct map stacks;        /* each text once */
     struct watched_node **open;
     size_t opens;
+    bool has_twins; /* An object went on after a newer one had taken its id. This outlasts watch_steps_finish. */
 };
 
 /* `hooked` is the hook's line, and `state` has its chosen fields. This function takes `state` over. */

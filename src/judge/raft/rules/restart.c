@@ -281,8 +281,9 @@ void restart_states_log(struct step *s, struct disk *d)
 {
     const struct raft_fact *f = s->fact;
     bool was_told = s->node->book.heard.at.how != RAFT_HOW_NONE || s->node->leading;
+    const uint64_t own_term = s->node->stated_term[0]; /* A leader of this term may send older entries. */
     if (f->kind == RAFT_FACT_APPEND && f->entry.index > d->ended)
-        restart_recovers(s, d, f->entry.term, true); /* from a leader of that term */
+        restart_recovers(s, d, f->entry.term > own_term ? f->entry.term : own_term, true);
     if (step_dialect(s)->reports_loaded_log) {
         if (!was_told && d->cut.at.order == d->start.order)
             d->cut.index = f->kind == RAFT_FACT_APPEND ? f->entry.index : f->index;
