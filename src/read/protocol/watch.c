@@ -10,6 +10,7 @@
 #include "util/text.h"
 
 #define LINE_START STATE_MARKER " {\"hook\""
+#define STACK_KEY ", \"at\": \"" /* the last key of a line */
 #define PROBLEMS_MOST 5
 #define PROBLEM_BYTES 400
 
@@ -17,11 +18,13 @@ void watch_begin(struct watch *w, struct store *s)
 {
     assert(w->steps.step && !w->guess);
     w->guess = watch_guess_create(!watch_setting_is_guess(s));
+    w->stacks = json_object();
 }
 
 void watch_fini(struct watch *w)
 {
     watch_guess_destroy(w->guess);
+    json_decref(w->stacks);
     map_fini(&w->loaded);
     for (size_t i = 0; i < w->problems; i++)
         free(w->problem[i].text);
@@ -69,6 +72,28 @@ static void line_use(struct watch *w, const struct flow_at *at, const json_t *li
         watch_steps_see(&w->steps, at, line, state);
 }
 
+/* Stacks are more than half of the lines' bytes, and a program has few different ones. So each is decoded only once. */
+static json_t *line_load(struct watch *w, const char *text, size_t length)
+{
+    const char *key = memmem(text, length, STACK_KEY, strlen(STACK_KEY));
+    if (!key)
+        return state_json_load(text, length);
+
+    char *bytes = xstrndup(key + strlen(STACK_KEY) - 1, length - (size_t)(key - text) - strlen(STACK_KEY));
+    if (!json_object_get(w->stacks, bytes))
+        json_object_set_new_nocheck(w->stacks, bytes, json_loads(bytes, JSON_DECODE_ANY, NULL));
+    json_t *stack = json_object_get(w->stacks, bytes);
+    free(bytes);
+    if (!stack)
+        return state_json_load(text, length);
+
+    char *rest = xasprintf("%.*s}", (int)(key - text), text);
+    json_t *line = state_json_load(rest, strlen(rest));
+    json_object_set(line, "at", stack);
+    free(rest);
+    return line;
+}
+
 bool watch_see(struct watch *w, const struct output_line *out)
 {
     if (out->length < strlen(LINE_START) || memcmp(out->text, LINE_START, strlen(LINE_START)) != 0)
@@ -76,7 +101,7 @@ bool watch_see(struct watch *w, const struct output_line *out)
     if (out->is_read || (w->has_chosen && !w->has_nodes))
         return true;
 
-    json_t *line = state_json_load(out->text + STATE_MARKER_LENGTH, out->length - STATE_MARKER_LENGTH);
+    json_t *line = line_load(w, out->text + STATE_MARKER_LENGTH, out->length - STATE_MARKER_LENGTH);
     if (!w->has_chosen)
         line_survey(w, out->at.process, line);
     else if (json_object_get(line, "node"))

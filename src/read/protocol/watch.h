@@ -23,6 +23,7 @@ struct watch {
     bool has_chosen;
     bool has_nodes;
     struct map loaded; /* the processes whose hook has written a line */
+    json_t *stacks;    /* by the bytes that a line has for them */
     struct hook_problem *problem;
     size_t problems;
 };

@@ -19,6 +19,7 @@ struct watched_node {
 
     bool is_open;
     bool is_overtaken; /* Another thread of the process has acted since the step began. */
+    bool has_waited;   /* since its latest write */
     bool is_late;      /* as in state_line */
     bool has_changed[STATE_KEYS];
     uint64_t begin; /* ns */
@@ -123,7 +124,9 @@ void watch_steps_see_call(struct watch_steps *all, const struct flow_at *at, enu
         n->is_overtaken |= n->at.process == at->process && call == OUTPUT_RECEIVES;
         /* A restarted node may sleep or open its ports between two parts of its state. */
         const bool goes_on = call == OUTPUT_WAITS && n->is_restarted && !n->has_loaded;
-        if (n->at.process == at->process && n->at.thread == at->thread && !goes_on)
+        const bool is_own = n->at.process == at->process && n->at.thread == at->thread;
+        n->has_waited |= is_own;
+        if (is_own && !goes_on)
             step_end(all, n);
         else
             i++;
@@ -223,7 +226,7 @@ static void life_end(struct watch_steps *all, uint64_t id)
     for (size_t i = 0; i < all->opens;) {
         if (all->open[i]->id != id)
             i++;
-        else if (is_unfinished(all->open[i]))
+        else if (is_unfinished(all->open[i]) && !all->open[i]->has_waited)
             step_close(all, all->open[i]);
         else
             step_end(all, all->open[i]);
@@ -274,6 +277,7 @@ void watch_steps_see(struct watch_steps *all, const struct flow_at *at, const js
     json_decref(n->state);
     n->state = state;
     n->at = *at;
+    n->has_waited = false;
     if (n->is_open)
         return;
     n->is_open = true;
