@@ -64,6 +64,10 @@ if rustc -g -O -o rs decider.rs 2>/dev/null; then
     rustc -g -o guarded guarded.rs
     has_guard 'if candidate > 7 \{ \.\.\. return \} \[candidate = 3\]' ./guarded
 
+    guarded decider.rs 'let 2..=7 = candidate else {\nreturn;\n};'
+    rustc -g -o guarded guarded.rs
+    has_guard 'candidate else \{ \.\.\. return \} \[candidate = 3\]' ./guarded
+
     # The commit index is the length of a vector. The line that created the vector is no cause; the caller's count is.
     cp "$sources/counter.rs" .
     rustc -g -o counter counter.rs

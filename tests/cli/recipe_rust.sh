@@ -33,6 +33,9 @@ expect 0 rustc --test --edition 2021 -o harness src/main.rs
 expect 0 "$drd" simulate -o hidden.drd -- ./harness
 expect 2 "$drd" explain hidden.drd
 says 'harness hides state lines; run the test with --nocapture'
+expect 3 "$drd" simulate -o failed.drd -- sh -c './harness; exit 3'
+"$drd" explain --json failed.drd >out 2>err || true
+jq -e 'any(.diagnostic.notes[]; .text | test("--nocapture"))' out >/dev/null || wrong "the first screen has no advice"
 for shown in './harness --nocapture' 'env RUST_TEST_NOCAPTURE=1 ./harness'; do
     # shellcheck disable=SC2086
     expect 0 "$drd" simulate -o shown.drd -- $shown

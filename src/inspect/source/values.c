@@ -377,12 +377,15 @@ static void sites_add(struct pass *p, struct request *q, size_t first, size_t en
                 variables_add_globals(&p->variables, &q->sites.site[i], x->line[k].text);
 }
 
-/* Whether each way to the place passes this condition. A way may go past an `else if`, unless it ends in its body. */
+/* Whether each way to the place passes this condition, which may be Rust's `let ... else` or `?`. A way may go past an
+ * `else if`, unless it ends in its body. */
 static bool is_passed_condition(const struct excerpt_line *line)
 {
     const char *text = line->text + strspn(line->text, " ");
     const bool is_enclosing = strspn(line[1].text, " ") > strspn(line->text, " ");
-    return syntax_is_condition(text) && (is_enclosing || text_starts(text, "if"));
+    if (syntax_is_condition(text))
+        return is_enclosing || text_starts(text, "if");
+    return text_starts(text, "let ") ? strstr(text, " else {") != NULL : text_ends(text, "?;");
 }
 
 /* The start of a loop's line is passed only before the first round, so its values would be out of date. */

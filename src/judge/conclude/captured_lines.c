@@ -47,6 +47,6 @@ void captured_lines_note(struct verdict *v, struct store *s)
     const bool lacks_logs = !v->model->nodes || checked_saw_no_log(v);
     if (has_lines || !lacks_logs || !v->processes || !store_has(s, STORE_STREAMS) || !run_captures_state(v, s))
         return;
-    verdict_gap_add(v, v->model->nodes ? GAP_CAPTURED_LINES : GAP_NODES_MISSED,
+    verdict_gap_add(v, GAP_CAPTURED_LINES,
                     "Rust's test harness hides state lines; run the test with " CARGO_NO_CAPTURE);
 }
