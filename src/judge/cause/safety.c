@@ -84,7 +84,8 @@ static void gap_likeness(struct verdict *v)
     const struct raft_cluster *c = v->finding ? &v->model->cluster[v->finding->cluster] : NULL;
     if (!c || c->basis.likeness != LIKENESS_UNCONFIRMED)
         return;
-    const bool is_watched = c->protocol && text_is(c->protocol, STATE_PROTOCOL);
+    const bool is_probed = c->protocol && text_is(c->protocol, PROBED_PROTOCOL);
+    const bool is_watched = !is_probed && v->model->node[c->first_node].is_sampled;
     verdict_cluster_gap_add(v, v->finding->cluster, GAP_UNCONFIRMED,
                             "a violation is possible, but only names suggest that this program is a Raft. If it is "
                             "one, keep the guess as drd.probes, and %s",
