@@ -329,7 +329,7 @@ const char *decision_place_words(enum decision_place place)
         [PLACE_NEAR_DECISION] = "DRD saw the decision here; the bug may be in another line",
         [PLACE_OF_TEST] = "the node tested the message here; the test may be wrong or incomplete",
         [PLACE_OF_RESET] = "after the restart, this line overwrote what the node had loaded",
-        [PLACE_OF_OTHER_WRITE] = "the node writes this field here, but did not do so in the wrong step",
+        [PLACE_OF_OTHER_WRITE] = "the nearest write of this field; the bug may be a missing write",
         [PLACE_OF_MESSAGE] = "the message got its value here",
         [PLACE_OF_READ] = "the node began to confirm the read here",
     };

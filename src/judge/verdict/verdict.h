@@ -35,7 +35,7 @@ enum decision_place {
     PLACE_OF_MESSAGE,     /* A field of the message got its value there. */
     PLACE_OF_RESET,       /* After a restart, the node overwrote there what it had loaded. */
     PLACE_OF_READ,        /* The node began to confirm a read there. Another task reported the result. */
-    PLACE_OF_OTHER_WRITE, /* The node wrote the field there in another step, and omitted that in this one. */
+    PLACE_OF_OTHER_WRITE, /* No write has the wrong value. The nearest write of the field was there. */
     DECISION_PLACES
 };
 
