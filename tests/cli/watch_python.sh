@@ -2,6 +2,7 @@
 # The Python hook of --watch-state: the shapes that it guesses, the user's file, and that the program notices nothing.
 #   watch_python.sh BUILD SCRATCH [PYTHON]
 # long: it starts Python twenty-five times
+# needs: pytest
 [ "$(uname -m)" = x86_64 ] || exit 77
 here=$(cd "$(dirname "$0")/watch_python" && pwd)
 hook=$1/drd_python.zip
@@ -52,6 +53,10 @@ misfit 's/r.done/r.done +/' 'line 8: .* is not a Python expression'
 misfit 's/BOSS/CHIEF/' 'line 7: .*CHIEF'
 misfit 's/r.history/r.past/' 'line 9: .*past'
 misfit 's/words\[2\]/words[3]/' 'line 10: IndexError'
+
+# Under pytest, a Raft may be in the test's own file.
+{ cat "$here/library.py" && printf '\n\ndef test_node():\n    import lines\n    assert Node("a") and lines.nodes\n'; } >test_node.py
+expect 0 env PYTHONPATH="$hook:$here" DRD_WATCH_STATE=guess /usr/bin/python3 -m pytest -q -p no:cacheprovider test_node.py
 
 # The program prints the same with the hook. Its own sitecustomize runs, and its .pyc files stay the same.
 mkdir site-packages

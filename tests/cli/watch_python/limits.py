@@ -4,6 +4,7 @@ import enum
 import sys
 
 import lines
+from drd_watch import output
 
 Operation = enum.Enum("Operation", {"PUT": "put"})
 
@@ -13,15 +14,23 @@ class Put:
         self.operation, self.pair = Operation.PUT, ("x", {2, 1})
 
 
+class Log(list):
+    def put(self, position, entry):
+        self[position] = entry
+
+
 class Node:
-    def __init__(self):
-        self.id, self.term, self.voted_for, self.role, self.commit_index, self.log = 1, 1, None, "leader", 0, []
+    def __init__(self, term=1):
+        self.id, self.term, self.voted_for, self.role, self.commit_index, self.log = 1, term, None, "leader", 0, []
 
     def add(self, entry):
         self.log.append(entry)
 
     def replace(self, position, entry):
         self.log[position] = entry
+
+    def put(self, position, entry):
+        self.log.put(position, entry)
 
     def compact(self):
         self.commit_index = 2
@@ -63,7 +72,37 @@ node.compact()
 node.add((1, "d"))
 assert lines.lines[-1]["log"] == [[1, {"e[1]": "c"}]] and "n.log starts after a compaction" in lines.problems.pop()
 
+# The same holds if the compaction leaves nothing.
+output.problems.clear()
+node = Node()
+for command in "ab":
+    node.add((1, command))
+node.compact()
+node.add((1, "c"))
+assert "n.log starts after a compaction" in lines.problems.pop()
+
+# But a node may empty its log, and append the same entries again.
+output.problems.clear()
+node = Node()
+for command in "abab":
+    if len(node.log) == 2:
+        node.compact()
+    node.add((1, command))
+assert not lines.problems and len(lines.nodes[lines.lines[-1]["node"]]["entries"]) == 2
+
+# A subclass may replace an entry in its own method.
+node = Node()
+node.log = Log([None, {"index": 1, "term": 1}, {"index": 2, "term": 1}, {"index": 3, "term": 1}])
+node.add({"index": 4, "term": 1})
+node.put(2, {"index": 2, "term": 2})
+assert lines.lines[-1]["first"] == 1 and [term for term, _ in lines.lines[-1]["log"]] == [1, 2, 1, 1]
+
 node = Node()
 node.add("1 x=1")
 node.add("1 x=2")
 assert not lines.lines[-1]["log"] and "surely their term" in lines.problems.pop()
+
+# If terms start at -1, an entry of term 0 is no placeholder.
+node = Node(term=-1)
+node.add((0, "first"))
+assert (lines.lines[-1]["first"], lines.lines[-1]["log"]) == (1, [[0, {"e[1]": "first"}]])

@@ -196,7 +196,8 @@ class Survey:
 def scope_of(node: Any) -> dict[str, Any]:
     """Returns the globals that the expressions about this node may name."""
     module = node if is_a(node, Module) else sys.modules.get(type(node).__module__)
-    return vars(module) if module else {}
+    scope: dict[str, Any] = vars(module) if module else {}
+    return scope
 
 
 def lists_one_of(value: Any, ids: list[Any]) -> bool:

@@ -11,7 +11,7 @@ TYPE_CHECKING = False
 if TYPE_CHECKING:
     from typing import Any
 
-commit_starts: dict[str, int] = {}
+seen_starts: dict[str, int] = {}  # the first values of the commit index and the term
 
 
 class Unknown(Exception):
@@ -47,7 +47,7 @@ def part(entry: Any, kind: str) -> tuple[str, int] | None:
 
 def is_placeholder(entry: Any) -> bool:
     term = part(entry, "term")
-    return term[1] <= 0 if term else not any(is_a(value, int) for _, _, value in parts_of(entry))
+    return term[1] <= seen_starts.get("term", 0) if term else not any(is_a(value, int) for _, _, value in parts_of(entry))
 
 
 def first_entries(log: Any) -> list[Any]:
@@ -64,8 +64,8 @@ def start_of_commit(found: Found, entries: list[Any]) -> int:
     """The first value that the hook has seen counts most, because a message may have a field of the same name."""
     value = number_of(found.value)
     if value == -1 or value == 0 and not entries:
-        commit_starts.setdefault(found.text, value)
-    return commit_starts.get(found.text, start_of(found))
+        seen_starts.setdefault("commit", value)
+    return seen_starts.get("commit", start_of(found))
 
 
 def rank_of_log(found: Found) -> int:
@@ -93,6 +93,8 @@ def guess_log(survey: Survey, shape: Shape) -> bool:
     if not log:
         return False
     entries = first_entries(log.value)
+    if not entries and any(number_of(found.value) == -1 for found in survey.found.get("term", [])[:1]):
+        seen_starts["term"] = -1  # The first leader has term 0, so an entry of that term is real.
     counts_from_0 = any(start_of_commit(found, entries) < 0 for found in survey.found.get("commit", [])[:1])
     has_placeholder = bool(entries) and is_placeholder(entries[0])
     own_index = part(entries[-1], "index") if entries else None

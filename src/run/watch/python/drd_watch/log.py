@@ -15,6 +15,7 @@ if TYPE_CHECKING:
 
     Entry = tuple[int, str]  # the term, and the whole entry in JSON
 
+BASES: tuple[Any, ...] = (list, deque, dict, tuple)
 PATIENCE = 5  # the writes that may lie between the two halves of a compaction
 
 
@@ -28,12 +29,14 @@ class View:
     def __init__(self, log: Any, known_key: int, is_users: bool) -> None:
         self.key: int = 0  # of a dict's first entry
         self.is_dict = is_a(log, dict)
-        base: Any = list if type(log) is list else next((b for b in (list, deque, dict, tuple) if is_a(log, b)), None)
+        base: Any = type(log) if type(log) in BASES else ([base for base in BASES if is_a(log, base)] or [None])[0]
+        self.is_subclass = type(log) is not base
         if base is None:
             if not is_users:
                 raise Unsettled
             log, base = list(log), list
-        self.log, self.base, self.length = log, base, base.__len__(log)
+        self.log, self.base = log, base
+        self.length: int = base.__len__(log)
         if self.is_dict and self.length:
             is_same = dict.__contains__(log, known_key) and not dict.__contains__(log, known_key - 1)
             self.key = known_key if is_same else min(dict.keys(log))
@@ -82,7 +85,7 @@ class Log:
 
     def first_index(self, shape: Shape, node: Any, view: View, commit: int) -> int:
         assert shape.first
-        first: int | None = view.key if view.is_dict and view.length else number_of(shape.first.read(node))
+        first = view.key if view.is_dict and view.length else number_of(shape.first.read(node))
         if first is None:
             raise Unknown("the log's first index is not a number")
         has_own_indexes = view.is_dict or shape.entry[0].text != "i"
@@ -90,14 +93,21 @@ class Log:
             return max(first, commit + 1)  # Only a snapshot removes committed entries.
         if not has_own_indexes:
             return first
-        position = 1 if view.length > 1 and view.at(0) is None else 0
-        index = number_of(shape.entry[0].read(node, view.at(position), first + position))
+        if self.first is not None and len(self.objects) > 1 and view.at(0) is self.objects[0]:
+            return self.first
+        position = min(view.length - 1, 1)  # A placeholder may lack an index.
+        try:
+            index = number_of(shape.entry[0].read(node, view.at(position), first + position))
+        except (AttributeError, LookupError, TypeError):
+            if position or not is_placeholder(view.at(0)):
+                raise
+            return 0
         if index is None:
             raise Unknown("an entry's index is not a number")
         return index - position
 
-    def await_compaction(self, shape: Shape, view: View, first: int, same: int, commit: int) -> None:
-        """A compaction removes entries in one statement, and changes the first index in another."""
+    def await_compaction(self, shape: Shape, node: Any, view: View, first: int, same: int, commit: int) -> None:
+        """A compaction removes entries in one statement, and changes the first index in another, or in none."""
         assert shape.log
         if view.is_dict or shape.entry[0].text != "i" or self.first is None:
             return
@@ -105,9 +115,15 @@ class Log:
         has_moved = view.length > 0 and self.indexes.get(address(view.at(view.length - 1)), last) != last
         lost_committed = first == self.first and same < len(self.objects) and first + same <= commit
         is_shifted = has_moved and (first != self.first or lost_committed)
-        is_emptied = lost_committed and view.length <= 1 and not shape.is_first_constant
-        self.waits = self.waits + 1 if is_shifted or is_emptied else 0
-        if 0 < self.waits <= PATIENCE and not shape.is_first_constant:
+        if not shape.is_first_constant:
+            is_open = is_shifted or lost_committed and view.length <= 1
+        else:
+            # A log of only committed entries is emptied by a compaction, or in order to be written again.
+            is_open = lost_committed and last < 1 and first + len(self.objects) - 1 <= commit
+            if self.waits and lost_committed:
+                is_shifted |= same == view.length or self.describe(shape, node, view.at(same), first + same) != self.entries[same]
+        self.waits = self.waits + 1 if is_open else 0
+        if 0 < self.waits <= PATIENCE:
             raise Unsettled
         if is_shifted and not shape.log.number:
             raise Unknown("it is unclear at which index %s starts after a compaction" % shape.log.text)
@@ -115,9 +131,11 @@ class Log:
     def unchanged(self, view: View, touched: list[int]) -> int:
         """Returns how many entries at the start are still the same objects.
 
-        Any method of a list moves one of its ends. Only an assignment does not, and that names its position."""
+        Any method of a list moves one of its ends. Only an assignment does not, and that names its position.
+        The methods of a subclass may do anything."""
         same = min(view.length, len(self.objects), *touched)
-        if same and not (address(view.log) == self.container and view.at(same - 1) is self.objects[same - 1]):
+        is_same_container = address(view.log) == self.container and not view.is_subclass
+        if same and not (is_same_container and view.at(same - 1) is self.objects[same - 1]):
             comparisons = [*map(is_, view.rest(0)[:same], self.objects), False]
             return comparisons.index(False)
         return same
@@ -143,7 +161,7 @@ class Log:
         first = self.first_index(shape, node, view, commit)
         touched = self.positions(view, keys, written)
         same = self.unchanged(view, touched) if first == self.first else 0
-        self.await_compaction(shape, view, first, same, commit)
+        self.await_compaction(shape, node, view, first, same, commit)
         self.key, self.container = view.key, address(view.log)
         if first == self.first and same == view.length == len(self.objects):
             return None

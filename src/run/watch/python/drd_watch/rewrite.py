@@ -22,6 +22,7 @@ Function = type(lambda: None)
 IS_FUNCTION = 1  # CO_OPTIMIZED, which the body of a class lacks
 PLACEHOLDER = "\0drd "
 MUTATORS = {*"append appendleft extend insert pop popleft popitem remove clear update setdefault add discard".split()}
+LOGGER_METHODS = {"debug", "info", "warning", "error", "exception", "critical"}
 
 
 def chain_of(node: Any) -> list[str]:
@@ -191,7 +192,8 @@ class Rewriter:
             node.func.value = self.unlocked(node.func.value)
             return node
         keys = self.keys_of(chain)
-        if not keys or not (method in MUTATORS or self.has_getters):
+        is_method_of_log = "log" in self.wanted.get(chain[-1], ()) and method not in LOGGER_METHODS
+        if not keys or not (method in MUTATORS or is_method_of_log or self.has_getters):
             return node
         if "log" in keys and node.args:
             note_tuple(node.args[-1])
@@ -240,7 +242,7 @@ def exchange(old: CodeType, new: CodeType, sites: list[Any], replaced: dict[int,
     twins = [constant for constant in new.co_consts if type(constant) is CodeType]
     for position, function in functions:
         twin = next((twin for twin in twins if outline(twin) == outline(function)), None)
-        if twin is None:
+        if twin is None or not set(twin.co_names).issuperset(function.co_names) and function.co_flags & IS_FUNCTION:
             continue
         twins = [other for other in twins if other is not twin]
         exchange(function, twin, sites, replaced)
