@@ -47,7 +47,9 @@ def part(entry: Any, kind: str) -> tuple[str, int] | None:
 
 def is_placeholder(entry: Any) -> bool:
     term = part(entry, "term")
-    return term[1] <= seen_starts.get("term", 0) if term else not any(is_a(value, int) for _, _, value in parts_of(entry))
+    return (
+        term[1] <= seen_starts.get("term", 0) if term else not any(is_a(value, int) for _, _, value in parts_of(entry))
+    )
 
 
 def first_entries(log: Any) -> list[Any]:

@@ -121,7 +121,9 @@ class Log:
             # A log of only committed entries is emptied by a compaction, or in order to be written again.
             is_open = lost_committed and last < 1 and first + len(self.objects) - 1 <= commit
             if self.waits and lost_committed:
-                is_shifted |= same == view.length or self.describe(shape, node, view.at(same), first + same) != self.entries[same]
+                is_shifted |= (
+                    same == view.length or self.describe(shape, node, view.at(same), first + same) != self.entries[same]
+                )
         self.waits = self.waits + 1 if is_open else 0
         if 0 < self.waits <= PATIENCE:
             raise Unsettled
