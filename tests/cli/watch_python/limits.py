@@ -102,6 +102,23 @@ node.add("1 x=1")
 node.add("1 x=2")
 assert not lines.lines[-1]["log"] and "surely their term" in lines.problems.pop()
 
+
+class Restarted:
+    def __init__(self):
+        self.id, self.term, self.voted_for, self.role = 1, 1, None, "follower"
+        self.journal, self.snapshot_index = [], 0
+        self.journal.append((1, "after the snapshot"))
+        self.snapshot_index = 40
+
+    def follow(self):
+        self.role = "follower"
+
+
+# A node may load its entries before the index at which they start.
+count = len(lines.lines)
+Restarted().follow()
+assert [(line["first"], line["snapshot"]) for line in lines.lines[count:] if line.get("log")] == [(41, "40")]
+
 # If terms start at -1, an entry of term 0 is no placeholder.
 node = Node(term=-1)
 node.add((0, "first"))

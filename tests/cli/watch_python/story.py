@@ -23,6 +23,7 @@ class Story:
         assert not lines.problems, lines.problems
         assert len(lines.lines) > count, (method, lines.lines[-1])
         assert f", in {method}\n" in lines.lines[-1]["at"], lines.lines[-1]
+        assert changes.keys() <= {key for line in lines.lines[count:] for key in line["wrote"]}, method
         seen = [lines.best(self.seen(), key)[1] for key in KEYS]
         seen[-1] -= self.shift
         assert seen == self.truth, (method, seen)

@@ -61,6 +61,7 @@ class Log:
         self.key = 0
         self.container = 0
         self.waits = 0
+        self.has_had_entries = False
 
     def describe(self, shape: Shape, node: Any, entry: Any, index: int) -> Entry:
         term_line, *command = shape.entry[1:]
@@ -89,7 +90,8 @@ class Log:
         if first is None:
             raise Unknown("the log's first index is not a number")
         has_own_indexes = view.is_dict or shape.entry[0].text != "i"
-        if view.length == 0 and has_own_indexes:
+        may_have_own_indexes = shape.is_first_constant and not shape.entry[0].number and not self.has_had_entries
+        if view.length == 0 and (has_own_indexes or may_have_own_indexes):
             return max(first, commit + 1)  # Only a snapshot removes committed entries.
         if not has_own_indexes:
             return first
@@ -114,7 +116,7 @@ class Log:
         last = first + view.length - 1
         has_moved = view.length > 0 and self.indexes.get(address(view.at(view.length - 1)), last) != last
         lost_committed = first == self.first and same < len(self.objects) and first + same <= commit
-        is_shifted = has_moved and (first != self.first or lost_committed)
+        is_shifted = has_moved and (self.first != first <= commit + 1 or lost_committed)
         if not shape.is_first_constant:
             is_open = is_shifted or lost_committed and view.length <= 1
         else:
@@ -167,6 +169,7 @@ class Log:
         self.key, self.container = view.key, address(view.log)
         if first == self.first and same == view.length == len(self.objects):
             return None
+        self.has_had_entries |= view.length > 0
         objects = view.rest(same)
         entries = []
         for position, entry in enumerate(objects, same):

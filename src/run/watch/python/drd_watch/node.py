@@ -7,7 +7,7 @@ from _weakref import ref
 from .guess import Survey
 from .guess_log import Unknown, guess_log
 from .log import Log, Unsettled
-from .objects import address, id_of, number_of
+from .objects import address, id_of, items_of, number_of
 from .output import as_json, as_object, problem, stack_json, write_line
 from .shape import Line, Shape, reason_of
 
@@ -18,6 +18,7 @@ if TYPE_CHECKING:
 
 # A line of the user's file may fail while the node starts. It does not fit if it still fails at this many later writes.
 FAILURES = 4
+LOADING_WRITES = 16  # Each field gets a default, and then its saved value.
 CHANGING = ("term", "vote", "role", "commit", "snapshot")
 
 
@@ -35,7 +36,7 @@ class Write:
 
 
 def comes_from_program(error: BaseException) -> bool:
-    """A guess runs no code of the program. So such an error comes from a signal handler, and the program must get it."""
+    """A guess runs none of the program's code. So such an error comes from a signal handler, and must get through."""
     last = error.__traceback__
     while last and last.tb_next:
         last = last.tb_next
@@ -66,6 +67,8 @@ class Node:
             self.root = lambda: root  # A class with slots may allow no weak reference.
         self.log = Log()
         self.is_log_final = shape.log is not None
+        self.loading_writes = LOADING_WRITES
+        self.counters: set[str] = set()
         self.values: dict[str, list[Any]] = {}  # of each key's candidates
         self.texts: dict[str, str] = {}  # the same in JSON
         self.file = ""
@@ -85,14 +88,25 @@ class Node:
             ]
         self.has_new_shape = True
         self.known_names.update(found.name for kind in survey.found.values() for found in kind)
-        if not self.is_log_final:
+        # A constructor may load the log before it creates the fields that tell how the log is counted.
+        counters = survey.found.keys() & {"commit", "snapshot", "offset"}
+        if not self.is_log_final or self.shape.log and counters != self.counters:
+            former = [line.text for line in (self.shape.log, self.shape.first) if line]
             try:
                 self.is_log_final = guess_log(survey, self.shape)
             except Unknown as unknown:
                 self.drop_log(unknown.args[0])
+            if former != [line.text for line in (self.shape.log, self.shape.first) if line]:
+                self.log = Log()
+        self.counters = counters
 
     def awaits_entry(self) -> bool:
-        return self.shape.log is not None and not self.is_log_final
+        """Whether the log has just got an entry, which may settle the guess."""
+        try:
+            log = self.shape.log and self.shape.log.read(self.root())
+            return not self.is_log_final and len(items_of(log)) > len(self.log.objects)
+        except (AttributeError, TypeError):
+            return False
 
     def drop_log(self, reason: str) -> None:
         if self.shape.log and self.shape.log.number:
@@ -133,7 +147,7 @@ class Node:
 
     def value(self, key: str) -> Any:
         """Returns the latest value of the best candidate."""
-        return self.values.get(key, [None])[0]
+        return (self.values.get(key) or [None])[0]
 
     def read_log(self, root: Any, write: Write) -> int | None:
         line, commit = self.shape.log, self.value("commit")
@@ -142,7 +156,8 @@ class Node:
         try:
             changed = self.log.update(self.shape, root, -1 if commit is None else commit, write.subscripts, write.root)
             line.has_fitted = True
-            if not self.is_log_final and (commit or 0) > 1 and self.value("role") == "leader":
+            has_committed = self.is_pending and "commit" in write.keys and (commit or 0) > 0
+            if not self.is_log_final and has_committed and self.value("role") == "leader":
                 raise Unknown("%s stays empty while the leader commits" % line.text)
             return changed
         except Unknown as unknown:
@@ -155,6 +170,13 @@ class Node:
                 raise Unsettled from None  # Another thread has changed the log meanwhile.
             self.log = Log()
         return None
+
+    def await_loading(self, write: Write) -> None:
+        """A constructor may load the entries before the index at which they start. It may also run the server."""
+        if self.loading_writes and not self.shape.is_first_constant:
+            self.loading_writes = self.loading_writes - ("log" not in write.keys) if write.is_in_constructor() else 0
+            if self.loading_writes:
+                raise Unsettled
 
     def file_text(self) -> str:
         shape = self.shape
@@ -178,13 +200,14 @@ class Node:
         if not self.is_pending and "log" not in write.keys and address(write.root) not in self.log.indexes:
             return False
         try:
+            self.await_loading(write)
             changed = self.read_log(root, write)
         except Unsettled:
             self.is_pending = True
             return False
         if not self.is_pending and changed is None:
             return False
-        # Code that the hook has not rewritten may have changed other keys. An election is a good time for the rare ones.
+        # Code that the hook has not rewritten may have changed other keys. Ids are read only in a new term.
         is_thorough = self.has_new_shape or not self.value("term") or term != self.values["term"] or self.failures
         for key in CHANGING + ("id", "members") if is_thorough else CHANGING:
             if key not in write.keys:

@@ -101,9 +101,10 @@ class Rewriter:
         result = value or [located(ast.Constant(None), model)]
         return self.call(self.new_site(chain, keys), "wrote", model, *result, located(root, model))
 
-    def after_target(self, target: Any, statement: Any) -> list[Any]:
+    def written_by(self, target: Any, statement: Any) -> list[tuple[list[str], set[str]]]:
+        """Returns the chain and the keys of each watched target."""
         if type(target) in (ast.Tuple, ast.List):
-            return [call for item in target.elts for call in self.after_target(item, statement)]
+            return [written for item in target.elts for written in self.written_by(item, statement)]
         chain = chain_of(target)
         keys = self.keys_of(chain)
         if type(target) is ast.Subscript:
@@ -112,7 +113,7 @@ class Rewriter:
         if not keys or is_local and not ("log" in keys and type(statement) is ast.AugAssign):
             return []
         self.pass_positions(target)
-        return [located(ast.Expr(self.report(chain, keys, statement)), statement)]
+        return [(chain, keys)]
 
     def pass_positions(self, item: Any) -> None:
         """Tells the hook which entry the statement writes, so that the hook need not compare the whole log."""
@@ -164,7 +165,9 @@ class Rewriter:
             targets = [node.target]
         for target in targets if kind in (ast.Assign, ast.AnnAssign) else []:
             self.note_assignment(target, node.value)
-        return [node] + [call for target in targets if self.function for call in self.after_target(target, node)]
+        written = [pair for target in targets if self.function for pair in self.written_by(target, node)]
+        keys = {key for _, its_keys in written for key in its_keys}  # The first call already sees all targets.
+        return [node] + [located(ast.Expr(self.report(chain, keys, node)), node) for chain, _ in written]
 
     def unlocked(self, lock: Any) -> Any:
         return self.call(self.new_site([""], set()), "lock_to_take", lock, lock)
