@@ -1,5 +1,6 @@
 package drd.watch;
 
+import java.lang.reflect.Field;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -33,7 +34,7 @@ public final class ClassFacts {
         return methods.containsKey(type);
     }
 
-    /** The class has initialized or written a static variable with a promising name. */
+    /** The class has written a static variable, or has initialized one with a promising name. */
     static synchronized void noteStatics(Class<?> type) {
         withStatics.add(type);
     }
@@ -56,6 +57,11 @@ public final class ClassFacts {
             constants.put(type, new LinkedHashMap<String, Object>());
         }
         constants.get(type).put(name, value);
+    }
+
+    static synchronized boolean isConstant(Field field) {
+        Map<String, Object> ofClass = constants.get(field.getDeclaringClass().getName());
+        return ofClass != null && ofClass.containsKey(field.getName());
     }
 
     /** The constants of each class, with those of `near` first. */

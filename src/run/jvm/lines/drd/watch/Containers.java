@@ -30,6 +30,9 @@ final class Containers {
                                        + "ConcurrentLinkedQueue CopyOnWriteArraySet ";
     private static final String READERS = " size get iterator listIterator descendingIterator toArray isEmpty entrySet "
                                           + "keySet containsKey firstKey comparator values ";
+    /** A follower's copy of a command has the containers of these libraries. They are as safe as the JDK's. */
+    private static final String[] DECODERS = {".protobuf.", ".gson.internal.", ".fastjson", ".common.collect.Regular",
+                                              ".common.collect.Singleton"};
     private static final Map<Class<?>, Boolean> safety = new HashMap<>();
 
     /** The start of an array. */
@@ -191,8 +194,10 @@ final class Containers {
 
     private static boolean isSafeOutsideJdk(Class<?> type) {
         String name = type.getName();
-        if (name.contains(".protobuf.") || name.contains("google.common.collect.") && name.contains("Immutable")) {
-            return true;
+        for (String library : DECODERS) {
+            if (name.contains(library)) {
+                return true;
+            }
         }
         for (Method method : type.getDeclaredMethods()) {
             if (Names.isIn(method.getName(), READERS)) {

@@ -44,6 +44,10 @@ final class Fields {
         return name.substring(Math.max(name.lastIndexOf('.'), name.lastIndexOf('$')) + 1);
     }
 
+    static String fullName(Class<?> type) {
+        return type.getName().replace('$', '.');
+    }
+
     /** Is `wanted` the class's full name, or its end? */
     static boolean isNamed(String fullName, String wanted) {
         return ("." + fullName.replace('$', '.')).endsWith("." + wanted.replace('$', '.'));

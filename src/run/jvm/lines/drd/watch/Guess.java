@@ -72,7 +72,8 @@ final class Guess {
     void update() {
         List<Member> members = Member.reachedFrom(root);
         offerAll(members, 0);
-        if (best(Key.TERM) == null) { // Otherwise each object would be a node, if the state is in static fields.
+        // Otherwise each message with a term would be a node, if the state is in static fields.
+        if (best(Key.TERM) == null || best(Key.VOTE) == null && best(Key.ROLE) == null) {
             return;
         }
         int own = members.size();
@@ -85,7 +86,7 @@ final class Guess {
 
     String text() {
         Collections.sort(offers);
-        StringBuilder text = new StringBuilder("node n " + Fields.classOf(root).getName().replace('$', '.'));
+        StringBuilder text = new StringBuilder("node n " + Fields.fullName(Fields.classOf(root)));
         int[] counts = new int[Key.ALL.length];
         for (Offer offer : offers) {
             if (counts[offer.key.ordinal()]++ < MOST_PER_KEY) {
@@ -172,6 +173,8 @@ final class Guess {
             if (hasRoles(type) && !Names.has(member.name, " old previous prev last next ")) {
                 offer(Key.ROLE, member, member.path, Math.min(rank, Names.LIKELY));
             }
+        } else if (value != null && Names.isRoleClass(Fields.simpleName(value.getClass())) && !member.hasOneClass()) {
+            offer(Key.ROLE, member, member.path, Math.min(rank, Names.LIKELY));
         } else if (rank == Names.POSSIBLE) {
             if (value instanceof Boolean) {
                 offer(Key.ROLE, member, member.path + "\nleader true", rank);

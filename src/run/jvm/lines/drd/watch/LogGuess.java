@@ -36,8 +36,8 @@ final class LogGuess {
         if (isDecided || !findList(members)) {
             return;
         }
-        hasList = true;
         findNeighbours(members, node);
+        hasList = true;
         Object container = Containers.readable(list.value, null);
         Entries entries = new Entries(container, 0, 0);
         boolean isEmpty = entries.get(0) == null && entries.get(1) == null;
@@ -126,7 +126,9 @@ final class LogGuess {
                 count = member;
             }
         }
-        countsFromZero |= node.best(Key.COMMIT) != null && node.best(Key.COMMIT).startsAtMinusOne();
+        if (!hasList) { // Later, -1 may be the last index of an empty log.
+            countsFromZero = node.best(Key.COMMIT) != null && node.best(Key.COMMIT).startsAtMinusOne();
+        }
         compacts = snapshot != null || offset != null || hasCompaction(list.holder) || hasCompaction(node.root);
     }
 

@@ -25,7 +25,9 @@ final class Member {
         this.holder = Fields.isStatic(field) ? field.getDeclaringClass() : holder;
         this.depth = depth;
         value = Containers.unbox(Fields.read(field, holder), null);
-        path = start + "." + field.getName();
+        // The object on the way to a static field may be replaced, or become null.
+        boolean namesClass = Fields.isStatic(field) && parent != null;
+        path = (namesClass ? Fields.fullName(field.getDeclaringClass()) : start) + "." + field.getName();
         boolean isWrapped = parent != null && field.equals(onlyNumberOf(Fields.classOf(holder)));
         name = isWrapped && !Names.isCentral(field.getName()) ? parent.name : field.getName();
         hasFinalHolder = parent == null || parent.hasFinalHolder && Modifier.isFinal(parent.field.getModifiers());
@@ -54,6 +56,11 @@ final class Member {
         return value instanceof Long || value == null && isNumber(type());
     }
 
+    /** Can the field hold only objects of its value's class? */
+    boolean hasOneClass() {
+        return value.getClass() == type() || Modifier.isFinal(field.getModifiers()) && !Containers.isBox(field.getType());
+    }
+
     boolean isConstant() {
         Class<?> type = field.getType();
         boolean isSimple = type.isPrimitive() || type == String.class || type.isEnum();
@@ -78,7 +85,7 @@ final class Member {
         int start = all.size();
         for (Class<?> type : ClassFacts.classesWithStatics()) {
             if (!type.isAssignableFrom(Fields.classOf(root)) && isOfProject(type, Fields.classOf(root))) {
-                addFields(all, null, type.getName().replace('$', '.'), DEEPEST - 1, type);
+                addFields(all, null, Fields.fullName(type), DEEPEST - 1, type);
             }
         }
         descend(all, start, root);
@@ -105,12 +112,17 @@ final class Member {
     private static void addFields(List<Member> all, Member parent, String start, int depth, Object holder) {
         Class<?> type = Fields.classOf(holder);
         for (Field field : Fields.of(type)) {
-            boolean isReadable = Fields.isStatic(field) ? Names.isOfNode(field.getName()) : !(holder instanceof Class);
+            boolean isReadable = Fields.isStatic(field) ? mayBeOfNode(field) : !(holder instanceof Class);
             boolean isCompilers = field.isSynthetic() && !field.getName().startsWith("this$");
             if (isReadable && !isCompilers && !field.isEnumConstant() && Fields.find(type, field.getName()) == field) {
                 all.add(new Member(parent, start, depth, holder, field));
             }
         }
+    }
+
+    private static boolean mayBeOfNode(Field field) {
+        boolean isVariableObject = !Modifier.isFinal(field.getModifiers()) && !Fields.isJdk(field.getType());
+        return isVariableObject || Names.isOfNode(field.getName()) && !ClassFacts.isConstant(field);
     }
 
     /** The objects of libraries have many fields, whose classes reflection would load. */

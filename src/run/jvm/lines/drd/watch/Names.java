@@ -242,6 +242,13 @@ public final class Names {
                       " first start offset base count size length len last index command cmd data value val number ");
     }
 
+    /** As in FollowerState. Such an object lasts only as long as the role. */
+    static boolean isRoleClass(String name) {
+        String[] words = words(name);
+        String roles = " follower candidate leader ";
+        return count(words, roles) == 1 && consistsOf(words, roles, NODE + " state role mode status impl behavior ");
+    }
+
     /** The role that a constant or a class with this name stands for, or null. */
     static String roleOf(String name) {
         String lower = name.toLowerCase(Locale.ROOT);

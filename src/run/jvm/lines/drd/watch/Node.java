@@ -139,7 +139,11 @@ final class Node {
         if (orZero(term) <= 0 && isFollower && orZero(valueOf(Key.COMMIT, values)) <= 0) {
             return false;
         }
-        if (term == null || role == null && valueOf(Key.ID, values) == null) {
+        if (term == null) {
+            return false;
+        }
+        if (guess != null && role == null && valueOf(Key.ID, values) == null) { // This may be only the saved state.
+            Nodes.seekOwner(this, keys);
             return false;
         }
         // A copy of the state, as in a reply to a client, has only accessors and gets each value once.

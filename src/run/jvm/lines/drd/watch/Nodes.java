@@ -47,7 +47,7 @@ final class Nodes {
             return isOfFilesClass(target) ||
                 field != null && (all.length == 0 ? file.names.contains(field) : mayBeBehindGetter(field));
         }
-        if (target instanceof Class && (field == null || Names.isOfNode(field))) {
+        if (target instanceof Class) {
             ClassFacts.noteStatics((Class<?>) target);
         }
         if (field != null && !Names.isCentral(field)) {
@@ -135,6 +135,12 @@ final class Nodes {
         }
     }
 
+    static void seekOwner(Node node, int keys) {
+        if (isDue(Fields.classOf(node.root))) {
+            considerWaiting(keys);
+        }
+    }
+
     private static void considerWaiting(int keys) {
         for (WeakReference<Object> reference : new ArrayList<>(waiting)) {
             Object object = reference.get();
@@ -164,7 +170,8 @@ final class Nodes {
 
     /** Returns a new node, or null. */
     private static Node consider(Object object) {
-        if (Fields.isJdk(Fields.classOf(object))) {
+        Class<?> type = Fields.classOf(object);
+        if (Fields.isJdk(type) || Names.isRoleClass(Fields.simpleName(type))) {
             return null;
         }
         Guess guess = new Guess(object);
