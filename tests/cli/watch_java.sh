@@ -69,6 +69,19 @@ expect 0 "$drd" replay alone.drd
 expect 0 "$drd" log alone.drd
 has ' 2\.[0-9]+ s +has committed 17'
 
+# Neither a role's object nor a message is the node.
+expect 0 "$drd" simulate --watch-state -o global.drd -- java -cp classes Global
+expect 0 "$drd" probe --guess global.drd
+says 'node n Global id n.nodeId term Global.Behavior.currentTerm vote Global.Behavior.votedFor role n.current '
+mv out drd.probes
+expect 0 "$drd" simulate --watch-state -o global-file.drd -- java -cp classes Global
+rm drd.probes
+for run in global.drd global-file.drd; do
+    "$drd" explain $run >out || true
+    says 'CHECKED 1 node \(n4\), 1 term Compared: leaders, votes and logs; 1 commit'
+    lacks warning
+done
+
 # Wrong indexes would give a false finding.
 watch hidden.drd shapes.Hidden
 "$drd" explain hidden.drd >out || true

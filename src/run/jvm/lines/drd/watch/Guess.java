@@ -99,6 +99,10 @@ final class Guess {
     private void offer(Key key, Member member, String text, int rank) {
         Offer offer = new Offer(key, text, rank, member.depth);
         Offer former = bestOffers[key.ordinal()];
+        boolean isState = key != Key.ID && key != Key.MEMBERS;
+        if (isState && former != null && member.isGlobal && !best(key).isGlobal) {
+            return;
+        }
         if (former == null || offer.compareTo(former) < 0 || former.text.equals(text)) {
             bestOffers[key.ordinal()] = offer;
             best[key.ordinal()] = member;

@@ -19,17 +19,20 @@ final class Member {
     final String name; // The only number in an object has the name of the object's field, as in n.term.value.
     final int depth;
     final boolean hasFinalHolder;
+    final boolean isGlobal; // The node does not lead to it.
 
-    private Member(Member parent, String start, int depth, Object holder, Field field) {
+    private Member(Member parent, int depth, Object holder, Field field) {
         this.field = field;
         this.holder = Fields.isStatic(field) ? field.getDeclaringClass() : holder;
         this.depth = depth;
         value = Containers.unbox(Fields.read(field, holder), null);
         // The object on the way to a static field may be replaced, or become null.
-        boolean namesClass = Fields.isStatic(field) && parent != null;
+        boolean namesClass = Fields.isStatic(field) && depth > 0;
+        String start = parent != null ? parent.path : "n";
         path = (namesClass ? Fields.fullName(field.getDeclaringClass()) : start) + "." + field.getName();
         boolean isWrapped = parent != null && field.equals(onlyNumberOf(Fields.classOf(holder)));
         name = isWrapped && !Names.isCentral(field.getName()) ? parent.name : field.getName();
+        isGlobal = parent != null ? parent.isGlobal : depth > 0;
         hasFinalHolder = parent == null || parent.hasFinalHolder && Modifier.isFinal(parent.field.getModifiers());
     }
 
@@ -58,7 +61,8 @@ final class Member {
 
     /** Can the field hold only objects of its value's class? */
     boolean hasOneClass() {
-        return value.getClass() == type() || Modifier.isFinal(field.getModifiers()) && !Containers.isBox(field.getType());
+        return value.getClass() == type() ||
+            Modifier.isFinal(field.getModifiers()) && !Containers.isBox(field.getType());
     }
 
     boolean isConstant() {
@@ -75,7 +79,7 @@ final class Member {
     /** The fields of `root` and of its helper objects, nearest first. */
     static List<Member> reachedFrom(Object root) {
         List<Member> all = new ArrayList<>();
-        addFields(all, null, "n", 0, root);
+        addFields(all, null, 0, root);
         descend(all, 0, root);
         return all;
     }
@@ -85,7 +89,7 @@ final class Member {
         int start = all.size();
         for (Class<?> type : ClassFacts.classesWithStatics()) {
             if (!type.isAssignableFrom(Fields.classOf(root)) && isOfProject(type, Fields.classOf(root))) {
-                addFields(all, null, Fields.fullName(type), DEEPEST - 1, type);
+                addFields(all, null, DEEPEST - 1, type);
             }
         }
         descend(all, start, root);
@@ -104,18 +108,18 @@ final class Member {
             boolean isHelper =
                 !isOtherNode && isOfProject(value.getClass(), rootClass) && !Names.leadsAway(member.name);
             if (isHelper && visited.put(value, member) == null && i >= start) {
-                addFields(all, member, member.path, member.depth + 1, value);
+                addFields(all, member, member.depth + 1, value);
             }
         }
     }
 
-    private static void addFields(List<Member> all, Member parent, String start, int depth, Object holder) {
+    private static void addFields(List<Member> all, Member parent, int depth, Object holder) {
         Class<?> type = Fields.classOf(holder);
         for (Field field : Fields.of(type)) {
             boolean isReadable = Fields.isStatic(field) ? mayBeOfNode(field) : !(holder instanceof Class);
             boolean isCompilers = field.isSynthetic() && !field.getName().startsWith("this$");
             if (isReadable && !isCompilers && !field.isEnumConstant() && Fields.find(type, field.getName()) == field) {
-                all.add(new Member(parent, start, depth, holder, field));
+                all.add(new Member(parent, depth, holder, field));
             }
         }
     }

@@ -162,10 +162,10 @@ final class Nodes {
                 return null;
             }
             if (isStandIn) {
-                return replace(node, new Node(object, null));
+                return replace(Arrays.asList(node), new Node(object, null));
             }
         }
-        return replace(null, new Node(object, null));
+        return replace(new ArrayList<Node>(), new Node(object, null));
     }
 
     /** Returns a new node, or null. */
@@ -179,11 +179,16 @@ final class Nodes {
         if (!guess.isNode() || isPoorerThanModel(guess)) {
             return null;
         }
-        Node same = nodeWithStateOf(guess);
-        if (same != null && !isRicher(guess, same.guess)) {
-            return null;
+        List<Node> parts = new ArrayList<>();
+        for (Node node : all) {
+            if (node.root == object || sharesState(node, guess)) {
+                if (node.root == object || !isRicher(guess, node.guess)) {
+                    return null;
+                }
+                parts.add(node);
+            }
         }
-        return replace(same, new Node(object, guess));
+        return replace(parts, new Node(object, guess));
     }
 
     /** All nodes of a process have one class. Another class with fewer fields is a message, or a part of a node. */
@@ -201,23 +206,21 @@ final class Nodes {
         return guess.keys() > former.keys() && (!former.lacksOnlyMembers() || guess.best(Key.TERM).hasFinalHolder);
     }
 
-    private static Node nodeWithStateOf(Guess guess) {
-        for (Node node : all) {
-            for (Key key : new Key[] {Key.TERM, Key.VOTE, Key.ROLE, Key.COMMIT}) {
-                Member member = guess.best(key);
-                boolean isOwn = member != null && (key == Key.TERM || !Fields.isStatic(member.field));
-                if (isOwn && (node.sources.keysOf(member.holder) & STATE) != 0) {
-                    return node;
-                }
+    private static boolean sharesState(Node node, Guess guess) {
+        for (Key key : new Key[] {Key.TERM, Key.VOTE, Key.ROLE, Key.COMMIT}) {
+            Member member = guess.best(key);
+            boolean isOwn = member != null && (key == Key.TERM || !Fields.isStatic(member.field));
+            if (isOwn && (node.sources.keysOf(member.holder) & STATE) != 0) {
+                return true;
             }
         }
-        return null;
+        return false;
     }
 
-    /** `old` may be null. Above the limit, the oldest node goes, and first one that was never reported. */
-    private static Node replace(Node old, Node node) {
+    /** Above the limit, the oldest node goes too, and first one that was never reported. */
+    private static Node replace(List<Node> old, Node node) {
         List<Node> nodes = new ArrayList<>(Arrays.asList(all));
-        nodes.remove(old);
+        nodes.removeAll(old);
         if (nodes.size() == MOST) {
             int oldest = 0;
             while (oldest < MOST && nodes.get(oldest).isAnnounced) {

@@ -30,7 +30,7 @@ final class WriteReports extends MethodVisitor {
 
     private boolean hasBound;   // `boundLocal` has the receiver of a reference such as log::add
     private boolean isMinusOne; // the latest constant
-    private boolean usesArrayField;
+    private boolean isBoundAtEnd, usesArrayField;
     private String atomicField = "";
 
     WriteReports(Rewriter.Owner owner, String method, int freeLocal, MethodVisitor next) {
@@ -194,7 +194,12 @@ final class WriteReports extends MethodVisitor {
         }
         if (hasBound && name.startsWith("forEach")) {
             super.visitVarInsn(Opcodes.ALOAD, boundLocal);
-            callHook("rearranged", OBJECT);
+            if (isBoundAtEnd) {
+                super.visitInsn(Opcodes.ACONST_NULL);
+                callHook("changed", OBJECT + OBJECT);
+            } else {
+                callHook("rearranged", OBJECT);
+            }
         }
     }
 
@@ -213,6 +218,7 @@ final class WriteReports extends MethodVisitor {
             super.visitVarInsn(Opcodes.ASTORE, boundLocal);
             locals = Math.max(locals, boundLocal + 1);
             hasBound = true;
+            isBoundAtEnd = isIn(target.getName(), AT_AN_END);
         }
         super.visitInvokeDynamicInsn(name, type, bootstrap, arguments);
     }
