@@ -16,6 +16,7 @@
 /* A term, a vote or a role that a hook has reported. */
 struct watched_change {
     size_t record;
+    uint64_t term;
     struct flow_at at;
 };
 
@@ -58,7 +59,7 @@ static void watched_change_add(const struct comparison *c, const struct raft_fac
 {
     struct printed_life *l = c->life;
     if (is_of_election(f->kind))
-        *ARRAY_ADD(l->change, l->changes) = (struct watched_change){c->all->records, *c->at};
+        *ARRAY_ADD(l->change, l->changes) = (struct watched_change){c->all->records, f->term, *c->at};
     const bool is_bare = f->kind == RAFT_FACT_TERM || (f->kind == RAFT_FACT_ROLE && f->role == DRD_FOLLOWER);
     if (!is_bare)
         l->bound = l->changes;
@@ -395,10 +396,13 @@ static bool may_be_sent(const struct state_nodes *all, const struct watched_chan
 /* A hook reports a change before the node has saved it. A term that the node has only heard of binds nobody either. */
 static void watched_withdraw(struct state_nodes *all, const struct printed_life *old, const struct state_line *line)
 {
-    for (size_t i = 0; old->term >= line->term && i < old->changes; i++) {
-        const bool is_lost_term = i >= old->bound && old->term > line->term;
-        if (is_lost_term || !may_be_sent(all, &old->change[i]))
-            all->record[old->change[i].record].length = 0;
+    const bool has_vote = state_survey_has_id(all->survey, line->vote);
+    for (size_t i = 0; i < old->changes; i++) {
+        const struct watched_change *change = &old->change[i];
+        const bool has_lost_term = change->term > line->term;
+        const bool is_lost = has_lost_term || (change->term == line->term && !has_vote);
+        if ((has_lost_term && i >= old->bound) || (is_lost && !may_be_sent(all, change)))
+            all->record[change->record].length = 0;
     }
 }
 

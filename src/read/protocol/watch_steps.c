@@ -141,10 +141,9 @@ static bool is_changed(const struct watched_node *n, const json_t *state, enum s
     return (before || now) && !json_equal(before, now);
 }
 
-static bool is_follower(const json_t *state)
+static bool has_role(const json_t *state, const char *role)
 {
-    const char *role = json_string_value(json_object_get(state, "role")) ?: "";
-    return !text_is(role, "candidate") && !text_is(role, "leader");
+    return text_is(json_string_value(json_object_get(state, "role")) ?: "", role);
 }
 
 static bool begins_step(const struct watched_node *n, const struct flow_at *at, const json_t *state)
@@ -154,7 +153,11 @@ static bool begins_step(const struct watched_node *n, const struct flow_at *at, 
     if (is_unfinished(n) && n->is_overtaken && at->time - n->begin > WATCH_STEP_NS)
         return true;
     if (!n->has_loaded) /* A journal may bring back many terms and votes. */
-        return !is_follower(state);
+        return has_role(state, "candidate") || has_role(state, "leader");
+    if (!is_shorter(n) && at->time - n->at.time > WATCH_STEP_NS)
+        return true;
+    if (has_role(n->state, "leader") && (is_changed(n, state, STATE_TERM) || is_changed(n, state, STATE_ROLE)))
+        return true;
     if (number_of(state, "commit") < number_of(n->state, "commit"))
         return true;
 

@@ -3,7 +3,7 @@
  * The state between two writes of one step means nothing: a follower may raise its commit index before it replaces an
  * entry, and may delete entries only to append them again. So a step lasts until the process sends, or its thread
  * waits, or another thread or node is written. A second change of the term, the vote or the role begins a new step,
- * because the step would hide the first change.
+ * because the step would hide the first change. So do a long pause, and the end of a leader's term.
  *
  * A step is *unfinished* if the node is still loading its state, or if its log is shorter than before. A sample of
  * that would accuse a correct node. So what other threads do ends such a step only after some time. */

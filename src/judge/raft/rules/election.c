@@ -365,8 +365,9 @@ static void claim_check(struct step *s, struct votes *votes, size_t claim)
         electorate_check_election(s, votes, claim);
     if (!members || members->at.order > at->order || is_elected(&e, members))
         return;
-    /* One probe file reads all nodes. If it showed the candidate's own vote, it would show theirs. */
-    if (!has_messages && !votes_stated(s, votes, members->text, is_probed && vote_was_given(&e, s->node->id)))
+    /* One probe file or hook reads all nodes. If it showed the candidate's own vote, it would show theirs. */
+    const bool shows_votes = (is_probed || s->node->is_timely) && vote_was_given(&e, s->node->id);
+    if (!has_messages && !votes_stated(s, votes, members->text, shows_votes))
         return;
     struct raft_break *b = break_add(s, RAFT_T02, RAFT_SPOILS_ELECTION, term, 0, "");
     if (!b)
