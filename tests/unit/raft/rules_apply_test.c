@@ -61,6 +61,32 @@ static void left_out_by_the_second(void **state)
     break_is_at(f, RAFT_T23, 0, f->sequence[0], "s0 applied index 3 after index 1, skipping the entries in between");
 }
 
+/* Index 2 has no command, so nobody applies it. A snapshot may end there all the same. */
+static void left_out_under_a_snapshot(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    facts_apply(f, 1, 1, 1, 0);
+    facts_state(f, 1, RAFT_FACT_SNAPSHOT, 2, 2);
+    facts_apply(f, 1, 3, 2, 0);
+    facts_apply(f, 0, 1, 1, 0);
+    facts_apply(f, 0, 3, 2, 0);
+    assert_null(break_find(f, RAFT_T23));
+    assert_null(facts_finding(f, RAFT_APPLIED_IN_ORDER));
+}
+
+static void left_out_although_applied_before_a_snapshot(void **state)
+{
+    struct facts *f = *state;
+    moves_lead(f);
+    facts_apply(f, 1, 2, 2, 0);
+    facts_state(f, 1, RAFT_FACT_SNAPSHOT, 3, 2);
+    facts_restart(f, 1);
+    facts_apply(f, 0, 1, 1, 0);
+    facts_apply(f, 0, 3, 2, 0);
+    break_is_at(f, RAFT_T23, 0, f->sequence[0], "s0 applied index 3 after index 1, skipping the entries in between");
+}
+
 /* The state machine is volatile: it applies all again, or goes on after its snapshot. */
 static void applied_after_a_restart(void **state)
 {
@@ -198,6 +224,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(applied_in_order), TEST(applied_again), TEST(left_out), TEST(left_out_by_the_second), TEST(applied_after_a_restart),
+        TEST(left_out_under_a_snapshot), TEST(left_out_although_applied_before_a_snapshot),
         TEST(applied_after_a_snapshot_from_the_wrong_index), TEST(another_state_after_the_same_entry),
         TEST(another_state_of_which_the_beginning_is_unknown), TEST(another_state_for_a_reason),
         TEST(another_state_after_a_snapshot_that_was_sent), TEST(another_state_while_no_others_agree),

@@ -13,8 +13,7 @@ static bool is_each(const struct raft_fact *f)
 }
 
 struct machine {
-    uint64_t first;         /* index applied first in this incarnation, 0: none */
-    uint64_t applied;       /* ... and last, 0: not known */
+    uint64_t applied;       /* index applied last in this incarnation, 0: not known */
     struct raft_witness at;
     uint64_t installed;     /* last index of the snapshot that it was sent last, 0: none */
     uint64_t base, base_term, base_state; /* the snapshot that it began with: index, term, digest of the state; 0 unknown */
@@ -26,6 +25,7 @@ struct machine {
     uint64_t restored;         /* the index of the latest snapshot that it was fed */
     uint64_t overtaken;        /* the last entry before that snapshot, or the last that came late */
     uint64_t gap_from, gap_to; /* the indexes that it left out last */
+    uint64_t row_from, row_to; /* the latest consecutive indexes that it applied singly; 0: none */
 };
 
 /* Indices that a node did not apply. Entries without a command (a leader's no-op, a configuration) need not reach the state machine: it
@@ -37,8 +37,9 @@ struct gap {
     struct raft_witness at, before;
 };
 
-/* The first delivery of an index, by any node. */
+/* The first single apply of an index, by any node. Only a delivery has content. */
 #define DELIVERIES_KEPT 4096
+#define CLUSTER_STRIDE 1021 /* Clusters at the same index get different slots. */
 struct delivery {
     size_t cluster;
     struct raft_entry entry;  /* with the digest of its content */
@@ -98,42 +99,32 @@ static bool gap_covers(const struct gap *g, size_t node, uint64_t index)
     return g->to && g->node == node && g->from <= index && index <= g->to;
 }
 
-static bool left_out(const struct apply *a, size_t node, uint64_t index)
+static struct delivery *delivery_slot(const struct step *s, struct apply *a, uint64_t index)
 {
-    for (size_t i = 0; i < GAPS_KEPT; i++) {
-        if (gap_covers(&a->gap[i], node, index))
-            return true;
-    }
-    return false;
-}
-
-/* Whether another node of the cluster has applied one of these. */
-static bool others_applied(struct step *s, struct apply *a, const struct gap *g)
-{
-    for (size_t n = 0; n < s->model->nodes; n++) {
-        const struct machine *m = each_at(&a->machine, n);
-        if (!m || n == g->node || s->model->node[n].cluster != s->node->cluster || !m->first)
-            continue;
-        uint64_t first = m->first > g->from ? m->first : g->from;
-        for (uint64_t i = first; i <= g->to && i <= m->applied && i - first < GAPS_KEPT; i++) {
-            if (!left_out(a, n, i))
-                return true;
-        }
-    }
-    return false;
+    if (!a->delivery)
+        a->delivery = xcalloc(DELIVERIES_KEPT, sizeof *a->delivery);
+    return &a->delivery[(index + s->node->cluster * CLUSTER_STRIDE) % DELIVERIES_KEPT];
 }
 
 /* NULL: nobody has delivered that index, or it was long ago. */
-static struct delivery *delivery_find(const struct step *s, const struct apply *a, uint64_t index)
+static struct delivery *delivery_find(const struct step *s, struct apply *a, uint64_t index)
 {
-    struct delivery *d = a->delivery ? &a->delivery[index % DELIVERIES_KEPT] : NULL;
-    return d && d->entry.index == index && d->cluster == s->node->cluster ? d : NULL;
+    struct delivery *d = delivery_slot(s, a, index);
+    return d->entry.index == index && d->cluster == s->node->cluster ? d : NULL;
 }
 
-static bool was_delivered(const struct step *s, const struct apply *a, const struct gap *g)
+/* Whether a node of the cluster has applied one of these entries singly. A snapshot does not count, because it also
+ * covers entries without a command. The table has forgotten what a lagging node applies, but the rows have not. */
+static bool was_applied(const struct step *s, struct apply *a, const struct gap *g)
 {
     for (uint64_t i = g->from; i <= g->to && i - g->from < DELIVERIES_KEPT; i++) {
         if (delivery_find(s, a, i))
+            return true;
+    }
+    for (size_t n = 0; n < s->model->nodes; n++) {
+        const struct machine *m = each_at(&a->machine, n);
+        const bool is_peer = m && n != g->node && s->model->node[n].cluster == s->node->cluster;
+        if (is_peer && m->row_from && m->row_from <= g->to && g->from <= m->row_to)
             return true;
     }
     return false;
@@ -145,7 +136,7 @@ static void gap_seen(struct step *s, struct apply *a, struct machine *m, uint64_
                     .term = s->fact->entry.term, .at = step_witness(s, RAFT_HOW_APPLIED, true), .before = m->at};
     m->gap_from = g.from;
     m->gap_to = g.to;
-    if (m->is_fed ? was_delivered(s, a, &g) : others_applied(s, a, &g))
+    if (was_applied(s, a, &g))
         gap_broken(s, &g);
     else
         a->gap[a->gaps++ % GAPS_KEPT] = g;
@@ -175,7 +166,11 @@ static void check_order(struct step *s, struct apply *a)
     else if (m->applied && index > m->applied + 1)
         gap_seen(s, a, m, index);
     gaps_judge(s, a, index);
-    m->first = m->first ? m->first : index;
+    if (!delivery_find(s, a, index))
+        *delivery_slot(s, a, index) = (struct delivery){s->node->cluster, .entry = {.index = index}};
+    if (!m->row_from || index != m->row_to + 1)
+        m->row_from = index;
+    m->row_to = index;
     m->applied = index;
     m->at = step_witness(s, RAFT_HOW_APPLIED, true);
 }
@@ -251,10 +246,8 @@ static void check_content(struct step *s, struct apply *a)
         content_broken(s, &now, first);
     if (differs && first->is_other && now.is_logged)
         content_broken(s, first, &now);
-    if (!a->delivery)
-        a->delivery = xcalloc(DELIVERIES_KEPT, sizeof *a->delivery);
     if (!first || !first->is_logged)
-        a->delivery[now.entry.index % DELIVERIES_KEPT] = now;
+        *delivery_slot(s, a, now.entry.index) = now;
 }
 
 /* A leader's apply counts as its commit, which rules/commit.c checks. */
